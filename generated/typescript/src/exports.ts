@@ -3,6 +3,7 @@
 // What programs import on every platform.
 
 export type { Address } from './address.js';
+export type { Attachment, AttachmentSource } from './attachment.js';
 export type { CallOptions, Client, ClientStats, ConnStatus } from './client.js';
 export type { Clock } from './clock.js';
 export { FitzError, LeaseLostError, SubscriptionLostError } from './error.js';
@@ -23,6 +24,7 @@ export { Attribute, Metric, telemetrySystem } from './gen/telemetry.js';
 export type { Lease } from './handle.js';
 export type { Inventory } from './inventory.js';
 export type { AcquireOptions, LeaseClient, SubscribeOptions, TryAcquireOptions } from './lease.js';
+export type { Level } from './levels.js';
 export type { Cursor, LeaseChange, LeaseEntry, ListOptions, Page, Pager } from './list.js';
 export type { InventoryChange, InventoryObserver, ObserveOptions, ObserverStatus } from './observer.js';
 export type { ConnectOptions, TokenSource } from './options.js';

@@ -6,6 +6,7 @@
  * @module
  */
 
+import { type Attachment, checkNoAttachment } from './attachment.js';
 import type { CallOptions, Client } from './client.js';
 import { insist, persist, readOnHints } from './durable/requests.js';
 import { Sequence } from './durable/sequence.js';
@@ -34,9 +35,11 @@ import type { OperationName } from './gen/names.js';
 import { kvRoutes } from './gen/routes.js';
 import { compare, type KvPair, KvTransaction, type Scan, type ScanOptions, scanOf } from './kv/transaction.js';
 import { ttlOf } from './kv/ttl.js';
+import { stowValue } from './kv/values.js';
 import type { SubscribeOptions } from './lease.js';
-import { ask, bigintOf, checked, copyOf, decodeInstant, optionalBigint } from './method.js';
+import { bigintOf, checked, copyOf, decodeInstant, optionalBigint } from './method.js';
 import { type NoticeSubscription, notices, subscribe } from './notice/subscription.js';
+import { attachmentOf, bodyOf, whenStowed } from './transfer/bodies.js';
 
 export type * from './gen/kv_methods.js';
 export type { KvClient, KvPair, KvTransaction, ScanOptions, WriteOptions };
@@ -47,6 +50,8 @@ export interface KvChange {
   /** Empty when the key is deleted. */
   readonly value: Uint8Array;
   readonly deleted: boolean;
+  /** The payload that was stored with the value, if any. */
+  readonly attachment?: Attachment | undefined;
 }
 
 /** The value of a key with its version. */
@@ -56,6 +61,8 @@ export interface KvEntry {
   readonly version: bigint;
   /** When the key expires, by the broker's clock. It is undefined for a key without a time to live. */
   readonly expiresAt: Date | undefined;
+  /** The payload that was stored with the value, if any. */
+  readonly attachment?: Attachment | undefined;
 }
 
 /** Options of `set`. */
@@ -83,7 +90,7 @@ export function kv(client: Client): KvClient {
 
 /**
  * Reads and changes keyspaces, one for each route such as `kv://acme/config/web`. Keys are any bytes, and are ordered
- * by them. Keys and values are copied at once, a text as UTF-8.
+ * by them. Keys and values are copied at once, a text as UTF-8. A value has at most `bodyMax` bytes.
  */
 class KvClient extends KvMethods {
   readonly #client: Client;
@@ -118,21 +125,23 @@ class KvClient extends KvMethods {
     opening: Omit<Terms<Q, KvBeginReply>, 'rollback'>,
     route: string,
     fn: (tx: KvTransaction) => Promise<T> | T,
-    { buffered, signal }: WriteOptions,
+    options: WriteOptions,
   ): Promise<T> {
+    const { buffered, signal } = options;
     const terms: Terms<Q, KvBeginReply> = {
       ...opening,
       rollback: (session, { tx }) => insist(session, kvRollback, { tx, route }),
     };
     const ext = { persistence: buffered ? KvPersistence.buffered : KvPersistence.sync };
-    return this.#client.operation({ name: terms.name, domain: kvBegin.domain }, route, () =>
-      transact(this.#client, terms, signal, async (transaction, { tx }) => {
+    return this.#client.operation({ name: terms.name, domain: kvBegin.domain }, route, () => {
+      checkNoAttachment(options);
+      return transact(this.#client, terms, signal, async (transaction, { tx }) => {
         const result = await fn(new KvTransaction(transaction, tx));
         if (terms.name === 'kv.view') await transaction.confirm();
         else await transaction.commit(kvCommit, { tx, route, ext });
         return result;
-      }),
-    );
+      });
+    });
   }
 
   /** Returns the value of a key, or undefined when the key is absent or has expired. */
@@ -142,8 +151,13 @@ class KvClient extends KvMethods {
 
   /** Is `get` with the key's version and expiry. */
   async getEntry(route: string, key: Uint8Array | string, { signal }: CallOptions = {}): Promise<KvEntry | undefined> {
-    const { row, expiresAt } = await ask(this.#client, read, route, () => ({ route, key: copyOf(key, 'key') }), signal);
-    return row && { ...row, expiresAt: expiresAt ? decodeInstant(expiresAt) : undefined };
+    const client = this.#client;
+    return await client.operation(read, route, async () => {
+      const { row, expiresAt, files } = await client.exchange(read, { route, key: copyOf(key, 'key') }, signal);
+      if (row === undefined) return undefined;
+      const value = await bodyOf(client, route, row.value, files, signal);
+      return { ...row, value, expiresAt: expiresAt ? decodeInstant(expiresAt) : undefined, ...attachmentOf(files) };
+    });
   }
 
   /**
@@ -202,14 +216,18 @@ class KvClient extends KvMethods {
     name: OperationName,
     route: string,
     key: Uint8Array | string,
-    { buffered, signal }: WriteOptions,
+    options: WriteOptions,
     change: () => Change,
   ): Promise<bigint> {
     const client = this.#client;
+    const { buffered, attachment, signal } = options;
     const op = { ...kvWrite, name };
     return client.operation(op, route, () => {
       const request = { route, key: copyOf(key, 'key'), sync: !buffered, wait: waitOf(client), ...change() };
-      return writeOnce(client, op, request, signal, (reply) => reply.version);
+      if (request.verb === KvVerb.remove) checkNoAttachment(options);
+      return whenStowed(stowValue(client, op, request, attachment, signal), (stowed) =>
+        writeOnce(client, op, stowed, signal, (reply) => reply.version),
+      );
     });
   }
 
@@ -271,6 +289,10 @@ class KvClient extends KvMethods {
   }
 }
 
+function differs(a: KvPair, b: KvPair): boolean {
+  return a.attachment?.id !== b.attachment?.id || compare(a.value, b.value) !== 0;
+}
+
 /** Compares two lists in the order of keys. What it returns shares no memory with the later one. */
 function differences(before: readonly KvPair[], now: readonly KvPair[]): KvChange[] {
   const changes: KvChange[] = [];
@@ -279,8 +301,8 @@ function differences(before: readonly KvPair[], now: readonly KvPair[]): KvChang
     const order = old === undefined ? 1 : pair === undefined ? -1 : compare(old.key, pair.key);
     if (old !== undefined && order < 0) {
       changes.push({ key: old.key, value: new Uint8Array(), deleted: true });
-    } else if (pair !== undefined && (old === undefined || order > 0 || compare(old.value, pair.value) !== 0)) {
-      changes.push({ key: pair.key.slice(), value: pair.value.slice(), deleted: false });
+    } else if (pair !== undefined && (old === undefined || order > 0 || differs(old, pair))) {
+      changes.push({ ...pair, key: pair.key.slice(), value: pair.value.slice(), deleted: false });
     }
     if (order <= 0) i++;
     if (order >= 0) j++;

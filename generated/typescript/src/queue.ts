@@ -13,15 +13,29 @@ import { queueFeed, queueNotify } from './gen/queue.js';
 import { QueueMethods } from './gen/queue_methods.js';
 import { queueRoutes } from './gen/routes.js';
 import type { SubscribeOptions } from './lease.js';
+import { checked } from './method.js';
 import { type NoticeSubscription, notices, type QueueBacklog, subscribe } from './notice/subscription.js';
 import { checkNumber, units } from './options.js';
 import { consumeDefaults, QueueConsumer } from './queue/consumer.js';
+import { fetchBodies } from './queue/fetch.js';
 import type { QueueHandler } from './queue/job.js';
 import { type QueueMessage, type RetryOptions, receiveDefaults, reservationOf, secondMs } from './queue/message.js';
+import { Outbox, type OutboxCounts, type OutboxFull, type OutboxOptions } from './queue/outbox.js';
 import { longestWaitMs, queueReceive, take } from './queue/take.js';
 
 export type * from './gen/queue_methods.js';
-export type { QueueBacklog, QueueClient, QueueConsumer, QueueHandler, QueueMessage, RetryOptions };
+export type {
+  Outbox,
+  OutboxCounts,
+  OutboxFull,
+  OutboxOptions,
+  QueueBacklog,
+  QueueClient,
+  QueueConsumer,
+  QueueHandler,
+  QueueMessage,
+  RetryOptions,
+};
 
 /** Options of `receive`. */
 export interface ReceiveOptions extends CallOptions {
@@ -31,6 +45,8 @@ export interface ReceiveOptions extends CallOptions {
   readonly waitMs?: number | undefined;
   /** After which the messages are delivered again. */
   readonly reservationMs?: number | undefined;
+  /** Also receives messages that have an attachment. By default they wait for a client that asks for them. */
+  readonly attachments?: boolean | undefined;
 }
 
 /** Options of a consumer. The signal gives up the first request, and means nothing once that has succeeded. */
@@ -49,6 +65,8 @@ export interface ConsumeOptions extends CallOptions {
    * the handler still succeeds. The default, which zero also selects, is no limit.
    */
   readonly timeoutMs?: number | undefined;
+  /** Also handles messages that have an attachment. By default they wait for a consumer that asks for them. */
+  readonly attachments?: boolean | undefined;
 }
 
 const hints = {
@@ -83,7 +101,7 @@ class QueueClient extends QueueMethods {
   receive(selector: string, options: ReceiveOptions = {}): Promise<QueueMessage[]> {
     return this.#client.operation(queueReceive, selector, async () => {
       const { count = receiveDefaults.count, waitMs = receiveDefaults.waitMs } = options;
-      const { reservationMs = receiveDefaults.reservationMs, signal } = options;
+      const { reservationMs = receiveDefaults.reservationMs, attachments = false, signal } = options;
       checkNumber('count', count, 1, queueBatchMax);
       units('waitMs', waitMs, secondMs);
       checkSubject(queueReceive, selector);
@@ -92,8 +110,12 @@ class QueueClient extends QueueMethods {
       for (let left = waitMs; ; ) {
         const session = await this.#client.ready(signal);
         try {
-          const taking = { count, waitMs: Math.min(left, longestWaitMs), reservationMs, settles: false, signal };
-          const { messages } = await take(session, selector, taking);
+          const wanted = { count, waitMs: Math.min(left, longestWaitMs), reservationMs };
+          const taken = await take(session, selector, { ...wanted, settles: false, attachments, signal });
+          const { messages } = taken;
+          if (messages.some(({ unfetched }) => unfetched)) {
+            return await fetchBodies(session, selector, taken, reservationMs, signal);
+          }
           left -= longestWaitMs;
           if (messages.length > 0 || left <= 0) return messages;
         } catch (error) {
@@ -118,9 +140,14 @@ class QueueClient extends QueueMethods {
       if (typeof handler !== 'function') throw invalid('handler must be a function');
       checkSubject(queueReceive, selector);
       reservationOf(reservationMs);
-      const settings = { concurrency, reservationMs, prefetch, timeoutMs };
+      const settings = { concurrency, reservationMs, prefetch, timeoutMs, attachments: Boolean(options.attachments) };
       return new QueueConsumer(client, selector, handler, settings).start(options.signal);
     });
+  }
+
+  /** Returns an outbox for a queue, for a producer that must not wait for the broker. Nothing is sent yet. */
+  outbox(route: string, options: OutboxOptions = {}): Outbox {
+    return checked('queue.outbox', route, () => new Outbox(this.#client, route, options));
   }
 
   /**

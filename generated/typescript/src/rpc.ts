@@ -6,17 +6,18 @@
  * @module
  */
 
+import type { AttachmentSource } from './attachment.js';
 import type { CallOptions as Abortable, Client } from './client.js';
 import { underBoth } from './clock.js';
 import { concat } from './codec.js';
 import { checkSubject, invalid } from './failures.js';
-import { rpcWorkerCreditMax, sdkAnswerBytesMax, sdkFrameOverhead } from './gen/bounds.js';
+import { rpcWorkerCreditMax } from './gen/bounds.js';
 import { rpcConcurrency } from './gen/defaults.js';
 import { rpcCall } from './gen/rpc.js';
 import { RpcMethods } from './gen/rpc_methods.js';
-import { Stream } from './iteration.js';
 import { checkNumber } from './options.js';
-import { call } from './rpc/calls.js';
+import { Joined, Streamed } from './rpc/answer.js';
+import { Call } from './rpc/call.js';
 import type { RpcHandler, RpcRequest } from './rpc/invocation.js';
 import { RpcWorker, rpcServe } from './rpc/worker.js';
 
@@ -27,15 +28,28 @@ export type { RpcClient, RpcHandler, RpcRequest, RpcWorker };
 export interface CallOptions extends Abortable {
   /**
    * Limits the whole call, and is the budget of its handler. Without it `call` has the request timeout, and a `stream`
-   * lasts while frames keep coming. The broker allows at most its rpc_deadline_ms.
+   * lasts while frames keep coming. So does a call with `upload` or `download`, while frames or blocks do. The broker
+   * allows at most its rpc_deadline_ms.
    */
   readonly timeoutMs?: number | undefined;
+  /**
+   * A payload of any size that the handler reads as its request's `attachment`, while it is being sent. Only a worker
+   * with the option `attachments` gets such a call.
+   */
+  readonly upload?: AttachmentSource | undefined;
+  /**
+   * Receives what the handler passes to its request's `upload`, and is not closed. After an error it may hold only a
+   * part. Without this option, a call whose handler sends an attachment fails.
+   */
+  readonly download?: WritableStream<Uint8Array> | undefined;
 }
 
 /** Options of a worker. The signal gives up the registration, and means nothing once that has succeeded. */
 export interface ServeOptions extends Abortable {
   /** Handlers that run at a time. Further calls wait in the broker. */
   readonly concurrency?: number | undefined;
+  /** Also takes calls that have an attachment. By default they go to other workers, or fail. */
+  readonly attachments?: boolean | undefined;
 }
 
 /** @internal */
@@ -69,16 +83,13 @@ class RpcClient extends RpcMethods {
    */
   async call(route: string, body: Uint8Array | string, options: CallOptions = {}): Promise<Uint8Array> {
     const client = this.#client;
-    const { timeoutMs = client.limits.requestTimeoutMs, signal } = options;
-    const frames: Uint8Array[] = [];
-    let bytes = 0;
-    const take = (frame: Uint8Array): boolean => {
-      frames.push(frame);
-      bytes += frame.length + sdkFrameOverhead;
-      return bytes <= sdkAnswerBytesMax;
-    };
-    await client.operation(rpcCall, route, () => call(client, route, body, timeoutMs, signal, take));
-    return concat(frames);
+    const { signal, upload, download } = options;
+    const unlimited = upload !== undefined || download !== undefined;
+    const { timeoutMs = unlimited ? Infinity : client.limits.requestTimeoutMs } = options;
+    const answer = new Joined();
+    const call = new Call(client, route, { timeoutMs, signal, upload, download }, answer);
+    await client.operation(rpcCall, route, () => call.run(body));
+    return concat(answer.frames);
   }
 
   /**
@@ -90,14 +101,15 @@ class RpcClient extends RpcMethods {
    */
   stream(route: string, body: Uint8Array | string, options: CallOptions = {}): AsyncIterableIterator<Uint8Array> {
     const client = this.#client;
-    const { timeoutMs = Infinity, signal } = options;
+    const { timeoutMs = Infinity, signal, upload, download } = options;
     const left = new AbortController();
-    const run = (either: AbortSignal) => call(client, route, body, timeoutMs, either, (frame) => answer.take(frame));
+    const run = (either: AbortSignal) =>
+      new Call(client, route, { timeoutMs, signal: either, upload, download }, answer).run(body);
     const start = (): void => {
       const end = (error: unknown): void => answer.end(error);
       client.operation(rpcCall, route, () => underBoth(left.signal, signal, run)).then(end, end);
     };
-    const answer: Answer = new Answer(
+    const answer: Streamed = new Streamed(
       Infinity,
       () => [],
       () => left.abort(),
@@ -119,26 +131,8 @@ class RpcClient extends RpcMethods {
       if (typeof handler !== 'function') throw invalid('handler must be a function');
       if (this.#served.has(pattern)) throw invalid('the client already serves this pattern');
       this.#served.add(pattern);
-      const worker = new RpcWorker(this.#client, pattern, handler, concurrency);
+      const worker = new RpcWorker(this.#client, pattern, handler, concurrency, Boolean(options.attachments));
       return worker.start(signal, () => this.#served.delete(pattern));
     });
-  }
-}
-
-/** Frames that are bounded by their bytes, not by their number (P-42). */
-class Answer extends Stream<Uint8Array> {
-  #bytes = 0;
-
-  take(frame: Uint8Array): boolean {
-    this.#bytes += frame.length + sdkFrameOverhead;
-    if (this.#bytes > sdkAnswerBytesMax) return false;
-    this.put([frame]);
-    return true;
-  }
-
-  override async next(): Promise<IteratorResult<Uint8Array, undefined>> {
-    const result = await super.next();
-    if (!result.done) this.#bytes -= result.value.length + sdkFrameOverhead;
-    return result;
   }
 }

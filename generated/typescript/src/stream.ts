@@ -6,15 +6,16 @@
  * @module
  */
 
+import { checkNoAttachment } from './attachment.js';
 import type { CallOptions, Client } from './client.js';
 import type { WriteOptions } from './durable/transaction.js';
 import { invalid, named } from './failures.js';
 import { streamBegin, streamGetMetadata, streamLast } from './gen/stream.js';
 import { StreamMethods } from './gen/stream_methods.js';
-import { ask } from './method.js';
+import { ask, checked } from './method.js';
 import type { Operation } from './operation.js';
 import { append, type StreamEntry } from './stream/append.js';
-import { type ReadOptions, recordOf, StreamReader, type StreamRecord } from './stream/reader.js';
+import { type ReadOptions, recordOf, StreamReader, type StreamRecord, withFiles } from './stream/reader.js';
 
 export type * from './gen/stream_methods.js';
 export type { ReadOptions, StreamClient, StreamEntry, StreamReader, StreamRecord, StreamWriter, WriteOptions };
@@ -62,9 +63,10 @@ class StreamClient extends StreamMethods {
   }
 
   /** Returns a writer that expects an offset to be the next one of a log: 0 for a new log. Nothing is sent. */
-  writer(route: string, offset: bigint, { buffered }: Pick<WriteOptions, 'buffered'> = {}): StreamWriter {
+  writer(route: string, offset: bigint, options: Pick<WriteOptions, 'buffered'> = {}): StreamWriter {
+    checked('stream.append', route, () => checkNoAttachment(options as WriteOptions));
     if (typeof offset !== 'bigint') throw named('stream.append', route, invalid('offset must be a bigint'));
-    return new StreamWriter(this.#client, route, offset, buffered);
+    return new StreamWriter(this.#client, route, offset, options.buffered);
   }
 
   /**
@@ -87,8 +89,8 @@ class StreamClient extends StreamMethods {
 
   /** Returns the latest record of a log, or undefined when there is none. */
   async last(route: string, { signal }: CallOptions = {}): Promise<StreamRecord | undefined> {
-    const { entry } = await this.#describe(streamLast, route, signal);
-    return entry && recordOf(route, route, entry);
+    const { entry, files } = await this.#describe(streamLast, route, signal);
+    return entry && (await withFiles(this.#client, recordOf(route, route, entry), files, 0, signal));
   }
 
   /** Describes a log. */

@@ -34,9 +34,9 @@ export interface Hooks {
    */
   event?(event: FitzEvent): void;
   /**
-   * Adds headers, such as W3C `traceparent`, to the messages of a queue's `send` or `sendMany`. It is called after
-   * `begin`, with the same `operation` object. A message's own headers win, and a request that would become too large
-   * is sent without the added ones.
+   * Adds headers, such as W3C `traceparent`, to the messages of a queue's `send` or `sendMany` and of a commit. It is
+   * called after `begin`, with the same `operation` object. A message's own headers win, and a request that would
+   * become too large is sent without the added ones.
    */
   inject?(headers: Record<string, string>, operation: OperationInfo): void;
   /**

@@ -4,8 +4,7 @@
 
 import { type Client, callHook } from './client.js';
 import { codeOf } from './failures.js';
-import { ask, encodePairs } from './method.js';
-import type { Operation } from './operation.js';
+import { encodePairs } from './method.js';
 import type { OperationInfo } from './telemetry.js';
 
 interface Header {
@@ -19,27 +18,21 @@ interface Messages {
   readonly entries?: readonly Messages[];
 }
 
-/** Is `ask` for a request with messages, which get the headers of the hook `inject`. */
-export function askTraced<Q extends Messages, A>(
+/** Calls `send` with the headers of the hook `inject`, or without them if there are none or they do not fit. */
+export async function sendTraced<A>(
   client: Client,
-  op: Operation<Q, A>,
-  route: string,
-  make: () => Q,
-  signal: AbortSignal | undefined,
+  info: OperationInfo,
+  send: (added?: readonly Header[]) => Promise<A>,
 ): Promise<A> {
-  if (client.hooks?.inject === undefined) return ask(client, op, route, make, signal);
-  return client.operation(op, route, async (info) => {
-    const request = make();
-    const injected = callHook(() => headersFor(client, info)) ?? [];
-    if (injected.length === 0) return client.exchange(op, request, signal);
-    try {
-      return await client.exchange(op, withHeaders(request, injected), signal);
-    } catch (error) {
-      // Nothing was sent: the headers do not fit, or the broker has none. Tracing must not make a send fail.
-      if (codeOf(error) !== 'config.invalid' && codeOf(error) !== 'conn.unsupported') throw error;
-      return client.exchange(op, request, signal);
-    }
-  });
+  const injected = callHook(() => headersFor(client, info)) ?? [];
+  if (injected.length === 0) return send();
+  try {
+    return await send(injected);
+  } catch (error) {
+    // Nothing was sent: the headers do not fit, or the broker has none. Tracing must not make a send fail.
+    if (codeOf(error) !== 'config.invalid' && codeOf(error) !== 'conn.unsupported') throw error;
+    return send();
+  }
 }
 
 function headersFor({ hooks }: Client, operation: OperationInfo): Header[] {
@@ -50,7 +43,7 @@ function headersFor({ hooks }: Client, operation: OperationInfo): Header[] {
 }
 
 /** Adds headers to every message of a request, unless the message has its own of that name. */
-function withHeaders<Q extends Messages>(request: Q, injected: readonly Header[]): Q {
+export function withHeaders<Q extends Messages>(request: Q, injected: readonly Header[]): Q {
   const { entries, headers: own = [] } = request;
   if (entries !== undefined) return { ...request, entries: entries.map((entry) => withHeaders(entry, injected)) };
   const added = injected.filter(({ key }) => !own.some((header) => header.key === key));

@@ -92,6 +92,7 @@ try {
   values('default', 'ServeOptions.', (await load('rpc')).serveDefaults);
   values('default', 'ReceiveOptions.', (await load('queue/message')).receiveDefaults);
   values('default', 'ConsumeOptions.', (await load('queue/consumer')).consumeDefaults);
+  values('default', 'OutboxOptions.', (await load('queue/outbox')).outboxDefaults);
   values('default', 'ObserveOptions.', (await load('observer')).observeDefaults);
   const { refusals, conditions } = await load('gen/errors');
   for (const [key, { code, type, retry, outcome }] of Object.entries({ ...refusals, ...conditions })) {

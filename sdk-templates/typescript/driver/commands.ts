@@ -15,9 +15,11 @@ import { notice } from '@fitzwire/client/notice';
 import { rpc } from '@fitzwire/client/rpc';
 import { callNamed } from '@fitzwire/client/testing';
 import { bodyOf, given, hex } from './arguments.js';
+import { attachmentCommands, sourceOf as chunksOf, Sink } from './attachment.js';
 import { commitCommands } from './commit.js';
 import { type Call, type Commands, describe, Failure, type Result } from './driver.js';
 import { kvCommands } from './kv.js';
+import { outboxCommands } from './outbox.js';
 import { queueCommands } from './queue.js';
 import { callOf, handlerOf, serve } from './rpc.js';
 import { scheduleCommands } from './schedule.js';
@@ -118,7 +120,10 @@ export const commands: Commands = {
   'notice.flush': async (call) => ({ refusals: await notice(call.handle('client')).flush(call) }),
   'notice.subscribe': (call) => subscribeToNotices(call, (...all) => notice(call.handle('client')).subscribe(...all)),
 
-  'rpc.call': async (call) => ({ bytes: hex(await rpc(call.handle('client')).call(...callOf(call))) }),
+  'rpc.call': async (call) => {
+    const sink = call.args.download ? new Sink() : undefined;
+    return { bytes: hex(await rpc(call.handle('client')).call(...callOf(call, sink))), downloaded: sink?.hex };
+  },
   'rpc.stream': (call) => {
     const frames = rpc(call.handle('client')).stream(...callOf(call));
     const stream = new Ahead(
@@ -131,6 +136,7 @@ export const commands: Commands = {
   },
   'rpc.serve': serve,
   'rpc.send': (call) => handlerOf(call).request.send(bodyOf(call.args)),
+  'rpc.upload': (call) => handlerOf(call).request.upload(chunksOf(call)),
   'rpc.finish': (call) => handlerOf(call).finish(call.args),
   'rpc.drain': (call) => call.handle('worker').drain(call),
   'rpc.close': (call) => call.handle('worker').close(),
@@ -141,6 +147,8 @@ export const commands: Commands = {
   ...queueCommands,
   ...streamCommands,
   ...scheduleCommands,
+  ...attachmentCommands,
+  ...outboxCommands,
 
   'obs.open': openObserver,
   'obs.ready': (call) => call.handle('observer').ready(call),
@@ -215,6 +223,8 @@ async function connectClient(call: Call): Promise<Result> {
     queueBytes: args.queueBytes,
     maxFrame: args.maxFrame,
     statusEvents: args.statusEvents,
+    bodyMax: args.bodyMax,
+    transfers: args.transfers,
   });
   const options: NodeConnectOptions = {
     ...limits,

@@ -1,5 +1,6 @@
 import { Commit } from '@fitzwire/client/commit';
 import { type Arguments, argumentsOf, big, bodyOf, given, unhex } from './arguments.js';
+import { attachmentOf } from './attachment.js';
 import { type Commands, Failure } from './driver.js';
 import { messageOf } from './queue.js';
 import { entryOf } from './stream.js';
@@ -8,7 +9,11 @@ export const commitCommands: Commands = {
   'commit.apply': async (call) => {
     const { parts = [], lease, fence, message } = call.args;
     const commit = new Commit();
-    for (const part of parts) add(commit, argumentsOf(part));
+    for (const part of parts.map(argumentsOf)) {
+      const attachment = attachmentOf(part);
+      add(commit, part);
+      if (attachment !== undefined) commit.attach(attachment);
+    }
     if (lease !== undefined) commit.fence(call.handle('lease', lease));
     if (fence !== undefined) {
       const { route = '', fencingToken = 0, lifetime = '' } = argumentsOf(fence);

@@ -7,11 +7,12 @@ import {
   SubscriptionLostError,
 } from '@fitzwire/client';
 import type { KvTransaction } from '@fitzwire/client/kv';
-import type { QueueConsumer, QueueMessage } from '@fitzwire/client/queue';
+import type { Outbox, QueueConsumer, QueueMessage } from '@fitzwire/client/queue';
 import type { RpcWorker } from '@fitzwire/client/rpc';
 import type { StreamReader, StreamWriter } from '@fitzwire/client/stream';
 import { specVersion } from '@fitzwire/client/testing';
 import { type Arguments, argumentsOf } from './arguments.js';
+import type { Source } from './attachment.js';
 import { commands } from './commands.js';
 import type { Handler } from './rpc.js';
 import type { Ahead, Listing } from './streams.js';
@@ -39,6 +40,8 @@ export interface Handles {
   deliveries: Map<string, (how: Arguments) => void>;
   writer: StreamWriter;
   reader: StreamReader;
+  source: Source;
+  outbox: Outbox;
 }
 
 /** A line of the runner. */

@@ -1,5 +1,6 @@
 import { type KvChange, type KvPair, type KvTransaction, kv } from '@fitzwire/client/kv';
 import { big, bodyOf, hex, unhex } from './arguments.js';
+import { attached, attachmentOf } from './attachment.js';
 import type { Call, Commands, Result } from './driver.js';
 import { gather, readAtOnce, subscribeToNotices } from './streams.js';
 
@@ -13,8 +14,11 @@ export const kvCommands: Commands = {
   'kv.get_entry': async (call) => {
     const { client, route, key, options } = terms(call);
     const entry = await client().getEntry(route, key, options);
-    return entry && { bytes: hex(entry.value), version: entry.version, expires_at_ms: entry.expiresAt?.getTime() };
+    if (entry === undefined) return undefined;
+    const { value, version, expiresAt, attachment } = entry;
+    return { bytes: hex(value), version, expires_at_ms: expiresAt?.getTime(), ...attached(attachment) };
   },
+  'kv.attachment': async (call) => attached(await call.handle('tx').attachment(unhex(call.args.key), call)),
   'kv.set': async (call) => {
     const { client, route, key, value, options } = terms(call);
     const { ttlMs, ifVersion } = call.args;
@@ -26,6 +30,7 @@ export const kvCommands: Commands = {
   },
   'kv.put': (call) => {
     const { client, tx, route, key, value, options } = terms(call);
+    if (tx !== undefined && options.attachment) return tx.putAttachment(key, value, options.attachment, options);
     return tx?.put(key, value, options) ?? client().put(route, key, value, options);
   },
   'kv.insert': (call) => {
@@ -60,7 +65,7 @@ function terms(call: Call) {
     route,
     key: unhex(key),
     value: bodyOf(call.args),
-    options: { buffered, signal: call.signal },
+    options: { buffered, attachment: attachmentOf(call.args), signal: call.signal },
   };
 }
 
@@ -75,8 +80,8 @@ function run(call: Call): Promise<void> {
   return call.args.readOnly ? client().view(route, body, options) : client().update(route, body, options);
 }
 
-function pair({ key, value }: KvPair): Result {
-  return { key: hex(key), bytes: hex(value) };
+function pair({ key, value, attachment }: KvPair): Result {
+  return { key: hex(key), bytes: hex(value), ...attached(attachment) };
 }
 
 function change(item: KvChange): Result {

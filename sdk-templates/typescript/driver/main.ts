@@ -31,7 +31,7 @@ const driver = new Driver(
       'wall',
     ],
     ...['token', 'tokens', 'tls'],
-    ...['kv', 'queue', 'stream', 'schedule'],
+    ...['kv', 'queue', 'stream', 'schedule', 'transfer', 'levels'],
   ],
 );
 const lines = createInterface({ input: process.stdin });

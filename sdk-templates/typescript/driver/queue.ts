@@ -1,17 +1,18 @@
 import { type QueueHandler, type QueueMessage, queue } from '@fitzwire/client/queue';
 import { type Arguments, bodyOf, hex } from './arguments.js';
+import { attached, attachmentOf } from './attachment.js';
 import { type Call, type Commands, Failure, type Result } from './driver.js';
 import { subscribeToNotices } from './streams.js';
 
 export const queueCommands: Commands = {
   'queue.send': async (call) => {
     const { route = '', delayMs } = call.args;
-    const options = { delayMs, signal: call.signal };
+    const options = { delayMs, attachment: attachmentOf(call.args), signal: call.signal };
     return { message: await queue(call.handle('client')).send(route, bodyOf(call.args), options) };
   },
   'queue.receive': async (call) => {
-    const { selector = '', count, waitMs, reservationMs } = call.args;
-    const options = { count, waitMs, reservationMs, signal: call.signal };
+    const { selector = '', count, waitMs, reservationMs, attachments } = call.args;
+    const options = { count, waitMs, reservationMs, attachments, signal: call.signal };
     const messages = await queue(call.handle('client')).receive(selector, options);
     return { items: messages.map((message) => keep(call, message)) };
   },
@@ -38,7 +39,7 @@ function keep({ driver }: Call, message: QueueMessage): Result {
   driver.messages.set(String(message.id), message);
   const { id, route, body, attempt, sentAt, headers, lastError } = message;
   const history = { attempt, sent_at_ms: BigInt(sentAt.getTime()), headers, last_error: lastError };
-  return { message: id, route, bytes: hex(body), ...history };
+  return { message: id, route, bytes: hex(body), ...history, ...attached(message.attachment) };
 }
 
 export function messageOf({ driver, args }: Call): QueueMessage {
@@ -49,7 +50,7 @@ export function messageOf({ driver, args }: Call): QueueMessage {
 
 /** Starts a consumer whose handlers do what the runner asks for. */
 async function consume(call: Call): Promise<void> {
-  const { selector = '', concurrency, reservationMs, prefetch, timeoutMs, stuck } = call.args;
+  const { selector = '', concurrency, reservationMs, prefetch, timeoutMs, attachments, stuck } = call.args;
   const deliveries = new Map<string, (how: Arguments) => void>();
   const handle: QueueHandler = (message, signal) =>
     new Promise<void>((resolve, reject) => {
@@ -69,6 +70,6 @@ async function consume(call: Call): Promise<void> {
       signal.addEventListener('abort', cancelled);
       call.emit('queue.message', keep(call, message));
     });
-  const options = { concurrency, reservationMs, prefetch, timeoutMs, signal: call.signal };
+  const options = { concurrency, reservationMs, prefetch, timeoutMs, attachments, signal: call.signal };
   call.keep({ consumer: await queue(call.handle('client')).consume(selector, handle, options), deliveries });
 }

@@ -1,5 +1,6 @@
 import { type RpcClient, type RpcHandler, type RpcRequest, rpc } from '@fitzwire/client/rpc';
 import { type Arguments, bodyOf, hex } from './arguments.js';
+import { attached, type Sink, sourceOf } from './attachment.js';
 import { type Call, Failure } from './driver.js';
 
 /** A handler that does what the runner asks for. */
@@ -8,8 +9,10 @@ export interface Handler {
   readonly finish: (args: Arguments) => void;
 }
 
-export function callOf({ args, signal }: Call): Parameters<RpcClient['call']> {
-  return [args.route ?? '', bodyOf(args), { timeoutMs: args.timeoutMs, signal }];
+export function callOf(call: Call, sink?: Sink): Parameters<RpcClient['call']> {
+  const { args, signal } = call;
+  const upload = args.source === undefined ? undefined : sourceOf(call);
+  return [args.route ?? '', bodyOf(args), { timeoutMs: args.timeoutMs, signal, upload, download: sink?.stream }];
 }
 
 export function handlerOf(call: Call): Handler {
@@ -23,8 +26,8 @@ export async function serve(call: Call): Promise<void> {
   let count = 0;
   const handle: RpcHandler = async (request, signal) => {
     const id = ++count;
-    const { route, body, budgetMs } = request;
-    call.emit('rpc.request', { request: id, route, bytes: hex(body), budget_ms: budgetMs });
+    const { route, body, budgetMs, attachment } = request;
+    call.emit('rpc.request', { request: id, route, bytes: hex(body), budget_ms: budgetMs, ...attached(attachment) });
     const args = await new Promise<Arguments>((finish) => {
       handlers.set(id, { request, finish });
       signal.addEventListener('abort', () => finish({}));
@@ -35,7 +38,8 @@ export async function serve(call: Call): Promise<void> {
     if (args.fail !== undefined) throw new Error(args.fail);
     return bodyOf(args);
   };
-  const { selector = '', concurrency } = call.args;
-  const worker = await rpc(call.handle('client')).serve(selector, handle, { concurrency, signal: call.signal });
+  const { selector = '', concurrency, attachments } = call.args;
+  const options = { concurrency, attachments, signal: call.signal };
+  const worker = await rpc(call.handle('client')).serve(selector, handle, options);
   call.keep({ worker, handlers });
 }

@@ -1,5 +1,6 @@
 import { type StreamEntry, type StreamRecord, stream } from '@fitzwire/client/stream';
 import { type Arguments, argumentsOf, big, bodyOf, hex, unhex } from './arguments.js';
+import { attached, attachmentOf } from './attachment.js';
 import type { Commands, Result } from './driver.js';
 import { readAtOnce } from './streams.js';
 
@@ -9,7 +10,8 @@ export const streamCommands: Commands = {
     const records = entries.map(argumentsOf).map(entryOf);
     const writer = call.driver.handles.get(call.handleName)?.writer;
     if (writer !== undefined) return { offset: await writer.append(records, call), next: writer.offset };
-    return { offset: await stream(call.handle('client')).append(route, records, { buffered, signal: call.signal }) };
+    const options = { buffered, attachment: attachmentOf(call.args), signal: call.signal };
+    return { offset: await stream(call.handle('client')).append(route, records, options) };
   },
   'stream.writer': (call) => {
     const { route = '', offset = 0, buffered } = call.args;
@@ -58,5 +60,6 @@ function record(item: StreamRecord): Result {
     created_at_ms: item.createdAt.getTime(),
     bytes: hex(item.body),
     metadata: hex(item.metadata),
+    ...attached(item.attachment),
   };
 }

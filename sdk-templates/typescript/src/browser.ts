@@ -2,12 +2,14 @@ import { Client, type Platform } from './client.js';
 import { platformClock } from './clock.js';
 import { invalid } from './failures.js';
 import type { ConnectOptions } from './options.js';
+import { crc32 } from './transfer/crc.js';
 import { openWebSocket, type Socket } from './websocket.js';
 
 export * from './exports.js';
 
 /**
  * Opens a client, which stays connected until it is closed. The url is `ws://host:port/path` or, with TLS, `wss://`.
+ * For a cluster, give several urls with commas between them.
  *
  * One attempt is made, so that a mistake shows at once; `waitForBroker` makes more. Afterwards the client connects again
  * without end. Rejects with `config.invalid` for a bad url or option, `auth.rejected` when the broker refuses the token, and
@@ -18,9 +20,12 @@ export async function connect(url: string, options: ConnectOptions = {}): Promis
 }
 
 const platform = {
-  dial: async (address, receiver, options) => {
-    if (!address.webSocket) throw invalid('address: a browser connects to ws:// and wss:// only');
-    return openWebSocket(new WebSocket(address.url) as unknown as Socket, receiver, options);
+  dial: async (address, receiver, options) =>
+    openWebSocket(new WebSocket(address.url) as unknown as Socket, receiver, options),
+  crc32,
+  check: ({ webSocket, pin }) => {
+    if (!webSocket) throw invalid('address: a browser connects to ws:// and wss:// only');
+    if (pin !== undefined) throw invalid('address: a browser cannot check a pinned key');
   },
   clock: platformClock(() => performance.now()),
   host: 'browser',

@@ -1,5 +1,6 @@
-import { type Address, parseAddress } from './address.js';
-import { atMost, type Clock, Deferred, onAbort, orAbort, sleep, underBoth } from './clock.js';
+import { endpointOf, parseAddresses, type Target } from './address.js';
+import type { Attachment, AttachmentSource } from './attachment.js';
+import { atMost, type Clock, Deferred, nextTurn, onAbort, orAbort, sleep, underBoth } from './clock.js';
 import type { Commit } from './commit.js';
 import { FitzError } from './error.js';
 import { codeOf, failure, hide, invalid, isUnsent, named } from './failures.js';
@@ -13,13 +14,20 @@ import {
   tokenBackoff,
 } from './gen/defaults.js';
 import type { ConnState, OperationName } from './gen/names.js';
-import type { Goaway } from './gen/session.js';
+import { Capability, type Goaway } from './gen/session.js';
 import { listen, type Stream } from './iteration.js';
 import { LeaseClient } from './lease.js';
+import { type Level, Writes } from './levels.js';
 import type { Backoff, Named, Operation } from './operation.js';
 import { type ConnectOptions, checkOwner, checkToken, type Limits, limitsOf } from './options.js';
+import { Places } from './places.js';
+import { type Place, race } from './race.js';
 import { encode, type Follow, Session } from './session.js';
 import type { FitzEvent, Hooks, OperationInfo } from './telemetry.js';
+import type { Crc32 } from './transfer/crc.js';
+import type { Link } from './transfer/link.js';
+import { download } from './transfer/read.js';
+import { upload } from './transfer/write.js';
 import type { Dial } from './transport.js';
 import type { Window } from './window.js';
 
@@ -42,7 +50,7 @@ export interface ConnStatus {
   readonly missed?: number;
 }
 
-/** What a client is at work on at one moment. The last three count since it was made. */
+/** What a client is at work on at one moment. The counts from `sessions` on are sums since it was made. */
 export interface ClientStats {
   /** Requests that are sent and whose last reply has not arrived, those that were given up included. */
   readonly pending: number;
@@ -61,12 +69,23 @@ export interface ClientStats {
   readonly unknownRecords: number;
   /** Replies of requests that were given up (W-58). */
   readonly lateReplies: number;
+  /** Messages that outboxes have given up although they may be in their queues. */
+  readonly outboxUnknown: number;
+  /** Messages that were still unsent when their outboxes ended. */
+  readonly outboxUnsent: number;
+  /** Messages that full outboxes have discarded. */
+  readonly outboxDropped: number;
 }
 
 /** What a client takes from the platform that it runs on. */
 export interface Platform {
   readonly dial: Dial;
+  /** Throws for an address that `dial` cannot reach. */
+  readonly check: (target: Target) => void;
+  /** Returns the IP addresses of a name, or undefined if `dial` is to take the host as it is. */
+  readonly lookup?: (host: string) => Promise<string[]> | undefined;
   readonly clock: Clock;
+  readonly crc32: Crc32;
   /** Part of the owner id that a client has when it is given none (L-10). */
   readonly host: string;
   /** Address from the environment. */
@@ -99,36 +118,19 @@ export interface Serving {
   close(): Promise<void>;
 }
 
-/** Limits how many do something at a time. */
-class Places {
-  #free: number;
-  readonly #line: Set<Deferred<void>> = new Set();
-
-  constructor(count: number) {
-    this.#free = count;
-  }
-
-  /** Waits for a place. */
-  async enter(signal: AbortSignal): Promise<void> {
-    if (this.#free > 0) {
-      this.#free--;
-      return;
-    }
-    const turn = new Deferred<void>();
-    this.#line.add(turn);
-    const stop = onAbort(signal, () => {
-      if (this.#line.delete(turn)) turn.reject(signal.reason);
-    });
-    await turn.promise.finally(stop);
-  }
-
-  leave(): void {
-    const [next] = this.#line;
-    if (next === undefined) this.#free++;
-    else this.#line.delete(next);
-    next?.resolve();
-  }
+/** An outbox that holds messages. */
+export interface Outgoing {
+  /** Takes no more messages, and waits until it is empty. */
+  drain(reason: FitzError): Promise<void>;
+  /** Gives up its messages. */
+  close(reason: FitzError): void;
 }
+
+/**
+ * How long a session with a new broker lifetime must last to reset the backoff. A broker that crashes sooner is not
+ * hammered (W-27).
+ */
+const failoverSessionMs = 1000;
 
 /**
  * A connection to a broker that is opened again whenever it is lost, until it is closed.
@@ -145,6 +147,7 @@ export class Client implements AsyncDisposable {
   /** @internal */ readonly owner: string;
   /** @internal */ readonly hooks: Hooks | undefined;
   /** @internal */ readonly platform: Platform;
+  /** The addresses in errors and telemetry. @internal */ readonly server: string;
   /** @internal */ readonly counts: { unknownRecords: number; lateReplies: number } = {
     unknownRecords: 0,
     lateReplies: 0,
@@ -153,12 +156,21 @@ export class Client implements AsyncDisposable {
   /** @internal */ readonly observers: Set<{ close(): void }> = new Set();
   /** Until their last handler has ended. @internal */ readonly workers: Set<Serving> = new Set();
   /** Made by the first domain that needs it. @internal */ window: Window | undefined;
+  /** Made by the first transfer. @internal */ link: Link | undefined;
+  /** @internal */ readonly writes: Writes = new Writes();
+  /** @internal */ readonly outboxes: Set<Outgoing> = new Set();
+  /** @internal */ readonly outboxLosses: Record<'unknown' | 'unsent' | 'dropped', number> = {
+    unknown: 0,
+    unsent: 0,
+    dropped: 0,
+  };
+  /** Why outboxes take no more messages. @internal */ finishing: FitzError | undefined;
   /** By the type of their requests. @internal */ readonly senders: Map<number, Sender> = new Map();
   /** The operations of domains that are imports of their own, by name. @internal */
   readonly domains: Map<string, unknown> = new Map();
 
   readonly #options: ConnectOptions;
-  readonly #address: Address;
+  readonly #addresses: readonly Target[];
   readonly #random: () => number;
   readonly #life: AbortController = new AbortController();
   readonly #readers: Set<Stream<ConnStatus>> = new Set();
@@ -166,6 +178,7 @@ export class Client implements AsyncDisposable {
   #status: ConnStatus = { state: 'connecting', sessions: 0 };
   #current: Session | undefined; // for new calls
   #latest: Session | undefined; // also while it takes no new calls
+  #reached: Place | undefined; // of the latest session
   #closed: FitzError | undefined; // why no new call begins any more
   #closing: Promise<void> | undefined;
   #running: Promise<void> | undefined;
@@ -181,7 +194,8 @@ export class Client implements AsyncDisposable {
     this.platform = platform;
     this.#options = options;
     this.hooks = options.hooks;
-    this.#address = parseAddress(url || platform.url || defaultUrl);
+    this.#addresses = parseAddresses(url || platform.url || defaultUrl);
+    this.server = this.#addresses.map(endpointOf).join();
     this.clock = options.clock ?? platform.clock;
     this.limits = limitsOf(options);
     this.#random = options.random ?? Math.random;
@@ -222,6 +236,7 @@ export class Client implements AsyncDisposable {
 
   /** Keeps a session until the client is closed. */
   async #run(session: Session): Promise<void> {
+    let previous = session.lifetime;
     for (let failures = 0; !this.life.aborted; failures++) {
       const opened = this.clock.now();
       const reason = await this.#stay(session);
@@ -230,7 +245,9 @@ export class Client implements AsyncDisposable {
       this.#setStatus({ state: 'reconnecting', reason });
       await session.leave(reason);
       this.event({ name: 'fitz.connection_lost', error: reason });
-      if (this.clock.now() - opened >= reconnectBackoffResetMs) failures = 0;
+      const enoughMs = session.lifetime === previous ? reconnectBackoffResetMs : failoverSessionMs;
+      if (this.clock.now() - opened >= enoughMs) failures = 0;
+      previous = session.lifetime;
       try {
         session = await this.#redial(reason, failures);
       } catch {
@@ -277,6 +294,10 @@ export class Client implements AsyncDisposable {
 
   /** Makes a session the current one. */
   #open(session: Session): void {
+    if (session.lifetime !== this.#latest?.lifetime) {
+      this.writes.lifetimeChanged();
+      this.link?.lifetimeChanged(session.lifetime);
+    }
     this.#current = this.#latest = session;
     const sessions = this.#status.sessions + 1;
     this.#setStatus({ state: 'ready', sessions, brokerLifetime: session.lifetime });
@@ -321,8 +342,13 @@ export class Client implements AsyncDisposable {
     return ms * (1 + jitter * (2 * this.#random() - 1));
   }
 
+  /** Opens the session that carries transfers. @internal */
+  dialSecond(): Promise<Session> {
+    return this.#dial(true);
+  }
+
   /** Opens a session, within the connect timeout. */
-  async #dial(): Promise<Session> {
+  async #dial(second = false): Promise<Session> {
     const life = this.life;
     const attempt = new AbortController();
     const stopTimer = this.clock.setTimer(this.limits.connectTimeoutMs, () =>
@@ -330,11 +356,11 @@ export class Client implements AsyncDisposable {
     );
     const stopSignal = onAbort(life, () => attempt.abort(life.reason));
     try {
-      const session = await this.#attempt(attempt.signal);
-      this.#refused(undefined);
+      const session = await this.#attempt(attempt.signal, second);
+      if (!second) this.#refused(undefined);
       return session;
     } catch (error) {
-      this.#refused(error);
+      if (!second) this.#refused(error);
       if (life.aborted) throw life.reason;
       switch (codeOf(error)) {
         case 'config.invalid':
@@ -357,13 +383,34 @@ export class Client implements AsyncDisposable {
     this.#again = refused && !this.#again && error.retry === 'backoff';
   }
 
-  async #attempt(signal: AbortSignal): Promise<Session> {
-    if (!this.#again) this.#token = await this.#askToken(signal);
-    const session = new Session(this, this.#token);
-    const dial = this.#options.dial ?? this.platform.dial;
-    const transport = await dial(this.#address, session, { maxFrame: this.limits.maxFrame, signal });
+  async #attempt(signal: AbortSignal, second: boolean): Promise<Session> {
+    const addresses = second ? this.#nearestFirst : this.#addresses;
+    if (this.#options.dial === undefined) addresses.forEach(this.platform.check);
+    else if (addresses.some(({ pin }) => pin)) throw invalid('address: the option dial cannot check a pinned key');
+    if (second || !this.#again) this.#token = await this.#askToken(signal);
+    const enter = this.#enter.bind(this, second);
+    const course = { addresses, previous: second ? undefined : this.#reached, clock: this.clock, enter };
+    const [session, reached] = await race(course, signal);
+    if (!second) this.#reached = reached;
+    return session;
+  }
+
+  /** The target of the latest session, then the other addresses. A name stays, because it may have further targets. */
+  get #nearestFirst(): Target[] {
+    const reached = this.#reached as Place;
+    return [reached, ...this.#addresses.filter((_, member) => member !== reached.member || reached.ip !== undefined)];
+  }
+
+  /** Resolves the name of a target, or opens a session at it. */
+  async #enter(second: boolean, target: Target, signal: AbortSignal): Promise<string[] | Session> {
+    const { dial = this.platform.dial } = this.#options;
+    const ips = dial === this.platform.dial && target.ip === undefined && this.platform.lookup?.(target.host);
+    if (ips) return ips;
+    const session = new Session(this, this.#token, second);
+    onAbort(signal, () => session.end(signal.reason)); // at once, so that no loser ends during the winner's session
+    const transport = await dial(target, session, { maxFrame: this.limits.maxFrame, signal });
     try {
-      await session.greet(transport, signal);
+      await session.greet(transport);
       return session;
     } catch (error) {
       transport.close();
@@ -409,10 +456,50 @@ export class Client implements AsyncDisposable {
     return await checkCommit(commit).applyIn(this, signal);
   }
 
-  /** Host and port of the broker. @internal */
-  get server(): string {
-    const { host, port } = this.#address;
-    return `${host.includes(':') ? `[${host}]` : host}:${port}`;
+  /**
+   * Stores a payload of any size for a route of a queue, keyspace or stream, and returns it as an attachment. Send that
+   * within a minute (attachment_idle_ms), or the broker removes it. Memory use does not depend on the size.
+   *
+   * The transfer resumes after a lost connection. It rejects with `attachment.aborted` if the source fails, and with
+   * `attachment.not_found` if the broker restarts.
+   */
+  async upload(route: string, source: AttachmentSource, { signal }: CallOptions = {}): Promise<Attachment> {
+    if (this.#closed !== undefined) throw named('attachment.upload', route, this.#closed);
+    return await upload(this, route, source, signal);
+  }
+
+  /**
+   * Returns the content of an attachment. The transfer starts with the first read, is never far ahead of the reader, and
+   * resumes after a lost connection. The stream ends only after the whole payload: any failure is its error.
+   *
+   * Read it to the end or cancel it. The attachment of a call can be read once, and does not resume.
+   */
+  download(attachment: Attachment, { signal }: CallOptions = {}): ReadableStream<Uint8Array> {
+    return download(this, attachment, signal);
+  }
+
+  /**
+   * Waits until every write that has succeeded so far, including buffered ones, has reached a level. It rejects with
+   * `commit.level_unreachable` if this broker cannot reach the level. If the broker has restarted since writes that no
+   * sync has covered, it rejects once with `conn.lost` and the outcome `unknown`.
+   */
+  sync(level: Level, { signal }: CallOptions = {}): Promise<void> {
+    return this.writes.sync(this, level, signal);
+  }
+
+  /** Reports whether the broker of the latest session has a capability. @internal */
+  offers(capability: number): boolean {
+    return ((this.#latest?.hello.capabilities ?? 0) & capability) !== 0;
+  }
+
+  /** Throws unless the broker of the latest session has a capability. @internal */
+  require(capability: number): void {
+    this.#latest?.require(capability);
+  }
+
+  /** The largest transport message that the broker of the latest session takes. @internal */
+  get frameBytesMax(): number {
+    return this.#latest?.hello.lifecycle?.maxFrameBytes || Infinity;
   }
 
   /** Aborts when the client is closed. @internal */
@@ -575,20 +662,26 @@ export class Client implements AsyncDisposable {
       acquiring: this.lease.acquiring,
       sessions: this.#status.sessions,
       ...this.counts,
+      outboxUnknown: this.outboxLosses.unknown,
+      outboxUnsent: this.outboxLosses.unsent,
+      outboxDropped: this.outboxLosses.dropped,
     };
   }
 
-  /** Lets nothing new begin, and closes the observers and workers. */
+  /** Lets nothing new begin, and closes the outboxes, observers and workers. */
   #refuse(): Promise<unknown> {
     this.#closed ??= failure('conn.closed', 'the client was closed');
+    this.finishing = this.#closed;
+    for (const outbox of this.outboxes) outbox.close(this.#closed);
     this.#wake();
     return Promise.all([...this.observers, ...this.workers].map((open) => open.close()));
   }
 
   /**
-   * Closes the client in order: its workers and consumers are drained; then nothing new begins, which fails with
-   * `conn.closed`; requests, calls and transactions that are under way are waited for, but no acquire in line and no
-   * receive that waits, and then the leases are released. When the signal aborts, what still runs is given up.
+   * Closes the client in order: its workers and consumers are drained, and then its outboxes; then nothing new begins,
+   * which fails with `conn.closed`; requests, calls, transfers and transactions in flight are waited for, but no acquire
+   * in line and no receive that waits, and then the leases are released. When the signal aborts, what still runs is
+   * given up.
    */
   async drain({ signal }: CallOptions = {}): Promise<void> {
     if (this.#latest !== undefined) this.#latest.taking = false;
@@ -597,13 +690,27 @@ export class Client implements AsyncDisposable {
       const drained = Promise.all([...this.workers].map((worker) => worker.drain()));
       await underBoth(this.life, signal, (either) => orAbort(drained, either)).catch(() => {});
     }
+    const closed = failure('conn.closed', 'the client was closed');
+    this.finishing ??= closed;
+    if (this.outboxes.size > 0) {
+      await orAbort(Promise.all([...this.outboxes].map((outbox) => outbox.drain(closed))), signal).catch(() => {});
+    }
     void this.#refuse();
     this.#setStatus({ state: 'draining' });
     const session = this.live;
     if (session !== undefined) {
       await orAbort(Promise.race([session.quiet(), session.ended.promise]), signal).catch(() => {});
     }
+    if (this.offers(Capability.transfer)) await orAbort(this.#transfersEnded(), signal).catch(() => {});
     await orAbort(this.close(), signal);
+  }
+
+  /** Waits until no transfer runs. A reply or a transfer may lead to another one, which starts in the same turn. */
+  async #transfersEnded(): Promise<void> {
+    do {
+      await this.link?.idle;
+      await new Promise<void>(nextTurn);
+    } while (this.link?.idle !== undefined);
   }
 
   /**
@@ -626,7 +733,7 @@ export class Client implements AsyncDisposable {
       await Promise.all([this.#release(session, most), this.#until(session, most, confirmed)]);
     }
     this.#life.abort(closed);
-    await session?.leave(closed);
+    await Promise.all([session?.leave(closed), this.link?.close()]);
     await this.#running;
     this.#setStatus({ state: 'closed', reason: closed });
   }

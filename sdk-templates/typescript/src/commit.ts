@@ -5,10 +5,12 @@
  * @module
  */
 
+import { type Attachment, checkAttachment } from './attachment.js';
 import type { Client } from './client.js';
-import { applyCommit, type Draft } from './commit/apply.js';
+import { applyCommit, type Draft, type Part } from './commit/apply.js';
 import { early } from './durable/transaction.js';
-import type { CommitFence, CommitPart, CommitPartComplete } from './gen/commit.js';
+import { invalid } from './failures.js';
+import type { CommitFence, CommitPartComplete } from './gen/commit.js';
 import { encodeQueueEntry, type QueueEntry } from './gen/queue_methods.js';
 import type { Lease } from './handle.js';
 import { ttlOf } from './kv/ttl.js';
@@ -43,7 +45,8 @@ export interface CommitAppendOptions {
 
 /**
  * Collects the parts of a commit, which `client.commit` or a queue message's `commit` then applies. It holds at most
- * 256 parts (commit_parts_max) in one request of 65,535 bytes, and each key once.
+ * 256 parts (commit_parts_max) in one request of 65,535 bytes, and each key once. Values and bodies above 32 KiB do
+ * not count for that size.
  *
  * Building sends nothing and never throws: an invalid part fails the commit with `config.invalid`. Keys, values and
  * bodies are copied at once, a string as UTF-8. A commit can be applied more than once.
@@ -110,6 +113,18 @@ export class Commit {
     return this.#add(route, () => ({ kind: 'send', route, ...encodeQueueEntry(entry) }));
   }
 
+  /** Gives a payload from `client.upload` to the part that was added last: a put, insert, append or send. */
+  attach(attachment: Attachment): this {
+    const last = this.#drafts.pop();
+    return this.#add(last?.route ?? '', () => {
+      const part = last?.part();
+      if (part === undefined || part.kind === 'remove' || part.kind === 'check' || part.attachment !== undefined) {
+        throw invalid('attach must follow a put, insert, append or send that has no attachment');
+      }
+      return { ...part, attachment: checkAttachment(attachment) };
+    });
+  }
+
   /** Lets the commit succeed only while a lease is held. Otherwise it fails with `commit.fenced`. */
   fence(lease: Lease): this {
     this.#fence = () => ({
@@ -130,7 +145,7 @@ export class Commit {
     return this;
   }
 
-  #add(route: string, make: () => CommitPart): this {
+  #add(route: string, make: () => Part): this {
     this.#drafts.push({ route, part: early(make) });
     return this;
   }

@@ -84,6 +84,11 @@ export function refused(
   return new Type({ ...known, number, text, fromBroker });
 }
 
+/** Makes an error with one of the broker's codes, for what the client has found by itself. */
+export function ownRefusal(code: ErrorCode, message: string, cause?: unknown): FitzError {
+  return changed(refused(0, '', { code: numberOf(code), message }, false), { cause });
+}
+
 /** The number of a code that the broker refuses with. */
 export function numberOf(code: ErrorCode): number {
   return Number(Object.entries(refusals).find(([, meaning]) => meaning.code === code)?.[0]);

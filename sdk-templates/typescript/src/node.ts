@@ -1,16 +1,19 @@
 import { setMaxListeners } from 'node:events';
 import { hostname, uptime } from 'node:os';
+import * as zlib from 'node:zlib';
 import { Client, type Platform } from './client.js';
 import { onListening, platformClock } from './clock.js';
 import { invalid } from './failures.js';
 import { tokenBytesMax } from './gen/bounds.js';
 import { tokenFileEnv, urlEnv } from './gen/defaults.js';
 import { readTextFile } from './node/file.js';
-import { nodeDial, type TlsOptions } from './node/transport.js';
+import { checkSocket, nodeLookup, type TlsOptions } from './node/socket.js';
+import { nodeDial } from './node/transport.js';
 import type { ConnectOptions } from './options.js';
+import { crc32 } from './transfer/crc.js';
 
 export * from './exports.js';
-export type { TlsOptions } from './node/transport.js';
+export type { TlsOptions } from './node/socket.js';
 
 // Calls share signals, so that more than the ten listeners of which Node warns are usual.
 onListening((signal) => setMaxListeners(0, signal));
@@ -27,8 +30,12 @@ export interface NodeConnectOptions extends ConnectOptions {
 
 /**
  * Opens a client, which stays connected until it is closed. The url is `fitz://host:port` or `tcp://host:port` for TCP,
- * `ws://host:port/path` for WebSocket, and with TLS `fitzs://`, `tls://` or `wss://`; a port that is left out is that of the
- * default listener. The default is the environment variable FITZ_URL, else a broker on this machine.
+ * `ws://host:port/path` for WebSocket, with TLS `fitzs://`, `tls://` or `wss://`, and `unix:///path` for a Unix socket. A
+ * port that is left out is that of the default listener. The default is the environment variable FITZ_URL, else a broker
+ * on this machine.
+ *
+ * For a cluster, give a name that resolves to all nodes, or several urls with commas between them: the client tries every
+ * address. `fitzs://sha256:HEX@host:port` trusts the broker whose public key has that hash, in place of a CA.
  *
  * One attempt is made, so that a mistake shows at once; `waitForBroker` makes more. Afterwards the client connects again
  * without end. Rejects with `config.invalid` for a bad url, option or file, `auth.rejected` when the broker refuses the
@@ -41,7 +48,10 @@ export async function connect(url?: string, options: NodeConnectOptions = {}): P
   const token = rest.token ?? (file === undefined ? undefined : () => readToken(file));
   const platform: Platform = {
     dial: nodeDial(tls),
+    check: checkSocket,
+    lookup: nodeLookup(tls),
     clock,
+    crc32: zlib.crc32 ?? crc32, // Node 21 and early versions of 22 lack it
     host: `${hostname()}-${process.pid}`,
     url: process.env[urlEnv],
   };

@@ -5,7 +5,9 @@
  */
 
 import type { CallOptions, Client } from './client.js';
-import { encodeRecord } from './codec.js';
+import { encodeRecord, textBytes } from './codec.js';
+import { invalid, textOf } from './failures.js';
+import { noticeBodyMax } from './gen/bounds.js';
 import type { OperationName } from './gen/names.js';
 import { noticeFeed, noticeLost, noticeNotify, noticePublish } from './gen/notice.js';
 import { NoticeMethods } from './gen/notice_methods.js';
@@ -34,6 +36,16 @@ const source: Source<NoticeEvent> = {
   },
 };
 
+/** Encodes a PUBLISH. The error of a body that is too large says what to use instead. */
+function encodeNotice(route: string, body: Uint8Array): Uint8Array {
+  try {
+    return encode(noticePublish, { route, body });
+  } catch (error) {
+    if (body.length <= noticeBodyMax - textBytes(route)) throw error;
+    throw invalid(`${textOf((error as Error).cause)}: store the payload in KV and publish its key`);
+  }
+}
+
 /** Returns the operations on notices of a client, the same ones in every call. */
 export function notice(client: Client): NoticeClient {
   if (!client.domains.has(domain)) client.domains.set(domain, new NoticeClient(client));
@@ -59,7 +71,7 @@ class NoticeClient extends NoticeMethods {
    */
   publish(route: string, body: Uint8Array | string, options: CallOptions = {}): Promise<void> {
     return this.#client.operation(noticePublish, route, () => {
-      const value = encode(noticePublish, { route, body: bytesOf(body) });
+      const value = encodeNotice(route, bytesOf(body));
       return this.#publisher.publish(encodeRecord(noticePublish.type, value), options.signal);
     });
   }

@@ -8,7 +8,7 @@ import {
   sdkStatusEvents,
   tokenBytesMax,
 } from './gen/bounds.js';
-import { connectTimeoutMs, inFlight, maxFrame, queue, requestTimeoutMs } from './gen/defaults.js';
+import { bodyMax, connectTimeoutMs, inFlight, maxFrame, queue, requestTimeoutMs, transfers } from './gen/defaults.js';
 import type { Hooks } from './telemetry.js';
 import type { Dial } from './transport.js';
 
@@ -46,6 +46,10 @@ export interface ConnectOptions {
   readonly maxFrame?: number;
   /** Changes of a status that are kept for each reader. */
   readonly statusEvents?: number;
+  /** The largest body or value, in bytes, that the client sends or receives. The default is 16 MiB. */
+  readonly bodyMax?: number;
+  /** How many uploads, how many downloads and how many calls with a payload run at a time. The default is 16. */
+  readonly transfers?: number;
 
   /** Opens connections in place of the platform, for example to a broker in memory. */
   readonly dial?: Dial;
@@ -65,7 +69,9 @@ export type Limits = Readonly<
     | 'queue'
     | 'queueBytes'
     | 'maxFrame'
-    | 'statusEvents',
+    | 'statusEvents'
+    | 'bodyMax'
+    | 'transfers',
     number
   >
 >;
@@ -79,6 +85,8 @@ const limits: Limits = {
   queueBytes: sdkQueueBytesMax,
   maxFrame,
   statusEvents: sdkStatusEvents,
+  bodyMax,
+  transfers,
 };
 
 /** Fills in the defaults. */

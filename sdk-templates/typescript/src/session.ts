@@ -6,6 +6,7 @@ import { changed, codeOf, failure, hide, invalid, named, refused, violation } fr
 import {
   heartbeatMs,
   recordsPerFrameMax,
+  recordValueMax,
   rpcResponseBodyMax,
   sdkCancelledMax,
   sdkPeerTimeoutMs,
@@ -46,7 +47,13 @@ import { windowOf } from './window.js';
 const wanted: readonly number[] = [Capability.correlation, Capability.lifecycle, Capability.liveInventory];
 
 /** The capabilities that only some calls need. */
-const optional = Capability.scheduleJobs | Capability.slowHandlers | Capability.oneRequest | Capability.commits;
+const optional =
+  Capability.scheduleJobs |
+  Capability.slowHandlers |
+  Capability.oneRequest |
+  Capability.commits |
+  Capability.transfer |
+  Capability.levels;
 
 /** How many heartbeats may pass without an answer. */
 const silence = sdkPeerTimeoutMs / heartbeatMs;
@@ -61,7 +68,7 @@ export interface Follow {
   readonly parked?: boolean;
   /** It keeps or frees a reservation, and so goes with the requests that do that for leases (W-57). */
   readonly keeps?: boolean;
-  /** How long the broker may hold the last reply back, besides the request timeout. */
+  /** How long the broker may hold the last reply back, besides the request timeout. It may be infinite. */
   readonly waitMs?: number;
   /**
    * How long a write may wait for its route. After PARKED its reply may take that much longer, and it does not count as
@@ -135,6 +142,8 @@ export class Session implements Receiver {
   taking = true;
 
   readonly #token: string;
+  readonly #second: boolean; // it carries the blocks of transfers
+  readonly #counts: Client['counts'];
   #transport: Transport | undefined;
   #greeted: Deferred<void> | undefined = new Deferred(); // until the hello has come
   #out: Uint8Array[] = [];
@@ -153,8 +162,10 @@ export class Session implements Receiver {
   #goaway = 0; // the code of it
   readonly #disconnected: Deferred<void> = new Deferred();
 
-  constructor(client: Client, token: string) {
+  constructor(client: Client, token: string, second: boolean) {
     this.client = client;
+    this.#second = second;
+    this.#counts = second ? { ...client.counts } : client.counts;
     this.#token = token;
     this.#answered = client.clock.now();
     this.#greeted?.promise.catch(() => {}); // greet may come later than the end
@@ -168,10 +179,10 @@ export class Session implements Receiver {
   /**
    * Sends the first message, which holds CONNECT and directly behind it CLIENT_HELLO, and waits for the answer (W-31).
    */
-  async greet(transport: Transport, signal: AbortSignal): Promise<void> {
+  async greet(transport: Transport): Promise<void> {
     this.#transport = transport;
     const greeted = this.#greeted as Deferred<void>;
-    const stop = onAbort(signal, () => this.end(signal.reason));
+    if (this.over !== undefined) throw this.over;
     const capabilities = wanted.reduce((all, one) => all | one) | optional;
     transport.send([
       concat([
@@ -184,11 +195,7 @@ export class Session implements Receiver {
         }),
       ]),
     ]);
-    try {
-      await greeted.promise;
-    } finally {
-      stop();
-    }
+    await greeted.promise;
   }
 
   // Requests.
@@ -206,7 +213,8 @@ export class Session implements Receiver {
       });
       const madeAt = clock.now();
       const timeOut = (): void => this.#giveUp(call, failure('request.timeout', 'no reply in time'));
-      let stopTimer = clock.setTimer((request.waitMs ?? 0) + limits.requestTimeoutMs, timeOut);
+      const timeoutMs = (request.waitMs ?? 0) + limits.requestTimeoutMs;
+      let stopTimer = timeoutMs === Infinity ? () => {} : clock.setTimer(timeoutMs, timeOut);
       call.extend = (ms) => {
         stopTimer();
         stopTimer = clock.setTimer(Math.max(madeAt + ms - clock.now(), 0), timeOut);
@@ -304,7 +312,9 @@ export class Session implements Receiver {
     }
     call.late = true;
     this.#givenUp++;
-    this.#vacate(call);
+    // Beyond one window of abandoned requests the slot stays taken, or their replies could pile up without limit.
+    if (call.lane === this.#lane && this.#givenUp > this.client.limits.inFlight) this.settle();
+    else this.#vacate(call);
     call.settle(reason);
     if (call.request.queued !== undefined || call.request.writerWaitMs !== undefined) {
       this.#write(record(cancel, { correlationId: BigInt(call.label) }));
@@ -335,7 +345,7 @@ export class Session implements Receiver {
   #parked(label: number): void {
     const call = this.#pending.get(label);
     const waitMs = call?.request.writerWaitMs;
-    if (call?.lane === undefined || waitMs === undefined) return;
+    if (call?.lane === undefined || call.late || waitMs === undefined) return;
     const { lane } = call;
     call.lane = undefined;
     call.parked = true;
@@ -347,7 +357,7 @@ export class Session implements Receiver {
   #replied(label: number, type: number, value: Uint8Array): void {
     const call = this.#pending.get(label);
     if (call === undefined) {
-      this.client.counts.lateReplies++; // W-58
+      this.#counts.lateReplies++; // W-58
       return;
     }
     const { request } = call;
@@ -363,7 +373,7 @@ export class Session implements Receiver {
     this.#pending.delete(label);
     if (call.late) {
       this.#givenUp--;
-      this.client.counts.lateReplies++;
+      this.#counts.lateReplies++;
     }
     request.arrived?.(value, call.late);
     if (!call.late) call.settle(undefined, value);
@@ -384,7 +394,7 @@ export class Session implements Receiver {
   settle(): void {
     if (this.#quiet === undefined || this.calls?.busy || this.transactions > 0 || this.#held.size > 0) return;
     for (const call of this.#pending.values())
-      if (call.parked || (call.lane !== undefined && call.request.type !== leaseRenew.type)) return;
+      if (call.parked || (call.lane !== undefined && !call.late && call.request.type !== leaseRenew.type)) return;
     this.#quiet.resolve();
     this.#quiet = undefined;
   }
@@ -395,7 +405,7 @@ export class Session implements Receiver {
    */
   async exchange<Q, A>(op: Operation<Q, A>, request: Q, signal?: AbortSignal, more: Follow = {}): Promise<A> {
     try {
-      if (op.needs !== undefined) this.#require(op.needs(request));
+      if (op.needs !== undefined) this.require(op.needs(request));
       const value = await this.call({ type: op.type, value: encode(op, request), ...more }, signal);
       const refusal = decodeRefusal(value);
       if (refusal !== undefined) throw refused(op.type, op.domain, refusal);
@@ -411,7 +421,8 @@ export class Session implements Receiver {
     }
   }
 
-  #require(capabilities: number): void {
+  /** Throws unless the broker has these capabilities. */
+  require(capabilities: number): void {
     const lacking = capabilities & ~this.hello.capabilities;
     const missing = lacking === 0 ? undefined : Object.entries(Capability).find(([, bit]) => (lacking & bit) !== 0);
     if (missing === undefined) return;
@@ -467,7 +478,7 @@ export class Session implements Receiver {
   #handle(label: number, type: number, value: Uint8Array): void {
     const kind = recordClass(type);
     if (kind === undefined) {
-      this.client.counts.unknownRecords++; // W-05
+      this.#counts.unknownRecords++; // W-05
       return;
     }
     if (label !== 0) return this.#replied(label, type, value);
@@ -506,6 +517,7 @@ export class Session implements Receiver {
   checkBacklog(what: string): void {
     let most = Math.max(this.client.limits.queueBytes, 2 * sdkPublishWindowBytes);
     for (const { concurrency } of this.client.workers) most += concurrency * rpcResponseBodyMax;
+    if (this.#second) most += this.#pending.size * recordValueMax;
     if ((this.#transport?.unsent ?? 0) > most) throw violation(`${what} whose answers are not read`);
   }
 
@@ -586,7 +598,7 @@ export class Session implements Receiver {
     this.#givenUp = 0;
     const unknown = reason instanceof FitzError ? changed(reason, { outcome: 'unknown' }) : reason;
     this.calls?.end(unknown);
-    for (const worker of this.client.workers) worker.sessionChanged?.();
+    if (!this.#second) for (const worker of this.client.workers) worker.sessionChanged?.();
     this.settle();
     for (const call of pending) if (!call.late) call.settle(unknown);
     for (const call of line) {

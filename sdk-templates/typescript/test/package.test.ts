@@ -112,16 +112,18 @@ test('the package, installed into an empty folder, does what its README and its 
   assert(outputs.includes('packing tea\n'));
   assert(outputs.includes('part 0 has changed\n'));
   assert(outputs.includes('mailing in en at attempt 1\n'));
+  assert(outputs.includes('encoding frames\n'));
+  assert(outputs.includes('100 accepted, 0 abandoned\n'));
   assert(outputs.some((output) => output.includes('the worker handles a job')));
   assert.match(outputs[0] ?? '', /^holding lease:\/\/acme\/renderers\/1 as .+\nlease:\/\/acme\/renderers\/1 /);
   for (const [i, { runs }] of readme.entries()) {
     if (!runs) await t.test('the block about a secured broker runs', (t) => secured(t, `readme-${i}.js`));
   }
 
-  await t.test('the browser bundle imports nothing of Node and has at most 26.5 KiB compressed', (t) => {
+  await t.test('the browser bundle imports nothing of Node and has at most 31.5 KiB compressed', (t) => {
     const bytes = gzipSync(bundle('@fitzwire/client')).length;
     t.diagnostic(`${bytes} bytes with gzip`);
-    assert(bytes <= 26.5 * 1024);
+    assert(bytes <= 31.5 * 1024);
   });
 
   await t.test('only a bundle that imports notices has their code', () => {

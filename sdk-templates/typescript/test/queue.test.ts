@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { after, test } from 'node:test';
 import { type Client, connect, type FitzEvent, type Hooks, type OperationInfo } from '@fitzwire/client';
+import { Commit } from '@fitzwire/client/commit';
 import { type QueueHandler, queue } from '@fitzwire/client/queue';
 import { Deferred } from '../src/clock.js';
 import { queueBodyMax, queueHeadersMax } from '../src/gen/bounds.js';
@@ -91,13 +92,18 @@ test('the trace context of a send reaches its handler, unless the caller has its
   await jobs.send(route, new Uint8Array(queueBodyMax - route.length));
   const full = Object.fromEntries(Array.from({ length: queueHeadersMax }, (_, i) => [`h${i}`, '']));
   await jobs.send(route, '', { headers: full });
+  const commit = new Commit().put('kv://traces/a/b', 'key', '').send(route, { body: '' });
+  await client.commit(commit.send(route, { body: '', headers: { traceparent: 'own' } }));
+  await client.commit(new Commit().send(route, { body: '', headers: full }));
+  await client.commit(new Commit().send(route, { body: new Uint8Array(queueBodyMax - route.length - 2) }));
   const seen: unknown[] = [];
   const consumer = await jobs.consume(route, async () => {
     await Promise.resolve();
-    if (seen.push(context.getStore()) === 5) void consumer.drain();
+    if (seen.push(context.getStore()) === 9) void consumer.drain();
   });
   await consumer.wait();
-  assert.deepEqual(seen, ['queue.send', 'queue.send_many', 'own', undefined, undefined]);
+  assert.deepEqual(seen.slice(0, 5), ['queue.send', 'queue.send_many', 'own', undefined, undefined]);
+  assert.deepEqual(seen.slice(5), ['commit', 'own', undefined, undefined]);
 });
 
 test('a handler gets its signal however it is declared, and the signal aborts when the handler has ended', async () => {

@@ -52,7 +52,9 @@ export function writeOnce<Q extends { readonly wait: number }, A, T>(
   resultOf: (reply: A) => T,
 ): Promise<T> {
   const bytes = (): number => encode(op, request).length;
-  return retrying(client, busy, signal, bytes, async (session) =>
-    resultOf(await session.exchange(op, request, signal, { writerWaitMs: request.wait })),
-  );
+  return retrying(client, busy, signal, bytes, async (session) => {
+    const result = resultOf(await session.exchange(op, request, signal, { writerWaitMs: request.wait }));
+    client.writes.count++;
+    return result;
+  });
 }

@@ -567,6 +567,57 @@ export const writersWaitingPerSessionMax = 2048;
 /** Bytes of the parked writes of one domain, each counted with 256 more, per family. */
 export const writersWaitingBytesMax = 134217728;
 
+/** Bytes, per block. */
+export const attachmentBlockBytes = 61440;
+
+/** Payloads, per message. */
+export const attachmentListMax = 2048;
+
+/** Bytes, per item with an attachment. */
+export const attachmentListBytes = 96;
+
+/** Bytes, per file. */
+export const attachmentBytesMax = 68719476736;
+
+/** Bytes, per large body. */
+export const attachmentBodyBytesMax = 1073741824;
+
+/** Bytes of files, per family. */
+export const attachmentFamilyBytesMax = 274877906944;
+
+/** Files and pipes, per family. */
+export const attachmentsPerFamilyMax = 100000;
+
+/** Unanswered blocks, per transfer. */
+export const attachmentWindowMax = 64;
+
+/** Bytes, of which each pipe reserves a window, per broker. */
+export const attachmentPipeBytesMax = 268435456;
+
+/** Open files, per broker. */
+export const attachmentOpenMax = 256;
+
+/** Ms without a block, per pipe, or file that no message names. */
+export const attachmentIdleMs = 60000;
+
+/** Transfers, per SDK client. */
+export const sdkAttachmentsMax = 16;
+
+/** Bytes, per body or value, SDK. */
+export const sdkBodyMax = 16777216;
+
+/** Bytes of large bodies that were fetched ahead, per SDK consumer, reader or worker. */
+export const sdkBodyHeldBytesMax = 67108864;
+
+/** Ms without a transfer, per SDK client. */
+export const sdkTransferIdleMs = 30000;
+
+/** Messages that are not stored, per outbox. */
+export const sdkOutboxMessagesMax = 1024;
+
+/** Bytes of those messages, per outbox. */
+export const sdkOutboxBytesMax = 8388608;
+
 /** Parts, per 800. */
 export const commitPartsMax = 256;
 
@@ -770,3 +821,78 @@ export const scheduleCatchUpMax = 1000;
 
 /** Bytes of definitions, per jobs that are written at once. */
 export const scheduleJobsBytesMax = 1048576;
+
+/** Nodes, per cluster. */
+export const clusterNodesMax = 5;
+
+/** Bytes of write batches, per log entry. */
+export const clusterEntryBytes = 1048576;
+
+/** Bytes, per one write batch in the log. */
+export const clusterBatchBytesMax = 1073741824;
+
+/** Bytes of payloads, or one entry, per append message between nodes. */
+export const clusterAppendBytesMax = 4194304;
+
+/** Bytes, per Raft message or hello between nodes. */
+export const clusterMessageBytesMax = 65536;
+
+/** Bytes of payloads received and not written, per node. */
+export const clusterUnwrittenBytesMax = 67108864;
+
+/** Queued messages, per link to one node. */
+export const clusterQueueMessagesMax = 1024;
+
+/** Bytes of applied entries, at most half of storage_reserve_bytes, per node. */
+export const clusterLogBytesMax = 1073741824;
+
+/** Applied entries, per node. */
+export const clusterLogEntriesMax = 1000000;
+
+/** Snapshots being sent, per node. */
+export const clusterSnapshotsMax = 1;
+
+/** Connections before their hello, per cluster listener. */
+export const clusterHandshakesMax = 256;
+
+/** Node names known at once, per node. */
+export const clusterPeersMax = 16;
+
+/** Ms without a leader's heartbeat, randomly up to twice that, per node. */
+export const clusterElectionMs = 500;
+
+/** Ms, per leader. */
+export const clusterConfirmMs = 100;
+
+/** Ms from the start of a confirmed round, per leader. */
+export const clusterLeaderLeaseMs = 500;
+
+/** Ms from the election, per leader. */
+export const clusterTakeoverMs = 510;
+
+/** Ms, per write to the leader's disk. */
+export const clusterDiskWriteMs = 2000;
+
+/** Ms, per link between nodes. */
+export const clusterLinkSilenceMs = 2000;
+
+/** Ms, per client connection to a node without a leader. */
+export const clusterHoldMs = 5000;
+
+/** Fencing tokens, per reservation in the log. */
+export const clusterTokenBlock = 65536;
+
+/** Rows, per principals file. */
+export const principalsMax = 10000;
+
+/** Bytes, per principals file. */
+export const principalsFileBytesMax = 4194304;
+
+/** Queues with series of their own, per scrape of the metrics. */
+export const queueMetricsSeriesMax = 1000;
+
+/** Items, per page of an admin listing. */
+export const adminPageItemsMax = 1000;
+
+/** Samples, per history of the admin interface. */
+export const adminHistorySamplesMax = 300;

@@ -20,11 +20,11 @@ export async function callNamed(client: Client, name: string, v: Values, signal:
     return showLeaseInfo(await client.lease.query(v['route'] as string, { signal }));
   }
   if (name === 'queue.send') {
-    const r = await queue(client).send(v['route'] as string, new TextEncoder().encode(String(v['body'])), { ...('delay' in v ? { delayMs: Number(v['delay']) } : {}), ...('headers' in v ? { headers: v['headers'] as Readonly<Record<string, string>> } : {}), ...('max_attempts' in v ? { maxAttempts: Number(v['max_attempts']) } : {}), ...('expires_after' in v ? { expiresAfterMs: Number(v['expires_after']) } : {}), ...('key' in v ? { key: v['key'] as string } : {}), ...('sequence' in v ? { sequence: BigInt(String(v['sequence'])) } : {}), signal });
+    const r = await queue(client).send(v['route'] as string, new TextEncoder().encode(String(v['body'])), { ...('delay' in v ? { delayMs: Number(v['delay']) } : {}), ...('headers' in v ? { headers: v['headers'] as Readonly<Record<string, string>> } : {}), ...('max_attempts' in v ? { maxAttempts: Number(v['max_attempts']) } : {}), ...('expires_after' in v ? { expiresAfterMs: Number(v['expires_after']) } : {}), ...('key' in v ? { key: v['key'] as string } : {}), ...('sequence' in v ? { sequence: BigInt(String(v['sequence'])) } : {}), ...('buffered' in v ? { buffered: v['buffered'] === 'true' } : {}), signal });
     return String(r);
   }
   if (name === 'queue.send_many') {
-    return showQueueReceipt(await queue(client).sendMany(v['route'] as string, (v['entries'] as unknown[]).map((one) => parseQueueEntry(one as Values)), { ...('key' in v ? { key: v['key'] as string } : {}), ...('sequence' in v ? { sequence: BigInt(String(v['sequence'])) } : {}), signal }));
+    return showQueueReceipt(await queue(client).sendMany(v['route'] as string, (v['entries'] as unknown[]).map((one) => parseQueueEntry(one as Values)), { ...('key' in v ? { key: v['key'] as string } : {}), ...('sequence' in v ? { sequence: BigInt(String(v['sequence'])) } : {}), ...('buffered' in v ? { buffered: v['buffered'] === 'true' } : {}), signal }));
   }
   if (name === 'queue.peek') {
     const all: unknown[] = [];

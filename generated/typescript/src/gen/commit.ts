@@ -3,6 +3,7 @@
 import { type Reader, type Writer, codec, cutText } from '../codec.js';
 import type { Operation } from '../operation.js';
 import {
+  attachmentListMax,
   commitPartsMax,
   errorMessageMax,
   queueHeaderNameBytesMax,
@@ -14,6 +15,17 @@ import {
   streamDiscriminatorBytesMax,
 } from './bounds.js';
 import { Capability } from './session.js';
+
+/** How far a change has come. */
+export const CommitLevel = {
+  /** The broker has applied it and can still lose it in a crash. */
+  accepted: 0,
+  /** It is flushed to disk. */
+  stored: 1,
+  /** A majority of a cluster has flushed it. */
+  replicated: 2,
+} as const;
+export type CommitLevel = (typeof CommitLevel)[keyof typeof CommitLevel];
 
 /** A grant of a lease. */
 export interface CommitFence {
@@ -55,6 +67,33 @@ export function readCommitHeader(r: Reader): CommitHeader {
   const key = r.text(queueHeaderNameBytesMax);
   const value = r.text(queueHeadersBytesMax);
   return { key, value };
+}
+
+/** A payload that travels in blocks and belongs to an item of this message. */
+export interface CommitFile {
+  /** The item, from 0. */
+  readonly index: number;
+  /** It is the item's body, whose own field is then empty. Otherwise it is the item's attachment. */
+  readonly isBody: boolean;
+  /** The ID from CREATE. */
+  readonly id: string;
+  /** Its length, or 0 for an attachment in a pipe; in bytes. */
+  readonly size: bigint;
+}
+
+export function writeCommitFile(w: Writer, v: CommitFile): void {
+  w.field('index', '').u32(v.index);
+  w.bool(v.isBody);
+  w.uuid(v.id);
+  w.field('size', '').u64(v.size);
+}
+
+export function readCommitFile(r: Reader): CommitFile {
+  const index = r.u32();
+  const isBody = r.bool();
+  const id = r.uuid();
+  const size = r.u64();
+  return { index, isBody, id, size };
 }
 
 /** Set the value of a key. The result is its version. */
@@ -406,6 +445,8 @@ export interface CommitApplyRequest {
    * as that.
    */
   readonly wait: number;
+  /** The large bodies and attachments of the parts; at most attachment_list_max items. */
+  readonly files?: readonly CommitFile[] | undefined;
 }
 
 function writeCommitApplyRequest(w: Writer, v: CommitApplyRequest): void {
@@ -416,13 +457,21 @@ function writeCommitApplyRequest(w: Writer, v: CommitApplyRequest): void {
     writeCommitFence(w, v.fence);
   }
   w.field('wait', 'writer_wait_ms_max').u32(v.wait);
+  if (v.files !== undefined) {
+    if (w.flag(v.files)) {
+      w.field('files', 'attachment_list_max');
+      w.u32(v.files.length);
+      w.list(v.files, attachmentListMax, recordValueMax, writeCommitFile);
+    }
+  }
 }
 
 function readCommitApplyRequest(r: Reader): CommitApplyRequest {
   const parts = r.list(r.u32(), 10, commitPartsMax, recordValueMax, readCommitPart);
   const fence = r.bool() ? readCommitFence(r) : undefined;
   const wait = r.u32();
-  return { parts, fence, wait };
+  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readCommitFile) : undefined;
+  return { parts, fence, wait, files };
 }
 
 /**
@@ -446,9 +495,43 @@ function readCommitApplyReply(r: Reader): CommitApplyReply {
 }
 
 /**
+ * Reply when every change that this session was answered for has reached a level.
+ * Rules: X-10.
+ */
+export interface CommitSyncRequest {
+  /** The level. */
+  readonly level: CommitLevel;
+}
+
+function writeCommitSyncRequest(w: Writer, v: CommitSyncRequest): void {
+  w.field('level', '').u8(w.known(v.level, CommitLevel));
+}
+
+function readCommitSyncRequest(r: Reader): CommitSyncRequest {
+  const level = r.known(r.u8(), CommitLevel);
+  return { level };
+}
+
+/**
+ * Reply when every change that this session was answered for has reached a level.
+ * Rules: X-10.
+ */
+export interface CommitSyncReply {
+}
+
+function writeCommitSyncReply(w: Writer): void {
+  w.u8(0);
+}
+
+function readCommitSyncReply(r: Reader): CommitSyncReply {
+  r.constant(r.u8(), 0);
+  return {};
+}
+
+/**
  * Apply all parts or none, and reply after the fsync. Each part needs the permission of its own request.
  * The broker may reject it with commit.bad_request, commit.busy, commit.backend_error, commit.fenced,
- * commit.unauthorized, request.cancelled.
+ * commit.unauthorized, request.cancelled, attachment.bad_request, attachment.not_found.
  * Rules: X-01, X-02, X-03, X-04, X-05, X-06.
  */
 export const commitApply: Operation<CommitApplyRequest, CommitApplyReply> = {
@@ -461,4 +544,21 @@ export const commitApply: Operation<CommitApplyRequest, CommitApplyReply> = {
   needs: () => Capability.commits,
   request: /* @__PURE__ */ codec(writeCommitApplyRequest, readCommitApplyRequest),
   reply: /* @__PURE__ */ codec(writeCommitApplyReply, readCommitApplyReply),
+};
+
+/**
+ * Reply when every change that this session was answered for has reached a level.
+ * The broker may reject it with commit.bad_request, commit.busy, commit.backend_error, commit.level_unreachable.
+ * Rules: X-10.
+ */
+export const commitSync: Operation<CommitSyncRequest, CommitSyncReply> = {
+  name: 'commit.sync',
+  domain: 'commit',
+  type: 801,
+  readOnly: false,
+  subject: () => '',
+  check: () => {},
+  needs: () => Capability.levels,
+  request: /* @__PURE__ */ codec(writeCommitSyncRequest, readCommitSyncRequest),
+  reply: /* @__PURE__ */ codec(writeCommitSyncReply, readCommitSyncReply),
 };

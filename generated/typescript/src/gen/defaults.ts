@@ -3,7 +3,7 @@
 import type { Backoff } from '../operation.js';
 
 export const specVersion = '0.1.0';
-export const specFingerprint = 0x79ad2313c83584bfn;
+export const specFingerprint = 0x865efb4a2e40bceen;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';
@@ -23,6 +23,10 @@ export const maxFrame = 1048576; // sdk_frame_recv_max
 export const inFlight = 256; // sdk_in_flight_max
 export const queue = 1024; // sdk_queue_max
 export const subscriptionBuffer = 1024; // sdk_sub_buffer_max
+export const bodyMax = 16777216; // sdk_body_max
+export const transfers = 16; // sdk_attachments_max
+export const outboxMessages = 1024; // sdk_outbox_messages_max
+export const outboxBytes = 8388608; // sdk_outbox_bytes_max
 export const acquireWaitMs = 30000; // lease_wait_secs_max
 export const acquireTtlMs = 30000;
 export const killAfterMs = 2000;

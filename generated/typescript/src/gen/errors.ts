@@ -93,6 +93,7 @@ export type RefusalCode =
   | 'commit.busy'
   | 'commit.backend_error'
   | 'commit.fenced'
+  | 'commit.level_unreachable'
   | 'commit.unauthorized'
   | 'request.cancelled'
   | 'storage.corrupt'
@@ -104,7 +105,17 @@ export type RefusalCode =
   | 'token.expired'
   | 'token.not_yet_valid'
   | 'token.key_unknown'
-  | 'token.family_unknown';
+  | 'token.family_unknown'
+  | 'attachment.bad_request'
+  | 'attachment.busy'
+  | 'attachment.not_found'
+  | 'attachment.corrupt'
+  | 'attachment.too_large'
+  | 'attachment.full'
+  | 'attachment.aborted'
+  | 'attachment.backend_error'
+  | 'attachment.unauthorized'
+  | 'attachment.unsupported';
 
 /** Code of what the SDK finds by itself. */
 export type ConditionCode =
@@ -157,6 +168,8 @@ export type ErrorClass =
   | 'RpcError'
   | 'ScheduleError'
   | 'CommitError'
+  | 'AttachmentError'
+  | 'LevelUnreachable'
   | 'KvVersionConflict'
   | 'StorageCorrupt'
   | 'SelectorInvalid'
@@ -276,6 +289,16 @@ export class ScheduleError extends ServerError {
 /** An error of a commit as a whole. */
 export class CommitError extends ServerError {
   static override readonly class: ErrorClass = 'CommitError';
+}
+
+/** A transfer of an attachment or a large body failed. */
+export class AttachmentError extends ServerError {
+  static override readonly class: ErrorClass = 'AttachmentError';
+}
+
+/** The broker cannot reach the acknowledgement level. */
+export class LevelUnreachableError extends CommitError {
+  static override readonly class: ErrorClass = 'LevelUnreachable';
 }
 
 /** A key does not have the expected version. */
@@ -452,6 +475,7 @@ export const refusals: Readonly<Record<number, Meaning>> = {
   8002: { code: 'commit.busy', type: BrokerUnavailableError, retry: 'backoff', outcome: 'rejected' },
   8003: { code: 'commit.backend_error', type: CommitError, retry: 'never', outcome: 'unknown' },
   8004: { code: 'commit.fenced', type: LeaseFencedError, retry: 'never', outcome: 'rejected' },
+  8005: { code: 'commit.level_unreachable', type: LevelUnreachableError, retry: 'never', outcome: 'rejected' },
   8009: { code: 'commit.unauthorized', type: UnauthorizedError, retry: 'never', outcome: 'rejected' },
   9001: { code: 'request.cancelled', type: RequestCancelledError, retry: 'never', outcome: 'rejected' },
   9002: { code: 'storage.corrupt', type: StorageCorruptError, retry: 'never', outcome: 'rejected' },
@@ -464,6 +488,16 @@ export const refusals: Readonly<Record<number, Meaning>> = {
   9205: { code: 'token.not_yet_valid', type: AuthError, retry: 'backoff', outcome: 'rejected' },
   9206: { code: 'token.key_unknown', type: AuthError, retry: 'backoff', outcome: 'rejected' },
   9207: { code: 'token.family_unknown', type: AuthError, retry: 'reauth', outcome: 'rejected' },
+  10001: { code: 'attachment.bad_request', type: AttachmentError, retry: 'never', outcome: 'rejected' },
+  10002: { code: 'attachment.busy', type: BrokerUnavailableError, retry: 'backoff', outcome: 'rejected' },
+  10003: { code: 'attachment.not_found', type: AttachmentError, retry: 'never', outcome: 'rejected' },
+  10004: { code: 'attachment.corrupt', type: AttachmentError, retry: 'never', outcome: 'rejected' },
+  10005: { code: 'attachment.too_large', type: AttachmentError, retry: 'never', outcome: 'rejected' },
+  10006: { code: 'attachment.full', type: AttachmentError, retry: 'backoff', outcome: 'rejected' },
+  10007: { code: 'attachment.aborted', type: AttachmentError, retry: 'never', outcome: 'rejected' },
+  10008: { code: 'attachment.backend_error', type: AttachmentError, retry: 'never', outcome: 'rejected' },
+  10009: { code: 'attachment.unauthorized', type: UnauthorizedError, retry: 'never', outcome: 'rejected' },
+  10010: { code: 'attachment.unsupported', type: AttachmentError, retry: 'never', outcome: 'rejected' },
 };
 
 /** What the SDK finds by itself. */
@@ -494,4 +528,5 @@ export const domainErrors: Readonly<Record<string, typeof FitzError>> = {
   rpc: RpcError,
   schedule: ScheduleError,
   commit: CommitError,
+  attachment: AttachmentError,
 };

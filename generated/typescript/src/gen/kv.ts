@@ -4,6 +4,7 @@ import { type Reader, type Writer, codec, textBytes } from '../codec.js';
 import { type Feed, type Message, type Operation, message } from '../operation.js';
 import { parseRoute, parseSelector } from '../pattern.js';
 import {
+  attachmentListMax,
   kvKeyBytesMax,
   kvScanPageMax,
   kvTtlMsMax,
@@ -95,6 +96,33 @@ export function writeKvCommitExt(w: Writer, v: KvCommitExt): void {
 export function readKvCommitExt(r: Reader): KvCommitExt {
   const persistence = r.known(r.u8(), KvPersistence);
   return { persistence };
+}
+
+/** A payload that travels in blocks and belongs to an item of this message. */
+export interface KvFile {
+  /** The item, from 0. */
+  readonly index: number;
+  /** It is the item's body, whose own field is then empty. Otherwise it is the item's attachment. */
+  readonly isBody: boolean;
+  /** The ID from CREATE. */
+  readonly id: string;
+  /** Its length, or 0 for an attachment in a pipe; in bytes. */
+  readonly size: bigint;
+}
+
+export function writeKvFile(w: Writer, v: KvFile): void {
+  w.field('index', '').u32(v.index);
+  w.bool(v.isBody);
+  w.uuid(v.id);
+  w.field('size', '').u64(v.size);
+}
+
+export function readKvFile(r: Reader): KvFile {
+  const index = r.u32();
+  const isBody = r.bool();
+  const id = r.uuid();
+  const size = r.u64();
+  return { index, isBody, id, size };
 }
 
 /**
@@ -260,6 +288,8 @@ function readKvGetRequest(r: Reader): KvGetRequest {
 export interface KvGetReply {
   /** The value of a key that is present; at most record_value_max bytes. */
   readonly value?: Uint8Array | undefined;
+  /** The large value and the attachment; at most attachment_list_max items. */
+  readonly files?: readonly KvFile[] | undefined;
 }
 
 function writeKvGetReply(w: Writer, v: KvGetReply): void {
@@ -267,12 +297,20 @@ function writeKvGetReply(w: Writer, v: KvGetReply): void {
   if (w.flag(v.value)) {
     w.field('value', 'record_value_max').bytes(v.value, recordValueMax);
   }
+  if (v.files !== undefined) {
+    if (w.flag(v.files)) {
+      w.field('files', 'attachment_list_max');
+      w.u32(v.files.length);
+      w.list(v.files, attachmentListMax, recordValueMax, writeKvFile);
+    }
+  }
 }
 
 function readKvGetReply(r: Reader): KvGetReply {
   r.constant(r.u8(), 0);
   const value = r.bool() ? r.bytes(recordValueMax) : undefined;
-  return { value };
+  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readKvFile) : undefined;
+  return { value, files };
 }
 
 /**
@@ -288,6 +326,8 @@ export interface KvPutRequest {
   readonly key: Uint8Array;
   /** The value; at most kv_value_bytes_max bytes. */
   readonly value: Uint8Array;
+  /** The large value and the attachment; at most attachment_list_max items. */
+  readonly files?: readonly KvFile[] | undefined;
 }
 
 function writeKvPutRequest(w: Writer, v: KvPutRequest): void {
@@ -295,6 +335,13 @@ function writeKvPutRequest(w: Writer, v: KvPutRequest): void {
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('key', 'kv_key_bytes_max').bytes(v.key, kvKeyBytesMax);
   w.field('value', 'kv_value_bytes_max is 65515, shared with route and key').bytes(v.value, kvValueBytesMax - textBytes(v.route) - v.key.length);
+  if (v.files !== undefined) {
+    if (w.flag(v.files)) {
+      w.field('files', 'attachment_list_max');
+      w.u32(v.files.length);
+      w.list(v.files, attachmentListMax, recordValueMax, writeKvFile);
+    }
+  }
 }
 
 function readKvPutRequest(r: Reader): KvPutRequest {
@@ -302,7 +349,8 @@ function readKvPutRequest(r: Reader): KvPutRequest {
   const route = r.route(routeBytesMax);
   const key = r.bytes(kvKeyBytesMax);
   const value = r.bytes(kvValueBytesMax - textBytes(route) - key.length);
-  return { tx, route, key, value };
+  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readKvFile) : undefined;
+  return { tx, route, key, value, files };
 }
 
 /**
@@ -334,6 +382,8 @@ export interface KvInsertRequest {
   readonly key: Uint8Array;
   /** The value; at most kv_value_bytes_max bytes. */
   readonly value: Uint8Array;
+  /** The large value and the attachment; at most attachment_list_max items. */
+  readonly files?: readonly KvFile[] | undefined;
 }
 
 function writeKvInsertRequest(w: Writer, v: KvInsertRequest): void {
@@ -341,6 +391,13 @@ function writeKvInsertRequest(w: Writer, v: KvInsertRequest): void {
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('key', 'kv_key_bytes_max').bytes(v.key, kvKeyBytesMax);
   w.field('value', 'kv_value_bytes_max is 65515, shared with route and key').bytes(v.value, kvValueBytesMax - textBytes(v.route) - v.key.length);
+  if (v.files !== undefined) {
+    if (w.flag(v.files)) {
+      w.field('files', 'attachment_list_max');
+      w.u32(v.files.length);
+      w.list(v.files, attachmentListMax, recordValueMax, writeKvFile);
+    }
+  }
 }
 
 function readKvInsertRequest(r: Reader): KvInsertRequest {
@@ -348,7 +405,8 @@ function readKvInsertRequest(r: Reader): KvInsertRequest {
   const route = r.route(routeBytesMax);
   const key = r.bytes(kvKeyBytesMax);
   const value = r.bytes(kvValueBytesMax - textBytes(route) - key.length);
-  return { tx, route, key, value };
+  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readKvFile) : undefined;
+  return { tx, route, key, value, files };
 }
 
 /**
@@ -514,6 +572,8 @@ export interface KvScanReply {
   readonly pairs: readonly KvPair[];
   /** Whether a further key matches. */
   readonly hasMore: boolean;
+  /** The large values and attachments of the pairs; at most attachment_list_max items. */
+  readonly files?: readonly KvFile[] | undefined;
 }
 
 function writeKvScanReply(w: Writer, v: KvScanReply): void {
@@ -522,13 +582,21 @@ function writeKvScanReply(w: Writer, v: KvScanReply): void {
   w.u32(v.pairs.length);
   w.list(v.pairs, kvScanPageMax, replyValueMax, writeKvPair);
   w.bool(v.hasMore);
+  if (v.files !== undefined) {
+    if (w.flag(v.files)) {
+      w.field('files', 'attachment_list_max');
+      w.u32(v.files.length);
+      w.list(v.files, attachmentListMax, recordValueMax, writeKvFile);
+    }
+  }
 }
 
 function readKvScanReply(r: Reader): KvScanReply {
   r.constant(r.u8(), 0);
   const pairs = r.list(r.u32(), 8, kvScanPageMax, replyValueMax, readKvPair);
   const hasMore = r.bool();
-  return { pairs, hasMore };
+  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readKvFile) : undefined;
+  return { pairs, hasMore, files };
 }
 
 /**
@@ -634,6 +702,8 @@ export interface KvReadReply {
   readonly row?: KvRow | undefined;
   /** When the key expires, or 0 if it does not. */
   readonly expiresAt?: bigint | undefined;
+  /** The large value and the attachment; at most attachment_list_max items. */
+  readonly files?: readonly KvFile[] | undefined;
 }
 
 function writeKvReadReply(w: Writer, v: KvReadReply): void {
@@ -641,8 +711,17 @@ function writeKvReadReply(w: Writer, v: KvReadReply): void {
   if (w.flag(v.row)) {
     writeKvRow(w, v.row);
   }
-  if (v.expiresAt !== undefined) {
-    w.field('expires_at', '').u64(v.expiresAt);
+  if (v.expiresAt !== undefined || v.files !== undefined) {
+    if (w.announced(true, v.expiresAt)) {
+      w.field('expires_at', '').u64(v.expiresAt);
+    }
+  }
+  if (v.files !== undefined) {
+    if (w.flag(v.files)) {
+      w.field('files', 'attachment_list_max');
+      w.u32(v.files.length);
+      w.list(v.files, attachmentListMax, recordValueMax, writeKvFile);
+    }
   }
 }
 
@@ -650,7 +729,8 @@ function readKvReadReply(r: Reader): KvReadReply {
   r.constant(r.u8(), 0);
   const row = r.bool() ? readKvRow(r) : undefined;
   const expiresAt = r.more ? r.u64() : undefined;
-  return { row, expiresAt };
+  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readKvFile) : undefined;
+  return { row, expiresAt, files };
 }
 
 /**
@@ -674,6 +754,8 @@ export interface KvWriteRequest {
   readonly ttl?: bigint | undefined;
   /** The version that the key must have, or 0 if it must be absent. Not for an insert. */
   readonly ifVersion?: bigint | undefined;
+  /** The large value and the attachment; at most attachment_list_max items. */
+  readonly files?: readonly KvFile[] | undefined;
 }
 
 function writeKvWriteRequest(w: Writer, v: KvWriteRequest): void {
@@ -689,6 +771,13 @@ function writeKvWriteRequest(w: Writer, v: KvWriteRequest): void {
   if (w.flag(v.ifVersion)) {
     w.field('if_version', '').u64(v.ifVersion);
   }
+  if (v.files !== undefined) {
+    if (w.flag(v.files)) {
+      w.field('files', 'attachment_list_max');
+      w.u32(v.files.length);
+      w.list(v.files, attachmentListMax, recordValueMax, writeKvFile);
+    }
+  }
 }
 
 function readKvWriteRequest(r: Reader): KvWriteRequest {
@@ -700,7 +789,8 @@ function readKvWriteRequest(r: Reader): KvWriteRequest {
   const wait = r.u32();
   const ttl = r.bool() ? r.range(r.u64(), 1, kvTtlMsMax) : undefined;
   const ifVersion = r.bool() ? r.u64() : undefined;
-  return { route, key, value, verb, sync, wait, ttl, ifVersion };
+  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readKvFile) : undefined;
+  return { route, key, value, verb, sync, wait, ttl, ifVersion, files };
 }
 
 /**
@@ -842,7 +932,8 @@ export const kvRollback: Operation<KvRollbackRequest, KvRollbackReply> = {
 
 /**
  * Read the value of a key.
- * The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, storage.corrupt.
+ * The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, storage.corrupt,
+ * attachment.unsupported.
  * Rules: K-03, K-04, K-08.
  */
 export const kvGet: Operation<KvGetRequest, KvGetReply> = {
@@ -859,7 +950,7 @@ export const kvGet: Operation<KvGetRequest, KvGetReply> = {
 /**
  * Set the value of a key.
  * The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
- * kv.transaction_aborted.
+ * kv.transaction_aborted, attachment.bad_request, attachment.not_found.
  * Rules: K-07, K-16, K-24.
  */
 export const kvPut: Operation<KvPutRequest, KvPutReply> = {
@@ -876,7 +967,7 @@ export const kvPut: Operation<KvPutRequest, KvPutReply> = {
 /**
  * Set the value of a key that is absent.
  * The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
- * kv.transaction_aborted, kv.key_exists, storage.corrupt.
+ * kv.transaction_aborted, kv.key_exists, storage.corrupt, attachment.bad_request, attachment.not_found.
  * Rules: K-08, K-23.
  */
 export const kvInsert: Operation<KvInsertRequest, KvInsertReply> = {
@@ -926,7 +1017,8 @@ export const kvDeleteRange: Operation<KvDeleteRangeRequest, KvDeleteRangeReply> 
 
 /**
  * Read one page of keys.
- * The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, storage.corrupt.
+ * The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, storage.corrupt,
+ * attachment.unsupported.
  * Rules: K-10, K-11, K-12, K-13.
  */
 export const kvScan: Operation<KvScanRequest, KvScanReply> = {
@@ -974,7 +1066,7 @@ export const kvUnsubscribe: Operation<KvUnsubscribeRequest, KvUnsubscribeReply> 
 
 /**
  * Read one key without a transaction.
- * The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, storage.corrupt.
+ * The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, storage.corrupt, attachment.unsupported.
  * Rules: K-40, K-42, K-44.
  */
 export const kvRead: Operation<KvReadRequest, KvReadReply> = {
@@ -992,7 +1084,8 @@ export const kvRead: Operation<KvReadRequest, KvReadReply> = {
 /**
  * Put, insert or delete one key without a transaction.
  * The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict, kv.key_exists,
- * kv.version_conflict, kv.backend_error, request.cancelled, storage.corrupt.
+ * kv.version_conflict, kv.backend_error, request.cancelled, storage.corrupt, attachment.bad_request,
+ * attachment.not_found.
  * Rules: K-41, K-42, K-43, K-44, K-45.
  */
 export const kvWrite: Operation<KvWriteRequest, KvWriteReply> = {

@@ -4,6 +4,7 @@ import { type Reader, type Writer, codec, textBytes } from '../codec.js';
 import { type Feed, type Message, type Operation, message } from '../operation.js';
 import { parseRoute, parseSelector } from '../pattern.js';
 import {
+  attachmentListMax,
   queueBatchMax,
   queueBodyMax,
   queueDelaySecsMax,
@@ -325,6 +326,33 @@ export function readQueueMessageInfo(r: Reader): QueueMessageInfo {
   return { id, state, attempts, sentAt, readyAt, headers, lastError, size, body };
 }
 
+/** A payload that travels in blocks and belongs to an item of this message. */
+export interface QueueFile {
+  /** The item, from 0. */
+  readonly index: number;
+  /** It is the item's body, whose own field is then empty. Otherwise it is the item's attachment. */
+  readonly isBody: boolean;
+  /** The ID from CREATE. */
+  readonly id: string;
+  /** Its length, or 0 for an attachment in a pipe; in bytes. */
+  readonly size: bigint;
+}
+
+export function writeQueueFile(w: Writer, v: QueueFile): void {
+  w.field('index', '').u32(v.index);
+  w.bool(v.isBody);
+  w.uuid(v.id);
+  w.field('size', '').u64(v.size);
+}
+
+export function readQueueFile(r: Reader): QueueFile {
+  const index = r.u32();
+  const isBody = r.bool();
+  const id = r.uuid();
+  const size = r.u64();
+  return { index, isBody, id, size };
+}
+
 /**
  * Store one message.
  * Rules: Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42.
@@ -364,41 +392,60 @@ export interface QueueEnqueueRequest {
    * latest. A skipped number is rejected.
    */
   readonly sequence?: bigint | undefined;
+  /**
+   * Return when the broker has accepted the message, before it is stored. A crash of the broker can lose it until a
+   * sync succeeds.
+   */
+  readonly buffered?: boolean | undefined;
+  /** Its large body and its attachment; at most attachment_list_max items. */
+  readonly files?: readonly QueueFile[] | undefined;
 }
 
 function writeQueueEnqueueRequest(w: Writer, v: QueueEnqueueRequest): void {
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('body', 'queue_body_max is 65495, shared with route').bytes(v.body, queueBodyMax - textBytes(v.route));
-  if (v.delay !== undefined || v.headers !== undefined || v.maxAttempts !== undefined || v.expiresAfter !== undefined || v.key !== undefined || v.sequence !== undefined) {
+  if (v.delay !== undefined || v.headers !== undefined || v.maxAttempts !== undefined || v.expiresAfter !== undefined || v.key !== undefined || v.sequence !== undefined || v.buffered !== undefined || v.files !== undefined) {
     if (w.flag(v.delay)) {
       w.field('delay', 'queue_delay_secs_max').u64(w.range(v.delay, 0, queueDelaySecsMax));
     }
   }
-  if (v.headers !== undefined || v.maxAttempts !== undefined || v.expiresAfter !== undefined || v.key !== undefined || v.sequence !== undefined) {
+  if (v.headers !== undefined || v.maxAttempts !== undefined || v.expiresAfter !== undefined || v.key !== undefined || v.sequence !== undefined || v.buffered !== undefined || v.files !== undefined) {
     if (w.flag(v.headers)) {
       w.field('headers', 'queue_headers_max', 'queue_headers_bytes_max');
       w.u32(v.headers.length);
       w.list(v.headers, queueHeadersMax, queueHeadersBytesMax, writeQueueHeader);
     }
   }
-  if (v.maxAttempts !== undefined || v.expiresAfter !== undefined || v.key !== undefined || v.sequence !== undefined) {
+  if (v.maxAttempts !== undefined || v.expiresAfter !== undefined || v.key !== undefined || v.sequence !== undefined || v.buffered !== undefined || v.files !== undefined) {
     if (w.flag(v.maxAttempts)) {
       w.field('max_attempts', '').u32(w.range(v.maxAttempts, 1, Infinity));
     }
   }
-  if (v.expiresAfter !== undefined || v.key !== undefined || v.sequence !== undefined) {
+  if (v.expiresAfter !== undefined || v.key !== undefined || v.sequence !== undefined || v.buffered !== undefined || v.files !== undefined) {
     if (w.flag(v.expiresAfter)) {
       w.field('expires_after', 'queue_delay_secs_max').u64(w.range(v.expiresAfter, 1, queueDelaySecsMax));
     }
   }
-  if (v.key !== undefined || v.sequence !== undefined) {
+  if (v.key !== undefined || v.sequence !== undefined || v.buffered !== undefined || v.files !== undefined) {
     if (w.flag(v.key)) {
       w.field('key', 'queue_key_bytes_max').text(v.key, queueKeyBytesMax);
     }
   }
-  if (v.sequence !== undefined) {
+  if (v.sequence !== undefined || v.buffered !== undefined || v.files !== undefined) {
     if (w.flag(v.sequence)) {
       w.field('sequence', '').u64(v.sequence);
+    }
+  }
+  if (v.buffered !== undefined || v.files !== undefined) {
+    if (w.flag(v.buffered)) {
+      w.bool(v.buffered);
+    }
+  }
+  if (v.files !== undefined) {
+    if (w.flag(v.files)) {
+      w.field('files', 'attachment_list_max');
+      w.u32(v.files.length);
+      w.list(v.files, attachmentListMax, recordValueMax, writeQueueFile);
     }
   }
 }
@@ -412,7 +459,9 @@ function readQueueEnqueueRequest(r: Reader): QueueEnqueueRequest {
   const expiresAfter = r.more && r.bool() ? r.range(r.u64(), 1, queueDelaySecsMax) : undefined;
   const key = r.more && r.bool() ? r.text(queueKeyBytesMax) : undefined;
   const sequence = r.more && r.bool() ? r.u64() : undefined;
-  return { route, body, delay, headers, maxAttempts, expiresAfter, key, sequence };
+  const buffered = r.more && r.bool() ? r.bool() : undefined;
+  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readQueueFile) : undefined;
+  return { route, body, delay, headers, maxAttempts, expiresAfter, key, sequence, buffered, files };
 }
 
 /**
@@ -728,6 +777,13 @@ export interface QueueEnqueueBatchRequest {
    * latest. A skipped number is rejected.
    */
   readonly sequence?: bigint | undefined;
+  /**
+   * Return when the broker has accepted the messages, before they are stored. A crash of the broker can lose them until
+   * a sync succeeds.
+   */
+  readonly buffered?: boolean | undefined;
+  /** The large bodies and attachments of the entries; at most attachment_list_max items. */
+  readonly files?: readonly QueueFile[] | undefined;
 }
 
 function writeQueueEnqueueBatchRequest(w: Writer, v: QueueEnqueueBatchRequest): void {
@@ -741,6 +797,18 @@ function writeQueueEnqueueBatchRequest(w: Writer, v: QueueEnqueueBatchRequest): 
   if (w.flag(v.sequence)) {
     w.field('sequence', '').u64(v.sequence);
   }
+  if (v.buffered !== undefined || v.files !== undefined) {
+    if (w.flag(v.buffered)) {
+      w.bool(v.buffered);
+    }
+  }
+  if (v.files !== undefined) {
+    if (w.flag(v.files)) {
+      w.field('files', 'attachment_list_max');
+      w.u32(v.files.length);
+      w.list(v.files, attachmentListMax, recordValueMax, writeQueueFile);
+    }
+  }
 }
 
 function readQueueEnqueueBatchRequest(r: Reader): QueueEnqueueBatchRequest {
@@ -748,7 +816,9 @@ function readQueueEnqueueBatchRequest(r: Reader): QueueEnqueueBatchRequest {
   const entries = r.list(r.u32(), 8, queueBatchMax, recordValueMax, readQueueEntry);
   const key = r.bool() ? r.text(queueKeyBytesMax) : undefined;
   const sequence = r.bool() ? r.u64() : undefined;
-  return { route, entries, key, sequence };
+  const buffered = r.more && r.bool() ? r.bool() : undefined;
+  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readQueueFile) : undefined;
+  return { route, entries, key, sequence, buffered, files };
 }
 
 /**
@@ -793,6 +863,8 @@ export interface QueueTakeRequest {
    * behave like those of RESERVE.
    */
   readonly settles: boolean;
+  /** Also deliver messages that have an attachment. */
+  readonly attachments?: boolean | undefined;
 }
 
 function writeQueueTakeRequest(w: Writer, v: QueueTakeRequest): void {
@@ -801,6 +873,11 @@ function writeQueueTakeRequest(w: Writer, v: QueueTakeRequest): void {
   w.field('batch', 'queue_batch_max').u32(w.range(v.batch, 1, queueBatchMax));
   w.field('wait', 'queue_wait_secs_max').u64(v.wait);
   w.bool(v.settles);
+  if (v.attachments !== undefined) {
+    if (w.flag(v.attachments)) {
+      w.bool(v.attachments);
+    }
+  }
 }
 
 function readQueueTakeRequest(r: Reader): QueueTakeRequest {
@@ -809,7 +886,8 @@ function readQueueTakeRequest(r: Reader): QueueTakeRequest {
   const batch = r.range(r.u32(), 1, queueBatchMax);
   const wait = r.u64();
   const settles = r.bool();
-  return { selector, reservation, batch, wait, settles };
+  const attachments = r.more && r.bool() ? r.bool() : undefined;
+  return { selector, reservation, batch, wait, settles, attachments };
 }
 
 /**
@@ -821,6 +899,8 @@ export interface QueueTakeReply {
   readonly waited: bigint;
   /** The messages; at most queue_batch_max items, at most reply_value_max bytes. */
   readonly deliveries: readonly QueueDelivery[];
+  /** The large bodies and attachments of the deliveries; at most attachment_list_max items. */
+  readonly files?: readonly QueueFile[] | undefined;
 }
 
 function writeQueueTakeReply(w: Writer, v: QueueTakeReply): void {
@@ -829,13 +909,21 @@ function writeQueueTakeReply(w: Writer, v: QueueTakeReply): void {
   w.field('deliveries', 'queue_batch_max', 'reply_value_max');
   w.u32(v.deliveries.length);
   w.list(v.deliveries, queueBatchMax, replyValueMax, writeQueueDelivery);
+  if (v.files !== undefined) {
+    if (w.flag(v.files)) {
+      w.field('files', 'attachment_list_max');
+      w.u32(v.files.length);
+      w.list(v.files, attachmentListMax, recordValueMax, writeQueueFile);
+    }
+  }
 }
 
 function readQueueTakeReply(r: Reader): QueueTakeReply {
   r.constant(r.u8(), 0);
   const waited = r.u64();
   const deliveries = r.list(r.u32(), 32, queueBatchMax, replyValueMax, readQueueDelivery);
-  return { waited, deliveries };
+  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readQueueFile) : undefined;
+  return { waited, deliveries, files };
 }
 
 /**
@@ -1074,17 +1162,27 @@ function readQueueReadBodyRequest(r: Reader): QueueReadBodyRequest {
 export interface QueueReadBodyReply {
   /** The message; at most reply_value_max bytes. */
   readonly body: Uint8Array;
+  /** The message's large body and its attachment; at most attachment_list_max items. */
+  readonly files?: readonly QueueFile[] | undefined;
 }
 
 function writeQueueReadBodyReply(w: Writer, v: QueueReadBodyReply): void {
   w.u8(0);
   w.field('body', 'reply_value_max').bytes(v.body, replyValueMax);
+  if (v.files !== undefined) {
+    if (w.flag(v.files)) {
+      w.field('files', 'attachment_list_max');
+      w.u32(v.files.length);
+      w.list(v.files, attachmentListMax, recordValueMax, writeQueueFile);
+    }
+  }
 }
 
 function readQueueReadBodyReply(r: Reader): QueueReadBodyReply {
   r.constant(r.u8(), 0);
   const body = r.bytes(replyValueMax);
-  return { body };
+  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readQueueFile) : undefined;
+  return { body, files };
 }
 
 /**
@@ -1124,7 +1222,7 @@ function readQueueNotify(r: Reader): QueueNotify {
 /**
  * Store one message.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
- * queue.sequence_gap.
+ * queue.sequence_gap, attachment.bad_request, attachment.not_found.
  * Rules: Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42.
  */
 export const queueEnqueue: Operation<QueueEnqueueRequest, QueueEnqueueReply> = {
@@ -1134,7 +1232,7 @@ export const queueEnqueue: Operation<QueueEnqueueRequest, QueueEnqueueReply> = {
   readOnly: false,
   subject: (request) => request.route,
   check: (text) => void parseRoute(queueRoutes, text),
-  needs: (request) => (request.headers === undefined ? 0 : Capability.jobs) | (request.maxAttempts === undefined ? 0 : Capability.jobs) | (request.expiresAfter === undefined ? 0 : Capability.jobs) | (request.key === undefined ? 0 : Capability.jobs) | (request.sequence === undefined ? 0 : Capability.jobs),
+  needs: (request) => (request.headers === undefined ? 0 : Capability.jobs) | (request.maxAttempts === undefined ? 0 : Capability.jobs) | (request.expiresAfter === undefined ? 0 : Capability.jobs) | (request.key === undefined ? 0 : Capability.jobs) | (request.sequence === undefined ? 0 : Capability.jobs) | (request.buffered === undefined ? 0 : Capability.levels),
   request: /* @__PURE__ */ codec(writeQueueEnqueueRequest, readQueueEnqueueRequest),
   reply: /* @__PURE__ */ codec(writeQueueEnqueueReply, readQueueEnqueueReply),
 };
@@ -1241,7 +1339,7 @@ export const queueUnsubscribe: Operation<QueueUnsubscribeRequest, QueueUnsubscri
 /**
  * Store several messages in one queue, all or none.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
- * queue.sequence_gap.
+ * queue.sequence_gap, attachment.bad_request, attachment.not_found.
  * Rules: Q-01, Q-16, Q-17, Q-40, Q-41, Q-42, Q-43.
  */
 export const queueEnqueueBatch: Operation<QueueEnqueueBatchRequest, QueueEnqueueBatchReply> = {
@@ -1251,7 +1349,7 @@ export const queueEnqueueBatch: Operation<QueueEnqueueBatchRequest, QueueEnqueue
   readOnly: false,
   subject: (request) => request.route,
   check: (text) => void parseRoute(queueRoutes, text),
-  needs: () => Capability.jobs,
+  needs: (request) => Capability.jobs | (request.buffered === undefined ? 0 : Capability.levels),
   request: /* @__PURE__ */ codec(writeQueueEnqueueBatchRequest, readQueueEnqueueBatchRequest),
   reply: /* @__PURE__ */ codec(writeQueueEnqueueBatchReply, readQueueEnqueueBatchReply),
 };
@@ -1346,7 +1444,7 @@ export const queueRemove: Operation<QueueRemoveRequest, QueueRemoveReply> = {
 /**
  * Read the body of one message, in any state.
  * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
- * storage.corrupt.
+ * storage.corrupt, attachment.unsupported.
  * Rules: Q-51.
  */
 export const queueReadBody: Operation<QueueReadBodyRequest, QueueReadBodyReply> = {

@@ -93,6 +93,11 @@ const classes: Readonly<Record<number, RecordClass>> = {
   709: 'request',
   710: 'push',
   800: 'request',
+  801: 'request',
+  950: 'request',
+  951: 'request',
+  952: 'request',
+  953: 'request',
 };
 
 /** Returns the class of a type of records, undefined for an unknown or reserved one. */
@@ -110,4 +115,5 @@ export const domainNumbers = {
   stream: 6,
   schedule: 7,
   commit: 8,
+  attachment: 9,
 } as const;

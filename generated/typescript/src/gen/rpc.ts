@@ -4,6 +4,7 @@ import { type Reader, type Writer, codec, textBytes } from '../codec.js';
 import { type Message, type OneWay, type Operation, message } from '../operation.js';
 import { parseRoute, parseSelector } from '../pattern.js';
 import {
+  attachmentListMax,
   recordValueMax,
   routeBytesMax,
   rpcBudgetMsMax,
@@ -86,6 +87,33 @@ export function readRpcBudgetExt(r: Reader): RpcBudgetExt {
   r.constant(r.u8(), 1);
   const budget = r.range(r.u32(), 0, rpcBudgetMsMax);
   return { budget };
+}
+
+/** A payload that travels in blocks and belongs to an item of this message. */
+export interface RpcFile {
+  /** The item, from 0. */
+  readonly index: number;
+  /** It is the item's body, whose own field is then empty. Otherwise it is the item's attachment. */
+  readonly isBody: boolean;
+  /** The ID from CREATE. */
+  readonly id: string;
+  /** Its length, or 0 for an attachment in a pipe; in bytes. */
+  readonly size: bigint;
+}
+
+export function writeRpcFile(w: Writer, v: RpcFile): void {
+  w.field('index', '').u32(v.index);
+  w.bool(v.isBody);
+  w.uuid(v.id);
+  w.field('size', '').u64(v.size);
+}
+
+export function readRpcFile(r: Reader): RpcFile {
+  const index = r.u32();
+  const isBody = r.bool();
+  const id = r.uuid();
+  const size = r.u64();
+  return { index, isBody, id, size };
 }
 
 /** The caller cancels. */
@@ -223,13 +251,22 @@ export interface RpcSubscribeWorkerRequest {
   readonly maxConcurrent: number;
   /** Only after rpc_cancellation was announced. */
   readonly ext?: RpcWorkerExt | undefined;
+  /** The worker also takes calls that have an attachment. */
+  readonly attachments?: boolean | undefined;
 }
 
 function writeRpcSubscribeWorkerRequest(w: Writer, v: RpcSubscribeWorkerRequest): void {
   w.field('pattern', 'route_bytes_max').text(v.pattern, routeBytesMax);
   w.field('max_concurrent', 'rpc_worker_credit_max').u32(w.range(v.maxConcurrent, 1, rpcWorkerCreditMax));
-  if (v.ext !== undefined) {
-    writeRpcWorkerExt(w, v.ext);
+  if (v.ext !== undefined || v.attachments !== undefined) {
+    if (w.announced(true, v.ext)) {
+      writeRpcWorkerExt(w, v.ext);
+    }
+  }
+  if (v.attachments !== undefined) {
+    if (w.flag(v.attachments)) {
+      w.bool(v.attachments);
+    }
   }
 }
 
@@ -237,7 +274,8 @@ function readRpcSubscribeWorkerRequest(r: Reader): RpcSubscribeWorkerRequest {
   const pattern = r.route(routeBytesMax);
   const maxConcurrent = r.range(r.u32(), 1, rpcWorkerCreditMax);
   const ext = r.more ? readRpcWorkerExt(r) : undefined;
-  return { pattern, maxConcurrent, ext };
+  const attachments = r.more && r.bool() ? r.bool() : undefined;
+  return { pattern, maxConcurrent, ext, attachments };
 }
 
 /**
@@ -307,14 +345,32 @@ export interface RpcCallRequest {
   readonly body: Uint8Array;
   /** Only after rpc_cancellation was announced. */
   readonly ext?: RpcBudgetExt | undefined;
+  /** The caller takes frames that have an attachment. */
+  readonly attachments?: boolean | undefined;
+  /** Its large body and its attachment; at most attachment_list_max items. */
+  readonly files?: readonly RpcFile[] | undefined;
 }
 
 function writeRpcCallRequest(w: Writer, v: RpcCallRequest): void {
   w.uuid(v.callId);
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('body', 'rpc_request_body_max is 65505, shared with route').bytes(v.body, rpcRequestBodyMax - textBytes(v.route));
-  if (v.ext !== undefined) {
-    writeRpcBudgetExt(w, v.ext);
+  if (v.ext !== undefined || v.attachments !== undefined || v.files !== undefined) {
+    if (w.announced(true, v.ext)) {
+      writeRpcBudgetExt(w, v.ext);
+    }
+  }
+  if (v.attachments !== undefined || v.files !== undefined) {
+    if (w.flag(v.attachments)) {
+      w.bool(v.attachments);
+    }
+  }
+  if (v.files !== undefined) {
+    if (w.flag(v.files)) {
+      w.field('files', 'attachment_list_max');
+      w.u32(v.files.length);
+      w.list(v.files, attachmentListMax, recordValueMax, writeRpcFile);
+    }
   }
 }
 
@@ -323,7 +379,9 @@ function readRpcCallRequest(r: Reader): RpcCallRequest {
   const route = r.route(routeBytesMax);
   const body = r.bytes(rpcRequestBodyMax - textBytes(route));
   const ext = r.more ? readRpcBudgetExt(r) : undefined;
-  return { callId, route, body, ext };
+  const attachments = r.more && r.bool() ? r.bool() : undefined;
+  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readRpcFile) : undefined;
+  return { callId, route, body, ext, attachments, files };
 }
 
 /**
@@ -339,14 +397,25 @@ export interface RpcInvoke {
   readonly body: Uint8Array;
   /** Only to workers with cancellation. */
   readonly ext?: RpcBudgetExt | undefined;
+  /** Its large body and its attachment; at most attachment_list_max items. */
+  readonly files?: readonly RpcFile[] | undefined;
 }
 
 function writeRpcInvoke(w: Writer, v: RpcInvoke): void {
   w.uuid(v.callId);
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('body', 'record_value_max').bytes(v.body, recordValueMax);
-  if (v.ext !== undefined) {
-    writeRpcBudgetExt(w, v.ext);
+  if (v.ext !== undefined || v.files !== undefined) {
+    if (w.announced(true, v.ext)) {
+      writeRpcBudgetExt(w, v.ext);
+    }
+  }
+  if (v.files !== undefined) {
+    if (w.flag(v.files)) {
+      w.field('files', 'attachment_list_max');
+      w.u32(v.files.length);
+      w.list(v.files, attachmentListMax, recordValueMax, writeRpcFile);
+    }
   }
 }
 
@@ -355,7 +424,8 @@ function readRpcInvoke(r: Reader): RpcInvoke {
   const route = r.route(routeBytesMax);
   const body = r.bytes(recordValueMax);
   const ext = r.more ? readRpcBudgetExt(r) : undefined;
-  return { callId, route, body, ext };
+  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readRpcFile) : undefined;
+  return { callId, route, body, ext, files };
 }
 
 /**
@@ -371,6 +441,8 @@ export interface RpcResponse {
   readonly last: boolean;
   /** Content; in a last frame a coded envelope is a failure; at most rpc_response_body_max bytes. */
   readonly body: Uint8Array;
+  /** Its large body and its attachment; at most attachment_list_max items. */
+  readonly files?: readonly RpcFile[] | undefined;
 }
 
 function writeRpcResponse(w: Writer, v: RpcResponse): void {
@@ -378,6 +450,13 @@ function writeRpcResponse(w: Writer, v: RpcResponse): void {
   w.field('sequence', '').u64(v.sequence);
   w.bool(v.last);
   w.field('body', 'rpc_response_body_max').bytes(v.body, rpcResponseBodyMax);
+  if (v.files !== undefined) {
+    if (w.flag(v.files)) {
+      w.field('files', 'attachment_list_max');
+      w.u32(v.files.length);
+      w.list(v.files, attachmentListMax, recordValueMax, writeRpcFile);
+    }
+  }
 }
 
 function readRpcResponse(r: Reader): RpcResponse {
@@ -385,7 +464,8 @@ function readRpcResponse(r: Reader): RpcResponse {
   const sequence = r.u64();
   const last = r.bool();
   const body = r.bytes(rpcResponseBodyMax);
-  return { callId, sequence, last, body };
+  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readRpcFile) : undefined;
+  return { callId, sequence, last, body, files };
 }
 
 /**

@@ -37,7 +37,7 @@ export const Capability = {
   lifecycle: 65536,
   /** Changes of the held set come with their lease and a revision. */
   liveInventory: 131072,
-  /** Reserved for streamed payloads. */
+  /** Attachments and large bodies, which travel in blocks. */
   transfer: 262144,
   /** Queue messages with options and history, stored reservations and outcomes. */
   jobs: 524288,
@@ -52,6 +52,8 @@ export const Capability = {
   oneRequest: 4194304,
   /** One commit across keyspaces, streams and queues. */
   commits: 8388608,
+  /** SYNC, and queue messages that are answered once they are accepted. */
+  levels: 16777216,
 };
 
 export type { Refusal } from '../codec.js';

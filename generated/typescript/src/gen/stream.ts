@@ -4,6 +4,7 @@ import { type Reader, type Writer, codec } from '../codec.js';
 import { type Feed, type Message, type Operation, message } from '../operation.js';
 import { parseRoute, parseSelector } from '../pattern.js';
 import {
+  attachmentListMax,
   recordValueMax,
   replyValueMax,
   routeBytesMax,
@@ -403,6 +404,33 @@ export function readStreamFetchedRecord(r: Reader): StreamFetchedRecord {
   return { concreteRoute, resourceOffset, areaOffset, realmOffset, globalOffset, createdAt, body, metadata };
 }
 
+/** A payload that travels in blocks and belongs to an item of this message. */
+export interface StreamFile {
+  /** The item, from 0. */
+  readonly index: number;
+  /** It is the item's body, whose own field is then empty. Otherwise it is the item's attachment. */
+  readonly isBody: boolean;
+  /** The ID from CREATE. */
+  readonly id: string;
+  /** Its length, or 0 for an attachment in a pipe; in bytes. */
+  readonly size: bigint;
+}
+
+export function writeStreamFile(w: Writer, v: StreamFile): void {
+  w.field('index', '').u32(v.index);
+  w.bool(v.isBody);
+  w.uuid(v.id);
+  w.field('size', '').u64(v.size);
+}
+
+export function readStreamFile(r: Reader): StreamFile {
+  const index = r.u32();
+  const isBody = r.bool();
+  const id = r.uuid();
+  const size = r.u64();
+  return { index, isBody, id, size };
+}
+
 /** A record. */
 export interface StreamItemContentStored {
   readonly kind: 'stored';
@@ -744,6 +772,8 @@ export interface StreamAppendRequest {
   readonly metadata?: Uint8Array | undefined;
   /** What filters look at; at most stream_discriminator_bytes_max bytes. */
   readonly discriminator?: string | undefined;
+  /** Its large body and its attachment; at most attachment_list_max items. */
+  readonly files?: readonly StreamFile[] | undefined;
 }
 
 function writeStreamAppendRequest(w: Writer, v: StreamAppendRequest): void {
@@ -756,6 +786,13 @@ function writeStreamAppendRequest(w: Writer, v: StreamAppendRequest): void {
   if (w.flag(v.discriminator)) {
     w.field('discriminator', 'stream_discriminator_bytes_max').text(v.discriminator, streamDiscriminatorBytesMax);
   }
+  if (v.files !== undefined) {
+    if (w.flag(v.files)) {
+      w.field('files', 'attachment_list_max');
+      w.u32(v.files.length);
+      w.list(v.files, attachmentListMax, recordValueMax, writeStreamFile);
+    }
+  }
 }
 
 function readStreamAppendRequest(r: Reader): StreamAppendRequest {
@@ -764,7 +801,8 @@ function readStreamAppendRequest(r: Reader): StreamAppendRequest {
   const body = r.bytes(recordValueMax);
   const metadata = r.bool() ? r.bytes(recordValueMax) : undefined;
   const discriminator = r.bool() ? r.text(streamDiscriminatorBytesMax) : undefined;
-  return { appendSession, expectedOffset, body, metadata, discriminator };
+  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readStreamFile) : undefined;
+  return { appendSession, expectedOffset, body, metadata, discriminator, files };
 }
 
 /**
@@ -926,19 +964,29 @@ function readStreamReadRequest(r: Reader): StreamReadRequest {
 export interface StreamReadReply {
   /** The page; at most record_value_max bytes. */
   readonly page: StreamPage;
+  /** The large bodies and attachments of the page's items; at most attachment_list_max items. */
+  readonly files?: readonly StreamFile[] | undefined;
 }
 
 function writeStreamReadReply(w: Writer, v: StreamReadReply): void {
   w.u8(0);
   w.u8(0);
   w.field('page', 'record_value_max').part(4, recordValueMax, writeStreamPage, v.page);
+  if (v.files !== undefined) {
+    if (w.flag(v.files)) {
+      w.field('files', 'attachment_list_max');
+      w.u32(v.files.length);
+      w.list(v.files, attachmentListMax, recordValueMax, writeStreamFile);
+    }
+  }
 }
 
 function readStreamReadReply(r: Reader): StreamReadReply {
   r.constant(r.u8(), 0);
   r.constant(r.u8(), 0);
   const page = r.part(r.u32(), recordValueMax, readStreamPage);
-  return { page };
+  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readStreamFile) : undefined;
+  return { page, files };
 }
 
 /**
@@ -1002,19 +1050,29 @@ function readStreamReadGlobalRequest(r: Reader): StreamReadGlobalRequest {
 export interface StreamReadGlobalReply {
   /** The page; at most record_value_max bytes. */
   readonly page: StreamGlobalPage;
+  /** The large bodies and attachments of the page's items; at most attachment_list_max items. */
+  readonly files?: readonly StreamFile[] | undefined;
 }
 
 function writeStreamReadGlobalReply(w: Writer, v: StreamReadGlobalReply): void {
   w.u8(0);
   w.u8(0);
   w.field('page', 'record_value_max').part(4, recordValueMax, writeStreamGlobalPage, v.page);
+  if (v.files !== undefined) {
+    if (w.flag(v.files)) {
+      w.field('files', 'attachment_list_max');
+      w.u32(v.files.length);
+      w.list(v.files, attachmentListMax, recordValueMax, writeStreamFile);
+    }
+  }
 }
 
 function readStreamReadGlobalReply(r: Reader): StreamReadGlobalReply {
   r.constant(r.u8(), 0);
   r.constant(r.u8(), 0);
   const page = r.part(r.u32(), recordValueMax, readStreamGlobalPage);
-  return { page };
+  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readStreamFile) : undefined;
+  return { page, files };
 }
 
 /**
@@ -1042,19 +1100,31 @@ function readStreamLastRequest(r: Reader): StreamLastRequest {
 export interface StreamLastReply {
   /** The record, when there is one. */
   readonly entry?: StreamEntry | undefined;
+  /** Its large body and its attachment; at most attachment_list_max items. */
+  readonly files?: readonly StreamFile[] | undefined;
 }
 
 function writeStreamLastReply(w: Writer, v: StreamLastReply): void {
   w.u8(0);
-  if (v.entry !== undefined) {
-    writeStreamEntry(w, v.entry);
+  if (v.entry !== undefined || v.files !== undefined) {
+    if (w.announced(true, v.entry)) {
+      writeStreamEntry(w, v.entry);
+    }
+  }
+  if (v.files !== undefined) {
+    if (w.flag(v.files)) {
+      w.field('files', 'attachment_list_max');
+      w.u32(v.files.length);
+      w.list(v.files, attachmentListMax, recordValueMax, writeStreamFile);
+    }
   }
 }
 
 function readStreamLastReply(r: Reader): StreamLastReply {
   r.constant(r.u8(), 0);
   const entry = r.more ? readStreamEntry(r) : undefined;
-  return { entry };
+  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readStreamFile) : undefined;
+  return { entry, files };
 }
 
 /**
@@ -1190,6 +1260,8 @@ export interface StreamAppendBatchRequest {
    * How long to wait for an open append session to end; in milliseconds, more than writer_wait_ms_max counts as that.
    */
   readonly wait: number;
+  /** The large bodies and attachments of the records; at most attachment_list_max items. */
+  readonly files?: readonly StreamFile[] | undefined;
 }
 
 function writeStreamAppendBatchRequest(w: Writer, v: StreamAppendBatchRequest): void {
@@ -1202,6 +1274,13 @@ function writeStreamAppendBatchRequest(w: Writer, v: StreamAppendBatchRequest): 
   }
   w.bool(v.sync);
   w.field('wait', 'writer_wait_ms_max').u32(v.wait);
+  if (v.files !== undefined) {
+    if (w.flag(v.files)) {
+      w.field('files', 'attachment_list_max');
+      w.u32(v.files.length);
+      w.list(v.files, attachmentListMax, recordValueMax, writeStreamFile);
+    }
+  }
 }
 
 function readStreamAppendBatchRequest(r: Reader): StreamAppendBatchRequest {
@@ -1210,7 +1289,8 @@ function readStreamAppendBatchRequest(r: Reader): StreamAppendBatchRequest {
   const expectedOffset = r.bool() ? r.u64() : undefined;
   const sync = r.bool();
   const wait = r.u32();
-  return { route, records, expectedOffset, sync, wait };
+  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readStreamFile) : undefined;
+  return { route, records, expectedOffset, sync, wait, files };
 }
 
 /**
@@ -1304,6 +1384,8 @@ export interface StreamFetchReply {
   readonly removed: bigint;
   /** The records; at most stream_read_items_max items, at most reply_value_max bytes. */
   readonly records: readonly StreamFetchedRecord[];
+  /** The large bodies and attachments of the records; at most attachment_list_max items. */
+  readonly files?: readonly StreamFile[] | undefined;
 }
 
 function writeStreamFetchReply(w: Writer, v: StreamFetchReply): void {
@@ -1315,6 +1397,13 @@ function writeStreamFetchReply(w: Writer, v: StreamFetchReply): void {
   w.field('records', 'stream_read_items_max', 'reply_value_max');
   w.u32(v.records.length);
   w.list(v.records, streamReadItemsMax, replyValueMax, writeStreamFetchedRecord);
+  if (v.files !== undefined) {
+    if (w.flag(v.files)) {
+      w.field('files', 'attachment_list_max');
+      w.u32(v.files.length);
+      w.list(v.files, attachmentListMax, recordValueMax, writeStreamFile);
+    }
+  }
 }
 
 function readStreamFetchReply(r: Reader): StreamFetchReply {
@@ -1324,7 +1413,8 @@ function readStreamFetchReply(r: Reader): StreamFetchReply {
   const end = r.u64();
   const removed = r.u64();
   const records = r.list(r.u32(), 45, streamReadItemsMax, replyValueMax, readStreamFetchedRecord);
-  return { dataId, next, end, removed, records };
+  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readStreamFile) : undefined;
+  return { dataId, next, end, removed, records, files };
 }
 
 /**
@@ -1501,7 +1591,7 @@ export const streamBegin: Operation<StreamBeginRequest, StreamBeginReply> = {
 /**
  * Add a record to an append session. Its route counts for stream_record_bytes_max.
  * The broker may reject it with stream.invalid_selector, stream.busy, stream.session_not_found,
- * stream.concurrency_conflict, stream.record_too_large.
+ * stream.concurrency_conflict, stream.record_too_large, attachment.bad_request, attachment.not_found.
  * Rules: S-11, S-12, S-13, S-36.
  */
 export const streamAppend: Operation<StreamAppendRequest, StreamAppendReply> = {
@@ -1550,7 +1640,7 @@ export const streamRollback: Operation<StreamRollbackRequest, StreamRollbackRepl
 /**
  * Read one page of the logs that match.
  * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_read_bound,
- * stream.filter_unsupported_version, stream.filter_invalid_payload, storage.corrupt.
+ * stream.filter_unsupported_version, stream.filter_invalid_payload, storage.corrupt, attachment.unsupported.
  * Rules: S-20, S-21, S-32, S-33.
  */
 export const streamRead: Operation<StreamReadRequest, StreamReadReply> = {
@@ -1567,7 +1657,7 @@ export const streamRead: Operation<StreamReadRequest, StreamReadReply> = {
 /**
  * READ with a selector whose realm is a wildcard.
  * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_read_bound,
- * stream.filter_unsupported_version, stream.filter_invalid_payload, storage.corrupt.
+ * stream.filter_unsupported_version, stream.filter_invalid_payload, storage.corrupt, attachment.unsupported.
  * Rules: S-20, S-21, S-32, S-33.
  */
 export const streamReadGlobal: Operation<StreamReadGlobalRequest, StreamReadGlobalReply> = {
@@ -1583,7 +1673,8 @@ export const streamReadGlobal: Operation<StreamReadGlobalRequest, StreamReadGlob
 
 /**
  * Read the latest record of a resource.
- * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, storage.corrupt.
+ * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, storage.corrupt,
+ * attachment.unsupported.
  * Rules: S-40, S-41.
  */
 export const streamLast: Operation<StreamLastRequest, StreamLastReply> = {
@@ -1649,7 +1740,7 @@ export const streamUnsubscribe: Operation<StreamUnsubscribeRequest, StreamUnsubs
  * Append records to one resource, all or none, without an append session.
  * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
  * stream.session_already_active, stream.concurrency_conflict, stream.record_too_large, stream.backend_error,
- * request.cancelled, storage.corrupt.
+ * request.cancelled, storage.corrupt, attachment.bad_request, attachment.not_found.
  * Rules: S-70, S-71, S-72.
  */
 export const streamAppendBatch: Operation<StreamAppendBatchRequest, StreamAppendBatchReply> = {
@@ -1668,7 +1759,7 @@ export const streamAppendBatch: Operation<StreamAppendBatchRequest, StreamAppend
  * Read one page of the logs that match, and wait if there is nothing to read.
  * The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
  * stream.filter_unsupported_version, stream.filter_invalid_payload, stream.log_replaced, stream.records_removed,
- * request.cancelled, storage.corrupt.
+ * request.cancelled, storage.corrupt, attachment.unsupported.
  * Rules: S-73, S-74, S-75, S-79.
  */
 export const streamFetch: Operation<StreamFetchRequest, StreamFetchReply> = {

@@ -14,12 +14,13 @@ import { Settler } from './settler.js';
 import { Slots } from './slots.js';
 import { longestWaitMs, queueReceive, take } from './take.js';
 
-/** The numbers of ConsumeOptions, each with a value. */
+/** The fields of ConsumeOptions, each with a value. */
 export interface Settings {
   readonly concurrency: number;
   readonly reservationMs: number;
   readonly prefetch: number;
   readonly timeoutMs: number;
+  readonly attachments: boolean;
 }
 
 export const consumeDefaults: Settings = {
@@ -27,13 +28,14 @@ export const consumeDefaults: Settings = {
   reservationMs: queueReservationMs,
   prefetch: 0,
   timeoutMs: 0,
+  attachments: false,
 };
 
 /** Hands the messages of a selector to a handler, in every session of its client, until it is drained or closed. */
 export class QueueConsumer implements AsyncDisposable {
   readonly #client: Client;
   readonly #selector: string;
-  readonly #reservationMs: number;
+  readonly #settings: Settings;
   readonly #settler: Settler;
   readonly #alarm: Alarm;
   readonly #slots: Slots;
@@ -56,7 +58,7 @@ export class QueueConsumer implements AsyncDisposable {
     const shop = { client, handler, signalled: seesSignal(handler), reservationMs, timeoutMs, settler, alarm };
     this.#client = client;
     this.#selector = selector;
-    this.#reservationMs = reservationMs;
+    this.#settings = settings;
     this.#settler = settler;
     this.#alarm = alarm;
     this.#slots = new Slots(shop, concurrency, prefetch, advance);
@@ -146,7 +148,8 @@ export class QueueConsumer implements AsyncDisposable {
     };
     const count = Math.max(this.#slots.wanted, 1);
     try {
-      const taking = { count, waitMs, reservationMs: this.#reservationMs, settles: true, labelled };
+      const { reservationMs, attachments } = this.#settings;
+      const taking = { count, waitMs, reservationMs, settles: true, attachments, labelled };
       const { messages, reservedAt } = await take(session, this.#selector, taking);
       const arrivedAt = this.#client.clock.now();
       for (const message of messages) this.#slots.put({ session, message, reservedAt, arrivedAt });

@@ -56,6 +56,15 @@ export function seesSignal(handler: QueueHandler): boolean {
   return handler.length > 1 || !plainArrow.test(Function.prototype.toString.call(handler));
 }
 
+/** Makes fetching a large body the first part of a handler, so that renewals, the timeout and retries cover it. */
+function afterFetching(handler: QueueHandler): QueueHandler {
+  return async (message, signal) => {
+    await message.fetchBody(signal);
+    signal.throwIfAborted();
+    return await handler(message, signal);
+  };
+}
+
 /** The reason for the signals of all handlers that have ended. A new one would take a stack trace each time. */
 let handlerEnded: DOMException | undefined;
 
@@ -80,7 +89,7 @@ export class Job implements Handling {
     this.#session = session;
     this.#message = message;
     this.#keeper = new Keeper(session, message, reservedAt, shop.reservationMs, now);
-    this.#life = shop.signalled ? new AbortController() : undefined;
+    this.#life = shop.signalled || message.unfetched ? new AbortController() : undefined;
     this.#limitAt = shop.timeoutMs === 0 ? never : now + shop.timeoutMs;
     message.handOver(this);
   }
@@ -106,8 +115,9 @@ export class Job implements Handling {
   }
 
   #call(): unknown {
-    const { client, handler } = this.#shop;
+    const { client } = this.#shop;
     const message = this.#message;
+    const handler = message.unfetched ? afterFetching(this.#shop.handler) : this.#shop.handler;
     const signal = this.#life?.signal as AbortSignal; // undefined only where the handler cannot see it
     if (signal !== undefined) lookFirst(signal, () => this.#expire(client.clock.now()));
     const { hooks } = client;

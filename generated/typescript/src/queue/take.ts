@@ -6,8 +6,10 @@ import { whenLate } from '../durable/requests.js';
 import { codeOf, violation } from '../failures.js';
 import { queueWaitSecsMax } from '../gen/bounds.js';
 import type { OperationName } from '../gen/names.js';
-import { type QueueDelivery, queueReadBody, queueTake } from '../gen/queue.js';
+import { type QueueDelivery, type QueueReadBodyReply, queueReadBody, queueTake } from '../gen/queue.js';
+import { Capability } from '../gen/session.js';
 import type { Follow, Session } from '../session.js';
+import { bodyFileOf, noBytes } from '../transfer/bodies.js';
 import { QueueMessage, reservationOf, secondMs, type Wanted } from './message.js';
 import { releaseUnseen } from './settle.js';
 
@@ -21,6 +23,8 @@ export const longestWaitMs: number = queueWaitSecsMax * secondMs;
 export interface Taking extends Wanted, Pick<Follow, 'labelled'> {
   /** Every reservation will end with SETTLE. */
   readonly settles: boolean;
+  /** Messages with an attachment are delivered too. */
+  readonly attachments: boolean;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -31,23 +35,32 @@ export interface Taken {
   readonly reservedAt: number;
 }
 
-/** Sends one TAKE and reads the bodies that it left out. Messages that the caller does not get are released. */
+/**
+ * Sends one TAKE and reads the bodies that it left out, but fetches no large one. Messages that the caller does not get
+ * are released (Q-31).
+ */
 export async function take(session: Session, selector: string, taking: Taking): Promise<Taken> {
   const { count, waitMs, reservationMs, settles, signal, labelled } = taking;
+  const attachments = taking.attachments || undefined;
+  if (attachments) session.require(Capability.transfer);
   const sentAt = session.client.clock.now();
   const wait = BigInt(waitMs / secondMs);
-  const request = { selector, reservation: reservationOf(reservationMs), batch: count, wait, settles };
+  const request = { selector, reservation: reservationOf(reservationMs), batch: count, wait, settles, attachments };
   const arrived = whenLate(queueTake, (reply) => releaseUnseen(session, selector, reply.deliveries));
   // There is no second reply, but it is cancelled like a request that has one.
   const more = { waitMs, parked: waitMs > 0, queued: () => false, arrived, labelled };
-  const { waited, deliveries } = await session.exchange(queueReceive, request, signal, more);
+  const { waited, deliveries, files } = await session.exchange(queueReceive, request, signal, more);
   checkDeliveries(session, selector, count, deliveries);
   const messages: QueueMessage[] = [];
   try {
-    for (const delivery of deliveries) {
+    for (const [i, delivery] of deliveries.entries()) {
       const route = delivery.concreteRoute ?? selector;
-      const body = delivery.body ?? (await readBody(session, route, delivery.messageId, signal));
-      if (body !== undefined) messages.push(new QueueMessage(session, route, delivery, body));
+      if (delivery.body !== undefined || bodyFileOf(files, i) !== undefined) {
+        messages.push(new QueueMessage(session, route, delivery, delivery.body ?? noBytes, files, i));
+        continue;
+      }
+      const read = await readBody(session, route, delivery.messageId, signal);
+      if (read !== undefined) messages.push(new QueueMessage(session, route, delivery, read.body, read.files, 0));
     }
   } catch (error) {
     releaseUnseen(session, selector, deliveries);
@@ -71,9 +84,9 @@ async function readBody(
   route: string,
   messageId: bigint,
   signal: AbortSignal | undefined,
-): Promise<Uint8Array | undefined> {
+): Promise<QueueReadBodyReply | undefined> {
   try {
-    return (await session.exchange(queueReadBody, { route, messageId }, signal, { keeps: true })).body;
+    return await session.exchange(queueReadBody, { route, messageId }, signal, { keeps: true });
   } catch (error) {
     if (codeOf(error) === 'queue.message_not_found') return undefined;
     throw error;

@@ -1,11 +1,12 @@
 // The COMMIT request: checking its parts, sending it, and reading its verdict.
 
+import type { Attachment } from '../attachment.js';
 import type { Client } from '../client.js';
-import { Writer } from '../codec.js';
+import { textBytes, Writer } from '../codec.js';
 import { waitOf, writeOnce } from '../durable/waiting.js';
 import { FitzError } from '../error.js';
 import { changed, invalid, refused, textOf, violation } from '../failures.js';
-import { commitPartsMax, recordValueMax } from '../gen/bounds.js';
+import { commitPartsMax, queueBodyMax, recordValueMax } from '../gen/bounds.js';
 import {
   type CommitApplyRequest,
   type CommitFence,
@@ -16,12 +17,19 @@ import {
 } from '../gen/commit.js';
 import type { OperationName } from '../gen/names.js';
 import { kvRoutes, leaseRoutes, queueRoutes, streamRoutes } from '../gen/routes.js';
+import { itemOf as valueItem } from '../kv/values.js';
 import { parseRoute } from '../pattern.js';
+import { encode } from '../session.js';
+import { itemOf as recordItem } from '../stream/append.js';
+import { sendTraced, withHeaders } from '../tracing.js';
+import { type Cargo, type Item, mayNeedFiles, noBytes, stow, whenStowed } from '../transfer/bodies.js';
+
+export type Part = CommitPart & { readonly attachment?: Attachment };
 
 /** A part as it was added. `part` throws what was wrong with its arguments. */
 export interface Draft {
   readonly route: string;
-  readonly part: () => CommitPart;
+  readonly part: () => Part;
 }
 
 /** COMMIT under the name that errors and spans have for it. */
@@ -47,35 +55,78 @@ export function applyCommit(
   fence: (() => CommitFence) | undefined,
   signal: AbortSignal | undefined,
 ): Promise<bigint[]> {
-  return client.operation(op, '', () => {
-    const request: CommitApplyRequest = {
-      parts: partsOf(drafts),
-      fence: fence && fenceOf(fence),
-      wait: waitOf(client),
-    };
-    return writeOnce(client, op, request, signal, ({ verdict }) => resultsOf(drafts, verdict));
+  return client.operation(op, '', (info) => {
+    const parts = partsOf(drafts);
+    const plain = !parts.some((part) => mayNeedFiles(bodyIn(part), part.attachment));
+    if (plain) checkSizes(drafts, parts);
+    const made = { parts, fence: fence && fenceOf(fence), wait: waitOf(client) };
+    return whenStowed(plain ? made : stow(client, cargoOf(drafts, made), signal), (request: CommitApplyRequest) => {
+      const send = (sent: readonly CommitPart[]): Promise<bigint[]> =>
+        writeOnce(client, op, { ...request, parts: sent }, signal, ({ verdict }) => resultsOf(drafts, verdict));
+      const inline = request.parts;
+      if (client.hooks?.inject === undefined || !inline.some(({ kind }) => kind === 'send')) return send(inline);
+      return sendTraced(client, info, (added) =>
+        send(inline.map((part) => (added !== undefined && part.kind === 'send' ? withHeaders(part, added) : part))),
+      );
+    });
   });
 }
 
-function partsOf(drafts: readonly Draft[]): CommitPart[] {
-  if (drafts.length === 0) throw invalid('a commit needs at least one part');
-  if (drafts.length > commitPartsMax) {
-    throw invalid(`a commit has at most ${commitPartsMax} parts (commit_parts_max), not ${drafts.length}`);
-  }
-  const w = new Writer();
-  const parts = drafts.map((draft, index) => {
+/** Calls a function for each part, and names the part in its error. */
+function eachPart<T>(drafts: readonly Draft[], fn: (draft: Draft, index: number) => T): T[] {
+  return drafts.map((draft, index) => {
     try {
-      const part = draft.part();
-      parseRoute(grammars[part.kind], part.route);
-      writeCommitPart(w, part);
-      return part;
+      return fn(draft, index);
     } catch (error) {
       throw ofPart(error instanceof FitzError ? error : invalid(error), index, draft);
     }
   });
+}
+
+function partsOf(drafts: readonly Draft[]): Part[] {
+  if (drafts.length === 0) throw invalid('a commit needs at least one part');
+  if (drafts.length > commitPartsMax) {
+    throw invalid(`a commit has at most ${commitPartsMax} parts (commit_parts_max), not ${drafts.length}`);
+  }
+  return eachPart(drafts, (draft) => {
+    const part = draft.part();
+    parseRoute(grammars[part.kind], part.route);
+    return part;
+  });
+}
+
+function checkSizes(drafts: readonly Draft[], parts: readonly CommitPart[]): void {
+  const w = new Writer();
+  eachPart(drafts, (_, index) => writeCommitPart(w, parts[index] as CommitPart));
   const bytes = requestBytes + w.finish().length;
-  if (bytes <= recordValueMax) return parts;
+  if (bytes <= recordValueMax) return;
   throw invalid(`a commit must fit one record of ${recordValueMax} bytes (record_value_max), but takes ${bytes}`);
+}
+
+function bodyIn(part: CommitPart): Uint8Array {
+  return 'value' in part ? part.value : 'body' in part ? part.body : noBytes;
+}
+
+function itemOf(part: Part): Item {
+  const { route, attachment } = part;
+  if ('value' in part) return valueItem(part, attachment);
+  if (part.kind === 'append') return recordItem(route, part, attachment);
+  return { route, body: bodyIn(part), inlineMax: queueBodyMax - textBytes(route), attachment };
+}
+
+function cargoOf(drafts: readonly Draft[], request: CommitApplyRequest): Cargo<CommitApplyRequest> {
+  return {
+    items: request.parts.map(itemOf),
+    build: (bodies, files) => {
+      const parts = request.parts.map((part, i) => ({ ...part, ['value' in part ? 'value' : 'body']: bodies[i] }));
+      return { ...request, parts, files };
+    },
+    check(built): void {
+      checkSizes(drafts, built.parts);
+      encode(op, built);
+    },
+    blame: (error, index) => ofPart(error, index, drafts[index] as Draft),
+  };
 }
 
 function fenceOf(make: () => CommitFence): CommitFence {

@@ -1,3 +1,4 @@
+import type { Attachment } from '../attachment.js';
 import type { CallOptions, Client } from '../client.js';
 import { Deferred, onAbort, orAbort, underBoth } from '../clock.js';
 import { FitzError } from '../error.js';
@@ -16,6 +17,11 @@ export interface WriteOptions extends CallOptions {
    * a whole.
    */
   readonly buffered?: boolean | undefined;
+  /**
+   * A payload from `client.upload` that is stored with the value or record. It is for `put`, `insert` and `set`, and for
+   * an `append` of one entry. A later write of the key replaces it.
+   */
+  readonly attachment?: Attachment | undefined;
 }
 
 /** How a transaction begins, and how it ends without a commit. */
@@ -100,10 +106,11 @@ export class Transaction {
   }
 
   /** Sends a write without waiting for its reply. Unconfirmed writes take at most half of the requests in flight. */
-  write<Q, A>(op: Operation<Q, A>, make: () => Q, signal?: AbortSignal): Promise<void> {
-    const request = early(make);
+  write<Q, A>(op: Operation<Q, A>, make: () => Q, signal?: AbortSignal, prepare?: Prepare<Q>): Promise<void> {
+    const made = early(make);
     const unconfirmed = Math.max(Math.floor(this.session.client.limits.inFlight / 2) - 1, 0);
     return this.#writing(signal, unconfirmed, undefined, async (either) => {
+      const request = await this.#prepared(made, prepare, either);
       const sent = new Deferred<void>();
       const reply = this.#exchange(op, request, this.#life.signal, { sent: sent.resolve });
       await orAbort(Promise.race([sent.promise, reply]), either);
@@ -117,9 +124,28 @@ export class Transaction {
   }
 
   /** Sends a write and waits for its reply. The transaction goes on after the refusal that is expected. */
-  tryWrite<Q, A>(op: Operation<Q, A>, make: () => Q, expected: ErrorCode, signal?: AbortSignal): Promise<A> {
-    const request = early(make);
-    return this.#writing(signal, 0, expected, (either) => this.#exchange(op, request, either));
+  tryWrite<Q, A>(
+    op: Operation<Q, A>,
+    make: () => Q,
+    expected: ErrorCode,
+    signal?: AbortSignal,
+    prepare?: Prepare<Q>,
+  ): Promise<A> {
+    const made = early(make);
+    return this.#writing(signal, 0, expected, async (either) =>
+      this.#exchange(op, await this.#prepared(made, prepare, either), either),
+    );
+  }
+
+  async #prepared<Q>(made: () => Q, prepare: Prepare<Q> | undefined, signal: AbortSignal): Promise<() => Q> {
+    if (prepare === undefined) return made;
+    const request = await this.#rejecting(signal, () => prepare(made(), signal));
+    return () => request;
+  }
+
+  /** Runs what needs no turn, such as fetching a large value, at most until the transaction ends. */
+  during<T>(signal: AbortSignal | undefined, run: Step<T>): Promise<T> {
+    return underBoth(this.#life.signal, signal, (either) => this.#rejecting(either, () => run(either)));
   }
 
   /** Waits until every write has succeeded. */
@@ -134,6 +160,7 @@ export class Transaction {
       try {
         await this.session.exchange(op, request, signal);
         this.committed = true;
+        this.session.client.writes.count++;
       } catch (error) {
         signal.throwIfAborted();
         throw isUnsent(error) ? this.rejected(error) : this.#own(error);
@@ -181,9 +208,13 @@ export class Transaction {
     return result;
   }
 
-  async #exchange<Q, A>(op: Operation<Q, A>, request: () => Q, signal: AbortSignal, more?: Follow): Promise<A> {
+  #exchange<Q, A>(op: Operation<Q, A>, request: () => Q, signal: AbortSignal, more?: Follow): Promise<A> {
+    return this.#rejecting(signal, () => this.session.exchange(op, request(), signal, more));
+  }
+
+  async #rejecting<T>(signal: AbortSignal, run: () => T | Promise<T>): Promise<T> {
     try {
-      return await this.session.exchange(op, request(), signal, more);
+      return await run();
     } catch (error) {
       signal.throwIfAborted();
       throw this.rejected(error);
@@ -205,6 +236,9 @@ export class Transaction {
     return this.#own(failure('handle.stale', text));
   }
 }
+
+/** Completes a write when it has its turn, for example by uploading its value. */
+export type Prepare<Q> = (request: Q, signal: AbortSignal) => Q | Promise<Q>;
 
 type Step<T> = (signal: AbortSignal) => Promise<T>;
 

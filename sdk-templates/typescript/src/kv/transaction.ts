@@ -1,17 +1,31 @@
+import { type Attachment, checkAttachment } from '../attachment.js';
 import type { CallOptions } from '../client.js';
 import { type Emit, Sequence } from '../durable/sequence.js';
-import type { Transaction } from '../durable/transaction.js';
+import type { Prepare, Transaction } from '../durable/transaction.js';
 import { failure, violation } from '../failures.js';
 import { kvScanPageMax } from '../gen/bounds.js';
-import { type KvScanRequest, kvDelete, kvDeleteRange, kvGet, kvInsert, kvPut, kvScan } from '../gen/kv.js';
+import {
+  type KvPutRequest,
+  type KvScanRequest,
+  kvDelete,
+  kvDeleteRange,
+  kvGet,
+  kvInsert,
+  kvPut,
+  kvScan,
+} from '../gen/kv.js';
 import { Capability } from '../gen/session.js';
 import { checked, copyOf } from '../method.js';
 import { checkNumber } from '../options.js';
+import { attachmentOf, bodyFileOf, type Files, fetchBody } from '../transfer/bodies.js';
+import { stowValue } from './values.js';
 
 /** A key with its value. */
 export interface KvPair {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
+  /** The payload that was stored with the value, if any. */
+  readonly attachment?: Attachment | undefined;
 }
 
 /** Which keys a scan yields: those with the prefix, from `start` on and below `end`. What is empty is no limit. */
@@ -83,19 +97,52 @@ export class KvTransaction {
     return { ...this.#key(key), value: copyOf(value, 'value') };
   }
 
+  #stowing(attachment?: Attachment): Prepare<KvPutRequest> {
+    return (request, signal) => stowValue(this.#transaction.session.client, kvPut, request, attachment, signal);
+  }
+
+  /** Returns a value of a reply, and fetches it if it is large. */
+  async #value(inline: Uint8Array, files: Files, index: number, signal: AbortSignal | undefined): Promise<Uint8Array> {
+    const file = bodyFileOf(files, index);
+    if (file === undefined) return inline;
+    const { session, route } = this.#transaction;
+    return await this.#transaction.during(signal, (either) => fetchBody(session.client, route, file, either));
+  }
+
   /** Returns the value of a key, or undefined when the key is absent. */
   async get(key: Uint8Array | string, { signal }: CallOptions = {}): Promise<Uint8Array | undefined> {
-    return (await this.#transaction.read(kvGet, () => this.#key(key), signal)).value;
+    const { value, files } = await this.#transaction.read(kvGet, () => this.#key(key), signal);
+    return value && (await this.#value(value, files, 0, signal));
+  }
+
+  /** Returns the attachment of a key, or undefined when the key is absent or has none. It fetches no large value. */
+  async attachment(key: Uint8Array | string, { signal }: CallOptions = {}): Promise<Attachment | undefined> {
+    const { files } = await this.#transaction.read(kvGet, () => this.#key(key), signal);
+    return attachmentOf(files)?.attachment;
   }
 
   /** Sets the value of a key. */
   async put(key: Uint8Array | string, value: Uint8Array | string, { signal }: CallOptions = {}): Promise<void> {
-    await this.#transaction.write(kvPut, () => this.#pair(key, value), signal);
+    await this.#transaction.write(kvPut, () => this.#pair(key, value), signal, this.#stowing());
+  }
+
+  /** Is `put` with a payload from `client.upload`. */
+  async putAttachment(
+    key: Uint8Array | string,
+    value: Uint8Array | string,
+    attachment: Attachment,
+    { signal }: CallOptions = {},
+  ): Promise<void> {
+    const pair = () => {
+      checkAttachment(attachment);
+      return this.#pair(key, value);
+    };
+    await this.#transaction.write(kvPut, pair, signal, this.#stowing(attachment));
   }
 
   /** Sets the value of a key that is absent. Otherwise it rejects with `kv.key_exists`, and the transaction goes on. */
   async insert(key: Uint8Array | string, value: Uint8Array | string, { signal }: CallOptions = {}): Promise<void> {
-    await this.#transaction.tryWrite(kvInsert, () => this.#pair(key, value), 'kv.key_exists', signal);
+    await this.#transaction.tryWrite(kvInsert, () => this.#pair(key, value), 'kv.key_exists', signal, this.#stowing());
   }
 
   /** Removes a key, if it is present. */
@@ -125,9 +172,13 @@ export class KvTransaction {
       throw transaction.rejected(failure('conn.unsupported', 'the broker cannot resume a scan after a key'));
     }
     for (let page = { ...this.#id, ...first }; ; ) {
-      const { pairs, hasMore } = await transaction.read(kvScan, () => page, signal);
+      const { pairs, hasMore, files } = await transaction.read(kvScan, () => page, signal);
       page = { ...page, start: pairs.at(-1)?.key.slice(), startExclusive: true }; // the reader may change its keys
-      for (const pair of pairs) if (compare(pair.key, low) < 0 || !(await emit(pair))) return;
+      for (const [i, pair] of pairs.entries()) {
+        if (compare(pair.key, low) < 0) return;
+        const value = files === undefined ? pair.value : await this.#value(pair.value, files, i, signal);
+        if (!(await emit({ key: pair.key, value, ...attachmentOf(files, i) }))) return;
+      }
       if (!hasMore) return;
       if (pairs.length === 0) throw transaction.rejected(violation('an empty page that is not the last'));
     }

@@ -1,3 +1,4 @@
+import type { Attachment } from '../attachment.js';
 import { type CallOptions, checkCommit } from '../client.js';
 import { orAbort } from '../clock.js';
 import type { Commit } from '../commit.js';
@@ -16,6 +17,7 @@ import {
 import { decodeInstant } from '../method.js';
 import { checkSeconds } from '../options.js';
 import type { Session } from '../session.js';
+import { attachmentOf, bodyFileOf, type Files, fetchBody, type WireFile } from '../transfer/bodies.js';
 import { reservationEnded, sendSettle, settlementOf } from './settle.js';
 
 /** What one TAKE asks for. */
@@ -75,14 +77,17 @@ export class QueueMessage {
   readonly headers: Readonly<Record<string, string>>;
   /** Why the previous attempt failed. It is empty if none has. */
   readonly lastError: string;
+  /** The payload that the message was sent with, if any. Read it with `client.download`. */
+  readonly attachment: Attachment | undefined;
   readonly #session: Session;
   readonly #delivery: QueueDelivery;
+  #bodyFile: WireFile | undefined; // until it is fetched
   #handling: Handling | undefined;
   #settled = false;
   #committing = false;
 
   /** @internal */
-  constructor(session: Session, route: string, delivery: QueueDelivery, body: Uint8Array) {
+  constructor(session: Session, route: string, delivery: QueueDelivery, body: Uint8Array, files: Files, index: number) {
     const { headers } = delivery;
     this.id = delivery.messageId;
     this.route = route;
@@ -91,6 +96,8 @@ export class QueueMessage {
     this.sentAt = decodeInstant(delivery.sentAt);
     this.headers = headers === undefined ? noHeaders : Object.fromEntries(headers.map((one) => [one.key, one.value]));
     this.lastError = delivery.lastError ?? '';
+    this.attachment = attachmentOf(files, index)?.attachment;
+    this.#bodyFile = bodyFileOf(files, index);
     this.#session = session;
     this.#delivery = delivery;
   }
@@ -98,6 +105,18 @@ export class QueueMessage {
   /** The message as it came, with its reservation token. @internal */
   get delivery(): QueueDelivery {
     return this.#delivery;
+  }
+
+  /** Whether it has a large body that must be fetched before the program sees it. @internal */
+  get unfetched(): boolean {
+    return this.#bodyFile !== undefined;
+  }
+
+  /** @internal */
+  async fetchBody(signal: AbortSignal | undefined): Promise<void> {
+    const body = await fetchBody(this.#session.client, this.route, this.#bodyFile as WireFile, signal);
+    Object.assign(this, { body });
+    this.#bodyFile = undefined;
   }
 
   /** Lets a consumer deliver the outcome. @internal */

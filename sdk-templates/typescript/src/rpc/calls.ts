@@ -1,8 +1,6 @@
-import type { Client } from '../client.js';
-import { Deferred, onAbort } from '../clock.js';
-import { encodeRecord } from '../codec.js';
-import { failure, invalid, refused, violation } from '../failures.js';
-import { rpcBudgetMsMax } from '../gen/bounds.js';
+import { Deferred } from '../clock.js';
+import type { FitzError } from '../error.js';
+import { failure, refused, violation } from '../failures.js';
 import {
   RpcCallerReason,
   type RpcInvoke,
@@ -15,16 +13,16 @@ import {
   rpcUnsubscribeWorker,
 } from '../gen/rpc.js';
 import { Capability } from '../gen/session.js';
-import { decode, encode, record, type Session } from '../session.js';
-import { bytesOf, windowOf } from '../window.js';
+import { decode, record, type Session } from '../session.js';
+import type { Files } from '../transfer/bodies.js';
 import { failureIn, Invocation } from './invocation.js';
 import type { RpcWorker } from './worker.js';
 
 /** A call of this client. */
-interface Outgoing {
+export interface Outgoing {
   sequence: bigint;
   /** False: there is no room for the frame (P-42). */
-  readonly take: (frame: Uint8Array) => boolean;
+  take(body: Uint8Array, files: Files): boolean;
   /** Fulfilled with the error of the call, if it has one. */
   readonly ended: Deferred<unknown>;
 }
@@ -51,50 +49,9 @@ export function callsOf(session: Session): Calls {
   return session.calls;
 }
 
-/** Makes a call and hands over its frames as they come (P-40, P-41). */
-export async function call(
-  client: Client,
-  route: string,
-  content: Uint8Array | string,
-  timeoutMs: number,
-  signal: AbortSignal | undefined,
-  take: Outgoing['take'],
-): Promise<void> {
-  signal?.throwIfAborted();
-  if (!(timeoutMs > 0)) throw invalid(`timeoutMs must be above 0, not ${timeoutMs}`);
-  const { clock } = client;
-  const window = windowOf(client);
-  const began = clock.now();
-  const leftMs = (): number => Math.max(timeoutMs - (clock.now() - began), 0);
-  let body = bytesOf(content);
-  const message = (callId: string): Uint8Array => {
-    const ext = timeoutMs === Infinity ? undefined : { budget: Math.min(Math.ceil(leftMs()), rpcBudgetMsMax) };
-    return encodeRecord(rpcCall.type, encode(rpcCall, { callId, route, body, ext }));
-  };
-  let id = half(0).repeat(2);
-  const { length } = message(id);
-  const ended = new Deferred<unknown>();
-  let calls: Calls;
-  const attempt = (): boolean => {
-    const session = window.vacant();
-    if (session === undefined) return false;
-    calls = callsOf(session);
-    id = calls.nextId();
-    window.charge(session, message(id));
-    calls.outgoing.set(id, { sequence: 0n, take, ended });
-    return true;
-  };
-  if (!attempt()) {
-    body = new Uint8Array(body);
-    await window.wait(length, attempt, signal, timeoutMs);
-  }
-  const overdue = (): void => calls.cancel(id, failure('request.timeout', 'no reply in time'), true);
-  const stopTimer = timeoutMs === Infinity ? undefined : clock.setTimer(leftMs(), overdue);
-  const stopSignal = onAbort(signal, () => calls.cancel(id, signal?.reason, signal?.reason?.name === 'TimeoutError'));
-  const error = await ended.promise;
-  stopTimer?.();
-  stopSignal();
-  if (error !== undefined) throw error;
+/** Returns the error of a call whose frames are not read (P-42). */
+export function overloaded(): FitzError {
+  return failure('request.overload', 'too much of the response is unread', undefined, 'unknown');
 }
 
 /** The calls, workers and handlers of one session. */
@@ -160,15 +117,15 @@ export class Calls {
     return true;
   }
 
-  #responded({ callId, sequence, last, body }: RpcResponse): void {
+  #responded({ callId, sequence, last, body, files }: RpcResponse): void {
     const call = this.outgoing.get(callId);
     if (call === undefined) return; // it was cancelled
     const refusal = last ? failureIn(body) : undefined;
     if (refusal !== undefined) return this.#finish(callId, refused(rpcCall.type, rpcCall.domain, refusal));
     if (sequence !== call.sequence++) throw violation('a response frame is out of sequence');
-    if ((!last || body.length > 0) && !call.take(body)) {
-      this.cancel(callId, failure('request.overload', 'too much of the response is unread', undefined, 'unknown'));
-    } else if (last) this.#finish(callId);
+    const empty = last && body.length === 0 && files === undefined;
+    if (!empty && !call.take(body, files)) this.cancel(callId, overloaded());
+    else if (last) this.#finish(callId);
   }
 
   #invoked(invoke: RpcInvoke): void {

@@ -1,11 +1,15 @@
+import type { Attachment, AttachmentSource } from '../attachment.js';
 import { coded, failure, invalid, named, textOf } from '../failures.js';
 import { rpcResponseBodyMax } from '../gen/bounds.js';
 import { type ErrorCode, refusals } from '../gen/errors.js';
 import { type RpcInvoke, rpcCall, rpcCancel, rpcResponse } from '../gen/rpc.js';
-import { codedStatus, decodeRefusal, type Refusal } from '../gen/session.js';
+import { Capability, codedStatus, decodeRefusal, type Refusal } from '../gen/session.js';
 import { record } from '../session.js';
+import { Blocks } from '../transfer/blocks.js';
+import { attachmentOf, bodyFileOf, type Files, fetchBody, noBytes } from '../transfer/bodies.js';
 import { bytesOf, type Window, windowOf } from '../window.js';
 import type { Calls } from './calls.js';
+import { attachmentPayload, bodyPayload, type Payload, sendPipes } from './pipes.js';
 
 /** A call as its handler sees it. */
 export interface RpcRequest {
@@ -13,12 +17,17 @@ export interface RpcRequest {
   readonly body: Uint8Array;
   /** Time that was left when the broker passed the call on. Undefined: the caller has set no limit. */
   readonly budgetMs: number | undefined;
+  /** The caller's `upload`, if any. Read it once with `client.download`, and pass that the handler's signal. */
+  readonly attachment?: Attachment | undefined;
   /**
    * Sends a frame of the answer ahead of the result. It waits while the broker is far behind, but never for the caller
    * (P-19). The body is copied at once, a text as UTF-8. Await it: a frame that still waits when its handler ends is
-   * not sent. In a cancelled handler it rejects with the reason of the signal.
+   * not sent. In a cancelled handler it rejects with the reason of the signal. A body above 64 KiB does wait until the
+   * caller has read it.
    */
   send(body: Uint8Array | string): Promise<void>;
+  /** Sends a payload of any size to the caller's `download`, and returns when the caller has read all of it. */
+  upload(source: AttachmentSource): Promise<void>;
 }
 
 /**
@@ -61,51 +70,97 @@ export class Invocation {
 
   /** Runs a handler, frees its place and ends the call, however the handler ends (P-45). */
   async run(handler: RpcHandler, free: () => void): Promise<void> {
-    const { route, body, ext } = this.#invoke;
+    const { route, ext, files } = this.#invoke;
+    const { client } = this.#calls.session;
     const { signal } = this.#life;
-    const request = { route, body, budgetMs: ext && Math.max(ext.budget, 1), send: this.#send.bind(this) };
     try {
       await undefined; // no handler runs in the middle of a transport message
       signal.throwIfAborted();
-      const result = frameOf((await handler(request, signal)) ?? '');
+      const file = bodyFileOf(files);
+      const request: RpcRequest = {
+        route,
+        body: file === undefined ? this.#invoke.body : await fetchBody(client, route, file, signal, { pipe: true }),
+        budgetMs: ext && Math.max(ext.budget, 1),
+        ...attachmentOf(files),
+        send: this.#send.bind(this),
+        upload: this.#upload.bind(this),
+      };
+      let result = this.#bodyOf((await handler(request, signal)) ?? '');
+      if (result.length > rpcResponseBodyMax) {
+        // Not as the last frame, so that the handler's slot and a drain last until the caller has read it.
+        await this.#sendPipe(bodyPayload(client, result));
+        result = noBytes;
+      }
       signal.throwIfAborted();
       const ambiguous = failureIn(result) !== undefined;
       this.#frame(result, !ambiguous);
       this.#finish(ambiguous ? new Uint8Array() : undefined);
     } catch (error) {
       if (signal.aborted) return this.fail('rpc.worker_not_found', 'the handler was cancelled');
-      this.#calls.session.client.event({ name: 'fitz.rpc.handler_failed', route, error });
+      client.event({ name: 'fitz.rpc.handler_failed', route, error });
       this.fail('rpc.backend_error', describe(error));
     } finally {
       free(); // before the session writes, which it does in a later microtask
     }
   }
 
+  /** Checks the body of a frame. Only a broker with transfers takes a large one. */
+  #bodyOf(content: Uint8Array | string): Uint8Array {
+    const body = bytesOf(content);
+    if (body.length <= rpcResponseBodyMax || this.#calls.session.client.offers(Capability.transfer)) return body;
+    throw invalid(`a frame has at most ${rpcResponseBodyMax} bytes, not ${body.length}`);
+  }
+
   async #send(content: Uint8Array | string): Promise<void> {
+    try {
+      const body = this.#bodyOf(content);
+      if (body.length <= rpcResponseBodyMax) await this.#sendFrame(body, undefined);
+      else await this.#sendPipe(bodyPayload(this.#calls.session.client, body));
+    } catch (error) {
+      throw named('rpc.send', this.#invoke.route, error);
+    }
+  }
+
+  async #upload(source: AttachmentSource): Promise<void> {
+    try {
+      await this.#sendPipe(attachmentPayload(new Blocks(source)));
+    } catch (error) {
+      throw named('attachment.upload', this.#invoke.route, error);
+    }
+  }
+
+  #sendPipe(payload: Payload): Promise<void> {
+    return sendPipes(this.#calls.session.client, {
+      route: this.#invoke.route,
+      payloads: [payload],
+      signal: this.#life.signal,
+      announce: (files) => this.#sendFrame(noBytes, files),
+    });
+  }
+
+  async #sendFrame(inline: Uint8Array, files: Files): Promise<void> {
     const { signal } = this.#life;
     this.#waiting++;
     try {
-      let body = frameOf(content);
+      let body = inline;
       const attempt = (): boolean => {
         signal.throwIfAborted();
         if (this.#over) throw failure('handle.stale', 'the handler has ended');
         const room = this.#window.hasRoom(this.#calls.session);
-        if (room) this.#frame(body, false);
+        if (room) this.#frame(body, false, files);
         return room;
       };
       if (attempt()) return this.#window.pace();
       body = new Uint8Array(body);
       await this.#window.wait(body.length, attempt, signal);
-    } catch (error) {
-      throw named('rpc.send', this.#invoke.route, error);
     } finally {
       this.#waiting--;
     }
   }
 
   /** A frame gets its number when it is sent, so that one that is given up leaves no gap. */
-  #frame(body: Uint8Array, last: boolean): void {
-    const frame = { callId: this.#invoke.callId, sequence: this.#sequence, last, body };
+  #frame(body: Uint8Array, last: boolean, files?: Files): void {
+    const frame = { callId: this.#invoke.callId, sequence: this.#sequence, last, body, files };
     this.#window.charge(this.#calls.session, record(rpcResponse, frame));
     this.#sequence++;
   }
@@ -128,12 +183,6 @@ export class Invocation {
     }
     if (this.#waiting > 0) this.#window.wake();
   }
-}
-
-function frameOf(content: Uint8Array | string): Uint8Array {
-  const body = bytesOf(content);
-  if (body.length <= rpcResponseBodyMax) return body;
-  throw invalid(`a frame has at most ${rpcResponseBodyMax} bytes, not ${body.length}`);
 }
 
 /** Anything can be thrown, also what has no text. */

@@ -5,6 +5,7 @@ import { rpcCancelGraceMs } from '../gen/bounds.js';
 import { gapBackoff } from '../gen/defaults.js';
 import type { OperationName } from '../gen/names.js';
 import { rpcSubscribeWorker } from '../gen/rpc.js';
+import { Capability } from '../gen/session.js';
 import type { Session } from '../session.js';
 import { callsOf, half } from './calls.js';
 import type { Invocation, RpcHandler } from './invocation.js';
@@ -18,17 +19,19 @@ export class RpcWorker implements AsyncDisposable {
   /** @internal */ readonly concurrency: number;
   readonly #client: Client;
   readonly #handler: RpcHandler;
+  readonly #attachments: boolean;
   readonly #serving: AbortController = new AbortController();
   readonly #running: Map<Invocation, Promise<void>> = new Map();
   #withdraw: (() => Promise<void> | undefined) | undefined; // the latest registration
   #closed = false;
 
   /** @internal */
-  constructor(client: Client, pattern: string, handler: RpcHandler, concurrency: number) {
+  constructor(client: Client, pattern: string, handler: RpcHandler, concurrency: number, attachments: boolean) {
     this.pattern = pattern;
     this.concurrency = concurrency;
     this.#client = client;
     this.#handler = handler;
+    this.#attachments = attachments;
   }
 
   /** Registers for the first time (P-44). left is called when the pattern can be served again. @internal */
@@ -53,11 +56,18 @@ export class RpcWorker implements AsyncDisposable {
 
   async #register(session: Session, signal: AbortSignal): Promise<void> {
     const calls = callsOf(session);
+    const attachments = this.#attachments || undefined;
+    if (attachments) session.require(Capability.transfer);
     const labelled = (label: number): void => {
       calls.enlisted.set(half(label), { worker: this });
       this.#withdraw = () => calls.unsubscribe(half(label));
     };
-    const request = { pattern: this.pattern, maxConcurrent: this.concurrency, ext: { cancellation: true } };
+    const request = {
+      pattern: this.pattern,
+      maxConcurrent: this.concurrency,
+      ext: { cancellation: true },
+      attachments,
+    };
     await session.exchange(rpcServe, request, signal, { labelled });
   }
 

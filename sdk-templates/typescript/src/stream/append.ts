@@ -1,14 +1,16 @@
 // An append: one request, or an append session for records that do not fit one (S-60).
 
+import { type Attachment, checkNoAttachment } from '../attachment.js';
 import type { Client } from '../client.js';
 import { textBytes } from '../codec.js';
 import { insist } from '../durable/requests.js';
 import { type Terms, transact, type WriteOptions } from '../durable/transaction.js';
 import { waitOf, writeOnce } from '../durable/waiting.js';
-import { checkSubject, invalid, numberOf, refused } from '../failures.js';
-import { recordValueMax, streamAppendRecordsMax } from '../gen/bounds.js';
+import { checkSubject, invalid, ownRefusal } from '../failures.js';
+import { recordValueMax, streamAppendRecordsMax, streamRecordBytesMax } from '../gen/bounds.js';
 import {
   type StreamAppendBatchRequest,
+  type StreamAppendRequest,
   type StreamBeginWaitReply,
   type StreamBeginWaitRequest,
   type StreamNewRecord,
@@ -19,7 +21,8 @@ import {
   streamRollback,
 } from '../gen/stream.js';
 import { copyOf } from '../method.js';
-import type { Session } from '../session.js';
+import { encode, type Session } from '../session.js';
+import { type Cargo, type Item, mayNeedFiles, stow, whenStowed } from '../transfer/bodies.js';
 
 /** A record that is to be appended. It is copied at once, a text as UTF-8. */
 export interface StreamEntry {
@@ -35,6 +38,10 @@ const requestBytes = 22;
 /** What a record takes besides its body, metadata and type. */
 const recordBytes = 12;
 
+/** What the list `files` takes, and each of its entries. */
+const filesBytes = 5;
+const fileBytes = 29;
+
 /** The most that a transport message takes besides its request. */
 const envelopeBytes = 16;
 
@@ -45,29 +52,79 @@ export function newRecordOf({ body, metadata = '', type }: StreamEntry): StreamN
   return { body: copyOf(body, 'body'), metadata: copyOf(metadata, 'metadata'), discriminator };
 }
 
+export function itemOf(route: string, { body, metadata }: StreamNewRecord, attachment: Attachment | undefined): Item {
+  return { route, body, inlineMax: streamRecordBytesMax - textBytes(route) - metadata.length, attachment };
+}
+
+function cargoOf(request: StreamAppendBatchRequest, attachment: Attachment | undefined): Cargo<typeof request> {
+  return {
+    items: request.records.map((record) => itemOf(request.route, record, attachment)),
+    build: (bodies, files) => {
+      const records = request.records.map((record, i) => ({ ...record, body: bodies[i] as Uint8Array }));
+      return { ...request, records, files };
+    },
+    check(built): void {
+      for (const i of built.records.keys()) encode(streamAppend, appendOf(built, i, 0n, 0n));
+    },
+    separate: true,
+  };
+}
+
+/** Returns the APPEND of one record of a batch. */
+function appendOf(
+  batch: StreamAppendBatchRequest,
+  i: number,
+  appendSession: bigint,
+  first: bigint,
+): StreamAppendRequest {
+  const { body, metadata, discriminator } = batch.records[i] as StreamNewRecord;
+  const files = batch.files?.filter(({ index }) => index === i).map((file) => ({ ...file, index: 0 }));
+  return {
+    appendSession,
+    expectedOffset: first + BigInt(i),
+    body,
+    metadata: metadata.length === 0 ? undefined : metadata,
+    discriminator: discriminator || undefined,
+    files: files?.length ? files : undefined,
+  };
+}
+
 /** Stores records in one commit, and returns the offset of the first. */
 export function append(
   client: Client,
   route: string,
   entries: readonly StreamEntry[],
-  { buffered, signal }: WriteOptions,
+  options: WriteOptions,
   expectedOffset?: bigint,
 ): Promise<bigint> {
-  return client.operation(streamAppend, route, async () => {
+  const { buffered, attachment, signal } = options;
+  return client.operation(streamAppend, route, () => {
     const request = { route, records: entries.map(newRecordOf), expectedOffset, sync: !buffered, wait: waitOf(client) };
     checkSubject(streamAppendBatch, route);
-    const bytes = sizeOf(request);
-    const session = client.usable ?? (await client.ready(signal, () => Math.min(bytes, recordValueMax)));
-    if (request.records.length > streamAppendRecordsMax || bytes > roomOf(session)) {
-      return appendInSession(client, request, signal);
-    }
-    const op = { ...streamAppendBatch, name: streamAppend.name };
-    return writeOnce(client, op, request, signal, (reply) => reply.firstOffset);
+    if (entries.length !== 1) checkNoAttachment(options);
+    const plain = !request.records.some(({ body }) => mayNeedFiles(body, attachment));
+    return whenStowed(plain ? request : stow(client, cargoOf(request, attachment), signal), (stowed) =>
+      send(client, stowed, signal),
+    );
   });
 }
 
-function sizeOf({ route, records }: StreamAppendBatchRequest): number {
-  let bytes = requestBytes + textBytes(route);
+async function send(
+  client: Client,
+  request: StreamAppendBatchRequest,
+  signal: AbortSignal | undefined,
+): Promise<bigint> {
+  const bytes = sizeOf(request);
+  const session = client.usable ?? (await client.ready(signal, () => Math.min(bytes, recordValueMax)));
+  if (request.records.length > streamAppendRecordsMax || bytes > roomOf(session)) {
+    return appendInSession(client, request, signal);
+  }
+  const op = { ...streamAppendBatch, name: streamAppend.name };
+  return writeOnce(client, op, request, signal, (reply) => reply.firstOffset);
+}
+
+function sizeOf({ route, records, files }: StreamAppendBatchRequest): number {
+  let bytes = requestBytes + textBytes(route) + (files === undefined ? 0 : filesBytes + files.length * fileBytes);
   for (const { body, metadata, discriminator } of records) {
     bytes += recordBytes + body.length + metadata.length + (discriminator === '' ? 0 : textBytes(discriminator));
   }
@@ -81,9 +138,10 @@ function roomOf({ hello }: Session): number {
 
 function appendInSession(
   client: Client,
-  { route, records, expectedOffset, sync, wait }: StreamAppendBatchRequest,
+  batch: StreamAppendBatchRequest,
   signal: AbortSignal | undefined,
 ): Promise<bigint> {
+  const { route, records, expectedOffset, sync, wait } = batch;
   const terms: Terms<StreamBeginWaitRequest, StreamBeginWaitReply> = {
     name: 'stream.append',
     begin: streamBeginWait,
@@ -93,19 +151,10 @@ function appendInSession(
   };
   return transact(client, terms, signal, async (transaction, { appendSession, nextOffset: first }) => {
     if (expectedOffset !== undefined && expectedOffset !== first) {
-      const message = `the next offset is ${first}, not ${expectedOffset}`;
-      const code = numberOf('stream.concurrency_conflict');
-      throw refused(streamAppend.type, streamAppend.domain, { code, message }, false);
+      throw ownRefusal('stream.concurrency_conflict', `the next offset is ${first}, not ${expectedOffset}`);
     }
-    for (const [i, record] of records.entries()) {
-      await transaction.write(streamAppend, () => ({
-        appendSession,
-        expectedOffset: first + BigInt(i),
-        body: record.body,
-        metadata: record.metadata.length === 0 ? undefined : record.metadata,
-        discriminator: record.discriminator || undefined,
-      }));
-    }
+    for (const i of records.keys())
+      await transaction.write(streamAppend, () => appendOf(batch, i, appendSession, first));
     await transaction.commit(streamCommit, { appendSession, sync });
     return first;
   });

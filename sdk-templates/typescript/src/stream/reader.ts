@@ -1,3 +1,4 @@
+import type { Attachment } from '../attachment.js';
 import type { CallOptions, Client } from '../client.js';
 import { codec } from '../codec.js';
 import { persist } from '../durable/requests.js';
@@ -17,6 +18,7 @@ import {
 import { ask, bigintOf, checked, encodeInstant, optionalBigint } from '../method.js';
 import { checkNumber } from '../options.js';
 import type { Follow } from '../session.js';
+import { attachmentOf, bodyOf, type Files } from '../transfer/bodies.js';
 import { Removals } from './removals.js';
 
 /** A record that was read. */
@@ -36,6 +38,8 @@ export interface StreamRecord {
   readonly metadata: Uint8Array;
   /** Wall clock of the broker at the commit. */
   readonly createdAt: Date;
+  /** The payload that was appended with the record, if any. */
+  readonly attachment?: Attachment | undefined;
 }
 
 /** Which records to read; the default is all. Every condition on the type must hold. The signal ends every loop. */
@@ -91,6 +95,18 @@ export function recordOf(selector: string, route: string, entry: StreamGlobalEnt
   };
 }
 
+/** Returns a record with the large body and the attachment that its reply names for it. */
+export async function withFiles(
+  client: Client,
+  record: StreamRecord,
+  files: Files,
+  index: number,
+  signal: AbortSignal | undefined,
+): Promise<StreamRecord> {
+  const body = await bodyOf(client, record.route, record.body, files, signal, index);
+  return { ...record, body, ...attachmentOf(files, index) };
+}
+
 /** Returns the conditions as the broker takes them, or nothing when there are none. */
 function filterOf({ types = [], exceptTypes = [], typePrefix = '' }: ReadOptions): Uint8Array | undefined {
   try {
@@ -116,6 +132,7 @@ type Query = Omit<StreamFetchRequest, 'position' | 'until' | 'dataId' | 'knownEn
 /** The reply to a FETCH. */
 interface Page {
   readonly records: readonly StreamRecord[];
+  readonly files: Files;
   /** The position after it. */
   readonly next: bigint;
   /** The position at which a read ends. */
@@ -214,15 +231,30 @@ export class StreamReader implements AsyncIterable<StreamRecord> {
   async #read(query: Query, emit: Emit<StreamRecord>, signal: AbortSignal): Promise<void> {
     const oneMoment = !this.#follow && axisOf(query.selector) === 'globalOffset';
     for (let until: bigint | undefined; ; ) {
-      const { records, next, end } = await this.#attempt(signal, () => this.#fetch(query, until, signal));
-      for (const record of records) {
+      const page = await this.#attempt(signal, () => this.#fetch(query, until, signal));
+      if (oneMoment) until = page.end;
+      let emitted = 0;
+      for (; emitted < page.records.length; emitted++) {
+        const record = page.files === undefined ? page.records[emitted] : await this.#complete(page, emitted, signal);
+        if (record === undefined) break;
         signal.throwIfAborted(); // a record that is not handed out must not move the position
         this.#position = record.position;
         if (!(await emit(record))) return;
       }
-      this.#position = next;
-      if (!this.#follow && next >= end) return;
-      if (oneMoment) until = end;
+      if (emitted < page.records.length) continue;
+      this.#position = page.next;
+      if (!this.#follow && page.next >= page.end) return;
+    }
+  }
+
+  /** Returns a record with its files. Undefined: it was removed while the loop was busy, so the page is out of date. */
+  async #complete({ records, files }: Page, index: number, signal: AbortSignal): Promise<StreamRecord | undefined> {
+    const record = records[index] as StreamRecord;
+    try {
+      return await this.#attempt(signal, () => withFiles(this.#client, record, files, index, signal));
+    } catch (error) {
+      if (index > 0 && codeOf(error) === 'attachment.not_found') return undefined;
+      throw named('stream.read', this.#selector, error);
     }
   }
 
@@ -242,6 +274,6 @@ export class StreamReader implements AsyncIterable<StreamRecord> {
     this.#dataId ??= reply.dataId;
     if (reply.end > this.#knownEnd) this.#knownEnd = reply.end;
     this.#removals.add(Number(reply.removed));
-    return { records, next, end };
+    return { records, files: reply.files, next, end };
   }
 }

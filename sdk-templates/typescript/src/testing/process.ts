@@ -4,31 +4,46 @@ const binaryVariable = 'FITZ_BROKER_BINARY';
 const startTimeoutMs = 60_000;
 const startPollMs = 10;
 
+/** The broker's listeners by name, as its addresses file has them. */
+interface Addresses {
+  readonly tcp?: string;
+  readonly http?: string;
+  readonly unix?: string;
+}
+
+function socketUrl(path: string): string {
+  const absolute = process.getBuiltinModule('node:path').resolve(path);
+  return `unix://${absolute.split('/').map(encodeURIComponent).join('/')}`;
+}
+
 /** How a BrokerProcess is started. */
 export interface BrokerProcessOptions {
   /** Path of fitzd. The default is the environment variable FITZ_BROKER_BINARY, else `fitzd` on PATH. */
   readonly binary?: string;
-  /** Further arguments for fitzd, such as `--limit=queue_attempts_max=3`. */
+  /**
+   * Further arguments for fitzd, such as `--limit=queue_attempts_max=3`. With `--unix=PATH` the broker listens on that
+   * socket and on no port.
+   */
   readonly args?: readonly string[];
 }
 
 /**
  * A real broker for tests: a fitzd process with memory storage on free loopback ports. It serves every domain, on real
- * time. It needs Node.
+ * time, and exits when this process does, however that ends. It needs Node.
  *
  *     await using broker = await BrokerProcess.start();
  *     await using client = await connect(broker.url);
  */
 export class BrokerProcess implements AsyncDisposable {
-  /** Address of the TCP listener. */
+  /** Address of the Unix socket if there is one, else of the TCP listener. */
   readonly url: string;
-  /** Address of the WebSocket listener. */
+  /** Address of the WebSocket listener, or empty without one. */
   readonly webSocketUrl: string;
   readonly #stop: () => Promise<void>;
 
-  private constructor(addresses: { tcp: string; http: string }, stop: () => Promise<void>) {
-    this.url = `${scheme}://${addresses.tcp}`;
-    this.webSocketUrl = `ws://${addresses.http}/ws`;
+  private constructor({ tcp, http, unix }: Addresses, stop: () => Promise<void>) {
+    this.url = unix === undefined ? `${scheme}://${tcp}` : socketUrl(unix);
+    this.webSocketUrl = http === undefined ? '' : `ws://${http}/ws`;
     this.#stop = stop;
   }
 
@@ -46,11 +61,12 @@ export class BrokerProcess implements AsyncDisposable {
     const binary = options.binary ?? (process.env[binaryVariable] || 'fitzd');
     const folder = fs.mkdtempSync(join(tmpdir(), 'fitzd-'));
     const [addresses, log] = [join(folder, 'addresses.json'), join(folder, 'log')];
-    const listeners = ['--tcp=127.0.0.1:0', '--http=127.0.0.1:0', '--admin=off'];
-    const args = [...listeners, '--storage=memory', `--addresses-file=${addresses}`, ...(options.args ?? [])];
+    const port = options.args?.some((arg) => /^--unix(=|$)/.test(arg)) ? 'off' : '127.0.0.1:0';
+    const common = [`--tcp=${port}`, `--http=${port}`, '--admin=off', '--storage=memory', '--exit-with-stdin'];
+    const args = [...common, `--addresses-file=${addresses}`, ...(options.args ?? [])];
     const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('FITZ_')));
     const output = fs.openSync(log, 'w');
-    const child = spawn(binary, args, { env, stdio: ['ignore', 'ignore', output] });
+    const child = spawn(binary, args, { env, stdio: ['pipe', 'ignore', output] });
     fs.closeSync(output);
 
     let failure: string | undefined;

@@ -1,0 +1,20 @@
+import type { Level } from '@fitzwire/client';
+import { type OutboxFull, queue } from '@fitzwire/client/queue';
+import { bodyOf } from './arguments.js';
+import type { Commands } from './driver.js';
+
+export const outboxCommands: Commands = {
+  'client.sync': (call) => call.handle('client').sync(call.args.level as Level, call),
+  'outbox.open': (call) => {
+    const { route = '', full, level, maxMessages, maxBytes } = call.args;
+    const options = { full: full as OutboxFull | undefined, level: level as Level | undefined, maxMessages, maxBytes };
+    call.keep({ outbox: queue(call.handle('client')).outbox(route, options) });
+  },
+  'outbox.put': async (call) => {
+    const [outbox, body, { delayMs }] = [call.handle('outbox'), bodyOf(call.args), call.args];
+    const number = await (delayMs === undefined ? outbox.put(body, call) : outbox.putEntry({ body, delayMs }, call));
+    return { number: Number(number) };
+  },
+  'outbox.wait': (call) => call.handle('outbox').wait(BigInt(call.args.number ?? 0), call.args.level as Level, call),
+  'outbox.drain': async (call) => ({ ...(await call.handle('outbox').drain(call.args.timeoutMs)) }),
+};

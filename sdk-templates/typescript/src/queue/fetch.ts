@@ -1,0 +1,58 @@
+// Fetches the large bodies of the messages that `receive` is about to return.
+
+import { insist } from '../durable/requests.js';
+import { sdkBodyHeldBytesMax } from '../gen/bounds.js';
+import { renewFraction } from '../gen/defaults.js';
+import { QueueOutcome, queueSettle } from '../gen/queue.js';
+import type { Session } from '../session.js';
+import type { QueueMessage } from './message.js';
+import { reasonOf } from './report.js';
+import { releaseUnseen, settlementOf } from './settle.js';
+import type { Taken } from './take.js';
+
+/** Returns the messages with their bodies, and keeps them reserved meanwhile. Those that it leaves out are released. */
+export async function fetchBodies(
+  session: Session,
+  selector: string,
+  { messages, reservedAt }: Taken,
+  reservationMs: number,
+  signal: AbortSignal | undefined,
+): Promise<QueueMessage[]> {
+  const { clock } = session.client;
+  const kept = new Set(messages);
+  const release = (unseen: readonly QueueMessage[]): void => {
+    const deliveries = unseen.map(({ delivery }) => delivery);
+    for (const message of unseen) kept.delete(message);
+    releaseUnseen(session, selector, deliveries);
+  };
+  const everyMs = reservationMs / renewFraction;
+  const extend = (): void => {
+    // A reservation that is lost shows when the program completes its message.
+    for (const message of kept) message.extend(reservationMs).catch(() => {});
+    stopTimer = clock.setTimer(everyMs, extend);
+  };
+  let stopTimer = clock.setTimer(Math.max(reservedAt + everyMs - clock.now(), 0), extend);
+  const large = messages.filter(({ unfetched }) => unfetched);
+  let fetched = 0;
+  try {
+    for (let heldBytes = 0; fetched < large.length && heldBytes < sdkBodyHeldBytesMax; fetched++) {
+      const message = large[fetched] as QueueMessage;
+      await message.fetchBody(signal);
+      heldBytes += message.body.length;
+    }
+    release(large.slice(fetched));
+    return [...kept];
+  } catch (error) {
+    if (!signal?.aborted) {
+      // It uses an attempt, so that a body which can never be fetched does not block its queue.
+      const failed = large[fetched] as QueueMessage;
+      const settlements = [settlementOf(failed.delivery, QueueOutcome.retry, reasonOf(error))];
+      insist(session, queueSettle, { route: failed.route, settlements });
+      kept.delete(failed);
+    }
+    release([...kept]);
+    throw error;
+  } finally {
+    stopTimer();
+  }
+}

@@ -1,0 +1,355 @@
+import type { CallOptions, Client, Outgoing } from '../client.js';
+import { atMost, Deferred, orAbort, sleep } from '../clock.js';
+import { FitzError } from '../error.js';
+import { changed, codeOf, failure, invalid, isTransient, isUnsent, named, ownRefusal } from '../failures.js';
+import { queueKeyMs } from '../gen/bounds.js';
+import { CommitLevel, commitSync } from '../gen/commit.js';
+import { outboxBytes, outboxMessages, retryBackoff } from '../gen/defaults.js';
+import { encodeQueueEntry, type QueueEntry } from '../gen/queue_methods.js';
+import { Capability } from '../gen/session.js';
+import { type Level, levelOf } from '../levels.js';
+import { bigintOf } from '../method.js';
+import { checkNumber } from '../options.js';
+import type { Session } from '../session.js';
+import { stow } from '../transfer/bodies.js';
+import { windowOf } from '../window.js';
+import { type Batch, Batches, type Held, outboxRequest } from './batches.js';
+import { cargoOf } from './send.js';
+
+/** What `put` does when an outbox is full: wait for room, reject with `request.overload`, or discard the new message. */
+export type OutboxFull = 'block' | 'fail' | 'drop';
+
+/** Options of an outbox. */
+export interface OutboxOptions {
+  /** What `put` does when the outbox is full. The default is `block`. */
+  readonly full?: OutboxFull | undefined;
+  /** The level up to which a message is held and resent. The default is `stored`. */
+  readonly level?: Level | undefined;
+  /** How many messages the outbox holds at most. The default is 1,024. */
+  readonly maxMessages?: number | undefined;
+  /** How many bytes of bodies and headers it holds at most, unless it has only one message. The default is 8 MiB. */
+  readonly maxBytes?: number | undefined;
+}
+
+/** What has become of the messages of an outbox since it was made. */
+export interface OutboxCounts {
+  /** They have reached the level `stored` or `replicated`. */
+  readonly stored: number;
+  /** They have reached the level `accepted`, in an outbox of that level. */
+  readonly accepted: number;
+  /** They were sent, and may or may not be in the queue. */
+  readonly unknown: number;
+  /** They are not in the queue, because the outbox ended first. */
+  readonly unsent: number;
+  /** They were discarded because the outbox was full. */
+  readonly dropped: number;
+}
+
+export const outboxDefaults: { readonly [K in keyof OutboxOptions]-?: NonNullable<OutboxOptions[K]> } = {
+  full: 'block',
+  level: 'stored',
+  maxMessages: outboxMessages,
+  maxBytes: outboxBytes,
+};
+
+/** A first batch is not resent after this long. Once the broker has forgotten its key, it would be stored twice. */
+const resendMs = queueKeyMs - 10_000;
+
+/** A key that was unused for this long is replaced, because it could expire during a short outage. */
+const keyIdleMs = queueKeyMs / 4;
+
+/** Reports whether a later round may succeed. */
+function isPassing(error: unknown): boolean {
+  const code = codeOf(error);
+  if (code === 'conn.unsupported') return false;
+  const storing = code?.endsWith('.backend_error') || code === 'attachment.not_found';
+  return storing || isTransient(error) || isUnsent(error);
+}
+
+/**
+ * Sends messages to one queue in the background, in order and without duplicates, across reconnects and broker restarts.
+ * It holds each message in memory until that has reached the outbox's level. Call `drain` before the program ends.
+ */
+export class Outbox {
+  readonly #client: Client;
+  readonly #route: string;
+  readonly #full: OutboxFull;
+  readonly #level: CommitLevel;
+  readonly #maxMessages: number;
+  readonly #maxBytes: number;
+  readonly #batches: Batches;
+  readonly #counts = { stored: 0, accepted: 0, unknown: 0, unsent: 0, dropped: 0 };
+  readonly #life: AbortController = new AbortController(); // its reason is why the outbox has ended
+  readonly #waiting: Set<() => void> = new Set(); // they look whether their condition holds
+  #sending = false;
+  #rekeyAt = Infinity;
+  #sealed: unknown; // why it takes no more messages
+  #accepted = 0; // the number of the newest message that the broker has accepted
+  #reached = 0; // the same for the outbox's level
+  #doubted = 0; // the newest that may have been stored when the outbox ended
+  #lost: { readonly first: number; readonly last: number } | undefined; // spans the unknown ones, while it ran
+
+  /** @internal */
+  constructor(client: Client, route: string, options: OutboxOptions) {
+    const { full = outboxDefaults.full, level = outboxDefaults.level } = options;
+    const { maxMessages = outboxDefaults.maxMessages, maxBytes = outboxDefaults.maxBytes } = options;
+    if (!['block', 'fail', 'drop'].includes(full)) throw invalid(`full must be one of block, fail, drop, not ${full}`);
+    this.#client = client;
+    this.#route = route;
+    this.#full = full;
+    this.#level = levelOf(level);
+    this.#maxMessages = checkNumber('maxMessages', maxMessages, 1, Number.MAX_SAFE_INTEGER);
+    this.#maxBytes = checkNumber('maxBytes', maxBytes, 1, Number.MAX_SAFE_INTEGER);
+    this.#batches = new Batches(route);
+  }
+
+  /**
+   * Copies a message into the outbox and returns its number, from 1, without waiting for the broker. It returns `0n` if
+   * the message was dropped.
+   */
+  put(body: Uint8Array | string, options: CallOptions = {}): Promise<bigint> {
+    return this.putEntry({ body }, options);
+  }
+
+  /** Is `put` for a message with options. */
+  putEntry(entry: QueueEntry, { signal }: CallOptions = {}): Promise<bigint> {
+    const client = this.#client;
+    return client.operation(outboxRequest, this.#route, async () => {
+      signal?.throwIfAborted();
+      this.#checkOpen();
+      client.require(Capability.levels);
+      const message = this.#batches.measure(client, encodeQueueEntry(entry));
+      const number = this.#hasRoom(message) ? this.#add(message) : await this.#overflow(message, signal);
+      await windowOf(client).pace();
+      return BigInt(number);
+    });
+  }
+
+  #checkOpen(): void {
+    const reason = this.#sealed ?? this.#client.finishing;
+    if (reason !== undefined) throw reason;
+  }
+
+  #hasRoom({ bytes }: Held): boolean {
+    const { size, bytes: held } = this.#batches;
+    return size === 0 || (size < this.#maxMessages && held + bytes <= this.#maxBytes);
+  }
+
+  #add(message: Held): number {
+    const number = this.#batches.add(message);
+    if (!this.#sending) void this.#sendAll();
+    return number;
+  }
+
+  async #overflow(message: Held, signal: AbortSignal | undefined): Promise<number> {
+    if (this.#full === 'fail') throw failure('request.overload', 'the outbox is full');
+    if (this.#full === 'drop') {
+      this.#lose('dropped', 1);
+      return 0;
+    }
+    let number = 0;
+    try {
+      await this.#until(signal, () => {
+        this.#checkOpen();
+        if (this.#hasRoom(message)) number = this.#add(message);
+        return number > 0;
+      });
+    } catch (error) {
+      if (number === 0) throw error; // otherwise the signal has come too late
+    }
+    return number;
+  }
+
+  /**
+   * Waits until a message has reached a level that is not above the outbox's. It rejects with `conn.lost` and the
+   * outcome `unknown` if the outbox had to give the message up after a long outage, and with the outbox's error if that
+   * ended first.
+   */
+  wait(number: bigint, level: Level, { signal }: CallOptions = {}): Promise<void> {
+    return this.#client.operation(outboxRequest, this.#route, async () => {
+      const n = Number(bigintOf('number', number));
+      if (levelOf(level) > this.#level) throw invalid(`the level ${level} is above that of the outbox`);
+      if (n > this.#batches.newest) throw invalid(`the outbox has no message ${n}`);
+      if (n === 0) throw failure('request.overload', 'the message was dropped');
+      await this.#until(signal, () => {
+        if (this.#lost !== undefined && n >= this.#lost.first && n <= this.#lost.last) {
+          throw failure('conn.lost', 'the broker has forgotten whether it has the message');
+        }
+        if (n <= (level === 'accepted' ? this.#accepted : this.#reached)) return true;
+        const { signal: life } = this.#life;
+        if (n <= this.#doubted && life.reason instanceof FitzError) throw changed(life.reason, { outcome: 'unknown' });
+        life.throwIfAborted();
+        return false;
+      });
+    });
+  }
+
+  /**
+   * Takes no more messages, waits until all have reached the outbox's level, and returns the counts. After the timeout
+   * it gives up the rest, which are counted as unknown or unsent. Without a timeout it outwaits any outage.
+   */
+  async drain(timeoutMs?: number): Promise<OutboxCounts> {
+    const drained = failure('handle.stale', 'the outbox was drained');
+    const empty = this.#seal(drained);
+    if (timeoutMs === undefined) await empty;
+    else if (timeoutMs > 0) await atMost(this.#client.clock, timeoutMs, empty);
+    this.#end(drained);
+    return { ...this.#counts };
+  }
+
+  /** Lets `put` fail, and waits until the outbox is empty. */
+  #seal(reason: unknown): Promise<void> {
+    this.#sealed ??= reason;
+    this.#changed();
+    return this.#until(undefined, () => this.#batches.size === 0);
+  }
+
+  /** Waits until a function returns true or throws. It is called again after every change. */
+  async #until(signal: AbortSignal | undefined, holds: () => boolean): Promise<void> {
+    const done = new Deferred<void>();
+    const look = (): void => {
+      try {
+        if (!holds()) return;
+        done.resolve();
+      } catch (error) {
+        done.reject(error);
+      }
+      this.#waiting.delete(look);
+    };
+    this.#waiting.add(look);
+    look();
+    try {
+      await orAbort(done.promise, signal);
+    } finally {
+      this.#waiting.delete(look);
+    }
+  }
+
+  #changed(): void {
+    for (const look of this.#waiting) look();
+  }
+
+  #lose(how: 'unknown' | 'unsent' | 'dropped', count: number): void {
+    this.#counts[how] += count;
+    this.#client.outboxLosses[how] += count;
+  }
+
+  /** Gives up all messages. */
+  #end(reason: unknown): void {
+    if (this.#life.signal.aborted) return;
+    const batches = this.#batches;
+    this.#sealed ??= reason;
+    this.#doubted = batches.doubtful;
+    this.#life.abort(reason);
+    this.#lose('unknown', batches.forget(this.#doubted));
+    this.#lose('unsent', batches.forget(batches.newest));
+    this.#changed();
+  }
+
+  // Sending.
+
+  /** Runs rounds for as long as the outbox holds messages. */
+  async #sendAll(): Promise<void> {
+    const client = this.#client;
+    const { signal } = this.#life;
+    const outgoing: Outgoing = { drain: (reason) => this.#seal(reason), close: (reason) => this.#end(reason) };
+    this.#sending = true;
+    client.outboxes.add(outgoing);
+    await undefined; // so that the puts of one turn share a request
+    for (let failures = 0; this.#batches.size > 0; ) {
+      try {
+        await this.#round(signal);
+        failures = 0;
+      } catch (error) {
+        if (signal.aborted) break;
+        const gap = codeOf(error) === 'queue.sequence_gap';
+        if (gap && this.#rekey()) continue;
+        if (!gap && !isPassing(error)) this.#fail(error);
+        await sleep(client.clock, client.delay(retryBackoff, failures), signal).catch(() => {});
+        failures++;
+      }
+    }
+    client.outboxes.delete(outgoing);
+    this.#sending = false;
+  }
+
+  /** Sends the messages that are held, then one SYNC, in one session. */
+  async #round(signal: AbortSignal): Promise<void> {
+    const [client, batches] = [this.#client, this.#batches];
+    while (client.usable === undefined) {
+      await client.changed(signal);
+      signal.throwIfAborted();
+    }
+    const session = client.usable;
+    if (client.clock.now() > this.#rekeyAt && batches.doubtful === batches.gone) {
+      this.#rekeyAt = Infinity;
+      batches.rekey();
+    }
+    const { newest } = batches;
+    let accepted = 0;
+    try {
+      for (let i = 0; accepted < newest; i++) {
+        const batch = batches.formed[i] ?? batches.form(session, newest);
+        await this.#send(session, batch, signal);
+        accepted = batch.last;
+        this.#accepted = Math.max(this.#accepted, accepted);
+        this.#changed();
+      }
+    } finally {
+      if (accepted > 0) await this.#confirm(session, accepted, signal);
+    }
+  }
+
+  async #send(session: Session, batch: Batch, signal: AbortSignal): Promise<void> {
+    const { clock } = this.#client;
+    const { request, doubtfulSince, large } = batch;
+    const stowed = large ? await stow(this.#client, cargoOf(outboxRequest, request), signal) : request;
+    signal.throwIfAborted();
+    if (request.sequence === 0n && clock.now() - (doubtfulSince ?? Infinity) > resendMs) {
+      throw ownRefusal('queue.sequence_gap', 'the broker may have forgotten the key');
+    }
+    batch.doubtfulSince ??= clock.now();
+    try {
+      await session.exchange(outboxRequest, stowed, signal);
+    } catch (error) {
+      if (error instanceof FitzError && error.outcome === 'rejected') batch.doubtfulSince = doubtfulSince;
+      throw error;
+    }
+    signal.throwIfAborted();
+  }
+
+  /** Waits until the messages up to a number have reached the level, and forgets them. */
+  async #confirm(session: Session, upTo: number, signal: AbortSignal): Promise<void> {
+    const level = this.#level;
+    if (level !== CommitLevel.accepted) {
+      await session.exchange(
+        { ...commitSync, name: outboxRequest.name, subject: () => this.#route },
+        { level },
+        signal,
+      );
+    }
+    signal.throwIfAborted();
+    this.#counts[level === CommitLevel.accepted ? 'accepted' : 'stored'] += this.#batches.forget(upTo);
+    this.#reached = upTo;
+    this.#rekeyAt = this.#client.clock.now() + keyIdleMs;
+    this.#changed();
+  }
+
+  /** Gives up the doubtful messages, and takes a new key for the rest. False: the key was new, so nothing has changed. */
+  #rekey(): boolean {
+    const batches = this.#batches;
+    const { gone, doubtful } = batches;
+    if (doubtful === gone && batches.formed[0]?.request.sequence === 0n) return false;
+    if (doubtful > gone) this.#lost = { first: this.#lost?.first ?? gone + 1, last: doubtful };
+    this.#lose('unknown', batches.forget(doubtful));
+    batches.rekey();
+    this.#changed();
+    return true;
+  }
+
+  #fail(error: unknown): void {
+    const [route, count] = [this.#route, this.#batches.size];
+    this.#client.event({ name: 'fitz.queue.request_failed', route, error, count });
+    this.#end(named('queue.outbox', route, error));
+  }
+}

@@ -1,0 +1,185 @@
+// Large bodies: which ones travel as files, and fetching those that a reply names.
+
+import { type Attachment, checkAttachment } from '../attachment.js';
+import type { Client } from '../client.js';
+import type { FitzError } from '../error.js';
+import { invalid, ownRefusal } from '../failures.js';
+import { attachmentListBytes } from '../gen/bounds.js';
+import { Capability } from '../gen/session.js';
+import { ask } from '../method.js';
+import type { Operation } from '../operation.js';
+import { read } from './read.js';
+import { upload } from './write.js';
+
+/** An entry of the list `files`, which has the same layout in every domain. */
+export interface WireFile extends Attachment {
+  readonly index: number;
+  readonly isBody: boolean;
+}
+
+export type Files = readonly WireFile[] | undefined;
+
+/** A body of at most half a record is never moved. So at most one of the others can stay in a request. */
+export const smallBodyBytes: number = 32 * 1024;
+
+/** The inline field of a body that travels as a file. */
+export const noBytes: Uint8Array = new Uint8Array();
+
+/** The ID of a file in a request that is only checked. */
+export const noId: string = '0'.repeat(32);
+
+/** A message, value or record that is to be written. */
+export interface Item {
+  readonly route: string;
+  readonly body: Uint8Array;
+  /** The longest body that its domain takes inline. */
+  readonly inlineMax: number;
+  readonly attachment?: Attachment | undefined;
+}
+
+/** A request with items. */
+export interface Cargo<Q> {
+  readonly items: readonly Item[];
+  /** Returns the request with these inline bodies, one for each item. */
+  readonly build: (bodies: readonly Uint8Array[], files: Files) => Q;
+  /** Throws what is wrong with a request. */
+  readonly check: (request: Q) => unknown;
+  /** Each item may get a record of its own. */
+  readonly separate?: boolean;
+  /** Names the item that an error is about. */
+  readonly blame?: (error: FitzError, index: number) => FitzError;
+}
+
+/** Reports whether an item may need the list `files`. The usual one does not, and skips all planning. */
+export function mayNeedFiles(body: Uint8Array, attachment: Attachment | undefined): boolean {
+  return body.length > smallBodyBytes || attachment !== undefined;
+}
+
+/** Returns the error of a body that is too large to be held in memory, if it is. */
+export function aboveBodyMax(client: Client, { length }: Uint8Array): FitzError | undefined {
+  const { bodyMax } = client.limits;
+  if (length <= bodyMax) return undefined;
+  return invalid(`a body has at most ${bodyMax} bytes (body_max), not ${length}: send it as an attachment`);
+}
+
+/** Returns the request in which the bodies of some items are replaced by files. */
+function assemble<Q>({ items, build }: Cargo<Q>, ids: ReadonlyMap<number, string>): Q {
+  const files: WireFile[] = [];
+  const bodies = items.map(({ body, attachment }, index) => {
+    const id = ids.get(index);
+    if (id !== undefined) files.push({ index, isBody: true, id, size: BigInt(body.length) });
+    if (attachment !== undefined) files.push({ index, isBody: false, ...checkAttachment(attachment) });
+    return id === undefined ? body : noBytes;
+  });
+  return build(bodies, files.length > 0 ? files : undefined);
+}
+
+/** Checks a request, and returns the items whose bodies do not fit it, each with an ID that is still to be replaced. */
+export function plan<Q>(client: Client, cargo: Cargo<Q>): Map<number, string> {
+  const { items, check, separate, blame } = cargo;
+  if (items.some(({ attachment }) => attachment !== undefined)) client.require(Capability.transfer);
+  const large = [...items.entries()]
+    .filter(([, { body }]) => body.length > smallBodyBytes && client.offers(Capability.transfer))
+    .sort(([, a], [, b]) => b.body.length - a.body.length);
+  const smallest = large.at(-1)?.[0];
+  const moved = new Map<number, string>();
+  const move = (index: number): void => {
+    const error = aboveBodyMax(client, (items[index] as Item).body);
+    if (error !== undefined) throw blame?.(error, index) ?? error;
+    moved.set(index, noId);
+  };
+  for (const [index, { body, inlineMax, attachment }] of large) {
+    const overLimit = body.length > inlineMax - (attachment === undefined ? 0 : attachmentListBytes);
+    if (overLimit || (!separate && index !== smallest)) move(index);
+  }
+  try {
+    check(assemble(cargo, moved));
+  } catch (error) {
+    if (smallest === undefined || moved.has(smallest)) throw error;
+    move(smallest);
+    check(assemble(cargo, moved));
+  }
+  return moved;
+}
+
+/**
+ * Returns a request after uploading the bodies that do not fit it. If all fit, it is no promise, so that the request
+ * keeps its order among the calls of the program.
+ */
+export function stow<Q>(client: Client, cargo: Cargo<Q>, signal: AbortSignal | undefined): Q | Promise<Q> {
+  const moved = plan(client, cargo);
+  if (moved.size === 0) return assemble(cargo, moved);
+  return (async () => {
+    for (const index of moved.keys()) {
+      const { route, body } = cargo.items[index] as Item;
+      moved.set(index, (await upload(client, route, body, signal)).id);
+    }
+    return assemble(cargo, moved);
+  })();
+}
+
+/** Sends the result of `stow` as soon as there is one. */
+export function whenStowed<Q, T>(request: Q | Promise<Q>, send: (request: Q) => Promise<T>): Promise<T> {
+  return request instanceof Promise ? request.then(send) : send(request);
+}
+
+/** Returns the file that holds the body of an item, if there is one. */
+export function bodyFileOf(files: Files, index = 0): WireFile | undefined {
+  return files?.find((file) => file.index === index && file.isBody);
+}
+
+/** Returns the property `attachment` of an item, or nothing if the item has none. */
+export function attachmentOf(files: Files, index = 0): { readonly attachment: Attachment } | undefined {
+  const file = files?.find((one) => one.index === index && !one.isBody);
+  return file && { attachment: { id: file.id, size: file.size } };
+}
+
+/** Reads a large body into memory. `heldBytes` were read before, and count for the same limit. */
+export async function fetchBody(
+  client: Client,
+  route: string,
+  file: WireFile,
+  signal: AbortSignal | undefined,
+  { pipe = false, heldBytes = 0 }: { readonly pipe?: boolean; readonly heldBytes?: number } = {},
+): Promise<Uint8Array> {
+  const [size, { bodyMax }] = [Number(file.size), client.limits];
+  if (size === 0) throw ownRefusal('attachment.corrupt', 'a large body has no size');
+  if (heldBytes + size > bodyMax) {
+    throw ownRefusal('attachment.too_large', `the body has ${heldBytes + size} bytes, above ${bodyMax} (body_max)`);
+  }
+  let body: Uint8Array | undefined; // not while the transfer waits for a slot
+  let at = 0;
+  const keep = async (block: Uint8Array): Promise<boolean> => {
+    body ??= new Uint8Array(size);
+    body.set(block, at);
+    at += block.length;
+    return true;
+  };
+  await read(client, route, file, signal, keep, pipe);
+  return body as Uint8Array;
+}
+
+/** Returns the body of an item of a reply: the file that `files` names for it, or else its inline bytes. */
+export function bodyOf(
+  client: Client,
+  route: string,
+  inline: Uint8Array,
+  files: Files,
+  signal: AbortSignal | undefined,
+  index = 0,
+): Uint8Array | Promise<Uint8Array> {
+  const file = bodyFileOf(files, index);
+  return file === undefined ? inline : fetchBody(client, route, file, signal);
+}
+
+/** Is `ask` for a reply with one body, which may be large. */
+export async function askBody<Q, A extends { readonly body: Uint8Array; readonly files?: Files }>(
+  client: Client,
+  op: Operation<Q, A>,
+  route: string,
+  make: () => Q,
+  signal: AbortSignal | undefined,
+): Promise<A> {
+  const reply = await ask(client, op, route, make, signal);
+  return { ...reply, body: await bodyOf(client, route, reply.body, reply.files, signal) };
+}

@@ -1,0 +1,157 @@
+import type { Client } from '../client.js';
+import { atMost, Deferred, sleep, underBoth } from '../clock.js';
+import { insist } from '../durable/requests.js';
+import { codeOf, failure, textOf } from '../failures.js';
+import { attachmentDrop } from '../gen/attachment.js';
+import { sdkTransferIdleMs } from '../gen/bounds.js';
+import { retryBackoff } from '../gen/defaults.js';
+import { Capability } from '../gen/session.js';
+import { Places } from '../places.js';
+import type { Session } from '../session.js';
+
+/** One transfer while it runs. */
+export interface Transfer {
+  readonly link: Link;
+  readonly name: 'attachment.upload' | 'attachment.download';
+  readonly route: string;
+  /** Aborts when the program gives the transfer up, or the client is closed. */
+  readonly signal: AbortSignal;
+}
+
+/** Returns the one link of a client. */
+export function linkOf(client: Client): Link {
+  client.link ??= new Link(client);
+  return client.link;
+}
+
+/** Returns the error of a transfer that has made no progress for the request timeout. */
+export function stalled(cause?: unknown): unknown {
+  if (codeOf(cause) === 'attachment.busy') return cause;
+  const why = cause === undefined ? '' : `: ${textOf(cause)}`;
+  return failure('request.timeout', `the transfer makes no progress${why}`, cause, 'rejected');
+}
+
+/** Keeps the second session of a client, which carries only blocks, so that they delay no other request. */
+export class Link {
+  readonly client: Client;
+  // Separate limits, so that no transfer waits for a slot that its own other end holds.
+  readonly uploads: Places;
+  readonly downloads: Places;
+  readonly calls: Places;
+  /** How many transfers are moving blocks. */
+  flows = 0;
+  #running = 0;
+  #idle: Deferred<void> | undefined;
+  #session: Session | undefined;
+  #goingAway = false; // the broker has announced the end of the session
+  #dialing: Promise<void> | undefined;
+  #leaving: Promise<void> | undefined;
+  #stopTimer: () => void = () => {};
+
+  constructor(client: Client) {
+    this.client = client;
+    this.uploads = new Places(client.limits.transfers);
+    this.downloads = new Places(client.limits.transfers);
+    this.calls = new Places(client.limits.transfers);
+  }
+
+  /** Runs a transfer as an operation, and keeps the session open meanwhile. */
+  run<T>(
+    name: Transfer['name'],
+    route: string,
+    signal: AbortSignal | undefined,
+    body: (transfer: Transfer) => Promise<T>,
+  ): Promise<T> {
+    const { client } = this;
+    return client.operation({ name, domain: attachmentDrop.domain }, route, async () => {
+      client.require(Capability.transfer);
+      this.#running++;
+      this.#stopTimer();
+      try {
+        return await underBoth(client.life, signal, (either) => body({ link: this, name, route, signal: either }));
+      } finally {
+        this.#running--;
+        this.#rest();
+      }
+    });
+  }
+
+  /** Fulfilled when no transfer runs. It is undefined if none does. */
+  get idle(): Promise<void> | undefined {
+    if (this.#running > 0) this.#idle ??= new Deferred();
+    return this.#idle?.promise;
+  }
+
+  get #live(): Session | undefined {
+    return this.#session?.over === undefined ? this.#session : undefined;
+  }
+
+  /** Returns the session, or dials until the request timeout. */
+  async session(signal: AbortSignal): Promise<Session> {
+    const { client } = this;
+    const { clock } = client;
+    const until = clock.now() + client.limits.requestTimeoutMs;
+    let cause: unknown;
+    for (let attempt = 0; ; attempt++) {
+      signal.throwIfAborted();
+      if (this.#live !== undefined) return this.#live;
+      if (attempt > 1) await sleep(clock, client.delay(retryBackoff, attempt - 2), signal);
+      if (clock.now() >= until) throw stalled(cause);
+      try {
+        if (this.#live === undefined) this.#dialing ??= this.#dial();
+        if (this.#dialing !== undefined) await atMost(clock, until - clock.now(), this.#dialing, signal);
+      } catch (error) {
+        if (signal.aborted || codeOf(error) !== 'conn.refused') throw error;
+        cause = error;
+      }
+    }
+  }
+
+  async #dial(): Promise<void> {
+    try {
+      const session = await this.client.dialSecond();
+      if (this.client.life.aborted) return session.end(this.client.life.reason);
+      this.#session = session;
+      this.#goingAway = false;
+      void session.leaving.promise.then(() => {
+        this.#goingAway = true;
+        this.#rest();
+      });
+      this.#rest();
+    } finally {
+      this.#dialing = undefined;
+    }
+  }
+
+  /** Cancels a pipe or an unfinished upload, and does not wait. Without a session the broker's idle limit does that. */
+  drop(id: string): void {
+    if (this.#live !== undefined) insist(this.#live, attachmentDrop, { id });
+  }
+
+  /** Ends a session with an earlier broker process, which may be frozen or unreachable. */
+  lifetimeChanged(lifetime: string): void {
+    if (this.#live?.lifetime !== lifetime) this.#live?.end(failure('conn.lost', 'the broker has restarted'));
+  }
+
+  /** Plans the end of a session that no transfer uses. */
+  #rest(): void {
+    if (this.#running > 0) return;
+    this.#idle?.resolve();
+    this.#idle = undefined;
+    this.#stopTimer();
+    if (this.#live === undefined) return;
+    if (this.#goingAway) this.#leave();
+    else this.#stopTimer = this.client.clock.setTimer(sdkTransferIdleMs, () => this.#leave());
+  }
+
+  #leave(): void {
+    this.#leaving = this.#live?.leave(failure('conn.closed', 'the client was closed')) ?? this.#leaving;
+  }
+
+  /** Ends the session of a client whose life has ended, and waits for that. */
+  async close(): Promise<void> {
+    this.#stopTimer();
+    this.#leave();
+    await Promise.allSettled([this.#leaving, this.#dialing]);
+  }
+}

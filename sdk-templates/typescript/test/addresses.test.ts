@@ -1,0 +1,139 @@
+// Lists, names, Unix sockets and pinned keys, as far as the scenarios cannot see them.
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import dns from 'node:dns/promises';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import { type AddressInfo, createConnection, createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { connect, type Dial } from '@fitzwire/client';
+import { BrokerProcess, ManualClock, TestBroker } from '@fitzwire/client/testing';
+import { connect as connectBrowser } from '../src/browser.js';
+import { buildBroker } from './fitzd.js';
+
+const binary = buildBroker('fitzd');
+const pin = `sha256:${'aB'.repeat(32)}@`;
+
+function socketPath(t: TestContext): string {
+  const folder = mkdtempSync(join(tmpdir(), 'fitz-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  return join(folder, 'a b%');
+}
+
+test('a bad address names its cause', async () => {
+  for (const [url, message] of [
+    ['fitzs://a,fitz://b', /must not mix/],
+    ['fitz://a:1,b:2', /needs its scheme/],
+    ['unix://run/a', /absolute\/path/],
+    ['unix:a', /absolute\/path/],
+    ['unix:///a%00', /absolute\/path/],
+    [`unix:///${'é'.repeat(54)}`, /has 109 bytes, and the limit is 10/],
+    ['fitzs://sha256:abc@h', /64 hex digits/],
+    [`ws://${pin}h`, /needs TLS/],
+    [`unix://${pin}/a`, /needs TLS/],
+  ] as const) {
+    await assert.rejects(connect(url), { code: 'config.invalid', message }, url);
+  }
+});
+
+test('a pin that cannot be checked is rejected before any connection', async () => {
+  const dial: Dial = () => assert.fail('it has dialled');
+  await assert.rejects(connect(`fitzs://${pin}h`, { dial }), { code: 'config.invalid', message: /dial cannot check/ });
+  await assert.rejects(connectBrowser(`wss://a,wss://${pin}h`), { code: 'config.invalid', message: /browser cannot/ });
+});
+
+test('every address of a name is tried, and the next session begins with the next one', async (t) => {
+  await using broker = await BrokerProcess.start({ binary });
+  for (const url of [broker.url, broker.webSocketUrl]) {
+    const upstream = Number(new URL(url).port);
+    let cut = (): void => {};
+    const relay = createServer((near) => {
+      const far = createConnection(upstream, '127.0.0.1');
+      for (const socket of [near, far]) socket.on('error', () => {});
+      near.pipe(far).pipe(near);
+      cut = () => void near.destroy();
+    }).listen(0, '127.0.0.1');
+    t.after(() => relay.close());
+    await once(relay, 'listening');
+    const { port } = relay.address() as AddressInfo;
+    // Nothing listens at the first and the last.
+    const found = ['::1', '127.0.0.1', '::1', '0::1'].map((address) => ({ address }));
+    t.mock.method(dns, 'lookup', async () => found);
+    t.after(syncBuiltinESMExports);
+    syncBuiltinESMExports();
+    await using client = await connect(url.replace(`127.0.0.1:${upstream}`, `localhost:${port}`));
+    relay.close();
+    cut();
+    for await (const { reason } of client.statusChanges()) {
+      if (!/conn.refused/.test(String(reason))) continue;
+      assert.match(String(reason), /refused: \[0::1\]:\d+: [^;]+; \[::1\]:\d+: [^;]+; 127.0.0.1:\d+: [^;]+$/);
+      break;
+    }
+    t.mock.restoreAll();
+  }
+});
+
+test('at most 16 addresses are tried at once, and none is left open', async () => {
+  const clock = new ManualClock();
+  const open = new Set<string>();
+  const dial: Dial = async ({ host }) => {
+    open.add(host);
+    return { send: () => {}, unsent: 0, leave: () => {}, close: () => void open.delete(host) };
+  };
+  const hosts = Array.from({ length: 18 }, (_, i) => `n${i}`);
+  const connecting = connect(hosts.map((host) => `fitz://${host}`).join(', '), { dial, clock });
+  const refused = assert.rejects(connecting, { code: 'conn.refused', message: /; n17:4191: no session within/ });
+  await clock.pass(8250);
+  assert.deepEqual([...open], hosts.slice(1, 17));
+  await clock.until(refused);
+  assert.deepEqual([open.size, clock.pending], [0, 0]);
+});
+
+test('the backoff starts over after a failover, but not in a crash loop', async () => {
+  for (const [fault, lastsMs, want] of [
+    ['restart', 1000, [125, 125, 125]],
+    ['restart', 999, [125, 250, 500]],
+    ['cut', 1000, [125, 250, 500]],
+  ] as const) {
+    const clock = new ManualClock();
+    const broker = new TestBroker({ clock });
+    const client = await clock.until(connect(broker.url, { dial: broker.dial, clock, random: () => 0 }));
+    for (const delayMs of want) {
+      await clock.pass(lastsMs);
+      broker[fault]();
+      await clock.pass(delayMs - 1);
+      assert.equal(client.status.state, 'reconnecting');
+      await clock.pass(1);
+      assert.equal(client.status.state, 'ready');
+    }
+    await clock.until(client.close());
+  }
+});
+
+test('a private broker serves a Unix socket', async (t) => {
+  const path = socketPath(t);
+  await assert.rejects(connect(`unix://${encodeURI(path)}`), { code: 'conn.refused', text: `no socket at ${path}` });
+  await using broker = await BrokerProcess.start({ binary, args: ['--unix', path] });
+  assert.deepEqual([broker.url, broker.webSocketUrl], [`unix://${encodeURI(path)}`, '']);
+  const client = await connect(broker.url);
+  assert.equal((await client.lease.query('lease://a/b/c')).held, false);
+  await client.close();
+  await broker.stop();
+  await assert.rejects(connect(broker.url), { text: `no broker listens on the socket ${path}` });
+});
+
+test('a private broker exits when its parent is killed', async (t) => {
+  const options = JSON.stringify({ binary, args: [`--unix=${socketPath(t)}`] });
+  const kit = JSON.stringify(import.meta.resolve('@fitzwire/client/testing'));
+  const program = `console.log((await (await import(${kit})).BrokerProcess.start(${options})).url)`;
+  const env = { ...process.env, TMPDIR: join(socketPath(t), '..') }; // for the folder that it leaves behind
+  const parent = spawn(process.execPath, ['--input-type=module', '-e', program], { env });
+  t.after(() => parent.kill('SIGKILL'));
+  const [url] = await once(parent.stdout, 'data');
+  await using client = await connect(String(url).trim());
+  parent.kill('SIGKILL');
+  for await (const { state } of client.statusChanges()) if (state === 'reconnecting') break;
+});
