@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import dataclasses
+import io
 import itertools
 import math
 import random
@@ -11,6 +12,7 @@ import ssl
 from collections.abc import AsyncIterator, Callable, Coroutine
 from typing import Any, TypeAlias
 
+from payloads import attached
 from streams import Ahead, Listing
 from vector import read_vector
 
@@ -47,6 +49,8 @@ ARGUMENTS = set(
     read_only buffered key start end prefix reverse delay_ms count reservation_ms message stuck prefetch reason
     offset entries follow from types except_types type_prefix cron single
     if_version version from_end since_ms data_id fail_on_removed parts lease fence
+    body_max transfers source hold zeros discard download attachment attachments level full max_messages max_bytes
+    number
     """.split()
 )
 """The arguments of all commands."""
@@ -126,6 +130,7 @@ async def client_connect(call: Call) -> Result:
     options = call.given(
         *("owner_id", "token", "token_file", "wait_for_broker", "in_flight", "queue", "queue_bytes", "max_frame"),
         *("status_events", "connect_timeout_ms", "request_timeout_ms", "close_timeout_ms", "server_name"),
+        *("body_max", "transfers"),
     )
     if args.get("tokens") is not None:
         options["token"] = source_of(args["tokens"])
@@ -411,8 +416,11 @@ def body_of(args: Result) -> bytes:
 
 @command("rpc.call")
 async def rpc_call(call: Call) -> Result:
-    answer = await call.client.rpc.call(body=body_of(call.args), **call.given("route", "timeout_ms"))
-    return {"bytes": answer.hex()}
+    source = call.handle("source", call.args["source"]) if call.args.get("source") else None
+    sink = io.BytesIO() if call.args.get("download") else None
+    options = call.given("route", "timeout_ms")
+    answer = await call.client.rpc.call(body=body_of(call.args), upload=source, download=sink, **options)
+    return {"bytes": answer.hex()} | ({} if sink is None else {"downloaded": sink.getvalue().hex()})
 
 
 @command("rpc.stream")
@@ -432,7 +440,8 @@ async def rpc_serve(call: Call) -> None:
         id = next(numbers)
         handlers[id] = request, asyncio.get_running_loop().create_future()
         budget = {} if request.budget is None else {"budget_ms": whole_ms(request.budget)}
-        call.emit("rpc.request", {"request": id, "route": request.route, "bytes": request.body.hex(), **budget})
+        content = {"bytes": request.body.hex(), **attached(request.attachment)}
+        call.emit("rpc.request", {"request": id, "route": request.route, **content, **budget})
         try:
             args = await handlers[id][1]
         except asyncio.CancelledError:
@@ -443,7 +452,8 @@ async def rpc_serve(call: Call) -> None:
         end_as_asked(args)
         return body_of(args)
 
-    worker = await call.client.rpc.serve(call.args.get("selector") or "", handle, **call.given("concurrency"))
+    options = call.given("concurrency", "attachments")
+    worker = await call.client.rpc.serve(call.args.get("selector") or "", handle, **options)
     call.keep(Handle(worker=worker, handlers=handlers))
 
 

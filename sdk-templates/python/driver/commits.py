@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from commands import body_of, command
 from durable import binary, integers, message_of, stream_entry
+from payloads import attaching
 
 from driver import Call, Failure, Result
 from fitzwire import Commit, QueueEntry
@@ -37,6 +38,8 @@ async def commit_apply(call: Call) -> Result:
     parts: list[Result] = args.get("parts") or []
     for part in parts:
         add_part(commit, part)
+        if option := attaching(part):
+            commit.attach(**option)
     if lease := args.get("lease"):
         commit.fence(call.handle("lease", lease))
     if fence := args.get("fence"):

@@ -10,6 +10,7 @@ from collections.abc import Callable, Coroutine
 from dataclasses import dataclass, field
 from typing import Any, BinaryIO, TypeAlias
 
+from payloads import Source
 from streams import Ahead, Listing
 from timing import Time
 
@@ -20,6 +21,7 @@ from fitzwire import (
     KvTransaction,
     Lease,
     LeaseLost,
+    Outbox,
     QueueConsumer,
     QueueMessage,
     RpcRequest,
@@ -34,7 +36,7 @@ Result: TypeAlias = dict[str, Any]
 
 FEATURES = (
     "virtual real labels tcp ws lease scoped methods list sub obs vectors stats rng wall token tokens tls notice rpc "
-    "kv queue stream schedule"
+    "kv queue stream schedule transfer levels"
 )
 
 HELLO: Result = {
@@ -72,6 +74,8 @@ class Handle:
     """What ends the handlers of a consumer that run, by the ids of their messages."""
     writer: StreamWriter | None = None
     reader: StreamReader | None = None
+    source: Source | None = None
+    outbox: Outbox | None = None
 
 
 @dataclass

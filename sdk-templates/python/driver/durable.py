@@ -10,6 +10,7 @@ from functools import partial
 from typing import Any
 
 from commands import SUBSCRIPTION_AHEAD, body_of, command, end_as_asked, keep_subscription, notice_event
+from payloads import attached, attaching
 from streams import Ahead
 
 from driver import Call, Failure, Handle, Result
@@ -54,7 +55,8 @@ def kv_method(call: Call, name: str) -> Callable[..., Any]:
     """Returns what a transaction and a client can both do."""
     if call.has("transaction"):
         return getattr(call.handle("transaction"), name)
-    return partial(getattr(call.client.kv, name), call.args.get("route") or "", **call.given("buffered"))
+    options = call.given("buffered") | attaching(call.args)
+    return partial(getattr(call.client.kv, name), call.args.get("route") or "", **options)
 
 
 @command("kv.get")
@@ -65,7 +67,10 @@ async def kv_get(call: Call) -> Result:
 
 @command("kv.put")
 async def kv_put(call: Call) -> None:
-    await kv_method(call, "put")(binary(call.args, "key"), body_of(call.args))
+    key, value = binary(call.args, "key"), body_of(call.args)
+    if call.has("transaction") and (option := attaching(call.args)):
+        return await call.handle("transaction").put_attachment(key, value, **option)
+    await kv_method(call, "put")(key, value)
 
 
 @command("kv.insert")
@@ -84,7 +89,11 @@ async def kv_get_entry(call: Call) -> Result:
     if entry is None:
         return {}
     expires_at = entry.expires_at and round(entry.expires_at.timestamp() * 1000)
-    return {"bytes": entry.value.hex(), "version": str(entry.version), "expires_at_ms": expires_at}
+    return attached(entry.attachment) | {
+        "bytes": entry.value.hex(),
+        "version": str(entry.version),
+        "expires_at_ms": expires_at,
+    }
 
 
 @command("kv.set")
@@ -108,7 +117,7 @@ async def kv_scan(call: Call) -> Result:
     keys = {name: binary(call.args, name) for name in ("prefix", "start", "end")}
     items: list[Result] = []
     async for pair in kv_method(call, "scan")(**keys, **call.given("reverse", "page_size")):
-        items.append({"key": pair.key.hex(), "bytes": pair.value.hex()})
+        items.append({"key": pair.key.hex(), "bytes": pair.value.hex(), **attached(pair.attachment)})
         if len(items) == call.args.get("n"):
             break
     return {"items": items}
@@ -127,7 +136,9 @@ async def kv_watch_prefix(call: Call) -> None:
 
 
 def kv_change(change: KvChange) -> Result:
-    return {"key": change.key.hex()} | ({} if change.deleted else {"bytes": change.value.hex()})
+    return {"key": change.key.hex()} | (
+        {} if change.deleted else {"bytes": change.value.hex(), **attached(change.attachment)}
+    )
 
 
 # Queues.
@@ -135,7 +146,8 @@ def kv_change(change: KvChange) -> Result:
 
 @command("queue.send")
 async def queue_send(call: Call) -> Result:
-    return {"message": str(await call.client.queue.send(body=body_of(call.args), **call.given("route", "delay_ms")))}
+    options = call.given("route", "delay_ms") | attaching(call.args)
+    return {"message": str(await call.client.queue.send(body=body_of(call.args), **options))}
 
 
 def keep_message(call: Call, message: QueueMessage) -> Result:
@@ -148,6 +160,7 @@ def keep_message(call: Call, message: QueueMessage) -> Result:
         "sent_at_ms": str(round(message.sent_at.timestamp() * 1000)),
         "headers": dict(message.headers),
         "last_error": message.last_error,
+        **attached(message.attachment),
     }
 
 
@@ -160,7 +173,9 @@ def message_of(call: Call) -> QueueMessage:
 
 @command("queue.receive")
 async def queue_receive(call: Call) -> Result:
-    messages = await call.client.queue.receive(**call.given("selector", "count", "wait_ms", "reservation_ms"))
+    messages = await call.client.queue.receive(
+        **call.given("selector", "count", "wait_ms", "reservation_ms", "attachments")
+    )
     return {"items": [keep_message(call, message) for message in messages]}
 
 
@@ -214,7 +229,7 @@ async def queue_consume(call: Call) -> None:
                 del endings[message.id]
         end_as_asked(ending.result())
 
-    options = call.given("selector", "concurrency", "reservation_ms", "prefetch", "timeout_ms")
+    options = call.given("selector", "concurrency", "reservation_ms", "prefetch", "timeout_ms", "attachments")
     call.keep(Handle(consumer=await call.client.queue.consume(handler=handle, **options), endings=endings))
 
 
@@ -257,7 +272,8 @@ async def stream_append(call: Call) -> Result:
     if call.has("writer"):
         writer = call.handle("writer")
         return {"offset": str(await writer.append(*entries)), "next": str(writer.offset)}
-    offset = await call.client.stream.append(call.args.get("route") or "", *entries, **call.given("buffered"))
+    options = call.given("buffered") | attaching(call.args)
+    offset = await call.client.stream.append(call.args.get("route") or "", *entries, **options)
     return {"offset": str(offset)}
 
 
@@ -269,6 +285,7 @@ def stream_record(record: StreamRecord) -> Result:
         "bytes": record.body.hex(),
         "metadata": record.metadata.hex(),
         "created_at_ms": round(record.created_at.timestamp() * 1000),
+        **attached(record.attachment),
     }
 
 

@@ -17,7 +17,7 @@ from typing import Any
 import pytest
 from test_durable import connected, route
 
-from fitzwire import FitzError, FitzEvent, Hooks, OperationInfo, QueueEntry, QueueMessage, connect, sync
+from fitzwire import Commit, FitzError, FitzEvent, Hooks, OperationInfo, QueueEntry, QueueMessage, connect, sync
 from fitzwire._gen.bounds import QUEUE_BODY_MAX, QUEUE_HEADERS_MAX, QUEUE_REASON_BYTES_MAX
 from fitzwire._gen.session import Capability
 from fitzwire._message import delay_ms
@@ -99,11 +99,17 @@ async def test_trace_headers_reach_their_handler_only_and_yield_to_the_caller(br
         TRACE.set(PARENT)
         await client.queue.send(queue, "a")
         await client.queue.send_many(queue, [QueueEntry("bb"), QueueEntry("ccc", headers={"traceparent": "own"})])
-        await client.queue.send(queue, "", headers={str(name): "" for name in range(QUEUE_HEADERS_MAX)})
+        full = {str(name): "" for name in range(QUEUE_HEADERS_MAX)}
+        await client.queue.send(queue, "", headers=full)
         await client.queue.send(queue, largest)
-        found = [await seen.get() for _ in range(5)]
-    assert found == [(PARENT, 1), (PARENT, 2), ("own", 3), ("", 0), ("", len(largest))]
-    assert hooks.ended == [None] * 5
+        commit = Commit().put(route("kv"), "key", "").send(queue, QueueEntry("a"))
+        await client.commit(commit.send(queue, QueueEntry("bb", headers={"traceparent": "own"})))
+        await client.commit(Commit().send(queue, QueueEntry("", headers=full)))
+        await client.commit(Commit().send(queue, QueueEntry(largest[2:])))
+        found = [await seen.get() for _ in range(9)]
+    assert found[:5] == [(PARENT, 1), (PARENT, 2), ("own", 3), ("", 0), ("", len(largest))]
+    assert found[5:] == [(PARENT, 1), ("own", 2), ("", 0), ("", len(largest) - 2)]
+    assert hooks.ended == [None] * 9
 
 
 @pytest.mark.asyncio

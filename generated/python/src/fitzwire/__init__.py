@@ -3,6 +3,7 @@
 """Client of the Fitz broker: leases, notices, calls, KV, queues, streams and schedules."""
 
 from ._address import Address
+from ._attachment import Attachment
 from ._client import Client, ClientStats, connect
 from ._clock import Clock, Seconds
 from ._commit import Commit
@@ -33,6 +34,7 @@ from ._inventory import Inventory
 from ._invocation import RpcHandler, RpcRequest
 from ._kv import KvChange, KvClient, KvPair, KvTransaction
 from ._lease import LeaseClient
+from ._levels import Level
 from ._list import Cursor, LeaseChange, LeaseEntry, Page, Pager
 from ._logs import StreamClient, StreamEntry, StreamInfo, StreamWriter
 from ._message import QueueMessage
@@ -50,6 +52,7 @@ from ._observer import (
     Stale,
 )
 from ._options import Options, TokenSource
+from ._outbox import Outbox, OutboxCounts, OutboxFull
 from ._publisher import NoticeRefusal
 from ._queue import QueueClient
 from ._reader import StreamReader, StreamRecord
@@ -63,6 +66,7 @@ from ._transport import Dial, Dialling, Receiver, Transport
 __all__ = [
     "Added",
     "Address",
+    "Attachment",
     "Attribute",
     "Changed",
     "Client",
@@ -95,6 +99,7 @@ __all__ = [
     "LeaseLost",
     "LeaseLostReason",
     "LeaseState",
+    "Level",
     "Metric",
     "Notice",
     "NoticeClient",
@@ -109,6 +114,9 @@ __all__ = [
     "OperationInfo",
     "OperationName",
     "Options",
+    "Outbox",
+    "OutboxCounts",
+    "OutboxFull",
     "Outcome",
     "Page",
     "Pager",

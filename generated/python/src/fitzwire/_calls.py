@@ -6,6 +6,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
+from ._clock import Scope
 from ._error import FitzError
 from ._failures import coded, failure, refused, violation
 from ._gen.bounds import SDK_ANSWER_BYTES_MAX, SDK_FRAME_OVERHEAD
@@ -39,11 +40,15 @@ def uuid(high: int, low: int) -> str:
     return f"{high:0{HALF_DIGITS}x}{low:0{HALF_DIGITS}x}"
 
 
+class Answered(Exception):
+    """Stops the pipes of a call that has ended. It is no failure of theirs."""
+
+
 @dataclass(eq=False, slots=True)
 class Outgoing:
     """A call of this client."""
 
-    frames: Stream[bytes]
+    frames: Stream[RpcResponse]
     id: str = uuid(0, 0)
     session: Session | None = None
     """None before it is sent and behind its end."""
@@ -51,6 +56,12 @@ class Outgoing:
     unread: int = 0
     """Bytes, as P-42 counts them."""
     stop_timer: Callable[[], None] = lambda: None
+    over: bool = False
+    error: FitzError | None = None
+    writing: Scope | None = None
+    """Of the task that writes its pipes."""
+    reading: Scope | None = None
+    """Of the transfers of the frame that is being read."""
 
     def responded(self, frame: RpcResponse) -> None:
         if frame.last and (refusal := failure_in(frame.body)) is not None:
@@ -58,30 +69,37 @@ class Outgoing:
         if frame.sequence != self.sequence:
             raise violation("a response frame is out of sequence")
         self.sequence += 1
-        if frame.body or not frame.last:
+        if frame.body or frame.files or not frame.last:
             self.unread += len(frame.body) + SDK_FRAME_OVERHEAD
             if self.unread > SDK_ANSWER_BYTES_MAX:
                 return self.cancel(failure("request.overload", "too much of the response is unread", outcome="unknown"))
-            self.frames.offer(frame.body)
+            self.frames.offer(frame)
         if frame.last:
             self.end()
 
     def overdue(self) -> None:
-        self.cancel(failure("request.timeout", "no reply in time"), RpcCallerReason.DEADLINE)
+        outcome = "rejected" if self.session is None else "unknown"
+        self.cancel(failure("request.timeout", "no reply in time", outcome=outcome), RpcCallerReason.DEADLINE)
 
     def cancel(self, error: FitzError | None = None, reason: RpcCallerReason = RpcCallerReason.REQUESTED) -> None:
         """Ends the call and tells the broker, if that has it."""
         if self.session is not None:
             self.session.tell(record(RPC_CANCEL, RpcCancel(note=RpcNoteGiveUp(call_id=self.id, reason=reason))))
+        if not self.over:
             self.end(error)
 
     def end(self, error: FitzError | None = None) -> None:
         session, self.session = self.session, None
-        assert session is not None
-        del session.calls.outgoing[self.id]
+        self.over, self.error = True, error
         self.stop_timer()
         self.frames.end(error)
-        session.settle()
+        if self.writing is not None:
+            self.writing.end(Answered())
+        if self.reading is not None and error is not None and not error.from_broker:
+            self.reading.end(error)  # frames that precede a worker's failure are still delivered
+        if session is not None:
+            del session.calls.outgoing[self.id]
+            session.settle()
 
 
 class Enlistment:

@@ -4,25 +4,32 @@ from __future__ import annotations
 
 import asyncio
 import warnings
-from collections.abc import AsyncIterator
+from collections.abc import AsyncGenerator, AsyncIterator
+from contextlib import aclosing
 from dataclasses import dataclass
 
+from ._attachment import Attachment, Content, check_attachment
 from ._commit import Commit, apply, contents
 from ._engine import ConnStatus, Engine, follow
+from ._error import changed
+from ._failures import naming
 from ._handle import Opening
 from ._kv import KvClient
 from ._lease import LeaseClient
+from ._levels import Level
+from ._link import DOWNLOAD, UPLOAD
 from ._logs import StreamClient
 from ._notice import NoticeClient
 from ._options import Options
 from ._queue import QueueClient
 from ._rpc import RpcClient
 from ._schedule import ScheduleClient
+from ._transfer import read, upload
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ClientStats:
-    """What a client is at work on at one moment. The last three count since it was made."""
+    """What a client is at work on at one moment. The counts from `sessions` on are sums since it was made."""
 
     pending: int
     """Requests that are sent and whose last reply has not arrived, those that were given up included."""
@@ -41,6 +48,12 @@ class ClientStats:
     """Records that the client does not know and has ignored (W-05)."""
     late_replies: int
     """Replies of requests that were given up (W-58)."""
+    outbox_unknown: int = 0
+    """Messages that outboxes have given up although they may be in their queues."""
+    outbox_unsent: int = 0
+    """Messages that were still unsent when their outboxes ended."""
+    outbox_dropped: int = 0
+    """Messages that full outboxes have discarded."""
 
 
 class Client:
@@ -99,6 +112,9 @@ class Client:
             sessions=engine.status.sessions,
             unknown_records=engine.unknown_records,
             late_replies=engine.late_replies,
+            outbox_unknown=engine.outbox_losses["unknown"],
+            outbox_unsent=engine.outbox_losses["unsent"],
+            outbox_dropped=engine.outbox_losses["dropped"],
         )
 
     async def commit(self, commit: Commit) -> list[int]:
@@ -110,12 +126,52 @@ class Client:
         """
         return await apply(self._engine, *contents(commit))
 
+    async def upload(self, route: str, source: Content) -> Attachment:
+        """Stores a payload of any size for a route of a queue, keyspace or stream, and returns it as an attachment.
+
+        The source is bytes, a binary file (blocking or async), or an iterable or async iterable of bytes. What may
+        block is read in a thread. Memory use does not depend on the size. Send the attachment within a minute
+        (attachment_idle_ms), or the broker removes it.
+
+        The transfer resumes after a lost connection. It raises `attachment.aborted` if the source fails, and
+        `attachment.not_found` if the broker restarts.
+        """
+        with naming(UPLOAD, route):
+            self._check_open()
+        return await upload(self._engine, route, source)
+
+    async def download(self, attachment: Attachment) -> AsyncGenerator[bytes, None]:
+        """Yields the content of an attachment in blocks. The loop ends only after the whole payload, or raises.
+
+        The transfer starts with the first read, is never far ahead of the reader, and resumes after a lost connection.
+        It is cancelled when a read is, or when the generator is closed or dropped. The attachment of a call can be read
+        once, and does not resume.
+        """
+        with naming(DOWNLOAD, ""):
+            self._check_open()
+            check_attachment(attachment)
+        async with aclosing(read(self._engine, "", attachment)) as blocks:
+            async for block in blocks:
+                yield block
+
+    def _check_open(self) -> None:
+        if self._engine.closed is not None:
+            raise changed(self._engine.closed)
+
+    async def sync(self, level: Level) -> None:
+        """Waits until every write that has succeeded so far, including buffered ones, has reached a level.
+
+        It raises `commit.level_unreachable` if this broker cannot reach the level. If the broker has restarted since
+        writes that no sync has covered, it raises `conn.lost` with the outcome `unknown`, once.
+        """
+        await self._engine.writes.sync(self._engine, level)
+
     async def drain(self) -> None:
         """Closes the client in order.
 
-        Its workers and consumers are drained; then nothing new begins, which fails with `conn.closed`; what is running
-        is waited for, transactions too, but no acquire in line and no receive or follower that waits. When the call is
-        cancelled, what is still running is given up.
+        Its workers and consumers are drained, and then its outboxes; then nothing new begins, which fails with
+        `conn.closed`; what is running is waited for, transactions and transfers too, but no acquire in line and no
+        receive or follower that waits. When the call is cancelled, what is still running is given up.
         """
         await self._engine.drain()
 
@@ -135,15 +191,19 @@ class Client:
 
     def __del__(self) -> None:
         if "_engine" in self.__dict__ and self._engine.closed is None:
-            warnings.warn(f"a client of {self._engine.address.server} was not closed", ResourceWarning, 2, self)
+            warnings.warn(f"a client of {self._engine.server} was not closed", ResourceWarning, 2, self)
 
 
 @dataclass(eq=False)
 class connect(Options, Opening[Client]):
     """Opens a client, which stays connected until it is closed: await it, or use it with `async with`.
 
-    The url is `fitz://host:port` or `tcp://host:port` for TCP, `ws://host:port/path` for WebSocket, and with TLS
-    `fitzs://`, `tls://` or `wss://`; a port that is left out is that of the default listener.
+    The url is `fitz://host:port` or `tcp://host:port` for TCP, `ws://host:port/path` for WebSocket, with TLS
+    `fitzs://`, `tls://` or `wss://`, and `unix:///path` for a Unix socket. A port that is left out is that of the
+    default listener.
+
+    For a cluster, give a name that resolves to all nodes, or several urls with commas between them: the client tries
+    every address. `fitzs://sha256:HEX@host:port` trusts the broker whose public key has that hash, in place of a CA.
 
     One attempt is made, so that a mistake shows at once; `wait_for_broker` makes more. Afterwards the client connects
     again without end. Raises ConfigError for a bad url, option or file, AuthError when the broker refuses the token,

@@ -6,17 +6,22 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
-from typing import Final
+from typing import Final, TypeVar
 
+from ._attachment import Attachment
+from ._bodies import Cargo, Item, body_of, may_need_files, payloads_of, stow
 from ._clock import Seconds
 from ._engine import Engine
 from ._gen import kv as wire
 from ._gen.bounds import KV_KEY_BYTES_MAX, KV_TTL_MS_MAX, KV_VALUE_BYTES_MAX
 from ._method import SECOND_MS, decode_instant, encode_rounded_ms
+from ._operation import OneWay
 from ._options import check_number, size_of
-from ._session import encode
+from ._session import check, encode
 from ._window import Data, bytes_of
 from ._writing import write
+
+Q = TypeVar("Q", bound=wire.KvWriteRequest | wire.KvPutRequest | wire.KvInsertRequest)
 
 # The requests under the names by which errors and hooks know them.
 GET: Final = replace(wire.KV_READ, name="kv.get")
@@ -36,6 +41,8 @@ class KvEntry:
     """Changes with every write of the key, and never repeats, even after a delete. It is never 0."""
     expires_at: datetime | None = None
     """When the key expires on the broker's clock, in UTC. None if it has no time to live."""
+    attachment: Attachment | None = None
+    """The payload that was stored with the value."""
 
 
 def ttl_ms(ttl: Seconds | timedelta | None) -> int | None:
@@ -54,13 +61,39 @@ def check_sizes(route: str, key: bytes, value: bytes) -> None:
         encode(wire.KV_PUT, wire.KvPutRequest(tx=0, route=route, key=key, value=value))
 
 
+def value_item(route: str, key: bytes, value: bytes, attachment: Attachment | None) -> Item:
+    return Item(route, value, KV_VALUE_BYTES_MAX - size_of(route) - len(key), attachment)
+
+
+async def stow_value(engine: Engine, op: OneWay[Q], attachment: Attachment | None, request: Q) -> Q:
+    """Is `stow` for a request that writes one key."""
+    if not may_need_files(request.value, attachment):
+        check_sizes(request.route, request.key, request.value)
+        return request
+
+    def check_request(built: Q) -> None:
+        check_sizes(built.route, built.key, built.value)
+        encode(op, built)
+
+    check(op, request.route)
+    cargo = Cargo(
+        items=[value_item(request.route, request.key, request.value, attachment)],
+        file=wire.KvFile,
+        build=lambda bodies, files: replace(request, value=bodies[0], files=files),
+        check=check_request,
+    )
+    return await stow(engine, cargo)
+
+
 async def read_key(engine: Engine, route: str, key: Data) -> KvEntry | None:
     with engine.operating(GET, route):
         reply = await engine.exchange(GET, wire.KvReadRequest(route=route, key=bytes_of(key, "key")))
-    if reply.row is None:
-        return None
+        if reply.row is None:
+            return None
+        payloads = payloads_of(reply.files)
+        value = await body_of(engine, route, reply.row.value, payloads)
     expires_at = decode_instant(reply.expires_at) if reply.expires_at else None
-    return KvEntry(value=reply.row.value, version=reply.row.version, expires_at=expires_at)
+    return KvEntry(value=value, version=reply.row.version, expires_at=expires_at, attachment=payloads.attachment)
 
 
 async def write_key(
@@ -73,24 +106,25 @@ async def write_key(
     buffered: bool,
     ttl: Seconds | timedelta | None = None,
     if_version: int | None = None,
+    attachment: Attachment | None = None,
 ) -> int:
     """Sends WRITE, and returns the key's new version."""
     op = WRITES[verb]
     with engine.operating(op, route):
-        key, value = bytes_of(key, "key"), bytes_of(value, "value")
-        lives, expected = ttl_ms(ttl), condition("if_version", if_version)
-        check_sizes(route, key, value)
+        request = wire.KvWriteRequest(
+            route=route,
+            key=bytes_of(key, "key"),
+            value=bytes_of(value, "value"),
+            verb=verb,
+            sync=not buffered,
+            wait=0,
+            ttl=ttl_ms(ttl),
+            if_version=condition("if_version", if_version),
+        )
+        request = await stow_value(engine, op, attachment, request)
 
         def request_for(wait: int) -> wire.KvWriteRequest:
-            return wire.KvWriteRequest(
-                route=route,
-                key=key,
-                value=value,
-                verb=verb,
-                sync=not buffered,
-                wait=wait,
-                ttl=lives,
-                if_version=expected,
-            )
+            request.wait = wait
+            return request
 
         return (await write(engine, op, request_for)).version

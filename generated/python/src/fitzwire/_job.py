@@ -48,6 +48,8 @@ class Job:
         if consumer.engine.clock.reached(self._message.began + consumer.usable_for):
             self._cancelled = True
             raise asyncio.CancelledError
+        if self._message.payloads.body is not None:  # here, so that renewals, the timeout and retries cover it
+            await self._message.fetch_body()
         message, extract = QueueMessage(self._message, self), consumer.engine.extract
         done = None if extract is None else call_hook(extract, message.headers)
         try:

@@ -6,10 +6,13 @@ from collections.abc import AsyncGenerator
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, replace
 from datetime import timedelta
+from functools import partial
 from typing import Final
 
+from ._attachment import Attachment, check_attachment
+from ._bodies import body_of, payloads_of
 from ._clock import Seconds
-from ._entry import WRITES, KvEntry, read_key, write_key
+from ._entry import WRITES, KvEntry, read_key, stow_value, write_key
 from ._failures import failure, naming, violation
 from ._gen import kv as wire
 from ._gen.bounds import KV_SCAN_PAGE_MAX, OBS_VIEW_ITEMS_MAX
@@ -41,6 +44,8 @@ class KvPair:
 
     key: bytes
     value: bytes
+    attachment: Attachment | None = None
+    """The payload that was stored with the value."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,6 +56,8 @@ class KvChange:
     value: bytes
     """Empty when the key is deleted."""
     deleted: bool = False
+    attachment: Attachment | None = None
+    """The payload that was stored with the value."""
 
 
 class KvTransaction:
@@ -65,25 +72,46 @@ class KvTransaction:
         self._tx = transaction
         self._route = transaction.route
         self._id = id
+        self._engine = transaction.session.engine
 
     async def get(self, key: Data) -> bytes | None:
         """Returns the value of a key, None when it is absent."""
         with naming(self._tx.op, self._route):
-            request = wire.KvGetRequest(tx=self._id, route=self._route, key=bytes_of(key, "key"))
-        return (await self._tx.ask(wire.KV_GET, request)).value
+            reply = await self._get(key)
+            if reply.value is None:
+                return None
+            return await body_of(self._engine, self._route, reply.value, payloads_of(reply.files))
+
+    async def attachment(self, key: Data) -> Attachment | None:
+        """Returns the attachment of a key, or None if it is absent or has none. It fetches no large value."""
+        with naming(self._tx.op, self._route):
+            return payloads_of((await self._get(key)).files).attachment
+
+    async def _get(self, key: Data) -> wire.KvGetReply:
+        request = wire.KvGetRequest(tx=self._id, route=self._route, key=bytes_of(key, "key"))
+        return await self._tx.ask(wire.KV_GET, request)
 
     async def put(self, key: Data, value: Data) -> None:
         """Sets the value of a key."""
         with self._tx.writing():
-            key, value = bytes_of(key, "key"), bytes_of(value, "value")
-            await self._tx.write(wire.KV_PUT, wire.KvPutRequest(tx=self._id, route=self._route, key=key, value=value))
+            await self._put(key, value, None)
+
+    async def put_attachment(self, key: Data, value: Data, attachment: Attachment) -> None:
+        """Is `put` with a payload from `Client.upload`."""
+        with self._tx.writing():
+            await self._put(key, value, check_attachment(attachment))
+
+    async def _put(self, key: Data, value: Data, attachment: Attachment | None) -> None:
+        key, value = bytes_of(key, "key"), bytes_of(value, "value")
+        request = wire.KvPutRequest(tx=self._id, route=self._route, key=key, value=value)
+        await self._tx.write(wire.KV_PUT, request, partial(stow_value, self._engine, wire.KV_PUT, attachment))
 
     async def insert(self, key: Data, value: Data) -> None:
         """Sets the value of a key that is absent. Otherwise it raises `kv.key_exists`, and the transaction goes on."""
         with self._tx.writing():
             key, value = bytes_of(key, "key"), bytes_of(value, "value")
             request = wire.KvInsertRequest(tx=self._id, route=self._route, key=key, value=value)
-            await self._tx.ask(wire.KV_INSERT, request)
+            await self._tx.ask(wire.KV_INSERT, request, partial(stow_value, self._engine, wire.KV_INSERT, None))
 
     async def delete(self, key: Data) -> None:
         """Removes a key, if it is present."""
@@ -126,10 +154,12 @@ class KvTransaction:
                 request = replace(request, start=low or None, end=high)
             while True:
                 page = await self._tx.ask(wire.KV_SCAN, request)
-                for pair in page.pairs:
+                for index, pair in enumerate(page.pairs):
                     if pair.key < low:
                         return
-                    yield KvPair(pair.key, pair.value)
+                    payloads = payloads_of(page.files, index)
+                    value = await body_of(self._engine, self._route, pair.value, payloads)
+                    yield KvPair(pair.key, value, payloads.attachment)
                 if not page.has_more:
                     return
                 if not page.pairs:
@@ -163,7 +193,8 @@ async def begin(transaction: Transaction, mode: wire.KvTxMode) -> int:
 class KvClient(KvMethods):
     """Reads and changes keyspaces, one for each route such as `kv://acme/config/web`.
 
-    Keys and values are any bytes, and keys are ordered by them. Both are copied, a text as UTF-8.
+    Keys and values are any bytes, and keys are ordered by them. Both are copied, a text as UTF-8. A value has at most
+    `body_max` bytes.
     """
 
     @asynccontextmanager
@@ -199,12 +230,16 @@ class KvClient(KvMethods):
         """Returns the value of a key with its version and expiry, or None if it is absent or has expired."""
         return await read_key(self._engine, route, key)
 
-    async def put(self, route: str, key: Data, value: Data, *, buffered: bool = False) -> None:
+    async def put(
+        self, route: str, key: Data, value: Data, *, buffered: bool = False, attachment: Attachment | None = None
+    ) -> None:
         """Sets the value of a key, and clears its time to live.
 
         It waits for an open `update` of the route, and has the outcomes and the option buffered of `update`.
+
+        attachment: A payload from `Client.upload` that is stored with the value. A later write of the key replaces it.
         """
-        await write_key(self._engine, wire.KvVerb.PUT, route, key, value, buffered=buffered)
+        await write_key(self._engine, wire.KvVerb.PUT, route, key, value, buffered=buffered, attachment=attachment)
 
     async def set(
         self,
@@ -215,6 +250,7 @@ class KvClient(KvMethods):
         ttl: Seconds | timedelta | None = None,
         if_version: int | None = None,
         buffered: bool = False,
+        attachment: Attachment | None = None,
     ) -> int:
         """Sets the value of a key like `put`, and returns its new version.
 
@@ -223,12 +259,22 @@ class KvClient(KvMethods):
         call raises `KvVersionConflict`. None sets no condition.
         """
         return await write_key(
-            self._engine, wire.KvVerb.PUT, route, key, value, buffered=buffered, ttl=ttl, if_version=if_version
+            self._engine,
+            wire.KvVerb.PUT,
+            route,
+            key,
+            value,
+            buffered=buffered,
+            ttl=ttl,
+            if_version=if_version,
+            attachment=attachment,
         )
 
-    async def insert(self, route: str, key: Data, value: Data, *, buffered: bool = False) -> None:
+    async def insert(
+        self, route: str, key: Data, value: Data, *, buffered: bool = False, attachment: Attachment | None = None
+    ) -> None:
         """Sets the value of an absent key like `put`. If the key is present, it raises `kv.key_exists`."""
-        await write_key(self._engine, wire.KvVerb.INSERT, route, key, value, buffered=buffered)
+        await write_key(self._engine, wire.KvVerb.INSERT, route, key, value, buffered=buffered, attachment=attachment)
 
     async def delete(self, route: str, key: Data, *, buffered: bool = False) -> None:
         """Removes a key, if it is present. It waits and commits like `put`."""
@@ -279,7 +325,7 @@ class KvClient(KvMethods):
         with naming(wire.KV_SUBSCRIBE, route):
             check(wire.KV_BEGIN, route)
         async with await subscribe(self._engine, HINTS, route, merged=True) as hints:
-            before: dict[bytes, bytes] | None = None
+            before: dict[bytes, KvPair] | None = None
             while True:
                 now = await self._engine.persist(KV_VIEW, route, lambda: self._load(route, prefix))
                 changes = differences(before or {}, now)
@@ -288,18 +334,20 @@ class KvClient(KvMethods):
                 before = now
                 await anext(hints)
 
-    async def _load(self, route: str, prefix: Data) -> dict[bytes, bytes]:
-        values: dict[bytes, bytes] = {}
+    async def _load(self, route: str, prefix: Data) -> dict[bytes, KvPair]:
+        values: dict[bytes, KvPair] = {}
         with naming(KV_VIEW, route):
             async with self.view(route) as tx:
                 async for pair in tx.scan(prefix=prefix):
                     if len(values) == OBS_VIEW_ITEMS_MAX:
                         raise failure("obs.view_too_large", "the prefix has too many keys")
-                    values[pair.key] = pair.value
+                    values[pair.key] = pair
         return values
 
 
-def differences(before: dict[bytes, bytes], now: dict[bytes, bytes]) -> list[KvChange]:
-    changes = [KvChange(key, value) for key, value in now.items() if before.get(key) != value]
+def differences(before: dict[bytes, KvPair], now: dict[bytes, KvPair]) -> list[KvChange]:
+    changes = [
+        KvChange(key, one.value, attachment=one.attachment) for key, one in now.items() if before.get(key) != one
+    ]
     changes += [KvChange(key, b"", deleted=True) for key in before.keys() - now.keys()]
     return sorted(changes, key=lambda change: change.key)

@@ -12,7 +12,7 @@ from ._clock import sleep
 from ._codec import encode_record
 from ._engine import Engine
 from ._error import FitzError, SubscriptionLost
-from ._failures import is_unsent, subscription_lost
+from ._failures import invalid, is_unsent, subscription_lost
 from ._gen.defaults import GAP_BACKOFF, GAP_BACKOFF_RESET, SUBSCRIPTION_BUFFER
 from ._gen.errors import Unauthorized
 from ._gen.names import OperationName, SubscriptionLostReason
@@ -100,7 +100,12 @@ class NoticeClient(NoticeMethods):
         return Opening(subscribe(self._engine, NOTICES, pattern, buffer))
 
     async def _publish(self, route: str, body: bytes | bytearray | memoryview | str) -> None:
-        value = encode(NOTICE_PUBLISH, NoticePublishRequest(route=route, body=bytes_of(body)))
+        request = NoticePublishRequest(route=route, body=bytes_of(body))
+        try:
+            value = encode(NOTICE_PUBLISH, request)
+        except FitzError as error:
+            check(NOTICE_PUBLISH, route)  # otherwise the body is too large
+            raise invalid(f"{error.text}: store the payload in KV and publish its key") from None
         await self._engine.publisher.publish(encode_record(NOTICE_PUBLISH.type, value))
 
 

@@ -5,7 +5,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any, Generic, Literal, TypeAlias, TypeVar
 
 from ._codec import Codec
@@ -55,6 +55,15 @@ class Operation(OneWay[Request], Generic[Request, Reply]):
     """A request with the reply to a success."""
 
     reply: Codec[Reply]
+
+
+def part_of(whole: Named, route: str, op: Operation[Request, Reply]) -> Operation[Request, Reply]:
+    """Returns a request that has no route under the name and the route of the operation that it is a part of."""
+
+    def subject(_: Request) -> str:
+        return route
+
+    return replace(op, name=whole.name, subject=subject)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -7,22 +7,25 @@ from datetime import timedelta
 from math import inf
 from typing import Final
 
+from ._batches import OUTBOX
 from ._clock import Seconds
 from ._consumer import Consumer, QueueConsumer, QueueHandler, Terms
 from ._error import FitzError, changed
 from ._failures import is_unsent, naming
 from ._gen import queue as wire
 from ._gen.bounds import QUEUE_BATCH_MAX, QUEUE_RESERVATION_SECS_MAX, QUEUE_WAIT_SECS_MAX
-from ._gen.defaults import QUEUE_CONCURRENCY, QUEUE_RESERVATION, SUBSCRIPTION_BUFFER
+from ._gen.defaults import OUTBOX_BYTES, OUTBOX_MESSAGES, QUEUE_CONCURRENCY, QUEUE_RESERVATION, SUBSCRIPTION_BUFFER
 from ._gen.queue_methods import QueueMethods
 from ._gen.routes import QUEUE_ROUTES
 from ._handle import Opening
+from ._levels import Level
 from ._message import QueueMessage, Reserved
 from ._notice import Notice, NoticeSubscription, QueueBacklog, decoders, subscribe
 from ._options import check_number, check_seconds, check_span
+from ._outbox import Outbox, OutboxFull
 from ._registration import Source
 from ._session import check
-from ._taking import RECEIVE, release, take
+from ._taking import RECEIVE, fetch_bodies, release, take
 
 
 def hint(push: wire.QueueNotify) -> Notice:
@@ -46,19 +49,29 @@ class QueueClient(QueueMethods):
         count: int = 1,
         wait: Seconds | timedelta = 0,
         reservation: Seconds | timedelta = QUEUE_RESERVATION,
+        attachments: bool = False,
     ) -> list[QueueMessage]:
         """Reserves at most count of the oldest messages of the queues that match a selector.
 
         It returns none when the wait for the first one is over. The caller completes each message, and extends it when
         the work takes longer than the reservation; `consume` does both. A cancelled call releases what arrives for it.
+
+        attachments: Also receives messages that have an attachment. By default they wait for a client that asks.
         """
         with naming(RECEIVE, selector):
             check_number("count", count, 1, QUEUE_BATCH_MAX)
             seconds = check_seconds("wait", wait, 0, None)
             request = wire.QueueTakeRequest(
-                selector=selector, reservation=check_reservation(reservation), batch=count, wait=seconds, settles=False
+                selector=selector,
+                reservation=check_reservation(reservation),
+                batch=count,
+                wait=seconds,
+                settles=False,
+                attachments=bool(attachments) or None,
             )
             reserved = await self._receive(request)
+            if any(one.payloads.body for one in reserved):
+                reserved = await fetch_bodies(reserved, request.reservation)
         return [QueueMessage(one) for one in reserved]
 
     def consume(
@@ -70,6 +83,7 @@ class QueueClient(QueueMethods):
         reservation: Seconds | timedelta = QUEUE_RESERVATION,
         prefetch: int = 0,
         timeout: Seconds | timedelta | None = None,
+        attachments: bool = False,
     ) -> Opening[QueueConsumer]:
         """Starts a consumer of the queues that match a selector such as `queue://acme/jobs/*`.
 
@@ -81,6 +95,7 @@ class QueueClient(QueueMethods):
         prefetch: How many messages are reserved ahead of a free slot, from 0 to 1024. It speeds up short jobs. The
         messages are released when a handler has run, or a message has waited, for a second.
         timeout: How long a handler may run before it is cancelled and its attempt fails. None or zero sets no limit.
+        attachments: Also handles messages that have an attachment. By default they wait for a consumer that asks.
         """
 
         async def start() -> QueueConsumer:
@@ -91,6 +106,7 @@ class QueueClient(QueueMethods):
                     prefetch=check_number("prefetch", prefetch, 0, QUEUE_BATCH_MAX),
                     reservation=check_reservation(reservation),
                     timeout=check_span("timeout", timeout or 0) or inf,
+                    attachments=bool(attachments),
                 )
                 messages = await self._receive(terms.request(concurrency + prefetch, wait=0))
                 if self._engine.closed is not None:
@@ -99,6 +115,25 @@ class QueueClient(QueueMethods):
             return QueueConsumer(Consumer(self._engine, terms, handler, messages))
 
         return Opening(start())
+
+    def outbox(
+        self,
+        route: str,
+        *,
+        full: OutboxFull = "block",
+        level: Level = "stored",
+        max_messages: int = OUTBOX_MESSAGES,
+        max_bytes: int = OUTBOX_BYTES,
+    ) -> Outbox:
+        """Returns an outbox for a queue, for a producer that must not wait for the broker. Nothing is sent yet.
+
+        full: What `put` does when the outbox is full.
+        level: The level up to which a message is held and resent.
+        max_messages: How many messages the outbox holds at most.
+        max_bytes: How many bytes of bodies and headers it holds at most, unless it has only one message.
+        """
+        with naming(OUTBOX, route):
+            return Outbox(self._engine, route, full, level, max_messages, max_bytes)
 
     def subscribe(self, pattern: str, *, buffer: int = SUBSCRIPTION_BUFFER) -> Opening[NoticeSubscription]:
         """Yields a hint with route and backlog whenever a message becomes ready in a queue that matches a pattern.

@@ -10,6 +10,8 @@ from functools import partial
 from itertools import pairwise, takewhile
 from typing import Final, TypeVar
 
+from ._attachment import Attachment
+from ._bodies import Payloads, body_of, payloads_of
 from ._codec import Codec
 from ._engine import Engine
 from ._error import FitzError, changed
@@ -49,6 +51,8 @@ class StreamRecord:
     metadata: bytes
     created_at: datetime
     """Wall clock of the broker at the commit."""
+    attachment: Attachment | None = None
+    """The payload that was appended with the record."""
 
 
 class Axis(IntEnum):
@@ -101,6 +105,12 @@ def last_record(route: str, entry: wire.StreamEntry) -> StreamRecord:
         metadata=entry.metadata or b"",
     )
     return stream_record(fetched, Axis.RESOURCE)
+
+
+async def with_payloads(engine: Engine, record: StreamRecord, payloads: Payloads) -> StreamRecord:
+    """Returns a record with the large body and the attachment that its reply names for it."""
+    body = await body_of(engine, record.route, record.body, payloads)
+    return replace(record, body=body, attachment=payloads.attachment)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -212,16 +222,31 @@ class StreamReader:
             reading.data_id = page.data_id
             reading.known_end = max(request.known_end, page.end)
             reading.removals.add(self._engine, reading.selector, page.removed)
-            for record in records:
+            for index, record in enumerate(records):
+                if page.files is not None and (record := await self._complete(page, index, record)) is None:
+                    break
                 self._position = record.position
                 yield record
-            self._position = page.next
+            else:
+                self._position = page.next
+                if not reading.follow and not has_more(request, page):
+                    return
             if reading.follow:
                 continue
-            if not has_more(request, page):
-                return
             if axis == Axis.GLOBAL and request.until is None:  # or a busy broker could keep it reading forever
                 request.until = page.end
+
+    async def _complete(self, page: wire.StreamFetchReply, index: int, record: StreamRecord) -> StreamRecord | None:
+        """Returns a record with its files. None: it was removed while the loop was busy, so the page is out of date."""
+        with naming(FETCH, self._reading.selector):
+            try:
+                return await self._retrying(
+                    partial(with_payloads, self._engine, record, payloads_of(page.files, index))
+                )
+            except FitzError as error:
+                if index > 0 and error.code == "attachment.not_found":
+                    return None
+                raise
 
     async def _retrying(self, ask: Callable[[], Awaitable[T]]) -> T:
         """A follower repeats a request after every transient error, and ends like a subscription (S-62)."""

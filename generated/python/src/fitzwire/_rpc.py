@@ -2,25 +2,20 @@
 
 from __future__ import annotations
 
-import sys
 from collections.abc import AsyncGenerator
 from datetime import timedelta
-from math import ceil, inf
+from math import inf
 
-from ._calls import Outgoing
-from ._clock import TICK, Seconds
-from ._codec import encode_record
-from ._failures import invalid
-from ._gen.bounds import RPC_BUDGET_MS_MAX, RPC_WORKER_CREDIT_MAX, SDK_FRAME_OVERHEAD
+from ._attachment import Content, Writable
+from ._calling import frames
+from ._clock import Seconds
+from ._gen.bounds import RPC_WORKER_CREDIT_MAX
 from ._gen.defaults import RPC_CONCURRENCY
-from ._gen.rpc import RPC_CALL, RpcBudgetExt, RpcCallRequest
 from ._gen.rpc_methods import RpcMethods
 from ._handle import Opening
 from ._invocation import RpcHandler
 from ._options import check_number, seconds_of
-from ._session import check, encode
-from ._stream import Stream
-from ._window import bytes_of
+from ._session import check
 from ._worker import RPC_SERVE, Worker
 
 
@@ -28,7 +23,13 @@ class RpcClient(RpcMethods):
     """Calls workers and serves calls. A call goes to one worker, at most once."""
 
     async def call(
-        self, route: str, body: bytes | bytearray | memoryview | str, *, timeout: Seconds | timedelta | None = None
+        self,
+        route: str,
+        body: bytes | bytearray | memoryview | str,
+        *,
+        timeout: Seconds | timedelta | None = None,
+        upload: Content | None = None,
+        download: Writable | None = None,
     ) -> bytes:
         """Returns the answer of one worker of the route, all its frames joined. A text is sent as UTF-8.
 
@@ -37,12 +38,27 @@ class RpcClient(RpcMethods):
 
         It fails with `rpc.route_not_registered` when there is no worker, and with `rpc.backend_error` when the handler
         has failed. A call is never repeated: the `outcome` of its error says whether a worker may have run it.
+
+        upload: A source as for `Client.upload`, which the handler reads as its request's `attachment` while it is being
+        sent. Only a worker with the option attachments gets such a call.
+        download: A binary file, blocking or async, that receives what the handler passes to its request's `upload`. It
+        is flushed and not closed, and after an error it may hold only a part.
+
+        With either of them there is no default timeout: the call lasts while frames or blocks keep coming.
         """
-        limit = self._engine.request_timeout if timeout is None else seconds_of(timeout)
-        return b"".join([frame async for frame in self._frames(route, body, limit, joined=True)])
+        default = self._engine.request_timeout if upload is None and download is None else inf
+        limit = default if timeout is None else seconds_of(timeout)
+        answer = frames(self._engine, route, body, limit, upload, download, joined=True)
+        return b"".join([frame async for frame in answer])
 
     def stream(
-        self, route: str, body: bytes | bytearray | memoryview | str, *, timeout: Seconds | timedelta | None = None
+        self,
+        route: str,
+        body: bytes | bytearray | memoryview | str,
+        *,
+        timeout: Seconds | timedelta | None = None,
+        upload: Content | None = None,
+        download: Writable | None = None,
     ) -> AsyncGenerator[bytes, None]:
         """Is `call` with the frames as they come. Without a timeout it lasts while frames keep coming.
 
@@ -52,65 +68,28 @@ class RpcClient(RpcMethods):
         Nothing slows the worker down. A loop that falls far behind fails with `request.overload`, and the broker fails
         a call whose connection is too slow for the frames (P-19).
         """
-        return self._frames(route, body, inf if timeout is None else seconds_of(timeout), joined=False)
+        limit = inf if timeout is None else seconds_of(timeout)
+        return frames(self._engine, route, body, limit, upload, download, joined=False)
 
-    def serve(self, pattern: str, handler: RpcHandler, *, concurrency: int = RPC_CONCURRENCY) -> Opening[RpcWorker]:
+    def serve(
+        self, pattern: str, handler: RpcHandler, *, concurrency: int = RPC_CONCURRENCY, attachments: bool = False
+    ) -> Opening[RpcWorker]:
         """Registers a handler for the routes that match a pattern such as `rpc://acme/images/**`.
 
         It returns when the broker has confirmed that. Calls are spread evenly over all workers that match; those beyond
         the concurrency wait in the broker. A handler that is cancelled must end, or the session is closed (P-32).
-        """
-        return Opening(self._engine.operation(RPC_SERVE, pattern, self._serve(pattern, handler, concurrency)))
 
-    async def _serve(self, pattern: str, handler: RpcHandler, concurrency: int) -> RpcWorker:
+        attachments: Also takes calls that have an attachment. By default they go to other workers, or fail.
+        """
+        serving = self._serve(pattern, handler, concurrency, bool(attachments))
+        return Opening(self._engine.operation(RPC_SERVE, pattern, serving))
+
+    async def _serve(self, pattern: str, handler: RpcHandler, concurrency: int, attachments: bool) -> RpcWorker:
         check(RPC_SERVE, pattern)
         check_number("concurrency", concurrency, 1, RPC_WORKER_CREDIT_MAX)
-        worker = Worker(self._engine, pattern, handler, concurrency)
+        worker = Worker(self._engine, pattern, handler, concurrency, attachments)
         await worker.start()
         return RpcWorker(worker)
-
-    async def _frames(
-        self, route: str, body: bytes | bytearray | memoryview | str, timeout: Seconds, joined: bool
-    ) -> AsyncGenerator[bytes, None]:
-        with self._engine.operating(RPC_CALL, route):
-            # Frames are bounded by their bytes, not by their number (P-42).
-            call = Outgoing(Stream(self._engine.check_process, sys.maxsize, lambda unread, _: unread, lambda _: None))
-            try:
-                await self._send(call, route, bytes_of(body), timeout)
-                async for frame in call.frames:
-                    if not joined:
-                        call.unread -= len(frame) + SDK_FRAME_OVERHEAD
-                    yield frame
-            finally:
-                call.cancel()
-
-    async def _send(self, call: Outgoing, route: str, body: bytes, timeout: Seconds) -> None:
-        """Hands a call to a session (P-40, P-41)."""
-        if not timeout > 0:
-            raise invalid(f"timeout must be above 0 s, not {timeout}")
-        clock, window = self._engine.clock, self._engine.window
-        due = clock.now() + timeout
-
-        def message() -> bytes:
-            left = min(max(due - clock.now() - TICK, 0) * 1000, RPC_BUDGET_MS_MAX)
-            ext = RpcBudgetExt(budget=ceil(left)) if due < inf else None
-            request = RpcCallRequest(call_id=call.id, route=route, body=body, ext=ext)
-            return encode_record(RPC_CALL.type, encode(RPC_CALL, request))
-
-        def attempt() -> bool:
-            if (session := window.vacant()) is None:
-                return False
-            session.calls.check_support()
-            call.id = session.calls.next_id()
-            window.charge(session, message())
-            call.session, session.calls.outgoing[call.id] = session, call
-            if due < inf:
-                call.stop_timer = clock.call_later(due - clock.now(), call.overdue)
-            return True
-
-        size = len(message())  # which checks route and body first
-        if not attempt():
-            await window.wait(size, attempt, timeout)
 
 
 class RpcWorker:

@@ -14,6 +14,7 @@ from ._error import FitzError, changed
 from ._failures import code_of, failure, hide, invalid, is_put_off, named, refused, violation
 from ._gen.bounds import (
     HEARTBEAT_MS,
+    RECORD_VALUE_MAX,
     RECORDS_PER_FRAME_MAX,
     RPC_RESPONSE_BODY_MAX,
     SDK_CANCELLED_MAX,
@@ -71,7 +72,14 @@ A = TypeVar("A")
 WANTED: Final = Capability.CORRELATION | Capability.LIFECYCLE | Capability.LIVE_INVENTORY
 """The capabilities that the SDK needs."""
 
-WELCOME: Final = Capability.SCHEDULE_JOBS | Capability.SLOW_HANDLERS | Capability.ONE_REQUEST | Capability.COMMITS
+WELCOME: Final = (
+    Capability.SCHEDULE_JOBS
+    | Capability.SLOW_HANDLERS
+    | Capability.ONE_REQUEST
+    | Capability.COMMITS
+    | Capability.TRANSFER
+    | Capability.LEVELS
+)
 """The capabilities that it also asks for, but connects without."""
 
 SILENCE: Final = SDK_PEER_TIMEOUT_MS / HEARTBEAT_MS
@@ -159,7 +167,8 @@ class Session:
     hello: ServerHello
     calls: Calls
 
-    def __init__(self, engine: Engine, token: str) -> None:
+    def __init__(self, engine: Engine, token: str, second: bool) -> None:
+        """A second session carries the blocks of transfers. It has no part in the byte window or the stats."""
         loop = asyncio.get_running_loop()
         self.engine = engine
         self.registrations: Registrations = Registrations(self)
@@ -176,6 +185,7 @@ class Session:
         """Why the session has ended."""
 
         self._token = token
+        self._second = second
         self._transport: Transport | None = None
         self._greeted: asyncio.Future[None] = loop.create_future()
         self._labels = 0
@@ -341,6 +351,8 @@ class Session:
         if call.left is not None:
             call.left.set_result(None)
         self._write(message)
+        if self._second:
+            return
         window = self.engine.window
         call.bulk_mark = window.charge_request(self, len(message)) if call.large else window.bulk_sent
         if call.parks:
@@ -363,7 +375,11 @@ class Session:
         if call.cancellable:
             self._write(record(CANCEL, Cancel(correlation_id=call.label)))
         call.parked = False
-        self._vacate(call)
+        # Beyond one window of abandoned requests the slot stays taken, or their replies could pile up without limit.
+        if call.type not in KEEPING and self._given_up > self.engine.options.in_flight:
+            self.settle()
+        else:
+            self._vacate(call)
         if self._given_up > SDK_CANCELLED_MAX:
             self.end(failure("conn.lost", "too many cancelled requests await a reply"))
 
@@ -396,7 +412,7 @@ class Session:
     def _replied(self, label: int, type: int, value: bytes) -> None:
         call = self._pending.get(label)
         if call is None:
-            self.engine.late_replies += 1  # W-58
+            self.engine.late_replies += not self._second  # W-58
             return
         if call.type != type:
             raise violation("a reply to another request")
@@ -411,7 +427,7 @@ class Session:
         self.engine.progress.ring()
         if call.late:
             self._given_up -= 1
-            self.engine.late_replies += 1
+            self.engine.late_replies += not self._second
             if call.unwanted is not None:
                 call.unwanted(value)
             return
@@ -441,7 +457,8 @@ class Session:
         """Looks whether the session has become quiet."""
         if self._quiet is None or self.calls.busy or self.transactions > 0 or self._deferred:
             return
-        if any(call.parked or (call.in_flight and call.type not in RENEWALS) for call in self._pending.values()):
+        awaited = (call for call in self._pending.values() if not call.late)
+        if any(call.parked or (call.in_flight and call.type not in RENEWALS) for call in awaited):
             return
         self._quiet.set_result(None)
         self._quiet = None
@@ -462,7 +479,11 @@ class Session:
 
     def require(self, op: OneWay[Q], request: Q) -> None:
         """Fails unless the broker has the capabilities that a request needs."""
-        if op.needs is not None and (missing := int(op.needs(request)) & ~int(self.hello.capabilities)):
+        if op.needs is not None:
+            self.require_all(op.needs(request))
+
+    def require_all(self, capabilities: int) -> None:
+        if missing := int(capabilities) & ~int(self.hello.capabilities):
             names = ", ".join(str(one.name).lower() for one in Capability(missing))
             raise failure("conn.unsupported", f"the broker lacks the capability {names}")
 
@@ -523,7 +544,7 @@ class Session:
     def _handle(self, label: int, type: int, value: bytes) -> None:
         kind = RECORD_CLASSES.get(type)
         if kind is None:
-            self.engine.unknown_records += 1  # W-05
+            self.engine.unknown_records += not self._second  # W-05
         elif label != 0:
             self._replied(label, type, value)
         elif type == PING.type:
@@ -556,6 +577,7 @@ class Session:
         """A peer that asks and never reads is left. A full window and the results of handlers are no sign of that."""
         most = max(self.engine.options.queue_bytes, 2 * SDK_PUBLISH_WINDOW_BYTES)
         most += sum(worker.concurrency for worker in self.engine.workers) * RPC_RESPONSE_BODY_MAX
+        most += len(self._pending) * RECORD_VALUE_MAX if self._second else 0
         if self._transport is not None and self._transport.unsent > most:
             raise violation(f"{what} whose answers are not read")
 

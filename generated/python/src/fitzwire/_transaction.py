@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import asyncio
 from collections import deque
-from collections.abc import Callable, Generator
+from collections.abc import Awaitable, Callable, Generator
 from contextlib import contextmanager, suppress
-from typing import Any, TypeVar
+from typing import Any, TypeAlias, TypeVar
 
 from ._engine import Engine
 from ._error import FitzError, changed
@@ -18,6 +18,9 @@ from ._writing import BUSY_OR_LOST, resending
 Q = TypeVar("Q")
 A = TypeVar("A")
 R = TypeVar("R")
+
+Prepare: TypeAlias = Callable[[Q], Awaitable[Q]]
+"""Completes a write when it has its turn, for example by uploading its value."""
 
 
 @contextmanager
@@ -107,16 +110,23 @@ class Transaction:
                     self._stop(error if isinstance(error, FitzError) else given_up)
                 raise
 
-    async def write(self, op: Operation[Q, A], request: Q) -> None:
+    async def write(self, op: Operation[Q, A], request: Q, prepare: Prepare[Q] | None = None) -> None:
         """Sends a request without waiting for its reply. Unconfirmed writes take half of the requests in flight."""
         async with self._turn:
             with self.writing():
                 await self._confirm(max(self._engine.options.in_flight // 2 - 1, 0))
-                call = Call(op.type, encode(op, request))
+                call = Call(op.type, encode(op, await self._prepared(request, prepare)))
                 self.session.submit(call)
                 self._writes.append((op, call))
                 with self._rejecting():
                     await self.session.sent(call)
+
+    async def _prepared(self, request: Q, prepare: Prepare[Q] | None) -> Q:
+        if prepare is not None:
+            request = await prepare(request)
+            if self._error is not None:  # the block has ended meanwhile
+                raise changed(self._error)
+        return request
 
     async def _confirm(self, most: int = 0) -> None:
         """Waits until no more than so many writes are without their success."""
@@ -134,12 +144,12 @@ class Transaction:
         async with self._turn:
             await self._confirm()
 
-    async def ask(self, op: Operation[Q, A], request: Q) -> A:
+    async def ask(self, op: Operation[Q, A], request: Q, prepare: Prepare[Q] | None = None) -> A:
         """Sends a request when every write before it has succeeded, and returns its reply."""
         async with self._turn:
             await self._confirm()
             with naming(self.op, self.route):
-                return await self._exchange(op, Call(op.type, encode(op, request)))
+                return await self._exchange(op, Call(op.type, encode(op, await self._prepared(request, prepare))))
 
     async def commit(self, op: Operation[Q, A], request: Q) -> None:
         async with self._turn:
@@ -147,6 +157,7 @@ class Transaction:
             with naming(self.op, self.route):
                 await self._exchange(op, Call(op.type, encode(op, request)), commits=True)
             self._committed = True
+            self._engine.writes.count += 1
 
     def _stop(self, error: FitzError) -> None:
         self._error = error

@@ -59,4 +59,6 @@ async def resending(
 
 async def write(engine: Engine, op: Operation[Q, A], request_for: Callable[[int], Q]) -> A:
     """Sends a write that is one request. It is never resent once it may have been applied."""
-    return await resending(engine, op, request_for, lambda session, request: session.exchange(op, request))
+    reply = await resending(engine, op, request_for, lambda session, request: session.exchange(op, request))
+    engine.writes.count += 1
+    return reply

@@ -5,14 +5,16 @@ from __future__ import annotations
 import re
 from collections.abc import Generator
 from contextlib import contextmanager
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from datetime import timedelta
-from typing import Final, Protocol, Self
+from typing import Any, Final, Protocol, Self
 
+from ._attachment import Attachment, check_attachment
+from ._bodies import SMALL_BODY, Cargo, Item, may_need_files, stow
 from ._clock import Seconds
 from ._codec import Codec, Refusal
 from ._engine import Engine
-from ._entry import check_sizes, condition, ttl_ms
+from ._entry import check_sizes, condition, ttl_ms, value_item
 from ._error import FitzError, changed
 from ._failures import invalid, naming, refused, violation
 from ._gen import commit as wire
@@ -21,9 +23,10 @@ from ._gen.kv import KV_WRITE
 from ._gen.lease import LEASE_RENEW
 from ._gen.queue import QUEUE_ENQUEUE
 from ._gen.queue_methods import QueueEntry, encode_queue_entry
-from ._logs import APPEND, StreamEntry, new_record
+from ._logs import APPEND, StreamEntry, new_record, record_item
 from ._options import check_number, check_type
-from ._session import Session, check
+from ._sending import message_item
+from ._session import Session, check, encode
 from ._window import Data, bytes_of
 from ._writing import resending
 
@@ -47,19 +50,46 @@ class Grant(Protocol):
     def broker_lifetime(self) -> str: ...
 
 
+@dataclass(frozen=True, slots=True)
+class Draft:
+    """A part as it was added."""
+
+    part: wire.CommitPart
+    attachment: Attachment | None = None
+
+    @property
+    def body(self) -> bytes:
+        return getattr(self.part, "value", None) or getattr(self.part, "body", b"")
+
+    def with_body(self, body: bytes) -> wire.CommitPart:
+        if body is self.body or not self.body:
+            return self.part
+        return replace(self.part, **{"value" if hasattr(self.part, "value") else "body": body})
+
+    def item(self) -> Item:
+        match part := self.part:
+            case wire.CommitPartPut() | wire.CommitPartInsert():
+                return value_item(part.route, part.key, part.value, self.attachment)
+            case wire.CommitPartAppend():
+                return record_item(part.route, part.body, part.metadata, self.attachment)
+            case _:
+                return message_item(part.route, self.body, self.attachment)
+
+
 class Commit:
     """Collects KV writes, stream appends and queue messages that `Client.commit` stores all together or not at all.
 
         commit = Commit().put(orders, "17", "open").send(jobs, QueueEntry("17"))
         version, message_id = await client.commit(commit)
 
-    Each method but the two fences adds one part, and all return the builder. They copy their arguments and send
-    nothing. An invalid argument raises `config.invalid` at once and adds no part. A commit holds at most 256 parts and
-    64 KiB, and names each key at most once. The async and the blocking client both take it.
+    Each method but `attach` and the two fences adds one part, and all return the builder. They copy their arguments and
+    send nothing. An invalid argument raises `config.invalid` at once and adds no part. A commit holds at most 256 parts
+    and 64 KiB, not counting values and bodies above 32 KiB, and names each key at most once. The async and the blocking
+    client both take it.
     """
 
     def __init__(self) -> None:
-        self._parts = list[wire.CommitPart]()  # pdoc cannot resolve this alias in an annotation
+        self._parts = list[Draft]()
         self._fence: wire.CommitFence | None = None
 
     def put(
@@ -130,6 +160,17 @@ class Commit:
             )
             return self._add(part)
 
+    def attach(self, attachment: Attachment) -> Self:
+        """Gives a payload from `Client.upload` to the part that was added last: a put, insert, append or send."""
+        last = self._parts[-1] if self._parts else None
+        try:
+            if last is None or last.attachment or isinstance(last.part, wire.CommitPartRemove | wire.CommitPartCheck):
+                raise invalid("attach must follow a put, insert, append or send that has no attachment")
+            self._parts[-1] = Draft(last.part, check_attachment(attachment))
+        except FitzError as error:
+            raise about_part(error, max(len(self._parts) - 1, 0), last.part.route if last else "") from None
+        return self
+
     def fence(self, lease: Grant) -> Self:
         """Makes the commit fail with `commit.fenced` unless the broker still holds this grant of the lease.
 
@@ -158,38 +199,66 @@ class Commit:
             raise about_part(error, len(self._parts), route) from error.__cause__
 
     def _add(self, part: wire.CommitPart) -> Self:
-        try:
-            PART.encode(part)  # so that a field above its limit is blamed on its part
-        except ValueError as error:
-            raise invalid(error) from None
-        self._parts.append(part)
+        draft = Draft(part)
+        check_part(draft.with_body(b"") if len(draft.body) > SMALL_BODY else part)  # the client may move a large body
+        self._parts.append(draft)
         return self
+
+
+def check_part(part: wire.CommitPart) -> None:
+    """Checks a part on its own, so that a field above its limit is blamed on its part."""
+    if (key := getattr(part, "key", None)) is not None:
+        check_sizes(part.route, key, getattr(part, "value", b""))
+    try:
+        PART.encode(part)
+    except ValueError as error:
+        raise invalid(error) from None
 
 
 def checked_pair(route: str, key: Data, value: Data) -> tuple[bytes, bytes]:
     check(KV_WRITE, route)
-    key, value = bytes_of(key, "key"), bytes_of(value, "value")
-    check_sizes(route, key, value)
-    return key, value
+    return bytes_of(key, "key"), bytes_of(value, "value")
 
 
 def about_part(error: FitzError, index: int, route: str) -> FitzError:
     return changed(error, operation=COMMIT.name, route=route, part=index, text=f"part {index}: {error.text}")
 
 
-def contents(commit: Commit) -> tuple[tuple[wire.CommitPart, ...], wire.CommitFence | None]:
+def contents(commit: Commit) -> tuple[tuple[Draft, ...], wire.CommitFence | None]:
     """Returns the parts and the fence that a builder holds at this moment."""
     with naming(COMMIT, ""):
         check_type("commit", commit, Commit)
     return tuple(commit._parts), commit._fence  # pyright: ignore[reportPrivateUsage]
 
 
-async def apply(engine: Engine, parts: tuple[wire.CommitPart, ...], fence: wire.CommitFence | None) -> list[int]:
+def cargo_of(drafts: tuple[Draft, ...], request: wire.CommitApplyRequest) -> Cargo[wire.CommitApplyRequest]:
+    def blame(error: FitzError, index: int) -> FitzError:
+        return about_part(error, index, drafts[index].part.route)
+
+    def build(bodies: list[bytes], files: Any) -> wire.CommitApplyRequest:
+        parts = tuple(draft.with_body(body) for draft, body in zip(drafts, bodies, strict=True))
+        return replace(request, parts=parts, files=files)
+
+    def check_request(built: wire.CommitApplyRequest) -> None:
+        for index, part in enumerate(built.parts):
+            try:
+                check_part(part)
+            except FitzError as error:
+                raise blame(error, index) from None
+        encode(COMMIT, built)
+
+    items = [draft.item() for draft in drafts]
+    return Cargo(items=items, file=wire.CommitFile, build=build, check=check_request, blame=blame)
+
+
+async def apply(engine: Engine, drafts: tuple[Draft, ...], fence: wire.CommitFence | None) -> list[int]:
     """Sends one COMMIT. Returns the results of its parts, or raises the error of the rejected one."""
+    parts = tuple(draft.part for draft in drafts)
 
     async def send(session: Session, request: wire.CommitApplyRequest) -> list[int]:
         verdict = (await session.exchange(COMMIT, request)).verdict
         if isinstance(verdict, wire.CommitVerdictCommitted) and len(verdict.results) == len(parts):
+            engine.writes.count += 1
             return list(verdict.results)
         if isinstance(verdict, wire.CommitVerdictRejected) and verdict.part < len(parts):
             error = refused(COMMIT.type, COMMIT.domain, Refusal(verdict.code, verdict.message))
@@ -199,6 +268,10 @@ async def apply(engine: Engine, parts: tuple[wire.CommitPart, ...], fence: wire.
     with engine.operating(COMMIT, ""):
         if not 0 < len(parts) <= COMMIT_PARTS_MAX:
             raise invalid(f"a commit needs 1 to {COMMIT_PARTS_MAX} parts (commit_parts_max), not {len(parts)}")
-        return await resending(
-            engine, COMMIT, lambda wait: wire.CommitApplyRequest(parts=parts, fence=fence, wait=wait), send
+        whole = wire.CommitApplyRequest(parts=parts, fence=fence, wait=0)
+        if any(may_need_files(draft.body, draft.attachment) for draft in drafts):
+            whole = await stow(engine, cargo_of(drafts, whole))
+        return await engine.traced(
+            whole,
+            lambda request: resending(engine, COMMIT, lambda wait: replace(request, wait=wait), send),
         )

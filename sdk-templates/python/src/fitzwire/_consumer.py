@@ -43,11 +43,17 @@ class Terms:
     reservation: int
     timeout: Seconds
     """Infinite if there is none."""
+    attachments: bool
 
     def request(self, count: int, wait: int) -> QueueTakeRequest:
         batch = min(count, QUEUE_BATCH_MAX)
         return QueueTakeRequest(
-            selector=self.selector, reservation=self.reservation, batch=batch, wait=wait, settles=True
+            selector=self.selector,
+            reservation=self.reservation,
+            batch=batch,
+            wait=wait,
+            settles=True,
+            attachments=self.attachments or None,
         )
 
 

@@ -2,17 +2,19 @@ from __future__ import annotations
 
 import asyncio
 import os
+from collections import Counter
 from collections.abc import Awaitable, Callable, Coroutine, Generator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import TYPE_CHECKING, Any, Final, TypeVar, cast
 from weakref import WeakSet
 
-from ._address import Address, parse_address
+from ._address import Target, parse_addresses
 from ._calls import Calls
 from ._clock import Bell, Clock, Scope, Seconds, first, foreign, sleep
 from ._error import FitzError, changed
-from ._failures import code_of, failure, hide, is_transient, is_unsent, named, naming
+from ._failures import code_of, failure, hide, invalid, is_transient, is_unsent, named, naming
 from ._gen.bounds import SDK_LIST_PARALLEL_MAX
 from ._gen.defaults import (
     DEFAULT_URL,
@@ -27,18 +29,23 @@ from ._gen.defaults import (
 from ._gen.names import ConnState, OperationName
 from ._gen.session import Goaway
 from ._keys import Keys
+from ._levels import Writes
 from ._logging import log, log_event
 from ._operation import Backoff, Named, Operation
 from ._options import Options, default_owner, seconds_of
-from ._propagation import SENDING, injected, with_headers
+from ._propagation import injected, sends_messages, with_headers
 from ._publisher import Publisher
+from ._race import Outcome, Place, Race
 from ._session import Session, encode
 from ._stream import Stream
 from ._telemetry import FitzEvent, OperationInfo, overridden
+from ._transport import dial, is_name, resolve
 from ._window import Window
 
 if TYPE_CHECKING:
     from ._consumer import Consumer
+    from ._courier import Courier
+    from ._link import Link
     from ._worker import Worker
 
 T = TypeVar("T")
@@ -47,6 +54,12 @@ A = TypeVar("A")
 
 AHEAD: Final = 5
 """Turns of the event loop in which blocks and their tasks hear that a lease is lost, before a logger does (L-96)."""
+
+FAILOVER_SESSION: Final = 1.0
+"""How long a session with a new broker lifetime must last to reset the backoff, in seconds.
+
+A broker that crashes sooner is not hammered (W-27).
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -70,7 +83,11 @@ class Engine:
     def __init__(self, options: Options) -> None:
         options._check()  # pyright: ignore[reportPrivateUsage]
         self.options = options
-        self.address: Address = parse_address(options.url or os.environ.get(URL_ENV) or DEFAULT_URL)
+        self._addresses = parse_addresses(options.url or os.environ.get(URL_ENV) or DEFAULT_URL)
+        if options.dial is not dial and any(address.pin for address in self._addresses):
+            raise invalid("address: the option dial cannot check a pinned key")
+        self.server: str = ",".join(address.server for address in self._addresses)
+        """The addresses in errors and telemetry."""
         self.clock: Clock = options.clock
         self.connect_timeout: Seconds = seconds_of(options.connect_timeout)
         self.request_timeout: Seconds = seconds_of(options.request_timeout)
@@ -96,6 +113,14 @@ class Engine:
         """Until their last handler has returned and its outcome is answered."""
         self.window: Window = Window(self)
         self.publisher: Publisher = Publisher(self)
+        self.link: Link | None = None
+        """Made by the first transfer."""
+        self.writes: Writes = Writes()
+        self.couriers: set[Courier] = set()
+        """Of the outboxes that hold messages."""
+        self.outbox_losses: Counter[str] = Counter()
+        self.finishing: FitzError | None = None
+        """Why outboxes take no more messages."""
         self.observers: set[Callable[[], None]] = set()
         """What closes each of them."""
         self.status: ConnStatus = ConnStatus(state="connecting")
@@ -110,11 +135,13 @@ class Engine:
 
         self._process = os.getpid()
         self._current: Session | None = None  # for new calls
+        self._reached: Place | None = None  # of the latest session
         self._running: asyncio.Task[None] | None = None
         self._closing: asyncio.Task[None] | None = None
         self._tasks: set[asyncio.Task[Any]] = set()
         self._queued_bytes = 0
         self._token = ""  # the last one
+        self._asking = asyncio.Lock()  # the source of tokens
         self._again = False  # it is sent once more
         self._refusals = 0  # of tokens in a row
 
@@ -128,13 +155,13 @@ class Engine:
                     raise
                 session = await self._redial(error, 0)
         except FitzError as error:
-            raise named("connect", self.address.server, error) from error.__cause__
+            raise named("connect", self.server, error) from error.__cause__
         self._use(session)
         self._running = self.spawn(self._run(session))
 
     async def _run(self, session: Session) -> None:
         """Keeps a session until the client is closed."""
-        failures = 0
+        failures, previous = 0, session.lifetime
         while True:
             opened = self.clock.now()
             reason = await self._stay(session)
@@ -143,8 +170,10 @@ class Engine:
             self._set_status("reconnecting", reason=reason)
             await session.leave(reason)
             self.event(FitzEvent(name="fitz.connection_lost", error=reason))
-            if self.clock.reached(opened + RECONNECT_BACKOFF_RESET):
+            enough = RECONNECT_BACKOFF_RESET if session.lifetime == previous else FAILOVER_SESSION
+            if self.clock.reached(opened + enough):
                 failures = 0
+            previous = session.lifetime
             session = await self._redial(reason, failures)
             failures += 1
             self._use(session)
@@ -186,6 +215,10 @@ class Engine:
 
     def _use(self, session: Session) -> None:
         """Makes a session the current one."""
+        if self.latest is not None and self.latest.lifetime != session.lifetime:
+            self.writes.lifetime_changed()
+            if self.link is not None:
+                self.link.lifetime_changed(session.lifetime)
         self._current = self.latest = session
         sessions = self.status.sessions + 1
         self._set_status("ready", sessions=sessions, broker_lifetime=session.lifetime)
@@ -223,24 +256,41 @@ class Engine:
         return time * (1 + jitter * (2 * self.options.random() - 1))
 
     async def _dial(self) -> Session:
-        """Opens a session, within the connect timeout."""
-        scope = Scope()
-        late = failure(
-            "conn.refused", "no session within the connect timeout: is this the port of a broker for this scheme?"
-        )
-        stop = self.clock.call_later(self.connect_timeout, lambda: scope.end(late))
+        """Opens a session, and counts refusals of its token."""
+        race = Race(self.clock, self._addresses, self._reached, partial(self._enter, False))
         try:
-            async with scope:
-                session = await self._attempt()
+            session, self._reached = await self._attempt(race, new_token=not self._again)
         except FitzError as error:
             self._refused(error)
+            raise
+        self._refused(None)
+        return session
+
+    async def dial_second(self) -> Session:
+        """Opens the session that carries transfers, if possible at the target of the latest session."""
+        near = cast(Place, self._reached)
+        others = [one for member, one in enumerate(self._addresses) if member != near.member or near.target.ip]
+        race = Race(self.clock, [near.target, *others], None, partial(self._enter, True))
+        return (await self._attempt(race, new_token=True))[0]
+
+    async def _attempt(self, race: Race, new_token: bool) -> tuple[Session, Place]:
+        """Opens a session, within the connect timeout."""
+        scope = Scope()
+        late = "no session within the connect timeout: is this the port of a broker for this scheme?"
+        stop = self.clock.call_later(
+            self.connect_timeout, lambda: scope.end(failure("conn.refused", "; ".join([late, *race.causes])))
+        )
+        try:
+            async with scope:
+                if new_token:
+                    await self._ask_token()
+                return await race.run()
+        except FitzError as error:
             if error.code in ("config.invalid", "auth.rejected", "conn.unsupported", "conn.refused"):
                 raise
             raise failure("conn.refused", error.text, error) from error
         finally:
             stop()
-        self._refused(None)
-        return session
 
     def _refused(self, error: FitzError | None) -> None:
         """Counts refusals of tokens. One that the broker may accept later is sent once more."""
@@ -248,17 +298,22 @@ class Engine:
         self._refusals = self._refusals + 1 if refused else 0
         self._again = refused and not self._again and error is not None and error.retry == "backoff"
 
-    async def _attempt(self) -> Session:
-        if not self._again:
+    async def _ask_token(self) -> None:
+        async with self._asking:
             try:
                 self._token = await foreign(self.options._ask_token())  # pyright: ignore[reportPrivateUsage]
             except Exception as error:
                 # Not the cause of the error that is raised: it may show the token.
                 raise failure("conn.refused", f"token source: {hide(error, self._token)}") from None
-        session = Session(self, self._token)
-        session.calls = Calls(session)
+
+    async def _enter(self, second: bool, target: Target) -> Outcome:
+        """Resolves the name of a target, or opens a session at it."""
         try:
-            transport = await foreign(self.options.dial(self.address, session, self.options))
+            if self.options.dial is dial and is_name(target):
+                return await resolve(target)
+            session = Session(self, self._token, second)
+            session.calls = Calls(session)
+            transport = await foreign(self.options.dial(target, session, self.options))
         except FitzError:
             raise
         except Exception as error:
@@ -298,6 +353,15 @@ class Engine:
         """The session that a new call need not wait for."""
         self.check_process()
         return self.current if self.closed is None else None
+
+    def offers(self, capability: int) -> bool:
+        """Whether the broker of the latest session has a capability."""
+        return self.latest is not None and int(self.latest.hello.capabilities) & int(capability) != 0
+
+    def require(self, capability: int) -> None:
+        """Fails unless the broker of the latest session has a capability."""
+        if self.latest is not None:
+            self.latest.require_all(capability)
 
     async def ready(self, size: int = 0, wait: Seconds = 0) -> Session:
         """Returns the session for new calls, or waits for one, at most for the request timeout behind that wait."""
@@ -367,14 +431,18 @@ class Engine:
     async def ask(self, op: Operation[Q, A], request: Q) -> A:
         """Carries out an operation that is one request."""
         with self.operating(op, op.subject(request)):
-            if self.inject is not None and op.type in SENDING and (added := call_hook(injected, self.inject)):
-                try:
-                    return await self.exchange(op, with_headers(request, added))
-                except FitzError as error:
-                    # With these two nothing was sent: the headers do not fit, or the broker does not know headers.
-                    if error.code not in ("config.invalid", "conn.unsupported"):
-                        raise
             return await self.exchange(op, request)
+
+    async def traced(self, request: Q, send: Callable[[Q], Awaitable[T]]) -> T:
+        """Sends a request with the headers of the `inject` hook in its messages, or without them if they do not fit."""
+        if self.inject is not None and sends_messages(request) and (added := call_hook(injected, self.inject)):
+            try:
+                return await send(with_headers(request, added))
+            except FitzError as error:
+                # With these two nothing was sent: the headers do not fit, or the broker does not know headers.
+                if error.code not in ("config.invalid", "conn.unsupported"):
+                    raise
+        return await send(request)
 
     async def persist(self, op: Named, route: str, read: Callable[[], Awaitable[T]]) -> T:
         """Repeats a read while it fails for a reason that passes, which no mistake of the broker does (K-34, S-62)."""
@@ -408,7 +476,7 @@ class Engine:
         name = cast(OperationName, op.name)
         hooks, done = self.options.hooks, None
         if hooks is not None:
-            info = OperationInfo(name=name, domain=op.domain, route=route, server=self.address.server)
+            info = OperationInfo(name=name, domain=op.domain, route=route, server=self.server)
             done = call_hook(hooks.begin, info)
         try:
             yield
@@ -473,6 +541,9 @@ class Engine:
         """Lets nothing new begin."""
         if self.closed is None:
             self.closed = failure("conn.closed", "the client was closed")
+        self.finishing = self.closed
+        for courier in list(self.couriers):
+            courier.end(self.closed)
         self.moved.ring()
         self.window.wake()
         for close in list(self.observers):
@@ -487,10 +558,15 @@ class Engine:
         try:
             for drained in self._finish_serving():  # first: handlers may need the client
                 await first(self.clock, None, drained, self.life)
+            self.finishing = failure("conn.closed", "the client was closed")
+            for courier in list(self.couriers):
+                await courier.drain(self.finishing)
             self.refuse()
             self._set_status("draining")
             if self.latest is not None and self.latest.over is None:
                 await first(self.clock, None, self.latest.quiet(), self.latest.ended)
+            if self.link is not None:
+                await self.link.quiet()
         finally:
             closing = self.close()
         await asyncio.shield(closing)
@@ -532,6 +608,8 @@ class Engine:
             self._running.cancel()
         if session is not None:
             await session.leave(closed)
+        if self.link is not None:
+            await self.link.close(closed)
         for task in list(self._tasks):
             task.cancel()
         if self._tasks:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Generator
 from contextlib import contextmanager
-from typing import Any, Final, Literal, cast
+from typing import Any, Final, cast
 
 from ._codec import Refusal, Writer, cut_text
 from ._error import FitzError, LeaseLost, Meaning, SubscriptionLost, changed
@@ -102,9 +102,11 @@ def coded(code: ErrorCode, text: str) -> bytes:
     return w.finish()
 
 
-def own_refusal(code: Literal["lease.held", "lease.timeout", "stream.concurrency_conflict"], text: str) -> FitzError:
+def own_refusal(code: ErrorCode, text: str, cause: BaseException | None = None) -> FitzError:
     """Makes a refusal that the client knows without asking (L-99, S-60)."""
-    return refused(0, "", Refusal(number_of(code), text), from_broker=False)
+    error = refused(0, "", Refusal(number_of(code), text), from_broker=False)
+    error.__cause__ = cause
+    return error
 
 
 def named(operation: OperationName, route: str, error: FitzError) -> FitzError:

@@ -1,20 +1,27 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Generator
+from contextlib import contextmanager
+from functools import partial
 from typing import TypeAlias
 
+from ._attachment import Attachment, Content
+from ._bodies import fetch_body, payloads_of
 from ._clock import Seconds
 from ._codec import Refusal
 from ._error import FitzError
 from ._failures import coded, failure, invalid, named, text_of
 from ._gen.bounds import RPC_RESPONSE_BODY_MAX
 from ._gen.errors import REFUSALS
-from ._gen.rpc import RPC_CALL, RPC_CANCEL, RPC_RESPONSE, RpcCancel, RpcInvoke, RpcNoteDone, RpcResponse
-from ._gen.session import CODED_STATUS, decode_refusal
+from ._gen.names import OperationName
+from ._gen.rpc import RPC_CALL, RPC_CANCEL, RPC_RESPONSE, RpcCancel, RpcFile, RpcInvoke, RpcNoteDone, RpcResponse
+from ._gen.session import CODED_STATUS, Capability, decode_refusal
+from ._link import UPLOAD, link_of
+from ._pipes import Payload, attachment_payload, body_payload, send_pipes
 from ._session import Session, record
 from ._telemetry import FitzEvent
-from ._window import bytes_of
+from ._window import Data, bytes_of
 
 
 class RpcRequest:
@@ -25,6 +32,8 @@ class RpcRequest:
         self.body: bytes = invoke.body
         self.budget: Seconds | None = None if invoke.ext is None else max(invoke.ext.budget, 1) / 1000
         """Time that was left when the broker passed the call on. None: the caller has set no limit."""
+        self.attachment: Attachment | None = payloads_of(invoke.files).attachment
+        """The caller's upload. Read it once with `Client.download`."""
         self._invocation = invocation
 
     async def send(self, body: bytes | bytearray | memoryview | str) -> None:
@@ -32,13 +41,27 @@ class RpcRequest:
 
         It waits while the broker is far behind, but never for the caller (P-19). The body is copied, a text as UTF-8. A
         frame that still waits when its handler ends is not sent. Once that is cancelled, it raises CancelledError.
+        A body above 64 KiB does wait until the caller has read it.
         """
+        with self._failing_as("rpc.send"):
+            await self._invocation.send(self._invocation.body_of(body))
+
+    async def upload(self, source: Content) -> None:
+        """Sends a payload of any size to the caller's download, and returns when the caller has read all of it.
+
+        The source is as for `Client.upload`. If the caller has given no download, its call fails.
+        """
+        with self._failing_as("attachment.upload"):
+            await self._invocation.send_pipe(attachment_payload(source))
+
+    @contextmanager
+    def _failing_as(self, operation: OperationName) -> Generator[None]:
         try:
-            await self._invocation.send(frame_of(body))
+            yield
         except FitzError as error:
             if self._invocation.cancelled:
                 raise asyncio.CancelledError from None
-            raise named("rpc.send", self.route, error) from error.__cause__
+            raise named(operation, self.route, error) from error.__cause__
 
 
 RpcHandler: TypeAlias = Callable[[RpcRequest], Awaitable[bytes | bytearray | memoryview | str | None]]
@@ -74,8 +97,24 @@ class Invocation:
 
     async def run(self, handler: RpcHandler) -> bytes:
         self._task = asyncio.current_task()
-        result = None if self.cancelled else await handler(RpcRequest(self, self._invoke))
-        return b"" if result is None else frame_of(result)
+        invoke = self._invoke
+        if self.cancelled:
+            return b""
+        if (file := payloads_of(invoke.files).body) is not None:
+            invoke.body = await fetch_body(self._session.engine, invoke.route, file, pipe=True)
+        result = await handler(RpcRequest(self, invoke))
+        body = b"" if result is None else self.body_of(result)
+        if len(body) <= RPC_RESPONSE_BODY_MAX or self.cancelled:
+            return body
+        await self.send(body)  # not as the last frame, so that the slot and a drain last until the caller has read it
+        return b""
+
+    def body_of(self, content: Data) -> bytes:
+        """Checks the body of a frame. Only a broker with transfers takes a large one."""
+        body = bytes_of(content)
+        if len(body) > RPC_RESPONSE_BODY_MAX and not self._session.engine.offers(Capability.TRANSFER):
+            raise invalid(f"a frame has at most {RPC_RESPONSE_BODY_MAX} bytes, not {len(body)}")
+        return body
 
     def ended(self, task: asyncio.Task[bytes]) -> None:
         """Ends the call, however its handler has ended (P-45)."""
@@ -93,11 +132,21 @@ class Invocation:
         self.finish(coded("rpc.worker_not_found", "the handler was cancelled"))
 
     async def send(self, body: bytes) -> None:
+        if len(body) > RPC_RESPONSE_BODY_MAX:
+            return await self.send_pipe(body_payload(self._session.engine, body))
+        await self._send_frame(body, None)
+
+    async def send_pipe(self, payload: Payload) -> None:
+        with link_of(self._session.engine).running(UPLOAD, self._invoke.route) as transfer:
+            async with transfer.scope:
+                await send_pipes(transfer, [payload], partial(self._send_frame, b""))
+
+    async def _send_frame(self, body: bytes, files: tuple[RpcFile, ...] | None) -> None:
         def attempt() -> bool:
             if self.cancelled or self._over:
                 raise failure("handle.stale", "the handler has ended")
             if room := self._window.has_room():
-                self._frame(body, last=False)
+                self._frame(body, last=False, files=files)
             return room
 
         self._session.engine.check_process()
@@ -109,9 +158,9 @@ class Invocation:
         finally:
             self._waiting -= 1
 
-    def _frame(self, body: bytes, last: bool) -> None:
+    def _frame(self, body: bytes, last: bool, files: tuple[RpcFile, ...] | None = None) -> None:
         """A frame gets its number when it is sent, so that one that is given up leaves no gap."""
-        frame = RpcResponse(call_id=self._invoke.call_id, sequence=self._sequence, last=last, body=body)
+        frame = RpcResponse(call_id=self._invoke.call_id, sequence=self._sequence, last=last, body=body, files=files)
         self._window.charge(self._session, record(RPC_RESPONSE, frame))
         self._sequence += 1
 
@@ -135,13 +184,6 @@ def failure_in(body: bytes) -> Refusal | None:
     refusal = decode_refusal(body) if body and body[0] == CODED_STATUS else None
     meaning = REFUSALS.get(refusal.code or 0) if refusal else None
     return refusal if meaning and meaning.code.startswith(f"{RPC_CALL.domain}.") else None
-
-
-def frame_of(content: bytes | bytearray | memoryview | str) -> bytes:
-    body = bytes_of(content)
-    if len(body) > RPC_RESPONSE_BODY_MAX:
-        raise invalid(f"a frame has at most {RPC_RESPONSE_BODY_MAX} bytes, not {len(body)}")
-    return body
 
 
 def describe(error: BaseException) -> str:

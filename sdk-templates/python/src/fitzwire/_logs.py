@@ -5,16 +5,19 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
-from typing import Final
+from typing import Any, Final
 
+from ._attachment import Attachment
+from ._bodies import Cargo, Item, may_need_files, payloads_of, stow
 from ._clock import Seconds
 from ._engine import Engine
-from ._failures import own_refusal
+from ._failures import invalid, own_refusal
 from ._gen import stream as wire
-from ._gen.bounds import RECORD_VALUE_MAX, STREAM_APPEND_RECORDS_MAX
+from ._gen.bounds import RECORD_VALUE_MAX, STREAM_APPEND_RECORDS_MAX, STREAM_RECORD_BYTES_MAX
 from ._gen.stream_methods import StreamMethods
 from ._options import check_number, check_type, size_of
-from ._reader import Reading, StreamReader, StreamRecord, last_record
+from ._reader import Reading, StreamReader, StreamRecord, last_record, with_payloads
+from ._session import check, encode
 from ._transaction import Transaction
 from ._window import Data, bytes_of
 from ._writing import write
@@ -22,11 +25,13 @@ from ._writing import write
 APPEND: Final = replace(wire.STREAM_APPEND_BATCH, name=wire.STREAM_APPEND.name)
 """APPEND_BATCH under the name by which errors and hooks know it."""
 
-# What APPEND_BATCH adds to its route and to the contents of each record, what an expected offset adds, and what a
-# transport message adds to a request.
+# What APPEND_BATCH adds to its route and to the contents of each record, what an expected offset, the list `files` and
+# each of its entries add, and what a transport message adds to a request.
 BATCH_BYTES: Final = 14
 RECORD_BYTES: Final = 12
 OFFSET_BYTES: Final = 8
+FILES_BYTES: Final = 5
+FILE_BYTES: Final = 29
 FRAME_BYTES: Final = 16
 
 # Both are about one log. The wire would also take a pattern, and answer nothing.
@@ -69,39 +74,82 @@ def new_record(entry: StreamEntry) -> wire.StreamNewRecord:
     return wire.StreamNewRecord(body=bytes_of(entry.body), metadata=metadata, discriminator=entry.type or "")
 
 
-def fits_one_request(engine: Engine, route: str, records: Sequence[wire.StreamNewRecord], expected: int | None) -> bool:
-    size = BATCH_BYTES + size_of(route) + (0 if expected is None else OFFSET_BYTES)
+def record_item(route: str, body: bytes, metadata: bytes, attachment: Attachment | None) -> Item:
+    return Item(route, body, STREAM_RECORD_BYTES_MAX - size_of(route) - len(metadata), attachment)
+
+
+def cargo_of(
+    batch: wire.StreamAppendBatchRequest, attachment: Attachment | None
+) -> Cargo[wire.StreamAppendBatchRequest]:
+    def build(bodies: list[bytes], files: Any) -> wire.StreamAppendBatchRequest:
+        records = tuple(replace(record, body=body) for record, body in zip(batch.records, bodies, strict=True))
+        return replace(batch, records=records, files=files)
+
+    def check_records(built: wire.StreamAppendBatchRequest) -> None:
+        for index in range(len(built.records)):
+            encode(wire.STREAM_APPEND, append_of(built, index, 0, 0))
+
+    check(APPEND, batch.route)
+    items = [record_item(batch.route, record.body, record.metadata, attachment) for record in batch.records]
+    return Cargo(items=items, file=wire.StreamFile, build=build, check=check_records, separate=True)
+
+
+def append_of(batch: wire.StreamAppendBatchRequest, index: int, session: int, first: int) -> wire.StreamAppendRequest:
+    """Returns the APPEND of one record of a batch."""
+    record = batch.records[index]
+    return wire.StreamAppendRequest(
+        append_session=session,
+        expected_offset=first + index,
+        body=record.body,
+        metadata=record.metadata or None,
+        discriminator=record.discriminator or None,
+        files=tuple(replace(file, index=0) for file in batch.files or () if file.index == index) or None,
+    )
+
+
+def fits_one_request(engine: Engine, batch: wire.StreamAppendBatchRequest) -> bool:
+    records = batch.records
+    size = BATCH_BYTES + size_of(batch.route) + (0 if batch.expected_offset is None else OFFSET_BYTES)
     size += sum(RECORD_BYTES + len(one.body) + len(one.metadata) + size_of(one.discriminator) for one in records)
+    size += 0 if batch.files is None else FILES_BYTES + len(batch.files) * FILE_BYTES
     most = RECORD_VALUE_MAX if engine.latest is None else min(RECORD_VALUE_MAX, engine.latest.frame_max - FRAME_BYTES)
     return size <= most and len(records) <= STREAM_APPEND_RECORDS_MAX
 
 
 async def append(
-    engine: Engine, route: str, entries: Sequence[StreamEntry], buffered: bool, expected: int | None = None
+    engine: Engine,
+    route: str,
+    entries: Sequence[StreamEntry],
+    buffered: bool,
+    expected: int | None = None,
+    attachment: Attachment | None = None,
 ) -> int:
     """Stores records in one commit, and returns the offset of the first (S-60)."""
 
     def request_for(wait: int) -> wire.StreamAppendBatchRequest:
-        return wire.StreamAppendBatchRequest(
-            route=route, records=records, expected_offset=expected, sync=not buffered, wait=wait
-        )
+        batch.wait = wait
+        return batch
 
     with engine.operating(APPEND, route):
-        records = tuple(map(new_record, entries))
+        batch = wire.StreamAppendBatchRequest(
+            route=route, records=tuple(map(new_record, entries)), expected_offset=expected, sync=not buffered, wait=0
+        )
         if expected is not None:
             check_number("offset", expected, 0, None)
-        if fits_one_request(engine, route, records, expected):
+        if attachment is not None and len(entries) != 1:
+            raise invalid(f"an append with an attachment needs exactly one entry, not {len(entries)}")
+        if any(may_need_files(record.body, attachment) for record in batch.records):
+            batch = await stow(engine, cargo_of(batch, attachment))
+        if fits_one_request(engine, batch):
             return (await write(engine, APPEND, request_for)).first_offset
         transaction = Transaction(engine, APPEND, route)
         try:
-            return await append_in_session(transaction, records, buffered, expected)
+            return await append_in_session(transaction, batch)
         finally:
             transaction.end()
 
 
-async def append_in_session(
-    transaction: Transaction, records: Sequence[wire.StreamNewRecord], buffered: bool, expected: int | None
-) -> int:
+async def append_in_session(transaction: Transaction, batch: wire.StreamAppendBatchRequest) -> int:
     """Stores records that are too many or too large for one request."""
     begun = await transaction.begin(
         wire.STREAM_BEGIN_WAIT,
@@ -109,19 +157,12 @@ async def append_in_session(
         wire.STREAM_ROLLBACK,
         lambda begun: wire.StreamRollbackRequest(append_session=begun.append_session),
     )
-    first = begun.next_offset
+    first, expected = begun.next_offset, batch.expected_offset
     if expected is not None and expected != first:
         raise own_refusal("stream.concurrency_conflict", f"the next offset is {first}, not {expected}")
-    for offset, record in enumerate(records, first):
-        request = wire.StreamAppendRequest(
-            append_session=begun.append_session,
-            expected_offset=offset,
-            body=record.body,
-            metadata=record.metadata or None,
-            discriminator=record.discriminator or None,
-        )
-        await transaction.write(wire.STREAM_APPEND, request)
-    commit = wire.StreamCommitRequest(append_session=begun.append_session, sync=not buffered)
+    for index in range(len(batch.records)):
+        await transaction.write(wire.STREAM_APPEND, append_of(batch, index, begun.append_session, first))
+    commit = wire.StreamCommitRequest(append_session=begun.append_session, sync=batch.sync)
     await transaction.commit(wire.STREAM_COMMIT, commit)
     return first
 
@@ -155,15 +196,19 @@ class StreamWriter:
 class StreamClient(StreamMethods):
     """Appends to logs and reads them. There is one log for each route such as `stream://acme/orders/17`."""
 
-    async def append(self, route: str, *entries: StreamEntry, buffered: bool = False) -> int:
+    async def append(
+        self, route: str, *entries: StreamEntry, buffered: bool = False, attachment: Attachment | None = None
+    ) -> int:
         """Stores records at the end of a log, all or none, and returns the offset of the first.
 
         Without records it returns the next offset. Records that fit 64 KiB together take one request. More hold the
         log until they are stored, and other appends wait, at most for the request timeout. After an error with the
         outcome `unknown`, and after a cancellation, the records may have been stored. After any other error they were
         not. buffered is that of `KvClient.update`.
+
+        attachment: A payload from `Client.upload` that is stored with the record. It needs exactly one entry.
         """
-        return await append(self._engine, route, entries, buffered)
+        return await append(self._engine, route, entries, buffered, attachment=attachment)
 
     def writer(self, route: str, offset: int, *, buffered: bool = False) -> StreamWriter:
         """Returns a writer that expects offset to be the next one of a log: 0 for a new log. Nothing is sent."""
@@ -248,8 +293,10 @@ class StreamClient(StreamMethods):
     async def last(self, route: str) -> StreamRecord | None:
         """Returns the latest record of a log, None when it has none."""
         with self._engine.operating(LAST, route):
-            entry = (await self._engine.exchange(LAST, wire.StreamLastRequest(route=route))).entry
-            return None if entry is None else last_record(route, entry)
+            reply = await self._engine.exchange(LAST, wire.StreamLastRequest(route=route))
+            if reply.entry is None:
+                return None
+            return await with_payloads(self._engine, last_record(route, reply.entry), payloads_of(reply.files))
 
     async def info(self, route: str) -> StreamInfo:
         """Describes a log."""

@@ -8,9 +8,11 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Final
 
+from ._attachment import Attachment
+from ._bodies import NO_PAYLOADS, Payloads, fetch_body
 from ._clock import Seconds
 from ._codec import cut_text
-from ._commit import COMMIT, Commit, apply, contents
+from ._commit import COMMIT, Commit, Draft, apply, contents
 from ._error import FitzError
 from ._failures import failure, invalid, naming
 from ._gen import queue as wire
@@ -36,6 +38,7 @@ class Reserved:
     delivery: wire.QueueDelivery
     began: Seconds
     """The earliest instant at which the reservation can have begun."""
+    payloads: Payloads = NO_PAYLOADS
     outcome: QueueOutcome | None = None
     """The outcome that the message was given."""
 
@@ -48,6 +51,11 @@ class Reserved:
         return QueueSettlement(
             message_id=one.message_id, token=one.token, sent_at=one.sent_at, outcome=outcome, delay=delay, reason=reason
         )
+
+    async def fetch_body(self) -> None:
+        """Fetches its large body, if it has one. The program must not see the message before that."""
+        if self.payloads.body is not None:
+            self.delivery.body = await fetch_body(self.session.engine, self.route, self.payloads.body)
 
     def check_open(self) -> None:
         if self.outcome is not None:
@@ -79,7 +87,7 @@ class Reserved:
             route=self.route, message_id=self.delivery.message_id, sent_at=self.delivery.sent_at
         )
         try:
-            results = await apply(self.session.engine, (*parts, complete), fence)
+            results = await apply(self.session.engine, (*parts, Draft(complete)), fence)
         except FitzError as error:
             if error.part == len(parts) and error.code == "queue.message_not_found":
                 self.outcome = QueueOutcome.COMPLETE  # by another worker, or by an attempt whose outcome was unknown
@@ -130,6 +138,8 @@ class QueueMessage:
         """The headers that the message was sent with."""
         self.last_error: str = delivery.last_error or ""
         """Why the previous attempt failed. It is empty if none has."""
+        self.attachment: Attachment | None = reserved.payloads.attachment
+        """The payload that the message was sent with. Read it with `Client.download`."""
         self._reserved = reserved
         self._job = consumed
 

@@ -20,7 +20,16 @@ from ._gen.bounds import (
     SDK_STATUS_EVENTS,
     TOKEN_BYTES_MAX,
 )
-from ._gen.defaults import CONNECT_TIMEOUT, IN_FLIGHT, MAX_FRAME, QUEUE, REQUEST_TIMEOUT, TOKEN_FILE_ENV
+from ._gen.defaults import (
+    BODY_MAX,
+    CONNECT_TIMEOUT,
+    IN_FLIGHT,
+    MAX_FRAME,
+    QUEUE,
+    REQUEST_TIMEOUT,
+    TOKEN_FILE_ENV,
+    TRANSFERS,
+)
 from ._telemetry import Hooks
 from ._transport import Dial, dial
 
@@ -48,7 +57,8 @@ class Options:
     """Go on trying to connect until the call is cancelled, for programs that may start before their broker."""
     ssl: ssl.SSLContext | Callable[[], ssl.SSLContext] | None = None
     """How connections with TLS are secured; the default trusts what the machine trusts. A function is called for every
-    connection, so that certificates can be replaced while the client runs.
+    connection, so that certificates can be replaced while the client runs. With a pinned key, a context's own checks
+    apply too: turn them off with `check_hostname = False` and `verify_mode = ssl.CERT_NONE`.
     """
     server_name: str | None = None
     """Name that the certificate of the broker must have, instead of the host of the address."""
@@ -70,6 +80,10 @@ class Options:
     """Bytes of a transport message that is received."""
     status_events: int = SDK_STATUS_EVENTS
     """Changes of a status that are kept for each reader."""
+    body_max: int = BODY_MAX
+    """The largest body or value, in bytes, that the client sends or receives."""
+    transfers: int = TRANSFERS
+    """How many uploads, how many downloads and how many calls with a payload run at a time."""
 
     dial: Dial = dial
     """Opens connections, for example through a proxy or to a broker in memory."""
@@ -83,7 +97,7 @@ class Options:
         for name in ("connect_timeout", "request_timeout", "close_timeout"):
             if not seconds_of(getattr(self, name)) > 0:
                 raise invalid(f"{name} must be above 0 s, not {seconds_of(getattr(self, name))}")
-        for name in ("in_flight", "queue", "queue_bytes", "max_frame", "status_events"):
+        for name in ("in_flight", "queue", "queue_bytes", "max_frame", "status_events", "body_max", "transfers"):
             check_number(name, getattr(self, name), 1, None)
         if self.owner_id is not None:
             check_owner(self.owner_id)

@@ -4,12 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import replace
-from typing import Any, Final
+from typing import Any
 
-from ._gen.queue import QUEUE_ENQUEUE, QUEUE_ENQUEUE_BATCH, QueueEnqueueBatchRequest, QueueHeader
+from ._gen.commit import CommitApplyRequest, CommitHeader, CommitPartSend
+from ._gen.queue import QueueEnqueueBatchRequest, QueueEnqueueRequest, QueueHeader
 from ._method import encode_pairs
 
-SENDING: Final = (QUEUE_ENQUEUE.type, QUEUE_ENQUEUE_BATCH.type)
+
+def sends_messages(request: object) -> bool:
+    """Whether a request stores queue messages."""
+    if isinstance(request, CommitApplyRequest):
+        return any(isinstance(part, CommitPartSend) for part in request.parts)
+    return isinstance(request, QueueEnqueueRequest | QueueEnqueueBatchRequest)
 
 
 def injected(inject: Callable[[dict[str, str]], None]) -> list[QueueHeader]:
@@ -25,6 +31,11 @@ def with_headers(request: Any, added: list[QueueHeader]) -> Any:
     """Returns a copy of a request, or of one entry, in which every message has the headers that it lacked."""
     if isinstance(request, QueueEnqueueBatchRequest):
         return replace(request, entries=tuple(with_headers(entry, added) for entry in request.entries))
-    own: tuple[QueueHeader, ...] = request.headers or ()
+    if isinstance(request, CommitApplyRequest):
+        parts = (with_headers(part, added) if isinstance(part, CommitPartSend) else part for part in request.parts)
+        return replace(request, parts=tuple(parts))
+    kind = CommitHeader if isinstance(request, CommitPartSend) else QueueHeader
+    own: tuple[QueueHeader | CommitHeader, ...] = request.headers or ()
     names = {header.key for header in own}
-    return replace(request, headers=(*own, *(header for header in added if header.key not in names)))
+    lacking = (kind(key=header.key, value=header.value) for header in added if header.key not in names)
+    return replace(request, headers=(*own, *lacking))

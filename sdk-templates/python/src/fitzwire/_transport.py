@@ -6,6 +6,9 @@ import asyncio
 import os
 import ssl
 from collections.abc import Awaitable, Callable
+from errno import EACCES, ECONNREFUSED, ENOENT, EPERM
+from ipaddress import ip_address
+from socket import SOCK_STREAM
 from typing import Any, Final, Protocol, TypeAlias, cast
 from weakref import WeakKeyDictionary
 
@@ -15,9 +18,10 @@ from websockets.http11 import Response
 from websockets.protocol import State
 from websockets.uri import parse_uri
 
-from ._address import Address
+from ._address import Address, Target
 from ._failures import invalid, violation
 from ._gen.bounds import SDK_QUEUE_BYTES_MAX
+from ._pin import key_of
 
 
 class Transport(Protocol):
@@ -68,23 +72,63 @@ long.
 
 
 async def dial(address: Address, receiver: Receiver, options: Dialling) -> Transport:
-    """Opens TCP connections and WebSockets."""
+    """Opens TCP connections, Unix sockets and WebSockets."""
     context = secure(address, options)
     host = (options.server_name or address.host) if address.tls else None
-    make = WebSocket if address.websocket else Tcp
-    _, connection = await asyncio.get_running_loop().create_connection(
-        lambda: make(address, receiver, options.max_frame),
-        address.host,
-        address.port,
-        ssl=context,
-        server_hostname=host,
-    )
+    loop = asyncio.get_running_loop()
+
+    def make() -> Tcp | WebSocket:
+        return (WebSocket if address.websocket else Tcp)(address, receiver, options.max_frame)
+
+    try:
+        if address.socket is not None:
+            _, connection = await loop.create_unix_connection(make, address.socket)
+        else:
+            ip = address.ip if isinstance(address, Target) else None
+            _, connection = await loop.create_connection(
+                make, ip or address.host, address.port, ssl=context, server_hostname=host
+            )
+    except OSError as error:
+        if address.socket is not None and error.errno in SOCKET_PROBLEMS:
+            raise ConnectionError(f"{SOCKET_PROBLEMS[error.errno]} {address.socket}") from error
+        if pin_of(address) is not None and isinstance(error, ssl.SSLCertVerificationError):
+            raise ConnectionError(
+                f"{error}: to trust the pinned key alone, give ssl a context with CERT_NONE"
+            ) from error
+        raise
     try:
         await connection.open
     except BaseException:
         connection.close()
         raise
     return connection
+
+
+SOCKET_PROBLEMS: Final = {
+    ENOENT: "no socket at",
+    EACCES: "no permission to use the socket",
+    EPERM: "no permission to use the socket",
+    ECONNREFUSED: "no broker listens on the socket",
+}
+
+
+def is_name(target: Target) -> bool:
+    """Whether a target has a host name that is not resolved yet."""
+    try:
+        ip_address(target.ip or target.host)
+    except ValueError:
+        return target.socket is None and target.ip is None
+    return False
+
+
+async def resolve(target: Target) -> list[str]:
+    """Returns the IP addresses of a name. A link-local one keeps its zone."""
+    found = await asyncio.get_running_loop().getaddrinfo(target.host, target.port, type=SOCK_STREAM)
+    return [f"{at[0]}%{at[3]}" if len(at) == 4 and at[3] else str(at[0]) for *_, at in found]
+
+
+def pin_of(address: Address) -> str | None:
+    return address.pin if isinstance(address, Target) else None
 
 
 def secure(address: Address, options: Dialling) -> ssl.SSLContext | None:
@@ -94,6 +138,11 @@ def secure(address: Address, options: Dialling) -> ssl.SSLContext | None:
         return None
     try:
         context = options.ssl() if callable(options.ssl) else options.ssl
+        # The caller's context stays as it is: it cannot be copied, and may secure other connections too.
+        if context is None and pin_of(address) is not None:
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+            context.check_hostname = False
+            context.verify_mode = ssl.CERT_NONE
         return cast(ssl.SSLContext, context or ssl.create_default_context())
     except (OSError, ValueError) as error:
         raise invalid(error) from None
@@ -180,6 +229,22 @@ class Connection(asyncio.Protocol):
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         self._transport = cast(asyncio.Transport, transport)
         SOCKETS[self] = transport.get_extra_info("socket")
+        try:
+            self._check_pin()
+        except ValueError as error:
+            return self.fail(error)
+        self._begin()
+
+    def _check_pin(self) -> None:
+        if (pin := pin_of(self._address)) is None:
+            return
+        key = key_of(self._transport.get_extra_info("ssl_object").getpeercert(binary_form=True) or b"")
+        if key != pin:
+            raise ValueError(f"the broker's key is {key}, but the address pins {pin}")
+
+    def _begin(self) -> None:
+        """Starts the protocol, once the peer is trusted."""
+        raise NotImplementedError
 
     def connection_lost(self, exc: Exception | None) -> None:
         SOCKETS.pop(self, None)
@@ -212,14 +277,13 @@ PREFIX: Final = 4
 
 
 class Tcp(Connection):
-    """A TCP connection, which carries each message behind its length."""
+    """A TCP connection or a Unix socket, which carries each message behind its length."""
 
     def __init__(self, address: Address, receiver: Receiver, max_frame: int) -> None:
         super().__init__(address, receiver, max_frame)
         self._chunks = bytearray()  # what has arrived, whatever length was declared (D-1)
 
-    def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        super().connection_made(transport)
+    def _begin(self) -> None:
         self.open.set_result(None)
 
     def _parse(self, data: bytes) -> None:
@@ -251,8 +315,7 @@ class WebSocket(Connection):
         self._protocol = ClientProtocol(parse_uri(url), max_size=max_frame)
         self._fragments = bytearray()
 
-    def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        super().connection_made(transport)
+    def _begin(self) -> None:
         self._protocol.send_request(self._protocol.connect())
         self._answer()
 

@@ -14,6 +14,7 @@ from ._gen.bounds import RPC_CANCEL_GRACE_MS
 from ._gen.defaults import GAP_BACKOFF
 from ._gen.names import OperationName
 from ._gen.rpc import RPC_SUBSCRIBE_WORKER, RpcSubscribeWorkerRequest, RpcWorkerExt
+from ._gen.session import Capability
 from ._invocation import Invocation, RpcHandler
 from ._session import Session
 from ._telemetry import FitzEvent
@@ -25,12 +26,13 @@ RPC_SERVE: Final = replace(RPC_SUBSCRIBE_WORKER, name=SERVE)
 class Worker:
     """Keeps a registration in every session, and runs the handlers of its calls."""
 
-    def __init__(self, engine: Engine, pattern: str, handler: RpcHandler, concurrency: int) -> None:
+    def __init__(self, engine: Engine, pattern: str, handler: RpcHandler, concurrency: int, attachments: bool) -> None:
         self.pattern = pattern
         self.concurrency = concurrency
         self.enlistments: set[Enlistment] = set()
         self._engine = engine
         self._handler = handler
+        self._attachments = attachments
         self._context = copy_context()
         self._running: set[Invocation] = set()
         self._keeping: asyncio.Task[None] | None = None
@@ -61,8 +63,12 @@ class Worker:
             Enlistment(self, session, label)
 
         session.calls.check_support()
+        if self._attachments:
+            session.require_all(Capability.TRANSFER)
         ext = RpcWorkerExt(cancellation=True)
-        request = RpcSubscribeWorkerRequest(pattern=self.pattern, max_concurrent=self.concurrency, ext=ext)
+        request = RpcSubscribeWorkerRequest(
+            pattern=self.pattern, max_concurrent=self.concurrency, ext=ext, attachments=self._attachments or None
+        )
         await session.exchange(RPC_SERVE, request, labelled=labelled)
 
     async def _keep(self, session: Session) -> None:

@@ -571,6 +571,57 @@ WRITERS_WAITING_PER_SESSION_MAX: Final = 2048
 WRITERS_WAITING_BYTES_MAX: Final = 134217728
 """Bytes of the parked writes of one domain, each counted with 256 more, per family."""
 
+ATTACHMENT_BLOCK_BYTES: Final = 61440
+"""Bytes, per block."""
+
+ATTACHMENT_LIST_MAX: Final = 2048
+"""Payloads, per message."""
+
+ATTACHMENT_LIST_BYTES: Final = 96
+"""Bytes, per item with an attachment."""
+
+ATTACHMENT_BYTES_MAX: Final = 68719476736
+"""Bytes, per file."""
+
+ATTACHMENT_BODY_BYTES_MAX: Final = 1073741824
+"""Bytes, per large body."""
+
+ATTACHMENT_FAMILY_BYTES_MAX: Final = 274877906944
+"""Bytes of files, per family."""
+
+ATTACHMENTS_PER_FAMILY_MAX: Final = 100000
+"""Files and pipes, per family."""
+
+ATTACHMENT_WINDOW_MAX: Final = 64
+"""Unanswered blocks, per transfer."""
+
+ATTACHMENT_PIPE_BYTES_MAX: Final = 268435456
+"""Bytes, of which each pipe reserves a window, per broker."""
+
+ATTACHMENT_OPEN_MAX: Final = 256
+"""Open files, per broker."""
+
+ATTACHMENT_IDLE_MS: Final = 60000
+"""Ms without a block, per pipe, or file that no message names."""
+
+SDK_ATTACHMENTS_MAX: Final = 16
+"""Transfers, per SDK client."""
+
+SDK_BODY_MAX: Final = 16777216
+"""Bytes, per body or value, SDK."""
+
+SDK_BODY_HELD_BYTES_MAX: Final = 67108864
+"""Bytes of large bodies that were fetched ahead, per SDK consumer, reader or worker."""
+
+SDK_TRANSFER_IDLE_MS: Final = 30000
+"""Ms without a transfer, per SDK client."""
+
+SDK_OUTBOX_MESSAGES_MAX: Final = 1024
+"""Messages that are not stored, per outbox."""
+
+SDK_OUTBOX_BYTES_MAX: Final = 8388608
+"""Bytes of those messages, per outbox."""
+
 COMMIT_PARTS_MAX: Final = 256
 """Parts, per 800."""
 
@@ -774,3 +825,78 @@ SCHEDULE_CATCH_UP_MAX: Final = 1000
 
 SCHEDULE_JOBS_BYTES_MAX: Final = 1048576
 """Bytes of definitions, per jobs that are written at once."""
+
+CLUSTER_NODES_MAX: Final = 5
+"""Nodes, per cluster."""
+
+CLUSTER_ENTRY_BYTES: Final = 1048576
+"""Bytes of write batches, per log entry."""
+
+CLUSTER_BATCH_BYTES_MAX: Final = 1073741824
+"""Bytes, per one write batch in the log."""
+
+CLUSTER_APPEND_BYTES_MAX: Final = 4194304
+"""Bytes of payloads, or one entry, per append message between nodes."""
+
+CLUSTER_MESSAGE_BYTES_MAX: Final = 65536
+"""Bytes, per Raft message or hello between nodes."""
+
+CLUSTER_UNWRITTEN_BYTES_MAX: Final = 67108864
+"""Bytes of payloads received and not written, per node."""
+
+CLUSTER_QUEUE_MESSAGES_MAX: Final = 1024
+"""Queued messages, per link to one node."""
+
+CLUSTER_LOG_BYTES_MAX: Final = 1073741824
+"""Bytes of applied entries, at most half of storage_reserve_bytes, per node."""
+
+CLUSTER_LOG_ENTRIES_MAX: Final = 1000000
+"""Applied entries, per node."""
+
+CLUSTER_SNAPSHOTS_MAX: Final = 1
+"""Snapshots being sent, per node."""
+
+CLUSTER_HANDSHAKES_MAX: Final = 256
+"""Connections before their hello, per cluster listener."""
+
+CLUSTER_PEERS_MAX: Final = 16
+"""Node names known at once, per node."""
+
+CLUSTER_ELECTION_MS: Final = 500
+"""Ms without a leader's heartbeat, randomly up to twice that, per node."""
+
+CLUSTER_CONFIRM_MS: Final = 100
+"""Ms, per leader."""
+
+CLUSTER_LEADER_LEASE_MS: Final = 500
+"""Ms from the start of a confirmed round, per leader."""
+
+CLUSTER_TAKEOVER_MS: Final = 510
+"""Ms from the election, per leader."""
+
+CLUSTER_DISK_WRITE_MS: Final = 2000
+"""Ms, per write to the leader's disk."""
+
+CLUSTER_LINK_SILENCE_MS: Final = 2000
+"""Ms, per link between nodes."""
+
+CLUSTER_HOLD_MS: Final = 5000
+"""Ms, per client connection to a node without a leader."""
+
+CLUSTER_TOKEN_BLOCK: Final = 65536
+"""Fencing tokens, per reservation in the log."""
+
+PRINCIPALS_MAX: Final = 10000
+"""Rows, per principals file."""
+
+PRINCIPALS_FILE_BYTES_MAX: Final = 4194304
+"""Bytes, per principals file."""
+
+QUEUE_METRICS_SERIES_MAX: Final = 1000
+"""Queues with series of their own, per scrape of the metrics."""
+
+ADMIN_PAGE_ITEMS_MAX: Final = 1000
+"""Items, per page of an admin listing."""
+
+ADMIN_HISTORY_SAMPLES_MAX: Final = 300
+"""Samples, per history of the admin interface."""

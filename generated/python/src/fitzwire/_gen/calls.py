@@ -168,6 +168,8 @@ async def call_queue_send(client: Client, v: dict[str, Any]) -> Any:
         given["key"] = v["key"]
     if "sequence" in v:
         given["sequence"] = int(v["sequence"])
+    if "buffered" in v:
+        given["buffered"] = v["buffered"] == "true"
     r = await client.queue.send(**given)
     return str(r)
 
@@ -182,6 +184,8 @@ async def call_queue_send_many(client: Client, v: dict[str, Any]) -> Any:
         given["key"] = v["key"]
     if "sequence" in v:
         given["sequence"] = int(v["sequence"])
+    if "buffered" in v:
+        given["buffered"] = v["buffered"] == "true"
     return show_queue_receipt(await client.queue.send_many(**given))
 
 

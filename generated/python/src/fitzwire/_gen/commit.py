@@ -4,12 +4,14 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from enum import IntEnum
 from math import inf
 from typing import Final, TypeAlias
 
 from .._codec import Codec, Reader, Writer, cut_text
 from .._operation import Operation
 from .bounds import (
+    ATTACHMENT_LIST_MAX,
     COMMIT_PARTS_MAX,
     ERROR_MESSAGE_MAX,
     QUEUE_HEADERS_BYTES_MAX,
@@ -21,6 +23,17 @@ from .bounds import (
     STREAM_DISCRIMINATOR_BYTES_MAX,
 )
 from .session import Capability
+
+
+class CommitLevel(IntEnum):
+    """How far a change has come."""
+
+    ACCEPTED = 0
+    """The broker has applied it and can still lose it in a crash."""
+    STORED = 1
+    """It is flushed to disk."""
+    REPLICATED = 2
+    """A majority of a cluster has flushed it."""
 
 
 @dataclass(slots=True, kw_only=True)
@@ -67,6 +80,35 @@ def read_commit_header(r: Reader) -> CommitHeader:
     key = r.text(QUEUE_HEADER_NAME_BYTES_MAX)
     value = r.text(QUEUE_HEADERS_BYTES_MAX)
     return CommitHeader(key=key, value=value)
+
+
+@dataclass(slots=True, kw_only=True)
+class CommitFile:
+    """A payload that travels in blocks and belongs to an item of this message."""
+
+    index: int
+    """The item, from 0."""
+    is_body: bool
+    """It is the item's body, whose own field is then empty. Otherwise it is the item's attachment."""
+    id: str
+    """The ID from CREATE."""
+    size: int
+    """Its length, or 0 for an attachment in a pipe; in bytes."""
+
+
+def write_commit_file(w: Writer, v: CommitFile) -> None:
+    w.field("index", "").u32(v.index)
+    w.flag(v.is_body)
+    w.uuid(v.id)
+    w.field("size", "").u64(v.size)
+
+
+def read_commit_file(r: Reader) -> CommitFile:
+    index = r.u32()
+    is_body = r.flag()
+    id = r.uuid()
+    size = r.u64()
+    return CommitFile(index=index, is_body=is_body, id=id, size=size)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -436,6 +478,8 @@ class CommitApplyRequest:
     """How long to wait for keyspaces and streams that have a writer; in milliseconds, more than writer_wait_ms_max
     counts as that.
     """
+    files: tuple[CommitFile, ...] | None = None
+    """The large bodies and attachments of the parts; at most attachment_list_max items."""
 
 
 def write_commit_apply_request(w: Writer, v: CommitApplyRequest) -> None:
@@ -446,13 +490,19 @@ def write_commit_apply_request(w: Writer, v: CommitApplyRequest) -> None:
     if v.fence is not None:
         write_commit_fence(w, v.fence)
     w.field("wait", "writer_wait_ms_max").u32(v.wait)
+    if v.files is not None:
+        w.flag(True)
+        w.field("files", "attachment_list_max")
+        w.u32(len(v.files))
+        w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_commit_file)
 
 
 def read_commit_apply_request(r: Reader) -> CommitApplyRequest:
     parts = r.items(r.u32(), 10, COMMIT_PARTS_MAX, RECORD_VALUE_MAX, read_commit_part)
     fence = read_commit_fence(r) if r.flag() else None
     wait = r.u32()
-    return CommitApplyRequest(parts=parts, fence=fence, wait=wait)
+    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_commit_file) if r.more and r.flag() else None
+    return CommitApplyRequest(parts=parts, fence=fence, wait=wait, files=files)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -475,6 +525,41 @@ def read_commit_apply_reply(r: Reader) -> CommitApplyReply:
     verdict = read_commit_verdict(r)
     return CommitApplyReply(verdict=verdict)
 
+
+@dataclass(slots=True, kw_only=True)
+class CommitSyncRequest:
+    """Reply when every change that this session was answered for has reached a level.
+    Rules: X-10.
+    """
+
+    level: CommitLevel
+    """The level."""
+
+
+def write_commit_sync_request(w: Writer, v: CommitSyncRequest) -> None:
+    w.field("level", "").u8(w.known(v.level, CommitLevel))
+
+
+def read_commit_sync_request(r: Reader) -> CommitSyncRequest:
+    level = r.known(r.u8(), CommitLevel)
+    return CommitSyncRequest(level=level)
+
+
+@dataclass(slots=True, kw_only=True)
+class CommitSyncReply:
+    """Reply when every change that this session was answered for has reached a level.
+    Rules: X-10.
+    """
+
+
+def write_commit_sync_reply(w: Writer, v: CommitSyncReply) -> None:
+    w.u8(0)
+
+
+def read_commit_sync_reply(r: Reader) -> CommitSyncReply:
+    r.constant(r.u8(), 0)
+    return CommitSyncReply()
+
 COMMIT_APPLY: Final[Operation[CommitApplyRequest, CommitApplyReply]] = Operation(
     name="commit.apply",
     domain="commit",
@@ -488,6 +573,22 @@ COMMIT_APPLY: Final[Operation[CommitApplyRequest, CommitApplyReply]] = Operation
 )
 """Apply all parts or none, and reply after the fsync. Each part needs the permission of its own request.
 The broker may reject it with commit.bad_request, commit.busy, commit.backend_error, commit.fenced,
-commit.unauthorized, request.cancelled.
+commit.unauthorized, request.cancelled, attachment.bad_request, attachment.not_found.
 Rules: X-01, X-02, X-03, X-04, X-05, X-06.
+"""
+
+COMMIT_SYNC: Final[Operation[CommitSyncRequest, CommitSyncReply]] = Operation(
+    name="commit.sync",
+    domain="commit",
+    type=801,
+    read_only=False,
+    subject=lambda _: "",
+    check=lambda _: None,
+    needs=lambda request: Capability.LEVELS,
+    request=Codec(write=write_commit_sync_request, read=read_commit_sync_request),
+    reply=Codec(write=write_commit_sync_reply, read=read_commit_sync_reply),
+)
+"""Reply when every change that this session was answered for has reached a level.
+The broker may reject it with commit.bad_request, commit.busy, commit.backend_error, commit.level_unreachable.
+Rules: X-10.
 """

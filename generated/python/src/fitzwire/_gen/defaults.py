@@ -8,7 +8,7 @@ from typing import Final
 from .._operation import Backoff
 
 SPEC_VERSION: Final = "0.1.0"
-SPEC_FINGERPRINT: Final = 0x79AD2313C83584BF
+SPEC_FINGERPRINT: Final = 0x865EFB4A2E40BCEE
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191
@@ -27,6 +27,10 @@ MAX_FRAME: Final = 1048576  # sdk_frame_recv_max
 IN_FLIGHT: Final = 256  # sdk_in_flight_max
 QUEUE: Final = 1024  # sdk_queue_max
 SUBSCRIPTION_BUFFER: Final = 1024  # sdk_sub_buffer_max
+BODY_MAX: Final = 16777216  # sdk_body_max
+TRANSFERS: Final = 16  # sdk_attachments_max
+OUTBOX_MESSAGES: Final = 1024  # sdk_outbox_messages_max
+OUTBOX_BYTES: Final = 8388608  # sdk_outbox_bytes_max
 ACQUIRE_WAIT: Final = 30.0  # lease_wait_secs_max
 ACQUIRE_TTL: Final = 30.0
 KILL_AFTER: Final = 2.0

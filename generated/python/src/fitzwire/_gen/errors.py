@@ -35,6 +35,8 @@ __all__ = [
     "RpcError",
     "ScheduleError",
     "CommitError",
+    "AttachmentError",
+    "LevelUnreachable",
     "KvVersionConflict",
     "StorageCorrupt",
     "SelectorInvalid",
@@ -135,6 +137,14 @@ class ScheduleError(ServerError):
 
 class CommitError(ServerError):
     """An error of a commit as a whole."""
+
+
+class AttachmentError(ServerError):
+    """A transfer of an attachment or a large body failed."""
+
+
+class LevelUnreachable(CommitError):
+    """The broker cannot reach the acknowledgement level."""
 
 
 class KvVersionConflict(KvError):
@@ -287,6 +297,7 @@ REFUSALS: Final[Mapping[int, Meaning]] = {
     8002: Meaning("commit.busy", BrokerUnavailable, "backoff", "rejected"),
     8003: Meaning("commit.backend_error", CommitError, "never", "unknown"),
     8004: Meaning("commit.fenced", LeaseFenced, "never", "rejected"),
+    8005: Meaning("commit.level_unreachable", LevelUnreachable, "never", "rejected"),
     8009: Meaning("commit.unauthorized", Unauthorized, "never", "rejected"),
     9001: Meaning("request.cancelled", RequestCancelled, "never", "rejected"),
     9002: Meaning("storage.corrupt", StorageCorrupt, "never", "rejected"),
@@ -299,6 +310,16 @@ REFUSALS: Final[Mapping[int, Meaning]] = {
     9205: Meaning("token.not_yet_valid", AuthError, "backoff", "rejected"),
     9206: Meaning("token.key_unknown", AuthError, "backoff", "rejected"),
     9207: Meaning("token.family_unknown", AuthError, "reauth", "rejected"),
+    10001: Meaning("attachment.bad_request", AttachmentError, "never", "rejected"),
+    10002: Meaning("attachment.busy", BrokerUnavailable, "backoff", "rejected"),
+    10003: Meaning("attachment.not_found", AttachmentError, "never", "rejected"),
+    10004: Meaning("attachment.corrupt", AttachmentError, "never", "rejected"),
+    10005: Meaning("attachment.too_large", AttachmentError, "never", "rejected"),
+    10006: Meaning("attachment.full", AttachmentError, "backoff", "rejected"),
+    10007: Meaning("attachment.aborted", AttachmentError, "never", "rejected"),
+    10008: Meaning("attachment.backend_error", AttachmentError, "never", "rejected"),
+    10009: Meaning("attachment.unauthorized", Unauthorized, "never", "rejected"),
+    10010: Meaning("attachment.unsupported", AttachmentError, "never", "rejected"),
 }
 """Codes of refusals by their number on the wire."""
 
@@ -329,5 +350,6 @@ DOMAIN_ERRORS: Final[Mapping[str, type[FitzError]]] = {
     "rpc": RpcError,
     "schedule": ScheduleError,
     "commit": CommitError,
+    "attachment": AttachmentError,
 }
 """Classes of refusals without a code, by domain (E-05)."""

@@ -11,6 +11,7 @@ from .._codec import Codec, Reader, Writer
 from .._operation import Feed, Message, Operation
 from .._pattern import parse_route, parse_selector
 from .bounds import (
+    ATTACHMENT_LIST_MAX,
     KV_KEY_BYTES_MAX,
     KV_SCAN_PAGE_MAX,
     KV_TTL_MS_MAX,
@@ -109,6 +110,35 @@ def write_kv_commit_ext(w: Writer, v: KvCommitExt) -> None:
 def read_kv_commit_ext(r: Reader) -> KvCommitExt:
     persistence = r.known(r.u8(), KvPersistence)
     return KvCommitExt(persistence=persistence)
+
+
+@dataclass(slots=True, kw_only=True)
+class KvFile:
+    """A payload that travels in blocks and belongs to an item of this message."""
+
+    index: int
+    """The item, from 0."""
+    is_body: bool
+    """It is the item's body, whose own field is then empty. Otherwise it is the item's attachment."""
+    id: str
+    """The ID from CREATE."""
+    size: int
+    """Its length, or 0 for an attachment in a pipe; in bytes."""
+
+
+def write_kv_file(w: Writer, v: KvFile) -> None:
+    w.field("index", "").u32(v.index)
+    w.flag(v.is_body)
+    w.uuid(v.id)
+    w.field("size", "").u64(v.size)
+
+
+def read_kv_file(r: Reader) -> KvFile:
+    index = r.u32()
+    is_body = r.flag()
+    id = r.uuid()
+    size = r.u64()
+    return KvFile(index=index, is_body=is_body, id=id, size=size)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -278,6 +308,8 @@ class KvGetReply:
 
     value: bytes | None = None
     """The value of a key that is present; at most record_value_max bytes."""
+    files: tuple[KvFile, ...] | None = None
+    """The large value and the attachment; at most attachment_list_max items."""
 
 
 def write_kv_get_reply(w: Writer, v: KvGetReply) -> None:
@@ -285,12 +317,18 @@ def write_kv_get_reply(w: Writer, v: KvGetReply) -> None:
     w.flag(v.value is not None)
     if v.value is not None:
         w.field("value", "record_value_max").blob(v.value, RECORD_VALUE_MAX)
+    if v.files is not None:
+        w.flag(True)
+        w.field("files", "attachment_list_max")
+        w.u32(len(v.files))
+        w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_kv_file)
 
 
 def read_kv_get_reply(r: Reader) -> KvGetReply:
     r.constant(r.u8(), 0)
     value = r.blob(RECORD_VALUE_MAX) if r.flag() else None
-    return KvGetReply(value=value)
+    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_kv_file) if r.more and r.flag() else None
+    return KvGetReply(value=value, files=files)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -307,6 +345,8 @@ class KvPutRequest:
     """The key; at most kv_key_bytes_max bytes."""
     value: bytes
     """The value; at most kv_value_bytes_max bytes."""
+    files: tuple[KvFile, ...] | None = None
+    """The large value and the attachment; at most attachment_list_max items."""
 
 
 def write_kv_put_request(w: Writer, v: KvPutRequest) -> None:
@@ -314,6 +354,11 @@ def write_kv_put_request(w: Writer, v: KvPutRequest) -> None:
     w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
     w.field("key", "kv_key_bytes_max").blob(v.key, KV_KEY_BYTES_MAX)
     w.field("value", "kv_value_bytes_max is 65515, shared with route and key").blob(v.value, KV_VALUE_BYTES_MAX - len(v.route.encode()) - len(v.key))
+    if v.files is not None:
+        w.flag(True)
+        w.field("files", "attachment_list_max")
+        w.u32(len(v.files))
+        w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_kv_file)
 
 
 def read_kv_put_request(r: Reader) -> KvPutRequest:
@@ -321,7 +366,8 @@ def read_kv_put_request(r: Reader) -> KvPutRequest:
     route = r.route(ROUTE_BYTES_MAX)
     key = r.blob(KV_KEY_BYTES_MAX)
     value = r.blob(KV_VALUE_BYTES_MAX - len(route.encode()) - len(key))
-    return KvPutRequest(tx=tx, route=route, key=key, value=value)
+    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_kv_file) if r.more and r.flag() else None
+    return KvPutRequest(tx=tx, route=route, key=key, value=value, files=files)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -354,6 +400,8 @@ class KvInsertRequest:
     """The key; at most kv_key_bytes_max bytes."""
     value: bytes
     """The value; at most kv_value_bytes_max bytes."""
+    files: tuple[KvFile, ...] | None = None
+    """The large value and the attachment; at most attachment_list_max items."""
 
 
 def write_kv_insert_request(w: Writer, v: KvInsertRequest) -> None:
@@ -361,6 +409,11 @@ def write_kv_insert_request(w: Writer, v: KvInsertRequest) -> None:
     w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
     w.field("key", "kv_key_bytes_max").blob(v.key, KV_KEY_BYTES_MAX)
     w.field("value", "kv_value_bytes_max is 65515, shared with route and key").blob(v.value, KV_VALUE_BYTES_MAX - len(v.route.encode()) - len(v.key))
+    if v.files is not None:
+        w.flag(True)
+        w.field("files", "attachment_list_max")
+        w.u32(len(v.files))
+        w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_kv_file)
 
 
 def read_kv_insert_request(r: Reader) -> KvInsertRequest:
@@ -368,7 +421,8 @@ def read_kv_insert_request(r: Reader) -> KvInsertRequest:
     route = r.route(ROUTE_BYTES_MAX)
     key = r.blob(KV_KEY_BYTES_MAX)
     value = r.blob(KV_VALUE_BYTES_MAX - len(route.encode()) - len(key))
-    return KvInsertRequest(tx=tx, route=route, key=key, value=value)
+    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_kv_file) if r.more and r.flag() else None
+    return KvInsertRequest(tx=tx, route=route, key=key, value=value, files=files)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -545,6 +599,8 @@ class KvScanReply:
     """The pairs; at most kv_scan_page_max items, at most reply_value_max bytes."""
     has_more: bool
     """Whether a further key matches."""
+    files: tuple[KvFile, ...] | None = None
+    """The large values and attachments of the pairs; at most attachment_list_max items."""
 
 
 def write_kv_scan_reply(w: Writer, v: KvScanReply) -> None:
@@ -553,13 +609,19 @@ def write_kv_scan_reply(w: Writer, v: KvScanReply) -> None:
     w.u32(len(v.pairs))
     w.items(v.pairs, KV_SCAN_PAGE_MAX, REPLY_VALUE_MAX, write_kv_pair)
     w.flag(v.has_more)
+    if v.files is not None:
+        w.flag(True)
+        w.field("files", "attachment_list_max")
+        w.u32(len(v.files))
+        w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_kv_file)
 
 
 def read_kv_scan_reply(r: Reader) -> KvScanReply:
     r.constant(r.u8(), 0)
     pairs = r.items(r.u32(), 8, KV_SCAN_PAGE_MAX, REPLY_VALUE_MAX, read_kv_pair)
     has_more = r.flag()
-    return KvScanReply(pairs=pairs, has_more=has_more)
+    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_kv_file) if r.more and r.flag() else None
+    return KvScanReply(pairs=pairs, has_more=has_more, files=files)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -670,6 +732,8 @@ class KvReadReply:
     """Of a key that is present."""
     expires_at: int | None = None
     """When the key expires, or 0 if it does not."""
+    files: tuple[KvFile, ...] | None = None
+    """The large value and the attachment; at most attachment_list_max items."""
 
 
 def write_kv_read_reply(w: Writer, v: KvReadReply) -> None:
@@ -677,15 +741,22 @@ def write_kv_read_reply(w: Writer, v: KvReadReply) -> None:
     w.flag(v.row is not None)
     if v.row is not None:
         write_kv_row(w, v.row)
+    w.announced(v.expires_at is not None or v.files is not None, v.expires_at)
     if v.expires_at is not None:
         w.field("expires_at", "").u64(v.expires_at)
+    if v.files is not None:
+        w.flag(True)
+        w.field("files", "attachment_list_max")
+        w.u32(len(v.files))
+        w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_kv_file)
 
 
 def read_kv_read_reply(r: Reader) -> KvReadReply:
     r.constant(r.u8(), 0)
     row = read_kv_row(r) if r.flag() else None
     expires_at = r.u64() if r.more else None
-    return KvReadReply(row=row, expires_at=expires_at)
+    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_kv_file) if r.more and r.flag() else None
+    return KvReadReply(row=row, expires_at=expires_at, files=files)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -710,6 +781,8 @@ class KvWriteRequest:
     """How long the key lives. Not for a delete; in milliseconds, 1 to kv_ttl_ms_max."""
     if_version: int | None = None
     """The version that the key must have, or 0 if it must be absent. Not for an insert."""
+    files: tuple[KvFile, ...] | None = None
+    """The large value and the attachment; at most attachment_list_max items."""
 
 
 def write_kv_write_request(w: Writer, v: KvWriteRequest) -> None:
@@ -725,6 +798,11 @@ def write_kv_write_request(w: Writer, v: KvWriteRequest) -> None:
     w.flag(v.if_version is not None)
     if v.if_version is not None:
         w.field("if_version", "").u64(v.if_version)
+    if v.files is not None:
+        w.flag(True)
+        w.field("files", "attachment_list_max")
+        w.u32(len(v.files))
+        w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_kv_file)
 
 
 def read_kv_write_request(r: Reader) -> KvWriteRequest:
@@ -736,6 +814,7 @@ def read_kv_write_request(r: Reader) -> KvWriteRequest:
     wait = r.u32()
     ttl = r.within(r.u64(), 1, KV_TTL_MS_MAX) if r.flag() else None
     if_version = r.u64() if r.flag() else None
+    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_kv_file) if r.more and r.flag() else None
     return KvWriteRequest(
         route=route,
         key=key,
@@ -745,6 +824,7 @@ def read_kv_write_request(r: Reader) -> KvWriteRequest:
         wait=wait,
         ttl=ttl,
         if_version=if_version,
+        files=files,
     )
 
 
@@ -896,7 +976,8 @@ KV_GET: Final[Operation[KvGetRequest, KvGetReply]] = Operation(
     reply=Codec(write=write_kv_get_reply, read=read_kv_get_reply),
 )
 """Read the value of a key.
-The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, storage.corrupt.
+The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, storage.corrupt,
+attachment.unsupported.
 Rules: K-03, K-04, K-08.
 """
 
@@ -912,7 +993,7 @@ KV_PUT: Final[Operation[KvPutRequest, KvPutReply]] = Operation(
 )
 """Set the value of a key.
 The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
-kv.transaction_aborted.
+kv.transaction_aborted, attachment.bad_request, attachment.not_found.
 Rules: K-07, K-16, K-24.
 """
 
@@ -928,7 +1009,7 @@ KV_INSERT: Final[Operation[KvInsertRequest, KvInsertReply]] = Operation(
 )
 """Set the value of a key that is absent.
 The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
-kv.transaction_aborted, kv.key_exists, storage.corrupt.
+kv.transaction_aborted, kv.key_exists, storage.corrupt, attachment.bad_request, attachment.not_found.
 Rules: K-08, K-23.
 """
 
@@ -975,7 +1056,8 @@ KV_SCAN: Final[Operation[KvScanRequest, KvScanReply]] = Operation(
     reply=Codec(write=write_kv_scan_reply, read=read_kv_scan_reply),
 )
 """Read one page of keys.
-The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, storage.corrupt.
+The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, storage.corrupt,
+attachment.unsupported.
 Rules: K-10, K-11, K-12, K-13.
 """
 
@@ -1021,7 +1103,7 @@ KV_READ: Final[Operation[KvReadRequest, KvReadReply]] = Operation(
     reply=Codec(write=write_kv_read_reply, read=read_kv_read_reply),
 )
 """Read one key without a transaction.
-The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, storage.corrupt.
+The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, storage.corrupt, attachment.unsupported.
 Rules: K-40, K-42, K-44.
 """
 
@@ -1038,7 +1120,8 @@ KV_WRITE: Final[Operation[KvWriteRequest, KvWriteReply]] = Operation(
 )
 """Put, insert or delete one key without a transaction.
 The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict, kv.key_exists,
-kv.version_conflict, kv.backend_error, request.cancelled, storage.corrupt.
+kv.version_conflict, kv.backend_error, request.cancelled, storage.corrupt, attachment.bad_request,
+attachment.not_found.
 Rules: K-41, K-42, K-43, K-44, K-45.
 """
 

@@ -7,7 +7,8 @@ from collections.abc import Sequence
 from typing import Final
 
 from .._operation import RecordCodec
-from .commit import COMMIT_APPLY
+from .attachment import ATTACHMENT_CREATE, ATTACHMENT_DROP, ATTACHMENT_READ, ATTACHMENT_WRITE
+from .commit import COMMIT_APPLY, COMMIT_SYNC
 from .kv import (
     KV_BEGIN,
     KV_BEGIN_WAIT,
@@ -273,4 +274,14 @@ MESSAGES: Final[Sequence[RecordCodec]] = (
     RecordCodec("schedule.due", 710, "down", "push", SCHEDULE_DUE),
     RecordCodec("commit.apply", 800, "up", "request", COMMIT_APPLY.request),
     RecordCodec("commit.apply", 800, "down", "reply", COMMIT_APPLY.reply),
+    RecordCodec("commit.sync", 801, "up", "request", COMMIT_SYNC.request),
+    RecordCodec("commit.sync", 801, "down", "reply", COMMIT_SYNC.reply),
+    RecordCodec("attachment.create", 950, "up", "request", ATTACHMENT_CREATE.request),
+    RecordCodec("attachment.create", 950, "down", "reply", ATTACHMENT_CREATE.reply),
+    RecordCodec("attachment.write", 951, "up", "request", ATTACHMENT_WRITE.request),
+    RecordCodec("attachment.write", 951, "down", "reply", ATTACHMENT_WRITE.reply),
+    RecordCodec("attachment.read", 952, "up", "request", ATTACHMENT_READ.request),
+    RecordCodec("attachment.read", 952, "down", "reply", ATTACHMENT_READ.reply),
+    RecordCodec("attachment.drop", 953, "up", "request", ATTACHMENT_DROP.request),
+    RecordCodec("attachment.drop", 953, "down", "reply", ATTACHMENT_DROP.reply),
 )

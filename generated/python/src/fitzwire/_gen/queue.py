@@ -12,6 +12,7 @@ from .._codec import Codec, Reader, Writer
 from .._operation import Feed, Message, Operation
 from .._pattern import parse_route, parse_selector
 from .bounds import (
+    ATTACHMENT_LIST_MAX,
     QUEUE_BATCH_MAX,
     QUEUE_BODY_MAX,
     QUEUE_DELAY_SECS_MAX,
@@ -368,6 +369,35 @@ def read_queue_message_info(r: Reader) -> QueueMessageInfo:
 
 
 @dataclass(slots=True, kw_only=True)
+class QueueFile:
+    """A payload that travels in blocks and belongs to an item of this message."""
+
+    index: int
+    """The item, from 0."""
+    is_body: bool
+    """It is the item's body, whose own field is then empty. Otherwise it is the item's attachment."""
+    id: str
+    """The ID from CREATE."""
+    size: int
+    """Its length, or 0 for an attachment in a pipe; in bytes."""
+
+
+def write_queue_file(w: Writer, v: QueueFile) -> None:
+    w.field("index", "").u32(v.index)
+    w.flag(v.is_body)
+    w.uuid(v.id)
+    w.field("size", "").u64(v.size)
+
+
+def read_queue_file(r: Reader) -> QueueFile:
+    index = r.u32()
+    is_body = r.flag()
+    id = r.uuid()
+    size = r.u64()
+    return QueueFile(index=index, is_body=is_body, id=id, size=size)
+
+
+@dataclass(slots=True, kw_only=True)
 class QueueEnqueueRequest:
     """Store one message.
     Rules: Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42.
@@ -401,6 +431,12 @@ class QueueEnqueueRequest:
     """Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is
     the latest. A skipped number is rejected.
     """
+    buffered: bool | None = None
+    """Return when the broker has accepted the message, before it is stored. A crash of the broker can lose it until a
+    sync succeeds.
+    """
+    files: tuple[QueueFile, ...] | None = None
+    """Its large body and its attachment; at most attachment_list_max items."""
 
 
 def write_queue_enqueue_request(w: Writer, v: QueueEnqueueRequest) -> None:
@@ -409,33 +445,45 @@ def write_queue_enqueue_request(w: Writer, v: QueueEnqueueRequest) -> None:
     if v.delay is not None:
         w.flag(True)
         w.field("delay", "queue_delay_secs_max").u64(w.within(v.delay, 0, QUEUE_DELAY_SECS_MAX))
-    elif v.headers is not None or v.max_attempts is not None or v.expires_after is not None or v.key is not None or v.sequence is not None:
+    elif v.headers is not None or v.max_attempts is not None or v.expires_after is not None or v.key is not None or v.sequence is not None or v.buffered is not None or v.files is not None:
         w.flag(False)
     if v.headers is not None:
         w.flag(True)
         w.field("headers", "queue_headers_max", "queue_headers_bytes_max")
         w.u32(len(v.headers))
         w.items(v.headers, QUEUE_HEADERS_MAX, QUEUE_HEADERS_BYTES_MAX, write_queue_header)
-    elif v.max_attempts is not None or v.expires_after is not None or v.key is not None or v.sequence is not None:
+    elif v.max_attempts is not None or v.expires_after is not None or v.key is not None or v.sequence is not None or v.buffered is not None or v.files is not None:
         w.flag(False)
     if v.max_attempts is not None:
         w.flag(True)
         w.field("max_attempts", "").u32(w.within(v.max_attempts, 1, inf))
-    elif v.expires_after is not None or v.key is not None or v.sequence is not None:
+    elif v.expires_after is not None or v.key is not None or v.sequence is not None or v.buffered is not None or v.files is not None:
         w.flag(False)
     if v.expires_after is not None:
         w.flag(True)
         w.field("expires_after", "queue_delay_secs_max").u64(w.within(v.expires_after, 1, QUEUE_DELAY_SECS_MAX))
-    elif v.key is not None or v.sequence is not None:
+    elif v.key is not None or v.sequence is not None or v.buffered is not None or v.files is not None:
         w.flag(False)
     if v.key is not None:
         w.flag(True)
         w.field("key", "queue_key_bytes_max").text(v.key, QUEUE_KEY_BYTES_MAX)
-    elif v.sequence is not None:
+    elif v.sequence is not None or v.buffered is not None or v.files is not None:
         w.flag(False)
     if v.sequence is not None:
         w.flag(True)
         w.field("sequence", "").u64(v.sequence)
+    elif v.buffered is not None or v.files is not None:
+        w.flag(False)
+    if v.buffered is not None:
+        w.flag(True)
+        w.flag(v.buffered)
+    elif v.files is not None:
+        w.flag(False)
+    if v.files is not None:
+        w.flag(True)
+        w.field("files", "attachment_list_max")
+        w.u32(len(v.files))
+        w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_queue_file)
 
 
 def read_queue_enqueue_request(r: Reader) -> QueueEnqueueRequest:
@@ -447,6 +495,8 @@ def read_queue_enqueue_request(r: Reader) -> QueueEnqueueRequest:
     expires_after = r.within(r.u64(), 1, QUEUE_DELAY_SECS_MAX) if r.more and r.flag() else None
     key = r.text(QUEUE_KEY_BYTES_MAX) if r.more and r.flag() else None
     sequence = r.u64() if r.more and r.flag() else None
+    buffered = r.flag() if r.more and r.flag() else None
+    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_queue_file) if r.more and r.flag() else None
     return QueueEnqueueRequest(
         route=route,
         body=body,
@@ -456,6 +506,8 @@ def read_queue_enqueue_request(r: Reader) -> QueueEnqueueRequest:
         expires_after=expires_after,
         key=key,
         sequence=sequence,
+        buffered=buffered,
+        files=files,
     )
 
 
@@ -781,6 +833,12 @@ class QueueEnqueueBatchRequest:
     """Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is
     the latest. A skipped number is rejected.
     """
+    buffered: bool | None = None
+    """Return when the broker has accepted the messages, before they are stored. A crash of the broker can lose them
+    until a sync succeeds.
+    """
+    files: tuple[QueueFile, ...] | None = None
+    """The large bodies and attachments of the entries; at most attachment_list_max items."""
 
 
 def write_queue_enqueue_batch_request(w: Writer, v: QueueEnqueueBatchRequest) -> None:
@@ -794,6 +852,16 @@ def write_queue_enqueue_batch_request(w: Writer, v: QueueEnqueueBatchRequest) ->
     w.flag(v.sequence is not None)
     if v.sequence is not None:
         w.field("sequence", "").u64(v.sequence)
+    if v.buffered is not None:
+        w.flag(True)
+        w.flag(v.buffered)
+    elif v.files is not None:
+        w.flag(False)
+    if v.files is not None:
+        w.flag(True)
+        w.field("files", "attachment_list_max")
+        w.u32(len(v.files))
+        w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_queue_file)
 
 
 def read_queue_enqueue_batch_request(r: Reader) -> QueueEnqueueBatchRequest:
@@ -801,7 +869,16 @@ def read_queue_enqueue_batch_request(r: Reader) -> QueueEnqueueBatchRequest:
     entries = r.items(r.u32(), 8, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, read_queue_entry)
     key = r.text(QUEUE_KEY_BYTES_MAX) if r.flag() else None
     sequence = r.u64() if r.flag() else None
-    return QueueEnqueueBatchRequest(route=route, entries=entries, key=key, sequence=sequence)
+    buffered = r.flag() if r.more and r.flag() else None
+    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_queue_file) if r.more and r.flag() else None
+    return QueueEnqueueBatchRequest(
+        route=route,
+        entries=entries,
+        key=key,
+        sequence=sequence,
+        buffered=buffered,
+        files=files,
+    )
 
 
 @dataclass(slots=True, kw_only=True)
@@ -847,6 +924,8 @@ class QueueTakeRequest:
     """Whether the client ends every reservation with SETTLE, so that an expiry is a loss. Otherwise the reservations
     behave like those of RESERVE.
     """
+    attachments: bool | None = None
+    """Also deliver messages that have an attachment."""
 
 
 def write_queue_take_request(w: Writer, v: QueueTakeRequest) -> None:
@@ -855,6 +934,9 @@ def write_queue_take_request(w: Writer, v: QueueTakeRequest) -> None:
     w.field("batch", "queue_batch_max").u32(w.within(v.batch, 1, QUEUE_BATCH_MAX))
     w.field("wait", "queue_wait_secs_max").u64(v.wait)
     w.flag(v.settles)
+    if v.attachments is not None:
+        w.flag(True)
+        w.flag(v.attachments)
 
 
 def read_queue_take_request(r: Reader) -> QueueTakeRequest:
@@ -863,7 +945,15 @@ def read_queue_take_request(r: Reader) -> QueueTakeRequest:
     batch = r.within(r.u32(), 1, QUEUE_BATCH_MAX)
     wait = r.u64()
     settles = r.flag()
-    return QueueTakeRequest(selector=selector, reservation=reservation, batch=batch, wait=wait, settles=settles)
+    attachments = r.flag() if r.more and r.flag() else None
+    return QueueTakeRequest(
+        selector=selector,
+        reservation=reservation,
+        batch=batch,
+        wait=wait,
+        settles=settles,
+        attachments=attachments,
+    )
 
 
 @dataclass(slots=True, kw_only=True)
@@ -876,6 +966,8 @@ class QueueTakeReply:
     """How long the request was parked, rounded down. The reservations began after that; in milliseconds."""
     deliveries: tuple[QueueDelivery, ...]
     """The messages; at most queue_batch_max items, at most reply_value_max bytes."""
+    files: tuple[QueueFile, ...] | None = None
+    """The large bodies and attachments of the deliveries; at most attachment_list_max items."""
 
 
 def write_queue_take_reply(w: Writer, v: QueueTakeReply) -> None:
@@ -884,13 +976,19 @@ def write_queue_take_reply(w: Writer, v: QueueTakeReply) -> None:
     w.field("deliveries", "queue_batch_max", "reply_value_max")
     w.u32(len(v.deliveries))
     w.items(v.deliveries, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, write_queue_delivery)
+    if v.files is not None:
+        w.flag(True)
+        w.field("files", "attachment_list_max")
+        w.u32(len(v.files))
+        w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_queue_file)
 
 
 def read_queue_take_reply(r: Reader) -> QueueTakeReply:
     r.constant(r.u8(), 0)
     waited = r.u64()
     deliveries = r.items(r.u32(), 32, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, read_queue_delivery)
-    return QueueTakeReply(waited=waited, deliveries=deliveries)
+    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_queue_file) if r.more and r.flag() else None
+    return QueueTakeReply(waited=waited, deliveries=deliveries, files=files)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1135,17 +1233,25 @@ class QueueReadBodyReply:
 
     body: bytes
     """The message; at most reply_value_max bytes."""
+    files: tuple[QueueFile, ...] | None = None
+    """The message's large body and its attachment; at most attachment_list_max items."""
 
 
 def write_queue_read_body_reply(w: Writer, v: QueueReadBodyReply) -> None:
     w.u8(0)
     w.field("body", "reply_value_max").blob(v.body, REPLY_VALUE_MAX)
+    if v.files is not None:
+        w.flag(True)
+        w.field("files", "attachment_list_max")
+        w.u32(len(v.files))
+        w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_queue_file)
 
 
 def read_queue_read_body_reply(r: Reader) -> QueueReadBodyReply:
     r.constant(r.u8(), 0)
     body = r.blob(REPLY_VALUE_MAX)
-    return QueueReadBodyReply(body=body)
+    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_queue_file) if r.more and r.flag() else None
+    return QueueReadBodyReply(body=body, files=files)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1195,13 +1301,13 @@ QUEUE_ENQUEUE: Final[Operation[QueueEnqueueRequest, QueueEnqueueReply]] = Operat
     read_only=False,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: (0 if request.headers is None else Capability.JOBS) | (0 if request.max_attempts is None else Capability.JOBS) | (0 if request.expires_after is None else Capability.JOBS) | (0 if request.key is None else Capability.JOBS) | (0 if request.sequence is None else Capability.JOBS),
+    needs=lambda request: (0 if request.headers is None else Capability.JOBS) | (0 if request.max_attempts is None else Capability.JOBS) | (0 if request.expires_after is None else Capability.JOBS) | (0 if request.key is None else Capability.JOBS) | (0 if request.sequence is None else Capability.JOBS) | (0 if request.buffered is None else Capability.LEVELS),
     request=Codec(write=write_queue_enqueue_request, read=read_queue_enqueue_request),
     reply=Codec(write=write_queue_enqueue_reply, read=read_queue_enqueue_reply),
 )
 """Store one message.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
-queue.sequence_gap.
+queue.sequence_gap, attachment.bad_request, attachment.not_found.
 Rules: Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42.
 """
 
@@ -1305,13 +1411,13 @@ QUEUE_ENQUEUE_BATCH: Final[Operation[QueueEnqueueBatchRequest, QueueEnqueueBatch
     read_only=False,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: Capability.JOBS,
+    needs=lambda request: Capability.JOBS | (0 if request.buffered is None else Capability.LEVELS),
     request=Codec(write=write_queue_enqueue_batch_request, read=read_queue_enqueue_batch_request),
     reply=Codec(write=write_queue_enqueue_batch_reply, read=read_queue_enqueue_batch_reply),
 )
 """Store several messages in one queue, all or none.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
-queue.sequence_gap.
+queue.sequence_gap, attachment.bad_request, attachment.not_found.
 Rules: Q-01, Q-16, Q-17, Q-40, Q-41, Q-42, Q-43.
 """
 
@@ -1410,7 +1516,7 @@ QUEUE_READ_BODY: Final[Operation[QueueReadBodyRequest, QueueReadBodyReply]] = Op
 )
 """Read the body of one message, in any state.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-storage.corrupt.
+storage.corrupt, attachment.unsupported.
 Rules: Q-51.
 """
 

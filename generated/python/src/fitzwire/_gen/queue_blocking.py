@@ -8,6 +8,7 @@ from datetime import timedelta
 
 from ..sync._connection import Domain
 from ..sync._items import Items
+from .._attachment import Attachment
 from .._clock import Seconds
 from .._method import NO_ENTRIES
 from .._window import Data
@@ -17,14 +18,14 @@ from .queue_methods import QueueEntry, QueueMessageInfo, QueueMessageState, Queu
 class BlockingQueueMethods(Domain):
     """The generated methods of the blocking queue client."""
 
-    def send(self, route: str, body: Data, *, delay: Seconds | timedelta = 0, headers: Mapping[str, str] = NO_ENTRIES, max_attempts: int = 0, expires_after: Seconds | timedelta = 0, key: str = "", sequence: int = 0) -> int:
+    def send(self, route: str, body: Data, *, delay: Seconds | timedelta = 0, headers: Mapping[str, str] = NO_ENTRIES, max_attempts: int = 0, expires_after: Seconds | timedelta = 0, key: str = "", sequence: int = 0, buffered: bool = False, attachment: Attachment | None = None) -> int:
         """Stores a message and returns its ID once the message is durable. After an error with the outcome unknown, or
         a cancellation, the message may have been stored. Sending it again stores a second message, unless it has a
         key.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
-        queue.sequence_gap.
+        queue.sequence_gap, attachment.bad_request, attachment.not_found.
         route: The queue.
-        body: The message. The limit is 65495 bytes (queue_body_max), less the length of route.
+        body: The message. The limit is the client's body_max (sdk_body_max by default).
         delay: How long the broker holds the message back before a consumer can receive it. It is a whole number of
         seconds and is never rounded. The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
         headers: Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max).
@@ -42,24 +43,32 @@ class BlockingQueueMethods(Domain):
         sequence: Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0
         unless it is the latest. A skipped number is rejected. The default is 0. Setting it fails with
         conn.unsupported if the broker lacks the capability jobs.
+        buffered: Return when the broker has accepted the message, before it is stored. A crash of the broker can
+        lose it until a sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker
+        lacks the capability levels.
+        attachment: A payload from `Client.upload` that the message carries. Only a consumer that asks for
+        attachments gets it.
         """
-        return self._connection.run(lambda _client: _client.queue.send(route=route, body=body, delay=delay, headers=headers, max_attempts=max_attempts, expires_after=expires_after, key=key, sequence=sequence))
+        return self._connection.run(lambda _client: _client.queue.send(route=route, body=body, delay=delay, headers=headers, max_attempts=max_attempts, expires_after=expires_after, key=key, sequence=sequence, buffered=buffered, attachment=attachment))
 
-    def send_many(self, route: str, entries: Iterable[QueueEntry], *, key: str = "", sequence: int = 0) -> QueueReceipt:
-        """Stores messages in one queue, all or none, and returns once they are durable. They get consecutive IDs. All
-        of them must fit in one request of 64 KiB. It fails with conn.unsupported if the broker lacks the capability
-        jobs.
+    def send_many(self, route: str, entries: Iterable[QueueEntry], *, key: str = "", sequence: int = 0, buffered: bool = False) -> QueueReceipt:
+        """Stores messages in one queue, all or none, and returns once they are durable. They get consecutive IDs. Apart
+        from bodies above 32 KiB, they must fit in one request of 64 KiB. It fails with conn.unsupported if the
+        broker lacks the capability jobs.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
-        queue.sequence_gap.
+        queue.sequence_gap, attachment.bad_request, attachment.not_found.
         route: The queue.
         entries: The messages, at least one. It holds at most 1024 items (queue_batch_max).
         key: An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and
         returns the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty.
         sequence: Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0
         unless it is the latest. A skipped number is rejected. The default is 0.
+        buffered: Return when the broker has accepted the messages, before they are stored. A crash of the broker can
+        lose them until a sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker
+        lacks the capability levels.
         """
         entries = self._evaluated(entries)
-        return self._connection.run(lambda _client: _client.queue.send_many(route=route, entries=entries, key=key, sequence=sequence))
+        return self._connection.run(lambda _client: _client.queue.send_many(route=route, entries=entries, key=key, sequence=sequence, buffered=buffered))
 
     def peek(self, route: str, *, state: QueueMessageState | None = None, page_size: int = 0) -> Items[QueueMessageInfo]:
         """Yields the messages of a queue in the order of sending, without reserving them. Each page is read at another
@@ -89,7 +98,7 @@ class BlockingQueueMethods(Domain):
         """Returns the body of a message without reserving it. Use it for a large body that peeking left out. It fails
         with conn.unsupported if the broker lacks the capability jobs.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-        storage.corrupt.
+        storage.corrupt, attachment.unsupported.
         route: The queue.
         message_id: The ID of the message.
         """

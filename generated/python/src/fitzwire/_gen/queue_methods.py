@@ -8,6 +8,8 @@ from dataclasses import dataclass, field
 from datetime import timedelta
 from typing import Literal, TYPE_CHECKING, TypeAlias
 
+from .._attachment import Attachment
+from .._bodies import ask_body
 from .._clock import Seconds
 from .._failures import naming
 from .._method import (
@@ -23,6 +25,7 @@ from .._method import (
 )
 from .._operation import Named
 from .._options import check_type
+from .._sending import ask_sending
 from .._window import Data, bytes_of
 from .queue import (
     QUEUE_ENQUEUE,
@@ -68,7 +71,7 @@ class QueueEntry:
     """One message to send, with its options."""
 
     body: Data
-    """The message. The limit is 65535 bytes (record_value_max)."""
+    """The message. The limit is the client's body_max (sdk_body_max by default)."""
     delay: Seconds | timedelta = 0
     """How long the broker holds the message back before a consumer can receive it. It is a whole number of seconds and
     is never rounded. The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
@@ -156,14 +159,14 @@ class QueueMethods:
     def __init__(self, engine: Engine) -> None:
         self._engine = engine
 
-    async def send(self, route: str, body: Data, *, delay: Seconds | timedelta = 0, headers: Mapping[str, str] = NO_ENTRIES, max_attempts: int = 0, expires_after: Seconds | timedelta = 0, key: str = "", sequence: int = 0) -> int:
+    async def send(self, route: str, body: Data, *, delay: Seconds | timedelta = 0, headers: Mapping[str, str] = NO_ENTRIES, max_attempts: int = 0, expires_after: Seconds | timedelta = 0, key: str = "", sequence: int = 0, buffered: bool = False, attachment: Attachment | None = None) -> int:
         """Stores a message and returns its ID once the message is durable. After an error with the outcome unknown, or
         a cancellation, the message may have been stored. Sending it again stores a second message, unless it has a
         key.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
-        queue.sequence_gap.
+        queue.sequence_gap, attachment.bad_request, attachment.not_found.
         route: The queue.
-        body: The message. The limit is 65495 bytes (queue_body_max), less the length of route.
+        body: The message. The limit is the client's body_max (sdk_body_max by default).
         delay: How long the broker holds the message back before a consumer can receive it. It is a whole number of
         seconds and is never rounded. The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
         headers: Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max).
@@ -181,6 +184,11 @@ class QueueMethods:
         sequence: Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0
         unless it is the latest. A skipped number is rejected. The default is 0. Setting it fails with
         conn.unsupported if the broker lacks the capability jobs.
+        buffered: Return when the broker has accepted the message, before it is stored. A crash of the broker can
+        lose it until a sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker
+        lacks the capability levels.
+        attachment: A payload from `Client.upload` that the message carries. Only a consumer that asks for
+        attachments gets it.
         """
         with naming(QUEUE_ENQUEUE, route):
             request = QueueEnqueueRequest(
@@ -192,22 +200,26 @@ class QueueMethods:
                 expires_after=encode_duration("expires_after", expires_after, 1000) or None,
                 key=key or None,
                 sequence=sequence or None,
+                buffered=buffered or None,
             )
-        r = await self._engine.ask(QUEUE_ENQUEUE, request)
+        r = await ask_sending(self._engine, QUEUE_ENQUEUE, request, attachment)
         return r.message_id
 
-    async def send_many(self, route: str, entries: Iterable[QueueEntry], *, key: str = "", sequence: int = 0) -> QueueReceipt:
-        """Stores messages in one queue, all or none, and returns once they are durable. They get consecutive IDs. All
-        of them must fit in one request of 64 KiB. It fails with conn.unsupported if the broker lacks the capability
-        jobs.
+    async def send_many(self, route: str, entries: Iterable[QueueEntry], *, key: str = "", sequence: int = 0, buffered: bool = False) -> QueueReceipt:
+        """Stores messages in one queue, all or none, and returns once they are durable. They get consecutive IDs. Apart
+        from bodies above 32 KiB, they must fit in one request of 64 KiB. It fails with conn.unsupported if the
+        broker lacks the capability jobs.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
-        queue.sequence_gap.
+        queue.sequence_gap, attachment.bad_request, attachment.not_found.
         route: The queue.
         entries: The messages, at least one. It holds at most 1024 items (queue_batch_max).
         key: An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and
         returns the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty.
         sequence: Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0
         unless it is the latest. A skipped number is rejected. The default is 0.
+        buffered: Return when the broker has accepted the messages, before they are stored. A crash of the broker can
+        lose them until a sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker
+        lacks the capability levels.
         """
         with naming(QUEUE_ENQUEUE_BATCH, route):
             request = QueueEnqueueBatchRequest(
@@ -215,8 +227,9 @@ class QueueMethods:
                 entries=tuple(encode_queue_entry(QUEUE_ENQUEUE_BATCH, one) for one in encode_items("entries", entries)),
                 key=key or None,
                 sequence=sequence or None,
+                buffered=buffered or None,
             )
-        return decode_queue_receipt(await self._engine.ask(QUEUE_ENQUEUE_BATCH, request))
+        return decode_queue_receipt(await ask_sending(self._engine, QUEUE_ENQUEUE_BATCH, request))
 
     async def peek(self, route: str, *, state: QueueMessageState | None = None, page_size: int = 0) -> AsyncGenerator[QueueMessageInfo, None]:
         """Yields the messages of a queue in the order of sending, without reserving them. Each page is read at another
@@ -266,7 +279,7 @@ class QueueMethods:
         """Returns the body of a message without reserving it. Use it for a large body that peeking left out. It fails
         with conn.unsupported if the broker lacks the capability jobs.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-        storage.corrupt.
+        storage.corrupt, attachment.unsupported.
         route: The queue.
         message_id: The ID of the message.
         """
@@ -275,5 +288,5 @@ class QueueMethods:
                 route=route,
                 message_id=message_id,
             )
-        r = await self._engine.ask(QUEUE_READ_BODY, request)
+        r = await ask_body(self._engine, QUEUE_READ_BODY, request)
         return r.body

@@ -99,6 +99,11 @@ RECORD_CLASSES: Final[Mapping[int, RecordClass]] = {
     709: "request",
     710: "push",
     800: "request",
+    801: "request",
+    950: "request",
+    951: "request",
+    952: "request",
+    953: "request",
 }
 """The class of each type of records. Others are unknown or reserved."""
 
@@ -117,4 +122,6 @@ STREAM_DOMAIN: Final = 6
 SCHEDULE_DOMAIN: Final = 7
 """Number by which SUB_ENDED names the domain."""
 COMMIT_DOMAIN: Final = 8
+"""Number by which SUB_ENDED names the domain."""
+ATTACHMENT_DOMAIN: Final = 9
 """Number by which SUB_ENDED names the domain."""

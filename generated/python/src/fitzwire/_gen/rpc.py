@@ -11,6 +11,7 @@ from .._codec import Codec, Reader, Writer
 from .._operation import Message, OneWay, Operation
 from .._pattern import parse_route, parse_selector
 from .bounds import (
+    ATTACHMENT_LIST_MAX,
     RECORD_VALUE_MAX,
     ROUTE_BYTES_MAX,
     RPC_BUDGET_MS_MAX,
@@ -98,6 +99,35 @@ def read_rpc_budget_ext(r: Reader) -> RpcBudgetExt:
     r.constant(r.u8(), 1)
     budget = r.within(r.u32(), 0, RPC_BUDGET_MS_MAX)
     return RpcBudgetExt(budget=budget)
+
+
+@dataclass(slots=True, kw_only=True)
+class RpcFile:
+    """A payload that travels in blocks and belongs to an item of this message."""
+
+    index: int
+    """The item, from 0."""
+    is_body: bool
+    """It is the item's body, whose own field is then empty. Otherwise it is the item's attachment."""
+    id: str
+    """The ID from CREATE."""
+    size: int
+    """Its length, or 0 for an attachment in a pipe; in bytes."""
+
+
+def write_rpc_file(w: Writer, v: RpcFile) -> None:
+    w.field("index", "").u32(v.index)
+    w.flag(v.is_body)
+    w.uuid(v.id)
+    w.field("size", "").u64(v.size)
+
+
+def read_rpc_file(r: Reader) -> RpcFile:
+    index = r.u32()
+    is_body = r.flag()
+    id = r.uuid()
+    size = r.u64()
+    return RpcFile(index=index, is_body=is_body, id=id, size=size)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -236,20 +266,27 @@ class RpcSubscribeWorkerRequest:
     """The number of concurrent calls that the worker accepts; 1 to rpc_worker_credit_max."""
     ext: RpcWorkerExt | None = None
     """Only after rpc_cancellation was announced."""
+    attachments: bool | None = None
+    """The worker also takes calls that have an attachment."""
 
 
 def write_rpc_subscribe_worker_request(w: Writer, v: RpcSubscribeWorkerRequest) -> None:
     w.field("pattern", "route_bytes_max").text(v.pattern, ROUTE_BYTES_MAX)
     w.field("max_concurrent", "rpc_worker_credit_max").u32(w.within(v.max_concurrent, 1, RPC_WORKER_CREDIT_MAX))
+    w.announced(v.ext is not None or v.attachments is not None, v.ext)
     if v.ext is not None:
         write_rpc_worker_ext(w, v.ext)
+    if v.attachments is not None:
+        w.flag(True)
+        w.flag(v.attachments)
 
 
 def read_rpc_subscribe_worker_request(r: Reader) -> RpcSubscribeWorkerRequest:
     pattern = r.route(ROUTE_BYTES_MAX)
     max_concurrent = r.within(r.u32(), 1, RPC_WORKER_CREDIT_MAX)
     ext = read_rpc_worker_ext(r) if r.more else None
-    return RpcSubscribeWorkerRequest(pattern=pattern, max_concurrent=max_concurrent, ext=ext)
+    attachments = r.flag() if r.more and r.flag() else None
+    return RpcSubscribeWorkerRequest(pattern=pattern, max_concurrent=max_concurrent, ext=ext, attachments=attachments)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -321,14 +358,29 @@ class RpcCallRequest:
     """The request body; at most rpc_request_body_max bytes."""
     ext: RpcBudgetExt | None = None
     """Only after rpc_cancellation was announced."""
+    attachments: bool | None = None
+    """The caller takes frames that have an attachment."""
+    files: tuple[RpcFile, ...] | None = None
+    """Its large body and its attachment; at most attachment_list_max items."""
 
 
 def write_rpc_call_request(w: Writer, v: RpcCallRequest) -> None:
     w.uuid(v.call_id)
     w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
     w.field("body", "rpc_request_body_max is 65505, shared with route").blob(v.body, RPC_REQUEST_BODY_MAX - len(v.route.encode()))
+    w.announced(v.ext is not None or v.attachments is not None or v.files is not None, v.ext)
     if v.ext is not None:
         write_rpc_budget_ext(w, v.ext)
+    if v.attachments is not None:
+        w.flag(True)
+        w.flag(v.attachments)
+    elif v.files is not None:
+        w.flag(False)
+    if v.files is not None:
+        w.flag(True)
+        w.field("files", "attachment_list_max")
+        w.u32(len(v.files))
+        w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_rpc_file)
 
 
 def read_rpc_call_request(r: Reader) -> RpcCallRequest:
@@ -336,7 +388,9 @@ def read_rpc_call_request(r: Reader) -> RpcCallRequest:
     route = r.route(ROUTE_BYTES_MAX)
     body = r.blob(RPC_REQUEST_BODY_MAX - len(route.encode()))
     ext = read_rpc_budget_ext(r) if r.more else None
-    return RpcCallRequest(call_id=call_id, route=route, body=body, ext=ext)
+    attachments = r.flag() if r.more and r.flag() else None
+    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_rpc_file) if r.more and r.flag() else None
+    return RpcCallRequest(call_id=call_id, route=route, body=body, ext=ext, attachments=attachments, files=files)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -353,14 +407,22 @@ class RpcInvoke:
     """The request body; at most record_value_max bytes."""
     ext: RpcBudgetExt | None = None
     """Only to workers with cancellation."""
+    files: tuple[RpcFile, ...] | None = None
+    """Its large body and its attachment; at most attachment_list_max items."""
 
 
 def write_rpc_invoke(w: Writer, v: RpcInvoke) -> None:
     w.uuid(v.call_id)
     w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
     w.field("body", "record_value_max").blob(v.body, RECORD_VALUE_MAX)
+    w.announced(v.ext is not None or v.files is not None, v.ext)
     if v.ext is not None:
         write_rpc_budget_ext(w, v.ext)
+    if v.files is not None:
+        w.flag(True)
+        w.field("files", "attachment_list_max")
+        w.u32(len(v.files))
+        w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_rpc_file)
 
 
 def read_rpc_invoke(r: Reader) -> RpcInvoke:
@@ -368,7 +430,8 @@ def read_rpc_invoke(r: Reader) -> RpcInvoke:
     route = r.route(ROUTE_BYTES_MAX)
     body = r.blob(RECORD_VALUE_MAX)
     ext = read_rpc_budget_ext(r) if r.more else None
-    return RpcInvoke(call_id=call_id, route=route, body=body, ext=ext)
+    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_rpc_file) if r.more and r.flag() else None
+    return RpcInvoke(call_id=call_id, route=route, body=body, ext=ext, files=files)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -385,6 +448,8 @@ class RpcResponse:
     """This is the call's last frame."""
     body: bytes
     """Content; in a last frame a coded envelope is a failure; at most rpc_response_body_max bytes."""
+    files: tuple[RpcFile, ...] | None = None
+    """Its large body and its attachment; at most attachment_list_max items."""
 
 
 def write_rpc_response(w: Writer, v: RpcResponse) -> None:
@@ -392,6 +457,11 @@ def write_rpc_response(w: Writer, v: RpcResponse) -> None:
     w.field("sequence", "").u64(v.sequence)
     w.flag(v.last)
     w.field("body", "rpc_response_body_max").blob(v.body, RPC_RESPONSE_BODY_MAX)
+    if v.files is not None:
+        w.flag(True)
+        w.field("files", "attachment_list_max")
+        w.u32(len(v.files))
+        w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_rpc_file)
 
 
 def read_rpc_response(r: Reader) -> RpcResponse:
@@ -399,7 +469,8 @@ def read_rpc_response(r: Reader) -> RpcResponse:
     sequence = r.u64()
     last = r.flag()
     body = r.blob(RPC_RESPONSE_BODY_MAX)
-    return RpcResponse(call_id=call_id, sequence=sequence, last=last, body=body)
+    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_rpc_file) if r.more and r.flag() else None
+    return RpcResponse(call_id=call_id, sequence=sequence, last=last, body=body, files=files)
 
 
 @dataclass(slots=True, kw_only=True)

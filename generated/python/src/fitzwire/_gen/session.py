@@ -47,7 +47,7 @@ class Capability(IntFlag):
     LIVE_INVENTORY = 0x20000
     """Changes of the held set come with their lease and a revision."""
     TRANSFER = 0x40000
-    """Reserved for streamed payloads."""
+    """Attachments and large bodies, which travel in blocks."""
     JOBS = 0x80000
     """Queue messages with options and history, stored reservations and outcomes."""
     SCHEDULE_JOBS = 0x100000
@@ -60,6 +60,8 @@ class Capability(IntFlag):
     """
     COMMITS = 0x800000
     """One commit across keyspaces, streams and queues."""
+    LEVELS = 0x1000000
+    """SYNC, and queue messages that are answered once they are accepted."""
 
 
 CODED_STATUS: Final = 1

@@ -12,6 +12,7 @@ from .._codec import Codec, Reader, Writer
 from .._operation import Feed, Message, Operation
 from .._pattern import parse_route, parse_selector
 from .bounds import (
+    ATTACHMENT_LIST_MAX,
     RECORD_VALUE_MAX,
     REPLY_VALUE_MAX,
     ROUTE_BYTES_MAX,
@@ -483,6 +484,35 @@ def read_stream_fetched_record(r: Reader) -> StreamFetchedRecord:
 
 
 @dataclass(slots=True, kw_only=True)
+class StreamFile:
+    """A payload that travels in blocks and belongs to an item of this message."""
+
+    index: int
+    """The item, from 0."""
+    is_body: bool
+    """It is the item's body, whose own field is then empty. Otherwise it is the item's attachment."""
+    id: str
+    """The ID from CREATE."""
+    size: int
+    """Its length, or 0 for an attachment in a pipe; in bytes."""
+
+
+def write_stream_file(w: Writer, v: StreamFile) -> None:
+    w.field("index", "").u32(v.index)
+    w.flag(v.is_body)
+    w.uuid(v.id)
+    w.field("size", "").u64(v.size)
+
+
+def read_stream_file(r: Reader) -> StreamFile:
+    index = r.u32()
+    is_body = r.flag()
+    id = r.uuid()
+    size = r.u64()
+    return StreamFile(index=index, is_body=is_body, id=id, size=size)
+
+
+@dataclass(slots=True, kw_only=True)
 class StreamItemContentStored:
     """A record."""
 
@@ -830,6 +860,8 @@ class StreamAppendRequest:
     """The metadata; at most record_value_max bytes."""
     discriminator: str | None = None
     """What filters look at; at most stream_discriminator_bytes_max bytes."""
+    files: tuple[StreamFile, ...] | None = None
+    """Its large body and its attachment; at most attachment_list_max items."""
 
 
 def write_stream_append_request(w: Writer, v: StreamAppendRequest) -> None:
@@ -842,6 +874,11 @@ def write_stream_append_request(w: Writer, v: StreamAppendRequest) -> None:
     w.flag(v.discriminator is not None)
     if v.discriminator is not None:
         w.field("discriminator", "stream_discriminator_bytes_max").text(v.discriminator, STREAM_DISCRIMINATOR_BYTES_MAX)
+    if v.files is not None:
+        w.flag(True)
+        w.field("files", "attachment_list_max")
+        w.u32(len(v.files))
+        w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_stream_file)
 
 
 def read_stream_append_request(r: Reader) -> StreamAppendRequest:
@@ -850,12 +887,14 @@ def read_stream_append_request(r: Reader) -> StreamAppendRequest:
     body = r.blob(RECORD_VALUE_MAX)
     metadata = r.blob(RECORD_VALUE_MAX) if r.flag() else None
     discriminator = r.text(STREAM_DISCRIMINATOR_BYTES_MAX) if r.flag() else None
+    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_stream_file) if r.more and r.flag() else None
     return StreamAppendRequest(
         append_session=append_session,
         expected_offset=expected_offset,
         body=body,
         metadata=metadata,
         discriminator=discriminator,
+        files=files,
     )
 
 
@@ -1030,19 +1069,27 @@ class StreamReadReply:
 
     page: StreamPage
     """The page; at most record_value_max bytes."""
+    files: tuple[StreamFile, ...] | None = None
+    """The large bodies and attachments of the page's items; at most attachment_list_max items."""
 
 
 def write_stream_read_reply(w: Writer, v: StreamReadReply) -> None:
     w.u8(0)
     w.u8(0)
     w.field("page", "record_value_max").part(4, RECORD_VALUE_MAX, write_stream_page, v.page)
+    if v.files is not None:
+        w.flag(True)
+        w.field("files", "attachment_list_max")
+        w.u32(len(v.files))
+        w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_stream_file)
 
 
 def read_stream_read_reply(r: Reader) -> StreamReadReply:
     r.constant(r.u8(), 0)
     r.constant(r.u8(), 0)
     page = r.part(r.u32(), RECORD_VALUE_MAX, read_stream_page)
-    return StreamReadReply(page=page)
+    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_stream_file) if r.more and r.flag() else None
+    return StreamReadReply(page=page, files=files)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1114,19 +1161,27 @@ class StreamReadGlobalReply:
 
     page: StreamGlobalPage
     """The page; at most record_value_max bytes."""
+    files: tuple[StreamFile, ...] | None = None
+    """The large bodies and attachments of the page's items; at most attachment_list_max items."""
 
 
 def write_stream_read_global_reply(w: Writer, v: StreamReadGlobalReply) -> None:
     w.u8(0)
     w.u8(0)
     w.field("page", "record_value_max").part(4, RECORD_VALUE_MAX, write_stream_global_page, v.page)
+    if v.files is not None:
+        w.flag(True)
+        w.field("files", "attachment_list_max")
+        w.u32(len(v.files))
+        w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_stream_file)
 
 
 def read_stream_read_global_reply(r: Reader) -> StreamReadGlobalReply:
     r.constant(r.u8(), 0)
     r.constant(r.u8(), 0)
     page = r.part(r.u32(), RECORD_VALUE_MAX, read_stream_global_page)
-    return StreamReadGlobalReply(page=page)
+    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_stream_file) if r.more and r.flag() else None
+    return StreamReadGlobalReply(page=page, files=files)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1156,18 +1211,27 @@ class StreamLastReply:
 
     entry: StreamEntry | None = None
     """The record, when there is one."""
+    files: tuple[StreamFile, ...] | None = None
+    """Its large body and its attachment; at most attachment_list_max items."""
 
 
 def write_stream_last_reply(w: Writer, v: StreamLastReply) -> None:
     w.u8(0)
+    w.announced(v.entry is not None or v.files is not None, v.entry)
     if v.entry is not None:
         write_stream_entry(w, v.entry)
+    if v.files is not None:
+        w.flag(True)
+        w.field("files", "attachment_list_max")
+        w.u32(len(v.files))
+        w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_stream_file)
 
 
 def read_stream_last_reply(r: Reader) -> StreamLastReply:
     r.constant(r.u8(), 0)
     entry = read_stream_entry(r) if r.more else None
-    return StreamLastReply(entry=entry)
+    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_stream_file) if r.more and r.flag() else None
+    return StreamLastReply(entry=entry, files=files)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1306,6 +1370,8 @@ class StreamAppendBatchRequest:
     """Reply after the fsync."""
     wait: int
     """How long to wait for an open append session to end; in milliseconds, more than writer_wait_ms_max counts as that."""
+    files: tuple[StreamFile, ...] | None = None
+    """The large bodies and attachments of the records; at most attachment_list_max items."""
 
 
 def write_stream_append_batch_request(w: Writer, v: StreamAppendBatchRequest) -> None:
@@ -1318,6 +1384,11 @@ def write_stream_append_batch_request(w: Writer, v: StreamAppendBatchRequest) ->
         w.field("expected_offset", "").u64(v.expected_offset)
     w.flag(v.sync)
     w.field("wait", "writer_wait_ms_max").u32(v.wait)
+    if v.files is not None:
+        w.flag(True)
+        w.field("files", "attachment_list_max")
+        w.u32(len(v.files))
+        w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_stream_file)
 
 
 def read_stream_append_batch_request(r: Reader) -> StreamAppendBatchRequest:
@@ -1326,7 +1397,15 @@ def read_stream_append_batch_request(r: Reader) -> StreamAppendBatchRequest:
     expected_offset = r.u64() if r.flag() else None
     sync = r.flag()
     wait = r.u32()
-    return StreamAppendBatchRequest(route=route, records=records, expected_offset=expected_offset, sync=sync, wait=wait)
+    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_stream_file) if r.more and r.flag() else None
+    return StreamAppendBatchRequest(
+        route=route,
+        records=records,
+        expected_offset=expected_offset,
+        sync=sync,
+        wait=wait,
+        files=files,
+    )
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1433,6 +1512,8 @@ class StreamFetchReply:
     """How many of the offsets before next were removed by retention or deletion."""
     records: tuple[StreamFetchedRecord, ...]
     """The records; at most stream_read_items_max items, at most reply_value_max bytes."""
+    files: tuple[StreamFile, ...] | None = None
+    """The large bodies and attachments of the records; at most attachment_list_max items."""
 
 
 def write_stream_fetch_reply(w: Writer, v: StreamFetchReply) -> None:
@@ -1444,6 +1525,11 @@ def write_stream_fetch_reply(w: Writer, v: StreamFetchReply) -> None:
     w.field("records", "stream_read_items_max", "reply_value_max")
     w.u32(len(v.records))
     w.items(v.records, STREAM_READ_ITEMS_MAX, REPLY_VALUE_MAX, write_stream_fetched_record)
+    if v.files is not None:
+        w.flag(True)
+        w.field("files", "attachment_list_max")
+        w.u32(len(v.files))
+        w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_stream_file)
 
 
 def read_stream_fetch_reply(r: Reader) -> StreamFetchReply:
@@ -1453,7 +1539,8 @@ def read_stream_fetch_reply(r: Reader) -> StreamFetchReply:
     end = r.u64()
     removed = r.u64()
     records = r.items(r.u32(), 45, STREAM_READ_ITEMS_MAX, REPLY_VALUE_MAX, read_stream_fetched_record)
-    return StreamFetchReply(data_id=data_id, next=next, end=end, removed=removed, records=records)
+    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_stream_file) if r.more and r.flag() else None
+    return StreamFetchReply(data_id=data_id, next=next, end=end, removed=removed, records=records, files=files)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1643,7 +1730,7 @@ STREAM_APPEND: Final[Operation[StreamAppendRequest, StreamAppendReply]] = Operat
 )
 """Add a record to an append session. Its route counts for stream_record_bytes_max.
 The broker may reject it with stream.invalid_selector, stream.busy, stream.session_not_found,
-stream.concurrency_conflict, stream.record_too_large.
+stream.concurrency_conflict, stream.record_too_large, attachment.bad_request, attachment.not_found.
 Rules: S-11, S-12, S-13, S-36.
 """
 
@@ -1689,7 +1776,7 @@ STREAM_READ: Final[Operation[StreamReadRequest, StreamReadReply]] = Operation(
 )
 """Read one page of the logs that match.
 The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_read_bound,
-stream.filter_unsupported_version, stream.filter_invalid_payload, storage.corrupt.
+stream.filter_unsupported_version, stream.filter_invalid_payload, storage.corrupt, attachment.unsupported.
 Rules: S-20, S-21, S-32, S-33.
 """
 
@@ -1705,7 +1792,7 @@ STREAM_READ_GLOBAL: Final[Operation[StreamReadGlobalRequest, StreamReadGlobalRep
 )
 """READ with a selector whose realm is a wildcard.
 The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_read_bound,
-stream.filter_unsupported_version, stream.filter_invalid_payload, storage.corrupt.
+stream.filter_unsupported_version, stream.filter_invalid_payload, storage.corrupt, attachment.unsupported.
 Rules: S-20, S-21, S-32, S-33.
 """
 
@@ -1720,7 +1807,8 @@ STREAM_LAST: Final[Operation[StreamLastRequest, StreamLastReply]] = Operation(
     reply=Codec(write=write_stream_last_reply, read=read_stream_last_reply),
 )
 """Read the latest record of a resource.
-The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, storage.corrupt.
+The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, storage.corrupt,
+attachment.unsupported.
 Rules: S-40, S-41.
 """
 
@@ -1783,7 +1871,7 @@ STREAM_APPEND_BATCH: Final[Operation[StreamAppendBatchRequest, StreamAppendBatch
 """Append records to one resource, all or none, without an append session.
 The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
 stream.session_already_active, stream.concurrency_conflict, stream.record_too_large, stream.backend_error,
-request.cancelled, storage.corrupt.
+request.cancelled, storage.corrupt, attachment.bad_request, attachment.not_found.
 Rules: S-70, S-71, S-72.
 """
 
@@ -1801,7 +1889,7 @@ STREAM_FETCH: Final[Operation[StreamFetchRequest, StreamFetchReply]] = Operation
 """Read one page of the logs that match, and wait if there is nothing to read.
 The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
 stream.filter_unsupported_version, stream.filter_invalid_payload, stream.log_replaced, stream.records_removed,
-request.cancelled, storage.corrupt.
+request.cancelled, storage.corrupt, attachment.unsupported.
 Rules: S-73, S-74, S-75, S-79.
 """
 

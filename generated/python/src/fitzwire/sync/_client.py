@@ -10,10 +10,12 @@ from typing import ParamSpec, Self
 
 import fitzwire
 
+from .._attachment import Attachment, Content
 from .._client import ClientStats
 from .._clock import Seconds
 from .._commit import Commit
 from .._engine import ConnStatus
+from .._levels import Level
 from .._options import Options
 from ._connection import Connection
 from ._items import Items
@@ -62,6 +64,18 @@ class Client:
     def commit(self, commit: Commit) -> list[int]:
         """Stores all parts of a commit or none, and returns one result for each part once they are durable."""
         return self._connection.run(lambda client: client.commit(commit))
+
+    def upload(self, route: str, source: Content) -> Attachment:
+        """Stores a payload of any size from bytes, a binary file or an iterable of bytes. Another thread reads it."""
+        return self._connection.run(lambda client: client.upload(route, source))
+
+    def download(self, attachment: Attachment) -> Items[bytes]:
+        """Yields the content of an attachment in blocks. Closing the iterator cancels the transfer."""
+        return self._connection.items(lambda client: client.download(attachment))
+
+    def sync(self, level: Level) -> None:
+        """Waits until every write that has succeeded so far, including buffered ones, has reached a level."""
+        self._connection.run(lambda client: client.sync(level))
 
     def drain(self, timeout: Seconds | timedelta | None = None) -> None:
         """Lets handlers and running calls finish, then closes. A timeout or Ctrl-C closes the client at once."""

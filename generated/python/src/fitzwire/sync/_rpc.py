@@ -9,13 +9,14 @@ from typing import Self, TypeAlias
 
 import fitzwire
 
+from .._attachment import Attachment, Content, Writable
 from .._clock import Seconds
 from .._gen.defaults import RPC_CONCURRENCY
 from .._gen.rpc_blocking import BlockingRpcMethods
 from .._window import Data
 from ._connection import Handle
+from ._handlers import check_handler, handle
 from ._items import Items
-from ._threads import check_handler, handle
 
 
 class RpcRequest(Handle[fitzwire.RpcRequest]):
@@ -27,12 +28,18 @@ class RpcRequest(Handle[fitzwire.RpcRequest]):
         self.body: bytes = inner.body
         self.budget: Seconds | None = inner.budget
         """Time that was left when the broker passed the call on, or None if the caller set no limit."""
+        self.attachment: Attachment | None = inner.attachment
+        """The caller's upload. Read it once with `Client.download`."""
         self.cancelled: threading.Event = threading.Event()
         """Set when the call is cancelled or past its deadline, or the session or the worker has ended."""
 
     def send(self, body: Data) -> None:
         """Sends a frame of the response ahead of the result. Once the call is cancelled it raises `handle.stale`."""
         self._loop.run(lambda: self._inner.send(body))
+
+    def upload(self, source: Content) -> None:
+        """Sends a payload of any size to the caller's download, and returns when the caller has read all of it."""
+        self._loop.run(lambda: self._inner.upload(source))
 
 
 RpcHandler: TypeAlias = Callable[[RpcRequest], Data | None]
@@ -68,15 +75,37 @@ class RpcWorker(Handle[fitzwire.RpcWorker]):
 class RpcClient(BlockingRpcMethods):
     """The blocking form of `fitzwire.RpcClient`."""
 
-    def call(self, route: str, body: Data, *, timeout: Seconds | timedelta | None = None) -> bytes:
-        """Returns one worker's response, with all frames joined. The timeout defaults to the request timeout."""
-        return self._connection.run(lambda client: client.rpc.call(route, body, timeout=timeout))
+    def call(
+        self,
+        route: str,
+        body: Data,
+        *,
+        timeout: Seconds | timedelta | None = None,
+        upload: Content | None = None,
+        download: Writable | None = None,
+    ) -> bytes:
+        """Returns one worker's response, with all frames joined. `fitzwire.RpcClient.call` describes the options."""
+        return self._connection.run(
+            lambda client: client.rpc.call(route, body, timeout=timeout, upload=upload, download=download)
+        )
 
-    def stream(self, route: str, body: Data, *, timeout: Seconds | timedelta | None = None) -> Items[bytes]:
+    def stream(
+        self,
+        route: str,
+        body: Data,
+        *,
+        timeout: Seconds | timedelta | None = None,
+        upload: Content | None = None,
+        download: Writable | None = None,
+    ) -> Items[bytes]:
         """Yields the frames of a response. The first read makes the call, and closing the iterator cancels it."""
-        return self._connection.items(lambda client: client.rpc.stream(route, body, timeout=timeout))
+        return self._connection.items(
+            lambda client: client.rpc.stream(route, body, timeout=timeout, upload=upload, download=download)
+        )
 
-    def serve(self, pattern: str, handler: RpcHandler, *, concurrency: int = RPC_CONCURRENCY) -> RpcWorker:
+    def serve(
+        self, pattern: str, handler: RpcHandler, *, concurrency: int = RPC_CONCURRENCY, attachments: bool = False
+    ) -> RpcWorker:
         """Registers a handler that runs in up to concurrency threads, and returns once the broker has confirmed."""
         check_handler(handler)
 
@@ -85,6 +114,7 @@ class RpcClient(BlockingRpcMethods):
             return await handle(lambda: handler(request), request.cancelled)
 
         worker = self._connection.run(
-            lambda client: client.rpc.serve(pattern, answer, concurrency=concurrency), undo=fitzwire.RpcWorker.aclose
+            lambda client: client.rpc.serve(pattern, answer, concurrency=concurrency, attachments=attachments),
+            undo=fitzwire.RpcWorker.aclose,
         )
         return RpcWorker(worker)

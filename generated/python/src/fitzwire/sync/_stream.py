@@ -7,6 +7,7 @@ from datetime import datetime
 
 import fitzwire
 
+from .._attachment import Attachment
 from .._gen.stream_blocking import BlockingStreamMethods
 from .._logs import StreamEntry, StreamInfo
 from .._reader import Reading, StreamRecord
@@ -60,9 +61,13 @@ class StreamReader:
 class StreamClient(BlockingStreamMethods):
     """The blocking form of `fitzwire.StreamClient`."""
 
-    def append(self, route: str, *entries: StreamEntry, buffered: bool = False) -> int:
+    def append(
+        self, route: str, *entries: StreamEntry, buffered: bool = False, attachment: Attachment | None = None
+    ) -> int:
         """Stores records at the end of a log, all or none, and returns the offset of the first."""
-        return self._connection.run(lambda client: client.stream.append(route, *entries, buffered=buffered))
+        return self._connection.run(
+            lambda client: client.stream.append(route, *entries, buffered=buffered, attachment=attachment)
+        )
 
     def writer(self, route: str, offset: int, *, buffered: bool = False) -> StreamWriter:
         """Returns a writer that expects offset to be the next one of a log: 0 for a new log. Nothing is sent."""

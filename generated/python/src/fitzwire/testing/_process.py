@@ -11,6 +11,7 @@ from contextlib import ExitStack
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Final, Self
+from urllib.parse import quote
 
 from .._gen.defaults import SCHEME
 
@@ -22,7 +23,8 @@ START_POLL: Final = 0.01
 class BrokerProcess:
     """A real broker for tests: a fitzd process with memory storage on free loopback ports.
 
-    It serves every domain, on real time. With pytest, the fixture `fitz_broker` starts one for each test.
+    It serves every domain, on real time, and exits when this process does, however that ends. With pytest, the fixture
+    `fitz_broker` starts one for each test.
 
         with BrokerProcess() as broker:
             async with connect(broker.url) as client:
@@ -30,12 +32,14 @@ class BrokerProcess:
     """
 
     url: str
-    """Address of the TCP listener."""
+    """Address of the Unix socket if there is one, else of the TCP listener."""
     websocket_url: str
-    """Address of the WebSocket listener."""
+    """Address of the WebSocket listener, or empty without one."""
 
     def __init__(self, *, binary: str | os.PathLike[str] | None = None, args: Sequence[str] = ()) -> None:
         """Starts fitzd with further arguments, and blocks until it accepts connections.
+
+        With `--unix=PATH` among them the broker listens on that socket and on no port.
 
         The default binary is the environment variable FITZ_BROKER_BINARY, else `fitzd` on PATH. It inherits no `FITZ_*`
         variable. Raises RuntimeError if the program is missing, or with its log if it does not start.
@@ -45,7 +49,7 @@ class BrokerProcess:
             folder = Path(cleanup.enter_context(TemporaryDirectory(prefix="fitzd-")))
             addresses, log = folder / "addresses.json", folder / "log"
             process = spawn(program, [f"--addresses-file={addresses}", *args], log)
-            cleanup.callback(process.wait)
+            cleanup.enter_context(process)  # closes its standard input, and waits
             cleanup.callback(process.kill)
             late = time.monotonic() + START_TIMEOUT
             while not addresses.exists():
@@ -53,8 +57,11 @@ class BrokerProcess:
                     raise RuntimeError(f"{program} did not start: {log.read_text('utf-8', 'replace').strip()}")
                 time.sleep(START_POLL)
             bound = json.loads(addresses.read_bytes())
-            self.url = f"{SCHEME}://{bound['tcp']}"
-            self.websocket_url = f"ws://{bound['http']}/ws"
+            if "unix" in bound:
+                self.url = f"unix://{quote(os.fsencode(Path(bound['unix']).absolute()))}"
+            else:
+                self.url = f"{SCHEME}://{bound['tcp']}"
+            self.websocket_url = f"ws://{bound['http']}/ws" if "http" in bound else ""
             self._cleanup = cleanup.pop_all()
 
     def stop(self) -> None:
@@ -69,11 +76,20 @@ class BrokerProcess:
 
 
 def spawn(program: str, args: Sequence[str], log: Path) -> subprocess.Popen[bytes]:
-    command = [program, "--tcp=127.0.0.1:0", "--http=127.0.0.1:0", "--admin=off", "--storage=memory", *args]
+    port = "off" if any(arg.partition("=")[0] == "--unix" for arg in args) else "127.0.0.1:0"
+    command = [
+        program,
+        f"--tcp={port}",
+        f"--http={port}",
+        "--admin=off",
+        "--storage=memory",
+        "--exit-with-stdin",
+        *args,
+    ]
     environment = {name: value for name, value in os.environ.items() if not name.startswith("FITZ_")}
     with log.open("wb") as output:
         try:
-            return subprocess.Popen(command, env=environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
+            return subprocess.Popen(command, env=environment, stdin=subprocess.PIPE, stdout=output, stderr=output)
         except OSError as error:
             advice = f"put fitzd on PATH or set {BINARY_VARIABLE} to its path"
             raise RuntimeError(f"cannot run {program}: {advice} ({error.strerror})") from None

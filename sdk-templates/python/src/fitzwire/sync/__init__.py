@@ -10,6 +10,7 @@ from ._kv import KvClient, KvTransaction
 from ._lease import Lease, LeaseClient, Pager, Subscription
 from ._notice import NoticeClient, NoticeSubscription
 from ._observer import InventoryObserver
+from ._outbox import Outbox
 from ._queue import QueueClient, QueueConsumer, QueueHandler, QueueMessage
 from ._rpc import RpcClient, RpcHandler, RpcRequest, RpcWorker
 from ._schedule import ScheduleClient
@@ -25,6 +26,7 @@ __all__ = [
     "LeaseClient",
     "NoticeClient",
     "NoticeSubscription",
+    "Outbox",
     "Pager",
     "QueueClient",
     "QueueConsumer",

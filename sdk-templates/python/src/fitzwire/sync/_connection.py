@@ -10,9 +10,9 @@ from .._client import Client, connect
 from .._clock import Scope
 from .._failures import failure
 from .._options import Options, TokenSource
+from .._threads import in_thread
 from ._items import Items
 from ._loop import Background, Undo
-from ._threads import in_thread
 
 T = TypeVar("T")
 

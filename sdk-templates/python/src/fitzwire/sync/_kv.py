@@ -8,6 +8,7 @@ from functools import partial
 
 import fitzwire
 
+from .._attachment import Attachment
 from .._clock import Seconds
 from .._entry import KvEntry
 from .._gen.defaults import SUBSCRIPTION_BUFFER
@@ -30,6 +31,14 @@ class KvTransaction(Handle[fitzwire.KvTransaction]):
     def put(self, key: Data, value: Data) -> None:
         """Sets the value of a key."""
         self._loop.run(lambda: self._inner.put(key, value))
+
+    def put_attachment(self, key: Data, value: Data, attachment: Attachment) -> None:
+        """Sets the value of a key, with a payload from `Client.upload`."""
+        self._loop.run(lambda: self._inner.put_attachment(key, value, attachment))
+
+    def attachment(self, key: Data) -> Attachment | None:
+        """Returns the attachment of a key, or None if it is absent or has none."""
+        return self._loop.run(lambda: self._inner.attachment(key))
 
     def insert(self, key: Data, value: Data) -> None:
         """Sets the value of an absent key. Otherwise it raises `kv.key_exists`, and the transaction continues."""
@@ -99,9 +108,11 @@ class KvClient(BlockingKvMethods):
         """Returns the value of a key with its version and expiry, or None if it is absent."""
         return self._connection.run(lambda client: client.kv.get_entry(route, key))
 
-    def put(self, route: str, key: Data, value: Data, *, buffered: bool = False) -> None:
+    def put(
+        self, route: str, key: Data, value: Data, *, buffered: bool = False, attachment: Attachment | None = None
+    ) -> None:
         """Sets the value of a key, and clears its time to live."""
-        self._connection.run(lambda client: client.kv.put(route, key, value, buffered=buffered))
+        self._connection.run(lambda client: client.kv.put(route, key, value, buffered=buffered, attachment=attachment))
 
     def set(
         self,
@@ -112,15 +123,22 @@ class KvClient(BlockingKvMethods):
         ttl: Seconds | timedelta | None = None,
         if_version: int | None = None,
         buffered: bool = False,
+        attachment: Attachment | None = None,
     ) -> int:
         """Sets the value of a key and returns its new version. `fitzwire.KvClient.set` describes the options."""
         return self._connection.run(
-            lambda client: client.kv.set(route, key, value, ttl=ttl, if_version=if_version, buffered=buffered)
+            lambda client: client.kv.set(
+                route, key, value, ttl=ttl, if_version=if_version, buffered=buffered, attachment=attachment
+            )
         )
 
-    def insert(self, route: str, key: Data, value: Data, *, buffered: bool = False) -> None:
+    def insert(
+        self, route: str, key: Data, value: Data, *, buffered: bool = False, attachment: Attachment | None = None
+    ) -> None:
         """Sets the value of an absent key. Otherwise it raises `kv.key_exists`."""
-        self._connection.run(lambda client: client.kv.insert(route, key, value, buffered=buffered))
+        self._connection.run(
+            lambda client: client.kv.insert(route, key, value, buffered=buffered, attachment=attachment)
+        )
 
     def delete(self, route: str, key: Data, *, buffered: bool = False) -> None:
         """Removes a key, if it is present."""

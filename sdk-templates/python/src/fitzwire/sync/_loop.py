@@ -23,7 +23,7 @@ from .._clock import Scope, Seconds
 from .._error import FitzError
 from .._failures import failure, invalid
 from .._options import seconds_of
-from ._threads import in_thread
+from .._threads import in_thread
 
 T = TypeVar("T")
 

@@ -7,15 +7,19 @@ from typing import Self, TypeAlias
 
 import fitzwire
 
+from .._attachment import Attachment
 from .._clock import Seconds
 from .._commit import Commit
-from .._gen.defaults import QUEUE_CONCURRENCY, QUEUE_RESERVATION, SUBSCRIPTION_BUFFER
+from .._gen.defaults import OUTBOX_BYTES, OUTBOX_MESSAGES, QUEUE_CONCURRENCY, QUEUE_RESERVATION, SUBSCRIPTION_BUFFER
 from .._gen.queue_blocking import BlockingQueueMethods
+from .._levels import Level
 from .._message import reservations
+from .._outbox import OutboxFull
 from .._taking import release
 from ._connection import Handle
+from ._handlers import Cancellation, check_handler, handle
 from ._notice import NoticeSubscription
-from ._threads import Cancellation, check_handler, handle
+from ._outbox import Outbox
 
 
 class QueueMessage(Handle[fitzwire.QueueMessage]):
@@ -35,6 +39,8 @@ class QueueMessage(Handle[fitzwire.QueueMessage]):
         """The headers that the message was sent with."""
         self.last_error: str = inner.last_error
         """Why the previous attempt failed. It is empty if none has."""
+        self.attachment: Attachment | None = inner.attachment
+        """The payload that the message was sent with. Read it with `Client.download`."""
         self.cancelled: threading.Event = Cancellation()
         """Set when a consumer's handler should stop: it has timed out, the consumer was closed, or the reservation is
         lost. If the handler has seen the event set, the message is redelivered even if the handler returns normally.
@@ -110,10 +116,13 @@ class QueueClient(BlockingQueueMethods):
         count: int = 1,
         wait: Seconds | timedelta = 0,
         reservation: Seconds | timedelta = QUEUE_RESERVATION,
+        attachments: bool = False,
     ) -> list[QueueMessage]:
         """Reserves up to count of the oldest messages, waiting up to wait for the first. Complete each one."""
         messages = self._connection.run(
-            lambda client: client.queue.receive(selector, count=count, wait=wait, reservation=reservation),
+            lambda client: client.queue.receive(
+                selector, count=count, wait=wait, reservation=reservation, attachments=attachments
+            ),
             undo=requeue,
         )
         return [QueueMessage(message) for message in messages]
@@ -127,6 +136,7 @@ class QueueClient(BlockingQueueMethods):
         reservation: Seconds | timedelta = QUEUE_RESERVATION,
         prefetch: int = 0,
         timeout: Seconds | timedelta | None = None,
+        attachments: bool = False,
     ) -> QueueConsumer:
         """Starts a consumer whose handler runs in up to concurrency threads, and returns at once.
 
@@ -141,11 +151,34 @@ class QueueClient(BlockingQueueMethods):
 
         consumer = self._connection.run(
             lambda client: client.queue.consume(
-                selector, deliver, concurrency=concurrency, reservation=reservation, prefetch=prefetch, timeout=timeout
+                selector,
+                deliver,
+                concurrency=concurrency,
+                reservation=reservation,
+                prefetch=prefetch,
+                timeout=timeout,
+                attachments=attachments,
             ),
             undo=fitzwire.QueueConsumer.aclose,
         )
         return QueueConsumer(consumer)
+
+    def outbox(
+        self,
+        route: str,
+        *,
+        full: OutboxFull = "block",
+        level: Level = "stored",
+        max_messages: int = OUTBOX_MESSAGES,
+        max_bytes: int = OUTBOX_BYTES,
+    ) -> Outbox:
+        """Returns an outbox for a queue. `fitzwire.QueueClient.outbox` describes the options."""
+        outbox = self._connection.get(
+            lambda client: client.queue.outbox(
+                route, full=full, level=level, max_messages=max_messages, max_bytes=max_bytes
+            )
+        )
+        return Outbox(outbox)
 
     def subscribe(self, pattern: str, *, buffer: int = SUBSCRIPTION_BUFFER) -> NoticeSubscription:
         """Yields a hint with route and backlog whenever a message becomes ready in a matching queue."""

@@ -3,16 +3,14 @@
 from __future__ import annotations
 
 import asyncio
-import inspect
 import os
 import threading
 from collections.abc import Callable
 from contextlib import suppress
 from contextvars import copy_context
+from functools import partial
 from queue import Empty, SimpleQueue
 from typing import Final, TypeAlias, TypeVar
-
-from .._failures import invalid
 
 T = TypeVar("T")
 
@@ -47,16 +45,18 @@ def in_thread(function: Callable[[], T]) -> asyncio.Future[T]:
     loop, context = asyncio.get_running_loop(), copy_context()
     future: asyncio.Future[T] = loop.create_future()
 
-    def report(settle: Callable[[], None]) -> Callable[[], object]:
-        return lambda: loop.call_soon_threadsafe(lambda: future.done() or settle())
+    def report(settle: Callable[[], None]) -> None:
+        # A function can outlive its event loop. The thread must survive that, because it is already listed as idle.
+        with suppress(RuntimeError):
+            loop.call_soon_threadsafe(lambda: future.done() or settle())
 
     def job() -> Callable[[], object]:
         try:
             result = context.run(function)
         except BaseException as raised:
             error = carried(raised)
-            return report(lambda: future.set_exception(error))
-        return report(lambda: future.set_result(result))
+            return partial(report, lambda: future.set_exception(error))
+        return partial(report, lambda: future.set_result(result))
 
     try:
         inbox = IDLE.pop()
@@ -74,46 +74,3 @@ def carried(error: BaseException) -> Exception:
     wrapped = RuntimeError(f"it raised {error!r}")
     wrapped.__cause__ = error
     return wrapped
-
-
-def check_handler(handler: object) -> None:
-    if not callable(handler) or inspect.iscoroutinefunction(handler):
-        raise invalid(f"the handler of a blocking client must be a plain function, not {handler!r}")
-
-
-class Cancellation(threading.Event):
-    """An event that remembers whether anybody has seen it set."""
-
-    seen: bool = False
-
-    def is_set(self) -> bool:
-        return self._note(super().is_set())
-
-    def wait(self, timeout: float | None = None) -> bool:
-        return self._note(super().wait(timeout))
-
-    def _note(self, is_set: bool) -> bool:
-        if is_set:
-            self.seen = True
-        return is_set
-
-
-async def handle(handler: Callable[[], T], cancelled: threading.Event) -> T:
-    """Runs a handler in a thread. A cancellation sets the event and waits for the thread, which keeps its slot.
-
-    The result of a cancelled handler is discarded, because it may have stopped halfway, unless the event is a
-    Cancellation that the handler has not seen.
-    """
-    running = in_thread(handler)
-    try:
-        result = await asyncio.shield(running)
-    except asyncio.CancelledError:
-        cancelled.set()
-        await asyncio.wait([running])
-        if running.exception() is not None or not isinstance(cancelled, Cancellation) or cancelled.seen:
-            raise
-        result = running.result()
-    if inspect.iscoroutine(result):
-        result.close()
-        raise invalid("the handler of a blocking client returned a coroutine, which nothing awaits")
-    return result

@@ -1,0 +1,163 @@
+"""The second session of a client, which carries only blocks, so that they delay no other request."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Generator
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Final, Literal
+
+from ._clock import Alarm, Bell, Scope, first
+from ._error import FitzError, changed
+from ._failures import failure
+from ._gen.attachment import ATTACHMENT_DROP, AttachmentDropRequest
+from ._gen.bounds import SDK_TRANSFER_IDLE_MS
+from ._gen.defaults import RETRY_BACKOFF
+from ._gen.session import Capability
+from ._operation import Named
+from ._session import Session
+
+if TYPE_CHECKING:
+    from ._engine import Engine
+
+UPLOAD: Final = Named(name="attachment.upload", domain=ATTACHMENT_DROP.domain)
+DOWNLOAD: Final = Named(name="attachment.download", domain=ATTACHMENT_DROP.domain)
+
+
+@dataclass(eq=False, slots=True)
+class Transfer:
+    """One transfer while it runs."""
+
+    link: Link
+    op: Named
+    route: str
+    scope: Scope = field(default_factory=Scope)
+    """Ends when the client is closed. It is for waits that no session ends: for a slot, or for a source."""
+
+
+def link_of(engine: Engine) -> Link:
+    """Returns the one link of a client."""
+    engine.check_process()
+    if engine.link is None:
+        engine.link = Link(engine)
+    return engine.link
+
+
+def stalled(cause: FitzError | None = None) -> FitzError:
+    """Returns the error of a transfer that has made no progress for the request timeout."""
+    if cause is not None and cause.code == "attachment.busy":
+        return cause
+    why = "" if cause is None else f": {cause.text}"
+    return failure("request.timeout", f"the transfer makes no progress{why}", cause, "rejected")
+
+
+class Link:
+    """Opens the session for the first transfer, and closes it when it is idle."""
+
+    def __init__(self, engine: Engine) -> None:
+        self.engine = engine
+        self.slots: dict[Literal["upload", "download", "call"], asyncio.Semaphore] = {
+            kind: asyncio.Semaphore(engine.options.transfers) for kind in ("upload", "download", "call")
+        }
+        """Separate limits, so that no transfer waits for a slot that its own other end holds."""
+        self.flows: int = 0
+        """How many transfers are moving blocks."""
+        self._running: set[Transfer] = set()
+        self._fewer = Bell()
+        self._session: Session | None = None
+        self._dialing: asyncio.Task[None] | None = None
+        self._leaving: asyncio.Task[None] | None = None
+        self._idle = Alarm(engine.clock, self._leave)
+
+    @contextmanager
+    def running(self, op: Named, route: str) -> Generator[Transfer]:
+        """Runs a transfer as an operation, and keeps the session open meanwhile."""
+        with self.engine.operating(op, route):
+            self._check_alive()
+            self.engine.require(Capability.TRANSFER)
+            transfer = Transfer(self, op, route)
+            self._running.add(transfer)
+            self._idle.clear()
+            try:
+                yield transfer
+            finally:
+                self._running.remove(transfer)
+                self._rest()
+
+    def _check_alive(self) -> None:
+        """Unlike other requests, the transfers of what has begun continue while the client drains."""
+        if self.engine.life.done() and self.engine.closed is not None:
+            raise changed(self.engine.closed)
+
+    async def quiet(self) -> None:
+        """Waits until no transfer runs."""
+        while self._running and not self.engine.life.done():
+            await first(self.engine.clock, None, self._fewer.next, self.engine.life)
+
+    @property
+    def _live(self) -> Session | None:
+        return self._session if self._session is not None and self._session.over is None else None
+
+    async def session(self) -> Session:
+        """Returns the session, or dials until the request timeout."""
+        engine, clock = self.engine, self.engine.clock
+        late, failures, cause = clock.now() + engine.request_timeout, 0, None
+        while True:
+            self._check_alive()
+            if self._live is not None:
+                return self._live
+            if clock.reached(late):
+                raise stalled(cause)
+            if self._dialing is None or self._dialing.done():
+                self._dialing = engine.spawn(self._dial())
+            dialing = self._dialing
+            await first(clock, late - clock.now(), dialing, engine.life)
+            if not dialing.done() or dialing.cancelled() or (cause := dialing.exception()) is None:
+                continue
+            if not isinstance(cause, FitzError) or cause.code != "conn.refused":
+                raise cause
+            if failures > 0:
+                await engine.pause(engine.delay(RETRY_BACKOFF, failures - 1))
+            failures += 1
+
+    async def _dial(self) -> None:
+        session = await self.engine.dial_second()
+        if self.engine.life.done():
+            return session.end(failure("conn.closed", "the client was closed"))
+        self._session = session
+        session.leaving.add_done_callback(lambda _: self._rest())
+        self._rest()
+
+    def drop(self, id: str) -> None:
+        """Cancels a pipe or an unfinished upload, and does not wait. Without a session the broker's idle limit does."""
+        if self._live is not None:
+            self._live.insist(ATTACHMENT_DROP, AttachmentDropRequest(id=id))
+
+    def lifetime_changed(self, lifetime: str) -> None:
+        """Ends a session with an earlier broker process, which may be frozen or unreachable."""
+        if self._live is not None and self._live.lifetime != lifetime:
+            self._live.end(failure("conn.lost", "the broker has restarted"))
+
+    def _rest(self) -> None:
+        """Plans the end of a session that no transfer uses."""
+        if self._running or self.engine.life.done():
+            return
+        self._fewer.ring()
+        if self._live is not None:
+            idle = 0 if self._live.leaving.done() else SDK_TRANSFER_IDLE_MS / 1000
+            self._idle.set(self.engine.clock.now() + idle)
+
+    def _leave(self) -> None:
+        session, self._session = self._session, None
+        if session is not None:
+            self._leaving = self.engine.spawn(session.leave(failure("conn.closed", "the client was closed")))
+
+    async def close(self, reason: FitzError) -> None:
+        """Ends the transfers and the session of a client whose life has ended, and waits for the connection's end."""
+        self._idle.clear()
+        for transfer in self._running:
+            transfer.scope.end(changed(reason))
+        self._leave()
+        if self._leaving is not None:
+            await asyncio.wait([self._leaving])
