@@ -6,12 +6,13 @@ mod apply;
 
 use std::time::Duration;
 
+use crate::attachment::Attachment;
 use crate::codec::Record;
 use crate::error::{Error, invalid};
 use crate::generated::bounds::QUEUE_DELAY_SECS_MAX;
 use crate::generated::commit::{
-    CommitFence, CommitHeader, CommitPart, CommitPartAppend, CommitPartCheck, CommitPartInsert, CommitPartPut,
-    CommitPartRemove, CommitPartSend,
+    CommitFence, CommitFile, CommitHeader, CommitPart, CommitPartAppend, CommitPartCheck, CommitPartInsert,
+    CommitPartPut, CommitPartRemove, CommitPartSend,
 };
 use crate::generated::methods::QueueEntry;
 use crate::generated::routes;
@@ -20,17 +21,20 @@ use crate::kv::{check_sizes, encode_ttl};
 use crate::method::{encode_route, encode_seconds, unless_zero};
 use crate::options::options;
 use crate::pattern::Grammar;
+use crate::payload::{File, Files, Item, SMALL_BODY};
 use crate::stream::StreamEntry;
 
 /// Changes to keyspaces, streams and queues that take effect together or not at all. Apply it with
 /// [`Client::commit`](crate::Client::commit) or [`QueueMessage::commit`](crate::QueueMessage::commit).
 ///
 /// Building sends nothing and cannot fail: an invalid part is `config.invalid` when the commit is applied. A commit has
-/// at most 256 parts (`commit_parts_max`) and 65,535 bytes, and names each key at most once.
+/// at most 256 parts (`commit_parts_max`) and 65,535 bytes, not counting bodies and values above 32 KiB, and names each
+/// key at most once.
 #[derive(Clone, Debug, Default)]
 pub struct Commit {
     parts: Vec<Result<CommitPart, Error>>,
     fence: Option<Result<CommitFence, Error>>,
+    attachments: Option<Vec<CommitFile>>,
 }
 
 /// The options of [`Commit::put`].
@@ -98,7 +102,6 @@ impl Commit {
     ) -> Self {
         let (key, value) = (key.as_ref().to_vec(), value.as_ref().to_vec());
         self.with_part(&routes::KV, route.as_ref(), |route| {
-            check_sizes(&route, &key, &value)?;
             let ttl = encode_ttl(options.ttl)?;
             Ok(CommitPart::Put(CommitPartPut { route, key, value, ttl, if_version: options.if_version }))
         })
@@ -115,7 +118,6 @@ impl Commit {
     ) -> Self {
         let (key, value) = (key.as_ref().to_vec(), value.as_ref().to_vec());
         self.with_part(&routes::KV, route.as_ref(), |route| {
-            check_sizes(&route, &key, &value)?;
             Ok(CommitPart::Insert(CommitPartInsert { route, key, value, ttl: encode_ttl(options.ttl)? }))
         })
     }
@@ -125,7 +127,6 @@ impl Commit {
     pub fn delete(self, route: impl AsRef<str>, key: impl AsRef<[u8]>, options: CommitDeleteOptions) -> Self {
         let key = key.as_ref().to_vec();
         self.with_part(&routes::KV, route.as_ref(), |route| {
-            check_sizes(&route, &key, &[])?;
             Ok(CommitPart::Remove(CommitPartRemove { route, key, if_version: options.if_version }))
         })
     }
@@ -135,7 +136,6 @@ impl Commit {
     pub fn check(self, route: impl AsRef<str>, key: impl AsRef<[u8]>, version: u64) -> Self {
         let key = key.as_ref().to_vec();
         self.with_part(&routes::KV, route.as_ref(), |route| {
-            check_sizes(&route, &key, &[])?;
             Ok(CommitPart::Check(CommitPartCheck { route, key, version }))
         })
     }
@@ -170,6 +170,23 @@ impl Commit {
         })
     }
 
+    /// Gives an attachment to the part that was added last, which must be a put, insert, append or send.
+    #[must_use]
+    pub fn attach(mut self, attachment: Attachment) -> Self {
+        let Some(index) = self.parts.len().checked_sub(1) else {
+            self.parts.push(Err(invalid("an attachment needs a part before it").of_part(0, "")));
+            return self;
+        };
+        let Ok(part) = &mut self.parts[index] else { return self };
+        if part_body(part).is_some() && Files::of(self.attachments.as_ref(), index).attachment.is_none() {
+            self.attachments.get_or_insert_default().push(File::new(index, false, attachment));
+        } else {
+            let error = invalid("only a put, insert, append or send takes an attachment, and only one");
+            self.parts[index] = Err(error.of_part(index, part_route(part)));
+        }
+        self
+    }
+
     /// Commits only while this grant of a lease is held, and otherwise fails with `commit.fenced`. A commit has one
     /// fence, so a later call replaces it.
     #[must_use]
@@ -196,10 +213,47 @@ impl Commit {
         build: impl FnOnce(String) -> Result<CommitPart, Error>,
     ) -> Self {
         let part = encode_route(grammar, route.to_owned()).and_then(build);
-        let part = part.and_then(|part| part.encode().map(|_| part).map_err(invalid));
+        // Whether a large body is valid depends on the broker, so its part is checked when the commit is applied.
+        let part = part.and_then(|mut part| {
+            let is_large = part_body(&mut part).is_some_and(|item| item.body.len() > SMALL_BODY);
+            if is_large { Ok(part) } else { check_part(&part).map(|()| part) }
+        });
         let index = self.parts.len();
         self.parts.push(part.map_err(|error| error.of_part(index, route)));
         self
+    }
+}
+
+fn check_part(part: &CommitPart) -> Result<(), Error> {
+    match part {
+        CommitPart::Put(part) => check_sizes(&part.route, &part.key, &part.value)?,
+        CommitPart::Insert(part) => check_sizes(&part.route, &part.key, &part.value)?,
+        CommitPart::Remove(part) => check_sizes(&part.route, &part.key, &[])?,
+        CommitPart::Check(part) => check_sizes(&part.route, &part.key, &[])?,
+        CommitPart::Append(_) | CommitPart::Send(_) | CommitPart::Complete(_) => {}
+    }
+    part.encode().map(drop).map_err(invalid)
+}
+
+pub(crate) fn part_body(part: &mut CommitPart) -> Option<Item<'_>> {
+    match part {
+        CommitPart::Put(part) => Some(Item::value(&part.route, &part.key, &mut part.value)),
+        CommitPart::Insert(part) => Some(Item::value(&part.route, &part.key, &mut part.value)),
+        CommitPart::Append(part) => Some(Item::record(&part.route, &part.metadata, &mut part.body)),
+        CommitPart::Send(part) => Some(Item::message(&part.route, &mut part.body)),
+        CommitPart::Remove(_) | CommitPart::Check(_) | CommitPart::Complete(_) => None,
+    }
+}
+
+pub(crate) fn part_route(part: &CommitPart) -> &str {
+    match part {
+        CommitPart::Put(part) => &part.route,
+        CommitPart::Insert(part) => &part.route,
+        CommitPart::Remove(part) => &part.route,
+        CommitPart::Check(part) => &part.route,
+        CommitPart::Append(part) => &part.route,
+        CommitPart::Send(part) => &part.route,
+        CommitPart::Complete(part) => &part.route,
     }
 }
 

@@ -47,11 +47,18 @@ pub struct ConsumeOptions {
     reservation: Duration,
     prefetch: u32,
     timeout: Duration,
+    attachments: bool,
 }
 
 impl Default for ConsumeOptions {
     fn default() -> Self {
-        Self { concurrency: QUEUE_CONCURRENCY, reservation: QUEUE_RESERVATION, prefetch: 0, timeout: Duration::ZERO }
+        Self {
+            concurrency: QUEUE_CONCURRENCY,
+            reservation: QUEUE_RESERVATION,
+            prefetch: 0,
+            timeout: Duration::ZERO,
+            attachments: false,
+        }
     }
 }
 
@@ -66,6 +73,9 @@ options!(ConsumeOptions {
     /// The time limit of a handler. At the limit its future is dropped, and the attempt counts as failed. The default,
     /// zero, sets no limit.
     timeout: Duration,
+    /// Also takes messages that have an [attachment](QueueMessage::attachment). By default they wait for a consumer
+    /// that asks for them.
+    attachments: bool,
 });
 
 /// Hands the messages of a selector to a handler, in every session of its client, until it is drained or closed.
@@ -191,6 +201,7 @@ impl Consumer {
             batch: u32::try_from(QUEUE_BATCH_MAX.min(wanted as u64)).unwrap_or(u32::MAX),
             wait,
             settles: true,
+            attachments: self.options.attachments.then_some(true),
         }
     }
 }

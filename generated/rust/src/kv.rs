@@ -8,14 +8,15 @@ use std::sync::Arc;
 
 use tracing::Instrument;
 
+use crate::attachment::Attachment;
 use crate::client::{Open, closed, mark_failed};
 use crate::error::{Error, failure, invalid, violation};
 use crate::generated::bounds::{KV_SCAN_PAGE_MAX, OBS_VIEW_ITEMS_MAX};
 use crate::generated::errors::Code;
 use crate::generated::kv::{
     KvBeginRequest, KvBeginWaitRequest, KvCommitExt, KvCommitRequest, KvDeleteRangeRequest, KvDeleteRequest,
-    KvGetRequest, KvInsertRequest, KvPersistence, KvPutRequest, KvRollbackRequest, KvScanRequest, KvSubscribeRequest,
-    KvTxMode,
+    KvGetReply, KvGetRequest, KvInsertRequest, KvPersistence, KvPutRequest, KvRollbackRequest, KvScanRequest,
+    KvSubscribeRequest, KvTxMode,
 };
 use crate::generated::names::operation;
 use crate::generated::session::capability;
@@ -23,6 +24,7 @@ use crate::lease::SubscribeOptions;
 use crate::notice::{NoticeSubscription, subscribe};
 use crate::operation::Request;
 use crate::options::{check_range, options};
+use crate::payload::{Files, attached};
 use crate::transaction::{Scope, Transaction, WriteOptions};
 use crate::updates::{Output, Updates};
 
@@ -42,9 +44,11 @@ pub struct KvPair {
     pub key: Vec<u8>,
     /// Any bytes.
     pub value: Vec<u8>,
+    /// The attachment that it was written with.
+    pub attachment: Option<Attachment>,
 }
 
-/// A key that has another value than before, or none any more.
+/// A key that has another value or attachment than before, or none any more.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct KvChange {
@@ -52,6 +56,8 @@ pub struct KvChange {
     pub key: Vec<u8>,
     /// Its value now. None: it was deleted.
     pub value: Option<Vec<u8>>,
+    /// Its attachment now.
+    pub attachment: Option<Attachment>,
 }
 
 impl KvChange {
@@ -136,10 +142,11 @@ impl KvClient {
         let name = if options.is_some() { operation::KV_UPDATE } else { operation::KV_VIEW };
         let (core, named) = (self.0.core(), |error: Error| error.named(name, route));
         let run = async {
+            options.map_or(Ok(()), WriteOptions::check_unattached).map_err(named)?;
             let (scope, tx) = self.begin(route, options.is_some()).await.map_err(named)?;
             let (transaction, route) = (Arc::clone(&scope.transaction), route.to_owned());
             let result = work(KvTransaction { transaction, tx, name, route: route.clone() }).await?;
-            if let Some(WriteOptions { buffered }) = options {
+            if let Some(WriteOptions { buffered, .. }) = options {
                 let persistence = if buffered { KvPersistence::Buffered } else { KvPersistence::Sync };
                 let commit = KvCommitRequest { tx, route, ext: Some(KvCommitExt { persistence }) };
                 scope.commit(&commit).await.map_err(named)?;
@@ -227,11 +234,11 @@ impl KvClient {
         let mut pairs = self.scan(route, options.clone());
         let load = async move {
             let mut values = Values::new();
-            while let Some(KvPair { key, value }) = pairs.next().await.transpose()? {
+            while let Some(KvPair { key, value, attachment }) = pairs.next().await.transpose()? {
                 if values.len() as u64 == OBS_VIEW_ITEMS_MAX {
                     return Err(failure(Code::ObsViewTooLarge, "the prefix has too many keys"));
                 }
-                values.insert(key, value);
+                values.insert(key, (value, attachment));
             }
             Ok(values)
         };
@@ -241,12 +248,16 @@ impl KvClient {
     }
 }
 
-type Values = BTreeMap<Vec<u8>, Vec<u8>>;
+type Values = BTreeMap<Vec<u8>, (Vec<u8>, Option<Attachment>)>;
 
 fn changed(before: &Values, now: &Values) -> Vec<KvChange> {
     let written = now.iter().filter(|(key, value)| before.get(*key) != Some(value)).map(|(key, _)| key);
     let keys = written.chain(before.keys().filter(|key| !now.contains_key(*key)));
-    let mut changes: Vec<_> = keys.map(|key| KvChange { key: key.clone(), value: now.get(key).cloned() }).collect();
+    let change = |key: &Vec<u8>| {
+        let (value, attachment) = now.get(key).cloned().unzip();
+        KvChange { key: key.clone(), value, attachment: attachment.flatten() }
+    };
+    let mut changes: Vec<_> = keys.map(change).collect();
     changes.sort_by(|a, b| a.key.cmp(&b.key));
     changes
 }
@@ -276,8 +287,23 @@ impl KvTransaction {
     ///
     /// What the request or an earlier write has failed with.
     pub async fn get(&self, key: impl AsRef<[u8]>) -> Result<Option<Vec<u8>>, Error> {
-        let get = KvGetRequest { tx: self.tx, route: self.route.clone(), key: key.as_ref().to_vec() };
-        Ok(self.named(self.transaction.read(&get).await)?.value)
+        let KvGetReply { value, files } = self.read(key.as_ref()).await?;
+        let Some(inline) = value else { return Ok(None) };
+        self.transaction.session.core.body(&self.route, inline, Files::of(files.as_ref(), 0)).await.map(Some)
+    }
+
+    /// Returns the attachment of a key, None when it has none or is absent. A large value is not fetched.
+    ///
+    /// # Errors
+    ///
+    /// As [`get`](Self::get).
+    pub async fn attachment(&self, key: impl AsRef<[u8]>) -> Result<Option<Attachment>, Error> {
+        Ok(Files::of(self.read(key.as_ref()).await?.files.as_ref(), 0).attachment)
+    }
+
+    async fn read(&self, key: &[u8]) -> Result<KvGetReply, Error> {
+        let get = KvGetRequest { tx: self.tx, route: self.route.clone(), key: key.to_vec() };
+        self.named(self.transaction.read(&get).await)
     }
 
     /// Sets the value of a key.
@@ -286,8 +312,26 @@ impl KvTransaction {
     ///
     /// `config.invalid` for a key or value that is too large, or what an earlier write has failed with.
     pub async fn put(&self, key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) -> Result<(), Error> {
-        let (key, value) = (key.as_ref().to_vec(), value.as_ref().to_vec());
-        self.named(self.transaction.write(&KvPutRequest { tx: self.tx, route: self.route.clone(), key, value }).await)
+        self.write(key.as_ref().to_vec(), value.as_ref().to_vec(), None).await
+    }
+
+    /// As [`put`](Self::put), with an attachment.
+    ///
+    /// # Errors
+    ///
+    /// As [`put`](Self::put).
+    pub async fn put_attachment(
+        &self,
+        key: impl AsRef<[u8]>,
+        value: impl AsRef<[u8]>,
+        attachment: Attachment,
+    ) -> Result<(), Error> {
+        self.write(key.as_ref().to_vec(), value.as_ref().to_vec(), Some(attachment)).await
+    }
+
+    async fn write(&self, key: Vec<u8>, value: Vec<u8>, attachment: Option<Attachment>) -> Result<(), Error> {
+        let put = KvPutRequest { tx: self.tx, route: self.route.clone(), key, value, files: attached(attachment) };
+        self.named(self.transaction.put(put).await)
     }
 
     /// Sets the value of a key that is absent.
@@ -297,8 +341,8 @@ impl KvTransaction {
     /// `kv.key_exists`, after which the transaction goes on; or what the request or an earlier write has failed with.
     pub async fn insert(&self, key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) -> Result<(), Error> {
         let (key, value) = (key.as_ref().to_vec(), value.as_ref().to_vec());
-        let insert = KvInsertRequest { tx: self.tx, route: self.route.clone(), key, value };
-        self.named(self.transaction.insert(&insert).await)
+        let insert = KvInsertRequest { tx: self.tx, route: self.route.clone(), key, value, files: None };
+        self.named(self.transaction.insert(insert).await)
     }
 
     /// Removes a key, if it is present.
@@ -349,11 +393,13 @@ impl KvTransaction {
             let (transaction, asked) = (Arc::clone(&self.transaction), request.clone());
             let page = session.core.apart(async move { transaction.read(&asked).await }).await.ok_or_else(closed)??;
             (request.start, request.start_exclusive) = (page.pairs.last().map(|pair| pair.key.clone()), Some(true));
-            for pair in page.pairs {
+            for (index, pair) in page.pairs.into_iter().enumerate() {
                 if pair.key < low {
                     return Ok(());
                 }
-                out.give(KvPair { key: pair.key, value: pair.value }).await;
+                let files = Files::of(page.files.as_ref(), index);
+                let value = session.core.body(&self.route, pair.value, files).await?;
+                out.give(KvPair { key: pair.key, value, attachment: files.attachment }).await;
             }
             if !page.has_more {
                 return Ok(());

@@ -5,6 +5,7 @@
 
 mod acquire;
 mod address;
+mod attachment;
 mod call;
 mod client;
 mod clock;
@@ -21,6 +22,7 @@ mod handle;
 mod inventory;
 mod kv;
 mod lease;
+mod level;
 mod list;
 #[allow(dead_code, reason = "the specification decides which conversions the generated methods need")]
 mod method;
@@ -28,7 +30,9 @@ mod notice;
 mod observer;
 mod operation;
 mod options;
+mod outbox;
 mod pattern;
+mod payload;
 mod publish;
 mod queue;
 mod reader;
@@ -37,14 +41,19 @@ mod schedule;
 mod selector;
 mod session;
 mod stream;
+mod targets;
 #[cfg(feature = "test-util")]
 pub mod testing;
+#[cfg(feature = "rustls")]
+mod tls;
 mod transaction;
+mod transfer;
 mod transport;
 mod updates;
 mod worker;
 mod writer;
 
+pub use attachment::Attachment;
 pub use call::{CallOptions, RpcClient};
 pub use client::{Client, ClientStats, ConnStatus};
 pub use commit::{Commit, CommitAppendOptions, CommitDeleteOptions, CommitInsertOptions, CommitPutOptions};
@@ -59,10 +68,12 @@ pub use handle::Lease;
 pub use inventory::Inventory;
 pub use kv::{KvChange, KvClient, KvEntry, KvPair, KvTransaction, ScanOptions, SetOptions};
 pub use lease::{AcquireOptions, LeaseClient, SubscribeOptions};
+pub use level::Level;
 pub use list::{Cursor, HolderIncarnation, LeaseChange, LeaseEntry, ListOptions, Page, Pager};
 pub use notice::{Notice, NoticeEvent, NoticeGap, NoticeSubscription};
 pub use observer::{InventoryChange, InventoryObserver, ObserveOptions, ObserverStatus};
 pub use options::ConnectOptions;
+pub use outbox::{Outbox, OutboxCounts, OutboxFull, OutboxOptions};
 pub use publish::{NoticeClient, NoticeRefusal};
 pub use queue::{QueueBacklog, QueueClient, QueueMessage, ReceiveOptions, RetryOptions};
 pub use reader::{ReadOptions, StreamReader, StreamRecord};

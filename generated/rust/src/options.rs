@@ -82,6 +82,8 @@ pub struct ConnectOptions {
     pub(crate) queue_bytes: usize,
     pub(crate) max_frame: usize,
     pub(crate) status_events: usize,
+    pub(crate) body_max: usize,
+    pub(crate) transfers: usize,
     pub(crate) ca_file: Option<PathBuf>,
     pub(crate) server_name: Option<String>,
     pub(crate) client_certificate: Option<(PathBuf, PathBuf)>,
@@ -117,6 +119,8 @@ impl Default for ConnectOptions {
             queue_bytes: size(bounds::SDK_QUEUE_BYTES_MAX),
             max_frame: defaults::MAX_FRAME as usize,
             status_events: size(bounds::SDK_STATUS_EVENTS),
+            body_max: defaults::BODY_MAX as usize,
+            transfers: defaults::TRANSFERS as usize,
             ca_file: None,
             server_name: None,
             client_certificate: None,
@@ -149,6 +153,11 @@ options!(ConnectOptions {
     max_frame: usize,
     /// Changes of a status that are kept for each reader.
     status_events: usize,
+    /// The largest body or value, in bytes, that the client sends or receives. Anything larger is an
+    /// [`Attachment`](crate::Attachment). The default is 16 MiB.
+    body_max: usize,
+    /// How many uploads run at a time, and as many downloads and calls with a pipe. Others wait. The default is 16.
+    transfers: usize,
 });
 
 impl ConnectOptions {
@@ -270,6 +279,9 @@ impl ConnectOptions {
     /// out is that of the default listener. An empty address stands for the environment variable `FITZ_URL`, else for a
     /// broker on this machine.
     ///
+    /// `unix:///path` is a Unix socket. `fitzs://sha256:HEX@host:port` pins the broker's key, in place of a CA. The
+    /// nodes of a cluster are several addresses separated by commas. Every IP address of every name is tried.
+    ///
     /// One attempt is made, so that a mistake shows at once; [`wait_for_broker`](Self::wait_for_broker) makes more.
     /// Afterwards the client connects again without end.
     ///
@@ -281,8 +293,26 @@ impl ConnectOptions {
         Client::open(address.as_ref(), self).await
     }
 
+    /// Whether the client connects to a test broker in memory.
+    #[cfg_attr(not(feature = "test-util"), allow(clippy::unused_self, reason = "there is no such broker"))]
+    pub(crate) fn is_in_memory(&self) -> bool {
+        #[cfg(feature = "test-util")]
+        if self.broker.is_some() {
+            return true;
+        }
+        false
+    }
+
     pub(crate) fn check(&self) -> Result<(), Error> {
-        let numbers = [self.in_flight, self.queue, self.queue_bytes, self.max_frame, self.status_events];
+        let numbers = [
+            self.in_flight,
+            self.queue,
+            self.queue_bytes,
+            self.max_frame,
+            self.status_events,
+            self.body_max,
+            self.transfers,
+        ];
         let times = [self.connect_timeout, self.request_timeout, self.close_timeout];
         if numbers.contains(&0) || times.contains(&Duration::ZERO) {
             return Err(invalid("a limit or timeout must not be 0"));

@@ -37,11 +37,12 @@ pub struct ReceiveOptions {
     count: u32,
     wait: Duration,
     reservation: Duration,
+    attachments: bool,
 }
 
 impl Default for ReceiveOptions {
     fn default() -> Self {
-        Self { count: 1, wait: Duration::ZERO, reservation: QUEUE_RESERVATION }
+        Self { count: 1, wait: Duration::ZERO, reservation: QUEUE_RESERVATION, attachments: false }
     }
 }
 
@@ -52,6 +53,9 @@ options!(ReceiveOptions {
     wait: Duration,
     /// Time after which the messages are delivered again.
     reservation: Duration,
+    /// Also receives messages that have an [attachment](QueueMessage::attachment). By default they wait for a receiver
+    /// that asks for them.
+    attachments: bool,
 });
 
 /// The messages of a queue at one moment.
@@ -70,6 +74,9 @@ impl QueueClient {
     /// Reserves the oldest messages of the queues that match a selector; none when the wait is over. The caller
     /// completes each message, and extends it when the work takes longer; [`consume`](Self::consume) does both.
     /// Messages that come for a receive that was dropped are released.
+    ///
+    /// Large bodies are fetched before it returns, up to 64 MiB (`sdk_body_held_bytes_max`). If that fails for a
+    /// message, the message is retried, the others are released, and the error is returned.
     ///
     /// # Errors
     ///
@@ -92,6 +99,7 @@ impl QueueClient {
                     batch: options.count,
                     wait: left.min(QUEUE_WAIT_SECS_MAX),
                     settles: false,
+                    attachments: options.attachments.then_some(true),
                 };
                 match take(&session, &request).await {
                     Err(error) if error.is_unsent() => {}

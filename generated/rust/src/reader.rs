@@ -11,6 +11,7 @@ use std::time::SystemTime;
 
 use futures_core::Stream;
 
+use crate::attachment::Attachment;
 use crate::codec::Record;
 use crate::error::{Error, invalid};
 use crate::generated::names::operation;
@@ -45,11 +46,13 @@ pub struct StreamRecord {
     pub metadata: Vec<u8>,
     /// Time of day of the broker at the commit.
     pub created_at: SystemTime,
+    /// The attachment that it was appended with.
+    pub attachment: Option<Attachment>,
 }
 
 impl StreamRecord {
     /// Returns the latest record of a log.
-    pub(crate) fn latest(route: String, entry: StreamEntry) -> Self {
+    pub(crate) fn latest(route: String, entry: StreamEntry, attachment: Option<Attachment>) -> Self {
         Self {
             route,
             offset: entry.resource_offset,
@@ -60,6 +63,7 @@ impl StreamRecord {
             body: entry.body,
             metadata: entry.metadata.unwrap_or_default(),
             created_at: decode_instant(entry.created_at),
+            attachment,
         }
     }
 }

@@ -13,6 +13,7 @@ use crate::generated::stream::{
     StreamGetMetadataRequest, StreamLastRequest, StreamNewRecord, StreamRollbackRequest,
 };
 use crate::operation::{Operation, Request};
+use crate::payload::{Files, attached};
 use crate::reader::StreamRecord;
 use crate::transaction::{Scope, WriteOptions};
 
@@ -43,11 +44,17 @@ const BATCH_BYTES: usize = 3 * size_of::<u32>() + 2 * size_of::<u8>();
 /// The encoded size of a record without its contents: three lengths.
 const RECORD_BYTES: usize = 3 * size_of::<u32>();
 
+/// The encoded size of a list `files` without its entries, and that of an entry.
+const FILES_BYTES: usize = size_of::<u8>() + size_of::<u32>();
+const FILE_BYTES: usize = size_of::<u32>() + size_of::<u8>() + size_of::<u128>() + size_of::<u64>();
+
 /// Whether records can be appended in one request of at most so many bytes.
-fn fits_batch(route: &str, expected: Option<u64>, entries: &[StreamEntry], max: usize) -> bool {
-    let size = |entry: &StreamEntry| RECORD_BYTES + entry.body.len() + entry.metadata.len() + entry.r#type.len();
-    let fixed = BATCH_BYTES + route.len() + expected.map_or(0, |_| size_of::<u64>());
-    entries.len() as u64 <= STREAM_APPEND_RECORDS_MAX && fixed + entries.iter().map(size).sum::<usize>() <= max
+fn fits_batch(batch: &StreamAppendBatchRequest, max: usize) -> bool {
+    let size = |one: &StreamNewRecord| RECORD_BYTES + one.body.len() + one.metadata.len() + one.discriminator.len();
+    let fixed = BATCH_BYTES + batch.route.len() + batch.expected_offset.map_or(0, |_| size_of::<u64>());
+    let files = batch.files.as_ref().map_or(0, |files| FILES_BYTES + files.len() * FILE_BYTES);
+    batch.records.len() as u64 <= STREAM_APPEND_RECORDS_MAX
+        && fixed + files + batch.records.iter().map(size).sum::<usize>() <= max
 }
 
 /// What the broker knows of a log. Of one that was never written every field is 0.
@@ -99,36 +106,36 @@ impl StreamClient {
         let core = self.0.core();
         let run = async {
             StreamAppendBatchRequest::check(route).map_err(invalid)?;
+            if expected.is_some() || entries.len() != 1 {
+                options.check_unattached()?;
+            }
+            let mut request = StreamAppendBatchRequest {
+                route: route.to_owned(),
+                records: entries.iter().cloned().map(StreamEntry::into_record).collect(),
+                expected_offset: expected,
+                sync: !options.buffered,
+                wait: core.writer_wait(),
+                files: attached(options.attachment),
+            };
+            core.make_fit(&mut request).await?;
+            let whole = &request;
             let batch = core.until_accepted(route, |session| async move {
-                if !fits_batch(route, expected, entries, session.value_max()) {
+                if !fits_batch(whole, session.value_max()) {
                     return Ok(None);
                 }
-                let request = StreamAppendBatchRequest {
-                    route: route.to_owned(),
-                    records: entries.iter().cloned().map(StreamEntry::into_record).collect(),
-                    expected_offset: expected,
-                    sync: !options.buffered,
-                    wait: core.writer_wait(),
-                };
-                session.write_once(&request).await.map(Some)
+                session.write_once(whole).await.map(Some)
             });
             match batch.await? {
                 Some(reply) => Ok(reply.first_offset),
-                None => Box::pin(self.append_in_session(route, expected, options, entries)).await,
+                None => Box::pin(self.append_in_session(request)).await,
             }
         };
         core.operation(operation::STREAM_APPEND, route, Box::pin(run)).await // keeps futures of callers small
     }
 
-    async fn append_in_session(
-        &self,
-        route: &str,
-        expected: Option<u64>,
-        options: WriteOptions,
-        entries: &[StreamEntry],
-    ) -> Result<u64, Error> {
-        let core = self.0.core();
-        let begin = StreamBeginWaitRequest { route: route.to_owned(), wait: core.writer_wait() };
+    async fn append_in_session(&self, batch: StreamAppendBatchRequest) -> Result<u64, Error> {
+        let StreamAppendBatchRequest { route, records, expected_offset: expected, sync, wait, files } = batch;
+        let (core, begin) = (self.0.core(), StreamBeginWaitRequest { route, wait });
         let rollback = |reply: &StreamBeginWaitReply| StreamRollbackRequest { append_session: reply.append_session };
         let (scope, reply) = Scope::begin(core, &begin, rollback).await?;
         let (append_session, first) = (reply.append_session, reply.next_offset);
@@ -136,17 +143,18 @@ impl StreamClient {
             let text = format!("the next offset is {first}, not {expected}");
             return Err(failure(Code::StreamConcurrencyConflict, text));
         }
-        for (entry, number) in entries.iter().cloned().zip(0..) {
+        for (index, record) in records.into_iter().enumerate() {
             let append = StreamAppendRequest {
                 append_session,
-                expected_offset: first.wrapping_add(number),
-                body: entry.body,
-                metadata: Some(entry.metadata).filter(|metadata| !metadata.is_empty()),
-                discriminator: Some(entry.r#type).filter(|text| !text.is_empty()),
+                expected_offset: first.wrapping_add(index as u64),
+                body: record.body,
+                metadata: Some(record.metadata).filter(|metadata| !metadata.is_empty()),
+                discriminator: Some(record.discriminator).filter(|text| !text.is_empty()),
+                files: Files::of(files.as_ref(), index).list(),
             };
             scope.transaction.write(&append).await?;
         }
-        scope.commit(&StreamCommitRequest { append_session, sync: !options.buffered }).await?;
+        scope.commit(&StreamCommitRequest { append_session, sync }).await?;
         Ok(first)
     }
 
@@ -163,8 +171,11 @@ impl StreamClient {
     /// What the request has failed with.
     pub async fn last(&self, route: impl AsRef<str>) -> Result<Option<StreamRecord>, Error> {
         let request = StreamLastRequest { route: route.as_ref().to_owned() };
-        let entry = self.describe(&request).await?.entry;
-        Ok(entry.map(|entry| StreamRecord::latest(request.route, entry)))
+        let reply = self.describe(&request).await?;
+        let Some(mut entry) = reply.entry else { return Ok(None) };
+        let files = Files::of(reply.files.as_ref(), 0);
+        entry.body = self.0.core().body(&request.route, entry.body, files).await?;
+        Ok(Some(StreamRecord::latest(request.route, entry, files.attachment)))
     }
 
     /// Describes a log.

@@ -10,25 +10,41 @@ use std::time::Duration;
 
 use tokio::sync::Mutex;
 
+use crate::attachment::Attachment;
 use crate::client::Core;
 use crate::clock::Once;
 use crate::error::{Error, failure, invalid};
 use crate::generated::errors::{Code, Outcome};
 use crate::operation::{Operation, Request};
 use crate::options::options;
-use crate::session::{Busy, Follow, Session, Work};
+use crate::payload::Bodies;
+use crate::session::{Busy, Follow, Pending, Session, Work};
 
 /// How a commit is stored. The default is sync: the success follows the flush, and no crash takes the commit back.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct WriteOptions {
     pub(crate) buffered: bool,
+    pub(crate) attachment: Option<Attachment>,
 }
 
 options!(WriteOptions {
     /// Asks for the success before the flush. A crash may then take back the commits of the last `storage_flush_ms`,
     /// each as a whole.
     buffered: bool,
+    /// An attachment for the key of a put or insert, or for the only record of an append. Any other write rejects it
+    /// with `config.invalid`.
+    attachment: impl Into<Option<Attachment>>,
 });
+
+impl WriteOptions {
+    /// Rejects the attachment of a write that has no single item to give it to.
+    pub(crate) fn check_unattached(self) -> Result<(), Error> {
+        match self.attachment {
+            Some(_) => Err(invalid("only a put, an insert or an append of one record takes an attachment")),
+            None => Ok(()),
+        }
+    }
+}
 
 /// The replies of writes that are sent and not confirmed, the oldest first.
 type Writes = VecDeque<Pin<Box<dyn Future<Output = Result<(), Error>> + Send>>>;
@@ -116,9 +132,25 @@ impl Drop for Unfinished<'_> {
 impl Transaction {
     /// Returns when a request is sent. Unconfirmed writes take at most half of the requests in flight.
     pub async fn write<R: Operation + 'static>(&self, request: &R) -> Result<(), Error> {
+        self.write_when_ready::<R>(async { self.session.start(request, Follow::Plain) }).await
+    }
+
+    /// As write, after uploading a large value.
+    pub async fn put<R: Operation + Bodies + 'static>(&self, mut request: R) -> Result<(), Error> {
+        let start = async {
+            self.session.core.make_fit(&mut request).await?;
+            self.session.start(&request, Follow::Plain)
+        };
+        self.write_when_ready::<R>(start).await
+    }
+
+    async fn write_when_ready<R: Operation + 'static>(
+        &self,
+        start: impl Future<Output = Result<Pending, Error>>,
+    ) -> Result<(), Error> {
         let most = (self.session.core.options.in_flight / 2).saturating_sub(1);
         let send = async {
-            let pending = self.session.start(request, Follow::Plain)?;
+            let pending = start.await?;
             pending.sent().await.map(|()| pending)
         };
         self.change(most, send, |writes, pending| {
@@ -127,9 +159,13 @@ impl Transaction {
         .await
     }
 
-    /// As write, for a request whose reply is waited for.
-    pub async fn insert<R: Operation>(&self, request: &R) -> Result<(), Error> {
-        self.change(0, self.exchange(request), |_, _| {}).await
+    /// As put, for a request whose reply is waited for.
+    pub async fn insert<R: Operation + Bodies>(&self, mut request: R) -> Result<(), Error> {
+        let send = async {
+            self.session.core.make_fit(&mut request).await?;
+            self.exchange(&request).await
+        };
+        self.change(0, send, |_, _| {}).await
     }
 
     /// Sends a write when no more than so many are unconfirmed. One that fails or is dropped fails the transaction.

@@ -4,8 +4,8 @@ use std::fmt::Debug;
 use std::time::Duration;
 
 use crate::{
-    AcquireOptions, CallOptions, ConnectOptions, ConsumeOptions, ListOptions, ObserveOptions, ReceiveOptions,
-    ServeOptions, SubscribeOptions,
+    AcquireOptions, CallOptions, ConnectOptions, ConsumeOptions, ListOptions, ObserveOptions, OutboxOptions,
+    ReceiveOptions, ServeOptions, SubscribeOptions,
 };
 
 /// Prints a value, or each field of a struct.
@@ -35,6 +35,7 @@ pub fn print() {
     values("default", "ServeOptions", &ServeOptions::default());
     values("default", "ReceiveOptions", &ReceiveOptions::default());
     values("default", "ConsumeOptions", &ConsumeOptions::default());
+    values("default", "OutboxOptions", &OutboxOptions::default());
     // These options hold a token and are not Debug. A default that is missing here is a difference from other SDKs.
     macro_rules! connect {
         ($($name:ident)*) => {
@@ -42,7 +43,7 @@ pub fn print() {
         };
     }
     connect!(owner_id wait_for_broker connect_timeout request_timeout close_timeout ca_file server_name);
-    connect!(in_flight queue queue_bytes max_frame status_events);
+    connect!(in_flight queue queue_bytes max_frame status_events body_max transfers);
     for one in crate::generated::errors::MEANINGS {
         let outcome = one.outcome.map_or("", crate::Outcome::as_str);
         println!("error\t{}\t{} {} {} {outcome}", one.code, one.number, one.class, one.retry);

@@ -129,7 +129,7 @@ pub(crate) async fn grant(core: &Arc<Core>, terms: Terms, turn: Turn) -> Result<
                 continue;
             }
             // The wait was used up before this request.
-            Err(error) if error.code() == Code::LeaseHeld && !wait.is_zero() => {
+            Err(error) if !wait.is_zero() && needs_wait(&error, step) => {
                 return Err(failure(Code::LeaseTimeout, "the wait timed out"));
             }
             Err(error) => return Err(error),
@@ -169,6 +169,11 @@ pub(crate) async fn grant(core: &Arc<Core>, terms: Terms, turn: Turn) -> Result<
         }
         useless += 1;
     }
+}
+
+/// Whether a request was rejected only because it could not wait: the lease is held, or a new leader grants none yet.
+fn needs_wait(error: &Error, asked: Duration) -> bool {
+    error.code() == Code::LeaseHeld || (error.code() == Code::LeaseQueueFull && asked.is_zero())
 }
 
 fn is_lost(error: &Error) -> bool {

@@ -1,10 +1,17 @@
-use std::sync::Arc;
+mod answer;
+
+use std::fmt;
+use std::future::pending;
+use std::pin::Pin;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use tokio::sync::oneshot;
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::sync::{SemaphorePermit, oneshot};
 use tracing::Instrument;
 
-use crate::client::{Core, Open, closed};
+use crate::attachment::Attachment;
+use crate::client::{Core, Open, closed, lock};
 use crate::codec::Record;
 use crate::error::{Error, failure, invalid, refused};
 use crate::generated::bounds::RPC_BUDGET_MS_MAX;
@@ -13,8 +20,41 @@ use crate::generated::names::operation;
 use crate::generated::rpc::{RpcBudgetExt, RpcCallRequest, RpcCallerReason};
 use crate::generated::session::{CODED_STATUS, decode_refusal};
 use crate::operation::Request;
+use crate::payload::{Files, attached};
 use crate::session::rpc::{Calling, Frames};
+use crate::transfer::Upload;
 use crate::updates::Updates;
+
+use answer::Answer;
+pub(crate) use answer::{Frame, Pipes};
+
+type Source = Pin<Box<dyn AsyncRead + Send>>;
+type Sink = Pin<Box<dyn AsyncWrite + Send>>;
+
+/// A stream that the clones of some options share, and that the first call takes.
+struct Lent<T>(Arc<Mutex<Option<T>>>);
+
+impl<T> Lent<T> {
+    fn new(stream: T) -> Self {
+        Self(Arc::new(Mutex::new(Some(stream))))
+    }
+
+    fn take(self) -> Result<T, Error> {
+        lock(&self.0).take().ok_or_else(|| invalid("an earlier call has used the upload or download of these options"))
+    }
+}
+
+impl<T> Clone for Lent<T> {
+    fn clone(&self) -> Self {
+        Self(Arc::clone(&self.0))
+    }
+}
+
+impl<T> fmt::Debug for Lent<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("..")
+    }
+}
 
 /// Calls workers and serves calls. A call goes to one worker, at most once.
 #[derive(Clone)]
@@ -24,6 +64,8 @@ pub struct RpcClient(pub(crate) Arc<Open>);
 #[derive(Clone, Debug, Default)]
 pub struct CallOptions {
     timeout: Option<Duration>,
+    upload: Option<Lent<Source>>,
+    download: Option<Lent<Sink>>,
 }
 
 impl CallOptions {
@@ -33,6 +75,22 @@ impl CallOptions {
     #[must_use]
     pub fn timeout(mut self, timeout: Duration) -> Self {
         self.timeout = Some(timeout);
+        self
+    }
+
+    /// Sends a stream of any length as the call's attachment, which the worker reads while it is being written. The
+    /// call then has no default timeout. A stream serves one call, even if the options are cloned.
+    #[must_use]
+    pub fn upload(mut self, source: impl AsyncRead + Send + 'static) -> Self {
+        self.upload = Some(Lent::new(Box::pin(source)));
+        self
+    }
+
+    /// Copies what the worker [uploads](crate::RpcRequest::upload) to a sink, which is flushed, and dropped at the end
+    /// of the call. The call then has no default timeout. A sink serves one call, even if the options are cloned.
+    #[must_use]
+    pub fn download(mut self, sink: impl AsyncWrite + Send + 'static) -> Self {
+        self.download = Some(Lent::new(Box::pin(sink)));
         self
     }
 }
@@ -52,25 +110,19 @@ impl RpcClient {
         body: impl AsRef<[u8]>,
         options: CallOptions,
     ) -> Result<Vec<u8>, Error> {
-        let core = self.0.core();
-        let timeout = options.timeout.unwrap_or(core.options.request_timeout);
-        let call = Call::new(core, route.as_ref(), Some(timeout));
-        let (queue, body) = (call.frames.clone(), body.as_ref().to_vec());
-        // A future that is not polled would keep its turn at the window from all others.
-        core.apart(async move { call.run(body).await }).await.ok_or_else(|| closed().but(Outcome::Unknown))??;
-        queue.end(None);
-        let (mut frames, mut answer) = (Updates::new(&queue, None), Vec::new());
-        while let Some(frame) = frames.next().await {
-            answer.extend(frame?);
+        let mut answer = self.start(route.as_ref(), body.as_ref().to_vec(), options, true)?;
+        let mut joined = Vec::new();
+        while let Some(frame) = answer.next().await? {
+            joined.extend(frame);
         }
-        Ok(answer)
+        Ok(joined)
     }
 
     /// Starts a [`call`](Self::call), and returns its frames as they come; an error comes once and last. Dropping the
     /// stream cancels the call.
     ///
-    /// Nothing slows the worker down. A reader that falls far behind gets `request.overload`, and the broker fails
-    /// a call whose connection is too slow for the frames (P-19).
+    /// Only large frames and uploads slow the worker down. A reader that falls far behind other frames gets
+    /// `request.overload`, and the broker fails a call whose connection is too slow for them (P-19).
     #[must_use]
     pub fn stream(
         &self,
@@ -78,22 +130,48 @@ impl RpcClient {
         body: impl AsRef<[u8]>,
         options: CallOptions,
     ) -> Updates<Result<Vec<u8>, Error>> {
-        let (core, body) = (self.0.core(), body.as_ref().to_vec());
-        let call = Call::new(core, route.as_ref(), options.timeout);
+        let started = self.start(route.as_ref(), body.as_ref().to_vec(), options, false);
+        Updates::lazy(|out| async move {
+            let mut answer = started?;
+            while let Some(frame) = answer.next().await? {
+                out.give(frame).await;
+            }
+            Ok(())
+        })
+    }
+
+    /// Starts a call in a task, so that it keeps no turn at the window and its timeout holds while nothing reads.
+    fn start(&self, route: &str, body: Vec<u8>, options: CallOptions, joined: bool) -> Result<Answer, Error> {
+        let (core, named) = (self.0.core(), |error: Error| error.named(operation::RPC_CALL, route));
+        let source = options.upload.map(Lent::take).transpose().map_err(named)?;
+        let sink = options.download.map(Lent::take).transpose().map_err(named)?;
+        let default = (joined && source.is_none() && sink.is_none()).then_some(core.options.request_timeout);
+        let call = Arc::new(Call {
+            core: Arc::clone(core),
+            route: route.to_owned(),
+            due: options.timeout.or(default).map(|timeout| core.clock().now().saturating_add(timeout)),
+            frames: Frames::new(usize::MAX), // the session bounds their bytes
+            joined,
+            downloads: sink.is_some(),
+        });
         let (frames, running) = (call.frames.clone(), core.tasks.subscribe());
         let (reader, dropped) = oneshot::channel::<()>();
         let stream = Updates::new(&frames, Some(Box::new((reader, self.clone()))));
-        // A task, so that the timeout holds while nobody reads.
+        let answer = Answer { call: Arc::clone(&call), frames: stream, sink, fetched: 0 };
         let task = async move {
             let _running = running;
             tokio::select! {
                 biased;
                 _ = dropped => {}
-                result = call.run(body) => call.frames.end(result.err().map(Err)),
+                result = call.run(body, source) => call.frames.end(result.err().map(Err)),
             }
         };
-        core.spawn(task.in_current_span(), move || frames.end(Some(Err(closed().but(Outcome::Unknown)))));
-        stream
+        core.spawn(task.in_current_span(), move || {
+            if !frames.ended() {
+                frames.end(Some(Err(closed().but(Outcome::Unknown))));
+            }
+        });
+        Ok(answer)
     }
 }
 
@@ -102,21 +180,36 @@ struct Call {
     route: String,
     due: Option<Duration>,
     frames: Frames,
+    /// The caller joins the frames.
+    joined: bool,
+    /// The caller takes frames that have an attachment.
+    downloads: bool,
+}
+
+/// The pipes that a call names, with what is to be written to them.
+struct Outgoing<'a> {
+    body: Option<(Upload, Vec<u8>)>,
+    attachment: Option<(Upload, Source)>,
+    _slot: Option<SemaphorePermit<'a>>,
 }
 
 impl Call {
-    fn new(core: &Arc<Core>, route: &str, timeout: Option<Duration>) -> Self {
-        let due = timeout.map(|timeout| core.clock().now().saturating_add(timeout));
-        let frames = Frames::new(usize::MAX); // the session bounds their bytes
-        Self { core: Arc::clone(core), route: route.to_owned(), due, frames }
-    }
-
     /// Makes the call, and returns behind its last frame (P-40, P-41).
-    async fn run(&self, body: Vec<u8>) -> Result<(), Error> {
+    async fn run(&self, body: Vec<u8>, source: Option<Source>) -> Result<(), Error> {
         let run = async {
-            let sent = self.until_due(self.core.in_time(self.send(body))).await;
-            let mut calling = sent.ok_or_else(|| late().but(Outcome::Rejected))??;
-            if let Some(Ok(end)) = self.until_due(&mut calling.end).await {
+            let sent = self.until_due(async {
+                let (request, pipes) = self.prepare(body, source).await?;
+                Ok::<_, Error>((self.core.in_time(self.send(request)).await?, pipes))
+            });
+            let (mut calling, pipes) = sent.await.ok_or_else(|| late().but(Outcome::Rejected))??;
+            let ended = self.until_due(async {
+                tokio::select! {
+                    biased;
+                    end = &mut calling.end => end.ok(),
+                    error = self.write(pipes) => Some(Err(error.but(Outcome::Unknown))),
+                }
+            });
+            if let Some(Some(end)) = ended.await {
                 return end;
             }
             calling.reason = RpcCallerReason::Deadline;
@@ -125,27 +218,81 @@ impl Call {
         self.core.operation(operation::RPC_CALL, &self.route, Box::pin(run)).await // keeps futures of callers small
     }
 
-    async fn send(&self, body: Vec<u8>) -> Result<Calling, Error> {
+    /// Returns the request, after creating the pipes that it names.
+    async fn prepare(
+        &self,
+        body: Vec<u8>,
+        source: Option<Source>,
+    ) -> Result<(RpcCallRequest, Option<Outgoing<'_>>), Error> {
+        let core = &self.core;
         RpcCallRequest::check(&self.route).map_err(invalid)?;
-        let mut request = RpcCallRequest { call_id: [0; 16], route: self.route.clone(), body, ext: self.budget() };
+        if self.downloads {
+            core.require_transfer()?;
+        }
+        let mut request = RpcCallRequest {
+            call_id: [0; 16],
+            route: self.route.clone(),
+            body,
+            ext: Some(RpcBudgetExt { budget: 0 }), // takes its room until the call is sent
+            attachments: self.downloads.then_some(true),
+            files: attached(source.as_ref().map(|_| Attachment { id: [0; 16], size: 0 })),
+        };
+        let large = core.move_out(&mut request)?.pop();
+        if request.files.is_none() {
+            return Ok((request, None));
+        }
+        core.refused()?;
+        let slot = core.while_open(async { Ok(core.transfers.calls.acquire().await.ok()) }).await?;
+        let mut pipes = Outgoing { body: None, attachment: None, _slot: slot };
+        if let Some(large) = large {
+            pipes.body = Some((Upload::pipe(core, &self.route).await?, large.bytes));
+        }
+        if let Some(source) = source {
+            pipes.attachment = Some((Upload::pipe(core, &self.route).await?, source));
+        }
+        let body = pipes.body.as_ref().map(|(pipe, bytes)| pipe.attachment(bytes.len() as u64));
+        request.files =
+            Files { body, attachment: pipes.attachment.as_ref().map(|(pipe, _)| pipe.attachment(0)) }.list();
+        Ok((request, Some(pipes)))
+    }
+
+    async fn send(&self, mut request: RpcCallRequest) -> Result<Calling, Error> {
         let bytes = request.encode().map_err(invalid)?.len();
+        let has_tail = request.attachments.is_some() || request.files.is_some(); // which needs a budget before it
         loop {
             let session = self.core.ready(bytes, Duration::ZERO).await?;
-            request.ext = self.budget();
-            match session.call(&mut request, self.due, &self.frames).await {
+            request.ext = self.left().or(has_tail.then_some(Duration::MAX)).map(budget);
+            match session.call(&mut request, self.due, &self.frames, self.joined).await {
                 Err(error) if error.is_unsent() => {}
                 result => return result,
             }
         }
     }
 
-    fn left(&self) -> Option<Duration> {
-        self.due.map(|due| due.saturating_sub(self.core.clock().now()))
+    /// Writes the pipes of a call, and returns only a failure that ends the call. A worker may answer without reading,
+    /// so a pipe that the broker has ended is none.
+    async fn write(&self, pipes: Option<Outgoing<'_>>) -> Error {
+        let Some(Outgoing { body, attachment, _slot: slot }) = pipes else { return pending().await };
+        let written = Box::pin(async {
+            if let Some((pipe, bytes)) = body {
+                pipe.pour(&self.route, bytes.as_slice()).await?;
+            }
+            if let Some((pipe, source)) = attachment {
+                pipe.pour(&self.route, source).await?;
+            }
+            Ok::<_, Error>(())
+        });
+        let result = written.await;
+        drop(slot);
+        let ended = [Code::AttachmentAborted, Code::AttachmentNotFound];
+        match result {
+            Err(error) if !(error.from_broker() && ended.contains(&error.code())) => error,
+            _ => pending().await,
+        }
     }
 
-    fn budget(&self) -> Option<RpcBudgetExt> {
-        let ms = self.left()?.as_nanos().div_ceil(1_000_000).min(RPC_BUDGET_MS_MAX.into());
-        Some(RpcBudgetExt { budget: u32::try_from(ms).unwrap_or(u32::MAX) })
+    fn left(&self) -> Option<Duration> {
+        self.due.map(|due| due.saturating_sub(self.core.clock().now()))
     }
 
     async fn until_due<T>(&self, result: impl Future<Output = T>) -> Option<T> {
@@ -154,6 +301,11 @@ impl Call {
             None => Some(result.await),
         }
     }
+}
+
+fn budget(left: Duration) -> RpcBudgetExt {
+    let ms = left.as_nanos().div_ceil(1_000_000).min(RPC_BUDGET_MS_MAX.into());
+    RpcBudgetExt { budget: u32::try_from(ms).unwrap_or(u32::MAX) }
 }
 
 pub(crate) fn late() -> Error {

@@ -11,7 +11,6 @@ use tokio::sync::{Semaphore, oneshot, watch};
 use tracing::{Instrument, Span};
 
 use crate::acquire::Key;
-use crate::address::Address;
 use crate::call::RpcClient;
 use crate::clock::{Clock, Finally, Once, random};
 use crate::error::{Error, failure, hide, invalid};
@@ -25,16 +24,24 @@ use crate::generated::names::{ConnState, TELEMETRY_SYSTEM, attribute, event as n
 use crate::generated::session::Goaway;
 use crate::kv::KvClient;
 use crate::lease::LeaseClient;
+use crate::level::Coverage;
 use crate::observer::Observed;
 use crate::operation::{Backoff, Operation};
 use crate::options::ConnectOptions;
+use crate::outbox::Outboxes;
 use crate::publish::{NoticeClient, Report};
 use crate::queue::QueueClient;
 use crate::schedule::ScheduleClient;
-use crate::session::{Follow, Session};
+use crate::session::{Follow, Purpose, Session};
 use crate::stream::StreamClient;
+use crate::targets::{Failures, Targets};
+use crate::transfer::Transfers;
 use crate::updates::{Missable, Readers, Updates};
 use crate::worker::Worker;
+
+/// How long a session with a new broker lifetime must last to reset the reconnect backoff. A broker that crashes sooner
+/// is dialled with growing delays.
+const STABLE_SESSION: Duration = Duration::from_secs(1);
 
 /// The state of a client at one moment.
 #[derive(Clone, Debug)]
@@ -58,7 +65,7 @@ impl Missable for ConnStatus {
     }
 }
 
-/// What a client is at work on at one moment. The last two count since it was made.
+/// What a client is at work on at one moment. The fields from `sessions` on count since it was made.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct ClientStats {
@@ -82,6 +89,12 @@ pub struct ClientStats {
     pub unknown_records: u64,
     /// Replies of requests that were given up (W-58).
     pub late_replies: u64,
+    /// Messages of outboxes that may be in their queue or not.
+    pub outbox_unknown: u64,
+    /// Messages that were not sent, because their outbox ended first.
+    pub outbox_unsent: u64,
+    /// Messages that a full outbox has discarded.
+    pub outbox_dropped: u64,
 }
 
 /// The tokens of the sessions.
@@ -95,7 +108,7 @@ struct Tokens {
 /// What all parts of a client share.
 pub(crate) struct Core {
     pub options: ConnectOptions,
-    pub address: Address,
+    targets: Targets,
     pub owner: String,
     pub runtime: Handle,
     /// Who holds a key or asks for it, and who waits for that.
@@ -117,6 +130,9 @@ pub(crate) struct Core {
     pub workers: Mutex<Vec<Arc<Worker>>>,
     pub unknown_records: AtomicU64,
     pub late_replies: AtomicU64,
+    pub transfers: Transfers,
+    pub outboxes: Outboxes,
+    pub coverage: Coverage,
     /// Happens when everything ends that still waits, with the reason.
     pub ended: Once<Error>,
     /// Happens when nothing new begins any more.
@@ -128,6 +144,8 @@ pub(crate) struct Core {
     status: Mutex<(ConnStatus, Readers<ConnStatus>)>,
     queued: Mutex<(usize, usize)>, // requests that wait to be sent, and their bytes
     tokens: Mutex<Tokens>,
+    /// Is locked while the token source is asked.
+    asking: tokio::sync::Mutex<()>,
     observers: Mutex<Vec<Weak<Observed>>>,
 }
 
@@ -228,6 +246,7 @@ impl Core {
 
     async fn keep(self: &Arc<Self>, mut session: Arc<Session>) {
         let mut failures = 0;
+        let mut previous_lifetime = String::new();
         loop {
             let opened = self.clock().now();
             let reason = self.stay(&session).await;
@@ -235,9 +254,11 @@ impl Core {
             self.set_status(ConnState::Reconnecting, Some(reason.clone()));
             session.leave(&reason).await;
             event(name::CONNECTION_LOST, "", 0, Some(&reason));
-            if self.clock().now().saturating_sub(opened) >= RECONNECT_BACKOFF_RESET {
+            let enough = if session.lifetime == previous_lifetime { RECONNECT_BACKOFF_RESET } else { STABLE_SESSION };
+            if self.clock().now().saturating_sub(opened) >= enough {
                 failures = 0;
             }
+            previous_lifetime.clone_from(&session.lifetime);
             session = self.redial(reason, failures).await;
             self.use_session(&session);
             failures += 1;
@@ -273,7 +294,10 @@ impl Core {
 
     /// Makes a session the current one.
     fn use_session(&self, session: &Arc<Session>) {
-        *lock(&self.latest) = Some(Arc::clone(session));
+        let previous = lock(&self.latest).replace(Arc::clone(session));
+        if previous.is_some_and(|previous| previous.lifetime != session.lifetime) {
+            self.coverage.lifetime_ended();
+        }
         let sessions = {
             let status = &mut lock(&self.status).0;
             status.sessions += 1;
@@ -309,19 +333,39 @@ impl Core {
     }
 
     /// Opens a session, within the connect timeout.
-    async fn dial(self: &Arc<Self>) -> Result<Arc<Session>, Error> {
+    async fn open_session(
+        self: &Arc<Self>,
+        purpose: Purpose,
+        token: impl Future<Output = Result<String, Error>>,
+    ) -> Result<Arc<Session>, Error> {
         let mut problem = "token source: no token within the connect timeout";
+        let mut failures = Failures::default();
         let attempt = async {
-            let token = self.token().await?;
+            let token = token.await?;
             problem = "no session within the connect timeout: is this the port of a broker for this scheme?";
-            self.attempt(&token).await
+            self.targets.open(self, purpose, &token, &mut failures).await
         };
         let attempt = self.clock().at_most(self.options.connect_timeout, attempt).await;
-        let late = || Err(failure(Code::ConnRefused, problem));
-        let result = attempt.unwrap_or_else(late).map_err(|error| match error.code() {
+        let late = || {
+            let causes: Vec<_> = std::iter::once(problem.to_owned()).chain(failures.causes()).collect();
+            Err(failure(Code::ConnRefused, causes.join("; ")))
+        };
+        attempt.unwrap_or_else(late).map_err(|error| match error.code() {
             Code::ConfigInvalid | Code::AuthRejected | Code::ConnUnsupported | Code::ConnRefused => error,
             _ => failure(Code::ConnRefused, &error).because(error),
-        });
+        })
+    }
+
+    /// Opens the second session, which has no effect on the client's status.
+    pub async fn dial_for_transfers(self: &Arc<Self>) -> Result<Arc<Session>, Error> {
+        let session = self.open_session(Purpose::Transfers, self.ask_token()).await?;
+        session.require_transfer().inspect_err(|error| session.end(error))?;
+        Ok(session)
+    }
+
+    /// Opens a session for requests.
+    async fn dial(self: &Arc<Self>) -> Result<Arc<Session>, Error> {
+        let result = Box::pin(self.open_session(Purpose::Requests, self.token())).await;
         // Counts refusals of tokens. One that the broker may accept later is sent once more.
         let mut tokens = lock(&self.tokens);
         let refused = result.as_ref().err().filter(|error| error.code() == Code::AuthRejected);
@@ -336,23 +380,17 @@ impl Core {
         let again = { Some(lock(&self.tokens)).filter(|tokens| tokens.again).map(|tokens| tokens.last.clone()) };
         let token = match again {
             Some(token) => token,
-            None => self.options.token.ask().await.map_err(|error| {
-                let text = hide(error, &lock(&self.tokens).last); // an error of the source may show the token
-                failure(Code::ConnRefused, format!("token source: {text}"))
-            })?,
+            None => self.ask_token().await?,
         };
         token.clone_into(&mut lock(&self.tokens).last);
         Ok(token)
     }
 
-    async fn attempt(self: &Arc<Self>, token: &str) -> Result<Arc<Session>, Error> {
-        Session::open(self, token).await.map_err(|error| {
-            if error.code() != Code::ConnLost {
-                return error;
-            }
-            let causes = "a listener with TLS, no broker behind a proxy, another service at this port, or a broker \
-                          older than this SDK";
-            failure(Code::ConnRefused, format!("{causes}: {}", error.text())).because(error)
+    async fn ask_token(&self) -> Result<String, Error> {
+        let _turn = self.asking.lock().await;
+        self.options.token.ask().await.map_err(|error| {
+            let text = hide(error, &lock(&self.tokens).last); // an error of the source may show the token
+            failure(Code::ConnRefused, format!("token source: {text}"))
         })
     }
 
@@ -520,8 +558,8 @@ impl Core {
             otel.kind = "client",
             { attribute::SYSTEM } = TELEMETRY_SYSTEM,
             { attribute::OPERATION } = name,
-            { attribute::SERVER_ADDRESS } = self.address.host,
-            { attribute::SERVER_PORT } = i64::from(self.address.port),
+            { attribute::SERVER_ADDRESS } = self.targets.current().host,
+            { attribute::SERVER_PORT } = Some(i64::from(self.targets.current().port)).filter(|&port| port != 0),
             { attribute::ERROR_TYPE } = tracing::field::Empty,
             otel.status_code = tracing::field::Empty,
             fitz.route = route,
@@ -661,7 +699,7 @@ impl Drop for Open {
 
 impl fmt::Debug for Client {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Client({})", self.core().address.server())
+        write!(f, "Client({})", self.core().targets.servers())
     }
 }
 
@@ -688,7 +726,7 @@ impl Client {
             missed: 0,
         };
         let core = Arc::new(Core {
-            address: Address::parse(address).map_err(named)?,
+            targets: Targets::parse(address).map_err(named)?,
             owner,
             runtime: Handle::current(),
             lines: Mutex::default(),
@@ -702,6 +740,9 @@ impl Client {
             workers: Mutex::default(),
             unknown_records: AtomicU64::new(0),
             late_replies: AtomicU64::new(0),
+            transfers: Transfers::new(options.transfers),
+            outboxes: Outboxes::default(),
+            coverage: Coverage::default(),
             ended: Once::new(),
             closed: Once::new(),
             closing: Once::new(),
@@ -711,10 +752,11 @@ impl Client {
             status: Mutex::new((status, Readers::default())),
             queued: Mutex::default(),
             tokens: Mutex::default(),
+            asking: tokio::sync::Mutex::default(),
             observers: Mutex::default(),
             options,
         });
-        let server = core.address.server();
+        let server = core.targets.servers();
         let first = core.operation(operation::CONNECT, &server, async {
             match core.dial().await {
                 Err(error) if core.options.wait_for_broker && error.code() != Code::ConfigInvalid => {
@@ -815,12 +857,16 @@ impl Client {
             sessions,
             unknown_records: core.unknown_records.load(Ordering::Relaxed),
             late_replies: core.late_replies.load(Ordering::Relaxed),
+            outbox_unknown: core.outboxes.unknown.load(Ordering::Relaxed),
+            outbox_unsent: core.outboxes.unsent.load(Ordering::Relaxed),
+            outbox_dropped: core.outboxes.dropped.load(Ordering::Relaxed),
         }
     }
 
-    /// Closes the client in order: its workers and consumers are drained; then nothing new begins, which fails with
-    /// `conn.closed`; what is running is waited for, transactions too, but no acquire in line and no receive that
-    /// waits. When the call is given up, the client closes without waiting any longer.
+    /// Closes the client in order: its workers and consumers are drained, and its outboxes emptied; then nothing new
+    /// begins, which fails with `conn.closed`; what is running is waited for, transactions and transfers too, but no
+    /// acquire in line and no receive that waits. When the call is given up, the client closes without waiting any
+    /// longer.
     pub async fn drain(&self) {
         let core = self.core();
         let _close = Finally(|| _ = core.closing.set(()));
@@ -837,6 +883,7 @@ impl Client {
             worker.done.wait().await;
         }
         core.consumers.closed().await;
+        core.outboxes.empty().await;
         core.refuse();
         core.set_status(ConnState::Draining, None);
         let session = lock(&core.latest).clone();
@@ -846,6 +893,7 @@ impl Client {
                 _ = session.ended.wait() => {}
             }
         }
+        core.transfers.finished().await;
         self.close().await;
     }
 

@@ -1,4 +1,5 @@
 use std::fmt::{self, Display, Formatter};
+use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 
 use crate::codec::{Refusal, cut_text};
@@ -35,6 +36,8 @@ struct Details {
     dropped: u64,
     part: Option<usize>,
     cause: Option<Error>,
+    /// The error of a source or sink of the program. It is only ever shown, so a panic cannot leave it half changed.
+    io: Option<Arc<AssertUnwindSafe<std::io::Error>>>,
 }
 
 impl Error {
@@ -135,6 +138,7 @@ impl Error {
             dropped: 0,
             part: None,
             cause: None,
+            io: None,
         }))
     }
 
@@ -164,6 +168,10 @@ impl Error {
 
     pub(crate) fn because(self, cause: Self) -> Self {
         self.with(|details| details.cause = Some(cause))
+    }
+
+    pub(crate) fn because_io(self, cause: std::io::Error) -> Self {
+        self.with(|details| details.io = Some(Arc::new(AssertUnwindSafe(cause))))
     }
 
     pub(crate) fn but(self, outcome: Outcome) -> Self {
@@ -204,7 +212,7 @@ impl fmt::Debug for Error {
 
 impl std::error::Error for Error {
     fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
-        self.0.cause.as_ref().map(|cause| cause as _)
+        self.0.cause.as_ref().map(|cause| cause as _).or_else(|| self.0.io.as_ref().map(|cause| &cause.0 as _))
     }
 }
 

@@ -137,6 +137,7 @@ impl NoticeClient {
 fn encode(request: NoticePublishRequest) -> Result<Vec<u8>, Error> {
     NoticePublishRequest::check(request.subject()).map_err(invalid)?;
     let mut message = Vec::new();
-    push_record(&mut message, NoticePublishRequest::TYPE, &request.encode().map_err(invalid)?);
+    let too_large = |error| invalid(format!("{error}; store the payload in KV and publish its key"));
+    push_record(&mut message, NoticePublishRequest::TYPE, &request.encode().map_err(too_large)?);
     Ok(message)
 }

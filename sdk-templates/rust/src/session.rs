@@ -40,25 +40,40 @@ use crate::generated::session::{
 };
 use crate::generated::stream::{StreamAppendBatchRequest, StreamBeginWaitRequest, StreamNotify};
 use crate::handle::Held;
+use crate::level::is_durable_write;
 use crate::list::LeaseChange;
 use crate::notice::NoticeEvent;
 use crate::operation::{Feed, Form, Message, Operation, Request, Subscribe};
 use crate::registration::{Registrations, Then, Unused, Watcher};
-use crate::transport::{Incoming, Outgoing, dial};
+use crate::transport::{Incoming, Outgoing};
 
 /// The capabilities that the SDK needs.
 const WANTED: u32 = capability::CORRELATION | capability::LIFECYCLE | capability::LIVE_INVENTORY;
 
 /// The capabilities that the SDK asks for, and that only some calls need.
-const OPTIONAL: u32 =
-    capability::SCHEDULE_JOBS | capability::SLOW_HANDLERS | capability::ONE_REQUEST | capability::COMMITS;
+const OPTIONAL: u32 = capability::SCHEDULE_JOBS
+    | capability::SLOW_HANDLERS
+    | capability::ONE_REQUEST
+    | capability::COMMITS
+    | capability::TRANSFER
+    | capability::LEVELS;
 
 /// The most that a request adds to its value: a correlation ID, and the type and length of two records.
 const REQUEST_OVERHEAD: usize = size_of::<u64>() + 2 * 5;
 
+/// What a session is for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    Requests,
+    /// Only blocks travel in it. The transfers limit them, so nothing is held back, and the stats count nothing of it.
+    Transfers,
+}
+
 /// What happens with the replies of a request, besides their way to the caller.
 pub(crate) enum Follow {
     Plain,
+    /// An outbox knows the level of its own messages, so the client's sync does not count them.
+    Outbox,
     /// The first reply may announce another one, which is noted. A grant that nobody waits for is released.
     Acquire(Key, Arc<AtomicBool>),
     Watch(&'static Feed, String, u64),
@@ -185,6 +200,7 @@ struct State {
 /// never opened again.
 pub(crate) struct Session {
     pub core: Arc<Core>,
+    purpose: Purpose,
     /// Identity of the broker process.
     pub lifetime: String,
     capabilities: u32,
@@ -211,9 +227,14 @@ pub(crate) struct Session {
 }
 
 impl Session {
-    /// Connects. The first message holds CONNECT and directly behind it `CLIENT_HELLO`, and its answer decides (W-31).
-    pub async fn open(core: &Arc<Core>, token: &str) -> Result<Arc<Self>, Error> {
-        let (mut incoming, mut outgoing) = dial(&core.address, &core.options).await?;
+    /// Greets a broker. The first message holds CONNECT and then `CLIENT_HELLO`, and its answer decides (W-31).
+    pub async fn open(
+        core: &Arc<Core>,
+        purpose: Purpose,
+        connection: (Incoming, Outgoing),
+        token: &str,
+    ) -> Result<Arc<Self>, Error> {
+        let (mut incoming, mut outgoing) = connection;
         let mut first = Vec::new();
         push(&mut first, &Connect { token: token.to_owned() })?;
         let hello = ClientHello {
@@ -230,6 +251,7 @@ impl Session {
         let (capabilities, lifecycle) = greeted(records[0], token)?;
         let session = Arc::new(Self {
             core: Arc::clone(core),
+            purpose,
             lifetime: lifecycle.broker_lifetime_id.iter().map(|byte| format!("{byte:02x}")).collect(),
             capabilities,
             incarnation: lifecycle.session_incarnation,
@@ -267,8 +289,7 @@ impl Session {
 
     /// Fails with `conn.unsupported` unless the broker has all the capabilities.
     pub fn require(&self, capabilities: u32) -> Result<(), Error> {
-        #[cfg(feature = "test-util")]
-        if self.core.options.broker.is_some() {
+        if self.core.options.is_in_memory() {
             return Ok(()); // the in-memory broker rejects what it lacks, with an error that names the alternative
         }
         match capability::NAMES.iter().find(|(_, bit)| capabilities & !self.capabilities & bit != 0) {
@@ -280,6 +301,11 @@ impl Session {
     /// Whether the broker has announced a capability.
     pub fn can(&self, capability: u32) -> bool {
         self.capabilities & capability != 0
+    }
+
+    /// Adds one to a stat of the client.
+    fn count(&self, stat: &AtomicU64) {
+        stat.fetch_add((self.purpose == Purpose::Requests).into(), Ordering::Relaxed);
     }
 
     pub fn busy(self: &Arc<Self>, work: Work) -> Busy {
@@ -327,15 +353,16 @@ impl Session {
         push(&mut message, &Correlate { id: label })?;
         push_record(&mut message, kind, value);
         self.check_length(&message)?;
-        let at_once = matches!(
-            follow,
-            Follow::Unwatch(..)
-                | Follow::Barrier
-                | Follow::Enlist
-                | Follow::Settle
-                | Follow::Withdraw(_)
-                | Follow::Insist(..)
-        );
+        let at_once = self.purpose == Purpose::Transfers
+            || matches!(
+                follow,
+                Follow::Unwatch(..)
+                    | Follow::Barrier
+                    | Follow::Enlist
+                    | Follow::Settle
+                    | Follow::Withdraw(_)
+                    | Follow::Insist(..)
+            );
         let lane = lane(kind);
         let waits = !at_once && state.lanes[lane].in_flight >= self.core.options.in_flight;
         // The queue is bounded but for the requests that keep and free something: they are no more than what is held.
@@ -431,8 +458,12 @@ impl Session {
         let cancellable = matches!(call.follow, Follow::Acquire(..) | Follow::LongPoll)
             || call.kind == QueueTakeRequest::TYPE
             || is_writer(call.kind);
+        let keeps = lane(call.kind) != 0;
         state.given_up += 1;
-        self.vacate(&mut state, label);
+        // Beyond one window of abandoned requests the slot stays taken, or their replies could pile up without limit.
+        if keeps || state.given_up <= self.core.options.in_flight as u64 {
+            self.vacate(&mut state, label);
+        }
         self.fewer.notify_waiters();
         if cancellable {
             let mut message = Vec::new();
@@ -476,7 +507,7 @@ impl Session {
 
     fn replied(self: &Arc<Self>, state: &mut State, label: u64, kind: u16, value: &[u8]) -> Result<Then, Error> {
         let Some(call) = state.calls.get_mut(&label).filter(|call| call.sent.is_some()) else {
-            self.core.late_replies.fetch_add(1, Ordering::Relaxed); // W-58
+            self.count(&self.core.late_replies); // W-58
             return Ok(Vec::new());
         };
         if call.kind != kind {
@@ -498,13 +529,16 @@ impl Session {
         let Some(call) = state.calls.remove(&label) else { return Ok(Vec::new()) };
         if call.reply.is_none() {
             state.given_up -= 1;
-            self.core.late_replies.fetch_add(1, Ordering::Relaxed);
+            self.count(&self.core.late_replies);
         }
         if !overtakes(kind) {
             self.received(state, call.position);
         }
         if kind == QueueSettleRequest::TYPE || call.parked {
             self.fewer.notify_waiters();
+        }
+        if is_durable_write(kind) && !matches!(call.follow, Follow::Outbox) && decode_refusal(value).is_none() {
+            self.core.coverage.count_write();
         }
         let mut then = None;
         match call.follow {
@@ -549,7 +583,7 @@ impl Session {
                 self.fewer.notify_waiters();
                 return Ok(vec![Box::new(move || drop(worker))]); // what its handler owns may need the lock
             }
-            Follow::Plain | Follow::LongPoll | Follow::Enlist | Follow::Settle => {}
+            Follow::Plain | Follow::Outbox | Follow::LongPoll | Follow::Enlist | Follow::Settle => {}
         }
         if let Some(reply) = call.reply {
             let _ = reply.send(Ok(value.to_vec()));
@@ -656,8 +690,9 @@ impl Session {
     /// Returns as soon as no transaction is open and no call waits for an answer, renewals, queued acquires and
     /// long polls left out.
     pub async fn quiet(&self) {
-        let waits =
-            |call: &Call| call.in_flight && call.kind != LeaseRenewRequest::TYPE || call.parked && call.reply.is_some();
+        let waits = |call: &Call| {
+            call.reply.is_some() && (call.parked || call.in_flight && call.kind != LeaseRenewRequest::TYPE)
+        };
         let idle = |state: &State| state.busy[Work::Transaction as usize] == 0 && state.rpc.calls.is_empty();
         self.until(|state| idle(state) && !state.calls.values().any(waits)).await;
     }
@@ -792,7 +827,7 @@ impl Session {
     fn handle(self: &Arc<Self>, state: &mut State, label: u64, kind: u16, value: &[u8]) -> Result<Then, Error> {
         let mut known = RECORDS.iter().filter(|record| record.kind == kind).peekable();
         if known.peek().is_none() {
-            self.core.unknown_records.fetch_add(1, Ordering::Relaxed); // W-05
+            self.count(&self.core.unknown_records); // W-05
             return Ok(Vec::new());
         }
         if label != 0 {
@@ -800,10 +835,12 @@ impl Session {
         }
         match kind {
             Ping::TYPE => {
-                // A peer that asks and never reads is left. The window has a bound of its own.
-                if (state.unsent as u64).saturating_sub(state.window.outstanding())
-                    > self.core.options.queue_bytes as u64
-                {
+                // A peer that asks and never reads is left. The window and the transfers have limits of their own.
+                let limited = match self.purpose {
+                    Purpose::Requests => state.window.outstanding(),
+                    Purpose::Transfers => state.calls.len() as u64 * RECORD_VALUE_MAX,
+                };
+                if (state.unsent as u64).saturating_sub(limited) > self.core.options.queue_bytes as u64 {
                     return Err(violation("pings whose answers are not read"));
                 }
                 let mut message = Vec::new();
@@ -834,7 +871,7 @@ impl Session {
             RpcResponse::TYPE => self.responded(state, value)?,
             RpcLifecycle::TYPE => Self::signalled(state, value)?,
             _ if known.any(|record| record.form == Form::Push) => {
-                self.core.unknown_records.fetch_add(1, Ordering::Relaxed);
+                self.count(&self.core.unknown_records);
             }
             _ => return Err(violation("a record that only a client may send, or an uncorrelated reply")),
         }
@@ -1086,6 +1123,12 @@ impl Pending {
         let sent = self.session.until(|state| state.calls.get(&self.label).is_none_or(|call| call.sent.is_some()));
         let sent = core.clock().at_most(core.options.request_timeout, sent).await;
         sent.ok_or_else(|| failure(Code::RequestTimeout, "earlier requests are awaiting a reply"))
+    }
+
+    /// Waits for the last reply for as long as the session lasts.
+    pub async fn reply_without_timeout<R: Operation>(mut self) -> Result<R::Reply, Error> {
+        let answer = (&mut self.answer).await;
+        self.session.read_reply::<R>(answer.unwrap_or_else(|_| Err(stale())))
     }
 
     /// Waits for the last reply, which the broker may hold back for so long.

@@ -1,12 +1,15 @@
 use std::io;
+use std::net::SocketAddr;
 
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader, ReadHalf, WriteHalf};
-use tokio::net::TcpStream;
+use tokio::net::{TcpStream, lookup_host};
 
 use crate::address::Address;
 use crate::error::{Error, failure, invalid, violation};
 use crate::generated::errors::Code;
 use crate::options::ConnectOptions;
+#[cfg(feature = "rustls")]
+use crate::tls::Tls;
 
 /// A stream of bytes in both directions.
 pub(crate) trait Io: AsyncRead + AsyncWrite + Send + Sync + Unpin {}
@@ -31,30 +34,100 @@ pub(crate) enum Outgoing {
 
 const TOO_LARGE: &str = "a transport message that is empty or too large";
 
-/// Opens a connection.
-pub(crate) async fn dial(address: &Address, options: &ConnectOptions) -> Result<(Incoming, Outgoing), Error> {
-    #[cfg(feature = "test-util")]
-    if let Some((broker, direct)) = &options.broker {
-        let stream = broker.open(*direct).await.ok_or_else(|| refused("the connection was refused"))?;
-        return Ok(framed(Box::new(stream), options));
+/// Opens connections to one address, during one attempt to connect. TLS files are read when it is made.
+pub(crate) struct Dialer<'a> {
+    address: &'a Address,
+    options: &'a ConnectOptions,
+    #[cfg(feature = "rustls")]
+    tls: Option<Tls>,
+}
+
+impl<'a> Dialer<'a> {
+    /// Fails with `config.invalid` if the address cannot work with these options, features or files.
+    pub fn new(address: &'a Address, options: &'a ConnectOptions) -> Result<Self, Error> {
+        if !options.is_in_memory() {
+            check(address, options)?;
+        }
+        Ok(Self {
+            address,
+            options,
+            #[cfg(feature = "rustls")]
+            tls: (address.tls && !options.is_in_memory()).then(|| Tls::new(address, options)).transpose()?,
+        })
     }
-    #[cfg(not(feature = "ws"))]
-    if address.websocket {
+
+    /// Whether the address must be resolved before it is dialled.
+    pub fn has_name(&self) -> bool {
+        !self.address.unix && !self.options.is_in_memory()
+    }
+
+    /// Returns every IP address of the name, and at least one.
+    pub async fn resolve(&self) -> Result<Vec<SocketAddr>, Error> {
+        let found = lookup_host((self.address.host.as_str(), self.address.port)).await.map_err(refused)?;
+        let ips: Vec<_> = found.collect();
+        if ips.is_empty() { Err(refused("the name has no IP address")) } else { Ok(ips) }
+    }
+
+    /// Connects to one of the resolved IP addresses, or without one to the Unix socket.
+    pub async fn dial(&self, ip: Option<SocketAddr>) -> Result<(Incoming, Outgoing), Error> {
+        #[cfg(feature = "test-util")]
+        if let Some((broker, direct)) = &self.options.broker {
+            let stream = broker.open(*direct).await.ok_or_else(|| refused("the connection was refused"))?;
+            return Ok(framed(Box::new(stream), self.options));
+        }
+        let io = match ip {
+            Some(ip) => self.open_tcp(ip).await?,
+            #[cfg(unix)]
+            None => open_unix(&self.address.host).await?,
+            #[cfg(not(unix))]
+            None => return Err(invalid("address: this platform has no Unix sockets")),
+        };
+        #[cfg(feature = "ws")]
+        if self.address.websocket {
+            return open_websocket(self.address, self.options, io).await;
+        }
+        Ok(framed(io, self.options))
+    }
+
+    async fn open_tcp(&self, ip: SocketAddr) -> Result<Box<dyn Io>, Error> {
+        let tcp = TcpStream::connect(ip).await.map_err(refused)?;
+        tcp.set_nodelay(true).map_err(refused)?;
+        #[cfg(feature = "rustls")]
+        if let Some(tls) = &self.tls {
+            return Ok(Box::new(tls.secure(tcp).await?));
+        }
+        Ok(Box::new(tcp))
+    }
+}
+
+/// Checks that the options and the features of the crate suit an address.
+fn check(address: &Address, options: &ConnectOptions) -> Result<(), Error> {
+    if address.websocket && !cfg!(feature = "ws") {
         return Err(invalid("address: a WebSocket needs the feature ws of this crate"));
     }
-    let secured = secured(address, options)?;
-    let tcp = TcpStream::connect((address.host.as_str(), address.port)).await.map_err(refused)?;
-    tcp.set_nodelay(true).map_err(refused)?;
-    let io: Box<dyn Io> = match secured {
-        None => Box::new(tcp),
-        #[cfg(feature = "rustls")]
-        Some((connector, name)) => Box::new(connector.connect(name, tcp).await.map_err(refused)?),
-    };
-    #[cfg(feature = "ws")]
-    if address.websocket {
-        return open_websocket(address, options, io).await;
+    if address.tls && !cfg!(feature = "rustls") {
+        return Err(invalid("address: TLS needs the feature rustls of this crate"));
     }
-    Ok(framed(io, options))
+    let for_tls = options.ca_file.is_some() || options.server_name.is_some() || options.client_certificate.is_some();
+    if for_tls && !address.tls {
+        return Err(invalid("address: TLS options were given for an address without TLS"));
+    }
+    Ok(())
+}
+
+#[cfg(unix)]
+async fn open_unix(path: &str) -> Result<Box<dyn Io>, Error> {
+    let error = match tokio::net::UnixStream::connect(path).await {
+        Ok(stream) => return Ok(Box::new(stream)),
+        Err(error) => error,
+    };
+    let problem = match error.kind() {
+        io::ErrorKind::NotFound => "no socket at",
+        io::ErrorKind::PermissionDenied => "no permission to use the socket",
+        io::ErrorKind::ConnectionRefused => "no broker listens on the socket",
+        _ => return Err(refused(error)),
+    };
+    Err(refused(format!("{problem} {path}")).because(refused(error)))
 }
 
 /// Carries each message behind its length.
@@ -169,71 +242,4 @@ async fn open_websocket(
     let (socket, _) = tokio_tungstenite::client_async_with_config(url, io, Some(config)).await.map_err(refused)?;
     let (sink, stream) = socket.split();
     Ok((Incoming::WebSocket(stream), Outgoing::WebSocket(sink)))
-}
-
-#[cfg(feature = "rustls")]
-type Secured = Option<(tokio_rustls::TlsConnector, tokio_rustls::rustls::pki_types::ServerName<'static>)>;
-#[cfg(not(feature = "rustls"))]
-type Secured = Option<std::convert::Infallible>;
-
-/// Reads what is needed for TLS, when the address wants it. Files are read anew for every connection.
-fn secured(address: &Address, options: &ConnectOptions) -> Result<Secured, Error> {
-    if address.tls {
-        return connector(address, options).map(Some);
-    }
-    if options.ca_file.is_some() || options.server_name.is_some() || options.client_certificate.is_some() {
-        return Err(invalid("address: TLS options were given for an address without TLS"));
-    }
-    Ok(None)
-}
-
-#[cfg(not(feature = "rustls"))]
-fn connector(_: &Address, _: &ConnectOptions) -> Result<std::convert::Infallible, Error> {
-    Err(invalid("address: TLS needs the feature rustls of this crate"))
-}
-
-#[cfg(feature = "rustls")]
-fn connector(
-    address: &Address,
-    options: &ConnectOptions,
-) -> Result<(tokio_rustls::TlsConnector, tokio_rustls::rustls::pki_types::ServerName<'static>), Error> {
-    use std::sync::Arc;
-    use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, pem::PemObject};
-    use tokio_rustls::rustls::{ClientConfig, RootCertStore, crypto::ring};
-
-    let read = |name: &std::path::Path| crate::file::read_text_file(name).map_err(invalid);
-    let certificates = |name: &std::path::Path| -> Result<Vec<CertificateDer<'static>>, Error> {
-        let found = CertificateDer::pem_slice_iter(read(name)?.as_bytes()).collect::<Result<Vec<_>, _>>();
-        match found {
-            Ok(found) if !found.is_empty() => Ok(found),
-            Ok(_) => Err(invalid(format!("{}: no PEM certificate", name.display()))),
-            Err(error) => Err(invalid(format!("{}: {error}", name.display()))),
-        }
-    };
-    let mut roots = RootCertStore::empty();
-    match &options.ca_file {
-        Some(name) => {
-            for certificate in certificates(name)? {
-                roots.add(certificate).map_err(invalid)?;
-            }
-        }
-        None => {
-            roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-        }
-    }
-    #[allow(deprecated, reason = "it is small and needs no other compiler; post-quantum algorithms can wait")]
-    let builder = ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
-        .with_safe_default_protocol_versions()
-        .map_err(invalid)?
-        .with_root_certificates(roots);
-    let config = match &options.client_certificate {
-        None => builder.with_no_client_auth(),
-        Some((certificate, key)) => {
-            let secret = PrivateKeyDer::from_pem_slice(read(key)?.as_bytes())
-                .map_err(|error| invalid(format!("{}: {error}", key.display())))?;
-            builder.with_client_auth_cert(certificates(certificate)?, secret).map_err(invalid)?
-        }
-    };
-    let name = options.server_name.as_deref().unwrap_or(&address.host);
-    Ok((Arc::new(config).into(), ServerName::try_from(name.to_owned()).map_err(invalid)?))
 }

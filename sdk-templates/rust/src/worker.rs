@@ -1,22 +1,26 @@
-use std::pin::Pin;
+use std::pin::{Pin, pin};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use tokio::io::AsyncRead;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 use tokio::task::coop::consume_budget;
 
+use crate::attachment::Attachment;
 use crate::call::{RpcClient, read_failure};
 use crate::client::{Core, closed, event, lock};
 use crate::clock::Once;
 use crate::error::{Error, coded, failure, invalid};
-use crate::generated::bounds::{RPC_CANCEL_GRACE_MS, RPC_WORKER_CREDIT_MAX};
+use crate::generated::bounds::{RPC_CANCEL_GRACE_MS, RPC_RESPONSE_BODY_MAX, RPC_WORKER_CREDIT_MAX};
 use crate::generated::defaults::{GAP_BACKOFF, RPC_CONCURRENCY};
 use crate::generated::errors::Code;
 use crate::generated::names::{event as name, operation};
 use crate::generated::rpc::{RpcInvoke, RpcSubscribeWorkerRequest, RpcWorkerExt};
 use crate::operation::Request;
+use crate::payload::Files;
 use crate::session::Session;
 use crate::session::rpc::Invocation;
+use crate::transfer::{Medium, Upload};
 
 /// Serves one call, in a task of its own: any function like `|request| async move { Ok(request.body) }`.
 ///
@@ -38,6 +42,9 @@ pub struct RpcRequest {
     pub body: Vec<u8>,
     /// Time that was left when the broker passed the call on. None: the caller has set no limit.
     pub budget: Option<Duration>,
+    /// What the caller uploads, which [`Client::download`](crate::Client::download) reads once, while the call lasts.
+    /// Only a worker with [`ServeOptions::attachments`] gets such calls.
+    pub attachment: Option<Attachment>,
     invocation: Arc<Invocation>,
 }
 
@@ -45,14 +52,65 @@ impl RpcRequest {
     /// Sends a frame of the answer, bytes or text, ahead of the result. It waits while the broker is far behind, but
     /// never for the caller (P-19). A send that fails or is given up has sent nothing; concurrent ones have no order.
     ///
+    /// A body above 64 KiB travels through a pipe: the send returns when the caller has read it, and the call fails if
+    /// the send is given up midway.
+    ///
     /// # Errors
     ///
     /// `config.invalid` for a body that is too large; `request.timeout` or `request.overload` when it cannot wait for
     /// the broker; `handle.stale` when the handler is cancelled or has ended; `conn.closed`.
     pub async fn send(&self, body: impl AsRef<[u8]>) -> Result<(), Error> {
         consume_budget().await; // a loop that never has to wait could neither be cancelled nor let other tasks run
-        let sent = self.invocation.send(body.as_ref().to_vec());
+        let sent = send_frame(&self.invocation, &self.route, body.as_ref().to_vec());
         sent.await.map_err(|error| error.named(operation::RPC_SEND, &self.route))
+    }
+
+    /// Sends a stream of any length to the caller's [`download`](crate::CallOptions::download), and returns when the
+    /// caller has read all of it.
+    ///
+    /// # Errors
+    ///
+    /// `attachment.aborted` if the source fails or the caller stops reading, or as [`send`](Self::send).
+    pub async fn upload(&self, source: impl AsyncRead) -> Result<(), Error> {
+        let sent = Box::pin(send_pipe(&self.invocation, &self.route, None, pin!(source))).await;
+        sent.map_err(|error| error.named(operation::RPC_SEND, &self.route))
+    }
+}
+
+/// Whether the body of a frame travels through a pipe.
+fn is_large(invocation: &Invocation, body: &[u8]) -> bool {
+    body.len() as u64 > RPC_RESPONSE_BODY_MAX && invocation.session.require_transfer().is_ok()
+}
+
+async fn send_frame(invocation: &Invocation, route: &str, body: Vec<u8>) -> Result<(), Error> {
+    if !is_large(invocation, &body) {
+        return invocation.send(body, Files::default()).await;
+    }
+    invocation.session.core.check_body(body.len())?;
+    Box::pin(send_pipe(invocation, route, Some(body.len() as u64), body.as_slice())).await
+}
+
+/// Sends a frame that names a pipe, as its body if that has a size, and writes the source to the pipe.
+async fn send_pipe(
+    invocation: &Invocation,
+    route: &str,
+    body_size: Option<u64>,
+    source: impl AsyncRead + Unpin,
+) -> Result<(), Error> {
+    invocation.session.require_transfer()?;
+    let sent = async {
+        let pipe = Upload::pipe(&invocation.session.core, route).await?;
+        let files = match body_size {
+            Some(size) => Files { body: Some(pipe.attachment(size)), attachment: None },
+            None => Files { body: None, attachment: Some(pipe.attachment(0)) },
+        };
+        invocation.send(Vec::new(), files).await?;
+        pipe.pour(route, source).await
+    };
+    tokio::select! {
+        biased;
+        () = invocation.over.wait() => Err(failure(Code::HandleStale, "the call has ended")),
+        sent = sent => sent,
     }
 }
 
@@ -60,11 +118,12 @@ impl RpcRequest {
 #[derive(Clone, Debug)]
 pub struct ServeOptions {
     concurrency: u32,
+    attachments: bool,
 }
 
 impl Default for ServeOptions {
     fn default() -> Self {
-        Self { concurrency: RPC_CONCURRENCY }
+        Self { concurrency: RPC_CONCURRENCY, attachments: false }
     }
 }
 
@@ -73,6 +132,13 @@ impl ServeOptions {
     #[must_use]
     pub fn concurrency(mut self, concurrency: u32) -> Self {
         self.concurrency = concurrency;
+        self
+    }
+
+    /// Also takes calls that have an [attachment](RpcRequest::attachment). By default they go to other workers.
+    #[must_use]
+    pub fn attachments(mut self, attachments: bool) -> Self {
+        self.attachments = attachments;
         self
     }
 }
@@ -139,10 +205,10 @@ impl RpcClient {
             if !(1..=RPC_WORKER_CREDIT_MAX).contains(&max_concurrent.into()) {
                 return Err(invalid(format!("a worker needs a concurrency from 1 to {RPC_WORKER_CREDIT_MAX}")));
             }
-            let ext = Some(RpcWorkerExt { cancellation: true });
+            let (ext, attachments) = (Some(RpcWorkerExt { cancellation: true }), options.attachments.then_some(true));
             let worker = Arc::new(Worker {
                 core: Arc::clone(core),
-                request: RpcSubscribeWorkerRequest { pattern: pattern.to_owned(), max_concurrent, ext },
+                request: RpcSubscribeWorkerRequest { pattern: pattern.to_owned(), max_concurrent, ext, attachments },
                 handler: Box::new(move |request| {
                     let result = handler(request);
                     Box::pin(async { result.await.map(Into::into).map_err(|error| error.to_string()) })
@@ -287,11 +353,13 @@ impl Worker {
 
     /// Runs the handler for a call.
     pub fn handle(self: &Arc<Self>, call: RpcInvoke, invocation: Arc<Invocation>, place: OwnedSemaphorePermit) {
-        let RpcInvoke { route, body, ext, .. } = call;
+        let RpcInvoke { route, body, ext, files, .. } = call;
+        let Files { body: large, attachment } = Files::of(files.as_ref(), 0);
         let budget = ext.map(|ext| Duration::from_millis(ext.budget.into()));
-        let request = RpcRequest { route: route.clone(), body, budget, invocation: Arc::clone(&invocation) };
+        let request =
+            RpcRequest { route: route.clone(), body, budget, attachment, invocation: Arc::clone(&invocation) };
         let running = Running { worker: Arc::clone(self), invocation, route, place: Some(place), result: None };
-        self.core.runtime.spawn(running.run(request));
+        self.core.runtime.spawn(running.run(request, large));
     }
 }
 
@@ -305,13 +373,27 @@ struct Running {
 }
 
 impl Running {
-    async fn run(mut self, request: RpcRequest) {
+    async fn run(mut self, request: RpcRequest, large: Option<Attachment>) {
         self.result = tokio::select! {
             biased;
             () = self.invocation.over.wait() => None,
             () = self.worker.closed.wait() => None,
-            result = async { (self.worker.handler)(request).await } => Some(result),
+            result = self.handle(request, large) => Some(result),
         };
+    }
+
+    /// Calls the handler with the whole body. A large result is sent here, so that the slot and a drain cover it.
+    async fn handle(&self, mut request: RpcRequest, large: Option<Attachment>) -> Handled {
+        let text = |error: Error| error.to_string();
+        if let Some(body) = large {
+            request.body = Box::pin(self.worker.core.fetch(&self.route, body, Medium::Pipe)).await.map_err(text)?;
+        }
+        let result = (self.worker.handler)(request).await?;
+        if !is_large(&self.invocation, &result) {
+            return Ok(result);
+        }
+        Box::pin(send_frame(&self.invocation, &self.route, result)).await.map_err(text)?;
+        Ok(Vec::new())
     }
 
     fn last_frames(&mut self) -> Vec<Vec<u8>> {

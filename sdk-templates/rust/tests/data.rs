@@ -13,11 +13,13 @@ use std::time::Duration;
 
 use fitzwire::testing::{BrokerProcess, ManualClock, TestBroker};
 use fitzwire::{
-    Client, Code, Commit, CommitPutOptions, ConnectOptions, ConsumeOptions, Error, PeekOptions, QueueEntry,
-    QueueMessage, ReadOptions, ReceiveOptions, SendOptions, SetOptions, StreamDeleteOptions, StreamEntry, WriteOptions,
+    CallOptions, Client, Code, Commit, CommitPutOptions, ConnectOptions, ConsumeOptions, Error, PeekOptions,
+    QueueEntry, QueueMessage, ReadOptions, ReceiveOptions, RpcRequest, SendOptions, ServeOptions, SetOptions,
+    StreamDeleteOptions, StreamEntry, WriteOptions,
 };
 use futures_util::future::{join_all, try_join_all};
 use futures_util::{FutureExt, StreamExt, TryStreamExt};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::sync::mpsc;
 
 const KEYS: &str = "kv://a/b/c";
@@ -81,14 +83,58 @@ async fn a_parked_write_that_is_dropped_is_cancelled() {
 
 #[tokio::test]
 async fn the_largest_value_of_a_transaction_fits_a_put() {
-    with_client(ConnectOptions::new(), &[], async |client| {
+    with_client(ConnectOptions::new().body_max(1), &[], async |client| {
         let (kv, options) = (client.kv(), WriteOptions::default());
         let mut value = vec![7; 65_515 - KEYS.len() - 1]; // kv_value_bytes_max
         kv.put(KEYS, "k", &value, options).await.unwrap();
         assert_eq!(kv.get(KEYS, "k").await.unwrap().as_ref(), Some(&value));
         value.push(7);
         let error = kv.put(KEYS, "k", &value, options).await.unwrap_err();
-        assert!(error.code() == Code::ConfigInvalid && error.text().contains("kv_value_bytes_max"), "{error}");
+        assert!(error.code() == Code::ConfigInvalid && error.text().contains("body_max"), "{error}");
+    })
+    .await;
+}
+
+/// The transfers run in tasks, which shows that their futures are `Send`.
+#[tokio::test]
+async fn a_dropped_or_failed_transfer_frees_its_slot() {
+    with_client(ConnectOptions::new().transfers(1), &[], async |client| {
+        let payload: Vec<u8> = (0..=250).cycle().take(200_000).collect();
+        let (mut writer, source) = tokio::io::duplex(1);
+        let uploader = client.clone();
+        let stalled = tokio::spawn(async move { uploader.upload(JOBS, source).await });
+        writer.write_all(&payload[..62_000]).await.unwrap(); // more than a block, so the upload has its slot
+        stalled.abort();
+        let attachment = client.upload(JOBS, payload.as_slice()).await.unwrap();
+
+        let (downloader, full) = (client.clone(), std::io::Cursor::new(Box::<[u8]>::from([0; 10])));
+        let error =
+            tokio::spawn(async move { downloader.download(attachment, full).await }).await.unwrap().unwrap_err();
+        let cause = std::error::Error::source(&error).and_then(|cause| cause.downcast_ref::<std::io::Error>());
+        assert_eq!(error.code(), Code::AttachmentAborted);
+        assert_eq!(cause.map(std::io::Error::kind), Some(std::io::ErrorKind::WriteZero));
+        let mut copy = Vec::new();
+        client.download(attachment, &mut copy).await.unwrap();
+        assert!(copy == payload);
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn the_streams_of_call_options_serve_one_call() {
+    with_client(ConnectOptions::new(), &[], async |client| {
+        let answer = |request: RpcRequest| async move {
+            request.upload(&b"film"[..]).await?;
+            Ok("done")
+        };
+        let _worker = client.rpc().serve("rpc://a/b", answer, ServeOptions::default()).await.unwrap();
+        let (sink, mut reader) = tokio::io::duplex(64);
+        let options = CallOptions::default().download(sink);
+        assert_eq!(client.rpc().call("rpc://a/b", "", options.clone()).await.unwrap(), b"done");
+        let mut film = String::new();
+        reader.read_to_string(&mut film).await.unwrap(); // it ends, because the call has dropped the sink
+        assert_eq!(film, "film");
+        assert_eq!(client.rpc().call("rpc://a/b", "", options).await.unwrap_err().code(), Code::ConfigInvalid);
     })
     .await;
 }

@@ -9,6 +9,7 @@ use std::fs;
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::sync::Mutex;
 
 use fitzd::{Fitzd, run};
 
@@ -22,8 +23,8 @@ fn cargo(folder: &Path, broker: &Fitzd, arguments: &str) -> String {
     run(command.env("CARGO_TARGET_DIR", built).env("FITZ_URL", &broker.url).env("RUSTDOCFLAGS", "-D warnings"))
 }
 
-#[test]
-fn the_package_does_what_its_readme_says() {
+/// Packs and unpacks the crate. Returns the folder of the test, that of the crate in it, and a broker.
+fn unpack() -> (PathBuf, PathBuf, Fitzd) {
     let folder = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join("package");
     let _ = fs::remove_dir_all(&folder);
     fs::create_dir_all(folder.join("quick/src")).expect("it is a folder");
@@ -40,6 +41,28 @@ fn the_package_does_what_its_readme_says() {
     let archive = packed.join(format!("fitzwire-{version}.crate"));
     run(Command::new("tar").current_dir(&folder).arg("xmf").arg(archive));
     let package = folder.join(format!("fitzwire-{version}"));
+    (folder, package, broker)
+}
+
+/// The tests share a folder.
+static FOLDER: Mutex<()> = Mutex::new(());
+
+#[test]
+fn the_package_passes_its_doc_tests() {
+    let _folder = FOLDER.lock();
+    let (_, package, broker) = unpack();
+    let readme = fs::read_to_string(package.join("README.md")).expect("it is in the package");
+    assert!(!readme.contains("```rust,"), "a program of the README is not run");
+    cargo(&package, &broker, "test --doc --all-features --quiet");
+    cargo(&package, &broker, "doc --no-deps --all-features --quiet");
+}
+
+#[test]
+#[ignore = "it builds the crate twice more, with other features; ./task test:full runs it"]
+fn the_package_works_in_an_empty_project_and_its_examples_run() {
+    let _folder = FOLDER.lock();
+    let (folder, package, broker) = unpack();
+    let version = env!("CARGO_PKG_VERSION");
 
     // The first program of the README, in an empty project.
     let readme = fs::read_to_string(package.join("README.md")).expect("it is in the package");
@@ -60,10 +83,7 @@ fn the_package_does_what_its_readme_says() {
     fs::write(folder.join("quick/src/main.rs"), observe.trim_start_matches("rust")).expect("it is a folder");
     let output = cargo(&folder.join("quick"), &broker, "run --quiet");
     assert!(output.starts_with("0 held, stale: false\n"), "{output}");
-    assert!(!readme.contains("```rust,"), "a program of the README is not run");
 
-    // Every other program of the README, the examples, and the reference pages.
-    cargo(&package, &broker, "test --doc --all-features --quiet");
     let spans = cargo(&package, &broker, "run --quiet --example telemetry");
     for part in [
         "Name         : fitz.lease.acquire",
@@ -81,5 +101,4 @@ fn the_package_does_what_its_readme_says() {
     let _ = leader.kill();
     let _ = leader.wait();
     assert!(read.is_ok() && line.starts_with("leading with token "), "{line}");
-    cargo(&package, &broker, "doc --no-deps --all-features --quiet");
 }

@@ -1,8 +1,16 @@
 //! The real broker of the test kit, and what programs learn from errors and take from the environment.
 
+#[path = "process/addresses.rs"]
+mod addresses;
+#[path = "support/chance.rs"]
+mod chance;
 #[path = "support/fitzd.rs"]
 #[allow(dead_code, reason = "only the build is used")]
 mod fitzd;
+#[path = "process/pins.rs"]
+mod pins;
+#[path = "process/unix.rs"]
+mod unix;
 
 use std::path::PathBuf;
 use std::process::Command;

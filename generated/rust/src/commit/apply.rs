@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use super::Commit;
+use super::{Commit, check_part, part_route};
 use crate::client::{Client, Core};
 use crate::codec::{Record, Refusal};
 use crate::error::{Error, invalid, refused, violation};
@@ -12,6 +12,7 @@ use crate::generated::bounds::COMMIT_PARTS_MAX;
 use crate::generated::commit::{CommitApplyRequest, CommitHeader, CommitPart, CommitPartComplete, CommitVerdict};
 use crate::generated::names::operation;
 use crate::operation::Request;
+use crate::payload::{Bodies, SMALL_BODY};
 use crate::session::Session;
 
 impl Client {
@@ -45,8 +46,19 @@ impl Commit {
                 "a commit needs 1 to {COMMIT_PARTS_MAX} parts (commit_parts_max), not {count}"
             )));
         }
-        let request = &CommitApplyRequest { parts, fence: self.fence.clone().transpose()?, wait: core.writer_wait() };
+        let (fence, files) = (self.fence.clone().transpose()?, self.attachments.clone());
+        let mut request = CommitApplyRequest { parts, fence, wait: core.writer_wait(), files };
+        let large = core.move_out(&mut request)?;
+        for index in 0..request.parts.len() {
+            let was_large = large.iter().any(|body| body.index == index);
+            if was_large || request.item(index).is_some_and(|item| item.body.len() > SMALL_BODY) {
+                check_part(&request.parts[index]).map_err(|error| request.blame(index, error))?;
+            }
+        }
         request.encode().map_err(|error| invalid(format!("the commit does not fit one record: {error}")))?;
+        core.store(&mut request, &large).await?;
+        drop(large);
+        let request = &request;
         let traced = &traced(core, request);
         let attempt = |session: Arc<Session>| async move {
             let traced = traced.as_ref().filter(|(_, size)| *size <= session.value_max());
@@ -92,24 +104,12 @@ fn results(session: &Session, parts: &[CommitPart], verdict: CommitVerdict) -> R
             let index = rejected.part as usize;
             let refusal = Refusal { code: Some(rejected.code), message: rejected.message };
             let error = refused(CommitApplyRequest::TYPE, CommitApplyRequest::DOMAIN, refusal);
-            Err(error.of_part(index, route(&parts[index])))
+            Err(error.of_part(index, part_route(&parts[index])))
         }
         _ => {
             let error = violation("a verdict that does not match the parts of the commit");
             session.end(&error);
             Err(error)
         }
-    }
-}
-
-fn route(part: &CommitPart) -> &str {
-    match part {
-        CommitPart::Put(part) => &part.route,
-        CommitPart::Insert(part) => &part.route,
-        CommitPart::Remove(part) => &part.route,
-        CommitPart::Check(part) => &part.route,
-        CommitPart::Append(part) => &part.route,
-        CommitPart::Send(part) => &part.route,
-        CommitPart::Complete(part) => &part.route,
     }
 }

@@ -566,6 +566,57 @@ pub const WRITERS_WAITING_PER_SESSION_MAX: u64 = 2048;
 /// Bytes of the parked writes of one domain, each counted with 256 more, per family.
 pub const WRITERS_WAITING_BYTES_MAX: u64 = 134217728;
 
+/// Bytes, per block.
+pub const ATTACHMENT_BLOCK_BYTES: u64 = 61440;
+
+/// Payloads, per message.
+pub const ATTACHMENT_LIST_MAX: u64 = 2048;
+
+/// Bytes, per item with an attachment.
+pub const ATTACHMENT_LIST_BYTES: u64 = 96;
+
+/// Bytes, per file.
+pub const ATTACHMENT_BYTES_MAX: u64 = 68719476736;
+
+/// Bytes, per large body.
+pub const ATTACHMENT_BODY_BYTES_MAX: u64 = 1073741824;
+
+/// Bytes of files, per family.
+pub const ATTACHMENT_FAMILY_BYTES_MAX: u64 = 274877906944;
+
+/// Files and pipes, per family.
+pub const ATTACHMENTS_PER_FAMILY_MAX: u64 = 100000;
+
+/// Unanswered blocks, per transfer.
+pub const ATTACHMENT_WINDOW_MAX: u64 = 64;
+
+/// Bytes, of which each pipe reserves a window, per broker.
+pub const ATTACHMENT_PIPE_BYTES_MAX: u64 = 268435456;
+
+/// Open files, per broker.
+pub const ATTACHMENT_OPEN_MAX: u64 = 256;
+
+/// Ms without a block, per pipe, or file that no message names.
+pub const ATTACHMENT_IDLE_MS: u64 = 60000;
+
+/// Transfers, per SDK client.
+pub const SDK_ATTACHMENTS_MAX: u64 = 16;
+
+/// Bytes, per body or value, SDK.
+pub const SDK_BODY_MAX: u64 = 16777216;
+
+/// Bytes of large bodies that were fetched ahead, per SDK consumer, reader or worker.
+pub const SDK_BODY_HELD_BYTES_MAX: u64 = 67108864;
+
+/// Ms without a transfer, per SDK client.
+pub const SDK_TRANSFER_IDLE_MS: u64 = 30000;
+
+/// Messages that are not stored, per outbox.
+pub const SDK_OUTBOX_MESSAGES_MAX: u64 = 1024;
+
+/// Bytes of those messages, per outbox.
+pub const SDK_OUTBOX_BYTES_MAX: u64 = 8388608;
+
 /// Parts, per 800.
 pub const COMMIT_PARTS_MAX: u64 = 256;
 
@@ -769,3 +820,78 @@ pub const SCHEDULE_CATCH_UP_MAX: u64 = 1000;
 
 /// Bytes of definitions, per jobs that are written at once.
 pub const SCHEDULE_JOBS_BYTES_MAX: u64 = 1048576;
+
+/// Nodes, per cluster.
+pub const CLUSTER_NODES_MAX: u64 = 5;
+
+/// Bytes of write batches, per log entry.
+pub const CLUSTER_ENTRY_BYTES: u64 = 1048576;
+
+/// Bytes, per one write batch in the log.
+pub const CLUSTER_BATCH_BYTES_MAX: u64 = 1073741824;
+
+/// Bytes of payloads, or one entry, per append message between nodes.
+pub const CLUSTER_APPEND_BYTES_MAX: u64 = 4194304;
+
+/// Bytes, per Raft message or hello between nodes.
+pub const CLUSTER_MESSAGE_BYTES_MAX: u64 = 65536;
+
+/// Bytes of payloads received and not written, per node.
+pub const CLUSTER_UNWRITTEN_BYTES_MAX: u64 = 67108864;
+
+/// Queued messages, per link to one node.
+pub const CLUSTER_QUEUE_MESSAGES_MAX: u64 = 1024;
+
+/// Bytes of applied entries, at most half of storage_reserve_bytes, per node.
+pub const CLUSTER_LOG_BYTES_MAX: u64 = 1073741824;
+
+/// Applied entries, per node.
+pub const CLUSTER_LOG_ENTRIES_MAX: u64 = 1000000;
+
+/// Snapshots being sent, per node.
+pub const CLUSTER_SNAPSHOTS_MAX: u64 = 1;
+
+/// Connections before their hello, per cluster listener.
+pub const CLUSTER_HANDSHAKES_MAX: u64 = 256;
+
+/// Node names known at once, per node.
+pub const CLUSTER_PEERS_MAX: u64 = 16;
+
+/// Ms without a leader's heartbeat, randomly up to twice that, per node.
+pub const CLUSTER_ELECTION_MS: u64 = 500;
+
+/// Ms, per leader.
+pub const CLUSTER_CONFIRM_MS: u64 = 100;
+
+/// Ms from the start of a confirmed round, per leader.
+pub const CLUSTER_LEADER_LEASE_MS: u64 = 500;
+
+/// Ms from the election, per leader.
+pub const CLUSTER_TAKEOVER_MS: u64 = 510;
+
+/// Ms, per write to the leader's disk.
+pub const CLUSTER_DISK_WRITE_MS: u64 = 2000;
+
+/// Ms, per link between nodes.
+pub const CLUSTER_LINK_SILENCE_MS: u64 = 2000;
+
+/// Ms, per client connection to a node without a leader.
+pub const CLUSTER_HOLD_MS: u64 = 5000;
+
+/// Fencing tokens, per reservation in the log.
+pub const CLUSTER_TOKEN_BLOCK: u64 = 65536;
+
+/// Rows, per principals file.
+pub const PRINCIPALS_MAX: u64 = 10000;
+
+/// Bytes, per principals file.
+pub const PRINCIPALS_FILE_BYTES_MAX: u64 = 4194304;
+
+/// Queues with series of their own, per scrape of the metrics.
+pub const QUEUE_METRICS_SERIES_MAX: u64 = 1000;
+
+/// Items, per page of an admin listing.
+pub const ADMIN_PAGE_ITEMS_MAX: u64 = 1000;
+
+/// Samples, per history of the admin interface.
+pub const ADMIN_HISTORY_SAMPLES_MAX: u64 = 300;

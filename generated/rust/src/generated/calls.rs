@@ -19,6 +19,7 @@ pub async fn call_named(client: &crate::Client, name: &str, v: &NamedValue) -> R
             let out = match v.get("expires_after") { Some(x) => out.expires_after(std::time::Duration::from_millis(x.parse()?)), None => out };
             let out = match v.get("key") { Some(x) => out.key(x.parse::<String>()?), None => out };
             let out = match v.get("sequence") { Some(x) => out.sequence(x.parse::<u64>()?), None => out };
+            let out = match v.get("buffered") { Some(x) => out.buffered(x.parse::<bool>()?), None => out };
             let r = client.queue().send(v.field("route")?.parse::<String>()?, v.field("body")?.parse::<String>()?.into_bytes(), out).await?;
             Ok(NamedValue::text(r))
         }
@@ -26,6 +27,7 @@ pub async fn call_named(client: &crate::Client, name: &str, v: &NamedValue) -> R
             let out = crate::SendManyOptions::default();
             let out = match v.get("key") { Some(x) => out.key(x.parse::<String>()?), None => out };
             let out = match v.get("sequence") { Some(x) => out.sequence(x.parse::<u64>()?), None => out };
+            let out = match v.get("buffered") { Some(x) => out.buffered(x.parse::<bool>()?), None => out };
             client.queue().send_many(v.field("route")?.parse::<String>()?, crate::method::encode_items(v.field("entries")?.items()?, |one| Ok(parse_queue_entry(one)?))?, out).await.map(show_queue_receipt)
         }
         "queue.peek" => {

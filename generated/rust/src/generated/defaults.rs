@@ -7,7 +7,7 @@ use std::time::Duration;
 
 /// Version of the specification.
 pub const SPEC_VERSION: &str = "0.1.0";
-pub const SPEC_FINGERPRINT: u64 = 0x79ad2313c83584bf;
+pub const SPEC_FINGERPRINT: u64 = 0x865efb4a2e40bcee;
 /// Begins an address for TCP.
 pub const SCHEME: &str = "fitz";
 pub const TCP_PORT: u16 = 4191;
@@ -26,6 +26,10 @@ pub const MAX_FRAME: u32 = 1048576; // sdk_frame_recv_max
 pub const IN_FLIGHT: u32 = 256; // sdk_in_flight_max
 pub const QUEUE: u32 = 1024; // sdk_queue_max
 pub const SUBSCRIPTION_BUFFER: u32 = 1024; // sdk_sub_buffer_max
+pub const BODY_MAX: u32 = 16777216; // sdk_body_max
+pub const TRANSFERS: u32 = 16; // sdk_attachments_max
+pub const OUTBOX_MESSAGES: u32 = 1024; // sdk_outbox_messages_max
+pub const OUTBOX_BYTES: u32 = 8388608; // sdk_outbox_bytes_max
 pub const ACQUIRE_WAIT: Duration = Duration::from_millis(30000); // lease_wait_secs_max
 pub const ACQUIRE_TTL: Duration = Duration::from_millis(30000);
 pub const KILL_AFTER: Duration = Duration::from_millis(2000);

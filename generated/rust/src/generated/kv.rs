@@ -149,6 +149,36 @@ impl Record for KvCommitExt {
     }
 }
 
+/// A payload that travels in blocks and belongs to an item of this message.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct KvFile {
+    /// The item, from 0.
+    pub index: u32,
+    /// It is the item's body, whose own field is then empty. Otherwise it is the item's attachment.
+    pub is_body: bool,
+    /// The ID from CREATE.
+    pub id: [u8; 16],
+    /// Its length, or 0 for an attachment in a pipe; in bytes.
+    pub size: u64,
+}
+
+impl Record for KvFile {
+    fn write(&self, w: &mut Writer) {
+        w.field("index", "").u32(self.index);
+        w.flag(self.is_body);
+        w.array(&self.id);
+        w.field("size", "").u64(self.size);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let index = r.u32()?;
+        let is_body = r.flag()?;
+        let id = r.array()?;
+        let size = r.u64()?;
+        Ok(Self { index, is_body, id, size })
+    }
+}
+
 /// Open a transaction on one route. A read-only one needs read access instead of write access.
 /// Rules: K-01, K-02, K-15, K-21.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -318,6 +348,8 @@ impl Record for KvGetRequest {
 pub struct KvGetReply {
     /// The value of a key that is present; at most record_value_max bytes.
     pub value: Option<Vec<u8>>,
+    /// The large value and the attachment; at most attachment_list_max items.
+    pub files: Option<Vec<KvFile>>,
 }
 
 impl Record for KvGetReply {
@@ -327,12 +359,19 @@ impl Record for KvGetReply {
         if let Some(v) = &self.value {
             w.field("value", "record_value_max").blob(v, bounds::RECORD_VALUE_MAX, false);
         }
+        if self.files.is_some() {
+            w.flag(self.files.is_some());
+        }
+        if let Some(v) = &self.files {
+            w.field("files", "attachment_list_max").list(Ends::Count(32), v, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
         let value = if r.flag()? { Some(r.blob(bounds::RECORD_VALUE_MAX, false)?) } else { None };
-        Ok(Self { value })
+        let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| KvFile::read(r))?) } else { None };
+        Ok(Self { value, files })
     }
 }
 
@@ -348,6 +387,8 @@ pub struct KvPutRequest {
     pub key: Vec<u8>,
     /// The value; at most kv_value_bytes_max bytes.
     pub value: Vec<u8>,
+    /// The large value and the attachment; at most attachment_list_max items.
+    pub files: Option<Vec<KvFile>>,
 }
 
 impl Record for KvPutRequest {
@@ -356,6 +397,12 @@ impl Record for KvPutRequest {
         w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
         w.field("key", "kv_key_bytes_max").blob(&self.key, bounds::KV_KEY_BYTES_MAX, false);
         w.field("value", "kv_value_bytes_max is 65515, shared with route and key").blob(&self.value, bounds::KV_VALUE_BYTES_MAX.saturating_sub(self.route.len() as u64).saturating_sub(self.key.len() as u64), false);
+        if self.files.is_some() {
+            w.flag(self.files.is_some());
+        }
+        if let Some(v) = &self.files {
+            w.field("files", "attachment_list_max").list(Ends::Count(32), v, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -363,7 +410,8 @@ impl Record for KvPutRequest {
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let key = r.blob(bounds::KV_KEY_BYTES_MAX, false)?;
         let value = r.blob(bounds::KV_VALUE_BYTES_MAX.saturating_sub(route.len() as u64).saturating_sub(key.len() as u64), false)?;
-        Ok(Self { tx, route, key, value })
+        let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| KvFile::read(r))?) } else { None };
+        Ok(Self { tx, route, key, value, files })
     }
 }
 
@@ -396,6 +444,8 @@ pub struct KvInsertRequest {
     pub key: Vec<u8>,
     /// The value; at most kv_value_bytes_max bytes.
     pub value: Vec<u8>,
+    /// The large value and the attachment; at most attachment_list_max items.
+    pub files: Option<Vec<KvFile>>,
 }
 
 impl Record for KvInsertRequest {
@@ -404,6 +454,12 @@ impl Record for KvInsertRequest {
         w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
         w.field("key", "kv_key_bytes_max").blob(&self.key, bounds::KV_KEY_BYTES_MAX, false);
         w.field("value", "kv_value_bytes_max is 65515, shared with route and key").blob(&self.value, bounds::KV_VALUE_BYTES_MAX.saturating_sub(self.route.len() as u64).saturating_sub(self.key.len() as u64), false);
+        if self.files.is_some() {
+            w.flag(self.files.is_some());
+        }
+        if let Some(v) = &self.files {
+            w.field("files", "attachment_list_max").list(Ends::Count(32), v, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -411,7 +467,8 @@ impl Record for KvInsertRequest {
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let key = r.blob(bounds::KV_KEY_BYTES_MAX, false)?;
         let value = r.blob(bounds::KV_VALUE_BYTES_MAX.saturating_sub(route.len() as u64).saturating_sub(key.len() as u64), false)?;
-        Ok(Self { tx, route, key, value })
+        let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| KvFile::read(r))?) } else { None };
+        Ok(Self { tx, route, key, value, files })
     }
 }
 
@@ -586,6 +643,8 @@ pub struct KvScanReply {
     pub pairs: Vec<KvPair>,
     /// Whether a further key matches.
     pub has_more: bool,
+    /// The large values and attachments of the pairs; at most attachment_list_max items.
+    pub files: Option<Vec<KvFile>>,
 }
 
 impl Record for KvScanReply {
@@ -593,13 +652,20 @@ impl Record for KvScanReply {
         w.u8(0);
         w.list_field("pairs", "kv_scan_page_max", "reply_value_max").list(Ends::Count(32), &self.pairs, bounds::KV_SCAN_PAGE_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
         w.flag(self.has_more);
+        if self.files.is_some() {
+            w.flag(self.files.is_some());
+        }
+        if let Some(v) = &self.files {
+            w.field("files", "attachment_list_max").list(Ends::Count(32), v, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
         let pairs = r.list(Ends::Count(32), 8, bounds::KV_SCAN_PAGE_MAX, bounds::REPLY_VALUE_MAX, |r| KvPair::read(r))?;
         let has_more = r.flag()?;
-        Ok(Self { pairs, has_more })
+        let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| KvFile::read(r))?) } else { None };
+        Ok(Self { pairs, has_more, files })
     }
 }
 
@@ -710,6 +776,8 @@ pub struct KvReadReply {
     pub row: Option<KvRow>,
     /// When the key expires, or 0 if it does not.
     pub expires_at: Option<u64>,
+    /// The large value and the attachment; at most attachment_list_max items.
+    pub files: Option<Vec<KvFile>>,
 }
 
 impl Record for KvReadReply {
@@ -719,8 +787,15 @@ impl Record for KvReadReply {
         if let Some(v) = &self.row {
             v.write(w);
         }
+        w.announced(self.expires_at.is_some() || self.files.is_some(), &self.expires_at);
         if let Some(v) = &self.expires_at {
             w.field("expires_at", "").u64(*v);
+        }
+        if self.files.is_some() {
+            w.flag(self.files.is_some());
+        }
+        if let Some(v) = &self.files {
+            w.field("files", "attachment_list_max").list(Ends::Count(32), v, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
         }
     }
 
@@ -728,7 +803,8 @@ impl Record for KvReadReply {
         r.constant(0u8)?;
         let row = if r.flag()? { Some(KvRow::read(r)?) } else { None };
         let expires_at = if r.more() { Some(r.u64()?) } else { None };
-        Ok(Self { row, expires_at })
+        let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| KvFile::read(r))?) } else { None };
+        Ok(Self { row, expires_at, files })
     }
 }
 
@@ -752,6 +828,8 @@ pub struct KvWriteRequest {
     pub ttl: Option<u64>,
     /// The version that the key must have, or 0 if it must be absent. Not for an insert.
     pub if_version: Option<u64>,
+    /// The large value and the attachment; at most attachment_list_max items.
+    pub files: Option<Vec<KvFile>>,
 }
 
 impl Record for KvWriteRequest {
@@ -770,6 +848,12 @@ impl Record for KvWriteRequest {
         if let Some(v) = &self.if_version {
             w.field("if_version", "").u64(*v);
         }
+        if self.files.is_some() {
+            w.flag(self.files.is_some());
+        }
+        if let Some(v) = &self.files {
+            w.field("files", "attachment_list_max").list(Ends::Count(32), v, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -781,7 +865,8 @@ impl Record for KvWriteRequest {
         let wait = r.u32()?;
         let ttl = if r.flag()? { Some(r.ranged(1, bounds::KV_TTL_MS_MAX)?) } else { None };
         let if_version = if r.flag()? { Some(r.u64()?) } else { None };
-        Ok(Self { route, key, value, verb, sync, wait, ttl, if_version })
+        let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| KvFile::read(r))?) } else { None };
+        Ok(Self { route, key, value, verb, sync, wait, ttl, if_version, files })
     }
 }
 

@@ -48,7 +48,7 @@ fn decode_queue_receipt(r: super::queue::QueueEnqueueBatchReply) -> QueueReceipt
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct QueueEntry {
-    /// The message. The limit is 65535 bytes (record_value_max).
+    /// The message. The limit is the client's body_max (sdk_body_max by default).
     pub body: Vec<u8>,
     /// How long the broker holds the message back before a consumer can receive it. It is a whole number of seconds and
     /// is never rounded. The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
@@ -106,7 +106,7 @@ impl QueueEntry {
     }
 }
 
-fn encode_queue_entry(v: QueueEntry) -> Result<super::queue::QueueEntry, Error> {
+pub(crate) fn encode_queue_entry(v: QueueEntry) -> Result<super::queue::QueueEntry, Error> {
     Ok(super::queue::QueueEntry {
         body: v.body,
         delay: crate::method::unless_zero(crate::method::encode_seconds("delay", v.delay, bounds::QUEUE_DELAY_SECS_MAX)?),
@@ -242,7 +242,7 @@ pub struct ScheduleEntry {
     pub single: bool,
 }
 
-fn encode_schedule_entry(v: ScheduleEntry, operation: &'static str) -> Result<super::schedule::ScheduleEntry, Error> {
+pub(crate) fn encode_schedule_entry(v: ScheduleEntry, operation: &'static str) -> Result<super::schedule::ScheduleEntry, Error> {
     crate::method::checked(operation, &v.route.clone(), || Ok(super::schedule::ScheduleEntry {
         route: crate::method::encode_route(&super::routes::SCHEDULE, v.route)?,
         cron: v.cron,
@@ -395,6 +395,8 @@ pub struct SendOptions {
     expires_after: std::time::Duration,
     key: String,
     sequence: u64,
+    buffered: bool,
+    attachment: Option<crate::Attachment>,
 }
 
 impl SendOptions {
@@ -450,6 +452,22 @@ impl SendOptions {
         self.sequence = sequence;
         self
     }
+
+    /// Return when the broker has accepted the message, before it is stored. A crash of the broker can lose it until a
+    /// sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// levels.
+    #[must_use]
+    pub fn buffered(mut self, buffered: bool) -> Self {
+        self.buffered = buffered;
+        self
+    }
+
+    /// An attachment that an upload has returned, or that was received. The default is none.
+    #[must_use]
+    pub fn attachment(mut self, attachment: impl Into<Option<crate::Attachment>>) -> Self {
+        self.attachment = attachment.into();
+        self
+    }
 }
 
 impl crate::QueueClient {
@@ -458,12 +476,13 @@ impl crate::QueueClient {
     ///
     /// route: The queue.
     ///
-    /// body: The message. The limit is 65495 bytes (queue_body_max), less the length of route.
+    /// body: The message. The limit is the client's body_max (sdk_body_max by default).
     ///
     /// # Errors
     ///
     /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
-    /// queue.bad_request, queue.unauthorized, queue.full, queue.backend_error, queue.sequence_gap.
+    /// queue.bad_request, queue.unauthorized, queue.full, queue.backend_error, queue.sequence_gap,
+    /// attachment.bad_request, attachment.not_found.
     pub async fn send(&self, route: impl AsRef<str>, body: impl AsRef<[u8]>, options: SendOptions) -> Result<u64, Error> {
         let request = crate::method::checked(names::operation::QUEUE_SEND, route.as_ref(), || {
             Ok(super::queue::QueueEnqueueRequest {
@@ -475,9 +494,11 @@ impl crate::QueueClient {
                 expires_after: crate::method::unless_zero(crate::method::encode_seconds("expires_after", options.expires_after, bounds::QUEUE_DELAY_SECS_MAX)?),
                 key: crate::method::unless_zero(options.key),
                 sequence: crate::method::unless_zero(options.sequence),
+                buffered: crate::method::unless_zero(options.buffered),
+                files: crate::payload::attached(options.attachment),
             })
         });
-        let r = self.0.core().ask_traced(&request?).await?;
+        let r = self.0.core().ask_traced(request?).await?;
         Ok(r.message_id)
     }
 }
@@ -487,6 +508,7 @@ impl crate::QueueClient {
 pub struct SendManyOptions {
     key: String,
     sequence: u64,
+    buffered: bool,
 }
 
 impl SendManyOptions {
@@ -505,11 +527,21 @@ impl SendManyOptions {
         self.sequence = sequence;
         self
     }
+
+    /// Return when the broker has accepted the messages, before they are stored. A crash of the broker can lose them
+    /// until a sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability levels.
+    #[must_use]
+    pub fn buffered(mut self, buffered: bool) -> Self {
+        self.buffered = buffered;
+        self
+    }
 }
 
 impl crate::QueueClient {
-    /// Stores messages in one queue, all or none, and returns once they are durable. They get consecutive IDs. All of
-    /// them must fit in one request of 64 KiB. It fails with conn.unsupported if the broker lacks the capability jobs.
+    /// Stores messages in one queue, all or none, and returns once they are durable. They get consecutive IDs. Apart
+    /// from bodies above 32 KiB, they must fit in one request of 64 KiB. It fails with conn.unsupported if the broker
+    /// lacks the capability jobs.
     ///
     /// route: The queue.
     ///
@@ -518,7 +550,8 @@ impl crate::QueueClient {
     /// # Errors
     ///
     /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
-    /// queue.bad_request, queue.unauthorized, queue.full, queue.backend_error, queue.sequence_gap.
+    /// queue.bad_request, queue.unauthorized, queue.full, queue.backend_error, queue.sequence_gap,
+    /// attachment.bad_request, attachment.not_found.
     pub async fn send_many(&self, route: impl AsRef<str>, entries: impl IntoIterator<Item = QueueEntry>, options: SendManyOptions) -> Result<QueueReceipt, Error> {
         let request = crate::method::checked(names::operation::QUEUE_SEND_MANY, route.as_ref(), || {
             Ok(super::queue::QueueEnqueueBatchRequest {
@@ -526,9 +559,11 @@ impl crate::QueueClient {
                 entries: crate::method::encode_items(Vec::from_iter(entries), |one| Ok(encode_queue_entry(one)?))?,
                 key: crate::method::unless_zero(options.key),
                 sequence: crate::method::unless_zero(options.sequence),
+                buffered: crate::method::unless_zero(options.buffered),
+                files: None,
             })
         });
-        self.0.core().ask_traced(&request?).await.map(decode_queue_receipt)
+        self.0.core().ask_traced(request?).await.map(decode_queue_receipt)
     }
 }
 
@@ -634,7 +669,8 @@ impl crate::QueueClient {
     /// # Errors
     ///
     /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
-    /// queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, storage.corrupt.
+    /// queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, storage.corrupt,
+    /// attachment.unsupported.
     pub async fn read_body(&self, route: impl AsRef<str>, message_id: u64, _options: QueueReadBodyOptions) -> Result<Vec<u8>, Error> {
         let request = crate::method::checked(names::operation::QUEUE_READ_BODY, route.as_ref(), || {
             Ok(super::queue::QueueReadBodyRequest {
@@ -643,7 +679,8 @@ impl crate::QueueClient {
             })
         });
         let r = self.0.core().ask(&request?).await?;
-        Ok(r.body)
+        let files = crate::payload::Files::of(r.files.as_ref(), 0);
+        self.0.core().body(route.as_ref(), r.body, files).await
     }
 }
 

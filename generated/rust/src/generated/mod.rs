@@ -10,6 +10,7 @@ pub mod queue;
 pub mod stream;
 pub mod schedule;
 pub mod commit;
+pub mod attachment;
 pub mod bounds;
 pub mod defaults;
 pub mod errors;

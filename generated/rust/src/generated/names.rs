@@ -121,6 +121,12 @@ pub mod operation {
     pub const KV_DELETE: &str = "kv.delete";
     /// Change keys, streams and queues, all or nothing.
     pub const COMMIT: &str = "commit";
+    /// Wait until earlier changes have reached a level.
+    pub const SYNC: &str = "sync";
+    /// Write an attachment or a large body.
+    pub const ATTACHMENT_UPLOAD: &str = "attachment.upload";
+    /// Read an attachment or a large body.
+    pub const ATTACHMENT_DOWNLOAD: &str = "attachment.download";
     /// Subscribe to commit notifications.
     pub const KV_SUBSCRIBE: &str = "kv.subscribe";
     /// Reserve messages.
@@ -133,6 +139,8 @@ pub mod operation {
     pub const QUEUE_KEEP: &str = "queue.keep";
     /// Complete, retry, reject, snooze or release messages.
     pub const QUEUE_SETTLE: &str = "queue.settle";
+    /// Put a message into an outbox, or wait for its level.
+    pub const QUEUE_OUTBOX: &str = "queue.outbox";
     /// Subscribe to queue notifications.
     pub const QUEUE_SUBSCRIBE: &str = "queue.subscribe";
     /// Store records in one commit.

@@ -362,6 +362,36 @@ impl Record for QueueMessageInfo {
     }
 }
 
+/// A payload that travels in blocks and belongs to an item of this message.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct QueueFile {
+    /// The item, from 0.
+    pub index: u32,
+    /// It is the item's body, whose own field is then empty. Otherwise it is the item's attachment.
+    pub is_body: bool,
+    /// The ID from CREATE.
+    pub id: [u8; 16],
+    /// Its length, or 0 for an attachment in a pipe; in bytes.
+    pub size: u64,
+}
+
+impl Record for QueueFile {
+    fn write(&self, w: &mut Writer) {
+        w.field("index", "").u32(self.index);
+        w.flag(self.is_body);
+        w.array(&self.id);
+        w.field("size", "").u64(self.size);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let index = r.u32()?;
+        let is_body = r.flag()?;
+        let id = r.array()?;
+        let size = r.u64()?;
+        Ok(Self { index, is_body, id, size })
+    }
+}
+
 /// Store one message.
 /// Rules.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -388,47 +418,64 @@ pub struct QueueEnqueueRequest {
     /// Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is
     /// the latest. A skipped number is rejected.
     pub sequence: Option<u64>,
+    /// Return when the broker has accepted the message, before it is stored. A crash of the broker can lose it until a
+    /// sync succeeds.
+    pub buffered: Option<bool>,
+    /// Its large body and its attachment; at most attachment_list_max items.
+    pub files: Option<Vec<QueueFile>>,
 }
 
 impl Record for QueueEnqueueRequest {
     fn write(&self, w: &mut Writer) {
         w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
         w.field("body", "queue_body_max is 65495, shared with route").blob(&self.body, bounds::QUEUE_BODY_MAX.saturating_sub(self.route.len() as u64), false);
-        if self.delay.is_some() || self.headers.is_some() || self.max_attempts.is_some() || self.expires_after.is_some() || self.key.is_some() || self.sequence.is_some() {
+        if self.delay.is_some() || self.headers.is_some() || self.max_attempts.is_some() || self.expires_after.is_some() || self.key.is_some() || self.sequence.is_some() || self.buffered.is_some() || self.files.is_some() {
             w.flag(self.delay.is_some());
         }
         if let Some(v) = &self.delay {
             w.field("delay", "queue_delay_secs_max").ranged(*v, 0, bounds::QUEUE_DELAY_SECS_MAX);
         }
-        if self.headers.is_some() || self.max_attempts.is_some() || self.expires_after.is_some() || self.key.is_some() || self.sequence.is_some() {
+        if self.headers.is_some() || self.max_attempts.is_some() || self.expires_after.is_some() || self.key.is_some() || self.sequence.is_some() || self.buffered.is_some() || self.files.is_some() {
             w.flag(self.headers.is_some());
         }
         if let Some(v) = &self.headers {
             w.list_field("headers", "queue_headers_max", "queue_headers_bytes_max").list(Ends::Count(32), v, bounds::QUEUE_HEADERS_MAX, bounds::QUEUE_HEADERS_BYTES_MAX, |w, v| v.write(w));
         }
-        if self.max_attempts.is_some() || self.expires_after.is_some() || self.key.is_some() || self.sequence.is_some() {
+        if self.max_attempts.is_some() || self.expires_after.is_some() || self.key.is_some() || self.sequence.is_some() || self.buffered.is_some() || self.files.is_some() {
             w.flag(self.max_attempts.is_some());
         }
         if let Some(v) = &self.max_attempts {
             w.field("max_attempts", "").ranged(*v, 1, u64::MAX);
         }
-        if self.expires_after.is_some() || self.key.is_some() || self.sequence.is_some() {
+        if self.expires_after.is_some() || self.key.is_some() || self.sequence.is_some() || self.buffered.is_some() || self.files.is_some() {
             w.flag(self.expires_after.is_some());
         }
         if let Some(v) = &self.expires_after {
             w.field("expires_after", "queue_delay_secs_max").ranged(*v, 1, bounds::QUEUE_DELAY_SECS_MAX);
         }
-        if self.key.is_some() || self.sequence.is_some() {
+        if self.key.is_some() || self.sequence.is_some() || self.buffered.is_some() || self.files.is_some() {
             w.flag(self.key.is_some());
         }
         if let Some(v) = &self.key {
             w.field("key", "queue_key_bytes_max").text(v, bounds::QUEUE_KEY_BYTES_MAX, false);
         }
-        if self.sequence.is_some() {
+        if self.sequence.is_some() || self.buffered.is_some() || self.files.is_some() {
             w.flag(self.sequence.is_some());
         }
         if let Some(v) = &self.sequence {
             w.field("sequence", "").u64(*v);
+        }
+        if self.buffered.is_some() || self.files.is_some() {
+            w.flag(self.buffered.is_some());
+        }
+        if let Some(v) = &self.buffered {
+            w.flag(*v);
+        }
+        if self.files.is_some() {
+            w.flag(self.files.is_some());
+        }
+        if let Some(v) = &self.files {
+            w.field("files", "attachment_list_max").list(Ends::Count(32), v, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
         }
     }
 
@@ -441,7 +488,9 @@ impl Record for QueueEnqueueRequest {
         let expires_after = if r.more() && r.flag()? { Some(r.ranged(1, bounds::QUEUE_DELAY_SECS_MAX)?) } else { None };
         let key = if r.more() && r.flag()? { Some(r.text(bounds::QUEUE_KEY_BYTES_MAX, false)?) } else { None };
         let sequence = if r.more() && r.flag()? { Some(r.u64()?) } else { None };
-        Ok(Self { route, body, delay, headers, max_attempts, expires_after, key, sequence })
+        let buffered = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
+        let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| QueueFile::read(r))?) } else { None };
+        Ok(Self { route, body, delay, headers, max_attempts, expires_after, key, sequence, buffered, files })
     }
 }
 
@@ -766,6 +815,11 @@ pub struct QueueEnqueueBatchRequest {
     /// Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is
     /// the latest. A skipped number is rejected.
     pub sequence: Option<u64>,
+    /// Return when the broker has accepted the messages, before they are stored. A crash of the broker can lose them
+    /// until a sync succeeds.
+    pub buffered: Option<bool>,
+    /// The large bodies and attachments of the entries; at most attachment_list_max items.
+    pub files: Option<Vec<QueueFile>>,
 }
 
 impl Record for QueueEnqueueBatchRequest {
@@ -780,6 +834,18 @@ impl Record for QueueEnqueueBatchRequest {
         if let Some(v) = &self.sequence {
             w.field("sequence", "").u64(*v);
         }
+        if self.buffered.is_some() || self.files.is_some() {
+            w.flag(self.buffered.is_some());
+        }
+        if let Some(v) = &self.buffered {
+            w.flag(*v);
+        }
+        if self.files.is_some() {
+            w.flag(self.files.is_some());
+        }
+        if let Some(v) = &self.files {
+            w.field("files", "attachment_list_max").list(Ends::Count(32), v, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -787,7 +853,9 @@ impl Record for QueueEnqueueBatchRequest {
         let entries = r.list(Ends::Count(32), 8, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |r| QueueEntry::read(r))?;
         let key = if r.flag()? { Some(r.text(bounds::QUEUE_KEY_BYTES_MAX, false)?) } else { None };
         let sequence = if r.flag()? { Some(r.u64()?) } else { None };
-        Ok(Self { route, entries, key, sequence })
+        let buffered = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
+        let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| QueueFile::read(r))?) } else { None };
+        Ok(Self { route, entries, key, sequence, buffered, files })
     }
 }
 
@@ -831,6 +899,8 @@ pub struct QueueTakeRequest {
     /// Whether the client ends every reservation with SETTLE, so that an expiry is a loss. Otherwise the reservations
     /// behave like those of RESERVE.
     pub settles: bool,
+    /// Also deliver messages that have an attachment.
+    pub attachments: Option<bool>,
 }
 
 impl Record for QueueTakeRequest {
@@ -840,6 +910,12 @@ impl Record for QueueTakeRequest {
         w.field("batch", "queue_batch_max").ranged(self.batch, 1, bounds::QUEUE_BATCH_MAX);
         w.field("wait", "queue_wait_secs_max").u64(self.wait);
         w.flag(self.settles);
+        if self.attachments.is_some() {
+            w.flag(self.attachments.is_some());
+        }
+        if let Some(v) = &self.attachments {
+            w.flag(*v);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -848,7 +924,8 @@ impl Record for QueueTakeRequest {
         let batch = r.ranged(1, bounds::QUEUE_BATCH_MAX)?;
         let wait = r.u64()?;
         let settles = r.flag()?;
-        Ok(Self { selector, reservation, batch, wait, settles })
+        let attachments = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
+        Ok(Self { selector, reservation, batch, wait, settles, attachments })
     }
 }
 
@@ -860,6 +937,8 @@ pub struct QueueTakeReply {
     pub waited: u64,
     /// The messages; at most queue_batch_max items, at most reply_value_max bytes.
     pub deliveries: Vec<QueueDelivery>,
+    /// The large bodies and attachments of the deliveries; at most attachment_list_max items.
+    pub files: Option<Vec<QueueFile>>,
 }
 
 impl Record for QueueTakeReply {
@@ -867,13 +946,20 @@ impl Record for QueueTakeReply {
         w.u8(0);
         w.field("waited", "").u64(self.waited);
         w.list_field("deliveries", "queue_batch_max", "reply_value_max").list(Ends::Count(32), &self.deliveries, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
+        if self.files.is_some() {
+            w.flag(self.files.is_some());
+        }
+        if let Some(v) = &self.files {
+            w.field("files", "attachment_list_max").list(Ends::Count(32), v, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
         let waited = r.u64()?;
         let deliveries = r.list(Ends::Count(32), 32, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |r| QueueDelivery::read(r))?;
-        Ok(Self { waited, deliveries })
+        let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| QueueFile::read(r))?) } else { None };
+        Ok(Self { waited, deliveries, files })
     }
 }
 
@@ -1113,18 +1199,27 @@ impl Record for QueueReadBodyRequest {
 pub struct QueueReadBodyReply {
     /// The message; at most reply_value_max bytes.
     pub body: Vec<u8>,
+    /// The message's large body and its attachment; at most attachment_list_max items.
+    pub files: Option<Vec<QueueFile>>,
 }
 
 impl Record for QueueReadBodyReply {
     fn write(&self, w: &mut Writer) {
         w.u8(0);
         w.field("body", "reply_value_max").blob(&self.body, bounds::REPLY_VALUE_MAX, false);
+        if self.files.is_some() {
+            w.flag(self.files.is_some());
+        }
+        if let Some(v) = &self.files {
+            w.field("files", "attachment_list_max").list(Ends::Count(32), v, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
         let body = r.blob(bounds::REPLY_VALUE_MAX, false)?;
-        Ok(Self { body })
+        let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| QueueFile::read(r))?) } else { None };
+        Ok(Self { body, files })
     }
 }
 
@@ -1182,7 +1277,7 @@ impl Request for QueueEnqueueRequest {
     }
 
     fn needs(&self) -> u32 {
-        self.headers.as_ref().map_or(0, |_| crate::generated::session::capability::JOBS) | self.max_attempts.as_ref().map_or(0, |_| crate::generated::session::capability::JOBS) | self.expires_after.as_ref().map_or(0, |_| crate::generated::session::capability::JOBS) | self.key.as_ref().map_or(0, |_| crate::generated::session::capability::JOBS) | self.sequence.as_ref().map_or(0, |_| crate::generated::session::capability::JOBS)
+        self.headers.as_ref().map_or(0, |_| crate::generated::session::capability::JOBS) | self.max_attempts.as_ref().map_or(0, |_| crate::generated::session::capability::JOBS) | self.expires_after.as_ref().map_or(0, |_| crate::generated::session::capability::JOBS) | self.key.as_ref().map_or(0, |_| crate::generated::session::capability::JOBS) | self.sequence.as_ref().map_or(0, |_| crate::generated::session::capability::JOBS) | self.buffered.as_ref().map_or(0, |_| crate::generated::session::capability::LEVELS)
     }
 }
 
@@ -1319,7 +1414,7 @@ impl Request for QueueEnqueueBatchRequest {
     }
 
     fn needs(&self) -> u32 {
-        crate::generated::session::capability::JOBS
+        crate::generated::session::capability::JOBS | self.buffered.as_ref().map_or(0, |_| crate::generated::session::capability::LEVELS)
     }
 }
 

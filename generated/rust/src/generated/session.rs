@@ -48,7 +48,7 @@ pub mod capability {
     pub const LIFECYCLE: u32 = 1 << 16;
     /// Changes of the held set come with their lease and a revision.
     pub const LIVE_INVENTORY: u32 = 1 << 17;
-    /// Reserved for streamed payloads.
+    /// Attachments and large bodies, which travel in blocks.
     pub const TRANSFER: u32 = 1 << 18;
     /// Queue messages with options and history, stored reservations and outcomes.
     pub const JOBS: u32 = 1 << 19;
@@ -61,7 +61,9 @@ pub mod capability {
     pub const ONE_REQUEST: u32 = 1 << 22;
     /// One commit across keyspaces, streams and queues.
     pub const COMMITS: u32 = 1 << 23;
-    pub static NAMES: &[(&str, u32)] = &[("correlation", CORRELATION), ("session_metadata", SESSION_METADATA), ("kv_scan_exclusive", KV_SCAN_EXCLUSIVE), ("rpc_cancellation", RPC_CANCELLATION), ("lifecycle", LIFECYCLE), ("live_inventory", LIVE_INVENTORY), ("transfer", TRANSFER), ("jobs", JOBS), ("schedule_jobs", SCHEDULE_JOBS), ("slow_handlers", SLOW_HANDLERS), ("one_request", ONE_REQUEST), ("commits", COMMITS)];
+    /// SYNC, and queue messages that are answered once they are accepted.
+    pub const LEVELS: u32 = 1 << 24;
+    pub static NAMES: &[(&str, u32)] = &[("correlation", CORRELATION), ("session_metadata", SESSION_METADATA), ("kv_scan_exclusive", KV_SCAN_EXCLUSIVE), ("rpc_cancellation", RPC_CANCELLATION), ("lifecycle", LIFECYCLE), ("live_inventory", LIVE_INVENTORY), ("transfer", TRANSFER), ("jobs", JOBS), ("schedule_jobs", SCHEDULE_JOBS), ("slow_handlers", SLOW_HANDLERS), ("one_request", ONE_REQUEST), ("commits", COMMITS), ("levels", LEVELS)];
 }
 
 /// First byte of a coded envelope.

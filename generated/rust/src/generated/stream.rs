@@ -454,6 +454,36 @@ impl Record for StreamFetchedRecord {
     }
 }
 
+/// A payload that travels in blocks and belongs to an item of this message.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct StreamFile {
+    /// The item, from 0.
+    pub index: u32,
+    /// It is the item's body, whose own field is then empty. Otherwise it is the item's attachment.
+    pub is_body: bool,
+    /// The ID from CREATE.
+    pub id: [u8; 16],
+    /// Its length, or 0 for an attachment in a pipe; in bytes.
+    pub size: u64,
+}
+
+impl Record for StreamFile {
+    fn write(&self, w: &mut Writer) {
+        w.field("index", "").u32(self.index);
+        w.flag(self.is_body);
+        w.array(&self.id);
+        w.field("size", "").u64(self.size);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let index = r.u32()?;
+        let is_body = r.flag()?;
+        let id = r.array()?;
+        let size = r.u64()?;
+        Ok(Self { index, is_body, id, size })
+    }
+}
+
 /// A record.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamItemContentStored {
@@ -847,6 +877,8 @@ pub struct StreamAppendRequest {
     pub metadata: Option<Vec<u8>>,
     /// What filters look at; at most stream_discriminator_bytes_max bytes.
     pub discriminator: Option<String>,
+    /// Its large body and its attachment; at most attachment_list_max items.
+    pub files: Option<Vec<StreamFile>>,
 }
 
 impl Record for StreamAppendRequest {
@@ -862,6 +894,12 @@ impl Record for StreamAppendRequest {
         if let Some(v) = &self.discriminator {
             w.field("discriminator", "stream_discriminator_bytes_max").text(v, bounds::STREAM_DISCRIMINATOR_BYTES_MAX, false);
         }
+        if self.files.is_some() {
+            w.flag(self.files.is_some());
+        }
+        if let Some(v) = &self.files {
+            w.field("files", "attachment_list_max").list(Ends::Count(32), v, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -870,7 +908,8 @@ impl Record for StreamAppendRequest {
         let body = r.blob(bounds::RECORD_VALUE_MAX, false)?;
         let metadata = if r.flag()? { Some(r.blob(bounds::RECORD_VALUE_MAX, false)?) } else { None };
         let discriminator = if r.flag()? { Some(r.text(bounds::STREAM_DISCRIMINATOR_BYTES_MAX, false)?) } else { None };
-        Ok(Self { append_session, expected_offset, body, metadata, discriminator })
+        let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| StreamFile::read(r))?) } else { None };
+        Ok(Self { append_session, expected_offset, body, metadata, discriminator, files })
     }
 }
 
@@ -1042,6 +1081,8 @@ impl Record for StreamReadRequest {
 pub struct StreamReadReply {
     /// The page; at most record_value_max bytes.
     pub page: StreamPage,
+    /// The large bodies and attachments of the page's items; at most attachment_list_max items.
+    pub files: Option<Vec<StreamFile>>,
 }
 
 impl Record for StreamReadReply {
@@ -1049,13 +1090,20 @@ impl Record for StreamReadReply {
         w.u8(0);
         w.u8(0);
         w.field("page", "record_value_max").part(32, bounds::RECORD_VALUE_MAX, &self.page);
+        if self.files.is_some() {
+            w.flag(self.files.is_some());
+        }
+        if let Some(v) = &self.files {
+            w.field("files", "attachment_list_max").list(Ends::Count(32), v, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
         r.constant::<u8>(0)?;
         let page = r.part(32, bounds::RECORD_VALUE_MAX, false)?;
-        Ok(Self { page })
+        let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| StreamFile::read(r))?) } else { None };
+        Ok(Self { page, files })
     }
 }
 
@@ -1124,6 +1172,8 @@ impl Record for StreamReadGlobalRequest {
 pub struct StreamReadGlobalReply {
     /// The page; at most record_value_max bytes.
     pub page: StreamGlobalPage,
+    /// The large bodies and attachments of the page's items; at most attachment_list_max items.
+    pub files: Option<Vec<StreamFile>>,
 }
 
 impl Record for StreamReadGlobalReply {
@@ -1131,13 +1181,20 @@ impl Record for StreamReadGlobalReply {
         w.u8(0);
         w.u8(0);
         w.field("page", "record_value_max").part(32, bounds::RECORD_VALUE_MAX, &self.page);
+        if self.files.is_some() {
+            w.flag(self.files.is_some());
+        }
+        if let Some(v) = &self.files {
+            w.field("files", "attachment_list_max").list(Ends::Count(32), v, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
         r.constant::<u8>(0)?;
         let page = r.part(32, bounds::RECORD_VALUE_MAX, false)?;
-        Ok(Self { page })
+        let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| StreamFile::read(r))?) } else { None };
+        Ok(Self { page, files })
     }
 }
 
@@ -1166,20 +1223,30 @@ impl Record for StreamLastRequest {
 pub struct StreamLastReply {
     /// The record, when there is one.
     pub entry: Option<StreamEntry>,
+    /// Its large body and its attachment; at most attachment_list_max items.
+    pub files: Option<Vec<StreamFile>>,
 }
 
 impl Record for StreamLastReply {
     fn write(&self, w: &mut Writer) {
         w.u8(0);
+        w.announced(self.entry.is_some() || self.files.is_some(), &self.entry);
         if let Some(v) = &self.entry {
             v.write(w);
+        }
+        if self.files.is_some() {
+            w.flag(self.files.is_some());
+        }
+        if let Some(v) = &self.files {
+            w.field("files", "attachment_list_max").list(Ends::Count(32), v, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
         }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
         let entry = if r.more() { Some(StreamEntry::read(r)?) } else { None };
-        Ok(Self { entry })
+        let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| StreamFile::read(r))?) } else { None };
+        Ok(Self { entry, files })
     }
 }
 
@@ -1319,6 +1386,8 @@ pub struct StreamAppendBatchRequest {
     /// How long to wait for an open append session to end; in milliseconds, more than writer_wait_ms_max counts as
     /// that.
     pub wait: u32,
+    /// The large bodies and attachments of the records; at most attachment_list_max items.
+    pub files: Option<Vec<StreamFile>>,
 }
 
 impl Record for StreamAppendBatchRequest {
@@ -1331,6 +1400,12 @@ impl Record for StreamAppendBatchRequest {
         }
         w.flag(self.sync);
         w.field("wait", "writer_wait_ms_max").u32(self.wait);
+        if self.files.is_some() {
+            w.flag(self.files.is_some());
+        }
+        if let Some(v) = &self.files {
+            w.field("files", "attachment_list_max").list(Ends::Count(32), v, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -1339,7 +1414,8 @@ impl Record for StreamAppendBatchRequest {
         let expected_offset = if r.flag()? { Some(r.u64()?) } else { None };
         let sync = r.flag()?;
         let wait = r.u32()?;
-        Ok(Self { route, records, expected_offset, sync, wait })
+        let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| StreamFile::read(r))?) } else { None };
+        Ok(Self { route, records, expected_offset, sync, wait, files })
     }
 }
 
@@ -1438,6 +1514,8 @@ pub struct StreamFetchReply {
     pub removed: u64,
     /// The records; at most stream_read_items_max items, at most reply_value_max bytes.
     pub records: Vec<StreamFetchedRecord>,
+    /// The large bodies and attachments of the records; at most attachment_list_max items.
+    pub files: Option<Vec<StreamFile>>,
 }
 
 impl Record for StreamFetchReply {
@@ -1448,6 +1526,12 @@ impl Record for StreamFetchReply {
         w.field("end", "").u64(self.end);
         w.field("removed", "").u64(self.removed);
         w.list_field("records", "stream_read_items_max", "reply_value_max").list(Ends::Count(32), &self.records, bounds::STREAM_READ_ITEMS_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
+        if self.files.is_some() {
+            w.flag(self.files.is_some());
+        }
+        if let Some(v) = &self.files {
+            w.field("files", "attachment_list_max").list(Ends::Count(32), v, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -1457,7 +1541,8 @@ impl Record for StreamFetchReply {
         let end = r.u64()?;
         let removed = r.u64()?;
         let records = r.list(Ends::Count(32), 45, bounds::STREAM_READ_ITEMS_MAX, bounds::REPLY_VALUE_MAX, |r| StreamFetchedRecord::read(r))?;
-        Ok(Self { data_id, next, end, removed, records })
+        let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| StreamFile::read(r))?) } else { None };
+        Ok(Self { data_id, next, end, removed, records, files })
     }
 }
 

@@ -7,15 +7,20 @@ use std::time::Duration;
 
 use super::QueueClient;
 use super::message::{Holder, QueueMessage, Reservation, SETTLE_BYTES, SETTLEMENT_BYTES, Verdict};
+use crate::attachment::Attachment;
 use crate::error::{Error, violation};
+use crate::generated::bounds::SDK_BODY_HELD_BYTES_MAX;
+use crate::generated::defaults::RENEW_FRACTION;
 use crate::generated::errors::Code;
 use crate::generated::names::operation;
 use crate::generated::queue::{
-    QueueDelivery, QueueReadBodyRequest, QueueSettleRequest, QueueTakeReply, QueueTakeRequest,
+    QueueDelivery, QueueExtendRequest, QueueReadBodyRequest, QueueSettleRequest, QueueTakeReply, QueueTakeRequest,
 };
 use crate::method::decode_instant;
 use crate::operation::Request;
+use crate::payload::Files;
 use crate::session::Session;
+use crate::transfer::Medium;
 
 /// A reserved message that the program has not seen yet.
 pub(crate) struct Delivery {
@@ -23,11 +28,17 @@ pub(crate) struct Delivery {
     /// The reservation began no earlier than this instant.
     pub reserved_at: Duration,
     details: QueueDelivery,
+    files: Files,
 }
 
 impl Delivery {
     pub fn attempt(&self) -> u32 {
         self.details.attempt
+    }
+
+    /// The body that has yet to be fetched, before a handler may see the message.
+    pub fn large_body(&self) -> Option<Attachment> {
+        self.files.body
     }
 
     pub fn into_message(self, holder: Holder, client: &QueueClient) -> QueueMessage {
@@ -40,33 +51,45 @@ impl Delivery {
             sent_at: decode_instant(sent_at),
             headers: headers.into_iter().flatten().map(|header| (header.key, header.value)).collect(),
             last_error: last_error.unwrap_or_default(),
+            attachment: self.files.attachment,
             holder,
             _client: client.clone(),
         }
     }
 }
 
-/// Sends one TAKE and fetches the bodies that its reply leaves out. If it fails or is dropped, its messages are
-/// released, also those that arrive later.
+/// Sends one TAKE and fetches the bodies that its reply leaves out, except a consumer's large ones. If it fails or is
+/// dropped, its messages are released, also those that arrive later.
 pub(crate) async fn take(session: &Arc<Session>, request: &QueueTakeRequest) -> Result<Vec<Delivery>, Error> {
     let run = async {
         session.require(request.needs())?;
+        if request.attachments.is_some() {
+            session.require_transfer()?;
+        }
         let clock = session.core.clock();
         let (sent, selector) = (clock.now(), request.selector.clone());
-        let undo = move |session: &Session, late: QueueTakeReply| release(session, &selector, &late.deliveries);
+        let undo = move |session: &Session, late: QueueTakeReply| release(session, &selector, &with_files(late));
         let reply = session.obtain(request, Duration::from_secs(request.wait), undo).await?;
         check(request, &reply.deliveries).inspect_err(|mistake| session.end(mistake))?;
         let reserved_at = sent.saturating_add(Duration::from_millis(reply.waited)).min(clock.now());
-        let mut unseen = Unseen { session, selector: &request.selector, deliveries: reply.deliveries };
+        let mut unseen = Unseen { session, selector: &request.selector, deliveries: with_files(reply) };
         unseen.read_bodies().await?;
-        let delivery = |details| {
+        if !request.settles && unseen.deliveries.iter().any(|(_, files)| files.body.is_some()) {
+            Box::pin(unseen.fetch_large_bodies(request.reservation)).await?;
+        }
+        let delivery = |(details, files)| {
             let reservation = Reservation::new(session, route(&request.selector, &details), &details);
-            Delivery { reservation: Arc::new(reservation), reserved_at, details }
+            Delivery { reservation: Arc::new(reservation), reserved_at, details, files }
         };
         Ok(std::mem::take(&mut unseen.deliveries).into_iter().map(delivery).collect())
     };
     // The box keeps the futures of callers small.
     session.core.operation(operation::QUEUE_RECEIVE, &request.selector, Box::pin(run)).await
+}
+
+fn with_files(reply: QueueTakeReply) -> Vec<(QueueDelivery, Files)> {
+    let files = (0..).map(|index| Files::of(reply.files.as_ref(), index));
+    reply.deliveries.into_iter().zip(files).collect()
 }
 
 fn check(request: &QueueTakeRequest, deliveries: &[QueueDelivery]) -> Result<(), Error> {
@@ -84,12 +107,12 @@ fn route<'a>(selector: &'a str, delivery: &'a QueueDelivery) -> &'a str {
 }
 
 /// Makes messages ready again without using an attempt, and does not wait.
-fn release(session: &Session, selector: &str, deliveries: &[QueueDelivery]) {
-    for run in deliveries.chunk_by(|a, b| a.concrete_route == b.concrete_route) {
-        let route = route(selector, &run[0]);
+fn release(session: &Session, selector: &str, deliveries: &[(QueueDelivery, Files)]) {
+    for run in deliveries.chunk_by(|(a, _), (b, _)| a.concrete_route == b.concrete_route) {
+        let route = route(selector, &run[0].0);
         let fit = session.value_max().saturating_sub(SETTLE_BYTES + route.len()) / SETTLEMENT_BYTES;
         for part in run.chunks(fit.max(1)) {
-            let settlements = part.iter().map(|one| Verdict::RELEASE.of(one.message_id, one.token, one.sent_at));
+            let settlements = part.iter().map(|(one, _)| Verdict::RELEASE.of(one.message_id, one.token, one.sent_at));
             session.insist(&QueueSettleRequest { route: route.to_owned(), settlements: settlements.collect() });
         }
     }
@@ -99,25 +122,84 @@ fn release(session: &Session, selector: &str, deliveries: &[QueueDelivery]) {
 struct Unseen<'a> {
     session: &'a Arc<Session>,
     selector: &'a str,
-    deliveries: Vec<QueueDelivery>,
+    deliveries: Vec<(QueueDelivery, Files)>,
 }
 
 impl Unseen<'_> {
     async fn read_bodies(&mut self) -> Result<(), Error> {
-        for delivery in self.deliveries.iter_mut().filter(|one| one.body.is_none()) {
+        for (delivery, files) in self.deliveries.iter_mut().filter(|one| !has_body(one)) {
             let route = route(self.selector, delivery).to_owned();
             let read = self.session.core.ask(&QueueReadBodyRequest { route, message_id: delivery.message_id }).await;
             // The read is retried across sessions, but the reservations end with theirs.
             self.session.reason().map_or(Ok(()), Err)?;
             match read {
-                Ok(reply) => delivery.body = Some(reply.body),
+                Ok(reply) => {
+                    files.body = Files::of(reply.files.as_ref(), 0).body;
+                    delivery.body = Some(reply.body);
+                }
                 Err(error) if error.code() == Code::QueueMessageNotFound => {} // a late success has completed it
                 Err(error) => return Err(error),
             }
         }
-        self.deliveries.retain(|one| one.body.is_some());
+        self.deliveries.retain(has_body);
         Ok(())
     }
+
+    /// Fetches as many large bodies as may be held, and meanwhile extends all reservations by so many seconds.
+    async fn fetch_large_bodies(&mut self, reservation: u64) -> Result<(), Error> {
+        let (session, selector) = (self.session, self.selector);
+        let mut held = 0_u64;
+        let surplus = self.deliveries.extract_if(.., |(_, files)| {
+            let full = held >= SDK_BODY_HELD_BYTES_MAX;
+            held = held.saturating_add(files.body.map_or(0, |body| body.size));
+            full && files.body.is_some()
+        });
+        release(session, selector, &surplus.collect::<Vec<_>>());
+        let extension = |(one, _): &(QueueDelivery, Files)| {
+            let route = route(selector, one).to_owned();
+            QueueExtendRequest { route, message_id: one.message_id, token: one.token, reservation }
+        };
+        let extensions: Vec<_> = self.deliveries.iter().map(extension).collect();
+        let extend = async {
+            loop {
+                session.core.clock().sleep(Duration::from_secs(reservation) / RENEW_FRACTION).await;
+                for extension in &extensions {
+                    drop(session.post(extension)); // the caller's own request finds out if it has failed
+                }
+            }
+        };
+        tokio::select! {
+            biased;
+            reason = session.ended.wait() => Err(reason),
+            fetched = self.fetch_each() => fetched,
+            () = extend => Ok(()),
+        }
+    }
+
+    /// Fetches the large bodies in order. A message whose body cannot be fetched uses an attempt, so that it cannot
+    /// block its queue.
+    async fn fetch_each(&mut self) -> Result<(), Error> {
+        for index in 0..self.deliveries.len() {
+            let (delivery, files) = &mut self.deliveries[index];
+            let Some(body) = files.body.take() else { continue };
+            let route = route(self.selector, delivery).to_owned();
+            match self.session.core.fetch(&route, body, Medium::File).await {
+                Ok(body) => delivery.body = Some(body),
+                Err(error) if error.code() == Code::ConnClosed => return Err(error),
+                Err(error) => {
+                    let (failed, _) = self.deliveries.remove(index);
+                    let retry = Verdict::retry(&error.to_string()).of(failed.message_id, failed.token, failed.sent_at);
+                    self.session.insist(&QueueSettleRequest { route, settlements: vec![retry] });
+                    return Err(error);
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+fn has_body((delivery, files): &(QueueDelivery, Files)) -> bool {
+    delivery.body.is_some() || files.body.is_some()
 }
 
 impl Drop for Unseen<'_> {

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use super::removals::Removals;
 use super::{Progress, ReadOptions, StreamRecord};
+use crate::attachment::Attachment;
 use crate::client::Core;
 use crate::error::{Error, invalid, subscription_lost, violation};
 use crate::generated::bounds::{STREAM_FETCH_WAIT_MS_MAX, STREAM_READ_ITEMS_MAX};
@@ -19,6 +20,8 @@ use crate::method::{decode_instant, encode_instant, unless_zero};
 use crate::operation::Operation;
 use crate::options::check_range;
 use crate::pattern::parse_selector;
+use crate::payload::Files;
+use crate::transfer::Medium;
 use crate::updates::Output;
 
 /// Hands the records of a selector to a reader, until the last one or, if it follows, until an error.
@@ -113,15 +116,24 @@ impl<'a> Reading<'a> {
             self.identify(start.data_id, progress);
         }
         let mut removals = Removals::new(self.core, &self.fetch.selector);
-        loop {
+        'pages: loop {
             let page = self.ask(&self.fetch, Duration::from_millis(self.fetch.wait.into())).await?;
             let more = page.next < page.end.min(self.fetch.until.unwrap_or(u64::MAX));
             let positions = self.positions(&page, more).ok_or_else(|| violation("the page cursor does not advance"))?;
             self.identify(page.data_id, progress);
             removals.add(page.removed);
-            for (record, position) in page.records.into_iter().zip(positions) {
+            for (index, (mut record, position)) in page.records.into_iter().zip(positions).enumerate() {
+                let files = Files::of(page.files.as_ref(), index);
+                if let Some(body) = files.body {
+                    record.body = match Box::pin(self.fetch_body(&record.concrete_route, body)).await {
+                        // Retention has removed it while the program was busy with the earlier records.
+                        Err(error) if error.code() == Code::AttachmentNotFound && index > 0 => continue 'pages,
+                        fetched => fetched?,
+                    };
+                }
+                self.fetch.position = position;
                 progress.position.store(position, Ordering::Relaxed);
-                out.give(public(record, position)).await;
+                out.give(public(record, position, files.attachment)).await;
             }
             progress.position.store(page.next, Ordering::Relaxed);
             if !more && !self.follow {
@@ -141,6 +153,12 @@ impl<'a> Reading<'a> {
         if self.follow { self.core.persist(ask).await } else { ask().await }
     }
 
+    /// Fetches a large body. A follower retries for as long as the error is transient.
+    async fn fetch_body(&self, route: &str, body: Attachment) -> Result<Vec<u8>, Error> {
+        let fetch = || self.core.fetch(route, body, Medium::File);
+        if self.follow { self.core.persist(fetch).await } else { fetch().await }
+    }
+
     /// Adopts the identity of the broker's data, unless the reader has one. The broker compares it in every FETCH.
     fn identify(&mut self, data_id: u64, progress: &Progress) {
         progress.data_id.store(*self.fetch.data_id.get_or_insert(data_id), Ordering::Relaxed);
@@ -158,7 +176,7 @@ impl<'a> Reading<'a> {
     }
 }
 
-fn public(record: StreamFetchedRecord, position: u64) -> StreamRecord {
+fn public(record: StreamFetchedRecord, position: u64, attachment: Option<Attachment>) -> StreamRecord {
     StreamRecord {
         route: record.concrete_route,
         offset: record.resource_offset,
@@ -169,5 +187,6 @@ fn public(record: StreamFetchedRecord, position: u64) -> StreamRecord {
         body: record.body,
         metadata: record.metadata,
         created_at: decode_instant(record.created_at),
+        attachment,
     }
 }

@@ -17,7 +17,9 @@ const START_TIMEOUT: Duration = Duration::from_secs(60);
 const START_POLL: Duration = Duration::from_millis(10);
 
 /// A real broker for tests: a fitzd process with memory storage on free loopback ports. It serves every domain, on real
-/// time. Dropping it kills the broker and waits for it to exit.
+/// time. Dropping it kills the broker and waits for it to exit. The broker also exits when this process is killed.
+///
+/// With the argument `--unix=PATH` it is a private broker, which listens only on that socket.
 #[derive(Debug)]
 pub struct BrokerProcess {
     child: Child,
@@ -45,9 +47,11 @@ impl BrokerProcess {
     /// As [`start`](Self::start).
     pub fn start_binary(binary: impl AsRef<OsStr>, args: &[&str]) -> Result<Self> {
         let binary = Path::new(&binary);
+        let socket = socket_argument(args).map(std::path::absolute).transpose()?;
         let folder = std::env::temp_dir().join(format!("fitzd-{:x}", random()));
         fs::create_dir(&folder)?;
-        let child = spawn(binary, args, &folder).inspect_err(|_| drop(fs::remove_dir_all(&folder)))?;
+        let child =
+            spawn(binary, args, socket.is_some(), &folder).inspect_err(|_| drop(fs::remove_dir_all(&folder)))?;
         let mut broker = Self { child, folder, url: String::new(), websocket_url: String::new() };
         let (addresses, late) = (broker.folder.join("addresses.json"), Instant::now() + START_TIMEOUT);
         while !addresses.exists() {
@@ -58,18 +62,21 @@ impl BrokerProcess {
             std::thread::sleep(START_POLL);
         }
         let addresses = fs::read_to_string(addresses)?;
-        broker.url = format!("{SCHEME}://{}", address(&addresses, "tcp")?);
-        broker.websocket_url = format!("ws://{}/ws", address(&addresses, "http")?);
+        broker.url = match socket {
+            Some(path) => unix_url(&path),
+            None => format!("{SCHEME}://{}", address(&addresses, "tcp")?),
+        };
+        broker.websocket_url = address(&addresses, "http").map(|http| format!("ws://{http}/ws")).unwrap_or_default();
         Ok(broker)
     }
 
-    /// Address of the TCP listener.
+    /// Address of the Unix socket if there is one, else of the TCP listener.
     #[must_use]
     pub fn url(&self) -> &str {
         &self.url
     }
 
-    /// Address of the WebSocket listener.
+    /// Address of the WebSocket listener, or empty if there is none.
     #[must_use]
     pub fn websocket_url(&self) -> &str {
         &self.websocket_url
@@ -84,14 +91,31 @@ impl Drop for BrokerProcess {
     }
 }
 
-fn spawn(binary: &Path, args: &[&str], folder: &Path) -> Result<Child> {
+/// Returns the path of the last `--unix=PATH` or `--unix PATH`.
+fn socket_argument<'a>(args: &[&'a str]) -> Option<&'a str> {
+    let value = |at: usize| match args[at] {
+        "--unix" => args.get(at + 1).copied(),
+        arg => arg.strip_prefix("--unix="),
+    };
+    (0..args.len()).rev().find_map(value)
+}
+
+fn unix_url(path: &Path) -> String {
+    let escaped = path.to_string_lossy().replace('%', "%25").replace('?', "%3F").replace('#', "%23");
+    format!("unix://{escaped}")
+}
+
+/// Starts the broker with a pipe as its standard input. The OS closes the pipe however this process ends.
+fn spawn(binary: &Path, args: &[&str], private: bool, folder: &Path) -> Result<Child> {
     let mut command = Command::new(binary);
-    command.args(["--tcp=127.0.0.1:0", "--http=127.0.0.1:0", "--admin=off", "--storage=memory", "--addresses-file"]);
+    let port = if private { "off" } else { "127.0.0.1:0" };
+    command.args([format!("--tcp={port}"), format!("--http={port}")]);
+    command.args(["--admin=off", "--storage=memory", "--exit-with-stdin", "--addresses-file"]);
     command.arg(folder.join("addresses.json")).args(args);
     for (name, _) in std::env::vars_os().filter(|(name, _)| name.as_encoded_bytes().starts_with(b"FITZ_")) {
         command.env_remove(name);
     }
-    command.stdin(Stdio::null()).stderr(File::create(folder.join("log"))?).spawn().map_err(|error| {
+    command.stdin(Stdio::piped()).stderr(File::create(folder.join("log"))?).spawn().map_err(|error| {
         let advice = format!("put fitzd on PATH or set {BINARY_VARIABLE} to its path");
         Error::new(error.kind(), format!("cannot run {}: {advice} ({error})", binary.display()))
     })

@@ -3,8 +3,8 @@ use std::sync::{Arc, Mutex};
 
 use fitzwire::testing::NamedValue;
 use fitzwire::{
-    AcquireOptions, CallOptions, Client, ConnectOptions, InventoryObserver, Lease, LeaseState, ListOptions,
-    ObserveOptions, ServeOptions, SubscribeOptions,
+    AcquireOptions, CallOptions, Client, ClientStats, ConnectOptions, InventoryObserver, Lease, LeaseState,
+    ListOptions, ObserveOptions, ServeOptions, SubscribeOptions,
 };
 use serde_json::{Value, json};
 
@@ -15,7 +15,7 @@ use crate::values::{
     observer_status, read_vector, snapshot, status, whole_ms,
 };
 use crate::workers::Handlers;
-use crate::{commits, kv, logs, queues, schedules};
+use crate::{attachments, commits, kv, logs, outboxes, queues, schedules};
 
 /// How many changes of a subscription are read ahead, so that a runner that reads none loses none to an overflow.
 const SUBSCRIPTION_AHEAD: usize = 1 << 12;
@@ -67,6 +67,9 @@ pub async fn run(command: &str, call: &Call) -> Outcome {
             Some(("queue", act)) => queues::command(act, call).await,
             Some(("stream", act)) => logs::command(act, call).await,
             Some(("schedule", act)) => schedules::command(act, call).await,
+            Some(("source", act)) => attachments::source_command(act, call),
+            Some(("attachment", act)) => attachments::command(act, call).await,
+            Some(("outbox", act)) => outboxes::command(act, call).await,
             Some(("obs", act)) => observer_command(act, call).await,
             _ => unsupported(command),
         },
@@ -94,6 +97,7 @@ fn stats(call: &Call) -> Value {
         sums.iter_mut().zip(counts).for_each(|(sum, count)| *sum += count);
     }
     let [pending, given_up, queued, leases, acquiring, registrations, buffered, unknown_records, late_replies] = sums;
+    let total = |count: fn(ClientStats) -> u64| driver.clients().iter().map(Client::stats).map(count).sum::<u64>();
     let tasks = tokio::runtime::Handle::current().metrics().num_alive_tasks();
     json!({
         "pending": pending,
@@ -105,6 +109,9 @@ fn stats(call: &Call) -> Value {
         "buffered": buffered,
         "unknown_records": unknown_records,
         "late_replies": late_replies,
+        "outbox_unknown": total(|one| one.outbox_unknown),
+        "outbox_unsent": total(|one| one.outbox_unsent),
+        "outbox_dropped": total(|one| one.outbox_dropped),
         "commands": driver.running() - 1,
         "timers": driver.time.clock.pending(),
         "tasks": tasks - driver.running(),
@@ -121,6 +128,10 @@ async fn client_command(act: &str, call: &Call) -> Outcome {
     match act {
         "connect" => connect(call).await,
         "status" => Ok(status(&client(call)?.status())),
+        "sync" => {
+            client(call)?.sync(outboxes::level(call)?).await?;
+            Ok(Value::Null)
+        }
         "drain" => {
             client(call)?.drain().await;
             Ok(Value::Null)
@@ -145,6 +156,8 @@ async fn connect(call: &Call) -> Outcome {
         number "queue_bytes" => queue_bytes,
         number "max_frame" => max_frame,
         number "status_events" => status_events,
+        number "body_max" => body_max,
+        number "transfers" => transfers,
     );
     if let Some(owner) = call.text("owner_id") {
         options = options.owner_id(owner);
@@ -461,10 +474,24 @@ async fn rpc_command(act: &str, call: &Call) -> Outcome {
     let mut options = CallOptions::default();
     set!(call, options, ms "timeout_ms" => timeout,);
     match act {
-        "call" => return Ok(write(client(call)?.rpc().call(route, body, options).await?)),
+        "call" => {
+            let sink = call.flag("download").then(attachments::Sink::default);
+            if let Some(sink) = &sink {
+                options = options.download(sink.clone());
+            }
+            if call.args.contains_key("source") {
+                options = options.upload(attachments::source(call)?);
+            }
+            let mut written = write(client(call)?.rpc().call(route, body, options).await?);
+            if let Some(sink) = sink {
+                written["downloaded"] = sink.hex().into();
+            }
+            return Ok(written);
+        }
+        "upload" => worker()?.1.request(request)?.upload(attachments::source(call)?).await?,
         "stream" => keep_subscription(call, client(call)?.rpc().stream(route, body, options), write),
         "serve" => {
-            let mut options = ServeOptions::default();
+            let mut options = ServeOptions::default().attachments(call.flag("attachments"));
             set!(call, options, number "concurrency" => concurrency,);
             let handlers = Arc::<Handlers>::default();
             let (shared, events) = (Arc::clone(&handlers), call.clone());
@@ -472,7 +499,7 @@ async fn rpc_command(act: &str, call: &Call) -> Outcome {
             let worker = client(call)?.rpc().serve(call.word("selector"), handler, options).await?;
             call.keep(Handle::Worker(Arc::new(worker), handlers));
         }
-        "send" => worker()?.1.send(request, body).await?,
+        "send" => worker()?.1.request(request)?.send(body).await?,
         "finish" => worker()?.1.finish(request, call, body)?,
         "drain" => worker()?.0.drain().await,
         "close" => worker()?.0.close(),

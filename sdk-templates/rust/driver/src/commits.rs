@@ -3,6 +3,7 @@
 use fitzwire::{Commit, CommitAppendOptions, CommitDeleteOptions, CommitInsertOptions, CommitPutOptions, QueueEntry};
 use serde_json::{Value, json};
 
+use crate::attachments::attachment;
 use crate::commands::{client, mistake};
 use crate::driver::{Call, Failure, Handle, Outcome, lock};
 use crate::logs;
@@ -10,7 +11,11 @@ use crate::logs;
 pub async fn apply(call: &Call) -> Outcome {
     let mut commit = Commit::new();
     for part in call.list("parts") {
-        commit = with_part(commit, &call.nested(part))?;
+        let part = call.nested(part);
+        commit = with_part(commit, &part)?;
+        if let Some(attachment) = attachment(&part)? {
+            commit = commit.attach(attachment);
+        }
     }
     if let Some(name) = call.text("lease") {
         let Handle::Lease(lease) = call.handle(&name)? else { return mistake(call) };

@@ -4,12 +4,13 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use fitzwire::{
-    Client, Error, InventoryObserver, KvTransaction, Lease, LeaseClient, QueueConsumer, QueueMessage, RpcWorker,
-    StreamWriter,
+    Client, Error, InventoryObserver, KvTransaction, Lease, LeaseClient, Outbox, QueueConsumer, QueueMessage,
+    RpcWorker, StreamWriter,
 };
 use serde_json::{Map, Value, json};
 use tokio::sync::oneshot;
 
+use crate::attachments::Source;
 use crate::commands;
 use crate::queues::Deliveries;
 use crate::streams::Ahead;
@@ -41,6 +42,8 @@ pub enum Handle {
     Transaction(KvTransaction),
     Consumer(Arc<QueueConsumer>, Arc<Deliveries>),
     Writer(Arc<tokio::sync::Mutex<StreamWriter>>),
+    Source(Arc<Mutex<Source>>),
+    Outbox(Outbox),
 }
 
 /// Why a command has failed.
@@ -95,11 +98,13 @@ pub struct Call {
 /// The arguments of all commands.
 const KNOWN: &str = " url mode route selector cursor_of dir bytes fail token_file ca_file server_name client_cert \
     client_key owner_id token tokens seed wait_for_broker manual_renew heed paused include_renewals id n in_flight \
-    queue status_events page_size buffer change_buffer max_items queue_bytes max_frame reconcile_jitter connect_timeout_ms \
-    request_timeout_ms close_timeout_ms ttl_ms wait_ms expected_ttl_ms reconcile_min_ms reconcile_max_ms wall_shift_ms \
-    to_ms method values timeout_ms concurrency request crash key prefix start end reverse buffered read_only message \
-    delay_ms count reservation_ms stuck entries offset follow from types except_types type_prefix cron single \
-    prefetch reason if_version version from_end since_ms data_id fail_on_removed parts lease fence ";
+    queue status_events page_size buffer change_buffer max_items queue_bytes max_frame reconcile_jitter \
+    connect_timeout_ms request_timeout_ms close_timeout_ms ttl_ms wait_ms expected_ttl_ms reconcile_min_ms \
+    reconcile_max_ms wall_shift_ms to_ms method values timeout_ms concurrency request crash key prefix start end \
+    reverse buffered read_only message delay_ms count reservation_ms stuck entries offset follow from types \
+    except_types type_prefix cron single prefetch reason if_version version from_end since_ms data_id fail_on_removed \
+    parts lease fence body_max transfers attachment attachments source hold zeros download discard level full \
+    max_messages max_bytes number ";
 
 impl Call {
     /// Returns a text, None when it is missing.
@@ -322,6 +327,7 @@ pub fn hello() -> Value {
         "features": [
             "virtual", "real", "labels", "tcp", "ws", "lease", "scoped", "list", "sub", "obs", "vectors", "stats",
             "rng", "wall", "token", "tokens", "tls", "methods", "notice", "rpc", "kv", "queue", "stream", "schedule",
+            "transfer", "levels",
         ],
     })
 }

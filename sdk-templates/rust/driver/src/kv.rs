@@ -1,13 +1,14 @@
 use fitzwire::{KvChange, KvClient, KvEntry, KvPair, KvTransaction, ScanOptions, SetOptions, WriteOptions};
 use serde_json::{Value, json};
 
+use crate::attachments::{attachment, with};
 use crate::commands::{finish_body, keep_subscription, mistake, subscribe_options, unsupported};
 use crate::driver::{Call, Failure, Handle, Outcome};
 use crate::streams::gather;
 use crate::values::{hex, notice_event, since_epoch};
 
-pub fn write_options(call: &Call) -> WriteOptions {
-    WriteOptions::default().buffered(call.flag("buffered"))
+pub fn write_options(call: &Call) -> Result<WriteOptions, Failure> {
+    Ok(WriteOptions::default().buffered(call.flag("buffered")).attachment(attachment(call)?))
 }
 
 fn scan_options(call: &Call) -> Result<ScanOptions, Failure> {
@@ -20,19 +21,22 @@ fn found(value: Option<Vec<u8>>) -> Value {
 }
 
 fn entry(entry: KvEntry) -> Value {
-    json!({
+    let written = json!({
         "bytes": hex(&entry.value),
         "version": entry.version.to_string(),
         "expires_at_ms": entry.expires_at.map(|time| since_epoch(time).to_string()),
-    })
+    });
+    with(written, entry.attachment)
 }
 
 fn pair(pair: KvPair) -> Value {
-    json!({ "key": hex(&pair.key), "bytes": hex(&pair.value) })
+    with(json!({ "key": hex(&pair.key), "bytes": hex(&pair.value) }), pair.attachment)
 }
 
 fn changes(changes: Vec<KvChange>) -> Value {
-    let write = |change: KvChange| json!({ "key": hex(&change.key), "bytes": change.value.as_deref().map(hex) });
+    let write = |change: KvChange| {
+        with(json!({ "key": hex(&change.key), "bytes": change.value.as_deref().map(hex) }), change.attachment)
+    };
     json!({ "changes": changes.into_iter().map(write).collect::<Value>() })
 }
 
@@ -46,7 +50,7 @@ pub async fn command(act: &str, call: &Call) -> Outcome {
 
 async fn with_client(act: &str, call: &Call, kv: &KvClient) -> Outcome {
     let (route, key, value, options) =
-        (call.word("route"), call.bytes("key")?, call.bytes("bytes")?, write_options(call));
+        (call.word("route"), call.bytes("key")?, call.bytes("bytes")?, write_options(call)?);
     let body = async |tx| {
         let finished = call.driver.begin_body(&call.name);
         call.keep(Handle::Transaction(tx));
@@ -62,6 +66,7 @@ async fn with_client(act: &str, call: &Call, kv: &KvClient) -> Outcome {
             let options = SetOptions::default()
                 .ttl(call.ms("ttl_ms")?.unwrap_or_default())
                 .if_version(call.number("if_version")?)
+                .attachment(attachment(call)?)
                 .buffered(call.flag("buffered"));
             return Ok(json!({ "version": kv.set(route, key, value, options).await?.to_string() }));
         }
@@ -85,7 +90,11 @@ async fn in_transaction(act: &str, call: &Call, tx: &KvTransaction) -> Outcome {
     match act {
         "finish" => return finish_body(call),
         "get" => return Ok(found(tx.get(key).await?)),
-        "put" => tx.put(key, value).await?,
+        "attachment" => return Ok(with(json!({}), tx.attachment(key).await?)),
+        "put" => match attachment(call)? {
+            Some(attachment) => tx.put_attachment(key, value, attachment).await?,
+            None => tx.put(key, value).await?,
+        },
         "insert" => tx.insert(key, value).await?,
         "delete" => tx.delete(key).await?,
         "delete_range" => tx.delete_range(call.bytes("start")?, call.bytes("end")?).await?,

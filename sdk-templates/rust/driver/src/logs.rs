@@ -8,6 +8,7 @@ use std::time::UNIX_EPOCH;
 use fitzwire::{Error, ReadOptions, StreamEntry, StreamReader, StreamRecord};
 use serde_json::{Value, json};
 
+use crate::attachments::with;
 use crate::commands::{client, keep_subscription, mistake, unsupported};
 use crate::driver::{Call, Failure, Handle, Outcome, lock};
 use crate::kv::write_options;
@@ -37,7 +38,7 @@ pub fn entry(call: &Call) -> Result<StreamEntry, Failure> {
 }
 
 fn record(record: StreamRecord) -> Value {
-    json!({
+    let written = json!({
         "route": record.route,
         "offset": record.offset,
         "area_offset": record.area_offset,
@@ -47,7 +48,8 @@ fn record(record: StreamRecord) -> Value {
         "bytes": hex(&record.body),
         "metadata": hex(&record.metadata),
         "created_at_ms": since_epoch(record.created_at),
-    })
+    });
+    with(written, record.attachment)
 }
 
 pub async fn command(act: &str, call: &Call) -> Outcome {
@@ -55,7 +57,7 @@ pub async fn command(act: &str, call: &Call) -> Outcome {
     match act {
         "append" => match call.handle(&call.of)? {
             Handle::Client(client) => {
-                Ok(json!({ "offset": client.stream().append(route, write_options(call), &entries).await? }))
+                Ok(json!({ "offset": client.stream().append(route, write_options(call)?, &entries).await? }))
             }
             Handle::Writer(writer) => {
                 let mut writer = writer.lock().await;
@@ -66,7 +68,7 @@ pub async fn command(act: &str, call: &Call) -> Outcome {
         },
         "writer" => {
             let offset = call.number("offset")?.unwrap_or_default();
-            let writer = client(call)?.stream().writer(route, offset, write_options(call));
+            let writer = client(call)?.stream().writer(route, offset, write_options(call)?);
             call.keep(Handle::Writer(Arc::new(writer.into())));
             Ok(Value::Null)
         }

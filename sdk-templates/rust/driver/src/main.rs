@@ -1,11 +1,13 @@
 //! The conformance driver of the Rust SDK (docs/conformance/driver-protocol.md). It is built on the public SDK and the
 //! public test kit only, acts and reports, and decides nothing.
 
+mod attachments;
 mod commands;
 mod commits;
 mod driver;
 mod kv;
 mod logs;
+mod outboxes;
 mod queues;
 mod schedules;
 mod streams;

@@ -5,6 +5,7 @@ use fitzwire::{ConsumeOptions, QueueMessage, ReceiveOptions, RetryOptions, SendO
 use serde_json::{Value, json};
 use tokio::sync::oneshot;
 
+use crate::attachments::{attachment, with};
 use crate::commands::{client, keep_subscription, mistake, set, subscribe_options, unsupported};
 use crate::driver::{Call, Failure, Handle, Outcome, lock};
 use crate::values::{hex, notice_event, since_epoch};
@@ -46,6 +47,7 @@ fn keep(call: &Call, message: QueueMessage) -> Value {
         "headers": message.headers,
         "last_error": message.last_error,
     });
+    let written = with(written, message.attachment);
     lock(&call.driver.messages).insert(message.id, message);
     written
 }
@@ -60,12 +62,13 @@ pub async fn command(act: &str, call: &Call) -> Outcome {
     };
     match act {
         "send" => {
-            let options = SendOptions::default().delay(call.ms("delay_ms")?.unwrap_or_default());
+            let options =
+                SendOptions::default().delay(call.ms("delay_ms")?.unwrap_or_default()).attachment(attachment(call)?);
             let id = client(call)?.queue().send(call.word("route"), call.bytes("bytes")?, options).await?;
             return Ok(json!({ "message": id.to_string() }));
         }
         "receive" => {
-            let mut options = ReceiveOptions::default();
+            let mut options = ReceiveOptions::default().attachments(call.flag("attachments"));
             set!(call, options, number "count" => count, ms "wait_ms" => wait, ms "reservation_ms" => reservation,);
             let messages = client(call)?.queue().receive(selector, options).await?;
             return Ok(json!({ "items": messages.into_iter().map(|one| keep(call, one)).collect::<Value>() }));
@@ -83,7 +86,7 @@ pub async fn command(act: &str, call: &Call) -> Outcome {
             keep_subscription(call, hints, notice_event);
         }
         "consume" => {
-            let mut options = ConsumeOptions::default();
+            let mut options = ConsumeOptions::default().attachments(call.flag("attachments"));
             set!(call, options, number "concurrency" => concurrency, ms "reservation_ms" => reservation,);
             set!(call, options, number "prefetch" => prefetch, ms "timeout_ms" => timeout,);
             let deliveries = Arc::<Deliveries>::default();

@@ -6,6 +6,7 @@ use fitzwire::RpcRequest;
 use serde_json::json;
 use tokio::sync::oneshot;
 
+use crate::attachments::with;
 use crate::driver::{Call, Failure};
 use crate::values::{hex, whole_ms};
 
@@ -38,16 +39,16 @@ impl Handlers {
     pub async fn handle(self: Arc<Self>, events: Call, request: RpcRequest) -> Handled {
         let number = self.count.fetch_add(1, Ordering::Relaxed) + 1;
         let (route, bytes, budget) = (&request.route, hex(&request.body), request.budget.map(whole_ms));
-        events.emit("rpc.request", json!({ "request": number, "route": route, "bytes": bytes, "budget_ms": budget }));
+        let written = json!({ "request": number, "route": route, "bytes": bytes, "budget_ms": budget });
+        events.emit("rpc.request", with(written, request.attachment));
         let (finish, finished) = oneshot::channel();
         self.lock().insert(number, (request, finish));
         let _watched = Watched(&self, events, number);
         finished.await.expect("the runner has not asked for a crash")
     }
 
-    pub async fn send(&self, number: u64, body: Vec<u8>) -> Result<(), Failure> {
-        let request = self.lock().get(&number).ok_or_else(unknown)?.0.clone();
-        Ok(request.send(body).await?)
+    pub fn request(&self, number: u64) -> Result<RpcRequest, Failure> {
+        Ok(self.lock().get(&number).ok_or_else(unknown)?.0.clone())
     }
 
     pub fn finish(&self, number: u64, call: &Call, body: Vec<u8>) -> Result<(), Failure> {

@@ -11,12 +11,14 @@ use tracing::Instrument;
 use super::report::{Failed, handler_failed};
 use super::settle::{Answer, Outcome};
 use super::{Consumer, Event, Handler};
+use crate::attachment::Attachment;
 use crate::client::{Core, closed, lock};
 use crate::clock::caught_panic;
 use crate::error::Error;
 use crate::generated::defaults::{QUEUE_KEEP_AFTER, RENEW_FRACTION};
 use crate::handle::expiry;
 use crate::queue::{Delivery, QueueMessage, Reservation, Verdict, already_settled};
+use crate::transfer::Medium;
 
 /// How far a job is with its outcome.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -56,6 +58,7 @@ pub(crate) struct Job {
     pub(super) first_keep: Duration,
     pub(super) times_out: Duration,
     attempt: u32,
+    large_body: Option<Attachment>,
     state: Mutex<State>,
     changed: Notify,
 }
@@ -72,6 +75,7 @@ impl Job {
             first_keep: (now + QUEUE_KEEP_AFTER).min(delivery.reserved_at + options.reservation / RENEW_FRACTION),
             times_out: if options.timeout.is_zero() { Duration::MAX } else { now.saturating_add(options.timeout) },
             attempt: delivery.attempt(),
+            large_body: delivery.large_body(),
             state: Mutex::new(State {
                 stage: Stage::Open,
                 deadline,
@@ -89,12 +93,19 @@ impl Job {
     }
 
     /// Runs the handler until it returns or is cancelled, and hands the outcome to the consumer.
-    pub(super) async fn run(&self, handler: &Handler, message: QueueMessage) {
+    pub(super) async fn run(&self, handler: &Handler, mut message: QueueMessage) {
         let span = self.core().extract(&message.headers);
+        // Fetching a large body is the first part of the handler, so renewals, timeout and retries apply to it.
+        let handle = async {
+            if let Some(body) = self.large_body {
+                message.body = Box::pin(self.core().fetch(&message.route, body, Medium::File)).await?;
+            }
+            handler(message).await
+        };
         let handled = tokio::select! {
             biased;
             () = self.cancelled() => None, // first, so that the handler never resumes without its reservation
-            handled = caught_panic(async { handler(message).await }).instrument(span.clone()) => Some(handled),
+            handled = caught_panic(handle).instrument(span.clone()) => Some(handled),
         };
         let failed = match handled {
             Some(Ok(Ok(()))) => {

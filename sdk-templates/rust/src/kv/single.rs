@@ -3,14 +3,16 @@
 use std::time::{Duration, SystemTime};
 
 use super::KvClient;
+use crate::attachment::Attachment;
 use crate::codec::Record;
 use crate::error::{Error, invalid};
 use crate::generated::bounds::{KV_KEY_BYTES_MAX, KV_TTL_MS_MAX, KV_VALUE_BYTES_MAX};
 use crate::generated::kv::{KvPutRequest, KvReadRequest, KvVerb, KvWriteRequest};
 use crate::generated::names::operation;
-use crate::method::{decode_instant, unless_zero, whole_millis};
+use crate::method::{checked, decode_instant, unless_zero, whole_millis};
 use crate::operation::Request;
 use crate::options::{check_range, options};
+use crate::payload::{Files, attached};
 use crate::transaction::WriteOptions;
 
 /// A value with its version and expiry.
@@ -23,6 +25,8 @@ pub struct KvEntry {
     pub version: u64,
     /// When the key expires by the broker's clock, or None if it has no time to live.
     pub expires_at: Option<SystemTime>,
+    /// The attachment that it was written with.
+    pub attachment: Option<Attachment>,
 }
 
 /// The options of [`KvClient::set`].
@@ -31,6 +35,7 @@ pub struct SetOptions {
     ttl: Duration,
     if_version: Option<u64>,
     buffered: bool,
+    attachment: Option<Attachment>,
 }
 
 options!(SetOptions {
@@ -41,10 +46,12 @@ options!(SetOptions {
     if_version: impl Into<Option<u64>>,
     /// Returns before the fsync, as [`WriteOptions::buffered`] does.
     buffered: bool,
+    /// An attachment that is stored with the value. Without one, the key loses the attachment that it had.
+    attachment: impl Into<Option<Attachment>>,
 });
 
 fn unconditional(options: WriteOptions) -> SetOptions {
-    SetOptions::default().buffered(options.buffered)
+    SetOptions::default().buffered(options.buffered).attachment(options.attachment)
 }
 
 /// Returns a time to live in milliseconds, or None for zero.
@@ -56,7 +63,7 @@ pub(crate) fn encode_ttl(ttl: Duration) -> Result<Option<u64>, Error> {
 /// Rejects a key or value that is too large, with the error that it gets in a transaction.
 pub(crate) fn check_sizes(route: &str, key: &[u8], value: &[u8]) -> Result<(), Error> {
     if key.len() as u64 > KV_KEY_BYTES_MAX || (route.len() + key.len() + value.len()) as u64 > KV_VALUE_BYTES_MAX {
-        KvPutRequest { tx: 0, route: route.to_owned(), key: key.to_vec(), value: value.to_vec() }
+        KvPutRequest { tx: 0, route: route.to_owned(), key: key.to_vec(), value: value.to_vec(), files: None }
             .encode()
             .map_err(invalid)?;
     }
@@ -82,7 +89,10 @@ impl KvClient {
         let request = KvReadRequest { route: route.as_ref().to_owned(), key: key.as_ref().to_vec() };
         let reply = Box::pin(self.0.core().ask_as(operation::KV_GET, &request, Duration::ZERO)).await?;
         let expires_at = reply.expires_at.and_then(unless_zero).map(decode_instant);
-        Ok(reply.row.map(|row| KvEntry { value: row.value, version: row.version, expires_at }))
+        let Some(row) = reply.row else { return Ok(None) };
+        let files = Files::of(reply.files.as_ref(), 0);
+        let value = self.0.core().body(&request.route, row.value, files).await?;
+        Ok(Some(KvEntry { value, version: row.version, expires_at, attachment: files.attachment }))
     }
 
     /// Sets the value of a key, and clears its time to live. While the keyspace has an open update, this waits for its
@@ -144,6 +154,7 @@ impl KvClient {
         key: impl AsRef<[u8]>,
         options: WriteOptions,
     ) -> Result<(), Error> {
+        checked(operation::KV_DELETE, route.as_ref(), || options.check_unattached())?;
         self.write(KvVerb::Remove, route.as_ref(), key.as_ref(), &[], unconditional(options)).await.map(drop)
     }
 
@@ -159,6 +170,7 @@ impl KvClient {
         version: u64,
         options: WriteOptions,
     ) -> Result<(), Error> {
+        checked(operation::KV_DELETE, route.as_ref(), || options.check_unattached())?;
         let options = unconditional(options).if_version(version);
         self.write(KvVerb::Remove, route.as_ref(), key.as_ref(), &[], options).await.map(drop)
     }
@@ -179,8 +191,7 @@ impl KvClient {
         };
         let run = async {
             KvWriteRequest::check(route).map_err(invalid)?;
-            check_sizes(route, key, value)?;
-            let request = &KvWriteRequest {
+            let mut request = KvWriteRequest {
                 route: route.to_owned(),
                 key: key.to_vec(),
                 value: value.to_vec(),
@@ -189,7 +200,13 @@ impl KvClient {
                 wait: core.writer_wait(),
                 ttl: encode_ttl(options.ttl)?,
                 if_version: options.if_version,
+                files: attached(options.attachment),
             };
+            let large = core.move_out(&mut request)?;
+            check_sizes(route, key, &request.value)?;
+            core.store(&mut request, &large).await?;
+            drop(large);
+            let request = &request;
             let reply = core.until_accepted(route, |session| async move { session.write_once(request).await }).await?;
             Ok(reply.version)
         };

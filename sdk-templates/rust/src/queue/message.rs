@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, SystemTime};
 
 use super::{QueueClient, check_reservation};
+use crate::attachment::Attachment;
 use crate::clock::Finally;
 use crate::codec::cut_text;
 use crate::commit::Commit;
@@ -41,6 +42,8 @@ pub struct QueueMessage {
     pub headers: BTreeMap<String, String>,
     /// Why the previous attempt failed. It is empty if none has failed.
     pub last_error: String,
+    /// The attachment that it was sent with. [`Client::download`](crate::Client::download) reads it.
+    pub attachment: Option<Attachment>,
     pub(super) holder: Holder,
     pub(super) _client: QueueClient,
 }

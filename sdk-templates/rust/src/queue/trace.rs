@@ -11,13 +11,14 @@ use crate::error::{Error, invalid};
 use crate::generated::errors::Code;
 use crate::generated::queue::{QueueEnqueueBatchRequest, QueueEnqueueRequest, QueueHeader};
 use crate::operation::Operation;
+use crate::payload::Bodies;
 
 type Headers = BTreeMap<String, String>;
 pub(crate) type Inject = Arc<dyn Fn() -> Headers + Send + Sync>;
 pub(crate) type Extract = Arc<dyn Fn(&Headers) -> Span + Send + Sync>;
 
 /// A request that sends messages.
-pub(crate) trait Carrier: Operation + Clone {
+pub(crate) trait Carrier: Operation + Bodies + Clone {
     /// Returns the headers of each message.
     fn headers(&mut self) -> impl Iterator<Item = &mut Option<Vec<QueueHeader>>>;
 }
@@ -35,10 +36,14 @@ impl Carrier for QueueEnqueueBatchRequest {
 }
 
 impl Core {
-    /// As [`ask`](Self::ask), with the headers of the `inject` hook if the request can carry them.
-    pub async fn ask_traced<R: Carrier>(self: &Arc<Self>, request: &R) -> Result<R::Reply, Error> {
-        self.operation(R::NAME, request.subject(), async {
-            R::check(request.subject()).map_err(invalid)?;
+    /// As [`ask`](Self::ask), after uploading large bodies, and with the headers of the `inject` hook if the request
+    /// can carry them.
+    pub async fn ask_traced<R: Carrier>(self: &Arc<Self>, mut request: R) -> Result<R::Reply, Error> {
+        let route = request.subject().to_owned();
+        self.operation(R::NAME, &route, async {
+            R::check(&route).map_err(invalid)?;
+            self.make_fit(&mut request).await?;
+            let request = &request;
             if let Some(traced) = self.inject(request) {
                 match Box::pin(self.exchange(&traced)).await {
                     // Nothing was sent: the request is too large, or the broker takes no headers.

@@ -8,7 +8,7 @@ use std::time::Duration;
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 
 use super::{Follow, Pending, Session, State, decode, push};
-use crate::call::{late, read_failure};
+use crate::call::{Frame, Pipes, late, read_failure};
 use crate::clock::Once;
 use crate::codec::{Record, push_record};
 use crate::error::{Error, coded, failure, invalid, violation};
@@ -20,13 +20,14 @@ use crate::generated::rpc::{
 };
 use crate::generated::session::capability;
 use crate::operation::Request;
+use crate::payload::Files;
 use crate::registration::Then;
 use crate::updates::Queue;
 use crate::worker::Worker;
 
 type Id = [u8; 16];
 
-pub(crate) type Frames = Queue<Result<Vec<u8>, Error>>;
+pub(crate) type Frames = Queue<Result<Frame, Error>>;
 
 #[derive(Default)]
 pub(super) struct Rpc {
@@ -57,6 +58,8 @@ impl Rpc {
 /// What has arrived for a call of this client.
 pub(super) struct Answer {
     frames: Frames,
+    /// The caller keeps all frames, so none counts as read.
+    joined: bool,
     sequence: u64,
     sizes: VecDeque<u64>, // of the frames that were unread when the latest one came
     unread: u64,          // their sum
@@ -65,8 +68,9 @@ pub(super) struct Answer {
 
 impl Answer {
     /// Keeps a frame for the reader. False: too much is unread (P-42).
-    fn add(&mut self, body: Vec<u8>) -> bool {
-        let (read, size) = (self.sizes.len() - self.frames.unread(), body.len() as u64 + SDK_FRAME_OVERHEAD);
+    fn add(&mut self, frame: Frame) -> bool {
+        let read = if self.joined { 0 } else { self.sizes.len() - self.frames.unread() };
+        let size = frame.body.len() as u64 + SDK_FRAME_OVERHEAD;
         self.unread -= self.sizes.drain(..read).sum::<u64>();
         if self.unread + size > SDK_ANSWER_BYTES_MAX {
             return false;
@@ -74,7 +78,7 @@ impl Answer {
         self.sequence += 1;
         self.unread += size;
         self.sizes.push_back(size);
-        self.frames.put(vec![Ok(body)], |_, _| {});
+        self.frames.put(vec![Ok(frame)], |_, _| {});
         true
     }
 }
@@ -113,8 +117,8 @@ pub(crate) struct Invocation {
 
 impl Invocation {
     /// Sends a frame. It gets its number only when it is written, so that one that is given up leaves no gap.
-    pub async fn send(&self, body: Vec<u8>) -> Result<(), Error> {
-        let mut frame = RpcResponse { call_id: self.id, sequence: 0, last: false, body };
+    pub async fn send(&self, body: Vec<u8>, files: Files) -> Result<(), Error> {
+        let mut frame = RpcResponse { call_id: self.id, sequence: 0, last: false, body, files: files.list() };
         let mut message = Vec::new();
         push(&mut message, &frame)?;
         self.session.check_length(&message)?;
@@ -139,7 +143,8 @@ impl Invocation {
     /// The largest body of a frame that the broker accepts.
     pub fn body_max(&self) -> u64 {
         let mut empty = Vec::new();
-        let _ = push(&mut empty, &RpcResponse { call_id: self.id, sequence: 0, last: true, body: Vec::new() });
+        let _ =
+            push(&mut empty, &RpcResponse { call_id: self.id, sequence: 0, last: true, body: Vec::new(), files: None });
         let room = self.session.max_frame.checked_sub(empty.len()); // none: the broker names no bound
         room.map_or(RPC_RESPONSE_BODY_MAX, |room| RPC_RESPONSE_BODY_MAX.min(room as u64))
     }
@@ -178,6 +183,7 @@ impl Session {
         request: &mut RpcCallRequest,
         due: Option<Duration>,
         frames: &Frames,
+        joined: bool,
     ) -> Result<Calling, Error> {
         self.check_rpc()?;
         let number = self.called.fetch_add(1, Ordering::Relaxed) + 1;
@@ -192,7 +198,7 @@ impl Session {
                 return Err(late().but(Outcome::Rejected));
             }
             let (end, ended) = oneshot::channel();
-            let answer = Answer { frames: frames.clone(), sequence: 0, sizes: VecDeque::new(), unread: 0, end };
+            let answer = Answer { frames: frames.clone(), joined, sequence: 0, sizes: VecDeque::new(), unread: 0, end };
             state.rpc.calls.insert(id, answer);
             self.charge(state, message);
             Ok(Calling { session: Arc::clone(self), id, reason: RpcCallerReason::Requested, end: ended })
@@ -202,15 +208,17 @@ impl Session {
 
     /// Hands a 303 to its call.
     pub(super) fn responded(&self, state: &mut State, value: &[u8]) -> Result<(), Error> {
-        let RpcResponse { call_id, sequence, last, body } = decode(value)?;
+        let RpcResponse { call_id, sequence, last, body, files } = decode(value)?;
+        let pipes =
+            files.map(|files| Box::new(Pipes { core: Arc::clone(&self.core), files: Files::of(Some(&files), 0) }));
         let Some(answer) = state.rpc.calls.get_mut(&call_id) else { return Ok(()) }; // it was cancelled
         let end = if last && let Some(error) = read_failure(&body) {
             Err(error)
         } else if sequence != answer.sequence {
             return Err(violation("a response frame is out of sequence"));
-        } else if last && body.is_empty() {
+        } else if last && body.is_empty() && pipes.is_none() {
             Ok(())
-        } else if !answer.add(body) {
+        } else if !answer.add(Frame { body, pipes }) {
             self.note(state, RpcNote::GiveUp(RpcNoteGiveUp { call_id, reason: RpcCallerReason::Requested }));
             Err(failure(Code::RequestOverload, "too much of the response is unread").but(Outcome::Unknown))
         } else if last {
@@ -231,6 +239,9 @@ impl Session {
     /// Sends the 300 of a worker.
     pub fn enlist(self: &Arc<Self>, worker: &Arc<Worker>) -> Result<Pending, Error> {
         self.check_rpc()?;
+        if worker.request.attachments.is_some() {
+            self.require_transfer()?;
+        }
         let value = worker.request.encode().map_err(invalid)?;
         let state = &mut *self.lock();
         let (label, answer) = self.begin(state, RpcSubscribeWorkerRequest::TYPE, &value, Follow::Enlist)?;
@@ -301,7 +312,8 @@ impl Session {
         let end = first + frames.len() as u64;
         for (sequence, body) in (first..).zip(frames) {
             let mut message = Vec::new();
-            let _ = push(&mut message, &RpcResponse { call_id, sequence, last: sequence + 1 == end, body }); // it fits
+            let frame = RpcResponse { call_id, sequence, last: sequence + 1 == end, body, files: None };
+            let _ = push(&mut message, &frame); // it fits
             self.charge(state, message);
         }
         self.note(state, RpcNote::Done(RpcNoteDone { call_id }));

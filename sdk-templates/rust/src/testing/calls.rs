@@ -34,7 +34,7 @@ struct Caller {
 impl Caller {
     fn fail(&self, code: Code) {
         let body = coded(code, "no worker");
-        self.peer.push(&RpcResponse { call_id: self.request.call_id, sequence: 0, last: true, body });
+        self.peer.push(&RpcResponse { call_id: self.request.call_id, sequence: 0, last: true, body, files: None });
     }
 }
 
@@ -111,7 +111,7 @@ impl Calls {
             self.ids += 1;
             let id = (u128::from(worker.label) << u64::BITS | u128::from(self.ids)).to_be_bytes();
             let RpcCallRequest { route, body, ext, .. } = caller.request.clone();
-            worker.peer.push(&RpcInvoke { call_id: id, route, body, ext });
+            worker.peer.push(&RpcInvoke { call_id: id, route, body, ext, files: None });
             self.running.push(Running { id, worker, caller: Some(caller) });
         }
     }

@@ -1,0 +1,90 @@
+//! Copies a file or a pipe to a sink.
+
+use std::sync::Arc;
+
+use tokio::io::{AsyncWrite, AsyncWriteExt};
+
+use super::window::Window;
+use super::{BLOCK, Medium, Transfer, aborted, checksum};
+use crate::attachment::Attachment;
+use crate::client::{Core, closed};
+use crate::error::{Error, failure};
+use crate::generated::attachment::{AttachmentReadReply, AttachmentReadRequest};
+use crate::generated::bounds::ATTACHMENT_BLOCK_BYTES;
+use crate::generated::errors::Code;
+use crate::generated::names::operation;
+
+impl Core {
+    /// Copies a payload to a sink, and flushes the sink.
+    pub async fn download(
+        self: &Arc<Self>,
+        route: &str,
+        payload: Attachment,
+        medium: Medium,
+        sink: impl AsyncWrite + Unpin,
+    ) -> Result<(), Error> {
+        let run = copy(Transfer::begin(self), payload, medium, sink);
+        self.transfer(operation::ATTACHMENT_DOWNLOAD, route, Box::pin(run)).await
+    }
+
+    /// Returns a large body, unless it exceeds `body_max`.
+    pub async fn fetch(self: &Arc<Self>, route: &str, body: Attachment, medium: Medium) -> Result<Vec<u8>, Error> {
+        let (size, most) = (body.size, self.options.body_max);
+        let Some(capacity) = usize::try_from(size).ok().filter(|&size| size <= most) else {
+            let error = failure(Code::AttachmentTooLarge, format!("the body has {size} bytes, and body_max is {most}"));
+            return Err(error.named(operation::ATTACHMENT_DOWNLOAD, route));
+        };
+        let (core, route) = (Arc::clone(self), route.to_owned());
+        let fetch = async move {
+            let mut bytes = Vec::with_capacity(capacity);
+            if size > 0 {
+                core.download(&route, body, medium, &mut bytes).await?;
+            }
+            Ok(bytes)
+        };
+        // In a task, because a reader that is not polled any more would keep its slot.
+        self.apart(Box::pin(fetch)).await.ok_or_else(closed)?
+    }
+}
+
+async fn copy(
+    mut transfer: Transfer,
+    payload: Attachment,
+    medium: Medium,
+    mut sink: impl AsyncWrite + Unpin,
+) -> Result<(), Error> {
+    let core = Arc::clone(&transfer.core);
+    let _slot = if medium == Medium::File { Some(core.transfers.downloads.acquire().await) } else { None };
+    transfer.unfinished = (medium == Medium::Pipe).then_some(payload.id);
+    let mut window = Window::new(&transfer, medium, transfer.session(transfer.deadline()).await?);
+    let last = if payload.size == 0 { u64::MAX } else { payload.size / ATTACHMENT_BLOCK_BYTES };
+    let mut requests = (0..=u32::MAX).take_while(|&block| u64::from(block) <= last);
+    for block in 0..=u32::MAX {
+        while window.has_room()
+            && let Some(block) = requests.next()
+        {
+            window.send(AttachmentReadRequest { id: payload.id, block });
+        }
+        let data = checked(payload, block, window.next().await?)?;
+        sink.write_all(&data).await.map_err(|error| aborted("sink", error))?;
+        if data.len() < BLOCK {
+            drop(window);
+            transfer.unfinished = None;
+            return sink.flush().await.map_err(|error| aborted("sink", error));
+        }
+    }
+    Err(failure(Code::AttachmentTooLarge, "the payload has more blocks than can be numbered"))
+}
+
+/// Returns the data of a block if it has its checksum, and the length that the size of the payload implies.
+fn checked(payload: Attachment, block: u32, reply: AttachmentReadReply) -> Result<Vec<u8>, Error> {
+    if reply.crc != checksum(block, &reply.data) {
+        return Err(failure(Code::AttachmentCorrupt, format!("block {block} does not match its checksum")));
+    }
+    let left = payload.size.saturating_sub(u64::from(block) * ATTACHMENT_BLOCK_BYTES);
+    let (length, expected) = (reply.data.len() as u64, left.min(ATTACHMENT_BLOCK_BYTES));
+    if payload.size > 0 && length != expected {
+        return Err(failure(Code::AttachmentCorrupt, format!("block {block} has {length} bytes, not {expected}")));
+    }
+    Ok(reply.data)
+}
