@@ -105,6 +105,20 @@ internal sealed record Arguments
     public double? ReconcileMaxMs { get; init; }
     public double? WallShiftMs { get; init; }
     public double? ToMs { get; init; }
+    public Attachment? Attachment { get; init; }
+    public string? Source { get; init; }
+    public string? Level { get; init; }
+    public string? Full { get; init; }
+    public bool Attachments { get; init; }
+    public bool Hold { get; init; }
+    public bool Download { get; init; }
+    public bool Discard { get; init; }
+    public long Zeros { get; init; }
+    public ulong Number { get; init; }
+    public int? BodyMax { get; init; }
+    public int? Transfers { get; init; }
+    public int? MaxMessages { get; init; }
+    public int? MaxBytes { get; init; }
 
     /// <summary>Null and absent mean the same.</summary>
     public static Arguments Read(JsonObject? args)

@@ -53,6 +53,19 @@ internal static partial class Commands
         ["client.status"] = Answer(call => Status(call.Client.Status)),
         ["client.drain"] = Done(call => call.Client.DrainAsync(call.CancellationToken)),
         ["client.close"] = Done(call => call.Client.DisposeAsync().AsTask()),
+        ["client.sync"] = Done(call => call.Client.SyncAsync(LevelOf(call), call.CancellationToken)),
+
+        ["source.open"] = Done(call => call.Keep(new Source(Body(call), call.Args.Zeros, call.Args.Hold))),
+        ["source.end"] = Done(call => call.Handle<Source>().End(Body(call), call.Args.Fail)),
+        ["attachment.upload"] = async call =>
+            With([], await call.Client.UploadAsync(call.Args.Route, SourceOf(call), call.CancellationToken)),
+        ["attachment.download"] = DownloadAsync,
+
+        ["outbox.open"] = Done(OpenOutbox),
+        ["outbox.put"] = PutInOutboxAsync,
+        ["outbox.wait"] = Done(call =>
+            call.Handle<Outbox>().WaitAsync(call.Args.Number, LevelOf(call), call.CancellationToken)),
+        ["outbox.drain"] = DrainOutboxAsync,
 
         ["lease.acquire"] = async call =>
         {
@@ -146,8 +159,7 @@ internal static partial class Commands
         },
         ["notice.subscribe"] = Done(call => SubscribeAsync(call, call.Client.Notice.SubscribeAsync)),
 
-        ["rpc.call"] = async call => Write(await call.Client.Rpc.CallAsync(
-            call.Args.Route, Convert.FromHexString(call.Args.Bytes), Limit(call), call.CancellationToken)),
+        ["rpc.call"] = CallAsync,
         ["rpc.stream"] = Done(call =>
         {
             RpcClient rpc = call.Client.Rpc;
@@ -157,6 +169,8 @@ internal static partial class Commands
         ["rpc.serve"] = Done(Served.ServeAsync),
         ["rpc.send"] = Done(call =>
             Served.HandlerOf(call).Request.SendAsync(Convert.FromHexString(call.Args.Bytes), call.CancellationToken)),
+        ["rpc.upload"] = Done(call =>
+            Served.HandlerOf(call).Request.UploadAsync(SourceOf(call), call.CancellationToken)),
         ["rpc.finish"] = Done(call => Served.HandlerOf(call).End.SetResult(call.Args)),
         ["rpc.drain"] = Done(call => call.Handle<Served>().Worker.DrainAsync(call.CancellationToken)),
         ["rpc.close"] = Done(call => call.Handle<Served>().Worker.Close()),
@@ -164,6 +178,8 @@ internal static partial class Commands
         ["kv.run"] = Done(TransactAsync),
         ["kv.finish"] = Done(Finish),
         ["kv.get"] = GetAsync,
+        ["kv.attachment"] = async call =>
+            With([], await call.Handle<KvTransaction>().GetAttachmentAsync(Key(call), call.CancellationToken)),
         ["kv.put"] = Done(PutAsync),
         ["kv.insert"] = Done(InsertAsync),
         ["kv.delete"] = Done(DeleteAsync),
@@ -290,6 +306,9 @@ internal static partial class Commands
             ["sessions"] = all.Sum(stats => stats.Sessions),
             ["unknown_records"] = all.Sum(stats => stats.UnknownRecords),
             ["late_replies"] = all.Sum(stats => stats.LateReplies),
+            ["outbox_unknown"] = all.Sum(stats => (long)stats.OutboxUnknown),
+            ["outbox_unsent"] = all.Sum(stats => (long)stats.OutboxUnsent),
+            ["outbox_dropped"] = all.Sum(stats => (long)stats.OutboxDropped),
         };
     }
 
@@ -318,7 +337,7 @@ internal static partial class Commands
             OwnerId = args.OwnerId,
             Token = args.Token,
             TokenFile = args.TokenFile,
-            TokenSource = args.Tokens is { } tokens ? Source(tokens) : null,
+            TokenSource = args.Tokens is { } tokens ? TokenSource(tokens) : null,
             WaitForBroker = args.WaitForBroker,
             Random = time.Random,
         };
@@ -341,13 +360,15 @@ internal static partial class Commands
         options.QueueBytes = args.QueueBytes ?? options.QueueBytes;
         options.MaxFrame = args.MaxFrame ?? options.MaxFrame;
         options.StatusEvents = args.StatusEvents ?? options.StatusEvents;
+        options.BodyMax = args.BodyMax ?? options.BodyMax;
+        options.Transfers = args.Transfers ?? options.Transfers;
         FitzClient client = call.Keep(await FitzClient.ConnectAsync(options, call.CancellationToken));
         _ = ReportAsync(client.StatusChangesAsync(), status => call.Emit("client.state", Status(status)));
         return Status(client.Status);
     }
 
     /// <summary>Makes a source of tokens: each question gets the next one, the last one again and again.</summary>
-    private static Func<CancellationToken, Task<string>> Source(JsonNode[] tokens)
+    private static Func<CancellationToken, Task<string>> TokenSource(JsonNode[] tokens)
     {
         int next = 0;
         return _ =>
@@ -497,6 +518,17 @@ internal static partial class Commands
     }
 
     // Calls.
+
+    private static async Task<JsonObject?> CallAsync(Call call)
+    {
+        using MemoryStream? sink = call.Args.Download ? new() : null;
+        CallOptions options =
+            Limit(call) with { Upload = call.Args.Source is null ? null : SourceOf(call), Download = sink };
+        JsonObject result =
+            Write(await call.Client.Rpc.CallAsync(call.Args.Route, Body(call), options, call.CancellationToken));
+        if (sink is not null) result["downloaded"] = Hex(sink.ToArray());
+        return result;
+    }
 
     private static CallOptions Limit(Call call) =>
         new() { Timeout = call.Args.TimeoutMs is { } ms ? TimeSpan.FromMilliseconds(ms) : null };

@@ -20,6 +20,7 @@ internal sealed class Consuming
             Reservation = Arguments.Time(call.Args.ReservationMs, defaults.Reservation),
             Prefetch = call.Args.Prefetch ?? defaults.Prefetch,
             Timeout = Arguments.Time(call.Args.TimeoutMs, defaults.Timeout),
+            Attachments = call.Args.Attachments,
         };
         consuming.Consumer = await call.Client.Queue.ConsumeAsync(
             call.Args.Selector,

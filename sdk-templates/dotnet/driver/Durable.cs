@@ -14,7 +14,8 @@ internal static partial class Commands
 
     public static string? Text(ulong? number) => number?.ToString(CultureInfo.InvariantCulture);
 
-    private static WriteOptions Writing(Call call) => new() { Buffered = call.Args.Buffered };
+    private static WriteOptions Writing(Call call) =>
+        new() { Buffered = call.Args.Buffered, Attachment = call.Args.Attachment };
 
     /// <summary>Returns the items of a loop, and leaves it behind the nth.</summary>
     private static async Task<JsonObject?> GatherAsync<T>(Call call, IAsyncEnumerable<T> all, Func<T, JsonObject> write)
@@ -53,12 +54,14 @@ internal static partial class Commands
     private static async Task<JsonObject?> GetEntryAsync(Call call)
     {
         KvEntry? entry = await call.Client.Kv.GetEntryAsync(call.Args.Route, Key(call), call.CancellationToken);
-        return entry is null ? null : new()
+        if (entry is null) return null;
+        var result = new JsonObject
         {
             ["bytes"] = Hex(entry.Value),
             ["version"] = Text(entry.Version),
             ["expires_at_ms"] = entry.ExpiresAt?.ToUnixTimeMilliseconds(),
         };
+        return With(result, entry.Attachment);
     }
 
     private static async Task<JsonObject?> SetAsync(Call call)
@@ -69,6 +72,7 @@ internal static partial class Commands
             Ttl = Arguments.Time(args.TtlMs),
             IfVersion = args.IfVersion,
             Buffered = args.Buffered,
+            Attachment = args.Attachment,
         };
         ulong version =
             await call.Client.Kv.SetAsync(args.Route, Key(call), Body(call), options, call.CancellationToken);
@@ -76,7 +80,9 @@ internal static partial class Commands
     }
 
     private static Task PutAsync(Call call) =>
-        Transaction(call)?.PutAsync(Key(call), Body(call), call.CancellationToken)
+        (call.Args.Attachment is { } attachment
+            ? Transaction(call)?.PutAttachmentAsync(Key(call), Body(call), attachment, call.CancellationToken)
+            : Transaction(call)?.PutAsync(Key(call), Body(call), call.CancellationToken))
             ?? call.Client.Kv.PutAsync(call.Args.Route, Key(call), Body(call), Writing(call), call.CancellationToken);
 
     private static Task InsertAsync(Call call) =>
@@ -101,7 +107,8 @@ internal static partial class Commands
         };
         IAsyncEnumerable<KvPair> pairs = Transaction(call)?.ScanAsync(options, call.CancellationToken)
             ?? call.Client.Kv.ScanAsync(args.Route, options, call.CancellationToken);
-        return GatherAsync(call, pairs, pair => new() { ["key"] = Hex(pair.Key.Bytes), ["bytes"] = Hex(pair.Value) });
+        return GatherAsync(call, pairs, pair =>
+            With(new() { ["key"] = Hex(pair.Key.Bytes), ["bytes"] = Hex(pair.Value) }, pair.Attachment));
     }
 
     private static void WatchPrefix(Call call) => Follow(
@@ -109,8 +116,9 @@ internal static partial class Commands
         closed => call.Client.Kv.WatchPrefixAsync(call.Args.Route, Bytes(call.Args.Prefix), closed),
         changes => new() { ["changes"] = new JsonArray([.. changes.Select(Write)]) });
 
-    private static JsonObject Write(KvChange change) =>
-        new() { ["key"] = Hex(change.Key.Bytes), ["bytes"] = change.IsDeleted ? null : Hex(change.Value) };
+    private static JsonObject Write(KvChange change) => With(
+        new() { ["key"] = Hex(change.Key.Bytes), ["bytes"] = change.IsDeleted ? null : Hex(change.Value) },
+        change.Attachment);
 
     // Commits.
 
@@ -130,7 +138,7 @@ internal static partial class Commands
         KvKey key = Bytes(part.Key);
         byte[] bytes = Bytes(part.Bytes);
         TimeSpan ttl = Arguments.Time(part.TtlMs);
-        return part.Kind switch
+        commit = part.Kind switch
         {
             "put" => commit.Put(part.Route, key, bytes, new() { Ttl = ttl, IfVersion = part.IfVersion }),
             "insert" => commit.Insert(part.Route, key, bytes, new() { Ttl = ttl }),
@@ -146,13 +154,14 @@ internal static partial class Commands
             }),
             _ => throw new FailureException($"there is no such kind of part: {part.Kind}"),
         };
+        return part.Attachment is { } attachment ? commit.Attach(attachment) : commit;
     }
 
     // Queues.
 
     private static async Task<JsonObject?> SendAsync(Call call)
     {
-        var options = new SendOptions { Delay = Arguments.Time(call.Args.DelayMs) };
+        var options = new SendOptions { Delay = Arguments.Time(call.Args.DelayMs), Attachment = call.Args.Attachment };
         ulong id = await call.Client.Queue.SendAsync(call.Args.Route, Body(call), options, call.CancellationToken);
         return new() { ["message"] = Text(id) };
     }
@@ -165,6 +174,7 @@ internal static partial class Commands
             Count = call.Args.Count ?? defaults.Count,
             Wait = Arguments.Time(call.Args.WaitMs),
             Reservation = Arguments.Time(call.Args.ReservationMs, defaults.Reservation),
+            Attachments = call.Args.Attachments,
         };
         IReadOnlyList<QueueMessage> messages =
             await call.Client.Queue.ReceiveAsync(call.Args.Selector, options, call.CancellationToken);
@@ -174,7 +184,7 @@ internal static partial class Commands
     public static JsonObject Keep(Call call, QueueMessage message)
     {
         call.Driver.Messages[message.Id] = message;
-        return new()
+        var result = new JsonObject
         {
             ["message"] = Text(message.Id),
             ["route"] = message.Route,
@@ -185,6 +195,7 @@ internal static partial class Commands
                 message.Headers.Select(header => KeyValuePair.Create(header.Key, (JsonNode?)header.Value))),
             ["last_error"] = message.LastError,
         };
+        return With(result, message.Attachment);
     }
 
     private static QueueMessage Message(Call call) => call.Driver.Messages.GetValueOrDefault(call.Args.Message)
@@ -225,7 +236,9 @@ internal static partial class Commands
         Follow<StreamRecord>(call, _ => reader, Write).Reader = reader;
     }
 
-    private static JsonObject Write(StreamRecord record) => new()
+    private static JsonObject Write(StreamRecord record) => With(Fields(record), record.Attachment);
+
+    private static JsonObject Fields(StreamRecord record) => new()
     {
         ["route"] = record.Route,
         ["offset"] = Text(record.Offset),

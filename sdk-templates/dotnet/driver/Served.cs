@@ -16,10 +16,11 @@ internal sealed class Served
     public static async Task ServeAsync(Call call)
     {
         var served = new Served();
+        var options = new ServeOptions { Attachments = call.Args.Attachments };
         served.Worker = await call.Handle<FitzClient>().Rpc.ServeAsync(
             call.Args.Selector,
             (request, working) => served.HandleAsync(call, request, working),
-            call.Args.Concurrency is { } concurrency ? new() { Concurrency = concurrency } : null,
+            options with { Concurrency = call.Args.Concurrency ?? options.Concurrency },
             call.CancellationToken);
         call.Keep(served);
     }
@@ -39,7 +40,7 @@ internal sealed class Served
             ["bytes"] = Convert.ToHexStringLower(request.Body.Span),
         };
         if (request.Budget is { } budget) began["budget_ms"] = budget.TotalMilliseconds;
-        call.Emit("rpc.request", began);
+        call.Emit("rpc.request", Commands.With(began, request.Attachment));
         try
         {
             Arguments end = await handler.End.Task.WaitAsync(working);

@@ -123,6 +123,36 @@ public sealed class JobTests : IDisposable
     }
 
     [Fact]
+    public async Task AnUploadIsCancelledAlthoughItsStreamIgnoresTheToken()
+    {
+        await using FitzClient client = await ConnectAsync();
+        using var stuck = new Stuck();
+        using var cancel = new CancellationTokenSource();
+        Task upload = client.UploadAsync(Jobs, stuck, cancel.Token);
+        Assert.False(await stuck.ReadOnLoop.Task);
+        await cancel.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => upload);
+
+        Attachment attachment = await client.UploadAsync(Jobs, new MemoryStream(new byte[11]));
+        AttachmentException error = await Assert.ThrowsAsync<AttachmentException>(
+            () => client.DownloadAsync(attachment, new MemoryStream(new byte[10])));
+        Assert.Equal(ErrorCodes.AttachmentAborted, error.Code);
+        Assert.IsType<NotSupportedException>(error.InnerException);
+    }
+
+    /// <summary>A stream whose read never ends.</summary>
+    private sealed class Stuck : MemoryStream
+    {
+        public Deferred<bool> ReadOnLoop { get; } = new();
+
+        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+        {
+            ReadOnLoop.SetResult(Loop.IsCurrent);
+            return new(new Deferred<int>().Task);
+        }
+    }
+
+    [Fact]
     public async Task AReasonIsMadeToFitButADelayIsChecked()
     {
         await using FitzClient client = await ConnectAsync();

@@ -113,6 +113,8 @@ public sealed partial class PackageTests : IDisposable
         Assert.Contains("\nnotice://acme/builds/7 passed\n", output, StringComparison.Ordinal);
         Assert.Contains("\nhello, Ada\nframe: hello, \nframe: Grace\n", output, StringComparison.Ordinal);
         Assert.Contains("\ncolour is blue\nordered tea\nrecord 0\n", output, StringComparison.Ordinal);
+        Assert.Contains("\ndownloaded 100000 bytes\n", output, StringComparison.Ordinal);
+        Assert.Contains("\n1 accepted, 0 abandoned\n", output, StringComparison.Ordinal);
         Assert.Contains("\nhandled hello\n", output, StringComparison.Ordinal);
         for (int i = 1; i < blocks.Length; i++) Assert.Matches($"(?m)^{i}\n[^\n]{{3}}", output);
     }

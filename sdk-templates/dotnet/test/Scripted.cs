@@ -16,6 +16,9 @@ internal sealed class Scripted(ManualTime time) : Transport
     /// <summary>The types of what the client has sent behind its hello, without labels.</summary>
     public List<ushort> Sent { get; } = [];
 
+    /// <summary>The capabilities that the hello leaves out.</summary>
+    public Capability Lacks { get; init; }
+
     public ushort? Hold { get; set; }
 
     /// <summary>Whether the replies after a held one are held too.</summary>
@@ -94,8 +97,8 @@ internal sealed class Scripted(ManualTime time) : Transport
             HeartbeatMs = Bounds.HeartbeatMs,
             SpecFingerprint = Defaults.SpecFingerprint,
         };
-        _received.Writer.TryWrite(
-            Messages.ServerHello.Record(new() { Version = 1, Capabilities = (uint)All, Lifecycle = lifecycle }));
+        var hello = new ServerHello { Version = 1, Capabilities = (uint)(All & ~Lacks), Lifecycle = lifecycle };
+        _received.Writer.TryWrite(Messages.ServerHello.Record(hello));
     }
 
     public override async ValueTask<ReadOnlyMemory<byte>> ReceiveAsync() => await _received.Reader.ReadAsync();

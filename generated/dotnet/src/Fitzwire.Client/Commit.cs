@@ -45,8 +45,9 @@ public sealed record CommitAppendOptions
 /// </summary>
 /// <remarks>
 /// Each method adds a part, copies its arguments and returns this commit. Nothing is sent, and invalid arguments are
-/// reported when committing. A commit holds at most 256 parts (<c>commit_parts_max</c>) in 65,535 bytes, and each key
-/// once. It can be committed again, but not changed by several threads at a time.
+/// reported when committing. A commit holds at most 256 parts (<c>commit_parts_max</c>) in 65,535 bytes, not counting
+/// bodies and values above 32 KiB, and each key once. It can be committed again, but not changed by several threads at
+/// a time.
 /// </remarks>
 public sealed class Commit
 {
@@ -120,6 +121,14 @@ public sealed class Commit
             ExpiresAfter = message.ExpiresAfter,
         };
     });
+
+    /// <summary>Gives an attachment to the part that was added last: a put, insert, append or send.</summary>
+    public Commit Attach(Attachment attachment)
+    {
+        if (_parts is [.., var last]) _parts[^1] = last.With(attachment);
+        else _parts.Add(new("attach", "", null, Failures.Invalid("an attachment needs a part before it")));
+        return this;
+    }
 
     /// <summary>
     /// Fails the commit with <c>commit.fenced</c> unless the broker still counts this lease as held. It is no part, and

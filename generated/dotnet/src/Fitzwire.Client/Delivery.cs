@@ -47,6 +47,11 @@ internal sealed class Delivery(Consumer consumer, Reservation reservation, TimeS
         Exception? failure = null;
         try
         {
+            if (reservation.LargeBody is not null) // a part of the handler, so renewals, timeout and retries apply
+            {
+                await reservation.FetchLargeBodyAsync(_working.Token);
+                message = reservation.ToMessage(this);
+            }
             await consumer.Handler(message, _working.Token);
         }
         catch (Exception error)

@@ -13,6 +13,10 @@ public sealed class FitzClientOptions
     /// Address of the broker: <c>fitz://host:port</c> or <c>tcp://host:port</c> for TCP, <c>ws://host:port/path</c> for
     /// WebSocket, and with TLS <c>fitzs://</c>, <c>tls://</c> or <c>wss://</c>; a port that is left out is that of the
     /// default listener. The default is the environment variable FITZ_URL, else a broker on this machine.
+    /// <para>
+    /// <c>unix:///path</c> is a Unix socket. <c>fitzs://sha256:HEX@host:port</c> pins the broker's key, in place of a
+    /// CA. The nodes of a cluster are several addresses separated by commas. Every IP address of every name is tried.
+    /// </para>
     /// </summary>
     public string? Url { get; set; }
 
@@ -74,6 +78,17 @@ public sealed class FitzClientOptions
     /// <summary>Changes of a status that are kept for each reader.</summary>
     public int StatusEvents { get; set; } = Bounds.SdkStatusEvents;
 
+    /// <summary>
+    /// The largest body or value, in bytes, that the client sends or receives. Anything larger is an
+    /// <see cref="Attachment"/>. The default is 16 MiB.
+    /// </summary>
+    public int BodyMax { get; set; } = Defaults.BodyMax;
+
+    /// <summary>
+    /// How many uploads run at a time, and as many downloads and calls with a pipe. Others wait. The default is 16.
+    /// </summary>
+    public int Transfers { get; set; } = Defaults.Transfers;
+
     /// <summary>Clock of everything that the client measures.</summary>
     public TimeProvider TimeProvider { get; set; } = TimeProvider.System;
 
@@ -113,6 +128,8 @@ public sealed class FitzClientOptions
         Check.Number(nameof(QueueBytes), QueueBytes, 1, int.MaxValue);
         Check.Number(nameof(MaxFrame), MaxFrame, 1, int.MaxValue);
         Check.Number(nameof(StatusEvents), StatusEvents, 1, int.MaxValue);
+        Check.Number(nameof(BodyMax), BodyMax, 1, Array.MaxLength);
+        Check.Number(nameof(Transfers), Transfers, 1, int.MaxValue);
         return copy;
     }
 

@@ -37,6 +37,9 @@ public sealed record StreamRecord(string Route, ulong Offset, ReadOnlyMemory<byt
     /// <summary>Wall clock of the broker at the commit.</summary>
     public DateTimeOffset CreatedAt { get; init; }
 
+    /// <summary>The attachment that it was appended with.</summary>
+    public Attachment? Attachment { get; init; }
+
     internal static StreamRecord Of(string route, Wire.StreamEntry entry) =>
         new(route, entry.ResourceOffset, entry.Body)
         {
@@ -147,7 +150,7 @@ public class FitzStreamReader : IAsyncEnumerable<StreamRecord>
     }
 
     /// <summary>The records of one reply, the position after them, and the end of the selector's scope.</summary>
-    private sealed record Batch(StreamRecord[] Records, ulong Next, ulong End);
+    private sealed record Batch(StreamRecord[] Records, IReadOnlyList<StreamFile>? Files, ulong Next, ulong End);
 
     /// <summary>
     /// Where the reader goes on: behind the last record that it has returned, and behind what it has passed over since.
@@ -179,16 +182,43 @@ public class FitzStreamReader : IAsyncEnumerable<StreamRecord>
             request = request with { Position = Position, DataId = DataId, KnownEnd = _knownEnd };
             Batch batch = await AskAsync(() => FetchAsync(request, cancellationToken), cancellationToken)
                 .ConfigureAwait(Loop.IsCurrent);
-            foreach (StreamRecord record in batch.Records)
+            int yielded = 0;
+            for (; yielded < batch.Records.Length; yielded++)
             {
                 cancellationToken.ThrowIfCancellationRequested();
+                StreamRecord? record = batch.Files is null
+                    ? batch.Records[yielded]
+                    : await WithFilesAsync(batch, yielded, cancellationToken).ConfigureAwait(Loop.IsCurrent);
+                if (record is null) break;
                 Volatile.Write(ref _position, record.Position);
                 yield return record;
             }
+            if (yielded < batch.Records.Length) continue;
             Volatile.Write(ref _position, batch.Next);
             if (_follows) continue;
             if (batch.Next >= batch.End) yield break;
             if (Axis == Axis.Global) request = request with { Until = batch.End };
+        }
+    }
+
+    /// <summary>
+    /// Returns a record with its large body and its attachment. Null: retention has removed it while the program was
+    /// busy with the earlier records, so the page must be fetched again.
+    /// </summary>
+    private async Task<StreamRecord?> WithFilesAsync(Batch batch, int index, CancellationToken cancellationToken)
+    {
+        (Attachment? large, Attachment? attachment) = Files.Of(batch.Files, index);
+        StreamRecord record = batch.Records[index] with { Attachment = attachment };
+        if (large is null) return record;
+        try
+        {
+            Task<byte[]> body = AskAsync(
+                () => Download.FetchAsync(Engine, record.Route, large, false, cancellationToken), cancellationToken);
+            return record with { Body = await body.ConfigureAwait(Loop.IsCurrent) };
+        }
+        catch (FitzException error) when (error.Code == ErrorCodes.AttachmentNotFound && index > 0)
+        {
+            return null;
         }
     }
 
@@ -264,6 +294,6 @@ public class FitzStreamReader : IAsyncEnumerable<StreamRecord>
         Interlocked.CompareExchange(ref _dataId, page.DataId, 0);
         _knownEnd = Math.Max(_knownEnd, page.End);
         _removed!.Add(page.Removed);
-        return new(records, page.Next, end);
+        return new(records, page.Files, page.Next, end);
     }
 }

@@ -5,11 +5,15 @@ using Fitzwire.Wire;
 
 namespace Fitzwire;
 
-/// <summary>A key that has another value than before, or none any more.</summary>
+/// <summary>A key that has another value or attachment than before, or none any more.</summary>
 /// <param name="Key">The key.</param>
 /// <param name="Value">Its value now, which may be kept.</param>
 /// <param name="IsDeleted">It is absent now.</param>
-public sealed record KvChange(KvKey Key, ReadOnlyMemory<byte> Value, bool IsDeleted = false);
+public sealed record KvChange(KvKey Key, ReadOnlyMemory<byte> Value, bool IsDeleted = false)
+{
+    /// <summary>Its attachment now.</summary>
+    public Attachment? Attachment { get; init; }
+}
 
 /// <summary>Reads and changes keyspaces, one for each route such as <c>kv://acme/config/web</c>.</summary>
 public partial class KvClient
@@ -66,6 +70,7 @@ public partial class KvClient
     private Task<T> TransactAsync<T>(
         string route, WriteOptions? writing, Func<KvTransaction, Task<T>> body, CancellationToken cancellationToken)
     {
+        if (writing?.Attachment is not null) return WriteOptions.Misplaced<T>(FitzTelemetry.KvUpdateOperation, route);
         return writing is null
             ? RunAsync(Operations.KvBegin, new() { Route = route, Mode = KvTxMode.ReadOnly }, begun => begun.Tx)
             : RunAsync(Operations.KvBeginWait, new() { Route = route, Wait = Writes.Wait(Engine) }, begun => begun.Tx);
@@ -110,17 +115,17 @@ public partial class KvClient
         var began = new Deferred<KvTransaction>();
         var left = new Deferred<Task>();
         Task view = ViewAsync(route, HoldAsync, cancellationToken);
-        Task<KvPair[]>? page = null;
+        Task<ScannedPair[]>? page = null;
         try
         {
             await Engine.Loop.Do(() => Clock.First(began.Task, view)).ConfigureAwait(Loop.IsCurrent);
             while (!scan.IsOver)
             {
                 page = began.Task.Result.PageAsync(scan, cancellationToken);
-                foreach (KvPair pair in await page.ConfigureAwait(Loop.IsCurrent))
+                foreach (ScannedPair pair in await page.ConfigureAwait(Loop.IsCurrent))
                 {
                     cancellationToken.ThrowIfCancellationRequested();
-                    yield return pair;
+                    yield return await pair.FetchAsync(Engine, route, cancellationToken).ConfigureAwait(Loop.IsCurrent);
                 }
             }
         }
@@ -161,10 +166,10 @@ public partial class KvClient
         using NoticeSubscription subscription = await NoticeSubscription
             .OpenAsync(Engine, Feeds.Kv, route, null, merged: true, cancellationToken).ConfigureAwait(Loop.IsCurrent);
         await using IAsyncEnumerator<NoticeEvent> hints = subscription.GetAsyncEnumerator(cancellationToken);
-        Dictionary<KvKey, ReadOnlyMemory<byte>>? before = null;
+        Dictionary<KvKey, KvPair>? before = null;
         do
         {
-            Dictionary<KvKey, ReadOnlyMemory<byte>> now = await Engine
+            Dictionary<KvKey, KvPair> now = await Engine
                 .PersistAsync(() => LoadAsync(route, prefix, cancellationToken), cancellationToken)
                 .ConfigureAwait(Loop.IsCurrent);
             KvChange[] changes = [.. Changes(before ?? [], now).OrderBy(change => change.Key, KvKey.Order)];
@@ -174,10 +179,10 @@ public partial class KvClient
         while (await hints.MoveNextAsync().ConfigureAwait(Loop.IsCurrent));
     }
 
-    private async Task<Dictionary<KvKey, ReadOnlyMemory<byte>>> LoadAsync(
+    private async Task<Dictionary<KvKey, KvPair>> LoadAsync(
         string route, KvKey prefix, CancellationToken cancellationToken)
     {
-        Dictionary<KvKey, ReadOnlyMemory<byte>> values = [];
+        Dictionary<KvKey, KvPair> values = [];
         IAsyncEnumerable<KvPair> pairs = ScanAsync(route, new() { Prefix = prefix }, cancellationToken);
         await foreach (KvPair pair in pairs.ConfigureAwait(Loop.IsCurrent))
         {
@@ -186,18 +191,18 @@ public partial class KvClient
                 FitzException error = Failures.Of(ErrorCodes.ObsViewTooLarge, "the prefix has too many keys");
                 throw Failures.Named(FitzTelemetry.KvViewOperation, route, error);
             }
-            values[pair.Key] = pair.Value;
+            values[pair.Key] = pair;
         }
         return values;
     }
 
-    private static IEnumerable<KvChange> Changes(
-        Dictionary<KvKey, ReadOnlyMemory<byte>> before, Dictionary<KvKey, ReadOnlyMemory<byte>> now)
+    private static IEnumerable<KvChange> Changes(Dictionary<KvKey, KvPair> before, Dictionary<KvKey, KvPair> now)
     {
-        foreach ((KvKey key, ReadOnlyMemory<byte> value) in now)
+        foreach ((KvKey key, KvPair pair) in now)
         {
-            bool same = before.TryGetValue(key, out ReadOnlyMemory<byte> old) && old.Span.SequenceEqual(value.Span);
-            if (!same) yield return new(key, value);
+            bool same = before.TryGetValue(key, out KvPair? old)
+                && old.Value.Span.SequenceEqual(pair.Value.Span) && old.Attachment == pair.Attachment;
+            if (!same) yield return new(key, pair.Value) { Attachment = pair.Attachment };
         }
         foreach (KvKey key in before.Keys.Except(now.Keys)) yield return new(key, default, IsDeleted: true);
     }

@@ -9,7 +9,21 @@ namespace Fitzwire;
 /// <summary>A key with its value.</summary>
 /// <param name="Key">The key.</param>
 /// <param name="Value">The value, which may be kept.</param>
-public sealed record KvPair(KvKey Key, ReadOnlyMemory<byte> Value);
+public sealed record KvPair(KvKey Key, ReadOnlyMemory<byte> Value)
+{
+    /// <summary>The attachment that it was written with.</summary>
+    public Attachment? Attachment { get; init; }
+}
+
+/// <summary>A pair of a page, whose value may have yet to be fetched.</summary>
+internal readonly record struct ScannedPair(KvKey Key, byte[] Inline, Files Files)
+{
+    public async ValueTask<KvPair> FetchAsync(Engine engine, string route, CancellationToken cancellationToken)
+    {
+        ValueTask<byte[]> value = Download.BodyAsync(engine, route, Inline, Files, cancellationToken);
+        return new(Key, await value.ConfigureAwait(Loop.IsCurrent)) { Attachment = Files.Attachment };
+    }
+}
 
 /// <summary>Which keys a scan returns: those with the prefix, from the start on and below the end.</summary>
 public sealed record ScanOptions
@@ -52,20 +66,40 @@ public class KvTransaction
 
     private string Route => Transaction.Route;
 
+    private Engine Engine => Transaction.Session.Engine;
+
     /// <summary>Returns the value of a key, or null when the key is absent.</summary>
     public virtual async Task<byte[]?> GetAsync(KvKey key, CancellationToken cancellationToken = default)
     {
-        var get = new KvGetRequest { Tx = _id, Route = Route, Key = key.ToArray() };
-        KvGetReply reply =
-            await Transaction.ReadAsync(Operations.KvGet, get, cancellationToken).ConfigureAwait(Loop.IsCurrent);
-        return reply.Value;
+        KvGetReply reply = await ReadAsync(key, cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        if (reply.Value is not { } inline) return null;
+        return await Download.BodyAsync(Engine, Route, inline, Files.Of(reply.Files), cancellationToken)
+            .ConfigureAwait(Loop.IsCurrent);
     }
 
+    /// <summary>Returns the attachment of a key, or null if it has none or is absent. It fetches no value.</summary>
+    public virtual async Task<Attachment?> GetAttachmentAsync(
+        KvKey key, CancellationToken cancellationToken = default) =>
+        Files.Of((await ReadAsync(key, cancellationToken).ConfigureAwait(Loop.IsCurrent)).Files).Attachment;
+
+    private Task<KvGetReply> ReadAsync(KvKey key, CancellationToken cancellationToken) => Transaction.ReadAsync(
+        Operations.KvGet, new() { Tx = _id, Route = Route, Key = key.ToArray() }, cancellationToken);
+
     /// <summary>Sets the value of a key.</summary>
-    public virtual Task PutAsync(KvKey key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default)
+    public virtual Task PutAsync(
+        KvKey key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
+        WriteAsync(key, value, null, cancellationToken);
+
+    /// <summary>Sets the value of a key, with an attachment.</summary>
+    public virtual Task PutAttachmentAsync(
+        KvKey key, ReadOnlyMemory<byte> value, Attachment attachment, CancellationToken cancellationToken = default) =>
+        WriteAsync(key, value, attachment, cancellationToken);
+
+    private Task WriteAsync(
+        KvKey key, ReadOnlyMemory<byte> value, Attachment? attachment, CancellationToken cancellationToken)
     {
         var put = new KvPutRequest { Tx = _id, Route = Route, Key = key.ToArray(), Value = value.ToArray() };
-        return Transaction.WriteAsync(Operations.KvPut, put, cancellationToken);
+        return Transaction.WriteAsync(Operations.KvPut, put, cancellationToken, attachment);
     }
 
     /// <summary>Puts a text as UTF-8.</summary>
@@ -104,15 +138,15 @@ public class KvTransaction
         Scan scan = Failures.Before(Transaction.Name, Route, () => new Scan(options ?? new()));
         while (!scan.IsOver)
         {
-            foreach (KvPair pair in await PageAsync(scan, cancellationToken).ConfigureAwait(Loop.IsCurrent))
+            foreach (ScannedPair pair in await PageAsync(scan, cancellationToken).ConfigureAwait(Loop.IsCurrent))
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                yield return pair;
+                yield return await pair.FetchAsync(Engine, Route, cancellationToken).ConfigureAwait(Loop.IsCurrent);
             }
         }
     }
 
-    internal async Task<KvPair[]> PageAsync(Scan scan, CancellationToken cancellationToken)
+    internal async Task<ScannedPair[]> PageAsync(Scan scan, CancellationToken cancellationToken)
     {
         if (!Transaction.Session.Capabilities.HasFlag(Capability.KvScanExclusive))
         {
@@ -166,10 +200,11 @@ internal sealed class Scan(ScanOptions options)
     }
 
     /// <summary>Moves behind a page, and returns those of its pairs that are in the range.</summary>
-    public KvPair[] Take(KvScanReply page)
+    public ScannedPair[] Take(KvScanReply page)
     {
-        IEnumerable<KvPair> all = page.Pairs.Select(pair => new KvPair(pair.Key, pair.Value));
-        KvPair[] pairs = [.. all.TakeWhile(pair => !IsBelow(pair.Key, _low))];
+        IEnumerable<ScannedPair> all =
+            page.Pairs.Select((pair, index) => new ScannedPair(pair.Key, pair.Value, Files.Of(page.Files, index)));
+        ScannedPair[] pairs = [.. all.TakeWhile(pair => !IsBelow(pair.Key, _low))];
         IsOver = !page.HasMore || pairs.Length < page.Pairs.Count;
         if (!IsOver) _last = page.Pairs[^1].Key;
         return pairs;

@@ -15,6 +15,9 @@ public sealed record ReceiveOptions
 
     /// <summary>After which the messages are delivered again.</summary>
     public TimeSpan Reservation { get; init; } = Defaults.QueueReservation;
+
+    /// <summary>Also takes messages that have an attachment. By default they wait for a receiver that asks.</summary>
+    public bool Attachments { get; init; }
 }
 
 /// <summary>How to consume.</summary>
@@ -38,6 +41,9 @@ public sealed record ConsumeOptions
     /// the message is retried and uses an attempt. The default, zero, sets no limit.
     /// </summary>
     public TimeSpan Timeout { get; init; }
+
+    /// <summary>Also takes messages that have an attachment. By default they wait for a consumer that asks.</summary>
+    public bool Attachments { get; init; }
 }
 
 /// <summary>The messages of a queue at one moment.</summary>
@@ -68,6 +74,10 @@ public partial class QueueClient
     /// Reserves the oldest messages of the queues that match a selector. It returns none when the wait is over. The
     /// caller completes each message, and extends it when the work takes longer; <see cref="ConsumeAsync"/> does both.
     /// </summary>
+    /// <remarks>
+    /// Large bodies are fetched before it returns, up to 64 MiB (<c>sdk_body_held_bytes_max</c>). If that fails for a
+    /// message, the message is retried, the others are released, and the error is thrown.
+    /// </remarks>
     public virtual Task<IReadOnlyList<QueueMessage>> ReceiveAsync(
         string selector, ReceiveOptions? options = null, CancellationToken cancellationToken = default) =>
         Engine.OperationAsync<IReadOnlyList<QueueMessage>>(Operations.QueueReserve, selector, async () =>
@@ -87,17 +97,28 @@ public partial class QueueClient
     private static async Task<Reservation[]> TakeAsync(
         Session session, QueueTakeRequest request, CancellationToken cancellationToken)
     {
-        Reservation[] taken = await new Take(session, request, cancellationToken).AnswerAsync(cancellationToken);
+        Reservation[] answered = await new Take(session, request, cancellationToken).AnswerAsync(cancellationToken);
+        List<Reservation> taken = [.. answered];
         try
         {
-            return await Take.WithBodiesAsync(taken, cancellationToken);
+            taken = [.. await Take.WithBodiesAsync(answered, cancellationToken)];
+            if (taken.Exists(reservation => reservation.LargeBody is not null))
+            {
+                await ReceivedBodies.FetchAsync(session, taken, request.Reservation, cancellationToken);
+            }
+            return [.. taken];
         }
         catch
         {
-            Reservation.Release(taken);
+            Reservation.Release([.. taken]);
             throw;
         }
     }
+
+    /// <summary>Returns an outbox for a queue. Nothing is sent before the first put.</summary>
+    public virtual Outbox Outbox(string route, OutboxOptions? options = null) => new(
+        Failures.Before(
+            FitzTelemetry.QueueOutboxOperation, route, () => new OutboxSender(Engine, route, options ?? new())));
 
     /// <summary>
     /// Starts a consumer of the queues that match a selector such as <c>queue://acme/jobs/*</c>, and returns when the

@@ -46,6 +46,9 @@ public class QueueMessage(ulong id, string route, ReadOnlyMemory<byte> body)
     /// <summary>Why the previous attempt failed. It is empty if none has.</summary>
     public string LastError { get; init; } = "";
 
+    /// <summary>The attachment that it was sent with. <see cref="FitzClient.DownloadAsync"/> reads it.</summary>
+    public Attachment? Attachment { get; init; }
+
     /// <summary>Set after a receive: the program extends and completes the message.</summary>
     internal Reservation? Reservation { get; init; }
 

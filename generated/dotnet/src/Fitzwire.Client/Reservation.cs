@@ -5,7 +5,7 @@ using Fitzwire.Wire;
 namespace Fitzwire;
 
 /// <summary>A message as a session has reserved it, and the requests that only this session can make for it.</summary>
-internal sealed class Reservation(Session session, string route, QueueDelivery delivery, TimeSpan began)
+internal sealed class Reservation(Session session, string route, QueueDelivery delivery, Files files, TimeSpan began)
 {
     private byte[]? _body = delivery.Body;
     private bool _settled; // a SETTLE is in flight or answered
@@ -27,7 +27,11 @@ internal sealed class Reservation(Session session, string route, QueueDelivery d
     /// <summary>Completed when no commit of the message is in flight.</summary>
     public Task Committing { get; private set; } = Task.CompletedTask;
 
-    public bool HasBody => _body is not null;
+    /// <summary>Whether its body is here, or is a large one. Otherwise it must be read.</summary>
+    public bool HasBody => _body is not null || LargeBody is not null;
+
+    /// <summary>The body that has yet to be fetched, before the program may see the message.</summary>
+    public Attachment? LargeBody { get; private set; } = files.Body;
 
     /// <summary>The error of an outcome that comes too late.</summary>
     public static FitzException Stale() =>
@@ -51,12 +55,22 @@ internal sealed class Reservation(Session session, string route, QueueDelivery d
         try
         {
             var request = new QueueReadBodyRequest { Route = route, MessageId = Id };
-            _body = (await session.Engine.ExchangeAsync(Operations.QueueReadBody, request, cancellationToken)).Body;
+            QueueReadBodyReply reply =
+                await session.Engine.ExchangeAsync(Operations.QueueReadBody, request, cancellationToken);
+            _body = reply.Body;
+            LargeBody = Files.Of(reply.Files).Body;
         }
         catch (FitzException error) when (error.Code == ErrorCodes.QueueMessageNotFound)
         {
             // an earlier holder has completed it
         }
+    }
+
+    public async ValueTask FetchLargeBodyAsync(CancellationToken cancellationToken)
+    {
+        if (LargeBody is not { } body) return;
+        _body = await Download.FetchAsync(session.Engine, route, body, pipe: false, cancellationToken);
+        LargeBody = null;
     }
 
     /// <summary>Returns the message for a handler, or without one for the caller of a receive.</summary>
@@ -68,6 +82,7 @@ internal sealed class Reservation(Session session, string route, QueueDelivery d
             ? Conversions.Map(headers.Select(header => (header.Key, header.Value)))
             : Conversions.NoEntries,
         LastError = delivery.LastError ?? "",
+        Attachment = files.Attachment,
         Reservation = handled is null ? this : null,
         Delivery = handled,
     };

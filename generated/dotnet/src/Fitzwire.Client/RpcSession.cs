@@ -45,7 +45,11 @@ internal sealed class RpcSession(Session session)
         else invocation.Fail(ErrorCodes.RpcBackpressure, "the worker is not accepting calls");
     }
 
-    public void Responded(RpcResponse frame) => Calls.GetValueOrDefault(frame.CallId)?.Responded(frame);
+    public void Responded(RpcResponse frame)
+    {
+        if (Calls.TryGetValue(frame.CallId, out Outgoing? call)) call.Responded(frame);
+        else Transfer.Discard(session.Engine, Files.Of(frame.Files));
+    }
 
     /// <summary>What became of a cancellation is of no interest (P-41).</summary>
     public void Signalled(RpcLifecycle message)

@@ -10,6 +10,12 @@ internal sealed record Request(ushort Type, ReadOnlyMemory<byte> Value)
     /// <summary>How long the broker may hold the last reply back, besides the request timeout.</summary>
     public TimeSpan Wait { get; init; }
 
+    /// <summary>It waits for the other end of a pipe, for as long as the session lasts.</summary>
+    public bool HasNoTimeout { get; init; }
+
+    /// <summary>An outbox knows the level of its own messages, so the client's sync does not count them.</summary>
+    public bool IsOfOutbox { get; init; }
+
     /// <summary>Whether another reply follows this one. A request with it is cancelled when it is given up.</summary>
     public Func<ReadOnlyMemory<byte>, bool>? Queued { get; init; }
 
@@ -77,7 +83,8 @@ internal sealed class Session
 
     /// <summary>The capabilities that it asks for, and connects without.</summary>
     private const Capability Optional =
-        Capability.ScheduleJobs | Capability.SlowHandlers | Capability.OneRequest | Capability.Commits;
+        Capability.ScheduleJobs | Capability.SlowHandlers | Capability.OneRequest | Capability.Commits
+        | Capability.Transfer | Capability.Levels;
 
     /// <summary>How many heartbeats may pass without an answer.</summary>
     private const double Silence = (double)Bounds.SdkPeerTimeoutMs / Bounds.HeartbeatMs;
@@ -132,6 +139,9 @@ internal sealed class Session
     }
 
     public Engine Engine { get; }
+
+    /// <summary>Only blocks travel in it. The transfers limit them, and the stats count nothing of it.</summary>
+    public bool IsForTransfers { get; init; }
 
     public Registrations Registrations { get; }
 
@@ -217,11 +227,12 @@ internal sealed class Session
         return call;
     }
 
-    private bool MaySend(Call call) => LaneOf(call).InFlight < _options.InFlight && (!IsBulk(call) || Window.HasRoom());
+    private bool MaySend(Call call) =>
+        IsForTransfers || (LaneOf(call).InFlight < _options.InFlight && (!IsBulk(call) || Window.HasRoom()));
 
     /// <summary>Whether a request is large enough to count for the window (N-12).</summary>
     private bool IsBulk(Call call) =>
-        call.Request.Value.Length > Bounds.SdkSmallRequestBytes && LaneOf(call) == _others;
+        !IsForTransfers && call.Request.Value.Length > Bounds.SdkSmallRequestBytes && LaneOf(call) == _others;
 
     /// <summary>Sends the requests that have waited for the window.</summary>
     public void Resume() => Resume(_others);
@@ -256,7 +267,8 @@ internal sealed class Session
     private async Task WatchAsync(Call call, Task reached, CancellationToken cancellationToken)
     {
         IDisposable? extension = null;
-        using IDisposable late = _clock.After(call.Request.Wait + _options.RequestTimeout, () =>
+        TimeSpan timeout = call.Request.Wait + _options.RequestTimeout;
+        using IDisposable? late = call.Request.HasNoTimeout ? null : _clock.After(timeout, () =>
         {
             // The broker answers a parked write after its wait, which is the request timeout.
             if (call.Parked) extension = _clock.After(_options.RequestTimeout, TimeOut);
@@ -367,9 +379,10 @@ internal sealed class Session
         if (!call.Answer!.TrySetException(reason)) return; // the reply was faster
         call.Late = true;
         GivenUp++;
-        Vacate(call);
+        // Beyond one window of abandoned requests the slot stays taken, or their replies could pile up without limit.
+        if (LaneOf(call) == _keeping || GivenUp <= _options.InFlight) Vacate(call);
         if (IsCancellable(call)) Cancel(call);
-        if (call.Parked) Settle();
+        Settle();
         if (GivenUp > Bounds.SdkCancelledMax)
         {
             End(Failures.Of(ErrorCodes.ConnLost, "too many cancelled requests await a reply"));
@@ -414,7 +427,7 @@ internal sealed class Session
     {
         if (!_pending.TryGetValue(label, out Call? call))
         {
-            Engine.LateReplies++; // W-58
+            if (!IsForTransfers) Engine.LateReplies++; // W-58
             return;
         }
         if (call.Request.Type != type) throw Failures.Violation("a reply to another request");
@@ -429,8 +442,9 @@ internal sealed class Session
         if (call.Late)
         {
             GivenUp--;
-            Engine.LateReplies++;
+            if (!IsForTransfers) Engine.LateReplies++;
         }
+        if (!call.Request.IsOfOutbox) Engine.Coverage.Replied(type, value);
         call.Request.Arrived?.Invoke(value, call.Late);
         call.Answer?.TrySetResult(value);
         if (call.Parked) Settle();
@@ -449,8 +463,9 @@ internal sealed class Session
     public void Settle()
     {
         if (_quiet is null || Rpc.IsBusy || Transactions > 0 || _others.Line.Count > 0) return;
-        if (_pending.Values.Any(call => call.Parked && !call.Late)) return;
-        if (_pending.Values.Any(call => call.InFlight && call.Request.Type != Operations.LeaseRenew.Type)) return;
+        IEnumerable<Call> awaited = _pending.Values.Where(call => !call.Late);
+        if (awaited.Any(call => call.Parked)) return;
+        if (awaited.Any(call => call.InFlight && call.Request.Type != Operations.LeaseRenew.Type)) return;
         _quiet.SetResult();
         _quiet = null;
     }
@@ -484,7 +499,7 @@ internal sealed class Session
     /// <summary>Throws if the broker lacks a capability that a request needs.</summary>
     public void Require<TRequest>(Operation<TRequest> operation, TRequest request)
     {
-        Capability missing = (operation.Needs?.Invoke(request) ?? Writes.Needs(operation.Type)) & ~Capabilities;
+        Capability missing = (operation.Needs?.Invoke(request) ?? 0) & ~Capabilities;
         if (missing == 0) return;
         string name = Failures.Word(Enum.GetValues<Capability>().First(one => missing.HasFlag(one)));
         throw Failures.Of(ErrorCodes.ConnUnsupported, $"the broker lacks the capability {name}");
@@ -638,7 +653,7 @@ internal sealed class Session
         RecordClass kind = Registry.ClassOf(type);
         if (kind == RecordClass.Unknown)
         {
-            Engine.UnknownRecords++; // W-05
+            if (!IsForTransfers) Engine.UnknownRecords++; // W-05
         }
         else if (label != 0)
         {

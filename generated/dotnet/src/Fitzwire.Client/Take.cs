@@ -20,6 +20,7 @@ internal sealed class Take
     {
         _session = session;
         _request = request;
+        if (request.Attachments is not null) session.Engine.RequireTransfer();
         Request encoded = session.Prepare(Operations.QueueTake, request);
         _call = session.Submit(
             encoded with { Wait = TimeSpan.FromSeconds(request.Wait), Arrived = Arrived }, cancellationToken);
@@ -35,6 +36,7 @@ internal sealed class Take
             Batch = (uint)Check.Number("Count", options.Count, 1, Bounds.QueueBatchMax),
             Wait = Math.Min(Units.Of<ulong>("Wait", options.Wait, Units.SecondMs), Bounds.QueueWaitSecsMax),
             Settles = settles,
+            Attachments = Conversions.UnlessZero(options.Attachments),
         };
         Session.Encode(Operations.QueueTake, request);
         return request;
@@ -93,10 +95,10 @@ internal sealed class Take
         string? onlyRoute = _request.Selector.Contains('*') ? null : _request.Selector;
         return [.. reply.Deliveries.Select(Reserved)];
 
-        Reservation Reserved(QueueDelivery delivery)
+        Reservation Reserved(QueueDelivery delivery, int index)
         {
             string route = onlyRoute ?? delivery.ConcreteRoute ?? throw _session.Violated("a message without a route");
-            return new(_session, route, delivery, _call.Sent + waited);
+            return new(_session, route, delivery, Files.Of(reply.Files, index), _call.Sent + waited);
         }
     }
 }

@@ -35,14 +35,16 @@ internal sealed partial class Telemetry
         new BoundedChannelOptions(Bounds.SdkEventsMax) { FullMode = BoundedChannelFullMode.DropWrite });
 
     private readonly ILogger? _logger;
-    private readonly Address _server;
 
     public Telemetry(Address server, ILogger? logger)
     {
-        _server = server;
+        Server = server;
         _logger = logger;
         _ = Task.Run(ReportAsync);
     }
+
+    /// <summary>The broker that operations are attributed to.</summary>
+    public Address Server { get; set; }
 
     /// <summary>Takes note of an event, and never waits.</summary>
     public void Event(FitzEvent happened) => _reports.Writer.TryWrite(() =>
@@ -122,13 +124,18 @@ internal sealed partial class Telemetry
 
     private static string TypeOf(Exception error) => (error as FitzException)?.Code ?? error.GetType().Name;
 
-    private TagList Tags(string operation) => new()
+    private TagList Tags(string operation)
     {
-        { FitzTelemetry.SystemAttribute, FitzTelemetry.SystemName },
-        { FitzTelemetry.OperationAttribute, operation },
-        { FitzTelemetry.ServerAddressAttribute, _server.Host },
-        { FitzTelemetry.ServerPortAttribute, _server.Port },
-    };
+        Address server = Server;
+        var tags = new TagList
+        {
+            { FitzTelemetry.SystemAttribute, FitzTelemetry.SystemName },
+            { FitzTelemetry.OperationAttribute, operation },
+            { FitzTelemetry.ServerAddressAttribute, server.Host },
+        };
+        if (!server.Unix) tags.Add(FitzTelemetry.ServerPortAttribute, server.Port);
+        return tags;
+    }
 
     /// <summary>Counts a complete listing of an observer, and never waits.</summary>
     public void Pass() => _reports.Writer.TryWrite(() => Passes.Add(1));

@@ -75,14 +75,6 @@ internal static class Writes
         || type == Operations.StreamAppendBatch.Type || type == Operations.StreamBeginWait.Type
         || type == Operations.CommitApply.Type;
 
-    /// <summary>Returns the capability of a KV, stream or commit request that has no generated method.</summary>
-    public static Capability Needs(ushort type)
-    {
-        if (type == Operations.CommitApply.Type) return Capability.Commits;
-        bool reads = type == Operations.KvRead.Type || type == Operations.StreamFetch.Type;
-        return reads || MayPark(type) ? Capability.OneRequest : 0;
-    }
-
     private static bool IsBusy(FitzException error) =>
         error.Code is ErrorCodes.KvBusy or ErrorCodes.StreamBusy or ErrorCodes.CommitBusy;
 

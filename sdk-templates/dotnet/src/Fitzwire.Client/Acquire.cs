@@ -44,7 +44,8 @@ internal sealed record Acquire(
                     left -= turn;
                     continue;
                 }
-                if (error.Code != ErrorCodes.LeaseHeld || Wait == TimeSpan.Zero) throw;
+                bool notYet = error.Code == ErrorCodes.LeaseQueueFull && turn == TimeSpan.Zero; // a new leader
+                if ((error.Code != ErrorCodes.LeaseHeld && !notYet) || Wait == TimeSpan.Zero) throw;
                 throw Failures.Of(ErrorCodes.LeaseTimeout, "the wait timed out"); // it was used up before this request
             }
             ulong token = reply.FencingToken;

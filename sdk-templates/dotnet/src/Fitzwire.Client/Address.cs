@@ -1,18 +1,99 @@
+using System.Net;
+using System.Text.RegularExpressions;
 using Fitzwire.Wire;
 
 namespace Fitzwire;
 
-/// <summary>Where a broker is reached.</summary>
-internal sealed record Address(bool WebSocket, bool Tls, string Host, int Port, string Path)
+/// <summary>Where a broker is reached. The host of a Unix socket is its path.</summary>
+internal sealed partial record Address(bool WebSocket, bool Tls, string Host, int Port, string Path)
 {
-    /// <summary>Host and port.</summary>
-    public string Server => $"{(Host.Contains(':') ? $"[{Host}]" : Host)}:{Port}";
+    /// <summary>Begins a pinned key.</summary>
+    public const string PinPrefix = "sha256:";
+
+    private const int PinDigits = 64;
+    private const string UnixPrefix = "unix://";
+
+    public bool Unix { get; init; }
+
+    /// <summary>The SHA-256 of the broker's public key, in lower-case hex.</summary>
+    public string? Pin { get; init; }
+
+    /// <summary>The IP address to connect to, once the name is resolved.</summary>
+    public IPAddress? Ip { get; init; }
+
+    /// <summary>Whether the host is a name that is still to be resolved.</summary>
+    public bool HasName => !Unix && Ip is null && !IPAddress.TryParse(Host, out _);
+
+    /// <summary>Host and port, or the path of a Unix socket.</summary>
+    public string Server => Unix ? Host : $"{(Host.Contains(':') ? $"[{Host}]" : Host)}:{Port}";
+
+    /// <summary>What is connected to: the IP address and port if the name is resolved.</summary>
+    public string Target => Ip is null ? Server : $"{new IPEndPoint(Ip, Port)}";
+
+    /// <summary>
+    /// Reads one or more addresses. A comma separates two only if a scheme follows it. An address cannot have a query,
+    /// so a URL inside one is an error, and never a further member.
+    /// </summary>
+    public static Address[] ParseList(string text)
+    {
+        Address[] list = [.. Separator().Split(text).Select(Parse)];
+        if (list.All(address => address.Tls == list[0].Tls)) return list;
+        throw Failures.Invalid("address: a list must not mix addresses with and without TLS");
+    }
 
     /// <summary>
     /// Reads an address. Nothing of a bad one is in the error, because people put secrets into addresses.
     /// </summary>
     public static Address Parse(string text)
     {
+        text = text.Trim();
+        Match pinned = Pinned().Match(text);
+        if (!pinned.Success) return ParseWithoutPin(text);
+        string pin = pinned.Groups[1].Value;
+        if (pin.Length != PinDigits || !pin.All(char.IsAsciiHexDigit))
+        {
+            throw Failures.Invalid($"address: a pinned key is {PinPrefix} and {PinDigits} hex digits");
+        }
+        Address? address = IsUnix(text) ? null : ParseWithoutPin(text.Remove(pinned.Index, pinned.Length));
+        if (address is not { Tls: true }) throw Failures.Invalid("address: a pinned key needs TLS");
+        return address with { Pin = pin.ToLowerInvariant() };
+    }
+
+    /// <summary>Returns the address of a Unix socket at an absolute path.</summary>
+    public static string UnixUrl(string path) =>
+        UnixPrefix + string.Join('/', path.Split('/').Select(Uri.EscapeDataString));
+
+    [GeneratedRegex(", *(?=[A-Za-z]+://)")]
+    private static partial Regex Separator();
+
+    [GeneratedRegex($"(?<=^[A-Za-z]+://)(?i:{PinPrefix})([^@/]*)@")]
+    private static partial Regex Pinned();
+
+    [GeneratedRegex("^[A-Za-z]+://[^/?#]*,")]
+    private static partial Regex CommaInHost();
+
+    [GeneratedRegex("^/([^%?#]|%[0-9A-Fa-f]{2})+$")]
+    private static partial Regex SocketPath();
+
+    private static bool IsUnix(string text) => text.StartsWith(UnixPrefix, StringComparison.OrdinalIgnoreCase);
+
+    private static Address ParseUnix(string escaped)
+    {
+        string path = Uri.UnescapeDataString(escaped);
+        if (!SocketPath().IsMatch(escaped) || path.Contains('\0') || !Texts.IsWhole(path))
+        {
+            throw Failures.Invalid("address: a Unix socket is unix:///absolute/path");
+        }
+        int limit = OperatingSystem.IsLinux() || OperatingSystem.IsWindows() ? 107 : 103;
+        int bytes = Texts.Bytes(path);
+        if (bytes <= limit) return new(WebSocket: false, Tls: false, path, 0, "") { Unix = true };
+        throw Failures.Invalid($"address: the socket path has {bytes} bytes, and the limit is {limit}");
+    }
+
+    private static Address ParseWithoutPin(string text)
+    {
+        if (IsUnix(text)) return ParseUnix(text[UnixPrefix.Length..]);
+        if (CommaInHost().IsMatch(text)) throw Failures.Invalid("address: each address of a list needs its scheme");
         if (!Uri.TryCreate(text, UriKind.Absolute, out Uri? url)) throw Failures.Invalid("address: not a URL");
         (bool webSocket, bool tls) = url.Scheme switch
         {
@@ -21,7 +102,8 @@ internal sealed record Address(bool WebSocket, bool Tls, string Host, int Port, 
             "ws" => (true, false),
             "wss" => (true, true),
             _ => throw Failures.Invalid(
-                $"address: the scheme must be {Defaults.Scheme}, tcp or ws, with TLS {Defaults.Scheme}s, tls or wss"),
+                $"address: the scheme must be {Defaults.Scheme}, tcp, ws or unix, "
+                + $"with TLS {Defaults.Scheme}s, tls or wss"),
         };
         bool plain = url.AbsolutePath is "" or "/";
         if (url.UserInfo != "" || url.Query != "" || url.Fragment != "" || (!webSocket && !plain))
@@ -31,7 +113,7 @@ internal sealed record Address(bool WebSocket, bool Tls, string Host, int Port, 
         if (url.Host == "") throw Failures.Invalid("address: no host");
         int port = url.Port;
         // A port that is left out is the default of the scheme: Uri does not tell it from one that is given.
-        string server = text.Trim().Split('/', '\\', '?', '#')[2];
+        string server = text.Split('/', '\\', '?', '#')[2];
         bool given = server.LastIndexOf(':') > server.LastIndexOf(']') && !server.EndsWith(':');
         if (!given) port = webSocket ? Defaults.WebSocketPort : Defaults.TcpPort;
         if (port == 0) throw Failures.Invalid("address: the port must be 1 to 65535");

@@ -29,7 +29,12 @@ internal sealed class Consumer
         {
             Check.Time("Timeout", options.Timeout);
         }
-        var first = new ReceiveOptions { Count = Wanted(), Reservation = options.Reservation };
+        var first = new ReceiveOptions
+        {
+            Count = Wanted(),
+            Reservation = options.Reservation,
+            Attachments = options.Attachments,
+        };
         _request = Take.Request(selector, first, settles: true);
         _changed = new(engine.Loop);
         Settler = new(engine, _changed.Ring);

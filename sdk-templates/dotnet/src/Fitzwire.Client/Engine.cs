@@ -7,13 +7,20 @@ namespace Fitzwire;
 /// </summary>
 internal sealed class Engine
 {
-    private readonly Address _address;
+    /// <summary>
+    /// How long a session with a new broker lifetime must last to reset the reconnect backoff. A broker that crashes
+    /// sooner is dialled with growing delays.
+    /// </summary>
+    private static readonly TimeSpan StableSession = TimeSpan.FromSeconds(1);
+
+    private readonly Targets _targets;
     private readonly Dial _dial;
     private readonly Bell _listed; // rings when there may be room for another listing
     private Session? _current; // for new calls
     private Session? _latest; // also while it takes no new calls
     private FitzException? _closed; // why no new call begins any more
     private Task? _closing;
+    private Transfers? _transfers;
     private Task _running = Task.CompletedTask;
     private int _queuedBytes;
     private int _listings;
@@ -26,14 +33,17 @@ internal sealed class Engine
     {
         Options = options.Checked();
         string? url = Options.Url ?? Environment.GetEnvironmentVariable(Defaults.UrlEnvironment);
-        _address = Address.Parse(string.IsNullOrEmpty(url) ? Defaults.Url : url);
+        Address[] addresses = Address.ParseList(string.IsNullOrEmpty(url) ? Defaults.Url : url);
         _dial = Options.Dial ?? Network.Dial(Options.Tls);
-        Telemetry = new(_address, Options.Logger);
+        Telemetry = new(addresses[0], Options.Logger);
         Loop = Options.Loop!;
         Clock = new(Loop, Options.TimeProvider == TimeProvider.System ? new MachineTime() : Options.TimeProvider);
+        Resolve? resolve = Options.Dial is null ? Network.Resolve(Options.Tls) : null;
+        _targets = new(addresses, Clock, resolve, (target, attempt) => GreetAsync(target, _token, false, attempt));
         Keys = new(this);
-        Outbox = new(this);
+        WaitQueue = new(this);
         Publisher = new(this);
+        Coverage = new(this);
         Changed = new(Loop);
         _listed = new(Loop);
         Status = new(Options.StatusEvents, new() { State = ConnState.Connecting });
@@ -49,9 +59,20 @@ internal sealed class Engine
 
     public Keys Keys { get; }
 
-    public Outbox Outbox { get; }
+    public WaitQueue WaitQueue { get; }
 
     public Publisher Publisher { get; }
+
+    public Coverage Coverage { get; }
+
+    /// <summary>Is made by the first transfer.</summary>
+    public Transfers Transfers => _transfers ??= new(this);
+
+    /// <summary>Those that hold messages.</summary>
+    public HashSet<OutboxSender> Outboxes => field ??= [];
+
+    /// <summary>The sums of all outboxes. Null: none has counted anything.</summary>
+    public OutboxCounts? OutboxTotals { get; set; }
 
     public StatusFeed<ConnStatus> Status { get; }
 
@@ -69,6 +90,12 @@ internal sealed class Engine
     /// <summary>The largest transport message that the latest session accepts. Any thread may read it.</summary>
     public int FrameMax => _latest?.FrameMax ?? int.MaxValue;
 
+    /// <summary>The latest session, also when it has ended. Any thread may read it.</summary>
+    public Session? Latest => _latest;
+
+    /// <summary>Whether the broker of the latest session has attachments. Any thread may read it.</summary>
+    public bool HasTransfer => _latest?.Capabilities.HasFlag(Capability.Transfer) ?? false;
+
     /// <summary>Ends when the client is closed.</summary>
     public Life Life { get; } = new();
 
@@ -84,7 +111,7 @@ internal sealed class Engine
 
     /// <summary>Opens the first session.</summary>
     public Task OpenAsync(CancellationToken cancellationToken) =>
-        Telemetry.OperationAsync(FitzTelemetry.ConnectOperation, _address.Server, () => Loop.Do(async () =>
+        Telemetry.OperationAsync(FitzTelemetry.ConnectOperation, _targets.Servers, () => Loop.Do(async () =>
         {
             using IDisposable cancelled = cancellationToken.OnCancelled(
                 Loop, () => Life.End(new OperationCanceledException(cancellationToken)));
@@ -138,6 +165,7 @@ internal sealed class Engine
     /// <summary>Keeps a session until the client is closed.</summary>
     private async Task RunAsync(Session session)
     {
+        string previousLifetime = "";
         for (int failures = 0; ; failures++)
         {
             TimeSpan opened = Clock.Now;
@@ -147,7 +175,9 @@ internal sealed class Engine
             SetStatus(ConnState.Reconnecting, reason);
             await session.LeaveAsync(reason);
             Event(new(FitzTelemetry.ConnectionLostEvent, Error: reason));
-            if (Clock.Now - opened >= Defaults.ReconnectBackoffReset) failures = 0;
+            TimeSpan enough = session.Lifetime == previousLifetime ? Defaults.ReconnectBackoffReset : StableSession;
+            if (Clock.Now - opened >= enough) failures = 0;
+            previousLifetime = session.Lifetime;
             try
             {
                 session = await RedialAsync(reason, failures);
@@ -203,12 +233,14 @@ internal sealed class Engine
     /// <summary>Makes a session the current one.</summary>
     private void Use(Session session)
     {
+        if (_latest is not null && _latest.Lifetime != session.Lifetime) Coverage.LifetimeEnded();
         _current = _latest = session;
+        Telemetry.Server = _targets.Current;
         long sessions = Status.Latest.Sessions + 1;
         Status.Put(new() { State = ConnState.Ready, Sessions = sessions, BrokerLifetime = session.Lifetime });
         Event(new(FitzTelemetry.ConnectedEvent, Count: sessions));
         Changed.Ring();
-        Outbox.Resume();
+        WaitQueue.Resume();
         foreach (Consumer consumer in Consumers) consumer.Resume();
     }
 
@@ -247,29 +279,21 @@ internal sealed class Engine
     /// <summary>Returns a time with a relative spread.</summary>
     public TimeSpan Spread(TimeSpan time, double jitter) => time * (1 + (jitter * ((2 * Options.Random()) - 1)));
 
-    /// <summary>Opens a session, within the connect timeout.</summary>
+    /// <summary>Opens a session for requests.</summary>
     private async Task<Session> DialAsync()
     {
-        bool late = false;
-        using var attempt = new CancellationTokenSource();
-        using IDisposable timer = Clock.After(Options.ConnectTimeout, () =>
-        {
-            late = true;
-            attempt.Cancel();
-        });
-        using IDisposable closed = Life.Token.OnCancelled(Loop, attempt.Cancel);
         FitzException? refused = null;
         try
         {
-            return await AttemptAsync(attempt.Token);
+            return await OpenAsync(_targets, async attempt =>
+            {
+                if (!_again) _token = await AskTokenAsync(attempt);
+            });
         }
-        catch (Exception error)
+        catch (FitzException error)
         {
-            if (Life.Reason is { } over) throw over;
-            refused = error as FitzException;
-            if (refused is ConfigException or AuthException or ConnectionRefusedException) throw;
-            string text = late ? "no session within the connect timeout" : error.Message;
-            throw Failures.Of(ErrorCodes.ConnRefused, Failures.Hide(text, _token), error);
+            refused = error;
+            throw;
         }
         finally
         {
@@ -280,15 +304,55 @@ internal sealed class Engine
         }
     }
 
-    private async Task<Session> AttemptAsync(CancellationToken cancellationToken)
+    /// <summary>Opens the second session, which has no effect on the client's status.</summary>
+    public async Task<Session> DialForTransfersAsync()
     {
-        if (!_again) _token = await AskTokenAsync(cancellationToken);
-        Transport transport = await _dial(_address, Options.MaxFrame, cancellationToken);
-        var session = new Session(this, transport, _token);
+        string token = "";
+        Targets targets = _targets.Beside((target, attempt) => GreetAsync(target, token, true, attempt));
+        Session session = await OpenAsync(targets, async attempt => token = await AskTokenAsync(attempt));
+        if (session.Capabilities.HasFlag(Capability.Transfer)) return session;
+        session.End(LacksTransfer());
+        throw LacksTransfer();
+    }
+
+    /// <summary>Gets a token and opens a session, within the connect timeout.</summary>
+    private async Task<Session> OpenAsync(Targets targets, Func<CancellationToken, Task> getToken)
+    {
+        bool late = false;
+        using var attempt = new CancellationTokenSource();
+        using IDisposable timer = Clock.After(Options.ConnectTimeout, () =>
+        {
+            late = true;
+            attempt.Cancel();
+        });
+        using IDisposable closed = Life.Token.OnCancelled(Loop, attempt.Cancel);
+        IEnumerable<string> causes = []; // read when the attempt has failed
         try
         {
+            await getToken(attempt.Token);
+            causes = targets.Causes;
+            return await targets.OpenAsync(attempt.Token);
+        }
+        catch (Exception error)
+        {
+            if (Life.Reason is { } over) throw over;
+            if (error is ConfigException or AuthException or ConnectionRefusedException) throw;
+            string text =
+                late ? string.Join("; ", causes.Prepend("no session within the connect timeout")) : error.Message;
+            throw Failures.Of(ErrorCodes.ConnRefused, Failures.Hide(text, _token), error);
+        }
+    }
+
+    /// <summary>Opens a session at one target.</summary>
+    private async Task<Session> GreetAsync(
+        Address target, string token, bool forTransfers, CancellationToken cancellationToken)
+    {
+        Transport transport = await _dial(target, Options.MaxFrame, cancellationToken);
+        var session = new Session(this, transport, token) { IsForTransfers = forTransfers };
+        try
+        {
+            cancellationToken.ThrowIfCancellationRequested(); // another target may have won
             await session.GreetAsync(cancellationToken);
-            cancellationToken.ThrowIfCancellationRequested(); // the client may have been closed since the hello
             return session;
         }
         catch (Exception error)
@@ -308,7 +372,7 @@ internal sealed class Engine
     private async Task<string> AskTokenAsync(CancellationToken cancellationToken)
     {
         if (Options.TokenSource is not { } provider) return Options.Token ?? "";
-        await Clock.OrCancelled(_asking.Quietly(), cancellationToken);
+        while (!_asking.IsCompleted) await Clock.OrCancelled(_asking.Quietly(), cancellationToken);
         var late = new CancellationTokenSource(); // its callbacks are code of the program
         using IDisposable cancelled = cancellationToken.OnCancelled(Loop, () => _ = late.CancelAsync());
         Task<string> asking = Task.Run(() => provider(late.Token), CancellationToken.None);
@@ -370,6 +434,18 @@ internal sealed class Engine
         }
     }
 
+    /// <summary>Waits for the first session of a client that connects in the background, to know its broker.</summary>
+    public Task KnownAsync(CancellationToken cancellationToken) =>
+        _latest is null ? Loop.CallAsync(() => ReadyAsync(cancellationToken)) : Task.CompletedTask;
+
+    public void RequireTransfer()
+    {
+        if (!HasTransfer) throw LacksTransfer();
+    }
+
+    private static FitzException LacksTransfer() =>
+        Failures.Of(ErrorCodes.ConnUnsupported, "the broker lacks the capability transfer");
+
     public void ThrowIfClosed()
     {
         if (_closed is not null) throw _closed;
@@ -425,7 +501,8 @@ internal sealed class Engine
             {
                 if (Failures.IsUnsent(error)) continue;
                 bool again = error.Retry is Retry.Backoff or Retry.Reconnect;
-                if (!again || !operation.ReadOnly || attempt >= Defaults.RetryAttempts) throw;
+                bool harmless = operation.ReadOnly || operation.Type == Operations.CommitSync.Type;
+                if (!again || !harmless || attempt >= Defaults.RetryAttempts) throw;
             }
             await PauseAsync(Defaults.RetryBackoff, attempt - 1, cancellationToken);
             attempt++;
@@ -435,10 +512,27 @@ internal sealed class Engine
     /// <summary>Carries out and reports an operation that is one request.</summary>
     public Task<TReply> AskAsync<TRequest, TReply>(
         Operation<TRequest, TReply> operation, TRequest request, CancellationToken cancellationToken) =>
-        Telemetry.OperationAsync(operation.Name, operation.Subject(request), () =>
-            Telemetry.Traced(request) is TRequest traced
-                ? Loop.Do(() => ExchangeTracedAsync(operation, traced, request, cancellationToken))
-                : Loop.Do(() => ExchangeAsync(operation, request, cancellationToken)));
+        Telemetry.OperationAsync(
+            operation.Name, operation.Subject(request), () => SendAsync(operation, request, cancellationToken));
+
+    /// <summary>The same for a request with bodies, of which the large ones are uploaded first.</summary>
+    public Task<TReply> AskWithFilesAsync<TRequest, TReply>(
+        Operation<TRequest, TReply> operation,
+        TRequest request,
+        Attachment? attachment,
+        CancellationToken cancellationToken) =>
+        Telemetry.OperationAsync(operation.Name, operation.Subject(request), async () =>
+        {
+            TRequest fitted = await Payloads.FitAsync(this, operation, request, attachment, cancellationToken)
+                .ConfigureAwait(Loop.IsCurrent);
+            return await SendAsync(operation, fitted, cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        });
+
+    private Task<TReply> SendAsync<TRequest, TReply>(
+        Operation<TRequest, TReply> operation, TRequest request, CancellationToken cancellationToken) =>
+        Telemetry.Traced(request) is TRequest traced
+            ? Loop.Do(() => ExchangeTracedAsync(operation, traced, request, cancellationToken))
+            : Loop.Do(() => ExchangeAsync(operation, request, cancellationToken));
 
     /// <summary>Sends a request with trace headers, or without them if they do not fit or are not supported.</summary>
     private async Task<TReply> ExchangeTracedAsync<TRequest, TReply>(
@@ -552,6 +646,9 @@ internal sealed class Engine
             Sessions = Status.Latest.Sessions,
             UnknownRecords = UnknownRecords,
             LateReplies = LateReplies,
+            OutboxUnknown = OutboxTotals?.Unknown ?? 0,
+            OutboxUnsent = OutboxTotals?.Unsent ?? 0,
+            OutboxDropped = OutboxTotals?.Dropped ?? 0,
         };
     }
 
@@ -560,7 +657,8 @@ internal sealed class Engine
     {
         _closed ??= Failures.Of(ErrorCodes.ConnClosed, "the client was closed");
         Changed.Ring();
-        Outbox.Resume();
+        WaitQueue.Resume();
+        foreach (OutboxSender outbox in Outboxes.ToArray()) outbox.End(_closed);
         foreach (Observer observer in Observers.ToArray()) observer.Close();
         foreach (Worker worker in Workers.ToArray()) worker.Close();
         IsDraining = true;
@@ -584,6 +682,10 @@ internal sealed class Engine
             foreach (Task one in drained) await one.Quietly();
         }
         await Clock.OrCancelled(delivered, stop.Token).Quietly();
+        while (!stop.IsOver && Outboxes.FirstOrDefault(one => !one.IsEmpty) is { } outbox)
+        {
+            await outbox.EmptyAsync(stop.Token).Quietly();
+        }
         Refuse();
         SetStatus(ConnState.Draining);
         if (_latest is { Over: null } session)
@@ -592,6 +694,7 @@ internal sealed class Engine
             await session.Window.ConfirmPublishesAsync(Options.RequestTimeout, cancellationToken).Quietly();
             await Clock.OrCancelled(quiet, cancellationToken).Quietly();
         }
+        if (_transfers is not null) await _transfers.FinishedAsync(stop.Token).Quietly();
         await Clock.OrCancelled(CloseAsync(), cancellationToken);
     }
 
@@ -613,7 +716,9 @@ internal sealed class Engine
                 await confirmed;
             }
             Life.End(closed);
+            Task transfers = _transfers?.CloseAsync() ?? Task.CompletedTask;
             if (_latest is not null) await _latest.LeaveAsync(closed);
+            await transfers;
             await _running;
             SetStatus(ConnState.Closed, closed);
             Telemetry.Close();

@@ -22,7 +22,7 @@ public sealed record ConnStatus
     public long Missed { get; init; }
 }
 
-/// <summary>What a client is at work on at one moment. The last three count since it was made.</summary>
+/// <summary>What a client is at work on at one moment, and from <see cref="Sessions"/> on its totals.</summary>
 public sealed record ClientStats
 {
     /// <summary>
@@ -56,6 +56,15 @@ public sealed record ClientStats
 
     /// <summary>Replies of requests that were given up (W-58).</summary>
     public long LateReplies { get; init; }
+
+    /// <summary>Messages of outboxes that may be in their queue or not.</summary>
+    public ulong OutboxUnknown { get; init; }
+
+    /// <summary>Messages that were not sent, because their outbox ended first.</summary>
+    public ulong OutboxUnsent { get; init; }
+
+    /// <summary>Messages that a full outbox has discarded.</summary>
+    public ulong OutboxDropped { get; init; }
 }
 
 /// <summary>
@@ -156,6 +165,61 @@ public class FitzClient : IAsyncDisposable, IDisposable
         Commit commit, CancellationToken cancellationToken = default) =>
         commit.Plan().RunAsync(Engine, send => send(), cancellationToken);
 
+    /// <summary>
+    /// Reads a stream to its end and stores it as an attachment for a queue, keyspace or stream. The broker removes it
+    /// unless a write names it within a minute (<c>attachment_idle_ms</c>).
+    /// </summary>
+    /// <remarks>
+    /// The upload resumes after a lost connection, and the request timeout applies to each block. It fails with
+    /// <c>attachment.aborted</c> if the stream throws, and with <c>attachment.not_found</c> if the broker restarts
+    /// meanwhile. The stream is not closed.
+    /// </remarks>
+    public virtual async Task<Attachment> UploadAsync(
+        string route, Stream source, CancellationToken cancellationToken = default)
+    {
+        await Engine.KnownAsync(cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        Failures.Before(FitzTelemetry.AttachmentUploadOperation, route, () => CheckTransfer(source));
+        return await Upload.FileAsync(Engine, route, source, cancellationToken).ConfigureAwait(Loop.IsCurrent);
+    }
+
+    /// <summary>Copies an attachment to a stream, which is flushed and not closed.</summary>
+    /// <remarks>
+    /// Each block is checked before it is written. The download of a stored attachment resumes after a lost connection.
+    /// It fails with <c>attachment.aborted</c> if the stream throws, or a caller has cancelled its upload. After any
+    /// failure the stream holds only a part of the payload.
+    /// </remarks>
+    public virtual async Task DownloadAsync(
+        Attachment attachment, Stream destination, CancellationToken cancellationToken = default)
+    {
+        await Engine.KnownAsync(cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        Failures.Before(FitzTelemetry.AttachmentDownloadOperation, "", () =>
+        {
+            CheckTransfer(destination);
+            return attachment?.Checked() ?? throw Failures.Invalid("no attachment");
+        });
+        await Download.CopyAsync(Engine, "", attachment, attachment.MayBePipe, destination, cancellationToken)
+            .ConfigureAwait(Loop.IsCurrent);
+    }
+
+    private Stream CheckTransfer(Stream stream)
+    {
+        Engine.ThrowIfClosed();
+        Engine.RequireTransfer();
+        return stream ?? throw Failures.Invalid("no stream");
+    }
+
+    /// <summary>
+    /// Returns when every write that has succeeded on this client, buffered ones included, has reached a level. Use
+    /// <see cref="Outbox.WaitAsync"/> for the messages of an outbox.
+    /// </summary>
+    /// <remarks>
+    /// It fails with <c>commit.level_unreachable</c> for stored with memory storage, and for replicated without a
+    /// cluster. It fails once with <c>conn.lost</c> if the broker has restarted since a write that no sync covered.
+    /// </remarks>
+    public virtual Task SyncAsync(Level level, CancellationToken cancellationToken = default) =>
+        Engine.OperationAsync(
+            FitzTelemetry.SyncOperation, "", () => Engine.Coverage.SyncAsync(level, cancellationToken));
+
     /// <summary>The current state.</summary>
     public virtual ConnStatus Status => Engine.Status.Latest;
 
@@ -172,9 +236,10 @@ public class FitzClient : IAsyncDisposable, IDisposable
     public virtual ClientStats GetStats() => Engine.Loop.Do(Engine.Stats);
 
     /// <summary>
-    /// Closes the client in order: its workers and consumers are drained; then nothing new begins, which fails with
-    /// <see cref="ConnectionClosedException"/>; what is running is waited for, transactions too, but no acquire in line
-    /// and no receive that waits. When the caller cancels, what is still running is given up.
+    /// Closes the client in order: its workers and consumers are drained, and its outboxes emptied; then nothing new
+    /// begins, which fails with <see cref="ConnectionClosedException"/>; what is running is waited for, transactions
+    /// and transfers too, but no acquire in line and no receive that waits. When the caller cancels, what is still
+    /// running is given up.
     /// </summary>
     public virtual Task DrainAsync(CancellationToken cancellationToken = default) =>
         Engine.Loop.CallAsync(() => Engine.DrainAsync(cancellationToken));

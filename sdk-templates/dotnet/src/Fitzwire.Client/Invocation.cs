@@ -7,6 +7,7 @@ internal sealed class Invocation(Session session, RpcInvoke call)
 {
     private readonly CancellationTokenSource _working = new(); // its callbacks are code of the program
     private ulong _sequence;
+    private Task _turn = Task.CompletedTask; // until the frames that wait for a pipe, or behind one, are sent
 
     private Engine Engine => session.Engine;
 
@@ -25,8 +26,9 @@ internal sealed class Invocation(Session session, RpcInvoke call)
         string? failure = "the handler crashed"; // stays when even the message of its exception throws
         try
         {
-            TimeSpan? budget = call.Ext is { } ext ? Units.Time(ext.Budget, 1) : null;
-            result = Checked(await worker.Handler(new(call.Route, call.Body, budget, SendAsync), _working.Token));
+            ReadOnlyMemory<byte> returned = await worker.Handler(await RequestAsync(), _working.Token);
+            if (IsLarge(returned)) await SendAsync(returned, _working.Token); // so that the slot and a drain cover it
+            else result = Checked(returned);
             if (session.TooLong(Frame(result, last: true)) is { } tooLong) throw tooLong; // it would end the session
             failure = null;
         }
@@ -51,16 +53,42 @@ internal sealed class Invocation(Session session, RpcInvoke call)
         }
     }
 
+    /// <summary>Returns the call with its whole body.</summary>
+    private async ValueTask<RpcRequest> RequestAsync()
+    {
+        (Attachment? large, Attachment? attachment) = Files.Of(call.Files);
+        byte[] body =
+            large is null ? call.Body : await Download.FetchAsync(Engine, call.Route, large, true, _working.Token);
+        TimeSpan? budget = call.Ext is { } ext ? Units.Time(ext.Budget, 1) : null;
+        return new(call.Route, body, budget, SendAsync) { Attachment = attachment, Invocation = this };
+    }
+
+    /// <summary>Whether the body of a frame travels through a pipe.</summary>
+    private bool IsLarge(ReadOnlyMemory<byte> body) =>
+        body.Length > Bounds.RpcResponseBodyMax && session.Capabilities.HasFlag(Capability.Transfer);
+
     private static byte[] Checked(ReadOnlyMemory<byte> body) => body.Length <= Bounds.RpcResponseBodyMax
         ? body.ToArray()
         : throw Failures.Invalid($"a frame has at most {Bounds.RpcResponseBodyMax} bytes, not {body.Length}");
 
-    private Task SendAsync(ReadOnlyMemory<byte> body, CancellationToken token) => Engine.Loop.CallAsync(async () =>
+    private Task SendAsync(ReadOnlyMemory<byte> body, CancellationToken token) => SendAsync(() =>
+    {
+        if (!IsLarge(body)) return SendInTurnAsync(Checked(body), null, token);
+        if (Payloads.TooLarge(Engine, body.Length) is { } error) throw error;
+        return SendPipeAsync(new MemoryStream(body.ToArray(), writable: false), (ulong)body.Length, token);
+    });
+
+    public Task UploadAsync(Stream source, CancellationToken token) => SendAsync(() =>
+    {
+        Engine.RequireTransfer();
+        return SendPipeAsync(source ?? throw Failures.Invalid("no stream"), null, token);
+    });
+
+    private Task SendAsync(Func<Task> send) => Engine.Loop.CallAsync(async () =>
     {
         try
         {
-            byte[] frame = Checked(body);
-            await Engine.Outbox.SendAsync(frame.Length, () => TrySend(frame), null, token);
+            await send();
         }
         catch (FitzException error)
         {
@@ -68,17 +96,58 @@ internal sealed class Invocation(Session session, RpcInvoke call)
         }
     });
 
+    /// <summary>Sends a frame that names a pipe, as its body if that has a size, and writes the source to it.</summary>
+    private async Task SendPipeAsync(Stream source, ulong? bodySize, CancellationToken token)
+    {
+        using var transfer = new Transfer(Engine, token);
+        using IDisposable ended = _working.Token.OnCancelled(
+            Engine.Loop, () => transfer.Fail(new OperationCanceledException(_working.Token)));
+        Upload? pipe = null;
+        await SendInTurnAsync([], CreateAsync, token);
+        await pipe!.PourAsync(call.Route, source);
+
+        async Task<Files> CreateAsync()
+        {
+            pipe = await transfer.GuardAsync(() => Upload.CreateAsync(transfer, call.Route, pipe: true));
+            return bodySize is { } size ? new(new(pipe.Id, size), null) : new(null, new(pipe.Id, 0));
+        }
+    }
+
+    /// <summary>Sends a frame after those of earlier calls, which may still be creating their pipes.</summary>
+    private async Task SendInTurnAsync(byte[] body, Func<Task<Files>>? createPipe, CancellationToken token)
+    {
+        Task before = _turn;
+        Deferred? sent = createPipe is null && before.IsCompleted ? null : new();
+        _turn = sent?.Task ?? before;
+        try
+        {
+            await before;
+            Files files = createPipe is null ? default : await createPipe();
+            await Engine.WaitQueue.SendAsync(body.Length, () => TrySend(body, files), null, token);
+        }
+        finally
+        {
+            sent?.SetResult();
+        }
+    }
+
     /// <summary>A frame gets its number when it is sent, so that one that is given up leaves no hole.</summary>
-    private bool TrySend(byte[] body)
+    private bool TrySend(byte[] body, Files files)
     {
         _working.Token.ThrowIfCancellationRequested();
-        if (!session.Window.TrySend(() => Frame(body, last: false))) return false;
+        if (!session.Window.TrySend(() => Frame(body, last: false, files))) return false;
         _sequence++;
         return true;
     }
 
-    private byte[] Frame(byte[] body, bool last) =>
-        Messages.RpcResponse.Record(new() { CallId = call.CallId, Sequence = _sequence, Last = last, Body = body });
+    private byte[] Frame(byte[] body, bool last, Files files = default) => Messages.RpcResponse.Record(new()
+    {
+        CallId = call.CallId,
+        Sequence = _sequence,
+        Last = last,
+        Body = body,
+        Files = files.List(file => file.ForRpc()),
+    });
 
     public void Fail(string code, string text) => Finish([Failures.Coded(code, text)]);
 
@@ -96,6 +165,6 @@ internal sealed class Invocation(Session session, RpcInvoke call)
     public void Cancel()
     {
         _ = _working.CancelAsync();
-        Engine.Outbox.Resume(); // fails the frames that wait
+        Engine.WaitQueue.Resume(); // fails the frames that wait
     }
 }

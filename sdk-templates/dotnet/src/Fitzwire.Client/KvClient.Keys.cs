@@ -11,25 +11,31 @@ public partial class KvClient
     public virtual Task<byte[]?> GetAsync(string route, KvKey key, CancellationToken cancellationToken = default) =>
         _engine is null
             ? ViewAsync(route, transaction => transaction.GetAsync(key, cancellationToken), cancellationToken)
-            : ReadAsync(route, key, reply => reply.Row?.Value, cancellationToken);
+            : ReadAsync(route, key, (_, value) => value, cancellationToken);
 
     /// <summary>Returns the value of a key with its version and expiry, or null when the key is absent.</summary>
     public virtual Task<KvEntry?> GetEntryAsync(
         string route, KvKey key, CancellationToken cancellationToken = default) =>
         ReadAsync(route, key, EntryOf, cancellationToken);
 
-    private static KvEntry? EntryOf(KvReadReply reply) => reply.Row is { } row
-        ? new(row.Value, row.Version) { ExpiresAt = reply.ExpiresAt is > 0 and { } ms ? Conversions.Instant(ms) : null }
-        : null;
+    private static KvEntry EntryOf(KvReadReply reply, byte[] value) => new(value, reply.Row!.Version)
+    {
+        ExpiresAt = reply.ExpiresAt is > 0 and { } ms ? Conversions.Instant(ms) : null,
+        Attachment = Files.Of(reply.Files).Attachment,
+    };
 
-    private Task<T> ReadAsync<T>(
-        string route, KvKey key, Func<KvReadReply, T> result, CancellationToken cancellationToken) =>
+    private Task<T?> ReadAsync<T>(
+        string route, KvKey key, Func<KvReadReply, byte[], T> result, CancellationToken cancellationToken)
+        where T : class =>
         Engine.OperationAsync(FitzTelemetry.KvGetOperation, route, async () =>
         {
             try
             {
                 var request = new KvReadRequest { Route = route, Key = key.ToArray() };
-                return result(await Engine.ExchangeAsync(Operations.KvRead, request, cancellationToken));
+                KvReadReply reply = await Engine.ExchangeAsync(Operations.KvRead, request, cancellationToken);
+                if (reply.Row is not { } row) return null;
+                var files = Files.Of(reply.Files);
+                return result(reply, await Download.BodyAsync(Engine, route, row.Value, files, cancellationToken));
             }
             catch (FitzException error)
             {
@@ -126,7 +132,8 @@ public partial class KvClient
         CancellationToken cancellationToken = default) =>
         WriteAsync(KvVerb.Remove, route, key, [], Plain(options) with { IfVersion = version }, cancellationToken);
 
-    private static SetOptions Plain(WriteOptions? options) => new() { Buffered = options?.Buffered == true };
+    private static SetOptions Plain(WriteOptions? options) =>
+        new() { Buffered = options?.Buffered == true, Attachment = options?.Attachment };
 
     private Task<ulong> WriteAsync(
         KvVerb verb, string route, KvKey key, byte[] value, SetOptions options, CancellationToken cancellationToken)
@@ -137,6 +144,7 @@ public partial class KvClient
             KvVerb.Insert => FitzTelemetry.KvInsertOperation,
             _ => FitzTelemetry.KvDeleteOperation,
         };
+        if (verb == KvVerb.Remove && options.Attachment is not null) return WriteOptions.Misplaced<ulong>(name, route);
         return Engine.OperationAsync(name, route, async () =>
         {
             var request = new KvWriteRequest
@@ -150,6 +158,9 @@ public partial class KvClient
                 Ttl = SetOptions.Milliseconds(options.Ttl),
                 IfVersion = options.IfVersion,
             };
+            request =
+                await Payloads.FitAsync(Engine, Operations.KvWrite, request, options.Attachment, cancellationToken);
+            value = request.Value;
             if (Texts.Bytes(route) + request.Key.Length + value.Length > Bounds.KvValueBytesMax)
             {
                 // The codec of a transaction's put names this limit in its error.

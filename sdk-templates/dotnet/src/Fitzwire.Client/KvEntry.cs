@@ -9,6 +9,9 @@ public sealed record KvEntry(ReadOnlyMemory<byte> Value, ulong Version)
 {
     /// <summary>When the key expires, by the broker's clock. It is null for a key without a time to live.</summary>
     public DateTimeOffset? ExpiresAt { get; init; }
+
+    /// <summary>The attachment that it was written with.</summary>
+    public Attachment? Attachment { get; init; }
 }
 
 /// <summary>How to set a key.</summary>
@@ -28,6 +31,9 @@ public sealed record SetOptions
 
     /// <inheritdoc cref="WriteOptions.Buffered"/>
     public bool Buffered { get; init; }
+
+    /// <summary>An attachment that is stored with the value. Without one, the key loses the one that it had.</summary>
+    public Attachment? Attachment { get; init; }
 
     /// <summary>Returns a time to live as the broker takes it, or null for none.</summary>
     internal static ulong? Milliseconds(TimeSpan ttl)

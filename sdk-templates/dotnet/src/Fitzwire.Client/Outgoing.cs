@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Fitzwire.Wire;
 
@@ -5,28 +6,46 @@ namespace Fitzwire;
 
 /// <summary>
 /// A call of this client (P-40 to P-42). Its frames are taken without the loop, which a burst keeps busy; if they are
-/// joined, not before the end.
+/// joined, not before the end or the first pipe.
 /// </summary>
-internal sealed class Outgoing(Engine engine, bool joined)
+internal sealed class Outgoing(Engine engine, string route, CallOptions? options, bool joined)
 {
-    private readonly Channel<byte[]> _frames = Channel.CreateUnbounded<byte[]>(new() { SingleReader = true });
+    private readonly Channel<Frame> _frames = Channel.CreateUnbounded<Frame>(new() { SingleReader = true });
     private readonly Deferred _ended = new();
+    private readonly Deferred _hasPipes = new();
+    private Life? _reading; // of the pipes of frames, from the first on. It ends when this client cancels the call
+    private ulong _fetched; // bytes of large bodies
     private volatile Deferred? _caughtUp;
     private Session? _session; // from when it is sent until it ends
     private string _id = $"{Guid.Empty:N}";
     private ulong _sequence;
     private int _unread; // bytes, as P-42 counts them
 
+    private readonly record struct Frame(byte[] Body, Files Files);
+
+    /// <summary>Completed when a frame has arrived that must be read before the call can end.</summary>
+    public Task HasPipes => _hasPipes.Task;
+
     /// <summary>Makes the call and waits for its end, whether the frames are taken or not.</summary>
-    public Task RunAsync(string route, byte[] body, TimeSpan? timeout, CancellationToken cancellationToken) =>
+    public Task RunAsync(byte[] body, CancellationToken cancellationToken) =>
         engine.OperationAsync(Operations.RpcCall, route, async () =>
         {
+            bool streams = (options?.Upload ?? options?.Download) is not null;
+            using CallPipes? pipes = streams || body.Length > Body.Small ? new(engine, route, cancellationToken) : null;
             try
             {
+                TimeSpan? timeout = options?.Timeout ?? (joined && !streams ? engine.Options.RequestTimeout : null);
                 TimeSpan? due = timeout is { } time ? engine.Clock.Now + Check.Time("Timeout", time) : null;
-                var request = new RpcCallRequest { CallId = _id, Route = route, Body = body };
+                bool? downloads = options?.Download is null ? null : true;
+                var request = new RpcCallRequest { CallId = _id, Route = route, Body = body, Attachments = downloads };
+                if (pipes is not null)
+                {
+                    request = await pipes.OpenAsync(request, options?.Upload, due);
+                    timeout = due - engine.Clock.Now;
+                }
                 int bytes = Session.Encode(Operations.RpcCall, request).Length;
-                await engine.Outbox.SendAsync(bytes, () => TrySend(request, due), timeout, cancellationToken);
+                await engine.WaitQueue.SendAsync(bytes, () => TrySend(request, due), timeout, cancellationToken);
+                _ = pipes?.WriteAsync(error => Cancel(error));
                 using IDisposable? late = due - engine.Clock.Now is { } left ? engine.Clock.After(left, Late) : null;
                 using IDisposable cancelled = cancellationToken.OnCancelled(
                     engine.Loop, () => Cancel(new OperationCanceledException(cancellationToken)));
@@ -47,6 +66,7 @@ internal sealed class Outgoing(Engine engine, bool joined)
         TimeSpan? left = due - engine.Clock.Now;
         if (engine.Current is not { } session || left <= TimeSpan.Zero) return false; // timers may be late
         session.Rpc.ThrowIfUnsupported();
+        if (request.Attachments is not null || request.Files is not null) left ??= TimeSpan.MaxValue; // a tail follows
         if (!session.Window.TrySend(Message)) return false;
         _session = session;
         session.Rpc.Calls.Add(_id, this);
@@ -71,13 +91,14 @@ internal sealed class Outgoing(Engine engine, bool joined)
             return;
         }
         if (frame.Sequence != _sequence++) throw Failures.Violation("a response frame is out of sequence");
-        if (!frame.Last || frame.Body.Length > 0) Keep(frame.Body);
+        var files = Files.Of(frame.Files);
+        if (!frame.Last || frame.Body.Length > 0 || !files.IsEmpty) Keep(new(frame.Body, files));
         if (frame.Last) End(null);
     }
 
-    private void Keep(byte[] frame)
+    private void Keep(Frame frame)
     {
-        int unread = Interlocked.Add(ref _unread, frame.Length + Bounds.SdkFrameOverhead);
+        int unread = Interlocked.Add(ref _unread, frame.Body.Length + Bounds.SdkFrameOverhead);
         if (unread > Bounds.SdkAnswerBytesMax)
         {
             Cancel(Failures.Of(ErrorCodes.RequestOverload, "too much of the response is unread").Unknown());
@@ -88,24 +109,89 @@ internal sealed class Outgoing(Engine engine, bool joined)
         {
             _session!.PauseFor((_caughtUp = new()).Task);
         }
+        if (!frame.Files.IsEmpty)
+        {
+            _reading ??= new();
+            _hasPipes.TrySetResult();
+        }
         _frames.Writer.TryWrite(frame);
     }
 
-    /// <summary>Waits until there is a frame to take. False: the call has ended.</summary>
-    public ValueTask<bool> WaitAsync() => _frames.Reader.WaitToReadAsync();
-
-    public byte[]? Take()
+    /// <summary>Yields the bodies of the frames, and then ends as the call does. Leaving cancels the call.</summary>
+    public async IAsyncEnumerable<byte[]> ReadAsync(
+        Task running, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        if (!_frames.Reader.TryRead(out byte[]? frame)) return null;
-        if (Interlocked.Add(ref _unread, -frame.Length - Bounds.SdkFrameOverhead) == 0) _caughtUp?.TrySetResult();
+        try
+        {
+            while (await _frames.Reader.WaitToReadAsync(CancellationToken.None).ConfigureAwait(Loop.IsCurrent))
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                Frame frame = Take();
+                byte[] body = frame.Files.IsEmpty
+                    ? frame.Body
+                    : await ReadPipesAsync(frame, running, cancellationToken).ConfigureAwait(Loop.IsCurrent);
+                if (body.Length > 0 || frame.Files.Attachment is null) yield return body;
+            }
+            await running.ConfigureAwait(Loop.IsCurrent);
+        }
+        finally
+        {
+            if (!running.IsCompleted) engine.Loop.Do(() => Cancel(null));
+            await running.Quietly().ConfigureAwait(Loop.IsCurrent);
+            while (_frames.Reader.TryRead(out Frame unread)) Transfer.Discard(engine, unread.Files);
+        }
+    }
+
+    private Frame Take()
+    {
+        _frames.Reader.TryRead(out Frame frame);
+        if (joined) return frame; // the caller keeps all frames, so none counts as read
+        if (Interlocked.Add(ref _unread, -frame.Body.Length - Bounds.SdkFrameOverhead) == 0) _caughtUp?.TrySetResult();
         return frame;
+    }
+
+    /// <summary>Returns the body of a frame, after copying its attachment to the caller's stream.</summary>
+    private async Task<byte[]> ReadPipesAsync(Frame frame, Task running, CancellationToken cancellationToken)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _reading!.Token);
+        (byte[] body, Files files) = frame;
+        try
+        {
+            if (files.Body is { } large)
+            {
+                _fetched += Math.Min(large.Size, uint.MaxValue);
+                if (joined && _fetched > (ulong)engine.Options.BodyMax)
+                {
+                    string text = $"the answer exceeds body_max, {engine.Options.BodyMax} bytes";
+                    throw Failures.Of(ErrorCodes.AttachmentTooLarge, text);
+                }
+                body = await Download.FetchAsync(engine, route, large, true, stop.Token).ConfigureAwait(Loop.IsCurrent);
+            }
+            if (files.Attachment is { } attachment)
+            {
+                Stream sink = options?.Download ?? throw Failures.Violation("an attachment that was not asked for");
+                await Download.CopyAsync(engine, route, attachment, attachment.MayBePipe, sink, stop.Token)
+                    .ConfigureAwait(Loop.IsCurrent);
+            }
+            return body;
+        }
+        catch (Exception error)
+        {
+            Transfer.Discard(engine, files);
+            cancellationToken.ThrowIfCancellationRequested();
+            // The error of a call that has already failed explains why its pipe has.
+            if (engine.Loop.Do(() => _ended.Task.IsFaulted)) await running.ConfigureAwait(Loop.IsCurrent);
+            throw Failures.Named(Operations.RpcCall.Name, route, (error as FitzException)?.Unknown() ?? error);
+        }
     }
 
     /// <summary>Ends the call and tells the broker, unless it is over.</summary>
     public void Cancel(Exception? error, RpcCallerReason why = RpcCallerReason.Requested)
     {
-        _session?.Write(Messages.RpcCancel.Record(new() { Note = new RpcNoteGiveUp { CallId = _id, Reason = why } }));
+        if (_session is null) return;
+        _session.Write(Messages.RpcCancel.Record(new() { Note = new RpcNoteGiveUp { CallId = _id, Reason = why } }));
         End(error);
+        _reading?.End();
     }
 
     /// <summary>Ends the call behind the frames that it has.</summary>

@@ -7,6 +7,8 @@ internal sealed record PlannedPart(string Kind, string Route, CommitPart? Part, 
 {
     private static readonly Codec<CommitPart> Codec = new(CommitPart.Write, CommitPart.Read);
 
+    public Attachment? Attachment { get; private init; }
+
     /// <summary>Makes a part, and checks its route as the operation that does the same alone would.</summary>
     public static PlannedPart Of(string kind, string route, Operation alone, Func<CommitPart> make)
     {
@@ -14,13 +16,38 @@ internal sealed record PlannedPart(string Kind, string Route, CommitPart? Part, 
         {
             Check.Subject(alone, route);
             CommitPart part = make();
-            Check.Encoded(Codec, part);
+            // Whether a large body is valid depends on the broker, so it is checked when the commit is applied.
+            Check.Encoded(Codec, Bodies.At(part, 0).IsMovable ? Bodies.WithoutBody(part) : part);
             return new(kind, route, part, null);
         }
         catch (FitzException error)
         {
             return new(kind, route, null, error);
         }
+    }
+
+    /// <summary>Returns what is wrong with a part as it is to be sent.</summary>
+    public static FitzException? Problem(CommitPart part) => Problem(() => Check.Encoded(Codec, part));
+
+    private static FitzException? Problem(Func<object> check)
+    {
+        try
+        {
+            check();
+            return null;
+        }
+        catch (FitzException error)
+        {
+            return error;
+        }
+    }
+
+    public PlannedPart With(Attachment attachment)
+    {
+        FitzException? error = Attachment is null && Bodies.At(Part, 0) != Body.None
+            ? Problem(() => attachment?.Checked() ?? throw Failures.Invalid("no attachment"))
+            : Failures.Invalid("only a put, insert, append or send takes an attachment, and only one");
+        return this with { Attachment = attachment, Error = Error ?? error };
     }
 }
 
@@ -42,11 +69,17 @@ internal sealed class PlannedCommit(PlannedPart[] parts, CommitFence? fence)
         Engine engine,
         Func<Func<Task<IReadOnlyList<ulong>>>, Task<IReadOnlyList<ulong>>> around,
         CancellationToken cancellationToken) =>
-        engine.ScopeAsync(FitzTelemetry.CommitOperation, parts is [var first, ..] ? first.Route : "", () =>
+        engine.ScopeAsync(FitzTelemetry.CommitOperation, parts is [var first, ..] ? first.Route : "", async () =>
         {
             CommitApplyRequest request = Request(engine);
+            if (Payloads.HasMovable(request) || Array.Exists(parts, part => part.Attachment is not null))
+            {
+                request = await FitAsync(engine, request, cancellationToken).ConfigureAwait(Loop.IsCurrent);
+            }
             byte[] value = Encode(request);
-            return engine.Loop.Do(() => around(() => Writes.RetryAsync(engine, value, false, Send, cancellationToken)));
+            return await engine.Loop
+                .Do(() => around(() => Writes.RetryAsync(engine, value, false, Send, cancellationToken)))
+                .ConfigureAwait(Loop.IsCurrent);
 
             async Task<IReadOnlyList<ulong>> Send(Session session, byte[] encoded) => Results(
                 session, await Writes.CallAsync(session, Operations.CommitApply, request, encoded, cancellationToken));
@@ -71,6 +104,22 @@ internal sealed class PlannedCommit(PlannedPart[] parts, CommitFence? fence)
             }
         }
         return new() { Parts = [.. parts.Select(part => part.Part!)], Fence = fence, Wait = Writes.Wait(engine) };
+    }
+
+    /// <summary>Returns the request with its attachments, after uploading its large bodies if it is valid.</summary>
+    private async Task<CommitApplyRequest> FitAsync(
+        Engine engine, CommitApplyRequest request, CancellationToken cancellationToken)
+    {
+        await engine.KnownAsync(cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        Attachment?[] attachments = [.. parts.Select(part => part.Attachment)];
+        Files[] items = Payloads.Plan(engine, Operations.CommitApply, request, attachments, OfPart);
+        CommitApplyRequest planned = Bodies.With(request, items);
+        for (int i = 0; i < parts.Length; i++)
+        {
+            if (PlannedPart.Problem(planned.Parts[i]) is { } error) throw OfPart(i, error);
+        }
+        Encode(planned);
+        return await Payloads.StoreAsync(engine, request, items, cancellationToken).ConfigureAwait(Loop.IsCurrent);
     }
 
     /// <summary>Encodes the request, with trace headers in its messages if they fit.</summary>

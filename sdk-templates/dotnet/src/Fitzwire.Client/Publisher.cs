@@ -16,13 +16,24 @@ internal sealed class Publisher(Engine engine)
     public async Task PublishAsync(NoticePublishRequest request, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        byte[] value = Session.Encode(Operations.NoticePublish, request);
-        byte[] message = new WireRecord(Operations.NoticePublish.Type, value).Encode();
-        Task sent = engine.Outbox.SendAsync(message.Length, () => TrySend(message), null, cancellationToken);
+        byte[] message = new WireRecord(Operations.NoticePublish.Type, Encode(request)).Encode();
+        Task sent = engine.WaitQueue.SendAsync(message.Length, () => TrySend(message), null, cancellationToken);
         _waiting.Add(sent);
         await sent.Quietly();
         _waiting.Remove(sent);
         await sent;
+    }
+
+    private static byte[] Encode(NoticePublishRequest request)
+    {
+        try
+        {
+            return Session.Encode(Operations.NoticePublish, request);
+        }
+        catch (ConfigException error) when (error.InnerException is CodecException)
+        {
+            throw error.With(info => info with { Text = $"{info.Text}; store the payload in KV and publish its key" });
+        }
     }
 
     private bool TrySend(byte[] message)

@@ -12,6 +12,18 @@ public sealed record CallOptions
     /// lasts while frames keep coming. The broker allows at most its <c>rpc_deadline_ms</c>.
     /// </summary>
     public TimeSpan? Timeout { get; init; }
+
+    /// <summary>
+    /// A stream of any length that is sent as the call's attachment. The worker reads it while it is being written.
+    /// With it the call has no default timeout. The stream is not closed.
+    /// </summary>
+    public Stream? Upload { get; init; }
+
+    /// <summary>
+    /// Takes what the worker sends with <see cref="RpcRequest.UploadAsync"/>. With it the call has no default timeout.
+    /// The stream is flushed and not closed.
+    /// </summary>
+    public Stream? Download { get; init; }
 }
 
 /// <summary>How to serve.</summary>
@@ -19,6 +31,9 @@ public sealed record ServeOptions
 {
     /// <summary>Handlers that run at a time. Further calls wait in the broker.</summary>
     public int Concurrency { get; init; } = Defaults.RpcConcurrency;
+
+    /// <summary>Also takes calls that have an attachment. By default they go to other workers.</summary>
+    public bool Attachments { get; init; }
 }
 
 /// <summary>Calls workers and serves calls. A call goes to one worker, at most once.</summary>
@@ -47,11 +62,14 @@ public partial class RpcClient
         CallOptions? options = null,
         CancellationToken cancellationToken = default)
     {
-        var call = new Outgoing(Engine, joined: true);
-        await call.RunAsync(route, body.ToArray(), options?.Timeout ?? Engine.Options.RequestTimeout, cancellationToken)
-            .ConfigureAwait(Loop.IsCurrent);
+        var call = new Outgoing(Engine, route, options, joined: true);
+        Task running = call.RunAsync(body.ToArray(), cancellationToken);
+        await Task.WhenAny(running, call.HasPipes).ConfigureAwait(Loop.IsCurrent); // other frames can wait for the end
         using var answer = new MemoryStream();
-        while (call.Take() is { } frame) answer.Write(frame);
+        await foreach (byte[] frame in call.ReadAsync(running, cancellationToken).ConfigureAwait(Loop.IsCurrent))
+        {
+            answer.Write(frame);
+        }
         return answer.ToArray();
     }
 
@@ -65,15 +83,15 @@ public partial class RpcClient
     /// call, and leaving the loop cancels it.
     /// </summary>
     /// <remarks>
-    /// Nothing slows the worker down. A loop that falls far behind fails with <c>request.overload</c>, and the broker
-    /// fails a call whose connection is too slow for the frames (P-19).
+    /// Only large frames and uploads slow the worker down. A loop that falls far behind other frames fails with
+    /// <c>request.overload</c>, and the broker fails a call whose connection is too slow for them (P-19).
     /// </remarks>
     public virtual IAsyncEnumerable<byte[]> StreamAsync(
         string route,
         ReadOnlyMemory<byte> body,
         CallOptions? options = null,
         CancellationToken cancellationToken = default) =>
-        FramesAsync(route, body.ToArray(), options?.Timeout, cancellationToken);
+        FramesAsync(route, body.ToArray(), options, cancellationToken);
 
     /// <summary>Returns the frames of the answer to a text as UTF-8.</summary>
     public virtual IAsyncEnumerable<byte[]> StreamAsync(
@@ -81,23 +99,13 @@ public partial class RpcClient
         StreamAsync(route, Encoding.UTF8.GetBytes(body), options, cancellationToken);
 
     private async IAsyncEnumerable<byte[]> FramesAsync(
-        string route, byte[] body, TimeSpan? timeout, [EnumeratorCancellation] CancellationToken cancellationToken)
+        string route, byte[] body, CallOptions? options, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var call = new Outgoing(Engine, joined: false);
-        Task running = call.RunAsync(route, body, timeout, cancellationToken);
-        try
+        var call = new Outgoing(Engine, route, options, joined: false);
+        Task running = call.RunAsync(body, cancellationToken);
+        await foreach (byte[] frame in call.ReadAsync(running, cancellationToken).ConfigureAwait(Loop.IsCurrent))
         {
-            while (await call.WaitAsync().ConfigureAwait(Loop.IsCurrent))
-            {
-                cancellationToken.ThrowIfCancellationRequested();
-                yield return call.Take()!;
-            }
-            await running.ConfigureAwait(Loop.IsCurrent);
-        }
-        finally
-        {
-            Engine.Loop.Do(() => call.Cancel(null));
-            await running.Quietly().ConfigureAwait(Loop.IsCurrent);
+            yield return frame;
         }
     }
 
@@ -118,7 +126,10 @@ public partial class RpcClient
         {
             Check.Subject(Operations.RpcSubscribeWorker, pattern);
             int places = Check.Number("Concurrency", (options ?? new()).Concurrency, 1, Bounds.RpcWorkerCreditMax);
-            var worker = new Worker(Engine, pattern, handler ?? throw Failures.Invalid("no handler"), places);
+            var worker = new Worker(Engine, pattern, handler ?? throw Failures.Invalid("no handler"), places)
+            {
+                TakesAttachments = options?.Attachments ?? false,
+            };
             await worker.OpenAsync(cancellationToken);
             return new RpcWorker(worker);
         });

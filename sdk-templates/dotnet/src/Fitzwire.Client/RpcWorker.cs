@@ -27,13 +27,22 @@ public sealed class RpcRequest(
     public TimeSpan? Budget => budget;
 
     /// <summary>
+    /// What the caller uploads, which <see cref="FitzClient.DownloadAsync"/> reads once, while the call lasts. Only a
+    /// worker with <see cref="ServeOptions.Attachments"/> gets such calls.
+    /// </summary>
+    public Attachment? Attachment { get; init; }
+
+    internal Invocation? Invocation { get; init; }
+
+    /// <summary>
     /// Sends a frame of the answer ahead of the result. It waits while the broker is far behind, but never for the
     /// caller (P-19).
     /// </summary>
     /// <remarks>
     /// The body is copied at once, and frames are sent in the order of their calls. That of a call which fails or is
     /// cancelled is not sent. It throws <see cref="OperationCanceledException"/> once the handler is cancelled or has
-    /// ended, so await it before the handler returns.
+    /// ended, so await it before the handler returns. A body above 64 KiB travels through a pipe: the send returns when
+    /// the caller has read it, and the call fails if the send is cancelled midway.
     /// </remarks>
     public Task SendAsync(ReadOnlyMemory<byte> body, CancellationToken cancellationToken = default) =>
         send(body, cancellationToken);
@@ -41,6 +50,14 @@ public sealed class RpcRequest(
     /// <summary>Sends a text as UTF-8.</summary>
     public Task SendAsync(string body, CancellationToken cancellationToken = default) =>
         send(Encoding.UTF8.GetBytes(body), cancellationToken);
+
+    /// <summary>
+    /// Sends a stream of any length to the caller's <see cref="CallOptions.Download"/>, and returns when the caller has
+    /// read all of it. The stream is not closed.
+    /// </summary>
+    public Task UploadAsync(Stream source, CancellationToken cancellationToken = default) =>
+        Invocation?.UploadAsync(source, cancellationToken)
+        ?? throw new NotSupportedException("the request did not come from a broker");
 }
 
 /// <summary>Serves the calls of a pattern, in every session of its client, until it is drained or closed.</summary>
@@ -94,6 +111,8 @@ internal sealed class Worker(Engine engine, string pattern, RpcHandler handler, 
 
     public RpcHandler Handler => handler;
 
+    public bool TakesAttachments { get; init; }
+
     /// <summary>Those of the latest session.</summary>
     public HashSet<Invocation> Running { get; } = [];
 
@@ -127,12 +146,19 @@ internal sealed class Worker(Engine engine, string pattern, RpcHandler handler, 
     private async Task RegisterAsync(Session session)
     {
         session.Rpc.ThrowIfUnsupported();
+        if (TakesAttachments) engine.RequireTransfer();
         _session = session;
         try
         {
             await session.ExchangeAsync(
                 Operations.RpcSubscribeWorker,
-                new() { Pattern = pattern, MaxConcurrent = (uint)places, Ext = new() { Cancellation = true } },
+                new()
+                {
+                    Pattern = pattern,
+                    MaxConcurrent = (uint)places,
+                    Ext = new() { Cancellation = true },
+                    Attachments = Conversions.UnlessZero(TakesAttachments),
+                },
                 _serving.Token,
                 request => request with { Labelled = label => session.Rpc.Workers.Add(label, this) });
         }

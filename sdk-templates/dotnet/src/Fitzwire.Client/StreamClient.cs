@@ -84,10 +84,31 @@ public partial class StreamClient
             Sync = options?.Buffered != true,
             Wait = Writes.Wait(Engine),
         };
-        return FitsOneRequest(batch)
-            ? Engine.OperationAsync(FitzTelemetry.StreamAppendOperation, route, async () =>
-                (await Writes.SendAsync(Engine, Operations.StreamAppendBatch, batch, cancellationToken)).FirstOffset)
-            : AppendInSessionAsync(batch, cancellationToken);
+        const string Name = FitzTelemetry.StreamAppendOperation;
+        Attachment? attachment = options?.Attachment;
+        if (attachment is null) return Payloads.HasMovable(batch) ? FitAndSendAsync() : SendAsync(batch);
+        return expected is null && entries.Count == 1 ? FitAndSendAsync() : WriteOptions.Misplaced<ulong>(Name, route);
+
+        Task<ulong> SendAsync(StreamAppendBatchRequest fitted) => FitsOneRequest(fitted)
+            ? Engine.OperationAsync(Name, route, async () =>
+                (await Writes.SendAsync(Engine, Operations.StreamAppendBatch, fitted, cancellationToken)).FirstOffset)
+            : AppendInSessionAsync(fitted, cancellationToken);
+
+        async Task<ulong> FitAndSendAsync()
+        {
+            StreamAppendBatchRequest fitted;
+            try
+            {
+                fitted = await Payloads
+                    .FitAsync(Engine, Operations.StreamAppendBatch, batch, attachment, cancellationToken)
+                    .ConfigureAwait(Loop.IsCurrent);
+            }
+            catch (FitzException error)
+            {
+                throw Failures.Named(Name, route, error);
+            }
+            return await SendAsync(fitted).ConfigureAwait(Loop.IsCurrent);
+        }
     }
 
     private static StreamNewRecord Copy(StreamEntry entry) =>
@@ -98,7 +119,10 @@ public partial class StreamClient
         const int Fixed = 14; // two lengths, two flags and the wait
         const int PerRecord = 12; // three lengths
         const int Framing = 16; // the correlation ID and the record's header
+        const int FilesFixed = 5; // a flag and a count
+        const int PerFile = 29;
         long size = Fixed + Texts.Bytes(batch.Route) + (batch.ExpectedOffset is null ? 0 : sizeof(ulong))
+            + (batch.Files is { } files ? FilesFixed + (PerFile * files.Count) : 0)
             + batch.Records.Sum(one =>
                 (long)PerRecord + one.Body.Length + one.Metadata.Length + Texts.Bytes(one.Discriminator));
         return batch.Records.Count <= Bounds.StreamAppendRecordsMax
@@ -127,10 +151,10 @@ public partial class StreamClient
                 throw Failures.Of(ErrorCodes.StreamConcurrencyConflict, $"the next offset is {first}, not {expected}");
             }
             ulong id = begun.AppendSession;
-            ulong offset = first;
-            foreach (StreamNewRecord record in batch.Records)
+            for (int i = 0; i < batch.Records.Count; i++)
             {
-                await transaction.WriteAsync(Operations.StreamAppend, Placed(record, id, offset++), cancellationToken)
+                StreamAppendRequest append = Placed(batch.Records[i], Files.Of(batch.Files, i), id, first + (ulong)i);
+                await transaction.WriteAsync(Operations.StreamAppend, append, cancellationToken)
                     .ConfigureAwait(Loop.IsCurrent);
             }
             var commit = new StreamCommitRequest { AppendSession = id, Sync = batch.Sync };
@@ -140,13 +164,14 @@ public partial class StreamClient
         }
     }
 
-    private static StreamAppendRequest Placed(StreamNewRecord record, ulong appendSession, ulong offset) => new()
+    private static StreamAppendRequest Placed(StreamNewRecord record, Files files, ulong session, ulong offset) => new()
     {
-        AppendSession = appendSession,
+        AppendSession = session,
         ExpectedOffset = offset,
         Body = record.Body,
         Metadata = Conversions.UnlessEmpty(record.Metadata),
         Discriminator = Conversions.UnlessEmpty(record.Discriminator),
+        Files = files.List(file => file.ForStream()),
     };
 
     /// <summary>Returns a writer that expects the next offset of a log: 0 for a new one. Nothing is sent.</summary>
@@ -173,7 +198,10 @@ public partial class StreamClient
         {
             StreamLastReply reply =
                 await Engine.ExchangeAsync(Operations.StreamLast, new() { Route = Concrete(route) }, cancellationToken);
-            return reply.Entry is { } entry ? StreamRecord.Of(route, entry) : null;
+            if (reply.Entry is not { } entry) return null;
+            var files = Files.Of(reply.Files);
+            byte[] body = await Download.BodyAsync(Engine, route, entry.Body, files, cancellationToken);
+            return StreamRecord.Of(route, entry) with { Body = body, Attachment = files.Attachment };
         });
 
     /// <summary>Describes a log.</summary>

@@ -10,6 +10,16 @@ public sealed record WriteOptions
     /// flush, and a crash may take back the commits of the last <c>storage_flush_ms</c>, each as a whole.
     /// </summary>
     public bool Buffered { get; init; }
+
+    /// <summary>
+    /// An attachment for the key of a put or insert, or for the only record of an append. Any other write rejects it
+    /// with <c>config.invalid</c>.
+    /// </summary>
+    public Attachment? Attachment { get; init; }
+
+    /// <summary>Returns the error of a write that has no single item to give an attachment to.</summary>
+    internal static Task<T> Misplaced<T>(string operation, string route) => Task.FromException<T>(Failures.Named(
+        operation, route, Failures.Invalid("only a put, an insert or an append of one record takes an attachment")));
 }
 
 /// <summary>
@@ -82,11 +92,16 @@ internal sealed class Transaction(Session session, string name, string route)
         }
     }
 
-    /// <summary>Sends a request without waiting for its reply.</summary>
+    /// <summary>Sends a request, after uploading a large value, without waiting for its reply.</summary>
     public Task WriteAsync<TRequest, TReply>(
-        Operation<TRequest, TReply> operation, TRequest request, CancellationToken cancellationToken) =>
+        Operation<TRequest, TReply> operation,
+        TRequest request,
+        CancellationToken cancellationToken,
+        Attachment? attachment = null) =>
         InTurnAsync(Fail, async () =>
         {
+            if (_failure is not null) throw _failure;
+            request = await Payloads.FitAsync(session.Engine, operation, request, attachment, cancellationToken);
             // Unconfirmed writes take at most half of the requests in flight.
             await AwaitWritesAsync(Math.Max((session.Engine.Options.InFlight / 2) - 1, 0), cancellationToken);
             Call call = session.Submit(new(operation.Type, Session.Encode(operation, request)), cancellationToken);
@@ -114,7 +129,12 @@ internal sealed class Transaction(Session session, string name, string route)
     /// <summary>Sends the one write that waits for its reply, and that may be refused without harm.</summary>
     public Task InsertAsync(KvInsertRequest request, CancellationToken cancellationToken) => InTurnAsync(
         error => error is FitzException { Code: ErrorCodes.KvKeyExists } ? error : Fail(error),
-        () => AskAsync(Operations.KvInsert, request, cancellationToken));
+        async () =>
+        {
+            if (_failure is not null) throw _failure;
+            request = await Payloads.FitAsync(session.Engine, Operations.KvInsert, request, null, cancellationToken);
+            return await AskAsync(Operations.KvInsert, request, cancellationToken);
+        });
 
     /// <summary>Sends COMMIT. Only its error can have the outcome unknown.</summary>
     public Task CommitAsync<TRequest, TReply>(

@@ -1,4 +1,6 @@
+using System.Buffers;
 using System.Buffers.Binary;
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Net.WebSockets;
@@ -28,16 +30,20 @@ internal abstract class Transport
     protected const string TooLarge = "a transport message that is empty or too large";
 }
 
-/// <summary>Connections over TCP, with TLS and without, as they are or upgraded to a WebSocket.</summary>
+/// <summary>Connections over a Unix socket, or over TCP with optional TLS and an optional WebSocket.</summary>
 internal static class Network
 {
     public static Dial Dial(FitzTlsOptions? options) => async (address, maxFrame, cancellationToken) =>
     {
         SslClientAuthenticationOptions? secure = Secure(address, options);
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        Socket socket = address.Unix
+            ? new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified)
+            : new(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
-            await socket.ConnectAsync(address.Host, address.Port, cancellationToken);
+            if (address.Unix) await ConnectUnixAsync(socket, address.Host, cancellationToken);
+            else if (address.Ip is { } ip) await socket.ConnectAsync(ip, address.Port, cancellationToken);
+            else await socket.ConnectAsync(address.Host, address.Port, cancellationToken);
             Stream stream = new NetworkStream(socket, ownsSocket: true);
             if (secure is not null)
             {
@@ -55,6 +61,40 @@ internal static class Network
         }
     };
 
+    public static Resolve Resolve(FitzTlsOptions? options) => async (address, cancellationToken) =>
+    {
+        try
+        {
+            IPAddress[] ips = await Dns.GetHostAddressesAsync(address.Host, cancellationToken);
+            return ips.Length > 0 ? ips : throw new SocketException((int)SocketError.HostNotFound);
+        }
+        catch (SocketException)
+        {
+            Secure(address, options); // an error in the options comes first, because waiting does not cure it
+            throw;
+        }
+    };
+
+    private static async Task ConnectUnixAsync(Socket socket, string path, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await socket.ConnectAsync(new UnixDomainSocketEndPoint(path), cancellationToken);
+        }
+        catch (SocketException error) when (UnixProblem(error.SocketErrorCode) is { } problem)
+        {
+            throw Failures.Of(ErrorCodes.ConnRefused, $"{problem} {path}", error);
+        }
+    }
+
+    private static string? UnixProblem(SocketError error) => error switch
+    {
+        SocketError.AddressNotAvailable => "no socket at", // how the platform reports ENOENT
+        SocketError.AccessDenied => "no permission to use the socket",
+        SocketError.ConnectionRefused => "no broker listens on the socket",
+        _ => null,
+    };
+
     private static SslClientAuthenticationOptions? Secure(Address address, FitzTlsOptions? options)
     {
         if (!address.Tls)
@@ -66,7 +106,11 @@ internal static class Network
         if (address.WebSocket) secure.ApplicationProtocols = [SslApplicationProtocol.Http11];
         try
         {
-            if (options?.CaFile is { } authorities)
+            if (address.Pin is { } pin)
+            {
+                PinnedKey.Require(secure, pin);
+            }
+            else if (options?.CaFile is { } authorities)
             {
                 secure.CertificateChainPolicy = new()
                 {
@@ -126,6 +170,9 @@ internal sealed class StreamTransport(Stream stream, Socket socket, int maxFrame
 {
     private const int PrefixBytes = 4;
 
+    /// <summary>A window of blocks would otherwise fill the large object heap.</summary>
+    private const int PooledAbove = 80_000;
+
     private byte[] _buffer = new byte[4096];
     private int _start; // of what was received and not read
     private int _end;
@@ -160,7 +207,9 @@ internal sealed class StreamTransport(Stream stream, Socket socket, int maxFrame
     /// <summary>Sends all messages in one call (W-11).</summary>
     public override ValueTask SendAsync(IReadOnlyList<byte[]> messages)
     {
-        byte[] bytes = new byte[messages.Sum(message => PrefixBytes + message.Length)];
+        int size = messages.Sum(message => PrefixBytes + message.Length);
+        bool pooled = size > PooledAbove;
+        byte[] bytes = pooled ? ArrayPool<byte>.Shared.Rent(size) : new byte[size];
         Span<byte> rest = bytes;
         foreach (byte[] message in messages)
         {
@@ -168,7 +217,13 @@ internal sealed class StreamTransport(Stream stream, Socket socket, int maxFrame
             message.CopyTo(rest[PrefixBytes..]);
             rest = rest[(PrefixBytes + message.Length)..];
         }
-        return stream.WriteAsync(bytes);
+        return pooled ? WriteAndReturnAsync(stream, bytes, size) : stream.WriteAsync(bytes);
+
+        static async ValueTask WriteAndReturnAsync(Stream stream, byte[] bytes, int size)
+        {
+            await stream.WriteAsync(bytes.AsMemory(0, size));
+            ArrayPool<byte>.Shared.Return(bytes);
+        }
     }
 
     public override async ValueTask LeaveAsync()

@@ -3,7 +3,7 @@ using Fitzwire.Wire;
 namespace Fitzwire;
 
 /// <summary>The publishes, calls and frames of a client that wait for a session or for its window.</summary>
-internal sealed class Outbox(Engine engine)
+internal sealed class WaitQueue(Engine engine)
 {
     private readonly List<(Func<bool> TrySend, Deferred Sent)> _line = [];
 
@@ -63,7 +63,7 @@ internal sealed class Window(Session session)
     private long _unanswered; // sent, up to the last message that has no reply of its own
     private long _confirmed; // by a barrier
     private long _received; // by the broker, as any reply shows
-    private bool _requestsFirst; // alternates, so that neither requests nor the outbox starve
+    private bool _requestsFirst; // alternates, so that neither requests nor the wait queue starve
     private bool _asking; // a barrier is under way
 
     public bool IsOver => session.Over is not null;
@@ -89,7 +89,7 @@ internal sealed class Window(Session session)
         if (!wasFull || IsFull) return;
         _requestsFirst = !_requestsFirst;
         if (_requestsFirst) session.Resume();
-        session.Engine.Outbox.Resume();
+        session.Engine.WaitQueue.Resume();
         session.Resume();
     }
 
@@ -131,7 +131,7 @@ internal sealed class Window(Session session)
         {
             (_confirmed, _asking) = (sent, false);
             _moved.Ring();
-            session.Engine.Outbox.Resume();
+            session.Engine.WaitQueue.Resume();
             session.Resume();
         }
     }

@@ -574,6 +574,57 @@ internal static class Bounds
     /// <summary>Bytes of the parked writes of one domain, each counted with 256 more, per family.</summary>
     public const int WritersWaitingBytesMax = 134217728;
 
+    /// <summary>Bytes, per block.</summary>
+    public const int AttachmentBlockBytes = 61440;
+
+    /// <summary>Payloads, per message.</summary>
+    public const int AttachmentListMax = 2048;
+
+    /// <summary>Bytes, per item with an attachment.</summary>
+    public const int AttachmentListBytes = 96;
+
+    /// <summary>Bytes, per file.</summary>
+    public const long AttachmentBytesMax = 68719476736;
+
+    /// <summary>Bytes, per large body.</summary>
+    public const int AttachmentBodyBytesMax = 1073741824;
+
+    /// <summary>Bytes of files, per family.</summary>
+    public const long AttachmentFamilyBytesMax = 274877906944;
+
+    /// <summary>Files and pipes, per family.</summary>
+    public const int AttachmentsPerFamilyMax = 100000;
+
+    /// <summary>Unanswered blocks, per transfer.</summary>
+    public const int AttachmentWindowMax = 64;
+
+    /// <summary>Bytes, of which each pipe reserves a window, per broker.</summary>
+    public const int AttachmentPipeBytesMax = 268435456;
+
+    /// <summary>Open files, per broker.</summary>
+    public const int AttachmentOpenMax = 256;
+
+    /// <summary>Ms without a block, per pipe, or file that no message names.</summary>
+    public const int AttachmentIdleMs = 60000;
+
+    /// <summary>Transfers, per SDK client.</summary>
+    public const int SdkAttachmentsMax = 16;
+
+    /// <summary>Bytes, per body or value, SDK.</summary>
+    public const int SdkBodyMax = 16777216;
+
+    /// <summary>Bytes of large bodies that were fetched ahead, per SDK consumer, reader or worker.</summary>
+    public const int SdkBodyHeldBytesMax = 67108864;
+
+    /// <summary>Ms without a transfer, per SDK client.</summary>
+    public const int SdkTransferIdleMs = 30000;
+
+    /// <summary>Messages that are not stored, per outbox.</summary>
+    public const int SdkOutboxMessagesMax = 1024;
+
+    /// <summary>Bytes of those messages, per outbox.</summary>
+    public const int SdkOutboxBytesMax = 8388608;
+
     /// <summary>Parts, per 800.</summary>
     public const int CommitPartsMax = 256;
 
@@ -777,4 +828,79 @@ internal static class Bounds
 
     /// <summary>Bytes of definitions, per jobs that are written at once.</summary>
     public const int ScheduleJobsBytesMax = 1048576;
+
+    /// <summary>Nodes, per cluster.</summary>
+    public const int ClusterNodesMax = 5;
+
+    /// <summary>Bytes of write batches, per log entry.</summary>
+    public const int ClusterEntryBytes = 1048576;
+
+    /// <summary>Bytes, per one write batch in the log.</summary>
+    public const int ClusterBatchBytesMax = 1073741824;
+
+    /// <summary>Bytes of payloads, or one entry, per append message between nodes.</summary>
+    public const int ClusterAppendBytesMax = 4194304;
+
+    /// <summary>Bytes, per Raft message or hello between nodes.</summary>
+    public const int ClusterMessageBytesMax = 65536;
+
+    /// <summary>Bytes of payloads received and not written, per node.</summary>
+    public const int ClusterUnwrittenBytesMax = 67108864;
+
+    /// <summary>Queued messages, per link to one node.</summary>
+    public const int ClusterQueueMessagesMax = 1024;
+
+    /// <summary>Bytes of applied entries, at most half of storage_reserve_bytes, per node.</summary>
+    public const int ClusterLogBytesMax = 1073741824;
+
+    /// <summary>Applied entries, per node.</summary>
+    public const int ClusterLogEntriesMax = 1000000;
+
+    /// <summary>Snapshots being sent, per node.</summary>
+    public const int ClusterSnapshotsMax = 1;
+
+    /// <summary>Connections before their hello, per cluster listener.</summary>
+    public const int ClusterHandshakesMax = 256;
+
+    /// <summary>Node names known at once, per node.</summary>
+    public const int ClusterPeersMax = 16;
+
+    /// <summary>Ms without a leader's heartbeat, randomly up to twice that, per node.</summary>
+    public const int ClusterElectionMs = 500;
+
+    /// <summary>Ms, per leader.</summary>
+    public const int ClusterConfirmMs = 100;
+
+    /// <summary>Ms from the start of a confirmed round, per leader.</summary>
+    public const int ClusterLeaderLeaseMs = 500;
+
+    /// <summary>Ms from the election, per leader.</summary>
+    public const int ClusterTakeoverMs = 510;
+
+    /// <summary>Ms, per write to the leader's disk.</summary>
+    public const int ClusterDiskWriteMs = 2000;
+
+    /// <summary>Ms, per link between nodes.</summary>
+    public const int ClusterLinkSilenceMs = 2000;
+
+    /// <summary>Ms, per client connection to a node without a leader.</summary>
+    public const int ClusterHoldMs = 5000;
+
+    /// <summary>Fencing tokens, per reservation in the log.</summary>
+    public const int ClusterTokenBlock = 65536;
+
+    /// <summary>Rows, per principals file.</summary>
+    public const int PrincipalsMax = 10000;
+
+    /// <summary>Bytes, per principals file.</summary>
+    public const int PrincipalsFileBytesMax = 4194304;
+
+    /// <summary>Queues with series of their own, per scrape of the metrics.</summary>
+    public const int QueueMetricsSeriesMax = 1000;
+
+    /// <summary>Items, per page of an admin listing.</summary>
+    public const int AdminPageItemsMax = 1000;
+
+    /// <summary>Samples, per history of the admin interface.</summary>
+    public const int AdminHistorySamplesMax = 300;
 }

@@ -20,12 +20,12 @@ public static partial class Methods
         }
         if (name == "queue.send")
         {
-            var r = await client.Queue.SendAsync(Parse<string>(v["route"]!), ParseBytes(v["body"]!), new SendOptions { Delay = v["delay"] is { } someDelay ? Units.Time(Parse<ulong>(someDelay), 1) : default(TimeSpan), Headers = v["headers"] is { } someHeaders ? ParseMap(someHeaders) : Conversions.NoEntries, MaxAttempts = v["max_attempts"] is { } someMaxAttempts ? Parse<uint>(someMaxAttempts) : default(uint), ExpiresAfter = v["expires_after"] is { } someExpiresAfter ? Units.Time(Parse<ulong>(someExpiresAfter), 1) : default(TimeSpan), Key = v["key"] is { } someKey ? Parse<string>(someKey) : "", Sequence = v["sequence"] is { } someSequence ? Parse<ulong>(someSequence) : default(ulong) }, cancellationToken).ConfigureAwait(false);
+            var r = await client.Queue.SendAsync(Parse<string>(v["route"]!), ParseBytes(v["body"]!), new SendOptions { Delay = v["delay"] is { } someDelay ? Units.Time(Parse<ulong>(someDelay), 1) : default(TimeSpan), Headers = v["headers"] is { } someHeaders ? ParseMap(someHeaders) : Conversions.NoEntries, MaxAttempts = v["max_attempts"] is { } someMaxAttempts ? Parse<uint>(someMaxAttempts) : default(uint), ExpiresAfter = v["expires_after"] is { } someExpiresAfter ? Units.Time(Parse<ulong>(someExpiresAfter), 1) : default(TimeSpan), Key = v["key"] is { } someKey ? Parse<string>(someKey) : "", Sequence = v["sequence"] is { } someSequence ? Parse<ulong>(someSequence) : default(ulong), Buffered = v["buffered"] is { } someBuffered ? Parse<bool>(someBuffered) : default(bool) }, cancellationToken).ConfigureAwait(false);
             return ShowValue(r);
         }
         if (name == "queue.send_many")
         {
-            return Show(await client.Queue.SendManyAsync(Parse<string>(v["route"]!), v["entries"]!.AsArray().Select(item => ParseQueueEntry(item!)).ToArray(), new SendManyOptions { Key = v["key"] is { } someKey ? Parse<string>(someKey) : "", Sequence = v["sequence"] is { } someSequence ? Parse<ulong>(someSequence) : default(ulong) }, cancellationToken).ConfigureAwait(false));
+            return Show(await client.Queue.SendManyAsync(Parse<string>(v["route"]!), v["entries"]!.AsArray().Select(item => ParseQueueEntry(item!)).ToArray(), new SendManyOptions { Key = v["key"] is { } someKey ? Parse<string>(someKey) : "", Sequence = v["sequence"] is { } someSequence ? Parse<ulong>(someSequence) : default(ulong), Buffered = v["buffered"] is { } someBuffered ? Parse<bool>(someBuffered) : default(bool) }, cancellationToken).ConfigureAwait(false));
         }
         if (name == "queue.peek")
         {

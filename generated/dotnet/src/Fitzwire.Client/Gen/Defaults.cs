@@ -4,7 +4,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.1.0";
-    public const ulong SpecFingerprint = 0x79ad2313c83584bf;
+    public const ulong SpecFingerprint = 0x865efb4a2e40bcee;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";
@@ -27,6 +27,10 @@ internal static class Defaults
     public const int InFlight = 256; // sdk_in_flight_max
     public const int Queue = 1024; // sdk_queue_max
     public const int SubscriptionBuffer = 1024; // sdk_sub_buffer_max
+    public const int BodyMax = 16777216; // sdk_body_max
+    public const int Transfers = 16; // sdk_attachments_max
+    public const int OutboxMessages = 1024; // sdk_outbox_messages_max
+    public const int OutboxBytes = 8388608; // sdk_outbox_bytes_max
     public static readonly TimeSpan AcquireWait = TimeSpan.FromMilliseconds(30000); // lease_wait_secs_max
     public static readonly TimeSpan AcquireTtl = TimeSpan.FromMilliseconds(30000);
     public static readonly TimeSpan KillAfter = TimeSpan.FromMilliseconds(2000);

@@ -275,6 +275,9 @@ public static class ErrorCodes
     /// <summary>The lease is not held with that fencing token in that broker lifetime.</summary>
     public const string CommitFenced = "commit.fenced";
 
+    /// <summary>This broker cannot reach the level: stored needs a disk, and replicated a cluster.</summary>
+    public const string CommitLevelUnreachable = "commit.level_unreachable";
+
     /// <summary>No write permission on the lease.</summary>
     public const string CommitUnauthorized = "commit.unauthorized";
 
@@ -312,6 +315,38 @@ public static class ErrorCodes
 
     /// <summary>The JWT has a valid signature, but its identity maps to no family.</summary>
     public const string TokenFamilyUnknown = "token.family_unknown";
+
+    /// <summary>
+    /// Malformed request, invalid route, a block out of order, or a payload that its message cannot have.
+    /// </summary>
+    public const string AttachmentBadRequest = "attachment.bad_request";
+
+    /// <summary>The broker is overloaded, or too many transfers are open.</summary>
+    public const string AttachmentBusy = "attachment.busy";
+
+    /// <summary>The payload is unknown in this family, unfinished, removed, or was cut by a restart.</summary>
+    public const string AttachmentNotFound = "attachment.not_found";
+
+    /// <summary>A block does not match its checksum, or the stored file is damaged or missing.</summary>
+    public const string AttachmentCorrupt = "attachment.corrupt";
+
+    /// <summary>The payload exceeds its size limit.</summary>
+    public const string AttachmentTooLarge = "attachment.too_large";
+
+    /// <summary>The disk, the family's quota or its limit on attachments is full.</summary>
+    public const string AttachmentFull = "attachment.full";
+
+    /// <summary>The other end cancelled the pipe, disconnected or stayed idle.</summary>
+    public const string AttachmentAborted = "attachment.aborted";
+
+    /// <summary>The broker could not store, read or replicate the file.</summary>
+    public const string AttachmentBackendError = "attachment.backend_error";
+
+    /// <summary>No write permission on the route.</summary>
+    public const string AttachmentUnauthorized = "attachment.unauthorized";
+
+    /// <summary>The body is larger than one record, and this client cannot fetch it.</summary>
+    public const string AttachmentUnsupported = "attachment.unsupported";
 
     /// <summary>Invalid URL, option, route or selector; nothing was sent.</summary>
     public const string ConfigInvalid = "config.invalid";
@@ -640,6 +675,30 @@ public class CommitException : ServerException
     public override string ErrorClass => "CommitError";
 }
 
+/// <summary>A transfer of an attachment or a large body failed.</summary>
+public class AttachmentException : ServerException
+{
+    internal AttachmentException(ErrorInfo info)
+        : base(info)
+    {
+    }
+
+    /// <inheritdoc/>
+    public override string ErrorClass => "AttachmentError";
+}
+
+/// <summary>The broker cannot reach the acknowledgement level.</summary>
+public class LevelUnreachableException : CommitException
+{
+    internal LevelUnreachableException(ErrorInfo info)
+        : base(info)
+    {
+    }
+
+    /// <inheritdoc/>
+    public override string ErrorClass => "LevelUnreachable";
+}
+
 /// <summary>A key does not have the expected version.</summary>
 public class KvVersionConflictException : KvException
 {
@@ -914,6 +973,7 @@ internal static class Errors
         new(8002, "commit.busy", Retry.Backoff, Outcome.Rejected, info => new BrokerUnavailableException(info)),
         new(8003, "commit.backend_error", Retry.Never, Outcome.Unknown, info => new CommitException(info)),
         new(8004, "commit.fenced", Retry.Never, Outcome.Rejected, info => new LeaseFencedException(info)),
+        new(8005, "commit.level_unreachable", Retry.Never, Outcome.Rejected, info => new LevelUnreachableException(info)),
         new(8009, "commit.unauthorized", Retry.Never, Outcome.Rejected, info => new UnauthorizedException(info)),
         new(9001, "request.cancelled", Retry.Never, Outcome.Rejected, info => new RequestCancelledException(info)),
         new(9002, "storage.corrupt", Retry.Never, Outcome.Rejected, info => new StorageCorruptException(info)),
@@ -926,6 +986,16 @@ internal static class Errors
         new(9205, "token.not_yet_valid", Retry.Backoff, Outcome.Rejected, info => new AuthException(info)),
         new(9206, "token.key_unknown", Retry.Backoff, Outcome.Rejected, info => new AuthException(info)),
         new(9207, "token.family_unknown", Retry.Reauth, Outcome.Rejected, info => new AuthException(info)),
+        new(10001, "attachment.bad_request", Retry.Never, Outcome.Rejected, info => new AttachmentException(info)),
+        new(10002, "attachment.busy", Retry.Backoff, Outcome.Rejected, info => new BrokerUnavailableException(info)),
+        new(10003, "attachment.not_found", Retry.Never, Outcome.Rejected, info => new AttachmentException(info)),
+        new(10004, "attachment.corrupt", Retry.Never, Outcome.Rejected, info => new AttachmentException(info)),
+        new(10005, "attachment.too_large", Retry.Never, Outcome.Rejected, info => new AttachmentException(info)),
+        new(10006, "attachment.full", Retry.Backoff, Outcome.Rejected, info => new AttachmentException(info)),
+        new(10007, "attachment.aborted", Retry.Never, Outcome.Rejected, info => new AttachmentException(info)),
+        new(10008, "attachment.backend_error", Retry.Never, Outcome.Rejected, info => new AttachmentException(info)),
+        new(10009, "attachment.unauthorized", Retry.Never, Outcome.Rejected, info => new UnauthorizedException(info)),
+        new(10010, "attachment.unsupported", Retry.Never, Outcome.Rejected, info => new AttachmentException(info)),
         new(null, "config.invalid", Retry.Never, Outcome.Rejected, info => new ConfigException(info)),
         new(null, "conn.lost", Retry.Reconnect, Outcome.Unknown, info => new ConnectionLostException(info)),
         new(null, "conn.refused", Retry.Reconnect, Outcome.Rejected, info => new ConnectionRefusedException(info)),
@@ -953,6 +1023,7 @@ internal static class Errors
         "rpc" => new RpcException(info),
         "schedule" => new ScheduleException(info),
         "commit" => new CommitException(info),
+        "attachment" => new AttachmentException(info),
         _ => new ServerException(info),
     };
 }

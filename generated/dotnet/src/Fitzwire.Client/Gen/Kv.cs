@@ -98,6 +98,39 @@ internal sealed record KvCommitExt
     }
 }
 
+/// <summary>A payload that travels in blocks and belongs to an item of this message.</summary>
+internal sealed record KvFile
+{
+    /// <summary>The item, from 0.</summary>
+    public required uint Index { get; init; }
+
+    /// <summary>It is the item's body, whose own field is then empty. Otherwise it is the item's attachment.</summary>
+    public required bool IsBody { get; init; }
+
+    /// <summary>The ID from CREATE.</summary>
+    public required string Id { get; init; }
+
+    /// <summary>Its length, or 0 for an attachment in a pipe; in bytes.</summary>
+    public required ulong Size { get; init; }
+
+    public static void Write(Writer w, KvFile v)
+    {
+        w.Field("index", "").U32(v.Index);
+        w.Flag(v.IsBody);
+        w.Uuid(v.Id);
+        w.Field("size", "").U64(v.Size);
+    }
+
+    public static KvFile Read(Reader r)
+    {
+        uint index = r.U32();
+        bool isBody = r.Flag();
+        string id = r.Uuid();
+        ulong size = r.U64();
+        return new() { Index = index, IsBody = isBody, Id = id, Size = size };
+    }
+}
+
 /// <summary>
 /// Open a transaction on one route. A read-only one needs read access instead of write access.
 /// Rules: K-01, K-02, K-15, K-21.
@@ -291,6 +324,9 @@ internal sealed record KvGetReply
     /// <summary>The value of a key that is present; at most record_value_max bytes.</summary>
     public byte[]? Value { get; init; }
 
+    /// <summary>The large value and the attachment; at most attachment_list_max items.</summary>
+    public IReadOnlyList<KvFile>? Files { get; init; }
+
     public static void Write(Writer w, KvGetReply v)
     {
         w.U8(0);
@@ -299,13 +335,21 @@ internal sealed record KvGetReply
         {
             w.Field("value", "record_value_max").Blob(value, Bounds.RecordValueMax);
         }
+        if (v.Files is not null) w.Flag(v.Files is not null);
+        if (v.Files is { } files)
+        {
+            w.Field("files", "attachment_list_max");
+            w.U32((uint)files.Count);
+            w.List(files, Bounds.AttachmentListMax, Bounds.RecordValueMax, KvFile.Write);
+        }
     }
 
     public static KvGetReply Read(Reader r)
     {
         r.Constant(r.U8(), 0);
         byte[]? value = r.Flag() ? r.Blob(Bounds.RecordValueMax) : null;
-        return new() { Value = value };
+        IReadOnlyList<KvFile>? files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, KvFile.Read) : null;
+        return new() { Value = value, Files = files };
     }
 }
 
@@ -327,12 +371,22 @@ internal sealed record KvPutRequest
     /// <summary>The value; at most kv_value_bytes_max bytes.</summary>
     public required byte[] Value { get; init; }
 
+    /// <summary>The large value and the attachment; at most attachment_list_max items.</summary>
+    public IReadOnlyList<KvFile>? Files { get; init; }
+
     public static void Write(Writer w, KvPutRequest v)
     {
         w.Field("tx", "").U64(v.Tx);
         w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
         w.Field("key", "kv_key_bytes_max").Blob(v.Key, Bounds.KvKeyBytesMax);
         w.Field("value", "kv_value_bytes_max is 65515, shared with route and key").Blob(v.Value, Bounds.KvValueBytesMax - Texts.Bytes(v.Route) - v.Key.Length);
+        if (v.Files is not null) w.Flag(v.Files is not null);
+        if (v.Files is { } files)
+        {
+            w.Field("files", "attachment_list_max");
+            w.U32((uint)files.Count);
+            w.List(files, Bounds.AttachmentListMax, Bounds.RecordValueMax, KvFile.Write);
+        }
     }
 
     public static KvPutRequest Read(Reader r)
@@ -341,7 +395,8 @@ internal sealed record KvPutRequest
         string route = r.Route(Bounds.RouteBytesMax);
         byte[] key = r.Blob(Bounds.KvKeyBytesMax);
         byte[] value = r.Blob(Bounds.KvValueBytesMax - Texts.Bytes(route) - key.Length);
-        return new() { Tx = tx, Route = route, Key = key, Value = value };
+        IReadOnlyList<KvFile>? files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, KvFile.Read) : null;
+        return new() { Tx = tx, Route = route, Key = key, Value = value, Files = files };
     }
 }
 
@@ -381,12 +436,22 @@ internal sealed record KvInsertRequest
     /// <summary>The value; at most kv_value_bytes_max bytes.</summary>
     public required byte[] Value { get; init; }
 
+    /// <summary>The large value and the attachment; at most attachment_list_max items.</summary>
+    public IReadOnlyList<KvFile>? Files { get; init; }
+
     public static void Write(Writer w, KvInsertRequest v)
     {
         w.Field("tx", "").U64(v.Tx);
         w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
         w.Field("key", "kv_key_bytes_max").Blob(v.Key, Bounds.KvKeyBytesMax);
         w.Field("value", "kv_value_bytes_max is 65515, shared with route and key").Blob(v.Value, Bounds.KvValueBytesMax - Texts.Bytes(v.Route) - v.Key.Length);
+        if (v.Files is not null) w.Flag(v.Files is not null);
+        if (v.Files is { } files)
+        {
+            w.Field("files", "attachment_list_max");
+            w.U32((uint)files.Count);
+            w.List(files, Bounds.AttachmentListMax, Bounds.RecordValueMax, KvFile.Write);
+        }
     }
 
     public static KvInsertRequest Read(Reader r)
@@ -395,7 +460,8 @@ internal sealed record KvInsertRequest
         string route = r.Route(Bounds.RouteBytesMax);
         byte[] key = r.Blob(Bounds.KvKeyBytesMax);
         byte[] value = r.Blob(Bounds.KvValueBytesMax - Texts.Bytes(route) - key.Length);
-        return new() { Tx = tx, Route = route, Key = key, Value = value };
+        IReadOnlyList<KvFile>? files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, KvFile.Read) : null;
+        return new() { Tx = tx, Route = route, Key = key, Value = value, Files = files };
     }
 }
 
@@ -598,6 +664,9 @@ internal sealed record KvScanReply
     /// <summary>Whether a further key matches.</summary>
     public required bool HasMore { get; init; }
 
+    /// <summary>The large values and attachments of the pairs; at most attachment_list_max items.</summary>
+    public IReadOnlyList<KvFile>? Files { get; init; }
+
     public static void Write(Writer w, KvScanReply v)
     {
         w.U8(0);
@@ -605,6 +674,13 @@ internal sealed record KvScanReply
         w.U32((uint)v.Pairs.Count);
         w.List(v.Pairs, Bounds.KvScanPageMax, Bounds.ReplyValueMax, KvPair.Write);
         w.Flag(v.HasMore);
+        if (v.Files is not null) w.Flag(v.Files is not null);
+        if (v.Files is { } files)
+        {
+            w.Field("files", "attachment_list_max");
+            w.U32((uint)files.Count);
+            w.List(files, Bounds.AttachmentListMax, Bounds.RecordValueMax, KvFile.Write);
+        }
     }
 
     public static KvScanReply Read(Reader r)
@@ -612,7 +688,8 @@ internal sealed record KvScanReply
         r.Constant(r.U8(), 0);
         IReadOnlyList<KvPair> pairs = r.List(r.U32(), 8, Bounds.KvScanPageMax, Bounds.ReplyValueMax, KvPair.Read);
         bool hasMore = r.Flag();
-        return new() { Pairs = pairs, HasMore = hasMore };
+        IReadOnlyList<KvFile>? files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, KvFile.Read) : null;
+        return new() { Pairs = pairs, HasMore = hasMore, Files = files };
     }
 }
 
@@ -737,6 +814,9 @@ internal sealed record KvReadReply
     /// <summary>When the key expires, or 0 if it does not.</summary>
     public ulong? ExpiresAt { get; init; }
 
+    /// <summary>The large value and the attachment; at most attachment_list_max items.</summary>
+    public IReadOnlyList<KvFile>? Files { get; init; }
+
     public static void Write(Writer w, KvReadReply v)
     {
         w.U8(0);
@@ -745,9 +825,17 @@ internal sealed record KvReadReply
         {
             KvRow.Write(w, row);
         }
+        if (v.Files is not null) w.Announced(true, v.ExpiresAt is not null);
         if (v.ExpiresAt is { } expiresAt)
         {
             w.Field("expires_at", "").U64(expiresAt);
+        }
+        if (v.Files is not null) w.Flag(v.Files is not null);
+        if (v.Files is { } files)
+        {
+            w.Field("files", "attachment_list_max");
+            w.U32((uint)files.Count);
+            w.List(files, Bounds.AttachmentListMax, Bounds.RecordValueMax, KvFile.Write);
         }
     }
 
@@ -756,7 +844,8 @@ internal sealed record KvReadReply
         r.Constant(r.U8(), 0);
         KvRow? row = r.Flag() ? KvRow.Read(r) : null;
         ulong? expiresAt = r.More ? r.U64() : null;
-        return new() { Row = row, ExpiresAt = expiresAt };
+        IReadOnlyList<KvFile>? files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, KvFile.Read) : null;
+        return new() { Row = row, ExpiresAt = expiresAt, Files = files };
     }
 }
 
@@ -794,6 +883,9 @@ internal sealed record KvWriteRequest
     /// <summary>The version that the key must have, or 0 if it must be absent. Not for an insert.</summary>
     public ulong? IfVersion { get; init; }
 
+    /// <summary>The large value and the attachment; at most attachment_list_max items.</summary>
+    public IReadOnlyList<KvFile>? Files { get; init; }
+
     public static void Write(Writer w, KvWriteRequest v)
     {
         w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
@@ -812,6 +904,13 @@ internal sealed record KvWriteRequest
         {
             w.Field("if_version", "").U64(ifVersion);
         }
+        if (v.Files is not null) w.Flag(v.Files is not null);
+        if (v.Files is { } files)
+        {
+            w.Field("files", "attachment_list_max");
+            w.U32((uint)files.Count);
+            w.List(files, Bounds.AttachmentListMax, Bounds.RecordValueMax, KvFile.Write);
+        }
     }
 
     public static KvWriteRequest Read(Reader r)
@@ -824,7 +923,8 @@ internal sealed record KvWriteRequest
         uint wait = r.U32();
         ulong? ttl = r.Flag() ? r.Within(r.U64(), 1, Bounds.KvTtlMsMax) : null;
         ulong? ifVersion = r.Flag() ? r.U64() : null;
-        return new() { Route = route, Key = key, Value = value, Verb = verb, Sync = sync, Wait = wait, Ttl = ttl, IfVersion = ifVersion };
+        IReadOnlyList<KvFile>? files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, KvFile.Read) : null;
+        return new() { Route = route, Key = key, Value = value, Verb = verb, Sync = sync, Wait = wait, Ttl = ttl, IfVersion = ifVersion, Files = files };
     }
 }
 
@@ -990,7 +1090,8 @@ internal static partial class Operations
 
     /// <summary>
     /// Read the value of a key.
-    /// The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, storage.corrupt.
+    /// The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, storage.corrupt,
+    /// attachment.unsupported.
     /// Rules: K-03, K-04, K-08.
     /// </summary>
     public static readonly Operation<KvGetRequest, KvGetReply> KvGet = new()
@@ -1008,7 +1109,7 @@ internal static partial class Operations
     /// <summary>
     /// Set the value of a key.
     /// The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
-    /// kv.transaction_aborted.
+    /// kv.transaction_aborted, attachment.bad_request, attachment.not_found.
     /// Rules: K-07, K-16, K-24.
     /// </summary>
     public static readonly Operation<KvPutRequest, KvPutReply> KvPut = new()
@@ -1026,7 +1127,7 @@ internal static partial class Operations
     /// <summary>
     /// Set the value of a key that is absent.
     /// The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, kv.write_in_readonly,
-    /// kv.transaction_aborted, kv.key_exists, storage.corrupt.
+    /// kv.transaction_aborted, kv.key_exists, storage.corrupt, attachment.bad_request, attachment.not_found.
     /// Rules: K-08, K-23.
     /// </summary>
     public static readonly Operation<KvInsertRequest, KvInsertReply> KvInsert = new()
@@ -1079,7 +1180,8 @@ internal static partial class Operations
 
     /// <summary>
     /// Read one page of keys.
-    /// The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, storage.corrupt.
+    /// The broker may reject it with kv.transaction_not_found, kv.invalid_route, kv.busy, storage.corrupt,
+    /// attachment.unsupported.
     /// Rules: K-10, K-11, K-12, K-13.
     /// </summary>
     public static readonly Operation<KvScanRequest, KvScanReply> KvScan = new()
@@ -1130,7 +1232,8 @@ internal static partial class Operations
 
     /// <summary>
     /// Read one key without a transaction.
-    /// The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, storage.corrupt.
+    /// The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, storage.corrupt,
+    /// attachment.unsupported.
     /// Rules: K-40, K-42, K-44.
     /// </summary>
     public static readonly Operation<KvReadRequest, KvReadReply> KvRead = new()
@@ -1141,6 +1244,7 @@ internal static partial class Operations
         ReadOnly = true,
         Subject = request => request.Route,
         Check = text => Routes.Kv.ParseRoute(text),
+        Needs = request => Capability.OneRequest,
         Request = new(Wire.KvReadRequest.Write, Wire.KvReadRequest.Read),
         Reply = new(Wire.KvReadReply.Write, Wire.KvReadReply.Read),
     };
@@ -1148,7 +1252,8 @@ internal static partial class Operations
     /// <summary>
     /// Put, insert or delete one key without a transaction.
     /// The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict, kv.key_exists,
-    /// kv.version_conflict, kv.backend_error, request.cancelled, storage.corrupt.
+    /// kv.version_conflict, kv.backend_error, request.cancelled, storage.corrupt, attachment.bad_request,
+    /// attachment.not_found.
     /// Rules: K-41, K-42, K-43, K-44, K-45.
     /// </summary>
     public static readonly Operation<KvWriteRequest, KvWriteReply> KvWrite = new()
@@ -1159,6 +1264,7 @@ internal static partial class Operations
         ReadOnly = false,
         Subject = request => request.Route,
         Check = text => Routes.Kv.ParseRoute(text),
+        Needs = request => Capability.OneRequest,
         Request = new(Wire.KvWriteRequest.Write, Wire.KvWriteRequest.Read),
         Reply = new(Wire.KvWriteReply.Write, Wire.KvWriteReply.Read),
     };
@@ -1177,6 +1283,7 @@ internal static partial class Operations
         ReadOnly = false,
         Subject = request => request.Route,
         Check = text => Routes.Kv.ParseRoute(text),
+        Needs = request => Capability.OneRequest,
         Request = new(Wire.KvBeginWaitRequest.Write, Wire.KvBeginWaitRequest.Read),
         Reply = new(Wire.KvBeginWaitReply.Write, Wire.KvBeginWaitReply.Read),
     };

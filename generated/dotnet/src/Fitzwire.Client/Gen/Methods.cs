@@ -30,7 +30,7 @@ public sealed record QueueReceipt
 }
 
 /// <summary>One message to send, with its options.</summary>
-/// <param name="Body">The message. The limit is 65535 bytes (record_value_max).</param>
+/// <param name="Body">The message. The limit is the client's body_max (sdk_body_max by default).</param>
 public sealed record QueueEntry(ReadOnlyMemory<byte> Body)
 {
     /// <summary>
@@ -230,6 +230,16 @@ public sealed record SendOptions
     /// lacks the capability jobs.
     /// </summary>
     public ulong Sequence { get; init; }
+
+    /// <summary>
+    /// Return when the broker has accepted the message, before it is stored. A crash of the broker can lose it until a
+    /// sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// levels.
+    /// </summary>
+    public bool Buffered { get; init; }
+
+    /// <summary>An attachment that an upload has returned, or that was received. The default is none.</summary>
+    public Attachment? Attachment { get; init; }
 }
 
 public partial class QueueClient
@@ -238,10 +248,10 @@ public partial class QueueClient
     /// Stores a message and returns its ID once the message is durable. After an error with the outcome unknown, or a
     /// cancellation, the message may have been stored. Sending it again stores a second message, unless it has a key.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
-    /// queue.sequence_gap.
+    /// queue.sequence_gap, attachment.bad_request, attachment.not_found.
     /// </summary>
     /// <param name="route">The queue.</param>
-    /// <param name="body">The message. The limit is 65495 bytes (queue_body_max), less the length of route.</param>
+    /// <param name="body">The message. The limit is the client's body_max (sdk_body_max by default).</param>
     /// <param name="options">The options, or null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     public virtual async Task<ulong> SendAsync(string route, ReadOnlyMemory<byte> body, SendOptions? options = null, CancellationToken cancellationToken = default)
@@ -259,9 +269,10 @@ public partial class QueueClient
                 ExpiresAfter = Conversions.UnlessZero(Units.Of<ulong>("ExpiresAfter", options.ExpiresAfter, 1000)),
                 Key = Conversions.UnlessEmpty(options.Key),
                 Sequence = Conversions.UnlessZero(options.Sequence),
+                Buffered = Conversions.UnlessZero(options.Buffered),
             };
         });
-        Wire.QueueEnqueueReply r = await Engine.AskAsync(Wire.Operations.QueueEnqueue, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        Wire.QueueEnqueueReply r = await Engine.AskWithFilesAsync(Wire.Operations.QueueEnqueue, Request(), options.Attachment, cancellationToken).ConfigureAwait(Loop.IsCurrent);
         return r.MessageId;
     }
 
@@ -271,7 +282,7 @@ public partial class QueueClient
     /// This overload sends strings as UTF-8.
     /// </summary>
     /// <param name="route">The queue.</param>
-    /// <param name="body">The message. The limit is 65495 bytes (queue_body_max), less the length of route.</param>
+    /// <param name="body">The message. The limit is the client's body_max (sdk_body_max by default).</param>
     /// <param name="options">The options, or null for the defaults.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     public virtual Task<ulong> SendAsync(string route, string body, SendOptions? options = null, CancellationToken cancellationToken = default) =>
@@ -292,15 +303,23 @@ public sealed record SendManyOptions
     /// the latest. A skipped number is rejected. The default is 0.
     /// </summary>
     public ulong Sequence { get; init; }
+
+    /// <summary>
+    /// Return when the broker has accepted the messages, before they are stored. A crash of the broker can lose them
+    /// until a sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability levels.
+    /// </summary>
+    public bool Buffered { get; init; }
 }
 
 public partial class QueueClient
 {
     /// <summary>
-    /// Stores messages in one queue, all or none, and returns once they are durable. They get consecutive IDs. All of
-    /// them must fit in one request of 64 KiB. It fails with conn.unsupported if the broker lacks the capability jobs.
+    /// Stores messages in one queue, all or none, and returns once they are durable. They get consecutive IDs. Apart
+    /// from bodies above 32 KiB, they must fit in one request of 64 KiB. It fails with conn.unsupported if the broker
+    /// lacks the capability jobs.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
-    /// queue.sequence_gap.
+    /// queue.sequence_gap, attachment.bad_request, attachment.not_found.
     /// </summary>
     /// <param name="route">The queue.</param>
     /// <param name="entries">The messages, at least one. It holds at most 1024 items (queue_batch_max).</param>
@@ -317,9 +336,10 @@ public partial class QueueClient
                 Entries = entries.Select(item => Conversions.Encode(item, "queue.send_many")).ToArray(),
                 Key = Conversions.UnlessEmpty(options.Key),
                 Sequence = Conversions.UnlessZero(options.Sequence),
+                Buffered = Conversions.UnlessZero(options.Buffered),
             };
         });
-        return Conversions.Decode(await Engine.AskAsync(Wire.Operations.QueueEnqueueBatch, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent));
+        return Conversions.Decode(await Engine.AskWithFilesAsync(Wire.Operations.QueueEnqueueBatch, Request(), null, cancellationToken).ConfigureAwait(Loop.IsCurrent));
     }
 }
 
@@ -415,7 +435,7 @@ public partial class QueueClient
     /// Returns the body of a message without reserving it. Use it for a large body that peeking left out. It fails with
     /// conn.unsupported if the broker lacks the capability jobs.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-    /// storage.corrupt.
+    /// storage.corrupt, attachment.unsupported.
     /// </summary>
     /// <param name="route">The queue.</param>
     /// <param name="messageId">The ID of the message.</param>
@@ -432,7 +452,8 @@ public partial class QueueClient
             };
         });
         Wire.QueueReadBodyReply r = await Engine.AskAsync(Wire.Operations.QueueReadBody, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
-        return new ReadOnlyMemory<byte>(r.Body);
+        return await Download.BodyAsync(Engine, route, r.Body, Files.Of(r.Files), cancellationToken)
+            .ConfigureAwait(Loop.IsCurrent);
     }
 }
 

@@ -393,6 +393,39 @@ internal sealed record QueueMessageInfo
     }
 }
 
+/// <summary>A payload that travels in blocks and belongs to an item of this message.</summary>
+internal sealed record QueueFile
+{
+    /// <summary>The item, from 0.</summary>
+    public required uint Index { get; init; }
+
+    /// <summary>It is the item's body, whose own field is then empty. Otherwise it is the item's attachment.</summary>
+    public required bool IsBody { get; init; }
+
+    /// <summary>The ID from CREATE.</summary>
+    public required string Id { get; init; }
+
+    /// <summary>Its length, or 0 for an attachment in a pipe; in bytes.</summary>
+    public required ulong Size { get; init; }
+
+    public static void Write(Writer w, QueueFile v)
+    {
+        w.Field("index", "").U32(v.Index);
+        w.Flag(v.IsBody);
+        w.Uuid(v.Id);
+        w.Field("size", "").U64(v.Size);
+    }
+
+    public static QueueFile Read(Reader r)
+    {
+        uint index = r.U32();
+        bool isBody = r.Flag();
+        string id = r.Uuid();
+        ulong size = r.U64();
+        return new() { Index = index, IsBody = isBody, Id = id, Size = size };
+    }
+}
+
 /// <summary>
 /// Store one message.
 /// Rules.
@@ -441,41 +474,62 @@ internal sealed record QueueEnqueueRequest
     /// </summary>
     public ulong? Sequence { get; init; }
 
+    /// <summary>
+    /// Return when the broker has accepted the message, before it is stored. A crash of the broker can lose it until a
+    /// sync succeeds.
+    /// </summary>
+    public bool? Buffered { get; init; }
+
+    /// <summary>Its large body and its attachment; at most attachment_list_max items.</summary>
+    public IReadOnlyList<QueueFile>? Files { get; init; }
+
     public static void Write(Writer w, QueueEnqueueRequest v)
     {
         w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
         w.Field("body", "queue_body_max is 65495, shared with route").Blob(v.Body, Bounds.QueueBodyMax - Texts.Bytes(v.Route));
-        if (v.Delay is not null || v.Headers is not null || v.MaxAttempts is not null || v.ExpiresAfter is not null || v.Key is not null || v.Sequence is not null) w.Flag(v.Delay is not null);
+        if (v.Delay is not null || v.Headers is not null || v.MaxAttempts is not null || v.ExpiresAfter is not null || v.Key is not null || v.Sequence is not null || v.Buffered is not null || v.Files is not null) w.Flag(v.Delay is not null);
         if (v.Delay is { } delay)
         {
             w.Field("delay", "queue_delay_secs_max").U64(w.Within(delay, 0, Bounds.QueueDelaySecsMax));
         }
-        if (v.Headers is not null || v.MaxAttempts is not null || v.ExpiresAfter is not null || v.Key is not null || v.Sequence is not null) w.Flag(v.Headers is not null);
+        if (v.Headers is not null || v.MaxAttempts is not null || v.ExpiresAfter is not null || v.Key is not null || v.Sequence is not null || v.Buffered is not null || v.Files is not null) w.Flag(v.Headers is not null);
         if (v.Headers is { } headers)
         {
             w.Field("headers", "queue_headers_max", "queue_headers_bytes_max");
             w.U32((uint)headers.Count);
             w.List(headers, Bounds.QueueHeadersMax, Bounds.QueueHeadersBytesMax, QueueHeader.Write);
         }
-        if (v.MaxAttempts is not null || v.ExpiresAfter is not null || v.Key is not null || v.Sequence is not null) w.Flag(v.MaxAttempts is not null);
+        if (v.MaxAttempts is not null || v.ExpiresAfter is not null || v.Key is not null || v.Sequence is not null || v.Buffered is not null || v.Files is not null) w.Flag(v.MaxAttempts is not null);
         if (v.MaxAttempts is { } maxAttempts)
         {
             w.Field("max_attempts", "").U32(w.Within(maxAttempts, 1, ulong.MaxValue));
         }
-        if (v.ExpiresAfter is not null || v.Key is not null || v.Sequence is not null) w.Flag(v.ExpiresAfter is not null);
+        if (v.ExpiresAfter is not null || v.Key is not null || v.Sequence is not null || v.Buffered is not null || v.Files is not null) w.Flag(v.ExpiresAfter is not null);
         if (v.ExpiresAfter is { } expiresAfter)
         {
             w.Field("expires_after", "queue_delay_secs_max").U64(w.Within(expiresAfter, 1, Bounds.QueueDelaySecsMax));
         }
-        if (v.Key is not null || v.Sequence is not null) w.Flag(v.Key is not null);
+        if (v.Key is not null || v.Sequence is not null || v.Buffered is not null || v.Files is not null) w.Flag(v.Key is not null);
         if (v.Key is { } key)
         {
             w.Field("key", "queue_key_bytes_max").Text(key, Bounds.QueueKeyBytesMax);
         }
-        if (v.Sequence is not null) w.Flag(v.Sequence is not null);
+        if (v.Sequence is not null || v.Buffered is not null || v.Files is not null) w.Flag(v.Sequence is not null);
         if (v.Sequence is { } sequence)
         {
             w.Field("sequence", "").U64(sequence);
+        }
+        if (v.Buffered is not null || v.Files is not null) w.Flag(v.Buffered is not null);
+        if (v.Buffered is { } buffered)
+        {
+            w.Flag(buffered);
+        }
+        if (v.Files is not null) w.Flag(v.Files is not null);
+        if (v.Files is { } files)
+        {
+            w.Field("files", "attachment_list_max");
+            w.U32((uint)files.Count);
+            w.List(files, Bounds.AttachmentListMax, Bounds.RecordValueMax, QueueFile.Write);
         }
     }
 
@@ -489,7 +543,9 @@ internal sealed record QueueEnqueueRequest
         ulong? expiresAfter = r.More && r.Flag() ? r.Within(r.U64(), 1, Bounds.QueueDelaySecsMax) : null;
         string? key = r.More && r.Flag() ? r.Text(Bounds.QueueKeyBytesMax) : null;
         ulong? sequence = r.More && r.Flag() ? r.U64() : null;
-        return new() { Route = route, Body = body, Delay = delay, Headers = headers, MaxAttempts = maxAttempts, ExpiresAfter = expiresAfter, Key = key, Sequence = sequence };
+        bool? buffered = r.More && r.Flag() ? r.Flag() : null;
+        IReadOnlyList<QueueFile>? files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, QueueFile.Read) : null;
+        return new() { Route = route, Body = body, Delay = delay, Headers = headers, MaxAttempts = maxAttempts, ExpiresAfter = expiresAfter, Key = key, Sequence = sequence, Buffered = buffered, Files = files };
     }
 }
 
@@ -870,6 +926,15 @@ internal sealed record QueueEnqueueBatchRequest
     /// </summary>
     public ulong? Sequence { get; init; }
 
+    /// <summary>
+    /// Return when the broker has accepted the messages, before they are stored. A crash of the broker can lose them
+    /// until a sync succeeds.
+    /// </summary>
+    public bool? Buffered { get; init; }
+
+    /// <summary>The large bodies and attachments of the entries; at most attachment_list_max items.</summary>
+    public IReadOnlyList<QueueFile>? Files { get; init; }
+
     public static void Write(Writer w, QueueEnqueueBatchRequest v)
     {
         w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
@@ -886,6 +951,18 @@ internal sealed record QueueEnqueueBatchRequest
         {
             w.Field("sequence", "").U64(sequence);
         }
+        if (v.Buffered is not null || v.Files is not null) w.Flag(v.Buffered is not null);
+        if (v.Buffered is { } buffered)
+        {
+            w.Flag(buffered);
+        }
+        if (v.Files is not null) w.Flag(v.Files is not null);
+        if (v.Files is { } files)
+        {
+            w.Field("files", "attachment_list_max");
+            w.U32((uint)files.Count);
+            w.List(files, Bounds.AttachmentListMax, Bounds.RecordValueMax, QueueFile.Write);
+        }
     }
 
     public static QueueEnqueueBatchRequest Read(Reader r)
@@ -894,7 +971,9 @@ internal sealed record QueueEnqueueBatchRequest
         IReadOnlyList<QueueEntry> entries = r.List(r.U32(), 8, Bounds.QueueBatchMax, Bounds.RecordValueMax, QueueEntry.Read);
         string? key = r.Flag() ? r.Text(Bounds.QueueKeyBytesMax) : null;
         ulong? sequence = r.Flag() ? r.U64() : null;
-        return new() { Route = route, Entries = entries, Key = key, Sequence = sequence };
+        bool? buffered = r.More && r.Flag() ? r.Flag() : null;
+        IReadOnlyList<QueueFile>? files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, QueueFile.Read) : null;
+        return new() { Route = route, Entries = entries, Key = key, Sequence = sequence, Buffered = buffered, Files = files };
     }
 }
 
@@ -952,6 +1031,9 @@ internal sealed record QueueTakeRequest
     /// </summary>
     public required bool Settles { get; init; }
 
+    /// <summary>Also deliver messages that have an attachment.</summary>
+    public bool? Attachments { get; init; }
+
     public static void Write(Writer w, QueueTakeRequest v)
     {
         w.Field("selector", "route_bytes_max").Text(v.Selector, Bounds.RouteBytesMax);
@@ -959,6 +1041,11 @@ internal sealed record QueueTakeRequest
         w.Field("batch", "queue_batch_max").U32(w.Within(v.Batch, 1, Bounds.QueueBatchMax));
         w.Field("wait", "queue_wait_secs_max").U64(v.Wait);
         w.Flag(v.Settles);
+        if (v.Attachments is not null) w.Flag(v.Attachments is not null);
+        if (v.Attachments is { } attachments)
+        {
+            w.Flag(attachments);
+        }
     }
 
     public static QueueTakeRequest Read(Reader r)
@@ -968,7 +1055,8 @@ internal sealed record QueueTakeRequest
         uint batch = r.Within(r.U32(), 1, Bounds.QueueBatchMax);
         ulong wait = r.U64();
         bool settles = r.Flag();
-        return new() { Selector = selector, Reservation = reservation, Batch = batch, Wait = wait, Settles = settles };
+        bool? attachments = r.More && r.Flag() ? r.Flag() : null;
+        return new() { Selector = selector, Reservation = reservation, Batch = batch, Wait = wait, Settles = settles, Attachments = attachments };
     }
 }
 
@@ -986,6 +1074,9 @@ internal sealed record QueueTakeReply
     /// <summary>The messages; at most queue_batch_max items, at most reply_value_max bytes.</summary>
     public required IReadOnlyList<QueueDelivery> Deliveries { get; init; }
 
+    /// <summary>The large bodies and attachments of the deliveries; at most attachment_list_max items.</summary>
+    public IReadOnlyList<QueueFile>? Files { get; init; }
+
     public static void Write(Writer w, QueueTakeReply v)
     {
         w.U8(0);
@@ -993,6 +1084,13 @@ internal sealed record QueueTakeReply
         w.Field("deliveries", "queue_batch_max", "reply_value_max");
         w.U32((uint)v.Deliveries.Count);
         w.List(v.Deliveries, Bounds.QueueBatchMax, Bounds.ReplyValueMax, QueueDelivery.Write);
+        if (v.Files is not null) w.Flag(v.Files is not null);
+        if (v.Files is { } files)
+        {
+            w.Field("files", "attachment_list_max");
+            w.U32((uint)files.Count);
+            w.List(files, Bounds.AttachmentListMax, Bounds.RecordValueMax, QueueFile.Write);
+        }
     }
 
     public static QueueTakeReply Read(Reader r)
@@ -1000,7 +1098,8 @@ internal sealed record QueueTakeReply
         r.Constant(r.U8(), 0);
         ulong waited = r.U64();
         IReadOnlyList<QueueDelivery> deliveries = r.List(r.U32(), 32, Bounds.QueueBatchMax, Bounds.ReplyValueMax, QueueDelivery.Read);
-        return new() { Waited = waited, Deliveries = deliveries };
+        IReadOnlyList<QueueFile>? files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, QueueFile.Read) : null;
+        return new() { Waited = waited, Deliveries = deliveries, Files = files };
     }
 }
 
@@ -1286,17 +1385,28 @@ internal sealed record QueueReadBodyReply
     /// <summary>The message; at most reply_value_max bytes.</summary>
     public required byte[] Body { get; init; }
 
+    /// <summary>The message's large body and its attachment; at most attachment_list_max items.</summary>
+    public IReadOnlyList<QueueFile>? Files { get; init; }
+
     public static void Write(Writer w, QueueReadBodyReply v)
     {
         w.U8(0);
         w.Field("body", "reply_value_max").Blob(v.Body, Bounds.ReplyValueMax);
+        if (v.Files is not null) w.Flag(v.Files is not null);
+        if (v.Files is { } files)
+        {
+            w.Field("files", "attachment_list_max");
+            w.U32((uint)files.Count);
+            w.List(files, Bounds.AttachmentListMax, Bounds.RecordValueMax, QueueFile.Write);
+        }
     }
 
     public static QueueReadBodyReply Read(Reader r)
     {
         r.Constant(r.U8(), 0);
         byte[] body = r.Blob(Bounds.ReplyValueMax);
-        return new() { Body = body };
+        IReadOnlyList<QueueFile>? files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, QueueFile.Read) : null;
+        return new() { Body = body, Files = files };
     }
 }
 
@@ -1346,7 +1456,7 @@ internal static partial class Operations
     /// <summary>
     /// Store one message.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
-    /// queue.sequence_gap.
+    /// queue.sequence_gap, attachment.bad_request, attachment.not_found.
     /// Rules.
     /// </summary>
     public static readonly Operation<QueueEnqueueRequest, QueueEnqueueReply> QueueEnqueue = new()
@@ -1357,7 +1467,7 @@ internal static partial class Operations
         ReadOnly = false,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => (request.Headers is null ? 0 : Capability.Jobs) | (request.MaxAttempts is null ? 0 : Capability.Jobs) | (request.ExpiresAfter is null ? 0 : Capability.Jobs) | (request.Key is null ? 0 : Capability.Jobs) | (request.Sequence is null ? 0 : Capability.Jobs),
+        Needs = request => (request.Headers is null ? 0 : Capability.Jobs) | (request.MaxAttempts is null ? 0 : Capability.Jobs) | (request.ExpiresAfter is null ? 0 : Capability.Jobs) | (request.Key is null ? 0 : Capability.Jobs) | (request.Sequence is null ? 0 : Capability.Jobs) | (request.Buffered is null ? 0 : Capability.Levels),
         Request = new(Wire.QueueEnqueueRequest.Write, Wire.QueueEnqueueRequest.Read),
         Reply = new(Wire.QueueEnqueueReply.Write, Wire.QueueEnqueueReply.Read),
     };
@@ -1472,7 +1582,7 @@ internal static partial class Operations
     /// <summary>
     /// Store several messages in one queue, all or none.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
-    /// queue.sequence_gap.
+    /// queue.sequence_gap, attachment.bad_request, attachment.not_found.
     /// Rules.
     /// </summary>
     public static readonly Operation<QueueEnqueueBatchRequest, QueueEnqueueBatchReply> QueueEnqueueBatch = new()
@@ -1483,7 +1593,7 @@ internal static partial class Operations
         ReadOnly = false,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.Jobs,
+        Needs = request => Capability.Jobs | (request.Buffered is null ? 0 : Capability.Levels),
         Request = new(Wire.QueueEnqueueBatchRequest.Write, Wire.QueueEnqueueBatchRequest.Read),
         Reply = new(Wire.QueueEnqueueBatchReply.Write, Wire.QueueEnqueueBatchReply.Read),
     };
@@ -1502,6 +1612,7 @@ internal static partial class Operations
         ReadOnly = false,
         Subject = request => request.Selector,
         Check = text => Routes.Queue.ParseSelector(text),
+        Needs = request => Capability.Jobs,
         Request = new(Wire.QueueTakeRequest.Write, Wire.QueueTakeRequest.Read),
         Reply = new(Wire.QueueTakeReply.Write, Wire.QueueTakeReply.Read),
     };
@@ -1520,6 +1631,7 @@ internal static partial class Operations
         ReadOnly = false,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
+        Needs = request => Capability.Jobs,
         Request = new(Wire.QueueKeepRequest.Write, Wire.QueueKeepRequest.Read),
         Reply = new(Wire.QueueKeepReply.Write, Wire.QueueKeepReply.Read),
     };
@@ -1537,6 +1649,7 @@ internal static partial class Operations
         ReadOnly = false,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
+        Needs = request => Capability.Jobs,
         Request = new(Wire.QueueSettleRequest.Write, Wire.QueueSettleRequest.Read),
         Reply = new(Wire.QueueSettleReply.Write, Wire.QueueSettleReply.Read),
     };
@@ -1581,7 +1694,7 @@ internal static partial class Operations
     /// <summary>
     /// Read the body of one message, in any state.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
-    /// storage.corrupt.
+    /// storage.corrupt, attachment.unsupported.
     /// Rules: Q-51.
     /// </summary>
     public static readonly Operation<QueueReadBodyRequest, QueueReadBodyReply> QueueReadBody = new()

@@ -162,5 +162,15 @@ internal static class Records
         RecordCodec.Of("schedule.due", 710, true, false, Messages.ScheduleDue),
         RecordCodec.Of("commit.apply", 800, false, false, Operations.CommitApply.Request),
         RecordCodec.Of("commit.apply", 800, true, true, Operations.CommitApply.Reply),
+        RecordCodec.Of("commit.sync", 801, false, false, Operations.CommitSync.Request),
+        RecordCodec.Of("commit.sync", 801, true, true, Operations.CommitSync.Reply),
+        RecordCodec.Of("attachment.create", 950, false, false, Operations.AttachmentCreate.Request),
+        RecordCodec.Of("attachment.create", 950, true, true, Operations.AttachmentCreate.Reply),
+        RecordCodec.Of("attachment.write", 951, false, false, Operations.AttachmentWrite.Request),
+        RecordCodec.Of("attachment.write", 951, true, true, Operations.AttachmentWrite.Reply),
+        RecordCodec.Of("attachment.read", 952, false, false, Operations.AttachmentRead.Request),
+        RecordCodec.Of("attachment.read", 952, true, true, Operations.AttachmentRead.Reply),
+        RecordCodec.Of("attachment.drop", 953, false, false, Operations.AttachmentDrop.Request),
+        RecordCodec.Of("attachment.drop", 953, true, true, Operations.AttachmentDrop.Reply),
     ];
 }

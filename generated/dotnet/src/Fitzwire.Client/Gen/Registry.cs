@@ -105,6 +105,11 @@ internal static class Registry
         709 => RecordClass.Request,
         710 => RecordClass.Push,
         800 => RecordClass.Request,
+        801 => RecordClass.Request,
+        950 => RecordClass.Request,
+        951 => RecordClass.Request,
+        952 => RecordClass.Request,
+        953 => RecordClass.Request,
         _ => RecordClass.Unknown,
     };
 }
@@ -120,4 +125,5 @@ internal static class DomainNumbers
     public const byte Stream = 6;
     public const byte Schedule = 7;
     public const byte Commit = 8;
+    public const byte Attachment = 9;
 }

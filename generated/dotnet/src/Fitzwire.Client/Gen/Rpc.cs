@@ -91,6 +91,39 @@ internal sealed record RpcBudgetExt
     }
 }
 
+/// <summary>A payload that travels in blocks and belongs to an item of this message.</summary>
+internal sealed record RpcFile
+{
+    /// <summary>The item, from 0.</summary>
+    public required uint Index { get; init; }
+
+    /// <summary>It is the item's body, whose own field is then empty. Otherwise it is the item's attachment.</summary>
+    public required bool IsBody { get; init; }
+
+    /// <summary>The ID from CREATE.</summary>
+    public required string Id { get; init; }
+
+    /// <summary>Its length, or 0 for an attachment in a pipe; in bytes.</summary>
+    public required ulong Size { get; init; }
+
+    public static void Write(Writer w, RpcFile v)
+    {
+        w.Field("index", "").U32(v.Index);
+        w.Flag(v.IsBody);
+        w.Uuid(v.Id);
+        w.Field("size", "").U64(v.Size);
+    }
+
+    public static RpcFile Read(Reader r)
+    {
+        uint index = r.U32();
+        bool isBody = r.Flag();
+        string id = r.Uuid();
+        ulong size = r.U64();
+        return new() { Index = index, IsBody = isBody, Id = id, Size = size };
+    }
+}
+
 /// <summary>The caller cancels.</summary>
 internal sealed record RpcNoteGiveUp : RpcNote
 {
@@ -245,13 +278,22 @@ internal sealed record RpcSubscribeWorkerRequest
     /// <summary>Only after rpc_cancellation was announced.</summary>
     public RpcWorkerExt? Ext { get; init; }
 
+    /// <summary>The worker also takes calls that have an attachment.</summary>
+    public bool? Attachments { get; init; }
+
     public static void Write(Writer w, RpcSubscribeWorkerRequest v)
     {
         w.Field("pattern", "route_bytes_max").Text(v.Pattern, Bounds.RouteBytesMax);
         w.Field("max_concurrent", "rpc_worker_credit_max").U32(w.Within(v.MaxConcurrent, 1, Bounds.RpcWorkerCreditMax));
+        if (v.Attachments is not null) w.Announced(true, v.Ext is not null);
         if (v.Ext is { } ext)
         {
             RpcWorkerExt.Write(w, ext);
+        }
+        if (v.Attachments is not null) w.Flag(v.Attachments is not null);
+        if (v.Attachments is { } attachments)
+        {
+            w.Flag(attachments);
         }
     }
 
@@ -260,7 +302,8 @@ internal sealed record RpcSubscribeWorkerRequest
         string pattern = r.Route(Bounds.RouteBytesMax);
         uint maxConcurrent = r.Within(r.U32(), 1, Bounds.RpcWorkerCreditMax);
         RpcWorkerExt? ext = r.More ? RpcWorkerExt.Read(r) : null;
-        return new() { Pattern = pattern, MaxConcurrent = maxConcurrent, Ext = ext };
+        bool? attachments = r.More && r.Flag() ? r.Flag() : null;
+        return new() { Pattern = pattern, MaxConcurrent = maxConcurrent, Ext = ext, Attachments = attachments };
     }
 }
 
@@ -343,14 +386,33 @@ internal sealed record RpcCallRequest
     /// <summary>Only after rpc_cancellation was announced.</summary>
     public RpcBudgetExt? Ext { get; init; }
 
+    /// <summary>The caller takes frames that have an attachment.</summary>
+    public bool? Attachments { get; init; }
+
+    /// <summary>Its large body and its attachment; at most attachment_list_max items.</summary>
+    public IReadOnlyList<RpcFile>? Files { get; init; }
+
     public static void Write(Writer w, RpcCallRequest v)
     {
         w.Uuid(v.CallId);
         w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
         w.Field("body", "rpc_request_body_max is 65505, shared with route").Blob(v.Body, Bounds.RpcRequestBodyMax - Texts.Bytes(v.Route));
+        if (v.Attachments is not null || v.Files is not null) w.Announced(true, v.Ext is not null);
         if (v.Ext is { } ext)
         {
             RpcBudgetExt.Write(w, ext);
+        }
+        if (v.Attachments is not null || v.Files is not null) w.Flag(v.Attachments is not null);
+        if (v.Attachments is { } attachments)
+        {
+            w.Flag(attachments);
+        }
+        if (v.Files is not null) w.Flag(v.Files is not null);
+        if (v.Files is { } files)
+        {
+            w.Field("files", "attachment_list_max");
+            w.U32((uint)files.Count);
+            w.List(files, Bounds.AttachmentListMax, Bounds.RecordValueMax, RpcFile.Write);
         }
     }
 
@@ -360,7 +422,9 @@ internal sealed record RpcCallRequest
         string route = r.Route(Bounds.RouteBytesMax);
         byte[] body = r.Blob(Bounds.RpcRequestBodyMax - Texts.Bytes(route));
         RpcBudgetExt? ext = r.More ? RpcBudgetExt.Read(r) : null;
-        return new() { CallId = callId, Route = route, Body = body, Ext = ext };
+        bool? attachments = r.More && r.Flag() ? r.Flag() : null;
+        IReadOnlyList<RpcFile>? files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, RpcFile.Read) : null;
+        return new() { CallId = callId, Route = route, Body = body, Ext = ext, Attachments = attachments, Files = files };
     }
 }
 
@@ -382,14 +446,25 @@ internal sealed record RpcInvoke
     /// <summary>Only to workers with cancellation.</summary>
     public RpcBudgetExt? Ext { get; init; }
 
+    /// <summary>Its large body and its attachment; at most attachment_list_max items.</summary>
+    public IReadOnlyList<RpcFile>? Files { get; init; }
+
     public static void Write(Writer w, RpcInvoke v)
     {
         w.Uuid(v.CallId);
         w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
         w.Field("body", "record_value_max").Blob(v.Body, Bounds.RecordValueMax);
+        if (v.Files is not null) w.Announced(true, v.Ext is not null);
         if (v.Ext is { } ext)
         {
             RpcBudgetExt.Write(w, ext);
+        }
+        if (v.Files is not null) w.Flag(v.Files is not null);
+        if (v.Files is { } files)
+        {
+            w.Field("files", "attachment_list_max");
+            w.U32((uint)files.Count);
+            w.List(files, Bounds.AttachmentListMax, Bounds.RecordValueMax, RpcFile.Write);
         }
     }
 
@@ -399,7 +474,8 @@ internal sealed record RpcInvoke
         string route = r.Route(Bounds.RouteBytesMax);
         byte[] body = r.Blob(Bounds.RecordValueMax);
         RpcBudgetExt? ext = r.More ? RpcBudgetExt.Read(r) : null;
-        return new() { CallId = callId, Route = route, Body = body, Ext = ext };
+        IReadOnlyList<RpcFile>? files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, RpcFile.Read) : null;
+        return new() { CallId = callId, Route = route, Body = body, Ext = ext, Files = files };
     }
 }
 
@@ -421,12 +497,22 @@ internal sealed record RpcResponse
     /// <summary>Content; in a last frame a coded envelope is a failure; at most rpc_response_body_max bytes.</summary>
     public required byte[] Body { get; init; }
 
+    /// <summary>Its large body and its attachment; at most attachment_list_max items.</summary>
+    public IReadOnlyList<RpcFile>? Files { get; init; }
+
     public static void Write(Writer w, RpcResponse v)
     {
         w.Uuid(v.CallId);
         w.Field("sequence", "").U64(v.Sequence);
         w.Flag(v.Last);
         w.Field("body", "rpc_response_body_max").Blob(v.Body, Bounds.RpcResponseBodyMax);
+        if (v.Files is not null) w.Flag(v.Files is not null);
+        if (v.Files is { } files)
+        {
+            w.Field("files", "attachment_list_max");
+            w.U32((uint)files.Count);
+            w.List(files, Bounds.AttachmentListMax, Bounds.RecordValueMax, RpcFile.Write);
+        }
     }
 
     public static RpcResponse Read(Reader r)
@@ -435,7 +521,8 @@ internal sealed record RpcResponse
         ulong sequence = r.U64();
         bool last = r.Flag();
         byte[] body = r.Blob(Bounds.RpcResponseBodyMax);
-        return new() { CallId = callId, Sequence = sequence, Last = last, Body = body };
+        IReadOnlyList<RpcFile>? files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, RpcFile.Read) : null;
+        return new() { CallId = callId, Sequence = sequence, Last = last, Body = body, Files = files };
     }
 }
 

@@ -36,7 +36,7 @@ internal enum Capability : uint
     /// <summary>Changes of the held set come with their lease and a revision.</summary>
     LiveInventory = 0x20000,
 
-    /// <summary>Reserved for streamed payloads.</summary>
+    /// <summary>Attachments and large bodies, which travel in blocks.</summary>
     Transfer = 0x40000,
 
     /// <summary>Queue messages with options and history, stored reservations and outcomes.</summary>
@@ -56,6 +56,9 @@ internal enum Capability : uint
 
     /// <summary>One commit across keyspaces, streams and queues.</summary>
     Commits = 0x800000,
+
+    /// <summary>SYNC, and queue messages that are answered once they are accepted.</summary>
+    Levels = 0x1000000,
 }
 
 internal static class Refusals

@@ -499,6 +499,39 @@ internal sealed record StreamFetchedRecord
     }
 }
 
+/// <summary>A payload that travels in blocks and belongs to an item of this message.</summary>
+internal sealed record StreamFile
+{
+    /// <summary>The item, from 0.</summary>
+    public required uint Index { get; init; }
+
+    /// <summary>It is the item's body, whose own field is then empty. Otherwise it is the item's attachment.</summary>
+    public required bool IsBody { get; init; }
+
+    /// <summary>The ID from CREATE.</summary>
+    public required string Id { get; init; }
+
+    /// <summary>Its length, or 0 for an attachment in a pipe; in bytes.</summary>
+    public required ulong Size { get; init; }
+
+    public static void Write(Writer w, StreamFile v)
+    {
+        w.Field("index", "").U32(v.Index);
+        w.Flag(v.IsBody);
+        w.Uuid(v.Id);
+        w.Field("size", "").U64(v.Size);
+    }
+
+    public static StreamFile Read(Reader r)
+    {
+        uint index = r.U32();
+        bool isBody = r.Flag();
+        string id = r.Uuid();
+        ulong size = r.U64();
+        return new() { Index = index, IsBody = isBody, Id = id, Size = size };
+    }
+}
+
 /// <summary>A record.</summary>
 internal sealed record StreamItemContentStored : StreamItemContent
 {
@@ -890,6 +923,9 @@ internal sealed record StreamAppendRequest
     /// <summary>What filters look at; at most stream_discriminator_bytes_max bytes.</summary>
     public string? Discriminator { get; init; }
 
+    /// <summary>Its large body and its attachment; at most attachment_list_max items.</summary>
+    public IReadOnlyList<StreamFile>? Files { get; init; }
+
     public static void Write(Writer w, StreamAppendRequest v)
     {
         w.Field("append_session", "").U64(v.AppendSession);
@@ -905,6 +941,13 @@ internal sealed record StreamAppendRequest
         {
             w.Field("discriminator", "stream_discriminator_bytes_max").Text(discriminator, Bounds.StreamDiscriminatorBytesMax);
         }
+        if (v.Files is not null) w.Flag(v.Files is not null);
+        if (v.Files is { } files)
+        {
+            w.Field("files", "attachment_list_max");
+            w.U32((uint)files.Count);
+            w.List(files, Bounds.AttachmentListMax, Bounds.RecordValueMax, StreamFile.Write);
+        }
     }
 
     public static StreamAppendRequest Read(Reader r)
@@ -914,7 +957,8 @@ internal sealed record StreamAppendRequest
         byte[] body = r.Blob(Bounds.RecordValueMax);
         byte[]? metadata = r.Flag() ? r.Blob(Bounds.RecordValueMax) : null;
         string? discriminator = r.Flag() ? r.Text(Bounds.StreamDiscriminatorBytesMax) : null;
-        return new() { AppendSession = appendSession, ExpectedOffset = expectedOffset, Body = body, Metadata = metadata, Discriminator = discriminator };
+        IReadOnlyList<StreamFile>? files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, StreamFile.Read) : null;
+        return new() { AppendSession = appendSession, ExpectedOffset = expectedOffset, Body = body, Metadata = metadata, Discriminator = discriminator, Files = files };
     }
 }
 
@@ -1109,11 +1153,21 @@ internal sealed record StreamReadReply
     /// <summary>The page; at most record_value_max bytes.</summary>
     public required StreamPage Page { get; init; }
 
+    /// <summary>The large bodies and attachments of the page's items; at most attachment_list_max items.</summary>
+    public IReadOnlyList<StreamFile>? Files { get; init; }
+
     public static void Write(Writer w, StreamReadReply v)
     {
         w.U8(0);
         w.U8(0);
         w.Field("page", "record_value_max").Part(4, Bounds.RecordValueMax, StreamPage.Write, v.Page);
+        if (v.Files is not null) w.Flag(v.Files is not null);
+        if (v.Files is { } files)
+        {
+            w.Field("files", "attachment_list_max");
+            w.U32((uint)files.Count);
+            w.List(files, Bounds.AttachmentListMax, Bounds.RecordValueMax, StreamFile.Write);
+        }
     }
 
     public static StreamReadReply Read(Reader r)
@@ -1121,7 +1175,8 @@ internal sealed record StreamReadReply
         r.Constant(r.U8(), 0);
         r.Constant(r.U8(), 0);
         StreamPage page = r.Part(r.U32(), Bounds.RecordValueMax, StreamPage.Read);
-        return new() { Page = page };
+        IReadOnlyList<StreamFile>? files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, StreamFile.Read) : null;
+        return new() { Page = page, Files = files };
     }
 }
 
@@ -1203,11 +1258,21 @@ internal sealed record StreamReadGlobalReply
     /// <summary>The page; at most record_value_max bytes.</summary>
     public required StreamGlobalPage Page { get; init; }
 
+    /// <summary>The large bodies and attachments of the page's items; at most attachment_list_max items.</summary>
+    public IReadOnlyList<StreamFile>? Files { get; init; }
+
     public static void Write(Writer w, StreamReadGlobalReply v)
     {
         w.U8(0);
         w.U8(0);
         w.Field("page", "record_value_max").Part(4, Bounds.RecordValueMax, StreamGlobalPage.Write, v.Page);
+        if (v.Files is not null) w.Flag(v.Files is not null);
+        if (v.Files is { } files)
+        {
+            w.Field("files", "attachment_list_max");
+            w.U32((uint)files.Count);
+            w.List(files, Bounds.AttachmentListMax, Bounds.RecordValueMax, StreamFile.Write);
+        }
     }
 
     public static StreamReadGlobalReply Read(Reader r)
@@ -1215,7 +1280,8 @@ internal sealed record StreamReadGlobalReply
         r.Constant(r.U8(), 0);
         r.Constant(r.U8(), 0);
         StreamGlobalPage page = r.Part(r.U32(), Bounds.RecordValueMax, StreamGlobalPage.Read);
-        return new() { Page = page };
+        IReadOnlyList<StreamFile>? files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, StreamFile.Read) : null;
+        return new() { Page = page, Files = files };
     }
 }
 
@@ -1249,12 +1315,23 @@ internal sealed record StreamLastReply
     /// <summary>The record, when there is one.</summary>
     public StreamEntry? Entry { get; init; }
 
+    /// <summary>Its large body and its attachment; at most attachment_list_max items.</summary>
+    public IReadOnlyList<StreamFile>? Files { get; init; }
+
     public static void Write(Writer w, StreamLastReply v)
     {
         w.U8(0);
+        if (v.Files is not null) w.Announced(true, v.Entry is not null);
         if (v.Entry is { } entry)
         {
             StreamEntry.Write(w, entry);
+        }
+        if (v.Files is not null) w.Flag(v.Files is not null);
+        if (v.Files is { } files)
+        {
+            w.Field("files", "attachment_list_max");
+            w.U32((uint)files.Count);
+            w.List(files, Bounds.AttachmentListMax, Bounds.RecordValueMax, StreamFile.Write);
         }
     }
 
@@ -1262,7 +1339,8 @@ internal sealed record StreamLastReply
     {
         r.Constant(r.U8(), 0);
         StreamEntry? entry = r.More ? StreamEntry.Read(r) : null;
-        return new() { Entry = entry };
+        IReadOnlyList<StreamFile>? files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, StreamFile.Read) : null;
+        return new() { Entry = entry, Files = files };
     }
 }
 
@@ -1425,6 +1503,9 @@ internal sealed record StreamAppendBatchRequest
     /// </summary>
     public required uint Wait { get; init; }
 
+    /// <summary>The large bodies and attachments of the records; at most attachment_list_max items.</summary>
+    public IReadOnlyList<StreamFile>? Files { get; init; }
+
     public static void Write(Writer w, StreamAppendBatchRequest v)
     {
         w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
@@ -1438,6 +1519,13 @@ internal sealed record StreamAppendBatchRequest
         }
         w.Flag(v.Sync);
         w.Field("wait", "writer_wait_ms_max").U32(v.Wait);
+        if (v.Files is not null) w.Flag(v.Files is not null);
+        if (v.Files is { } files)
+        {
+            w.Field("files", "attachment_list_max");
+            w.U32((uint)files.Count);
+            w.List(files, Bounds.AttachmentListMax, Bounds.RecordValueMax, StreamFile.Write);
+        }
     }
 
     public static StreamAppendBatchRequest Read(Reader r)
@@ -1447,7 +1535,8 @@ internal sealed record StreamAppendBatchRequest
         ulong? expectedOffset = r.Flag() ? r.U64() : null;
         bool sync = r.Flag();
         uint wait = r.U32();
-        return new() { Route = route, Records = records, ExpectedOffset = expectedOffset, Sync = sync, Wait = wait };
+        IReadOnlyList<StreamFile>? files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, StreamFile.Read) : null;
+        return new() { Route = route, Records = records, ExpectedOffset = expectedOffset, Sync = sync, Wait = wait, Files = files };
     }
 }
 
@@ -1570,6 +1659,9 @@ internal sealed record StreamFetchReply
     /// <summary>The records; at most stream_read_items_max items, at most reply_value_max bytes.</summary>
     public required IReadOnlyList<StreamFetchedRecord> Records { get; init; }
 
+    /// <summary>The large bodies and attachments of the records; at most attachment_list_max items.</summary>
+    public IReadOnlyList<StreamFile>? Files { get; init; }
+
     public static void Write(Writer w, StreamFetchReply v)
     {
         w.U8(0);
@@ -1580,6 +1672,13 @@ internal sealed record StreamFetchReply
         w.Field("records", "stream_read_items_max", "reply_value_max");
         w.U32((uint)v.Records.Count);
         w.List(v.Records, Bounds.StreamReadItemsMax, Bounds.ReplyValueMax, StreamFetchedRecord.Write);
+        if (v.Files is not null) w.Flag(v.Files is not null);
+        if (v.Files is { } files)
+        {
+            w.Field("files", "attachment_list_max");
+            w.U32((uint)files.Count);
+            w.List(files, Bounds.AttachmentListMax, Bounds.RecordValueMax, StreamFile.Write);
+        }
     }
 
     public static StreamFetchReply Read(Reader r)
@@ -1590,7 +1689,8 @@ internal sealed record StreamFetchReply
         ulong end = r.U64();
         ulong removed = r.U64();
         IReadOnlyList<StreamFetchedRecord> records = r.List(r.U32(), 45, Bounds.StreamReadItemsMax, Bounds.ReplyValueMax, StreamFetchedRecord.Read);
-        return new() { DataId = dataId, Next = next, End = end, Removed = removed, Records = records };
+        IReadOnlyList<StreamFile>? files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, StreamFile.Read) : null;
+        return new() { DataId = dataId, Next = next, End = end, Removed = removed, Records = records, Files = files };
     }
 }
 
@@ -1803,7 +1903,7 @@ internal static partial class Operations
     /// <summary>
     /// Add a record to an append session. Its route counts for stream_record_bytes_max.
     /// The broker may reject it with stream.invalid_selector, stream.busy, stream.session_not_found,
-    /// stream.concurrency_conflict, stream.record_too_large.
+    /// stream.concurrency_conflict, stream.record_too_large, attachment.bad_request, attachment.not_found.
     /// Rules: S-11, S-12, S-13, S-36.
     /// </summary>
     public static readonly Operation<StreamAppendRequest, StreamAppendReply> StreamAppend = new()
@@ -1856,7 +1956,8 @@ internal static partial class Operations
     /// <summary>
     /// Read one page of the logs that match.
     /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
-    /// stream.invalid_read_bound, stream.filter_unsupported_version, stream.filter_invalid_payload, storage.corrupt.
+    /// stream.invalid_read_bound, stream.filter_unsupported_version, stream.filter_invalid_payload, storage.corrupt,
+    /// attachment.unsupported.
     /// Rules: S-20, S-21, S-32, S-33.
     /// </summary>
     public static readonly Operation<StreamReadRequest, StreamReadReply> StreamRead = new()
@@ -1874,7 +1975,8 @@ internal static partial class Operations
     /// <summary>
     /// READ with a selector whose realm is a wildcard.
     /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
-    /// stream.invalid_read_bound, stream.filter_unsupported_version, stream.filter_invalid_payload, storage.corrupt.
+    /// stream.invalid_read_bound, stream.filter_unsupported_version, stream.filter_invalid_payload, storage.corrupt,
+    /// attachment.unsupported.
     /// Rules: S-20, S-21, S-32, S-33.
     /// </summary>
     public static readonly Operation<StreamReadGlobalRequest, StreamReadGlobalReply> StreamReadGlobal = new()
@@ -1891,7 +1993,8 @@ internal static partial class Operations
 
     /// <summary>
     /// Read the latest record of a resource.
-    /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, storage.corrupt.
+    /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, storage.corrupt,
+    /// attachment.unsupported.
     /// Rules: S-40, S-41.
     /// </summary>
     public static readonly Operation<StreamLastRequest, StreamLastReply> StreamLast = new()
@@ -1962,7 +2065,7 @@ internal static partial class Operations
     /// Append records to one resource, all or none, without an append session.
     /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
     /// stream.session_already_active, stream.concurrency_conflict, stream.record_too_large, stream.backend_error,
-    /// request.cancelled, storage.corrupt.
+    /// request.cancelled, storage.corrupt, attachment.bad_request, attachment.not_found.
     /// Rules: S-70, S-71, S-72.
     /// </summary>
     public static readonly Operation<StreamAppendBatchRequest, StreamAppendBatchReply> StreamAppendBatch = new()
@@ -1973,6 +2076,7 @@ internal static partial class Operations
         ReadOnly = false,
         Subject = request => request.Route,
         Check = text => Routes.Stream.ParseRoute(text),
+        Needs = request => Capability.OneRequest,
         Request = new(Wire.StreamAppendBatchRequest.Write, Wire.StreamAppendBatchRequest.Read),
         Reply = new(Wire.StreamAppendBatchReply.Write, Wire.StreamAppendBatchReply.Read),
     };
@@ -1981,7 +2085,7 @@ internal static partial class Operations
     /// Read one page of the logs that match, and wait if there is nothing to read.
     /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
     /// stream.filter_unsupported_version, stream.filter_invalid_payload, stream.log_replaced, stream.records_removed,
-    /// request.cancelled, storage.corrupt.
+    /// request.cancelled, storage.corrupt, attachment.unsupported.
     /// Rules: S-73, S-74, S-75, S-79.
     /// </summary>
     public static readonly Operation<StreamFetchRequest, StreamFetchReply> StreamFetch = new()
@@ -1992,6 +2096,7 @@ internal static partial class Operations
         ReadOnly = true,
         Subject = request => request.Selector,
         Check = text => Routes.Stream.ParseSelector(text),
+        Needs = request => Capability.OneRequest,
         Request = new(Wire.StreamFetchRequest.Write, Wire.StreamFetchRequest.Read),
         Reply = new(Wire.StreamFetchReply.Write, Wire.StreamFetchReply.Read),
     };
@@ -2029,6 +2134,7 @@ internal static partial class Operations
         ReadOnly = false,
         Subject = request => request.Route,
         Check = text => Routes.Stream.ParseRoute(text),
+        Needs = request => Capability.OneRequest,
         Request = new(Wire.StreamBeginWaitRequest.Write, Wire.StreamBeginWaitRequest.Read),
         Reply = new(Wire.StreamBeginWaitReply.Write, Wire.StreamBeginWaitReply.Read),
     };

@@ -79,6 +79,15 @@ public static class FitzTelemetry
     /// <summary>Change keys, streams and queues, all or nothing.</summary>
     public const string CommitOperation = "commit";
 
+    /// <summary>Wait until earlier changes have reached a level.</summary>
+    public const string SyncOperation = "sync";
+
+    /// <summary>Write an attachment or a large body.</summary>
+    public const string AttachmentUploadOperation = "attachment.upload";
+
+    /// <summary>Read an attachment or a large body.</summary>
+    public const string AttachmentDownloadOperation = "attachment.download";
+
     /// <summary>Subscribe to commit notifications.</summary>
     public const string KvSubscribeOperation = "kv.subscribe";
 
@@ -96,6 +105,9 @@ public static class FitzTelemetry
 
     /// <summary>Complete, retry, reject, snooze or release messages.</summary>
     public const string QueueSettleOperation = "queue.settle";
+
+    /// <summary>Put a message into an outbox, or wait for its level.</summary>
+    public const string QueueOutboxOperation = "queue.outbox";
 
     /// <summary>Subscribe to queue notifications.</summary>
     public const string QueueSubscribeOperation = "queue.subscribe";

@@ -10,7 +10,9 @@ namespace Fitzwire.Testing;
 
 /// <summary>
 /// A real broker for tests: a fitzd process with memory storage on free loopback ports. It serves every domain, on real
-/// time. Create it with <c>using</c>, or share it as an xUnit <c>IClassFixture&lt;BrokerProcess&gt;</c>.
+/// time. Create it with <c>using</c>, or share it as an xUnit <c>IClassFixture&lt;BrokerProcess&gt;</c>. The broker
+/// also exits when this process is killed. With the argument <c>--unix=PATH</c> it is a private broker, which listens
+/// only on that socket.
 /// </summary>
 public sealed class BrokerProcess : IDisposable
 {
@@ -44,8 +46,10 @@ public sealed class BrokerProcess : IDisposable
             _process = Spawn(binary, [$"--addresses-file={addresses}", .. args]);
             WaitFor(addresses, binary);
             using var bound = JsonDocument.Parse(File.ReadAllText(addresses));
-            Url = $"{Defaults.Scheme}://{bound.RootElement.GetProperty("tcp")}";
-            WebSocketUrl = $"ws://{bound.RootElement.GetProperty("http")}/ws";
+            Url = bound.RootElement.TryGetProperty("unix", out JsonElement socket)
+                ? Address.UnixUrl(Path.GetFullPath($"{socket}"))
+                : $"{Defaults.Scheme}://{bound.RootElement.GetProperty("tcp")}";
+            WebSocketUrl = bound.RootElement.TryGetProperty("http", out JsonElement http) ? $"ws://{http}/ws" : "";
         }
         catch when (_process is not null)
         {
@@ -58,10 +62,10 @@ public sealed class BrokerProcess : IDisposable
         }
     }
 
-    /// <summary>Address of the TCP listener.</summary>
+    /// <summary>Address of the Unix socket if there is one, else of the TCP listener.</summary>
     public string Url { get; }
 
-    /// <summary>Address of the WebSocket listener.</summary>
+    /// <summary>Address of the WebSocket listener, or empty if there is none.</summary>
     public string WebSocketUrl { get; }
 
     /// <summary>Starts a broker as the constructor does, with another program or further arguments.</summary>
@@ -77,13 +81,17 @@ public sealed class BrokerProcess : IDisposable
         if (Interlocked.Exchange(ref _disposed, 1) == 1) return;
         _process.Kill();
         _process.WaitForExit();
+        _process.StandardInput.Dispose();
         _process.Dispose();
     }
 
+    /// <summary>Starts the broker with a pipe as its input. The OS closes the pipe however this process ends.</summary>
     private Process Spawn(string binary, string[] args)
     {
-        string[] all = ["--tcp=127.0.0.1:0", "--http=127.0.0.1:0", "--admin=off", "--storage=memory", .. args];
-        var start = new ProcessStartInfo(binary, all) { RedirectStandardError = true };
+        string port = args.Any(arg => arg.Split('=')[0] == "--unix") ? "off" : "127.0.0.1:0";
+        string[] all =
+            [$"--tcp={port}", $"--http={port}", "--admin=off", "--storage=memory", "--exit-with-stdin", .. args];
+        var start = new ProcessStartInfo(binary, all) { RedirectStandardError = true, RedirectStandardInput = true };
         foreach (string name in start.Environment.Keys.ToArray())
         {
             if (name.StartsWith("FITZ_", StringComparison.Ordinal)) start.Environment.Remove(name);

@@ -26,7 +26,7 @@ public sealed class TestBroker
     /// <summary>Frozen: an SDK must never need a later capability to connect, or for an ordinary call.</summary>
     private const Capability Capabilities = Capability.Correlation | Capability.SessionMetadata | Capability.Lifecycle
         | Capability.LiveInventory | Capability.RpcCancellation
-        | Capability.OneRequest | Capability.Commits; // so that KV and stream calls are rejected as not implemented
+        | Capability.Jobs | Capability.OneRequest | Capability.Commits; // so that their calls fail as not implemented
 
     private readonly TimeProvider _time;
     private readonly Clock _clock;

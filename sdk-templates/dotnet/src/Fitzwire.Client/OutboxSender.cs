@@ -1,0 +1,243 @@
+using Fitzwire.Wire;
+
+namespace Fitzwire;
+
+/// <summary>
+/// Runs an outbox, with a task only while messages are held. Each round sends them all in one session, and then waits
+/// for their level.
+/// </summary>
+internal sealed class OutboxSender
+{
+    /// <summary>The most that a request adds to its value: a correlation ID, and the headers of two records.</summary>
+    private const int Framing = 18;
+
+    /// <summary>How long the broker surely remembers a key, allowing for the time that a request takes.</summary>
+    private static readonly TimeSpan KeyTrusted = TimeSpan.FromMilliseconds(Bounds.QueueKeyMs - 10_000);
+
+    private readonly Engine _engine;
+    private readonly string _route;
+    private readonly OutboxOptions _options;
+    private readonly OutboxLedger _ledger;
+    private readonly Bell _changed;
+    private readonly Life _life = new();
+    private readonly int _overhead; // the encoded size of a batch without its entries
+    private bool _draining;
+
+    public OutboxSender(Engine engine, string route, OutboxOptions options)
+    {
+        Conversions.Defined(nameof(options.Full), options.Full);
+        Conversions.Defined(nameof(options.Level), options.Level);
+        Check.Number(nameof(options.MaxMessages), options.MaxMessages, 1, int.MaxValue);
+        Check.Number(nameof(options.MaxBytes), options.MaxBytes, 1, int.MaxValue);
+        (_engine, _route, _options) = (engine, route, options);
+        _ledger = new(engine, options);
+        _changed = new(engine.Loop);
+        _overhead = Session.Encode(Operations.QueueEnqueueBatch, Request(0, [])).Length;
+    }
+
+    public bool IsEmpty => _ledger.IsEmpty;
+
+    private int ValueMax => Math.Min(Bounds.RecordValueMax, _engine.FrameMax - Framing);
+
+    private static FitzException Drained() => Failures.Of(ErrorCodes.HandleStale, "the outbox was drained");
+
+    private QueueEnqueueBatchRequest Request(ulong sequence, Wire.QueueEntry[] entries) =>
+        new() { Route = _route, Entries = entries, Key = _ledger.Key, Sequence = sequence, Buffered = true };
+
+    public Task<ulong> PutAsync(QueueEntry entry, CancellationToken cancellationToken) =>
+        _engine.ScopeAsync(FitzTelemetry.QueueOutboxOperation, _route, () =>
+        {
+            Wire.QueueEntry copy = Conversions.Encode(entry, FitzTelemetry.QueueOutboxOperation);
+            return _engine.Loop.Do(() => AddAsync(copy, cancellationToken));
+        });
+
+    private async Task<ulong> AddAsync(Wire.QueueEntry entry, CancellationToken cancellationToken)
+    {
+        if (entry.Body.Length > Body.Small) await _engine.KnownAsync(cancellationToken);
+        for (OutboxMessage message = Checked(entry); ; await _changed.WaitAsync(cancellationToken))
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            _engine.ThrowIfClosed();
+            if (_ledger.Ended is FitzException ended) throw ended.Rejected();
+            if (_draining) throw Drained();
+            if (_ledger.HasRoom(message))
+            {
+                ulong number = _ledger.Add(message);
+                if (_engine.Outboxes.Add(this)) _ = RunAsync();
+                return number;
+            }
+            if (_options.Full == OutboxFull.Fail) throw Failures.Of(ErrorCodes.RequestOverload, "the outbox is full");
+            if (_options.Full == OutboxFull.Block) continue;
+            _ledger.Drop();
+            return 0;
+        }
+    }
+
+    /// <summary>Checks an entry as the broker would, whose rejection would end the outbox.</summary>
+    private OutboxMessage Checked(Wire.QueueEntry entry)
+    {
+        if (entry.ExpiresAfter <= entry.Delay) throw Failures.Invalid("ExpiresAfter must be longer than Delay");
+        IReadOnlyList<QueueHeader> headers = entry.Headers ?? [];
+        if (headers.Any(header => header.Key == "")) throw Failures.Invalid("the name of a header must not be empty");
+        QueueEnqueueBatchRequest alone = Request(0, [entry]);
+        Files[]? large = null;
+        if (Payloads.HasMovable(alone))
+        {
+            Files[] plan = Payloads.Plan(_engine, Operations.QueueEnqueueBatch, alone, []);
+            large = plan[0].IsEmpty ? null : plan;
+        }
+        if (large is not null) alone = Bodies.With(alone, large);
+        int size = Check.Encoded(Operations.QueueEnqueueBatch.Request, alone).Length;
+        if (size > ValueMax) throw Failures.Invalid($"{size} bytes do not fit the broker's frame_recv_max");
+        _engine.Latest?.Require(Operations.QueueEnqueueBatch, alone);
+        int bytes = entry.Body.Length + headers.Sum(header => Texts.Bytes(header.Key) + Texts.Bytes(header.Value));
+        return new(entry, large, bytes, size - _overhead);
+    }
+
+    public Task WaitAsync(ulong number, Level level, CancellationToken cancellationToken) =>
+        _engine.OperationAsync(FitzTelemetry.QueueOutboxOperation, _route, async () =>
+        {
+            if (Conversions.Defined(nameof(level), level) > _options.Level)
+            {
+                throw Failures.Invalid($"the level {level} is above the outbox's, {_options.Level}");
+            }
+            while (!_ledger.HasReached(number, level)) await _changed.WaitAsync(cancellationToken);
+            return true;
+        });
+
+    public Task<OutboxCounts> DrainAsync(TimeSpan? timeout, CancellationToken cancellationToken) =>
+        _engine.Loop.Do(async () =>
+        {
+            _draining = true;
+            _changed.Ring();
+            using IDisposable? late = timeout is { } time && time != Timeout.InfiniteTimeSpan
+                ? _engine.Clock.After(Units.Min(time, Clock.Longest), () => End(Drained()))
+                : null;
+            await EmptyAsync(cancellationToken).Quietly();
+            End(Drained());
+            return _ledger.Counts;
+        });
+
+    public async Task EmptyAsync(CancellationToken cancellationToken)
+    {
+        while (!_ledger.IsEmpty) await _changed.WaitAsync(cancellationToken);
+    }
+
+    /// <summary>Counts the messages that are held as unknown or unsent, and returns how many they were.</summary>
+    public int End(FitzException error)
+    {
+        int count = _ledger.End(error);
+        _engine.Outboxes.Remove(this);
+        _life.End();
+        _changed.Ring();
+        return count;
+    }
+
+    /// <summary>Runs rounds until no message is held.</summary>
+    private async Task RunAsync()
+    {
+        await Task.Yield(); // the round is no part of the put that starts it
+        try
+        {
+            for (int failures = 0; !_ledger.IsEmpty;)
+            {
+                while (_engine.Current is null) await _engine.Changed.WaitAsync(_life.Token);
+                Session session = _engine.Current;
+                try
+                {
+                    await RoundAsync(session);
+                    failures = 0;
+                }
+                catch (FitzException error) when (error.Code == ErrorCodes.QueueSequenceGap)
+                {
+                    _ledger.StartOver();
+                    _changed.Ring();
+                    if (failures++ > 0) await PauseAsync(failures - 1);
+                }
+                catch (FitzException error) when (IsTransient(session, error))
+                {
+                    await PauseAsync(failures++);
+                }
+            }
+        }
+        catch (FitzException error)
+        {
+            if (!_life.IsOver) _engine.Event(new(FitzTelemetry.QueueRequestFailedEvent, _route, End(error), error));
+        }
+        catch (OperationCanceledException) // the outbox has ended
+        {
+        }
+        _engine.Outboxes.Remove(this);
+
+        Task PauseAsync(int attempt) => _engine.Clock.Delay(_engine.Delay(Defaults.RetryBackoff, attempt), _life.Token);
+    }
+
+    private static bool IsTransient(Session session, FitzException error) =>
+        Failures.Passes(error) || (session.Over is not null && !error.FromBroker)
+        || error.Code is ErrorCodes.QueueFull or ErrorCodes.QueueBackendError or ErrorCodes.CommitBackendError
+            or ErrorCodes.AttachmentBackendError or ErrorCodes.AttachmentNotFound;
+
+    /// <summary>Sends the held messages until the first error, and forgets those that reach the level.</summary>
+    private async Task RoundAsync(Session session)
+    {
+        _ledger.RenewIdleKey();
+        ulong upTo = _ledger.Numbered;
+        int accepted = 0;
+        FitzException? failure = null;
+        try
+        {
+            while (_ledger.Batch(accepted, upTo, ValueMax - _overhead) is { } batch)
+            {
+                await SendAsync(session, batch);
+                _ledger.Accept(batch);
+                if (_options.Level == Level.Accepted) _ledger.Finish(1);
+                else accepted++;
+                _changed.Ring();
+            }
+        }
+        catch (FitzException error)
+        {
+            failure = error;
+        }
+        if (accepted > 0)
+        {
+            await ExchangeAsync(session, Operations.CommitSync, Coverage.Request(_options.Level));
+            _ledger.Finish(accepted);
+            _changed.Ring();
+        }
+        if (failure is not null) throw failure;
+    }
+
+    /// <summary>Sends a batch once. A duplicate is a success.</summary>
+    private async Task SendAsync(Session session, OutboxBatch batch)
+    {
+        QueueEnqueueBatchRequest request = Request(batch.Sequence, [.. batch.Messages.Select(one => one.Entry)]);
+        if (batch.Messages[0].Large is { } plan)
+        {
+            request = await Payloads.StoreAsync(_engine, request, plan, _life.Token);
+        }
+        TimeSpan? before = batch.DoubtfulSince;
+        if (batch.Sequence == 0 && _engine.Clock.Now - before > KeyTrusted)
+        {
+            // A forgotten key takes sequence 0 again, so the broker would not report the gap.
+            throw Failures.Of(ErrorCodes.QueueSequenceGap, "the broker may have forgotten the key");
+        }
+        batch.DoubtfulSince ??= _engine.Clock.Now;
+        try
+        {
+            await ExchangeAsync(session, Operations.QueueEnqueueBatch, request);
+        }
+        catch (FitzException error) when (Failures.IsUnsent(error) || error.Outcome == Outcome.Rejected)
+        {
+            batch.DoubtfulSince = before;
+            throw;
+        }
+    }
+
+    private async Task ExchangeAsync<TRequest, TReply>(
+        Session session, Operation<TRequest, TReply> operation, TRequest request)
+    {
+        Request sent = session.Prepare(operation, request) with { IsOfOutbox = true };
+        session.Read(operation, await session.CallAsync(sent, _life.Token));
+    }
+}
