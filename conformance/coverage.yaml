@@ -33,6 +33,9 @@ inside:
   - clauses: [C-10, C-11, C-12, C-28, C-33, C-39, L-01, L-02, L-04, L-56, R-05, R-13, W-04, W-14, W-21, W-64, W-90]
     lacks: [rejecting]
     reason: "defines what is accepted or what stays apart, so that nothing is refused; no fault is seeded that does not accept it"
+  - clauses: [W-28]
+    lacks: [accepting]
+    reason: "the links of scenarios have ports; the unit tests of each SDK connect to a real socket, a missing one and a stale one"
   - clauses: [C-21, W-11]
     reason: "how many writes a message takes cannot be told from the bytes that arrive"
   - clauses: [E-10, L-81, L-82]
@@ -54,6 +57,8 @@ inside:
     reason: "a row of misuse, or of what is missing; cursors and families that are used well are under L-63, L-68 and A-20"
   - clauses: [A-39]
     reason: "about the admin listener of fitzd, which the suite does not ask of a broker; tests of the broker and of the page prove it"
+  - clauses: [A-50, A-51, A-52]
+    reason: "about the principals file of fitzd, which the suite does not ask of a broker; tests of the broker prove it"
   - clauses: [A-18, A-19, A-23, A-36, A-41, W-39, R-36]
     lacks: [rejecting]
     reason: "says what is accepted, shown or kept apart, so that nothing is refused; no fault is seeded that does otherwise"
@@ -104,6 +109,11 @@ inside:
     reason: "a fault shows only while a flush is under way or when the power fails in one, and no peer can choose that moment"
   - clauses: [E-11, Q-15, Q-20, ST-05, ST-07, ST-13, ST-15, ST-16]
     reason: "needs a disk that stalls, fails or is damaged, or a session that ends at one moment inside the broker, which no peer can bring about"
+  - clauses: [T-10, T-11, T-13, T-15]
+    reason: "needs a power cut, a backup, or a disk that fails or is corrupt, which no peer can bring about"
+  - clauses: [ATTACHMENT_BACKEND_ERROR]
+    reason: "needs a disk that fails, which no peer can bring about"
+    tests: [broker/attachment TestFailingDiskFailsOneUpload]
   - clauses: [ST-14]
     reason: "the size of the files is not visible to a peer"
   - clauses: [ST-08]
@@ -115,6 +125,13 @@ inside:
     reason: "how this broker divides its resources; a client sees only the errors and resets of other rules, and a test in the broker fills each limit"
   - clauses: [ST-30, ST-31]
     reason: "needs a restore, which no peer can bring about"
+  - clauses: ["CL-*"]
+    reason: "needs a cluster whose nodes fail at chosen moments, and no message shows a peer that there are nodes"
+  - clauses: [T-25, T-26, X-12]
+    lacks: [rejecting]
+    reason: "what stays readable, is shown or is accepted: scenarios compare it, and no fault is seeded for it"
+  - clauses: [T-27]
+    reason: "how this broker counts files against its settings; a test in the broker fills a stream with them"
   - clauses: [S-71]
     lacks: [rejecting]
     reason: "shows only while an fsync is in flight, and no peer can choose that moment"
@@ -135,5 +152,7 @@ no_mutant:
   - clauses: [K-06, K-07, K-13, K-14, K-15, K-16, K-23, K-24, K-25, Q-02, Q-03, Q-04, Q-05, Q-12, Q-13, Q-14, Q-16, Q-18, Q-23, Q-24, W-72,
               H-04, H-11, H-13, S-01, S-12, S-13, S-14, S-15, S-29, S-31, S-32, S-35, S-36, S-41, C-09, C-58]
     reason: "its scenario has a request that is accepted beside one that is refused"
+  - clauses: [T-30]
+    reason: "its scenario has a call that is accepted beside those that are refused"
   - clauses: [R-02, R-18, R-40]
     reason: "a text that breaks it is refused: golden vectors of routes show both sides"

@@ -995,9 +995,9 @@
   killed_by: [A-02-REFUSED]
   edits:
   - file: broker/session/control.go
-    find: access, err := s.door.Authority.Connect(token)
+    find: access, err := s.accessOf(token)
     put: |-
-      access, err := s.door.Authority.Connect(token)
+      access, err := s.accessOf(token)
       if err != nil && fault("session.refusal-keeps-connection") {
       	return true
       }
@@ -1049,8 +1049,8 @@
   killed_by: [W-31-CONNECT-REQUIRED]
   edits:
   - file: broker/session/session.go
-    find: s.door.Authority != nil
-    put: s.door.Authority != nil && !fault("session.connect-not-required")
+    find: typ != wire.TypeConnect && s.door.authenticates()
+    put: typ != wire.TypeConnect && s.door.authenticates() && !fault("session.connect-not-required")
 
 - id: sdk.long-wait-not-repeated
   side: sdk
@@ -1176,8 +1176,8 @@
   killed_by: [HANDLE-BLACKHOLE]
   edits:
   - file: generated/go/fitz/handle.go
-    find: expired := h.client.clock.Now() >= h.deadline
-    put: expired := h.client.clock.Now() >= h.deadline && !fault("sdk.deadline-ignored")
+    find: expired := now >= h.deadline
+    put: expired := now >= h.deadline && !fault("sdk.deadline-ignored")
 
 - id: sdk.silent-peer-kept
   side: sdk
@@ -1200,13 +1200,11 @@
   killed_by: [HANDLE-RENEWAL]
   edits:
   - file: generated/go/fitz/handle.go
-    find: h.renewal = h.at(h.renewal, at, func() { notify(h.due) })
+    find: h.client.background(h.keep)
     put: |-
-      h.renewal = h.at(h.renewal, at, func() {
-      	if !fault("sdk.no-renewal") {
-      		notify(h.due)
-      	}
-      })
+      if !fault("sdk.no-renewal") {
+      	h.client.background(h.keep)
+      }
 
 - id: sdk.renewed-token-ignored
   side: sdk
@@ -1315,6 +1313,16 @@
     find: tooMany := s.givenUp > bounds.SDKCancelledMax
     put: tooMany := s.givenUp > bounds.SDKCancelledMax && !fault("sdk.given-up-unbounded")
 
+- id: sdk.given-up-frees-slot
+  side: sdk
+  breaks: [W-58]
+  what: frees the slot of every abandoned request, however many are not answered
+  killed_by: [WIRE-GIVEN-UP-SLOTS]
+  edits:
+  - file: generated/go/fitz/session_request.go
+    find: s.givenUp <= cap(s.slots) {
+    put: s.givenUp <= cap(s.slots) || fault("sdk.given-up-frees-slot") {
+
 - id: sdk.in-flight-unbounded
   side: sdk
   breaks: [W-57]
@@ -1372,6 +1380,40 @@
     find: 'case s.leaving <- m:'
     put: 'case map[bool]chan wire.Goaway{false: s.leaving}[fault("sdk.goaway-ignored")] <- m:'
 
+- id: sdk.first-address-only
+  side: sdk
+  breaks: [W-25, W-26]
+  what: tries only the first address of a list
+  killed_by: [CLIENT-ADDRESSES]
+  edits:
+  - file: generated/go/fitz/race.go
+    find: for i := range count {
+    put: |-
+      for i := range count {
+      	if i > 0 && fault("sdk.first-address-only") {
+      		break
+      	}
+
+- id: sdk.backoff-never-grows
+  side: sdk
+  breaks: [W-27]
+  what: starts the backoff over for every new broker lifetime, also in a crash loop
+  killed_by: [CLIENT-FAILOVERS]
+  edits:
+  - file: generated/go/fitz/client.go
+    find: lasted >= failoverSession
+    put: (lasted >= failoverSession || fault("sdk.backoff-never-grows"))
+
+- id: sdk.pin-unchecked
+  side: sdk
+  breaks: [W-29]
+  what: trusts any key when the address pins one
+  killed_by: [TLS-PINNED]
+  edits:
+  - file: generated/go/fitz/tls.go
+    find: if key != pin {
+    put: if key != pin && !fault("sdk.pin-unchecked") {
+
 - id: sdk.sub-ended-ignored
   side: sdk
   breaks: [L-75, W-68]
@@ -1393,8 +1435,8 @@
   killed_by: [TOKEN-EXPIRED-RECONNECT]
   edits:
   - file: generated/go/fitz/client.go
-    find: if c.options.token == nil || c.again {
-    put: if c.options.token == nil || c.again || fault("sdk.refused-token-sent-again") && c.refusals > 0 {
+    find: if !c.again {
+    put: if !c.again && !(fault("sdk.refused-token-sent-again") && c.refusals > 0) {
 
 - id: sdk.refusal-ends-client
   side: sdk
@@ -2328,9 +2370,9 @@
   edits:
   - file: broker/rpc/dispatch.go
     find: |-
-      if l != nil && int64
+      if f.waitingOn(r)
     put: |-
-      if fault("rpc.no-line") || l != nil && int64
+      if fault("rpc.no-line") || f.waitingOn(r)
 
 - id: rpc.foreign-frames
   side: broker
@@ -2541,6 +2583,170 @@
     put: |-
       ; taken && !fault("rpc.served-twice") {
 
+- id: transfer.session-never-closes
+  side: sdk
+  breaks: [T-40]
+  what: keeps the second session open although it is idle
+  killed_by: [TRANSFER-SDK-SESSION]
+  edits:
+  - file: generated/go/fitz/link.go
+    find: "if l.users > 0 {\n\t\treturn never, false"
+    put: "if l.users > 0 || fault(\"transfer.session-never-closes\") {\n\t\treturn never, false"
+
+- id: transfer.failure-is-end
+  side: sdk
+  breaks: [T-41]
+  what: takes the failure of a source for its end
+  killed_by: [TRANSFER-SDK-FAILURES]
+  edits:
+  - file: generated/go/fitz/upload.go
+    find: |-
+      t.sourceEnded = err == io.EOF
+    put: |-
+      t.sourceEnded = err == io.EOF || err != nil && fault("transfer.failure-is-end")
+
+- id: transfer.unchecked
+  side: sdk
+  breaks: [T-42]
+  what: hands on a block without checking its checksum
+  killed_by: [TRANSFER-SDK-FAILURES]
+  edits:
+  - file: generated/go/fitz/download.go
+    find: |-
+      != reply.Crc {
+    put: |-
+      != reply.Crc && !fault("transfer.unchecked") {
+
+- id: transfer.not-resumed
+  side: sdk
+  breaks: [T-43]
+  what: fails a file when its connection is lost
+  killed_by: [TRANSFER-SDK-RESUME]
+  edits:
+  - file: generated/go/fitz/transfer.go
+    find: |-
+      if t.pipe {
+    put: |-
+      if t.pipe || fault("transfer.not-resumed") {
+
+- id: body.unlimited
+  side: sdk
+  breaks: [T-44]
+  what: sends a body above body_max
+  killed_by: [BODY-SDK-QUEUE]
+  edits:
+  - file: generated/go/fitz/body.go
+    find: |-
+      int64(len(body)) > most {
+    put: |-
+      int64(len(body)) > most && !fault("body.unlimited") {
+
+- id: body.not-fetched
+  side: sdk
+  breaks: [T-45]
+  what: returns a large value as an empty one
+  killed_by: [BODY-SDK-STORED]
+  edits:
+  - file: generated/go/fitz/body.go
+    find: |-
+      if p.body == nil {
+    put: |-
+      if p.body == nil || fault("body.not-fetched") {
+
+- id: body.failure-reaches-handler
+  side: sdk
+  breaks: [T-46]
+  what: calls the handler although the body could not be fetched
+  killed_by: [BODY-SDK-QUEUE]
+  edits:
+  - file: generated/go/fitz/consumer_handle.go
+    find: "if err == nil {\n\t\terr = k.handler"
+    put: "if err == nil || fault(\"body.failure-reaches-handler\") {\n\t\terr = k.handler"
+
+- id: call.upload-times-out
+  side: sdk
+  breaks: [T-47]
+  what: gives a call with an attachment the default timeout
+  killed_by: [ATTACHMENT-SDK-CALLS]
+  edits:
+  - file: generated/go/fitz/call.go
+    find: |-
+      joined && !o.streams())
+    put: |-
+      joined && (!o.streams() || fault("call.upload-times-out")))
+
+- id: call.request-not-fetched
+  side: sdk
+  breaks: [T-48]
+  what: gives a handler an empty body in place of a large one
+  killed_by: [BODY-SDK-CALLS]
+  edits:
+  - file: generated/go/fitz/call_pipes.go
+    find: |-
+      if r.largeBody != nil {
+    put: |-
+      if r.largeBody != nil && !fault("call.request-not-fetched") {
+
+- id: attachment.always-asked
+  side: sdk
+  breaks: [T-49]
+  what: takes messages with an attachment although the program has not asked
+  killed_by: [ATTACHMENT-SDK-STORED]
+  edits:
+  - file: generated/go/fitz/queue_take.go
+    find: |-
+      Attachments: t.Attachments, HasAttachments: t.Attachments,
+    put: |-
+      Attachments: true, HasAttachments: t.Attachments || fault("attachment.always-asked"),
+
+- id: sync.restart-unseen
+  side: sdk
+  breaks: [X-25]
+  what: lets sync succeed although a restart may have lost earlier writes
+  killed_by: [SYNC-SDK]
+  edits:
+  - file: generated/go/fitz/sync.go
+    find: |-
+      if u.unsure {
+    put: |-
+      if u.unsure && !fault("sync.restart-unseen") {
+
+- id: outbox.unbounded
+  side: sdk
+  breaks: [X-26]
+  what: takes messages beyond its limits
+  killed_by: [OUTBOX-SDK-FULL]
+  edits:
+  - file: generated/go/fitz/outbox.go
+    find: |-
+      ; held == 0 ||
+    put: |-
+      ; held == 0 || fault("outbox.unbounded") ||
+
+- id: outbox.accepted-is-stored
+  side: sdk
+  breaks: [X-27, X-29]
+  what: counts a message as stored without a SYNC
+  killed_by: [OUTBOX-SDK-ORDER]
+  edits:
+  - file: generated/go/fitz/outbox_send.go
+    find: |-
+      if accepted > 0 &&
+    put: |-
+      if accepted > 0 && !fault("outbox.accepted-is-stored") &&
+
+- id: outbox.repeats-under-expired-key
+  side: sdk
+  breaks: [X-28]
+  what: repeats sequence 0 although the broker may have forgotten the key
+  killed_by: [OUTBOX-SDK-OUTAGE]
+  edits:
+  - file: generated/go/fitz/outbox_send.go
+    find: |-
+      if sequence == 0 &&
+    put: |-
+      if sequence == 0 && !fault("outbox.repeats-under-expired-key") &&
+
 - id: kv.two-writers
   side: broker
   breaks: [K-02]
@@ -2675,6 +2881,262 @@
       call.Label != 0 && s.Wants(wire.CapOneRequest)
     put: |-
       call.Label != 0 && (s.Wants(wire.CapOneRequest) || fault("kv.parked-unasked"))
+
+- id: commit.sync-buffered
+  side: broker
+  breaks: [X-10]
+  what: answers SYNC before the fsync
+  killed_by: [SYNC-KILL]
+  edits:
+  - file: broker/commit/sync.go
+    find: |-
+      req.Level == wire.CommitLevelAccepted
+    put: |-
+      req.Level == wire.CommitLevelAccepted || fault("commit.sync-buffered")
+
+- id: commit.level-weakened
+  side: broker
+  breaks: [X-11]
+  what: reports the level stored for data in memory
+  killed_by: [SYNC-UNREACHABLE]
+  edits:
+  - file: broker/commit/sync.go
+    find: |-
+      d.Store.Volatile()
+    put: |-
+      d.Store.Volatile() && !fault("commit.level-weakened")
+
+- id: queue.duplicate-early
+  side: broker
+  breaks: [Q-53]
+  what: answers a duplicate before its buffered original is stored
+  killed_by: [SYNC-KILL]
+  edits:
+  - file: broker/queue/send.go
+    find: |-
+      request, firstID := f.Hold(s, call), v.firstID
+    put: |-
+      request, firstID := f.Hold(s, call), v.firstID; if fault("queue.duplicate-early") { within = store.Buffered }
+
+- id: attachment.create-unauthorized
+  side: broker
+  breaks: [T-01]
+  what: creates a file without write access to its route
+  killed_by: [BLOCKS-DENIED]
+  edits:
+  - file: broker/attachment/domain.go
+    find: |-
+      if !s.AuthorizeRoute(wire.AccessWrite, r) {
+    put: |-
+      if !s.AuthorizeRoute(wire.AccessWrite, r) && !fault("attachment.create-unauthorized") {
+
+- id: attachment.checksum-ignored
+  side: broker
+  breaks: [T-02]
+  what: accepts a block that does not match its checksum
+  killed_by: [BLOCKS-FILE]
+  edits:
+  - file: broker/attachment/domain.go
+    find: |-
+      case filestore.Checksum(req.Block, req.Data) != req.Crc:
+    put: |-
+      case filestore.Checksum(req.Block, req.Data) != req.Crc && !fault("attachment.checksum-ignored"):
+
+- id: attachment.unfinished-read
+  side: broker
+  breaks: [T-03]
+  what: returns the blocks of an unfinished file
+  killed_by: [BLOCKS-FILE]
+  edits:
+  - file: broker/store/filestore/read.go
+    find: |-
+      return s.read(name, number, buffer, false)
+      }
+    put: |-
+      return s.read(name, number, buffer, fault("attachment.unfinished-read"))
+      }
+
+- id: attachment.drop-ignored
+  side: broker
+  breaks: [T-04]
+  what: keeps an upload that was dropped
+  killed_by: [BLOCKS-FILE]
+  edits:
+  - file: broker/attachment/domain.go
+    find: |-
+      ID: req.ID}); t != nil {
+    put: |-
+      ID: req.ID}); t != nil && !fault("attachment.drop-ignored") {
+
+- id: attachment.repeat-unchecked
+  side: broker
+  breaks: [T-05]
+  what: takes a short block for the repeat of a full one
+  killed_by: [BLOCKS-FILE]
+  edits:
+  - file: broker/attachment/domain.go
+    find: |-
+      case number < q.next() && len(req.Data)
+    put: |-
+      case !fault("attachment.repeat-unchecked") && number < q.next() && len(req.Data)
+
+- id: attachment.second-reader
+  side: broker
+  breaks: [T-06]
+  what: lets a second session read a pipe
+  killed_by: [BLOCKS-PIPE]
+  edits:
+  - file: broker/attachment/pipe.go
+    find: |-
+      return *end == s.Number()
+    put: |-
+      return *end == s.Number() || fault("attachment.second-reader")
+
+- id: attachment.pipe-survives
+  side: broker
+  breaks: [T-07]
+  what: keeps a pipe of which a block was rejected
+  killed_by: [BLOCKS-PIPE]
+  edits:
+  - file: broker/attachment/pipe.go
+    find: |-
+      p.fail(f.text)
+    put: |-
+      if !fault("attachment.pipe-survives") {
+      	p.fail(f.text)
+      }
+
+- id: attachment.never-idle
+  side: broker
+  breaks: [T-08]
+  what: keeps an idle upload
+  killed_by: [BLOCKS-LIMITS]
+  edits:
+  - file: broker/attachment/upload.go
+    find: |-
+      case u.running:
+    put: |-
+      case u.running || fault("attachment.never-idle"):
+
+- id: attachment.swept-early
+  side: broker
+  breaks: [T-12]
+  what: removes a file before it is idle
+  killed_by: [BLOCKS-LIMITS]
+  edits:
+  - file: broker/store/filestore/sweep.go
+    find: |-
+      s.clock.Now() < f.used.Add(s.idleTime())
+    put: |-
+      s.clock.Now() < f.used.Add(s.idleTime()) && !fault("attachment.swept-early")
+
+- id: attachment.any-size
+  side: broker
+  breaks: [T-14]
+  what: stores a file above attachment_bytes_max
+  killed_by: [BLOCKS-LIMITS]
+  edits:
+  - file: broker/attachment/upload.go
+    find: |-
+      > uint64(most):
+    put: |-
+      > uint64(most) && !fault("attachment.any-size"):
+
+- id: files.two-bodies
+  side: broker
+  breaks: [T-20]
+  what: accepts an item with an inline and a large body
+  killed_by: [FILES-LISTS]
+  edits:
+  - file: broker/domain/files.go
+    find: |-
+      f.Body.Present() && body > 0
+    put: |-
+      f.Body.Present() && body > 0 && !fault("files.two-bodies")
+
+- id: files.any-id
+  side: broker
+  breaks: [T-21]
+  what: lets an item name a file that does not exist
+  killed_by: [FILES-LISTS]
+  edits:
+  - file: broker/domain/files.go
+    find: |-
+      if files == nil {
+    put: |-
+      if files == nil || fault("files.any-id") {
+
+- id: files.reference-stays
+  side: broker
+  breaks: [T-22]
+  what: keeps the file of a removed message
+  killed_by: [FILES-OWNERS]
+  edits:
+  - file: broker/queue/rows.go
+    find: |-
+      if m.payload() != domain.Inline {
+    put: |-
+      if m.payload() != domain.Inline && !fault("files.reference-stays") {
+
+- id: files.large-body-empty
+  side: broker
+  breaks: [T-23]
+  what: gives a client without transfer a large body as an empty one
+  killed_by: [FILES-KV, FILES-QUEUE, FILES-STREAM]
+  edits:
+  - file: broker/domain/files.go
+    find: |-
+      return store.Files{}, !f.Body.Present()
+    put: |-
+      return store.Files{}, !f.Body.Present() || fault("files.large-body-empty")
+
+- id: files.attachment-unasked
+  side: broker
+  breaks: [T-24, T-31, T-33]
+  what: gives an attachment to a receiver that has not asked for one
+  killed_by: [FILES-QUEUE, PIPES-CALLS, PIPES-WORKERS]
+  edits:
+  - file: broker/domain/files.go
+    find: |-
+      case asked:
+    put: |-
+      case asked || fault("files.attachment-unasked"):
+
+- id: rpc.success-aborts-pipes
+  side: broker
+  breaks: [T-32]
+  what: aborts the pipes of a call that has succeeded
+  killed_by: [PIPES-CALLS]
+  edits:
+  - file: broker/rpc/calls.go
+    find: |-
+      c.finishTransfer(m.Body)
+    put: |-
+      if !fault("rpc.success-aborts-pipes") { c.finishTransfer(m.Body) }
+
+- id: rpc.blocks-no-progress
+  side: broker
+  breaks: [T-34]
+  what: ends a call whose blocks are moving
+  killed_by: [PIPES-PROGRESS]
+  edits:
+  - file: broker/rpc/calls.go
+    find: |-
+      if f.postponed(c) {
+    put: |-
+      if !fault("rpc.blocks-no-progress") && f.postponed(c) {
+
+- id: rpc.queued-calls-take-all-pipes
+  side: broker
+  breaks: [T-35]
+  what: lets waiting calls hold all the room for pipes
+  killed_by: [PIPES-CROWDED]
+  edits:
+  - file: broker/rpc/dispatch.go
+    find: |-
+      if c.crowdsPipes() {
+    put: |-
+      if c.crowdsPipes() && !fault("rpc.queued-calls-take-all-pipes") {
 
 - id: commit.refusal-ignored
   side: broker

@@ -29,6 +29,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/fitzwire/fitz/conformance/internal/stream"
 )
 
 // Names of addresses.
@@ -57,6 +59,9 @@ type Options struct {
 	// Tokens is the part of the configuration file of fitzd about tokens, as lines of YAML, beside the listeners. Empty: there are no listeners
 	// that want tokens. It has no effect on a command with placeholders.
 	Tokens string
+	// SocketFlag, when set, puts the addresses TCP and TokenTCP on Unix sockets. It is the flag that takes the path of the
+	// first, such as --unix.
+	SocketFlag string
 	// StartTimeout bounds a start, 10 s when it is 0.
 	StartTimeout time.Duration
 	// StopTimeout is the time from SIGTERM to the second one, 2 s when it is 0. SIGKILL follows hurriedTimeout later.
@@ -112,6 +117,9 @@ func Start(ctx context.Context, o Options) (*Broker, error) {
 	for attempt := 1; ; attempt++ {
 		if b.chosen, err = b.choose(); err == nil {
 			b.addresses = maps.Clone(b.chosen)
+			if o.SocketFlag != "" {
+				b.addresses[TCP], b.addresses[TokenTCP] = filepath.Join(dir, "s"), filepath.Join(dir, "t")
+			}
 			err = b.start(ctx)
 		}
 		if err == nil {
@@ -171,7 +179,10 @@ func (b *Broker) arguments() []string {
 	}
 	if !replaced {
 		for _, name := range []string{TCP, HTTP, Admin, control} {
-			if address, ok := b.addresses[name]; ok {
+			switch address, ok := b.addresses[name]; {
+			case name == TCP && b.options.SocketFlag != "":
+				line = append(line, "--tcp", "off", b.options.SocketFlag, address)
+			case ok:
 				line = append(line, "--"+name, address)
 			}
 		}
@@ -200,8 +211,8 @@ func (b *Broker) writeConfig() error {
 	if b.options.Tokens == "" {
 		return nil
 	}
-	text := fmt.Sprintf("listeners:\n  - {transport: tcp, address: %q, auth: token}\n  - {transport: websocket, address: %q, auth: token}\n",
-		b.addresses[TokenTCP], b.addresses[TokenHTTP])
+	text := fmt.Sprintf("listeners:\n  - {transport: %s, address: %q, auth: token}\n  - {transport: websocket, address: %q, auth: token}\n",
+		stream.Network(b.addresses[TokenTCP]), b.addresses[TokenTCP], b.addresses[TokenHTTP])
 	return os.WriteFile(b.configFile(), []byte(text+b.options.Tokens), 0o600)
 }
 
@@ -293,6 +304,9 @@ func (b *Broker) readAddresses() (bool, error) {
 		return false, fmt.Errorf("addresses file without tcp and http: %q", text)
 	}
 	b.addresses = named(addresses)
+	if b.options.SocketFlag != "" {
+		b.addresses[TCP] = addresses["unix"]
+	}
 	return true, nil
 }
 

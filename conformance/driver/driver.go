@@ -24,9 +24,10 @@ type Limits struct {
 	Events int           // events in one case
 }
 
-// DefaultLimits are the limits of a run that sets no others.
+// DefaultLimits are the limits of a run that sets no others. The times only detect a driver that hangs, so they outlast the pauses of a
+// busy machine.
 var DefaultLimits = Limits{
-	Hello: 10 * time.Second, Bye: 2 * time.Second, Answer: 2 * time.Second,
+	Hello: 30 * time.Second, Bye: 15 * time.Second, Answer: 15 * time.Second,
 	Line: 4 << 20, Stderr: 1 << 20, Events: 1 << 16,
 }
 

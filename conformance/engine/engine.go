@@ -61,11 +61,13 @@ type Selection struct {
 	Auth       []string
 	Subject    scenario.Subject
 	Cases      []string // names: OBS-003/tcp/on/anonymous/go
+	// Sparse runs a client scenario with each transport and each authentication mode, but not with every pair of them.
+	Sparse bool
 }
 
 // Whole reports whether the selection leaves nothing out.
 func (s Selection) Whole() bool {
-	return len(s.Scenarios)+len(s.Transports)+len(s.Labels)+len(s.Auth)+len(s.Cases) == 0 && s.Subject == ""
+	return len(s.Scenarios)+len(s.Transports)+len(s.Labels)+len(s.Auth)+len(s.Cases) == 0 && s.Subject == "" && !s.Sparse
 }
 
 func (s Selection) chooses(c Cell) bool {
@@ -76,7 +78,17 @@ func (s Selection) chooses(c Cell) bool {
 	}
 	in := func(list []string, v string) bool { return len(list) == 0 || slices.Contains(list, v) }
 	return named && (s.Subject == "" || s.Subject == c.Scenario.Subject) && in(s.Transports, c.Transport) &&
-		in(s.Labels, c.Labels) && in(s.Auth, c.Auth) && in(s.Cases, c.Name())
+		in(s.Labels, c.Labels) && in(s.Auth, c.Auth) && in(s.Cases, c.Name()) && !(s.Sparse && redundant(c))
+}
+
+// redundant reports whether a client's cell is one of the black squares in the checkerboard of transports and authentication
+// modes. The white ones have every row and every column.
+func redundant(c Cell) bool {
+	sc := c.Scenario
+	if sc.Subject != scenario.Client || len(sc.Transports) < 2 || len(sc.Auth) < 2 {
+		return false
+	}
+	return (slices.Index(sc.Transports, c.Transport)+slices.Index(sc.Auth, c.Auth))%2 == 1
 }
 
 // Matrix returns the cells of scenarios that a selection chooses, in the order of the scenarios. Those that judge clients

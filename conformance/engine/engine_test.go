@@ -144,6 +144,8 @@ func hurried(text, reason string) string {
 func patiently(limits driver.Limits, name, reason string) driver.Limits {
 	if reason != driver.FailureHang && reason != driver.FailureDeaf && reason != driver.FailureSlowExit && name != "closed-output" {
 		limits.Hello, limits.Answer, limits.Bye = time.Minute, time.Minute, time.Minute
+	} else {
+		limits.Answer, limits.Bye = 2*time.Second, 2*time.Second
 	}
 	return limits
 }

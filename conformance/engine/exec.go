@@ -48,6 +48,7 @@ var errDeadline = errors.New("the budget of the scenario is used up")
 type link struct {
 	*proxy.Proxy
 	url string // by TLS; empty without
+	key string // hash of the public key that TLS shows, as an address pins it
 	mu  sync.Mutex
 	to  string
 }

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"encoding/json"
@@ -39,7 +40,12 @@ func (x *exec) doLink(_ context.Context, s *scenario.Step) error {
 	if err != nil {
 		return err
 	}
-	return x.secure(l, kind)
+	if err := x.secure(l, kind); err != nil {
+		return err
+	}
+	url := cmp.Or(l.url, l.URL(x.cell.Transport))
+	scheme, rest, _ := strings.Cut(url, "://")
+	return x.save(s, map[string]any{"url": url, "scheme": scheme, "rest": rest, "key": l.key})
 }
 
 func (x *exec) makeLink(name, to string) (*link, error) {
@@ -47,7 +53,7 @@ func (x *exec) makeLink(name, to string) (*link, error) {
 		to = scenario.DefaultBroker
 	}
 	l := &link{to: to}
-	o := proxy.Options{Name: name}
+	o := proxy.Options{Name: name, Unix: x.overUnix()}
 	if x.cell.Labels == scenario.LabelsOff {
 		o.HideCapabilities = hidden
 	}
@@ -208,7 +214,7 @@ func (x *exec) failsAs(s *scenario.Step, p *rawpeer.Peer, err error) error {
 	var upgrade *rawpeer.UpgradeError
 	how := ""
 	switch {
-	case errors.Is(err, syscall.ECONNREFUSED):
+	case errors.Is(err, syscall.ECONNREFUSED), errors.Is(err, syscall.ENOENT):
 		how = "dial"
 	case errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
 		how = "rst" // found by a write
@@ -219,7 +225,7 @@ func (x *exec) failsAs(s *scenario.Step, p *rawpeer.Peer, err error) error {
 	default:
 		return err
 	}
-	if want != "any" && want != how {
+	if want != "any" && !x.sameEnd(want, how) {
 		return failed(ReasonExpectation, "expected the connection to end with %s, got %s: %v", want, how, err)
 	}
 	if !s.Has("status") {
@@ -338,7 +344,7 @@ func (x *exec) doClosed(ctx context.Context, s *scenario.Step) error {
 	if err != nil {
 		return err
 	}
-	if how != "" && how != "any" && how != string(end.How) {
+	if how != "" && how != "any" && !x.sameEnd(how, string(end.How)) {
 		return failed(ReasonExpectation, "expected the connection to end with %s: %v", how, &end)
 	}
 	if s.Has("code") {
@@ -360,7 +366,7 @@ func (x *exec) closedBecause(s *scenario.Step, end rawpeer.Close) error {
 		return mistaken("there is no close reason %q", name)
 	}
 	if x.cell.Transport == scenario.TCP {
-		if end.How != rawpeer.FIN {
+		if !x.sameEnd(string(rawpeer.FIN), string(end.How)) {
 			return failed(ReasonExpectation, "expected an orderly end of the connection: %v", &end)
 		}
 		return nil

@@ -1,8 +1,10 @@
 package engine
 
 import (
+	"crypto/sha256"
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"time"
@@ -85,6 +87,7 @@ func (x *exec) secure(l *link, kind string) error {
 		return err
 	}
 	l.url = proxy.SecureURL(x.cell.Transport, address)
+	l.key = fmt.Sprintf("sha256:%x", sha256.Sum256(m.secure.configs[kind].Certificates[0].Leaf.RawSubjectPublicKeyInfo))
 	return nil
 }
 

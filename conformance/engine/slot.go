@@ -28,6 +28,8 @@ type BrokerSource struct {
 	Foreign   bool              // the command does not take the settings of fitzd
 	Env       []string          // added to the environment of the commands
 	Secret    string            // of HS256, by which its listeners that want tokens verify them; empty: the one of spec/broker.yaml
+	// SocketFlag, when set, runs the transport tcp over Unix sockets, at clients and brokers. See brokerproc.Options.
+	SocketFlag string
 }
 
 func (b BrokerSource) info() Info {
@@ -257,7 +259,15 @@ func shareable(sc *scenario.Scenario) bool {
 	if sc.Exclusive || len(sc.Brokers) > 1 || stops(sc.Steps) || movesWall(sc.Steps) {
 		return false
 	}
-	return sc.Time == scenario.Virtual || len(sc.Brokers[scenario.DefaultBroker]) == 0
+	hasSettings := len(sc.Brokers[scenario.DefaultBroker]) > 0
+	if hasSettings && (slices.Contains(sc.Needs, "transfer") || createsPayloads(sc.Steps)) {
+		return false // files and pipes outlast their client, and count for the family's limits
+	}
+	return sc.Time == scenario.Virtual || !hasSettings
+}
+
+func createsPayloads(steps []scenario.Step) bool {
+	return slices.ContainsFunc(steps, func(s scenario.Step) bool { return s.Name == "attachment.create" || createsPayloads(s.Steps) })
 }
 
 func stops(steps []scenario.Step) bool {
@@ -283,7 +293,7 @@ func (s *slot) getBroker(ctx context.Context, sc *scenario.Scenario, name string
 	if err != nil {
 		return nil, err
 	}
-	o := brokerproc.Options{Command: b.Real, Args: s.engine.arguments(settings), Env: b.Env, Tokens: s.engine.configure(settings)}
+	o := brokerproc.Options{Command: b.Real, Args: s.engine.arguments(settings), Env: b.Env, Tokens: s.engine.configure(settings), SocketFlag: b.SocketFlag}
 	virtual := sc.Time == scenario.Virtual
 	shared := shareable(sc)
 	// Only a restart shows where the data is. The broker that most cases with real time share starts once, and is as operators run it.
@@ -418,6 +428,8 @@ func (x *exec) cleanDriver(ctx context.Context) error {
 		switch {
 		case errors.As(err, &f):
 			return f
+		case err != nil && left == "":
+			return x.driver.Fail(driver.FailureHang, "it did not answer stats: %v", err)
 		case err != nil:
 			return x.driver.Fail(driver.FailureDirty, "when every client was closed there were left: %s", left)
 		case reply.Unsupported():

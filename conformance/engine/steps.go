@@ -124,8 +124,8 @@ func encoding(err error) error {
 	return err
 }
 
-// handleArguments are the arguments that name another handle: of list.open and of commit.apply.
-var handleArguments = []string{"cursor_of", "lease"}
+// handleArguments are the arguments that name another handle: of list.open, of commit.apply and of uploads.
+var handleArguments = []string{"cursor_of", "lease", "source"}
 
 func (x *exec) command(c driver.Command, args map[string]any) (running, error) {
 	if x.driver == nil {

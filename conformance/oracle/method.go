@@ -79,7 +79,7 @@ func (m method) inputs() *layout {
 		return m.takes
 	}
 	return &layout{fields: slices.DeleteFunc(m.request.layout.values(), func(f *field) bool {
-		return f.name == m.paged.by || f.name == m.paged.size
+		return f.name == m.paged.by || f.name == m.paged.size || f.format == filesFormat
 	})}
 }
 
@@ -178,7 +178,10 @@ func (m method) missingCapability(request Value) string {
 	return strings.Join(needs, "|")
 }
 
-// example returns a value with every field, none of them the zero of its type. Its bytes are text.
+// filesFormat marks the list of payloads that travel in blocks, which the SDK fills and reads instead of its caller.
+const filesFormat = "files"
+
+// example returns a value with every field but the files, none of them the zero of its type. Its bytes are text.
 func (s *Spec) example(m *message) Value {
 	return (&maker{s: s}).distinct(m.layout, m.domain, 0)
 }
@@ -187,7 +190,9 @@ func (s *Spec) example(m *message) Value {
 func (k *maker) distinct(l *layout, d *domain, offset int) Value {
 	v := Value{}
 	for i, f := range l.values() {
-		v[f.name] = k.distinctValue(f, d, offset+i)
+		if f.format != filesFormat {
+			v[f.name] = k.distinctValue(f, d, offset+i)
+		}
 	}
 	return v
 }

@@ -3,7 +3,6 @@ package proxy
 import (
 	"errors"
 	"io"
-	"net"
 	"slices"
 	"syscall"
 
@@ -17,7 +16,7 @@ type conn struct {
 	proxy     *Proxy
 	number    int
 	transport stream.Transport
-	near, far *net.TCPConn // far is nil until it was dialled; guarded by the lock of the proxy
+	near, far stream.Socket // far is nil until it was dialled; guarded by the lock of the proxy
 	up, down  *flow
 }
 
@@ -26,7 +25,7 @@ type flow struct {
 	conn     *conn
 	dir      oracle.Direction
 	parser   *stream.Parser // of the goroutine that reads
-	from, to *net.TCPConn   // set before the goroutines start
+	from, to stream.Socket  // set before the goroutines start
 	inlet    inlet          // of from
 	pending  []*item        // in the order of the sender
 	bytes    int            // of pending
@@ -65,7 +64,7 @@ type shape struct {
 	frames   *WebSocketFrame
 }
 
-func newConn(p *Proxy, number int, t stream.Transport, near *net.TCPConn) *conn {
+func newConn(p *Proxy, number int, t stream.Transport, near stream.Socket) *conn {
 	c := &conn{proxy: p, number: number, transport: t, near: near}
 	c.up = &flow{conn: c, dir: oracle.Up, parser: stream.NewParser(t, true, p.limits)}
 	c.down = &flow{conn: c, dir: oracle.Down, parser: stream.NewParser(t, false, p.limits)}
@@ -84,7 +83,7 @@ func (c *conn) serve(address string) {
 	}()
 	if err != nil || p.closed {
 		p.event(c.number, oracle.Up, "not connected: the broker is not there")
-		reset(c.near)
+		stream.Reset(c.near)
 		if far != nil {
 			_ = far.Close()
 		}
@@ -294,7 +293,7 @@ func (f *flow) close(ends ending) {
 	if ends == abort {
 		// A reset ends both directions at once, and with them what the reader of the other one waits for.
 		f.conn.lose()
-		reset(f.to)
+		stream.Reset(f.to)
 		_ = f.from.Close()
 		return
 	}

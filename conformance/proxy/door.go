@@ -4,7 +4,10 @@ import (
 	"context"
 	"net"
 	"os"
+	"path/filepath"
 	"time"
+
+	"github.com/fitzwire/fitz/conformance/internal/stream"
 )
 
 // door is a listening socket whose address outlives it: it can be closed, so that the system refuses connections, and opened again.
@@ -14,6 +17,7 @@ type door struct {
 	twin     *os.File // a duplicate of the listening socket, because a listener cannot be waited for without accepting
 	inlet    *inlet   // of twin
 	guard    guard    // keeps the port while the door is closed
+	dir      string   // of a Unix socket; empty for TCP
 }
 
 func openDoor() (*door, error) {
@@ -31,6 +35,20 @@ func openDoor() (*door, error) {
 	return d, nil
 }
 
+// openUnixDoor opens a door on a Unix socket in a temporary directory.
+func openUnixDoor() (*door, error) {
+	dir, err := os.MkdirTemp("", "link-")
+	if err != nil {
+		return nil, err
+	}
+	d := &door{dir: dir, address: filepath.Join(dir, "s")}
+	if err := d.open(); err != nil {
+		d.close()
+		return nil, err
+	}
+	return d, nil
+}
+
 // shut closes the listening socket and keeps its port.
 func (d *door) shut() {
 	if d.listener != nil {
@@ -45,11 +63,14 @@ func (d *door) open() error {
 		return nil
 	}
 	config := net.ListenConfig{Control: shared}
-	l, err := config.Listen(context.Background(), "tcp", d.address)
+	if d.dir != "" {
+		config.Control = nil
+	}
+	l, err := config.Listen(context.Background(), stream.Network(d.address), d.address)
 	if err != nil {
 		return err
 	}
-	if d.twin, err = l.(*net.TCPListener).File(); err != nil {
+	if d.twin, err = l.(interface{ File() (*os.File, error) }).File(); err != nil {
 		_ = l.Close()
 		return err
 	}
@@ -60,23 +81,19 @@ func (d *door) open() error {
 
 func (d *door) close() {
 	d.shut()
+	if d.dir != "" {
+		_ = os.RemoveAll(d.dir) // the run reports what is left
+		return
+	}
 	d.guard.drop()
 }
 
-// reset ends a connection with RST: what was not sent is lost, and the other side notices it.
-func reset(c *net.TCPConn) {
-	_ = c.SetLinger(0)
-	_ = c.Close()
-}
-
 // dial connects to a broker. The buffer for what the broker sends is small, so that a client that does not read is soon felt by the broker.
-func dial(ctx context.Context, address string, readBuffer int) (*net.TCPConn, error) {
-	dialer := net.Dialer{KeepAlive: -1, Timeout: dialTimeout}
-	c, err := dialer.DialContext(ctx, "tcp", address)
+func dial(ctx context.Context, address string, readBuffer int) (stream.Socket, error) {
+	far, err := stream.Dial(ctx, &net.Dialer{KeepAlive: -1, Timeout: dialTimeout}, address)
 	if err != nil {
 		return nil, err
 	}
-	far := c.(*net.TCPConn)
 	if err := far.SetReadBuffer(readBuffer); err != nil {
 		_ = far.Close()
 		return nil, err

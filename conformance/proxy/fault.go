@@ -123,9 +123,9 @@ func (p *Proxy) Cut() *Fault { return p.strike(cut, (*conn).lose) }
 func (p *Proxy) Reset() *Fault {
 	return p.strike(resetAll, func(c *conn) {
 		c.lose()
-		reset(c.near)
+		stream.Reset(c.near)
 		if c.far != nil {
-			reset(c.far)
+			stream.Reset(c.far)
 		}
 	})
 }

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net"
 	"slices"
 	"sync"
 	"time"
@@ -38,6 +37,8 @@ type Options struct {
 	HideCapabilities []string
 	// HideHello loses every SERVER_HELLO, as a broker with the setting hello = off does (compat.md section 2).
 	HideHello bool
+	// Unix serves the transport TCP on a Unix socket.
+	Unix bool
 	// Now is the clock of the trace; nil: time.Now.
 	Now func() time.Time
 	// AfterFunc is the timer of Delay; nil: time.AfterFunc.
@@ -96,7 +97,11 @@ func Start(codec trace.Codec, target Target, o Options) (*Proxy, error) {
 	}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	for _, t := range stream.Transports {
-		d, err := openDoor()
+		opening := openDoor
+		if o.Unix && t == stream.TCP {
+			opening = openUnixDoor
+		}
+		d, err := opening()
 		if err != nil {
 			_ = p.Close()
 			return nil, fmt.Errorf("proxy: %w", err)
@@ -155,13 +160,13 @@ func (p *Proxy) Address(transport string) string {
 	return ""
 }
 
-// URL returns the address of a transport as clients take it: tcp://127.0.0.1:port or ws://127.0.0.1:port/ws (W-20).
+// URL returns the address of a transport as clients take it: tcp://127.0.0.1:port, unix:///path or ws://127.0.0.1:port/ws (W-20).
 func (p *Proxy) URL(transport string) string {
 	address := p.Address(transport)
 	if stream.Transport(transport) == stream.WebSocket {
 		return "ws://" + address + stream.Path
 	}
-	return "tcp://" + address
+	return stream.Network(address) + "://" + address
 }
 
 // Trace returns the log of the link.
@@ -284,13 +289,13 @@ func (p *Proxy) listen(t stream.Transport, d *door) {
 				p.changed.Broadcast()
 				return
 			}
-			p.accept(t, near.(*net.TCPConn))
+			p.accept(t, near.(stream.Socket))
 		}
 	})
 }
 
 // accept starts to serve a connection, unless a fault refuses it. The lock is held.
-func (p *Proxy) accept(t stream.Transport, near *net.TCPConn) {
+func (p *Proxy) accept(t stream.Transport, near stream.Socket) {
 	p.accepted++
 	p.changed.Broadcast()
 	number := p.accepted
@@ -298,7 +303,7 @@ func (p *Proxy) accept(t stream.Transport, near *net.TCPConn) {
 		if !p.closed {
 			p.event(number, "", "refused")
 		}
-		reset(near)
+		stream.Reset(near)
 		return
 	}
 	c := newConn(p, number, t, near)

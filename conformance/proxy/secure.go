@@ -59,13 +59,11 @@ func (p *Proxy) terminate(near *net.TCPConn, inside string, config *tls.Config) 
 	if err != nil {
 		return // the client has got an alert
 	}
-	var dialer net.Dialer
-	nc, err := dialer.DialContext(p.ctx, "tcp", inside)
+	plain, err := stream.Dial(p.ctx, &net.Dialer{}, inside)
 	if err != nil {
-		reset(near)
+		stream.Reset(near)
 		return
 	}
-	plain := nc.(*net.TCPConn)
 	defer func() { _ = plain.Close() }()
 	defer context.AfterFunc(p.ctx, func() {
 		_ = near.Close()
@@ -75,13 +73,13 @@ func (p *Proxy) terminate(near *net.TCPConn, inside string, config *tls.Config) 
 	go func() {
 		defer close(done)
 		if _, err := io.Copy(plain, secured); isReset(err) {
-			reset(plain)
+			stream.Reset(plain)
 			return
 		}
 		_ = plain.CloseWrite()
 	}()
 	if _, err := io.Copy(secured, plain); isReset(err) {
-		reset(near)
+		stream.Reset(near)
 	} else {
 		_ = secured.CloseWrite()
 		_ = near.CloseWrite()

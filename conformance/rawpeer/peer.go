@@ -133,12 +133,10 @@ func Dial(ctx context.Context, codec trace.Codec, o Options) (*Peer, error) {
 	if t := stream.Transport(o.Transport); !slices.Contains(stream.Transports, t) {
 		return nil, fmt.Errorf("rawpeer: no transport %q", o.Transport)
 	}
-	var dialer net.Dialer
-	nc, err := dialer.DialContext(ctx, "tcp", o.Address)
+	socket, err := stream.Dial(ctx, &net.Dialer{}, o.Address)
 	if err != nil {
 		return nil, fmt.Errorf("rawpeer: %w", err)
 	}
-	socket := nc.(*net.TCPConn)
 	if o.ReadBuffer > 0 {
 		if err := socket.SetReadBuffer(o.ReadBuffer); err != nil {
 			_ = socket.Close()

@@ -123,6 +123,7 @@ var actions = []action{
 	{name: "link", target: toName, doc: "Puts a proxy in front of a broker; connect does it by itself.", params: []param{
 		may("to", aName, "broker or fake broker behind it (default b1)"),
 		may("tls", aTLS, "clients reach it by TLS, with a certificate of this kind"),
+		may("save", aSave, "variables that are set from its url, the url's scheme and rest, and with TLS the hash of its key"),
 	}},
 	{name: "fake", target: toName, doc: "Starts a scripted broker; a link or peer with `to` leads to it.", params: []param{
 		may("script", aScript, "hello, rules and mute, as fakebroker.Script has them (default: a hello and nothing else)"),

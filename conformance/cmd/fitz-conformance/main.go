@@ -55,10 +55,13 @@ type selection struct {
 	Labels    []string `help:"Only with correlation IDs, or only without." enum:"on,off" placeholder:"on,off"`
 	Auth      []string `help:"Only these authentication modes." enum:"anonymous,token" placeholder:"anonymous,token"`
 	Subject   string   `help:"Only client scenarios, or only broker scenarios, which need no driver." enum:"client,broker," default:"" placeholder:"client|broker"`
+	Sparse    bool     `help:"Run each client scenario with every transport and authentication mode, but not with every pair. This halves the time."`
 }
 
 func (s selection) choose() engine.Selection {
-	return engine.Selection{Scenarios: s.Scenario, Transports: s.Transport, Labels: s.Labels, Auth: s.Auth, Subject: scenario.Subject(s.Subject)}
+	return engine.Selection{
+		Scenarios: s.Scenario, Transports: s.Transport, Labels: s.Labels, Auth: s.Auth, Subject: scenario.Subject(s.Subject), Sparse: s.Sparse,
+	}
 }
 
 type runCommand struct {
@@ -69,13 +72,15 @@ type runCommand struct {
 	BrokerVirtual string        `help:"Command line of the broker with a control port, for virtual time (default with the default broker: fitzd-test)." placeholder:"CMD"`
 	TokenBroker   string        `help:"Addresses of a running broker's JWT listeners: tcp://host:port,ws://host:port." placeholder:"ADDRESS"`
 	TokenSecret   string        `help:"HS256 secret with which the broker verifies JWTs (default: from spec/broker.yaml)." placeholder:"TEXT" env:"FITZ_CONFORMANCE_TOKEN_SECRET"`
+	Follower      bool          `help:"Start a cluster of three nodes and run through a follower (Linux). Cases that need the broker's clock, settings or process are left out."`
 	Seed          string        `help:"Random seed (default: chosen and printed)." placeholder:"N"`
+	Over          string        `help:"Run the tcp cases over Unix sockets, or against the in-memory connections of the embedded broker." enum:"unix,embedded," default:"" placeholder:"unix|embedded"`
 	Programs      string        `help:"Cache built programs in this directory." placeholder:"DIR" type:"file"`
 	Slots         int           `help:"Cases to run in parallel (default: two per CPU)." default:"0"`
 	NoVectors     bool          `help:"Skip the golden vectors."`
 	Known         string        `help:"File of known failures (default: conformance/known-failures.yaml for the default driver and broker, none for others)." placeholder:"FILE" type:"file"`
-	HelloTimeout  time.Duration `help:"Timeout for a driver's hello." default:"10s"`
-	AnswerTimeout time.Duration `help:"Timeout for driver commands that must answer immediately." default:"2s"`
+	HelloTimeout  time.Duration `help:"Timeout for a driver's hello." default:"30s"`
+	AnswerTimeout time.Duration `help:"Timeout for driver commands that must answer immediately." default:"15s"`
 	JSON          string        `help:"Write the full report to this file; - means standard output." placeholder:"FILE" type:"file" name:"json"`
 	JUnit         string        `help:"Write the cases as JUnit XML to this file; - means standard output." placeholder:"FILE" type:"file" name:"junit"`
 	HTML          string        `help:"Write one page with every failure and its frames to this file; - means standard output." placeholder:"FILE" type:"file" name:"html"`
@@ -128,6 +133,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		err = line.Coverage.run(line.Root, stdout)
 	case chosen.Command() == "mutants":
 		err = line.Mutants.run(ctx, line.Root, stdout)
+	case line.Run.Follower:
+		err = line.Run.runThroughFollower(ctx, line.Root, stdout, stderr)
 	default:
 		err = line.Run.run(ctx, line.Root, stdout, stderr)
 	}
@@ -199,6 +206,9 @@ func (r *runCommand) run(ctx context.Context, root string, stdout, stderr io.Wri
 		text = stderr // so that the output is the report and nothing else
 	}
 	config, missing, err := r.config(ctx, tree, folder, text)
+	if err == nil && r.Follower {
+		err = keepAttachable(&config, text)
+	}
 	if err != nil {
 		return err
 	}
@@ -267,6 +277,9 @@ func (r *runCommand) config(
 	if err != nil {
 		return c, nil, err
 	}
+	if err := r.runOver(&c); err != nil {
+		return c, nil, &usageError{err}
+	}
 	if err := kit.WithTokens(&c.Broker, r.TokenBroker, r.TokenSecret); err != nil {
 		return c, nil, &usageError{err}
 	}
@@ -329,6 +342,11 @@ func seedOf(text string) (uint64, error) {
 // replay is the beginning of the command line that runs one case again. The secret of tokens is not in it, because it is one.
 func (r *runCommand) replay() string {
 	line := "fitz-conformance run"
+	if r.Follower { // the addresses are gone after the run
+		again := *r
+		again.Follower, again.Broker, again.TokenBroker = false, "", ""
+		return again.replay() + " --follower"
+	}
 	for _, flag := range []struct{ name, value string }{{"driver", r.Driver}, {"broker", r.Broker}, {"broker-virtual", r.BrokerVirtual}, {"token-broker", r.TokenBroker}} {
 		if flag.value != "" {
 			line += " --" + flag.name + " '" + strings.ReplaceAll(flag.value, "'", `'\''`) + "'"
@@ -336,6 +354,9 @@ func (r *runCommand) replay() string {
 	}
 	if r.Subject == string(scenario.Broker) {
 		line += " --subject broker"
+	}
+	if r.Over != "" {
+		line += " --over " + r.Over
 	}
 	return line
 }

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"slices"
 	"syscall"
 	"time"
@@ -24,7 +23,7 @@ type Endpoint struct {
 	number    int
 	transport stream.Transport
 	client    bool
-	socket    *net.TCPConn
+	socket    stream.Socket
 	parser    *stream.Parser
 	buf       []byte
 
@@ -32,7 +31,7 @@ type Endpoint struct {
 }
 
 // New returns the end of a connection. Number distinguishes it from others in the log.
-func New(codec trace.Codec, log *trace.Log, number int, t stream.Transport, client bool, socket *net.TCPConn) *Endpoint {
+func New(codec trace.Codec, log *trace.Log, number int, t stream.Transport, client bool, socket stream.Socket) *Endpoint {
 	limits := stream.Limits{
 		Message: int(max(codec.Bound("frame_recv_max"), codec.Bound("sdk_frame_recv_max"))),
 		Head:    int(codec.Bound("http_header_bytes_max")),
@@ -223,8 +222,7 @@ func (e *Endpoint) CloseWrite() {
 
 // Reset ends the connection with RST.
 func (e *Endpoint) Reset() {
-	_ = e.socket.SetLinger(0)
-	_ = e.socket.Close()
+	stream.Reset(e.socket)
 	e.Event("RST")
 }
 

@@ -4,10 +4,10 @@ title: every generated method sends its arguments and options, returns its reply
 proves: [E-02]
 subject: client
 time: virtual
-needs: [methods]
+needs: [methods, transfer]
 budget_ms: 60000 # its steps grow with the specification
 steps:
-  - connect: c1
+  - {connect: c1, args: {body_max: 1}} # so that a body beyond its limit is invalid, and does not travel in blocks
   - {fake: old, script: {hello: {capabilities: [correlation, lifecycle, live_inventory]}}}
   - {link: c2, to: old}
   - connect: c2

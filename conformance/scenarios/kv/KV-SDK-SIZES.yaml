@@ -6,10 +6,10 @@ refuses: [K-35]
 transports: [tcp]
 subject: client
 time: virtual
-needs: [kv]
+needs: [kv, transfer]
 vars: {R: "kv://r/a/b", MOST: {$sum: [$bound.kv_value_bytes_max, -11]}} # less 10 bytes of route and 1 of key
 steps:
-  - connect: c1
+  - {connect: c1, args: {body_max: 1}} # so that no value travels in blocks
   - {do: kv.put, on: c1, args: {route: $R, key: "0a", bytes: {$repeat: {text: "00", times: $MOST}}}}
   - {do: kv.get, on: c1, args: {route: $R, key: "0a"}, ok: {bytes: {$len: {$sum: [$MOST, $MOST]}}}}
   - {do: kv.put, on: c1, args: {route: $R, key: "0a0b", bytes: {$repeat: {text: "00", times: $MOST}}}, err: config.invalid}

@@ -44,7 +44,7 @@ steps:
   - {start: kv.run, on: c1, as: t3, call: invalid, args: {route: $R}}
   - event: {of: t3, ev: kv.body}
   - {do: kv.delete, of: t3, args: {key: "0a"}}
-  - {do: kv.put, of: t3, args: {key: "0b", bytes: {$repeat: {text: "00", times: $bound.kv_value_bytes_max}}}, err: config.invalid}
+  - {do: kv.put, of: t3, args: {key: {$repeat: {text: "0b0b", times: $bound.kv_key_bytes_max}}}, err: config.invalid}
   - {do: kv.finish, of: t3}
   - {join: invalid, err: config.invalid}
   - {start: kv.run, on: c1, as: t4, call: unsure, args: {route: $R}}

@@ -17,7 +17,8 @@ steps:
   - {do: notice.flush, on: c1, ok: {refusals: []}}
   - {do: sub.read, of: s1, args: {n: 2}, ok: {items: [{route: $R/a/b/c/d/e, bytes: "00ff0a", gap: {$absent: true}}, {route: $R, bytes: ""}]}}
   - {do: notice.publish, on: c1, args: {route: "$R/*"}, err: config.invalid}
-  - {do: notice.publish, on: c1, args: {route: $R, bytes: {$repeat: {text: "00", times: $bound.notice_body_max}}}, err: config.invalid}
+  - {do: notice.publish, on: c1, args: {route: $R, bytes: {$repeat: {text: "00", times: $bound.notice_body_max}}},
+     err: {code: config.invalid, message: {$contains: store the payload in KV and publish its key}}}
   - {do: notice.subscribe, on: c1, as: s2, args: {selector: "lease://a/b/c"}, err: config.invalid}
   - count: {link: c1, dir: up, message: notice.publish, label: 0, is: 2}
   - count: {link: c1, dir: up, message: notice.unsubscribe, where: {subscription_id: 0}, is: 1}

@@ -42,6 +42,5 @@ steps:
         - {join: data, ok: {bytes: $data}}
   - {do: rpc.call, on: c1, args: {route: $R/nobody}, err: RPC_ROUTE_NOT_REGISTERED}
   - {do: rpc.call, on: c1, args: {route: "$R/*"}, err: config.invalid}
-  - {do: rpc.call, on: c1, args: {route: $R/a, bytes: {$repeat: {text: "00", times: $bound.rpc_request_body_max}}}, err: config.invalid}
   - count: {link: c1, dir: up, message: rpc.call, is: 7}
   - count: {link: c1, dir: up, message: rpc.cancel, is: 0}

@@ -6,10 +6,10 @@ refuses: [P-45]
 codes: [RPC_BACKEND_ERROR]
 subject: client
 time: virtual
-needs: [rpc]
+needs: [rpc, transfer]
 vars: {R: "rpc://$REALM", hi: {$bytes: hi}, A: {$bytes: AAAAAAAAAAAAAAAA}, B: {$bytes: BBBBBBBBBBBBBBBB}, C: {$bytes: CCCCCCCCCCCCCCCC}, D: {$bytes: DDDDDDDDDDDDDDDD}, E: {$bytes: EEEEEEEEEEEEEEEE}}
 steps:
-  - connect: c1
+  - {connect: c1, args: {body_max: $bound.rpc_response_body_max}}
   - peer: p
   - {do: rpc.serve, on: c1, as: w1, args: {selector: "$R/*", concurrency: 1}}
   - count: {link: c1, dir: up, message: rpc.subscribe_worker, is: 1, where: {max_concurrent: 1, ext: {cancellation: true}}}

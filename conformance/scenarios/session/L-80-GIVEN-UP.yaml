@@ -30,8 +30,9 @@ steps:
   - await: {peer: other, dir: down, message: lease.notify, where: {route: $MINE}}
   - mark: held
   - pause: slow
+  # more than a socket takes, and fewer than session_read_pause_frames: a pause would count as a sign of life
   - send: slow
-    records: {$list: {times: 150, var: i, value: {message: lease.list, value: {selector: "lease://$REALM/q/*", limit: 100}}}}
+    records: {$list: {times: 120, var: i, value: {message: lease.list, value: {selector: "lease://$REALM/q/*", limit: 100}}}}
   - eventually: {steps: [{broker_stats: b1, is: {stalled: 1, sessions: 2}}]}
   # the buffers of the system may take a little more meanwhile, which begins the time anew
   - repeat: {times: 3, steps: [{advance: {ms: 5000}}]}

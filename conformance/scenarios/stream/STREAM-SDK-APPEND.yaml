@@ -24,7 +24,7 @@ steps:
   - count: {link: c1, dir: up, message: stream.append_batch, at: read, where: {sync: false}, is: 5}
   - do: stream.append
     on: c1
-    args: {route: $R, entries: [{bytes: "0a"}, {bytes: {$repeat: {text: "00", times: $bound.stream_record_bytes_max}}}]}
+    args: {route: $R, entries: [{bytes: "0a"}, {metadata: {$repeat: {text: "00", times: $bound.stream_record_bytes_max}}}]}
     err: {code: STREAM_RECORD_TOO_LARGE, outcome: rejected}
   - do: stream.append
     on: c1

@@ -15,7 +15,7 @@ steps:
   # The first error is reported, not the conflict of the record after it.
   - do: stream.append
     on: c1
-    args: {route: $R, entries: [$big, {bytes: {$repeat: {text: "00", times: $bound.stream_record_bytes_max}}}, {bytes: "0c"}]}
+    args: {route: $R, entries: [$big, {metadata: {$repeat: {text: "00", times: $bound.stream_record_bytes_max}}}, {bytes: "0c"}]}
     err: {code: STREAM_RECORD_TOO_LARGE, outcome: rejected}
   - do: stream.append
     on: c1

@@ -22,7 +22,7 @@ steps:
           ok: {subscription_id: {$min: {$sum: [$last, 1]}}}
           save: {last: subscription_id}
   - each:
-      in: ["lease://$REALM/$REALM/b", "lease://$REALM/b/*", "lease://$REALM/$REALM/a/", "lease://*/b/a"]
+      in: ["lease://$REALM/$REALM/b", "lease://$REALM/b/*", "lease://$REALM/$REALM/a/", "lease://*/$REALM/b"]
       var: selector
       steps:
         - do: lease.subscribe
@@ -38,10 +38,13 @@ steps:
     args: {route: $R}
   - count: {peer: p1, dir: down, message: lease.notify, where: {route: $R, payload_length: 0}, is: 6}
   - count: {peer: p1, dir: down, message: lease.notify, is: 6}
-  - count: {peer: p1, dir: down, message: lease.notify, where: {subscription_id: $last}, is: 1}
-  - repeat:
-      times: 5
-      var: back
+  # other sessions take ids in between, so each id is looked up by subscribing again
+  - each:
+      in: [$R, "lease://$REALM/$REALM/*", "lease://$REALM/*/*", "lease://**/$REALM/**", "lease://$REALM/**/a", "lease://*/$REALM/a"]
+      var: selector
       steps:
-        - set: {last: {$sum: [$last, -1]}}
-        - count: {peer: p1, dir: down, message: lease.notify, where: {subscription_id: $last}, is: 1}
+        - do: lease.subscribe
+          on: p1
+          args: {selector: $selector}
+          save: {id: subscription_id}
+        - count: {peer: p1, dir: down, message: lease.notify, where: {subscription_id: $id}, is: 1}

@@ -1,0 +1,25 @@
+//go:build unix
+
+package main
+
+import (
+	"strings"
+	"testing"
+)
+
+// Invariant 8: the scenarios of a broker process hold unchanged in the other topologies. The task conformance:local
+// runs the other columns and SDKs.
+func TestSuiteOverUnixSocketsAndEmbedded(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs the suite twice")
+	}
+	programs := t.TempDir()
+	for _, over := range []string{"unix", "embedded"} {
+		code, stdout, stderr := call(t, "run", "--over", over, "--language", "go", "--auth", "anonymous", "--labels", "on",
+			"--programs", programs, "--quiet")
+		if code != exitOK {
+			t.Errorf("--over %s: exit %d\n%s%s", over, code, stdout, stderr)
+		}
+		t.Log(strings.TrimSpace(stdout))
+	}
+}
