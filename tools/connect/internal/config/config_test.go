@@ -1,0 +1,78 @@
+package config
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/fitzwire/fitz/tools/connect/internal/fields"
+	"github.com/fitzwire/fitz/tools/connect/internal/kind"
+)
+
+func allGuarantees() (all []Guarantee) {
+	for delivery := range kind.DeliveryNames {
+		for level := range kind.LevelNames {
+			for duplicates := range kind.DuplicatesNames {
+				all = append(all, Guarantee{kind.Delivery(delivery), kind.Level(level), kind.Duplicates(duplicates)})
+			}
+		}
+	}
+	return all
+}
+
+func TestGuaranteeIsTheWeakestPart(t *testing.T) {
+	for _, role := range []string{Source, Sink} {
+		for queue := kind.Accepted; queue <= kind.Replicated; queue++ {
+			for _, foreign := range allGuarantees() {
+				for _, required := range allGuarantees() {
+					checkAchieved(t, role, queue, foreign, required)
+				}
+			}
+		}
+	}
+}
+
+func checkAchieved(t *testing.T, role string, queue kind.Level, foreign, required Guarantee) {
+	d := Definition{Role: role, Kind: "k", Require: Requirement{Guarantee: required}}
+	d.Suppress = required.Duplicates == kind.Suppressed
+	g, err := d.Achieved(kind.Proof{Delivery: foreign.Delivery, Level: foreign.Level, Duplicates: foreign.Duplicates}, QueueProof(queue))
+	refusal := ""
+	if err != nil {
+		refusal = err.Error()
+	}
+	claimsMore := g.Delivery > foreign.Delivery || g.Duplicates > foreign.Duplicates || g.Level > queue || role == Sink && g.Level > foreign.Level
+	met := g.Delivery >= required.Delivery && g.Level >= required.Level && g.Duplicates >= required.Duplicates
+	foreignIsWeak := foreign.Delivery < required.Delivery || foreign.Duplicates < required.Duplicates || role == Sink && foreign.Level < required.Level
+	if claimsMore || met != (err == nil) ||
+		strings.Contains(refusal, "the queue") != (queue < required.Level) || strings.Contains(refusal, "the "+role+" (k)") != foreignIsWeak {
+		t.Fatalf("%s of %v, queue %v, required %v: %v, %v", role, foreign, queue, required, g, err)
+	}
+}
+
+func TestPublicTextHasNoAddressOrSecret(t *testing.T) {
+	dir := t.TempDir()
+	for name, content := range map[string]string{
+		"secret":      "from-a-file\r\n",
+		"runner.yaml": "endpoints: {e: {kind: k, url: 'x://me:in%40url@db.internal:99/path', password_file: secret, queues: 'queue://a/**'}}",
+	} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	r, err := ReadRunner(filepath.Join(dir, "runner.yaml"), []kind.Kind{{Name: "k", Endpoint: func(*fields.Map, *kind.Endpoint) {}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for text, want := range map[string]string{
+		"bad password from-a-file or in@url":      "bad password <secret> or <secret>",
+		`dial "x://db.internal:99/path" failed`:   `dial "<address>" failed`,
+		"lookup db.internal on 10.0.0.2:53: none": "lookup <address> on <address>: none",
+		"read [::1]:5->[fe80::1%eth0]:6: reset":   "read <address>-><address>: reset",
+		"queue://a/b/c is full":                   "queue://a/b/c is full",
+	} {
+		if got := r.Public(text); got != want {
+			t.Errorf("%s: %s", text, got)
+		}
+	}
+}

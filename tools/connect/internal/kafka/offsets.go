@@ -1,0 +1,154 @@
+package kafka
+
+import (
+	"context"
+	"encoding/hex"
+	"fmt"
+	"maps"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+const (
+	// stampPrefix and the topic's id are the metadata of a committed offset. A commit can arrive after the topic was
+	// created again, and must not skip the new topic's records.
+	stampPrefix = "fitz-connect "
+	// renewInterval is how often unchanged offsets are committed again. Kafka expires those of a group without members.
+	renewInterval = time.Hour
+)
+
+// The timestamps with which ListOffsets asks for the two ends of a partition.
+const (
+	logEnd   = -1
+	logStart = -2
+)
+
+// positions holds the next offset to read, by partition.
+type positions map[int32]kgo.EpochOffset
+
+// offsets are a connector's committed offsets in one topic. The connector commits them without joining the group:
+// its lease already excludes a second reader, and a killed member would stall the group for its session timeout.
+type offsets struct {
+	layout
+	client       *kgo.Client
+	group, topic string
+
+	mu        sync.Mutex // held during a commit, so that commits arrive in order
+	committed positions
+	renewed   time.Time
+}
+
+func (o *offsets) stamp() string { return stampPrefix + hex.EncodeToString(o.id[:]) }
+
+func (o *offsets) load(ctx context.Context) error {
+	topic := kmsg.OffsetFetchRequestTopic{Topic: o.topic}
+	for partition := range o.partitions {
+		topic.Partitions = append(topic.Partitions, partition)
+	}
+	request := kmsg.NewPtrOffsetFetchRequest()
+	request.Group, request.Topics = o.group, []kmsg.OffsetFetchRequestTopic{topic}
+	response, err := request.RequestWith(ctx, o.client)
+	if err == nil {
+		err = kerr.ErrorForCode(response.ErrorCode)
+	}
+	if err != nil {
+		return fmt.Errorf("group %s: %w", o.group, err)
+	}
+	o.committed = positions{}
+	for _, topic := range response.Topics {
+		for _, p := range topic.Partitions {
+			if err := kerr.ErrorForCode(p.ErrorCode); err != nil {
+				return fmt.Errorf("group %s: %w", o.group, err)
+			}
+			stale := p.Metadata != nil && strings.HasPrefix(*p.Metadata, stampPrefix) && *p.Metadata != o.stamp()
+			if p.Offset >= 0 && !stale {
+				o.committed[p.Partition] = kgo.EpochOffset{Epoch: p.LeaderEpoch, Offset: p.Offset}
+			}
+		}
+	}
+	return nil
+}
+
+// commit stores the changed positions, and all others too if they are due for renewal.
+func (o *offsets) commit(ctx context.Context, changed positions) error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	maps.Copy(o.committed, changed)
+	if time.Since(o.renewed) > renewInterval {
+		changed, o.renewed = o.committed, time.Now()
+	}
+	if len(changed) == 0 {
+		return nil
+	}
+	topic := kmsg.OffsetCommitRequestTopic{Topic: o.topic, TopicID: o.id}
+	for partition, at := range changed {
+		p := kmsg.NewOffsetCommitRequestTopicPartition()
+		p.Partition, p.Offset, p.LeaderEpoch, p.Metadata = partition, at.Offset, at.Epoch, kmsg.StringPtr(o.stamp())
+		topic.Partitions = append(topic.Partitions, p)
+	}
+	request := kmsg.NewPtrOffsetCommitRequest()
+	request.Group, request.Topics = o.group, []kmsg.OffsetCommitRequestTopic{topic}
+	response, err := request.RequestWith(ctx, o.client)
+	if err != nil {
+		return fmt.Errorf("committing offsets of the group %s: %w", o.group, err)
+	}
+	for _, topic := range response.Topics {
+		for _, p := range topic.Partitions {
+			if err := kerr.ErrorForCode(p.ErrorCode); err != nil {
+				return fmt.Errorf("committing offsets of the group %s: %w", o.group, err)
+			}
+		}
+	}
+	return nil
+}
+
+func (o *offsets) snapshot() positions {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return maps.Clone(o.committed)
+}
+
+// lag returns the number of offsets after the committed ones.
+func (o *offsets) lag(ctx context.Context) (lag int64, err error) {
+	committed := o.snapshot()
+	starts, err := o.list(ctx, logStart)
+	if err != nil {
+		return 0, err
+	}
+	ends, err := o.list(ctx, logEnd)
+	for partition, end := range ends {
+		lag += max(0, end-max(starts[partition], committed[partition].Offset))
+	}
+	return lag, err
+}
+
+// list returns one end of every partition.
+func (o *offsets) list(ctx context.Context, end int64) (map[int32]int64, error) {
+	topic := kmsg.ListOffsetsRequestTopic{Topic: o.topic}
+	for partition := range o.partitions {
+		p := kmsg.NewListOffsetsRequestTopicPartition()
+		p.Partition, p.Timestamp = partition, end
+		topic.Partitions = append(topic.Partitions, p)
+	}
+	request := kmsg.NewPtrListOffsetsRequest()
+	request.Topics = []kmsg.ListOffsetsRequestTopic{topic}
+	response, err := request.RequestWith(ctx, o.client)
+	if err != nil {
+		return nil, err
+	}
+	listed := map[int32]int64{}
+	for _, topic := range response.Topics {
+		for _, p := range topic.Partitions {
+			if err := kerr.ErrorForCode(p.ErrorCode); err != nil {
+				return nil, fmt.Errorf("topic %s, partition %d: %w", o.topic, p.Partition, err)
+			}
+			listed[p.Partition] = p.Offset
+		}
+	}
+	return listed, nil
+}

@@ -1,0 +1,212 @@
+package kafka
+
+import (
+	"context"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+	"unicode/utf8"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/fitzwire/fitz/tools/connect/internal/fields"
+	"github.com/fitzwire/fitz/tools/connect/internal/kind"
+)
+
+const (
+	// checkInterval is the time between two looks at the topic. The library retries a fetch forever, so they also
+	// reveal a server that is away.
+	checkInterval = 2 * time.Second
+	// fetchBytesMax limits one fetch, of which the library buffers one for each broker.
+	fetchBytesMax = 1 << 20
+)
+
+type sourceSpec struct{ topicSpec }
+
+func readSource(f *fields.Map, o kind.Options) kind.SourceSpec { return sourceSpec{readTopic(f, o)} }
+
+func (s sourceSpec) Claim() kind.Proof {
+	proof := kind.Proof{Delivery: kind.AtLeastOnce, Duplicates: kind.Suppressed}
+	if s.Suppress {
+		proof.Assumes = "the topic has an id, as it has since Kafka 2.8"
+	}
+	return proof
+}
+
+type source struct {
+	sourceSpec
+	client  *kgo.Client
+	offsets *offsets
+
+	// Only Receive uses the remaining fields.
+	next    positions
+	ready   []kind.Message
+	checked time.Time
+}
+
+// position is a message's token: what to commit once the message is in the queue.
+type position struct {
+	partition int32
+	next      kgo.EpochOffset
+}
+
+func (spec sourceSpec) Open(ctx context.Context, e *kind.Endpoint) (kind.Source, error) {
+	fetchBytes := int32(min(int64(spec.InFlight)*int64(spec.MessageBytes), fetchBytesMax))
+	client, err := spec.newClient(e,
+		kgo.FetchIsolationLevel(kgo.ReadCommitted()),
+		kgo.FetchMaxBytes(fetchBytes), kgo.FetchMaxPartitionBytes(fetchBytes),
+		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart())) // which repeats records rather than skip any
+	if err != nil {
+		return nil, err
+	}
+	o := &offsets{client: client, group: "fitz-" + spec.Name, topic: spec.topic}
+	if o.layout, err = spec.describe(ctx, client); err == nil {
+		err = o.load(ctx)
+	}
+	if err != nil {
+		client.Close()
+		return nil, err
+	}
+	s := &source{sourceSpec: spec, client: client, offsets: o, next: o.snapshot(), checked: time.Now()}
+	starts := map[int32]kgo.Offset{}
+	for partition := range o.partitions {
+		starts[partition] = kgo.NewOffset().AtStart()
+		if at, ok := s.next[partition]; ok {
+			starts[partition] = kgo.NewOffset().At(at.Offset).WithEpoch(at.Epoch)
+		}
+	}
+	client.AddConsumePartitions(map[string]map[int32]kgo.Offset{spec.topic: starts})
+	return s, nil
+}
+
+func (s *source) Proof() kind.Proof {
+	proof := s.Claim()
+	proof.Assumes = ""
+	if s.offsets.id == [16]byte{} {
+		proof.Duplicates = kind.Possible
+		proof.WhyDuplicates = "the topic has no id, so a recreated one would repeat the keys"
+	}
+	return proof
+}
+
+func (s *source) Receive(ctx context.Context, limit int) ([]kind.Message, error) {
+	for len(s.ready) == 0 {
+		if err := s.check(ctx); err != nil {
+			return nil, err
+		}
+		if err := s.poll(ctx, limit); err != nil {
+			return nil, err
+		}
+	}
+	n := min(limit, len(s.ready)) // the report of a gap can exceed the limit
+	batch := s.ready[:n:n]
+	s.ready = slices.Clone(s.ready[n:])
+	return batch, nil
+}
+
+var errTopicChanged = errors.New("the topic was created again, or has new partitions")
+
+func (s *source) check(ctx context.Context) error {
+	if time.Since(s.checked) < checkInterval {
+		return nil
+	}
+	current, err := s.describe(ctx, s.client)
+	if err != nil {
+		return err
+	}
+	if current != s.offsets.layout {
+		return errTopicChanged
+	}
+	s.checked = time.Now()
+	return s.offsets.commit(ctx, nil)
+}
+
+func (s *source) poll(ctx context.Context, limit int) error {
+	limited, cancel := context.WithTimeout(ctx, checkInterval)
+	defer cancel()
+	fetches := s.client.PollRecords(limited, limit)
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	for _, failed := range fetches.Errors() {
+		// After a truncated log the library continues where it diverged, so no record that Kafka still has is missed.
+		_, truncated := errors.AsType[*kgo.ErrDataLoss](failed.Err)
+		if !truncated && !errors.Is(failed.Err, context.DeadlineExceeded) {
+			return fmt.Errorf("topic %s, partition %d: %w", s.topic, failed.Partition, failed.Err)
+		}
+	}
+	for _, fetch := range fetches {
+		for _, topic := range fetch.Topics {
+			if topic.TopicID != [16]byte{} && topic.TopicID != s.offsets.id {
+				return errTopicChanged
+			}
+			for _, partition := range topic.Partitions {
+				s.add(partition)
+			}
+		}
+	}
+	return nil
+}
+
+// add converts fetched records. If retention has deleted records before them that were never read, a dead letter
+// reports the gap.
+func (s *source) add(p kgo.FetchPartition) {
+	if len(p.Records) == 0 {
+		return
+	}
+	start := min(p.LogStartOffset, p.Records[0].Offset)
+	if at, known := s.next[p.Partition]; known && at.Offset < start {
+		s.ready = append(s.ready, kind.Message{
+			Topic: s.topic, ID: fmt.Sprintf("%x/%d/gap/%d", s.offsets.id, p.Partition, at.Offset),
+			Token: position{p.Partition, kgo.EpochOffset{Epoch: -1, Offset: start}},
+			Problem: fmt.Errorf("the offsets %d to %d of partition %d were deleted from the topic before they were read",
+				at.Offset, start-1, p.Partition),
+		})
+	}
+	for _, r := range p.Records {
+		s.next[p.Partition] = kgo.EpochOffset{Epoch: r.LeaderEpoch, Offset: r.Offset + 1}
+		s.ready = append(s.ready, kind.Message{
+			Topic: s.topic, Headers: headers(r), Body: r.Value, Token: position{p.Partition, s.next[p.Partition]},
+			// A truncated log uses offsets again, in a later leader epoch.
+			ID: fmt.Sprintf("%x/%d/%d/%d", s.offsets.id[:], p.Partition, r.LeaderEpoch, r.Offset),
+		})
+	}
+}
+
+func headers(r *kgo.Record) map[string]string {
+	if len(r.Headers) == 0 && r.Key == nil {
+		return nil
+	}
+	all := make(map[string]string, len(r.Headers)+1)
+	for _, header := range r.Headers {
+		value := string(header.Value)
+		if earlier, repeated := all[header.Key]; repeated {
+			value = earlier + ", " + value
+		}
+		all[header.Key] = value
+	}
+	if !utf8.Valid(r.Key) {
+		all[binaryKeyHeader] = base64.StdEncoding.EncodeToString(r.Key)
+	} else if r.Key != nil {
+		all[keyHeader] = string(r.Key)
+	}
+	return all
+}
+
+func (s *source) Ack(ctx context.Context, batch []kind.Message) error {
+	changed := positions{}
+	for _, m := range batch {
+		at := m.Token.(position)
+		changed[at.partition] = at.next
+	}
+	return s.offsets.commit(ctx, changed)
+}
+
+func (s *source) Lag(ctx context.Context) (int64, error) { return s.offsets.lag(ctx) }
+
+func (s *source) Close() error {
+	s.client.Close()
+	return nil
+}

@@ -1,0 +1,126 @@
+// Package kind is the boundary between the runner and a foreign system. Each kind, such as MQTT, is a package that
+// exports a Kind.
+//
+// A Source or a Sink is one connection. It never reconnects: after an error the runner closes it, waits, opens another
+// and checks that one's Proof again.
+package kind
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+
+	"github.com/fitzwire/fitz/tools/connect/internal/fields"
+)
+
+// Kind reads the settings of one foreign system. Its functions report invalid settings with Map.Fail.
+type Kind struct {
+	Name string
+	// Endpoint checks the URL of an endpoint in the runner's file, and reads any further settings into Extra.
+	Endpoint func(f *fields.Map, e *Endpoint)
+	// Source and Sink read that block of a definition. Any client with write access to KV can write a definition, so
+	// it holds no address and no secret.
+	Source func(f *fields.Map, o Options) SourceSpec
+	Sink   func(f *fields.Map, o Options) SinkSpec
+}
+
+// Endpoint is a foreign server as the runner's file describes it.
+type Endpoint struct {
+	URL                string
+	Username, Password string
+	TLS                *tls.Config // from ca_file, cert_file and key_file; nil without any of them
+	Extra              any         // the kind's own settings
+}
+
+// Options are the parts of a definition that every kind needs.
+type Options struct {
+	Name         string // of the connector: lower-case letters, digits, - and _
+	InFlight     int    // unacknowledged messages at most
+	MessageBytes int    // the largest message
+	Envelope     bool   // messages keep their topic and headers
+	Suppress     bool   // the definition requires that duplicates are suppressed
+}
+
+// Message is one message of a foreign system. Its strings are untrusted.
+type Message struct {
+	Topic   string
+	Headers map[string]string
+	Body    []byte
+	// ID is the same in every delivery of the message, and never that of another message. It is empty if the source
+	// has no such ID.
+	ID string
+
+	// The remaining fields are for sources.
+
+	// SenderKey says that the sender chose ID as an idempotency key, which is honoured even without Options.Suppress.
+	SenderKey bool
+	// Problem makes the message a dead letter, with the error as its reason.
+	Problem error
+	// Token is whatever Ack needs.
+	Token any
+}
+
+// SourceSpec is the source of a definition.
+type SourceSpec interface {
+	// Claim returns the most that a connection can prove, without connecting.
+	Claim() Proof
+	// Open connects and probes the server. ctx limits only the opening.
+	Open(ctx context.Context, e *Endpoint) (Source, error)
+}
+
+// Source is a connection from which messages are received. Receive, Ack and Lag are each called by one goroutine, and
+// may run at the same time. They return when their context ends. Close is called after all of them have returned.
+type Source interface {
+	// Proof returns what this connection proves.
+	Proof() Proof
+	// Receive waits for at least one message, and returns at most limit, in order.
+	Receive(ctx context.Context, limit int) ([]Message, error)
+	// Ack acknowledges the oldest unacknowledged messages, in the order of Receive, once they are in the queue.
+	Ack(ctx context.Context, batch []Message) error
+	// Lag returns how many messages wait at the server, or UnknownLag.
+	Lag(ctx context.Context) (int64, error)
+	// Close ends the connection. Unacknowledged messages are redelivered in the next one.
+	Close() error
+}
+
+// UnknownLag is the lag of a server that does not report it.
+const UnknownLag = -1
+
+// SinkSpec is the sink of a definition.
+type SinkSpec interface {
+	// Claim returns the most that a connection can prove, without connecting.
+	Claim() Proof
+	// Open connects and probes the server. ctx limits only the opening.
+	Open(ctx context.Context, e *Endpoint) (Sink, error)
+}
+
+// Sink is a connection to which messages are sent.
+type Sink interface {
+	// Proof returns what this connection proves.
+	Proof() Proof
+	// Send returns nil once the server has acknowledged the message, and returns when ctx ends. Up to
+	// Options.InFlight calls run at a time. An error ends the connection, unless it comes from Reject or Retry.
+	Send(ctx context.Context, m Message) error
+	// Close ends the connection, after every Send has returned.
+	Close() error
+}
+
+// The failures of one message, for errors.Is.
+var (
+	ErrRejected = errors.New("rejected")
+	ErrRetry    = errors.New("to be retried")
+)
+
+// Reject marks the error of a message that can never be sent. The message becomes a dead letter.
+func Reject(err error) error { return marked{err, ErrRejected} }
+
+// Retry marks the error of a message that may be sent later. The message uses an attempt and waits for the queue's
+// backoff, while other messages continue.
+func Retry(err error) error { return marked{err, ErrRetry} }
+
+type marked struct {
+	error
+	mark error
+}
+
+func (m marked) Unwrap() []error { return []error{m.error, m.mark} }

@@ -1,0 +1,59 @@
+//go:build unix
+
+package mqtt
+
+import (
+	"io"
+	"net"
+	"strconv"
+	"testing"
+
+	"github.com/eclipse/paho.golang/packets"
+
+	"github.com/fitzwire/fitz/tools/connect/internal/kindtest"
+)
+
+func TestBacklogBeforeTheSubscriptionIsAnswered(t *testing.T) {
+	t.Parallel()
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	kindtest.Check(t, err)
+	defer listener.Close()
+	bodies := make([]string, 200)
+	for i := range bodies {
+		bodies[i] = strconv.Itoa(i)
+	}
+	go func() {
+		if conn, err := listener.Accept(); err == nil {
+			defer conn.Close()
+			resume(conn, bodies, len(bodies)/2)
+		}
+	}()
+	d := kindtest.Direct{Kind: Kind, Endpoint: `url: "mqtt://` + listener.Addr().String() + `"`}
+	kindtest.Expect(t, d.Source(t, "topic: a"), bodies...)
+}
+
+// resume is a server that sends the first early messages before it answers the subscription.
+func resume(conn net.Conn, bodies []string, early int) {
+	send := func(p io.WriterTo) { _, _ = p.WriteTo(conn) } // the next read fails too
+	for {
+		request, err := packets.ReadPacket(conn)
+		if err != nil {
+			return
+		}
+		switch p := request.Content.(type) {
+		case *packets.Connect:
+			send(&packets.Connack{SessionPresent: true, Properties: &packets.Properties{}})
+		case *packets.Pingreq:
+			send(&packets.Pingresp{})
+		case *packets.Subscribe:
+			for i, body := range bodies {
+				if i == early {
+					send(&packets.Suback{PacketID: p.PacketID, Reasons: []byte{1}, Properties: &packets.Properties{}})
+				}
+				send(&packets.Publish{
+					Topic: "a", QoS: 1, PacketID: uint16(i + 1), Payload: []byte(body), Properties: &packets.Properties{},
+				})
+			}
+		}
+	}
+}

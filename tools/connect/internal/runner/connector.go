@@ -1,0 +1,275 @@
+package runner
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/internal/connectors"
+	"github.com/fitzwire/fitz/tools/connect/internal/config"
+	"github.com/fitzwire/fitz/tools/connect/internal/kind"
+)
+
+// connector is one version of a definition in one runner.
+type connector struct {
+	*Runner
+	name, text string
+	log        *slog.Logger
+	// wanted ends when the connector is to be drained.
+	wanted context.Context
+	drain  context.CancelFunc
+
+	def      *config.Definition // nil if the text is invalid
+	endpoint *kind.Endpoint
+	client   *fitz.Client
+	report   *report
+	level    kind.Level // that the queue reaches in the current connection
+}
+
+func newConnector(ctx context.Context, r *Runner, name, text string) *connector {
+	c := &connector{Runner: r, name: name, text: text, log: r.Log.With("connector", name)}
+	c.wanted, c.drain = context.WithCancel(ctx)
+	return c
+}
+
+// run competes for the connector's lease until it is drained.
+func (c *connector) run() {
+	defer c.drain()
+	unfit := c.prepare()
+	if unfit != nil {
+		c.log.Warn("this runner cannot run the connector", "error", c.loggable(unfit))
+	}
+	limits := fitz.Limits{}
+	if unfit == nil { // an envelope is larger than its message
+		limits.BodyMax = max(fitz.DefaultBodyMax, 2*int64(c.def.MessageBytes))
+	}
+	c.client = c.connect(limits)
+	if c.client == nil {
+		return
+	}
+	defer c.client.Close()
+	for delay := (backoff{}); c.wanted.Err() == nil; {
+		var err error
+		if unfit != nil {
+			err = c.decline(unfit)
+		} else {
+			err = c.compete()
+		}
+		switch {
+		case c.wanted.Err() != nil:
+		case err == nil || errors.Is(err, fitz.ErrLeaseTimeout):
+			delay = backoff{}
+			pause(c.wanted, backoffFirst)
+		default:
+			c.log.Warn("cannot take the connector", "error", c.loggable(err))
+			delay.wait(c.wanted)
+		}
+	}
+}
+
+// connect returns the connector's client, or nil once the connector is drained. It retries every error, such as an
+// expired JWT, because nothing else would start the connector again.
+func (c *connector) connect(limits fitz.Limits) *fitz.Client {
+	for delay := (backoff{}); c.wanted.Err() == nil; delay.wait(c.wanted) {
+		client, err := c.Connect(c.wanted, fitz.WithWaitForBroker(), fitz.WithOwnerID(c.id), fitz.WithLimits(limits),
+			fitz.WithLogger(slog.New(slog.DiscardHandler)))
+		if err == nil {
+			return client
+		}
+		if c.wanted.Err() == nil {
+			c.log.Error("cannot connect to the broker", "error", c.loggable(err))
+		}
+	}
+	return nil
+}
+
+// prepare reads the definition, and returns why this runner cannot run it.
+func (c *connector) prepare() (err error) {
+	if c.def, err = config.ParseDefinition([]byte(c.text), c.Kinds); err != nil {
+		return fmt.Errorf("invalid definition: %w", err)
+	}
+	if c.def.Name != c.name {
+		return fmt.Errorf("invalid definition: its name is %s", c.def.Name)
+	}
+	c.endpoint, err = c.File.Endpoint(c.def)
+	return err
+}
+
+// decline reports why this runner cannot run the connector, unless another runner has it. It releases the lease at
+// once, because a runner with another file may be able to.
+func (c *connector) decline(why error) error {
+	defer pause(c.wanted, 2*connectors.ReportEvery)
+	lease, acquired, err := c.client.Lease().TryAcquire(c.wanted, connectors.Lease(c.name), LeaseTTL, nil)
+	if !acquired {
+		return err
+	}
+	defer lease.Release(context.Background())
+	if current, err := c.takeOver(c.wanted); !current {
+		return err
+	}
+	c.report.enter(connectors.Stopped, c.File.Public(why.Error()), nil)
+	return c.report.write(c.wanted, c.client, lease)
+}
+
+// compete waits for the lease, and runs the connector until the lease is lost or the connector is drained.
+func (c *connector) compete() error {
+	lease, err := c.client.Lease().Acquire(c.wanted, connectors.Lease(c.name), LeaseTTL, nil)
+	if err != nil {
+		return err
+	}
+	defer lease.Release(context.Background())
+	held, release := lease.Context(context.Background())
+	defer release()
+	if current, err := c.takeOver(held); !current {
+		return err
+	}
+	c.log.Info("connector taken")
+	c.track(c.name, c.report)
+	defer c.untrack(c.name, c.report)
+
+	work, abandon := context.WithCancel(held)
+	defer context.AfterFunc(c.wanted, func() {
+		c.log.Info("connector draining")
+		pause(work, DrainTimeout)
+		abandon()
+	})()
+	var reporting sync.WaitGroup
+	reporting.Go(func() { c.keepReporting(work, lease) })
+	if c.def.Role == config.Sink {
+		reporting.Go(func() { c.measureQueue(work) })
+	}
+	c.reconnect(work)
+	timedOut := work.Err() != nil
+	abandon()
+	reporting.Wait()
+	if err := lease.Err(); err != nil {
+		c.log.Warn("connector lost", "error", c.loggable(err))
+		return nil
+	}
+	reason := ""
+	if timedOut {
+		reason = fmt.Sprintf("messages were still in flight after %v, and are left to be redelivered", DrainTimeout)
+	}
+	c.report.enter(connectors.Drained, reason, nil)
+	final := c.report.snapshot()
+	c.log.Info("connector drained", "moved", final.Moved, "dead", final.Dead, "complete", !timedOut)
+	return c.report.write(held, c.client, lease)
+}
+
+// takeOver continues the counts of the last runner. It returns false if the definition has changed meanwhile.
+func (c *connector) takeOver(ctx context.Context) (current bool, err error) {
+	text, _, err := c.client.KV().Get(ctx, connectors.Definitions, c.name)
+	if err != nil || string(text) != c.text {
+		return false, err
+	}
+	last, _, err := c.client.KV().Get(ctx, connectors.Statuses, c.name)
+	if err != nil {
+		return false, err
+	}
+	c.report = newReport(Status(c.name, c.def, connectors.Read(c.name, last, time.Now())), c.id)
+	return true, nil
+}
+
+// reconnect makes one connection after the other, with backoff, until the connector is drained or ctx ends.
+func (c *connector) reconnect(ctx context.Context) {
+	idle, cancel := both(ctx, c.wanted)
+	defer cancel()
+	for delay := (backoff{}); idle.Err() == nil; {
+		began, moved := time.Now(), c.report.moved.Load()
+		err := c.connectOnce(ctx, idle)
+		if idle.Err() != nil {
+			return
+		}
+		var refusal config.Refusal
+		oversize := errors.Is(err, errOversize)
+		if oversize || errors.As(err, &refusal) {
+			c.log.Error("connector stopped", "error", c.loggable(err))
+			c.report.enter(connectors.Stopped, c.File.Public(err.Error()), nil)
+		} else {
+			c.log.Warn("connection failed", "error", c.loggable(err))
+			c.report.retried.Add(1)
+			c.report.enter(connectors.Retrying, c.File.Public(err.Error()), nil)
+		}
+		if oversize { // the same message would come again
+			<-idle.Done()
+		}
+		if c.report.moved.Load() > moved || time.Since(began) > 2*foreignTimeout {
+			delay = backoff{}
+		}
+		delay.wait(idle)
+	}
+}
+
+// connectOnce opens a connection, checks what it proves, and moves messages. When idle ends, it finishes the messages
+// in flight and returns. When ctx ends, it abandons them.
+func (c *connector) connectOnce(ctx, idle context.Context) (err error) {
+	opening, cancel := context.WithTimeout(idle, foreignTimeout)
+	defer cancel()
+	if c.level, err = ProbeQueue(opening, c.client); err != nil {
+		return err
+	}
+	queue := config.QueueProof(c.level)
+	if _, err := c.def.Achieved(c.def.Claim(), queue); err != nil { // opening an at-most-once source would lose messages
+		return err
+	}
+	admit := func(foreign kind.Proof) error {
+		g, err := c.def.Achieved(foreign, queue)
+		if err == nil {
+			c.log.Info("connector running", "guarantee", g.String())
+			c.report.enter(connectors.Running, "", &g)
+		}
+		return err
+	}
+	if c.def.Role == config.Sink {
+		sink, err := c.def.Sink.Open(opening, c.endpoint)
+		if err != nil {
+			return err
+		}
+		defer sink.Close()
+		if err := admit(sink.Proof()); err != nil {
+			return err
+		}
+		return c.pumpSink(ctx, idle, sink)
+	}
+	if err := c.rejectDeadLetters(opening); err != nil {
+		return err
+	}
+	source, err := c.def.Source.Open(opening, c.endpoint)
+	if err != nil {
+		return err
+	}
+	defer source.Close()
+	if err := admit(source.Proof()); err != nil {
+		return err
+	}
+	return c.pumpSource(ctx, idle, source)
+}
+
+// syncLevels are the SDK's names of the levels that need a sync.
+var syncLevels = map[kind.Level]fitz.Level{kind.Stored: fitz.LevelStored, kind.Replicated: fitz.LevelReplicated}
+
+// ProbeQueue returns the highest level that the broker reaches.
+func ProbeQueue(ctx context.Context, client *fitz.Client) (kind.Level, error) {
+	for _, level := range []kind.Level{kind.Replicated, kind.Stored} {
+		err := client.Sync(ctx, syncLevels[level])
+		if errors.Is(err, fitz.ErrConnLost) { // it reports once that a restart has cut off an earlier connection's writes
+			err = client.Sync(ctx, syncLevels[level])
+		}
+		if !errors.Is(err, fitz.ErrCommitLevelUnreachable) {
+			return level, err
+		}
+	}
+	return kind.Accepted, nil
+}
+
+// sync waits until everything that the connector has written is at the queue's level.
+func (c *connector) sync(ctx context.Context) error {
+	if c.level == kind.Accepted {
+		return nil
+	}
+	return c.client.Sync(ctx, syncLevels[c.level])
+}

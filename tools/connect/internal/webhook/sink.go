@@ -1,0 +1,159 @@
+package webhook
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"mime"
+	"net/http"
+	"net/http/httptrace"
+	"net/url"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/net/http/httpguts"
+
+	"github.com/fitzwire/fitz/tools/connect/internal/fields"
+	"github.com/fitzwire/fitz/tools/connect/internal/kind"
+)
+
+// answerBytesMax is how much of an answer is read, so that its connection can be used again.
+const answerBytesMax = 64 << 10
+
+type sinkSpec struct {
+	kind.Options
+	contentType string
+	timeout     time.Duration
+}
+
+func readSink(f *fields.Map, o kind.Options) kind.SinkSpec {
+	spec := sinkSpec{o, f.String("content_type", "application/octet-stream"), f.Duration("timeout", 15*time.Second, time.Second, 25*time.Second)}
+	if _, _, err := mime.ParseMediaType(spec.contentType); err != nil || !httpguts.ValidHeaderFieldValue(spec.contentType) {
+		f.Fail("content_type", "expected a media type such as application/json")
+	}
+	return spec
+}
+
+func (sinkSpec) Claim() kind.Proof {
+	return kind.Proof{
+		Delivery: kind.AtLeastOnce, Level: kind.Accepted,
+		WhyLevel:      "a 2xx answer does not say that the receiver has stored the message",
+		WhyDuplicates: "it passes an idempotency key, but cannot know that the receiver uses it",
+	}
+}
+
+// Open does not connect, because HTTP has no request that every receiver would ignore.
+func (spec sinkSpec) Open(_ context.Context, e *kind.Endpoint) (kind.Sink, error) {
+	if e.URL == "" {
+		return nil, errors.New("the endpoint has no url, so it cannot be a sink")
+	}
+	transport := http.DefaultTransport.(*http.Transport).Clone()
+	transport.TLSClientConfig, transport.DisableCompression = e.TLS.Clone(), true
+	transport.MaxIdleConns, transport.MaxIdleConnsPerHost = spec.InFlight, spec.InFlight
+	transport.MaxResponseHeaderBytes = answerBytesMax
+	client := &http.Client{
+		Transport: transport, Timeout: spec.timeout,
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
+	return &sink{sinkSpec: spec, settings: e.Extra.(*settings), endpoint: e, client: client}, nil
+}
+
+type sink struct {
+	sinkSpec
+	*settings
+	endpoint *kind.Endpoint
+	client   *http.Client
+}
+
+func (s *sink) Proof() kind.Proof { return s.Claim() }
+
+func (s *sink) Close() error {
+	s.client.CloseIdleConnections()
+	return nil
+}
+
+func (s *sink) Send(ctx context.Context, m kind.Message) error {
+	var connected atomic.Bool
+	request, err := s.request(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
+		GetConn: func(string) { connected.Store(false) },
+		GotConn: func(httptrace.GotConnInfo) { connected.Store(true) },
+	}), m)
+	if err != nil {
+		return err
+	}
+	answer, err := s.client.Do(request)
+	if failed := (*url.Error)(nil); errors.As(err, &failed) { // it quotes the URL, whose path may be a secret
+		switch {
+		case !failed.Timeout() || ctx.Err() != nil:
+			return failed.Err
+		case !connected.Load(): // the receiver is away, which must use no attempts
+			return fmt.Errorf("no connection to the receiver: %w", failed.Err)
+		}
+		return kind.Retry(failed.Err) // one slow message must not hold up the others
+	} else if err != nil {
+		return err
+	}
+	defer answer.Body.Close()
+	text, _ := io.ReadAll(io.LimitReader(answer.Body, answerBytesMax)) // the status decides
+	return outcome(answer.StatusCode, text)
+}
+
+func (s *sink) request(ctx context.Context, m kind.Message) (*http.Request, error) {
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, s.endpoint.URL, bytes.NewReader(m.Body))
+	if err != nil {
+		return nil, err
+	}
+	r.Header.Set("Content-Type", s.contentType)
+	r.Header.Set("User-Agent", "fitz-connect")
+	size := 0
+	for name, value := range m.Headers {
+		if !httpguts.ValidHeaderFieldName(name) || !httpguts.ValidHeaderFieldValue(value) {
+			return nil, kind.Reject(fmt.Errorf("the header %.40q is not valid in HTTP", name))
+		}
+		if !s.reserved(name) {
+			r.Header.Set(name, value)
+		}
+		size += len(name) + len(value)
+	}
+	if size > headerBytesMax {
+		return nil, kind.Reject(fmt.Errorf("the headers exceed %d bytes", headerBytesMax))
+	}
+	r.Header.Set(s.keyHeader, m.ID)
+	if s.token != "" {
+		r.Header.Set("Authorization", "Bearer "+s.token)
+	} else if s.endpoint.Username+s.endpoint.Password != "" {
+		r.SetBasicAuth(s.endpoint.Username, s.endpoint.Password)
+	}
+	if s.hmacSecret != "" {
+		r.Header.Set(s.signatureHeader, s.sign(m.Body))
+	}
+	return r, nil
+}
+
+// outcome returns what an answer means for its message. Only a status that blames the message makes a dead letter,
+// so that a wrong URL or secret does not dead-letter a whole queue.
+func outcome(status int, body []byte) error {
+	if status/100 == 2 {
+		return nil
+	}
+	err := fmt.Errorf("the receiver answered %d %s", status, http.StatusText(status))
+	switch status {
+	case http.StatusUnauthorized, http.StatusMethodNotAllowed, http.StatusProxyAuthRequired, http.StatusTooManyRequests,
+		http.StatusBadGateway, http.StatusServiceUnavailable:
+		return err
+	case http.StatusForbidden, http.StatusNotFound, http.StatusRequestTimeout, http.StatusConflict, http.StatusTooEarly:
+		return kind.Retry(err)
+	}
+	switch status / 100 {
+	case 3:
+		return fmt.Errorf("%w, and redirects are not followed", err)
+	case 4:
+		if body = bytes.TrimSpace(body); len(body) > 0 {
+			err = fmt.Errorf("%w: %s", err, body)
+		}
+		return kind.Reject(err)
+	}
+	return kind.Retry(err)
+}

@@ -1,0 +1,115 @@
+// Package webhook receives and sends messages as HTTP POST requests.
+package webhook
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/hex"
+	"net"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"golang.org/x/net/http/httpguts"
+
+	"github.com/fitzwire/fitz/tools/connect/internal/fields"
+	"github.com/fitzwire/fitz/tools/connect/internal/kind"
+)
+
+// Kind is the kind webhook.
+var Kind = kind.Kind{Name: "webhook", Endpoint: readEndpoint, Source: readSource, Sink: readSink}
+
+// secretBytesMin makes a source's secret too long to guess.
+const secretBytesMin = 16
+
+// settings are those of an endpoint. It either listens, for a source, or has a URL, for a sink. So no definition can
+// make the runner call its own source with that source's secret.
+type settings struct {
+	listen, path               string
+	token, hmacSecret          string
+	signatureHeader, keyHeader string
+}
+
+func readEndpoint(f *fields.Map, e *kind.Endpoint) {
+	s := &settings{
+		listen: f.String("listen", ""), path: f.String("path", "/"),
+		token: f.Secret("token"), hmacSecret: f.Secret("hmac_secret"),
+		signatureHeader: readHeaderName(f, "signature_header", "X-Hub-Signature-256"),
+		keyHeader:       readHeaderName(f, "key_header", "Idempotency-Key"),
+	}
+	e.Extra = s
+	if !httpguts.ValidHeaderFieldValue(s.token) || strings.TrimSpace(s.token) != s.token {
+		f.Fail("token", "it has a control character, or white space at an end")
+	}
+	if s.token != "" && e.Password != "" {
+		f.Fail("token", "give either a token or a password")
+	}
+	switch {
+	case (s.listen == "") == (e.URL == ""):
+		f.Fail("url", "give either url, for a sink, or listen, for a source")
+	case s.listen != "":
+		s.checkListener(f, e)
+	default:
+		u, err := url.Parse(e.URL)
+		if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" {
+			f.Fail("url", "expected a URL such as https://example.org/hook")
+		} else if e.TLS != nil && u.Scheme == "http" {
+			f.Fail("url", "certificates need an https URL")
+		}
+		if f.Has("path") {
+			f.Fail("path", "a sink's path is part of its url")
+		}
+	}
+}
+
+func (s *settings) checkListener(f *fields.Map, e *kind.Endpoint) {
+	if _, _, err := net.SplitHostPort(s.listen); err != nil {
+		f.Fail("listen", "expected an address such as 127.0.0.1:8080")
+	}
+	if !strings.HasPrefix(s.path, "/") {
+		f.Fail("path", "must start with /")
+	}
+	if e.TLS != nil && len(e.TLS.Certificates) == 0 {
+		f.Fail("ca_file", "a listener with TLS needs cert_file and key_file")
+	}
+	if s.token+s.hmacSecret+e.Password == "" {
+		f.Fail("listen", "callers must authenticate: give token, hmac_secret, or username and password")
+	}
+	for key, secret := range map[string]string{"token": s.token, "hmac_secret": s.hmacSecret, "password": e.Password} {
+		if secret != "" && len(secret) < secretBytesMin {
+			f.Fail(key, "must have at least %d bytes", secretBytesMin)
+		}
+	}
+}
+
+func readHeaderName(f *fields.Map, key, otherwise string) string {
+	name := f.String(key, otherwise)
+	if !httpguts.ValidHeaderFieldName(name) {
+		f.Fail(key, "not a header name")
+	}
+	return http.CanonicalHeaderKey(name)
+}
+
+// sign returns the value of the signature header for a body.
+func (s *settings) sign(body []byte) string {
+	mac := hmac.New(sha256.New, []byte(s.hmacSecret))
+	mac.Write(body)
+	return "sha256=" + hex.EncodeToString(mac.Sum(nil))
+}
+
+// Headers that authenticate, route or frame a request, by name and by prefix.
+var (
+	reservedNames = []string{
+		"Authorization", "Cookie", "Host", "Connection", "Keep-Alive", "Content-Length", "Transfer-Encoding", "Te",
+		"Trailer", "Upgrade", "Expect", "Accept-Encoding", "Forwarded", "X-Real-Ip", "X-Rewrite-Url", "X-Method-Override",
+	}
+	reservedPrefixes = []string{"Proxy-", "X-Forwarded-", "X-Original-", "X-Http-Method", "X-Hub-Signature"}
+)
+
+// reserved reports whether a header belongs to one hop, and so never enters or leaves an envelope.
+func (s *settings) reserved(name string) bool {
+	name = http.CanonicalHeaderKey(strings.ReplaceAll(name, "_", "-")) // some servers treat the two alike
+	return name == s.signatureHeader || slices.Contains(reservedNames, name) ||
+		slices.ContainsFunc(reservedPrefixes, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
+}

@@ -1,0 +1,52 @@
+//go:build unix
+
+package zeromq
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/go-zeromq/zmq4"
+
+	"github.com/fitzwire/fitz/tools/connect/internal/connecttest"
+	"github.com/fitzwire/fitz/tools/connect/internal/kindtest"
+)
+
+func TestZeroMQSource(t *testing.T) {
+	p := startPeer(t, "pull", "push")
+	producer := &client{address: p.in, socket: zmq4.Push}
+	pace := time.NewTicker(time.Millisecond) // in place of an acknowledgement
+	defer pace.Stop()
+	connecttest.Kill(t, connecttest.Trial{
+		Endpoint: "{kind: zeromq, " + url(p.out) + "}", Source: "{kind: zeromq}", Server: p, Forgets: true,
+		Publish: func(ctx context.Context, body []byte) error {
+			<-pace.C
+			return producer.use(ctx, func(conn *zmq4.Conn) error { return conn.SendMsg(zmq4.NewMsg(body)) })
+		},
+	})
+}
+
+func TestZeroMQSink(t *testing.T) {
+	p := startPeer(t, "pull", "push")
+	var seen kindtest.Bodies
+	go func() {
+		consumer := &client{address: p.out, socket: zmq4.Pull}
+		retry := time.NewTicker(20 * time.Millisecond)
+		defer retry.Stop()
+		for ; t.Context().Err() == nil; <-retry.C {
+			consumer.use(t.Context(), func(conn *zmq4.Conn) error {
+				for {
+					m, err := receive(conn)
+					if err != nil {
+						return err
+					}
+					seen.Add(m.Bytes())
+				}
+			})
+		}
+	}()
+	connecttest.Kill(t, connecttest.Trial{
+		Endpoint: "{kind: zeromq, " + url(p.in) + "}", Sink: "{kind: zeromq}", Server: p, Arrived: seen.All,
+	})
+}

@@ -1,0 +1,97 @@
+//go:build unix
+
+package zeromq
+
+import (
+	"context"
+	"net"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/go-zeromq/zmq4"
+	"github.com/go-zeromq/zmq4/security/null"
+
+	"github.com/fitzwire/fitz/tools/connect/internal/connecttest"
+	"github.com/fitzwire/fitz/tools/connect/internal/kindtest"
+)
+
+func TestMain(m *testing.M) { connecttest.Main(m, Kind) }
+
+// peer is testdata/peer.c, which forwards from the socket at in to the socket at out.
+type peer struct {
+	*connecttest.Process
+	in, out string
+}
+
+func startPeer(t testing.TB, inType, outType string, credentials ...string) *peer {
+	cc := connecttest.Program(t, "cc", connecttest.Optional)
+	probe := exec.Command(cc, "-E", "-")
+	probe.Stdin = strings.NewReader("#include <zmq.h>\n")
+	if probe.Run() != nil {
+		t.Skip("left out: zmq.h not found (the Debian package libzmq3-dev has it)")
+	}
+	path := filepath.Join(t.TempDir(), "peer")
+	compile := exec.Command(cc, "-Wall", "-Werror", "-o", path, "testdata/peer.c", "-lzmq")
+	if output, err := compile.CombinedOutput(); err != nil {
+		t.Fatalf("compiling the peer: %v\n%s", err, output)
+	}
+	p := &peer{in: connecttest.Address(t), out: connecttest.Address(t)}
+	args := append([]string{inType, "tcp://" + p.in, outType, "tcp://" + p.out}, credentials...)
+	p.Process = connecttest.StartServer(t, p.out, path, args...)
+	return p
+}
+
+func url(address string) string { return `url: "tcp://` + address + `"` }
+
+func direct(address string) kindtest.Direct {
+	return kindtest.Direct{Kind: Kind, Endpoint: url(address)}
+}
+
+// client is a socket of the library alone. After an error, its next use connects again.
+type client struct {
+	address string
+	socket  zmq4.SocketType
+	wrap    func(net.Conn) net.Conn // optional
+
+	mu   sync.Mutex
+	conn *zmq4.Conn
+}
+
+// use runs one call on the connection, which it closes when ctx ends.
+func (c *client) use(ctx context.Context, call func(*zmq4.Conn) error) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.conn == nil {
+		socket, err := net.Dial("tcp", c.address)
+		if err != nil {
+			return err
+		}
+		if c.wrap != nil {
+			socket = c.wrap(socket)
+		}
+		if c.conn, err = zmq4.Open(socket, null.Security(), c.socket, nil, false, nil); err != nil {
+			socket.Close()
+			return err
+		}
+	}
+	conn := c.conn
+	defer context.AfterFunc(ctx, func() { conn.Close() })()
+	err := call(conn)
+	if err != nil {
+		conn.Close()
+		c.conn = nil
+	}
+	return err
+}
+
+// receive returns the next message, and passes over heartbeats.
+func receive(conn *zmq4.Conn) (zmq4.Msg, error) {
+	for {
+		if m, err := conn.RecvMsg(); err != nil || m.Type != zmq4.CmdMsg {
+			return m, err
+		}
+	}
+}

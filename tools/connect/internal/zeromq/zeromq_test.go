@@ -1,0 +1,140 @@
+//go:build unix
+
+package zeromq
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"io"
+	"net"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/go-zeromq/zmq4"
+
+	"github.com/fitzwire/fitz/tools/connect/internal/kind"
+	"github.com/fitzwire/fitz/tools/connect/internal/kindtest"
+)
+
+func TestPushAndPull(t *testing.T) {
+	p := startPeer(t, "pull", "push")
+	source, sink := direct(p.out).Source(t, ""), direct(p.in).Sink(t, "")
+	bodies := []string{"short", "", strings.Repeat("long", kindtest.MessageBytes/4)}
+	kindtest.Send(t, sink, bodies...)
+	sink.Close()
+	kindtest.Expect(t, source, bodies...)
+	direct(p.in).SourceFails(t, "socket: sub", "zmq4")
+	p.Kill()
+	kindtest.Ends(t, source)
+}
+
+func TestPubAndSub(t *testing.T) {
+	p := startPeer(t, "sub", "pub")
+	source, sink := direct(p.out).Source(t, "socket: sub, topic: a"), direct(p.in).Sink(t, "socket: pub")
+	kindtest.Eventually(t, func(ctx context.Context) error { // a subscription has no confirmation
+		for _, topic := range []string{"b", "ab"} {
+			kindtest.Check(t, sink.Send(ctx, kind.Message{Topic: topic, Body: []byte("1")}))
+		}
+		ctx, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
+		defer cancel()
+		batch, err := source.Receive(ctx, 1)
+		if err == nil && (batch[0].Topic != "ab" || string(batch[0].Body) != "1") {
+			t.Errorf("received %+v", batch[0])
+		}
+		return err
+	})
+}
+
+func TestUnconvertibleMessagesAreCutToTheLimit(t *testing.T) {
+	p := startPeer(t, "pull", "push")
+	source := direct(p.out).Source(t, "")
+	kindtest.Check(t, (&client{address: p.in, socket: zmq4.Push}).use(t.Context(), func(conn *zmq4.Conn) error {
+		t.Cleanup(func() { conn.Close() })
+		return errors.Join(
+			conn.SendMsg(zmq4.NewMsg(make([]byte, 8<<20))),
+			conn.SendMsg(zmq4.NewMsgFromString([]string{"a", "b", "c"})),
+			conn.SendMsg(zmq4.NewMsgString("next")))
+	}))
+	got := kindtest.Receive(t, source, 2)
+	kindtest.Fails(t, got[0].Problem, "8388608 bytes exceeds message_bytes")
+	kindtest.Fails(t, got[1].Problem, "3 frames")
+	if len(got[0].Body) != kindtest.MessageBytes || got[1].Topic != "a" || string(got[1].Body) != "bc" {
+		t.Errorf("kept %d bytes, and then %+v", len(got[0].Body), got[1])
+	}
+	kindtest.Expect(t, source, "next")
+}
+
+// serve runs handle for each connection of a listener, until the test ends.
+func serve(t *testing.T, listener net.Listener, handle func(net.Conn)) string {
+	t.Cleanup(func() { listener.Close() })
+	go func() {
+		for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
+			go func() {
+				defer conn.Close()
+				handle(conn)
+			}()
+		}
+	}()
+	return listener.Addr().String()
+}
+
+// script returns the address of a PUSH peer that sends its greeting and then frames, and passes on what it reads.
+func script(t *testing.T, frames string, read io.Writer) string {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	kindtest.Check(t, err)
+	return serve(t, listener, func(conn net.Conn) {
+		greeting := make([]byte, greetingBytes)
+		copy(greeting, "\xff\x00\x00\x00\x00\x00\x00\x00\x00\x7f\x03\x00NULL")
+		conn.Write(append(greeting, frames...))
+		io.Copy(read, conn)
+	})
+}
+
+func TestInvalidHandshakeIsAnError(t *testing.T) {
+	direct(script(t, "\x06\x00\x00\x01\x00\x00\x00\x00\x00", io.Discard)).SourceFails(t, "", "exceeds one frame")
+	direct(script(t, "\x04\x0a\x05READY\x7fabc", io.Discard)).SourceFails(t, "", "handshake")
+}
+
+func TestHeartbeatIsAnswered(t *testing.T) {
+	reader, writer := io.Pipe()
+	defer context.AfterFunc(kindtest.Context(t), func() { reader.Close() })()
+	const ready, ping = "\x04\x1a\x05READY\x0bSocket-Type\x00\x00\x00\x04PUSH", "\x04\x09\x04PING\x00\x01id"
+	direct(script(t, ready+ping, writer)).Source(t, "")
+	for seen := ""; !strings.HasSuffix(seen, "\x04\x07\x04PONGid"); {
+		buffer := make([]byte, 1024)
+		n, err := reader.Read(buffer)
+		kindtest.Check(t, err)
+		seen += string(buffer[:n])
+	}
+}
+
+func TestTLSAndCredentials(t *testing.T) {
+	p, c := startPeer(t, "pull", "push", "u", "p"), kindtest.NewCertificate(t, "127.0.0.1:0")
+	pair, err := tls.LoadX509KeyPair(c.Cert, c.Key)
+	kindtest.Check(t, err)
+	listener, err := tls.Listen("tcp", "127.0.0.1:0", &tls.Config{Certificates: []tls.Certificate{pair}})
+	kindtest.Check(t, err)
+	proxy := serve(t, listener, func(conn net.Conn) { // libzmq has no TLS of its own
+		if behind, err := net.Dial("tcp", p.in); err == nil {
+			defer behind.Close()
+			go io.Copy(conn, behind)
+			io.Copy(behind, conn)
+		}
+	})
+	d := kindtest.Direct{Kind: Kind, Endpoint: `url: "tls://` + proxy + `", username: u, password: p`}
+	d.SinkFails(t, "", "certificate")
+	d.Endpoint += ", " + c.Settings()
+	kindtest.Send(t, d.Sink(t, ""), "1")
+	d.Endpoint = url(p.out) + ", username: u, password: wrong"
+	d.SourceFails(t, "", "wrong credentials")
+	d.Endpoint = url(p.out) + ", username: u, password: p"
+	kindtest.Expect(t, d.Source(t, ""), "1")
+}
+
+func TestInvalidSettings(t *testing.T) {
+	direct("*:5555").SourceFails(t, "", "a peer that binds")
+	direct("127.0.0.1").SinkFails(t, "", "needs a port")
+	direct("127.0.0.1:1").SourceFails(t, "topic: a", "only to socket: sub")
+}
