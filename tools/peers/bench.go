@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"runtime"
 	"slices"
@@ -16,31 +15,13 @@ const (
 	benchTimeout    = 15 * time.Minute // ends the servers, and so every read of a setup that hangs
 	gigabyteTimeout = 5 * time.Minute  // is added to that for each of --gigabytes
 	tempPrefix      = "fitz-peers-"
-	tailRounds      = 3 // a round for a 99th percentile is that many times as long
 )
-
-// A claim is what the page says about a row.
-type claim struct {
-	Name       string
-	Work       string
-	Peer       string
-	Operation  string  // what is counted, in the singular
-	Timed      bool    // the figure is the median time of an operation, not a rate
-	Tail       bool    `json:",omitempty"` // that time is the 99th percentile
-	Target     float64 // for ours divided by the peer's: the least of a rate, the most of a time; 0 for none
-	Guarantees string  // what one side does and the other does not
-}
-
-// A row is one comparison.
-type row struct {
-	claim
-	ours, peer setup
-	floor      setup // nil where an echo is not the same traffic
-	sdk        bool  // the client is a part of what is compared, so it is profiled too
-}
 
 // A setup starts a server and connects its clients.
 type setup func(*bench) (*load, error)
+
+// A loader connects the clients of a server.
+type loader = func(*bench, *server) (*load, error)
 
 // A step sends some requests, verifies all that comes of them, and returns the number of operations.
 type step func() (int, error)
@@ -55,15 +36,18 @@ type load struct {
 	lead   time.Duration // of load before each round, to reach a steady state
 	least  time.Duration // of a round
 	drain  func() error  // if not nil, waits for the work that a round has left in the server
-	delays delays        // if not nil, one step notes here what is timed, in place of the time of whole steps
+	delays *delays       // if not nil, one step notes here what is timed, in place of the time of whole steps
 }
 
-// delays are the nanoseconds of operations, by their kind.
-type delays map[string][]float64
+// delays are the nanoseconds of operations.
+type delays []float64
 
-func (d delays) note(kind string, took time.Duration) { d[kind] = append(d[kind], float64(took)) }
+func (d *delays) note(took time.Duration) { *d = append(*d, float64(took)) }
 
 func serial(s *server, one step) *load { return &load{server: s, steps: []step{one}} }
+
+// oneStep returns a load whose round is one long step.
+func oneStep(s *server, one step) *load { return &load{server: s, steps: []step{one}, once: true} }
 
 // span returns for how long the steps are repeated, when a round is to take d.
 func (l *load) span(d time.Duration) time.Duration {
@@ -90,7 +74,7 @@ type bench struct {
 	ctx      context.Context
 	dir      string
 	cleanups []func()
-	remark   string            // what a setup has found
+	broker   string            // the fitzd to start; empty for the embedded broker, which answers commands
 	versions map[string]string // of the run; a setup adds those of the programs that it starts
 }
 
@@ -112,52 +96,8 @@ func withBench(ctx context.Context, o *options, f func(*bench) error) error {
 
 func (b *bench) cleanup(f func()) { b.cleanups = append(b.cleanups, f) }
 
-// compare measures the sides of a row in turns.
-func (b *bench) compare(r row, res *result) (err error) {
-	sides := []struct {
-		name  string
-		setup setup
-		into  *rounds
-	}{{"Fitz", r.ours, &res.Ours}, {r.Peer, r.peer, &res.Theirs}, {"echo", r.floor, &res.Floor}}
-	if r.floor == nil {
-		sides = sides[:2]
-	}
-	loads := make([]*load, len(sides))
-	for i, side := range sides {
-		if loads[i], err = side.setup(b); err == nil {
-			_, err = b.turn(loads[i], r.claim) // grows buffers and stacks
-		}
-		if err != nil {
-			return fmt.Errorf("%s: %w", side.name, err)
-		}
-	}
-	for _, i := range order(len(sides), b.rounds) {
-		one, err := b.turn(loads[i], r.claim)
-		if err != nil {
-			return fmt.Errorf("%s: %w", sides[i].name, err)
-		}
-		*sides[i].into = append(*sides[i].into, one)
-	}
-	res.Remark = b.remark
-	res.takeWorst()
-	if !res.Reached() || b.profiles != "" {
-		res.Profiles, err = b.profile(r, loads[0])
-	}
-	return err
-}
-
-// order returns A B B A and so on, in which a drift of the machine hits all sides alike.
-func order(sides, rounds int) (turns []int) {
-	pass := make([]int, sides)
-	for i := range pass {
-		pass[i] = i
-	}
-	for range rounds {
-		turns = append(turns, pass...)
-		slices.Reverse(pass)
-	}
-	return turns
-}
+// times returns a multiple of the usual round.
+func (b *bench) times(factor float64) time.Duration { return time.Duration(factor * float64(b.round)) }
 
 // turn measures one round, and leaves the core of the servers free for the next side.
 func (b *bench) turn(l *load, c claim) (round, error) {
@@ -193,8 +133,10 @@ func (b *bench) measure(l *load, c claim) (round, error) {
 	if err != nil {
 		return round{}, err
 	}
-	clear(l.delays)
-	timed := c.Timed && l.delays == nil
+	if l.delays != nil {
+		*l.delays = nil
+	}
+	timed := c.Timed && !c.CPU && l.delays == nil
 	t, err := drive(b.ctx, l.steps, l.span(b.round), timed)
 	if err != nil {
 		return round{}, err
@@ -205,9 +147,8 @@ func (b *bench) measure(l *load, c claim) (round, error) {
 	if timed {
 		r.Figure = c.time(t.times)
 	}
-	r.Kinds = map[string]float64{}
-	for kind, times := range l.delays {
-		r.Kinds[kind] = c.time(times)
+	if l.delays != nil {
+		r.Figure = c.time(*l.delays)
 	}
 	return r, err
 }

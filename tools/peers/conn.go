@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"context"
 	"fmt"
 	"net"
 
@@ -25,6 +26,7 @@ func (b *bench) dial(s *server) (*conn, error) {
 		return nil, err
 	}
 	b.cleanup(func() { _ = socket.Close() })
+	context.AfterFunc(b.ctx, func() { _ = socket.Close() }) // interrupts a read
 	return &conn{socket: socket, in: bufio.NewReaderSize(socket, readBuffer)}, nil
 }
 

@@ -33,6 +33,11 @@ func (b *bench) dialFitz(s *server) (*fitzConn, error) {
 	if err != nil {
 		return nil, err
 	}
+	return greetFitz(raw)
+}
+
+// greetFitz negotiates a session on a new connection.
+func greetFitz(raw *conn) (*fitzConn, error) {
 	c := newFitzConn(raw)
 	c.put(wire.TypeConnect, nil, nil)
 	if err := c.flush(); err != nil {
@@ -140,17 +145,4 @@ func (c *fitzConn) reply(v verb, l *lease) error {
 	}
 	l.token = grant.FencingToken
 	return nil
-}
-
-// echoConn sends our requests and gets them back.
-type echoConn struct{ *fitzConn }
-
-func (b *bench) dialEcho(s *server) (echoConn, error) {
-	c, err := b.dial(s)
-	return echoConn{newFitzConn(c)}, err
-}
-
-func (c echoConn) reply(v verb, _ *lease) error {
-	_, err := c.next(wire.MessageType(v))
-	return err
 }

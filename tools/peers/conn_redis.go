@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"strconv"
@@ -46,6 +47,29 @@ func (c redisConn) expectBulk(want string) error {
 	if err == nil && string(got[:len(want)]) != want {
 		return fmt.Errorf("got %.40q, want %.40q", got, want)
 	}
+	return err
+}
+
+// expectPrefix reads a line that begins with want.
+func (c redisConn) expectPrefix(want string) error {
+	line, err := c.in.ReadSlice('\n')
+	if err == nil && !bytes.HasPrefix(line, []byte(want)) {
+		return fmt.Errorf("got %q, want %s…", line, want)
+	}
+	return err
+}
+
+// expectEntryID reads an ID that XADD has chosen.
+func (c redisConn) expectEntryID() error {
+	line, err := c.in.ReadSlice('\n')
+	if err != nil {
+		return err
+	}
+	size, err := strconv.Atoi(string(bytes.Trim(line, "$\r\n")))
+	if err != nil || size < len("0-1") {
+		return fmt.Errorf("got %q, want an entry ID", line)
+	}
+	_, err = c.take(size + len("\r\n"))
 	return err
 }
 

@@ -14,16 +14,10 @@ import (
 	"strings"
 	"syscall"
 	"time"
-
-	"github.com/fitzwire/fitz/internal/languages"
 )
 
 // curvesName selects the cost curves as if they were a row.
 const curvesName = "curves"
-
-func allRows() []row {
-	return slices.Concat(leaseRows(), noticeRows(), rpcRows(), kvRows(), storeRows(), queueRows(), jobsRows(), streamRows(), besideRows(), sdkRows(), libraryRows())
-}
 
 type options struct {
 	rows      string
@@ -33,6 +27,8 @@ type options struct {
 	gigabytes float64
 	cores     string
 	profiles  string
+	fitzd     string
+	release   string
 	out       string
 	render    bool
 	merge     bool
@@ -40,7 +36,7 @@ type options struct {
 
 const (
 	defaultRound     = 400 * time.Millisecond
-	defaultRounds    = 6
+	defaultRounds    = 8
 	defaultLargest   = 1_000_000
 	defaultGigabytes = 0.1
 	smallest         = 1_000
@@ -65,13 +61,16 @@ func exit(err error) {
 
 func parseFlags() *options {
 	o := new(options)
-	flag.StringVar(&o.rows, "rows", "*", "names or patterns with commas between them, of: "+strings.Join(rowNames(), " "))
+	flag.StringVar(&o.rows, "rows", "", "names or patterns with commas between them (default all but "+deepFailoverName+", memory-* and restart), of: "+
+		strings.Join(rowNames(), " "))
 	flag.DurationVar(&o.round, "round", defaultRound, "time of one round")
-	flag.IntVar(&o.rounds, "rounds", defaultRounds, "rounds of each side, an even number")
-	flag.IntVar(&o.largest, "largest", defaultLargest, "largest number of leases, registrations, messages and records")
-	flag.Float64Var(&o.gigabytes, "gigabytes", defaultGigabytes, fmt.Sprint("data with which the broker is killed and started; the target is for ", restartGigabytes))
+	flag.IntVar(&o.rounds, "rounds", defaultRounds, "rounds of each side, an even number; rows with long rounds run half as many")
+	flag.IntVar(&o.largest, "largest", defaultLargest, "largest number of leases, registrations, messages and records; some curves go to ten times that")
+	flag.Float64Var(&o.gigabytes, "gigabytes", defaultGigabytes, fmt.Sprint("data for the restart, and the payload of the memory- rows; the targets are for ", restartGigabytes))
 	flag.StringVar(&o.cores, "cores", "", "`server,client`: the two cores (default the last and the first)")
-	flag.StringVar(&o.profiles, "profiles", "", "write a CPU profile of our side of every row into this `folder`")
+	flag.StringVar(&o.profiles, "profiles", "", "embed the broker, and write a CPU profile of it for every row into this `folder`")
+	flag.StringVar(&o.fitzd, "fitzd", "", "measure this `program` (default: build it from the source tree)")
+	flag.StringVar(&o.release, "release", "", "the last release's fitzd `program`, or "+noRelease+" (default: build it from commit "+releaseCommit+")")
 	flag.StringVar(&o.out, "out", "bin/peers", "write performance.md and performance/ into this `folder`")
 	flag.BoolVar(&o.render, "render", false, "measure nothing; write the page again from the run in --out")
 	flag.BoolVar(&o.merge, "merge", false, "add the measured rows to the run in --out, or replace them there, and keep its other results")
@@ -83,12 +82,23 @@ func rowNames() (names []string) {
 	for _, r := range allRows() {
 		names = append(names, r.Name)
 	}
-	return append(names, restartName, curvesName)
+	return append(append(names, memoryNames()...), restartName, curvesName)
 }
 
-// choose returns the names that the patterns match. Each pattern must match one.
+// separate reports whether a measurement needs gigabytes of data, and so a run of its own.
+func separate(name string) bool {
+	return name == deepFailoverName || name == restartName || strings.HasPrefix(name, memoryPrefix)
+}
+
+// choose returns the names that the patterns match. Each pattern must match one. No pattern means the default run.
 func choose(patterns string, names []string) (map[string]bool, error) {
 	chosen := map[string]bool{}
+	if patterns == "" {
+		for _, name := range names {
+			chosen[name] = !separate(name)
+		}
+		return chosen, nil
+	}
 	for pattern := range strings.SplitSeq(patterns, ",") {
 		found := false
 		for _, name := range names {
@@ -134,10 +144,14 @@ func run(o *options) error {
 	if o.render {
 		return render(o.out)
 	}
-	if o.merge && (chosen[restartName] || chosen[curvesName]) {
-		return fmt.Errorf("--merge takes rows only: leave %s and %s out of --rows", restartName, curvesName)
+	out, err := newPublisher(o)
+	if err != nil {
+		return err
 	}
-	if o.cores, err = pin(o.cores); err != nil {
+	if err := o.buildBrokers(); err != nil {
+		return err
+	}
+	if o.cores, err = pin(o.cores, "--fitzd", o.fitzd, "--release", o.release); err != nil {
 		return err
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -150,53 +164,10 @@ func run(o *options) error {
 	if err != nil {
 		return err
 	}
-	if err := rep.measure(ctx, o, chosen); err != nil {
-		return err
-	}
-	after, err := readTicks()
-	if err != nil {
-		return err
-	}
-	rep.Stolen = (after.stolen - before.stolen) / max(after.all-before.all, 1)
-	if o.merge {
-		if rep, err = rep.mergeInto(o.out); err != nil {
-			return err
-		}
-	}
-	if err := rep.save(o.out); err != nil {
-		return err
-	}
-	return render(o.out)
-}
-
-// measure runs the chosen rows, the restart and the curves, and prints each result when it is there.
-func (rep *report) measure(ctx context.Context, o *options, chosen map[string]bool) error {
-	for _, r := range allRows() {
-		if !chosen[r.Name] {
-			continue
-		}
-		res := result{claim: r.claim}
-		err := withBench(ctx, o, func(b *bench) error {
-			b.versions = rep.Versions
-			return b.compare(r, &res)
-		})
-		if errors.Is(err, errMissing) && !languages.InCI() {
-			res.Skipped = err.Error()
-		} else if err != nil {
-			return fmt.Errorf("%s: %w", r.Name, err)
-		}
-		res.print()
-		rep.Rows = append(rep.Rows, res)
-	}
-	if chosen[restartName] {
-		rep.Restart = new(restart)
-		if err := withBench(ctx, o, rep.Restart.measure); err != nil {
-			return fmt.Errorf("%s: %w", restartName, err)
-		}
-		fmt.Printf("%s: %s\n\n", restartName, rep.Restart)
-	}
-	if !chosen[curvesName] {
-		return nil
-	}
-	return rep.measureCurves(ctx, o)
+	failures := runParts(ctx, rep.parts(o, chosen), func() error {
+		after, err := readTicks()
+		rep.Stolen = (after.stolen - before.stolen) / max(after.all-before.all, 1)
+		return errors.Join(err, out.combine(rep).save(o.out))
+	})
+	return errors.Join(failures, render(o.out))
 }

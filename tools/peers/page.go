@@ -22,28 +22,51 @@ var (
 )
 
 var page = template.Must(template.New(pageFile).Funcs(template.FuncMap{
-	"nanoseconds":  nanoseconds,
-	"percent":      percent,
-	"size":         func(n int) string { return count(float64(n)) },
-	"note":         func(row string) string { return notes()[row] },
-	"reconcileMin": func() int { return bounds.ObsReconcileMinMs / 1000 },
-	"reconcileMax": func() int { return bounds.ObsReconcileMaxMs / 1000 },
+	"nanoseconds":   nanoseconds,
+	"percent":       percent,
+	"mebibytes":     mebibytes,
+	"size":          func(n int) string { return count(float64(n)) },
+	"note":          func(row string) note { return notes()[row] },
+	"release":       func() string { return releaseVersion },
+	"releaseCommit": func() string { return releaseCommit },
+	"steadyGrowth":  func() float64 { return steadyGrowth },
+	"noisyGrowth":   func() float64 { return noisyGrowth },
+	"reconcileMin":  func() int { return bounds.ObsReconcileMinMs / 1000 },
+	"reconcileMax":  func() int { return bounds.ObsReconcileMaxMs / 1000 },
 }).Parse(pageText))
 
-// notes returns the sections of notes.md by row name, each as one line for a table cell.
-func notes() map[string]string {
-	texts := map[string]string{}
+// A note is a section of notes.md, with each paragraph as one line.
+type note struct {
+	Differs string // what the sides do differently
+	Missed  string // why the row misses its target
+	Slower  string // why it is slower than at the last release
+}
+
+// notes returns the sections of notes.md by row name.
+func notes() map[string]note {
+	all := map[string]note{}
 	for _, section := range strings.Split(notesText, "\n## ")[1:] {
-		names, text, _ := strings.Cut(section, "\n")
+		names, text, _ := strings.Cut(section, "\n\n")
+		var n note
+		for paragraph := range strings.SplitSeq(text, "\n\n") {
+			line := strings.Join(strings.Fields(paragraph), " ")
+			if cause, ok := strings.CutPrefix(line, "Missed: "); ok {
+				n.Missed = cause
+			} else if cause, ok := strings.CutPrefix(line, "Slower: "); ok {
+				n.Slower = cause
+			} else {
+				n.Differs = strings.TrimSpace(n.Differs + " " + line)
+			}
+		}
 		for _, name := range strings.Fields(names) {
-			texts[name] = strings.Join(strings.Fields(text), " ")
+			all[name] = n
 		}
 	}
-	return texts
+	return all
 }
 
 func (rep *report) Measured() []result {
-	return slices.DeleteFunc(slices.Clone(rep.Rows), func(r result) bool { return r.Skipped != "" })
+	return slices.DeleteFunc(slices.Clone(rep.Rows), func(r result) bool { return len(r.Ours) == 0 })
 }
 
 // Named returns the measured rows whose names have that beginning.
@@ -52,6 +75,36 @@ func (rep *report) Named(prefix string) []result {
 }
 
 func (rep *report) Missed() []result { return slices.DeleteFunc(rep.Measured(), result.Reached) }
+
+// Slowed returns the rows that are slower than at the last release. A load that rows share counts once.
+func (rep *report) Slowed() (rows []result) {
+	for _, r := range rep.Measured() {
+		if r.Slower() && !slices.ContainsFunc(rows, func(seen result) bool { return slices.Equal(seen.Released, r.Released) }) {
+			rows = append(rows, r)
+		}
+	}
+	return rows
+}
+
+// unexplained returns the paragraphs that notes.md lacks for this run.
+func (rep *report) unexplained() (lacking []string) {
+	for _, r := range rep.Missed() {
+		if notes()[r.Name].Missed == "" {
+			lacking = append(lacking, fmt.Sprintf("notes.md needs a paragraph \"Missed: …\" for %s", r.Name))
+		}
+	}
+	for _, r := range rep.Slowed() {
+		if notes()[r.Name].Slower == "" {
+			lacking = append(lacking, fmt.Sprintf("notes.md needs a paragraph \"Slower: …\" for %s", r.Name))
+		}
+	}
+	return lacking
+}
+
+// AnyTrial reports whether some result comes from a trial run.
+func (rep *report) AnyTrial() bool {
+	return rep.Trial || slices.ContainsFunc(rep.Reruns, func(r rerun) bool { return r.Trial })
+}
 
 // files returns the page and its plots by their names.
 func (rep *report) files() (map[string][]byte, error) {
@@ -90,6 +143,12 @@ func render(dir string) error {
 		}
 	}
 	measured := len(rep.Measured())
-	fmt.Printf("%d of %d rows miss their target, %d skipped: %s\n", len(rep.Missed()), measured, len(rep.Rows)-measured, filepath.Join(dir, pageFile))
+	fmt.Printf("Of %d rows, %d miss their target and %d are slower than at %s; %d more were skipped or failed: %s\n",
+		measured, len(rep.Missed()), len(rep.Slowed()), releaseVersion, len(rep.Rows)-measured, filepath.Join(dir, pageFile))
+	if !rep.AnyTrial() {
+		for _, line := range rep.unexplained() {
+			fmt.Println(line)
+		}
+	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -42,14 +43,14 @@ func TestTargets(t *testing.T) {
 	}
 }
 
-func TestTheWorstKindIsTheRow(t *testing.T) {
-	r := result{
-		claim:  claim{Timed: true, Target: 2},
-		Ours:   rounds{{Kinds: map[string]float64{"slow": 100, "starved": 9, "fast": 1}}},
-		Theirs: rounds{{Kinds: map[string]float64{"slow": 90, "starved": 3, "fast": 1}}},
-	}
-	if r.takeWorst(); r.Reached() || r.Ours[0].Figure != 9 || r.Theirs[0].Figure != 3 {
-		t.Error(r.Ratio(), r.Verdict())
+func TestTimeUnderTooLittleLoadIsAMiss(t *testing.T) {
+	for appends, want := range map[int]bool{8000: true, 7000: false} {
+		r := result{claim: claim{Timed: true, Within: 10, Load: 8000}, Ours: rounds{
+			{Figure: 1, Operations: 8000, Wall: time.Second}, {Figure: 1, Operations: appends, Wall: time.Second},
+		}}
+		if r.Reached() != want {
+			t.Error(appends, r.Verdict())
+		}
 	}
 }
 
@@ -83,6 +84,10 @@ func TestWrongRepliesAreErrors(t *testing.T) {
 	gap := &natsTopic{natsConn: natsConn{reading("head\n" + strings.Repeat("\x00", noticeBytes) + "\r\n")}, head: "head\n"}
 	refusedCommit := readingFitz(wire.TypeKVCommit, wire.AppendCoded(nil, wire.CodeKVBusy, ""))
 	refusedCommit.asked = []question{{typ: wire.TypeKVCommit}}
+	rejection, err := (&wire.CommitApplyReply{Verdict: wire.CommitVerdict{Kind: wire.CommitVerdictKindRejected}}).AppendValue(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
 	sent := newLedger()
 	body := record(sent.add())
 	for want, err := range map[string]error{
@@ -98,6 +103,8 @@ func TestWrongRepliesAreErrors(t *testing.T) {
 		"behind sequence":  readingJetStream(`{"error":{"code":503},"stream":"a","seq":0}`).stored(),
 		"record 8":         readingJetStream(string(record(7))).expect(8),
 		"want a message":   (&jetConn{natsConn: natsConn{reading("-ERR 'Slow Consumer'\r\n")}}).stored(),
+		"is rejected":      expectCommitted(rejection),
+		"want an entry ID": redisConn{reading("-ERR no\r\n")}.expectEntryID(),
 		"twice":            errors.Join(sent.remove(body), sent.remove(body)),
 	} {
 		if err == nil || !strings.Contains(err.Error(), want) {
@@ -114,33 +121,145 @@ func TestFailedReceiverEndsTheRound(t *testing.T) {
 	}
 }
 
-func TestMergeReplacesRowsAndRecordsTheirRun(t *testing.T) {
-	run := func(date string, names ...string) *report {
-		rep := &report{Date: date}
-		for _, name := range names {
-			rep.Rows = append(rep.Rows, result{claim: claim{Name: name}, Remark: date})
-		}
-		return rep
+func measuredRun(date string, names ...string) *report {
+	rep := &report{facts: facts{Date: date}}
+	for _, name := range names {
+		rep.Rows = append(rep.Rows, result{claim: claim{Name: name, Work: date}, Ours: rounds{{}}})
 	}
-	rep := run("first", "pair", "queue-send", "list")
-	if err := errors.Join(rep.merge(run("second", "jobs-ts-1")), rep.merge(run("third", "pair", "jobs-ts-1"))); err != nil {
-		t.Fatal(err)
-	}
-	var got []string
+	return rep
+}
+
+// origins lists each row with the run that measured it, and then the further runs that the page names.
+func origins(rep *report) (all []string) {
 	for _, r := range rep.Rows {
-		got = append(got, r.Name+" "+r.Remark)
+		all = append(all, r.Name+" "+r.Work)
 	}
-	if want := []string{"pair third", "queue-send first", "jobs-ts-1 third", "list first"}; !slices.Equal(got, want) {
+	for _, r := range rep.Reruns {
+		all = append(all, r.Date+": "+strings.Join(r.Names, " "))
+	}
+	return all
+}
+
+func TestMergeReplacesRowsAndRecordsTheirRun(t *testing.T) {
+	merging, rep := &options{merge: true}, measuredRun("first", "pair", "queue-send", "list")
+	rep = publisher{merging, rep}.combine(measuredRun("second", "watch"))
+	third := measuredRun("third", "pair", "watch")
+	third.Rows = append(third.Rows, result{claim: claim{Name: "list"}, Failed: "lost"})
+	got := origins(publisher{merging, rep}.combine(third))
+	if want := []string{"pair third", "watch third", "queue-send first", "list first", "third: pair watch"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	if len(rep.Reruns) != 1 || rep.Reruns[0].Date != "third" {
-		t.Errorf("the page would name the runs %v", rep.Reruns)
+}
+
+func TestMergeReplacesTheMemoryOfALanguage(t *testing.T) {
+	goSDK, rust := footprint{Name: "memory-go", Bytes: 2}, footprint{Name: "memory-rust"}
+	before := &report{Memory: []footprint{{Name: "memory-go", Bytes: 1}, rust}}
+	rep := publisher{&options{merge: true}, before}.combine(&report{Memory: []footprint{goSDK}})
+	if !slices.Equal(rep.Memory, []footprint{goSDK, rust}) {
+		t.Error(rep.Memory)
+	}
+}
+
+func TestNewRunKeepsOnlyTheResultsOfSeparateRuns(t *testing.T) {
+	before := measuredRun("first", "pair", "list")
+	before.Restart = new(restart)
+	before = publisher{&options{merge: true}, before}.combine(measuredRun("second", "watch", deepFailoverName))
+	rep := publisher{new(options), before}.combine(measuredRun("third", "pair"))
+	want := []string{"pair third", deepFailoverName + " second", "first: restart", "second: " + deepFailoverName}
+	if got := origins(rep); !slices.Equal(got, want) || rep.Restart == nil || rep.Date != "third" {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestFailedPartLosesNoOther(t *testing.T) {
+	var events []string
+	lost := errors.New("lost")
+	ending := func(name string, err error) part {
+		return part{name, func(context.Context) error {
+			events = append(events, name)
+			return err
+		}}
+	}
+	err := runParts(t.Context(), []part{ending("a", nil), ending("b", lost), ending("c", nil)}, func() error {
+		events = append(events, "save")
+		return nil
+	})
+	if !errors.Is(err, lost) || strings.Join(events, " ") != "a save b save c save" {
+		t.Error(events, err)
+	}
+}
+
+func TestSlowerThanTheRelease(t *testing.T) {
+	for _, c := range []struct {
+		timed bool
+		ours  float64
+		want  bool
+	}{{false, 91, false}, {false, 89, true}, {true, 89, false}, {true, 110, false}, {true, 112, true}} {
+		r := result{claim: claim{Timed: c.timed}, Ours: rounds{{Figure: c.ours}}, Theirs: rounds{{Figure: 1}}, Released: rounds{{Figure: 100}}}
+		if r.Slower() != c.want {
+			t.Error(c, r.ReleaseRatio())
+		}
+	}
+}
+
+func TestReleaseIsTheLastOne(t *testing.T) {
+	changelog, err := os.ReadFile("../../CHANGELOG.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	last := regexp.MustCompile(`(?m)^## (\d\S*)`).FindSubmatch(changelog)
+	if last == nil || string(last[1]) != releaseVersion {
+		t.Errorf("the changelog's last release is %q: set releaseVersion and releaseCommit to it", last)
+	}
+}
+
+func TestSidesOfAGroup(t *testing.T) {
+	var brokers []string
+	var loads []*load
+	side := func(b *bench) (*load, error) {
+		brokers = append(brokers, b.broker)
+		loads = append(loads, serial(nil, func() (int, error) { return 1, nil }))
+		return loads[len(loads)-1], nil
+	}
+	b := &bench{ctx: t.Context(), options: &options{round: time.Microsecond, rounds: 2, fitzd: "new", release: "old"}}
+	results, err := b.compare([]row{{claim: claim{Durable: true}, ours: side, peer: side}, {peer: side}})
+	if err != nil || !slices.Equal(brokers, []string{"new", "new", "old", "new"}) {
+		t.Fatal(brokers, err)
+	}
+	if !slices.Equal(results[0].Ours, results[1].Ours) || len(results[1].Released) != 2 || len(results[1].Theirs) != 2 {
+		t.Error(results)
+	}
+	for _, l := range loads {
+		if l.least != b.times(durableRound) {
+			t.Errorf("a durable round lasts %v", l.least)
+		}
+	}
+}
+
+func TestPeerWithoutFsyncHasATwinWithIt(t *testing.T) {
+	chosen, _ := choose("*", rowNames())
+	for _, group := range groups(allRows(), chosen) {
+		if strings.Contains(group[0].Peer, "no fsync") {
+			t.Errorf("%s needs a row against a peer that fsyncs", group[0].Name)
+		}
+	}
+}
+
+func TestChangedByteOfAFileIsAnError(t *testing.T) {
+	file := make([]byte, 3*len(noise))
+	_, _ = new(noiseStream).Read(file) // it never fails
+	if _, err := new(noiseStream).Write(file); err != nil {
+		t.Fatal(err)
+	}
+	file[2*len(noise)]++
+	if _, err := new(noiseStream).Write(file); err == nil {
+		t.Error("the change is not noticed")
 	}
 }
 
 func TestEveryRowHasANote(t *testing.T) {
 	for _, r := range allRows() {
-		if notes()[r.Name] == "" {
+		if notes()[r.Name].Differs == "" {
 			t.Errorf("notes.md lacks the row %q", r.Name)
 		}
 	}
@@ -156,6 +275,9 @@ func TestPublishedPageIsThatOfItsRun(t *testing.T) {
 	rep, err := readReport(docs)
 	if err != nil {
 		t.Fatal(err)
+	}
+	for _, line := range rep.unexplained() {
+		t.Error(line)
 	}
 	files, err := rep.files()
 	if err != nil {

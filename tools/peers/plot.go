@@ -6,6 +6,7 @@ import (
 	"html"
 	"math"
 	"slices"
+	"strings"
 )
 
 type theme struct {
@@ -72,10 +73,12 @@ func (r result) speeds() (worst, middle, best float64) {
 	return min(a, b), r.speed(median(all)), max(a, b)
 }
 
-// plotRatios has a logarithmic axis, on which half as fast and twice as fast are equally far from level.
+// plotRatios draws the rows whose peer is another system. It has a logarithmic axis,
+// on which half as fast and twice as fast are equally far from level.
 func plotRatios(rep *report, t theme) []byte {
-	const work, left, right, top, pitch = 134.0, 504.0, 796.0, 68.0, 26.0
-	rows, low, high := rep.Measured(), -1.0, 1.0
+	const left, right, top, pitch = 380.0, 796.0, 68.0, 20.0
+	rows := slices.DeleteFunc(rep.Measured(), func(r result) bool { return strings.HasPrefix(r.Peer, "Fitz") })
+	low, high := -1.0, 1.0
 	for _, r := range rows {
 		worst, _, best := r.speeds()
 		low, high = min(low, math.Floor(math.Log2(worst))), max(high, math.Ceil(math.Log2(best)))
@@ -83,7 +86,7 @@ func plotRatios(rep *report, t theme) []byte {
 	x := func(speed float64) float64 { return left + (right-left)*(math.Log2(speed)-low)/(high-low) }
 	bottom := top + pitch*float64(len(rows))
 	c := newCanvas(t, bottom+34, "Speed of Fitz, as a multiple of its peer's",
-		"One core for the server, one for the client. Bars are medians, lines the range of the rounds. To the right Fitz is faster.", rep.Trial)
+		"One core for the server, one for the client. Bars are medians, lines the range of the rounds. To the right Fitz is faster.", rep.AnyTrial())
 	for tick := math.Exp2(low); tick <= math.Exp2(high); tick *= 2 {
 		c.line(x(tick), top, x(tick), bottom, 1, t.grid)
 		label := fmt.Sprint(tick)
@@ -98,8 +101,7 @@ func plotRatios(rep *report, t theme) []byte {
 		if middle < 1 {
 			color = t.colors[1]
 		}
-		c.text(plotMargin, y+4, "start", t.faint, r.Name)
-		c.text(work, y+4, "start", t.ink, r.Work)
+		c.text(plotMargin, y+4, "start", t.ink, r.Name)
 		c.text(left-14, y+4, "end", t.faint, r.Peer)
 		c.rect(min(x(1), x(middle)), y-7, math.Abs(x(middle)-x(1)), 14, color)
 		c.line(x(worst), y, x(best), y, 1.5, t.ink)
@@ -107,55 +109,4 @@ func plotRatios(rep *report, t theme) []byte {
 	}
 	c.line(x(1), top, x(1), bottom, 1, t.faint)
 	return c.end()
-}
-
-func plotCurves(rep *report, t theme) []byte {
-	const top, pitch = 84, 230
-	c := newCanvas(t, float64(top+pitch*((len(rep.Curves)+1)/2)-20), "Cost over the number of leases or subscriptions",
-		"Each step to the right is ten times as many. A level line is a cost that does not depend on them.", rep.Trial)
-	for i, curve := range rep.Curves {
-		c.panel(float64(plotMargin+i%2*plotWidth/2), float64(top+i/2*pitch), curve)
-	}
-	return c.end()
-}
-
-func (c *canvas) panel(left, top float64, curve *curve) {
-	const axis, width, height = 56, 320, 130
-	most, bottom := 1.0, top+40+height
-	for _, s := range curve.Series {
-		most = max(most, slices.Max(s.Values))
-	}
-	tick := roundUp(most / 5)
-	ticks := math.Ceil(most / tick)
-	x := func(i int) float64 { return left + axis + width*float64(i)/float64(max(1, len(curve.Sizes)-1)) }
-	y := func(v float64) float64 { return bottom - height*v/(ticks*tick) }
-	c.heading(left, top, 13, curve.Title)
-	for i := 0.0; i <= ticks; i++ {
-		c.line(x(0), y(i*tick), x(0)+width, y(i*tick), 1, c.grid)
-		c.text(x(0)-10, y(i*tick)+4, "end", c.faint, curve.Format(i*tick))
-	}
-	for i, n := range curve.Sizes {
-		c.text(x(i), bottom+20, "middle", c.faint, count(float64(n)))
-	}
-	for k, s := range curve.Series {
-		c.marker(left+5+float64(130*k), top+16, k)
-		c.text(left+15+float64(130*k), top+20, "start", c.faint, s.Name)
-		for i, v := range s.Values {
-			if i > 0 {
-				c.line(x(i-1), y(s.Values[i-1]), x(i), y(v), 2, c.colors[k])
-			}
-			c.marker(x(i), y(v), k)
-		}
-	}
-}
-
-// roundUp returns the next number that is 1, 2 or 5 times a power of ten.
-func roundUp(v float64) float64 {
-	power := math.Pow(10, math.Floor(math.Log10(v)))
-	for _, factor := range []float64{1, 2, 5} {
-		if v <= factor*power {
-			return factor * power
-		}
-	}
-	return 10 * power
 }

@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -17,9 +18,9 @@ import (
 // pinnedVariable has the two cores in a process that is pinned already.
 const pinnedVariable = "FITZ_PEERS_PINNED"
 
-// pin executes this program again on the client's core, because the Go runtime counts its cores at the start. There it returns
-// the cores as "server,client".
-func pin(cores string) (_ string, err error) {
+// pin executes this program again on the client's core, with further flags, because the Go runtime counts its cores at the start.
+// There it returns the cores as "server,client".
+func pin(cores string, flags ...string) (_ string, err error) {
 	if pinned := os.Getenv(pinnedVariable); pinned != "" {
 		return pinned, nil
 	}
@@ -34,10 +35,10 @@ func pin(cores string) (_ string, err error) {
 	}
 	taskset, missing := exec.LookPath("taskset")
 	self, err := os.Executable()
-	if err := errors.Join(missing, err, os.Setenv(pinnedVariable, cores), os.Setenv("GOMAXPROCS", "1")); err != nil {
+	if err := errors.Join(missing, err, os.Setenv(pinnedVariable, cores)); err != nil {
 		return "", err
 	}
-	return "", syscall.Exec(taskset, append([]string{taskset, "-c", fmt.Sprint(client), self}, os.Args[1:]...), os.Environ())
+	return "", syscall.Exec(taskset, slices.Concat([]string{taskset, "-c", fmt.Sprint(client), self}, os.Args[1:], flags), os.Environ())
 }
 
 // outerCores returns the last and the first allowed core, which are the least likely to be threads of one physical core.
@@ -98,10 +99,18 @@ func (b *bench) start(kind string) (*server, error) {
 	return b.startIn(kind, dir)
 }
 
-// startIn runs Redis, or this program as one of the embedded servers.
+// startIn runs Redis, fitzd, or this program as one of the embedded servers.
 func (b *bench) startIn(kind, dir string) (*server, error) {
 	if kind, flushes := strings.CutPrefix(kind, flushing); kind == redisServer {
 		return b.startRedis(dir, flushes)
+	}
+	switch {
+	case kind == oneProcServer:
+		return b.startFitzd(dir, append([]string{"env", "GOMAXPROCS=1", b.fitzd}, singleArgs...)...)
+	case kind == fitzServer && b.broker != "":
+		return b.startFitzd(dir, append([]string{b.broker}, singleArgs...)...)
+	case kind == replicated+fitzServer && b.broker != "":
+		return b.startNode(dir)
 	}
 	self, err := os.Executable()
 	if err != nil {

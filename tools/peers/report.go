@@ -1,11 +1,9 @@
 package main
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"math"
 	"os"
 	"os/exec"
@@ -21,8 +19,8 @@ import (
 	"github.com/fitzwire/fitz/internal/version"
 )
 
-// A report is one run. The page is made of it and of notes.md.
-type report struct {
+// facts describe a run.
+type facts struct {
 	Date     string
 	Machine  string
 	Busy     float64 // cores that others used just before the run
@@ -30,27 +28,33 @@ type report struct {
 	Flush    float64 // nanoseconds in which the disk takes a record
 	Versions map[string]string
 	Flags    string
-	Trial    bool // shorter or smaller than the default, on a busy machine, or without a disk
-	Rows     []result
-	Curves   []*curve
-	Listing  *listing
-	Restart  *restart
-	Reruns   []rerun `json:",omitempty"`
+	Trial    bool // shorter or smaller than the default, profiled, on a busy machine, or without a disk
+}
+
+// A report is one run, with some results of others. The page is made of it and of notes.md.
+type report struct {
+	facts
+	Rows      []result
+	Curves    []*curve
+	Listing   *listing
+	OpenFiles openFiles `json:",omitzero"`
+	Restart   *restart
+	Memory    []footprint `json:",omitempty"`
+	Reruns    []rerun     `json:",omitempty"`
 }
 
 type result struct {
 	claim
-	Skipped, Remark     string             `json:",omitempty"`
-	Ours, Theirs, Floor rounds             `json:",omitempty"`
-	Profiles            map[string][]share `json:",omitempty"`
+	Skipped, Failed        string             `json:",omitempty"` // why there are no rounds
+	Ours, Theirs, Released rounds             `json:",omitempty"`
+	Profiles               map[string][]share `json:",omitempty"`
 }
 
 type round struct {
 	Figure         float64 // operations a second, or nanoseconds in a timed row
 	Operations     int
 	Wall           time.Duration
-	Server, Client time.Duration      // CPU time
-	Kinds          map[string]float64 `json:",omitempty"` // the figure of each kind of operation that was timed by itself
+	Server, Client time.Duration // CPU time
 }
 
 type rounds []round
@@ -66,27 +70,6 @@ func (c claim) time(times []float64) float64 {
 		return slices.Sorted(slices.Values(times))[len(times)*99/100]
 	}
 	return median(times)
-}
-
-// Kinds returns the result for each kind of operation that was timed by itself.
-func (r result) Kinds() map[string]result {
-	results := map[string]result{}
-	for kind := range r.Ours[0].Kinds {
-		one := r
-		one.Ours, one.Theirs = slices.Clone(r.Ours), slices.Clone(r.Theirs)
-		for i := range one.Ours {
-			one.Ours[i].Figure, one.Theirs[i].Figure = r.Ours[i].Kinds[kind], r.Theirs[i].Kinds[kind]
-		}
-		results[kind] = one
-	}
-	return results
-}
-
-// takeWorst gives a row with kinds the figures of the one with the highest ratio.
-func (r *result) takeWorst() {
-	if kinds := slices.Collect(maps.Values(r.Kinds())); len(kinds) > 0 {
-		*r = slices.MaxFunc(kinds, func(a, b result) int { return cmp.Compare(median(a.ratios()), median(b.ratios())) })
-	}
 }
 
 func (rs rounds) each(f func(round) float64) (values []float64) {
@@ -147,6 +130,8 @@ func (r result) Ratio() string {
 	return fmt.Sprintf("%.2f (%.2f to %.2f)", median(all), slices.Min(all), slices.Max(all))
 }
 
+func (r result) MedianRatio() string { return fmt.Sprintf("%.2f", median(r.ratios())) }
+
 // speed turns a ratio into one of which more is better.
 func (c claim) speed(ratio float64) float64 {
 	if c.Timed {
@@ -155,20 +140,52 @@ func (c claim) speed(ratio float64) float64 {
 	return ratio
 }
 
-func (r result) Reached() bool { return r.speed(median(r.ratios())) >= r.speed(r.Target) }
+// rate returns the operations a second of the slowest round.
+func (rs rounds) rate() float64 {
+	return slices.Min(rs.each(func(r round) float64 { return float64(r.Operations) / r.Wall.Seconds() }))
+}
+
+// loadShare is the part of its Load that a round must reach. A round ends with requests that are late.
+const loadShare = 0.95
+
+func (r result) loaded() bool { return r.Load == 0 || r.Ours.rate() >= loadShare*r.Load }
+
+func (r result) Reached() bool {
+	if r.Within > 0 {
+		return r.loaded() && median(r.Ours.figures()) <= float64(r.Within)
+	}
+	return r.speed(median(r.ratios())) >= r.speed(r.Target)
+}
+
+// Goal returns the target, which is a ratio or a time.
+func (r result) Goal() string {
+	switch {
+	case r.Within > 0:
+		return "≤ " + nanoseconds(float64(r.Within))
+	case r.Target == 0:
+		return "–"
+	case r.Timed:
+		return fmt.Sprint("≤ ", r.Target)
+	}
+	return fmt.Sprint("≥ ", r.Target)
+}
+
+// Shortfall says what the load fell to, if it was too low for the row to count.
+func (r result) Shortfall() string {
+	if r.loaded() {
+		return ""
+	}
+	return fmt.Sprintf(", the load fell to %s/s", count(r.Ours.rate()))
+}
 
 func (r result) Verdict() string {
-	if r.Target == 0 {
+	switch {
+	case r.Target == 0 && r.Within == 0:
 		return "no target"
+	case r.Reached():
+		return r.Goal() + ": reached"
 	}
-	goal, outcome := "rate ≥", "missed"
-	if r.Timed {
-		goal = "time ≤"
-	}
-	if r.Reached() {
-		outcome = "reached"
-	}
-	return fmt.Sprintf("%s %g: %s", goal, r.Target, outcome)
+	return r.Goal() + ": missed" + r.Shortfall()
 }
 
 type side struct {
@@ -178,34 +195,30 @@ type side struct {
 
 // Sides returns those that were measured.
 func (r result) Sides() []side {
-	all := []side{{"Fitz", r.Ours}, {r.Peer, r.Theirs}, {"TCP echo", r.Floor}}
+	all := []side{{"Fitz", r.Ours}, {r.Peer, r.Theirs}, {"Fitz " + releaseVersion, r.Released}}
 	return slices.DeleteFunc(all, func(s side) bool { return len(s.Rounds) == 0 })
 }
 
 func (r result) print() {
-	if r.Skipped != "" {
-		fmt.Printf("%s: SKIPPED: %s\n\n", r.Name, r.Skipped)
-		return
-	}
 	fmt.Printf("%s: %s\n", r.Name, r.Work)
 	for _, s := range r.Sides() {
 		fmt.Printf("  %-22s %18s", s.Name, r.Figure(s.Rounds))
 		if cpu := s.Rounds.ServerCPU(); cpu > 0 {
 			fmt.Printf("   server %8s/%s, %5s busy   client %5s busy", nanoseconds(cpu), r.Operation, percent(s.Rounds.ServerBusy()), percent(s.Rounds.ClientBusy()))
 		}
+		if r.Load > 0 {
+			fmt.Printf("   load ≥ %s/s", count(s.Rounds.rate()))
+		}
 		if s.Rounds.ClientBound() {
 			fmt.Print("   client-bound")
 		}
 		fmt.Println()
 	}
-	if kinds := r.Kinds(); len(kinds) > 1 {
-		fmt.Printf("  at %s\n", r.Remark)
-		for _, kind := range slices.Sorted(maps.Keys(kinds)) {
-			k := kinds[kind]
-			fmt.Printf("  %-22s %18s against %s: %s\n", kind, k.Figure(k.Ours), k.Figure(k.Theirs), k.Ratio())
-		}
+	fmt.Printf("  ratio %s, %s\n  against %s: %s", r.Ratio(), r.Verdict(), releaseVersion, r.ReleaseRatio())
+	if r.Slower() {
+		fmt.Print(", SLOWER")
 	}
-	fmt.Printf("  ratio %s, %s\n  %s\n\n", r.Ratio(), r.Verdict(), r.Guarantees)
+	fmt.Println()
 }
 
 // scaled returns three digits of v, in the first of the units, each a thousand of the one before, in which it is below 1,000.
@@ -220,17 +233,26 @@ func count(v float64) string       { return scaled(v, "", "k", "M", "G") }
 func nanoseconds(v float64) string { return scaled(v, "ns", "µs", "ms", "s") }
 func percent(v float64) string     { return fmt.Sprintf("%.0f %%", 100*v) }
 
+// flags returns those that repeat the run.
+func (o *options) flags() string {
+	text := fmt.Sprintf("--round %v --rounds %d --largest %d --gigabytes %g", o.round, o.rounds, o.largest, o.gigabytes)
+	if o.rows != "" {
+		text = fmt.Sprintf("--rows '%s' %s", o.rows, text)
+	}
+	return text
+}
+
 func newReport(o *options) (*report, error) {
 	machine, machineErr := describeMachine()
 	busy, busyErr := busyCores()
 	flush, flushErr := flushTime()
 	noDisk, diskErr := tempInMemory()
 	versions, err := versions()
-	return &report{
-		Date: time.Now().UTC().Format(time.DateOnly), Machine: machine, Busy: busy, Flush: flush, Versions: versions,
-		Flags: fmt.Sprintf("--rows '%s' --round %v --rounds %d --largest %d --gigabytes %g", o.rows, o.round, o.rounds, o.largest, o.gigabytes),
-		Trial: o.round < defaultRound || o.rounds < defaultRounds || o.largest < defaultLargest || busy > 0.5 || noDisk,
-	}, errors.Join(machineErr, busyErr, flushErr, diskErr, err)
+	return &report{facts: facts{
+		Date: time.Now().UTC().Format(time.DateOnly), Machine: machine, Busy: busy, Flush: flush, Versions: versions, Flags: o.flags(),
+		Trial: o.round < defaultRound || o.rounds < defaultRounds || o.largest < defaultLargest || busy > 0.5 || noDisk ||
+			os.Getenv("GOMAXPROCS") != "" || o.profiles != "",
+	}}, errors.Join(machineErr, busyErr, flushErr, diskErr, err)
 }
 
 func describeMachine() (string, error) {

@@ -43,6 +43,17 @@ func (r *restart) Summary() string {
 		nanoseconds(float64(r.Took)), nanoseconds(float64(r.CPU)))
 }
 
+func (rep *report) measureRestart(b *bench) error {
+	r := new(restart)
+	b.broker = b.fitzd
+	if err := r.measure(b); err != nil {
+		return err
+	}
+	fmt.Printf("%s: %s\n", restartName, r)
+	rep.Restart = r
+	return nil
+}
+
 func (r *restart) measure(b *bench) error {
 	*r = restart{Gigabytes: b.gigabytes, Messages: b.largest}
 	s, err := b.startIn(fitzServer, b.dir)

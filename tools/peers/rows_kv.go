@@ -8,48 +8,36 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-const (
-	putTerms  = "Both flush before the success. "
-	etcdTerms = putTerms + "etcd, one member, keeps the history of its keys and could replicate. Its client is that of its makers, over gRPC."
-	oneTerms  = "What three requests cost where one would do. The client sends the next BEGIN behind its COMMIT, so that both sides have one round trip, " +
-		"one flush and the same store; it holds its route between its writes."
-	stockName = "stock"
-)
+// noWrite explains the rows that write a key in one request.
+const noWrite = "no WRITE"
 
 func kvRows() []row {
-	put := func(c claim, clients int, kind string, peer writerDialer) row {
-		c.Operation = "write"
-		return row{claim: c, ours: on(fitzServer, compacting(writing(putFitz, clients, 1))), peer: on(kind, compacting(writing(peer, clients, 1)))}
+	put := func(c claim, clients int) row {
+		c.Peer, c.Operation, c.Durable, c.NoRelease = "etcd", "write", true, noWrite
+		return row{claim: c, ours: on(fitzServer, writing(putFitz, clients, 1)), peer: on(flushing+etcdServer, writing(putEtcd, clients, 1))}
 	}
+	set := on(flushing+redisServer, writing(setRedis, crowd, 1))
 	return []row{
-		put(claim{Name: "kv-put-1", Work: "one PUT with sync, 1 client", Peer: "etcd", Target: 1, Guarantees: etcdTerms}, 1, flushing+etcdServer, putEtcd),
-		put(claim{Name: "kv-put-64", Work: "one PUT with sync, 64 clients", Peer: "etcd", Target: 3, Guarantees: etcdTerms}, crowd, flushing+etcdServer, putEtcd),
-		put(claim{Name: "kv-set-64", Work: "one PUT with sync, 64 clients", Peer: "Redis, fsync", Target: 0.65,
-			Guarantees: putTerms + "Redis gets a `SET`, with `appendfsync always`, and keeps all data in memory."}, crowd, flushing+redisServer, setRedis),
-		threeRequests("kv-three", "BEGIN, PUT, COMMIT, 64 clients", kvTransaction),
+		put(claim{Name: "kv-put-1", Work: "one PUT with sync, 1 client", Target: 1}, 1),
+		put(claim{Name: "kv-put-64", Work: "one PUT with sync, 64 clients", Target: 3}, crowd),
+		{claim: claim{Name: "kv-set-64", Peer: redisSynced, Target: 0.65}, sameAs: "kv-put-64", peer: set},
 		{
-			claim: claim{Name: "kv-get", Work: "GET in an open transaction, 64 clients", Peer: "Redis", Operation: "read", Target: 0.8,
-				Guarantees: "Random keys of 100,000, which fit into the memory of both and were each read before. " +
-					"Fitz reads the moment of its read-only BEGIN from a cache in front of an ordered store, Redis the present from a hash table."},
-			ours: on(fitzServer, getting(putFitz, getFitz)), peer: on(redisServer, getting(setRedis, getRedis)),
+			claim: claim{Name: "kv-three", Work: "BEGIN, PUT, COMMIT, 64 clients", Peer: redisSynced, Operation: "write", Durable: true},
+			ours:  on(fitzServer, writing(beginningAhead(kvTransaction), crowd, 1)), peer: set,
 		},
 		{
-			claim: claim{Name: "kv-read", Work: "a lone get, 64 clients", Peer: "Redis", Operation: "read", Target: 0.9,
-				Guarantees: "As `kv-get`, but each read is one READ without a transaction, and also returns the key's version."},
-			ours: on(fitzServer, getting(putFitz, readKeyFitz)), peer: on(redisServer, getting(setRedis, getRedis)),
+			claim: claim{Name: "kv-one-keyspace", Work: "64 writers of one keyspace, through the Go SDK", Peer: "go-redis, fsync",
+				Operation: "write", Durable: true, Target: 1, NoRelease: noWrite},
+			sdk: true, ours: on(fitzServer, putSDK), peer: on(flushing+redisServer, setGoRedis),
 		},
 		{
-			claim: claim{Name: "kv-one-keyspace", Work: "64 writers of one keyspace, through the Go SDK", Peer: "go-redis, fsync", Operation: "write", Target: 1,
-				Guarantees: putTerms + sharedTerms},
-			sdk: true, ours: on(fitzServer, compacting(putSDK)), peer: on(flushing+redisServer, compacting(setGoRedis)),
+			claim: claim{Name: "kv-get", Work: "GET in an open transaction, 64 clients", Peer: "Redis", Operation: "read", Target: 0.8},
+			ours:  on(fitzServer, getting(putFitz, getFitz)), peer: on(redisServer, getting(setRedis, getRedis)),
 		},
-	}
-}
-
-func threeRequests(name, work string, of func(*fitzConn, string) transaction) row {
-	return row{
-		claim: claim{Name: name, Work: work, Peer: "Fitz, ENQUEUE", Operation: "write", Guarantees: oneTerms},
-		ours:  on(fitzServer, writing(beginningAhead(of), crowd, 1)), peer: on(fitzServer, writing(enqueueFitz, crowd, 1)),
+		{
+			claim: claim{Name: "kv-read", Work: "a lone get, 64 clients", Peer: "Redis", Operation: "read", Target: 0.9, NoRelease: "no READ"},
+			ours:  on(fitzServer, getting(putFitz, readKeyFitz)), peer: on(redisServer, getting(setRedis, getRedis)),
+		},
 	}
 }
 
@@ -62,18 +50,22 @@ func getting(fill writerDialer, dial getterDialer) func(*bench, *server) (*load,
 		if err := b.stockUp(fill, s, stockName, keys); err != nil {
 			return nil, err
 		}
-		get, err := dial(b, s, stockName)
-		for number := 0; number < keys && err == nil; number++ {
-			err = get(number)
-		}
+		gets, err := many(crowd, func(int) (func(int) error, error) { return dial(b, s, stockName) })
 		if err != nil {
 			return nil, err
 		}
-		steps, err := many(crowd, func(i int) (step, error) {
-			get, err := dial(b, s, stockName)
+		var steps, readAll []step
+		for i, get := range gets {
 			random := rand.New(rand.NewPCG(uint64(i), 0))
-			return func() (int, error) { return 1, get(random.IntN(keys)) }, err
-		})
+			steps = append(steps, func() (int, error) { return 1, get(random.IntN(keys)) })
+			readAll = append(readAll, func() (_ int, err error) {
+				for number := i; number < keys && err == nil; number += crowd {
+					err = get(number)
+				}
+				return 0, err
+			})
+		}
+		_, err = drive(b.ctx, readAll, 0, false) // fills the cache
 		return &load{server: s, steps: steps}, err
 	}
 }

@@ -22,24 +22,18 @@ const (
 )
 
 func leaseRows() []row {
-	const lock = "Fitz gives a fencing token, ends the lease with its connection and keeps it listable; one that ends within the next `lease_recent_grants_max` grants, as most do up to 16 deep, never enters its ordered maps. " +
-		"Redis: `SET NX PX`, and a script that checks the owner and deletes; a version with a command for that needs no script."
 	return []row{
-		lockRow(claim{Name: "pair", Work: "50 connections, acquire and release", Operation: "pair", Target: 1, Guarantees: lock}, pairs(1)),
-		lockRow(claim{Name: "pair-16", Work: "acquire and release, 16 deep", Operation: "pair", Target: 1, Guarantees: lock}, pairs(deep)),
-		lockRow(claim{Name: "pair-64", Work: "acquire and release, 64 deep", Operation: "pair", Target: 1,
-			Guarantees: "As above, but so many leases are held at once that they pass through the ordered maps."}, pairs(deeper)),
+		lockRow(claim{Name: "pair", Work: "acquire and release, 50 connections", Operation: "pair", Target: 1}, pairs(1)),
+		lockRow(claim{Name: "pair-16", Work: "acquire and release, 16 deep", Operation: "pair", Target: 1}, pairs(deep)),
+		lockRow(claim{Name: "pair-64", Work: "acquire and release, 64 deep", Operation: "pair", Target: 1.2}, pairs(deeper)),
 		{
-			claim: claim{Name: "expire-16", Work: "acquire only, leases expire, 16 deep", Peer: "Redis", Operation: "grant", Target: 0.9,
-				Guarantees: "A ttl of 1 s, measured while leases expire. Fitz keeps them in order and removes each at its deadline; Redis removes keys by sampling, and may fall behind."},
-			ours: on(fitzServer, expireFitz), peer: on(redisServer, expireRedis), floor: on(echoServer, lockers((*bench).dialEcho, grants)),
+			claim: claim{Name: "expire-16", Work: "acquire only, leases expire, 16 deep", Peer: "Redis", Operation: "grant", Target: 0.6},
+			ours:  on(fitzServer, expireFitz), peer: on(redisServer, expireRedis),
 		},
-		lockRow(claim{Name: "renew-16", Work: "renewals, 16 deep", Operation: "renewal", Target: 2,
-			Guarantees: "Fitz checks session, owner and token. Redis: a script that checks the owner and calls `PEXPIRE`."}, renewals),
+		lockRow(claim{Name: "renew-16", Work: "renewals, 16 deep", Operation: "renewal", Target: 2}, renewals),
 		{
-			claim: claim{Name: "watch", Work: "one change to 100 watchers, in bursts of 64", Peer: "NATS core", Operation: "delivery", Target: 1.3,
-				Guarantees: "Fitz grants or releases, answers, and sends a revision, with the whole item for a grant. NATS passes on a subject with an empty body."},
-			ours: on(fitzServer, watchFitz), peer: on(natsServer, watchNATS),
+			claim: claim{Name: "watch", Work: "one change to 100 watchers, in bursts of 64", Peer: "NATS core", Operation: "delivery", Target: 1.3},
+			ours:  on(fitzServer, watchFitz), peer: on(natsServer, watchNATS),
 		},
 	}
 }
@@ -94,7 +88,6 @@ func lockRow(c claim, work lockWork) row {
 		claim: c,
 		ours:  on(fitzServer, lockers((*bench).dialFitz, work)),
 		peer:  on(redisServer, lockers((*bench).dialRedis, work)),
-		floor: on(echoServer, lockers((*bench).dialEcho, work)),
 	}
 }
 

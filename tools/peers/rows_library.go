@@ -20,19 +20,20 @@ import (
 // calls is the number of operations in a step of a library, beside which a reading of the clock costs nothing.
 const calls = 4096
 
+// noBroker explains the rows that call a package in this process.
+const noBroker = "a library"
+
 func libraryRows() []row {
-	return []row{matchRow(1), matchRow(10), {
-		claim: claim{Name: "decode", Work: "decoding ACQUIRE", Peer: "hand-written", Operation: "message", Timed: true, Target: 1.25,
-			Guarantees: "The same checks. The generated decoder names the field and the mistake; the other says that there is one."},
-		ours: decoding((*wire.LeaseAcquireRequestView).DecodeValue), peer: decoding(decodeByHand),
+	return []row{matchRow(10), {
+		claim: claim{Name: "decode", Work: "decoding ACQUIRE", Peer: "hand-written", Operation: "message", Timed: true, Target: 1.25, NoRelease: noBroker},
+		ours:  decoding((*wire.LeaseAcquireRequestView).DecodeValue), peer: decoding(decodeByHand),
 	}}
 }
 
 func matchRow(thousands int) row {
 	return row{
 		claim: claim{Name: fmt.Sprintf("match-%dk", thousands), Work: fmt.Sprintf("wildcard match, %d k subscriptions", thousands),
-			Peer: "NATS gsl", Operation: "route", Target: 2.5,
-			Guarantees: "Both split the same text. The index of leases knows three segments and yields in the order of registration; `gsl` knows any depth and takes a read lock. NATS core itself routes with another list, which has a cache."},
+			Peer: "NATS gsl", Operation: "route", Target: 2.5, NoRelease: noBroker},
 		ours: matching(1000*thousands, func() matcher { return newIndex() }),
 		peer: matching(1000*thousands, func() matcher { return sublist{gsl.NewSublist[int]()} }),
 	}

@@ -11,7 +11,6 @@ const (
 	noticeRoute   = "notice://bench/orders/created"
 	noticePattern = "notice://bench/orders/*"
 	noticeBytes   = 256
-	noticeTerms   = "Both deliver at most once, in order, and store nothing. A reader that is too slow loses notices in Fitz and its connection in NATS; here either fails the run."
 )
 
 func noticeRows() []row {
@@ -19,16 +18,15 @@ func noticeRows() []row {
 		noticeRow("notice-50", "256 bytes to 50 wildcard subscribers", 50),
 		noticeRow("notice-1000", "256 bytes to 1,000 wildcard subscribers", 1000),
 		{
-			claim: claim{Name: "notice-serial", Work: "serial publish to delivery", Peer: "NATS core", Operation: "delivery", Timed: true, Target: 1.25,
-				Guarantees: "One notice of 256 bytes at a time, from one connection to another. Both deliver at most once and store nothing."},
-			ours: on(fitzServer, oneByOne(dialFitzTopic)), peer: on(natsServer, oneByOne(dialNATSTopic)), floor: on(echoServer, echoNotices),
+			claim: claim{Name: "notice-serial", Work: "serial publish to delivery", Peer: "NATS core", Operation: "delivery", Timed: true, Target: 1.25},
+			ours:  on(fitzServer, oneByOne(dialFitzTopic)), peer: on(natsServer, oneByOne(dialNATSTopic)),
 		},
 	}
 }
 
 func noticeRow(name, work string, subscribers int) row {
 	return row{
-		claim: claim{Name: name, Work: work, Peer: "NATS core", Operation: "delivery", Target: 1, Guarantees: noticeTerms},
+		claim: claim{Name: name, Work: work, Peer: "NATS core", Operation: "delivery", Target: 1},
 		ours:  on(fitzServer, inBursts(dialFitzTopic, subscribers)),
 		peer:  on(natsServer, inBursts(dialNATSTopic, subscribers)),
 	}
@@ -43,17 +41,14 @@ type topic interface {
 
 type topicDialer func(b *bench, s *server, subscribe bool) (topic, error)
 
-type fitzTopic struct {
-	*fitzConn
-	push wire.MessageType
-}
+type fitzTopic struct{ *fitzConn }
 
 func dialFitzTopic(b *bench, s *server, subscribe bool) (topic, error) {
 	c, err := b.dialFitz(s)
 	if err == nil && subscribe {
 		_, err = c.call(wire.TypeNoticeSubscribe, &wire.NoticeSubscribeRequest{Pattern: noticePattern})
 	}
-	return fitzTopic{c, wire.TypeNoticeNotify}, err
+	return fitzTopic{c}, err
 }
 
 func (c fitzTopic) post(body []byte) {
@@ -63,7 +58,7 @@ func (c fitzTopic) post(body []byte) {
 
 // receive compares the route where it must be, as natsTopic compares the head.
 func (c fitzTopic) receive() ([]byte, error) {
-	value, err := c.next(c.push)
+	value, err := c.next(wire.TypeNoticeNotify)
 	if err != nil {
 		return nil, err
 	}
@@ -141,12 +136,6 @@ func oneByOne(dial topicDialer) func(*bench, *server) (*load, error) {
 		publisher, err := dial(b, s, false)
 		return serial(s, deliver(publisher, subscriber)), err
 	}
-}
-
-func echoNotices(b *bench, s *server) (*load, error) {
-	c, err := b.dialEcho(s)
-	t := fitzTopic{c.fitzConn, wire.TypeNoticePublish}
-	return serial(s, deliver(t, t)), err
 }
 
 func deliver(from, to topic) step {

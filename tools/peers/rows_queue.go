@@ -11,26 +11,23 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-const workTerms = "Each client sends, reserves and completes one message of a common queue, and waits for each reply. Fitz flushes ENQUEUE and COMPLETE before their success; "
-
 func queueRows() []row {
-	work := func(c claim, kind string) row {
-		c.Work, c.Operation = "send, reserve, complete, 64 clients", "message"
-		return row{claim: c, ours: on(fitzServer, working(dialFitzQueue)), peer: on(kind, working(dialJetQueue))}
+	send := func(c claim, clients int, ours, peer writerDialer) row {
+		c.Peer, c.Operation, c.Durable = redisSynced, "message", true
+		return row{claim: c, ours: on(fitzServer, writing(ours, clients, 1)), peer: on(flushing+redisServer, writing(peer, clients, 1))}
 	}
 	return []row{
-		work(claim{Name: "queue-sync", Peer: "JetStream, fsync", Target: 10,
-			Guarantees: workTerms + "the work queue of JetStream, with `sync_always`, flushes each write of its own."}, flushing+jetStreamServer),
-		work(claim{Name: "queue-plain", Peer: "JetStream", Target: 1,
-			Guarantees: workTerms + "the work queue of JetStream, as it comes, flushes every two minutes."}, jetStreamServer),
 		{
-			claim: claim{Name: "queue-send", Work: "send with fsync, 1 client", Peer: "Redis, fsync", Operation: "message", Target: 0.7,
-				Guarantees: "One request and one flush on both sides. Redis: `XADD` with `appendfsync always`, with all data in memory."},
-			ours: on(fitzServer, writing(enqueueFitz, 1, 1)), peer: on(flushing+redisServer, writing(addRedis, 1, 1)),
+			claim: claim{Name: "queue-sync", Work: "send, reserve, complete, 64 clients of one queue", Peer: "JetStream, fsync",
+				Operation: "message", Durable: true, Target: 10},
+			ours: on(fitzServer, working(dialFitzQueue)), peer: on(flushing+jetStreamServer, working(dialJetQueue)),
 		},
+		{claim: claim{Name: "queue-plain", Peer: "JetStream, no fsync", Target: 1}, sameAs: "queue-sync", peer: on(jetStreamServer, working(dialJetQueue))},
+		send(claim{Name: "queue-send", Work: "send with fsync, 1 client", Target: 0.7}, 1, enqueueFitz, addRedis),
+		send(claim{Name: "queue-send-64", Work: "64 senders of one queue"}, crowd, sharedPlace(enqueueFitz), sharedPlace(addSharedRedis)),
 		{
-			claim: claim{Name: "queue-depth", Work: "RESERVE at a depth of 1,000,000", Peer: "Fitz, at 1,000", Operation: "message", Timed: true, Target: 1.2,
-				Guarantees: "Only RESERVE is timed; a COMPLETE and an ENQUEUE behind it keep the depth. The bodies of the deep queue have left the memory of the broker."},
+			claim: claim{Name: "queue-depth", Work: "RESERVE at a depth of 1,000,000", Peer: "Fitz, at 1,000", Operation: "message",
+				Timed: true, Durable: true, Target: 1.2},
 			ours: on(fitzServer, func(b *bench, s *server) (*load, error) { return b.reserveAt(s, b.largest) }),
 			peer: on(fitzServer, func(b *bench, s *server) (*load, error) { return b.reserveAt(s, smallest) }),
 		},
@@ -161,11 +158,11 @@ func (b *bench) reserveAt(s *server, depth int) (*load, error) {
 		return nil, err
 	}
 	q, err := dialFitzQueue(b, s, stockName)
-	times, head := delays{}, 0
+	times, head := new(delays), 0
 	return &load{server: s, delays: times, steps: []step{func() (int, error) {
 		began := time.Now()
 		body, err := q.reserve()
-		times.note("RESERVE", time.Since(began))
+		times.note(time.Since(began))
 		if err := errors.Join(err, expectRecord(body, head)); err != nil {
 			return 0, err
 		}

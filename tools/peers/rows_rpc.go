@@ -14,13 +14,11 @@ const (
 	callRoute   = "rpc://bench/orders/price"
 	callBytes   = 256
 	callWorkers = 2
-	callTerms   = "Workers echo 256 bytes, and have so much credit that no call waits. Fitz keeps credit and a deadline for every call, and its workers acknowledge each one as the SDKs do (P-38); " +
-		"NATS keeps nothing: its workers are a queue group, and every caller has one fixed inbox."
 )
 
 func rpcRows() []row {
 	calls := func(c claim, callers int) row {
-		c.Peer, c.Operation, c.Guarantees = "NATS request and reply", "call", callTerms
+		c.Peer, c.Operation = "NATS request and reply", "call"
 		return row{claim: c, ours: on(fitzServer, calling(fitzWorker, fitzCaller, callers)), peer: on(natsServer, calling(natsWorker, natsCaller, callers))}
 	}
 	return []row{

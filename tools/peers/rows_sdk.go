@@ -24,19 +24,16 @@ const (
 func sdkRows() []row {
 	return []row{
 		{
-			claim: claim{Name: "sdk-pair", Work: "serial pair through the Go SDK", Peer: "go-redis", Operation: "pair", Target: 1,
-				Guarantees: "The SDK returns a lease that renews itself and reports its loss. go-redis sends two commands and keeps nothing."},
-			sdk: true, ours: on(fitzServer, pairSDK), peer: on(redisServer, pairGoRedis), floor: on(echoServer, pairEcho),
+			claim: claim{Name: "sdk-pair", Work: "serial pair through the Go SDK", Peer: "go-redis", Operation: "pair", Target: 1},
+			sdk:   true, ours: on(fitzServer, pairSDK), peer: on(redisServer, pairGoRedis),
 		},
 		{
-			claim: claim{Name: "list", Work: "listing 5,000, through the Go SDKs", Peer: "NATS KV", Operation: "listing", Target: 10,
-				Guarantees: "Fitz pages through one snapshot. JetStream KV, in memory with one replica, makes a consumer that sends a message for each key; it could also store and replicate."},
-			sdk: true, ours: on(fitzServer, listAll), peer: on(jetStreamServer, listKV),
+			claim: claim{Name: "list", Work: "listing 5,000, through the Go SDKs", Peer: "NATS KV", Operation: "listing", Target: 10},
+			sdk:   true, ours: on(fitzServer, listAll), peer: on(jetStreamServer, listKV),
 		},
 		{
-			claim: claim{Name: "page", Work: "listing 500 of 1,000,000, through the Go SDKs", Peer: "etcd", Operation: "listing", Target: 5,
-				Guarantees: "Both read a prefix of one snapshot. etcd, one member with a serializable read, keeps its keys and their history on disk; Fitz stores nothing."},
-			sdk: true, ours: on(fitzServer, listArea), peer: on(etcdServer, listEtcd),
+			claim: claim{Name: "page", Work: "listing 500 of 1,000,000, through the Go SDKs", Peer: "etcd", Operation: "listing", Target: 5},
+			sdk:   true, ours: on(fitzServer, listArea), peer: on(etcdServer, listEtcd),
 		},
 	}
 }
@@ -70,15 +67,6 @@ func pairGoRedis(b *bench, s *server) (*load, error) {
 		deleted, err := releaseScript.Run(b.ctx, client, []string{sdkRoute}, owner).Int()
 		return 1, errors.Join(err, expectCount("deleted keys", deleted, 1))
 	}), nil
-}
-
-func pairEcho(b *bench, s *server) (*load, error) {
-	c, err := b.dialEcho(s)
-	if err != nil {
-		return nil, err
-	}
-	pair, err := pairs(1)(c, sdkRoute)
-	return serial(s, pair), err
 }
 
 func expectCount(what string, got, want int) error {

@@ -18,9 +18,8 @@ import (
 
 func storeRows() []row {
 	return []row{{
-		claim: claim{Name: "store-64", Work: "synced store writes, 64 writers", Peer: "a plain file", Operation: "write", Target: 0.6,
-			Guarantees: "No network. Both give all writes that wait one flush. The floor appends them to a file that nothing reads; " +
-				"the store also adds checksums, keeps its keys in order, and writes them out as tables on the same core."},
+		claim: claim{Name: "store-64", Work: "synced store writes, 64 writers", Peer: "a plain file", Operation: "write", Durable: true, Target: 0.6,
+			NoRelease: noBroker},
 		ours: submitting(openStore), peer: submitting(openFloor),
 	}}
 }

@@ -17,46 +17,47 @@ const (
 	asyncWindow   = 4000 // publishes without an acknowledgement, as nats.go allows them
 	pullBatch     = 500  // messages, as nats.go asks for them
 	commitPause   = time.Millisecond
-	appendTerms   = "Both flush before the success. Fitz also numbers each record in its area, realm and family; "
-	followTerms   = "From the sending of the append, or of the publish, until the follower has the record; a millisecond later the next. " +
-		"Both flush first. Fitz then answers a FETCH that waits, and JetStream pushes the record. "
 )
 
+// noBatch explains the rows that append in one request.
+const noBatch = "no APPEND_BATCH"
+
 func streamRows() []row {
-	commit := func(c claim, kind string, peer writerDialer) row {
-		c.Work, c.Operation = "commit of one record, 64 writers", "record"
-		return row{claim: c, ours: on(fitzServer, compacting(writing(appendFitz, crowd, 1))), peer: on(kind, compacting(writing(peer, crowd, 1)))}
-	}
-	follow := func(c claim, resources int) row {
-		c.Peer, c.Operation, c.Timed, c.Tail, c.Target = "JetStream, fsync", "record", true, true, 1.5
-		return row{claim: c, ours: on(fitzServer, followFitz(resources)), peer: on(flushing+jetStreamServer, followJetStream)}
-	}
+	add := on(flushing+redisServer, writing(addRedis, crowd, 1))
 	return []row{
-		commit(claim{Name: "stream-64", Peer: "JetStream, fsync", Target: 4,
-			Guarantees: appendTerms + "JetStream, with `sync_always`, has a stream for each writer."}, flushing+jetStreamServer, publishJetStream),
-		commit(claim{Name: "stream-xadd-64", Peer: "Redis, fsync", Target: 0.5,
-			Guarantees: appendTerms + "Redis gets an `XADD`, with `appendfsync always`, and keeps all data in memory."}, flushing+redisServer, addRedis),
 		{
-			claim: claim{Name: "stream-one-log", Work: "64 writers of one stream, through the Go SDK", Peer: "go-redis, fsync", Operation: "record", Target: 0.9,
-				Guarantees: appendTerms + "Redis gets an `XADD`. " + sharedTerms},
-			sdk: true, ours: on(fitzServer, compacting(appendSDK)), peer: on(flushing+redisServer, compacting(addGoRedis)),
+			claim: claim{Name: "stream-64", Work: "commit of one record, 64 writers", Peer: "JetStream, fsync", Operation: "record",
+				Durable: true, Target: 4, NoRelease: noBatch},
+			ours: on(fitzServer, writing(appendFitz, crowd, 1)), peer: on(flushing+jetStreamServer, writing(publishJetStream, crowd, 1)),
 		},
-		threeRequests("stream-three", "BEGIN, APPEND, COMMIT, 64 writers", streamTransaction),
+		{claim: claim{Name: "stream-xadd-64", Peer: redisSynced, Target: 0.5}, sameAs: "stream-64", peer: add},
 		{
-			claim: claim{Name: "stream-batch", Work: "commits of 100 records, 1 writer", Peer: "JetStream", Operation: "record", Target: 0.5,
-				Guarantees: "A commit is atomic and flushed, and takes one round trip. JetStream, as it comes, gets 4,000 publishes at a time, and acknowledges each without a flush."},
-			ours: on(fitzServer, writing(appendFitz, 1, commitRecords)), peer: on(jetStreamServer, writing(publishJetStream, 1, asyncWindow)),
+			claim: claim{Name: "stream-three", Work: "BEGIN, APPEND, COMMIT, 64 writers", Peer: redisSynced, Operation: "record", Durable: true},
+			ours:  on(fitzServer, writing(beginningAhead(streamTransaction), crowd, 1)), peer: add,
 		},
 		{
-			claim: claim{Name: "stream-read", Work: "reading 1,000,000 records in order", Peer: "JetStream", Operation: "record", Target: 1,
-				Guarantees: "Both read files that the system has in its cache. Fitz keeps nothing between pages. JetStream has a consumer as nats.go makes an ordered one: " +
-					"in memory, without acknowledgements, with requests for 500 messages, one of them ahead."},
-			ours: on(fitzServer, readFitz), peer: on(jetStreamServer, readJetStream),
+			claim: claim{Name: "stream-one-log", Work: "64 writers of one stream, through the Go SDK", Peer: "go-redis, fsync",
+				Operation: "record", Durable: true, Target: 0.9, NoRelease: noBatch},
+			sdk: true, ours: on(fitzServer, appendSDK), peer: on(flushing+redisServer, addGoRedis),
 		},
-		follow(claim{Name: "follow", Work: "commit to follower, quiet logs, p99",
-			Guarantees: followTerms + "The commits go round 64 resources."}, crowd),
-		follow(claim{Name: "follow-busy", Work: "commit to follower, one busy log, p99",
-			Guarantees: followTerms + "All commits go to one resource."}, 1),
+		{
+			claim: claim{Name: "stream-xadd-100", Work: "commits of 100 records, 1 writer", Peer: redisSynced, Operation: "record",
+				Durable: true, NoRelease: noBatch},
+			ours: on(fitzServer, writing(appendFitz, 1, commitRecords)), peer: on(flushing+redisServer, writing(addRedis, 1, commitRecords)),
+		},
+		{
+			claim:  claim{Name: "stream-batch", Peer: "JetStream, no fsync", Target: 0.5},
+			sameAs: "stream-xadd-100", peer: on(jetStreamServer, writing(publishJetStream, 1, asyncWindow)),
+		},
+		{
+			claim: claim{Name: "stream-read", Work: "reading 1,000,000 records in order", Peer: "JetStream", Operation: "record", Target: 1},
+			ours:  on(fitzServer, readFitz), peer: on(jetStreamServer, readJetStream),
+		},
+		{
+			claim: claim{Name: "follow-busy", Work: "commit to follower, one busy log, p99", Peer: "JetStream, fsync", Operation: "record",
+				Timed: true, Tail: true, Durable: true, Target: 1.5, NoRelease: "no FETCH"},
+			ours: on(fitzServer, followFitz), peer: on(flushing+jetStreamServer, followJetStream),
+		},
 	}
 }
 
@@ -99,7 +100,7 @@ func readFitz(b *bench, s *server) (*load, error) {
 		return nil, err
 	}
 	c, err := b.dialFitz(s)
-	return serial(s, func() (int, error) {
+	return oneStep(s, func() (int, error) {
 		r := logReader{fitzConn: c, selector: streamRoute(stockName)}
 		return b.largest, r.readTo(b.largest)
 	}), err
@@ -111,7 +112,7 @@ func readJetStream(b *bench, s *server) (*load, error) {
 	}
 	c, err := b.dialJetStream(s, "reader")
 	consumers, batch := 0, []byte(strconv.Itoa(pullBatch))
-	return serial(s, func() (int, error) {
+	return oneStep(s, func() (int, error) {
 		consumers++
 		pull, err := c.addConsumer(stockName, jetstream.ConsumerConfig{Name: clientName(consumers), AckPolicy: jetstream.AckNonePolicy, MemoryStorage: true})
 		c.request(pull, batch)
@@ -130,8 +131,8 @@ func readJetStream(b *bench, s *server) (*load, error) {
 
 // following returns the load that times deliver for one record after the other. prepare and finish run around it, and are not timed.
 func (b *bench) following(s *server, prepare, deliver func(number int) error, finish func() error) *load {
-	times := delays{}
-	return &load{server: s, delays: times, least: tailRounds * b.round, steps: []step{repeated(func(number, _ int) error {
+	times := new(delays)
+	return &load{server: s, delays: times, steps: []step{repeated(func(number, _ int) error {
 		if err := prepare(number); err != nil {
 			return err
 		}
@@ -140,35 +141,33 @@ func (b *bench) following(s *server, prepare, deliver func(number int) error, fi
 		if err := deliver(number); err != nil {
 			return fmt.Errorf("record %d: %w", number, err)
 		}
-		times.note("delivery", time.Since(began))
+		times.note(time.Since(began))
 		return finish()
 	}, 1)}}
 }
 
-func followFitz(resources int) func(*bench, *server) (*load, error) {
-	return func(b *bench, s *server) (*load, error) {
-		w, writerErr := b.dialFitz(s)
-		c, err := b.dialFitz(s)
-		if err := errors.Join(writerErr, err); err != nil {
-			return nil, err
-		}
-		page := new(wire.StreamFetchReplyView)
-		prepare := func(number int) error {
-			c.ask(wire.TypeStreamFetch, &wire.StreamFetchRequest{
-				Selector: streamRoute("*"), Position: uint64(number), Limit: bounds.StreamReadItemsMax, Wait: bounds.StreamFetchWaitMsMax,
-			}, page)
-			w.appendBatch(streamRoute(clientName(number%resources)), number/resources, number, 1)
-			return c.flush()
-		}
-		deliver := func(number int) error {
-			err := errors.Join(w.flush(), c.settle())
-			for r := range page.Records.All() {
-				err = errors.Join(err, expectRecord(r.Body, number))
-			}
-			return errors.Join(err, expectCount("records", page.Records.Len(), 1))
-		}
-		return b.following(s, prepare, deliver, w.settle), err
+func followFitz(b *bench, s *server) (*load, error) {
+	w, writerErr := b.dialFitz(s)
+	c, err := b.dialFitz(s)
+	if err := errors.Join(writerErr, err); err != nil {
+		return nil, err
 	}
+	page := new(wire.StreamFetchReplyView)
+	prepare := func(number int) error {
+		c.ask(wire.TypeStreamFetch, &wire.StreamFetchRequest{
+			Selector: streamRoute("*"), Position: uint64(number), Limit: bounds.StreamReadItemsMax, Wait: bounds.StreamFetchWaitMsMax,
+		}, page)
+		w.appendBatch(streamRoute(stockName), number, 1)
+		return c.flush()
+	}
+	deliver := func(number int) error {
+		err := errors.Join(w.flush(), c.settle())
+		for r := range page.Records.All() {
+			err = errors.Join(err, expectRecord(r.Body, number))
+		}
+		return errors.Join(err, expectCount("records", page.Records.Len(), 1))
+	}
+	return b.following(s, prepare, deliver, w.settle), err
 }
 
 func followJetStream(b *bench, s *server) (*load, error) {

@@ -24,6 +24,7 @@ import (
 	"github.com/fitzwire/fitz/broker/store/disk"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/internal/processors"
 )
 
 const (
@@ -40,7 +41,8 @@ const (
 	jetStreamServer = "jetstream"
 	etcdServer      = "etcd"
 	redisServer     = "redis-server"
-	burnServer      = "burn"
+	oneProcServer   = "fitz-one-processor"
+	copyServer      = "copy"
 
 	// flushing, before JetStream, etcd or Redis, makes it flush every write before its success.
 	flushing = "flushing-"
@@ -53,7 +55,7 @@ type addresses struct{ Address, Admin string }
 type command struct {
 	StartProfile string // name of the file
 	StopProfile  bool
-	Heap         bool // answer with the live bytes
+	Heap         bool // answer with the bytes of the live heap and the stacks
 }
 
 // serve is the server process.
@@ -84,22 +86,23 @@ func liveHeap() float64 {
 	runtime.GC() // empties the pools
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
-	return float64(m.HeapAlloc)
+	return float64(m.HeapAlloc + m.StackInuse)
 }
 
 func listen(kind, dir string) (addresses, error) {
+	if kind, isMember := strings.CutPrefix(kind, replicated); isMember {
+		return listenMember(kind, dir)
+	}
 	kind, flushes := strings.CutPrefix(kind, flushing)
 	switch kind {
 	case fitzServer:
 		return listenFitz(dir)
+	case largeServer:
+		return listenLarge(dir)
 	case echoServer:
 		return listenTCP(echo)
-	case burnServer:
-		burn, err := burner()
-		if err != nil {
-			return addresses{}, err
-		}
-		return listenTCP(burn)
+	case copyServer:
+		return listenTCP(serveCopies(dir))
 	case natsServer, jetStreamServer:
 		return listenNATS(kind == jetStreamServer, flushes, dir)
 	case etcdServer:
@@ -108,17 +111,31 @@ func listen(kind, dir string) (addresses, error) {
 	return addresses{}, fmt.Errorf("no server is %q", kind)
 }
 
-// listenFitz starts the broker as fitzd does. The raw clients send no PING, and the curves work beside a full family, and the deep queue is
-// beyond the default bytes.
-func listenFitz(dir string) (addresses, error) {
-	c, _, err := config.Load([]string{
-		"--tcp", anyPort, "--http", anyPort, "--admin", anyPort, "--data-dir", dir,
-		"--limit", "heartbeat_ms=0",
-		"--limit", fmt.Sprint("leases_per_family_max=", 4*bounds.LeasesPerFamilyMax),
-		"--limit", fmt.Sprint("subs_per_family_max=", 4*bounds.SubsPerFamilyMax),
-		"--limit", fmt.Sprint("lease_family_bytes_max=", int64(4*bounds.LeaseFamilyBytesMax)),
-		"--limit", fmt.Sprint("queue_bytes_max=", int64(4*bounds.QueueBytesMax)),
-	}, func(string) string { return "" }, io.Discard)
+// fitzArgs configures a broker or a node. The raw clients send no PING, the curves work beside a full family, and the deep queues
+// exceed the default limits.
+func fitzArgs(dir string) []string {
+	return []string{
+		"--data-dir", dir,
+		"--limit", fmt.Sprint("session_idle_ms=", time.Hour.Milliseconds()),
+		"--limit", fmt.Sprint("leases_per_family_max=", 16*bounds.LeasesPerFamilyMax),
+		"--limit", fmt.Sprint("subs_per_family_max=", 16*bounds.SubsPerFamilyMax),
+		"--limit", fmt.Sprint("lease_family_bytes_max=", int64(16*bounds.LeaseFamilyBytesMax)),
+		"--limit", fmt.Sprint("queue_bytes_max=", int64(16*bounds.QueueBytesMax)),
+		"--limit", fmt.Sprint("queue_depth_max=", 16*bounds.QueueDepthMax),
+		"--limit", fmt.Sprint("queue_index_bytes_max=", int64(16*bounds.QueueIndexBytesMax)),
+	}
+}
+
+// fitzConfig prepares this process to be a broker or a node.
+func fitzConfig(dir string, args ...string) (*config.Config, error) {
+	processors.Manage() // as fitzd does
+	c, _, err := config.Load(append(args, fitzArgs(dir)...), func(string) string { return "" }, io.Discard)
+	return c, err
+}
+
+// listenFitz starts the broker as fitzd does.
+func listenFitz(dir string, args ...string) (addresses, error) {
+	c, err := fitzConfig(dir, append(args, "--tcp", anyPort, "--http", anyPort, "--admin", anyPort)...)
 	if err != nil {
 		return addresses{}, err
 	}

@@ -2,13 +2,15 @@ package main
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"strconv"
-	"time"
+	"strings"
 
 	"github.com/nats-io/nats.go/jetstream"
 	etcd "go.etcd.io/etcd/client/v3"
+	"go.uber.org/zap"
 
 	"github.com/fitzwire/fitz/generated/go/codec"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -19,6 +21,9 @@ const (
 	crowd       = 64       // clients
 	fillBatch   = smallest // records in one write of a setup
 	noiseBytes  = 1 << 20
+
+	stockName   = "stock"
+	redisSynced = "Redis, fsync" // the peer with appendfsync always
 )
 
 var noise = func() []byte {
@@ -56,21 +61,18 @@ func writing(dial writerDialer, clients, n int) func(*bench, *server) (*load, er
 	}
 }
 
-// durableRound is the least time of a round of writes to KV or streams, so that compaction counts.
-const durableRound = 7.5 // times the usual round
-
-// compacting lengthens the rounds of a setup to durableRound.
-func compacting(prepare func(*bench, *server) (*load, error)) func(*bench, *server) (*load, error) {
-	return func(b *bench, s *server) (*load, error) {
-		l, err := prepare(b, s)
-		if err == nil {
-			l.least = time.Duration(durableRound * float64(b.round))
-		}
-		return l, err
+// sharedPlace returns a dialer whose writers all use one keyspace, queue or log. No two write the same number.
+func sharedPlace(dial writerDialer) writerDialer {
+	return func(b *bench, s *server, name string) (writer, error) {
+		write, err := dial(b, s, stockName)
+		i, nameErr := strconv.Atoi(strings.TrimPrefix(name, clientPrefix))
+		return func(number, _ int) error { return write(number*crowd+i, 1) }, errors.Join(err, nameErr)
 	}
 }
 
-func clientName(i int) string { return "client-" + strconv.Itoa(i) }
+const clientPrefix = "client-"
+
+func clientName(i int) string { return clientPrefix + strconv.Itoa(i) }
 
 func repeated(write writer, n int) step {
 	next := 0
@@ -200,14 +202,14 @@ func appendFitz(b *bench, s *server, name string) (writer, error) {
 		if n > commitRecords {
 			return several.write(first, n)
 		}
-		c.appendBatch(route, first, first, n)
+		c.appendBatch(route, first, n)
 		return c.settle()
 	}, err
 }
 
-// appendBatch asks to append n records from first on at an offset.
-func (c *fitzConn) appendBatch(route string, offset, first, n int) {
-	request := &wire.StreamAppendBatchRequest{Route: route, ExpectedOffset: uint64(offset), HasExpectedOffset: true, Sync: true}
+// appendBatch asks to append n records from first on, at the offset first.
+func (c *fitzConn) appendBatch(route string, first, n int) {
+	request := &wire.StreamAppendBatchRequest{Route: route, ExpectedOffset: uint64(first), HasExpectedOffset: true, Sync: true}
 	for i := range n {
 		request.Records = append(request.Records, wire.StreamNewRecord{Body: record(first + i)})
 	}
@@ -259,6 +261,13 @@ var (
 		},
 		func(c redisConn, number int) error { return c.expectBulk(entryID(number)) },
 	)
+	// addSharedRedis leaves the ID to Redis, as several writers of one stream must.
+	addSharedRedis = commanding(
+		func(c redisConn, name string, number int) {
+			c.put("*5\r\n$4\r\nXADD\r\n", name, "*", "body", codec.Alias(record(number)))
+		},
+		func(c redisConn, _ int) error { return c.expectEntryID() },
+	)
 )
 
 func entryID(number int) string { return "1-" + strconv.Itoa(number) }
@@ -272,7 +281,7 @@ func publishJetStream(b *bench, s *server, name string) (writer, error) {
 }
 
 func (b *bench) dialEtcd(s *server) (*etcd.Client, error) {
-	client, err := etcd.New(etcd.Config{Endpoints: []string{s.Address}})
+	client, err := etcd.New(etcd.Config{Endpoints: []string{s.Address}, Logger: zap.NewNop()}) // it would log every attempt in a failover
 	if err == nil {
 		b.cleanup(func() { _ = client.Close() })
 	}

@@ -6,8 +6,6 @@ import (
 	"github.com/fitzwire/fitz/generated/go/fitz"
 )
 
-const sharedTerms = "The writers share one client: Fitz's has one connection, and go-redis has one for each writer."
-
 // sharing returns the load of a crowd of writers that use one function. No two get the same number.
 func sharing(s *server, write func(number int) error) (*load, error) {
 	steps, err := many(crowd, func(i int) (step, error) {

@@ -1,0 +1,96 @@
+package main
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+
+	"github.com/fitzwire/fitz/generated/go/settings"
+)
+
+// brokerFolder, in the root of the source tree, receives the brokers that a run builds.
+const brokerFolder = ".task/peers-brokers"
+
+// buildBrokers builds the brokers that no flag names, and makes their paths absolute.
+func (o *options) buildBrokers() (err error) {
+	if o.fitzd == "" {
+		o.fitzd = filepath.Join(brokerFolder, "fitzd")
+		err = buildFitzd(".", o.fitzd)
+	}
+	if err == nil && o.release == "" {
+		o.release, err = buildRelease()
+	}
+	if err == nil {
+		o.fitzd, err = programPath(o.fitzd)
+	}
+	if err == nil && o.release != noRelease {
+		o.release, err = programPath(o.release)
+	}
+	return err
+}
+
+func programPath(name string) (string, error) {
+	program, err := exec.LookPath(name)
+	if err != nil {
+		return "", err
+	}
+	return filepath.Abs(program)
+}
+
+func buildFitzd(tree, program string) error {
+	program, err := filepath.Abs(program)
+	if err != nil {
+		return err
+	}
+	if out, err := exec.Command("go", "build", "-C", tree, "-o", program, "./broker/cmd/fitzd").CombinedOutput(); err != nil {
+		return fmt.Errorf("building fitzd (run the benchmark in the root of the source tree): %w\n%s", err, out)
+	}
+	return nil
+}
+
+// singleArgs are the listeners of a broker that is no member of a cluster.
+var singleArgs = []string{"--tcp", anyPort, "--http", anyPort, "--admin", anyPort}
+
+// startFitzd runs a command that ends in a fitzd and its flags, and returns once that has bound its addresses.
+func (b *bench) startFitzd(dir string, command ...string) (*server, error) {
+	file := filepath.Join(dir, "addresses.json")
+	if err := os.RemoveAll(file); err != nil { // that of a killed broker
+		return nil, err
+	}
+	s, err := b.spawn(dir, slices.Concat(command, []string{"--addresses-file", file, "--log-level", "error"}, fitzArgs(dataOf(dir)))...)
+	if err != nil {
+		return nil, err
+	}
+	return s, await("fitzd to listen", func() (bool, error) {
+		text, err := os.ReadFile(file)
+		if errors.Is(err, fs.ErrNotExist) {
+			return false, b.ctx.Err()
+		}
+		var bound map[string]string
+		err = errors.Join(err, json.Unmarshal(text, &bound))
+		s.addresses = addresses{bound[settings.ListenerTCP.Name], bound[settings.ListenerAdmin.Name]}
+		return true, err
+	})
+}
+
+// dataOf returns the data directory inside a server's directory.
+func dataOf(dir string) string { return filepath.Join(dir, "data") }
+
+// startNode runs fitzd as a member of a cluster.
+func (b *bench) startNode(dir string) (*server, error) {
+	m, err := readMembership(dir)
+	if err != nil {
+		return nil, err
+	}
+	if m.founds(dataOf(dir)) {
+		if out, err := exec.CommandContext(b.ctx, b.broker, "cluster", "init", dataOf(dir)).CombinedOutput(); err != nil {
+			return nil, fmt.Errorf("fitzd cluster init: %w\n%s", err, out)
+		}
+	}
+	return b.startFitzd(dir, append([]string{b.broker}, m.nodeArgs()...)...)
+}

@@ -1,0 +1,92 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/fitzwire/fitz/internal/languages"
+)
+
+// A part of a run adds its results to the report, unless it fails.
+type part struct {
+	name    string
+	measure func(context.Context) error
+}
+
+// parts returns the chosen rows, memories, restart and curves, in the order in which they run.
+func (rep *report) parts(o *options, chosen map[string]bool) (parts []part) {
+	for _, group := range groups(allRows(), chosen) {
+		parts = append(parts, part{group[0].Name, func(ctx context.Context) error { return rep.measureGroup(ctx, o, group) }})
+	}
+	for i, name := range memoryNames() {
+		parts = append(parts, part{name, func(ctx context.Context) error {
+			return withBench(ctx, o, func(b *bench) error { return rep.measureLanguage(b, &languages.Table[i]) })
+		}})
+	}
+	parts = append(parts, part{restartName, func(ctx context.Context) error { return withBench(ctx, o, rep.measureRestart) }})
+	parts = append(parts, part{curvesName, func(ctx context.Context) error {
+		scratch := new(report)
+		err := scratch.measureCurves(ctx, o)
+		if err == nil {
+			rep.takeCurves(scratch)
+		}
+		return err
+	}})
+	return slices.DeleteFunc(parts, func(p part) bool { return !chosen[p.name] })
+}
+
+// runParts saves the results after each part. A part that fails does not stop the others; an interrupt does.
+func runParts(ctx context.Context, parts []part, save func() error) (failures error) {
+	began := time.Now()
+	for _, p := range parts {
+		if ctx.Err() != nil {
+			return errors.Join(failures, context.Cause(ctx))
+		}
+		partBegan := time.Now()
+		switch err := p.measure(ctx); {
+		case skippable(err):
+			fmt.Printf("%s: SKIPPED: %v\n", p.name, err)
+		case err != nil:
+			fmt.Printf("%s: FAILED: %v\n", p.name, err)
+			failures = errors.Join(failures, fmt.Errorf("%s: %w", p.name, err))
+		}
+		fmt.Printf("[%s took %v, the run %v]\n\n", p.name, time.Since(partBegan).Round(time.Second), time.Since(began).Round(time.Second))
+		if err := save(); err != nil {
+			return errors.Join(failures, err)
+		}
+	}
+	return failures
+}
+
+func skippable(err error) bool { return errors.Is(err, errMissing) && !languages.InCI() }
+
+// measureGroup also adds the rows that it could not measure, so that the page shows them.
+func (rep *report) measureGroup(ctx context.Context, o *options, group []row) error {
+	var results []result
+	err := withBench(ctx, o, func(b *bench) (err error) {
+		b.versions = rep.Versions
+		results, err = b.compare(group)
+		return err
+	})
+	if err != nil && ctx.Err() != nil {
+		err = context.Cause(ctx) // in place of the closed connection that follows from it
+	}
+	for i, r := range group {
+		res := result{claim: r.claim}
+		switch {
+		case skippable(err):
+			res.Skipped = err.Error()
+		case err != nil:
+			res.Failed, _, _ = strings.Cut(err.Error(), "\n")
+		default:
+			res = results[i]
+			res.print()
+		}
+		rep.Rows = append(rep.Rows, res)
+	}
+	return err
+}
