@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 )
 
 // buildCommand builds what the archive of one platform holds, without the archive.
@@ -59,11 +60,10 @@ func build(ctx context.Context, root string, t target, commit, cache, out string
 		return err
 	}
 	args := []string{"build", "-trimpath", "-buildvcs=false", "-ldflags", linker(commit), "-o", out + string(filepath.Separator)}
-	for _, program := range programs {
-		args = append(args, "./"+program)
-	}
-	if _, err := output(ctx, root, t.environment(cache), "go", args...); err != nil {
-		return fmt.Errorf("%s: %w", t, err)
+	for _, m := range goModules() {
+		if _, err := output(ctx, filepath.Join(root, m.folder), t.environment(cache), "go", slices.Concat(args, m.packages)...); err != nil {
+			return fmt.Errorf("%s: %w", t, err)
+		}
 	}
 	return nil
 }

@@ -21,6 +21,14 @@ import (
 // noticesFile is committed, so that it is found in the tree, and is in every archive.
 const noticesFile = "THIRD_PARTY_NOTICES.md"
 
+// ownModule is a dependency of fitz-connect, but not the work of others.
+const ownModule = "github.com/fitzwire/fitz"
+
+// elected has the modules that offer a choice of licences, with the file of the one under which they are used.
+var elected = map[string]string{
+	"github.com/eclipse/paho.golang": "edl-v10", // EPL-2.0 or EDL-1.0, whose terms are those of BSD-3-Clause
+}
+
 // noticesCommand compares the committed notices with the modules in use.
 type noticesCommand struct {
 	Write bool `help:"Write the file instead."`
@@ -107,7 +115,7 @@ func linked(ctx context.Context, root string) ([]listedPackage, error) {
 			defer mu.Unlock()
 			wrong = append(wrong, err)
 			for _, p := range packages {
-				found[p.ImportPath] = p
+				found[p.Dir] = p // two programs may have different versions of a package
 			}
 		})
 	}
@@ -119,18 +127,21 @@ func linked(ctx context.Context, root string) ([]listedPackage, error) {
 	for _, p := range found {
 		all = append(all, p)
 	}
-	slices.SortFunc(all, func(a, b listedPackage) int { return strings.Compare(a.ImportPath, b.ImportPath) })
+	slices.SortFunc(all, func(a, b listedPackage) int {
+		return cmp.Or(strings.Compare(a.ImportPath, b.ImportPath), strings.Compare(a.Dir, b.Dir))
+	})
 	return all, nil
 }
 
 func linkedFor(ctx context.Context, root string, t target) ([]listedPackage, error) {
-	args := []string{"list", "-deps", "-json=ImportPath,Dir,Standard,Module"}
-	for _, program := range programs {
-		args = append(args, "./"+program)
-	}
-	text, err := output(ctx, root, t.environment(""), "go", args...)
-	if err != nil {
-		return nil, err
+	text := ""
+	for _, m := range goModules() {
+		args := append([]string{"list", "-deps", "-json=ImportPath,Dir,Standard,Module"}, m.packages...)
+		more, err := output(ctx, filepath.Join(root, m.folder), t.environment(""), "go", args...)
+		if err != nil {
+			return nil, err
+		}
+		text += more
 	}
 	var all []listedPackage
 	for decoder := json.NewDecoder(strings.NewReader(text)); ; {
@@ -140,7 +151,7 @@ func linkedFor(ctx context.Context, root string, t target) ([]listedPackage, err
 		} else if err != nil {
 			return nil, err
 		}
-		if !p.Standard && p.Module != nil && !p.Module.Main {
+		if !p.Standard && p.Module != nil && p.Module.Path != ownModule && !p.Module.Main {
 			all = append(all, p)
 		}
 	}
@@ -156,12 +167,12 @@ func partsOf(packages []listedPackage) ([]part, error) {
 		if m.Replace != nil {
 			return nil, fmt.Errorf("%s is replaced: its version does not determine the build", m.Path)
 		}
-		if byModule[m.Path] == nil {
-			byModule[m.Path] = &part{name: m.Path, version: m.Version}
-			if found, err := texts(m.Dir, m.Dir); err != nil {
+		if byModule[m.Dir] == nil {
+			byModule[m.Dir] = &part{name: m.Path, version: m.Version}
+			if found, err := moduleTexts(m.Path, m.Dir); err != nil {
 				wrong = append(wrong, fmt.Errorf("%s %s: %w", m.Path, m.Version, err))
 			} else {
-				byModule[m.Path].texts = found
+				byModule[m.Dir].texts = found
 			}
 		}
 		for dir := p.Dir; dir != m.Dir && len(dir) > len(m.Dir) && !seen[dir]; dir = filepath.Dir(dir) {
@@ -170,7 +181,7 @@ func partsOf(packages []listedPackage) ([]part, error) {
 			if err != nil && !errors.Is(err, errNoLicence) {
 				wrong = append(wrong, fmt.Errorf("%s %s: %w", m.Path, m.Version, err))
 			}
-			byModule[m.Path].texts = append(byModule[m.Path].texts, deeper...)
+			byModule[m.Dir].texts = append(byModule[m.Dir].texts, deeper...)
 		}
 	}
 	var parts []part
@@ -178,7 +189,9 @@ func partsOf(packages []listedPackage) ([]part, error) {
 		slices.SortStableFunc(p.texts, func(a, b licenceText) int { return cmp.Compare(strings.Count(a.name, "/"), strings.Count(b.name, "/")) })
 		parts = append(parts, *p)
 	}
-	slices.SortFunc(parts, func(a, b part) int { return strings.Compare(a.name, b.name) })
+	slices.SortFunc(parts, func(a, b part) int {
+		return cmp.Or(strings.Compare(a.name, b.name), strings.Compare(a.version, b.version))
+	})
 	return parts, errors.Join(wrong...)
 }
 
@@ -189,6 +202,20 @@ var (
 )
 
 var errNoLicence = errors.New("no licence file")
+
+// moduleTexts are the texts of a module's root, or the one licence that is elected.
+func moduleTexts(module, dir string) ([]licenceText, error) {
+	name, found := elected[module]
+	if !found {
+		return texts(dir, dir)
+	}
+	content, err := os.ReadFile(filepath.Join(dir, name))
+	if err != nil {
+		return nil, err
+	}
+	ids, err := identify(string(content))
+	return []licenceText{{name: name, text: string(content), ids: ids}}, err
+}
 
 // texts are the licence and notice files of a folder. Each licence must be one that is known, and one must be there.
 func texts(module, dir string) ([]licenceText, error) {

@@ -20,7 +20,29 @@ var targets = []target{
 }
 
 // programs are the packages of the programs, by the folder that is also the name of the program.
-var programs = []string{"broker/cmd/fitzd", "tools/cmd/fitz", "codegen/cmd/fitzgen", "conformance/cmd/fitz-conformance"}
+var programs = []string{"broker/cmd/fitzd", "tools/cmd/fitz", "codegen/cmd/fitzgen", "conformance/cmd/fitz-conformance", connectModule + "/cmd/fitz-connect"}
+
+// connectModule is the folder of the only program that is not in the root module.
+const connectModule = "tools/connect"
+
+// goModule is a Go module's folder, with the packages of its programs as the Go tool names them there.
+type goModule struct {
+	folder   string
+	packages []string
+}
+
+// goModules returns the programs by their modules.
+func goModules() []goModule {
+	main, connect := goModule{folder: "."}, goModule{folder: connectModule}
+	for _, program := range programs {
+		if inside, found := strings.CutPrefix(program, connectModule+"/"); found {
+			connect.packages = append(connect.packages, "./"+inside)
+		} else {
+			main.packages = append(main.packages, "./"+program)
+		}
+	}
+	return []goModule{main, connect}
+}
 
 func (t target) String() string { return t.os + "/" + t.arch }
 

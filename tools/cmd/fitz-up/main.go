@@ -4,6 +4,8 @@
 // Its arguments go to fitzd. It ends everything that it started when it is interrupted, and when the broker ends by
 // itself. A broker that is killed is started again at the same addresses, so that the fleet can be seen to come back.
 //
+// With --cluster DIR as its first arguments, it runs three nodes whose data is in DIR, and reports each new leader.
+//
 // A worker that ends is reported, together with the command that starts another one, and not started again: what there
 // is to see is that the others take over what it held. Whoever kills one worker after the other is left with those of
 // the demo itself, and the fleet shares everything among them.
@@ -83,19 +85,45 @@ func run(ctx context.Context, brokerArgs []string, out io.Writer) (int, error) {
 		return 1, err
 	}
 	defer os.RemoveAll(scratch)
-	up := &stack{bin: bin, out: out, addressFile: filepath.Join(scratch, "addresses.json"), brokerArgs: brokerArgs}
+	up := &stack{bin: bin, scratch: scratch, out: out, brokers: []*broker{{title: "the broker", args: brokerArgs}}}
+	up.adminToken, up.tokenFile = newAdminToken(brokerArgs), adminTokenFile(brokerArgs)
+	if len(brokerArgs) >= 2 && brokerArgs[0] == "--cluster" {
+		up.clusterDir = brokerArgs[1]
+		if up.brokers, err = up.prepareCluster(ctx, brokerArgs[2:]); err != nil {
+			return 1, err
+		}
+	}
 	defer up.end()
 	return up.run(ctx)
 }
 
 // stack is what runs.
 type stack struct {
-	bin, addressFile string
-	out              io.Writer
-	brokerArgs       []string
-	at               addresses
-	broker, demo     *process
-	workers          []*worker
+	bin, scratch string
+	clusterDir   string // empty for a single broker
+	adminToken   string // empty if the user's configuration decides
+	tokenFile    string // the user's admin token file, if any
+	out          io.Writer
+	brokers      []*broker
+	demo         *process
+	workers      []*worker
+}
+
+// broker is the single broker, or one node of the cluster.
+type broker struct {
+	title    string
+	args     []string
+	at       addresses
+	*process // nil before its first start
+}
+
+// url returns the addresses of all brokers as clients take them.
+func (s *stack) url() string {
+	var urls []string
+	for _, b := range s.brokers {
+		urls = append(urls, "fitz://"+b.at.TCP)
+	}
+	return strings.Join(urls, ",")
 }
 
 // worker is a worker of the fleet that is a process of its own, to be killed, or the shop.
@@ -104,7 +132,7 @@ type worker struct {
 	*process
 }
 
-// end ends everything, the broker last.
+// end ends everything, the brokers last.
 func (s *stack) end() {
 	var ending sync.WaitGroup
 	for _, w := range s.workers {
@@ -114,9 +142,12 @@ func (s *stack) end() {
 		ending.Go(s.demo.end)
 	}
 	ending.Wait()
-	if s.broker != nil {
-		s.broker.end()
+	for _, b := range s.brokers {
+		if b.process != nil {
+			ending.Go(b.end)
+		}
 	}
+	ending.Wait()
 }
 
 func (s *stack) run(ctx context.Context) (int, error) {
@@ -124,8 +155,15 @@ func (s *stack) run(ctx context.Context) (int, error) {
 	if err != nil {
 		return 1, err
 	}
-	if err := s.startBroker(ctx); err != nil {
-		return s.broker.exitCode(1), err
+	for _, b := range s.brokers {
+		if err := s.startBroker(ctx, b); err != nil {
+			return b.exitCode(1), err
+		}
+	}
+	if s.clusterDir != "" {
+		if err := s.awaitLeader(ctx); err != nil {
+			return 1, err
+		}
 	}
 	for _, name := range demoWorkers {
 		s.addWorker(name, s.fitzName(), s.fitz("demo", "--worker", "--name", name))
@@ -135,7 +173,7 @@ func (s *stack) run(ctx context.Context) (int, error) {
 	for _, why := range missing {
 		fmt.Fprintln(s.out, "up     no worker in", why)
 	}
-	show := s.fitz(append(demoArgs[:len(demoArgs):len(demoArgs)], "--url", "fitz://"+s.at.TCP)...)
+	show := s.fitz(append(demoArgs[:len(demoArgs):len(demoArgs)], "--url", s.url())...)
 	show.Stdout = &summary{out: s.out} // not a terminal, so that it prints lines below the description
 	s.demo = start(show)
 	return s.watch(ctx, written)
@@ -166,7 +204,7 @@ func (s *summary) Write(p []byte) (int, error) {
 
 // addWorker starts a worker. Program is how people call its program here.
 func (s *stack) addWorker(name, program string, cmd *exec.Cmd) *worker {
-	cmd.Env = append(os.Environ(), fitz.EnvURL+"=fitz://"+s.at.TCP)
+	cmd.Env = append(os.Environ(), fitz.EnvURL+"="+s.url())
 	w := &worker{name, strings.Join(append([]string{program}, cmd.Args[1:]...), " "), start(cmd)}
 	s.workers = append(s.workers, w)
 	return w
@@ -176,27 +214,33 @@ func (s *stack) fitz(args ...string) *exec.Cmd {
 	return exec.Command(filepath.Join(s.bin, "fitz"), args...)
 }
 
-// startBroker starts the broker, at the addresses that it had before, and waits until it accepts.
-func (s *stack) startBroker(ctx context.Context) error {
-	if err := os.Remove(s.addressFile); err != nil && !errors.Is(err, os.ErrNotExist) {
-		return err
-	}
-	args := append([]string{"--addresses-file", s.addressFile, "--" + settings.SettingStreamRetention.Flag, shopRetention}, s.brokerArgs...)
-	for flag, address := range map[string]string{"--tcp": s.at.TCP, "--http": s.at.HTTP, "--admin": s.at.Admin} {
+// startBroker starts a broker, at the addresses that it had before, and waits until it accepts.
+func (s *stack) startBroker(ctx context.Context, b *broker) error {
+	file := filepath.Join(s.scratch, "addresses.json")
+	defer os.Remove(file) // the next start must not find it
+	args := append([]string{"--addresses-file", file, "--" + settings.SettingStreamRetention.Flag, shopRetention}, b.args...)
+	for flag, address := range map[string]string{"--tcp": b.at.TCP, "--http": b.at.HTTP, "--admin": b.at.Admin} {
 		if address != "" {
 			args = append(args, flag, address)
 		}
 	}
-	broker := exec.Command(filepath.Join(s.bin, "fitzd"), args...)
-	broker.Stdout = os.Stderr
-	s.broker = start(broker)
-	at, err := waitForAddresses(ctx, s.addressFile, s.broker)
-	if err != nil {
+	fitzd := exec.Command(filepath.Join(s.bin, "fitzd"), args...)
+	fitzd.Stdout, fitzd.Env = os.Stderr, s.brokerEnvironment()
+	b.process = start(fitzd)
+	at, err := waitForAddresses(ctx, file, b.process)
+	switch {
+	case errors.Is(err, errNotStarted) && s.clusterDir != "":
+		return fmt.Errorf("%s did not start; beside another broker it needs other ports: "+
+			"./task up:cluster -- --tcp localhost:0 --http localhost:0 --admin localhost:0", b.title)
+	case err != nil:
 		return err
 	}
-	s.at = at
+	b.at = at
 	return nil
 }
+
+var errNotStarted = errors.New("the broker did not start; beside another one it needs its own ports and data: " +
+	"./task up -- --tcp localhost:5191 --http localhost:5190 --admin localhost:5192 --data-dir .task/up")
 
 // watch waits for an interrupt or for the end of the broker or of the demo, reports when a worker ends, and starts a
 // broker again that was killed.
@@ -206,19 +250,28 @@ func (s *stack) watch(ctx context.Context, written []*languages.Language) (int, 
 	defer waiters.Wait()
 	working, stop := context.WithCancel(ctx)
 	defer stop()
-	follow := func(w *worker) {
-		waiters.Go(func() {
-			select {
-			case <-w.done:
-				send(working, ended, w)
-			case <-working.Done():
-			}
-		})
-	}
+	follow := func(w *worker) { waiters.Go(func() { sendAfter(working, w.done, ended, w) }) }
 	for _, w := range s.workers {
 		follow(w)
 	}
+	died, due, leaders := make(chan *broker), make(chan *broker), make(chan string)
+	followBroker := func(b *broker) {
+		done := b.done // a restart replaces it
+		waiters.Go(func() { sendAfter(working, done, died, b) })
+	}
+	for _, b := range s.brokers {
+		followBroker(b)
+	}
+	downtime, after := time.Duration(0), ""
+	if s.clusterDir != "" {
+		downtime, after = nodeDowntime, fmt.Sprint(" in ", nodeDowntime)
+		admins := s.admins()
+		report := func(err *statusError) { fmt.Fprintln(s.out, "up    ", err) }
+		waiters.Go(func() { s.followLeader(working, admins, leaders, report) })
+	}
 	waiters.Go(func() { s.build(working, written, built) })
+	address := s.url()
+	waiters.Go(func() { runMailer(working, address, s.out) })
 	for {
 		select {
 		case l := <-built:
@@ -232,15 +285,20 @@ func (s *stack) watch(ctx context.Context, written []*languages.Language) (int, 
 			return s.demo.exitCode(1), fmt.Errorf("the demo ended (%v)", s.demo.state())
 		case w := <-ended:
 			fmt.Fprintf(s.out, "up     worker %s ended (%v); start another one: %s\n", w.name, w.state(), w.again)
-		case <-s.broker.done:
-			if !s.broker.killed() {
-				return s.broker.exitCode(1), errors.New("the broker ended")
+		case b := <-died:
+			if !b.killed() {
+				return b.exitCode(1), errors.New(b.title + " ended")
 			}
-			fmt.Fprintf(s.out, "up     the broker ended (%v) and is started again\n", s.broker.state())
-			if err := s.startBroker(ctx); err != nil {
-				return s.broker.exitCode(1), err
+			fmt.Fprintf(s.out, "up     %s ended (%v) and is started again%s\n", b.title, b.state(), after)
+			waiters.Go(func() { sendAfter(working, time.After(downtime), due, b) })
+		case b := <-due:
+			if err := s.startBroker(ctx, b); err != nil {
+				return b.exitCode(1), err
 			}
-			fmt.Fprintf(s.out, "up     the broker runs again, process %d\n", s.broker.pid())
+			fmt.Fprintf(s.out, "up     %s runs again, process %d\n", b.title, b.pid())
+			followBroker(b)
+		case name := <-leaders:
+			s.announceLeader(name)
 		}
 	}
 }
@@ -267,6 +325,15 @@ func send[T any](ctx context.Context, to chan<- T, v T) {
 	}
 }
 
+// sendAfter sends v once event has happened, unless ctx ends.
+func sendAfter[E, T any](ctx context.Context, event <-chan E, to chan<- T, v T) {
+	select {
+	case <-event:
+		send(ctx, to, v)
+	case <-ctx.Done():
+	}
+}
+
 func waitForAddresses(ctx context.Context, file string, broker *process) (addresses, error) {
 	timeout := time.NewTimer(startTimeout)
 	defer timeout.Stop()
@@ -277,8 +344,7 @@ func waitForAddresses(ctx context.Context, file string, broker *process) (addres
 		case <-ctx.Done():
 			return addresses{}, errors.New("interrupted before the broker was ready")
 		case <-broker.done:
-			return addresses{}, errors.New("the broker did not start; beside another one it needs its own ports and data: " +
-				"./task up -- --tcp localhost:5191 --http localhost:5190 --admin localhost:5192 --data-dir .task/up")
+			return addresses{}, errNotStarted
 		case <-timeout.C:
 			return addresses{}, fmt.Errorf("the broker was not ready within %v", startTimeout)
 		case <-poll.C:
@@ -302,28 +368,36 @@ func waitForAddresses(ctx context.Context, file string, broker *process) (addres
 func (s *stack) fitzName() string { return filepath.Join(filepath.Base(s.bin), "fitz") }
 
 func (s *stack) describe() {
-	fmt.Fprintf(s.out, `
+	first := s.brokers[0]
+	kill := fmt.Sprintf("kill -9 %-39d   # the broker dies and is started again; no order is lost", first.pid())
+	if s.clusterDir == "" {
+		fmt.Fprintf(s.out, `
 The broker runs. Its data stays in ./fitz-data, unless you have named another place.
   live page  http://%s/
   TCP        fitz://%s
   WebSocket  ws://%s/ws
   admin      http://%[1]s   (/healthz /readyz /metrics /v1/status)
-
+`, first.at.Admin, first.at.TCP, first.at.HTTP)
+	} else {
+		s.describeCluster()
+		kill = fmt.Sprintf("%-47s   # the leader, and how far each node lags", s.fitzName()+" cluster status")
+	}
+	fmt.Fprint(s.out, s.tokenLine(), `
 A shop uses all seven domains (docs/guides/example-shop.md), and a fleet shares the leases lease://demo/fleet/...
-`, s.at.Admin, s.at.TCP, s.at.HTTP)
+`)
 	for _, w := range s.workers {
 		fmt.Fprintf(s.out, "  %-6s process %d\n", w.name, w.pid())
 	}
 	fmt.Fprintf(s.out, `
-Open the live page, and try in another terminal:
-  export FITZ_URL=fitz://%[1]s FITZ_ADMIN_URL=http://%[5]s
+One job fails into the dead letters. Open the live page to read why, and retry it. Or try in another terminal:
+  export FITZ_URL=%[1]s FITZ_ADMIN_URL=http://%[5]s%[6]s
   %[2]s queue send queue://shop/orders/tea 100   # an order; the tab Notices reports its sale
   %[2]s kv watch kv://shop/office/books          # the books of the shop, as they change
   kill -9 %-39[3]d   # a worker dies and stays away; the others take what it held
-  kill -9 %-39[4]d   # the broker dies and is started again; no order is lost
+  %[4]s
 
 Ctrl-C stops everything. What happens in the fleet:
-`, s.at.TCP, s.fitzName(), s.workers[0].pid(), s.broker.pid(), s.at.Admin)
+`, s.url(), s.fitzName(), s.workers[0].pid(), kill, first.at.Admin, s.tokenExport())
 }
 
 // process is one child in its own process group, so that a terminal's interrupt reaches only this command, which then

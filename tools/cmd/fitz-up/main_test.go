@@ -73,10 +73,16 @@ var build = sync.OnceValue(func() error {
 // startUp starts fitz-up beside the other programs, with workers in these languages.
 func startUp(t *testing.T, written ...string) *session {
 	t.Helper()
+	return startWith(t, []string{"--data-dir", t.TempDir()}, written)
+}
+
+func startWith(t *testing.T, args, written []string) *session {
+	t.Helper()
+	args = append(args, "--tcp", "127.0.0.1:0", "--http", "127.0.0.1:0", "--admin", "127.0.0.1:0")
 	if err := build(); err != nil {
 		t.Fatal(err)
 	}
-	s := &session{t: t, cmd: exec.Command(filepath.Join(bin, "fitz-up"), "--tcp", "127.0.0.1:0", "--http", "127.0.0.1:0", "--admin", "127.0.0.1:0", "--data-dir", t.TempDir())}
+	s := &session{t: t, cmd: exec.Command(filepath.Join(bin, "fitz-up"), args...)}
 	s.cmd.Dir, s.cmd.Stderr = "../../..", &s.stderr
 	s.cmd.Env = append(os.Environ(), languages.Variable+"="+strings.Join(written, ","))
 	out, err := s.cmd.StdoutPipe()

@@ -2,21 +2,31 @@ package main
 
 import (
 	"cmp"
+	"strings"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/sdk"
 	"github.com/fitzwire/fitz/internal/input"
 )
 
-// brokerURL completes the address of --url. Without a scheme it is TCP, or WebSocket if it has a path or that port.
+// brokerURL completes the address of --url, or each one of a list without schemes and paths.
 func (s *security) brokerURL(text string) string {
-	address := input.URL(text, func(port, path string) string {
-		if path != "" || port == sdk.WebSocketPort {
-			return s.withTLS("ws")
-		}
-		return s.withTLS(sdk.Scheme)
-	})
-	return cmp.Or(address, fitz.DefaultURL) // an empty variable counts as not set
+	members := []string{text}
+	if !strings.Contains(text, "/") {
+		members = strings.Split(input.Clean(text), ",")
+	}
+	for i, member := range members {
+		members[i] = input.URL(member, s.brokerScheme)
+	}
+	return cmp.Or(strings.Join(members, ","), fitz.DefaultURL) // an empty variable counts as not set
+}
+
+// brokerScheme is the scheme of an address without one: TCP, or WebSocket if it has a path or that port.
+func (s *security) brokerScheme(port, path string) string {
+	if path != "" || port == sdk.WebSocketPort {
+		return s.withTLS("ws")
+	}
+	return s.withTLS(sdk.Scheme)
 }
 
 // adminURL completes the address of --admin.

@@ -49,6 +49,8 @@ var defaultAdminURL = "http://" + settings.ListenerAdmin.Address
 const (
 	// answerBytesMax bounds an answer that is no listing and no backup. The state grows with the families and listeners of a broker.
 	answerBytesMax = 4 << 20
+	// pageBytesMax limits one page of a listing: admin_page_items_max of the longest keys in base64.
+	pageBytesMax = 128 << 20
 	// adminTokenMax bounds the content of a token file.
 	adminTokenMax = 16 << 10
 	// pemFileMax limits the size of a file with certificates or a key.
@@ -234,15 +236,26 @@ func refusedRequest(response *http.Response) error {
 
 // change asks for a change, and returns what it concerned.
 func (k *asker) change(ctx context.Context, path string, query url.Values) (changed adminapi.Changed, err error) {
+	err = k.decode(ctx, path, query, &changed)
+	return changed, err
+}
+
+// object sends a request whose response is one JSON object.
+func object[T any](ctx context.Context, k *asker, path string, query url.Values) (value T, err error) {
+	err = k.decode(ctx, path, query, &value)
+	return value, err
+}
+
+func (k *asker) decode(ctx context.Context, path string, query url.Values, into any) error {
 	answer, err := k.ask(ctx, path, query)
 	if err != nil {
-		return changed, err
+		return err
 	}
 	defer func() { _ = answer.Close() }() // what matters was read
-	if err := json.NewDecoder(io.LimitReader(answer, answerBytesMax)).Decode(&changed); err != nil {
-		return changed, fmt.Errorf("%s: %w", k.url+path, err)
+	if err := json.NewDecoder(io.LimitReader(answer, pageBytesMax)).Decode(into); err != nil {
+		return fmt.Errorf("%s: %w", k.url+path, err)
 	}
-	return changed, nil
+	return nil
 }
 
 // listing calls take for each item of a listing as it arrives.
@@ -275,6 +288,33 @@ func listing[T any](ctx context.Context, k *asker, path string, query url.Values
 		}
 	}
 	return skipTo('}')
+}
+
+// pages calls take for each item of a paged listing, whose items are the member key.
+func pages[T any](ctx context.Context, k *asker, path, key string, query url.Values, take func(T) error) error {
+	for {
+		page, err := object[map[string]json.RawMessage](ctx, k, path, query)
+		if err != nil {
+			return err
+		}
+		var items []T
+		if err := json.Unmarshal(page[key], &items); err != nil {
+			return fmt.Errorf("%s is not a listing: %w", k.url+path, err)
+		}
+		for _, item := range items {
+			if err := take(item); err != nil {
+				return err
+			}
+		}
+		if page["next"] == nil {
+			return nil
+		}
+		var next string
+		if err := json.Unmarshal(page["next"], &next); err != nil {
+			return fmt.Errorf("%s is not a listing: %w", k.url+path, err)
+		}
+		query.Set("after", next)
+	}
 }
 
 // confirmation is the flag of a command that removes data which it has not named one by one.

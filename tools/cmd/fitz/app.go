@@ -62,7 +62,7 @@ type stdio struct {
 
 // grammar is the command line.
 type grammar struct {
-	URL  string `name:"url" env:"${env_url}" default:"${default_url}" placeholder:"URL" group:"Flags of every command:" help:"Address of the broker: fitz://host:port or tcp://host:port for TCP, ws://host:port/path for WebSocket, with TLS fitzs://, tls:// or wss:// (default ${default_url})."`
+	URL  string `name:"url" env:"${env_url}" default:"${default_url}" placeholder:"URL" group:"Flags of every command:" help:"Address of the broker: fitz://host:port or tcp://host:port for TCP, ws://host:port/path for WebSocket, with TLS fitzs://, tls:// or wss://, or unix:///path (default ${default_url}). Separate the nodes of a cluster with commas. fitzs://sha256:HEX@host:port pins the broker's key."`
 	JSON bool   `name:"json" group:"Flags of every command:" help:"Print JSON, one object per line."`
 
 	Security security `embed:"" group:"Flags of every command:"`
@@ -80,6 +80,7 @@ type grammar struct {
 	RPC struct {
 		Call  callCmd  `cmd:"" help:"Call an RPC worker and print its response."`
 		Serve serveCmd `cmd:"" help:"Serve RPC calls with a command."`
+		Ls    rpcLsCmd `cmd:"" help:"List served patterns with their workers and waiting calls."`
 	} `cmd:"" help:"Make and serve RPC calls."`
 	KV struct {
 		Get    kvGetCmd    `cmd:"" help:"Print the value of a key."`
@@ -87,6 +88,8 @@ type grammar struct {
 		Insert kvInsertCmd `cmd:"" help:"Set a key only if it does not exist."`
 		Del    kvDelCmd    `cmd:"" help:"Remove a key."`
 		Ls     kvLsCmd     `cmd:"" help:"List keys with their values."`
+		Keys   kvKeysCmd   `cmd:"" help:"List keys with their version, size and expiry."`
+		Routes kvRoutesCmd `cmd:"" help:"List keyspaces with their sizes."`
 		Watch  kvWatchCmd  `cmd:"" help:"Print changes as they are committed."`
 		Apply  kvApplyCmd  `cmd:"" help:"Apply a list of operations in one transaction."`
 		Export kvExportCmd `cmd:"" help:"Print a keyspace for import."`
@@ -124,16 +127,26 @@ type grammar struct {
 		Next   nextCmd          `cmd:"" help:"Explain a cron expression and print its next times, without a broker."`
 		Watch  scheduleWatchCmd `cmd:"" help:"Print occurrences, or run a command for each."`
 	} `cmd:"" help:"Manage cron schedules and receive their occurrences."`
+	Connector struct {
+		Ls connectorLsCmd `cmd:"" help:"List connectors with their guarantee, lag and counts."`
+	} `cmd:"" help:"Inspect the connectors that fitz-connect runs."`
 	Commit commitCmd `cmd:"" help:"Change keys, streams and queues, all or nothing."`
 	Token  struct {
 		Mint    mintCmd    `cmd:"" help:"Create a JWT for development."`
 		Inspect inspectCmd `cmd:"" help:"Show a JWT's claims, and optionally verify it."`
 	} `cmd:"" help:"Create and inspect JWTs."`
-	Status  statusCmd  `cmd:"" help:"Show a broker's status, from its admin interface."`
-	Backup  backupCmd  `cmd:"" help:"Write a consistent backup of a running broker's data."`
-	Demo    demoCmd    `cmd:"" help:"Show a fleet of workers that balances itself."`
-	Decode  decodeCmd  `cmd:"" help:"Decode a protocol record or transport message, byte by byte."`
-	Version versionCmd `cmd:"" help:"Print version, commit and fingerprint of the specification."`
+	Cluster struct {
+		Status   clusterStatusCmd `cmd:"" help:"Show the leader, and each node's role and lag."`
+		Handover handoverCmd      `cmd:"" help:"Move the lead to another node."`
+		Checksum checksumCmd      `cmd:"" help:"Print a checksum of one node's data."`
+	} `cmd:"" help:"Inspect and manage a cluster, through any node's admin interface."`
+	Status   statusCmd   `cmd:"" help:"Show a broker's status, from its admin interface."`
+	Overview overviewCmd `cmd:"" help:"Show a broker's health, recent traffic and fullest limits."`
+	Sessions sessionsCmd `cmd:"" help:"List client sessions, or show what one of them holds."`
+	Backup   backupCmd   `cmd:"" help:"Write a consistent backup of a running broker's data."`
+	Demo     demoCmd     `cmd:"" help:"Show a fleet of workers that balances itself."`
+	Decode   decodeCmd   `cmd:"" help:"Decode a protocol record or transport message, byte by byte."`
+	Version  versionCmd  `cmd:"" help:"Print version, commit and fingerprint of the specification."`
 
 	Completion completionCmd `cmd:"" help:"Print the completion script of a shell."`
 	Man        manCmd        `cmd:"" help:"Print the manual page."`

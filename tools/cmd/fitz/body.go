@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/base64"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"io"
 	"iter"
@@ -12,9 +13,27 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/internal/input"
 	"github.com/fitzwire/fitz/tools/internal/display"
 )
+
+// bodyMax is the size of the largest body or value of a queue, stream, keyspace or call.
+const bodyMax = fitz.DefaultBodyMax
+
+var errTooLarge = errors.New("bytes fit")
+
+// tooLarge is the error of data that exceeds its limit.
+func tooLarge(what string, most int) error {
+	if most == bodyMax {
+		return usage("%s: at most %d %w; send anything larger with --attach", what, most, errTooLarge)
+	}
+	return usage("%s: at most %d %w", what, most, errTooLarge)
+}
+
+// textLimit is how long the text for so many bytes may be, with room for escapes, white space and UTF-16.
+func textLimit(most int) int { return 8 * max(most, bounds.RecordValueMax) }
 
 // bytesArg is an argument that need not be UTF-8. The parser would mend a string.
 type bytesArg struct {
@@ -57,8 +76,8 @@ func (e encoding) decode(what, text string, most int) (data []byte, err error) {
 	default:
 		data = []byte(text)
 	}
-	if len(data) > most || len(text) > textMax {
-		return nil, usage("%s: at most %d bytes fit", what, most)
+	if len(data) > most {
+		return nil, tooLarge(what, most)
 	}
 	if err != nil {
 		return nil, usage("%s: %w", what, err)
@@ -71,11 +90,18 @@ func (a *app) body(what string, argument bytesArg, e encoding, most int) ([]byte
 	if argument.value != "-" {
 		return e.decode(what, argument.value, most)
 	}
-	text, err := io.ReadAll(io.LimitReader(a.stdin, textMax+1))
+	limit := most
+	if e.used() {
+		limit = textLimit(most)
+	}
+	text, err := io.ReadAll(io.LimitReader(a.stdin, int64(limit)+1))
 	if err != nil {
 		return nil, err
 	}
-	if e.used() && len(text) <= textMax { // digits are text; any other body keeps every byte
+	if len(text) > limit {
+		return nil, tooLarge(what, most)
+	}
+	if e.used() { // digits are text; any other body keeps every byte
 		if text, err = input.Text(text); err != nil {
 			return nil, usage("%s: %w", what, err)
 		}

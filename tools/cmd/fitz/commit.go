@@ -33,7 +33,8 @@ func (*commitCmd) Help() string {
 	queue send ROUTE BODY
 	stream append ROUTE BODY
 
-Words are quoted as for "fitz kv apply". A commit holds ` + strconv.Itoa(bounds.CommitPartsMax) + ` parts and 64 KiB, and names each key once. After a failure
+Words are quoted as for "fitz kv apply". A commit holds ` + strconv.Itoa(bounds.CommitPartsMax) + ` parts, and names each key once. Apart from
+bodies above 32 KiB, its parts must fit 64 KiB together. After a failure
 nothing is changed, unless the exit code is 75. --json prints each part's result: a version, a message ID or an offset.
 
 "fitz lease acquire" sets the variables for --fence. The exit code is 1 if the lease is not held with that fencing token.`
@@ -162,7 +163,7 @@ func (c *commitCmd) parse(number int, text string) (p part, err error) {
 		case "key":
 			key, err = c.Encoding.key(what, word)
 		case "value", "body":
-			data, err = c.Encoding.decode(what, word, bounds.RecordValueMax)
+			data, err = c.Encoding.decode(what, word, bodyMax)
 		case "version":
 			if version, err = strconv.ParseUint(word, 10, 64); err != nil {
 				err = fmt.Errorf("version: %.40q is not a number", word)

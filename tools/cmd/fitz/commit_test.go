@@ -55,8 +55,8 @@ func TestCommitLines(t *testing.T) {
 		"kv check kv://r/a/k a x":    "line 4: version",
 		`queue send queue://r/a/k "`: "line 4: a quoted word",
 		"\nqueue send kv://r/a/k a":  "line 5: commit: config.invalid",
-		"queue send queue://r/a/k " + strings.Repeat("x", bounds.RecordValueMax-60): "one record",
-		strings.Repeat("queue send queue://r/a/k a\n", bounds.CommitPartsMax):       "line 257: a commit holds at most",
+		strings.Repeat("queue send queue://r/a/k "+strings.Repeat("x", 30_000)+"\n", 3): "one record",
+		strings.Repeat("queue send queue://r/a/k a\n", bounds.CommitPartsMax):           "line 257: a commit holds at most",
 	} {
 		s.steps(step{line: "commit", input: threeParts + wrong, code: exitUsage, message: message})
 	}

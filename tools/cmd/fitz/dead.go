@@ -120,8 +120,9 @@ func (c *deadLsCmd) Run(a *app) error {
 		t := a.table("ROUTE", "ID", "ATTEMPTS", "FIRST READY", "SIZE", "REASON")
 		found, err := c.Args.each(ctx, k, func(m adminapi.DeadLetter, body []byte) error {
 			object := deadObject(m)
-			object["bytes"] = len(body)
-			return t.add(object, m.Route, m.ID, m.Attempts, m.DueAt, display.Size(uint64(len(body))), m.Reason)
+			size := max(m.Size, uint64(len(body))) // older brokers send no size
+			object["bytes"] = size
+			return t.add(object, m.Route, m.ID, m.Attempts, m.DueAt, sizeWithAttachment(object, size, m.HasAttachment, m.AttachmentSize), m.Reason)
 		})
 		return cmp.Or(t.end(err), c.Args.missing(found))
 	})
@@ -142,15 +143,24 @@ func (c *deadShowCmd) Run(a *app) error {
 	}
 	p := a.printer(c.Output)
 	return c.Args.In.Admin.run(a, func(ctx context.Context, k *asker) error {
-		var corrupt error
+		var unshown error
 		found, err := c.Args.each(ctx, k, func(m adminapi.DeadLetter, body []byte) error {
 			if m.Corrupt {
-				corrupt = fmt.Errorf("message %s is corrupt, and its body cannot be shown", display.Text(m.ID))
+				unshown = fmt.Errorf("message %s is corrupt, and its body cannot be shown", display.Text(m.ID))
 				return nil
 			}
-			return p.show(deadObject(m), "body", "", body)
+			if m.LargeBody {
+				unshown = fmt.Errorf(`message %s has a body of %s, which is too large for the admin interface; "fitz queue peek --state dead" prints it`,
+					display.Text(m.ID), display.Size(m.Size))
+				return nil
+			}
+			object := deadObject(m)
+			if m.HasAttachment {
+				object["attachment_bytes"] = m.AttachmentSize
+			}
+			return p.show(object, "body", "", body)
 		})
-		return cmp.Or(err, corrupt, c.Args.missing(found))
+		return cmp.Or(err, unshown, c.Args.missing(found))
 	})
 }
 

@@ -163,17 +163,17 @@ func (c *demoCmd) show(ctx context.Context, a *app, s fleet.Settings) error {
 	part(func(ctx context.Context) error { return stage.follow(ctx, observer) })
 	part(stage.refresh)
 	if c.Workers > 0 {
-		part((&troupe{settings: s, size: c.Workers, every: c.Churn, prefix: demoPrefix(), stage: stage, fail: cancel}).run)
+		part((&troupe{settings: s, size: c.Workers, every: c.Churn, suffix: demoSuffix(), stage: stage, fail: cancel}).run)
 	}
 	<-ctx.Done()
 	return context.Cause(ctx)
 }
 
-// demoPrefix begins the names of the workers of one program, which must not be those of another one.
-func demoPrefix() string {
+// demoSuffix ends the names of the workers of one program, which must not be those of another one.
+func demoSuffix() string {
 	var unique [2]byte
 	_, _ = rand.Read(unique[:]) // never fails
-	return "worker-" + hex.EncodeToString(unique[:])
+	return hex.EncodeToString(unique[:])
 }
 
 // stage shows a fleet. It is safe for several goroutines.
@@ -305,7 +305,7 @@ type troupe struct {
 	settings fleet.Settings
 	size     int
 	every    time.Duration // 0: no worker comes or goes
-	prefix   string
+	suffix   string
 	stage    *stage
 	fail     func(error)
 	workers  []*fleet.Worker
@@ -328,9 +328,21 @@ func (t *troupe) run(ctx context.Context) error {
 	return each(ctx, t.every, func() error { return t.change(ctx) })
 }
 
+// birds begin the names of workers, so that they differ where a narrow column cuts them.
+var birds = []string{"finch", "heron", "kite", "lark", "owl", "raven", "swift", "tern", "wren"}
+
+// name returns the name of the nth worker, counted from 1.
+func (t *troupe) name(n int) string {
+	bird := birds[(n-1)%len(birds)]
+	if round := (n - 1) / len(birds); round > 0 {
+		bird += strconv.Itoa(round + 1)
+	}
+	return bird + "-" + t.suffix
+}
+
 func (t *troupe) join(ctx context.Context) error {
 	t.names++
-	worker, err := fleet.Join(ctx, fmt.Sprintf("%s-%d", t.prefix, t.names), t.settings)
+	worker, err := fleet.Join(ctx, t.name(t.names), t.settings)
 	if err != nil {
 		return err
 	}
@@ -347,7 +359,7 @@ func (t *troupe) join(ctx context.Context) error {
 // change lets one worker come, go or die. The number of workers stays near the one that was asked for.
 func (t *troupe) change(ctx context.Context) error {
 	if len(t.workers) < t.size || len(t.workers) == t.size && (t.size == 1 || random() < 0.5) {
-		if err := t.stage.act("add", t.prefix+"-"+strconv.Itoa(t.names+1)); err != nil {
+		if err := t.stage.act("add", t.name(t.names+1)); err != nil {
 			return err
 		}
 		return t.tryJoin(ctx)

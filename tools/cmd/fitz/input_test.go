@@ -105,3 +105,16 @@ func TestUnknownVariableIsReported(t *testing.T) {
 	s.environ = []string{"FITZ_TOKENFILE=f"}
 	s.steps(step{line: "kv export kv://r/a/k", message: "did you mean FITZ_TOKEN_FILE?"})
 }
+
+func TestListOfAddresses(t *testing.T) {
+	b := startBroker(t)
+	s, gone := siteOf(t, b), "unix:///nonexistent/fitz.sock"
+	s.ok("kv ls kv://r/a/k --url "+gone+",fitz://"+b.Addresses()["tcp"], "")
+	s.steps(
+		step{line: "kv ls kv://r/a/k --url " + gone, code: exitUnavailable, message: "no socket at /nonexistent/fitz.sock"},
+		step{line: "kv ls kv://r/a/k --url " + gone + ",fitzs://" + b.Addresses()["tcp"], code: exitUsage, message: "must not mix"},
+	)
+	if got := new(security).brokerURL("a:4191, b:4190"); got != "fitz://a:4191,ws://b:4190" {
+		t.Error(got)
+	}
+}

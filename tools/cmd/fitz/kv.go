@@ -34,9 +34,6 @@ func (e encoding) key(what, text string) (string, error) {
 	return string(key), err
 }
 
-// valueMax is the size of the largest value of a key (K-07).
-func valueMax(route, key string) int { return bounds.KVValueBytesMax - len(route) - len(key) }
-
 // word writes bytes as one word that "kv apply" reads, and that is safe for a terminal.
 func (e encoding) word(data string) string {
 	text := e.encode([]byte(data))
@@ -56,14 +53,16 @@ func (k *keyArgs) absent() error {
 }
 
 type kvGetCmd struct {
-	Args   keyArgs `embed:""`
-	Output output  `embed:""`
+	Args   keyArgs          `embed:""`
+	Target attachmentTarget `embed:""`
+	Output output           `embed:""`
 }
 
 // Help is the long help text.
 func (*kvGetCmd) Help() string {
 	return `The value is printed unchanged, followed by a newline unless --raw is given. Control characters are escaped only on a terminal.
-The exit code is 1 if the key does not exist. --json adds the key's version, and expires_at if it has a TTL.`
+The exit code is 1 if the key does not exist, or with --attachment-to has no attachment. --json adds the key's version, expires_at if it
+has a TTL, and attachment_bytes if it has an attachment.`
 }
 
 // Run prints one value.
@@ -72,33 +71,60 @@ func (c *kvGetCmd) Run(a *app) error {
 	if err != nil {
 		return err
 	}
+	p, err := c.Target.prepare(a, c.Output)
+	if err != nil {
+		return err
+	}
 	return a.read(func(ctx context.Context, client *fitz.Client) error {
 		entry, found, err := client.KV().GetEntry(ctx, c.Args.Route, key)
 		if err != nil || !found {
 			return cmp.Or(err, c.Args.absent())
 		}
-		object := keyObject(c.Args.Route, key)
+		if err := c.Target.saveOf(ctx, a, client, "key", entry.Attachment); err != nil {
+			return err
+		}
+		object := withAttachment(keyObject(c.Args.Route, key), entry.Attachment)
 		object["version"] = entry.Version
 		if !entry.ExpiresAt.IsZero() {
 			object["expires_at"] = entry.ExpiresAt.UTC().Format(milliTime)
 		}
-		return a.printer(c.Output).show(object, "value", "", entry.Value)
+		return p.show(object, "value", "", entry.Value)
 	})
 }
 
 // pairArgs name a key and its value.
 type pairArgs struct {
-	Args     keyArgs  `embed:""`
-	Value    bytesArg `arg:"" help:"The value, or - for standard input."`
-	Encoding encoding `embed:""`
+	Args     keyArgs    `embed:""`
+	Value    bytesArg   `arg:"" optional:"" help:"The value, or - for standard input. Required unless --attach is given."`
+	Attach   attachFlag `embed:""`
+	Encoding encoding   `embed:""`
 }
 
-// pair checks the arguments and returns the key and the value.
-func (p *pairArgs) pair(a *app) (key string, value []byte, err error) {
-	if key, err = p.Args.key(p.Encoding); err == nil {
-		value, err = a.body("value", p.Value, p.Encoding, valueMax(p.Args.Route, key))
+// store checks the arguments, uploads the attachment if there is one, and calls write.
+func (p *pairArgs) store(a *app, write func(context.Context, *fitz.KVClient, fitz.KVPair) error) error {
+	key, err := p.Args.key(p.Encoding)
+	if err != nil {
+		return err
 	}
-	return key, value, err
+	if !p.Value.given && p.Attach.File == nil { // an empty one would take the place of what waits in a pipe
+		return usage("give a <value>, - for standard input, or --attach")
+	}
+	source, err := p.Attach.open(a, p.Value)
+	if err != nil {
+		return err
+	}
+	defer source.close()
+	value, err := a.body("value", p.Value, p.Encoding, bodyMax)
+	if err != nil {
+		return err
+	}
+	return a.change(func(ctx context.Context, client *fitz.Client) error {
+		attachment, err := source.store(ctx, client, p.Args.Route)
+		if err != nil {
+			return err
+		}
+		return write(ctx, client.KV(), fitz.KVPair{Key: key, Value: value, Attachment: attachment})
+	})
 }
 
 type kvPutCmd struct {
@@ -117,17 +143,13 @@ func (c *kvPutCmd) Run(a *app) error {
 	if longest := bounds.KVTTLMsMax * time.Millisecond; c.TTL < 0 || c.TTL > longest {
 		return usage("--ttl must be 0 to %v, not %v", longest, c.TTL)
 	}
-	key, value, err := c.Pair.pair(a)
-	if err != nil {
-		return err
-	}
 	route := c.Pair.Args.Route
-	return a.change(func(ctx context.Context, client *fitz.Client) error {
-		version, err := client.KV().Set(ctx, route, key, value, &fitz.SetOptions{TTL: c.TTL, IfVersion: c.IfVersion})
+	return c.Pair.store(a, func(ctx context.Context, kv *fitz.KVClient, p fitz.KVPair) error {
+		version, err := kv.Set(ctx, route, p.Key, p.Value, &fitz.SetOptions{TTL: c.TTL, IfVersion: c.IfVersion, Attachment: p.Attachment})
 		if err != nil {
 			return err
 		}
-		object := keyObject(route, key)
+		object := keyObject(route, p.Key)
 		object["version"] = version
 		return a.done(object)
 	})
@@ -144,16 +166,12 @@ func (*kvInsertCmd) Help() string {
 
 // Run sets the value of a new key.
 func (c *kvInsertCmd) Run(a *app) error {
-	key, value, err := c.Pair.pair(a)
-	if err != nil {
-		return err
-	}
 	route := c.Pair.Args.Route
-	return a.change(func(ctx context.Context, client *fitz.Client) error {
-		if err := client.KV().Insert(ctx, route, key, value, nil); err != nil {
+	return c.Pair.store(a, func(ctx context.Context, kv *fitz.KVClient, p fitz.KVPair) error {
+		if err := kv.Insert(ctx, route, p.Key, p.Value, &fitz.WriteOptions{Attachment: p.Attachment}); err != nil {
 			return err
 		}
-		return a.done(keyObject(route, key))
+		return a.done(keyObject(route, p.Key))
 	})
 }
 
@@ -225,7 +243,7 @@ func (c *kvLsCmd) Run(a *app) error {
 	return a.read(func(ctx context.Context, client *fitz.Client) error {
 		return upTo(c.Limit, client.KV().Scan(ctx, c.Route, options), func(p fitz.KVPair) error {
 			if a.json {
-				return a.printJSON(a.stdout, withBytes(keyObject(c.Route, p.Key), "value", p.Value))
+				return a.printJSON(a.stdout, withBytes(withAttachment(keyObject(c.Route, p.Key), p.Attachment), "value", p.Value))
 			}
 			return a.print(c.Encoding.word(p.Key) + " " + c.Encoding.word(string(p.Value)))
 		})

@@ -23,7 +23,7 @@ var everyByte = func() string {
 
 func TestKeys(t *testing.T) {
 	t.Parallel()
-	largest := strings.Repeat("x", valueMax("kv://r/a/k", "big"))
+	largest := strings.Repeat("x", bodyMax)
 	newSite(t).steps(
 		step{line: "kv get kv://r/a/k a", code: exitFailure, message: "kv.key_not_found"},
 		step{line: "kv del kv://r/a/k a", code: exitFailure, message: "kv.key_not_found"},
@@ -42,7 +42,7 @@ func TestKeys(t *testing.T) {
 		step{line: "kv ls kv://r/a/k --prefix a", out: "ab \"\"\n"},
 		step{line: "kv put kv://r/a/k big -", input: largest},
 		step{line: "kv put kv://r/a/k big -", input: largest + "x", code: exitUsage, message: fmt.Sprintf("value: at most %d bytes", len(largest))},
-		step{line: "kv put kv://r/a/k 626967 - --hex", input: strings.Repeat(" ", textMax) + "00", code: exitUsage, message: "at most"},
+		step{line: "notice pub notice://a - --hex", input: strings.Repeat(" ", textLimit(0)) + "00", code: exitUsage, message: "at most"},
 		step{line: "kv get kv://r/a/k big", out: largest + "\n"},
 		step{line: "kv get kv://r/a/k " + strings.Repeat("k", bounds.KVKeyBytesMax+1), code: exitUsage, message: "key: at most"},
 		step{line: "kv get kv://r/a/k xy --hex", code: exitUsage, message: "key: encoding/hex"},
@@ -90,15 +90,15 @@ func TestApply(t *testing.T) {
 	s.steps(step{line: "kv apply kv://r/a/k -", input: "# \"\r\n\nput a 1\r\n put\tb 2\ninsert c \"\\xff\"\nput d 4\ndel d\ndel e\n" +
 		`del-range a c` + "\n" + `put "" "two words\n"`}, stored)
 	for wrong, message := range map[string]string{
-		"get c":                             `line 2: "get" is not one of`,
-		"put c two words":                   "line 2: put takes key and value",
-		"del":                               "line 2: del takes key",
-		`put c "open`:                       "line 2: a quoted word",
-		`put "c"d`:                          "line 2: a quoted word",
-		"put c \"\xff\"":                    "line 2: a quoted word",
-		"del-range b b":                     "line 2: the range's start",
-		"put c " + strings.Repeat("x", 1e5): "line 2: value: at most",
-		strings.Repeat("x", textMax):        "line 2: longer than",
+		"get c":           `line 2: "get" is not one of`,
+		"put c two words": "line 2: put takes key and value",
+		"del":             "line 2: del takes key",
+		`put c "open`:     "line 2: a quoted word",
+		`put "c"d`:        "line 2: a quoted word",
+		"put c \"\xff\"":  "line 2: a quoted word",
+		"del-range b b":   "line 2: the range's start",
+		"put c " + strings.Repeat("x", bodyMax+1):          "line 2: value: at most",
+		strings.Repeat("x", lineMax+longLine):              "line 2: longer than",
 		strings.Repeat("del c\n", bounds.KVTxMutationsMax): fmt.Sprintf("line %d: a transaction holds at most", bounds.KVTxMutationsMax+1),
 	} {
 		s.steps(step{line: "kv apply kv://r/a/k", input: "put new 1\n" + wrong, code: exitUsage, message: message})

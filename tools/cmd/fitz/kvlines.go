@@ -58,7 +58,7 @@ func (b *batch) add(o operation) bool {
 		return true
 	}
 	bytes := b.bytes + len(o.key) + len(o.value) + bounds.KVMutationOverhead
-	if len(b.operations) == bounds.KVTxMutationsMax || bytes > bounds.KVTxBytesMax {
+	if len(b.operations) == bounds.KVTxMutationsMax || bytes > bounds.KVTxBytesMax && len(b.operations) > 0 {
 		return false
 	}
 	b.operations, b.bytes = append(b.operations, o), bytes
@@ -148,7 +148,7 @@ func (c *kvApplyCmd) parse(number int, text string) (o operation, err error) {
 		return o, err
 	}
 	if o.name != opDelRange {
-		o.value, err = c.Encoding.decode(wanted[1], words[2], valueMax(c.Route, o.key))
+		o.value, err = c.Encoding.decode(wanted[1], words[2], bodyMax)
 		return o, err
 	}
 	if o.value, err = c.Encoding.decode(wanted[1], words[2], bounds.KVKeyBytesMax); err == nil && o.key >= string(o.value) {
@@ -191,8 +191,8 @@ type kvExportCmd struct {
 
 // Help is the long help text.
 func (*kvExportCmd) Help() string {
-	return `The output is the same as for "fitz kv ls --json": a snapshot of all keys and values, without versions or TTLs. It must be
-read within kv_tx_age_ms, and is complete only if the exit code is 0.`
+	return `The output is the same as for "fitz kv ls --json": a snapshot of all keys and values, without versions, TTLs or
+attachments. It must be read within kv_tx_age_ms, and is complete only if the exit code is 0.`
 }
 
 // Run prints all pairs.
@@ -282,7 +282,7 @@ func (c *kvImportCmd) parse(number int, text string) (o operation, err error) {
 	var plain encoding
 	o = operation{line: number, name: opPut}
 	if o.key, err = plain.key("key", key); err == nil {
-		o.value, err = plain.decode("value", value, valueMax(c.Route, key))
+		o.value, err = plain.decode("value", value, bodyMax)
 	}
 	return o, err
 }

@@ -18,8 +18,10 @@ import (
 )
 
 const (
-	// textMax bounds a line and the text of a body: the largest record with every byte escaped.
-	textMax = 8 * bounds.RecordValueMax
+	// longLine is the size of the buffer for lines. Nothing is read ahead of a longer line.
+	longLine = 8 * bounds.RecordValueMax
+	// lineMax limits a line: the largest body with every byte escaped as in JSON, and its key.
+	lineMax = 6*bodyMax + longLine
 	// linesAhead is how many lines are read while those before them are being stored.
 	linesAhead = bounds.StreamBatchEventsMax
 )
@@ -51,12 +53,12 @@ const (
 
 // scanLines calls take for each line. One that a failure of the input has cut short is none.
 func scanLines(source io.Reader, kind lineKind, take func(number int, text string) error) error {
-	lines := bufio.NewReaderSize(input.NewReader(source), textMax)
+	lines := bufio.NewReaderSize(input.NewReader(source), longLine)
 	for number := 1; ; number++ {
-		line, end := lines.ReadSlice('\n')
+		line, end := readLine(lines)
 		switch {
 		case end == bufio.ErrBufferFull:
-			return usage("line %d: longer than %d bytes", number, textMax)
+			return usage("line %d: longer than %d bytes", number, lineMax)
 		case end == io.EOF && len(line) == 0:
 			return nil
 		case end == input.ErrUTF32, end == input.ErrUnmarkedUTF16, end == input.ErrBrokenUTF16:
@@ -77,6 +79,20 @@ func scanLines(source io.Reader, kind lineKind, take func(number int, text strin
 			return nil // a terminal would be read again
 		}
 	}
+}
+
+// readLine is ReadSlice for lines of up to lineMax bytes.
+func readLine(lines *bufio.Reader) ([]byte, error) {
+	line, end := lines.ReadSlice('\n')
+	if end == bufio.ErrBufferFull {
+		line = bytes.Clone(line)
+	}
+	for end == bufio.ErrBufferFull && len(line) < lineMax {
+		var more []byte
+		more, end = lines.ReadSlice('\n')
+		line = append(line, more...)
+	}
+	return line, end
 }
 
 // split returns the lines in text, which is the first of its input or not, and has ended with LF or not.
@@ -100,6 +116,7 @@ func readLines[T any](ctx context.Context, source io.Reader, kind lineKind, pars
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	items := make(chan T, linesAhead)
+	caughtUp := make(chan struct{})
 	var end error
 	go func() {
 		defer close(items)
@@ -112,12 +129,23 @@ func readLines[T any](ctx context.Context, source io.Reader, kind lineKind, pars
 			case items <- item:
 			case <-ctx.Done():
 			}
+			if len(text) > longLine { // a thousand of these would not fit in memory
+				select {
+				case caughtUp <- struct{}{}:
+				case <-ctx.Done():
+				}
+			}
 			return ctx.Err()
 		})
 	}()
 	for ctx.Err() == nil {
+		idle := caughtUp
+		if len(items) > 0 {
+			idle = nil
+		}
 		select {
 		case <-ctx.Done():
+		case <-idle:
 		case first, open := <-items:
 			if !open {
 				return cmp.Or(ctx.Err(), end)
@@ -140,38 +168,50 @@ type lineStore func(ctx context.Context, bodies [][]byte, unsure bool) (int, err
 
 // bodies are the arguments of a command that stores one body, or one for each line.
 type bodies struct {
-	Body     bytesArg `arg:"" optional:"" help:"The body, or - for standard input. Required unless --lines is given."`
-	Lines    bool     `help:"Each line of standard input is a body."`
-	Encoding encoding `embed:""`
+	Body     bytesArg   `arg:"" optional:"" help:"The body, or - for standard input. Required unless --lines or --attach is given."`
+	Lines    bool       `help:"Each line of standard input is a body."`
+	Attach   attachFlag `embed:""`
+	Encoding encoding   `embed:""`
 }
 
 // store runs the lineStore that begin returns: for the lines, or once for the body, which is then never sent again.
-func (b *bodies) store(a *app, most int, begin func(*fitz.Client) lineStore) error {
+func (b *bodies) store(a *app, route string, begin func(*fitz.Client, *fitz.Attachment) lineStore) error {
 	if b.Lines {
+		if b.Attach.File != nil {
+			return usage("--lines and --attach cannot be used together")
+		}
 		if b.Body.value != "" && b.Body.value != "-" {
 			return usage("--lines reads standard input, and takes no body")
 		}
 		return a.read(func(ctx context.Context, client *fitz.Client) error {
-			return a.storeLines(ctx, b.Encoding, most, begin(client))
+			return a.storeLines(ctx, b.Encoding, begin(client, nil))
 		})
 	}
-	if !b.Body.given { // an empty one would take the place of what waits in a pipe
+	if !b.Body.given && b.Attach.File == nil { // an empty one would take the place of what waits in a pipe
 		return usage("give a body, - for standard input, or --lines for each line of it")
 	}
-	body, err := a.body("body", b.Body, b.Encoding, most)
+	source, err := b.Attach.open(a, b.Body)
+	if err != nil {
+		return err
+	}
+	defer source.close()
+	body, err := a.body("body", b.Body, b.Encoding, bodyMax)
 	if err != nil {
 		return err
 	}
 	return a.change(func(ctx context.Context, client *fitz.Client) error {
-		_, err := begin(client)(ctx, [][]byte{body}, false)
+		attachment, err := source.store(ctx, client, route)
+		if err == nil {
+			_, err = begin(client, attachment)(ctx, [][]byte{body}, false)
+		}
 		return err
 	})
 }
 
-// storeLines stores each line of standard input as a body of at most so many bytes, in their order.
-func (a *app) storeLines(ctx context.Context, e encoding, most int, store lineStore) error {
+// storeLines stores each line of standard input as a body, in their order.
+func (a *app) storeLines(ctx context.Context, e encoding, store lineStore) error {
 	s := &storing{app: a, store: store}
-	parse := func(_ int, text string) ([]byte, error) { return e.decode("body", text, most) }
+	parse := func(_ int, text string) ([]byte, error) { return e.decode("body", text, bodyMax) }
 	var last []byte
 	err := readLines(ctx, a.stdin, bodyLines, parse, func(bodies [][]byte) error {
 		last = bodies[len(bodies)-1]
@@ -236,7 +276,7 @@ func (s *storing) all(ctx context.Context, bodies [][]byte) error {
 // passes reports whether the same request may succeed later.
 func passes(err error) bool {
 	switch fitz.CodeOf(err) {
-	case fitz.CodeConnLost, fitz.CodeConnGoaway, fitz.CodeRequestTimeout,
+	case fitz.CodeConnLost, fitz.CodeConnGoaway, fitz.CodeRequestTimeout, fitz.CodeAttachmentNotFound,
 		fitz.CodeQueueBackendError, fitz.CodeStreamBackendError, fitz.CodeStreamSessionAlreadyActive:
 		return true
 	}

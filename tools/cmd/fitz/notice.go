@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -27,6 +28,9 @@ func (c *pubCmd) Run(a *app) error {
 		return err
 	}
 	body, err := a.body("body", c.Body, c.Encoding, bounds.NoticeBodyMax-len(c.Route))
+	if errors.Is(err, errTooLarge) {
+		return fmt.Errorf("%w: store the payload in KV and publish its key", err)
+	}
 	if err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strconv"
+	"sync"
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/adminapi"
@@ -24,21 +25,25 @@ func deliveryObject(m *fitz.QueueMessage) map[string]any {
 	if len(m.Headers) > 0 {
 		object["headers"] = m.Headers
 	}
-	return object
+	return withAttachment(object, m.Attachment)
 }
 
 type receiveCmd struct {
-	Selector string        `arg:"" help:"queue://realm/area/resource, where * matches one segment and ** any number."`
-	Count    uint          `default:"1" placeholder:"N" help:"At most N messages (default 1). With 0, all that are ready."`
-	Wait     time.Duration `placeholder:"DURATION" help:"How long to wait for the first message, in whole seconds."`
-	Output   output        `embed:""`
+	Selector string           `arg:"" help:"queue://realm/area/resource, where * matches one segment and ** any number."`
+	Count    uint             `default:"1" placeholder:"N" help:"At most N messages (default 1). With 0, all that are ready."`
+	Wait     time.Duration    `placeholder:"DURATION" help:"How long to wait for the first message, in whole seconds."`
+	Target   attachmentTarget `embed:""`
+	Output   output           `embed:""`
 }
 
 // Help is the long help text.
 func (*receiveCmd) Help() string {
 	return `Each body is printed unchanged, followed by a newline; --json adds its route, ID, attempt and headers. A message is completed as soon as it is
 printed, even if the output is then lost. Use "fitz queue work" to complete a message only after its work is done.
-The exit code is 1 if no message was ready.`
+The exit code is 1 if no message was ready.
+
+A message with an attachment is received only with --attachment-to, and is completed after the attachment is written. For a
+message without one, no file is written.`
 }
 
 // Run prints and completes messages.
@@ -49,16 +54,21 @@ func (c *receiveCmd) Run(a *app) error {
 	if err := checkSeconds("--wait", c.Wait, 0, maxWait); err != nil {
 		return err
 	}
-	return a.read(func(ctx context.Context, client *fitz.Client) error {
-		return c.receive(ctx, a.printer(c.Output), client)
-	})
+	if c.Target.given() && c.Count != 1 {
+		return usage("--attachment-to takes one message, so --count must be 1")
+	}
+	p, err := c.Target.prepare(a, c.Output)
+	if err != nil {
+		return err
+	}
+	return a.read(func(ctx context.Context, client *fitz.Client) error { return c.receive(ctx, a, p, client) })
 }
 
-func (c *receiveCmd) receive(ctx context.Context, p *printer, client *fitz.Client) error {
+func (c *receiveCmd) receive(ctx context.Context, a *app, p *printer, client *fitz.Client) error {
 	wait := c.Wait
 	for taken := uint(0); c.Count == 0 || taken < c.Count; taken++ {
 		// One at a time: others are not kept from messages that a slow or closed pipe will not take.
-		messages, err := client.Queue().Receive(ctx, c.Selector, &fitz.ReceiveOptions{Wait: wait})
+		messages, err := client.Queue().Receive(ctx, c.Selector, &fitz.ReceiveOptions{Wait: wait, Attachments: c.Target.given()})
 		switch {
 		case err != nil:
 			return err
@@ -68,15 +78,48 @@ func (c *receiveCmd) receive(ctx context.Context, p *printer, client *fitz.Clien
 			return nil
 		}
 		m := messages[0]
+		if c.Target.given() {
+			if err := c.save(ctx, a, client, m); err != nil {
+				return err
+			}
+		}
 		if err := p.show(deliveryObject(m), "body", "", m.Body); err != nil {
 			return err
 		}
-		if err := m.Complete(ctx); err != nil {
+		if err := complete(ctx, m); err != nil {
 			return byOutcome(fmt.Errorf("message %d was printed, and may be redelivered: %w", m.ID, err))
 		}
 		wait = 0
 	}
 	return nil
+}
+
+// save writes the attachment of a message, and keeps the message reserved meanwhile.
+func (c *receiveCmd) save(ctx context.Context, a *app, client *fitz.Client, m *fitz.QueueMessage) error {
+	if m.Attachment == nil {
+		a.note("message %d has no attachment", m.ID)
+		return nil
+	}
+	saving, stop := context.WithCancel(ctx)
+	var keeping sync.WaitGroup
+	defer keeping.Wait()
+	defer stop()
+	keeping.Go(func() {
+		// If the reservation is lost, another consumer may get the message too, as after any lost connection.
+		_ = each(saving, fitz.DefaultQueueReservation/fitz.DefaultRenewFraction, func() error {
+			return m.Extend(saving, fitz.DefaultQueueReservation)
+		})
+	})
+	return c.Target.save(ctx, a, client, *m.Attachment)
+}
+
+// complete completes a message. A download outlasts a lost connection, after which only a commit can do that.
+func complete(ctx context.Context, m *fitz.QueueMessage) error {
+	if m.Attachment == nil {
+		return m.Complete(ctx)
+	}
+	_, err := m.Commit(ctx, nil)
+	return err
 }
 
 type queueWatchCmd struct {
@@ -105,8 +148,9 @@ func (c *queueWatchCmd) Run(a *app) error {
 }
 
 type queueLsCmd struct {
-	Selector string      `arg:"" optional:"" default:"queue://**" help:"queue://realm/area/resource, where * matches one segment and ** any number."`
-	In       familyAdmin `embed:""`
+	Selector string        `arg:"" optional:"" default:"queue://**" help:"queue://realm/area/resource, where * matches one segment and ** any number."`
+	Rates    time.Duration `placeholder:"DURATION" help:"Measure for this long, such as 5s, and add consumers and the messages in and out per second."`
+	In       familyAdmin   `embed:""`
 }
 
 // Help is the long help text.
@@ -119,7 +163,13 @@ func (c *queueLsCmd) Run(a *app) error {
 	if err := checkSelector(&route.Queue, c.Selector); err != nil {
 		return err
 	}
+	if c.Rates < 0 {
+		return usage("--rates must not be negative")
+	}
 	return c.In.Admin.run(a, func(ctx context.Context, k *asker) error {
+		if c.Rates > 0 {
+			return c.listRates(ctx, a, k)
+		}
 		t := a.table("ROUTE", "READY", "DELAYED", "RESERVED", "DEAD", "OLDEST")
 		return t.end(listing(ctx, k, settings.AdminPathQueues, c.In.query("selector", c.Selector), func(q adminapi.Queue) error {
 			return t.add(q, q.Route, q.Ready, q.Delayed, q.Reserved, q.Dead, display.Age(q.OldestSeconds))

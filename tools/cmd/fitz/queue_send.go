@@ -42,8 +42,8 @@ func (c *sendCmd) Run(a *app) error {
 	if err != nil {
 		return err
 	}
-	return c.Bodies.store(a, bounds.QueueBodyMax-len(c.Route), func(client *fitz.Client) lineStore {
-		s := &sender{app: a, queue: client.Queue(), route: c.Route, template: template, most: bounds.QueueBatchMax}
+	return c.Bodies.store(a, c.Route, func(client *fitz.Client, attachment *fitz.Attachment) lineStore {
+		s := &sender{app: a, queue: client.Queue(), route: c.Route, template: template, attachment: attachment, most: bounds.QueueBatchMax}
 		switch {
 		case c.Bodies.Lines && c.Key == nil:
 			return s.batch
@@ -96,10 +96,11 @@ func parseHeaders(flags []bytesArg) (map[string]string, error) {
 // sender stores bodies in one queue.
 type sender struct {
 	*app
-	queue    *fitz.QueueClient
-	route    string
-	template fitz.QueueEntry
-	sent     int
+	queue      *fitz.QueueClient
+	route      string
+	template   fitz.QueueEntry
+	attachment *fitz.Attachment // of a lone body
+	sent       int
 
 	most int    // lines in one batch
 	key  string // of the batch in flight, until the broker has answered it
@@ -163,6 +164,7 @@ func (s *sender) send(ctx context.Context, bodies [][]byte, key string) (uint64,
 	if len(bodies) == 1 {
 		return s.queue.Send(ctx, s.route, bodies[0], &fitz.SendOptions{
 			Delay: e.Delay, Headers: (*fitz.Headers)(&e.Headers), MaxAttempts: e.MaxAttempts, ExpiresAfter: e.ExpiresAfter, Key: key,
+			Attachment: s.attachment,
 		})
 	}
 	entries := make([]fitz.QueueEntry, len(bodies))

@@ -13,11 +13,12 @@ import (
 )
 
 type workCmd struct {
-	Selector    string        `arg:"" help:"queue://realm/area/resource, where * matches one segment and ** any number."`
-	Command     []string      `arg:"" completes:"commands" help:"Command to run for each message, after --."`
-	Concurrency int           `placeholder:"N" default:"${queue_concurrency}" help:"Maximum number of concurrent commands (default ${queue_concurrency})."`
-	Timeout     time.Duration `placeholder:"DURATION" help:"Kill a command that runs longer, and count that as a failed attempt."`
-	RejectOn    []int         `name:"reject-on" placeholder:"STATUS" help:"Make the message a dead letter at once if the command exits with one of these statuses."`
+	Selector    string          `arg:"" help:"queue://realm/area/resource, where * matches one segment and ** any number."`
+	Command     []string        `arg:"" completes:"commands" help:"Command to run for each message, after --."`
+	Concurrency int             `placeholder:"N" default:"${queue_concurrency}" help:"Maximum number of concurrent commands (default ${queue_concurrency})."`
+	Timeout     time.Duration   `placeholder:"DURATION" help:"Kill a command that runs longer, and count that as a failed attempt."`
+	RejectOn    []int           `name:"reject-on" placeholder:"STATUS" help:"Make the message a dead letter at once if the command exits with one of these statuses."`
+	Attachments attachmentsFlag `embed:""`
 }
 
 // Help is the long help text.
@@ -30,7 +31,7 @@ A command that has run for a second survives lost connections and broker restart
 the reservation expires, or if fitz is killed, the command and its children are killed. The message is then redelivered
 with the same ID, so the work may be done twice.
 
-` + workerHelp
+` + attachmentsHelp + "\n\n" + workerHelp
 }
 
 // Run handles messages until it is interrupted.
@@ -56,7 +57,9 @@ func (c *workCmd) Run(a *app) error {
 func (c *workCmd) consume(w *worker) error {
 	w.tailBytes = reasonTailBytes
 	handle := func(ctx context.Context, m *fitz.QueueMessage) error { return c.handle(ctx, w, m) }
-	consumer, err := w.client.Queue().Consume(w.taking, c.Selector, handle, &fitz.ConsumeOptions{Concurrency: c.Concurrency})
+	consumer, err := w.client.Queue().Consume(w.taking, c.Selector, handle, &fitz.ConsumeOptions{
+		Concurrency: c.Concurrency, Attachments: c.Attachments.Taken,
+	})
 	if err != nil {
 		return err
 	}
@@ -79,7 +82,7 @@ func (c *workCmd) handle(ctx context.Context, w *worker, m *fitz.QueueMessage) e
 		limited, cancel = context.WithTimeout(ctx, c.Timeout)
 		defer cancel()
 	}
-	err := w.run(limited, m.Body, w.printLines,
+	err := w.runAttached(limited, m.Body, m.Attachment, w.printLines,
 		"FITZ_ROUTE="+m.Route, fmt.Sprint("FITZ_MESSAGE_ID=", m.ID), fmt.Sprint("FITZ_ATTEMPT=", m.Attempt))
 	object := messageObject(m.Route, m.ID)
 	object["attempt"] = m.Attempt

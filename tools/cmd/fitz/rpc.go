@@ -15,7 +15,9 @@ type callCmd struct {
 	Body    bytesArg      `arg:"" optional:"" help:"The body, or - for standard input. Without it the body is empty."`
 	Timeout time.Duration `placeholder:"DURATION" help:"Timeout for the whole call; the broker allows at most its rpc_deadline_ms. Without it the call lasts while frames keep coming."`
 
-	Encoding encoding `embed:""`
+	Attach   attachFlag       `embed:""`
+	Target   attachmentTarget `embed:""`
+	Encoding encoding         `embed:""`
 }
 
 // Help is the long help text.
@@ -23,6 +25,9 @@ func (*callCmd) Help() string {
 	return `Response frames are printed unchanged as they arrive; control characters are escaped only on a terminal. With --json each frame is an
 object with "body" (UTF-8) or "body_base64". With --hex or --base64 each frame is a line. An interrupt cancels the call.
 There is no backpressure: the call fails if the reader of the output falls several megabytes behind.
+
+Attachments have backpressure, and the worker reads one while it is being sent. The file of --attachment-to appears only if the call
+succeeds, and is empty if the worker sent no attachment.
 
 Exit codes: 0 success, 1 the worker failed or the call is not permitted, 69 no worker got the call (safe to retry), 75 a worker may or may not have run it.`
 }
@@ -32,28 +37,62 @@ func (c *callCmd) Run(a *app) error {
 	if err := checkRoute(&route.RPC, c.Route); err != nil {
 		return err
 	}
-	body, err := a.body("body", c.Body, c.Encoding, bounds.RPCRequestBodyMax-len(c.Route))
+	p, err := c.Target.prepare(a, output{Encoding: c.Encoding, Raw: !c.Encoding.used()})
 	if err != nil {
 		return err
 	}
-	p := a.printer(output{Encoding: c.Encoding, Raw: !c.Encoding.used()})
+	source, err := c.Attach.open(a, c.Body)
+	if err != nil {
+		return err
+	}
+	defer source.close()
+	body, err := a.body("body", c.Body, c.Encoding, bodyMax)
+	if err != nil {
+		return err
+	}
 	return a.change(func(ctx context.Context, client *fitz.Client) error {
-		for frame, err := range client.RPC().Stream(ctx, c.Route, body, &fitz.CallOptions{Timeout: c.Timeout}) {
-			if err == nil {
-				err = p.show(map[string]any{}, "body", "", frame)
-			}
-			if err != nil {
-				return err
-			}
+		call := func(sink io.Writer) error { return c.call(ctx, p, client, body, source, sink) }
+		if c.Target.given() {
+			return c.Target.write(a, call)
 		}
-		return nil
+		return call(nil)
 	})
+}
+
+// call prints the frames of the response. The source and the sink of attachments may be nil.
+func (c *callCmd) call(ctx context.Context, p *printer, client *fitz.Client, body []byte, source *upload, sink io.Writer) error {
+	o := &fitz.CallOptions{Timeout: c.Timeout, Download: sink}
+	bar := &progress{stop: func() {}}
+	switch {
+	case source != nil:
+		bar = p.startProgress("sending", source.size)
+		o.Upload = io.TeeReader(source, bar)
+	case sink != nil:
+		bar = p.startProgress("receiving", 0)
+		o.Download = io.MultiWriter(sink, bar)
+	}
+	defer bar.stop()
+	for frame, err := range client.RPC().Stream(ctx, c.Route, body, o) {
+		if p.escaped { // the response shares the terminal with the bar
+			bar.stop()
+		}
+		if err == nil {
+			err = p.show(map[string]any{}, "body", "", frame)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 type serveCmd struct {
 	Pattern     string   `arg:"" help:"rpc://a/b/..., where * matches one segment and ** any number."`
 	Command     []string `arg:"" completes:"commands" help:"Command to run for each call, after --."`
 	Concurrency int      `placeholder:"N" default:"${concurrency}" help:"Maximum number of concurrent commands (default ${concurrency})."`
+
+	Attachments  attachmentsFlag `embed:""`
+	AttachOutput bool            `name:"attach-output" help:"Send the command's output as an attachment, at the caller's pace. Callers then need --attachment-to."`
 }
 
 // Help is the long help text.
@@ -61,6 +100,8 @@ func (*serveCmd) Help() string {
 	return `The command gets the body on standard input and the route in FITZ_ROUTE. Its standard output is streamed as the response, and a nonzero
 exit status fails the call. If the call is cancelled, the command and its children are killed. It shares fitz's standard
 error. Its children may outlive a kill -9 of fitz.
+
+` + attachmentsHelp + `
 
 An interrupt lets running commands finish, and a second one kills them. Startup and each call are reported on standard error, or
 with --json on standard output. Reports that are not read in time are dropped.`
@@ -79,10 +120,14 @@ func (c *serveCmd) Run(a *app) error {
 
 func (c *serveCmd) serve(w *worker) error {
 	server, err := w.client.RPC().Serve(w.taking, c.Pattern, func(ctx context.Context, r *fitz.RPCRequest) ([]byte, error) {
-		err := w.run(ctx, r.Body, func(output io.Reader) error { return sendAll(r, output) }, "FITZ_ROUTE="+r.Route)
+		pass := func(output io.Reader) error { return sendAll(r, output) }
+		if c.AttachOutput {
+			pass = r.Upload
+		}
+		err := w.runAttached(ctx, r.Body, r.Attachment, pass, "FITZ_ROUTE="+r.Route)
 		w.log.result(r.Route, "answered", err, map[string]any{"route": r.Route})
 		return nil, err
-	}, &fitz.ServeOptions{Concurrency: c.Concurrency})
+	}, &fitz.ServeOptions{Concurrency: c.Concurrency, Attachments: c.Attachments.Taken})
 	if err != nil {
 		return err
 	}

@@ -38,10 +38,13 @@ var uses = []use{
 	{command: "notice sub", args: "notice://a", waits: true},
 	{command: "rpc call", args: "rpc://demo/a b", changes: wire.TypeRPCCall},
 	{command: "rpc serve", args: "rpc://a -- cat", waits: true},
+	{command: "rpc ls", args: "rpc://** @"},
 	{command: "kv insert", args: "kv://r/a/k a b", changes: wire.TypeKVWrite},
 	{command: "kv put", args: "kv://r/a/k c d", changes: wire.TypeKVWrite},
 	{command: "kv get", args: "kv://r/a/k a"},
 	{command: "kv ls", args: "kv://r/a/k"},
+	{command: "kv keys", args: "kv://r/a/k @"},
+	{command: "kv routes", args: "kv://** @"},
 	{command: "kv export", args: "kv://r/a/k"},
 	{command: "kv import", args: "kv://r/a/k", changes: wire.TypeKVCommit},
 	{command: "kv apply", args: "kv://r/a/k -", changes: wire.TypeKVCommit},
@@ -72,6 +75,8 @@ var uses = []use{
 	{command: "schedule cancel", args: "schedule://r/a/k/o", changes: wire.TypeScheduleCancel},
 	{command: "schedule watch", args: "schedule://**", waits: true},
 	{command: "status", args: "@"},
+	{command: "overview", args: "@"},
+	{command: "sessions", args: "@"},
 	{command: "backup", args: "- @"},
 }
 
@@ -91,7 +96,7 @@ func commands(t *testing.T) map[string]*kong.Node {
 	all := map[string]*kong.Node{}
 	for _, n := range parser.Model.Leaves(false) {
 		domain, _, _ := strings.Cut(n.Path(), " ")
-		if route.ByScheme[domain] != nil || domain == "commit" || domain == "status" || domain == "backup" {
+		if route.ByScheme[domain] != nil || domain == "overview" || domain == "sessions" || domain == "commit" || domain == "status" || domain == "backup" {
 			all[n.Path()] = n
 		}
 	}
@@ -273,7 +278,7 @@ func TestGuides(t *testing.T) {
 	if err != nil || writeProgram(filepath.Join(dir, "bin", "fitz"), wrapper) != nil {
 		t.Fatal("no bin/fitz", err)
 	}
-	for _, guide := range []string{"kv", "queues", "streams", "schedules", "commits"} {
+	for _, guide := range []string{"kv", "queues", "streams", "schedules", "commits", "attachments"} {
 		text, err := os.ReadFile("../../../docs/guides/" + guide + ".md")
 		_, block, found := strings.Cut(string(text), "## From the shell\n\n```console\n")
 		if err != nil || !found {

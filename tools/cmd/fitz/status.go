@@ -43,7 +43,7 @@ func (c *statusCmd) Run(a *app) error {
 	}
 	defer asker.client.CloseIdleConnections()
 	if c.Watch == 0 {
-		return a.guarded(func(ctx context.Context) error { return a.showStatus(ctx, asker, a.printStatus) })
+		return a.guarded(func(ctx context.Context) error { return a.showStatus(ctx, asker, a.printLines) })
 	}
 	err = a.guarded(func(ctx context.Context) error { return c.watch(ctx, a, asker) })
 	if f := (*failure)(nil); errors.As(err, &f) && f.silent && f.code > exitSignal { // interrupted, which is how a watch ends
@@ -54,13 +54,13 @@ func (c *statusCmd) Run(a *app) error {
 
 // watch shows the state again and again. A broker that drains goes on being watched; one that cannot be reached ends it.
 func (c *statusCmd) watch(ctx context.Context, a *app, asker *asker) error {
-	show := a.printStatus
+	show := a.printLines
 	if file, ok := a.terminal(); ok && !a.json {
 		if _, err := file.WriteString(clearAll); err != nil {
 			return err
 		}
-		show = func(s *adminapi.Status) error {
-			_, err := file.WriteString(frame(overview.Lines(s)))
+		show = func(lines []string) error {
+			_, err := file.WriteString(frame(lines))
 			return err
 		}
 	}
@@ -78,12 +78,18 @@ func (c *statusCmd) watch(ctx context.Context, a *app, asker *asker) error {
 }
 
 // showStatus asks and shows. The error of a broker that drains is silent: the answer has it.
-func (a *app) showStatus(ctx context.Context, asker *asker, show func(*adminapi.Status) error) error {
+func (a *app) showStatus(ctx context.Context, asker *asker, show func(lines []string) error) error {
 	status, err := asker.status(ctx)
 	if err != nil {
 		return err
 	}
-	if err := show(status); err != nil {
+	if a.json {
+		err = a.printJSON(a.stdout, status)
+	} else {
+		cluster, _ := asker.cluster(ctx) // a single broker has none, and its status is complete without it
+		err = show(overview.WithCluster(overview.Lines(status), cluster))
+	}
+	if err != nil {
 		return err
 	}
 	if status.State != adminapi.StatusStateReady {
@@ -92,12 +98,7 @@ func (a *app) showStatus(ctx context.Context, asker *asker, show func(*adminapi.
 	return nil
 }
 
-func (a *app) printStatus(s *adminapi.Status) error {
-	if a.json {
-		return a.printJSON(a.stdout, s)
-	}
-	return a.print(strings.Join(overview.Lines(s), "\n"))
-}
+func (a *app) printLines(lines []string) error { return a.print(strings.Join(lines, "\n")) }
 
 // status asks for the state.
 func (k *asker) status(ctx context.Context) (*adminapi.Status, error) {

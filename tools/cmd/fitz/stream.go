@@ -40,8 +40,11 @@ func (c *appendCmd) Run(a *app) error {
 	if len(c.Type) > bounds.StreamDiscriminatorBytesMax {
 		return usage("--type: at most %d bytes fit", bounds.StreamDiscriminatorBytesMax)
 	}
-	return c.Bodies.store(a, bounds.StreamRecordBytesMax-len(c.Route), func(client *fitz.Client) lineStore {
+	return c.Bodies.store(a, c.Route, func(client *fitz.Client, attachment *fitz.Attachment) lineStore {
 		w := &appender{app: a, appendCmd: c, streams: client.Stream(), most: bounds.StreamBatchEventsMax}
+		if attachment != nil {
+			return w.attached(client, *attachment)
+		}
 		if !c.Bodies.Lines && c.Expect == nil {
 			return w.anywhere
 		}
@@ -84,6 +87,18 @@ func (w *appender) anywhere(ctx context.Context, bodies [][]byte, _ bool) (int, 
 		return 0, err
 	}
 	return w.stored(first, len(entries))
+}
+
+// attached returns a lineStore for one record with an attachment. Only a commit takes that together with --expect.
+func (w *appender) attached(client *fitz.Client, attachment fitz.Attachment) lineStore {
+	return func(ctx context.Context, bodies [][]byte, _ bool) (int, error) {
+		commit := new(fitz.Commit).Append(w.Route, w.entries(bodies)[0], &fitz.CommitAppendOptions{ExpectedOffset: w.Expect})
+		offsets, err := client.Commit(ctx, commit.Attach(attachment))
+		if err != nil {
+			return 0, err
+		}
+		return w.stored(offsets[0], 1)
+	}
 }
 
 // once is a lineStore that appends at an offset, so that a repetition cannot store a record again.
@@ -181,7 +196,7 @@ func (p *printer) record(r fitz.StreamRecord, dataID uint64) error {
 	if len(r.Metadata) > 0 {
 		withBytes(object, "metadata", r.Metadata)
 	}
-	return p.show(object, "body", "", r.Body)
+	return p.show(withAttachment(object, r.Attachment), "body", "", r.Body)
 }
 
 func noRecord(route string) error {
@@ -189,8 +204,9 @@ func noRecord(route string) error {
 }
 
 type lastCmd struct {
-	Route  string `arg:"" help:"stream://realm/area/resource"`
-	Output output `embed:""`
+	Route  string           `arg:"" help:"stream://realm/area/resource"`
+	Target attachmentTarget `embed:""`
+	Output output           `embed:""`
 }
 
 // Help is the long help text.
@@ -201,12 +217,19 @@ func (c *lastCmd) Run(a *app) error {
 	if err := checkRoute(&route.Stream, c.Route); err != nil {
 		return err
 	}
+	p, err := c.Target.prepare(a, c.Output)
+	if err != nil {
+		return err
+	}
 	return a.read(func(ctx context.Context, client *fitz.Client) error {
 		record, found, err := client.Stream().Last(ctx, c.Route)
 		if err != nil || !found {
 			return cmp.Or(err, noRecord(c.Route))
 		}
-		return a.printer(c.Output).record(record, 0)
+		if err := c.Target.saveOf(ctx, a, client, "record", record.Attachment); err != nil {
+			return err
+		}
+		return p.record(record, 0)
 	})
 }
 

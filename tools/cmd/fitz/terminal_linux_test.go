@@ -138,3 +138,19 @@ func TestValuesOnATerminal(t *testing.T) {
 	_, v = onTerminal(t, "", s.args("backup - @")...)
 	v.until("cannot write a backup to a terminal")
 }
+
+func TestTerminalShowsTheProgressOfAnUpload(t *testing.T) {
+	t.Parallel()
+	cmd, screen := onTerminal(t, "", "--url", tcpURL(startBroker(t)), "queue", "send", "queue://r/a/k", "--attach", "-")
+	if _, err := screen.master.WriteString("abc\n"); err != nil {
+		t.Fatal(err)
+	}
+	screen.until("\rsending 4 B, ")
+	if _, err := screen.master.WriteString("\x04"); err != nil { // the end of the input
+		t.Fatal(err)
+	}
+	screen.until("\r" + clearLine)
+	if err := cmd.Wait(); err != nil {
+		t.Error(err)
+	}
+}

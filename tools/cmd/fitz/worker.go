@@ -97,6 +97,11 @@ func (w *worker) supervise(signals <-chan os.Signal, serve func(*worker) error) 
 // run runs the command with an input, until it has ended and pass has read its output to the end. A command that
 // succeeded before it could be killed is a success even if ctx has ended, for example while this process was stopped.
 func (w *worker) run(ctx context.Context, body []byte, pass func(output io.Reader) error, variables ...string) error {
+	return w.runWith(ctx, body, nil, pass, variables)
+}
+
+// runWith is run for a command that inherits further files.
+func (w *worker) runWith(ctx context.Context, body []byte, files []*os.File, pass func(output io.Reader) error, variables []string) error {
 	stderr, _ := w.stderr.(*os.File)
 	var tail *stderrTail
 	if w.tailBytes > 0 {
@@ -105,7 +110,7 @@ func (w *worker) run(ctx context.Context, body []byte, pass func(output io.Reade
 			return err
 		}
 	}
-	j, input, output, err := w.start(variables, stderr)
+	j, input, output, err := w.start(variables, stderr, files)
 	if tail != nil {
 		_ = stderr.Close() // the command has its own copy
 	}
@@ -147,8 +152,8 @@ func (w *worker) run(ctx context.Context, body []byte, pass func(output io.Reade
 }
 
 // start starts the command, and returns the other ends of its standard input and output.
-func (w *worker) start(variables []string, stderr *os.File) (j *job.Job, input, output *os.File, err error) {
-	o := job.Options{Argv: w.command, Env: slices.Concat(w.environ, variables), Stderr: stderr}
+func (w *worker) start(variables []string, stderr *os.File, files []*os.File) (j *job.Job, input, output *os.File, err error) {
+	o := job.Options{Argv: w.command, Env: slices.Concat(w.environ, variables), Stderr: stderr, ExtraFiles: files}
 	if o.Stdin, input, err = os.Pipe(); err == nil {
 		output, o.Stdout, err = os.Pipe()
 	}

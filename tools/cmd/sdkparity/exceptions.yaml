@@ -111,7 +111,7 @@
     go rust: [holder_incarnation]
     go: [headers]
     typescript python: [token_source]
-    typescript: [condition_code.*, refusal_code.*, meaning.*]
+    typescript: [attachment_source, condition_code.*, refusal_code.*, meaning.*]
     python: [seconds]
     dotnet: [kv_key.*]
 

@@ -46,8 +46,9 @@
 //     its body and one id, and never after its completion;
 //   - no route had two holders, fencing tokens only grew, notices arrived in order without gaps, and every call got its
 //     own response;
-//   - the heap's trend rose by at most 10%, resident memory by 20%, the data directory by 25% and goroutines by 2%. In a
-//     run of a few minutes the store is still filling and a single flood moves the trend, so this can fail;
+//   - the heap's trend rose by at most 10%, resident memory by 20%, the data directory by 25% and goroutines by 2%. The
+//     heap and the directory count with the size of one flood. In a run of a few minutes with many sessions the store is
+//     still filling, so this can fail;
 //   - sessions, leases and changes reached 90% of the target and each other domain's successes 80%, which needs an idle
 //     machine;
 //   - after the last disconnect the broker retains no client state, goroutines and file descriptors (except the store's)

@@ -110,8 +110,13 @@ func growth(samples []sample, name string) float64 {
 			slopes = append(slopes, (b.reading[name]-a.reading[name])/float64(b.at-a.at))
 		}
 	}
-	return 100 * median(slopes) * float64(samples[len(samples)-1].at-samples[0].at) / typical(samples, name)
+	return 100 * median(slopes) * float64(samples[len(samples)-1].at-samples[0].at) / (typical(samples, name) + flooded[name])
 }
+
+// flooded is about what a flood adds to a metric for a while. It counts as part of the metric's size, because under a small load it is as
+// large as all the rest, and the few floods of a short run would decide the trend. The heap's goal is twice the 8 MiB of open
+// transactions. Deleted data of up to 4 MiB may stay on disk until later writes (ST-14).
+var flooded = reading{heap: 16 << 20, stored: 4 << 20}
 
 func typical(samples []sample, name string) float64 {
 	var values []float64

@@ -31,6 +31,8 @@ func TestJudge(t *testing.T) {
 		{"a leak beside the heap", resident, func(s int) int { return 1000 + 5*s }, "resident"},
 		{"compactions", stored, func(s int) int { return 1000 + s%10*100 }, ""},
 		{"data that stays", stored, func(s int) int { return 1000 + 10*s + s%10*100 }, "data directory"},
+		{"a flood's remains in a small store", stored, func(s int) int { return 2 + s/70 }, ""},
+		{"a leak in a small store", stored, func(s int) int { return 2 + s/15 }, "data directory"},
 		{"a domain that stands still", acts[3].name, func(s int) int { return 5 * min(s, 70) }, acts[3].name},
 		{"notices that are lost", echoes, func(s int) int { return 4 * s }, echoes},
 		{"no occurrences", occurrences, func(int) int { return 0 }, occurrences},
@@ -48,6 +50,8 @@ func TestJudge(t *testing.T) {
 					r[a.name] = float64(5 * s)
 				}
 				r[c.metric] = float64(c.value(s))
+				r[heap] *= 1e6
+				r[stored] *= 1e6
 				samples = append(samples, sample{time.Duration(s) * time.Second, r})
 			}
 			expect(t, judge(io.Discard, p, samples), c.want)

@@ -12,6 +12,8 @@ type Options struct {
 	Env  []string // NAME=value, the whole environment
 	// Stdin, Stdout and Stderr are handed to the command as they are.
 	Stdin, Stdout, Stderr *os.File
+	// ExtraFiles become the command's file descriptors from 3 on.
+	ExtraFiles []*os.File
 	// Resume, if set, is asked before a command that was stopped from the terminal goes on. False: it is not continued, because what it
 	// relied on is gone, and the caller ends it.
 	Resume func() bool

@@ -105,7 +105,7 @@ func (j *Job) run(started chan<- error) {
 
 func (j *Job) command() *exec.Cmd {
 	command := &exec.Cmd{
-		Path: j.options.Argv[0], Args: j.options.Argv, Env: j.options.Env,
+		Path: j.options.Argv[0], Args: j.options.Argv, Env: j.options.Env, ExtraFiles: j.options.ExtraFiles,
 		SysProcAttr: &syscall.SysProcAttr{Setpgid: true},
 	}
 	if j.options.Stdin != nil {

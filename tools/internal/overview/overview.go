@@ -27,8 +27,14 @@ func Lines(s *adminapi.Status) []string {
 		fmt.Sprintf("schedules %d definitions, %d subscriptions", s.Schedule.Definitions, s.Schedule.Subscriptions),
 		"store     " + store(s.Storage),
 	}
+	if a := s.Attachments; a != (adminapi.AttachmentStatus{}) {
+		lines = append(lines, fmt.Sprintf("files     %d with %d bytes, %d missing, %d uploads, %d pipes", a.Files, a.Bytes, a.Missing, a.Uploads, a.Pipes))
+	}
 	if s.Storage.Problem != "" {
 		lines = append(lines, "problem   "+display.Text(s.Storage.Problem))
+	}
+	if s.Storage.Corruption != "" {
+		lines = append(lines, "corrupt   "+display.Text(s.Storage.Corruption))
 	}
 	for _, rule := range s.Stream.Retention {
 		lines = append(lines, "retention "+display.Text(rule))

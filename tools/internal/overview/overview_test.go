@@ -22,7 +22,7 @@ func TestLines(t *testing.T) {
 		Queue:    adminapi.QueueStatus{Queues: 17, Ready: 18, Delayed: 19, Reserved: 20, Dead: 21, Parked: 22, Subscriptions: 23},
 		Stream:   adminapi.StreamStatus{Resources: 24, AppendSessions: 25, Subscriptions: 26, Retention: []string{"stream://**=age=72h"}},
 		Schedule: adminapi.ScheduleStatus{Definitions: 27, Subscriptions: 28},
-		Storage:  adminapi.Storage{Kind: "local", Problem: "the reserve is reached", Bytes: 2048, Files: 29, FreeBytes: 1 << 20, ReserveBytes: 1 << 30},
+		Storage:  adminapi.Storage{Kind: "local", Problem: "the reserve is reached", Corruption: "a bad block", Bytes: 2048, Files: 29, FreeBytes: 1 << 20, ReserveBytes: 1 << 30},
 		Families: []adminapi.Family{{Family: 1, Sessions: 2, Held: 3, Waiters: 4, Subscriptions: 5, ChargedBytes: 1023}, {Family: 4294967295, ChargedBytes: 1536}},
 		Bounds:   []adminapi.BoundUse{{Name: "connections_max", Used: 1, Limit: 3}, {Name: "x_bytes_max", Used: 0, Limit: 1 << 40}, {Name: "none", Limit: 0}},
 	}
@@ -38,6 +38,7 @@ streams   24 with 25 append sessions, 26 subscriptions
 schedules 27 definitions, 28 subscriptions
 store     local, 2.0 KiB in 29 files, 1.0 MiB free, reserve 1.0 GiB
 problem   the reserve is reached
+corrupt   a bad block
 retention stream://**=age=72h
 
 LISTENER              TRANSPORT  ADDRESS         AUTH       TLS

@@ -1,0 +1,80 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/url"
+	"strings"
+
+	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/tools/internal/display"
+)
+
+type sessionsCmd struct {
+	ID     string `arg:"" optional:"" name:"id" help:"A session's ID, to list what it holds."`
+	Admin  admin  `embed:""`
+	Family uint32 `placeholder:"N" help:"List only this family (tenant). By default all are listed."`
+}
+
+// Help is the long help text.
+func (*sessionsCmd) Help() string {
+	return `NAME is the client's service name or the owner IDs of its leases, and IDENTITY its principal or its JWT's subject.
+An ID equals the holder_incarnation of the session's leases. The command uses the admin interface.`
+}
+
+// Run lists sessions, or the holdings of one.
+func (c *sessionsCmd) Run(a *app) error {
+	return c.Admin.run(a, func(ctx context.Context, k *asker) error {
+		if c.ID != "" {
+			return c.showHoldings(ctx, a, k)
+		}
+		query := url.Values{}
+		if c.Family != 0 {
+			query.Set("family", fmt.Sprint(c.Family))
+		}
+		t := a.table("ID", "FAMILY", "NAME", "SDK", "IDENTITY", "ADDRESS", "STATE", "AGE", "HOLDS")
+		return t.end(pages(ctx, k, settings.AdminPathSessions, "sessions", query, func(s adminapi.Session) error {
+			name, sdk := cmp.Or(s.Service, strings.Join(s.Owners, ","), "-"), cmp.Or(strings.TrimSpace(s.SDK+" "+s.SDKVersion), "-")
+			return t.add(s, s.ID, s.Family, name, sdk, cmp.Or(s.Identity, "-"), cmp.Or(s.Address, "-"), s.State, display.Age(s.AgeSeconds), holdsText(s.Holds))
+		}))
+	})
+}
+
+func (c *sessionsCmd) showHoldings(ctx context.Context, a *app, k *asker) error {
+	answer, err := object[adminapi.SessionHoldings](ctx, k, settings.AdminPathSessionHoldings, url.Values{"id": {c.ID}})
+	if err != nil {
+		return err
+	}
+	t := a.table("KIND", "ROUTE", "DETAIL")
+	for _, h := range answer.Holdings {
+		if err := t.add(h, h.Kind, h.Route, cmp.Or(h.Detail, "-")); err != nil {
+			return err
+		}
+	}
+	if answer.Truncated {
+		a.note("only the first %d are listed; the session has %s", len(answer.Holdings), holdsText(answer.Session.Holds))
+	}
+	return t.end(nil)
+}
+
+// holdsText lists the counts that are not 0.
+func holdsText(h adminapi.Holds) string {
+	var parts []string
+	add := func(n uint64, thing string) {
+		if n > 0 {
+			parts = append(parts, counted(n, thing))
+		}
+	}
+	add(h.Leases, "lease")
+	add(h.LeaseWaits, "awaited lease")
+	add(h.Messages, "message")
+	add(h.Receives, "waiting receive")
+	add(h.Transactions, "transaction")
+	add(h.AppendSessions, "append session")
+	add(h.Workers, "RPC worker")
+	add(h.Calls, "running call")
+	add(h.Subscriptions, "subscription")
+	return cmp.Or(strings.Join(parts, ", "), "-")
+}
