@@ -333,3 +333,84 @@ groups:
           description: >-
             Streams have held more than their rules allow for half an hour, and the disk fills. Look at write stalls, and at /v1/streams?family=N&selector=stream://** for
             the streams that grow.
+
+  # Only the nodes of a cluster export these metrics. Give each cluster a scrape job of its own.
+  - name: fitz-cluster
+    rules:
+      - alert: FitzClusterNoLeader
+        expr: fitz_cluster_has_leader == 0
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} has no leader"
+          description: >-
+            This node serves no clients. If the other nodes report the same, the majority is lost: start the missing nodes. Otherwise this
+            node is cut off. fitz cluster status shows which nodes it reaches.
+
+      - alert: FitzClusterQuorumAtRisk
+        expr: fitz_cluster_voters_reachable <= floor(fitz_cluster_voters / 2) + 1 and fitz_cluster_is_leader == 1
+        for: 10m
+        labels: {severity: page}
+        annotations:
+          summary: "The cluster of {{ $labels.instance }} stops if one more node fails"
+          description: >-
+            The leader reaches only a bare majority of the voters. Start the missing nodes, with an empty data directory if their disk is
+            lost, and restart no other node until they vote.
+
+      - alert: FitzClusterNodeUnreachable
+        expr: fitz_cluster_voters_reachable < fitz_cluster_voters and fitz_cluster_is_leader == 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The leader {{ $labels.instance }} does not reach every voter"
+          description: >-
+            fitz cluster status names the node. If its process runs, check the network and the cluster port, and its log for a rejected
+            certificate.
+
+      - alert: FitzClusterNodeLags
+        expr: fitz_cluster_lag_entries > 10000 and on (job, instance) fitz_cluster_is_leader == 1
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Node {{ $labels.node }} lags behind the leader {{ $labels.instance }}"
+          description: >-
+            It cannot take over, and writes would wait for it if another node failed. Check its disk, its free space and its link to the leader.
+            A node that is receiving a snapshot lags until that is complete.
+
+      - alert: FitzClusterNodeLacksFiles
+        expr: fitz_cluster_missing_files > 0
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} lacks attachment files"
+          description: >-
+            These files have fewer copies than the other data. If the number does not fall, the node's log says why: it has no space, or no
+            reachable node has the file.
+
+      - alert: FitzClusterLeaderFlaps
+        expr: max by (job) (increase(fitz_cluster_leader_changes_total[30m])) > 5
+        labels: {severity: page}
+        annotations:
+          summary: "The cluster of job {{ $labels.job }} keeps changing its leader"
+          description: >-
+            Every change ends all leases and sessions. Look for packet loss between the nodes, CPU starvation, and disk writes that take
+            longer than cluster_disk_write_ms.
+
+      - alert: FitzClusterLinksRejected
+        expr: increase(fitz_cluster_link_refusals_total[5m]) > 0
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} keeps rejecting connections on its cluster port"
+          description: >-
+            The log gives the address and the reason: a node of another cluster, a duplicate name, or a wrong or expired certificate.
+
+      - alert: FitzClusterNodeLowOnSpace
+        expr: (fitz_cluster_free_bytes > 0) < on (job) group_left () 2 * max by (job) (fitz_storage_reserve_bytes)
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has little room left for data"
+          description: >-
+            Below half of storage_reserve_bytes a node stops replicating, which leaves the cluster without its spare. Enlarge its file
+            system or delete data.

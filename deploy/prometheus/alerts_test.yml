@@ -135,3 +135,70 @@ tests:
         eval_time: 15m
         exp_samples:
           - {labels: '{alertname="FitzNotReady"}', value: 1}
+
+  - name: a cluster is silent through one failover and the restart of the old leader
+    interval: 1m
+    input_series:
+      - {series: 'fitz_cluster_has_leader{job="c", instance="b"}', values: 1x5 0 1x40}
+      - {series: 'fitz_cluster_is_leader{job="c", instance="b"}', values: 0x6 1x40}
+      - {series: 'fitz_cluster_voters{job="c", instance="b"}', values: 3x47}
+      - {series: 'fitz_cluster_voters_reachable{job="c", instance="b"}', values: 3x5 2x3 3x37}
+      - {series: 'fitz_cluster_lag_entries{job="c", instance="b", node="a"}', values: 0x6 20000x3 5x36}
+      - {series: 'fitz_cluster_leader_changes_total{job="c", instance="b"}', values: 1x6 2x40}
+      - {series: 'fitz_cluster_free_bytes{job="c", instance="b"}', values: 300x47}
+      - {series: 'fitz_storage_reserve_bytes{job="c", instance="b"}', values: 100x47}
+    promql_expr_test:
+      - expr: count(count_over_time(ALERTS{alertstate="firing"}[45m]))
+        eval_time: 45m
+        exp_samples: []
+
+  - name: one of five nodes down is a ticket, and two page
+    interval: 1m
+    input_series:
+      - {series: 'fitz_cluster_is_leader{job="c", instance="a"}', values: 1x40}
+      - {series: 'fitz_cluster_voters{job="c", instance="a"}', values: 5x40}
+      - {series: 'fitz_cluster_voters_reachable{job="c", instance="a"}', values: 4x20 3x20}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="FitzClusterNodeUnreachable"}', value: 1}
+      - expr: *firing
+        eval_time: 35m
+        exp_samples:
+          - {labels: '{alertname="FitzClusterNodeUnreachable"}', value: 1}
+          - {labels: '{alertname="FitzClusterQuorumAtRisk"}', value: 1}
+
+  - name: a node without a leader pages, and what it saw as the leader does not count
+    interval: 1m
+    input_series:
+      - {series: 'fitz_cluster_has_leader{job="c", instance="a"}', values: 0x20}
+      - {series: 'fitz_cluster_is_leader{job="c", instance="a"}', values: 0x20}
+      - {series: 'fitz_cluster_voters{job="c", instance="a"}', values: 3x20}
+      - {series: 'fitz_cluster_voters_reachable{job="c", instance="a"}', values: 1x20}
+      - {series: 'fitz_cluster_lag_entries{job="c", instance="a", node="b"}', values: 20000x20}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="FitzClusterNoLeader"}', value: 1}
+
+  - name: lasting lag, missing files, flapping, rejected links and a follower's full disk are reported
+    interval: 1m
+    input_series:
+      - {series: 'fitz_cluster_is_leader{job="c", instance="a"}', values: 1x40}
+      - {series: 'fitz_cluster_lag_entries{job="c", instance="a", node="b"}', values: 0+1000x40}
+      - {series: 'fitz_cluster_missing_files{job="c", instance="b"}', values: 1x40}
+      - {series: 'fitz_cluster_leader_changes_total{job="c", instance="b"}', values: 0+1x40}
+      - {series: 'fitz_cluster_link_refusals_total{job="c", instance="b"}', values: 0+1x40}
+      - {series: 'fitz_storage_reserve_bytes{job="c", instance="a"}', values: 100x40}
+      - {series: 'fitz_cluster_free_bytes{job="c", instance="b"}', values: 150x40}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 40m
+        exp_samples:
+          - {labels: '{alertname="FitzClusterNodeLags"}', value: 1}
+          - {labels: '{alertname="FitzClusterNodeLacksFiles"}', value: 1}
+          - {labels: '{alertname="FitzClusterLeaderFlaps"}', value: 1}
+          - {labels: '{alertname="FitzClusterLinksRejected"}', value: 1}
+          - {labels: '{alertname="FitzClusterNodeLowOnSpace"}', value: 1}
