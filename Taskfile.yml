@@ -9,9 +9,13 @@ vars:
   BINARIES: ./broker/cmd/fitzd ./codegen/cmd/fitzgen ./tools/cmd/fitz ./tools/cmd/fitz-up ./sdk-templates/go/examples/shop ./conformance/cmd/fitz-conformance
   CONFORMANCE: .task/conformance/fitz-conformance run --programs .task/conformance
   # Packages whose tests run whole programs: built by the test, in real time, or once for each of many faults.
-  PROGRAMS: /(conformance|conformance/(brokerproc|cmd/fitz-conformance|engine|mutants)|codegen/(cmd/fitzgen|selftest)|go/examples/shop|tools/cmd/(fitz|fitz-release|fitz-up|fuzzall)|tools/internal/(fleet|realtime))$
+  PROGRAMS: /(conformance|conformance/(brokerproc|cmd/fitz-conformance|engine|mutants)|codegen/(cmd/fitzgen|selftest)|go/examples/shop|tools/cmd/(fitz|fitz-release|fitz-up|fuzzall)|tools/internal/(clustertest|fleet|realtime))$
   # Packages that start no goroutine, so the race detector has nothing to find in their tests.
   SEQUENTIAL: /(runtime/(pattern|codec)|generated/go/wire|broker/(config|rpc|subscription))$
+  # Tests that drive the broker from one goroutine through much data or many seeds. The race detector makes them many times slower, and
+  # the other tests of their packages run the same code under it.
+  BULKY: ^Test(Model|JobsModel|ModelOfDeletion|ModelInMemory|PowerCut|PowerCutsAroundAMinute|PowerCutsLoseAndDoubleNoJob|FlippedBit|SalvageOfAnyFile|RepairOfAnyRows|MemoryIsWithinItsCharge|MemoryOfAQueueIsWithinTheCharge|CacheStaysWithinItsMemory|DefaultsTakeAThousandWorkersAndAMillionJobs|RetentionFreesTheDisk|SnapshotSurvivesAPowerCutAtEachWrite|Items)$
+  RACE_PACKAGES: $(go list ./broker/... ./sdk-templates/... ./generated/go/... ./fitztest/... | grep -vE '{{.SEQUENTIAL}}')
   # check:lint vets every package. The vet run that go test adds would analyse all dependencies again, once per build mode.
   GO_TEST: go test -vet=off -timeout 20m
   REPORTS: --json bin/conformance/run.json --junit bin/conformance/junit.xml --html bin/conformance/report.html
@@ -24,6 +28,11 @@ tasks:
       - go build -ldflags "{{.LDFLAGS}}" -o bin/ {{.BINARIES}}
       - go build -ldflags "{{.LDFLAGS}}" -tags testclock -o bin/ ./broker/cmd/fitzd-test
 
+  build:connect:
+    desc: Build fitz-connect into bin/
+    cmds:
+      - go -C tools/connect build -ldflags "{{.LDFLAGS}}" -o "{{.ROOT_DIR}}/bin/" ./cmd/fitz-connect
+
   up:
     desc: Run the broker with the example shop and a demo worker fleet; arguments after -- go to fitzd
     env: {FITZ_LANGUAGES: all}
@@ -31,6 +40,14 @@ tasks:
     interactive: true
     cmds:
       - bin/fitz-up {{.CLI_ARGS}}
+
+  up:cluster:
+    desc: Run the same on a cluster of three nodes, and show how to kill the leader; arguments after -- go to every fitzd
+    env: {FITZ_LANGUAGES: all}
+    deps: [build]
+    interactive: true
+    cmds:
+      - bin/fitz-up --cluster .task/cluster {{.CLI_ARGS}}
 
   gen:
     desc: Regenerate generated/ from spec/, and bundle the live page
@@ -106,12 +123,12 @@ tasks:
   test:
     desc: Run the checks for every commit (build, format, spec, generated code, unit and conformance tests, a small fleet, the live page) for Go and each changed SDK
     cmds:
-      - go run ./tools/cmd/parts -task {{.TASK_EXE}} build check:format check:spec check:drift test:unit 'sdk:*' conformance fleet:small page:test
+      - go run ./tools/cmd/parts -task {{.TASK_EXE}} build check:format check:spec check:drift test:unit 'sdk:*' conformance:sparse fleet:small page:test
 
   test:ci:
     desc: Run what CI adds to the task test (lint, other platforms, race detector, self-tests, program tests, affected mutants)
     cmds:
-      - go run ./tools/cmd/parts -task {{.TASK_EXE}} check:lint check:platforms check:selftest test:programs test:race conformance:browser check:reference check:compat conformance:coverage conformance:mutants:changed
+      - go run ./tools/cmd/parts -task {{.TASK_EXE}} check:lint check:platforms check:selftest test:programs test:connectors:ci test:race test:simulation conformance:follower conformance:browser check:reference check:compat conformance:coverage conformance:mutants:changed
 
   test:full:
     desc: Run the remaining tests, which take hours on two cores (all mutants, long randomized and real-time runs, more seeds, benchmarks)
@@ -120,17 +137,54 @@ tasks:
       - task: sdk:one-edit
       - '{{.GO_TEST}} ./conformance'
       - '{{.GO_TEST}} -race -short ./tools/...'
+      - |
+        {{.GO_TEST}} -race -short -run '{{.BULKY}}' {{.RACE_PACKAGES}}
+      - go run ./tools/cmd/sdktest --build rust
+      - cd sdk-templates/rust && cargo test --locked --all-features --test package -- --ignored
       - task: test:unshortened
       - task: test:long
       - go test -count 1 -timeout 60m -run '^TestPowerCut$' -v ./broker/store -seed-time 30m
+      - '{{.GO_TEST}} -count 1 -run ^TestDeletesOnAFullDisk$ ./broker/cmd/fitzd -full-disk'
+      - '{{.GO_TEST}} -count 1 -run ^TestAttachmentOutlivesTheBroker$ ./tools/cmd/fitz -attachment-bytes 2000000000'
+      - task: test:models
+      - task: test:simulation
+        vars: {CLI_ARGS: -seeds 3000}
+      - '{{.GO_TEST}} -count 1 -run ^TestEachRuleIsNeeded$ ./broker/cluster -mutants'
+      - go test -count 1 -run '^TestUpCluster$' ./tools/cmd/fitz-up -cluster
+      - '{{.GO_TEST}} ./tools/internal/clustertest -full'
+      - task: test:faults
+      - task: conformance:follower
+        vars: {CLI_ARGS: --language all}
       - task: fleet
       - task: conformance:repeat
+      - task: conformance:local
       - task: test:fuzz
         vars: {FUZZTIME: 5m}
       - task: bench:smoke
+      - task: bench:connectors
+        vars: {CLI_ARGS: -scale 0.01}
       - task: test:peers
+      - task: test:connectors
+      - for: [windows, darwin]
+        cmd: CGO_ENABLED=0 GOOS={{.ITEM}} go -C tools/connect vet -gcflags 'all=-N -l -dwarf=false' ./...
       - task: test:install
       - task: soak
+
+  test:simulation:
+    desc: Simulate clusters under random faults (-- -seeds N -seed FIRST -logs)
+    cmds:
+      - '{{.GO_TEST}} -count 1 -timeout 120m -run ^TestSimulation$ ./broker/cluster {{.CLI_ARGS | default "-seeds 60"}}'
+
+  test:models:
+    desc: Verify the Spin models of the cluster, and check that each fails without any one of its rules; needs spin and gcc
+    cmds:
+      - spec/models/check.sh {{.CLI_ARGS}}
+
+  test:faults:
+    desc: Inject FAULTS random faults (default 100) into each of two clusters of real processes, of three and five nodes; needs root and nftables
+    cmds:
+      - for: [3, 5]
+        cmd: go test -count 1 -timeout 120m -run '^TestRandomFaults$' -v ./tools/internal/clustertest -kinds {{.KINDS | default "all"}} -nodes {{.ITEM}} -faults {{.FAULTS | default "100"}} -seed {{.SEED | default "0"}}
 
   test:install:
     desc: Install the programs and each SDK from a git URL of the last commit as the manual says, and run the quick starts
@@ -143,8 +197,34 @@ tasks:
       - go -C tools/peers vet ./...
       - go -C tools/peers test ./...
       - task: bench:peers
-        vars: {CLI_ARGS: --round 20ms --rounds 2 --largest 10000 --gigabytes 0.01 --out .task/peers}
+        vars: {CLI_ARGS: "--rows '*' --round 20ms --rounds 2 --largest 10000 --gigabytes 0.01 --out .task/peers"}
       - .task/python/bin/python -m pyright --project tools/peers/jobs # after the run, which installs nats-py
+
+  test:connectors:
+    desc: Test fitz-connect against real servers on loopback, and list those that are missing; arguments after -- go to go test
+    cmds:
+      - task: connectors:run
+        vars: {PACKAGES: ./..., FLAGS: '{{.CLI_ARGS}}'}
+
+  test:connectors:ci:
+    desc: Lint fitz-connect, and test it against webhooks, MQTT, NATS and Redis
+    cmds:
+      - go -C tools/deps build -o "{{.ROOT_DIR}}/.task/bin/staticcheck" honnef.co/go/tools/cmd/staticcheck
+      - cd tools/connect && go vet ./... && ../../.task/bin/staticcheck ./...
+      - task: connectors:run
+        vars: {PACKAGES: "$(go list ./... | grep -vE '/(amqp|kafka|zeromq)$')", FLAGS: -short}
+
+  # go test shows a skip only with -v, so the log is kept and only the counts, skips and results are printed.
+  connectors:run:
+    internal: true
+    dir: tools/connect
+    env: {FITZ_BROKER_BINARY: '{{.ROOT_DIR}}/.task/connectors/fitzd'}
+    cmds:
+      - go -C ../.. build -o .task/connectors/ ./broker/cmd/fitzd
+      - |
+        log=../../.task/connectors/test.log
+        {{.GO_TEST}} -count 1 -v -parallel 4 {{.FLAGS}} {{.PACKAGES}} >"$log" 2>&1 || { cat "$log"; exit 1; }
+        grep -E '^ok|--- SKIP|left out|acknowledged,' "$log"
 
   test:unit:
     desc: Run the unit tests and short property tests
@@ -192,7 +272,7 @@ tasks:
   page:programs:
     internal: true
     cmds:
-      - go build -ldflags "{{.LDFLAGS}}" -o bin/ ./broker/cmd/fitzd ./tools/cmd/fitz ./sdk-templates/go/examples/shop
+      - go build -ldflags "{{.LDFLAGS}}" -o bin/ ./broker/cmd/fitzd ./tools/cmd/fitz ./tools/cmd/fitz-up ./sdk-templates/go/examples/shop
 
   # Runs a script of the package of the page. Where a program is missing that is left out, and with CI=true a failure.
   page:npm:
@@ -225,23 +305,30 @@ tasks:
       - |
         {{.GO_TEST}} $(go list ./... | grep -E '{{.PROGRAMS}}' | grep -v '/conformance$')
       - | # the other packages have run in test:unit, except for the tests that skip under -short
-        files=$(git grep -l 'testing.Short()' -- '*_test.go')
+        files=$(git grep -l 'testing.Short()' -- '*_test.go' ':!tools/connect')
         skipped=$(awk '/^func /{split($2, name, "(")} short && /\.Skip/{print name[1]} {short = /testing\.Short\(\)/}' $files | paste -s -d '|' -)
         packages=$(go list $(echo "$files" | sed 's|^|./|; s|/[^/]*$||' | sort -u) | grep -vE '{{.PROGRAMS}}')
         {{.GO_TEST}} -run "^($skipped)\$" $packages
-      - '{{.GO_TEST}} ./conformance -ginkgo.label-filter "lease || vectors"' # the task conformance has run every case
+      - '{{.GO_TEST}} ./conformance -ginkgo.label-filter "lease || vectors"' # the task conformance:sparse has run every scenario
 
   test:unshortened:
     desc: Run at full size the tests that -short reduces
     cmds:
       - |
-        {{.GO_TEST}} $(git grep -l 'testing.Short()' -- '*_test.go' | xargs -n 1 dirname | sort -u | sed 's|^|./|')
+        {{.GO_TEST}} $(git grep -l 'testing.Short()' -- '*_test.go' ':!tools/connect' | xargs -n 1 dirname | sort -u | sed 's|^|./|')
 
   test:race:
     desc: Test the broker, the Go SDK and fitztest with the race detector
     cmds:
       - |
-        {{.GO_TEST}} -race -short $(go list ./broker/... ./sdk-templates/... ./generated/go/... ./fitztest/... | grep -vE '{{.SEQUENTIAL}}')
+        {{.GO_TEST}} -race -short -skip '{{.BULKY}}' {{.RACE_PACKAGES}}
+
+  build:race:
+    desc: Compile the tests of test:race into Go's build cache, without running them
+    env: {GOGC: 400}
+    cmds:
+      - |
+        go list -race -test -export {{.RACE_PACKAGES}} >/dev/null
 
   test:long:
     desc: Run longer randomized tests and all real-time tests
@@ -283,13 +370,28 @@ tasks:
         vars: {CLI_ARGS: -benchtime 1x}
 
   bench:peers:
-    desc: Benchmark the broker against Redis, NATS and etcd (about 15 minutes); arguments after -- go to tools/peers
+    desc: Benchmark the broker against Redis, NATS, etcd and its last release (about 35 minutes); arguments after -- go to tools/peers
     env: {CGO_ENABLED: 0} # as a release, in which the engine of the store has its cache on the heap of Go
     preconditions:
       - {sh: 'test {{OS}} = linux', msg: "bench:peers pins processes to cores, for which it needs Linux"}
     cmds:
       - go -C tools/peers build -ldflags "{{.LDFLAGS}}" -o "{{.ROOT_DIR}}/.task/bin/peers" .
       - .task/bin/peers {{.CLI_ARGS}}
+
+  bench:connectors:
+    desc: Benchmark each connector beside its two ends alone (about 3 minutes); -- -scale 0.1 shortens it
+    dir: tools/connect
+    env: {FITZ_BROKER_BINARY: '{{.ROOT_DIR}}/.task/connectors/fitzd'}
+    set: [pipefail]
+    cmds:
+      - go -C ../.. build -o .task/connectors/ ./broker/cmd/fitzd
+      - |
+        echo '| connector                    | messages | foreign alone/s | Fitz alone/s | connector/s | ratio | MiB at 1/5 | MiB at all |'
+        echo '|------------------------------|---------:|----------------:|-------------:|------------:|------:|-----------:|-----------:|'
+        for kind in webhook mqtt nats amqp kafka redis zeromq; do
+          {{.GO_TEST}} -v -run '^$' -bench . -benchtime 1x ./internal/$kind {{.CLI_ARGS}} |
+            sed -E '/^($|goos:|goarch:|pkg:|cpu:|PASS|ok |Benchmark)/d'
+        done
 
   bench:*:
     desc: Run one SDK's benchmarks (for example bench:typescript)
@@ -324,6 +426,12 @@ tasks:
       - task: conformance:build
       - GOGC=400 {{.CONFORMANCE}} {{.REPORTS}} {{.CLI_ARGS}}
 
+  conformance:sparse:
+    desc: Run the conformance suite with half of the SDKs' cases, which still have every scenario, transport and authentication mode
+    cmds:
+      - task: conformance
+        vars: {CLI_ARGS: --sparse}
+
   conformance:run:
     desc: Deprecated name of the task conformance
     cmds:
@@ -338,7 +446,7 @@ tasks:
       - sh codegen/testdata/one-edit/run.sh
 
   conformance:browser:
-    desc: Test the TypeScript SDK's leases and observers in headless Chromium (must be on PATH)
+    desc: Test the TypeScript SDK's leases, observers and transfers in headless Chromium (must be on PATH)
     vars:
       ORIGIN: env FITZ_WEBSOCKET_ORIGINS=http://localhost
     cmds:
@@ -349,7 +457,13 @@ tasks:
       - >-
         .task/conformance/fitz-conformance run --driver 'node sdk-templates/typescript/dist/driver/browser.js'
         --broker '{{.ORIGIN}} .task/conformance/fitzd' --broker-virtual '{{.ORIGIN}} .task/conformance/fitzd-test'
-        --scenario 'PLAIN-*,OBS-*-REAL' --transport ws --slots 2 --hello-timeout 1m --answer-timeout 10s {{.CLI_ARGS}}
+        --scenario 'PLAIN-*,OBS-*-REAL,TRANSFER-SDK-REAL' --transport ws --slots 2 --hello-timeout 1m --answer-timeout 10s {{.CLI_ARGS}}
+
+  conformance:follower:
+    desc: Run the conformance suite through a follower of a three-node cluster, with the Go SDK; arguments after -- go to fitz-conformance run
+    cmds:
+      - task: conformance:build
+      - GOGC=400 {{.CONFORMANCE}} --follower --quiet {{.CLI_ARGS | default "--language go --sparse"}}
 
   conformance:repeat:
     desc: Run the conformance suite with five other seeds
@@ -358,6 +472,14 @@ tasks:
       - task: conformance:build
       - for: [1, 2, 3, 4, 5]
         cmd: '{{.CONFORMANCE}} --quiet --seed $(( $(date +%s) * 10 + {{.ITEM}} ))'
+
+  conformance:local:
+    desc: Run the conformance suite over Unix sockets and against the embedded broker, with every SDK; arguments after -- go to fitz-conformance run
+    env: {FITZ_LANGUAGES: all}
+    cmds:
+      - task: conformance:build
+      - for: [unix, embedded]
+        cmd: GOGC=400 {{.CONFORMANCE}} --over {{.ITEM}} --quiet {{.CLI_ARGS}}
 
   conformance:coverage:
     desc: Check that every rule and error code has an accepting and a rejecting case, or a stated reason
