@@ -74,7 +74,7 @@ const (
 // Imports are the packages that a block may use without importing them, by name.
 var Imports = map[string]string{
 	"context": "context", "errors": "errors", "fmt": "fmt", "log": "log", "slog": "log/slog", "os": "os", "sync": "sync", "testing": "testing",
-	"strconv": "strconv", "synctest": "testing/synctest", "time": "time",
+	"bytes": "bytes", "io": "io", "strconv": "strconv", "strings": "strings", "synctest": "testing/synctest", "time": "time",
 	"fitz": "github.com/fitzwire/fitz/generated/go/fitz", "fitztest": "github.com/fitzwire/fitz/fitztest",
 }
 

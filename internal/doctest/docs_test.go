@@ -19,6 +19,8 @@ import (
 
 	"github.com/fitzwire/fitz/broker"
 	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/broker/store/disk"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/settings"
 )
@@ -145,7 +147,9 @@ func startBroker(t testing.TB) (url string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b, err := broker.Start(context.Background(), c)
+	// With a disk, so that writes can reach the level stored.
+	dir := disk.Options{Dir: t.TempDir(), Limits: &c.Limits, Fail: func(err error) { panic(err) }}
+	b, err := broker.Start(context.Background(), c, broker.WithDisk(func() (store.Engine, error) { return disk.Open(dir) }))
 	if err != nil {
 		t.Fatal(err)
 	}
