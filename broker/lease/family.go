@@ -69,8 +69,9 @@ type family struct {
 	index         *subscription.Index[peer.Session] // nil until a session registers
 	fanout        domain.Fanout[job]
 	postponed     domain.Queue[postponedList]
-	pushes        int64  // notifications so far
-	scratch       []byte // for values that are copied when they are enqueued
+	postponedBy   map[uint64]int64 // how many of them each session has, by its number
+	pushes        int64            // notifications so far
+	scratch       []byte           // for values that are copied when they are enqueued
 	replies       replies
 	stamp         stamp
 }
@@ -85,6 +86,7 @@ type replies struct {
 
 func newFamily(sh *shared, number uint32) *family {
 	f := &family{shared: sh, number: number, leases: map[string]*lease{}, sessions: map[uint64]*session{}}
+	f.postponedBy = map[uint64]int64{}
 	f.registrations = domain.NewRegistrations(sh.feed, f)
 	f.churn.alarm.Store(noAlarm)
 	f.churn.rang = sh.snapshots.changed

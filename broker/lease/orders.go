@@ -13,8 +13,8 @@ import (
 const (
 	// orderBatch is how many leases one critical section sorts or inserts while an order is built.
 	orderBatch = 2048
-	// orderIdle is how long an order is kept after a LIST needed it. Observers list about once a
-	// minute or more often, so they never cause a second build.
+	// orderIdle is how long an order is kept after a LIST needed it. By default, observers list
+	// about once a minute or more often, so they cause no second build.
 	orderIdle = 10 * time.Minute
 	// adminOrderIdle is orderIdle for the admin interface. It is short, so that a monitor that
 	// looks once in a while does not slow down every grant.

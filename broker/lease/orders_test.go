@@ -210,6 +210,19 @@ func TestPostponedListingsAreLimitedAndAnsweredAtStop(t *testing.T) {
 	h.expect("a: 410 5006 inventory unavailable", "a: 410 5006 inventory unavailable")
 }
 
+func TestPostponedListingsLeaveTheirSessionSlotsForRenewals(t *testing.T) {
+	h, a := largeFamily(t, func(l *bounds.Limits) { l.SessionInFlightMax = 4 })
+	for range 3 {
+		a.list("**", 0)
+	}
+	h.session("b").list("**", 0)
+	h.expect("a: 410 5007 " + textNotAccepted)
+	h.serve()
+	if counted := len(h.family(1).postponedBy); counted != 0 {
+		t.Errorf("%d sessions are still counted as waiting", counted)
+	}
+}
+
 func TestPostponedListingOfAClosedSessionKeepsNoSnapshot(t *testing.T) {
 	h, _ := largeFamily(t)
 	b := h.session("b")

@@ -33,13 +33,27 @@ func (f *family) readyToList(sel pattern.Selector, now clock.Instant) bool {
 // postpone queues a LIST until its orders are complete, or rejects it if too many wait. It ends the command.
 func (c *command) postpone(s peer.Session, sel pattern.Selector, limit int) {
 	f := c.family
-	if int64(f.postponed.Len()) >= f.limits.DomainMailboxMax {
+	// A session whose slots were all taken by listings would not be read, and so lose its leases.
+	sessionMax := max(f.limits.SessionInFlightMax/2, 1)
+	if int64(f.postponed.Len()) >= f.limits.DomainMailboxMax || f.postponedBy[s.Number()] >= sessionMax {
 		f.refuse(s, c.call, wire.CodeLeaseQueueFull, textNotAccepted)
 		c.end()
 		return
 	}
 	f.postponed.Push(postponedList{session: s, call: s.Hold(c.call), selector: sel.Clone(), limit: limit, came: c.start})
+	f.postponedBy[s.Number()]++
 	c.mailbox.Leave()
+}
+
+// popPostponed removes the oldest postponed LIST.
+func (f *family) popPostponed() postponedList {
+	w := f.postponed.Pop()
+	number := w.session.Number()
+	f.postponedBy[number]--
+	if f.postponedBy[number] == 0 {
+		delete(f.postponedBy, number)
+	}
+	return w
 }
 
 // serveOrders does one batch of work: it answers postponed listings, oldest first, or else builds.
@@ -50,7 +64,7 @@ func (d *Domain) serveOrders(f *family) {
 		if !f.readyToList(f.postponed.First().selector, now) {
 			break
 		}
-		w := f.postponed.Pop()
+		w := f.popPostponed()
 		p := d.newPage(w.session, w.limit)
 		p.builtAt = now
 		f.list(w.session, w.call, w.selector, &p)
@@ -69,7 +83,7 @@ func (d *Domain) serveOrders(f *family) {
 // refusePostponed tells every postponed LIST that the inventory is unavailable (E-12).
 func (f *family) refusePostponed() {
 	for f.postponed.Len() > 0 {
-		w := f.postponed.Pop()
+		w := f.popPostponed()
 		f.refuse(w.session, w.call, wire.CodeLeaseTimeout, wire.TextInventoryUnavailable)
 	}
 }
