@@ -199,6 +199,7 @@ tasks:
       - task: bench:peers
         vars: {CLI_ARGS: "--rows '*' --round 20ms --rounds 2 --largest 10000 --gigabytes 0.01 --out .task/peers"}
       - .task/python/bin/python -m pyright --project tools/peers/jobs # after the run, which installs nats-py
+      - cargo clippy --quiet --locked --target-dir .task/peers-rust --manifest-path tools/peers/jobs/rust/Cargo.toml -- -D warnings
 
   test:connectors:
     desc: Test fitz-connect against real servers on loopback, and list those that are missing; arguments after -- go to go test

@@ -32,6 +32,7 @@ type load struct {
 	client *server       // a program that the steps drive, or nil
 	refill func() error  // if not nil, stores the work of the next round
 	once   bool          // a round runs each step once, however long that takes
+	adapts bool          // refill sizes the work by the last round, so a round shorter than least is run again
 	steps  []step        // each is repeated in a goroutine of its own
 	lead   time.Duration // of load before each round, to reach a steady state
 	least  time.Duration // of a round
@@ -101,6 +102,15 @@ func (b *bench) times(factor float64) time.Duration { return time.Duration(facto
 
 // turn measures one round, and leaves the core of the servers free for the next side.
 func (b *bench) turn(l *load, c claim) (round, error) {
+	for {
+		r, err := b.attempt(l, c)
+		if err != nil || !l.adapts || r.Wall >= l.least {
+			return r, err
+		}
+	}
+}
+
+func (b *bench) attempt(l *load, c claim) (round, error) {
 	if err := b.leadIn(l); err != nil {
 		return round{}, err
 	}

@@ -21,19 +21,21 @@ const (
 	programFolder  = "tools/peers/jobs"
 	sdkPython      = ".task/python/bin/python"
 	pythonPackages = ".task/peers-python"
+	rustTarget     = ".task/peers-rust"
 )
 
 // A program is a client in another language. It uses that language's SDK, or a peer's library.
 type program struct {
 	language string
-	install  [][]string // in the root, once the SDK is built
+	builtSDK bool       // it imports the SDK's build output, and does not compile generated/ itself
+	install  [][]string // in the root
 	command  []string
 	prepared bool
 }
 
 var (
 	nodeProgram = &program{
-		language: "typescript",
+		language: "typescript", builtSDK: true,
 		install: [][]string{
 			{"npm", "ci", "--silent", "--ignore-scripts", "--prefix", programFolder},
 			{"sdk-templates/typescript/node_modules/.bin/tsc", "-p", programFolder},
@@ -41,12 +43,25 @@ var (
 		command: []string{"node", programFolder + "/client.js"},
 	}
 	pythonProgram = &program{
-		language: "python",
+		language: "python", builtSDK: true,
 		install: [][]string{{
 			sdkPython, "-m", "pip", "install", "--quiet", "--upgrade", "--target", pythonPackages,
 			"--requirement", programFolder + "/requirements.txt",
 		}},
 		command: []string{"env", "PYTHONPATH=" + pythonPackages, sdkPython, programFolder + "/client.py"},
+	}
+	rustProgram = &program{
+		language: "rust",
+		install: [][]string{{
+			"cargo", "build", "--quiet", "--locked", "--release", "--target-dir", rustTarget,
+			"--manifest-path", programFolder + "/rust/Cargo.toml",
+		}},
+		command: []string{rustTarget + "/release/fitz-jobs"},
+	}
+	dotnetProgram = &program{
+		language: "dotnet",
+		install:  [][]string{{"dotnet", "build", "-c", "Release", programFolder + "/dotnet"}},
+		command:  []string{"dotnet", programFolder + "/dotnet/artifacts/bin/Jobs/release/Jobs.dll"},
 	}
 )
 
@@ -69,8 +84,10 @@ func (p *program) prepare(ctx context.Context) error {
 	if _, err := os.Stat(filepath.Join(root, programFolder)); err != nil {
 		return fmt.Errorf("run the benchmark in the root of the source tree: %w", err)
 	}
-	if err := language.Prepare(ctx, root, os.Stderr); err != nil {
-		return err
+	if p.builtSDK {
+		if err := language.Prepare(ctx, root, os.Stderr); err != nil {
+			return err
+		}
 	}
 	for _, args := range p.install {
 		if out, err := exec.CommandContext(ctx, args[0], args[1:]...).CombinedOutput(); err != nil {

@@ -20,8 +20,6 @@ type claim struct {
 	Within    time.Duration `json:",omitempty"` // a target for our time alone, in place of Target
 	Target    float64       // for ours divided by the peer's: the least of a rate, the most of a time; 0 for none
 	NoRelease string        `json:",omitempty"` // why the last release's broker cannot serve the load
-
-	Guarantees string `json:"-"`
 }
 
 // A row is one comparison.
@@ -33,11 +31,7 @@ type row struct {
 }
 
 func allRows() []row {
-	jobs := jobsRows()
-	for i := range jobs {
-		jobs[i].NoRelease = "no batches"
-	}
-	rows := slices.Concat(leaseRows(), besideRows(), noticeRows(), rpcRows(), kvRows(), storeRows(), queueRows(), jobs,
+	rows := slices.Concat(leaseRows(), besideRows(), noticeRows(), rpcRows(), kvRows(), storeRows(), queueRows(), jobsRows(),
 		streamRows(), commitRows(), fileRows(), clusterRows(), procsRows(), sdkRows(), libraryRows())
 	for i, r := range rows {
 		if r.sameAs != "" {

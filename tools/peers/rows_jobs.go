@@ -1,238 +1,160 @@
 package main
 
 import (
-	"context"
-	"errors"
 	"fmt"
-	"sync"
-	"sync/atomic"
-
-	"github.com/nats-io/nats.go"
-	"github.com/nats-io/nats.go/jetstream"
-
-	"github.com/fitzwire/fitz/generated/go/fitz"
+	"slices"
+	"time"
 )
 
+// sendersOfJobs is the number of send calls that a client has in flight.
+const sendersOfJobs = 4
+
+// Actions of a task.
 const (
-	bullTerms = "Both fsync each send and completion. BullMQ has `appendfsync always` and `removeOnComplete`."
-	jetTerms  = "Fitz awaits the fsync of each completion. JetStream does not fsync, and acknowledgements are not awaited."
-
-	fillRequest = 200 // jobs in one request of a refill
+	sendJobs    = "send"
+	consumeJobs = "consume"
+	countJobs   = "count"
 )
 
-// A task is one round of a jobs row. Programs get it as a line of JSON, and answer with a number of jobs.
+// A task is a piece of work for the client of a jobs row. Programs get it as a line of JSON, and
+// answer with a number of jobs.
 type task struct {
-	Do          string `json:"do"`   // send, consume or count
-	Jobs        int    `json:"jobs"` // in a round of the default length
-	Concurrency int    `json:"concurrency"`
+	Do          string `json:"do"`
+	Jobs        int    `json:"jobs"`
+	Batch       int    `json:"batch"`       // jobs in one send call
+	Concurrency int    `json:"concurrency"` // send calls in flight, or handlers
 	Prefetch    int    `json:"prefetch"`
 }
 
-func consuming(jobs, concurrency, prefetch int) task {
-	return task{Do: "consume", Jobs: jobs, Concurrency: concurrency, Prefetch: prefetch}
+func sending(jobs int) task {
+	return task{Do: sendJobs, Jobs: jobs, Batch: jobsPerRequest, Concurrency: sendersOfJobs}
 }
 
-// scaled returns the task for the length of this run's rounds.
-func (t task) scaled(b *bench) task {
-	t.Jobs = max(int(float64(t.Jobs)*b.round.Seconds()/defaultRound.Seconds()), 1)
-	return t
+// A worker carries out tasks on the one queue of a server.
+type worker struct {
+	process *server // nil if the client is this process
+	run     func(task) error
 }
+
+// A jobsSide connects a worker, and opens the backlog that it works on.
+type jobsSide func(*bench, *server) (worker, backlog, error)
 
 func jobsRows() []row {
+	send, consume := sending(20*jobsPerRequest), task{Do: consumeJobs, Jobs: 4_000, Concurrency: crowd}
+	const sendWork, consumeWork = " SDK, send 200 a call", " SDK, consume 64 at once"
+
 	bull := func(name, work string, target float64, t task) row {
 		return row{
-			claim: claim{Name: name, Work: work, Peer: "BullMQ, fsync", Operation: "job", Target: target, Guarantees: bullTerms},
-			ours:  on(fitzServer, inNode("fitz", stockQueue, t)),
-			peer:  on(flushing+redisServer, inNode("bullmq", stockName, t)),
+			claim: claim{Name: name, Work: "TypeScript" + work, Peer: "BullMQ, fsync", Target: target},
+			ours:  t.on(fitzServer, withBacklog(fitzBacklog, nodeProgram.worker("fitz", stockQueue))),
+			peer:  t.on(flushing+redisServer, bullMQ),
 		}
 	}
-	jet := func(name, work, peer string, target float64, ours, theirs worker, t task) row {
+	// jet returns two rows: JetStream with Fitz's durability, and with its default.
+	jet := func(name, work, library string, target float64, t task, ours, theirs workerStarter) []row {
+		peer := withBacklog(jetBacklog, theirs)
+		return []row{
+			{
+				claim: claim{Name: name + "-sync", Work: work, Peer: library + ", fsync"},
+				ours:  t.on(fitzServer, withBacklog(fitzBacklog, ours)),
+				peer:  t.on(flushing+jetStreamServer, peer),
+				sdk:   library == "nats.go", // only this process can be profiled
+			},
+			{claim: claim{Name: name, Peer: library + ", no fsync", Target: target}, sameAs: name + "-sync", peer: t.on(jetStreamServer, peer)},
+		}
+	}
+	echo := func(name, work string, t task) row {
 		return row{
-			claim: claim{Name: name, Work: work, Peer: peer, Operation: "job", Target: target, Guarantees: jetTerms},
-			ours:  on(fitzServer, emptying(fitzBacklog, ours, t)),
-			peer:  on(jetStreamServer, emptying(jetBacklog, theirs, t)),
+			claim: claim{Name: name, Work: ".NET" + work, Peer: "socket echo"},
+			ours:  t.on(fitzServer, withBacklog(fitzBacklog, dotnetProgram.worker("fitz", stockQueue))),
+			peer:  t.on(echoServer, withoutBacklog(dotnetProgram.worker("echo", stockName))),
 		}
 	}
-	inGo := jet("jobs-go-64", "Go SDK, consume 64 at once", "nats.go", 1, consumeSDK, consumeJet, consuming(60_000, crowd, 0))
-	inGo.sdk = true
-	return []row{
-		bull("jobs-ts-64", "TypeScript SDK, consume 64 at once", 2, consuming(16_000, crowd, 0)),
-		bull("jobs-ts-1", "TypeScript SDK, consume 1 at a time", 1.2, consuming(2_500, 1, 0)),
-		bull("jobs-ts-prefetch", "TypeScript SDK, consume 1, prefetch 64", 0, consuming(2_500, 1, crowd)),
-		bull("jobs-ts-send", "TypeScript SDK, send 200 a call", 8, task{Do: "send", Jobs: 30_000}),
-		jet("jobs-py-64", "Python SDK, consume 64 at once", "nats-py", 1.5,
-			inPython("fitz", stockQueue), inPython("nats", stockName), consuming(16_000, crowd, 0)),
-		inGo,
+	python, natsPy := pythonProgram.worker("fitz", stockQueue), pythonProgram.worker("nats", stockName)
+	rust, asyncNATS := rustProgram.worker("fitz", stockQueue), rustProgram.worker("nats", stockName)
+
+	rows := slices.Concat(
+		[]row{
+			bull("jobs-ts-send", sendWork, 8, send),
+			bull("jobs-ts-64", consumeWork, 2, consume),
+			bull("jobs-ts-1", " SDK, consume 1 at a time", 1.2, task{Do: consumeJobs, Jobs: 1_000, Concurrency: 1}),
+			bull("jobs-ts-prefetch", " SDK, consume 1, prefetch 64", 0, task{Do: consumeJobs, Jobs: 1_000, Concurrency: 1, Prefetch: crowd}),
+		},
+		jet("jobs-py-send", "Python"+sendWork, "nats-py", 0, send, python, natsPy),
+		jet("jobs-py-64", "Python"+consumeWork, "nats-py", 1.5, consume, python, natsPy),
+		jet("jobs-go-send", "Go"+sendWork, "nats.go", 0, send, goSDKWorker, natsGoWorker),
+		jet("jobs-go-64", "Go"+consumeWork, "nats.go", 1, consume, goSDKWorker, natsGoWorker),
+		jet("jobs-rs-send", "Rust"+sendWork, "async-nats", 0, send, rust, asyncNATS),
+		jet("jobs-rs-64", "Rust"+consumeWork, "async-nats", 0, consume, rust, asyncNATS),
+		[]row{echo("jobs-net-send", sendWork, send), echo("jobs-net-64", consumeWork, consume)},
+	)
+	for i := range rows {
+		rows[i].Operation, rows[i].Durable, rows[i].NoRelease = "job", true, "no batches"
 	}
+	return rows
 }
 
-// run has a program carry out a task, and checks the number that it answers with.
-func (s *server) run(t task) error {
-	jobs, err := s.ask(t)
-	if err != nil {
-		return fmt.Errorf("the client failed to %s: %w", t.Do, err)
-	}
-	return expectCount("jobs", int(jobs), t.Jobs)
-}
-
-// inNode has the Node.js program send jobs, or consume those that it sent before the round.
-func inNode(library, queue string, t task) func(*bench, *server) (*load, error) {
-	return func(b *bench, s *server) (*load, error) {
-		client, err := b.startProgram(nodeProgram, library, s, queue)
+// on returns the setup in which a side's worker repeats the task against a server of that kind.
+func (t task) on(kind string, side jobsSide) setup {
+	return on(kind, func(b *bench, s *server) (*load, error) {
+		w, jobs, err := side(b, s)
 		if err != nil {
 			return nil, err
 		}
-		t, held := t.scaled(b), 0
-		l := &load{server: s, client: client, once: true}
-		l.drain = func() error { return client.run(task{Do: "count", Jobs: held}) }
-		l.steps = []step{func() (int, error) {
-			if t.Do == "send" {
-				held += t.Jobs
-			}
-			return t.Jobs, client.run(t)
-		}}
-		if t.Do == "consume" {
-			l.refill = func() error { return client.run(task{Do: "send", Jobs: t.Jobs}) }
+		l := &load{server: s, client: w.process}
+		if t.Do == sendJobs {
+			t.fillEachRound(l, w, jobs)
+		} else {
+			t.emptyEachRound(l, w, jobs)
 		}
 		return l, nil
-	}
+	})
 }
 
-// A backlog is the one queue of a server, which this process fills and checks between the rounds.
-type backlog struct {
-	fill        func(jobs int) error
-	expectEmpty func() error
+// fillEachRound repeats the task for the length of a round, and then counts the jobs in the queue.
+func (t task) fillEachRound(l *load, w worker, jobs backlog) {
+	sent := 0
+	l.steps = []step{func() (int, error) {
+		sent += t.Jobs
+		return t.Jobs, w.run(t)
+	}}
+	l.drain = func() error { return jobs.expect(sent) }
 }
 
-// A worker connects a client, and returns what has it consume the jobs of a task. The process is nil if it is this one.
-type worker func(*bench, *server) (process *server, consume func(task) error, err error)
+// backlogMargin is how much longer than the shortest valid round a backlog is meant to last.
+const backlogMargin = 1.2
 
-// emptying has a worker consume a backlog in each round.
-func emptying(open func(*bench, *server) (backlog, error), start worker, t task) func(*bench, *server) (*load, error) {
-	return func(b *bench, s *server) (*load, error) {
-		jobs, err := open(b, s)
-		if err != nil {
-			return nil, err
-		}
-		process, consume, err := start(b, s)
-		t := t.scaled(b)
-		return &load{
-			server: s, client: process, once: true,
-			refill: func() error { return jobs.fill(t.Jobs) },
-			steps:  []step{func() (int, error) { return t.Jobs, consume(t) }},
-			drain:  jobs.expectEmpty,
-		}, err
+// emptyEachRound fills the queue before each round, with enough jobs for the rate of the last one.
+func (t task) emptyEachRound(l *load, w worker, jobs backlog) {
+	var rate float64 // jobs a second
+	l.once = true
+	l.refill = func() error {
+		t.Jobs = max(t.Jobs, int(rate*l.least.Seconds()*backlogMargin))
+		return jobs.fill(t.Jobs)
 	}
+	l.steps = []step{func() (int, error) {
+		began := time.Now()
+		err := w.run(t)
+		rate = float64(t.Jobs) / time.Since(began).Seconds()
+		return t.Jobs, err
+	}}
+	l.drain = func() error { return jobs.expect(0) }
+	l.adapts = true
 }
 
-func fitzBacklog(b *bench, s *server) (backlog, error) {
-	client, err := b.connectSDK(s)
-	fill := func(jobs int) error {
-		for first := 0; first < jobs; first += fillRequest {
-			entries := make([]fitz.QueueEntry, min(fillRequest, jobs-first))
-			for i := range entries {
-				entries[i].Body = record(first + i)
-			}
-			if _, err := client.Queue().SendMany(b.ctx, stockQueue, entries, nil); err != nil {
-				return err
-			}
-		}
-		return nil
-	}
-	expectEmpty := func() error {
-		for left, err := range client.Queue().Peek(b.ctx, stockQueue, nil) {
+// A workerStarter connects a worker to a server.
+type workerStarter func(*bench, *server) (worker, error)
+
+// worker starts the program with a library, on a queue.
+func (p *program) worker(library, queue string) workerStarter {
+	return func(b *bench, s *server) (worker, error) {
+		process, err := b.startProgram(p, library, s, queue)
+		return worker{process: process, run: func(t task) error {
+			jobs, err := process.ask(t)
 			if err != nil {
-				return err
+				return fmt.Errorf("the %s client failed to %s: %w", p.language, t.Do, err)
 			}
-			return fmt.Errorf("job %d was not completed", left.ID)
-		}
-		return nil
+			return expectCount("jobs", int(jobs), t.Jobs)
+		}}, err
 	}
-	return backlog{fill, expectEmpty}, err
-}
-
-func jetBacklog(b *bench, s *server) (backlog, error) {
-	raw, err := dialJetQueue(b, s, stockName) // creates the stream and its consumer
-	if err != nil {
-		return backlog{}, err
-	}
-	js, err := b.connectJetStream(s)
-	fill := func(jobs int) (err error) {
-		for first := 0; first < jobs && err == nil; first += fillRequest {
-			err = raw.(jetQueue).store(stockName, first, min(fillRequest, jobs-first))
-		}
-		return err
-	}
-	expectEmpty := func() error {
-		return await("JetStream to remove the acknowledged jobs", func() (bool, error) {
-			stream, err := js.Stream(b.ctx, stockName)
-			return err == nil && stream.CachedInfo().State.Msgs == 0, err
-		})
-	}
-	return backlog{fill, expectEmpty}, err
-}
-
-func inPython(library, queue string) worker {
-	return func(b *bench, s *server) (*server, func(task) error, error) {
-		client, err := b.startProgram(pythonProgram, library, s, queue)
-		return client, client.run, err
-	}
-}
-
-func consumeSDK(b *bench, s *server) (*server, func(task) error, error) {
-	client, err := b.connectSDK(s)
-	return nil, func(t task) error {
-		var handled atomic.Int64
-		done := make(chan error, 1)
-		consumer, err := client.Queue().Consume(b.ctx, stockQueue, func(context.Context, *fitz.QueueMessage) error {
-			if handled.Add(1) == int64(t.Jobs) {
-				done <- nil
-			}
-			return nil
-		}, &fitz.ConsumeOptions{Concurrency: t.Concurrency})
-		if err != nil {
-			return err
-		}
-		err = errors.Join(collect(b.ctx, done, 1), consumer.Drain(b.ctx))
-		return errors.Join(err, expectCount("jobs", int(handled.Load()), t.Jobs))
-	}, err
-}
-
-// consumeJet hands the messages of Consume, which fetches ahead, to a pool of goroutines.
-func consumeJet(b *bench, s *server) (*server, func(task) error, error) {
-	js, err := b.connectJetStream(s)
-	if err != nil {
-		return nil, nil, err
-	}
-	consumer, err := js.Consumer(b.ctx, stockName, "workers")
-	return nil, func(t task) error {
-		messages, acks := make(chan jetstream.Msg, t.Concurrency), make(chan error, t.Jobs)
-		subscription, err := consumer.Consume(func(m jetstream.Msg) { messages <- m })
-		if err != nil {
-			return err
-		}
-		var pool sync.WaitGroup
-		for range t.Concurrency {
-			pool.Go(func() {
-				for m := range messages {
-					acks <- m.Ack()
-				}
-			})
-		}
-		err = collect(b.ctx, acks, t.Jobs)
-		subscription.Stop()
-		<-subscription.Closed()
-		close(messages)
-		pool.Wait()
-		return errors.Join(err, js.Conn().Flush())
-	}, err
-}
-
-func (b *bench) connectJetStream(s *server) (jetstream.JetStream, error) {
-	c, err := nats.Connect(s.Address)
-	if err != nil {
-		return nil, err
-	}
-	b.cleanup(c.Close)
-	return jetstream.New(c)
 }

@@ -15,6 +15,7 @@ fn the_source_is_formatted() {
     cargo("fmt --check");
     cargo("fmt --check --manifest-path driver/Cargo.toml");
     cargo("fmt --check --manifest-path fuzz/Cargo.toml");
+    cargo("fmt --check --manifest-path ../../tools/peers/jobs/rust/Cargo.toml");
 }
 
 #[test]

@@ -12,6 +12,7 @@ import { queue } from '../../../sdk-templates/typescript/dist/esm/queue.js';
 interface Task {
   readonly do: 'send' | 'consume' | 'count';
   readonly jobs: number;
+  readonly batch: number;
   readonly concurrency: number;
   readonly prefetch: number;
 }
@@ -21,15 +22,9 @@ interface Side {
   send(bodies: readonly string[]): Promise<unknown>;
   /** Returns how many jobs were handled, once they are all completed. */
   consume(task: Task): Promise<number>;
-  /** Returns how many jobs the queue holds. */
-  count(): Promise<number>;
+  /** Returns how many jobs the queue holds. Fitz needs none, because the benchmark reads its metrics. */
+  count?(): Promise<number>;
 }
-
-/** So many jobs of 256 bytes fit in one request of Fitz. */
-const batch = 200;
-/** Calls of `send` in flight. */
-const senders = 4;
-const bodies = Array.from({ length: batch }, () => randomBytes(192).toString('base64'));
 
 async function fitz(address: string, route: string): Promise<Side> {
   const jobs = queue(await connect(`fitz://${address}`));
@@ -48,11 +43,6 @@ async function fitz(address: string, route: string): Promise<Side> {
       const consumer = await jobs.consume(route, handle, { concurrency, prefetch });
       await consumer.wait();
       return handled;
-    },
-    async count() {
-      let count = 0;
-      for await (const _ of jobs.peek(route)) count++;
-      return count;
     },
   };
 }
@@ -81,7 +71,8 @@ async function bullmq(address: string, name: string): Promise<Side> {
   };
 }
 
-async function sendAll(side: Side, jobs: number): Promise<number> {
+async function sendAll(side: Side, { jobs, batch, concurrency }: Task): Promise<number> {
+  const bodies = Array.from({ length: batch }, () => randomBytes(192).toString('base64'));
   let left = jobs;
   const sender = async (): Promise<void> => {
     while (left > 0) {
@@ -90,7 +81,7 @@ async function sendAll(side: Side, jobs: number): Promise<number> {
       await side.send(next);
     }
   };
-  await Promise.all(Array.from({ length: senders }, sender));
+  await Promise.all(Array.from({ length: concurrency }, sender));
   return jobs;
 }
 
@@ -104,7 +95,7 @@ const versions = { 'Node.js': process.versions.node, BullMQ: versionOf('bullmq')
 console.log(JSON.stringify(versions));
 for await (const line of createInterface({ input: process.stdin })) {
   const task: Task = JSON.parse(line);
-  const answer = task.do === 'send' ? sendAll(side, task.jobs) : side[task.do](task);
+  const answer = task.do === 'send' ? sendAll(side, task) : side[task.do]?.(task);
   console.log(JSON.stringify(await answer));
 }
 process.exit();
