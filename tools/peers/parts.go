@@ -17,8 +17,17 @@ type part struct {
 	measure func(context.Context) error
 }
 
-// parts returns the chosen rows, memories, restart and curves, in the order in which they run.
+// parts returns the chosen curves, rows, memories and restart, in the order in which they run. The
+// curves come first, because they need the most memory and so show early if the machine is too small.
 func (rep *report) parts(o *options, chosen map[string]bool) (parts []part) {
+	parts = append(parts, part{curvesName, func(ctx context.Context) error {
+		scratch := new(report)
+		err := scratch.measureCurves(ctx, o)
+		if err == nil {
+			rep.takeCurves(scratch)
+		}
+		return err
+	}})
 	for _, group := range groups(allRows(), chosen) {
 		parts = append(parts, part{group[0].Name, func(ctx context.Context) error { return rep.measureGroup(ctx, o, group) }})
 	}
@@ -28,14 +37,6 @@ func (rep *report) parts(o *options, chosen map[string]bool) (parts []part) {
 		}})
 	}
 	parts = append(parts, part{restartName, func(ctx context.Context) error { return withBench(ctx, o, rep.measureRestart) }})
-	parts = append(parts, part{curvesName, func(ctx context.Context) error {
-		scratch := new(report)
-		err := scratch.measureCurves(ctx, o)
-		if err == nil {
-			rep.takeCurves(scratch)
-		}
-		return err
-	}})
 	return slices.DeleteFunc(parts, func(p part) bool { return !chosen[p.name] })
 }
 
