@@ -19,12 +19,16 @@ steps:
   - {do: sub.read, of: s1, ok: {items: [{bytes: "03"}]}}
   - {do: stream.append, on: c2, args: {route: "stream://$REALM/a/d", entries: [{bytes: "04"}]}}
   - {do: sub.read, of: s1, ok: {items: [{bytes: "04"}]}}
-  # A wait outlasts the request timeout. At its end the position has passed the filtered records.
-  - {do: stream.append, on: c2, args: {route: $R, entries: [{type: noise}, {type: noise}]}}
+  # Filtered records wake a parked FETCH, and the position passes them.
+  - await: {link: c1, dir: up, message: stream.fetch, where: {position: 5}}
   - settle: all
-  - mark: idle
-  - advance: {ms: $bound.stream_fetch_wait_ms_max}
+  - {do: stream.append, on: c2, args: {route: $R, entries: [{type: noise}, {type: noise}]}}
   - await: {link: c1, dir: up, message: stream.fetch, where: {position: 7}}
+  - settle: all
+  # A wait of three heartbeats outlasts the request timeout. In one step the broker would close the session as idle.
+  - mark: idle
+  - repeat: {times: 3, steps: [{advance: {ms: $bound.heartbeat_ms}}]}
+  - await: {link: c1, dir: down, message: stream.fetch, since: idle, where: {next: 7}}
   - settle: all
   - {do: stream.position, of: s1, ok: {position: 7}}
   - count: {link: c1, dir: up, message: stream.fetch, since: idle, is: 1}
