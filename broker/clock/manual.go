@@ -143,3 +143,25 @@ func (t *manualTimer) Reset(d time.Duration) bool {
 	t.due, t.serial, t.pending = m.now.Add(d), m.serial, true
 	return was
 }
+
+// Align corrects a timer that was just set for the instant at. A timer counts from when it is set, so
+// it is late if another goroutine advanced a Manual clock after the caller read the time. True means
+// that at has passed, and the caller must act itself. The system clock makes no such jumps, so its
+// timers stay as they are.
+func Align(timer Timer, at Instant) (passed bool) {
+	t, manual := timer.(*manualTimer)
+	if !manual {
+		return false
+	}
+	t.clock.mu.Lock()
+	defer t.clock.mu.Unlock()
+	if !t.pending {
+		return false // it has called
+	}
+	if at <= t.clock.now {
+		t.clock.remove(t)
+		return true
+	}
+	t.due = at
+	return false
+}

@@ -182,9 +182,12 @@ func (b *Mailbox[F]) schedule() {
 	b.armed = next
 	if b.timer == nil {
 		b.timer = c.AfterFunc(in, func() { b.families.giveTurn(b) })
-		return
+	} else {
+		b.timer.Reset(in)
 	}
-	b.timer.Reset(in)
+	if clock.Align(b.timer, next) {
+		b.families.giveTurn(b)
+	}
 }
 
 // Serve is one turn without a command: it ends the registrations that have lost pushes and serves a part of what is due.
