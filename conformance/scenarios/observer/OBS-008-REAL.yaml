@@ -23,6 +23,8 @@ steps:
   - do: obs.changes.read
     of: ch1
     ok: {changes: [{kind: reset, snapshot: {routes: {$len: 0}}}]}
+  # A driver may report the state after it has answered obs.ready.
+  - event: {of: o1, ev: observer.state, where: {state: ready}}
   - mark: change
   - do: lease.acquire
     on: holder
