@@ -132,7 +132,7 @@ func (t *Tree) Build(ctx context.Context, into, pkg string, tags ...string) (str
 func (t *Tree) Driver(
 	ctx context.Context, l *languages.Language, into string, limits driver.Limits, log io.Writer,
 ) (engine.DriverSource, error) {
-	p := driver.Program{Args: l.Driver, Dir: t.Root}
+	p := driver.Program{Args: l.Driver, Env: l.DriverEnv, Dir: t.Root}
 	var err error
 	if l.Name == languages.Go {
 		p.Args = make([]string, 1)

@@ -30,6 +30,8 @@ type Language struct {
 	Fleet  []string // worker of tools/cmd/fleet; of Go that program itself
 	Up     []string // worker of tools/cmd/fitz-up; of Go the command line tool
 
+	DriverEnv []string // added to the environment of Driver
+
 	Example []string // program of a guide, after Build; $name is kv, queue, stream or schedule
 
 	Packing Packing  // Go has none: its package is the module
@@ -128,6 +130,8 @@ var Table = []Language{
 		Driver: []string{"dotnet", "sdk-templates/dotnet/artifacts/bin/Fitzwire.Driver/release/Fitzwire.Driver.dll"},
 		Fleet:  []string{"dotnet", "sdk-templates/dotnet/artifacts/bin/Fitzwire.Driver/release/Fitzwire.Driver.dll", "fleet"},
 		Up:     []string{"dotnet", "sdk-templates/dotnet/artifacts/bin/Balance/release/Balance.dll"},
+		// The runner kills the driver of a failed case, which would leave the runtime's diagnostic pipes behind.
+		DriverEnv: []string{"DOTNET_EnableDiagnostics=0"},
 		Packing: Packing{
 			// The first command builds both projects. The analyzers have seen the same source in Folder.
 			Commands: [][]string{
