@@ -135,7 +135,10 @@ func TestLinesOfAStreamThatHasGoneBack(t *testing.T) {
 	writer.write("1\n")
 	writer.line(`{"count":1,"offset":0`)
 	s.proxy.retarget(startBroker(t).Addresses()["tcp"])
+	before := s.proxy.connections()
 	s.proxy.cut()
+	// A line that is sent before the command notices the cut has an unknown outcome, and so another exit code.
+	poll(t, "its next connection", func() bool { return s.proxy.connections() > before })
 	writer.write("2\n")
 	writer.messages.line("fitz: the stream has lost records")
 	writer.end(exitFailure)
