@@ -75,7 +75,7 @@ func natsGoWorker(b *bench, s *server) (worker, error) {
 	if err != nil {
 		return worker{}, err
 	}
-	consumer, err := js.Consumer(b.ctx, stockName, "workers")
+	consumer, err := js.Consumer(b.ctx, stockName, workerGroup)
 	return worker{run: func(t task) error {
 		if t.Do == sendJobs {
 			return publishAll(b.ctx, js, t)

@@ -257,6 +257,23 @@ func TestChangedByteOfAFileIsAnError(t *testing.T) {
 	}
 }
 
+func TestChangedBodyIsAnError(t *testing.T) {
+	body := slices.Clone(randomBody(megabyte))
+	if err := expectBody(body, megabyte); err != nil {
+		t.Fatal(err)
+	}
+	if expectBody(body[:megabyte-1], megabyte) == nil {
+		t.Error("a short body is accepted")
+	}
+	for _, i := range []int{0, 3, megabyte - 1} {
+		body[i]++
+		if expectBody(body, megabyte) == nil {
+			t.Errorf("a change of byte %d is not noticed", i)
+		}
+		body[i]--
+	}
+}
+
 func TestEveryRowHasANote(t *testing.T) {
 	for _, r := range allRows() {
 		if notes()[r.Name].Differs == "" {

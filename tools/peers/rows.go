@@ -32,7 +32,7 @@ type row struct {
 
 func allRows() []row {
 	rows := slices.Concat(leaseRows(), besideRows(), noticeRows(), rpcRows(), kvRows(), storeRows(), queueRows(), jobsRows(),
-		streamRows(), commitRows(), fileRows(), clusterRows(), procsRows(), sdkRows(), libraryRows())
+		streamRows(), commitRows(), bodyRows(), fileRows(), clusterRows(), procsRows(), sdkRows(), libraryRows())
 	for i, r := range rows {
 		if r.sameAs != "" {
 			rows[i].inherit(rows[slices.IndexFunc(rows, func(first row) bool { return first.Name == r.sameAs })])

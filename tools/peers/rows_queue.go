@@ -141,7 +141,7 @@ func dialJetQueue(b *bench, s *server, name string) (workQueue, error) {
 	if err != nil {
 		return nil, err
 	}
-	pull, err := c.addConsumer(stockName, jetstream.ConsumerConfig{Name: "workers", Durable: "workers", AckPolicy: jetstream.AckExplicitPolicy, AckWait: longTTL})
+	pull, err := c.addConsumer(stockName, jetstream.ConsumerConfig{Name: workerGroup, Durable: workerGroup, AckPolicy: jetstream.AckExplicitPolicy, AckWait: longTTL})
 	return jetQueue{c, pull}, err
 }
 
