@@ -818,9 +818,17 @@ bounds:
     {default: 60000, unit: "ms without a block", scope: "pipe, or file that no message names", chosen_by: local, operator_may_change: true, reaction: evict,
      beyond: "it is removed",
      because: "Nothing else would free what a client has abandoned."}
+  ticket_bytes_max:
+    {default: 256, unit: "bytes", scope: "ticket", chosen_by: local, reaction: none,
+     beyond: "—",
+     because: "The broker makes tickets, and a client must be able to present one in CONNECT."}
+  ticket_sessions_max:
+    {default: 4, unit: "sessions", scope: "ticket", chosen_by: peer, reaction: evict,
+     beyond: "the oldest is closed with `ticket reused`",
+     because: "A client needs one, but the broker may not have noticed yet that earlier ones are lost."}
   sdk_attachments_max:
-    {default: 16, unit: "transfers", scope: "SDK client", chosen_by: local, operator_may_change: true, reaction: defer,
-     beyond: "wait for a transfer to end",
+    {default: 16, unit: "transfers of one kind", scope: "SDK client", chosen_by: local, operator_may_change: true, reaction: defer,
+     beyond: "wait for a transfer to end; request.overload if none has moved for a request timeout",
      because: "Each transfer holds a window of blocks."}
   sdk_body_max:
     {default: 16777216, unit: "bytes", scope: "body or value, SDK", chosen_by: peer, operator_may_change: true, reaction: refuse,

@@ -54,6 +54,11 @@ clauses:
   T-47: {proof: [{scenario: attachment/BODY-SDK-CALLS}, {scenario: attachment/ATTACHMENT-SDK-CALLS}]}
   T-48: {proof: [{scenario: attachment/BODY-SDK-CALLS}, {scenario: attachment/ATTACHMENT-SDK-CALLS}]}
   T-49: {proof: [{scenario: attachment/ATTACHMENT-SDK-STORED}]}
+  T-53: {proof: [{scenario: attachment/TRANSFER-SDK-SESSION}]}
+  T-54: {proof: [{scenario: attachment/TRANSFER-SDK-SESSION}]}
+  T-50: {proof: [{test: broker TestTicketGivesTheAuthorityOfItsSession}]}
+  T-51: {proof: [{test: broker TestTicketGivesTheAuthorityOfItsSession}, {test: broker/session TestTicketOnAnAnonymousListener}]}
+  T-52: {proof: [{test: broker/session TestTicketEndsWithItsSession}, {test: broker/session TestNewestSessionsKeepATicket}, {test: broker/session TestTransfersOutlastTheirMainSessionUntilItsGraceEnds}]}
   # auth.md
   A-01: {proof: [{scenario: auth/A-01-ACCEPTED}, {test: broker/session TestTokenOpensASession}, {test: broker TestFamiliesNeverMeet}, {test: broker TestAnonymousAndTokenListenersSideBySide}]}
   A-02: {proof: [{scenario: auth/A-02-REFUSED}, {test: broker/session TestRefusedTokens}, {test: broker/auth TestRefusalsAreFixedTexts}, {test: broker/session TestLogsHoldNoToken}]}

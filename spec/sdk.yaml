@@ -60,6 +60,7 @@ defaults:
   queue_raised_reservation_max: {value: 3600, unit: s, clause: Q-33}
   queue_stuck_log_interval: {value: 60, unit: s, clause: Q-32}
   queue_log_interval: {value: 10, unit: s, clause: Q-39}          # between log records of one kind from a consumer or an outbox
+  queue_fetch_pause: {value: 5, unit: s, clause: T-46}            # how long a job is snoozed after its body could not be fetched
   queue_keyed_resend: {value: 10, unit: s, clause: Q-30}          # how long after its first write a send with a key may be resent
   observer_page: {value: 500, unit: items, clause: OB-12}
 

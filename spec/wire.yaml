@@ -58,6 +58,7 @@ capabilities:
   - {bit: 23, name: commits, announced: true, needs: lifecycle, doc: "One commit across keyspaces, streams and queues."}
   - {bit: 24, name: levels, announced: true, needs: lifecycle, doc: "SYNC, and queue messages that are answered once they are accepted."}
   - {bit: 25, name: workers, announced: true, needs: lifecycle, doc: "Unconfirmed retries, reservations as long as requested, key lifetimes, and batches and commits that exceed one record."}
+  - {bit: 26, name: tickets, announced: true, needs: lifecycle, doc: "TICKET, with which a second session gets the authority of the main one."}
 
 close_text_max: close_reason_max
 close_reasons:
@@ -79,6 +80,8 @@ close_reasons:
   - {name: write_timeout,        text: write timeout,                       websocket: 1013, clause: W-82, doc: A frame could not be written in time.}
   - {name: idle,                 text: idle,                                websocket: 1013, clause: W-66, doc: Nothing complete arrived in time.}
   - {name: going_away,           text: going away,                          websocket: 1001, clause: W-37, doc: The broker is shutting down.}
+  - {name: ticket_ended,         text: ticket ended,                        websocket: 1001, clause: T-52, doc: The session that issued its ticket has ended.}
+  - {name: ticket_reused,        text: ticket reused,                       websocket: 1001, clause: T-52, doc: ticket_sessions_max newer sessions have its ticket.}
 
 outbound:                          # W-80 to W-83: three budgets of every session
   answers: {frames: session_answer_frames_max, bytes: session_answer_bytes_max, full: close, clause: W-80}
@@ -88,7 +91,7 @@ outbound:                          # W-80 to W-83: three budgets of every sessio
 reserved:                          # numbers that nothing may use yet; a record of such a type is refused (W-05)
   - {from: 250, to: 254, for: transfer}
   - {from: 481, to: 499, for: live_inventory}
-  - {from: 954, to: 969, for: transfer}
+  - {from: 955, to: 969, for: transfer}
 
 fixed_texts:                       # errors.md section 6: message texts that are part of the contract
   wildcard_subscription_limit: {text: "wildcard subscription limit exceeded ({limit} per session)", bound: wildcard_subs_per_session_max, clause: W-93}

@@ -8,6 +8,7 @@
 //	read.go    READ of a file, by a goroutine of the session
 //	pipe.go    WRITE and READ of a pipe
 //	link.go    payloads of calls
+//	ticket.go  TICKET
 package attachment
 
 import (

@@ -26,13 +26,14 @@ const (
 	ReasonTooManyPermissions   Reason = "too many permissions"
 	ReasonNoIdentity           Reason = "no identity: present a client certificate or a JWT"
 	ReasonNoPrincipal          Reason = "no principal matches"
+	ReasonTicket               Reason = "ticket unknown or ended"
 )
 
 // Reasons are all of them.
 var Reasons = []Reason{
 	ReasonTokenMissing, ReasonTokenTooLong, ReasonTokenMalformed, ReasonAlgorithm, ReasonIssuer, ReasonKey, ReasonSignature,
 	ReasonExpiryMissing, ReasonExpired, ReasonNotYetValid, ReasonAudience, ReasonSubject, ReasonFamily, ReasonPermissionsMissing,
-	ReasonPermissionsMalformed, ReasonTooManyPermissions, ReasonNoIdentity, ReasonNoPrincipal,
+	ReasonPermissionsMalformed, ReasonTooManyPermissions, ReasonNoIdentity, ReasonNoPrincipal, ReasonTicket,
 }
 
 // Refusal is the error of a token that was refused.

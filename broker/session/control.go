@@ -84,8 +84,8 @@ func (s *Session) Announced(c wire.Capabilities) bool {
 	return s.announced&c != 0
 }
 
-// connect is CONNECT (W-32 to W-34). On an anonymous listener only the length of the token is looked at. CLIENT_HELLO directly
-// behind it changes only how it is answered; it is executed in its turn, when the hello has announced what it needs.
+// connect is CONNECT (W-32 to W-34). On an anonymous listener a token is only checked for its length and for being a ticket.
+// CLIENT_HELLO directly behind it changes only how it is answered; it is executed in its turn, when the hello has announced what it needs.
 func (s *Session) connect(value, rest []byte, first bool) bool {
 	if !first {
 		return s.refuse(wire.CloseUnexpectedConnect)
@@ -100,7 +100,13 @@ func (s *Session) connect(value, rest []byte, first bool) bool {
 	if mistake != nil {
 		return s.refuseToken(auth.ReasonTokenTooLong, negotiates)
 	}
-	if s.door.authenticates() && !s.authenticate(message.Token, negotiates) {
+	accepted := true
+	if isTicket(message.Token) {
+		accepted = s.redeem(message.Token, negotiates)
+	} else if s.door.authenticates() {
+		accepted = s.authenticate(message.Token, negotiates)
+	}
+	if !accepted {
 		return false
 	}
 	mode := s.door.Hello.Mode
@@ -283,6 +289,7 @@ func (s *Session) goawayLocked(message *wire.Goaway) {
 		return
 	}
 	s.warned = true
+	s.ticketing.graceEnd = s.hub.clock.Now().Add(milliseconds(int64(message.GraceMs)))
 	value, _ := message.AppendValue(nil) // its fields are numbers and a constant
 	s.enqueueLocked(answers, 0, wire.TypeGoaway, value)
 }

@@ -84,9 +84,10 @@ type Hub struct {
 	// retained are sessions whose leases outlast the connection, by incarnation (L-80). They are in sessions too until the connection has
 	// ended.
 	retained map[uint64]*retention
-	last     uint64 // number of the newest session
-	retired  uint64 // work of the sessions that have ended
-	graced   bool   // the grace of Drain is over
+	tickets  map[ticketKey]*ticket // of open sessions, at most one each
+	last     uint64                // number of the newest session
+	retired  uint64                // work of the sessions that have ended
+	graced   bool                  // the grace of Drain is over
 	draining bool
 	farewell Farewell // the reason in GOAWAY while it drains
 	closed   bool
@@ -119,6 +120,7 @@ func NewHub(o Options) *Hub {
 		connections:  fair.NewPool(cmp.Or(o.Connections, o.Limits.ConnectionsMax), o.Families),
 		sessions:     make(map[uint64]*Session),
 		retained:     make(map[uint64]*retention),
+		tickets:      make(map[ticketKey]*ticket),
 	}
 	h.ended.L = &h.mu
 	h.budgets[answers] = tally{o.Limits.SessionAnswerFramesMax, o.Limits.SessionAnswerBytesMax}

@@ -71,6 +71,7 @@ type Session struct {
 	postponed postponed
 	watch     watch
 	profile   profile
+	ticketing ticketing
 	leaveBy   clock.Instant // the end of the grace of SendAway; 0 without one
 	// announced are the capabilities of the hello, once it is enqueued (W-50, W-60).
 	announced wire.Capabilities
@@ -361,7 +362,8 @@ func (s *Session) record(typ wire.MessageType, value, rest []byte) bool {
 	if first && typ != wire.TypeConnect && s.door.authenticates() {
 		return s.refuse(wire.CloseConnectRequired) // W-31
 	}
-	if first && !s.door.authenticates() && !s.join() { // with a token, the family is known after CONNECT
+	// With a token or a ticket, the family is known after CONNECT.
+	if first && !s.door.authenticates() && !(typ == wire.TypeConnect && isTicket(value)) && !s.join() {
 		return false
 	}
 	if typ == wire.TypeCorrelate {
@@ -380,6 +382,9 @@ func (s *Session) execute(call peer.Call, value, rest []byte, first bool) bool {
 	typ, label := call.Type, call.Label
 	if handled, open := s.control(typ, value, rest, first); handled {
 		return open // a label on a control record is dropped (W-52)
+	}
+	if s.presentedTicket() && !movesBlocks(typ) {
+		return s.refuse(wire.CloseUnsupportedMessageType) // T-51
 	}
 	if typ == wire.TypeRPCCall || typ == wire.TypeRPCResponse || typ == wire.TypeRPCCancel {
 		label = 0 // W-52
@@ -424,6 +429,7 @@ func (s *Session) finish() {
 	why := s.why
 	s.mu.Unlock()
 	s.entry.Leave()
+	s.leaveTicket()
 	if left := s.unnoticed(why); left > 0 && s.hub.domains.Disconnect(s) {
 		s.hub.retain(s, left)
 	} else {

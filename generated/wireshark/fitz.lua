@@ -155,6 +155,7 @@ names.capabilities = {
   [23] = "commits",
   [24] = "levels",
   [25] = "workers",
+  [26] = "tickets",
 }
 names["session.cancel_outcome"] = {
   [0] = "cancelled",
@@ -1918,6 +1919,12 @@ layouts["attachment.drop.request"] = {
 }
 layouts["attachment.drop.reply"] = {
 }
+layouts["attachment.ticket.request"] = {
+}
+layouts["attachment.ticket.reply"] = {
+  {name = "ticket", kind = "string",
+    doc = "Presented in CONNECT in place of a token. It ends with this session."},
+}
 layouts["envelope.coded"] = {
   prefix = "error",
   {name = "code", kind = "number", size = 4, names = "error_code",
@@ -2115,6 +2122,8 @@ messages.to_broker[952] = {name = "attachment.read", form = "request", layouts =
 messages.to_client[952] = {name = "attachment.read", form = "reply", status = true, layouts = {"attachment.read.reply"}}
 messages.to_broker[953] = {name = "attachment.drop", form = "request", layouts = {"attachment.drop.request"}}
 messages.to_client[953] = {name = "attachment.drop", form = "reply", status = true, layouts = {"attachment.drop.reply"}}
+messages.to_broker[954] = {name = "attachment.ticket", form = "request", layouts = {"attachment.ticket.request"}}
+messages.to_client[954] = {name = "attachment.ticket", form = "reply", status = true, layouts = {"attachment.ticket.reply"}}
 
 -- The dissector. It interprets the tables protocol, names, layouts, unions, envelopes and messages, which fitzgen writes
 -- above it. It runs on Lua 5.2 to 5.4, so it uses no bitwise operators.

@@ -66,3 +66,15 @@ operations:
     errors: [ATTACHMENT_BAD_REQUEST, ATTACHMENT_BUSY]
     envelope: coded
     clauses: [T-04]
+
+  ticket:
+    message: 954
+    doc: "Return this session's ticket, with which a second session moves blocks on its behalf."
+    needs: tickets
+    access: {level: session}
+    request: []
+    reply:
+      - {name: ticket, type: string, bound: ticket_bytes_max, role: secret, doc: Presented in CONNECT in place of a token. It ends with this session.}
+    errors: [ATTACHMENT_BAD_REQUEST, ATTACHMENT_BUSY]
+    envelope: coded
+    clauses: [T-50]

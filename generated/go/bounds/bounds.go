@@ -488,7 +488,12 @@ const (
 	// AttachmentIdleMs: ms without a block, per pipe, or file that no message names. An operator may change it. Beyond it:
 	// it is removed.
 	AttachmentIdleMs = 60000
-	// SDKAttachmentsMax: transfers, per SDK client. An operator may change it. Beyond it: wait for a transfer to end.
+	// TicketBytesMax: bytes, per ticket.
+	TicketBytesMax = 256
+	// TicketSessionsMax: sessions, per ticket. Beyond it: the oldest is closed with `ticket reused`.
+	TicketSessionsMax = 4
+	// SDKAttachmentsMax: transfers of one kind, per SDK client. An operator may change it. Beyond it: wait for a transfer
+	// to end; request.overload if none has moved for a request timeout.
 	SDKAttachmentsMax = 16
 	// SDKBodyMax: bytes, per body or value, SDK. An operator may change it. Beyond it: config.invalid when sending, 10005
 	// when receiving.
@@ -969,7 +974,9 @@ var All = []Bound{
 	{Name: "attachment_pipe_bytes_max", Default: AttachmentPipeBytesMax, Least: 1, Unit: "bytes, of which each pipe reserves a window", Scope: "broker", Share: true, ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "10002", Because: "Pipes are held in memory."},
 	{Name: "attachment_open_max", Default: AttachmentOpenMax, Least: 1, Unit: "open files", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "the least recently used file is closed", Because: "Connections need the file descriptors too."},
 	{Name: "attachment_idle_ms", Default: AttachmentIdleMs, Least: 1, Unit: "ms without a block", Scope: "pipe, or file that no message names", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "it is removed", Because: "Nothing else would free what a client has abandoned."},
-	{Name: "sdk_attachments_max", Default: SDKAttachmentsMax, Least: 1, Unit: "transfers", Scope: "SDK client", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "wait for a transfer to end", Because: "Each transfer holds a window of blocks."},
+	{Name: "ticket_bytes_max", Default: TicketBytesMax, Unit: "bytes", Scope: "ticket", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "The broker makes tickets, and a client must be able to present one in CONNECT."},
+	{Name: "ticket_sessions_max", Default: TicketSessionsMax, Unit: "sessions", Scope: "ticket", ChosenBy: ChooserPeer, Reaction: ReactionEvict, Beyond: "the oldest is closed with `ticket reused`", Because: "A client needs one, but the broker may not have noticed yet that earlier ones are lost."},
+	{Name: "sdk_attachments_max", Default: SDKAttachmentsMax, Least: 1, Unit: "transfers of one kind", Scope: "SDK client", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "wait for a transfer to end; request.overload if none has moved for a request timeout", Because: "Each transfer holds a window of blocks."},
 	{Name: "sdk_body_max", Default: SDKBodyMax, Least: 1, Unit: "bytes", Scope: "body or value, SDK", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "config.invalid when sending, 10005 when receiving", Because: "A body is held in memory; anything larger is an attachment."},
 	{Name: "sdk_body_held_bytes_max", Default: SDKBodyHeldBytesMax, Unit: "bytes of large bodies that were fetched ahead", Scope: "SDK consumer, reader or worker", ChosenBy: ChooserPeer, Reaction: ReactionDefer, Beyond: "the next body is fetched when the program has taken one", Because: "One reply can name a thousand bodies."},
 	{Name: "sdk_transfer_idle_ms", Default: SDKTransferIdleMs, Unit: "ms without a transfer", Scope: "SDK client", ChosenBy: ChooserLocal, Reaction: ReactionClose, Beyond: "the session for transfers is closed", Because: "It counts for connections_max."},

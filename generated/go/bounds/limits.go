@@ -130,7 +130,7 @@ type Limits struct {
 	AttachmentPipeBytesMax         int64 // bytes, of which each pipe reserves a window
 	AttachmentOpenMax              int64 // open files
 	AttachmentIdleMs               int64 // ms without a block
-	SDKAttachmentsMax              int64 // transfers
+	SDKAttachmentsMax              int64 // transfers of one kind
 	SDKBodyMax                     int64 // bytes
 	SDKOutboxMessagesMax           int64 // messages that are not stored
 	SDKOutboxBytesMax              int64 // bytes of those messages

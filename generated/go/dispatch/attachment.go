@@ -20,6 +20,8 @@ type AttachmentHandler interface {
 	Read(s peer.Session, call peer.Call, req wire.AttachmentReadRequestView)
 	// Drop: cancel a pipe or an unfinished upload. Any other payload stays.
 	Drop(s peer.Session, call peer.Call, req wire.AttachmentDropRequestView)
+	// Ticket: return this session's ticket, with which a second session moves blocks on its behalf.
+	Ticket(s peer.Session, call peer.Call, req wire.AttachmentTicketRequestView)
 	Refuser
 	// Cancel detaches the waiting request call (W-70 to W-76); false when it waits no more: its last reply is enqueued
 	// then.
@@ -90,5 +92,23 @@ func (t *Table) attachmentDrop(s peer.Session, call peer.Call, value []byte) Out
 		return Done
 	}
 	t.Attachment.Drop(s, call, req)
+	return Done
+}
+
+// attachmentTicket serves message 954.
+func (t *Table) attachmentTicket(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.AttachmentTicketRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Attachment.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.Attachment.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.Attachment.Ticket(s, call, req)
 	return Done
 }

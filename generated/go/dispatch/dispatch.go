@@ -344,6 +344,10 @@ func (t *Table) Dispatch(s peer.Session, call peer.Call, value []byte) Outcome {
 		if t.Attachment != nil {
 			return t.attachmentDrop(s, call, value)
 		}
+	case wire.TypeAttachmentTicket:
+		if t.Attachment != nil {
+			return t.attachmentTicket(s, call, value)
+		}
 	}
 	return Unknown
 }

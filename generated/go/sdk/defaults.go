@@ -51,6 +51,7 @@ const (
 	DefaultQueueRaisedReservationMax = 3600 * time.Second
 	DefaultQueueStuckLogInterval     = 60 * time.Second
 	DefaultQueueLogInterval          = 10 * time.Second
+	DefaultQueueFetchPause           = 5 * time.Second         // T-46
 	DefaultQueueKeyedResend          = 10 * time.Second
 	DefaultObserverPage              = 500                     // items, OB-12
 )

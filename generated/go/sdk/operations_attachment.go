@@ -77,3 +77,20 @@ func AttachmentDrop(ctx context.Context, c Caller, request *wire.AttachmentDropR
 	err = c.Exchange(ctx, &AttachmentDropOperation, "", request, &reply)
 	return reply, err
 }
+
+// AttachmentTicketOperation is what is known of AttachmentTicket.
+var AttachmentTicketOperation = Operation{
+	Check: func(string) error {
+		return nil
+	},
+	Domain: "attachment",
+	Name:   "attachment.ticket",
+	Type:   wire.TypeAttachmentTicket,
+}
+
+// AttachmentTicket: return this session's ticket, with which a second session moves blocks on its behalf. The broker
+// may reject it with attachment.bad_request, attachment.busy. (T-50)
+func AttachmentTicket(ctx context.Context, c Caller, request *wire.AttachmentTicketRequest) (reply wire.AttachmentTicketReply, err error) {
+	err = c.Exchange(ctx, &AttachmentTicketOperation, "", request, &reply)
+	return reply, err
+}

@@ -527,3 +527,117 @@ func (v *AttachmentDropReplyView) Owned() AttachmentDropReply {
 func (*AttachmentDropReplyView) read(r *codec.Reader) {
 	r.Const(&statusAttachmentDropReply, uint64(r.U8(&statusAttachmentDropReply)), statusSuccess)
 }
+
+// AttachmentTicketRequest asks for attachment.ticket (message 954). Return this session's ticket, with which a second
+// session moves blocks on its behalf.
+//
+// Rules: T-50.
+type AttachmentTicketRequest struct{}
+
+// Sizes of an AttachmentTicketRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	AttachmentTicketRequestMinSize = 0
+	AttachmentTicketRequestMaxSize = 0
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *AttachmentTicketRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeAttachmentBadRequest))
+	m.write(&w)
+	return w.Finish(&valueAttachmentTicketRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *AttachmentTicketRequest) DecodeValue(value []byte) error {
+	var v AttachmentTicketRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (*AttachmentTicketRequest) write(w *codec.Writer) {}
+
+// AttachmentTicketRequestView is an AttachmentTicketRequest whose text, bytes and lists alias the value that it was
+// read from.
+type AttachmentTicketRequestView struct{}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *AttachmentTicketRequestView) DecodeValue(value []byte) error {
+	*v = AttachmentTicketRequestView{}
+	r := codec.NewReader(value, uint32(CodeAttachmentBadRequest))
+	v.read(&r)
+	return r.Finish(&valueAttachmentTicketRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *AttachmentTicketRequestView) Owned() AttachmentTicketRequest {
+	return AttachmentTicketRequest{}
+}
+
+func (*AttachmentTicketRequestView) read(_ *codec.Reader) {}
+
+// AttachmentTicketReply is the success of attachment.ticket (message 954).
+//
+// Rules: T-50.
+type AttachmentTicketReply struct {
+	// Presented in CONNECT in place of a token. It ends with this session; at most ticket_bytes_max bytes.
+	Ticket string
+}
+
+// Sizes of an AttachmentTicketReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	AttachmentTicketReplyMinSize = 5
+	AttachmentTicketReplyMaxSize = 261
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *AttachmentTicketReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueAttachmentTicketReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *AttachmentTicketReply) DecodeValue(value []byte) error {
+	var v AttachmentTicketReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *AttachmentTicketReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+	w.String(&fieldAttachmentTicketReplyTicket, m.Ticket, bounds.TicketBytesMax)
+}
+
+// AttachmentTicketReplyView is an AttachmentTicketReply whose text, bytes and lists alias the value that it was read
+// from.
+type AttachmentTicketReplyView struct {
+	Ticket []byte
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *AttachmentTicketReplyView) DecodeValue(value []byte) error {
+	*v = AttachmentTicketReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueAttachmentTicketReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *AttachmentTicketReplyView) Owned() AttachmentTicketReply {
+	return AttachmentTicketReply{
+		Ticket: string(v.Ticket),
+	}
+}
+
+func (v *AttachmentTicketReplyView) read(r *codec.Reader) {
+	r.Const(&statusAttachmentTicketReply, uint64(r.U8(&statusAttachmentTicketReply)), statusSuccess)
+	v.Ticket = r.String(&fieldAttachmentTicketReplyTicket, bounds.TicketBytesMax)
+}

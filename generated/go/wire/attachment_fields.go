@@ -76,3 +76,19 @@ var (
 	valueAttachmentDropReply  = codec.Field{Name: "attachment.drop.reply", Clause: rulesAttachmentDropReply}
 	statusAttachmentDropReply = codec.Field{Name: "attachment.drop.reply.status", Clause: rulesAttachmentDropReply}
 )
+
+const rulesAttachmentTicketRequest = "T-50"
+
+// Fields of AttachmentTicketRequest as errors name them.
+var (
+	valueAttachmentTicketRequest = codec.Field{Name: "attachment.ticket", Clause: rulesAttachmentTicketRequest}
+)
+
+const rulesAttachmentTicketReply = "T-50"
+
+// Fields of AttachmentTicketReply as errors name them.
+var (
+	valueAttachmentTicketReply       = codec.Field{Name: "attachment.ticket.reply", Clause: rulesAttachmentTicketReply}
+	statusAttachmentTicketReply      = codec.Field{Name: "attachment.ticket.reply.status", Clause: rulesAttachmentTicketReply}
+	fieldAttachmentTicketReplyTicket = codec.Field{Name: "attachment.ticket.reply.ticket", Bound: "ticket_bytes_max", Clause: rulesAttachmentTicketReply}
+)

@@ -183,3 +183,33 @@ var layoutAttachmentDropReply = codec.Layout{
 		},
 	},
 }
+
+var layoutAttachmentTicketRequest = codec.Layout{
+	Name:  "attachment.ticket",
+	Doc:   "Return this session's ticket, with which a second session moves blocks on its behalf.",
+	Code:  uint32(CodeAttachmentBadRequest),
+	Value: &valueAttachmentTicketRequest,
+}
+
+var layoutAttachmentTicketReply = codec.Layout{
+	Name:  "attachment.ticket.reply",
+	Doc:   "Return this session's ticket, with which a second session moves blocks on its behalf.",
+	Value: &valueAttachmentTicketReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusAttachmentTicketReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+		{
+			Name:     "ticket",
+			Field:    &fieldAttachmentTicketReplyTicket,
+			Type:     codec.TypeString,
+			Doc:      "Presented in CONNECT in place of a token. It ends with this session.",
+			Secret:   true,
+			MaxBytes: bounds.TicketBytesMax,
+		},
+	},
+}

@@ -42,10 +42,12 @@ const (
 	// CapWorkers: unconfirmed retries, reservations as long as requested, key lifetimes, and batches and commits that
 	// exceed one record.
 	CapWorkers Capabilities = 1 << 25
+	// CapTickets: TICKET, with which a second session gets the authority of the main one.
+	CapTickets Capabilities = 1 << 26
 )
 
 // AnnouncedCapabilities are the bits that a broker of this specification announces.
-const AnnouncedCapabilities = CapCorrelation | CapSessionMetadata | CapKVScanExclusive | CapRPCCancellation | CapLifecycle | CapLiveInventory | CapTransfer | CapJobs | CapScheduleJobs | CapSlowHandlers | CapOneRequest | CapCommits | CapLevels | CapWorkers
+const AnnouncedCapabilities = CapCorrelation | CapSessionMetadata | CapKVScanExclusive | CapRPCCancellation | CapLifecycle | CapLiveInventory | CapTransfer | CapJobs | CapScheduleJobs | CapSlowHandlers | CapOneRequest | CapCommits | CapLevels | CapWorkers | CapTickets
 
 // Has reports whether all bits of other are set.
 func (c Capabilities) Has(other Capabilities) bool {
@@ -91,6 +93,8 @@ func capabilityName(bit Capabilities) string {
 		return "levels"
 	case CapWorkers:
 		return "workers"
+	case CapTickets:
+		return "tickets"
 	}
 	return "bit " + strconv.Itoa(bits.TrailingZeros32(uint32(bit)))
 }

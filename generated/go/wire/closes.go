@@ -54,6 +54,10 @@ var (
 	CloseIdle = CloseReason{Name: "idle", Text: "idle", WebSocket: 1013}
 	// CloseGoingAway: the broker is shutting down. (W-37)
 	CloseGoingAway = CloseReason{Name: "going_away", Text: "going away", WebSocket: 1001}
+	// CloseTicketEnded: the session that issued its ticket has ended. (T-52)
+	CloseTicketEnded = CloseReason{Name: "ticket_ended", Text: "ticket ended", WebSocket: 1001}
+	// CloseTicketReused: ticket_sessions_max newer sessions have its ticket. (T-52)
+	CloseTicketReused = CloseReason{Name: "ticket_reused", Text: "ticket reused", WebSocket: 1001}
 )
 
 // CloseReasons are all of them, in the order of the specification.
@@ -76,4 +80,6 @@ var CloseReasons = []CloseReason{
 	CloseWriteTimeout,
 	CloseIdle,
 	CloseGoingAway,
+	CloseTicketEnded,
+	CloseTicketReused,
 }

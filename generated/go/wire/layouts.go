@@ -219,6 +219,8 @@ var Messages = []MessageLayout{
 	{Type: TypeAttachmentRead, Part: Success, ToClient: true, Name: "AttachmentReadReply", Layout: &layoutAttachmentReadReply, MinSize: AttachmentReadReplyMinSize, MaxSize: AttachmentReadReplyMaxSize, New: newValue[AttachmentReadReply], NewView: newView[AttachmentReadReplyView]},
 	{Type: TypeAttachmentDrop, Part: Ask, ToBroker: true, Name: "AttachmentDropRequest", Layout: &layoutAttachmentDropRequest, MinSize: AttachmentDropRequestMinSize, MaxSize: AttachmentDropRequestMaxSize, New: newValue[AttachmentDropRequest], NewView: newView[AttachmentDropRequestView]},
 	{Type: TypeAttachmentDrop, Part: Success, ToClient: true, Name: "AttachmentDropReply", Layout: &layoutAttachmentDropReply, MinSize: AttachmentDropReplyMinSize, MaxSize: AttachmentDropReplyMaxSize, New: newValue[AttachmentDropReply], NewView: newView[AttachmentDropReplyView]},
+	{Type: TypeAttachmentTicket, Part: Ask, ToBroker: true, Name: "AttachmentTicketRequest", Layout: &layoutAttachmentTicketRequest, MinSize: AttachmentTicketRequestMinSize, MaxSize: AttachmentTicketRequestMaxSize, New: newValue[AttachmentTicketRequest], NewView: newView[AttachmentTicketRequestView]},
+	{Type: TypeAttachmentTicket, Part: Success, ToClient: true, Name: "AttachmentTicketReply", Layout: &layoutAttachmentTicketReply, MinSize: AttachmentTicketReplyMinSize, MaxSize: AttachmentTicketReplyMaxSize, New: newValue[AttachmentTicketReply], NewView: newView[AttachmentTicketReplyView]},
 }
 
 // Inners are the parts that messages share.
@@ -326,6 +328,7 @@ var capabilityNames = []codec.Name{
 	{Number: uint64(CapCommits), Name: "commits"},
 	{Number: uint64(CapLevels), Name: "levels"},
 	{Number: uint64(CapWorkers), Name: "workers"},
+	{Number: uint64(CapTickets), Name: "tickets"},
 }
 
 // codeNames are the error codes.

@@ -109,6 +109,7 @@ const (
 	TypeAttachmentWrite      MessageType = 951
 	TypeAttachmentRead       MessageType = 952
 	TypeAttachmentDrop       MessageType = 953
+	TypeAttachmentTicket     MessageType = 954
 )
 
 // Class is the class of a message (README section 5).
@@ -351,6 +352,8 @@ func LookupMessage(t MessageType) (MessageInfo, bool) {
 		return messageTable[94], true
 	case TypeAttachmentDrop:
 		return messageTable[95], true
+	case TypeAttachmentTicket:
+		return messageTable[96], true
 	}
 	for _, r := range reservedRanges {
 		if t >= r.from && t <= r.to {
@@ -470,6 +473,7 @@ var messageTable = [...]MessageInfo{
 	{Type: TypeAttachmentWrite, Name: "attachment.write", Domain: "attachment", Class: Request, ToBroker: true, ToClient: true, Needs: CapTransfer, Cancellable: true, Form: "coded"},
 	{Type: TypeAttachmentRead, Name: "attachment.read", Domain: "attachment", Class: Request, ToBroker: true, ToClient: true, Needs: CapTransfer, Cancellable: true, Form: "coded"},
 	{Type: TypeAttachmentDrop, Name: "attachment.drop", Domain: "attachment", Class: Request, ToBroker: true, ToClient: true, Needs: CapTransfer, Form: "coded"},
+	{Type: TypeAttachmentTicket, Name: "attachment.ticket", Domain: "attachment", Class: Request, ToBroker: true, ToClient: true, Needs: CapTickets, Form: "coded"},
 }
 
 // reservedRanges are numbers that nothing may use yet (W-05).
@@ -479,5 +483,5 @@ var reservedRanges = [...]struct {
 }{
 	{250, 254, CapTransfer},
 	{481, 499, CapLiveInventory},
-	{954, 969, CapTransfer},
+	{955, 969, CapTransfer},
 }

@@ -29,7 +29,7 @@ func FuzzCorrelated(f *testing.F) {
 }
 
 func FuzzServerHello(f *testing.F) {
-	fuzzValue(f, &layoutServerHello, newValue[ServerHello], newView[ServerHelloView], "000503ff000f0028000102030405060708090a0b0c0d0e0f000000000000000500100000000027100000000000000005")
+	fuzzValue(f, &layoutServerHello, newValue[ServerHello], newView[ServerHelloView], "000507ff000f0028000102030405060708090a0b0c0d0e0f000000000000000500100000000027100000000000000005")
 }
 
 func FuzzSessionMetadata(f *testing.F) {
@@ -37,7 +37,7 @@ func FuzzSessionMetadata(f *testing.F) {
 }
 
 func FuzzClientHello(f *testing.F) {
-	fuzzValue(f, &layoutClientHello, newValue[ClientHello], newView[ClientHelloView], "03ff000f0000000873646b2d6e616d6500000005312e302e300000000000000005")
+	fuzzValue(f, &layoutClientHello, newValue[ClientHello], newView[ClientHelloView], "07ff000f0000000873646b2d6e616d6500000005312e302e300000000000000005")
 }
 
 func FuzzPing(f *testing.F) {
@@ -934,6 +934,14 @@ func FuzzAttachmentDropRequest(f *testing.F) {
 
 func FuzzAttachmentDropReply(f *testing.F) {
 	fuzzValue(f, &layoutAttachmentDropReply, newValue[AttachmentDropReply], newView[AttachmentDropReplyView], "00")
+}
+
+func FuzzAttachmentTicketRequest(f *testing.F) {
+	fuzzValue(f, &layoutAttachmentTicketRequest, newValue[AttachmentTicketRequest], newView[AttachmentTicketRequestView], "")
+}
+
+func FuzzAttachmentTicketReply(f *testing.F) {
+	fuzzValue(f, &layoutAttachmentTicketReply, newValue[AttachmentTicketReply], newView[AttachmentTicketReplyView], "0000000000")
 }
 
 func FuzzRefusal(f *testing.F) {

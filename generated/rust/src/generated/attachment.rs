@@ -186,6 +186,42 @@ impl Record for AttachmentDropReply {
     }
 }
 
+/// Return this session's ticket, with which a second session moves blocks on its behalf.
+/// Rules: T-50.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AttachmentTicketRequest {
+}
+
+impl Record for AttachmentTicketRequest {
+    fn write(&self, _: &mut Writer) {
+    }
+
+    fn read(_: &mut Reader<'_>) -> Result<Self, CodecError> {
+        Ok(Self {  })
+    }
+}
+
+/// Return this session's ticket, with which a second session moves blocks on its behalf.
+/// Rules: T-50.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AttachmentTicketReply {
+    /// Presented in CONNECT in place of a token. It ends with this session; at most ticket_bytes_max bytes.
+    pub ticket: String,
+}
+
+impl Record for AttachmentTicketReply {
+    fn write(&self, w: &mut Writer) {
+        w.u8(0);
+        w.field("ticket", "ticket_bytes_max").text(&self.ticket, bounds::TICKET_BYTES_MAX, false);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        r.constant(0u8)?;
+        let ticket = r.text(bounds::TICKET_BYTES_MAX, false)?;
+        Ok(Self { ticket })
+    }
+}
+
 impl Request for AttachmentCreateRequest {
     const TYPE: u16 = 950;
     const NAME: &str = "attachment.create";
@@ -276,4 +312,27 @@ impl Request for AttachmentDropRequest {
 
 impl Operation for AttachmentDropRequest {
     type Reply = AttachmentDropReply;
+}
+
+impl Request for AttachmentTicketRequest {
+    const TYPE: u16 = 954;
+    const NAME: &str = "attachment.ticket";
+    const DOMAIN: &str = "attachment";
+    const READ_ONLY: bool = false;
+
+    fn subject(&self) -> &str {
+        ""
+    }
+
+    fn check(_: &str) -> Result<(), RouteError> {
+        Ok(())
+    }
+
+    fn needs(&self) -> u32 {
+        crate::generated::session::capability::TICKETS
+    }
+}
+
+impl Operation for AttachmentTicketRequest {
+    type Reply = AttachmentTicketReply;
 }

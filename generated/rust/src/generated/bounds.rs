@@ -611,7 +611,13 @@ pub const ATTACHMENT_OPEN_MAX: u64 = 256;
 /// Ms without a block, per pipe, or file that no message names.
 pub const ATTACHMENT_IDLE_MS: u64 = 60000;
 
-/// Transfers, per SDK client.
+/// Bytes, per ticket.
+pub const TICKET_BYTES_MAX: u64 = 256;
+
+/// Sessions, per ticket.
+pub const TICKET_SESSIONS_MAX: u64 = 4;
+
+/// Transfers of one kind, per SDK client.
 pub const SDK_ATTACHMENTS_MAX: u64 = 16;
 
 /// Bytes, per body or value, SDK.

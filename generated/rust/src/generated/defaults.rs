@@ -7,7 +7,7 @@ use std::time::Duration;
 
 /// Version of the specification.
 pub const SPEC_VERSION: &str = "0.3.0";
-pub const SPEC_FINGERPRINT: u64 = 0x26caf49077b6f2bc;
+pub const SPEC_FINGERPRINT: u64 = 0x5ea4b5d2483427fc;
 /// Begins an address for TCP.
 pub const SCHEME: &str = "fitz";
 pub const TCP_PORT: u16 = 4191;
@@ -61,5 +61,6 @@ pub const QUEUE_STALL_FACTOR: u32 = 2; // Q-33
 pub const QUEUE_RAISED_RESERVATION_MAX: Duration = Duration::from_millis(3600000);
 pub const QUEUE_STUCK_LOG_INTERVAL: Duration = Duration::from_millis(60000);
 pub const QUEUE_LOG_INTERVAL: Duration = Duration::from_millis(10000);
+pub const QUEUE_FETCH_PAUSE: Duration = Duration::from_millis(5000); // T-46
 pub const QUEUE_KEYED_RESEND: Duration = Duration::from_millis(10000);
 pub const OBSERVER_PAGE: u32 = 500; // OB-12

@@ -3,7 +3,7 @@
 
 use crate::generated::attachment::{
 AttachmentCreateReply, AttachmentCreateRequest, AttachmentDropReply, AttachmentDropRequest, AttachmentReadReply,
-AttachmentReadRequest, AttachmentWriteReply, AttachmentWriteRequest,
+AttachmentReadRequest, AttachmentTicketReply, AttachmentTicketRequest, AttachmentWriteReply, AttachmentWriteRequest,
 };
 use crate::generated::commit::{CommitApplyReply, CommitApplyRequest, CommitSyncReply, CommitSyncRequest};
 use crate::generated::kv::{
@@ -239,4 +239,6 @@ pub static RECORDS: &[RecordCodec] = &[
     RecordCodec { name: "attachment.read", kind: 952, to_broker: false, form: Form::Reply, copy: copy::<AttachmentReadReply> },
     RecordCodec { name: "attachment.drop", kind: 953, to_broker: true, form: Form::Request, copy: copy::<AttachmentDropRequest> },
     RecordCodec { name: "attachment.drop", kind: 953, to_broker: false, form: Form::Reply, copy: copy::<AttachmentDropReply> },
+    RecordCodec { name: "attachment.ticket", kind: 954, to_broker: true, form: Form::Request, copy: copy::<AttachmentTicketRequest> },
+    RecordCodec { name: "attachment.ticket", kind: 954, to_broker: false, form: Form::Reply, copy: copy::<AttachmentTicketReply> },
 ];

@@ -66,7 +66,9 @@ pub mod capability {
     /// Unconfirmed retries, reservations as long as requested, key lifetimes, and batches and commits that exceed one
     /// record.
     pub const WORKERS: u32 = 1 << 25;
-    pub static NAMES: &[(&str, u32)] = &[("correlation", CORRELATION), ("session_metadata", SESSION_METADATA), ("kv_scan_exclusive", KV_SCAN_EXCLUSIVE), ("rpc_cancellation", RPC_CANCELLATION), ("lifecycle", LIFECYCLE), ("live_inventory", LIVE_INVENTORY), ("transfer", TRANSFER), ("jobs", JOBS), ("schedule_jobs", SCHEDULE_JOBS), ("slow_handlers", SLOW_HANDLERS), ("one_request", ONE_REQUEST), ("commits", COMMITS), ("levels", LEVELS), ("workers", WORKERS)];
+    /// TICKET, with which a second session gets the authority of the main one.
+    pub const TICKETS: u32 = 1 << 26;
+    pub static NAMES: &[(&str, u32)] = &[("correlation", CORRELATION), ("session_metadata", SESSION_METADATA), ("kv_scan_exclusive", KV_SCAN_EXCLUSIVE), ("rpc_cancellation", RPC_CANCELLATION), ("lifecycle", LIFECYCLE), ("live_inventory", LIVE_INVENTORY), ("transfer", TRANSFER), ("jobs", JOBS), ("schedule_jobs", SCHEDULE_JOBS), ("slow_handlers", SLOW_HANDLERS), ("one_request", ONE_REQUEST), ("commits", COMMITS), ("levels", LEVELS), ("workers", WORKERS), ("tickets", TICKETS)];
 }
 
 /// First byte of a coded envelope.

@@ -2,7 +2,7 @@
 
 import { type Reader, type Writer, codec } from '../codec.js';
 import type { Operation } from '../operation.js';
-import { attachmentBlockBytes, routeBytesMax } from './bounds.js';
+import { attachmentBlockBytes, routeBytesMax, ticketBytesMax } from './bounds.js';
 import { Capability } from './session.js';
 
 /**
@@ -178,6 +178,40 @@ function readAttachmentDropReply(r: Reader): AttachmentDropReply {
 }
 
 /**
+ * Return this session's ticket, with which a second session moves blocks on its behalf.
+ * Rules: T-50.
+ */
+export interface AttachmentTicketRequest {
+}
+
+function writeAttachmentTicketRequest(_w: Writer): void {
+}
+
+function readAttachmentTicketRequest(_r: Reader): AttachmentTicketRequest {
+  return {};
+}
+
+/**
+ * Return this session's ticket, with which a second session moves blocks on its behalf.
+ * Rules: T-50.
+ */
+export interface AttachmentTicketReply {
+  /** Presented in CONNECT in place of a token. It ends with this session; at most ticket_bytes_max bytes. */
+  readonly ticket: string;
+}
+
+function writeAttachmentTicketReply(w: Writer, v: AttachmentTicketReply): void {
+  w.u8(0);
+  w.field('ticket', 'ticket_bytes_max').text(v.ticket, ticketBytesMax);
+}
+
+function readAttachmentTicketReply(r: Reader): AttachmentTicketReply {
+  r.constant(r.u8(), 0);
+  const ticket = r.text(ticketBytesMax);
+  return { ticket };
+}
+
+/**
  * Start a file or a pipe. It needs write access to the route.
  * The broker may reject it with attachment.bad_request, attachment.busy, attachment.full, attachment.backend_error,
  * attachment.unauthorized.
@@ -246,4 +280,21 @@ export const attachmentDrop: Operation<AttachmentDropRequest, AttachmentDropRepl
   needs: () => Capability.transfer,
   request: /* @__PURE__ */ codec(writeAttachmentDropRequest, readAttachmentDropRequest),
   reply: /* @__PURE__ */ codec(writeAttachmentDropReply, readAttachmentDropReply),
+};
+
+/**
+ * Return this session's ticket, with which a second session moves blocks on its behalf.
+ * The broker may reject it with attachment.bad_request, attachment.busy.
+ * Rules: T-50.
+ */
+export const attachmentTicket: Operation<AttachmentTicketRequest, AttachmentTicketReply> = {
+  name: 'attachment.ticket',
+  domain: 'attachment',
+  type: 954,
+  readOnly: false,
+  subject: () => '',
+  check: () => {},
+  needs: () => Capability.tickets,
+  request: /* @__PURE__ */ codec(writeAttachmentTicketRequest, readAttachmentTicketRequest),
+  reply: /* @__PURE__ */ codec(writeAttachmentTicketReply, readAttachmentTicketReply),
 };

@@ -612,7 +612,13 @@ export const attachmentOpenMax = 256;
 /** Ms without a block, per pipe, or file that no message names. */
 export const attachmentIdleMs = 60000;
 
-/** Transfers, per SDK client. */
+/** Bytes, per ticket. */
+export const ticketBytesMax = 256;
+
+/** Sessions, per ticket. */
+export const ticketSessionsMax = 4;
+
+/** Transfers of one kind, per SDK client. */
 export const sdkAttachmentsMax = 16;
 
 /** Bytes, per body or value, SDK. */

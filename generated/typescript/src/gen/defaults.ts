@@ -3,7 +3,7 @@
 import type { Backoff } from '../operation.js';
 
 export const specVersion = '0.3.0';
-export const specFingerprint = 0x26caf49077b6f2bcn;
+export const specFingerprint = 0x5ea4b5d2483427fcn;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';
@@ -58,5 +58,6 @@ export const queueStallFactor = 2; // Q-33
 export const queueRaisedReservationMaxMs = 3600000;
 export const queueStuckLogIntervalMs = 60000;
 export const queueLogIntervalMs = 10000;
+export const queueFetchPauseMs = 5000; // T-46
 export const queueKeyedResendMs = 10000;
 export const observerPage = 500; // OB-12

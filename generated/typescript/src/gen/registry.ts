@@ -99,6 +99,7 @@ const classes: Readonly<Record<number, RecordClass>> = {
   951: 'request',
   952: 'request',
   953: 'request',
+  954: 'request',
 };
 
 /** Returns the class of a type of records, undefined for an unknown or reserved one. */

@@ -59,6 +59,8 @@ export const Capability = {
    * record.
    */
   workers: 33554432,
+  /** TICKET, with which a second session gets the authority of the main one. */
+  tickets: 67108864,
 };
 
 export type { Refusal } from '../codec.js';

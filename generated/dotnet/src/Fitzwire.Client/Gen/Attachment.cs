@@ -202,6 +202,47 @@ internal sealed record AttachmentDropReply
     }
 }
 
+/// <summary>
+/// Return this session's ticket, with which a second session moves blocks on its behalf.
+/// Rules: T-50.
+/// </summary>
+internal sealed record AttachmentTicketRequest
+{
+    public static void Write(Writer w, AttachmentTicketRequest v)
+    {
+    }
+
+    public static AttachmentTicketRequest Read(Reader r)
+    {
+        return new() {  };
+    }
+}
+
+/// <summary>
+/// Return this session's ticket, with which a second session moves blocks on its behalf.
+/// Rules: T-50.
+/// </summary>
+internal sealed record AttachmentTicketReply
+{
+    /// <summary>
+    /// Presented in CONNECT in place of a token. It ends with this session; at most ticket_bytes_max bytes.
+    /// </summary>
+    public required string Ticket { get; init; }
+
+    public static void Write(Writer w, AttachmentTicketReply v)
+    {
+        w.U8(0);
+        w.Field("ticket", "ticket_bytes_max").Text(v.Ticket, Bounds.TicketBytesMax);
+    }
+
+    public static AttachmentTicketReply Read(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        string ticket = r.Text(Bounds.TicketBytesMax);
+        return new() { Ticket = ticket };
+    }
+}
+
 internal static partial class Operations
 {
     /// <summary>
@@ -277,6 +318,24 @@ internal static partial class Operations
         Needs = request => Capability.Transfer,
         Request = new(Wire.AttachmentDropRequest.Write, Wire.AttachmentDropRequest.Read),
         Reply = new(Wire.AttachmentDropReply.Write, Wire.AttachmentDropReply.Read),
+    };
+
+    /// <summary>
+    /// Return this session's ticket, with which a second session moves blocks on its behalf.
+    /// The broker may reject it with attachment.bad_request, attachment.busy.
+    /// Rules: T-50.
+    /// </summary>
+    public static readonly Operation<AttachmentTicketRequest, AttachmentTicketReply> AttachmentTicket = new()
+    {
+        Name = "attachment.ticket",
+        Domain = "attachment",
+        Type = 954,
+        ReadOnly = false,
+        Subject = _ => "",
+        Check = _ => { },
+        Needs = request => Capability.Tickets,
+        Request = new(Wire.AttachmentTicketRequest.Write, Wire.AttachmentTicketRequest.Read),
+        Reply = new(Wire.AttachmentTicketReply.Write, Wire.AttachmentTicketReply.Read),
     };
 }
 

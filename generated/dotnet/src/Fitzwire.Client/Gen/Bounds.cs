@@ -619,7 +619,13 @@ internal static class Bounds
     /// <summary>Ms without a block, per pipe, or file that no message names.</summary>
     public const int AttachmentIdleMs = 60000;
 
-    /// <summary>Transfers, per SDK client.</summary>
+    /// <summary>Bytes, per ticket.</summary>
+    public const int TicketBytesMax = 256;
+
+    /// <summary>Sessions, per ticket.</summary>
+    public const int TicketSessionsMax = 4;
+
+    /// <summary>Transfers of one kind, per SDK client.</summary>
     public const int SdkAttachmentsMax = 16;
 
     /// <summary>Bytes, per body or value, SDK.</summary>

@@ -4,7 +4,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.3.0";
-    public const ulong SpecFingerprint = 0x26caf49077b6f2bc;
+    public const ulong SpecFingerprint = 0x5ea4b5d2483427fc;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";
@@ -68,6 +68,7 @@ internal static class Defaults
     public static readonly TimeSpan QueueRaisedReservationMax = TimeSpan.FromMilliseconds(3600000);
     public static readonly TimeSpan QueueStuckLogInterval = TimeSpan.FromMilliseconds(60000);
     public static readonly TimeSpan QueueLogInterval = TimeSpan.FromMilliseconds(10000);
+    public static readonly TimeSpan QueueFetchPause = TimeSpan.FromMilliseconds(5000); // T-46
     public static readonly TimeSpan QueueKeyedResend = TimeSpan.FromMilliseconds(10000);
     public const int ObserverPage = 500; // OB-12
 }

@@ -174,5 +174,7 @@ internal static class Records
         RecordCodec.Of("attachment.read", 952, true, true, Operations.AttachmentRead.Reply),
         RecordCodec.Of("attachment.drop", 953, false, false, Operations.AttachmentDrop.Request),
         RecordCodec.Of("attachment.drop", 953, true, true, Operations.AttachmentDrop.Reply),
+        RecordCodec.Of("attachment.ticket", 954, false, false, Operations.AttachmentTicket.Request),
+        RecordCodec.Of("attachment.ticket", 954, true, true, Operations.AttachmentTicket.Reply),
     ];
 }

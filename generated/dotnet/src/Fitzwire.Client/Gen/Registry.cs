@@ -111,6 +111,7 @@ internal static class Registry
         951 => RecordClass.Request,
         952 => RecordClass.Request,
         953 => RecordClass.Request,
+        954 => RecordClass.Request,
         _ => RecordClass.Unknown,
     };
 }

@@ -65,6 +65,9 @@ internal enum Capability : uint
     /// record.
     /// </summary>
     Workers = 0x2000000,
+
+    /// <summary>TICKET, with which a second session gets the authority of the main one.</summary>
+    Tickets = 0x4000000,
 }
 
 internal static class Refusals

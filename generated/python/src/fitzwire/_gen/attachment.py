@@ -8,7 +8,7 @@ from typing import Final
 
 from .._codec import Codec, Reader, Writer
 from .._operation import Operation
-from .bounds import ATTACHMENT_BLOCK_BYTES, ROUTE_BYTES_MAX
+from .bounds import ATTACHMENT_BLOCK_BYTES, ROUTE_BYTES_MAX, TICKET_BYTES_MAX
 from .session import Capability
 
 
@@ -189,6 +189,42 @@ def read_attachment_drop_reply(r: Reader) -> AttachmentDropReply:
     r.constant(r.u8(), 0)
     return AttachmentDropReply()
 
+
+@dataclass(slots=True, kw_only=True)
+class AttachmentTicketRequest:
+    """Return this session's ticket, with which a second session moves blocks on its behalf.
+    Rules: T-50.
+    """
+
+
+def write_attachment_ticket_request(w: Writer, v: AttachmentTicketRequest) -> None:
+    pass
+
+
+def read_attachment_ticket_request(r: Reader) -> AttachmentTicketRequest:
+    return AttachmentTicketRequest()
+
+
+@dataclass(slots=True, kw_only=True)
+class AttachmentTicketReply:
+    """Return this session's ticket, with which a second session moves blocks on its behalf.
+    Rules: T-50.
+    """
+
+    ticket: str
+    """Presented in CONNECT in place of a token. It ends with this session; at most ticket_bytes_max bytes."""
+
+
+def write_attachment_ticket_reply(w: Writer, v: AttachmentTicketReply) -> None:
+    w.u8(0)
+    w.field("ticket", "ticket_bytes_max").text(v.ticket, TICKET_BYTES_MAX)
+
+
+def read_attachment_ticket_reply(r: Reader) -> AttachmentTicketReply:
+    r.constant(r.u8(), 0)
+    ticket = r.text(TICKET_BYTES_MAX)
+    return AttachmentTicketReply(ticket=ticket)
+
 ATTACHMENT_CREATE: Final[Operation[AttachmentCreateRequest, AttachmentCreateReply]] = Operation(
     name="attachment.create",
     domain="attachment",
@@ -254,4 +290,20 @@ ATTACHMENT_DROP: Final[Operation[AttachmentDropRequest, AttachmentDropReply]] = 
 """Cancel a pipe or an unfinished upload. Any other payload stays.
 The broker may reject it with attachment.bad_request, attachment.busy.
 Rules: T-04.
+"""
+
+ATTACHMENT_TICKET: Final[Operation[AttachmentTicketRequest, AttachmentTicketReply]] = Operation(
+    name="attachment.ticket",
+    domain="attachment",
+    type=954,
+    read_only=False,
+    subject=lambda _: "",
+    check=lambda _: None,
+    needs=lambda request: Capability.TICKETS,
+    request=Codec(write=write_attachment_ticket_request, read=read_attachment_ticket_request),
+    reply=Codec(write=write_attachment_ticket_reply, read=read_attachment_ticket_reply),
+)
+"""Return this session's ticket, with which a second session moves blocks on its behalf.
+The broker may reject it with attachment.bad_request, attachment.busy.
+Rules: T-50.
 """

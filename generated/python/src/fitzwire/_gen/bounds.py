@@ -616,8 +616,14 @@ ATTACHMENT_OPEN_MAX: Final = 256
 ATTACHMENT_IDLE_MS: Final = 60000
 """Ms without a block, per pipe, or file that no message names."""
 
+TICKET_BYTES_MAX: Final = 256
+"""Bytes, per ticket."""
+
+TICKET_SESSIONS_MAX: Final = 4
+"""Sessions, per ticket."""
+
 SDK_ATTACHMENTS_MAX: Final = 16
-"""Transfers, per SDK client."""
+"""Transfers of one kind, per SDK client."""
 
 SDK_BODY_MAX: Final = 16777216
 """Bytes, per body or value, SDK."""

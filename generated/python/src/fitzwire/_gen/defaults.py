@@ -8,7 +8,7 @@ from typing import Final
 from .._operation import Backoff
 
 SPEC_VERSION: Final = "0.3.0"
-SPEC_FINGERPRINT: Final = 0x26CAF49077B6F2BC
+SPEC_FINGERPRINT: Final = 0x5EA4B5D2483427FC
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191
@@ -62,5 +62,6 @@ QUEUE_STALL_FACTOR: Final = 2  # Q-33
 QUEUE_RAISED_RESERVATION_MAX: Final = 3600.0  # Q-33
 QUEUE_STUCK_LOG_INTERVAL: Final = 60.0  # Q-32
 QUEUE_LOG_INTERVAL: Final = 10.0  # Q-39
+QUEUE_FETCH_PAUSE: Final = 5.0  # T-46
 QUEUE_KEYED_RESEND: Final = 10.0  # Q-30
 OBSERVER_PAGE: Final = 500  # OB-12

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from .._operation import RecordCodec
-from .attachment import ATTACHMENT_CREATE, ATTACHMENT_DROP, ATTACHMENT_READ, ATTACHMENT_WRITE
+from .attachment import ATTACHMENT_CREATE, ATTACHMENT_DROP, ATTACHMENT_READ, ATTACHMENT_TICKET, ATTACHMENT_WRITE
 from .commit import COMMIT_APPLY, COMMIT_SYNC
 from .kv import (
     KV_BEGIN,
@@ -287,4 +287,6 @@ MESSAGES: Final[Sequence[RecordCodec]] = (
     RecordCodec("attachment.read", 952, "down", "reply", ATTACHMENT_READ.reply),
     RecordCodec("attachment.drop", 953, "up", "request", ATTACHMENT_DROP.request),
     RecordCodec("attachment.drop", 953, "down", "reply", ATTACHMENT_DROP.reply),
+    RecordCodec("attachment.ticket", 954, "up", "request", ATTACHMENT_TICKET.request),
+    RecordCodec("attachment.ticket", 954, "down", "reply", ATTACHMENT_TICKET.reply),
 )

@@ -105,6 +105,7 @@ RECORD_CLASSES: Final[Mapping[int, RecordClass]] = {
     951: "request",
     952: "request",
     953: "request",
+    954: "request",
 }
 """The class of each type of records. Others are unknown or reserved."""
 

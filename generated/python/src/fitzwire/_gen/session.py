@@ -66,6 +66,8 @@ class Capability(IntFlag):
     """Unconfirmed retries, reservations as long as requested, key lifetimes, and batches and commits that exceed one
     record.
     """
+    TICKETS = 0x4000000
+    """TICKET, with which a second session gets the authority of the main one."""
 
 
 CODED_STATUS: Final = 1
