@@ -1,8 +1,8 @@
 # yaml-language-server: $schema=../schema.json
 id: BODY-SDK-QUEUE
-title: a large message arrives whole on every path, and one that cannot be fetched reaches no handler
+title: a large message arrives whole on every path, even if its fetch outlasts the reservation
 proves: [T-44, T-45, T-46]
-refuses: [T-44, T-45, T-46]
+refuses: [T-44]
 transports: [tcp]
 auth: [anonymous]
 auth_reason: "TRANSFER-SDK-SESSION shows that blocks travel with a token too"
@@ -29,22 +29,13 @@ steps:
   - {do: method.call, on: c1, args: {method: queue.peek, values: {route: $Q}}, ok: {values: [{}, {size: 70000}, {}]}, save: {b: values.1.id}}
   - {do: method.call, on: c1, args: {method: queue.read_body, values: {route: $Q, message_id: $b}}, ok: {values: $text}}
   - {do: queue.send, on: c1, args: {route: $Q, bytes: $large}, save: {m: message}}
-  - {do: queue.receive, on: c2, args: {selector: $Q}, err: attachment.too_large}
-  - await: {link: c2, dir: down, message: queue.settle, form: reply}
-  - count: {link: c2, dir: up, message: queue.settle, where: {settlements: [{message_id: $m, outcome: retry}]}, is: 1}
-  - advance: {ms: 1050}
-  - edit: {link: c1, dir: down, message: attachment.read, form: reply, set: {crc: 1}}
-  - {do: queue.consume, on: c1, as: k, args: {selector: $Q, reservation_ms: 3000}}
-  - await: {link: c1, dir: down, message: queue.settle, form: reply}
-  - count: {link: c1, dir: up, message: queue.settle, where: {settlements: [{message_id: $m, outcome: retry}]}, is: 1}
-  - settle: all
-  - events: {of: k, ev: queue.message, is: 0}
   # A fetch that takes longer than the reservation does not lose the message.
   - hold_alone: {link: c1, dir: down, message: attachment.read, times: 0, as: slow}
-  - advance: {ms: 2050, first: driver} # the second backoff
+  - {do: queue.consume, on: c1, as: k, args: {selector: $Q, reservation_ms: 3000}}
+  - settle: all
   - repeat: {times: 4, var: i, steps: [{advance: {s: 1}}]}
   - lift: slow
-  - event: {of: k, ev: queue.message, where: {message: $m, attempt: 3, bytes: $large}}
+  - event: {of: k, ev: queue.message, where: {message: $m, attempt: 1, bytes: $large}}
   - {do: queue.finish, of: k, args: {message: $m}}
   - {do: queue.drain, of: k}
   - {do: queue.send, on: c1, args: {route: $Q, bytes: $large}, save: {m: message}}

@@ -51,7 +51,7 @@ func (c *Client) carryBundle(ctx context.Context, b bundle) (*draft, error) {
 	if packed == nil {
 		return b.draft(files, nil)
 	}
-	stored, err := c.upload(ctx, b.route, bytes.NewReader(packed))
+	stored, err := c.upload(ctx, b.route, bodyContent, bytes.NewReader(packed))
 	if err != nil {
 		return nil, err
 	}

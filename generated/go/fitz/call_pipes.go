@@ -79,8 +79,9 @@ func (cp *callPipes) open(ctx context.Context, c *Client, m *wire.RPCCallRequest
 	if len(m.Body) > limit {
 		sources = append(sources, nil)
 	}
+	what := bodyContent
 	if o.Upload != nil {
-		sources = append(sources, o.Upload)
+		sources, what = append(sources, o.Upload), attachmentContent
 	}
 	if len(sources) == 0 {
 		return nil
@@ -88,16 +89,17 @@ func (cp *callPipes) open(ctx context.Context, c *Client, m *wire.RPCCallRequest
 	if err := sdk.RPCCallOperation.Check(m.Route); err != nil {
 		return invalid(err)
 	}
-	release, err := c.takeSlot(ctx, callSlot)
+	slots, err := c.takeSlot(ctx, callSlot, what)
 	if err != nil {
 		return err
 	}
-	cp.release = sync.OnceFunc(release)
+	cp.release = sync.OnceFunc(slots.release)
 	for _, source := range sources {
 		p, err := c.openPipe(ctx, m.Route, m.Body, source)
 		if err != nil {
 			return err
 		}
+		p.slots = slots
 		if p.file.IsBody {
 			m.Body = nil
 		}
@@ -161,7 +163,7 @@ func (c *Client) readFrame(ctx context.Context, route string, call *outgoing, f 
 	case sink == nil:
 		return nil, violation("an attachment that the call did not ask for", nil)
 	}
-	return f.body, c.download(ctx, route, f.files.attachment, true, sink)
+	return f.body, c.download(ctx, route, attachmentContent, f.files.attachment, true, sink)
 }
 
 // failCall cancels a call because one of its frames cannot be read, and returns the call's error. If the call has

@@ -31,7 +31,7 @@ type job struct {
 	cancel   context.CancelCauseFunc
 	watched  watchedContext // what the handler gets; it needs no lock
 
-	fetchesBody bool // it has a large body, which is fetched before the handler runs
+	fetchesBody bool // it has a large body that is not fetched yet, so its handler has not run
 
 	slow     bool // it counts in handlers.slow
 	closed   bool // the consumer was closed
@@ -148,7 +148,7 @@ func (k *QueueConsumer) handle(j *job) (next *job) {
 		err = k.awaitFirstKeep(j)
 	}
 	if err == nil && j.fetchesBody { // in the job's slot, so that its reservation is renewed and nothing is fetched ahead
-		err = j.loadBody(ctx)
+		err = k.fetchBody(ctx, j)
 	}
 	j.watched.Context = ctx
 	if err == nil {
@@ -156,6 +156,15 @@ func (k *QueueConsumer) handle(j *job) (next *job) {
 	}
 	returned = true
 	return nil
+}
+
+// fetchBody loads the large body of a job. From then on, a failure is the handler's.
+func (k *QueueConsumer) fetchBody(ctx context.Context, j *job) error {
+	err := j.loadBody(ctx)
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	j.fetchesBody = err != nil
+	return err
 }
 
 // finish frees the slot of a handler that has ended, and settles its message. The lock is held.
@@ -188,10 +197,24 @@ func (k *QueueConsumer) finish(j *job, err error, reason string) {
 	case cancelled:
 		k.settleCancelled(j)
 	case !j.decided:
-		k.decide(j, j.settlement(wire.QueueOutcomeRetry, reason))
+		k.decide(j, j.failure(err, reason))
 	}
 	j.imposed = false
 	j.cancel(nil)
+}
+
+// failure returns the outcome of a job that has failed.
+func (j *job) failure(err error, reason string) wire.QueueSettlement {
+	if j.failedToFetch(err) {
+		return j.unfetched(err)
+	}
+	return j.settlement(wire.QueueOutcomeRetry, reason)
+}
+
+// failedToFetch reports whether an error ended a job before its body had arrived. A panic then comes from the program's hook.
+func (j *job) failedToFetch(err error) bool {
+	_, crashed := err.(*crash)
+	return j.fetchesBody && !crashed
 }
 
 // settleCancelled settles the message of a cancelled handler that has failed or is stuck, unless it has an outcome.
@@ -223,7 +246,8 @@ func (k *QueueConsumer) settleUnconfirmed(j *job) {
 // interruption returns the outcome of a cancelled job. Only a timeout or a stall uses an attempt.
 func (j *job) interruption() wire.QueueSettlement {
 	if j.timedOut || j.stalled {
-		return j.settlement(wire.QueueOutcomeRetry, context.Cause(j.ctx).Error())
+		cause := context.Cause(j.ctx)
+		return j.failure(cause, cause.Error())
 	}
 	return j.settlement(wire.QueueOutcomeRelease, "")
 }
@@ -269,11 +293,15 @@ func (k *QueueConsumer) reviewTimeout(j *job, now time.Duration) time.Duration {
 	return never
 }
 
-// reportFailure makes an event and a log record of a handler's failure.
+// reportFailure makes an event and a log record of a handler's failure, or of a failed fetch. The lock is held.
 func (k *QueueConsumer) reportFailure(j *job, err error) {
 	details := []any{"id", j.id, "attempt", j.attempt}
 	if c, ok := err.(*crash); ok {
 		details = append(details, "stack", c.stack)
+	}
+	if j.failedToFetch(err) {
+		k.alert(Event{Name: sdk.EventQueueRequestFailed, Route: j.route, Err: err}, details...)
+		return
 	}
 	k.client.alert(Event{Name: sdk.EventQueueHandlerFailed, Route: j.route, Err: err}, details...)
 }

@@ -13,7 +13,9 @@ import (
 )
 
 // download copies a file or a pipe to a sink (T-42). The route only names the transfer in errors and spans.
-func (c *Client) download(ctx context.Context, route string, a *Attachment, pipe bool, sink io.Writer) (err error) {
+func (c *Client) download(
+	ctx context.Context, route string, what content, a *Attachment, pipe bool, sink io.Writer,
+) (err error) {
 	ctx, done := c.begin(ctx, downloadOperation, route)
 	defer func() {
 		err = in(downloadOperation.Name, route, err)
@@ -31,11 +33,10 @@ func (c *Client) download(ctx context.Context, route string, a *Attachment, pipe
 	t.droppable.Store(pipe)
 	defer t.close()
 	if !pipe {
-		release, err := c.takeSlot(ctx, downloadSlot)
-		if err != nil {
+		if t.slots, err = c.takeSlot(ctx, downloadSlot, what); err != nil {
 			return err
 		}
-		defer release()
+		defer t.slots.release()
 	}
 	if err := t.connect(ctx); err != nil {
 		return err

@@ -22,7 +22,7 @@ type link struct {
 	idleSince time.Duration // when the last of them ended
 	idle      chan struct{} // closed when there is no transfer; nil: not waited for
 	wake      chan struct{} // holds something when the session's watcher should look again
-	slots     [slotKinds]chan struct{}
+	slots     [slotUses][contents]*slots
 }
 
 // linkDial is one attempt to open the second session, which all transfers share.
@@ -30,36 +30,6 @@ type linkDial struct {
 	done    chan struct{}
 	session *session
 	err     error
-}
-
-// slotKind selects one of the counts that Limits.Transfers limits. They are separate because a transfer often feeds
-// another, and must not hold the slot that the other one waits for.
-type slotKind int
-
-const (
-	uploadSlot slotKind = iota
-	downloadSlot
-	callSlot
-	slotKinds
-)
-
-// takeSlot waits until another transfer of a kind may run.
-func (c *Client) takeSlot(ctx context.Context, kind slotKind) (release func(), err error) {
-	l := &c.link
-	l.mu.Lock()
-	if l.slots[kind] == nil {
-		l.slots[kind] = make(chan struct{}, c.options.limits.Transfers)
-	}
-	slots := l.slots[kind]
-	l.mu.Unlock()
-	select {
-	case slots <- struct{}{}:
-		return func() { <-slots }, nil
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	case <-c.life.Done():
-		return nil, errClosed
-	}
 }
 
 // join counts a transfer, which keeps the session open until part.
@@ -150,7 +120,7 @@ func (c *Client) linkSession(ctx context.Context) (*session, error) {
 // runLink opens the second session, and closes it when it is not needed any more.
 func (c *Client) runLink(dial *linkDial) {
 	l, wake := &c.link, make(chan struct{}, 1)
-	s, err := c.dialLink()
+	s, issuer, err := c.dialLink()
 	l.mu.Lock()
 	l.session, l.dial, l.wake = s, nil, wake
 	l.mu.Unlock()
@@ -161,6 +131,10 @@ func (c *Client) runLink(dial *linkDial) {
 	}
 	defer s.leave(errClosed)
 	patience := bounds.SDKTransferIdleMs * time.Millisecond
+	var ticketEnded <-chan struct{}
+	if issuer != nil {
+		ticketEnded = issuer.done
+	}
 	for !s.hasEnded() && c.life.Err() == nil {
 		left, retired := l.retire(s, c.clock.Now()-patience)
 		if retired {
@@ -174,6 +148,12 @@ func (c *Client) runLink(dial *linkDial) {
 		select {
 		case <-s.leaving: // the broker waits for this session before it exits
 			patience = 0
+		case <-ticketEnded:
+			ticketEnded = nil
+			// The broker may notice the loss much later, and would then close this session under the pipes of new calls.
+			if !issuer.leftInOrder() && c.life.Err() == nil {
+				s.end(local(sdk.CodeConnLost, "the main session was lost", nil))
+			}
 		case <-wake:
 		case <-due:
 		case <-s.done:
@@ -200,33 +180,36 @@ func (l *link) retire(s *session, cutoff time.Duration) (left time.Duration, ret
 	return 0, true
 }
 
-// dialLink makes one attempt to open the second session, first at the target of the first session.
-func (c *Client) dialLink() (*session, error) {
+// dialLink makes one attempt to open the second session, first at the target of the first session. issuer is the session
+// whose ticket it has presented, or nil.
+func (c *Client) dialLink() (s, issuer *session, err error) {
 	ctx, cancel := withTimeout(c.life, c.clock, c.options.limits.ConnectTimeout, errLate)
 	defer cancel()
 	r, err := c.newRace()
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	r.preferred = &c.latestSession().target
-	var s *session
-	if r.token, err = c.askToken(ctx); err == nil {
+	if r.token, issuer, err = c.linkCredential(ctx); err == nil {
 		s, err = r.run(ctx)
+	}
+	if issuer != nil && CodeOf(err) == sdk.CodeAuthRejected {
+		err = errTicketEnded
 	}
 	switch code := CodeOf(err); {
 	case err == nil:
 	case c.life.Err() != nil:
-		return nil, errClosed
+		return nil, nil, errClosed
 	case code == sdk.CodeConfigInvalid, code == sdk.CodeAuthRejected, code == sdk.CodeConnUnsupported:
-		return nil, err
+		return nil, nil, err
 	default:
-		return nil, guarded(sdk.CodeConnRefused, err, r.token)
+		return nil, nil, guarded(sdk.CodeConnRefused, err, r.token)
 	}
 	if err := s.require(wire.CapTransfer); err != nil {
 		s.transport.close()
-		return nil, err
+		return nil, nil, err
 	}
 	s.second = true
 	s.start()
-	return s, nil
+	return s, issuer, nil
 }

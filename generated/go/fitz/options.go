@@ -41,8 +41,9 @@ type Limits struct {
 	// BodyMax is the size in bytes of the largest body or value that the client sends or receives in blocks. The
 	// default is 16 MiB. A body is held in memory, so send anything larger as an attachment.
 	BodyMax int64
-	// Transfers is how many uploads run at a time; further ones wait. The same limit applies separately to downloads, and
-	// to calls that send a large body or an attachment. The default is 16.
+	// Transfers is how many uploads run at a time. The same limit applies separately to downloads and to calls, and to
+	// large bodies and attachments. Further transfers wait, and fail with request.overload if no running one moves for
+	// the request timeout. The default is 16.
 	Transfers int
 
 	// Deprecated: These fields are ignored, because the broker announces its heartbeat.

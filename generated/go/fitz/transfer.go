@@ -49,6 +49,7 @@ type transfer struct {
 	typ     wire.MessageType // WRITE or READ
 	pipe    bool
 	id, key uuid
+	slots   *slots // of which it holds one; nil for a pipe that needs none
 
 	session  atomic.Pointer[session]
 	window   int
@@ -207,7 +208,11 @@ func (t *transfer) receive(ctx context.Context, reply sdk.Reply) error {
 	var b *block
 	b, t.sent = shift(t.sent)
 	t.spent, t.failures = append(t.spent, b), 0
-	if t.client.clock.Now()-b.sent < slowReply {
+	now := t.client.clock.Now()
+	if t.slots != nil {
+		t.slots.noteProgress(now)
+	}
+	if now-b.sent < slowReply {
 		t.window++
 	} else {
 		t.window /= 2

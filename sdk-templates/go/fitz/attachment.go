@@ -42,7 +42,7 @@ func (c *Client) Upload(ctx context.Context, route string, source io.Reader) (At
 	if source == nil {
 		return Attachment{}, in(sdk.OpAttachmentUpload, route, local(sdk.CodeConfigInvalid, "the source is nil", nil))
 	}
-	return c.upload(ctx, route, source)
+	return c.upload(ctx, route, attachmentContent, source)
 }
 
 // Download writes an attachment to sink. Every block is checked before it is written. After an error, sink has only
@@ -59,7 +59,7 @@ func (c *Client) Download(ctx context.Context, attachment Attachment, sink io.Wr
 	if err != nil {
 		return in(sdk.OpAttachmentDownload, "", err)
 	}
-	return c.download(ctx, "", &attachment, attachment.Size == 0, sink)
+	return c.download(ctx, "", attachmentContent, &attachment, attachment.Size == 0, sink)
 }
 
 // requires fails with conn.unsupported unless the broker of the latest session has the capabilities. It does not wait.

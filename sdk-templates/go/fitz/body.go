@@ -94,7 +94,7 @@ func (c *Client) carry(ctx context.Context, parcels []parcel, place func([]file)
 	}
 	for n, f := range files {
 		if i := &parcels[f.Index]; f.IsBody {
-			stored, err := c.upload(ctx, i.route, bytes.NewReader(i.moved))
+			stored, err := c.upload(ctx, i.route, bodyContent, bytes.NewReader(i.moved))
 			if err != nil {
 				return err
 			}
@@ -189,7 +189,7 @@ func (c *Client) fetchBody(ctx context.Context, route string, body *Attachment, 
 		return []byte{}, nil
 	}
 	whole := bytes.NewBuffer(make([]byte, 0, body.Size))
-	if err := c.download(ctx, route, body, pipe, whole); err != nil {
+	if err := c.download(ctx, route, bodyContent, body, pipe, whole); err != nil {
 		return nil, err
 	}
 	return whole.Bytes(), nil

@@ -17,6 +17,17 @@ func (d *delivery) loadBody(ctx context.Context) (err error) {
 	return err
 }
 
+// unfetched returns the outcome of a delivery whose body could not be fetched, which uses no attempt (T-46). A release
+// would put it at the head of the queue forever.
+func (d *delivery) unfetched(cause error) wire.QueueSettlement {
+	if CodeOf(cause) == sdk.CodeAttachmentCorrupt {
+		return d.settlement(wire.QueueOutcomeReject, string(sdk.CodeAttachmentCorrupt))
+	}
+	snooze := d.settlement(wire.QueueOutcomeSnooze, "")
+	snooze.Delay, snooze.HasDelay = uint64(sdk.DefaultQueueFetchPause.Milliseconds()), true
+	return snooze
+}
+
 // loadBodies fetches the large bodies of what Receive has reserved, and returns the deliveries that are complete. It
 // releases those beyond sdk_body_held_bytes_max (T-46).
 func (s *session) loadBodies(ctx context.Context, deliveries []*delivery, reservation time.Duration) ([]*delivery, error) {
@@ -40,9 +51,9 @@ func (s *session) loadBodies(ctx context.Context, deliveries []*delivery, reserv
 	for i, d := range kept {
 		if err := d.loadBody(ctx); err != nil {
 			stop()
-			if !isContext(err) { // a release would put it at the head of the queue forever
-				retry := batch{{route: d.route, settlement: d.settlement(wire.QueueOutcomeRetry, err.Error())}}
-				s.insist(step{typ: wire.TypeQueueSettle, message: retry.request(s)}, 0)
+			if !isContext(err) {
+				failed := batch{{route: d.route, settlement: d.unfetched(err)}}
+				s.insist(step{typ: wire.TypeQueueSettle, message: failed.request(s)}, 0)
 				kept = slices.Delete(kept, i, i+1)
 			}
 			s.releaseMessages(kept)

@@ -11,7 +11,7 @@ import (
 )
 
 // upload stores a file (T-41).
-func (c *Client) upload(ctx context.Context, route string, source io.Reader) (_ Attachment, err error) {
+func (c *Client) upload(ctx context.Context, route string, what content, source io.Reader) (_ Attachment, err error) {
 	ctx, done := c.begin(ctx, uploadOperation, route)
 	defer func() {
 		if e, ok := err.(*Error); ok { // nothing names the file, whatever the broker has of it
@@ -31,11 +31,10 @@ func (c *Client) upload(ctx context.Context, route string, source io.Reader) (_ 
 	if err != nil {
 		return Attachment{}, err
 	}
-	release, err := c.takeSlot(ctx, uploadSlot)
-	if err != nil {
+	if t.slots, err = c.takeSlot(ctx, uploadSlot, what); err != nil {
 		return Attachment{}, err
 	}
-	defer release()
+	defer t.slots.release()
 	if err := t.create(ctx, route); err != nil {
 		return Attachment{}, err
 	}
@@ -66,13 +65,19 @@ func (t *transfer) create(ctx context.Context, route string) error {
 
 // create sends one CREATE, and drops what an abandoned one has created.
 func (s *session) create(ctx context.Context, value []byte, reply *wire.AttachmentCreateReply) error {
-	r := &request{typ: wire.TypeAttachmentCreate, value: value, answer: make(chan answer, 1)}
+	r := &request{typ: wire.TypeAttachmentCreate, value: value}
 	r.arrived = func(value []byte, late bool) {
 		var created wire.AttachmentCreateReply
 		if late && created.DecodeValue(value) == nil {
 			s.drop(created.ID)
 		}
 	}
+	return s.askAhead(ctx, r, reply)
+}
+
+// askAhead is exchange for a request that takes no slot, and so waits for no other.
+func (s *session) askAhead(ctx context.Context, r *request, reply sdk.Reply) error {
+	r.answer = make(chan answer, 1)
 	s.endIfSilent(s.client.clock.Now())
 	s.mu.Lock()
 	err := s.post(r)
@@ -85,7 +90,8 @@ func (s *session) create(ctx context.Context, value []byte, reply *wire.Attachme
 	}
 	overdue, stop := after(s.client.clock, s.client.options.limits.RequestTimeout)
 	defer stop()
-	if value, err = s.await(ctx, r, overdue); err != nil {
+	value, err := s.await(ctx, r, overdue)
+	if err != nil {
 		return err
 	}
 	return s.decode(r.typ, value, reply)
