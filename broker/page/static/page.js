@@ -470,6 +470,7 @@ var obsChangeBuffer = 256;
 var noticeBodyMax = 65519;
 var attachmentBlockBytes = 61440;
 var attachmentWindowMax = 64;
+var ticketBytesMax = 256;
 var sdkTransferIdleMs = 3e4;
 var rpcResponseBodyMax = 65506;
 
@@ -1317,7 +1318,9 @@ var Capability = {
    * Unconfirmed retries, reservations as long as requested, key lifetimes, and batches and commits that exceed one
    * record.
    */
-  workers: 33554432
+  workers: 33554432,
+  /** TICKET, with which a second session gets the authority of the main one. */
+  tickets: 67108864
 };
 function decodeRefusal(value) {
   return readRefusal(value, [[1, true], [1, false], [2, true]], errorMessageMax);
@@ -1555,7 +1558,7 @@ function textOf(problem) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.3.0";
-var specFingerprint = 0x26caf49077b6f2bcn;
+var specFingerprint = 0x5ea4b5d2483427fcn;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -3563,19 +3566,11 @@ var Places = class {
     }
     const turn = new Deferred();
     this.#line.add(turn);
-    const stop = onAbort(signal, () => {
-      if (this.#line.delete(turn)) turn.reject(signal.reason);
-    });
-    await turn.promise.finally(stop);
-  }
-  /** Runs a function in a slot. */
-  async within(signal, run) {
-    await this.enter(signal);
-    try {
-      return await run();
-    } finally {
-      this.leave();
-    }
+    const fail = (error) => {
+      if (this.#line.delete(turn)) turn.reject(error);
+    };
+    const stop = onAbort(signal, () => fail(signal.reason));
+    await turn.promise.finally(this.limitWait?.(fail)).finally(stop);
   }
   leave() {
     const [next2] = this.#line;
@@ -3760,7 +3755,8 @@ var classes = {
   950: "request",
   951: "request",
   952: "request",
-  953: "request"
+  953: "request",
+  954: "request"
 };
 function recordClass(type) {
   return classes[type];
@@ -3934,7 +3930,7 @@ function idOf2(push) {
 
 // ../../generated/typescript/src/session.ts
 var wanted = [Capability.correlation, Capability.lifecycle, Capability.liveInventory];
-var optional = Capability.scheduleJobs | Capability.slowHandlers | Capability.oneRequest | Capability.commits | Capability.transfer | Capability.levels | Capability.workers;
+var optional = Capability.scheduleJobs | Capability.slowHandlers | Capability.oneRequest | Capability.commits | Capability.transfer | Capability.levels | Capability.workers | Capability.tickets;
 var silence = sdkPeerTimeoutMs / heartbeatMs;
 var Lane = class {
   inFlight = 0;
@@ -4022,6 +4018,9 @@ var Session = class {
     this.#answered = client.clock.now();
     this.#greeted?.promise.catch(() => {
     });
+  }
+  get hasToken() {
+    return this.#token !== "";
   }
   /** Identity of the broker process. */
   get lifetime() {
@@ -4618,6 +4617,20 @@ function readAttachmentDropReply(r) {
   r.constant(r.u8(), 0);
   return {};
 }
+function writeAttachmentTicketRequest(_w) {
+}
+function readAttachmentTicketRequest(_r) {
+  return {};
+}
+function writeAttachmentTicketReply(w, v) {
+  w.u8(0);
+  w.field("ticket", "ticket_bytes_max").text(v.ticket, ticketBytesMax);
+}
+function readAttachmentTicketReply(r) {
+  r.constant(r.u8(), 0);
+  const ticket = r.text(ticketBytesMax);
+  return { ticket };
+}
 var attachmentCreate = {
   name: "attachment.create",
   domain: "attachment",
@@ -4665,6 +4678,18 @@ var attachmentDrop = {
   needs: () => Capability.transfer,
   request: /* @__PURE__ */ codec(writeAttachmentDropRequest, readAttachmentDropRequest),
   reply: /* @__PURE__ */ codec(writeAttachmentDropReply, readAttachmentDropReply)
+};
+var attachmentTicket = {
+  name: "attachment.ticket",
+  domain: "attachment",
+  type: 954,
+  readOnly: false,
+  subject: () => "",
+  check: () => {
+  },
+  needs: () => Capability.tickets,
+  request: /* @__PURE__ */ codec(writeAttachmentTicketRequest, readAttachmentTicketRequest),
+  reply: /* @__PURE__ */ codec(writeAttachmentTicketReply, readAttachmentTicketReply)
 };
 
 // ../../generated/typescript/src/notice/subscription.ts
@@ -4826,7 +4851,38 @@ function whenLate(op, undo) {
   };
 }
 
+// ../../generated/typescript/src/transfer/slots.ts
+var Slots = class extends Places {
+  #client;
+  #movedAt = -Infinity;
+  constructor(client) {
+    super(client.limits.transfers);
+    this.#client = client;
+  }
+  /** Restarts the timeout of every wait. */
+  noteProgress() {
+    this.#movedAt = this.#client.clock.now();
+  }
+  limitWait(fail) {
+    const { clock, limits: limits2 } = this.#client;
+    const look = () => {
+      const leftMs = this.#movedAt + limits2.requestTimeoutMs - clock.now();
+      const limit = `all ${limits2.transfers} slots (sdk_attachments_max, the option transfers)`;
+      if (leftMs > 0) stop = clock.setTimer(leftMs, look);
+      else fail(failure("request.overload", `transfers that make no progress hold ${limit}`));
+    };
+    let stop = clock.setTimer(limits2.requestTimeoutMs, look);
+    return () => stop();
+  }
+  leave() {
+    this.noteProgress();
+    super.leave();
+  }
+};
+
 // ../../generated/typescript/src/transfer/link.ts
+var atOnce = { labelled: () => {
+} };
 function linkOf(client) {
   client.link ??= new Link(client);
   return client.link;
@@ -4838,26 +4894,23 @@ function stalled(cause) {
 }
 var Link = class {
   client;
-  // Separate limits, so that no transfer waits for a slot that its own other end holds.
-  uploads;
-  downloads;
-  calls;
   /** How many transfers are moving blocks. */
   flows = 0;
+  // Separate limits, so that no transfer waits for its own other end, and no large body for an attachment.
+  #slots = {};
   #running = 0;
   #idle;
   #session;
   #goingAway = false;
   // the broker has announced the end of the session
+  #issuer;
+  // the main session whose ticket was asked for last
   #dialing;
   #leaving;
   #stopTimer = () => {
   };
   constructor(client) {
     this.client = client;
-    this.uploads = new Places(client.limits.transfers);
-    this.downloads = new Places(client.limits.transfers);
-    this.calls = new Places(client.limits.transfers);
   }
   /** Runs a transfer as an operation, and keeps the session open meanwhile. */
   run(name, route, signal, body) {
@@ -4866,13 +4919,25 @@ var Link = class {
       client.require(Capability.transfer);
       this.#running++;
       this.#stopTimer();
+      let transfer;
       try {
-        return await underBoth(client.life, signal, (either) => body({ link: this, name, route, signal: either }));
+        return await underBoth(client.life, signal, (either) => {
+          transfer = { link: this, name, route, signal: either };
+          return body(transfer);
+        });
       } finally {
+        transfer?.slots?.leave();
         this.#running--;
         this.#rest();
       }
     });
+  }
+  /** Waits for a slot, which the transfer keeps until it ends. */
+  async takeSlot(transfer, kind, isBody) {
+    const key2 = kind + isBody;
+    this.#slots[key2] ??= new Slots(this.client);
+    await this.#slots[key2].enter(transfer.signal);
+    transfer.slots = this.#slots[key2];
   }
   /** Fulfilled when no transfer runs. It is undefined if none does. */
   get idle() {
@@ -4903,8 +4968,10 @@ var Link = class {
     }
   }
   async #dial() {
+    this.#issuer = void 0;
     try {
-      const session = await this.client.dialSecond();
+      const ticket = this.client.offers(Capability.tickets) ? this.#ticket.bind(this) : void 0;
+      const session = await this.client.dialSecond(ticket);
       if (this.client.life.aborted) return session.end(this.client.life.reason);
       this.#session = session;
       this.#goingAway = false;
@@ -4913,9 +4980,23 @@ var Link = class {
         this.#rest();
       });
       this.#rest();
+    } catch (error) {
+      if (this.#issuer === void 0 || codeOf(error) !== "auth.rejected") throw error;
+      throw failure("conn.refused", `the broker has rejected the ticket: ${error.text}`);
     } finally {
       this.#dialing = void 0;
     }
+  }
+  /** Asks the main session for its ticket. One without a token needs none (T-53). */
+  async #ticket(main, signal) {
+    if (!main.hasToken) return "";
+    if (main.over !== void 0) throw failure("conn.refused", "no main session");
+    this.#issuer = main;
+    return (await main.exchange(attachmentTicket, {}, signal, atOnce)).ticket;
+  }
+  /** Ends the session with its ticket, which the broker may notice only later. It outlasts a GOAWAY (T-52). */
+  mainEnded(main) {
+    if (main === this.#issuer && !main.warned) this.#live?.end(failure("conn.lost", "the main session has ended"));
   }
   /** Cancels a pipe or an unfinished upload, and does not wait. Without a session the broker's idle limit does that. */
   drop(id) {
@@ -4950,8 +5031,6 @@ var Link = class {
 var windowMin = 2;
 var sharedBlocks = 2 * attachmentWindowMax;
 var slowMs = 1e3;
-var atOnce = { labelled: () => {
-} };
 var withoutTimeout = { ...atOnce, waitMs: Infinity };
 function partOf({ name, route }, op) {
   return { ...op, name, subject: () => route };
@@ -4998,6 +5077,7 @@ var Flow = class {
         (reply) => {
           const window = clock.now() - sentAt < slowMs ? this.#window + 1 : this.#window >> 1;
           this.#window = Math.min(Math.max(window, windowMin), attachmentWindowMax);
+          this.#transfer.slots?.noteProgress();
           sent.result = { reply };
         },
         (error) => {
@@ -5009,7 +5089,7 @@ var Flow = class {
   }
   /** Returns the reply to the oldest request. */
   async next() {
-    const { link: link2, signal } = this.#transfer;
+    const { link: link2, signal, slots } = this.#transfer;
     const { client } = link2;
     const { clock, limits: limits2 } = client;
     const until = clock.now() + limits2.requestTimeoutMs;
@@ -5024,6 +5104,7 @@ var Flow = class {
       if (result === void 0) throw stalled();
       if ("reply" in result) {
         this.#sent.shift();
+        slots?.noteProgress();
         return result.reply;
       }
       const error = isUnsent(result.error) ? this.#session.over : result.error;
@@ -5061,10 +5142,10 @@ async function copy(transfer, { id, size: size2 }, pipe, emit) {
     if (pipe && !whole) link2.drop(id);
   }
 }
-function read(client, route, payload, signal, emit, pipe = payload.size === 0n) {
-  return linkOf(client).run("attachment.download", route, signal, (transfer) => {
-    const run = () => copy(transfer, payload, pipe, emit);
-    return pipe ? run() : transfer.link.downloads.within(transfer.signal, run);
+function read(client, route, payload, signal, emit, isBody = false, pipe = payload.size === 0n) {
+  return linkOf(client).run("attachment.download", route, signal, async (transfer) => {
+    if (!pipe) await transfer.link.takeSlot(transfer, "download", isBody);
+    await copy(transfer, payload, pipe, emit);
   });
 }
 function download(client, attachment, signal) {
@@ -5193,13 +5274,14 @@ async function fill(transfer, { session, key: key2, pipe }, blocks) {
     flow2.end();
   }
 }
-function upload(client, route, source2, signal) {
+function upload(client, route, source2, signal, isBody) {
   return linkOf(client).run("attachment.upload", route, signal, async (transfer) => {
     const { link: link2 } = transfer;
     const blocks = new Blocks(source2);
     try {
       await orAbort(blocks.current, transfer.signal);
-      return await link2.uploads.within(transfer.signal, () => store(transfer, blocks));
+      await link2.takeSlot(transfer, "upload", isBody);
+      return await store(transfer, blocks);
     } finally {
       blocks.close();
     }
@@ -5349,6 +5431,7 @@ var Client = class {
       if (this.#current === session) this.#current = void 0;
       if (this.life.aborted) return;
       this.#setStatus({ state: "reconnecting", reason });
+      this.link?.mainEnded(session);
       await session.leave(reason);
       this.event({ name: "fitz.connection_lost", error: reason });
       const enoughMs = session.lifetime === previous ? reconnectBackoffResetMs : failoverSessionMs;
@@ -5359,7 +5442,7 @@ var Client = class {
       } catch {
         return;
       }
-      if (this.#closed !== void 0) return session.leave(this.#closed);
+      if (this.#closing !== void 0) return session.leave(this.#closed);
       this.#open(session);
     }
   }
@@ -5436,12 +5519,12 @@ var Client = class {
   spread(ms, jitter) {
     return ms * (1 + jitter * (2 * this.#random() - 1));
   }
-  /** Opens the session that carries transfers. @internal */
-  dialSecond() {
-    return this.#dial(true);
+  /** Opens the session that carries transfers. Without a ticket it asks the token source. @internal */
+  dialSecond(ticket) {
+    return this.#dial(true, ticket);
   }
   /** Opens a session, within the connect timeout. */
-  async #dial(second = false) {
+  async #dial(second = false, ticket) {
     const life = this.life;
     const attempt = new AbortController();
     const stopTimer = this.clock.setTimer(
@@ -5450,7 +5533,7 @@ var Client = class {
     );
     const stopSignal = onAbort(life, () => attempt.abort(life.reason));
     try {
-      const session = await this.#attempt(attempt.signal, second);
+      const session = await this.#attempt(attempt.signal, second, ticket);
       if (!second) this.#refused(void 0);
       return session;
     } catch (error) {
@@ -5475,12 +5558,13 @@ var Client = class {
     this.#refusals = refused2 ? this.#refusals + 1 : 0;
     this.#again = refused2 && !this.#again && error.retry === "backoff";
   }
-  async #attempt(signal, second) {
+  async #attempt(signal, second, ticket) {
     const addresses = second ? this.#nearestFirst : this.#addresses;
     if (this.#options.dial === void 0) addresses.forEach(this.platform.check);
     else if (addresses.some(({ pin }) => pin)) throw invalid("address: the option dial cannot check a pinned key");
-    if (second || !this.#again) this.#token = await this.#askToken(signal);
-    const enter = this.#enter.bind(this, second);
+    if (ticket === void 0 && (second || !this.#again)) this.#token = await this.#askToken(signal);
+    const token = ticket === void 0 ? this.#token : await ticket(this.#latest, signal);
+    const enter = this.#enter.bind(this, second, token);
     const course = { addresses, previous: second ? void 0 : this.#reached, clock: this.clock, enter };
     const [session, reached] = await race(course, signal);
     if (!second) this.#reached = reached;
@@ -5492,11 +5576,11 @@ var Client = class {
     return [reached, ...this.#addresses.filter((_, member) => member !== reached.member || reached.ip !== void 0)];
   }
   /** Resolves the name of a target, or opens a session at it. */
-  async #enter(second, target, signal) {
+  async #enter(second, token, target, signal) {
     const { dial = this.platform.dial } = this.#options;
     const ips = dial === this.platform.dial && target.ip === void 0 && this.platform.lookup?.(target.host);
     if (ips) return ips;
-    const session = new Session(this, this.#token, second);
+    const session = new Session(this, token, second);
     onAbort(signal, () => session.end(signal.reason));
     const transport = await dial(target, session, { maxFrame: this.limits.maxFrame, signal });
     try {
@@ -5552,7 +5636,7 @@ var Client = class {
   async upload(route, source2, options = {}) {
     const signal = signalOf(options, this);
     if (this.#closed !== void 0) throw named("attachment.upload", route, this.#closed);
-    return await upload(this, route, source2, signal);
+    return await upload(this, route, source2, signal, false);
   }
   /**
    * Returns the content of an attachment. The transfer starts with the first read, is never far ahead of the reader, and

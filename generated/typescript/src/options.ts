@@ -57,7 +57,11 @@ export interface ConnectOptions {
   readonly statusEvents?: number;
   /** The largest body or value, in bytes, that the client sends or receives. The default is 16 MiB. */
   readonly bodyMax?: number;
-  /** How many uploads, how many downloads and how many calls with a payload run at a time. The default is 16. */
+  /**
+   * How many uploads, how many downloads and how many calls with a payload run at a time. The default is 16. Large bodies
+   * and attachments are counted separately. A further transfer waits, and fails with `request.overload` if those that it
+   * waits for make no progress for the request timeout.
+   */
   readonly transfers?: number;
 
   /** Opens connections in place of the platform, for example to a broker in memory. */

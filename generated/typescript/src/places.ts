@@ -19,21 +19,15 @@ export class Places {
     }
     const turn = new Deferred<void>();
     this.#line.add(turn);
-    const stop = onAbort(signal, () => {
-      if (this.#line.delete(turn)) turn.reject(signal.reason);
-    });
-    await turn.promise.finally(stop);
+    const fail = (error: unknown): void => {
+      if (this.#line.delete(turn)) turn.reject(error);
+    };
+    const stop = onAbort(signal, () => fail(signal.reason));
+    await turn.promise.finally(this.limitWait?.(fail)).finally(stop);
   }
 
-  /** Runs a function in a slot. */
-  async within<T>(signal: AbortSignal, run: () => Promise<T>): Promise<T> {
-    await this.enter(signal);
-    try {
-      return await run();
-    } finally {
-      this.leave();
-    }
-  }
+  /** Lets a subclass fail a wait that has just begun. It returns what is called when the wait is over. */
+  protected limitWait?(fail: (error: unknown) => void): () => void;
 
   leave(): void {
     const [next] = this.#line;

@@ -131,6 +131,9 @@ export interface Outgoing {
   close(reason: FitzError): void;
 }
 
+/** Returns what a second session presents in CONNECT in place of a token. */
+type TicketSource = (main: Session, signal: AbortSignal) => Promise<string>;
+
 /**
  * How long a session with a new broker lifetime must last to reset the backoff. A broker that crashes sooner is not
  * hammered (W-27).
@@ -252,6 +255,7 @@ export class Client implements AsyncDisposable {
       if (this.#current === session) this.#current = undefined;
       if (this.life.aborted) return;
       this.#setStatus({ state: 'reconnecting', reason });
+      this.link?.mainEnded(session);
       await session.leave(reason);
       this.event({ name: 'fitz.connection_lost', error: reason });
       const enoughMs = session.lifetime === previous ? reconnectBackoffResetMs : failoverSessionMs;
@@ -262,7 +266,8 @@ export class Client implements AsyncDisposable {
       } catch {
         return; // the client was closed
       }
-      if (this.#closed !== undefined) return session.leave(this.#closed); // close knows only the session before
+      // A close knows only the session before. A drain needs this one for the ticket of its transfers.
+      if (this.#closing !== undefined) return session.leave(this.#closed);
       this.#open(session);
     }
   }
@@ -351,13 +356,13 @@ export class Client implements AsyncDisposable {
     return ms * (1 + jitter * (2 * this.#random() - 1));
   }
 
-  /** Opens the session that carries transfers. @internal */
-  dialSecond(): Promise<Session> {
-    return this.#dial(true);
+  /** Opens the session that carries transfers. Without a ticket it asks the token source. @internal */
+  dialSecond(ticket?: TicketSource): Promise<Session> {
+    return this.#dial(true, ticket);
   }
 
   /** Opens a session, within the connect timeout. */
-  async #dial(second = false): Promise<Session> {
+  async #dial(second = false, ticket?: TicketSource): Promise<Session> {
     const life = this.life;
     const attempt = new AbortController();
     const stopTimer = this.clock.setTimer(this.limits.connectTimeoutMs, () =>
@@ -365,7 +370,7 @@ export class Client implements AsyncDisposable {
     );
     const stopSignal = onAbort(life, () => attempt.abort(life.reason));
     try {
-      const session = await this.#attempt(attempt.signal, second);
+      const session = await this.#attempt(attempt.signal, second, ticket);
       if (!second) this.#refused(undefined);
       return session;
     } catch (error) {
@@ -392,12 +397,13 @@ export class Client implements AsyncDisposable {
     this.#again = refused && !this.#again && error.retry === 'backoff';
   }
 
-  async #attempt(signal: AbortSignal, second: boolean): Promise<Session> {
+  async #attempt(signal: AbortSignal, second: boolean, ticket: TicketSource | undefined): Promise<Session> {
     const addresses = second ? this.#nearestFirst : this.#addresses;
     if (this.#options.dial === undefined) addresses.forEach(this.platform.check);
     else if (addresses.some(({ pin }) => pin)) throw invalid('address: the option dial cannot check a pinned key');
-    if (second || !this.#again) this.#token = await this.#askToken(signal);
-    const enter = this.#enter.bind(this, second);
+    if (ticket === undefined && (second || !this.#again)) this.#token = await this.#askToken(signal);
+    const token = ticket === undefined ? this.#token : await ticket(this.#latest as Session, signal);
+    const enter = this.#enter.bind(this, second, token);
     const course = { addresses, previous: second ? undefined : this.#reached, clock: this.clock, enter };
     const [session, reached] = await race(course, signal);
     if (!second) this.#reached = reached;
@@ -411,11 +417,11 @@ export class Client implements AsyncDisposable {
   }
 
   /** Resolves the name of a target, or opens a session at it. */
-  async #enter(second: boolean, target: Target, signal: AbortSignal): Promise<string[] | Session> {
+  async #enter(second: boolean, token: string, target: Target, signal: AbortSignal): Promise<string[] | Session> {
     const { dial = this.platform.dial } = this.#options;
     const ips = dial === this.platform.dial && target.ip === undefined && this.platform.lookup?.(target.host);
     if (ips) return ips;
-    const session = new Session(this, this.#token, second);
+    const session = new Session(this, token, second);
     onAbort(signal, () => session.end(signal.reason)); // at once, so that no loser ends during the winner's session
     const transport = await dial(target, session, { maxFrame: this.limits.maxFrame, signal });
     try {
@@ -476,7 +482,7 @@ export class Client implements AsyncDisposable {
   async upload(route: string, source: AttachmentSource, options: CallOptions = {}): Promise<Attachment> {
     const signal = signalOf(options, this);
     if (this.#closed !== undefined) throw named('attachment.upload', route, this.#closed);
-    return await upload(this, route, source, signal);
+    return await upload(this, route, source, signal, false);
   }
 
   /**

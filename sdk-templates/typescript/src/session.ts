@@ -55,7 +55,8 @@ const optional =
   Capability.commits |
   Capability.transfer |
   Capability.levels |
-  Capability.workers;
+  Capability.workers |
+  Capability.tickets;
 
 /** How many heartbeats may pass without an answer. */
 const silence = sdkPeerTimeoutMs / heartbeatMs;
@@ -175,6 +176,10 @@ export class Session implements Receiver {
     this.#token = token;
     this.#answered = client.clock.now();
     this.#greeted?.promise.catch(() => {}); // greet may come later than the end
+  }
+
+  get hasToken(): boolean {
+    return this.#token !== '';
   }
 
   /** Identity of the broker process. */

@@ -5,10 +5,9 @@ from __future__ import annotations
 import asyncio
 import os
 from collections import Counter
-from collections.abc import Awaitable, Callable, Coroutine, Generator, Mapping
+from collections.abc import Awaitable, Callable, Coroutine, Generator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
-from functools import partial
 from typing import TYPE_CHECKING, Any, Final, TypeVar, cast
 from weakref import WeakSet
 
@@ -173,6 +172,8 @@ class Engine:
             if self._current is session:
                 self._current = None
             self._set_status("reconnecting", reason=reason)
+            if self.link is not None:
+                self.link.main_ended(session)
             await session.leave(reason)
             self.event(FitzEvent(name="fitz.connection_lost", error=reason))
             enough = RECONNECT_BACKOFF_RESET if session.lifetime == previous else FAILOVER_SESSION
@@ -262,33 +263,36 @@ class Engine:
 
     async def _dial(self) -> Session:
         """Opens a session, and counts refusals of its token."""
-        race = Race(self.clock, self._addresses, self._reached, partial(self._enter, False))
         try:
-            session, self._reached = await self._attempt(race, new_token=not self._again)
+            session, self._reached = await self._attempt(self._addresses, self._main_token, second=False)
         except FitzError as error:
             self._refused(error)
             raise
         self._refused(None)
         return session
 
-    async def dial_second(self) -> Session:
+    async def _main_token(self) -> str:
+        return self._token if self._again else await self.ask_token()
+
+    async def dial_second(self, credential: Callable[[], Awaitable[str]]) -> Session:
         """Opens the session that carries transfers, if possible at the target of the latest session."""
         near = cast(Place, self._reached)
         others = [one for member, one in enumerate(self._addresses) if member != near.member or near.target.ip]
-        race = Race(self.clock, [near.target, *others], None, partial(self._enter, True))
-        return (await self._attempt(race, new_token=True))[0]
+        return (await self._attempt([near.target, *others], credential, second=True))[0]
 
-    async def _attempt(self, race: Race, new_token: bool) -> tuple[Session, Place]:
-        """Opens a session, within the connect timeout."""
-        scope = Scope()
+    async def _attempt(
+        self, addresses: Sequence[Target], credential: Callable[[], Awaitable[str]], second: bool
+    ) -> tuple[Session, Place]:
+        """Gets a token or ticket and opens a session with it, within the connect timeout."""
+        scope, token = Scope(), ""
+        race = Race(self.clock, addresses, None if second else self._reached, lambda to: self._enter(to, token, second))
         late = "no session within the connect timeout: is this the port of a broker for this scheme?"
         stop = self.clock.call_later(
             self.connect_timeout, lambda: scope.end(failure("conn.refused", "; ".join([late, *race.causes])))
         )
         try:
             async with scope:
-                if new_token:
-                    await self._ask_token()
+                token = await credential()
                 return await race.run()
         except FitzError as error:
             if error.code in ("config.invalid", "auth.rejected", "conn.unsupported", "conn.refused"):
@@ -303,26 +307,27 @@ class Engine:
         self._refusals = self._refusals + 1 if refused else 0
         self._again = refused and not self._again and error is not None and error.retry == "backoff"
 
-    async def _ask_token(self) -> None:
+    async def ask_token(self) -> str:
         async with self._asking:
             try:
                 self._token = await foreign(self.options._ask_token())  # pyright: ignore[reportPrivateUsage]
             except Exception as error:
                 # Not the cause of the error that is raised: it may show the token.
                 raise failure("conn.refused", f"token source: {hide(error, self._token)}") from None
+            return self._token
 
-    async def _enter(self, second: bool, target: Target) -> Outcome:
+    async def _enter(self, target: Target, token: str, second: bool) -> Outcome:
         """Resolves the name of a target, or opens a session at it."""
         try:
             if self.options.dial is dial and is_name(target):
                 return await resolve(target)
-            session = Session(self, self._token, second)
+            session = Session(self, token, second)
             session.calls = Calls(session)
             transport = await foreign(self.options.dial(target, session, self.options))
         except FitzError:
             raise
         except Exception as error:
-            raise failure("conn.refused", hide(error, self._token), error) from error
+            raise failure("conn.refused", hide(error, token), error) from error
         try:
             await session.greet(transport)
         except BaseException as error:
@@ -631,10 +636,12 @@ class Engine:
             consumer.settler.abandon()
         if self._running is not None:
             self._running.cancel()
+        if self.link is not None:
+            self.link.close(closed)  # first, or transfers would see the end of their ticket as a lost connection
         if session is not None:
             await session.leave(closed)
         if self.link is not None:
-            await self.link.close(closed)
+            await self.link.wait_closed()
         for task in list(self._tasks):
             task.cancel()
         if self._tasks:

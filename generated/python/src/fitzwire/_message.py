@@ -16,10 +16,11 @@ from ._clock import Seconds
 from ._codec import cut_text
 from ._commit import COMMIT, Commit, Draft, apply, contents
 from ._error import FitzError
-from ._failures import failure, invalid, naming
+from ._failures import code_of, failure, invalid, naming
 from ._gen import queue as wire
 from ._gen.bounds import QUEUE_REASON_BYTES_MAX, QUEUE_RETRY_DELAY_MS_MAX
 from ._gen.commit import CommitPartComplete
+from ._gen.defaults import QUEUE_FETCH_PAUSE
 from ._gen.queue import QueueOutcome, QueueSettlement
 from ._method import SECOND_MS, decode_instant, encode_rounded_ms
 from ._options import check_seconds, check_type
@@ -75,6 +76,12 @@ class Reserved:
         """Fetches its large body, if it has one. The program must not see the message before that."""
         if self.payloads.body is not None:
             self.delivery.body = await fetch_body(self.session.engine, self.route, self.payloads.body)
+
+    def unfetched_settlement(self, error: BaseException | None) -> QueueSettlement:
+        """Records the outcome of a failed fetch. The job has not run, so it uses no attempt (T-46)."""
+        if code_of(error) == "attachment.corrupt":
+            return self.settlement(QueueOutcome.REJECT, "attachment.corrupt")
+        return self.settlement(QueueOutcome.SNOOZE, delay=delay_ms(QUEUE_FETCH_PAUSE))
 
     def check_open(self) -> None:
         if self.outcome is not None:

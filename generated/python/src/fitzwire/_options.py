@@ -100,7 +100,11 @@ class Options:
     body_max: int = BODY_MAX
     """The largest body or value, in bytes, that the client sends or receives."""
     transfers: int = TRANSFERS
-    """How many uploads, how many downloads and how many calls with a payload run at a time."""
+    """How many uploads, how many downloads and how many calls with a payload run at a time.
+
+    Large bodies and attachments are counted separately. A further transfer waits, and fails with `request.overload` if
+    those that it waits for make no progress for the request timeout.
+    """
 
     dial: Dial = dial
     """Opens connections, for example through a proxy or to a broker in memory."""

@@ -83,6 +83,7 @@ WELCOME: Final = (
     | Capability.TRANSFER
     | Capability.LEVELS
     | Capability.WORKERS
+    | Capability.TICKETS
 )
 """The capabilities that it also asks for, but connects without."""
 
@@ -215,6 +216,10 @@ class Session:
     def lifetime(self) -> str:
         """Identity of the broker process."""
         return self.hello.lifecycle.broker_lifetime_id if self.hello.lifecycle else ""
+
+    @property
+    def has_token(self) -> bool:
+        return self._token != ""
 
     @property
     def frame_max(self) -> float:

@@ -94,9 +94,8 @@ async def fetch_bodies(messages: list[Reserved], reservation: int) -> list[Reser
             try:
                 await message.fetch_body()
             except FitzError as error:
-                # It uses an attempt, so that a body which can never be fetched does not block its queue.
                 del kept[message]
-                post([Outcome(message, message.settlement(wire.QueueOutcome.RETRY, str(error)))])
+                post([Outcome(message, message.unfetched_settlement(error))])
                 raise
             held += len(message.delivery.body or b"")
         return list(kept)

@@ -15,11 +15,11 @@ from ._attachment import Attachment, Content
 from ._content import Blocks
 from ._error import FitzError, changed
 from ._failures import own_refusal
-from ._flow import Flow, at_once, is_resumable
+from ._flow import Flow, is_resumable
 from ._gen import attachment as wire
 from ._gen.bounds import ATTACHMENT_BLOCK_BYTES
 from ._gen.defaults import CONTENTION_BACKOFF
-from ._link import DOWNLOAD, UPLOAD, Link, Transfer, link_of, stalled
+from ._link import DOWNLOAD, UPLOAD, Transfer, at_once, link_of, stalled
 from ._operation import part_of
 from ._session import Session
 
@@ -61,9 +61,9 @@ async def create(transfer: Transfer, pipe: bool) -> Created:
         attempt += 1
 
 
-async def fill(link: Link, target: Created, data: bytes, blocks: Blocks) -> int:
+async def fill(transfer: Transfer, target: Created, data: bytes, blocks: Blocks) -> int:
     """Writes a first block and those that follow it, and returns their size when the broker has answered the last."""
-    with Flow(link, target.session, wire.ATTACHMENT_WRITE, target.pipe) as flow:
+    with Flow(transfer, target.session, wire.ATTACHMENT_WRITE, target.pipe) as flow:
         block = 0
         while True:
             while flow.full or flow.ready:
@@ -77,42 +77,40 @@ async def fill(link: Link, target: Created, data: bytes, blocks: Blocks) -> int:
         return block * ATTACHMENT_BLOCK_BYTES + len(data)
 
 
-async def upload(engine: Engine, route: str, source: Content) -> Attachment:
+async def upload(engine: Engine, route: str, source: Content, *, is_body: bool) -> Attachment:
     """Stores a source as a file."""
     link = link_of(engine)
     with link.running(UPLOAD, route) as transfer:
         async with transfer.scope:
             blocks = Blocks(source)
             data = await blocks.next()  # a source that has nothing yet holds no slot
-            async with link.slots["upload"]:
-                file = await create(transfer, pipe=False)
-                try:
-                    return Attachment(file.id, await fill(link, file, data, blocks))
-                except BaseException:
-                    link.drop(file.id)
-                    raise
+            await transfer.take_slot("upload", is_body)
+            file = await create(transfer, pipe=False)
+            try:
+                return Attachment(file.id, await fill(transfer, file, data, blocks))
+            except BaseException:
+                link.drop(file.id)
+                raise
 
 
-async def read(engine: Engine, route: str, payload: Attachment, pipe: bool = False) -> AsyncGenerator[bytes, None]:
+async def read(
+    engine: Engine, route: str, payload: Attachment, pipe: bool = False, *, is_body: bool
+) -> AsyncGenerator[bytes, None]:
     """Yields the blocks of a payload. One without a size may be a pipe, and is read as one."""
     link, pipe = link_of(engine), pipe or payload.size == 0
     with link.running(DOWNLOAD, route) as transfer:
         if not pipe:
             async with transfer.scope:
-                await link.slots["download"].acquire()
-        try:
-            async with aclosing(checked_blocks(link, payload, pipe)) as blocks:
-                async for block in blocks:
-                    yield block
-        finally:
-            if not pipe:
-                link.slots["download"].release()
+                await transfer.take_slot("download", is_body)
+        async with aclosing(checked_blocks(transfer, payload, pipe)) as blocks:
+            async for block in blocks:
+                yield block
 
 
-async def checked_blocks(link: Link, payload: Attachment, pipe: bool) -> AsyncGenerator[bytes, None]:
+async def checked_blocks(transfer: Transfer, payload: Attachment, pipe: bool) -> AsyncGenerator[bytes, None]:
     """Yields each block after its checksum and its length were checked."""
-    size, block, asked, whole = payload.size, 0, 0, False
-    with Flow(link, await link.session(), wire.ATTACHMENT_READ, pipe) as flow:
+    link, size, block, asked, whole = transfer.link, payload.size, 0, 0, False
+    with Flow(transfer, await link.session(), wire.ATTACHMENT_READ, pipe) as flow:
         try:
             while not whole:
                 while not flow.full and asked * ATTACHMENT_BLOCK_BYTES <= (size or inf):

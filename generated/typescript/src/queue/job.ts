@@ -2,6 +2,7 @@
 
 import { type Client, callHook } from '../client.js';
 import { Deferred, lookFirst } from '../clock.js';
+import { failure } from '../failures.js';
 import { queueKeepAfterMs, queueTimeoutGraceMs } from '../gen/defaults.js';
 import { QueueOutcome, type QueueSettlement } from '../gen/queue.js';
 import type { Session } from '../session.js';
@@ -10,7 +11,7 @@ import { Keeper, never, type Reserved, timerSlackMs } from './keeper.js';
 import type { Handling, QueueMessage } from './message.js';
 import { type Reporter, reasonOf, reportHandler } from './report.js';
 import type { ReservationTime } from './reservation.js';
-import { reservationEnded, settlementOf } from './settle.js';
+import { reservationEnded, type Settlement, settlementOf, unfetchedSettlement } from './settle.js';
 import type { Settler } from './settler.js';
 
 /**
@@ -54,15 +55,6 @@ export function seesSignal(handler: QueueHandler): boolean {
   return handler.length > 1 || !plainArrow.test(Function.prototype.toString.call(handler));
 }
 
-/** Makes fetching a large body the first part of a handler, so that renewals, the timeout and retries cover it. */
-function afterFetching(handler: QueueHandler): QueueHandler {
-  return async (message, signal) => {
-    await message.fetchBody(signal);
-    signal.throwIfAborted();
-    return await handler(message, signal);
-  };
-}
-
 /** The reason for the signals of all handlers that have ended. A new one would take a stack trace each time. */
 let handlerEnded: DOMException | undefined;
 
@@ -82,6 +74,7 @@ export class Job implements Handling {
   #starting: Deferred<void> | undefined; // while the handler waits for the first KEEP
   #expired = false; // the reservation's deadline has passed, or no longer matters
   #closed = false;
+  #fetching = false; // the handler has not been called, because its large body is still missing
   #settledBy: 'handler' | 'consumer' | undefined;
   #commit: Promise<unknown> | undefined; // in flight; it never rejects
 
@@ -136,9 +129,23 @@ export class Job implements Handling {
   }
 
   #threw(error: unknown): void {
-    if (this.#state === 'running') this.#fail(error, reasonOf(error));
+    if (this.#fetching) this.#failFetch(error);
+    else if (this.#state === 'running') this.#fail(error, reasonOf(error));
     else if (this.#state === 'timed out') this.#failByTimeout();
     else if (this.#state === 'cancelled' && this.#settledBy !== 'handler') this.#interrupted(error, false);
+  }
+
+  /** Settles a message whose body has not arrived, without using an attempt (T-46). */
+  #failFetch(cause: unknown): void {
+    const { message } = this;
+    if (this.#settledBy !== undefined) return;
+    if (this.#state === 'cancelled') {
+      return this.#stall === undefined ? this.release() : this.#deliver(unfetchedSettlement(message.delivery, cause));
+    }
+    const late = "the body was not fetched within the consumer's timeout";
+    const error = this.#state === 'running' ? cause : failure('request.timeout', late);
+    this.#deliver(unfetchedSettlement(message.delivery, error));
+    this.#shop.reporter.report({ name: 'fitz.queue.request_failed', route: message.route, error }, message);
   }
 
   /** Retries the message after a timeout or a stall, and otherwise releases it. */
@@ -163,12 +170,22 @@ export class Job implements Handling {
   #call(): unknown {
     const { client } = this.#shop;
     const message = this.message;
-    const handler = message.unfetched ? afterFetching(this.#shop.handler) : this.#shop.handler;
+    const handler = message.unfetched ? this.#fetchAndCall.bind(this) : this.#shop.handler;
     const signal = this.#life?.signal as AbortSignal; // undefined only where the handler cannot see it
     if (signal !== undefined) lookFirst(signal, () => this.#expire(client.clock.now()));
     const { hooks } = client;
     const within = hooks?.extract && callHook(() => hooks.extract?.(message.headers));
     return typeof within === 'function' ? within(() => handler(message, signal)) : handler(message, signal);
+  }
+
+  /** Makes fetching a large body the first part of the handler, so that renewals and the timeout cover it. */
+  async #fetchAndCall(message: QueueMessage, signal: AbortSignal): Promise<unknown> {
+    const { handler } = this.#shop;
+    this.#fetching = true;
+    await message.fetchBody(signal);
+    signal.throwIfAborted();
+    this.#fetching = false;
+    return await handler(message, signal);
   }
 
   /** Does what is due, and sets the alarm for what is due next. */
@@ -291,7 +308,8 @@ export class Job implements Handling {
 
   #failByTimeout(): void {
     const error = this.#timeout();
-    this.#fail(error, error.message);
+    if (this.#fetching) this.#failFetch(error);
+    else this.#fail(error, error.message);
   }
 
   #fail(error: unknown, reason: string): void {
@@ -300,10 +318,13 @@ export class Job implements Handling {
   }
 
   #send(outcome: QueueOutcome, reason = '', unconfirmed = false): void {
-    const { route, delivery } = this.message;
+    const settlement = settlementOf(this.message.delivery, outcome, reason);
+    this.#deliver(unconfirmed ? { ...settlement, unconfirmed } : settlement);
+  }
+
+  #deliver(settlement: Settlement): void {
     this.#settledBy = 'consumer';
     this.#keeper.stop();
-    const settlement = settlementOf(delivery, outcome, reason);
-    this.#shop.settler.add(this.#session, route, unconfirmed ? { ...settlement, unconfirmed } : settlement);
+    this.#shop.settler.add(this.#session, this.message.route, settlement);
   }
 }

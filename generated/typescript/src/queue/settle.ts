@@ -5,8 +5,9 @@
 import { cutText, textBytes } from '../codec.js';
 import { insist } from '../durable/requests.js';
 import type { FitzError } from '../error.js';
-import { failure } from '../failures.js';
+import { codeOf, failure } from '../failures.js';
 import { queueBatchMax, queueReasonBytesMax, recordValueMax } from '../gen/bounds.js';
+import { queueFetchPauseMs } from '../gen/defaults.js';
 import {
   type QueueDelivery,
   QueueOutcome,
@@ -40,6 +41,12 @@ export function settlementOf(
 ): QueueSettlement {
   const text = reason === '' ? undefined : cutText(String(reason).toWellFormed(), queueReasonBytesMax);
   return { messageId, token, sentAt, outcome, delay, reason: text };
+}
+
+/** Returns the outcome of a failed fetch. The job has not run, so it uses no attempt (T-46). */
+export function unfetchedSettlement(delivery: QueueDelivery, error: unknown): QueueSettlement {
+  if (codeOf(error) === 'attachment.corrupt') return settlementOf(delivery, QueueOutcome.reject, 'attachment.corrupt');
+  return settlementOf(delivery, QueueOutcome.snooze, '', BigInt(queueFetchPauseMs));
 }
 
 /** Splits the settlements of one queue into requests that fit a record, and the broker's frame_recv_max. */

@@ -46,9 +46,10 @@ export async function sendPipes(client: Client, piping: Piping): Promise<void> {
   const link = linkOf(client);
   try {
     await link.run('attachment.upload', piping.route, piping.signal, async (transfer) => {
-      const run = (): Promise<void> => writePipes(transfer, piping);
+      const isBody = piping.payloads.every(({ file }) => file.isBody);
       try {
-        await (piping.calling ? link.calls.within(transfer.signal, run) : run());
+        if (piping.calling) await link.takeSlot(transfer, 'call', isBody);
+        await writePipes(transfer, piping);
       } catch (error) {
         if (error !== callEnded) throw error;
       }

@@ -115,7 +115,7 @@ export function stow<Q>(client: Client, cargo: Cargo<Q>, signal: AbortSignal | u
   return (async () => {
     for (const index of moved.keys()) {
       const { route, body } = cargo.items[index] as Item;
-      moved.set(index, (await upload(client, route, body, signal)).id);
+      moved.set(index, (await upload(client, route, body, signal, true)).id);
     }
     return assemble(cargo, moved);
   })();
@@ -158,7 +158,7 @@ export async function fetchBody(
     at += block.length;
     return true;
   };
-  await read(client, route, file, signal, keep, pipe);
+  await read(client, route, file, signal, keep, true, pipe);
   return body as Uint8Array;
 }
 

@@ -59,7 +59,7 @@ export async function sendBulk<Q, A>(
   } catch (error) {
     const file = error instanceof FitzError && error.code === 'config.invalid' && pack(client, bulk, request);
     if (!file) throw error;
-    const { id } = await upload(client, bulk.route(request), file, signal);
+    const { id } = await upload(client, bulk.route(request), file, signal, true);
     return await send(bulk.naming(request, id));
   }
 }

@@ -3,13 +3,14 @@
 import type { Client } from '../client.js';
 import { atMost, Deferred, sleep, underBoth } from '../clock.js';
 import { insist } from '../durable/requests.js';
+import type { FitzError } from '../error.js';
 import { codeOf, failure, textOf } from '../failures.js';
-import { attachmentDrop } from '../gen/attachment.js';
+import { attachmentDrop, attachmentTicket } from '../gen/attachment.js';
 import { sdkTransferIdleMs } from '../gen/bounds.js';
 import { retryBackoff } from '../gen/defaults.js';
 import { Capability } from '../gen/session.js';
-import { Places } from '../places.js';
-import type { Session } from '../session.js';
+import type { Follow, Session } from '../session.js';
+import { Slots } from './slots.js';
 
 /** One transfer while it runs. */
 export interface Transfer {
@@ -18,7 +19,12 @@ export interface Transfer {
   readonly route: string;
   /** Aborts when the program gives the transfer up, or the client is closed. */
   readonly signal: AbortSignal;
+  /** Where it holds a slot, until it ends. */
+  slots?: Slots;
 }
+
+/** Sends a request at once, past the limits of ordinary requests. */
+export const atOnce: Follow = { labelled: () => {} };
 
 /** Returns the one link of a client. */
 export function linkOf(client: Client): Link {
@@ -36,25 +42,21 @@ export function stalled(cause?: unknown): unknown {
 /** Keeps the second session of a client, which carries only blocks, so that they delay no other request. */
 export class Link {
   readonly client: Client;
-  // Separate limits, so that no transfer waits for a slot that its own other end holds.
-  readonly uploads: Places;
-  readonly downloads: Places;
-  readonly calls: Places;
   /** How many transfers are moving blocks. */
   flows = 0;
+  // Separate limits, so that no transfer waits for its own other end, and no large body for an attachment.
+  readonly #slots: Record<string, Slots> = {};
   #running = 0;
   #idle: Deferred<void> | undefined;
   #session: Session | undefined;
   #goingAway = false; // the broker has announced the end of the session
+  #issuer: Session | undefined; // the main session whose ticket was asked for last
   #dialing: Promise<void> | undefined;
   #leaving: Promise<void> | undefined;
   #stopTimer: () => void = () => {};
 
   constructor(client: Client) {
     this.client = client;
-    this.uploads = new Places(client.limits.transfers);
-    this.downloads = new Places(client.limits.transfers);
-    this.calls = new Places(client.limits.transfers);
   }
 
   /** Runs a transfer as an operation, and keeps the session open meanwhile. */
@@ -69,13 +71,26 @@ export class Link {
       client.require(Capability.transfer);
       this.#running++;
       this.#stopTimer();
+      let transfer: Transfer | undefined;
       try {
-        return await underBoth(client.life, signal, (either) => body({ link: this, name, route, signal: either }));
+        return await underBoth(client.life, signal, (either) => {
+          transfer = { link: this, name, route, signal: either };
+          return body(transfer);
+        });
       } finally {
+        transfer?.slots?.leave();
         this.#running--;
         this.#rest();
       }
     });
+  }
+
+  /** Waits for a slot, which the transfer keeps until it ends. */
+  async takeSlot(transfer: Transfer, kind: 'upload' | 'download' | 'call', isBody: boolean): Promise<void> {
+    const key = kind + isBody;
+    this.#slots[key] ??= new Slots(this.client);
+    await this.#slots[key].enter(transfer.signal);
+    transfer.slots = this.#slots[key];
   }
 
   /** Fulfilled when no transfer runs. It is undefined if none does. */
@@ -110,8 +125,10 @@ export class Link {
   }
 
   async #dial(): Promise<void> {
+    this.#issuer = undefined;
     try {
-      const session = await this.client.dialSecond();
+      const ticket = this.client.offers(Capability.tickets) ? this.#ticket.bind(this) : undefined;
+      const session = await this.client.dialSecond(ticket);
       if (this.client.life.aborted) return session.end(this.client.life.reason);
       this.#session = session;
       this.#goingAway = false;
@@ -120,9 +137,25 @@ export class Link {
         this.#rest();
       });
       this.#rest();
+    } catch (error) {
+      if (this.#issuer === undefined || codeOf(error) !== 'auth.rejected') throw error;
+      throw failure('conn.refused', `the broker has rejected the ticket: ${(error as FitzError).text}`);
     } finally {
       this.#dialing = undefined;
     }
+  }
+
+  /** Asks the main session for its ticket. One without a token needs none (T-53). */
+  async #ticket(main: Session, signal: AbortSignal): Promise<string> {
+    if (!main.hasToken) return '';
+    if (main.over !== undefined) throw failure('conn.refused', 'no main session');
+    this.#issuer = main;
+    return (await main.exchange(attachmentTicket, {}, signal, atOnce)).ticket;
+  }
+
+  /** Ends the session with its ticket, which the broker may notice only later. It outlasts a GOAWAY (T-52). */
+  mainEnded(main: Session): void {
+    if (main === this.#issuer && !main.warned) this.#live?.end(failure('conn.lost', 'the main session has ended'));
   }
 
   /** Cancels a pipe or an unfinished upload, and does not wait. Without a session the broker's idle limit does that. */

@@ -45,11 +45,12 @@ export function read(
   payload: Attachment,
   signal: AbortSignal | undefined,
   emit: Emit<Uint8Array>,
+  isBody = false,
   pipe: boolean = payload.size === 0n,
 ): Promise<void> {
-  return linkOf(client).run('attachment.download', route, signal, (transfer) => {
-    const run = (): Promise<void> => copy(transfer, payload, pipe, emit);
-    return pipe ? run() : transfer.link.downloads.within(transfer.signal, run);
+  return linkOf(client).run('attachment.download', route, signal, async (transfer) => {
+    if (!pipe) await transfer.link.takeSlot(transfer, 'download', isBody);
+    await copy(transfer, payload, pipe, emit);
   });
 }
 

@@ -125,7 +125,7 @@ async def stow(engine: Engine, cargo: Cargo[Q]) -> Q:
 async def upload_bodies(engine: Engine, cargo: Cargo[Q], moved: dict[int, str]) -> Q:
     """Returns a request after uploading the bodies of some items."""
     for index in moved:
-        moved[index] = (await upload(engine, cargo.items[index].route, cargo.items[index].body)).id
+        moved[index] = (await upload(engine, cargo.items[index].route, cargo.items[index].body, is_body=True)).id
     return cargo.assemble(moved)
 
 
@@ -153,7 +153,7 @@ async def fetch_body(engine: Engine, route: str, file: Attachment, pipe: bool = 
         raise own_refusal("attachment.corrupt", "a large body has no size")
     if held + file.size > (most := engine.options.body_max):
         raise own_refusal("attachment.too_large", f"the body has {held + file.size} bytes, above {most} (body_max)")
-    return b"".join([block async for block in read(engine, route, file, pipe)])
+    return b"".join([block async for block in read(engine, route, file, pipe, is_body=True)])
 
 
 async def body_of(engine: Engine, route: str, inline: bytes, payloads: Payloads) -> bytes:

@@ -152,7 +152,8 @@ class Calling:
         try:
             with link.running(UPLOAD, self._route) as transfer, suppress(Answered):
                 self.call.writing = transfer.scope
-                async with transfer.scope, link.slots["call"]:
+                async with transfer.scope:
+                    await transfer.take_slot("call", all(one.file.is_body for one in payloads))
                     await send_pipes(transfer, payloads, partial(self._send, body))
         except FitzError as error:
             # A worker may answer without reading, and otherwise the call's own error says more.
@@ -191,7 +192,7 @@ class Calling:
             return body
         if self._sink is None:
             raise violation("an attachment that the call did not ask for")
-        async with aclosing(read(engine, self._route, payloads.attachment)) as blocks:
+        async with aclosing(read(engine, self._route, payloads.attachment, is_body=False)) as blocks:
             async for block in blocks:
                 await self._sink.write(block)
         await self._sink.flush()

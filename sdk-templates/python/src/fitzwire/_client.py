@@ -137,7 +137,7 @@ class Client:
         """
         with naming(UPLOAD, route):
             self._engine.check_open()
-        return await upload(self._engine, route, source)
+        return await upload(self._engine, route, source, is_body=False)
 
     async def download(self, attachment: Attachment) -> AsyncGenerator[bytes, None]:
         """Yields the content of an attachment in blocks. The loop ends only after the whole payload, or raises.
@@ -149,7 +149,7 @@ class Client:
         with naming(DOWNLOAD, ""):
             self._engine.check_open()
             check_attachment(attachment)
-        async with aclosing(read(self._engine, "", attachment)) as blocks:
+        async with aclosing(read(self._engine, "", attachment, is_body=False)) as blocks:
             async for block in blocks:
                 yield block
 

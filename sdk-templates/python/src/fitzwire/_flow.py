@@ -12,7 +12,7 @@ from ._error import FitzError, changed
 from ._failures import is_unsent
 from ._gen.bounds import ATTACHMENT_WINDOW_MAX
 from ._gen.defaults import RETRY_BACKOFF
-from ._link import Link, stalled
+from ._link import Transfer, at_once, stalled
 from ._operation import Operation
 from ._session import Call, Session, encode
 
@@ -28,10 +28,6 @@ SLOW: Final = 1.0
 """A reply that takes so many seconds shrinks the window, so that blocks do not pile up on a slow link."""
 
 
-def at_once(_label: int) -> None:
-    """As `Call.labelled`, it sends a request past the limits of ordinary ones."""
-
-
 def is_resumable(error: FitzError) -> bool:
     """Whether a request of a transfer may succeed when it is sent again."""
     return error.code in ("conn.lost", "attachment.busy") or is_unsent(error)
@@ -40,8 +36,9 @@ def is_resumable(error: FitzError) -> bool:
 class Flow(Generic[Q, A]):
     """A file resumes in a new session. A pipe belongs to one session, and waits for its other end without a timeout."""
 
-    def __init__(self, link: Link, session: Session, op: Operation[Q, A], pipe: bool) -> None:
-        self._link = link
+    def __init__(self, transfer: Transfer, session: Session, op: Operation[Q, A], pipe: bool) -> None:
+        self._transfer = transfer
+        self._link = transfer.link
         self._session = session
         self._op = op
         self._pipe = pipe
@@ -79,6 +76,7 @@ class Flow(Generic[Q, A]):
 
     def _adapt(self, sent: Seconds, reply: asyncio.Future[bytes]) -> None:
         if reply.exception() is None:
+            self._transfer.note_progress()
             window = self._window // 2 if self._link.engine.clock.reached(sent + SLOW) else self._window + 1
             self._window = min(max(window, WINDOW_MIN), ATTACHMENT_WINDOW_MAX)
 
@@ -95,6 +93,7 @@ class Flow(Generic[Q, A]):
             try:
                 success = self._session.success(self._op, reply.result())
                 self._sent.popleft()
+                self._transfer.note_progress()  # a slow reader still moves when its last blocks have all arrived
                 return success
             except FitzError as error:
                 cause = (self._session.over if is_unsent(error) else None) or error

@@ -14,6 +14,7 @@ from ._awaiting import not_async
 from ._clock import TICK, Seconds
 from ._commit import Commit
 from ._engine import call_hook
+from ._failures import failure
 from ._gen.defaults import QUEUE_KEEP_AFTER, QUEUE_TIMEOUT_GRACE
 from ._gen.queue import QueueOutcome, QueueSettlement
 from ._keeper import Keeper
@@ -37,6 +38,7 @@ class Job:
     _keeper: Keeper | None = None
     _cancelled = False
     _started = False
+    _fetching = False  # the handler has not been called, because its large body is still missing
     _returned = False
     _in_grace = False
     _timed_out = False  # the timeout was the first cause of the cancellation
@@ -66,8 +68,10 @@ class Job:
         if consumer.keeps_first(term) or now > self.start + QUEUE_KEEP_AFTER:
             await self._await_keep()
         self._started = True
-        if self._message.payloads.body is not None:  # here, so that renewals, the timeout and retries cover it
+        if self._message.payloads.body is not None:  # here, so that renewals and the timeout cover it
+            self._fetching = True
             await self._message.fetch_body()
+            self._fetching = False
         message, extract = QueueMessage(self._message, self), consumer.engine.extract
         done = None if extract is None else call_hook(extract, message.headers)
         try:
@@ -244,6 +248,8 @@ class Job:
 
     def _fail(self, error: BaseException | None) -> None:
         """Retries the message of a handler that has failed, timed out or stalled, and releases a cancelled one's."""
+        if self._fetching:
+            return self._fail_fetch(error)
         message, reason = self._message, self._retry_reason
         if self._timed_out:
             self._report_timeout(error)
@@ -254,6 +260,19 @@ class Job:
             self._report_interruption()
         if message.outcome is None:
             self._deliver(message.settlement(QueueOutcome.RELEASE if reason is None else QueueOutcome.RETRY, reason))
+
+    def _fail_fetch(self, error: BaseException | None) -> None:
+        """Settles a message whose body has not arrived, without using an attempt (T-46)."""
+        message = self._message
+        if self._timed_out:
+            error = failure("request.timeout", "the body was not fetched within the consumer's timeout")
+        elif self._cancelled:
+            error = None
+        if error is not None:
+            event = FitzEvent(name="fitz.queue.request_failed", route=message.route, error=error)
+            self._consumer.reporter.report(event, message.detail)
+        failed = error is not None or self._stall is not None
+        self._deliver(message.unfetched_settlement(error) if failed else message.settlement(QueueOutcome.RELEASE))
 
     @property
     def _retry_reason(self) -> str | None:

@@ -3,26 +3,30 @@
 from __future__ import annotations
 
 import asyncio
+from collections import defaultdict
 from collections.abc import Generator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Final, Literal
+from typing import TYPE_CHECKING, Final, Literal, TypeAlias
 
 from ._clock import Alarm, Bell, Scope, first
 from ._error import FitzError, changed
 from ._failures import failure
-from ._gen.attachment import ATTACHMENT_DROP, AttachmentDropRequest
+from ._gen.attachment import ATTACHMENT_DROP, ATTACHMENT_TICKET, AttachmentDropRequest, AttachmentTicketRequest
 from ._gen.bounds import SDK_TRANSFER_IDLE_MS
 from ._gen.defaults import RETRY_BACKOFF
 from ._gen.session import Capability
 from ._operation import Named
 from ._session import Session
+from ._slots import Slots
 
 if TYPE_CHECKING:
     from ._engine import Engine
 
 UPLOAD: Final = Named(name="attachment.upload", domain=ATTACHMENT_DROP.domain)
 DOWNLOAD: Final = Named(name="attachment.download", domain=ATTACHMENT_DROP.domain)
+
+Kind: TypeAlias = Literal["upload", "download", "call"]
 
 
 @dataclass(eq=False, slots=True)
@@ -34,6 +38,17 @@ class Transfer:
     route: str
     scope: Scope = field(default_factory=Scope)
     """Ends when the client is closed. It is for waits that no session ends: for a slot, or for a source."""
+    slots: Slots | None = None
+    """Where it holds a slot, until it ends."""
+
+    async def take_slot(self, kind: Kind, is_body: bool) -> None:
+        slots = self.link.slots[kind, is_body]
+        await slots.acquire()
+        self.slots = slots
+
+    def note_progress(self) -> None:
+        if self.slots is not None:
+            self.slots.note_progress()
 
 
 def link_of(engine: Engine) -> Link:
@@ -42,6 +57,10 @@ def link_of(engine: Engine) -> Link:
     if engine.link is None:
         engine.link = Link(engine)
     return engine.link
+
+
+def at_once(_label: int) -> None:
+    """As `Call.labelled`, it sends a request past the limits of ordinary ones."""
 
 
 def stalled(cause: FitzError | None = None) -> FitzError:
@@ -57,15 +76,14 @@ class Link:
 
     def __init__(self, engine: Engine) -> None:
         self.engine = engine
-        self.slots: dict[Literal["upload", "download", "call"], asyncio.Semaphore] = {
-            kind: asyncio.Semaphore(engine.options.transfers) for kind in ("upload", "download", "call")
-        }
-        """Separate limits, so that no transfer waits for a slot that its own other end holds."""
+        self.slots: dict[tuple[Kind, bool], Slots] = defaultdict(lambda: Slots(engine))
+        """Separate limits, so that no transfer waits for its own other end, and no large body for an attachment."""
         self.flows: int = 0
         """How many transfers are moving blocks."""
         self._running: set[Transfer] = set()
         self._fewer = Bell()
         self._session: Session | None = None
+        self._issuer: Session | None = None  # the main session whose ticket was asked for last
         self._dialing: asyncio.Task[None] | None = None
         self._leaving: asyncio.Task[None] | None = None
         self._idle = Alarm(engine.clock, self._leave)
@@ -82,6 +100,8 @@ class Link:
             try:
                 yield transfer
             finally:
+                if transfer.slots is not None:
+                    transfer.slots.release()
                 self._running.remove(transfer)
                 self._rest()
 
@@ -122,12 +142,34 @@ class Link:
             failures += 1
 
     async def _dial(self) -> None:
-        session = await self.engine.dial_second()
+        try:
+            session = await self.engine.dial_second(self._credential)
+        except FitzError as error:
+            if self._issuer is None or error.code != "auth.rejected":
+                raise
+            raise failure("conn.refused", f"the broker has rejected the ticket: {error.text}") from None
         if self.engine.life.done():
             return session.end(failure("conn.closed", "the client was closed"))
         self._session = session
         session.leaving.add_done_callback(lambda _: self._rest())
         self._rest()
+
+    async def _credential(self) -> str:
+        """Returns what the session presents in CONNECT: a ticket, unless the broker has none or needs none (T-53)."""
+        engine, self._issuer = self.engine, None
+        if (main := engine.latest) is None or not engine.offers(Capability.TICKETS):
+            return await engine.ask_token()
+        if not main.has_token:
+            return ""
+        if not main.alive():
+            raise failure("conn.refused", "no main session")
+        self._issuer = main
+        return (await main.exchange(ATTACHMENT_TICKET, AttachmentTicketRequest(), labelled=at_once)).ticket
+
+    def main_ended(self, main: Session) -> None:
+        """Ends the session with its ticket, which the broker may notice only later. It outlasts a GOAWAY (T-52)."""
+        if self._live is not None and main is self._issuer and not main.leaving.done():
+            self._live.end(failure("conn.lost", "the main session has ended"))
 
     def drop(self, id: str) -> None:
         """Cancels a pipe or an unfinished upload, and does not wait. Without a session the broker's idle limit does."""
@@ -153,11 +195,13 @@ class Link:
         if session is not None:
             self._leaving = self.engine.spawn(session.leave(failure("conn.closed", "the client was closed")))
 
-    async def close(self, reason: FitzError) -> None:
-        """Ends the transfers and the session of a client whose life has ended, and waits for the connection's end."""
+    def close(self, reason: FitzError) -> None:
+        """Ends the transfers and the session of a client whose life has ended."""
         self._idle.clear()
         for transfer in self._running:
             transfer.scope.end(changed(reason))
         self._leave()
+
+    async def wait_closed(self) -> None:
         if self._leaving is not None:
             await asyncio.wait([self._leaving])

@@ -47,7 +47,7 @@ async def pack(engine: Engine, cargo: Cargo[Q], error: FitzError) -> Q:
         if len(content) > BATCH_UPLOAD_BYTES_MAX:
             raise invalid(f"a batch or commit has at most {BATCH_UPLOAD_BYTES_MAX} bytes (batch_upload_bytes_max)")
     request = await upload_bodies(engine, cargo, moved)
-    return emptied(request, (await upload(engine, upload_route(request), content)).id)
+    return emptied(request, (await upload(engine, upload_route(request), content, is_body=True)).id)
 
 
 def is_valid(cargo: Cargo[Q], request: Q) -> bool:

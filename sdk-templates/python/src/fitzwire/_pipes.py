@@ -50,7 +50,7 @@ async def send_pipes(transfer: Transfer, payloads: Sequence[Payload], announce: 
             unfinished.append(await create(transfer, pipe=True))
         await announce(tuple(replace(one.file, id=pipe.id) for one, pipe in zip(payloads, unfinished, strict=True)))
         for payload in payloads:
-            await fill(transfer.link, unfinished[0], await payload.blocks.next(), payload.blocks)
+            await fill(transfer, unfinished[0], await payload.blocks.next(), payload.blocks)
             unfinished.popleft()
     finally:
         for pipe in unfinished:

@@ -3,11 +3,10 @@
 import { insist } from '../durable/requests.js';
 import { sdkBodyHeldBytesMax } from '../gen/bounds.js';
 import { renewFraction } from '../gen/defaults.js';
-import { QueueOutcome, queueSettle } from '../gen/queue.js';
+import { queueSettle } from '../gen/queue.js';
 import type { Session } from '../session.js';
 import type { QueueMessage } from './message.js';
-import { reasonOf } from './report.js';
-import { releaseUnseen, settlementOf } from './settle.js';
+import { releaseUnseen, unfetchedSettlement } from './settle.js';
 import type { Taken } from './take.js';
 
 /** Returns the messages with their bodies, and keeps them reserved meanwhile. Those that it leaves out are released. */
@@ -44,9 +43,8 @@ export async function fetchBodies(
     return [...kept];
   } catch (error) {
     if (!signal?.aborted) {
-      // It uses an attempt, so that a body which can never be fetched does not block its queue.
       const failed = large[fetched] as QueueMessage;
-      const settlements = [settlementOf(failed.delivery, QueueOutcome.retry, reasonOf(error))];
+      const settlements = [unfetchedSettlement(failed.delivery, error)];
       insist(session, queueSettle, { route: failed.route, settlements });
       kept.delete(failed);
     }

@@ -5,7 +5,7 @@ import { attachmentWindowMax } from '../gen/bounds.js';
 import { retryBackoff } from '../gen/defaults.js';
 import type { Operation } from '../operation.js';
 import type { Follow, Session } from '../session.js';
-import { stalled, type Transfer } from './link.js';
+import { atOnce, stalled, type Transfer } from './link.js';
 
 const windowMin = 2;
 
@@ -14,9 +14,6 @@ const sharedBlocks = 2 * attachmentWindowMax;
 
 /** A reply that takes this long shrinks the window, so that blocks do not pile up on a slow link. */
 const slowMs = 1000;
-
-/** Sends a request at once, past the limits of ordinary requests. */
-export const atOnce: Follow = { labelled: () => {} };
 
 const withoutTimeout: Follow = { ...atOnce, waitMs: Infinity };
 
@@ -86,6 +83,7 @@ export class Flow<Q, A> {
         (reply) => {
           const window = clock.now() - sentAt < slowMs ? this.#window + 1 : this.#window >> 1;
           this.#window = Math.min(Math.max(window, windowMin), attachmentWindowMax);
+          this.#transfer.slots?.noteProgress();
           sent.result = { reply };
         },
         (error: unknown) => {
@@ -98,7 +96,7 @@ export class Flow<Q, A> {
 
   /** Returns the reply to the oldest request. */
   async next(): Promise<A> {
-    const { link, signal } = this.#transfer;
+    const { link, signal, slots } = this.#transfer;
     const { client } = link;
     const { clock, limits } = client;
     const until = clock.now() + limits.requestTimeoutMs;
@@ -113,6 +111,7 @@ export class Flow<Q, A> {
       if (result === undefined) throw stalled();
       if ('reply' in result) {
         this.#sent.shift();
+        slots?.noteProgress(); // a slow reader still moves when its last blocks have all arrived
         return result.reply;
       }
       const error = isUnsent(result.error) ? this.#session.over : result.error;

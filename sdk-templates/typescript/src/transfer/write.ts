@@ -11,8 +11,8 @@ import { attachmentBlockBytes } from '../gen/bounds.js';
 import { contentionBackoff } from '../gen/defaults.js';
 import type { Session } from '../session.js';
 import { Blocks } from './blocks.js';
-import { atOnce, Flow, isResumable, partOf } from './flow.js';
-import { linkOf, stalled, type Transfer } from './link.js';
+import { Flow, isResumable, partOf } from './flow.js';
+import { atOnce, linkOf, stalled, type Transfer } from './link.js';
 
 /** A file or pipe that waits for its blocks. */
 export interface Created extends AttachmentCreateReply {
@@ -65,13 +65,15 @@ export function upload(
   route: string,
   source: AttachmentSource,
   signal: AbortSignal | undefined,
+  isBody: boolean,
 ): Promise<Attachment> {
   return linkOf(client).run('attachment.upload', route, signal, async (transfer) => {
     const { link } = transfer;
     const blocks = new Blocks(source);
     try {
       await orAbort(blocks.current, transfer.signal); // a source that has nothing yet holds no slot
-      return await link.uploads.within(transfer.signal, () => store(transfer, blocks));
+      await link.takeSlot(transfer, 'upload', isBody);
+      return await store(transfer, blocks);
     } finally {
       blocks.close();
     }
