@@ -810,6 +810,10 @@ bounds:
     {default: 268435456, unit: "bytes, of which each pipe reserves a window", scope: "broker", chosen_by: peer, share: true, operator_may_change: true, reaction: refuse, codes: [ATTACHMENT_BUSY],
      beyond: "10002",
      because: "Pipes are held in memory."}
+  attachment_pipe_floor_bytes:
+    {default: 7864320, unit: "bytes of pipes that a family gets even when attachment_pipe_bytes_max is reached", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [ATTACHMENT_BUSY],
+     beyond: "10002, unless attachment_pipe_bytes_max has room",
+     because: "A call needs two windows, for its request and its answer, and the share of one family among many is smaller."}
   attachment_open_max:
     {default: 256, unit: "open files", scope: "broker", chosen_by: local, operator_may_change: true, reaction: evict,
      beyond: "the least recently used file is closed",

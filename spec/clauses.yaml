@@ -28,7 +28,7 @@ clauses:
   T-11: {proof: [{test: broker/store TestPowerCutKeepsFilesAndOwnersTogether}, {test: broker/store TestRowsWithoutFilesPayNothing}]}
   T-12: {proof: [{scenario: attachment/BLOCKS-LIMITS}, {test: broker/store TestFileStaysUntilItsLastOwnerIsGone}, {test: broker/store TestSnapshotKeepsOnlyTheFilesThatItMayName}, {test: broker/store TestFileIsKeptUntilItsBatchIsWritten}]}
   T-13: {proof: [{test: broker/store TestBackupHasTheFilesOfItsMoment}, {test: broker/store TestLostFileIsFoundAndSalvaged}, {test: broker/store TestSalvageKeepsRowsBetweenLostReferences}, {test: broker/commit TestAnOwnerWithoutItsReferenceIsFoundAndSalvaged}]}
-  T-14: {proof: [{scenario: attachment/BLOCKS-LIMITS}, {test: broker/attachment TestLimitEndsOneUpload}, {test: broker/attachment TestUploadLeavesTheReserve}, {test: broker TestFilesLeaveOtherFamiliesTheirShare}, {test: broker/store/filestore TestMoreTransfersThanOpenFiles}]}
+  T-14: {proof: [{scenario: attachment/BLOCKS-LIMITS}, {test: broker/attachment TestLimitEndsOneUpload}, {test: broker/attachment TestUploadLeavesTheReserve}, {test: broker/attachment TestEveryFamilyHasPipesForOneCall}, {test: broker TestFilesLeaveOtherFamiliesTheirShare}, {test: broker/store/filestore TestMoreTransfersThanOpenFiles}]}
   T-15: {proof: [{test: broker/attachment TestFailingDiskFailsOneUpload}, {test: broker/attachment TestCorruptBlockFailsOnlyItsReads}]}
   T-20: {proof: [{scenario: attachment/FILES-LISTS}, {test: broker/commit TestRepliesHaveRoomForFiles}]}
   T-21: {proof: [{scenario: attachment/FILES-LISTS}, {scenario: attachment/FILES-OWNERS}, {test: broker/commit TestOpenWritesHoldTheirFiles}, {test: broker/commit TestADuplicateNeedsNoFile}]}
@@ -43,7 +43,7 @@ clauses:
   T-32: {proof: [{scenario: attachment/PIPES-CALLS}, {scenario: attachment/PIPES-PROGRESS}]}
   T-33: {proof: [{scenario: attachment/PIPES-CALLS}]}
   T-34: {proof: [{scenario: attachment/PIPES-PROGRESS}]}
-  T-35: {proof: [{scenario: attachment/PIPES-CROWDED}]}
+  T-35: {proof: [{scenario: attachment/PIPES-CROWDED}, {test: broker/attachment TestWaitingCallsLeaveAWindowOfTheFloor}]}
   T-40: {proof: [{scenario: attachment/TRANSFER-SDK-SESSION}]}
   T-41: {proof: [{scenario: attachment/TRANSFER-SDK-SESSION}, {scenario: attachment/TRANSFER-SDK-FAILURES}]}
   T-42: {proof: [{scenario: attachment/TRANSFER-SDK-SESSION}, {scenario: attachment/TRANSFER-SDK-FAILURES}]}

@@ -85,13 +85,13 @@ func (l *Link) Start() {
 	}
 }
 
-// Crowded reports whether it is the link of a pipe, and its family has used more than three quarters of its room for pipes.
+// Crowded reports whether it is the link of a pipe, and its family has used more than three quarters of its room for pipes, or
+// has no window left for an answer.
 func (l *Link) Crowded() bool {
 	if l == nil || l.pipe == nil {
 		return false
 	}
-	windows := l.domain.windows
-	return !windows.Fits(l.name.Family, windows.UsedBy(l.name.Family)/3)
+	return !l.domain.hasRoom(l.name.Family, max(l.domain.windows.UsedBy(l.name.Family)/3, windowBytes))
 }
 
 // Progress returns when a block of the pipe last moved, or when the file was last read.

@@ -42,11 +42,18 @@ type pipeWrite struct {
 	bytes  int
 }
 
-// startPipe is called with the domain's lock.
+// hasRoom reports whether a family may reserve n more bytes for pipes. Its floor holds one call however small its share is (T-14).
+func (d *Domain) hasRoom(family uint32, n int64) bool {
+	floor := min(d.Limits.AttachmentPipeFloorBytes, d.Limits.AttachmentPipeBytesMax)
+	return d.windows.UsedBy(family)+n <= floor || d.windows.Fits(family, n)
+}
+
+// startPipe is called with the domain's lock, so no other pipe takes the room meanwhile.
 func (d *Domain) startPipe(s peer.Session, name filestore.Name) failure {
-	if !d.windows.Take(name.Family, windowBytes) {
+	if !d.hasRoom(name.Family, windowBytes) {
 		return failure{wire.CodeAttachmentBusy, "too many pipes are open: attachment_pipe_bytes_max is reached"}
 	}
+	d.windows.Add(name.Family, windowBytes)
 	p := &pipe{domain: d, name: name, creator: s.Number(), reserved: windowBytes, moved: d.Clock.Now(), idleSince: d.Clock.Now()}
 	p.mu.Lock() // nothing else knows it yet, but the timer will
 	defer p.mu.Unlock()

@@ -149,6 +149,57 @@ func TestPipeReservesAWindow(t *testing.T) {
 	w.expectNothing()
 }
 
+// T-14, T-35
+func TestEveryFamilyHasPipesForOneCall(t *testing.T) {
+	for _, families := range []uint32{2, 50, 1024} {
+		w := newWorld(t, storetest.Options{Memory: true, Families: families})
+		var sessions []*storetest.Session
+		for family := uint32(1); family <= families; family++ {
+			s := w.Session()
+			s.FamilyNumber, sessions = family, append(sessions, s)
+			request := w.create(s, true, 0)
+			if link, code, _ := w.Attachment.Attach(family, store.File{ID: request.ID}, false); code != 0 || link.Crowded() {
+				t.Fatalf("the call of family %d of %d cannot wait for a worker (%v)", family, families, code)
+			}
+			w.create(s, true, 0)
+			for code := wire.Code(0); code != wire.CodeAttachmentBusy; { // it takes whatever else it gets
+				_, code = tryCreate(s, true, 0)
+			}
+		}
+		most := w.Limits.AttachmentPipeBytesMax + int64(families-1)*w.Limits.AttachmentPipeFloorBytes
+		if got := w.Attachment.PipeBytes(); got > most {
+			t.Errorf("%d families reserve %d bytes, more than %d", families, got, most)
+		}
+		for _, s := range sessions {
+			s.End()
+		}
+		w.expectNothing()
+	}
+}
+
+// T-35: bodies of two blocks leave more than a quarter of the floor free, but an answer needs a whole window.
+func TestWaitingCallsLeaveAWindowOfTheFloor(t *testing.T) {
+	w := newWorld(t, storetest.Options{Memory: true, Families: 1024})
+	greedy, s := w.Session(), w.Session()
+	greedy.FamilyNumber = 2
+	for code := wire.Code(0); code != wire.CodeAttachmentBusy; {
+		_, code = tryCreate(greedy, true, 0)
+	}
+	waiting := 0
+	for {
+		link := w.attach(w.create(s, true, block+1).file(), true, 0)
+		if link.Crowded() {
+			link.Abort("rejected")
+			break
+		}
+		waiting++
+	}
+	if waiting != window/2 {
+		t.Errorf("%d calls wait", waiting)
+	}
+	w.create(s, true, 0)
+}
+
 func (w *world) attach(f store.File, isBody bool, want wire.Code) *attachment.Link {
 	w.t.Helper()
 	link, code, _ := w.Attachment.Attach(1, f, isBody)

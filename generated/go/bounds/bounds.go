@@ -482,6 +482,9 @@ const (
 	// AttachmentPipeBytesMax: bytes, of which each pipe reserves a window, per broker. An operator may change it. Beyond
 	// it: 10002.
 	AttachmentPipeBytesMax = 268435456
+	// AttachmentPipeFloorBytes: bytes of pipes that a family gets even when attachment_pipe_bytes_max is reached, per
+	// family. An operator may change it. Beyond it: 10002, unless attachment_pipe_bytes_max has room.
+	AttachmentPipeFloorBytes = 7864320
 	// AttachmentOpenMax: open files, per broker. An operator may change it. Beyond it: the least recently used file is
 	// closed.
 	AttachmentOpenMax = 256
@@ -972,6 +975,7 @@ var All = []Bound{
 	{Name: "attachments_per_family_max", Default: AttachmentsPerFamilyMax, Least: 1, Unit: "files and pipes", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "10006", Because: "The broker keeps an entry in memory for each."},
 	{Name: "attachment_window_max", Default: AttachmentWindowMax, Unit: "unanswered blocks", Scope: "transfer", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "10001", Because: "The broker holds the blocks of a pipe until they are read."},
 	{Name: "attachment_pipe_bytes_max", Default: AttachmentPipeBytesMax, Least: 1, Unit: "bytes, of which each pipe reserves a window", Scope: "broker", Share: true, ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "10002", Because: "Pipes are held in memory."},
+	{Name: "attachment_pipe_floor_bytes", Default: AttachmentPipeFloorBytes, Least: 1, Unit: "bytes of pipes that a family gets even when attachment_pipe_bytes_max is reached", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "10002, unless attachment_pipe_bytes_max has room", Because: "A call needs two windows, for its request and its answer, and the share of one family among many is smaller."},
 	{Name: "attachment_open_max", Default: AttachmentOpenMax, Least: 1, Unit: "open files", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "the least recently used file is closed", Because: "Connections need the file descriptors too."},
 	{Name: "attachment_idle_ms", Default: AttachmentIdleMs, Least: 1, Unit: "ms without a block", Scope: "pipe, or file that no message names", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "it is removed", Because: "Nothing else would free what a client has abandoned."},
 	{Name: "ticket_bytes_max", Default: TicketBytesMax, Unit: "bytes", Scope: "ticket", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "The broker makes tickets, and a client must be able to present one in CONNECT."},

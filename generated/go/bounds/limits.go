@@ -128,6 +128,7 @@ type Limits struct {
 	AttachmentFamilyBytesMax       int64 // bytes of files
 	AttachmentsPerFamilyMax        int64 // files and pipes
 	AttachmentPipeBytesMax         int64 // bytes, of which each pipe reserves a window
+	AttachmentPipeFloorBytes       int64 // bytes of pipes that a family gets even when attachment_pipe_bytes_max is reached
 	AttachmentOpenMax              int64 // open files
 	AttachmentIdleMs               int64 // ms without a block
 	SDKAttachmentsMax              int64 // transfers of one kind
@@ -301,6 +302,7 @@ func Default() Limits {
 		AttachmentFamilyBytesMax:       AttachmentFamilyBytesMax,
 		AttachmentsPerFamilyMax:        AttachmentsPerFamilyMax,
 		AttachmentPipeBytesMax:         AttachmentPipeBytesMax,
+		AttachmentPipeFloorBytes:       AttachmentPipeFloorBytes,
 		AttachmentOpenMax:              AttachmentOpenMax,
 		AttachmentIdleMs:               AttachmentIdleMs,
 		SDKAttachmentsMax:              SDKAttachmentsMax,
@@ -626,6 +628,8 @@ func (l *Limits) field(name string) *int64 {
 		return &l.AttachmentsPerFamilyMax
 	case "attachment_pipe_bytes_max":
 		return &l.AttachmentPipeBytesMax
+	case "attachment_pipe_floor_bytes":
+		return &l.AttachmentPipeFloorBytes
 	case "attachment_open_max":
 		return &l.AttachmentOpenMax
 	case "attachment_idle_ms":

@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.3.0"
-	SpecFingerprint uint64 = 0x5ea4b5d2483427fc
+	SpecFingerprint uint64 = 0xe0818f52dd73a4a1
 	HelloVersion           = 1
 )
 

@@ -605,6 +605,9 @@ pub const ATTACHMENT_WINDOW_MAX: u64 = 64;
 /// Bytes, of which each pipe reserves a window, per broker.
 pub const ATTACHMENT_PIPE_BYTES_MAX: u64 = 268435456;
 
+/// Bytes of pipes that a family gets even when attachment_pipe_bytes_max is reached, per family.
+pub const ATTACHMENT_PIPE_FLOOR_BYTES: u64 = 7864320;
+
 /// Open files, per broker.
 pub const ATTACHMENT_OPEN_MAX: u64 = 256;
 

@@ -606,6 +606,9 @@ export const attachmentWindowMax = 64;
 /** Bytes, of which each pipe reserves a window, per broker. */
 export const attachmentPipeBytesMax = 268435456;
 
+/** Bytes of pipes that a family gets even when attachment_pipe_bytes_max is reached, per family. */
+export const attachmentPipeFloorBytes = 7864320;
+
 /** Open files, per broker. */
 export const attachmentOpenMax = 256;
 

@@ -3,7 +3,7 @@
 import type { Backoff } from '../operation.js';
 
 export const specVersion = '0.3.0';
-export const specFingerprint = 0x5ea4b5d2483427fcn;
+export const specFingerprint = 0xe0818f52dd73a4a1n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

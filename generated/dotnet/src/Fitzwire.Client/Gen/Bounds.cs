@@ -613,6 +613,9 @@ internal static class Bounds
     /// <summary>Bytes, of which each pipe reserves a window, per broker.</summary>
     public const int AttachmentPipeBytesMax = 268435456;
 
+    /// <summary>Bytes of pipes that a family gets even when attachment_pipe_bytes_max is reached, per family.</summary>
+    public const int AttachmentPipeFloorBytes = 7864320;
+
     /// <summary>Open files, per broker.</summary>
     public const int AttachmentOpenMax = 256;
 

@@ -610,6 +610,9 @@ ATTACHMENT_WINDOW_MAX: Final = 64
 ATTACHMENT_PIPE_BYTES_MAX: Final = 268435456
 """Bytes, of which each pipe reserves a window, per broker."""
 
+ATTACHMENT_PIPE_FLOOR_BYTES: Final = 7864320
+"""Bytes of pipes that a family gets even when attachment_pipe_bytes_max is reached, per family."""
+
 ATTACHMENT_OPEN_MAX: Final = 256
 """Open files, per broker."""
 
