@@ -48,6 +48,19 @@ func keyObject(route, key string) map[string]any {
 	return withBytes(map[string]any{"route": route}, "key", []byte(key))
 }
 
+// pairObject is a key with its value for programs.
+func pairObject(route string, p fitz.KVPair) map[string]any {
+	return withBytes(withAttachment(keyObject(route, p.Key), p.Attachment), "value", p.Value)
+}
+
+// withExpiry adds the expiry time of an entry to an object, if it has one.
+func withExpiry(object map[string]any, entry fitz.KVEntry) map[string]any {
+	if !entry.ExpiresAt.IsZero() {
+		object["expires_at"] = entry.ExpiresAt.UTC().Format(milliTime)
+	}
+	return object
+}
+
 func (k *keyArgs) absent() error {
 	return &fitz.Error{Code: fitz.CodeKVKeyNotFound, Text: fmt.Sprintf("%s has no key %q", k.Route, k.Key.value)}
 }
@@ -85,10 +98,7 @@ func (c *kvGetCmd) Run(a *app) error {
 		}
 		object := withAttachment(keyObject(c.Args.Route, key), entry.Attachment)
 		object["version"] = entry.Version
-		if !entry.ExpiresAt.IsZero() {
-			object["expires_at"] = entry.ExpiresAt.UTC().Format(milliTime)
-		}
-		return p.show(object, "value", "", entry.Value)
+		return p.show(withExpiry(object, entry), "value", "", entry.Value)
 	})
 }
 
@@ -243,7 +253,7 @@ func (c *kvLsCmd) Run(a *app) error {
 	return a.read(func(ctx context.Context, client *fitz.Client) error {
 		return upTo(c.Limit, client.KV().Scan(ctx, c.Route, options), func(p fitz.KVPair) error {
 			if a.json {
-				return a.printJSON(a.stdout, withBytes(withAttachment(keyObject(c.Route, p.Key), p.Attachment), "value", p.Value))
+				return a.printJSON(a.stdout, pairObject(c.Route, p))
 			}
 			return a.print(c.Encoding.word(p.Key) + " " + c.Encoding.word(string(p.Value)))
 		})

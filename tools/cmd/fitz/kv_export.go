@@ -1,0 +1,172 @@
+package main
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"sync"
+
+	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/generated/go/route"
+)
+
+// A scan reports no expiry times, so export reads each key again: this many at a time, or until their values have this many bytes.
+const (
+	exportReadsMax = 128
+	exportBytesMax = 4 << 20
+)
+
+type kvExportCmd struct {
+	Route       string `arg:"" help:"kv://realm/area/resource"`
+	Attachments string `placeholder:"DIR" completes:"files" help:"Write the attachments to files in this directory, which is created if necessary."`
+}
+
+// Help is the long help text.
+func (*kvExportCmd) Help() string {
+	return `The output is that of "fitz kv ls --json", with expires_at for each key that has a TTL: a snapshot of all keys and values, without
+versions. It must be read within kv_tx_age_ms, and is complete only if the exit code is 0. Expiry times are read just after the
+snapshot, and standard error counts the keys that have changed in between.
+
+With --attachments, attachment_file names each key's file, and the output begins when all files are complete. Without it, standard
+error counts the attachments that are left out.`
+}
+
+// Run prints all pairs.
+func (c *kvExportCmd) Run(a *app) error {
+	if err := checkRoute(&route.KV, c.Route); err != nil {
+		return err
+	}
+	x := &export{app: a, route: c.Route, dir: c.Attachments, lines: a.stdout, files: map[string]fitz.Attachment{}}
+	run := x.printPairs
+	if x.dir != "" {
+		if err := os.MkdirAll(x.dir, 0o700); err != nil {
+			return usage("--attachments: %w", err)
+		}
+		run = x.printAfterFiles
+	}
+	if err := a.read(run); err != nil {
+		return err
+	}
+	if x.changed > 0 {
+		a.note("%s changed during the export: the value is that of the snapshot, but the expiry time is the later one, or none "+
+			"after a delete", counted(x.changed, "key"))
+	}
+	if x.leftOut > 0 {
+		a.note("left out %s; --attachments DIR exports them", counted(x.leftOut, "attachment"))
+	}
+	return nil
+}
+
+// export is one run of kvExportCmd.
+type export struct {
+	*app
+	route, dir       string
+	lines            io.Writer
+	files            map[string]fitz.Attachment // to download, by file name
+	changed, leftOut uint64
+}
+
+// printAfterFiles keeps the lines in a temporary file until the attachments are saved. So no download uses up the snapshot's time, and
+// an import at the other end of a pipe finds every file that a line names.
+func (x *export) printAfterFiles(ctx context.Context, client *fitz.Client) error {
+	spool, err := os.CreateTemp(x.dir, ".lines.*.part")
+	if err != nil {
+		return err
+	}
+	defer func() { _, _ = spool.Close(), os.Remove(spool.Name()) }() // it is only a copy
+	buffered := bufio.NewWriter(spool)
+	x.lines = buffered
+	if err := cmp.Or(x.printPairs(ctx, client), buffered.Flush()); err != nil {
+		return err
+	}
+	for name, attachment := range x.files {
+		path := filepath.Join(x.dir, name)
+		switch err := (attachmentTarget{&path}).save(ctx, x.app, client, attachment); {
+		case fitz.CodeOf(err) == fitz.CodeAttachmentNotFound:
+			return fmt.Errorf("a key has lost its attachment during the export; repeat it: %w", err)
+		case err != nil:
+			return err
+		}
+	}
+	if _, err := spool.Seek(0, io.SeekStart); err != nil {
+		return err
+	}
+	_, err = io.Copy(x.stdout, spool)
+	return err
+}
+
+func (x *export) printPairs(ctx context.Context, client *fitz.Client) error {
+	return client.KV().View(ctx, x.route, func(snapshot *fitz.KVTransaction) error {
+		var pairs []fitz.KVPair
+		size := 0
+		for pair, err := range snapshot.Scan(ctx, nil) {
+			if err != nil {
+				return err
+			}
+			pairs, size = append(pairs, pair), size+len(pair.Value)
+			if len(pairs) < exportReadsMax && size < exportBytesMax {
+				continue
+			}
+			if err := x.printWithExpiry(ctx, client, snapshot, pairs); err != nil {
+				return err
+			}
+			pairs, size = nil, 0
+		}
+		return x.printWithExpiry(ctx, client, snapshot, pairs)
+	})
+}
+
+// printWithExpiry prints pairs of the snapshot, except those that have expired since it has yielded them.
+func (x *export) printWithExpiry(ctx context.Context, client *fitz.Client, snapshot *fitz.KVTransaction, pairs []fitz.KVPair) error {
+	entries, errs := make([]fitz.KVEntry, len(pairs)), make([]error, len(pairs))
+	var reads sync.WaitGroup
+	for i, pair := range pairs {
+		reads.Add(1)
+		go func() {
+			defer reads.Done()
+			entries[i], _, errs[i] = client.KV().GetEntry(ctx, x.route, pair.Key)
+		}()
+	}
+	reads.Wait()
+	if err := cmp.Or(errs...); err != nil {
+		return err
+	}
+	for i, pair := range pairs {
+		if entries[i].Version == 0 || !bytes.Equal(entries[i].Value, pair.Value) {
+			_, alive, err := snapshot.Get(ctx, pair.Key) // a key that has expired is absent from the snapshot too (K-44)
+			if err != nil {
+				return err
+			}
+			if !alive {
+				continue
+			}
+			x.changed++
+		}
+		if err := x.printJSON(x.lines, x.object(pair, entries[i])); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// object returns the line of a pair, and notes its attachment.
+func (x *export) object(pair fitz.KVPair, entry fitz.KVEntry) map[string]any {
+	object := withExpiry(pairObject(x.route, pair), entry)
+	switch {
+	case pair.Attachment == nil:
+	case x.dir == "":
+		x.leftOut++
+	default:
+		sum := sha256.Sum256([]byte(pair.Attachment.ID)) // the ID is a secret
+		name := hex.EncodeToString(sum[:16])
+		object["attachment_file"], x.files[name] = name, *pair.Attachment
+	}
+	return object
+}

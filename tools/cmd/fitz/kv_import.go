@@ -1,0 +1,297 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/generated/go/route"
+)
+
+// A transaction cannot set a TTL, so keys that expire are stored by a commit, which holds less. Each of its parts repeats the route.
+const commitBytesMax = bounds.BatchUploadBytesMax - bounds.CommitPartsMax*bounds.RouteBytesMax
+
+type kvImportCmd struct {
+	Route       string `arg:"" help:"kv://realm/area/resource"`
+	File        string `arg:"" optional:"" default:"-" type:"file" completes:"files" help:"File written by export, or - for standard input."`
+	Attachments string `placeholder:"DIR" completes:"files" help:"Read the attachments from this directory, to which export has written them."`
+}
+
+// Help is the long help text.
+func (*kvImportCmd) Help() string {
+	return `Each line is an object with "key" or "key_base64", and "value" or "value_base64". Keys that are not in the input stay as they are.
+A key with "expires_at" expires at that time, by this machine's clock. Standard error counts the keys that have already expired, and
+the attachments that are left out.
+
+An input of up to ` + budget + ` is one atomic transaction; if a key expires, of up to ` +
+		fmt.Sprintf("%d keys or %d MiB", bounds.CommitPartsMax, commitBytesMax>>20) + `.
+A larger input is stored in several, each reported on standard error, and each key with an attachment is stored on its own. Other
+clients can then see a partial import, and a failure leaves it in place. It is safe to repeat the import.`
+}
+
+// Run stores the pairs.
+func (c *kvImportCmd) Run(a *app) error {
+	if err := checkRoute(&route.KV, c.Route); err != nil {
+		return err
+	}
+	source, err := a.input(c.File)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = source.Close() }() // it was only read
+	return a.change(func(ctx context.Context, client *fitz.Client) error {
+		m := &importing{app: a, client: client, route: c.Route, dir: c.Attachments, uploaded: map[string]*fitz.Attachment{}}
+		err := readLines(ctx, source, documentLines, parseExported, func(pairs []exported) error {
+			for _, pair := range pairs {
+				if err := m.add(ctx, pair); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+		return m.finish(ctx)
+	})
+}
+
+// importing is one run of kvImportCmd.
+type importing struct {
+	*app
+	client     *fitz.Client
+	route, dir string
+	uploaded   map[string]*fitz.Attachment // by file name, so that keys which have shared an attachment still do
+
+	pending  batch
+	expiries map[int]time.Time // of the pending operations, by line
+	several  bool              // the input is not one transaction
+
+	expired, leftOut uint64
+}
+
+// add stores a pair, or keeps it for the next transaction.
+func (m *importing) add(ctx context.Context, pair exported) error {
+	switch {
+	case pair.name == "":
+		return nil
+	case pair.file != "" && m.dir != "":
+		if err := m.commitPart(ctx); err != nil { // it may have an earlier line of the same key
+			return err
+		}
+		return m.storeAttached(ctx, pair)
+	case pair.attached:
+		m.leftOut++
+	}
+	for !m.keep(pair) {
+		if err := m.commitPart(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// keep adds a pair to the pending ones, and reports whether it fits.
+func (m *importing) keep(pair exported) bool {
+	b, expires := m.pending, !pair.expiresAt.IsZero()
+	if !b.add(pair.operation) {
+		return false
+	}
+	if n := len(b.operations); (expires || m.expiries != nil) && n > 1 && (n > bounds.CommitPartsMax || b.bytes > commitBytesMax) {
+		return false
+	}
+	m.pending = b
+	if expires && m.expiries == nil {
+		m.expiries = map[int]time.Time{}
+	}
+	if expires {
+		m.expiries[pair.line] = pair.expiresAt
+	}
+	return true
+}
+
+// ttl returns what is left of a key's life, which is 0 if it has no expiry time. It counts a key that has expired.
+func (m *importing) ttl(expiresAt time.Time) (ttl time.Duration, alive bool) {
+	if expiresAt.IsZero() {
+		return 0, true
+	}
+	if ttl = time.Until(expiresAt); ttl <= 0 {
+		m.expired++
+	}
+	return ttl, ttl > 0
+}
+
+// commitPart stores the pending pairs, if there are any, as one of several transactions.
+func (m *importing) commitPart(ctx context.Context) error {
+	m.several = true
+	if len(m.pending.operations) == 0 {
+		return nil
+	}
+	return m.commit(ctx)
+}
+
+// commit stores the pending pairs atomically.
+func (m *importing) commit(ctx context.Context) (err error) {
+	operations := m.pending.operations
+	count := len(operations)
+	if m.expiries == nil {
+		err = m.pending.commit(ctx, m.client, m.route)
+	} else {
+		count, err = m.commitExpiring(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	if m.several {
+		m.note("too much for one transaction: stored up to line %d", operations[len(operations)-1].line)
+	}
+	m.pending, m.expiries = batch{}, nil
+	return m.done(map[string]any{"route": m.route, "count": count})
+}
+
+// commitExpiring stores the pending pairs with their TTLs, and returns their number. A commit takes a key once, so its last line counts.
+func (m *importing) commitExpiring(ctx context.Context) (count int, err error) {
+	operations, seen := m.pending.operations, map[string]bool{}
+	var commit fitz.Commit
+	for _, o := range slices.Backward(operations) {
+		if seen[o.key] {
+			continue
+		}
+		seen[o.key] = true
+		if ttl, alive := m.ttl(m.expiries[o.line]); alive {
+			commit.Put(m.route, o.key, o.value, &fitz.CommitPutOptions{TTL: ttl})
+			count++
+		}
+	}
+	if count == 0 {
+		return 0, nil
+	}
+	if _, err := m.client.Commit(ctx, &commit); err != nil {
+		return 0, fmt.Errorf("up to line %d: %w", operations[len(operations)-1].line, err)
+	}
+	return count, nil
+}
+
+// storeAttached uploads a pair's attachment and stores the pair at once, because the broker removes an upload that no key names.
+func (m *importing) storeAttached(ctx context.Context, pair exported) (err error) {
+	attachment, shared := m.uploaded[pair.file]
+	if !shared {
+		if attachment, err = m.upload(ctx, pair); err != nil {
+			return fmt.Errorf("line %d: %w", pair.line, err)
+		}
+		m.uploaded[pair.file] = attachment
+	}
+	ttl, alive := m.ttl(pair.expiresAt)
+	if !alive {
+		return nil
+	}
+	_, err = m.client.KV().Set(ctx, m.route, pair.key, pair.value, &fitz.SetOptions{TTL: ttl, Attachment: attachment})
+	switch {
+	case shared && fitz.CodeOf(err) == fitz.CodeAttachmentNotFound: // its other keys are gone
+		delete(m.uploaded, pair.file)
+		return m.storeAttached(ctx, pair)
+	case err != nil:
+		return fmt.Errorf("line %d: %w", pair.line, err)
+	}
+	return m.done(map[string]any{"route": m.route, "count": 1})
+}
+
+func (m *importing) upload(ctx context.Context, pair exported) (*fitz.Attachment, error) {
+	file, err := os.OpenInRoot(m.dir, pair.file)
+	if err != nil {
+		return nil, usage("--attachments: %w", err)
+	}
+	source := &upload{app: m.app, ReadCloser: file, size: pair.fileBytes}
+	defer source.close()
+	if info, err := file.Stat(); err != nil || !info.Mode().IsRegular() || uint64(info.Size()) != pair.fileBytes {
+		return nil, usage("--attachments: %s is not a file of %d bytes", file.Name(), pair.fileBytes)
+	}
+	return source.store(ctx, m.client, m.route)
+}
+
+// finish stores the last pairs, and says what is left out.
+func (m *importing) finish(ctx context.Context) error {
+	commit := m.commit
+	if m.several {
+		commit = m.commitPart
+	}
+	if err := commit(ctx); err != nil {
+		return err
+	}
+	if m.expired > 0 {
+		m.note("left out %s whose expiry time has passed", counted(m.expired, "key"))
+	}
+	if m.leftOut > 0 {
+		m.note("left out %s; give --attachments DIR to both export and import", counted(m.leftOut, "attachment"))
+	}
+	return nil
+}
+
+// exported is a line of an export.
+type exported struct {
+	operation
+	expiresAt time.Time // zero for a permanent key
+	attached  bool
+	file      string // of the attachment; empty if the export has left it out
+	fileBytes uint64
+}
+
+var errNoPair = errors.New(`not an object in UTF-8 with "key" or "key_base64", and "value" or "value_base64"`)
+
+func parseExported(number int, text string) (x exported, err error) {
+	if strings.TrimSpace(text) == "" {
+		return x, nil
+	}
+	var pair struct {
+		Key       *string   `json:"key"`
+		Value     *string   `json:"value"`
+		KeyData   *[]byte   `json:"key_base64"`
+		ValueData *[]byte   `json:"value_base64"`
+		ExpiresAt time.Time `json:"expires_at"`
+		FileBytes *uint64   `json:"attachment_bytes"`
+		File      string    `json:"attachment_file"`
+	}
+	if err := json.Unmarshal([]byte(text), &pair); err != nil {
+		if syntax := (*json.SyntaxError)(nil); errors.As(err, &syntax) {
+			err = fmt.Errorf("byte %d: %w (each object must be on one line)", syntax.Offset, err)
+		}
+		return x, fmt.Errorf("%w: %w", errNoPair, err)
+	}
+	key, hasKey := either(pair.Key, pair.KeyData)
+	value, hasValue := either(pair.Value, pair.ValueData)
+	if !hasKey || !hasValue || !utf8.ValidString(text) { // which the decoder would mend
+		return x, errNoPair
+	}
+	x = exported{operation: operation{line: number, name: opPut}, expiresAt: pair.ExpiresAt, attached: pair.FileBytes != nil, file: pair.File}
+	if x.file != "" && (!x.attached || !filepath.IsLocal(x.file)) {
+		return x, errors.New(`"attachment_file" must name a file within the directory, and needs "attachment_bytes"`)
+	}
+	if x.attached {
+		x.fileBytes = *pair.FileBytes
+	}
+	var plain encoding
+	if x.key, err = plain.key("key", key); err == nil {
+		x.value, err = plain.decode("value", value, bodyMax)
+	}
+	return x, err
+}
+
+// either is the reverse of withBytes. It reports whether exactly one of the two forms is there.
+func either(text *string, data *[]byte) (string, bool) {
+	switch {
+	case text != nil:
+		return *text, data == nil
+	case data != nil:
+		return string(*data), true
+	}
+	return "", false
+}
