@@ -44,6 +44,7 @@ func (b *Broker) overview() adminapi.Overview {
 	o.Findings = findingsOf(&status, o.Limits, b.queue.FamiliesWithDeadLetters(), cluster.Nodes)
 	o.Findings = append(o.Findings, differenceFindings(cluster)...)
 	o.Findings = append(o.Findings, failingFindings(b.queue.FailingQueues())...)
+	o.Findings = append(o.Findings, strandedFindings(b.queue.StrandedQueues())...)
 	if len(o.Findings) > 0 {
 		o.Health = o.Findings[0].Severity
 	}
@@ -134,27 +135,44 @@ func differenceFindings(c adminapi.Cluster) (found []adminapi.Finding) {
 	return found
 }
 
-// failingFindings returns a warning for each of the first families with failing queues, and one for the rest.
-func failingFindings(failing []queue.Failing) (found []adminapi.Finding) {
-	add := func(message string) {
-		found = append(found, adminapi.Finding{
-			Severity: adminapi.FindingSeverityWarning, Kind: adminapi.FindingKindFailingJobs, Message: message,
-		})
-	}
-	var rest []uint32
-	for i, f := range failing {
-		if i >= familiesNamed {
-			rest = append(rest, f.Family)
-			continue
-		}
+// failingFindings returns the warnings about failing queues.
+func failingFindings(failing []queue.Failing) []adminapi.Finding {
+	return familyFindings(adminapi.FindingKindFailingJobs, "queues are also failing in ", failing, func(f queue.Failing) (uint32, string) {
 		message := fmt.Sprintf("the last %d attempts in %q of family %d have all failed", f.Failures, f.Route, f.Family)
 		if f.Queues > 1 {
 			message += fmt.Sprintf("; %s failing", counted(uint64(f.Queues-1), "more queue is", "more queues are"))
 		}
-		add(message)
+		return f.Family, message
+	})
+}
+
+// strandedFindings returns the warnings about jobs that no connected consumer can take.
+func strandedFindings(stranded []queue.Stranded) []adminapi.Finding {
+	return familyFindings(adminapi.FindingKindStrandedJobs, "jobs are also stranded in ", stranded, func(s queue.Stranded) (uint32, string) {
+		message := fmt.Sprintf("no connected consumer can take %s in %q of family %d: %s",
+			counted(uint64(s.Jobs), "job", "jobs"), s.Route, s.Family, queue.StrandedRemedy(s.Payload))
+		if s.Queues > 1 {
+			message += fmt.Sprintf("; %s such jobs", counted(uint64(s.Queues-1), "more queue has", "more queues have"))
+		}
+		return s.Family, message
+	})
+}
+
+// familyFindings returns a warning for each of the first families, and one that begins with also for the rest.
+func familyFindings[T any](kind, also string, families []T, describe func(T) (family uint32, message string)) (found []adminapi.Finding) {
+	add := func(message string) {
+		found = append(found, adminapi.Finding{Severity: adminapi.FindingSeverityWarning, Kind: kind, Message: message})
+	}
+	var rest []uint32
+	for i, x := range families {
+		if family, message := describe(x); i < familiesNamed {
+			add(message)
+		} else {
+			rest = append(rest, family)
+		}
 	}
 	if len(rest) > 0 {
-		add("queues are also failing in " + nameFamilies(rest))
+		add(also + nameFamilies(rest))
 	}
 	return found
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/queue"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 )
@@ -33,6 +34,15 @@ func TestFindingsNameDifferencesBetweenNodes(t *testing.T) {
 	found := differenceFindings(adminapi.Cluster{RetentionPaused: true, Differences: []adminapi.ClusterDifference{{Message: message}}})
 	if len(found) != 2 || found[0].Severity != adminapi.FindingSeverityWarning || found[1].Message != message {
 		t.Errorf("got %q", found)
+	}
+}
+
+func TestFindingOfStrandedJobsNamesTheRemedy(t *testing.T) {
+	found := strandedFindings([]queue.Stranded{{Family: 2, Queues: 2, Route: "queue://r/a/q", Payload: domain.Attachment, Jobs: 3}})
+	const want = `no connected consumer can take 3 jobs in "queue://r/a/q" of family 2: start a consumer that asks for attachments; ` +
+		"1 more queue has such jobs"
+	if len(found) != 1 || found[0].Message != want || found[0].Kind != adminapi.FindingKindStrandedJobs {
+		t.Errorf("%+v", found)
 	}
 }
 

@@ -948,7 +948,7 @@ types:
     doc: Something that needs attention.
     fields:
       - {name: severity, type: string, values: [warning, critical], doc: "critical if requests are being rejected or data is at risk."}
-      - {name: kind, type: string, values: [state, storage, limit, dead_letters, slow_clients, failing_jobs], doc: "What it concerns."}
+      - {name: kind, type: string, values: [state, storage, limit, dead_letters, slow_clients, failing_jobs, stranded_jobs], doc: "What it concerns."}
       - {name: message, type: string, doc: "A human-readable description."}
   limit_use:
     doc: The use of one limit.

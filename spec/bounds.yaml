@@ -690,6 +690,10 @@ bounds:
     {default: 1000, unit: "ms", scope: "suspect that comes up for a session that holds another", chosen_by: local, reaction: none,
      beyond: "—",
      because: "a tuning or accounting value; nothing is rejected"}
+  queue_interest_bytes_max:
+    {default: 65536, unit: "bytes of remembered selectors of RESERVE and TAKE, incl. overhead", scope: "session", chosen_by: peer, reaction: evict,
+     beyond: "the least recently used one is forgotten",
+     because: "The broker must know a queue's busy consumers to report jobs that none of them can take."}
   queue_dead_logged_max:
     {default: 20, unit: "log lines about dead letters per second", scope: "family", chosen_by: peer, reaction: drop,
      beyond: "one line counts the rest",

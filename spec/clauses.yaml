@@ -38,6 +38,7 @@ clauses:
   T-25: {proof: [{scenario: attachment/FILES-OWNERS}, {scenario: attachment/FILES-KV}]}
   T-26: {proof: [{scenario: attachment/FILES-QUEUE}, {test: broker/commit TestOperatorsSeeSizes}]}
   T-27: {proof: [{test: broker/commit TestAFileLastsAsLongAsItsOwner}]}
+  T-28: {proof: [{test: broker/queue TestStrandedJobsAreReportedOnceUntilTaken}, {test: broker/queue TestJobsOfABusyConsumerAreNotStranded}]}
   T-30: {proof: [{scenario: attachment/PIPES-WORKERS}]}
   T-31: {proof: [{scenario: attachment/PIPES-WORKERS}]}
   T-32: {proof: [{scenario: attachment/PIPES-CALLS}, {scenario: attachment/PIPES-PROGRESS}]}

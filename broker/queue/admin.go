@@ -80,8 +80,8 @@ func (d *Domain) Sample() {
 	d.metrics.Keys.Set(float64(keys))
 	d.metrics.Failing.Set(float64(failing))
 	d.metrics.Kept.Set(float64(kept))
-	d.metrics.ReadyWithFiles.WithLabelValues("large_body").Set(float64(largeBodies))
-	d.metrics.ReadyWithFiles.WithLabelValues("attachment").Set(float64(attachments))
+	d.metrics.ReadyWithFiles.WithLabelValues(payloadLabels[domain.LargeBody]).Set(float64(largeBodies))
+	d.metrics.ReadyWithFiles.WithLabelValues(payloadLabels[domain.Attachment]).Set(float64(attachments))
 }
 
 // exportLabels creates the labelled counters at 0, so that a rate shows their first event.

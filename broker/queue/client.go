@@ -20,12 +20,15 @@ type client struct {
 	busy, ended bool
 	suspects    int  // among its reservations that end with SETTLE
 	lostOthers  bool // it has lost a reservation since it last held none
+
+	interests     map[interestKey]*interest
+	interestBytes int
 }
 
 func (f *family) client(s peer.Session) *client {
 	c := f.clients[s.Number()]
 	if c == nil {
-		c = &client{session: s, storing: map[*queue]*message{}}
+		c = &client{session: s, storing: map[*queue]*message{}, interests: map[interestKey]*interest{}}
 		f.clients[s.Number()] = c
 	}
 	return c
@@ -134,6 +137,9 @@ func (f *family) Drop(session uint64) {
 func (f *family) dismiss(c *client) {
 	for _, r := range c.behind {
 		f.wheel.Remove(r)
+	}
+	for _, x := range c.interests {
+		f.forgetInterest(x)
 	}
 	for c.behind = nil; len(c.parked) > 0; {
 		f.unpark(c.parked[0])

@@ -29,6 +29,7 @@ type family struct {
 	secret   [sha256.Size]byte                              // from which tokens are drawn
 	keeping  map[*message]int                               // KEEP requests whose write is not durable yet
 	deadLog  deadLog
+	stranded strandedWatch
 
 	unconfirmed map[*message]unconfirmedRetries
 	failing     uint64 // queues
@@ -62,6 +63,7 @@ func (d *Domain) newFamily() *family {
 	}
 	for p := range f.lines {
 		f.lines[p] = subscription.New[*request]()
+		f.stranded.interests[p] = subscription.New[*interest]()
 	}
 	return f
 }
@@ -72,7 +74,7 @@ func (f *family) token() uint64 {
 	return binary.BigEndian.Uint64(f.secret[:])
 }
 
-// timed is a message, a queue, a key, a request, a client or the log of dead letters.
+// timed is a message, a queue, a key, a request, a client, the log of dead letters or the watch for stranded messages.
 type timed interface {
 	Due() clock.Instant
 	Links() *domain.WheelLinks[timed]
@@ -157,6 +159,9 @@ func (f *family) announce() {
 				return &wire.QueueNotify{ConcreteRoute: q.route.Text(), Ready: q.counts[ready], Delayed: q.counts[delayed], Inflight: q.counts.inflight()}
 			})
 		}
+	}
+	if len(f.aroused) > 0 {
+		f.watchLanes()
 	}
 	clear(f.aroused)
 	f.aroused = f.aroused[:0]

@@ -8,8 +8,9 @@ import "github.com/fitzwire/fitz/broker/domain"
 // lane has the ready messages of one queue with one kind of payload.
 type lane struct {
 	readyMessages
-	members [groupsPerQueue]member // in the rings of that kind, while it has a message
-	joined  uint64                 // when, by family.sequence
+	members   [groupsPerQueue]member // in the rings of that kind, while it has a message
+	joined    uint64                 // when, by family.sequence
+	stranding stranding
 }
 
 // lane returns the lane of a payload, or nil if it is empty.

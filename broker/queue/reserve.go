@@ -38,6 +38,7 @@ func (r *request) routed() bool { return r.filed.Selector.Wildcard() }
 func unlabelled(r *request) bool { return r.call.Label == 0 }
 
 func (f *family) reserve(r *request) {
+	f.noteInterest(r)
 	for q, m := range r.client.storing {
 		if r.filed.Selector.Matches(q.route) && (r.after == nil || m.id > r.after.id) {
 			r.after = m
@@ -143,6 +144,7 @@ func (f *family) pick(r *request, only *queue) (taken []reservation, cutShort bo
 		}
 		m.session, m.token, m.at, m.settles = r.client.session.Number(), f.token(), now.Add(r.time), r.settles
 		taken = append(taken, reservation{m, m.details, m.token, m.leadsBacklog()})
+		q.lane(m.payload()).stranding = served
 		f.move(m, reserved)
 		if r.routed() {
 			q.rotate(r.takes)

@@ -815,12 +815,13 @@ const (
 
 // Values of kind of finding.
 const (
-	FindingKindState       = "state"
-	FindingKindStorage     = "storage"
-	FindingKindLimit       = "limit"
-	FindingKindDeadLetters = "dead_letters"
-	FindingKindSlowClients = "slow_clients"
-	FindingKindFailingJobs = "failing_jobs"
+	FindingKindState        = "state"
+	FindingKindStorage      = "storage"
+	FindingKindLimit        = "limit"
+	FindingKindDeadLetters  = "dead_letters"
+	FindingKindSlowClients  = "slow_clients"
+	FindingKindFailingJobs  = "failing_jobs"
+	FindingKindStrandedJobs = "stranded_jobs"
 )
 
 // LimitUse is an object: the use of one limit.

@@ -412,6 +412,9 @@ const (
 	QueueSuspectLosses = 2
 	// QueueSuspectDelayMs: ms, per suspect that comes up for a session that holds another.
 	QueueSuspectDelayMs = 1000
+	// QueueInterestBytesMax: bytes of remembered selectors of RESERVE and TAKE, incl. overhead, per session. Beyond it: the
+	// least recently used one is forgotten.
+	QueueInterestBytesMax = 65536
 	// QueueDeadLoggedMax: log lines about dead letters per second, per family. Beyond it: one line counts the rest.
 	QueueDeadLoggedMax = 20
 	// QueueHeadersMax: headers, per message. Beyond it: 4006.
@@ -945,6 +948,7 @@ var All = []Bound{
 	{Name: "queue_backoff_max_ms", Default: QueueBackoffMaxMs, Least: 1, Unit: "ms", Scope: "backoff of a message", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionClamp, Beyond: "the backoff stops growing", Because: "Jobs resume within this time after an outage."},
 	{Name: "queue_suspect_losses", Default: QueueSuspectLosses, Unit: "lost reservations", Scope: "message", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the message is a suspect: it backs off, and a session holds only one", Because: "A single loss is usually the network's fault."},
 	{Name: "queue_suspect_delay_ms", Default: QueueSuspectDelayMs, Unit: "ms", Scope: "suspect that comes up for a session that holds another", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "—", Because: "a tuning or accounting value; nothing is rejected"},
+	{Name: "queue_interest_bytes_max", Default: QueueInterestBytesMax, Unit: "bytes of remembered selectors of RESERVE and TAKE, incl. overhead", Scope: "session", ChosenBy: ChooserPeer, Reaction: ReactionEvict, Beyond: "the least recently used one is forgotten", Because: "The broker must know a queue's busy consumers to report jobs that none of them can take."},
 	{Name: "queue_dead_logged_max", Default: QueueDeadLoggedMax, Unit: "log lines about dead letters per second", Scope: "family", ChosenBy: ChooserPeer, Reaction: ReactionDrop, Beyond: "one line counts the rest", Because: "A backlog that expires must not flood the log."},
 	{Name: "queue_headers_max", Default: QueueHeadersMax, Unit: "headers", Scope: "message", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "only that request needs to fail"},
 	{Name: "queue_header_name_bytes_max", Default: QueueHeaderNameBytesMax, Unit: "bytes", Scope: "header name", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "only that request needs to fail"},

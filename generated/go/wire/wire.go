@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.3.0"
-	SpecFingerprint uint64 = 0xe0818f52dd73a4a1
+	SpecFingerprint uint64 = 0xade55acc580c5e49
 	HelloVersion           = 1
 )
 

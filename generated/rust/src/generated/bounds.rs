@@ -515,6 +515,9 @@ pub const QUEUE_SUSPECT_LOSSES: u64 = 2;
 /// Ms, per suspect that comes up for a session that holds another.
 pub const QUEUE_SUSPECT_DELAY_MS: u64 = 1000;
 
+/// Bytes of remembered selectors of RESERVE and TAKE, incl. overhead, per session.
+pub const QUEUE_INTEREST_BYTES_MAX: u64 = 65536;
+
 /// Log lines about dead letters per second, per family.
 pub const QUEUE_DEAD_LOGGED_MAX: u64 = 20;
 

@@ -516,6 +516,9 @@ export const queueSuspectLosses = 2;
 /** Ms, per suspect that comes up for a session that holds another. */
 export const queueSuspectDelayMs = 1000;
 
+/** Bytes of remembered selectors of RESERVE and TAKE, incl. overhead, per session. */
+export const queueInterestBytesMax = 65536;
+
 /** Log lines about dead letters per second, per family. */
 export const queueDeadLoggedMax = 20;
 

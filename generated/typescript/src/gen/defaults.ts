@@ -3,7 +3,7 @@
 import type { Backoff } from '../operation.js';
 
 export const specVersion = '0.3.0';
-export const specFingerprint = 0xe0818f52dd73a4a1n;
+export const specFingerprint = 0xade55acc580c5e49n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

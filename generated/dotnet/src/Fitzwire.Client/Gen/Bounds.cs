@@ -523,6 +523,9 @@ internal static class Bounds
     /// <summary>Ms, per suspect that comes up for a session that holds another.</summary>
     public const int QueueSuspectDelayMs = 1000;
 
+    /// <summary>Bytes of remembered selectors of RESERVE and TAKE, incl. overhead, per session.</summary>
+    public const int QueueInterestBytesMax = 65536;
+
     /// <summary>Log lines about dead letters per second, per family.</summary>
     public const int QueueDeadLoggedMax = 20;
 

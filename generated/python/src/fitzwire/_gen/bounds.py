@@ -520,6 +520,9 @@ QUEUE_SUSPECT_LOSSES: Final = 2
 QUEUE_SUSPECT_DELAY_MS: Final = 1000
 """Ms, per suspect that comes up for a session that holds another."""
 
+QUEUE_INTEREST_BYTES_MAX: Final = 65536
+"""Bytes of remembered selectors of RESERVE and TAKE, incl. overhead, per session."""
+
 QUEUE_DEAD_LOGGED_MAX: Final = 20
 """Log lines about dead letters per second, per family."""
 
