@@ -4970,8 +4970,7 @@ var Link = class {
   async #dial() {
     this.#issuer = void 0;
     try {
-      const ticket = this.client.offers(Capability.tickets) ? this.#ticket.bind(this) : void 0;
-      const session = await this.client.dialSecond(ticket);
+      const session = await this.client.dialSecond(this.#ticket.bind(this));
       if (this.client.life.aborted) return session.end(this.client.life.reason);
       this.#session = session;
       this.#goingAway = false;
@@ -4987,9 +4986,9 @@ var Link = class {
       this.#dialing = void 0;
     }
   }
-  /** Asks the main session for its ticket. One without a token needs none (T-53). */
+  /** Asks the main session for its ticket, unless the broker has none or needs none (T-53). */
   async #ticket(main, signal) {
-    if (!main.hasToken) return "";
+    if (!main.hasToken || !this.client.offers(Capability.tickets)) return void 0;
     if (main.over !== void 0) throw failure("conn.refused", "no main session");
     this.#issuer = main;
     return (await main.exchange(attachmentTicket, {}, signal, atOnce)).ticket;
@@ -5520,11 +5519,12 @@ var Client = class {
     return ms * (1 + jitter * (2 * this.#random() - 1));
   }
   /** Opens the session that carries transfers. Without a ticket it asks the token source. @internal */
-  dialSecond(ticket) {
-    return this.#dial(true, ticket);
+  dialSecond(tickets) {
+    return this.#dial(tickets);
   }
   /** Opens a session, within the connect timeout. */
-  async #dial(second = false, ticket) {
+  async #dial(tickets) {
+    const second = tickets !== void 0;
     const life = this.life;
     const attempt = new AbortController();
     const stopTimer = this.clock.setTimer(
@@ -5533,7 +5533,7 @@ var Client = class {
     );
     const stopSignal = onAbort(life, () => attempt.abort(life.reason));
     try {
-      const session = await this.#attempt(attempt.signal, second, ticket);
+      const session = await this.#attempt(attempt.signal, second, tickets);
       if (!second) this.#refused(void 0);
       return session;
     } catch (error) {
@@ -5558,13 +5558,13 @@ var Client = class {
     this.#refusals = refused2 ? this.#refusals + 1 : 0;
     this.#again = refused2 && !this.#again && error.retry === "backoff";
   }
-  async #attempt(signal, second, ticket) {
+  async #attempt(signal, second, tickets) {
     const addresses = second ? this.#nearestFirst : this.#addresses;
     if (this.#options.dial === void 0) addresses.forEach(this.platform.check);
     else if (addresses.some(({ pin }) => pin)) throw invalid("address: the option dial cannot check a pinned key");
+    const ticket = tickets && await tickets(this.#latest, signal);
     if (ticket === void 0 && (second || !this.#again)) this.#token = await this.#askToken(signal);
-    const token = ticket === void 0 ? this.#token : await ticket(this.#latest, signal);
-    const enter = this.#enter.bind(this, second, token);
+    const enter = this.#enter.bind(this, second, ticket ?? this.#token);
     const course = { addresses, previous: second ? void 0 : this.#reached, clock: this.clock, enter };
     const [session, reached] = await race(course, signal);
     if (!second) this.#reached = reached;

@@ -131,8 +131,8 @@ export interface Outgoing {
   close(reason: FitzError): void;
 }
 
-/** Returns what a second session presents in CONNECT in place of a token. */
-type TicketSource = (main: Session, signal: AbortSignal) => Promise<string>;
+/** Returns what a second session presents in CONNECT in place of a token, if anything. */
+type TicketSource = (main: Session, signal: AbortSignal) => Promise<string | undefined>;
 
 /**
  * How long a session with a new broker lifetime must last to reset the backoff. A broker that crashes sooner is not
@@ -357,12 +357,13 @@ export class Client implements AsyncDisposable {
   }
 
   /** Opens the session that carries transfers. Without a ticket it asks the token source. @internal */
-  dialSecond(ticket?: TicketSource): Promise<Session> {
-    return this.#dial(true, ticket);
+  dialSecond(tickets: TicketSource): Promise<Session> {
+    return this.#dial(tickets);
   }
 
   /** Opens a session, within the connect timeout. */
-  async #dial(second = false, ticket?: TicketSource): Promise<Session> {
+  async #dial(tickets?: TicketSource): Promise<Session> {
+    const second = tickets !== undefined;
     const life = this.life;
     const attempt = new AbortController();
     const stopTimer = this.clock.setTimer(this.limits.connectTimeoutMs, () =>
@@ -370,7 +371,7 @@ export class Client implements AsyncDisposable {
     );
     const stopSignal = onAbort(life, () => attempt.abort(life.reason));
     try {
-      const session = await this.#attempt(attempt.signal, second, ticket);
+      const session = await this.#attempt(attempt.signal, second, tickets);
       if (!second) this.#refused(undefined);
       return session;
     } catch (error) {
@@ -397,13 +398,13 @@ export class Client implements AsyncDisposable {
     this.#again = refused && !this.#again && error.retry === 'backoff';
   }
 
-  async #attempt(signal: AbortSignal, second: boolean, ticket: TicketSource | undefined): Promise<Session> {
+  async #attempt(signal: AbortSignal, second: boolean, tickets: TicketSource | undefined): Promise<Session> {
     const addresses = second ? this.#nearestFirst : this.#addresses;
     if (this.#options.dial === undefined) addresses.forEach(this.platform.check);
     else if (addresses.some(({ pin }) => pin)) throw invalid('address: the option dial cannot check a pinned key');
+    const ticket = tickets && (await tickets(this.#latest as Session, signal));
     if (ticket === undefined && (second || !this.#again)) this.#token = await this.#askToken(signal);
-    const token = ticket === undefined ? this.#token : await ticket(this.#latest as Session, signal);
-    const enter = this.#enter.bind(this, second, token);
+    const enter = this.#enter.bind(this, second, ticket ?? this.#token);
     const course = { addresses, previous: second ? undefined : this.#reached, clock: this.clock, enter };
     const [session, reached] = await race(course, signal);
     if (!second) this.#reached = reached;

@@ -157,10 +157,8 @@ class Link:
     async def _credential(self) -> str:
         """Returns what the session presents in CONNECT: a ticket, unless the broker has none or needs none (T-53)."""
         engine, self._issuer = self.engine, None
-        if (main := engine.latest) is None or not engine.offers(Capability.TICKETS):
+        if (main := engine.latest) is None or not main.has_token or not engine.offers(Capability.TICKETS):
             return await engine.ask_token()
-        if not main.has_token:
-            return ""
         if not main.alive():
             raise failure("conn.refused", "no main session")
         self._issuer = main

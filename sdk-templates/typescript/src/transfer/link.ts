@@ -125,8 +125,7 @@ export class Link {
   async #dial(): Promise<void> {
     this.#issuer = undefined;
     try {
-      const ticket = this.client.offers(Capability.tickets) ? this.#ticket.bind(this) : undefined;
-      const session = await this.client.dialSecond(ticket);
+      const session = await this.client.dialSecond(this.#ticket.bind(this));
       if (this.client.life.aborted) return session.end(this.client.life.reason);
       this.#session = session;
       this.#goingAway = false;
@@ -143,9 +142,9 @@ export class Link {
     }
   }
 
-  /** Asks the main session for its ticket. One without a token needs none (T-53). */
-  async #ticket(main: Session, signal: AbortSignal): Promise<string> {
-    if (!main.hasToken) return '';
+  /** Asks the main session for its ticket, unless the broker has none or needs none (T-53). */
+  async #ticket(main: Session, signal: AbortSignal): Promise<string | undefined> {
+    if (!main.hasToken || !this.client.offers(Capability.tickets)) return undefined;
     if (main.over !== undefined) throw failure('conn.refused', 'no main session');
     this.#issuer = main;
     return (await main.exchange(attachmentTicket, {}, signal, atOnce)).ticket;
