@@ -185,7 +185,7 @@ tasks:
     cmds:
       - >-
         {{.PARTS}} {{.QUICK_CHECKS}} {{if eq (env "CI") "true"}}{{.SLOW_CHECKS}}{{end}}
-        build test:unit 'sdk:*' conformance:sparse conformance:ledger fleet:small page:test
+        build test:unit 'sdk:*' conformance:sparse conformance:bodies conformance:ledger fleet:small page:test
 
   test:ci:
     desc: Run what CI adds to the task test (lint, other platforms, race detector, self-tests, program tests, a sample of mutants)
@@ -208,7 +208,7 @@ tasks:
         test:race:full test:crate test:unshortened test:long test:disk test:models 'test:simulation -- -seeds 3000'
         test:cluster test:faults 'conformance:follower -- --language all' fleet conformance:repeat conformance:local
         'test:fuzz FUZZTIME=5m' bench:smoke 'bench:connectors -- -scale 0.01' test:peers test:connectors
-        'conformance:ledger -- --language all --rounds 50' test:install test:release soak
+        'conformance:bodies -- --language all' 'conformance:ledger -- --language all --rounds 50' test:install test:release soak
 
   test:crate:
     desc: Run the ignored Rust tests, which use the crate from an empty project
@@ -496,6 +496,12 @@ tasks:
     cmds:
       - task: conformance
         vars: {CLI_ARGS: --sparse}
+
+  conformance:bodies:
+    desc: Run the scenarios for jobs, KV and streams with bodies of 100 kB, with the Go SDK; arguments after -- go to fitz-conformance run
+    cmds:
+      - task: conformance:build
+      - GOGC=400 {{.CONFORMANCE}} --bodies 100kB --quiet {{.CLI_ARGS | default "--language go --sparse"}}
 
   conformance:ledger:
     desc: Check that naive workers and producers lose no job under faults; arguments after -- go to fitz-conformance ledger

@@ -59,7 +59,13 @@ type Driver struct {
 	bell    chan struct{}
 	stderr  []byte
 	noise   int
+
+	translate Translator // of this case, or nil
 }
+
+// A Translator returns what the runner shall see of a command's result or an event's fields. name is that of the
+// command or event. It must not call the driver.
+type Translator func(name string, fields map[string]any) map[string]any
 
 // ends is the runner's ends of the pipes of a driver, and its process.
 type ends struct {
@@ -148,7 +154,14 @@ func (d *Driver) Stderr() string {
 func (d *Driver) Renew() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.events, d.noise, d.stderr = nil, 0, nil
+	d.events, d.noise, d.stderr, d.translate = nil, 0, nil, nil
+}
+
+// Translate passes every result and event through t as it arrives, until Renew.
+func (d *Driver) Translate(t Translator) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.translate = t
 }
 
 // fail notes the first failure. The exit code is in it when the process has ended.
@@ -404,6 +417,9 @@ func (d *Driver) answer(r *Reply) *Failure {
 		return failure(FailureWrongID, "a reply to command %d, which was never given", r.ID)
 	}
 	delete(d.calls, r.ID)
+	if d.translate != nil && r.OK != nil {
+		r.OK = d.translate(call.Command.Cmd, r.OK)
+	}
 	call.reply = *r
 	close(call.done)
 	return nil
@@ -420,6 +436,9 @@ func (d *Driver) happened(e *Event) *Failure {
 		return failure(FailureEventFlood, "more than %d events", d.limits.Events)
 	}
 	d.handles[e.Of] = e.N
+	if d.translate != nil {
+		e.Fields = d.translate(e.Kind, e.Fields)
+	}
 	d.seen++
 	e.Seq, e.At = d.seen, time.Now()
 	d.events = append(d.events, *e)

@@ -41,6 +41,7 @@ type Config struct {
 	Slots    int                          // cases at a time; 0: two for each processor, at least four
 	Seed     uint64                       // of everything random; each case has a seed of its own made of it
 	Replay   string                       // beginning of the command line that replays one case
+	Bodies   int                          // bytes to which every body of a job, key or record is padded; 0: none is
 	Traces   bool                         // keep frames, events and steps of cases that pass too
 	Progress func(done, all int, c *Case) // after each case; calls do not overlap
 }

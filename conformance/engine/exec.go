@@ -71,8 +71,9 @@ func (l lifter) lift() {
 
 // running is a command that was started.
 type running struct {
-	call *driver.Call  // of a driver
-	peer *rawpeer.Call // of a peer
+	call  *driver.Call  // of a driver
+	peer  *rawpeer.Call // of a peer
+	ended *outcome      // of a request that the runner has made in a peer's place
 }
 
 // moment is a mark: where every trace and the events were.
@@ -94,7 +95,8 @@ type exec struct {
 	driver  *driver.Driver // nil when the scenario needs none
 	limits  driver.Limits
 	brokers map[string]*brokerproc.Broker
-	stored  bool // a broker has data, which listings and global reads of another case would find
+	bodies  *bodies // nil without Config.Bodies
+	stored  bool    // a broker has data, which listings and global reads of another case would find
 
 	idle       atomic.Bool               // the previous step left nothing to settle
 	firstStall atomic.Pointer[time.Time] // nil until a step stops a reader
@@ -211,7 +213,10 @@ func (x *exec) note(entry StepLog) {
 // wanted reports whether the step is done in this cell.
 func (x *exec) wanted(s *scenario.Step) bool {
 	axes := map[string]string{
-		"transport": x.cell.Transport, "labels": x.cell.Labels, "auth": x.cell.Auth, "handlers": "signalled",
+		"transport": x.cell.Transport, "labels": x.cell.Labels, "auth": x.cell.Auth, "handlers": "signalled", "bodies": "small",
+	}
+	if x.bodies != nil {
+		axes["bodies"] = "large"
 	}
 	if x.driver != nil && x.driver.Has("drops") {
 		axes["handlers"] = "dropped"

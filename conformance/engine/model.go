@@ -36,6 +36,7 @@ const (
 	ReasonRefused     = "connection.refused"   // a connection could not be opened
 	ReasonRule        = "scenario.rule"        // a rule of a proxy or a script could not do what it was made for
 	ReasonScenario    = "scenario.value"       // the scenario asks for something that cannot be, as a value that cannot be encoded
+	ReasonBody        = "body"                 // a padded body was not stored or returned whole, or did not travel in blocks
 	ReasonFeature     = "feature"              // the driver lacks a feature that the scenario needs
 	ReasonCommand     = "command"              // the driver does not know a command of the scenario
 	ReasonNoDriver    = "no_driver"            // the scenario needs a driver and there is none
@@ -133,6 +134,7 @@ type Case struct {
 	Known     string         `json:"known,omitempty"` // reason of the known failure that this is
 	Started   time.Duration  `json:"started_ns"`      // since the start of the run
 	Duration  time.Duration  `json:"duration_ns"`
+	Bodies    BodyCounts     `json:"bodies,omitzero"`
 	Links     []trace.Dump   `json:"links,omitempty"`  // of cases that did not pass, and with Config.Traces of all
 	Events    []driver.Event `json:"events,omitempty"` // of cases that did not pass, and with Config.Traces of all
 	Steps     []StepLog      `json:"steps,omitempty"`  // of cases that did not pass, and with Config.Traces of all

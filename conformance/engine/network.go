@@ -792,6 +792,9 @@ func (x *exec) answer(l *link, f proxy.Filter, s *scenario.Step) (*proxy.Rule, e
 		}
 		fields["code"] = row.Number
 	}
+	if x.bodies != nil {
+		x.bodies.script(fields)
+	}
 	value := wire(fields)
 	return l.Answer(f, func(request oracle.Record) []oracle.Record {
 		return []oracle.Record{{Message: request.Message, Form: form, Value: value}}
@@ -907,5 +910,9 @@ func (x *exec) doInject(_ context.Context, s *scenario.Step) error {
 	if err != nil {
 		return err
 	}
-	return encoding(l.Inject(0, oracle.Direction(s.Text("dir")), r))
+	conn := 0 // the latest
+	if x.bodies != nil {
+		conn = l.mainSession()
+	}
+	return encoding(l.Inject(conn, oracle.Direction(s.Text("dir")), r))
 }

@@ -73,7 +73,7 @@ func (s *slot) run(ctx context.Context, cell Cell, begin time.Time) Case {
 	n := s.engine.caseNumber()
 	x := &exec{
 		engine: s.engine, cell: cell, seed: c.Seed, prefix: fmt.Sprintf("k%d_", n), spec: s.engine.Spec, started: started,
-		brokers: map[string]*brokerproc.Broker{},
+		brokers: map[string]*brokerproc.Broker{}, bodies: newBodies(s.engine.Bodies),
 		vars: map[string]any{
 			scenario.VarRealm: fmt.Sprint(s.engine.realms, n), scenario.VarTransport: cell.Transport, scenario.VarLabels: cell.Labels,
 			scenario.VarSeed: c.Seed, scenario.VarAuth: cell.Auth,
@@ -83,6 +83,9 @@ func (s *slot) run(ctx context.Context, cell Cell, begin time.Time) Case {
 		backgrounds: map[string]*background{}, resting: map[string]bool{},
 	}
 	err := s.perform(ctx, x)
+	if x.bodies != nil {
+		c.Bodies, err = x.judgeBodies(err)
+	}
 	c.judge(err)
 	if c.Verdict != Pass || s.engine.Traces {
 		x.report(&c)
@@ -216,6 +219,9 @@ func (s *slot) getDriver(ctx context.Context, x *exec) error {
 		}
 	}
 	d.Renew()
+	if x.bodies != nil {
+		d.Translate(x.bodies.take)
+	}
 	x.driver, x.limits = d, source.Limits
 	return nil
 }

@@ -103,6 +103,9 @@ func (x *exec) begin(ctx context.Context, s *scenario.Step) (running, error) {
 	if err != nil {
 		return running{}, err
 	}
+	if _, sends := sentBodies[s.Name]; sends && x.bodies != nil && x.isPeer(on) {
+		return x.enqueueLarge(ctx, s.Name, args)
+	}
 	if x.isPeer(on) {
 		p, err := x.peer(on)
 		if err != nil {
@@ -140,6 +143,9 @@ func (x *exec) command(c driver.Command, args map[string]any) (running, error) {
 			args[key] = x.handle(name)
 		}
 	}
+	if x.bodies != nil {
+		args = x.bodies.give(c.Cmd, args)
+	}
 	if len(args) > 0 {
 		c.Args, _ = told(args).(map[string]any)
 	}
@@ -149,6 +155,9 @@ func (x *exec) command(c driver.Command, args map[string]any) (running, error) {
 
 // end waits for the end of a command, for a peer for its next reply.
 func (x *exec) end(ctx context.Context, r running) (outcome, error) {
+	if r.ended != nil {
+		return *r.ended, nil
+	}
 	if r.peer != nil {
 		reply, err := r.peer.Reply(ctx)
 		if err != nil {

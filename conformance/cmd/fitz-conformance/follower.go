@@ -111,11 +111,7 @@ func (r *runCommand) newCluster(ctx context.Context, tree *kit.Tree, folder stri
 
 // keepAttachable narrows a run to the cases that need only the broker's addresses, and reports how many it leaves out.
 func keepAttachable(c *engine.Config, log io.Writer) error {
-	var languages []string
-	for _, d := range c.Drivers {
-		languages = append(languages, d.Language)
-	}
-	cells := engine.Matrix(c.Scenarios, languages, c.Select)
+	cells := cellsOf(c)
 	all := len(cells)
 	cells = slices.DeleteFunc(cells, func(cell engine.Cell) bool { return !engine.RunsAttached(cell.Scenario) })
 	if len(cells) == 0 {

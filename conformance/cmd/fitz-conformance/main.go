@@ -76,6 +76,7 @@ type runCommand struct {
 	Follower      bool          `help:"Start a cluster of three nodes and run through a follower (Linux). Cases that need the broker's clock, settings or process are left out."`
 	Seed          string        `help:"Random seed (default: chosen and printed)." placeholder:"N"`
 	Over          string        `help:"Run the tcp cases over Unix sockets, or against the in-memory connections of the embedded broker." enum:"unix,embedded," default:"" placeholder:"unix|embedded"`
+	Bodies        string        `help:"Run the client scenarios for jobs, KV, streams and commits with every body padded to this size, so that it travels in blocks." placeholder:"100kB"`
 	Programs      string        `help:"Cache built programs in this directory." placeholder:"DIR" type:"file"`
 	Slots         int           `help:"Cases to run in parallel (default: two per CPU)." default:"0"`
 	NoVectors     bool          `help:"Skip the golden vectors."`
@@ -212,6 +213,9 @@ func (r *runCommand) run(ctx context.Context, root string, stdout, stderr io.Wri
 	if err == nil && r.Follower {
 		err = keepAttachable(&config, text)
 	}
+	if err == nil && r.Bodies != "" {
+		err = r.padBodies(&config, text)
+	}
 	if err != nil {
 		return err
 	}
@@ -235,6 +239,9 @@ func (r *runCommand) run(ctx context.Context, root string, stdout, stderr io.Wri
 	result, err := e.Run(ctx)
 	result.Missing, result.Left = missing, append(result.Left, remains(scratch)...)
 	progress.End()
+	if config.Bodies > 0 {
+		printBodies(result, config.Bodies, text)
+	}
 	document := report.New(result, clauses)
 	if err := errors.Join(err, document.WriteText(text, style), r.write(document, stdout, text)); err != nil {
 		return err
@@ -298,12 +305,24 @@ func (r *runCommand) config(
 	return c, missing, err
 }
 
+// cellsOf returns the cells that a configuration chooses.
+func cellsOf(c *engine.Config) []engine.Cell {
+	var languages []string
+	for _, d := range c.Drivers {
+		languages = append(languages, d.Language)
+	}
+	return engine.Matrix(c.Scenarios, languages, c.Select)
+}
+
 // drivers returns the drivers of the clients that are judged.
 func (r *runCommand) drivers(
 	ctx context.Context, tree *kit.Tree, folder string, log io.Writer,
 ) (drivers []engine.DriverSource, missing []string, err error) {
 	limits := driver.DefaultLimits
 	limits.Hello, limits.Answer = r.HelloTimeout, r.AnswerTimeout
+	if r.Bodies != "" {
+		limits.Line = paddedLineMax
+	}
 	switch {
 	case r.Subject == string(scenario.Broker) && r.Driver != "":
 		return nil, nil, &usageError{errors.New("--subject broker leaves no case for --driver")}
@@ -350,7 +369,7 @@ func (r *runCommand) replay() string {
 		again.Follower, again.Broker, again.TokenBroker = false, "", ""
 		return again.replay() + " --follower"
 	}
-	for _, flag := range []struct{ name, value string }{{"driver", r.Driver}, {"broker", r.Broker}, {"broker-virtual", r.BrokerVirtual}, {"token-broker", r.TokenBroker}} {
+	for _, flag := range []struct{ name, value string }{{"driver", r.Driver}, {"broker", r.Broker}, {"broker-virtual", r.BrokerVirtual}, {"token-broker", r.TokenBroker}, {"bodies", r.Bodies}} {
 		if flag.value != "" {
 			line += " --" + flag.name + " '" + strings.ReplaceAll(flag.value, "'", `'\''`) + "'"
 		}

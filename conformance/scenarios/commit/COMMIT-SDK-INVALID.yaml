@@ -15,6 +15,7 @@ steps:
     on: c1
     args: {parts: {$list: {times: {$sum: [$bound.commit_parts_max, 1]}, var: i, value: {kind: append, route: $S}}}}
     err: config.invalid
+    when: {bodies: small} # so many large ones exceed a driver's line
   - each:
       in:
         - {kind: put, route: "kv://$REALM/a/*", key: "0a"}
@@ -32,3 +33,4 @@ steps:
     on: c1
     args: {parts: {$list: {times: $bound.commit_parts_max, var: i, value: {kind: append, route: $S}}}}
     ok: {results: {$len: $bound.commit_parts_max}}
+    when: {bodies: small}

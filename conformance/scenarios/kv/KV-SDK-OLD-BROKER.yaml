@@ -7,6 +7,7 @@ transports: [tcp]
 subject: client
 time: virtual
 needs: [kv]
+small_bodies: "its broker has no transfers"
 vars: {R: "kv://$REALM/a/b"}
 steps:
   - fake: f1

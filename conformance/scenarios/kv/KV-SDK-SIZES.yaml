@@ -7,6 +7,7 @@ transports: [tcp]
 subject: client
 time: virtual
 needs: [kv, transfer]
+small_bodies: "it tests a size limit"
 vars: {R: "kv://r/a/b", MOST: {$sum: [$bound.kv_value_bytes_max, -11]}} # less 10 bytes of route and 1 of key
 steps:
   - {connect: c1, args: {body_max: 1}} # so that no value travels in blocks

@@ -8,6 +8,7 @@ auth_reason: "other scenarios send the same requests with a JWT"
 subject: client
 time: virtual
 needs: [queue, stats, workers]
+small_bodies: "it fills the request slots, which transfers do not use"
 budget_ms: 60000
 vars:
   R: "queue://$REALM/a/b"

@@ -20,6 +20,9 @@ steps:
   - count: {link: c1, dir: up, message: queue.enqueue, where: {key: k1, key_lifetime: 259200}, is: 1}
   - {do: method.call, on: c1, args: {method: queue.send_many, values: {route: $R, entries: [$entry, $entry, $entry], key: k2, key_lifetime: "259200000"}}}
   - count: {link: c1, dir: up, message: queue.enqueue_batch, where: {entries: [], key: k2, key_lifetime: 259200}, is: 1}
+    when: {bodies: small}
+  - count: {link: c1, dir: up, message: queue.enqueue_batch, where: {files: {$len: 3}, key: k2, key_lifetime: 259200}, is: 1}
+    when: {bodies: large}
   - link: c2
   - edit: {link: c2, dir: down, message: session.server_hello, set: {capabilities: {$sum: [$all, -33554432]}}} # bit 25
   - connect: c2

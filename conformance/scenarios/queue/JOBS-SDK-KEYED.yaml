@@ -27,7 +27,8 @@ steps:
   - advance: {s: 1}
   - {join: one, save: {a: values}}
   - {join: many, ok: {values: {duplicate: "true"}}}
-  - {do: queue.peek, on: p, args: {route: $R}, ok: {messages: {$set: [{id: $a, body: a}, {body: b}, {body: c}]}}}
+  - {do: queue.peek, on: p, args: {route: $R}, ok: {messages: {$set: [{id: $a, body: a}, {body: b}, {body: c}]}}, when: {bodies: small}} # PEEK omits a large body
+  - {do: queue.receive, on: c1, args: {selector: $R, count: 9}, ok: {items: {$set: [{message: $a, bytes: "61"}, {bytes: "62"}, {bytes: "63"}]}}, when: {bodies: large}}
   # A rejected resend says nothing about the first try.
   - drop: {link: c1, dir: down, message: queue.enqueue}
   - {start: method.call, on: c1, call: denied, args: {method: queue.send, values: {route: $R, body: d, key: k3}}}
@@ -40,7 +41,7 @@ steps:
   # After 10 s it is not resent, whatever the request timeout.
   - drop: {link: c1, dir: up, message: queue.enqueue}
   - {start: method.call, on: c1, call: late, args: {method: queue.send, values: {route: $R, body: e, key: k4}}}
-  - await: {link: c1, dir: up, message: queue.enqueue, at: read, where: {body: e}}
+  - await: {link: c1, dir: up, message: queue.enqueue, at: read, where: {key: k4}}
   - {shut: c1, as: dark}
   - reset: c1
   - event: {of: c1, ev: client.state, where: {state: reconnecting, sessions: 3}}
@@ -48,4 +49,4 @@ steps:
   - lift: dark
   - advance: {s: 6}
   - {join: late, err: {outcome: unknown}}
-  - count: {link: c1, dir: up, message: queue.enqueue, at: read, where: {body: e}, is: 1}
+  - count: {link: c1, dir: up, message: queue.enqueue, at: read, where: {key: k4}, is: 1}

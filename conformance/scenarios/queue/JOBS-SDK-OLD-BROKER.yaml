@@ -9,6 +9,7 @@ auth_reason: "other scenarios send the same requests with a JWT"
 subject: client
 time: virtual
 needs: [queue, kv, methods, workers]
+small_bodies: "it tests a size limit"
 budget_ms: 60000
 vars: {R: "queue://$REALM/a/b"}
 steps:

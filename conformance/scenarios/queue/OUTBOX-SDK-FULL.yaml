@@ -9,6 +9,7 @@ auth_reason: "these are ordinary requests of the first session"
 subject: client
 time: virtual
 needs: [levels, queue]
+small_bodies: "it tests a size limit"
 vars:
   Q: "queue://$REALM/a/b"
 steps:

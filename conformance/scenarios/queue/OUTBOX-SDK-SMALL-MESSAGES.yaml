@@ -9,6 +9,7 @@ auth_reason: "these are ordinary requests of the first session"
 subject: client
 time: virtual
 needs: [levels, queue]
+small_bodies: "it tests a size limit"
 steps:
   - connect: c1
   - {do: outbox.open, on: c1, as: box, args: {route: "queue://$REALM/a/b", level: accepted}}

@@ -22,15 +22,25 @@ steps:
     on: c1
     args: {method: queue.peek, values: {route: $R, page_size: "2"}}
     ok: {values: [{id: $a, state: reserved, body: a}, {id: $b, state: ready, headers: {k: v}, body: b}, {state: delayed, body: c}]}
+    when: {bodies: small}
+  - do: method.call
+    on: c1
+    args: {method: queue.peek, values: {route: $R, page_size: "2"}}
+    ok: {values: [{id: $a, state: reserved}, {id: $b, state: ready, headers: {k: v}}, {state: delayed, size: {$min: $size}}]}
+    when: {bodies: large} # PEEK omits a large body
   - {do: method.call, on: c1, args: {method: queue.cancel, values: {route: $R, message_id: $a}}, err: QUEUE_MESSAGE_NOT_WAITING}
   - {do: method.call, on: c1, args: {method: queue.cancel, values: {route: $R, message_id: $b}}}
   - {do: method.call, on: c1, args: {method: queue.cancel, values: {route: $R, message_id: $b}}, err: QUEUE_MESSAGE_NOT_FOUND}
   # The largest body fits no reply together with its details, so the client reads it separately.
-  - set: {large: {method: queue.send, values: {route: $R, body: {$repeat: {text: x, times: $size}}, headers: {k: v}}}}
-  - set: {whole: {route: $R, bytes: {$repeat: {text: "78", times: $size}}, headers: {k: v}, attempt: 1}}
-  - {do: method.call, on: c1, args: $large}
-  - {do: queue.receive, on: c1, args: {selector: $R}, ok: {items: [$whole]}}
-  - {do: method.call, on: c1, args: $large}
-  - {do: queue.consume, on: c1, as: k1, args: {selector: "queue://a/b/*"}}
-  - event: {of: k1, ev: queue.message, where: $whole}
-  - count: {link: c1, dir: up, message: queue.read_body, is: 2}
+  - when: {bodies: small}
+    repeat:
+      times: 1
+      steps:
+        - set: {large: {method: queue.send, values: {route: $R, body: {$repeat: {text: x, times: $size}}, headers: {k: v}}}}
+        - set: {whole: {route: $R, bytes: {$repeat: {text: "78", times: $size}}, headers: {k: v}, attempt: 1}}
+        - {do: method.call, on: c1, args: $large}
+        - {do: queue.receive, on: c1, args: {selector: $R}, ok: {items: [$whole]}}
+        - {do: method.call, on: c1, args: $large}
+        - {do: queue.consume, on: c1, as: k1, args: {selector: "queue://a/b/*"}}
+        - event: {of: k1, ev: queue.message, where: $whole}
+        - count: {link: c1, dir: up, message: queue.read_body, is: 2}

@@ -11,7 +11,7 @@ needs: [queue]
 vars: {R: "queue://$REALM/a/b"}
 steps:
   - connect: c1
-  - {peer: p1, negotiate: false}
+  - {peer: p1, capabilities: [lifecycle, transfer]}
   - {do: queue.send, on: c1, args: {route: $R, bytes: "0a"}, save: {a: message}}
   - {do: queue.consume, on: c1, as: k1, args: {selector: $R, reservation_ms: 3000}}
   - event: {of: k1, ev: queue.message, where: {message: $a}}

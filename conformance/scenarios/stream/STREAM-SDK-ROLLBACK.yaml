@@ -7,6 +7,7 @@ codes: [STREAM_RECORD_TOO_LARGE, STREAM_BUSY]
 subject: client
 time: virtual
 needs: [stream]
+small_bodies: "only inline records overflow into an append session"
 vars:
   R: "stream://$REALM/a/b"
   big: {bytes: {$repeat: {text: "0b", times: 33000}}} # two of them do not fit one request

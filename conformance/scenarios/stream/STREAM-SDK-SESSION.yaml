@@ -5,6 +5,7 @@ proves: [S-60]
 subject: client
 time: virtual
 needs: [stream]
+small_bodies: "only inline records overflow into an append session"
 vars:
   R: "stream://$REALM/a/b"
   big: {bytes: {$repeat: {text: "0b", times: 33000}}} # two of them do not fit one request

@@ -13,10 +13,12 @@ vars:
 steps:
   - {connect: c1, args: {in_flight: 1, request_timeout_ms: 2000}}
   - peer: p
+  - {set: {pair: stream.begin_wait}, when: {bodies: small}}
+  - {set: {pair: stream.append_batch}, when: {bodies: large}} # large bodies take no room in the request
   - each:
       in:
         - {message: stream.append_batch, entries: [{bytes: "0a"}], offset: 0, next: 1}
-        - {message: stream.begin_wait, entries: [$big, $big], offset: 1, next: 3}
+        - {message: $pair, entries: [$big, $big], offset: 1, next: 3}
       var: row
       steps:
         - {do: stream.begin, on: p, args: {route: $R}, save: {held: append_session}}

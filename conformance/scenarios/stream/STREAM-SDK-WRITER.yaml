@@ -48,9 +48,13 @@ steps:
   # The same holds in an append session.
   - {do: stream.append, of: w1, args: {entries: [$big, $big]}, err: {code: STREAM_CONCURRENCY_CONFLICT, outcome: rejected}}
   - {do: stream.append, of: w2, args: {entries: [$big, $big]}, ok: {offset: 5, next: 7}}
-  - mark: session
-  - drop: {link: c1, dir: up, message: stream.commit}
-  - {start: stream.append, of: w2, call: large, args: {entries: [$big, $big]}}
-  - await: {link: c1, dir: up, message: stream.commit, since: session, at: read}
-  - cut: c1
-  - {join: large, err: {code: conn.lost, outcome: unknown}}
+  - when: {bodies: small}
+    repeat:
+      times: 1
+      steps:
+        - mark: session
+        - drop: {link: c1, dir: up, message: stream.commit}
+        - {start: stream.append, of: w2, call: large, args: {entries: [$big, $big]}}
+        - await: {link: c1, dir: up, message: stream.commit, since: session, at: read}
+        - cut: c1
+        - {join: large, err: {code: conn.lost, outcome: unknown}}

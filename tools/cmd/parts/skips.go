@@ -30,6 +30,8 @@ var allowedSkips = regexp.MustCompile(strings.Join([]string{
 	`\btest:(full|long|install|release|connectors)\b`,
 	// These cases cannot run through a follower. conformance:sparse runs them on a single broker.
 	`^\d+ of \d+ cases, which need the broker's clock, settings or process$`,
+	// These depend on the size of their bodies. conformance:sparse runs them with small ones.
+	`^(\d+|steps) of \d+ scenarios with large bodies, because `,
 	// A container may lack the privilege, and .ci/run cannot grant it.
 	`creating namespaces needs CAP_SYS_ADMIN`,
 	// These depend on the kernel, and on the file system of the temporary directory.
