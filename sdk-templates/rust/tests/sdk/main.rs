@@ -23,6 +23,7 @@ mod signals;
 mod support;
 mod tools;
 mod tracing;
+mod transfers;
 
 /// The route grammar has no public API, so its tests compile its source.
 #[allow(dead_code, reason = "the tests use a part of it")]
