@@ -803,9 +803,29 @@ bounds:
      beyond: "10006",
      because: "One family must not take the whole disk."}
   attachments_per_family_max:
-    {default: 100000, unit: "files and pipes", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [ATTACHMENT_FULL],
+    {default: 100000, unit: "pipes, uploads, and files that are not packed", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [ATTACHMENT_FULL],
      beyond: "10006",
      because: "The broker keeps an entry in memory for each."}
+  attachments_released_max:
+    {default: 1000000, unit: "files that are not packed, have lost their last owner and wait for the sweep", scope: "family", chosen_by: local, reaction: none,
+     beyond: "the others count for attachments_per_family_max",
+     because: "The broker keeps an entry in memory for each."}
+  attachment_packed_bytes_min:
+    {default: 32768, unit: "bytes", scope: "file", chosen_by: local, reaction: none,
+     beyond: "a larger file is packed",
+     because: "Packed files count only as bytes, so their size must limit their number. No SDK makes a smaller body a file."}
+  attachment_packed_bytes_max:
+    {default: 1048576, unit: "bytes", scope: "packed file", chosen_by: local, reaction: none,
+     beyond: "it is a file of its own",
+     because: "A packed file waits in memory for its last block, and a compaction may copy it."}
+  attachment_pack_bytes:
+    {default: 16777216, unit: "bytes", scope: "pack", chosen_by: local, reaction: none,
+     beyond: "the next file begins a new pack",
+     because: "A compaction needs space for most of one pack."}
+  attachment_buffer_bytes_max:
+    {default: 67108864, unit: "bytes of unfinished files that may be packed", scope: "broker", chosen_by: local, operator_may_change: true, reaction: none,
+     beyond: "their blocks wait on the disk, which is slower",
+     because: "An upload can stall."}
   attachment_window_max:
     {default: 64, unit: "unanswered blocks", scope: "transfer", chosen_by: peer, reaction: refuse, codes: [ATTACHMENT_BAD_REQUEST],
      beyond: "10001",

@@ -30,6 +30,9 @@ clauses:
   T-13: {proof: [{test: broker/store TestBackupHasTheFilesOfItsMoment}, {test: broker/store TestLostFileIsFoundAndSalvaged}, {test: broker/store TestSalvageKeepsRowsBetweenLostReferences}, {test: broker/commit TestAnOwnerWithoutItsReferenceIsFoundAndSalvaged}]}
   T-14: {proof: [{scenario: attachment/BLOCKS-LIMITS}, {test: broker/attachment TestLimitEndsOneUpload}, {test: broker/attachment TestUploadLeavesTheReserve}, {test: broker/attachment TestEveryFamilyHasPipesForOneCall}, {test: broker TestFilesLeaveOtherFamiliesTheirShare}, {test: broker/store/filestore TestMoreTransfersThanOpenFiles}]}
   T-15: {proof: [{test: broker/attachment TestFailingDiskFailsOneUpload}, {test: broker/attachment TestCorruptBlockFailsOnlyItsReads}]}
+  T-16: {proof: [{test: broker/store TestMediumFilesSharePacks}, {test: broker/store TestUploadsShareASync}, {test: broker/store TestFormatWithoutPacksGetsNone}, {test: broker/store TestDamagedPackLosesOnlyWhatIsDamaged}, {test: broker/store TestPackedFileIsRepaired}]}
+  T-17: {proof: [{test: broker/store TestOnlyFilesWithAnOwnerCount}, {test: broker/store TestFinishedWorkLeavesTheQuotaFree}]}
+  T-18: {proof: [{test: broker/store TestSpaceComesBackBesideALongLivedFile}, {test: broker/store TestPowerCutKeepsPackedFiles}, {test: broker/store TestFailingDiskLosesNoPackedFile}, {test: broker/store TestFilesAreReadWhileTheyMove}]}
   T-20: {proof: [{scenario: attachment/FILES-LISTS}, {test: broker/commit TestRepliesHaveRoomForFiles}]}
   T-21: {proof: [{scenario: attachment/FILES-LISTS}, {scenario: attachment/FILES-OWNERS}, {test: broker/commit TestOpenWritesHoldTheirFiles}, {test: broker/commit TestADuplicateNeedsNoFile}]}
   T-22: {proof: [{scenario: attachment/FILES-OWNERS}, {scenario: attachment/FILES-KV}, {test: broker/commit TestAFileLastsAsLongAsItsOwner}, {test: broker/commit TestPowerCutLeavesNoItemWithoutItsFile}, {test: broker/commit TestAnOwnerWithoutItsReferenceIsFoundAndSalvaged}]}

@@ -215,7 +215,7 @@ func authorize(s peer.Session, text string, beyondBound error) failure {
 func (d *Domain) start(s peer.Session, name filestore.Name, isPipe bool) failure {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if most := d.Limits.AttachmentsPerFamilyMax; d.Store.FileStore().Usage(name.Family).Names >= most {
+	if most := d.Limits.AttachmentsPerFamilyMax; d.Store.FileStore().Usage(name.Family).CountedNames() >= most {
 		return failure{wire.CodeAttachmentFull, fmt.Sprintf("the family has reached attachments_per_family_max (%d files and pipes)", most)}
 	}
 	if isPipe {

@@ -97,7 +97,7 @@ func (w *world) expectNothing() {
 	w.t.Helper()
 	status := w.status()
 	names, _ := w.Disk().List("data/attachments") // it may be missing
-	if status != (adminapi.AttachmentStatus{}) || len(names) > 0 || w.Attachment.PipeBytes() > 0 || w.Store.FileStore().Total().Names > 0 {
+	if status != (adminapi.AttachmentStatus{}) || len(names) > 0 || w.Attachment.PipeBytes() > 0 || w.Store.FileStore().Total().CountedNames() > 0 {
 		w.t.Errorf("left are %+v, the files %v and %d bytes of pipes", status, names, w.Attachment.PipeBytes())
 	}
 }

@@ -65,7 +65,7 @@ func TestBadBlockIsNotStored(t *testing.T) {
 
 // T-05
 func TestUploadResumesInAnotherSession(t *testing.T) {
-	w := newWorld(t, storetest.Options{})
+	w := limited(t, func(l *bounds.Limits) { l.AttachmentBufferBytesMax = 1 }) // so that the first block goes to the disk
 	first, second := w.Session(), w.Session()
 	x := w.create(first, false, 2*block+5)
 	stalled, resume := w.stallFiles(errorfs.OpFileWriteAt)
@@ -167,7 +167,7 @@ func TestIdleUploadIsRemoved(t *testing.T) {
 
 // T-05, T-08: a slow disk delays one upload. It does not make it idle, and the session's other requests pass it.
 func TestSlowDiskHoldsUpOnlyItsUpload(t *testing.T) {
-	w := newWorld(t, storetest.Options{})
+	w := limited(t, func(l *bounds.Limits) { l.AttachmentBufferBytesMax = 1 }) // so that the first block goes to the disk
 	s := w.Session()
 	x := w.create(s, false, window*block+5)
 	stalled, resume := w.stallFiles(errorfs.OpFileWriteAt)
@@ -191,7 +191,7 @@ func TestSlowDiskHoldsUpOnlyItsUpload(t *testing.T) {
 
 // T-14
 func TestSessionWaitsWhileTooManyBlocksWaitForTheDisk(t *testing.T) {
-	w := limited(t, func(l *bounds.Limits) { l.StoragePendingBytesMax = block })
+	w := limited(t, func(l *bounds.Limits) { l.StoragePendingBytesMax, l.AttachmentBufferBytesMax = block, 1 })
 	s := w.Session()
 	x := w.create(s, false, block+5)
 	stalled, resume := w.stallFiles(errorfs.OpFileWriteAt)
@@ -279,7 +279,7 @@ func TestNumberOfAttachmentsIsLimited(t *testing.T) {
 func TestFailingDiskFailsOneUpload(t *testing.T) {
 	for cause, want := range map[syscall.Errno]wire.Code{syscall.ENOSPC: wire.CodeAttachmentFull, syscall.EIO: wire.CodeAttachmentBackendError} {
 		for failing := int64(1); ; failing++ {
-			w := newWorld(t, storetest.Options{})
+			w := newWorld(t, storetest.Options{WithoutPacks: true})
 			var operations atomic.Int64
 			w.intercept(func(errorfs.Op) error {
 				if operations.Add(1) == failing {
@@ -324,7 +324,7 @@ func TestFailedSyncOfAGrowingFileFailsTheUpload(t *testing.T) {
 // T-15
 func TestCorruptBlockFailsOnlyItsReads(t *testing.T) {
 	var log bytes.Buffer
-	w := newWorld(t, storetest.Options{Log: slog.New(slog.NewTextHandler(&log, nil))})
+	w := newWorld(t, storetest.Options{WithoutPacks: true, Log: slog.New(slog.NewTextHandler(&log, nil))})
 	s := w.Session()
 	x, intact := transfer{payload: payload(2*block + 5)}, s.Upload(payload(7))
 	x.ID = s.Upload(x.payload).ID

@@ -46,12 +46,14 @@ func (s *Store) openFiles() error {
 		}
 	}
 	s.files.SetConfirmed(s.replicator == nil)
+	s.files.ResetOwners()
 	err := s.files.Survey(func(own func(filestore.Name, uint64)) error {
 		return eachReference(s.engine, func(key []byte, f Files) error {
 			t := s.For(familyOf(key))
 			t.noteOwner(Table(key[nameOffset]))
 			for file := range f.all {
 				own(t.nameOf(file.ID), file.Size)
+				s.files.AddOwners(t.nameOf(file.ID), 1)
 			}
 			return nil
 		})
@@ -63,7 +65,7 @@ func (s *Store) openFiles() error {
 		path := filestore.Redact(s.engine.Directory().Path(missing[0]))
 		_ = s.checked(&Corruption{File: path, What: "it is missing"}) // no request waits for it
 	}
-	s.stopSweep = s.files.Sweep(filestore.Sweep{Scan: s.scanOwners, Removed: func(_ filestore.Name, err error) { s.fileFreed(err) }})
+	s.stopSweep = s.files.Sweep(filestore.Sweep{Scan: s.scanOwners, Freed: s.fileFreed})
 	return nil
 }
 

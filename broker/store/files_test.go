@@ -194,7 +194,7 @@ func TestPowerCutKeepsFilesAndOwnersTogether(t *testing.T) {
 	const owners, idle = 4, 20 * time.Millisecond // shorter than a buffered change waits for its sync
 	eachSeed(t, func(tb testing.TB, seed uint64) {
 		random, payloads := rand.New(rand.NewPCG(seed, 0)), map[store.File][]byte{}
-		w := storetest.New(tb, storetest.Options{Seed: seed, Limits: func(l *bounds.Limits) {
+		w := storetest.New(tb, storetest.Options{Seed: seed, WithoutPacks: true, Limits: func(l *bounds.Limits) {
 			l.AttachmentIdleMs, l.AttachmentOpenMax = idle.Milliseconds(), 2
 		}})
 		named := func() map[string]store.Files {
@@ -277,7 +277,7 @@ func (m *midway) Write(p []byte) (int, error) {
 // T-13
 func TestBackupHasTheFilesOfItsMoment(t *testing.T) {
 	w := storetest.New(t, storetest.Options{})
-	large := noise(1, 12*fileBlock)
+	large := noise(1, 18*fileBlock)
 	first, second := uploadOwned(t, w, 1, large), uploadOwned(t, w, 2, nil)
 	own(w, 3, store.Files{Body: first, Attachment: second}, 0)
 	w.Session().Upload([]byte("never named"))
@@ -347,7 +347,7 @@ func TestLostFileIsFoundAndSalvaged(t *testing.T) {
 		"cut at its checksum": func(content string) string { return content[:filestore.BlockBytes+4] },
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := storetest.New(t, storetest.Options{})
+			w := storetest.New(t, storetest.Options{WithoutPacks: true})
 			lost, intact := uploadOwned(t, w, 1, noise(1, fileBlock+9)), uploadOwned(t, w, 2, []byte("intact"))
 			own(w, 3, store.Files{Body: intact, Attachment: lost}, 0)
 			w.Close()

@@ -30,8 +30,12 @@ func Formats() History {
 		{Adds: []Table{KVRows, KVExpiries, KVVersions, StreamTombstones, StreamScopes, StreamGaps}, Freezes: []Table{KVPairs}}, // 3
 		{Adds: []Table{LeaseHorizons, LeaseTokens}},                                                                            // 4, which also has the state of a cluster node under keys that begin with 0
 		{Adds: []Table{FileReferences}},                                                                                        // 5, which also has the files that those name
+		{},                                                                                                                     // 6, in which files of medium size are records of packs
 	}
 }
+
+// FirstFormatWithPacks is the first format in whose directories files may share a pack.
+const FirstFormatWithPacks = 6
 
 // Latest returns the number of the last format.
 func (h History) Latest() int { return len(h) }

@@ -2,8 +2,11 @@ package store_test
 
 import (
 	"bytes"
+	"encoding/hex"
 	"fmt"
 	"io"
+	"regexp"
+	"slices"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -21,7 +24,11 @@ import (
 // storeFile stores a file whose ID is one byte repeated, since that of an upload is random.
 func storeFile(t *testing.T, files *filestore.Store, family uint32, id byte, payload []byte) store.File {
 	t.Helper()
-	name := filestore.Name{Family: family, ID: [16]byte(bytes.Repeat([]byte{id}, 16))}
+	return storeAs(t, files, filestore.Name{Family: family, ID: [16]byte(bytes.Repeat([]byte{id}, 16))}, payload)
+}
+
+func storeAs(t *testing.T, files *filestore.Store, name filestore.Name, payload []byte) store.File {
+	t.Helper()
 	w := must(files.Create(name))
 	for n := range uint32(filestore.Blocks(uint64(len(payload)))) {
 		block := storetest.Block([16]byte{}, payload, n)
@@ -58,29 +65,36 @@ func writeFileLayouts(t *testing.T, w *storetest.World, family uint32) {
 	}
 }
 
-// describeFiles writes the name and bytes of a file of two blocks, in a directory and in a backup.
+// describeFiles writes the names and bytes of a small file and of a pack, and the blocks of the packed file in a backup.
 func describeFiles(t *testing.T, out io.Writer) {
 	fs, limits := vfs.NewMem(), bounds.Default()
 	e := must(disk.Open(directory(fs)))
 	defer e.Close()
 	files := filestore.New(&limits, clock.System())
-	defer files.Close()
 	if err := files.Open(e.Directory()); err != nil {
 		t.Fatal(err)
 	}
 	file := storeFile(t, files, 0x0102, 0xf0, append(make([]byte, bounds.AttachmentBlockBytes), "end"...))
-	short := func(content []byte) []byte {
-		return bytes.Replace(content, make([]byte, bounds.AttachmentBlockBytes), []byte{0}, 1)
+	storeFile(t, files, 0x0102, 0xe0, []byte("alone"))
+	zeros := regexp.MustCompile(`(00){64,}`)
+	short := func(content []byte) string {
+		return zeros.ReplaceAllStringFunc(hex.EncodeToString(content), func(run string) string {
+			return fmt.Sprintf("(%d zeros)", len(run)/2)
+		})
 	}
-	name := "data/attachments/" + must(fs.List("data/attachments"))[0]
-	fmt.Fprintf(out, "%s, with one 00 for its first block's data = %x\n", name, short([]byte(contents(fs)[name])))
 
 	reference := append(append([]byte{2}, file.ID[:]...), store.AppendNumbers(nil, file.Size)...)
 	err := e.Apply([]store.Batch{{{Key: store.ReferenceKey(store.KVRows.Key(0x0102, "r/a/k", nil)), Value: reference}}}, false)
 	for key, value := range store.FilePairs(files, e, &err) {
-		fmt.Fprintf(out, "block in a backup %x = %x\n", key, short(value))
+		fmt.Fprintf(out, "block in a backup %x = %s\n", key, short(value))
 	}
 	if err != nil {
 		t.Fatal(err)
+	}
+	for _, step := range []func(){func() {}, files.Close} { // which seals the pack
+		step()
+		for _, name := range slices.Sorted(slices.Values(must(fs.List("data/attachments")))) {
+			fmt.Fprintf(out, "data/attachments/%s = %s\n", name, short([]byte(contents(fs)["data/attachments/"+name])))
+		}
 	}
 }

@@ -339,8 +339,12 @@ func (s *Store) apply(batches []Batch, flush bool) {
 		return
 	}
 	began := s.clock.Now()
+	changesFiles := ChangesFiles(batches)
+	if changesFiles {
+		s.countOwners(batches)
+	}
 	s.cache.around(batches, func() { s.endOrFail(s.engine.Apply(batches, flush)) })
-	if ChangesFiles(batches) {
+	if changesFiles {
 		s.files.Changed()
 	}
 	if flush {

@@ -32,7 +32,7 @@ func (t Tenant) FileRoom(bytes int64) (wire.Code, string) {
 	if reason := t.Store.Refusal(Reading); reason != "" {
 		return wire.CodeAttachmentBusy, reason
 	}
-	if most := t.limits.AttachmentFamilyBytesMax; bytes > most-t.files.Usage(t.family).Bytes {
+	if most := t.limits.AttachmentFamilyBytesMax; bytes > most-t.files.Usage(t.family).CountedBytes() {
 		return wire.CodeAttachmentFull, fmt.Sprintf("storage full: the family's files have reached attachment_family_bytes_max (%d)", most)
 	}
 	if t.full() || t.free.Load() < t.reserve.Load()+uint64(bytes) || t.engine.Exhausted() {

@@ -27,7 +27,10 @@ func (s *Sync) runSweeper() {
 		untidy := s.untidy
 		s.untidy = false
 		s.mu.Unlock()
-		if untidy && !s.sweep() {
+		if !untidy {
+			continue
+		}
+		if swept, compacted := s.sweep(), s.compact(); !swept || !compacted {
 			s.mu.Lock()
 			s.untidy = true
 			s.mu.Unlock()
@@ -57,21 +60,37 @@ func (s *Sync) sweep() (tidy bool) {
 	return len(unowned) == 0
 }
 
+// compact frees the space of removed files in packs, and reports whether that has succeeded.
+func (s *Sync) compact() bool {
+	err := s.Files.Compact(func() bool { return s.ctx.Err() != nil })
+	if err != nil {
+		s.Log.Error("an attachment cannot be removed", "error", filestore.Redact(err.Error()))
+	}
+	return err == nil
+}
+
 // unowned returns those of the complete and the incoming files that no applied row names.
-func (s *Sync) unowned(complete []filestore.Name) []filestore.Name {
-	names := map[filestore.Name]bool{}
-	for _, name := range complete {
-		names[name] = true
-	}
+func (s *Sync) unowned(complete []filestore.Name) (unowned []filestore.Name) {
 	s.mu.Lock()
-	for name := range s.incoming {
-		names[name] = true
-	}
+	names := slices.AppendSeq(complete, maps.Keys(s.incoming))
 	s.mu.Unlock()
-	if len(names) > 0 {
-		s.eachNamed(func(name filestore.Name) { delete(names, name) })
+	if len(names) == 0 {
+		return nil
 	}
-	return slices.Collect(maps.Keys(names))
+	slices.SortFunc(names, filestore.Name.Compare) // a map of all names would take more memory than the index of the files
+	names = slices.Compact(names)
+	named := make([]bool, len(names))
+	s.eachNamed(func(name filestore.Name) {
+		if i, found := slices.BinarySearchFunc(names, name, filestore.Name.Compare); found {
+			named[i] = true
+		}
+	})
+	for i, name := range names {
+		if !named[i] {
+			unowned = append(unowned, name)
+		}
+	}
+	return unowned
 }
 
 func (s *Sync) abortIncoming(name filestore.Name) {

@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
@@ -22,18 +23,22 @@ func (o *Options) attachmentsDir() string { return o.FS.PathJoin(o.Dir, "attachm
 type attachments struct {
 	files    vfs.FS
 	dir      string
-	readOnly bool // it is only checked or salvaged
+	readOnly bool        // it is only checked or salvaged
+	mayPack  atomic.Bool // the directory has a format with packs, and is open for writing
 
 	mu     sync.Mutex
 	handle vfs.File // of the directory, once it is known to be durable
 }
 
-func (e *engine) Directory() filestore.Directory { return &e.attachments }
+func (e *engine) Directory() filestore.Directory {
+	e.allowPacks()
+	return &e.attachments
+}
 
 // openFiles returns an index of the directory, for a program that does not serve. The caller closes it.
 func (e *engine) openFiles() (*filestore.Store, error) {
 	files := filestore.New(e.Limits, clock.System())
-	return files, files.Open(&e.attachments)
+	return files, files.Open(e.Directory())
 }
 
 func (a *attachments) path(name filestore.Name, finished bool) string {
@@ -120,14 +125,13 @@ func (a *attachments) Create(name filestore.Name) (filestore.File, error) {
 }
 
 func (a *attachments) Open(name filestore.Name, finished bool) (filestore.File, error) {
-	path := a.path(name, finished)
-	if finished {
-		return a.files.Open(path)
-	}
-	return a.openForWriting(path)
+	return a.openPath(a.path(name, finished), !finished)
 }
 
-func (a *attachments) openForWriting(path string) (filestore.File, error) {
+func (a *attachments) openPath(path string, write bool) (filestore.File, error) {
+	if !write {
+		return a.files.Open(path)
+	}
 	if _, err := a.files.Stat(path); err != nil { // OpenReadWrite would make a file with a hole
 		return nil, err
 	}
@@ -147,7 +151,7 @@ func (a *attachments) Sync() error {
 }
 
 func (a *attachments) Overwrite(name filestore.Name, number uint32, block filestore.Block) error {
-	f, err := a.openForWriting(a.Path(name))
+	f, err := a.openPath(a.Path(name), true)
 	if err != nil {
 		return err
 	}
@@ -156,10 +160,14 @@ func (a *attachments) Overwrite(name filestore.Name, number uint32, block filest
 }
 
 func (a *attachments) Remove(name filestore.Name, finished bool) error {
+	return a.removePath(a.path(name, finished))
+}
+
+func (a *attachments) removePath(path string) error {
 	if a.readOnly {
 		return errors.New("the directory is open only for reading")
 	}
-	if err := a.files.Remove(a.path(name, finished)); !errors.Is(err, fs.ErrNotExist) {
+	if err := a.files.Remove(path); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil

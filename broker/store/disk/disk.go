@@ -2,7 +2,7 @@
 //
 //	DIR/VERSION       the format, and how many writes were flushed (witness.go)
 //	DIR/db/           the files of Pebble
-//	DIR/attachments/  one file for each large body and attachment (attachments.go)
+//	DIR/attachments/  large bodies and attachments, in files of their own (attachments.go) or in packs (packs.go)
 package disk
 
 import (

@@ -53,6 +53,7 @@ func (e *engine) markLatest() error {
 	if err != nil {
 		return refused(err)
 	}
+	e.allowPacks()
 	return nil
 }
 

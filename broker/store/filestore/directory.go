@@ -1,6 +1,7 @@
 package filestore
 
 import (
+	"cmp"
 	"encoding/binary"
 	"encoding/hex"
 	"errors"
@@ -57,9 +58,11 @@ type Directory interface {
 	Remove(name Name, finished bool) error
 	// Path names a finished file for an operator.
 	Path(name Name) string
+	// Packs returns nil if every file is stored alone.
+	Packs() Packs
 }
 
-// File is an open file. Each read and write is of one whole Block, at a multiple of BlockBytes.
+// File is an open file. In a directory without packs, each read and write is of one whole Block, at a multiple of BlockBytes.
 type File interface {
 	io.ReaderAt
 	io.WriterAt
@@ -67,6 +70,14 @@ type File interface {
 	// SyncTo starts to write the file back up to a length, and waits for what it has started before.
 	SyncTo(length int64) (whole bool, err error)
 	SyncData() error
+}
+
+// readFull fills a buffer, or returns an error.
+func readFull(from io.ReaderAt, into []byte, offset int64) error {
+	if n, err := from.ReadAt(into, offset); n < len(into) {
+		return cmp.Or(err, io.EOF)
+	}
+	return nil
 }
 
 // ErrFull is wrapped by errors that IsFull reports, if they do not come from the OS.

@@ -1,17 +1,23 @@
-// Package filestore keeps the payloads that do not fit a row: one immutable file of checked blocks for each (attachment.md).
+// Package filestore keeps the payloads that do not fit a row, each as an immutable file of checked blocks (attachment.md). On a disk,
+// the files of medium size are records in packs, so that they share inodes and syncs.
 //
-// It knows neither the engine nor the domains. Rows name files, but nothing counts those references: a survey reads them all, and the
-// sweep removes the files that the last survey found without an owner. A file that is about to get an owner is held meanwhile.
+// It knows neither the engine nor the domains. Rows name files: a survey reads them all, and the sweep removes the files that the last
+// survey found without an owner. A file that is about to get an owner is held meanwhile.
 //
 // One mutex guards the index. No code waits for the disk while holding it, so only the methods that say so may block.
 //
-//	directory.go  what holds the files, and their layout
-//	memory.go     a directory in memory
-//	writer.go     writing a file
-//	read.go       reading one
-//	handles.go    the limit on open files
-//	sweep.go      holds, pins, the survey and the sweep
-//	member.go     what only a cluster's node does
+//	directory.go   what holds the files, and their layout
+//	memory.go      a directory in memory
+//	writer.go      writing a file
+//	read.go        reading one
+//	handles.go     the limit on open files
+//	usage.go       what counts for a family
+//	sweep.go       holds, pins, the survey and the sweep
+//	packformat.go  the layout of a pack
+//	packs.go       opening, writing and reading packs
+//	records.go     the index of the packs
+//	compact.go     freeing the space in packs
+//	member.go      what only a cluster's node does
 package filestore
 
 import (
@@ -38,13 +44,14 @@ type Store struct {
 	dir    Directory
 
 	mu      sync.Mutex
-	settled sync.Cond // a handle is unused or closed, or a removal is over
-	files   map[Name]*file
+	settled sync.Cond      // a handle is unused or closed, or a removal is over
+	files   map[Name]*file // without the packed files that only wait to be read (see update)
 	usage   map[uint32]Usage
 	total   Usage
 	handles int       // open, or being opened
 	unused  list.List // of *file: open handles without a user, the least recently used first
 	ownership
+	packing
 }
 
 type state uint8
@@ -60,41 +67,19 @@ const (
 
 // file is the entry of a name.
 type file struct {
-	name  Name
-	state state
-	size  uint64 // of the data, without checksums
+	name   Name
+	state  state
+	size   uint64  // of the data, without checksums
+	packed bool    // Store.records has it
+	blocks []Block // of an unfinished file that is not on the disk
 	claims
 	handle
-}
-
-// Usage is what a family, or all of them, has.
-type Usage struct {
-	Names    int64 // files in any state, and pipes
-	Complete int64
-	Missing  int64
-	Bytes    int64 // of complete and unfinished files
-}
-
-// add counts a file, or with a sign of -1 takes it out.
-func (u *Usage) add(f *file, sign int64) {
-	if f.state == absent {
-		return
-	}
-	u.Names += sign
-	switch f.state {
-	case missing:
-		u.Missing += sign
-		return
-	case complete:
-		u.Complete += sign
-	}
-	u.Bytes += sign * int64(f.size)
 }
 
 // New returns a store without a directory, in which only pipes can be counted.
 func New(limits *bounds.Limits, c clock.Clock) *Store {
 	s := &Store{limits: limits, clock: c, files: map[Name]*file{}, usage: map[uint32]Usage{}}
-	s.settled.L = &s.mu
+	s.settled.L, s.added.L, s.packs = &s.mu, &s.mu, map[uint32]*pack{}
 	s.epoch, s.pins = 1, map[uint64]int{}
 	return s
 }
@@ -113,22 +98,52 @@ func (s *Store) Open(dir Directory) error {
 		s.move(f, complete, sizeOf(length))
 		s.noteChange()
 	}
-	return nil
+	if s.packDir = dir.Packs(); s.packDir == nil {
+		return nil
+	}
+	return s.openPacks()
 }
 
-// move changes the state and size of a file, and with them the index. The lock is held.
+// find returns the entry of a name, or nil. One that it makes of a record joins the index only with update. The lock is held.
+func (s *Store) find(name Name) *file {
+	if f := s.files[name]; f != nil {
+		return f
+	}
+	r := s.records.find(name)
+	if r == nil {
+		return nil
+	}
+	return &file{name: name, state: complete, size: uint64(r.size), packed: true, claims: claims{
+		owned: true, claimed: s.epoch, // a survey that runs has not noted its rows
+		confirmed: r.owners > 0 || s.allConfirmed, owners: r.owners, released: r.owners == 0,
+	}}
+}
+
+// move changes the state and size of a file. The lock is held.
 func (s *Store) move(f *file, to state, size uint64) {
+	s.update(f, func() { f.state, f.size = to, size })
+}
+
+// update makes a change to a file, and with it to the index and the usage. The lock is held.
+//
+// A packed file keeps only its record, which is a fifth of an entry, unless it is held or the sweep must watch it.
+func (s *Store) update(f *file, change func()) {
 	usage := s.usage[f.name.Family]
 	usage.add(f, -1)
 	s.total.add(f, -1)
-	f.state, f.size = to, size
+	change()
+	rests := f.packed && f.holds == 0 && (f.owners > 0 || s.sweeper == nil || s.sweeper.stopped)
+	if rests {
+		s.records.find(f.name).owners, f.released = f.owners, f.owners == 0
+	}
 	usage.add(f, 1)
 	s.total.add(f, 1)
 	s.usage[f.name.Family] = usage
-	if to == absent {
-		delete(s.files, f.name)
-	} else {
+	switch {
+	case !rests && f.state != absent:
 		s.files[f.name] = f
+	case s.files[f.name] == f:
+		delete(s.files, f.name)
 	}
 }
 
@@ -148,41 +163,38 @@ func (s *Store) RemovePipe(name Name) {
 	}
 }
 
-// Usage returns what a family has.
-func (s *Store) Usage(family uint32) Usage {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.usage[family]
-}
-
-// Total returns what all families have.
-func (s *Store) Total() Usage {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.total
-}
-
 // Size returns the size of a complete file.
 func (s *Store) Size(name Name) (size uint64, found bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if f := s.files[name]; f != nil && f.state == complete {
+	if f := s.find(name); f != nil && f.state == complete {
 		return f.size, true
 	}
 	return 0, false
 }
 
 // Names returns the complete files, in no order.
-func (s *Store) Names() []Name { return s.namesIn(complete) }
+func (s *Store) Names() []Name {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	names := make([]Name, 0, s.total.Complete)
+	for r := range s.records.each {
+		names = append(names, r.name)
+	}
+	for name, f := range s.files {
+		if f.state == complete && !f.packed {
+			names = append(names, name)
+		}
+	}
+	return names
+}
 
 // Missing returns the files that a row named at the last survey, and that the directory lacks.
-func (s *Store) Missing() []Name { return s.namesIn(missing) }
-
-func (s *Store) namesIn(wanted state) (names []Name) {
+func (s *Store) Missing() (names []Name) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for name, f := range s.files {
-		if f.state == wanted {
+		if f.state == missing {
 			names = append(names, name)
 		}
 	}
@@ -193,7 +205,7 @@ func (s *Store) namesIn(wanted state) (names []Name) {
 func (s *Store) Discard(name Name) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if f := s.files[name]; f != nil && f.state == complete {
+	if f := s.find(name); f != nil && f.state == complete {
 		return s.remove(f)
 	}
 	return nil
@@ -203,8 +215,14 @@ func (s *Store) Discard(name Name) error {
 // unfinished one is left to the next start.
 func (s *Store) remove(f *file) (err error) {
 	before := f.state
-	s.move(f, removing, f.size)
-	s.closeThen(f, func() { err = s.dir.Remove(f.name, f.finished) })
+	if f.packed {
+		f.packed = false
+		s.unindex(f.name)
+	} else {
+		s.move(f, removing, f.size)
+		s.releaseBlocks(f)
+		s.closeThen(f, func(error) { err = s.dir.Remove(f.name, f.finished) })
+	}
 	switch {
 	case err != nil && before == complete:
 		s.move(f, complete, f.size)
@@ -220,7 +238,8 @@ func (s *Store) remove(f *file) (err error) {
 func (s *Store) Close() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.sealCurrent()
 	for s.unused.Len() > 0 {
-		s.closeThen(s.unused.Front().Value.(*file), func() {})
+		s.closeThen(s.unused.Front().Value.(*file), func(error) {})
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 // handle is how a file is open. At most attachment_open_max are, and each is in use for one call of the OS at a time.
 type handle struct {
+	pack     *pack // nil for the file of one payload
 	open     File
 	users    int
 	place    *list.Element // in Store.unused
@@ -52,7 +53,7 @@ func (s *Store) acquire(f *file) error {
 			f.users++
 			return nil
 		default:
-			s.closeThen(s.unused.Front().Value.(*file), func() {})
+			s.closeThen(s.unused.Front().Value.(*file), func(error) {})
 		}
 	}
 }
@@ -67,10 +68,16 @@ func (s *Store) unlist(f *file) {
 func (s *Store) open(f *file) (err error) {
 	var opened File
 	s.handles++
+	exists, write := f.created || f.finished, f.state == writing
 	s.whileBusy(f, func() {
-		if f.created || f.finished {
+		switch {
+		case f.pack != nil && exists:
+			opened, err = s.packDir.Open(f.pack.number, f.finished, write)
+		case f.pack != nil:
+			opened, err = s.packDir.Create(f.pack.number)
+		case exists:
 			opened, err = s.dir.Open(f.name, f.finished)
-		} else {
+		default:
 			opened, err = s.dir.Create(f.name)
 		}
 	})
@@ -82,26 +89,30 @@ func (s *Store) open(f *file) (err error) {
 	return nil
 }
 
-// closeThen waits until a file has no user, closes it, and calls then before anything can open it again. The lock is held, and
-// released meanwhile.
+// closeThen waits until a file has no user, closes it, and calls then before anything can open it again. then gets the failure of
+// this or an earlier sync or close. The lock is held, and released meanwhile.
 //
 // A file that is being written is synced first, because the OS may forget a failed write-back with the last descriptor.
-func (s *Store) closeThen(f *file, then func()) {
-	for f.busy || f.users > 0 {
+func (s *Store) closeThen(f *file, then func(failure error)) {
+	for f.busy {
+		s.settled.Wait()
+	}
+	for f.busy = true; f.users > 0; { // busy keeps new users away, of which a pack may never run out
 		s.settled.Wait()
 	}
 	s.unlist(f)
-	open, unsynced := f.open, f.unsynced && f.state == writing
+	open, unsynced, failure := f.open, f.unsynced && f.state == writing, f.failure
 	f.open, f.unsynced = nil, false
 	s.whileBusy(f, func() {
 		if unsynced {
-			f.failure = cmp.Or(f.failure, open.SyncData())
+			failure = cmp.Or(failure, open.SyncData())
 		}
 		if open != nil {
-			f.failure = cmp.Or(f.failure, open.Close())
+			failure = cmp.Or(failure, open.Close())
 		}
-		then()
+		then(failure)
 	})
+	f.failure = failure
 	if open != nil {
 		s.handles--
 	}

@@ -6,14 +6,14 @@ package filestore
 func (s *Store) Knows(name Name) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.files[name] != nil
+	return s.find(name) != nil
 }
 
 // Forget is Discard of a file that no row names or will name, whatever the last survey has found.
 func (s *Store) Forget(name Name) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if f := s.files[name]; f != nil && f.state == complete {
+	if f := s.find(name); f != nil && f.state == complete {
 		f.owned = false
 		return s.remove(f)
 	}
@@ -25,13 +25,15 @@ func (s *Store) Forget(name Name) error {
 func (s *Store) Repair(name Name, number uint32, block Block) (err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	f := s.files[name]
+	f := s.find(name)
 	switch {
 	case f == nil || f.state != complete:
 		return ErrUnknown
 	case uint64(number) >= Blocks(f.size) || len(block.Data()) != DataLength(f.size, number):
 		return ErrSize
+	case f.packed:
+		return s.repairRecord(*s.records.find(name), number, block)
 	}
-	s.closeThen(f, func() { err = s.dir.Overwrite(name, number, block) })
+	s.closeThen(f, func(error) { err = s.dir.Overwrite(name, number, block) })
 	return err
 }

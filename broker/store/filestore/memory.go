@@ -109,6 +109,9 @@ func (m *Memory) remove(name Name) {
 // Path is part of Directory.
 func (*Memory) Path(name Name) string { return name.String() }
 
+// Packs is part of Directory. Memory has no inodes or syncs to share.
+func (*Memory) Packs() Packs { return nil }
+
 // WriteAt appends, since a file is written in order.
 func (f *memoryFile) WriteAt(block []byte, _ int64) (int, error) {
 	block = bytes.Clone(block)

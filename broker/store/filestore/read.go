@@ -1,7 +1,6 @@
 package filestore
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -36,7 +35,7 @@ func (s *Store) ReadWritten(name Name, number uint32, buffer []byte) (Block, err
 func (s *Store) read(name Name, number uint32, buffer []byte, unfinished bool) (Block, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	f := s.files[name]
+	f := s.find(name)
 	switch {
 	case f == nil:
 		return nil, ErrUnknown
@@ -49,17 +48,26 @@ func (s *Store) read(name Name, number uint32, buffer []byte, unfinished bool) (
 		return NewBlock(buffer, Checksum(number, nil), nil), nil
 	}
 	block := Block(buffer[:crcBytes+DataLength(f.size, number)])
-	err := s.use(f, func(open File) error {
-		if n, err := open.ReadAt(block, int64(number)*BlockBytes); n < len(block) {
-			return cmp.Or(err, io.EOF)
-		}
-		if !block.Valid(number) {
+	if len(f.blocks) > 0 {
+		copy(block, f.blocks[number])
+		return block, nil
+	}
+	read := func(open File, blocksAt int64) error {
+		err := readFull(open, block, blocksAt+int64(number)*BlockBytes)
+		if err == nil && !block.Valid(number) {
 			return errChecksum
 		}
-		return nil
-	})
+		return err
+	}
+	var from *pack
+	var err error
+	if f.packed {
+		from, err = s.readRecord(name, read)
+	} else {
+		err = s.use(f, func(open File) error { return read(open, 0) })
+	}
 	if err != nil {
-		return nil, s.describe(name, number, err)
+		return nil, s.describe(name, from, number, err)
 	}
 	return block, nil
 }
@@ -67,7 +75,7 @@ func (s *Store) read(name Name, number uint32, buffer []byte, unfinished bool) (
 var errChecksum = errors.New("wrong checksum")
 
 // describe tells a loss of data from an error that may pass, such as a lack of descriptors.
-func (s *Store) describe(name Name, number uint32, err error) error {
+func (s *Store) describe(name Name, from *pack, number uint32, err error) error {
 	what := ""
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -80,6 +88,9 @@ func (s *Store) describe(name Name, number uint32, err error) error {
 		what = fmt.Sprintf("it ends before the end of block %d", number)
 	default:
 		return err
+	}
+	if from != nil {
+		return &Damage{s.packDir.Path(from.number, from.finished), "for the payload " + Redact(name.String()) + ", " + what}
 	}
 	return &Damage{s.dir.Path(name), what}
 }

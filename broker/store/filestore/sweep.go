@@ -16,6 +16,8 @@ import (
 type claims struct {
 	owned     bool // a row may name it
 	confirmed bool // it may get an owner
+	released  bool // it has lost its last owner, by the count
+	owners    uint32
 	holds     int
 	claimed   uint64 // the last epoch in which a row named it, or a hold ended
 	disowned  uint64 // the epoch in which it lost its owner
@@ -31,6 +33,8 @@ type ownership struct {
 	changedAt clock.Instant
 	sweeper   *sweeper
 	rounds    uint64
+
+	allConfirmed bool // also the packed files that have neither an entry nor an owner
 }
 
 // Confirm lets Hold accept a complete file that no row names.
@@ -46,6 +50,7 @@ func (s *Store) Confirm(name Name) {
 func (s *Store) SetConfirmed(confirmed bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.allConfirmed = confirmed
 	for _, f := range s.files {
 		f.confirmed = confirmed && f.state == complete
 	}
@@ -55,7 +60,7 @@ func (s *Store) SetConfirmed(confirmed bool) {
 func (s *Store) Confirmed(name Name) (size uint64, found bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if f := s.files[name]; f != nil && f.state == complete && f.confirmed {
+	if f := s.find(name); f != nil && f.state == complete && f.confirmed {
 		f.used = s.clock.Now()
 		return f.size, true
 	}
@@ -76,7 +81,7 @@ func (h *Hold) Add(name Name, size uint64) error {
 	s := h.store
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	f := s.files[name]
+	f := s.find(name)
 	switch {
 	case f != nil && f.state == pipe:
 		return ErrPipe
@@ -85,8 +90,7 @@ func (h *Hold) Add(name Name, size uint64) error {
 	case f.size != size:
 		return ErrSize
 	}
-	f.owned = true
-	f.holds++
+	s.update(f, func() { f.owned, f.holds = true, f.holds+1 })
 	s.holds++
 	h.files = append(h.files, f)
 	return nil
@@ -102,9 +106,8 @@ func (h *Hold) Release() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, f := range h.files {
-		f.holds--
+		s.update(f, func() { f.holds, f.claimed = f.holds-1, s.epoch })
 		s.holds--
-		f.claimed = s.epoch
 		s.noteChange()
 	}
 	h.files = nil
@@ -117,7 +120,7 @@ func (s *Store) Holds() int {
 	return s.holds
 }
 
-// Touch restarts the idle time of a file.
+// Touch restarts the idle time of a file. One without an entry has an owner, and its time starts when it loses that.
 func (s *Store) Touch(name Name) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -196,8 +199,17 @@ func (s *Store) Survey(scan Scan) error {
 			continue
 		}
 		f.owned, f.disowned, f.used = false, epoch, max(f.used, s.changedAt)
+		if f.owners > 0 { // a row could not be read when it was deleted
+			s.setOwners(f, 0)
+		}
 		if f.state == missing {
 			s.move(f, absent, 0)
+		}
+	}
+	for r := range s.records.each { // the next survey decides on those that came without a sweep, or were found at the start
+		if r.owners == 0 && s.files[r.name] == nil {
+			s.files[r.name], s.changed = s.find(r.name), true
+			s.schedule()
 		}
 	}
 	return nil
@@ -209,10 +221,12 @@ func (s *Store) own(name Name, size uint64) {
 	defer s.mu.Unlock()
 	f := s.files[name]
 	switch {
+	case f == nil && s.records.find(name) != nil:
+		return
 	case f == nil:
 		f = &file{name: name}
 		s.move(f, missing, size)
-	case f.state == complete && f.size != size:
+	case f.state == complete && f.size != size && !f.packed:
 		s.move(f, complete, size)
 	}
 	f.owned, f.confirmed, f.claimed = true, true, s.epoch
@@ -221,8 +235,8 @@ func (s *Store) own(name Name, size uint64) {
 // Sweep describes the removal of files without an owner.
 type Sweep struct {
 	Scan Scan
-	// Removed, if not nil, learns of each removal. One that has failed is repeated.
-	Removed func(Name, error)
+	// Freed, if not nil, learns that space may have become free. A removal or compaction that has failed is repeated.
+	Freed func(error)
 }
 
 // roundsPerIdleTime is how often the sweep runs within attachment_idle_ms, while there is something to do.
@@ -243,7 +257,7 @@ func (s *Store) Sweep(sweep Sweep) (stop func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.sweeper = w
-	if len(s.files) > 0 || s.changed {
+	if len(s.files) > 0 || len(s.packs) > 0 || s.changed {
 		s.schedule()
 	}
 	return func() {
@@ -300,6 +314,11 @@ func (s *Store) round(w *sweeper, survey bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	left := err != nil || s.removeUnowned(w)
+	if len(s.packs) > 0 {
+		err = s.compact(func() bool { return w.stopped })
+		left = left || err != nil
+		s.noteFreed(w, err)
+	}
 	w.running = false
 	s.settled.Broadcast()
 	if left || w.again {
@@ -318,15 +337,23 @@ func (s *Store) removeUnowned(w *sweeper) (left bool) {
 			left = true
 			continue
 		}
+		alone := !f.packed
 		err := s.remove(f)
 		left = left || err != nil
-		if w.Removed != nil {
-			s.mu.Unlock()
-			w.Removed(f.name, err)
-			s.mu.Lock()
+		if alone {
+			s.noteFreed(w, err)
 		}
 	}
 	return left
+}
+
+// noteFreed calls Sweep.Freed without the lock.
+func (s *Store) noteFreed(w *sweeper, err error) {
+	if w.Freed != nil {
+		s.mu.Unlock()
+		defer s.mu.Lock()
+		w.Freed(err)
+	}
 }
 
 func (s *Store) pinned(f *file) bool {

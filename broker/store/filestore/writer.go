@@ -3,6 +3,7 @@ package filestore
 import (
 	"cmp"
 	"errors"
+	"sync"
 )
 
 // syncBlocks is how many blocks lie between two syncs of a growing file. Without them the last block would wait for all the others, and
@@ -22,8 +23,8 @@ type Writer struct {
 func (s *Store) Create(name Name) (*Writer, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	f := s.files[name]
-	for ; f != nil && f.state == removing; f = s.files[name] {
+	f := s.find(name)
+	for ; f != nil && f.state == removing; f = s.find(name) {
 		s.settled.Wait()
 	}
 	switch {
@@ -50,17 +51,56 @@ func (w *Writer) Append(block Block) error {
 	s, f := w.store, w.file
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	err := s.use(f, func(open File) error {
-		_, err := open.WriteAt(block, w.blocks*BlockBytes)
-		return err
-	})
-	if err != nil {
+	size := f.size + uint64(len(block.Data()))
+	if !f.created && isMedium(size) && s.buffered+BlockBytes <= s.limits.AttachmentBufferBytesMax && s.mayPack() {
+		w.buffer(block)
+	} else if err := w.write(block); err != nil {
 		return err
 	}
 	w.blocks++
-	w.ended, f.unsynced = block.Last(), true
-	s.move(f, writing, f.size+uint64(len(block.Data())))
+	w.ended = block.Last()
+	s.move(f, writing, size)
 	return nil
+}
+
+var blockBuffers = sync.Pool{New: func() any { return new([BlockBytes]byte) }}
+
+// buffer keeps a block in memory, because the file may still end as a record of a pack. The lock is held, and released meanwhile.
+func (w *Writer) buffer(block Block) {
+	s := w.store
+	s.buffered += BlockBytes
+	s.mu.Unlock()
+	kept := append(blockBuffers.Get().(*[BlockBytes]byte)[:0], block...)
+	s.mu.Lock()
+	w.file.blocks = append(w.file.blocks, kept)
+}
+
+// releaseBlocks frees the blocks that a file has in memory. The lock is held.
+func (s *Store) releaseBlocks(f *file) {
+	for _, block := range f.blocks {
+		blockBuffers.Put((*[BlockBytes]byte)(block[:BlockBytes]))
+		s.buffered -= BlockBytes
+	}
+	f.blocks = nil
+}
+
+// write puts the blocks in memory, and then another, into the payload's own file. The lock is held, and released meanwhile.
+func (w *Writer) write(block Block) error {
+	s, f := w.store, w.file
+	err := s.use(f, func(open File) error {
+		for number, earlier := range f.blocks {
+			if _, err := open.WriteAt(earlier, int64(number)*BlockBytes); err != nil {
+				return err
+			}
+		}
+		_, err := open.WriteAt(block, w.blocks*BlockBytes)
+		return err
+	})
+	if err == nil {
+		f.unsynced = true
+		s.releaseBlocks(f)
+	}
+	return err
 }
 
 // startSync waits for the previous sync, so that the writer stays at most two of them ahead of the disk.
@@ -100,8 +140,24 @@ func (w *Writer) Finish() error {
 	s, f := w.store, w.file
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.closeThen(f, func() {
-		if err = f.failure; err != nil {
+	if isMedium(f.size) && s.mayPack() {
+		err = w.finishInPack()
+	} else {
+		err = w.finishAlone()
+	}
+	if err != nil {
+		return err
+	}
+	w.file = nil
+	s.schedule()
+	return nil
+}
+
+// finishAlone syncs and renames the payload's own file. The lock is held, and released meanwhile.
+func (w *Writer) finishAlone() (err error) {
+	s, f := w.store, w.file
+	s.closeThen(f, func(failure error) {
+		if err = failure; err != nil {
 			return
 		}
 		if err = s.dir.Finish(f.name); err != nil {
@@ -110,13 +166,39 @@ func (w *Writer) Finish() error {
 		f.finished = true
 		err = s.dir.Sync()
 	})
-	if err != nil {
-		return err
+	if err == nil {
+		f.used = s.clock.Now()
+		s.move(f, complete, f.size)
 	}
-	w.file, f.used = nil, s.clock.Now()
-	s.move(f, complete, f.size)
-	s.schedule()
-	return nil
+	return err
+}
+
+// finishInPack copies the blocks to a pack. They are in memory, or in the payload's own file if attachment_buffer_bytes_max had no
+// room. The lock is held, and released meanwhile.
+func (w *Writer) finishInPack() error {
+	s, f := w.store, w.file
+	a := &addition{record: record{name: f.name, size: uint32(f.size)}}
+	a.fill = func(blocks []byte) error {
+		if f.created {
+			return cmp.Or(s.use(f, func(open File) error { return readFull(open, blocks, 0) }), f.failure)
+		}
+		s.mu.Unlock()
+		defer s.mu.Lock()
+		for _, block := range f.blocks {
+			blocks = blocks[copy(blocks, block):]
+		}
+		return nil
+	}
+	a.publish = func(r record) {
+		s.index(r)
+		s.releaseBlocks(f)
+		f.packed, f.used = true, s.clock.Now()
+		s.move(f, complete, f.size)
+	}
+	if s.add(a); a.err == nil && f.created {
+		s.closeThen(f, func(error) { _ = s.dir.Remove(f.name, false) }) // the next start removes it otherwise
+	}
+	return a.err
 }
 
 // Abort removes the file, unless it is complete. It waits for the disk.

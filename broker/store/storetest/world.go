@@ -46,6 +46,8 @@ type Options struct {
 	Log       *slog.Logger // nil discards the lines
 	Families  uint32       // that share the limits; 0 is one
 	Quotas    store.Quotas
+	// WithoutPacks keeps the directory in the last format in which every file is stored alone.
+	WithoutPacks bool
 	// Before is called in front of each operation that changes the disk. It may wait, or return the result of the operation.
 	Before func(errorfs.Op) error
 }
@@ -100,7 +102,11 @@ func (w *World) open(files *vfs.MemFS, wall time.Time) {
 		if w.options.Before != nil {
 			watched = Watch(watched, w.options.Before)
 		}
-		if w.gate.Engine, err = disk.Open(disk.Options{Dir: "data", Limits: &w.Limits, FS: watched, Fail: fail}); err != nil {
+		o := disk.Options{Dir: "data", Limits: &w.Limits, FS: watched, Fail: fail}
+		if w.options.WithoutPacks {
+			o.Formats = store.Formats()[:store.FirstFormatWithPacks-1]
+		}
+		if w.gate.Engine, err = disk.Open(o); err != nil {
 			w.tb.Fatalf("seed %d: %v", w.options.Seed, err)
 		}
 	}

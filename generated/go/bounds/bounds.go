@@ -478,8 +478,21 @@ const (
 	AttachmentBodyBytesMax = 1073741824
 	// AttachmentFamilyBytesMax: bytes of files, per family. An operator may change it. Beyond it: 10006.
 	AttachmentFamilyBytesMax = 274877906944
-	// AttachmentsPerFamilyMax: files and pipes, per family. An operator may change it. Beyond it: 10006.
+	// AttachmentsPerFamilyMax: pipes, uploads, and files that are not packed, per family. An operator may change it. Beyond
+	// it: 10006.
 	AttachmentsPerFamilyMax = 100000
+	// AttachmentsReleasedMax: files that are not packed, have lost their last owner and wait for the sweep, per family.
+	// Beyond it: the others count for attachments_per_family_max.
+	AttachmentsReleasedMax = 1000000
+	// AttachmentPackedBytesMin: bytes, per file. Beyond it: a larger file is packed.
+	AttachmentPackedBytesMin = 32768
+	// AttachmentPackedBytesMax: bytes, per packed file. Beyond it: it is a file of its own.
+	AttachmentPackedBytesMax = 1048576
+	// AttachmentPackBytes: bytes, per pack. Beyond it: the next file begins a new pack.
+	AttachmentPackBytes = 16777216
+	// AttachmentBufferBytesMax: bytes of unfinished files that may be packed, per broker. An operator may change it. Beyond
+	// it: their blocks wait on the disk, which is slower.
+	AttachmentBufferBytesMax = 67108864
 	// AttachmentWindowMax: unanswered blocks, per transfer. Beyond it: 10001.
 	AttachmentWindowMax = 64
 	// AttachmentPipeBytesMax: bytes, of which each pipe reserves a window, per broker. An operator may change it. Beyond
@@ -976,7 +989,12 @@ var All = []Bound{
 	{Name: "attachment_bytes_max", Default: AttachmentBytesMax, Least: 1, Unit: "bytes", Scope: "file", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "10005", Because: "One upload must not take the whole disk."},
 	{Name: "attachment_body_bytes_max", Default: AttachmentBodyBytesMax, Unit: "bytes", Scope: "large body", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "10001", Because: "A receiver holds a body in memory."},
 	{Name: "attachment_family_bytes_max", Default: AttachmentFamilyBytesMax, Least: 1, Unit: "bytes of files", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "10006", Because: "One family must not take the whole disk."},
-	{Name: "attachments_per_family_max", Default: AttachmentsPerFamilyMax, Least: 1, Unit: "files and pipes", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "10006", Because: "The broker keeps an entry in memory for each."},
+	{Name: "attachments_per_family_max", Default: AttachmentsPerFamilyMax, Least: 1, Unit: "pipes, uploads, and files that are not packed", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "10006", Because: "The broker keeps an entry in memory for each."},
+	{Name: "attachments_released_max", Default: AttachmentsReleasedMax, Unit: "files that are not packed, have lost their last owner and wait for the sweep", Scope: "family", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the others count for attachments_per_family_max", Because: "The broker keeps an entry in memory for each."},
+	{Name: "attachment_packed_bytes_min", Default: AttachmentPackedBytesMin, Unit: "bytes", Scope: "file", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "a larger file is packed", Because: "Packed files count only as bytes, so their size must limit their number. No SDK makes a smaller body a file."},
+	{Name: "attachment_packed_bytes_max", Default: AttachmentPackedBytesMax, Unit: "bytes", Scope: "packed file", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "it is a file of its own", Because: "A packed file waits in memory for its last block, and a compaction may copy it."},
+	{Name: "attachment_pack_bytes", Default: AttachmentPackBytes, Unit: "bytes", Scope: "pack", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the next file begins a new pack", Because: "A compaction needs space for most of one pack."},
+	{Name: "attachment_buffer_bytes_max", Default: AttachmentBufferBytesMax, Least: 1, Unit: "bytes of unfinished files that may be packed", Scope: "broker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionNone, Beyond: "their blocks wait on the disk, which is slower", Because: "An upload can stall."},
 	{Name: "attachment_window_max", Default: AttachmentWindowMax, Unit: "unanswered blocks", Scope: "transfer", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "10001", Because: "The broker holds the blocks of a pipe until they are read."},
 	{Name: "attachment_pipe_bytes_max", Default: AttachmentPipeBytesMax, Least: 1, Unit: "bytes, of which each pipe reserves a window", Scope: "broker", Share: true, ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "10002", Because: "Pipes are held in memory."},
 	{Name: "attachment_pipe_floor_bytes", Default: AttachmentPipeFloorBytes, Least: 1, Unit: "bytes of pipes that a family gets even when attachment_pipe_bytes_max is reached", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "10002, unless attachment_pipe_bytes_max has room", Because: "A call needs two windows, for its request and its answer, and the share of one family among many is smaller."},

@@ -126,7 +126,8 @@ type Limits struct {
 	WritersWaitingBytesMax         int64 // bytes of the parked writes of one domain, each counted with 256 more
 	AttachmentBytesMax             int64 // bytes
 	AttachmentFamilyBytesMax       int64 // bytes of files
-	AttachmentsPerFamilyMax        int64 // files and pipes
+	AttachmentsPerFamilyMax        int64 // pipes, uploads, and files that are not packed
+	AttachmentBufferBytesMax       int64 // bytes of unfinished files that may be packed
 	AttachmentPipeBytesMax         int64 // bytes, of which each pipe reserves a window
 	AttachmentPipeFloorBytes       int64 // bytes of pipes that a family gets even when attachment_pipe_bytes_max is reached
 	AttachmentOpenMax              int64 // open files
@@ -301,6 +302,7 @@ func Default() Limits {
 		AttachmentBytesMax:             AttachmentBytesMax,
 		AttachmentFamilyBytesMax:       AttachmentFamilyBytesMax,
 		AttachmentsPerFamilyMax:        AttachmentsPerFamilyMax,
+		AttachmentBufferBytesMax:       AttachmentBufferBytesMax,
 		AttachmentPipeBytesMax:         AttachmentPipeBytesMax,
 		AttachmentPipeFloorBytes:       AttachmentPipeFloorBytes,
 		AttachmentOpenMax:              AttachmentOpenMax,
@@ -626,6 +628,8 @@ func (l *Limits) field(name string) *int64 {
 		return &l.AttachmentFamilyBytesMax
 	case "attachments_per_family_max":
 		return &l.AttachmentsPerFamilyMax
+	case "attachment_buffer_bytes_max":
+		return &l.AttachmentBufferBytesMax
 	case "attachment_pipe_bytes_max":
 		return &l.AttachmentPipeBytesMax
 	case "attachment_pipe_floor_bytes":

@@ -11,7 +11,7 @@ use crate::client::Client;
 use crate::error::{Error, invalid};
 use crate::generated::names::operation;
 use crate::method::checked;
-use crate::transfer::Medium;
+use crate::transfer::{Cargo, Medium};
 
 /// Names a payload of any size that the broker holds. [`Client::upload`] returns one, and a message, value, record or
 /// call can carry one. The ID permits reading the payload within the family, so `Debug` leaves it out.
@@ -66,7 +66,7 @@ impl Client {
     pub async fn upload(&self, route: impl AsRef<str>, source: impl AsyncRead) -> Result<Attachment, Error> {
         let (core, route) = (self.core(), route.as_ref());
         checked(operation::ATTACHMENT_UPLOAD, route, || core.refused().and_then(|()| core.require_transfer()))?;
-        core.upload(route, pin!(source)).await
+        core.upload(route, Cargo::Attachment, pin!(source)).await
     }
 
     /// Copies an attachment to a sink, and flushes the sink. Each block is checked before it is written. The download
@@ -79,6 +79,6 @@ impl Client {
     pub async fn download(&self, attachment: Attachment, sink: impl AsyncWrite) -> Result<(), Error> {
         let core = self.core();
         checked(operation::ATTACHMENT_DOWNLOAD, "", || core.refused().and_then(|()| core.require_transfer()))?;
-        core.download("", attachment, Medium::of(attachment), pin!(sink)).await
+        core.download("", attachment, Medium::of(attachment), Cargo::Attachment, pin!(sink)).await
     }
 }

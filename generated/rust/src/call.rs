@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::sync::{SemaphorePermit, oneshot};
+use tokio::sync::oneshot;
 use tracing::Instrument;
 
 use crate::attachment::Attachment;
@@ -24,7 +24,7 @@ use crate::generated::session::{CODED_STATUS, decode_refusal};
 use crate::operation::Request;
 use crate::payload::{Files, attached};
 use crate::session::rpc::{Calling, End, Frames};
-use crate::transfer::Upload;
+use crate::transfer::{Cargo, Upload};
 use crate::updates::Updates;
 
 use answer::Answer;
@@ -189,10 +189,9 @@ struct Call {
 }
 
 /// The pipes that a call names, with what is to be written to them.
-struct Outgoing<'a> {
+struct Outgoing {
     body: Option<(Upload, Vec<u8>)>,
     attachment: Option<(Upload, Source)>,
-    _slot: Option<SemaphorePermit<'a>>,
 }
 
 impl Call {
@@ -224,7 +223,7 @@ impl Call {
     }
 
     /// Writes the pipes of a call that was sent, until it ends or is due.
-    async fn await_end(&self, calling: &mut Calling, pipes: Option<Outgoing<'_>>) -> End {
+    async fn await_end(&self, calling: &mut Calling, pipes: Option<Outgoing>) -> End {
         let ended = self.until_due(async {
             tokio::select! {
                 biased;
@@ -244,7 +243,7 @@ impl Call {
         &self,
         body: Vec<u8>,
         source: Option<Source>,
-    ) -> Result<(RpcCallRequest, Option<Outgoing<'_>>), Error> {
+    ) -> Result<(RpcCallRequest, Option<Outgoing>), Error> {
         let core = &self.core;
         RpcCallRequest::check(&self.route).map_err(invalid)?;
         if self.downloads {
@@ -263,13 +262,14 @@ impl Call {
             return Ok((request, None));
         }
         core.refused()?;
-        let slot = core.while_open(async { Ok(core.transfers.calls.acquire().await.ok()) }).await?;
-        let mut pipes = Outgoing { body: None, attachment: None, _slot: slot };
+        let cargo = if source.is_some() { Cargo::Attachment } else { Cargo::Body };
+        let slot = core.while_open(core.transfers.calls.take(core, cargo)).await?;
+        let mut pipes = Outgoing { body: None, attachment: None };
         if let Some(large) = large {
-            pipes.body = Some((Upload::pipe(core, &self.route).await?, large.bytes));
+            pipes.body = Some((Upload::pipe(core, &self.route, Some(Arc::clone(&slot))).await?, large.bytes));
         }
         if let Some(source) = source {
-            pipes.attachment = Some((Upload::pipe(core, &self.route).await?, source));
+            pipes.attachment = Some((Upload::pipe(core, &self.route, Some(slot)).await?, source));
         }
         let body = pipes.body.as_ref().map(|(pipe, bytes)| pipe.attachment(bytes.len() as u64));
         request.files =
@@ -292,8 +292,8 @@ impl Call {
 
     /// Writes the pipes of a call, and returns only a failure that ends the call. A worker may answer without reading,
     /// so a pipe that the broker has ended is none.
-    async fn write(&self, pipes: Option<Outgoing<'_>>) -> Error {
-        let Some(Outgoing { body, attachment, _slot: slot }) = pipes else { return pending().await };
+    async fn write(&self, pipes: Option<Outgoing>) -> Error {
+        let Some(Outgoing { body, attachment }) = pipes else { return pending().await };
         let written = Box::pin(async {
             if let Some((pipe, bytes)) = body {
                 pipe.pour(&self.route, bytes.as_slice()).await?;
@@ -304,7 +304,6 @@ impl Call {
             Ok::<_, Error>(())
         });
         let result = written.await;
-        drop(slot);
         let ended = [Code::AttachmentAborted, Code::AttachmentNotFound];
         match result {
             Err(error) if !(error.from_broker() && ended.contains(&error.code())) => error,

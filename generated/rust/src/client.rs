@@ -16,6 +16,7 @@ use crate::acquire::Key;
 use crate::call::RpcClient;
 use crate::clock::{Clock, Finally, Once, random};
 use crate::error::{Error, failure, hide, invalid};
+use crate::generated::attachment::AttachmentTicketRequest;
 use crate::generated::bounds::{RECORD_VALUE_MAX, SDK_LIST_PARALLEL_MAX};
 use crate::generated::defaults::{
     DEFAULT_URL, GAP_BACKOFF, RECONNECT_BACKOFF, RECONNECT_BACKOFF_RESET, RETRY_ATTEMPTS, RETRY_BACKOFF, TOKEN_BACKOFF,
@@ -36,7 +37,7 @@ use crate::queue::QueueClient;
 use crate::schedule::ScheduleClient;
 use crate::session::{Follow, Purpose, Session, overloaded};
 use crate::stream::StreamClient;
-use crate::targets::{Failures, Targets};
+use crate::targets::{Credential, Failures, Targets};
 use crate::transfer::Transfers;
 use crate::updates::{Missable, Readers, Updates};
 use crate::worker::Worker;
@@ -266,6 +267,9 @@ impl Core {
             let reason = self.stay(&session).await;
             self.current.send_replace(None);
             self.set_status(ConnState::Reconnecting, Some(reason.clone()));
+            if session.issues_tickets && !session.leaving.happened() {
+                self.transfers.ticket_ended();
+            }
             session.leave(&reason).await;
             event(name::CONNECTION_LOST, "", 0, Some(&reason));
             let enough = if session.lifetime == previous_lifetime { RECONNECT_BACKOFF_RESET } else { STABLE_SESSION };
@@ -350,14 +354,18 @@ impl Core {
     async fn open_session(
         self: &Arc<Self>,
         purpose: Purpose,
+        credential: Credential,
         token: impl Future<Output = Result<String, Error>>,
     ) -> Result<Arc<Session>, Error> {
-        let mut problem = "token source: no token within the connect timeout";
+        let mut problem = match credential {
+            Credential::Token => "token source: no token within the connect timeout",
+            Credential::Ticket => "no ticket within the connect timeout",
+        };
         let mut failures = Failures::default();
         let attempt = async {
             let token = token.await?;
             problem = "no session within the connect timeout: is this the port of a broker for this scheme?";
-            self.targets.open(self, purpose, &token, &mut failures).await
+            self.targets.open(self, purpose, credential, &token, &mut failures).await
         };
         let attempt = self.clock().at_most(self.options.connect_timeout, attempt).await;
         let late = || {
@@ -372,14 +380,36 @@ impl Core {
 
     /// Opens the second session, which has no effect on the client's status.
     pub async fn dial_for_transfers(self: &Arc<Self>) -> Result<Arc<Session>, Error> {
-        let session = self.open_session(Purpose::Transfers, self.ask_token()).await?;
+        let main = lock(&self.latest).clone().filter(|main| main.issues_tickets);
+        let session = match main {
+            None => self.open_session(Purpose::Transfers, Credential::Token, self.ask_token()).await?,
+            Some(main) => self.dial_with_ticket(&main).await?,
+        };
         session.require_transfer().inspect_err(|error| session.end(error))?;
         Ok(session)
     }
 
+    /// Opens the second session with the authority of the main one, which may have outlived its JWT (T-53).
+    async fn dial_with_ticket(self: &Arc<Self>, main: &Arc<Session>) -> Result<Arc<Session>, Error> {
+        let ticket = async {
+            let reply = async {
+                let pending = main.start(&AttachmentTicketRequest {}, Follow::Ticket)?;
+                pending.reply::<AttachmentTicketRequest>(Duration::ZERO).await
+            };
+            reply.await.map(|reply| reply.ticket).map_err(|error| {
+                failure(Code::ConnRefused, format!("no ticket from the main session: {}", error.text()))
+            })
+        };
+        self.open_session(Purpose::Transfers, Credential::Ticket, ticket).await.map_err(|error| match error.code() {
+            // Its session has ended, and the next one will have another.
+            Code::AuthRejected => failure(Code::ConnRefused, format!("the ticket was rejected: {}", error.text())),
+            _ => error,
+        })
+    }
+
     /// Opens a session for requests.
     async fn dial(self: &Arc<Self>) -> Result<Arc<Session>, Error> {
-        let result = Box::pin(self.open_session(Purpose::Requests, self.token())).await;
+        let result = Box::pin(self.open_session(Purpose::Requests, Credential::Token, self.token())).await;
         // Counts refusals of tokens. One that the broker may accept later is sent once more.
         let mut tokens = lock(&self.tokens);
         let refused = result.as_ref().err().filter(|error| error.code() == Code::AuthRejected);

@@ -157,7 +157,9 @@ options!(ConnectOptions {
     /// The largest body or value, in bytes, that the client sends or receives. Anything larger is an
     /// [`Attachment`](crate::Attachment). The default is 16 MiB.
     body_max: usize,
-    /// How many uploads run at a time, and as many downloads and calls with a pipe. Others wait. The default is 16.
+    /// How many uploads run at a time, and as many downloads and calls with a pipe. Large bodies and attachments count
+    /// separately. Others wait, and fail with `request.overload` if no running one has moved for the request timeout.
+    /// The default is 16.
     transfers: usize,
 });
 

@@ -16,7 +16,7 @@ use crate::generated::bounds::{ATTACHMENT_LIST_BYTES, RECORD_VALUE_MAX};
 use crate::generated::errors::Code;
 use crate::generated::session::capability;
 use crate::session::Session;
-use crate::transfer::Medium;
+use crate::transfer::{Cargo, Medium};
 
 pub(crate) use batch::{Packable, Prepared};
 
@@ -156,7 +156,7 @@ impl Core {
             request.check_fit()?;
         }
         for LargeBody { index, route, bytes } in bodies {
-            let stored = Box::pin(self.upload(route, bytes.as_slice())).await?;
+            let stored = Box::pin(self.upload(route, Cargo::Body, bytes.as_slice())).await?;
             for file in request.files().iter_mut().flatten().filter(|file| file.place() == (*index, true)) {
                 *file = File::new(*index, true, stored);
             }

@@ -77,7 +77,8 @@ impl QueueClient {
     /// Messages that come for a receive that was dropped are released.
     ///
     /// Large bodies are fetched before it returns, up to 64 MiB (`sdk_body_held_bytes_max`). If that fails for a
-    /// message, the message is retried, the others are released, and the error is returned.
+    /// message, the others are released and the error is returned. The message is delayed for 5 seconds without using
+    /// an attempt, or becomes a dead letter if its body is corrupt.
     ///
     /// # Errors
     ///

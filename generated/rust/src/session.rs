@@ -62,7 +62,8 @@ const OPTIONAL: u32 = capability::SCHEDULE_JOBS
     | capability::COMMITS
     | capability::TRANSFER
     | capability::LEVELS
-    | capability::WORKERS;
+    | capability::WORKERS
+    | capability::TICKETS;
 
 /// The most that a request adds to its value: a correlation ID, and the type and length of two records.
 const REQUEST_OVERHEAD: usize = size_of::<u64>() + 2 * 5;
@@ -94,6 +95,8 @@ pub(crate) enum Follow {
     Enlist,
     /// Nothing holds the SETTLE of a consumer back, so that its next TAKE cannot overtake it. The consumer limits them.
     Settle,
+    /// Nothing holds a TICKET back, because the requests in flight may wait for a transfer. There is one at a time.
+    Ticket,
     /// Any reply ends the registration of a worker with this label. Nothing holds the request back.
     Withdraw(u64),
     /// A reply that nobody reads is undone. A request that the broker may park is not in flight (W-57).
@@ -110,7 +113,13 @@ impl Follow {
     fn is_urgent(&self) -> bool {
         matches!(
             self,
-            Self::Unwatch(..) | Self::Barrier | Self::Enlist | Self::Settle | Self::Withdraw(_) | Self::Insist(..)
+            Self::Unwatch(..)
+                | Self::Barrier
+                | Self::Enlist
+                | Self::Settle
+                | Self::Ticket
+                | Self::Withdraw(_)
+                | Self::Insist(..)
         )
     }
 }
@@ -218,6 +227,8 @@ struct State {
 pub(crate) struct Session {
     pub core: Arc<Core>,
     purpose: Purpose,
+    /// A second session gets its authority from this one, by a ticket (T-53).
+    pub issues_tickets: bool,
     /// Identity of the broker process.
     pub lifetime: String,
     capabilities: u32,
@@ -271,6 +282,7 @@ impl Session {
         let session = Arc::new(Self {
             core: Arc::clone(core),
             purpose,
+            issues_tickets: !token.is_empty() && capabilities & capability::TICKETS != 0,
             lifetime: lifecycle.broker_lifetime_id.iter().map(|byte| format!("{byte:02x}")).collect(),
             capabilities,
             incarnation: lifecycle.session_incarnation,
@@ -602,7 +614,7 @@ impl Session {
                 self.fewer.notify_waiters();
                 return Ok(vec![Box::new(move || drop(worker))]); // what its handler owns may need the lock
             }
-            Follow::Plain | Follow::Outbox | Follow::LongPoll | Follow::Enlist | Follow::Settle => {}
+            Follow::Plain | Follow::Outbox | Follow::LongPoll | Follow::Enlist | Follow::Settle | Follow::Ticket => {}
         }
         if let Some(reply) = call.reply {
             let _ = reply.send(Ok(value.to_vec()));

@@ -39,6 +39,14 @@ pub(crate) struct Targets {
     latest: Mutex<Option<Target>>,
 }
 
+/// What a session presents in CONNECT.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Credential {
+    Token,
+    /// Only the broker that has issued it knows it.
+    Ticket,
+}
+
 /// The targets of one attempt that have failed, by name.
 #[derive(Default)]
 pub(crate) struct Failures(Vec<(String, Error)>);
@@ -66,18 +74,19 @@ impl Targets {
     }
 
     /// Opens a session at the first target that answers, beginning after the target of the latest session. A session
-    /// for transfers begins with that target instead, and does not count as the latest.
+    /// for transfers begins with that target instead, and does not count as the latest. A ticket goes to no other.
     pub async fn open(
         &self,
         core: &Arc<Core>,
         purpose: Purpose,
+        credential: Credential,
         token: &str,
         failures: &mut Failures,
     ) -> Result<Arc<Session>, Error> {
         let dialers = self.addresses.iter().map(|address| Dialer::new(address, &core.options));
         let dialers = dialers.collect::<Result<Vec<_>, _>>()?;
         let latest = *lock(&self.latest);
-        let mut waiting = order(dialers.len(), latest);
+        let mut waiting = if credential == Credential::Ticket { VecDeque::new() } else { order(dialers.len(), latest) };
         let preferred = latest.filter(|_| purpose == Purpose::Transfers);
         let mut next = preferred;
         let mut running: Vec<Running<'_>> = Vec::new();

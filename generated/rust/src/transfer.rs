@@ -5,6 +5,7 @@
 //! It is opened by the first transfer that needs it, and closed when it has been idle for a while.
 
 mod download;
+mod slots;
 mod upload;
 mod window;
 
@@ -12,7 +13,7 @@ use std::sync::atomic::AtomicUsize;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use tokio::sync::{Notify, Semaphore};
+use tokio::sync::Notify;
 
 use crate::attachment::Attachment;
 use crate::client::{Core, closed, lock};
@@ -23,6 +24,8 @@ use crate::generated::defaults::RETRY_BACKOFF;
 use crate::generated::errors::{Code, Outcome};
 use crate::session::Session;
 
+pub(crate) use slots::Cargo;
+use slots::{Slot, Slots};
 pub(crate) use upload::Upload;
 
 /// The length of every block but the last.
@@ -54,9 +57,9 @@ pub(crate) struct Transfers {
     /// How many transfers are moving blocks.
     windows: AtomicUsize,
     // The slots are counted separately, so that no transfer waits for its own other end.
-    uploads: Semaphore,
-    downloads: Semaphore,
-    pub calls: Semaphore,
+    uploads: Slots,
+    downloads: Slots,
+    pub calls: Slots,
 }
 
 #[derive(Default)]
@@ -68,21 +71,28 @@ struct State {
 
 impl Transfers {
     pub fn new(slots: usize) -> Self {
-        let slots = || Semaphore::new(slots.min(Semaphore::MAX_PERMITS));
         Self {
             state: Mutex::default(),
             idle: Notify::new(),
             dialling: tokio::sync::Mutex::default(),
             windows: AtomicUsize::new(0),
-            uploads: slots(),
-            downloads: slots(),
-            calls: slots(),
+            uploads: Slots::new(slots),
+            downloads: Slots::new(slots),
+            calls: Slots::new(slots),
         }
     }
 
     fn session(&self) -> Option<Arc<Session>> {
         let session = lock(&self.state).session.clone();
         session.filter(|session| !session.is_over())
+    }
+
+    /// Ends the session after the loss of the main one. The broker may notice that loss much later, and would then
+    /// abort the pipes of the next main session (T-52).
+    pub fn ticket_ended(&self) {
+        if let Some(session) = self.session() {
+            session.end(&failure(Code::ConnLost, "the main session was lost"));
+        }
     }
 
     /// Waits until no transfer runs.
@@ -106,12 +116,14 @@ impl Transfers {
 struct Transfer {
     core: Arc<Core>,
     unfinished: Option<[u8; 16]>,
+    /// The pipes of a call share one. Other pipes need none.
+    slot: Option<Arc<Slot>>,
 }
 
 impl Transfer {
     fn begin(core: &Arc<Core>) -> Self {
         lock(&core.transfers.state).running += 1;
-        Self { core: Arc::clone(core), unfinished: None }
+        Self { core: Arc::clone(core), unfinished: None, slot: None }
     }
 
     /// Returns the instant at which something that begins now has timed out.

@@ -101,7 +101,7 @@ async fn send_pipe(
 ) -> Result<(), Error> {
     invocation.session.require_transfer()?;
     let sent = async {
-        let pipe = Upload::pipe(&invocation.session.core, route).await?;
+        let pipe = Upload::pipe(&invocation.session.core, route, None).await?;
         let files = match body_size {
             Some(size) => Files { body: Some(pipe.attachment(size)), attachment: None },
             None => Files { body: None, attachment: Some(pipe.attachment(0)) },

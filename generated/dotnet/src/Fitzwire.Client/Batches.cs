@@ -62,7 +62,7 @@ internal static class Batches
         T stored = await Payloads.StoreAsync(engine, chosen, plan.Items, cancellationToken)
             .ConfigureAwait(Loop.IsCurrent);
         if (plan.Packed is null) return stored;
-        Attachment file = await Upload.FileAsync(engine, route, plan.Packed, cancellationToken)
+        Attachment file = await Upload.FileAsync(engine, route, plan.Packed, isBody: true, cancellationToken)
             .ConfigureAwait(Loop.IsCurrent);
         return WithUpload(stored, file.Id);
     }

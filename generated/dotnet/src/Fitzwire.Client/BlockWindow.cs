@@ -72,6 +72,7 @@ internal sealed class BlockWindow<TRequest, TReply> : IDisposable
     private void Advance(Call answered)
     {
         _blocks.Dequeue();
+        _transfer.Moved();
         int wanted = Engine.Clock.Now - answered.Sent < TimeSpan.FromSeconds(1) ? _size + 1 : _size / 2;
         int share = SharedBlocks / Math.Max(Engine.Transfers.Windows, 1);
         _size = Math.Clamp(Math.Min(wanted, share), SizeMin, Bounds.AttachmentWindowMax);

@@ -37,6 +37,9 @@ internal sealed class Delivery(Consumer consumer, Reservation reservation, TimeS
 
     private bool HasTimeout => Timeout > TimeSpan.Zero;
 
+    /// <summary>Whether the job has not run, because its large body is not here.</summary>
+    private bool IsUnfetched => reservation.LargeBody is not null;
+
     private TimeSpan FirstKeep => _awaitsKeep ? _started : Units.Min(
         _started + Defaults.QueueKeepAfter, reservation.Began + (reservation.Time / Defaults.RenewFraction));
 
@@ -70,7 +73,7 @@ internal sealed class Delivery(Consumer consumer, Reservation reservation, TimeS
         Exception? failure = null;
         try
         {
-            if (reservation.LargeBody is not null) // a part of the handler, so renewals, timeout and retries apply
+            if (IsUnfetched) // in the handler's slot, so renewals and the timeout apply
             {
                 await reservation.FetchLargeBodyAsync(_working.Token);
                 message = reservation.ToMessage(this);
@@ -115,8 +118,22 @@ internal sealed class Delivery(Consumer consumer, Reservation reservation, TimeS
 
     private void Failed(Exception error, string reason)
     {
+        if (IsUnfetched)
+        {
+            FetchFailed(error);
+            return;
+        }
         Engine.Telemetry.HandlerFailed(reservation.Route, reservation.Id, reservation.Attempt, error);
         if (!_settled) Settle(Verdict.Retry(reason));
+    }
+
+    private void FetchFailed(Exception error)
+    {
+        if (_settled) return;
+        Settle(Verdict.Unfetched(error));
+        consumer.Warnings.Add(
+            new(FitzTelemetry.QueueRequestFailedEvent, reservation.Route, Error: error),
+            $"queue request failed: the body of message {reservation.Id} was not fetched");
     }
 
     /// <summary>Handles a return after a cancellation: the handler may have stopped early.</summary>
@@ -133,6 +150,7 @@ internal sealed class Delivery(Consumer consumer, Reservation reservation, TimeS
     private void Interrupted(Exception error)
     {
         if (_timedOut) FailedByTimeout(error);
+        else if (IsUnfetched && _retryReason is not null) FetchFailed(new TimeoutException(_retryReason, error));
         if (_settled) return;
         Settle(_retryReason is null ? Verdict.Release : Verdict.Retry(_retryReason));
         LogInterruption(error is OperationCanceledException ? null : error);

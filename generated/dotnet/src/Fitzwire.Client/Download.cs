@@ -24,24 +24,30 @@ internal static class Download
         }
         byte[] bytes = new byte[body.Size];
         var sink = new MemoryStream(bytes);
-        await CopyAsync(engine, route, body, pipe, sink, cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        await RunAsync(engine, route, Copy, cancellationToken).ConfigureAwait(Loop.IsCurrent);
         return bytes;
+
+        Task<bool> Copy(Transfer transfer) => CopyAsync(transfer, engine.Transfers.BodyDownloads, body, pipe, sink);
     }
 
-    /// <summary>Copies a payload to a sink, and flushes the sink.</summary>
+    /// <summary>Copies an attachment to a sink, and flushes the sink.</summary>
     public static Task CopyAsync(
         Engine engine, string route, Attachment payload, bool pipe, Stream sink, CancellationToken cancellationToken) =>
-        Transfer.RunAsync(
+        RunAsync(
             engine,
-            FitzTelemetry.AttachmentDownloadOperation,
             route,
-            transfer => CopyAsync(transfer, payload, pipe, sink),
+            transfer => CopyAsync(transfer, engine.Transfers.Downloads, payload, pipe, sink),
             cancellationToken);
 
-    private static async Task<bool> CopyAsync(Transfer transfer, Attachment payload, bool pipe, Stream sink)
+    private static Task<bool> RunAsync(
+        Engine engine, string route, Func<Transfer, Task<bool>> copy, CancellationToken cancellationToken) =>
+        Transfer.RunAsync(engine, FitzTelemetry.AttachmentDownloadOperation, route, copy, cancellationToken);
+
+    private static async Task<bool> CopyAsync(
+        Transfer transfer, Slots slots, Attachment payload, bool pipe, Stream sink)
     {
         if (pipe) transfer.Unfinished.Add(payload.Id);
-        else await transfer.TakeSlotAsync(transfer.Engine.Transfers.Downloads);
+        else await transfer.TakeSlotAsync(slots);
         using var window = new BlockWindow<AttachmentReadRequest, AttachmentReadReply>(
             transfer, Operations.AttachmentRead, pipe, await transfer.SessionAsync(transfer.Deadline));
         ulong last = payload.Size == 0 ? ulong.MaxValue : payload.Size / Bounds.AttachmentBlockBytes;

@@ -183,6 +183,7 @@ internal sealed class Engine
             if (_current == session) _current = null;
             if (Life.IsOver) return;
             SetStatus(ConnState.Reconnecting, reason);
+            if (session.IssuesTickets && !session.Leaving.Task.IsCompleted) _transfers?.TicketEnded();
             await session.LeaveAsync(reason);
             Event(new(FitzTelemetry.ConnectionLostEvent, Error: reason));
             TimeSpan enough = session.Lifetime == previousLifetime ? Defaults.ReconnectBackoffReset : StableSession;
@@ -317,12 +318,36 @@ internal sealed class Engine
     /// <summary>Opens the second session, which has no effect on the client's status.</summary>
     public async Task<Session> DialForTransfersAsync()
     {
+        Session main = _latest!;
+        bool usesTicket = main.IssuesTickets;
         string token = "";
-        Targets targets = _targets.Beside((target, attempt) => GreetAsync(target, token, true, attempt));
-        Session session = await OpenAsync(targets, async attempt => token = await AskTokenAsync(attempt));
+        Targets targets = _targets.Beside(usesTicket, (target, attempt) => GreetAsync(target, token, true, attempt));
+        Session session;
+        try
+        {
+            session = await OpenAsync(targets, async attempt =>
+                token = await (usesTicket ? AskTicketAsync(main, attempt) : AskTokenAsync(attempt)));
+        }
+        catch (AuthException error) when (usesTicket) // its session has ended, and the next one will have another
+        {
+            throw Failures.Of(ErrorCodes.ConnRefused, $"the ticket was rejected: {error.Text}");
+        }
         if (session.Capabilities.HasFlag(Capability.Transfer)) return session;
         session.End(LacksTransfer());
         throw LacksTransfer();
+    }
+
+    /// <summary>Asks for the authority of the main session, which may have outlived its JWT (T-53).</summary>
+    private static async Task<string> AskTicketAsync(Session main, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (await main.ExchangeAsync(Operations.AttachmentTicket, new(), cancellationToken)).Ticket;
+        }
+        catch (FitzException error)
+        {
+            throw Failures.Of(ErrorCodes.ConnRefused, $"no ticket from the main session: {error.Text}");
+        }
     }
 
     /// <summary>Gets a token and opens a session, within the connect timeout.</summary>

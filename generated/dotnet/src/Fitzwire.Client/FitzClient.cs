@@ -181,7 +181,8 @@ public class FitzClient : IAsyncDisposable, IDisposable
     {
         await Engine.KnownAsync(cancellationToken).ConfigureAwait(Loop.IsCurrent);
         Failures.Before(FitzTelemetry.AttachmentUploadOperation, route, () => CheckTransfer(source));
-        return await Upload.FileAsync(Engine, route, source, cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        return await Upload.FileAsync(Engine, route, source, isBody: false, cancellationToken)
+            .ConfigureAwait(Loop.IsCurrent);
     }
 
     /// <summary>Copies an attachment to a stream, which is flushed and not closed.</summary>

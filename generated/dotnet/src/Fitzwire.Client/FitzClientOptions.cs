@@ -95,7 +95,9 @@ public sealed class FitzClientOptions
     public int BodyMax { get; set; } = Defaults.BodyMax;
 
     /// <summary>
-    /// How many uploads run at a time, and as many downloads and calls with a pipe. Others wait. The default is 16.
+    /// How many uploads run at a time, and as many downloads and calls with a pipe. Large bodies and attachments count
+    /// separately. Others wait, and fail with <c>request.overload</c> if no running one has moved for the request
+    /// timeout. The default is 16.
     /// </summary>
     public int Transfers { get; set; } = Defaults.Transfers;
 

@@ -98,7 +98,7 @@ internal static class Payloads
             if (items[i].Body is null) continue;
             Body body = Bodies.At(request, i);
             using var source = new MemoryStream(body.Bytes, writable: false);
-            Attachment stored = await Upload.FileAsync(engine, body.Route, source, cancellationToken)
+            Attachment stored = await Upload.FileAsync(engine, body.Route, source, isBody: true, cancellationToken)
                 .ConfigureAwait(Loop.IsCurrent);
             items[i] = items[i] with { Body = stored };
         }

@@ -92,7 +92,8 @@ public partial class QueueClient
     /// </summary>
     /// <remarks>
     /// Large bodies are fetched before it returns, up to 64 MiB (<c>sdk_body_held_bytes_max</c>). If that fails for a
-    /// message, the message is retried, the others are released, and the error is thrown.
+    /// message, the others are released and the error is thrown. The message is delayed for 5 seconds without using an
+    /// attempt, or becomes a dead letter if its body is corrupt.
     /// </remarks>
     public virtual Task<IReadOnlyList<QueueMessage>> ReceiveAsync(
         string selector, ReceiveOptions? options = null, CancellationToken cancellationToken = default) =>

@@ -35,7 +35,6 @@ internal static class ReceivedBodies
             fetching.End();
         }
 
-        // A message whose body cannot be fetched uses an attempt, so that it cannot block its queue.
         async Task FetchAsync(Reservation reservation)
         {
             try
@@ -44,8 +43,8 @@ internal static class ReceivedBodies
             }
             catch (FitzException error) when (error.Code != ErrorCodes.ConnClosed)
             {
-                QueueSettlement retry = reservation.Settlement(Verdict.Retry(error.Message));
-                session.Insist(Operations.QueueSettle, new() { Route = reservation.Route, Settlements = [retry] });
+                QueueSettlement outcome = reservation.Settlement(Verdict.Unfetched(error));
+                session.Insist(Operations.QueueSettle, new() { Route = reservation.Route, Settlements = [outcome] });
                 taken.Remove(reservation);
                 throw;
             }

@@ -93,7 +93,7 @@ internal sealed class Session
     /// <summary>The capabilities that it asks for, and connects without.</summary>
     private const Capability Optional =
         Capability.ScheduleJobs | Capability.SlowHandlers | Capability.OneRequest | Capability.Commits
-        | Capability.Transfer | Capability.Levels | Capability.Workers;
+        | Capability.Transfer | Capability.Levels | Capability.Workers | Capability.Tickets;
 
     /// <summary>How many heartbeats may pass without an answer.</summary>
     private const double Silence = (double)Bounds.SdkPeerTimeoutMs / Bounds.HeartbeatMs;
@@ -152,6 +152,9 @@ internal sealed class Session
 
     /// <summary>Only blocks travel in it. The transfers limit them, and the stats count nothing of it.</summary>
     public bool IsForTransfers { get; init; }
+
+    /// <summary>Whether a second session gets its authority from this one, by a ticket (T-53).</summary>
+    public bool IssuesTickets => _token.Length > 0 && Capabilities.HasFlag(Capability.Tickets);
 
     public Registrations Registrations { get; }
 
@@ -222,7 +225,7 @@ internal sealed class Session
         Lane lane = LaneOf(call);
         bool behindOverflow = lane == _others && _overflow.Count > 0;
         bool first = lane.Line.Count == 0 && !behindOverflow;
-        if (Over is not null || request.Labelled is not null || (first && MaySend(call)))
+        if (Over is not null || request.Labelled is not null || IsTicket(call) || (first && MaySend(call)))
         {
             Send(call);
         }
@@ -364,6 +367,9 @@ internal sealed class Session
     private static bool Polls(Call call) => call.Request.Wait > TimeSpan.Zero
         && (call.Request.Type == Operations.QueueTake.Type || call.Request.Type == Operations.StreamFetch.Type);
 
+    /// <summary>Nothing holds a TICKET back, because the requests in flight may wait for a transfer.</summary>
+    private static bool IsTicket(Call call) => call.Request.Type == Operations.AttachmentTicket.Type;
+
     private static bool IsCancellable(Call call) => call.Request.Queued is not null || Polls(call)
         || call.Request.Type == Operations.QueueTake.Type || Writes.MayPark(call.Request.Type);
 
@@ -426,7 +432,7 @@ internal sealed class Session
         }
         call.Label = _labels;
         call.Sent = _clock.Now;
-        call.InFlight = call.Answer is not null && !Polls(call); // a poll does not count (W-57)
+        call.InFlight = call.Answer is not null && !Polls(call) && !IsTicket(call); // these do not count (W-57, T-53)
         call.Mark = Window.Count(IsBulk(call) ? message : null);
         if (call.InFlight) LaneOf(call).InFlight++;
         _pending.Add(call.Label, call);

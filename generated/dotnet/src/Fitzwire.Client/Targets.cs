@@ -79,9 +79,13 @@ internal sealed class Targets(
         }
     }
 
-    /// <summary>Returns the targets of a further session, which begin with the target of the latest one.</summary>
-    public Targets Beside(Func<Address, CancellationToken, Task<Session>> openFurther) =>
-        new(addresses, clock, resolve, openFurther) { _latest = _latest, _preferred = _latest };
+    /// <summary>
+    /// Returns the targets of a further session, which begin with the target of the latest one. A ticket goes to no
+    /// other, because only the broker that has issued it knows it.
+    /// </summary>
+    public Targets Beside(bool withTicket, Func<Address, CancellationToken, Task<Session>> openFurther) => withTicket
+        ? new([_latest!.Address], clock, null, openFurther)
+        : new(addresses, clock, resolve, openFurther) { _latest = _latest, _preferred = _latest };
 
     private void StartNext()
     {

@@ -14,7 +14,7 @@ internal sealed class Transfer : IDisposable
     private readonly CancellationTokenSource _streaming = new(); // its callbacks are code of the program
     private readonly IDisposable _cancelled;
     private readonly IDisposable _closed;
-    private IDisposable? _slot;
+    private Slots? _slots; // of which it holds one
     private bool _disposed;
 
     public Transfer(Engine engine, CancellationToken cancellationToken)
@@ -82,7 +82,14 @@ internal sealed class Transfer : IDisposable
         }
     }
 
-    public async Task TakeSlotAsync(Slots slots) => _slot = await slots.TakeAsync(Token);
+    public async Task TakeSlotAsync(Slots slots)
+    {
+        await slots.TakeAsync(Token);
+        _slots = slots;
+    }
+
+    /// <summary>Notes the reply to a block, for the transfers that wait for its slot.</summary>
+    public void Moved() => _slots?.Moved();
 
     public Task<Session> SessionAsync(TimeSpan until) => Engine.Transfers.SessionAsync(until, Token);
 
@@ -114,7 +121,7 @@ internal sealed class Transfer : IDisposable
         Fail(new OperationCanceledException());
         Session? session = Engine.Transfers.Current;
         foreach (string id in Unfinished) session?.Insist(Operations.AttachmentDrop, new() { Id = id });
-        _slot?.Dispose();
+        _slots?.Release();
         Engine.Transfers.Ended();
     }
 }

@@ -17,12 +17,19 @@ internal sealed class Transfers(Engine engine)
     private IDisposable? _expiry;
     private int _running;
 
-    // The slots are counted separately, so that no transfer waits for its own other end.
+    // The slots are counted separately, so that no transfer waits for its own other end, and no body behind an
+    // attachment, whose stream may itself wait for a body.
     public Slots Uploads { get; } = new(engine);
 
     public Slots Downloads { get; } = new(engine);
 
     public Slots Calls { get; } = new(engine);
+
+    public Slots BodyUploads { get; } = new(engine);
+
+    public Slots BodyDownloads { get; } = new(engine);
+
+    public Slots BodyCalls { get; } = new(engine);
 
     /// <summary>How many transfers are moving blocks.</summary>
     public int Windows { get; set; }
@@ -103,6 +110,12 @@ internal sealed class Transfers(Engine engine)
         if (Current is { } session) _leaving = session.LeaveAsync(Failures.Of(ErrorCodes.ConnClosed, "it was closed"));
     }
 
+    /// <summary>
+    /// Ends the session after the loss of the main one. The broker may notice that loss much later, and would then
+    /// abort the pipes of the next main session (T-52).
+    /// </summary>
+    public void TicketEnded() => Current?.End(Failures.Of(ErrorCodes.ConnLost, "the main session was lost"));
+
     /// <summary>Waits until no transfer runs.</summary>
     public async Task FinishedAsync(CancellationToken cancellationToken)
     {
@@ -115,23 +128,5 @@ internal sealed class Transfers(Engine engine)
         await _dial.Quietly();
         Leave();
         await _leaving;
-    }
-}
-
-/// <summary>Limits how many transfers of one kind run at a time.</summary>
-internal sealed class Slots(Engine engine)
-{
-    private readonly Bell _freed = new(engine.Loop);
-    private int _used;
-
-    public async Task<IDisposable> TakeAsync(CancellationToken cancellationToken)
-    {
-        while (_used >= engine.Options.Transfers) await _freed.WaitAsync(cancellationToken);
-        _used++;
-        return new Place(engine.Loop, () =>
-        {
-            _used--;
-            _freed.Ring();
-        });
     }
 }

@@ -11,7 +11,7 @@ internal sealed class Upload(Transfer transfer, Session session, bool pipe, Atta
 
     /// <summary>Stores a stream as a file. No message names it yet, so a failure has the outcome rejected.</summary>
     public static Task<Attachment> FileAsync(
-        Engine engine, string route, Stream source, CancellationToken cancellationToken)
+        Engine engine, string route, Stream source, bool isBody, CancellationToken cancellationToken)
     {
         return Transfer.RunAsync(engine, FitzTelemetry.AttachmentUploadOperation, route, StoreAsync, cancellationToken);
 
@@ -21,7 +21,7 @@ internal sealed class Upload(Transfer transfer, Session session, bool pipe, Atta
             {
                 Task<Block> first = ReadAsync(transfer, source, 0);
                 await first; // before the slot, because the source may wait for another transfer
-                await transfer.TakeSlotAsync(engine.Transfers.Uploads);
+                await transfer.TakeSlotAsync(isBody ? engine.Transfers.BodyUploads : engine.Transfers.Uploads);
                 Upload upload = await CreateAsync(transfer, route, pipe: false);
                 return new(upload.Id, await upload.WriteAsync(source, first));
             }

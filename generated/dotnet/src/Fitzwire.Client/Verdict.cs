@@ -23,6 +23,14 @@ internal readonly record struct Verdict(QueueOutcome Outcome, ulong? DelayMs = n
 
     public static Verdict Snooze(TimeSpan delay) => new(QueueOutcome.Snooze, Milliseconds(delay));
 
+    /// <summary>
+    /// The outcome after a failed fetch (T-46). The job has not run, so it uses no attempt, and other jobs pass it. No
+    /// later fetch can repair a corrupt body, so that is a dead letter.
+    /// </summary>
+    public static Verdict Unfetched(Exception error) => error is FitzException { Code: ErrorCodes.AttachmentCorrupt }
+        ? Reject(ErrorCodes.AttachmentCorrupt)
+        : Snooze(Defaults.QueueFetchPause);
+
     /// <summary>Rounds a delay up. It is checked here, because it would fail a whole batch of outcomes.</summary>
     private static ulong Milliseconds(TimeSpan delay)
     {

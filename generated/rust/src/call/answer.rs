@@ -9,7 +9,7 @@ use crate::client::Core;
 use crate::error::{Error, failure, violation};
 use crate::generated::errors::{Code, Outcome};
 use crate::payload::Files;
-use crate::transfer::Medium;
+use crate::transfer::{Cargo, Medium};
 use crate::updates::Updates;
 
 /// A frame of an answer as it has arrived.
@@ -72,7 +72,7 @@ impl Answer {
         }
         if let Some(attachment) = files.attachment {
             let sink = self.sink.as_mut().ok_or_else(|| violation("an attachment that was not asked for"))?;
-            core.download(route, attachment, Medium::of(attachment), sink).await?;
+            core.download(route, attachment, Medium::of(attachment), Cargo::Attachment, sink).await?;
             files.attachment = None;
         }
         Ok(body)

@@ -2,6 +2,7 @@
 
 //! One delivery in the hands of a handler: when the handler is cancelled, and which outcome the message gets.
 
+use std::fmt::Display;
 use std::future::poll_fn;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
@@ -22,7 +23,7 @@ use crate::error::Error;
 use crate::generated::defaults::{QUEUE_KEEP_AFTER, RENEW_FRACTION};
 use crate::generated::names::operation;
 use crate::handle::expiry;
-use crate::log::{HANDLER_FAILED, INTERRUPTED};
+use crate::log::{HANDLER_FAILED, INTERRUPTED, REQUEST_FAILED};
 use crate::queue::{Delivery, QueueMessage, Reservation, Verdict, already_settled, reservation_ended};
 use crate::transfer::Medium;
 
@@ -62,6 +63,8 @@ struct State {
     kept: bool,
     /// A commit that completes the message is in flight.
     committing: bool,
+    /// The large body that has yet to be fetched. Until then the job has not run.
+    unfetched: Option<Attachment>,
     returned: bool,
     handler: Option<Waker>,
 }
@@ -79,7 +82,6 @@ pub(crate) struct Job {
     /// When the job needs a keeper, for its first KEEP or its timeout.
     pub(super) keeper_due: Duration,
     attempt: u32,
-    large_body: Option<Attachment>,
     state: Mutex<State>,
     changed: Notify,
 }
@@ -100,7 +102,6 @@ impl Job {
             keeps_first,
             keeper_due: first_keep.min(times_out),
             attempt: delivery.attempt(),
-            large_body: delivery.large_body(),
             state: Mutex::new(State {
                 stage: Stage::Open,
                 deadline,
@@ -109,6 +110,7 @@ impl Job {
                 stall: None,
                 kept: false,
                 committing: false,
+                unfetched: delivery.large_body(),
                 returned: false,
                 handler: None,
             }),
@@ -129,9 +131,10 @@ impl Job {
                 Box::pin(self.may_start()).await;
             }
             began = true;
-            // Fetching a large body is the first part of the handler, so renewals, timeout and retries apply to it.
-            if let Some(body) = self.large_body {
-                message.body = Box::pin(self.core().fetch(&message.route, body, Medium::File)).await?;
+            // A large body is fetched in the handler's slot, so renewals and the timeout apply to it.
+            let unfetched = lock(&self.state).unfetched;
+            if let Some(body) = unfetched {
+                message.body = Box::pin(self.fetch(body)).await?;
             }
             handler(message).await
         };
@@ -164,9 +167,33 @@ impl Job {
         }
     }
 
-    /// Logs a failure, and retries the message unless the handler has chosen another outcome.
+    /// Fetches the large body. A failure settles the message, unless the job is cancelled anyway.
+    async fn fetch(&self, body: Attachment) -> Result<Vec<u8>, Error> {
+        let fetched = self.core().fetch(&self.reservation.route, body, Medium::File).await;
+        match &fetched {
+            Ok(_) => lock(&self.state).unfetched = None,
+            Err(error) if self.cancellation().is_none() => self.fail_fetch(Verdict::unfetched(error), error),
+            Err(_) => {}
+        }
+        fetched
+    }
+
+    /// Settles a job that has not run for lack of its body and logs why, unless the message has an outcome (T-46).
+    fn fail_fetch(&self, verdict: Verdict, error: impl Display) {
+        if self.conclude(verdict, &[Stage::Open], Stage::Settled, None) {
+            let Reservation { route, id, .. } = &*self.reservation;
+            let error = format!("the body was not fetched: {error}");
+            self.consumer.log.limited(REQUEST_FAILED.of(route).job(*id, self.attempt).error(error));
+        }
+    }
+
+    /// Logs a failure, and retries the message unless the handler has chosen another outcome or has not started.
     fn fail(&self, failed: &Failed, to: Stage) {
-        if self.conclude(Verdict::retry(&failed.reason), &[Stage::Open], to, None) || self.stage() == Stage::Settled {
+        if lock(&self.state).unfetched.is_some() {
+            self.fail_fetch(Verdict::postpone(), failed.chain());
+        } else if self.conclude(Verdict::retry(&failed.reason), &[Stage::Open], to, None)
+            || self.stage() == Stage::Settled
+        {
             let Reservation { route, id, .. } = &*self.reservation;
             self.consumer.log.always(HANDLER_FAILED.of(route).job(*id, self.attempt).error(failed.chain()));
         }

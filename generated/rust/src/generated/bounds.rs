@@ -599,8 +599,23 @@ pub const ATTACHMENT_BODY_BYTES_MAX: u64 = 1073741824;
 /// Bytes of files, per family.
 pub const ATTACHMENT_FAMILY_BYTES_MAX: u64 = 274877906944;
 
-/// Files and pipes, per family.
+/// Pipes, uploads, and files that are not packed, per family.
 pub const ATTACHMENTS_PER_FAMILY_MAX: u64 = 100000;
+
+/// Files that are not packed, have lost their last owner and wait for the sweep, per family.
+pub const ATTACHMENTS_RELEASED_MAX: u64 = 1000000;
+
+/// Bytes, per file.
+pub const ATTACHMENT_PACKED_BYTES_MIN: u64 = 32768;
+
+/// Bytes, per packed file.
+pub const ATTACHMENT_PACKED_BYTES_MAX: u64 = 1048576;
+
+/// Bytes, per pack.
+pub const ATTACHMENT_PACK_BYTES: u64 = 16777216;
+
+/// Bytes of unfinished files that may be packed, per broker.
+pub const ATTACHMENT_BUFFER_BYTES_MAX: u64 = 67108864;
 
 /// Unanswered blocks, per transfer.
 pub const ATTACHMENT_WINDOW_MAX: u64 = 64;

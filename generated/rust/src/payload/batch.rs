@@ -15,6 +15,7 @@ use crate::generated::queue::{QueueEnqueueBatchRequest, QueueEnqueueRequest};
 use crate::generated::session::capability;
 use crate::operation::Operation;
 use crate::queue::Carrier;
+use crate::transfer::Cargo;
 
 /// The items of a request, as the content of an upload.
 pub(crate) struct Packed {
@@ -123,7 +124,7 @@ impl Core {
         let (mut prepared, packed) = traced.map_or_else(|| self.fit(request), Ok)?;
         self.store(&mut prepared.request, &large).await?;
         if let Some(Packed { route, bytes }) = packed {
-            prepared.request.set_upload(Box::pin(self.upload(&route, bytes.as_slice())).await?.id);
+            prepared.request.set_upload(Box::pin(self.upload(&route, Cargo::Body, bytes.as_slice())).await?.id);
         }
         Ok(prepared)
     }

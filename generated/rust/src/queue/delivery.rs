@@ -188,8 +188,7 @@ impl Unseen<'_> {
         }
     }
 
-    /// Fetches the large bodies in order. A message whose body cannot be fetched uses an attempt, so that it cannot
-    /// block its queue.
+    /// Fetches the large bodies in order. It settles a message whose body cannot be fetched, and fails.
     async fn fetch_each(&mut self) -> Result<(), Error> {
         for index in 0..self.deliveries.len() {
             let (delivery, files) = &mut self.deliveries[index];
@@ -200,8 +199,8 @@ impl Unseen<'_> {
                 Err(error) if error.code() == Code::ConnClosed => return Err(error),
                 Err(error) => {
                     let (failed, _) = self.deliveries.remove(index);
-                    let retry = Verdict::retry(&error.to_string()).of(failed.message_id, failed.token, failed.sent_at);
-                    self.session.insist(&QueueSettleRequest { route, settlements: vec![retry], unconfirmed: None });
+                    let outcome = Verdict::unfetched(&error).of(failed.message_id, failed.token, failed.sent_at);
+                    self.session.insist(&QueueSettleRequest { route, settlements: vec![outcome], unconfirmed: None });
                     return Err(error);
                 }
             }

@@ -17,6 +17,7 @@ use crate::consumer::Job;
 use crate::error::{Error, failure, invalid};
 use crate::generated::bounds::{QUEUE_REASON_BYTES_MAX, QUEUE_RETRY_DELAY_MS_MAX};
 use crate::generated::commit::CommitPartComplete;
+use crate::generated::defaults::QUEUE_FETCH_PAUSE;
 use crate::generated::errors::Code;
 use crate::generated::names::operation;
 use crate::generated::queue::{
@@ -232,6 +233,19 @@ impl Verdict {
     pub fn retry(reason: &str) -> Self {
         let reason = unless_zero(cut_text(reason, QUEUE_REASON_BYTES_MAX).to_owned());
         Self { outcome: QueueOutcome::Retry, delay: None, reason }
+    }
+
+    /// Delays a job whose body could not be fetched, without using an attempt, so that other jobs pass it (T-46).
+    pub fn postpone() -> Self {
+        Self { outcome: QueueOutcome::Snooze, delay: Some(whole_millis(QUEUE_FETCH_PAUSE)), reason: None }
+    }
+
+    /// Returns the outcome after a failed fetch. No later fetch can repair a corrupt body, so that is a dead letter.
+    pub fn unfetched(error: &Error) -> Self {
+        if error.code() != Code::AttachmentCorrupt {
+            return Self::postpone();
+        }
+        Self { outcome: QueueOutcome::Reject, delay: None, reason: Some(error.code().as_str().to_owned()) }
     }
 
     pub(super) fn of(self, message_id: u64, token: u64, sent_at: u64) -> QueueSettlement {

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use tokio::io::{AsyncWrite, AsyncWriteExt};
 
 use super::window::Window;
-use super::{BLOCK, Medium, Transfer, aborted, checksum};
+use super::{BLOCK, Cargo, Medium, Transfer, aborted, checksum};
 use crate::attachment::Attachment;
 use crate::client::{Core, closed};
 use crate::error::{Error, failure};
@@ -23,9 +23,10 @@ impl Core {
         route: &str,
         payload: Attachment,
         medium: Medium,
+        cargo: Cargo,
         sink: impl AsyncWrite + Unpin,
     ) -> Result<(), Error> {
-        let run = copy(Transfer::begin(self), payload, medium, sink);
+        let run = copy(Transfer::begin(self), payload, medium, cargo, sink);
         self.transfer(operation::ATTACHMENT_DOWNLOAD, route, Box::pin(run)).await
     }
 
@@ -40,7 +41,7 @@ impl Core {
         let fetch = async move {
             let mut bytes = Vec::with_capacity(capacity);
             if size > 0 {
-                core.download(&route, body, medium, &mut bytes).await?;
+                core.download(&route, body, medium, Cargo::Body, &mut bytes).await?;
             }
             Ok(bytes)
         };
@@ -53,11 +54,13 @@ async fn copy(
     mut transfer: Transfer,
     payload: Attachment,
     medium: Medium,
+    cargo: Cargo,
     mut sink: impl AsyncWrite + Unpin,
 ) -> Result<(), Error> {
-    let core = Arc::clone(&transfer.core);
-    let _slot = if medium == Medium::File { Some(core.transfers.downloads.acquire().await) } else { None };
-    transfer.unfinished = (medium == Medium::Pipe).then_some(payload.id);
+    match medium {
+        Medium::File => transfer.slot = Some(transfer.core.transfers.downloads.take(&transfer.core, cargo).await?),
+        Medium::Pipe => transfer.unfinished = Some(payload.id),
+    }
     let mut window = Window::new(&transfer, medium, transfer.session(transfer.deadline()).await?);
     let last = if payload.size == 0 { u64::MAX } else { payload.size / ATTACHMENT_BLOCK_BYTES };
     let mut requests = (0..=u32::MAX).take_while(|&block| u64::from(block) <= last);

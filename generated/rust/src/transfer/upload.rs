@@ -9,7 +9,7 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt};
 
 use super::window::Window;
-use super::{BLOCK, Medium, Transfer, aborted, checksum, is_resent};
+use super::{BLOCK, Cargo, Medium, Slot, Transfer, aborted, checksum, is_resent};
 use crate::attachment::Attachment;
 use crate::client::Core;
 use crate::error::Error;
@@ -58,9 +58,11 @@ pub(crate) struct Upload {
 }
 
 impl Upload {
-    /// Creates a pipe for a call.
-    pub async fn pipe(core: &Arc<Core>, route: &str) -> Result<Self, Error> {
-        let created = core.while_open(Box::pin(Self::create(Transfer::begin(core), route, Medium::Pipe))).await;
+    /// Creates a pipe for a frame, or for a call with that call's slot.
+    pub async fn pipe(core: &Arc<Core>, route: &str, slot: Option<Arc<Slot>>) -> Result<Self, Error> {
+        let mut transfer = Transfer::begin(core);
+        transfer.slot = slot;
+        let created = core.while_open(Box::pin(Self::create(transfer, route, Medium::Pipe))).await;
         created.map_err(|error| error.but(Outcome::Rejected))
     }
 
@@ -126,11 +128,16 @@ impl Upload {
 
 impl Core {
     /// Stores a stream as a file. No message names it yet, so every failure has the outcome rejected.
-    pub async fn upload(self: &Arc<Self>, route: &str, reader: impl AsyncRead + Unpin) -> Result<Attachment, Error> {
+    pub async fn upload(
+        self: &Arc<Self>,
+        route: &str,
+        cargo: Cargo,
+        reader: impl AsyncRead + Unpin,
+    ) -> Result<Attachment, Error> {
         let run = async {
-            let (transfer, mut source) = (Transfer::begin(self), Source::new(reader));
+            let (mut transfer, mut source) = (Transfer::begin(self), Source::new(reader));
             source.fill().await?; // before the slot, because the source may wait for another transfer
-            let _slot = self.transfers.uploads.acquire().await;
+            transfer.slot = Some(self.transfers.uploads.take(self, cargo).await?);
             Upload::create(transfer, route, Medium::File).await?.write(source).await
         };
         let uploaded = self.transfer(operation::ATTACHMENT_UPLOAD, route, Box::pin(run)).await;

@@ -87,6 +87,9 @@ impl<'a, R: Operation<Reply: Send> + 'static> Window<'a, R> {
         let core = &self.transfer.core;
         self.blocks.pop_front();
         self.stall = None;
+        if let Some(slot) = &self.transfer.slot {
+            slot.moved(core.clock().now());
+        }
         let wanted = if core.clock().now().saturating_sub(sent) < SLOW_REPLY { self.size + 1 } else { self.size / 2 };
         let share = SHARED_BLOCKS / core.transfers.windows.load(Ordering::Relaxed) as u64;
         self.size = wanted.min(share).clamp(SIZE_MIN, ATTACHMENT_WINDOW_MAX);

@@ -600,8 +600,23 @@ export const attachmentBodyBytesMax = 1073741824;
 /** Bytes of files, per family. */
 export const attachmentFamilyBytesMax = 274877906944;
 
-/** Files and pipes, per family. */
+/** Pipes, uploads, and files that are not packed, per family. */
 export const attachmentsPerFamilyMax = 100000;
+
+/** Files that are not packed, have lost their last owner and wait for the sweep, per family. */
+export const attachmentsReleasedMax = 1000000;
+
+/** Bytes, per file. */
+export const attachmentPackedBytesMin = 32768;
+
+/** Bytes, per packed file. */
+export const attachmentPackedBytesMax = 1048576;
+
+/** Bytes, per pack. */
+export const attachmentPackBytes = 16777216;
+
+/** Bytes of unfinished files that may be packed, per broker. */
+export const attachmentBufferBytesMax = 67108864;
 
 /** Unanswered blocks, per transfer. */
 export const attachmentWindowMax = 64;

@@ -607,8 +607,23 @@ internal static class Bounds
     /// <summary>Bytes of files, per family.</summary>
     public const long AttachmentFamilyBytesMax = 274877906944;
 
-    /// <summary>Files and pipes, per family.</summary>
+    /// <summary>Pipes, uploads, and files that are not packed, per family.</summary>
     public const int AttachmentsPerFamilyMax = 100000;
+
+    /// <summary>Files that are not packed, have lost their last owner and wait for the sweep, per family.</summary>
+    public const int AttachmentsReleasedMax = 1000000;
+
+    /// <summary>Bytes, per file.</summary>
+    public const int AttachmentPackedBytesMin = 32768;
+
+    /// <summary>Bytes, per packed file.</summary>
+    public const int AttachmentPackedBytesMax = 1048576;
+
+    /// <summary>Bytes, per pack.</summary>
+    public const int AttachmentPackBytes = 16777216;
+
+    /// <summary>Bytes of unfinished files that may be packed, per broker.</summary>
+    public const int AttachmentBufferBytesMax = 67108864;
 
     /// <summary>Unanswered blocks, per transfer.</summary>
     public const int AttachmentWindowMax = 64;

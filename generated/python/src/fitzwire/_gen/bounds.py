@@ -605,7 +605,22 @@ ATTACHMENT_FAMILY_BYTES_MAX: Final = 274877906944
 """Bytes of files, per family."""
 
 ATTACHMENTS_PER_FAMILY_MAX: Final = 100000
-"""Files and pipes, per family."""
+"""Pipes, uploads, and files that are not packed, per family."""
+
+ATTACHMENTS_RELEASED_MAX: Final = 1000000
+"""Files that are not packed, have lost their last owner and wait for the sweep, per family."""
+
+ATTACHMENT_PACKED_BYTES_MIN: Final = 32768
+"""Bytes, per file."""
+
+ATTACHMENT_PACKED_BYTES_MAX: Final = 1048576
+"""Bytes, per packed file."""
+
+ATTACHMENT_PACK_BYTES: Final = 16777216
+"""Bytes, per pack."""
+
+ATTACHMENT_BUFFER_BYTES_MAX: Final = 67108864
+"""Bytes of unfinished files that may be packed, per broker."""
 
 ATTACHMENT_WINDOW_MAX: Final = 64
 """Unanswered blocks, per transfer."""

@@ -8,7 +8,7 @@ from typing import Final
 from .._operation import Backoff
 
 SPEC_VERSION: Final = "0.3.0"
-SPEC_FINGERPRINT: Final = 0xADE55ACC580C5E49
+SPEC_FINGERPRINT: Final = 0xBEBF8E6CFB4476C3
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191

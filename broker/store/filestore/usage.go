@@ -1,0 +1,90 @@
+package filestore
+
+import "github.com/fitzwire/fitz/generated/go/bounds"
+
+// A file that has lost its last owner stays for a while (T-12), but counts for no quota or limit of its family. The store counts the
+// owners for that purpose, and to know which entries it can drop from memory. A removal never depends on that count alone.
+
+// Usage is what a family, or all of them, has.
+type Usage struct {
+	Complete int64
+	Missing  int64
+	Bytes    int64 // of complete and unfinished files
+
+	names         int64 // pipes, and files in any state except complete ones of medium size
+	releasedNames int64
+	releasedBytes int64
+}
+
+// CountedNames returns what counts for attachments_per_family_max.
+func (u Usage) CountedNames() int64 {
+	return u.names - min(u.releasedNames, bounds.AttachmentsReleasedMax)
+}
+
+// CountedBytes returns what counts for the quota and for attachment_family_bytes_max.
+func (u Usage) CountedBytes() int64 { return u.Bytes - u.releasedBytes }
+
+// add counts a file, or with a sign of -1 takes it out.
+func (u *Usage) add(f *file, sign int64) {
+	if f.state == absent {
+		return
+	}
+	names, bytes := sign, sign*int64(f.size)
+	switch f.state {
+	case missing:
+		u.Missing += sign
+		bytes = 0
+	case complete:
+		u.Complete += sign
+	}
+	if f.state != writing && isMedium(f.size) {
+		names = 0
+	}
+	u.names, u.Bytes = u.names+names, u.Bytes+bytes
+	if f.released {
+		u.releasedNames, u.releasedBytes = u.releasedNames+names, u.releasedBytes+bytes
+	}
+}
+
+// Usage returns what a family has.
+func (s *Store) Usage(family uint32) Usage {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.usage[family]
+}
+
+// Total returns what all families have.
+func (s *Store) Total() Usage {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.total
+}
+
+// ResetOwners sets every count of owners to 0. AddOwners for each row follows.
+func (s *Store) ResetOwners() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, f := range s.files {
+		if f.state == complete || f.state == missing {
+			s.setOwners(f, 0)
+		}
+	}
+	for r := range s.records.each {
+		if r.owners > 0 {
+			s.setOwners(s.find(r.name), 0)
+		}
+	}
+}
+
+// AddOwners counts a row that begins to name a file, or with -1 one that ceases to.
+func (s *Store) AddOwners(name Name, count int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if f := s.find(name); f != nil && f.state != pipe {
+		s.setOwners(f, uint32(max(int(f.owners)+count, 0)))
+	}
+}
+
+func (s *Store) setOwners(f *file, owners uint32) {
+	s.update(f, func() { f.owners, f.released = owners, owners == 0 })
+}
