@@ -123,12 +123,11 @@ func TestPublicTextHasNoAddressOrSecret(t *testing.T) {
 		t.Errorf("the log has %s", got)
 	}
 	for text, want := range map[string]string{
-		"no stream from-a-file or in@url":                                     "no stream from-a-file or in@url", // a right guess looks like a wrong one
-		"ERR unknown command 'auth', with args beginning with: 'from-a-file'": "ERR unknown command 'auth'",
-		`dial "x://db.internal:99/path" failed`:                               `dial "<address>" failed`,
-		"lookup db.internal on 10.0.0.2:53: none":                             "lookup <address> on <address>: none",
-		"read [::1]:5->[fe80::1%eth0]:6: reset":                               "read <address>-><address>: reset",
-		"queue://a/b/c is full":                                               "queue://a/b/c is full",
+		"no stream from-a-file or in@url":         "no stream from-a-file or in@url", // a right guess looks like a wrong one
+		`dial "x://db.internal:99/path" failed`:   `dial "<address>" failed`,
+		"lookup db.internal on 10.0.0.2:53: none": "lookup <address> on <address>: none",
+		"read [::1]:5->[fe80::1%eth0]:6: reset":   "read <address>-><address>: reset",
+		"queue://a/b/c is full":                   "queue://a/b/c is full",
 	} {
 		if got := r.Public(text); got != want {
 			t.Errorf("%s: %s", text, got)

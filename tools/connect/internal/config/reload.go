@@ -63,4 +63,5 @@ func (r *Runner) noteSecrets(secrets []string, first int) {
 	if excess := len(r.secrets) - first - replacedSecretsMax; excess > 0 {
 		r.secrets = slices.Delete(r.secrets, first, first+excess)
 	}
+	r.sortSecrets()
 }

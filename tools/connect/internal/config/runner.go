@@ -28,8 +28,9 @@ type Runner struct {
 
 	hosts []string
 
-	mu      sync.Mutex
-	secrets []string // oldest first
+	mu           sync.Mutex
+	secrets      []string // oldest first
+	longestFirst []string // the same, in the order of hiding: one may contain another
 }
 
 // Endpoint is a foreign server, with the queues that may be joined to it.
@@ -71,6 +72,7 @@ func ReadRunner(path string, kinds []kind.Kind) (*Runner, error) {
 		return nil, err
 	}
 	r.secrets = append(r.secrets, f.Secrets()...)
+	r.sortSecrets()
 	return r, nil
 }
 
@@ -153,13 +155,15 @@ func (r *Runner) Endpoint(d *Definition) (*kind.Endpoint, error) {
 	return &e.Endpoint, nil
 }
 
+func (r *Runner) sortSecrets() {
+	r.longestFirst = slices.SortedFunc(slices.Values(r.secrets), func(a, b string) int { return len(b) - len(a) })
+}
+
 // WithoutSecrets returns a message for the runner's own log.
 func (r *Runner) WithoutSecrets(text string) string {
 	r.mu.Lock()
-	secrets := slices.Clone(r.secrets)
-	r.mu.Unlock()
-	slices.SortFunc(secrets, func(a, b string) int { return len(b) - len(a) }) // one may contain another
-	for _, secret := range secrets {
+	defer r.mu.Unlock()
+	for _, secret := range r.longestFirst {
 		text = strings.ReplaceAll(text, secret, "<secret>")
 	}
 	return text
@@ -172,16 +176,13 @@ var address = regexp.MustCompile(`\b(\w+)://[^\s"]+|\b\d{1,3}(\.\d{1,3}){3}(:\d+
 // of another member of a cluster.
 var lookup = regexp.MustCompile(`\blookup [\w.-]+`)
 
-// echoedCommand matches how Redis quotes a command that it does not know, which can be the login.
-var echoedCommand = regexp.MustCompile(`(?s),? with args beginning with:.*`)
-
-// Public returns a message for the broker, where other clients can read it: without addresses and quoted logins.
+// Public returns a message for the broker, where other clients can read it: without addresses.
 //
 // It must not search the message for secrets. A definition's writer, a producer or a peer can put a guess into the
-// message, and its replacement would confirm the guess. Text that can hold a secret is removed by its form instead.
+// message, and its replacement would confirm the guess. Each kind removes text that can hold a secret by its form.
 func (r *Runner) Public(text string) string {
 	const hidden = "<address>"
-	text = address.ReplaceAllStringFunc(echoedCommand.ReplaceAllString(text, ""), func(match string) string {
+	text = address.ReplaceAllStringFunc(text, func(match string) string {
 		if scheme, _, _ := strings.Cut(match, "://"); slices.Contains([]string{"queue", "kv", "lease"}, scheme) {
 			return match
 		}

@@ -8,6 +8,7 @@ package kind
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 
 	"github.com/fitzwire/fitz/tools/connect/internal/fields"
 )
@@ -109,6 +110,9 @@ type Port interface {
 	// Close frees the address, and tells the senders of held requests to repeat them.
 	Close()
 }
+
+// ErrClosed says that the runner's own side has ended a connection.
+var ErrClosed = errors.New("the connection is closed")
 
 // UnknownLag is the lag of a server that does not report it.
 const UnknownLag = -1

@@ -33,6 +33,15 @@ type Message struct {
 	Token any
 }
 
+// Size returns the bytes of a message's body, topic, query and headers.
+func (m Message) Size() int {
+	size := len(m.Body) + len(m.Topic) + len(m.Query)
+	for name, value := range m.Headers {
+		size += len(name) + len(value)
+	}
+	return size
+}
+
 // Placed tells the runner that no later Send can overtake this message, for example because it is in the connection's
 // write buffer. The next message of its order key is then sent without waiting for this one's acknowledgement. Further
 // calls do nothing.

@@ -115,7 +115,7 @@ func (s *coreSource) Receive(ctx context.Context, limit int) ([]kind.Message, er
 			batch[i].Headers[replyHeader] = m.Reply
 		}
 		s.budget.Hold(batch[i])
-		s.unread.Add(-min(s.unread.Load(), remote.Size(batch[i])))
+		s.unread.Add(-min(s.unread.Load(), int64(batch[i].Size())))
 	}
 	remote.Signal(s.wake)
 	return batch, err

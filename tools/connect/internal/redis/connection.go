@@ -7,6 +7,7 @@ import (
 	"errors"
 	"net"
 	"strconv"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -93,10 +94,26 @@ func (c *connection) run(ctx context.Context, queue func(redis.Pipeliner)) error
 	defer remote.Interrupt(ctx, c.socket)()
 	pipeline := c.client.Pipeline()
 	queue(pipeline)
-	if _, err := pipeline.Exec(ctx); err != nil {
-		return cmp.Or(ctx.Err(), err)
+	commands, err := pipeline.Exec(ctx)
+	if err == nil {
+		return nil
 	}
-	return nil
+	for _, command := range commands {
+		command.SetErr(withoutEcho(command.Err()))
+	}
+	return cmp.Or(ctx.Err(), withoutEcho(err))
+}
+
+// withoutEcho removes the arguments that Redis quotes for an unknown command. They can be the password or a message,
+// and other clients can read an error in the status.
+func withoutEcho(err error) error {
+	if err == nil {
+		return nil
+	}
+	if reply, _, echoes := strings.Cut(err.Error(), " with args beginning with:"); echoes {
+		return replyError(strings.TrimSuffix(reply, ","))
+	}
+	return err
 }
 
 func (c *connection) close() {

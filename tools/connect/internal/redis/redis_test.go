@@ -13,6 +13,7 @@ import (
 	"github.com/fitzwire/fitz/tools/connect/internal/connecttest"
 	"github.com/fitzwire/fitz/tools/connect/internal/kind"
 	"github.com/fitzwire/fitz/tools/connect/internal/kindtest"
+	"github.com/fitzwire/fitz/tools/connect/internal/remote"
 )
 
 func TestPendingEntriesAreRedeliveredWithTheirIds(t *testing.T) {
@@ -176,4 +177,18 @@ func TestTLSAndCredentials(t *testing.T) {
 	d.SinkFails(t, "stream: s", "WRONGPASS")
 	d.Endpoint = url + "password: p"
 	d.SinkFails(t, "stream: s", "certificate")
+}
+
+func TestErrorsDoNotQuoteTheLoginOrAMessage(t *testing.T) {
+	t.Parallel()
+	s := startServer(t, "--rename-command", "hello", "", "--rename-command", "auth", "", "--rename-command", "xadd", "")
+	ctx := kindtest.Context(t)
+	_, login := connect(ctx, &kind.Endpoint{Password: "private", Extra: endpoint{Address: remote.Address{Host: s.address}}})
+	send := s.direct().Sink(t, "stream: s").Send(ctx, kind.Message{Body: []byte("private")})
+	for _, err := range []error{login, send} {
+		kindtest.Fails(t, err, "unknown command")
+		if strings.Contains(err.Error(), "private") {
+			t.Error(err)
+		}
+	}
 }

@@ -72,7 +72,7 @@ func (r *replyReader) head() (sort byte, n int64, err error) {
 	sort, text := line[0], line[1:len(line)-2]
 	switch sort {
 	case '-':
-		return 0, 0, replyError(text)
+		return 0, 0, withoutEcho(replyError(text))
 	case '+':
 		return sort, 0, nil
 	}

@@ -25,22 +25,13 @@ func NewBudget(o kind.Options) *Budget {
 	return &Budget{limit: max(budgetBytesMin, int64(o.InFlight)*int64(o.MessageBytes)), freed: make(chan struct{}, 1)}
 }
 
-// Size returns the bytes that a message takes from a budget.
-func Size(m kind.Message) int64 {
-	size := len(m.Topic) + len(m.Body)
-	for name, value := range m.Headers {
-		size += len(name) + len(value)
-	}
-	return int64(size)
-}
-
 // Hold counts a message that the source has read.
-func (b *Budget) Hold(m kind.Message) { b.used.Add(Size(m)) }
+func (b *Budget) Hold(m kind.Message) { b.used.Add(int64(m.Size())) }
 
 // Release returns the bytes of acknowledged messages.
 func (b *Budget) Release(batch []kind.Message) {
 	for _, m := range batch {
-		b.used.Add(-Size(m))
+		b.used.Add(-int64(m.Size()))
 	}
 	Signal(b.freed)
 }

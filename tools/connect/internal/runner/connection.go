@@ -24,6 +24,9 @@ func (c *connector) reconnect(ctx context.Context) {
 		oversize := errors.Is(err, errOversize)
 		if oversize || errors.As(err, &refusal) || errors.Is(err, kind.ErrDenied) {
 			c.log.Error("connector stopped", "error", c.loggable(err))
+			if c.port != nil { // senders must not wait for a connector that takes nothing
+				c.port.close()
+			}
 			c.report.enter(connectors.Stopped, c.File.Public(err.Error()), nil)
 		} else {
 			c.log.Warn("connection failed", "error", c.loggable(err))
@@ -45,12 +48,8 @@ func (c *connector) reconnect(ctx context.Context) {
 func (c *connector) connectOnce(ctx, idle context.Context) (err error) {
 	opening, cancel := context.WithTimeout(idle, foreignTimeout)
 	defer cancel()
-	queue, err := ProveQueue(opening, c.client, c.def)
+	queue, err := c.checkQueue(opening, c.def.Claim()) // first, because opening an at-most-once source takes messages
 	if err != nil {
-		return err
-	}
-	c.level = queue.Level
-	if _, err := c.def.Achieved(c.def.Claim(), queue); err != nil { // opening an at-most-once source would lose messages
 		return err
 	}
 	var achieved config.Guarantee
@@ -63,7 +62,7 @@ func (c *connector) connectOnce(ctx, idle context.Context) (err error) {
 		c.report.enter(connectors.Running, "", &achieved)
 	}
 	if c.def.Role == config.Sink {
-		sink, err := c.def.Sink.Open(opening, c.endpoint)
+		sink, err := c.openSink(opening)
 		if err != nil {
 			return err
 		}
@@ -76,7 +75,7 @@ func (c *connector) connectOnce(ctx, idle context.Context) (err error) {
 	if err := c.rejectDeadLetters(opening); err != nil {
 		return err
 	}
-	source, err := c.def.Source.Open(opening, c.endpoint)
+	source, err := c.openSource(opening)
 	if err != nil {
 		return err
 	}
@@ -89,6 +88,28 @@ func (c *connector) connectOnce(ctx, idle context.Context) (err error) {
 		resumer.Resume()
 	}
 	return c.pumpSource(ctx, idle, source)
+}
+
+// checkQueue asks what the queue proves, and sets the connector's level. It fails if the queue and the foreign side
+// cannot give the required guarantee.
+func (c *connector) checkQueue(ctx context.Context, foreign kind.Proof) (config.Queue, error) {
+	queue, err := ProveQueue(ctx, c.client, c.def)
+	if err != nil {
+		return queue, err
+	}
+	c.level = queue.Level
+	_, err = c.def.Achieved(foreign, queue)
+	return queue, err
+}
+
+// openSource connects with the endpoint's latest secrets and certificates.
+func (c *connector) openSource(ctx context.Context) (kind.Source, error) {
+	return c.def.Source.Open(ctx, c.endpoint.Latest())
+}
+
+// openSink is openSource for a sink.
+func (c *connector) openSink(ctx context.Context) (kind.Sink, error) {
+	return c.def.Sink.Open(ctx, c.endpoint.Latest())
 }
 
 // closeSink reports if an at-most-once sink cannot tell that its last messages have arrived.

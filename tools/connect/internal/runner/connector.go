@@ -31,6 +31,7 @@ type connector struct {
 	report   *report
 	level    kind.Level // that the queue reaches in the current connection
 	peer     *peer      // of a sink, from its first connection on
+	busy     busyStatus
 }
 
 func newConnector(ctx context.Context, r *Runner, name, text string) *connector {
@@ -104,30 +105,11 @@ func (c *connector) prepare() (err error) {
 	if c.endpoint, err = c.File.Endpoint(c.def); err != nil {
 		return err
 	}
-	switch listener, listens := c.def.Source.(kind.Listener); {
-	case listens:
+	if listener, listens := c.def.Source.(kind.Listener); listens {
 		c.port = newPort(c.def.Source, listener, clock.System(), c.log)
 		c.def.Source = c.port
-	case c.def.Role == config.Source:
-		c.def.Source = latestSource{c.def.Source}
-	default:
-		c.def.Sink = latestSink{c.def.Sink}
 	}
 	return nil
-}
-
-// latestSource and latestSink open each connection with the endpoint's latest secrets and certificates.
-type (
-	latestSource struct{ kind.SourceSpec }
-	latestSink   struct{ kind.SinkSpec }
-)
-
-func (s latestSource) Open(ctx context.Context, e *kind.Endpoint) (kind.Source, error) {
-	return s.SourceSpec.Open(ctx, e.Latest())
-}
-
-func (s latestSink) Open(ctx context.Context, e *kind.Endpoint) (kind.Sink, error) {
-	return s.SinkSpec.Open(ctx, e.Latest())
 }
 
 // decline reports why this runner cannot run the connector, unless another runner has it. It releases the lease at
@@ -228,6 +210,8 @@ func (c *connector) takeOver(ctx context.Context) (current bool, err error) {
 		return false, err
 	}
 	c.report = newReport(Status(c.name, c.def, connectors.Read(c.name, last, time.Now())), c.id)
-	c.report.port = c.port
+	if c.port != nil {
+		c.report.rejections = c.port.rejections
+	}
 	return true, nil
 }

@@ -73,7 +73,7 @@ func (p *sinkPump) deliver(ctx context.Context, id uint64, m kind.Message, turn 
 			m.Placed()
 		}
 	}
-	return unsent, errUnsent
+	return unsent, nil
 }
 
 // tries is what the failed sends of one delivery have shown.

@@ -17,6 +17,7 @@ type heldJobs struct {
 }
 
 type heldJob struct {
+	turn
 	unfetched uint64 // the size of a body that was not fetched, or 0
 	// Only for an at-most-once sink: closed when this job has ended, and the one a window before it, which may be nil.
 	ended, windowAhead chan struct{}
@@ -24,8 +25,8 @@ type heldJob struct {
 
 // Started gives a job its place in the order.
 func (h *heldJobs) Started(message any, largeBody uint64) (fetch bool) {
-	h.add(message.(*fitz.QueueMessage))
 	j := &heldJob{}
+	h.add(&j.turn)
 	if largeBody > h.bodyMax {
 		j.unfetched = largeBody
 	}
@@ -39,11 +40,13 @@ func (h *heldJobs) Started(message any, largeBody uint64) (fetch bool) {
 	return j.unfetched == 0
 }
 
-// Ended forgets a job.
+// Ended forgets a job, and ends its turn if its handler has not.
 func (h *heldJobs) Ended(message any) {
-	h.remove(message.(*fitz.QueueMessage))
-	if j, _ := h.jobs.LoadAndDelete(message); h.window > 0 {
-		close(j.(*heldJob).ended)
+	found, _ := h.jobs.LoadAndDelete(message)
+	j := found.(*heldJob)
+	h.pass(&j.turn)
+	if h.window > 0 {
+		close(j.ended)
 	}
 }
 

@@ -12,10 +12,10 @@ import (
 // moveOnce moves a message to an at-most-once sink. It removes the message from the queue first, so that no crash can
 // send it twice. From then on only the runner has it: if it has certainly not arrived, a copy goes to the end of the
 // queue, and if that is unknown, to the connector's dead letters.
-func (p *sinkPump) moveOnce(ctx context.Context, m *fitz.QueueMessage, out kind.Message, turn <-chan struct{}) error {
-	if ahead := p.jobs.of(m).windowAhead; ahead != nil { // a crash loses what has left the queue: one window at most
+func (p *sinkPump) moveOnce(ctx context.Context, m *fitz.QueueMessage, j *heldJob, out kind.Message) error {
+	if j.windowAhead != nil { // a crash loses what has left the queue: one window at most
 		select {
-		case <-ahead:
+		case <-j.windowAhead:
 		case <-p.sending.Done():
 		}
 	}
@@ -36,8 +36,8 @@ func (p *sinkPump) moveOnce(ctx context.Context, m *fitz.QueueMessage, out kind.
 		p.keepAsDeadLetter(lasting, m, out, fmt.Errorf("not sent, and it may also still be in its queue: %w", err))
 		return release(ctx)
 	}
-	result, err := p.deliver(ctx, m.ID, out, turn)
-	p.jobs.pass(m)
+	result, err := p.deliver(ctx, m.ID, out, j.begun)
+	p.jobs.pass(&j.turn)
 	switch {
 	case result == taken:
 	case result == unknown:

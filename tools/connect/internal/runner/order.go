@@ -1,10 +1,6 @@
 package runner
 
-import (
-	"sync"
-
-	"github.com/fitzwire/fitz/generated/go/fitz"
-)
+import "sync"
 
 // sequencer lets the messages of each order key be sent in the order of the queue, although their handlers race. The
 // zero value is empty.
@@ -13,7 +9,6 @@ import (
 // messages have joined theirs.
 type sequencer struct {
 	mu        sync.Mutex
-	turns     map[*fitz.QueueMessage]*turn
 	unsorted  []*turn
 	sequences map[string][]*turn // by key; the first of each has its turn
 }
@@ -25,31 +20,21 @@ type turn struct {
 	begun                 chan struct{} // closed when the message may be sent
 }
 
-// add puts a message at the end.
-func (s *sequencer) add(m *fitz.QueueMessage) {
+// add puts a new turn at the end.
+func (s *sequencer) add(t *turn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.turns == nil {
-		s.turns, s.sequences = map[*fitz.QueueMessage]*turn{}, map[string][]*turn{}
+	if s.sequences == nil {
+		s.sequences = map[string][]*turn{}
 	}
-	t := &turn{begun: make(chan struct{})}
-	s.turns[m] = t
+	t.begun = make(chan struct{})
 	s.unsorted = append(s.unsorted, t)
 }
 
-// remove forgets a message, and ends its turn if its handler has not.
-func (s *sequencer) remove(m *fitz.QueueMessage) {
-	s.pass(m)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	delete(s.turns, m)
-}
-
 // join gives a message its key, or none with "". The result is closed when the message may be sent.
-func (s *sequencer) join(m *fitz.QueueMessage, key string) <-chan struct{} {
+func (s *sequencer) join(t *turn, key string) <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	t := s.turns[m]
 	t.key, t.known = key, true
 	if key == "" {
 		close(t.begun)
@@ -59,11 +44,10 @@ func (s *sequencer) join(m *fitz.QueueMessage, key string) <-chan struct{} {
 }
 
 // pass ends a message's turn, or gives it up before it has begun. Further calls do nothing.
-func (s *sequencer) pass(m *fitz.QueueMessage) {
+func (s *sequencer) pass(t *turn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	t := s.turns[m]
-	if t == nil || t.passed {
+	if t.passed {
 		return
 	}
 	t.passed = true

@@ -11,7 +11,6 @@ type peer struct {
 	mu        sync.Mutex
 	failed    map[uint64]bool   // the messages that have failed since one last passed; failuresMax at most
 	denied    map[uint64]denial // the messages that probes were denied; a window of them at most
-	busy      string            // the reason in the status while the window pauses
 	rejection error             // why the server seems to reject every message, or nil
 }
 
@@ -51,19 +50,6 @@ func (p *peer) deniesOnly(id uint64) bool {
 	defer p.mu.Unlock()
 	d, known := p.denied[id]
 	return known && passed > d.passed
-}
-
-// noteBusy remembers why the window pauses, for the next connection.
-func (p *peer) noteBusy(reason string) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.busy = reason
-}
-
-func (p *peer) whyBusy() string {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.busy
 }
 
 // blame reports whether a failure counts against its message. Once too many have failed without a success between,

@@ -17,8 +17,8 @@ import (
 const portGrace = time.Minute
 
 // port is the SourceSpec of a source that listens. The first connection opens its address, which then outlasts
-// connections and leases, so that senders are held through a broker restart. It closes when the connector is drained,
-// when another runner has the lease, and after portGrace without the lease.
+// connections and leases, so that senders are held through a broker restart. It closes when the connector stops or is
+// drained, when another runner has the lease, and after portGrace without the lease.
 type port struct {
 	kind.SourceSpec
 	listener   kind.Listener
@@ -114,11 +114,7 @@ func (c *connector) handOver() {
 	defer cancel()
 	source := open.Source()
 	defer source.Close()
-	queue, err := ProveQueue(ctx, c.client, c.def)
-	if err == nil {
-		c.level = queue.Level
-		_, err = c.def.Achieved(source.Proof(), queue)
-	}
+	_, err := c.checkQueue(ctx, source.Proof())
 	if err == nil {
 		err = c.pumpSource(ctx, ctx, source)
 	}

@@ -111,8 +111,8 @@ func TestEachConnectionHasTheLatestPassword(t *testing.T) {
 	for _, content := range []string{"rotated", ""} { // an empty file is broken
 		write("password", content)
 		now.Advance(time.Minute)
-		_, sourceErr := source.def.Source.Open(t.Context(), source.endpoint)
-		_, sinkErr := sink.def.Sink.Open(t.Context(), sink.endpoint)
+		_, sourceErr := source.openSource(t.Context())
+		_, sinkErr := sink.openSink(t.Context())
 		if sourceErr.Error() != "rotated" || sinkErr.Error() != "rotated" || r.loggable(sinkErr) != "<secret>" {
 			t.Errorf("after %q: %v, %v, logged as %s", content, sourceErr, sinkErr, r.loggable(sinkErr))
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/internal/connectors"
 	"github.com/fitzwire/fitz/tools/connect/internal/config"
+	"github.com/fitzwire/fitz/tools/connect/internal/remote"
 )
 
 // Status returns the status of a connector that waits for a runner, with the counts of its last status. d is nil for
@@ -37,7 +38,7 @@ func Encode(s adminapi.Connector) []byte {
 type report struct {
 	moved, dead, retried atomic.Uint64
 	changed              chan struct{} // signals a new state
-	port                 *port         // of the connector; nil unless it listens
+	rejections           *rejections   // nil unless the connector listens
 
 	mu     sync.Mutex
 	status adminapi.Connector
@@ -60,14 +61,11 @@ func (r *report) update(change func(*adminapi.Connector)) {
 
 // enter sets the state. Only a running connector has a guarantee.
 func (r *report) enter(state, reason string, g *config.Guarantee) {
-	if state == connectors.Stopped && r.port != nil { // senders must not wait for a connector that takes nothing
-		r.port.close()
-	}
 	r.update(func(s *adminapi.Connector) {
 		s.State, s.Reason = state, reason
 		g.Describe(s)
 	})
-	signal(r.changed)
+	remote.Signal(r.changed)
 }
 
 func (r *report) setLag(lag uint64, precision string) {
@@ -78,9 +76,9 @@ func (r *report) snapshot() adminapi.Connector {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var rejection string
-	if r.port != nil {
+	if r.rejections != nil {
 		var count uint64
-		count, rejection = r.port.rejections.take()
+		count, rejection = r.rejections.take()
 		r.status.Rejected += count
 	}
 	s := r.status
@@ -114,13 +112,5 @@ func (c *connector) keepReporting(ctx context.Context, lease *fitz.Lease) {
 		case <-c.report.changed:
 		case <-time.After(connectors.ReportEvery):
 		}
-	}
-}
-
-// signal wakes the reader of a channel with room for one, without waiting.
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
 	}
 }

@@ -3,9 +3,7 @@ package runner
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
-	"time"
 
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -20,8 +18,6 @@ var (
 	errRestart = errors.New("the pump is to be restarted")
 	// errFailures is part of the reason of a sink that has stopped without a denial.
 	errFailures = errors.New("messages in a row have failed")
-	// errUnsent is the result of a message that the server has certainly not taken when its pump ends.
-	errUnsent = errors.New("the message was not sent")
 )
 
 // sinkPump moves messages from the queue to one connection, until it halts. It then lets running sends finish, and
@@ -39,10 +35,6 @@ type sinkPump struct {
 	halt    context.CancelCauseFunc
 
 	probed map[uint64]bool // the messages that a probe has tried; nil for an ordinary pump
-
-	mu         sync.Mutex
-	paused     bool // the status says that the server is busy
-	busyLogged time.Time
 }
 
 // runSink returns nil when idle has ended and every message in flight is settled. It calls running whenever the server
@@ -52,12 +44,8 @@ func (c *connector) runSink(ctx, idle context.Context, sink kind.Sink, running f
 		c.peer = newPeer(c.def.InFlight, c.def.Failures)
 	}
 	for {
-		if c.peer.pauses() {
-			c.report.enter(connectors.Retrying, c.peer.whyBusy(), nil)
-			if c.peer.enter(idle) != nil {
-				return nil
-			}
-			c.peer.leave()
+		if !c.awaitPause(idle) {
+			return nil
 		}
 		p := &sinkPump{connector: c, sink: sink, once: sink.Proof().Delivery == kind.AtMostOnce}
 		p.jobs.bodyMax = c.queuedBytesMax()
@@ -135,7 +123,8 @@ func (p *sinkPump) held() int {
 // handle moves one message. A nil result completes it, and so follows the foreign acknowledgement.
 func (p *sinkPump) handle(ctx context.Context, m *fitz.QueueMessage) error {
 	var out kind.Message
-	err := p.admitUnread(p.jobs.of(m).unfetched)
+	j := p.jobs.of(m)
+	err := p.admitUnread(j.unfetched)
 	if err == nil {
 		out, err = p.outgoing(ctx, m)
 	}
@@ -144,7 +133,7 @@ func (p *sinkPump) handle(ctx context.Context, m *fitz.QueueMessage) error {
 		p.halt(err)
 		return release(ctx)
 	case err != nil:
-		p.jobs.pass(m)
+		p.jobs.pass(&j.turn)
 		return p.fail(ctx, m, err)
 	case p.probed[m.ID]: // the probe has been through the whole queue
 		p.halt(p.peer.rejects())
@@ -153,13 +142,13 @@ func (p *sinkPump) handle(ctx context.Context, m *fitz.QueueMessage) error {
 	if !p.def.Unordered && m.Attempt == 1 { // a retried message has lost its place, and need not hold up others
 		key = p.sink.OrderKey(out)
 	}
-	turn := p.jobs.join(m, key)
-	out.OnPlaced = func() { p.jobs.pass(m) }
+	turn := p.jobs.join(&j.turn, key)
+	out.OnPlaced = func() { p.jobs.pass(&j.turn) }
 	if p.once {
-		return p.moveOnce(ctx, m, out, turn)
+		return p.moveOnce(ctx, m, j, out)
 	}
 	result, err := p.deliver(ctx, m.ID, out, turn)
-	p.jobs.pass(m)
+	p.jobs.pass(&j.turn)
 	switch result {
 	case taken:
 		return nil
@@ -197,38 +186,4 @@ func (p *sinkPump) noteRetry(problem error) string {
 		}
 	})
 	return reason
-}
-
-// notePause shows that nothing is sent until a busy server has recovered.
-func (p *sinkPump) notePause(id uint64, problem error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if wait := kind.WaitOf(problem); wait > 0 {
-		problem = fmt.Errorf("%w, and asks to wait %v", problem, wait.Round(time.Second))
-	}
-	if errors.Is(problem, kind.ErrUnavailable) { // the message may be the cause
-		problem = fmt.Errorf("message %d: %w", id, problem)
-	}
-	if time.Since(p.busyLogged) > backoffMax {
-		p.busyLogged = time.Now()
-		p.log.Warn("the server is busy", "error", p.loggable(problem))
-	}
-	reason := "the server is busy: " + p.File.Public(problem.Error())
-	p.peer.noteBusy(reason)
-	p.report.update(func(s *adminapi.Connector) { s.State, s.Reason = connectors.Retrying, reason })
-	if !p.paused {
-		signal(p.report.changed)
-	}
-	p.paused = true
-}
-
-// noteMoved counts a message that the server has taken, which ends a pause unless the server has asked for it.
-func (p *sinkPump) noteMoved() {
-	p.report.moved.Add(1)
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.paused && !p.peer.pauses() {
-		p.paused = false
-		p.report.update(func(s *adminapi.Connector) { s.State, s.Reason = connectors.Running, "" })
-	}
 }

@@ -15,14 +15,10 @@ var errOversize = errors.New("oversize is stop")
 
 // sizeOf returns the bytes that count for message_bytes.
 func (c *connector) sizeOf(m kind.Message) int {
-	size := len(m.Body)
 	if c.def.Envelope {
-		size += len(m.Topic) + len(m.Query)
-		for name, value := range m.Headers {
-			size += len(name) + len(value)
-		}
+		return m.Size()
 	}
-	return size
+	return len(m.Body)
 }
 
 // checkSize checks a message that has size bytes outside the queue and queued bytes in it. The error is errOversize, or

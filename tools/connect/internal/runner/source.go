@@ -11,6 +11,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/internal/connectors"
 	"github.com/fitzwire/fitz/tools/connect/internal/kind"
+	"github.com/fitzwire/fitz/tools/connect/internal/remote"
 )
 
 // accepted is a batch that the broker has accepted, and that waits for the sync.
@@ -94,7 +95,7 @@ func (p *sourcePump) store(ctx, receiving context.Context, batch []kind.Message)
 		}
 		if err == nil && waited {
 			p.report.update(func(s *adminapi.Connector) { s.State, s.Reason = connectors.Running, "" })
-			signal(p.report.changed)
+			remote.Signal(p.report.changed)
 		}
 		if !errors.Is(err, fitz.ErrQueueFull) || receiving.Err() != nil {
 			return err
@@ -104,7 +105,7 @@ func (p *sourcePump) store(ctx, receiving context.Context, batch []kind.Message)
 		p.report.retried.Add(1)
 		reason := p.File.Public(err.Error())
 		p.report.update(func(s *adminapi.Connector) { s.State, s.Reason = connectors.Retrying, reason })
-		signal(p.report.changed)
+		remote.Signal(p.report.changed)
 		delay.wait(receiving)
 	}
 }
@@ -129,7 +130,7 @@ func (p *sourcePump) acknowledge(ctx context.Context) error {
 			return err
 		}
 		p.inFlight.Add(-int64(len(all.messages)))
-		signal(p.freed)
+		remote.Signal(p.freed)
 	}
 	return nil
 }

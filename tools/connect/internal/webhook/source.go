@@ -10,6 +10,7 @@ import (
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/tools/connect/internal/fields"
 	"github.com/fitzwire/fitz/tools/connect/internal/kind"
+	"github.com/fitzwire/fitz/tools/connect/internal/remote"
 )
 
 // holdTimeout is how long a request waits for its message to be stored. Few senders wait longer.
@@ -90,7 +91,7 @@ func (p *port) hold(m kind.Message, s *share) (stored bool) {
 	timer := p.clock.AfterFunc(holdTimeout, func() { p.expire(h) })
 	p.mu.Unlock()
 	defer timer.Stop()
-	p.signal()
+	remote.Signal(p.changed)
 	select {
 	case stored = <-h.stored:
 		return stored
@@ -113,20 +114,13 @@ func (p *port) expire(h *held) {
 	h.stored <- false
 }
 
-func (p *port) signal() {
-	select {
-	case p.changed <- struct{}{}:
-	default:
-	}
-}
-
 // count changes the number of requests that have no answer yet.
 func (p *port) count(change int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.serving += change
 	if p.released {
-		p.signal()
+		remote.Signal(p.changed)
 	}
 }
 
@@ -137,7 +131,7 @@ func (p *port) Release() (holding bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.released = true
-	p.signal()
+	remote.Signal(p.changed)
 	return p.serving > 0
 }
 
