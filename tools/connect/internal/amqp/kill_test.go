@@ -47,7 +47,7 @@ default_users.%[5]s.configure = ^$
 	t.Run("troubles", func(t *testing.T) { testTroubles(t, s) })
 	t.Run("source", func(t *testing.T) { killSource(t, s) })
 	t.Run("stored", func(t *testing.T) {
-		s.declare(t, "stored", quorum)
+		s.declareForKill(t, "stored")
 		killSink(t, s, "{kind: amqp, queue: stored}", "stored", true)
 	})
 	t.Run("accepted", func(t *testing.T) {
@@ -59,8 +59,16 @@ default_users.%[5]s.configure = ^$
 	})
 }
 
+// declareForKill declares a quorum queue that survives a kill. RabbitMQ saves its list of quorum queues with a delay.
+// Killed before that, it logs name_not_registered, and the queue is empty and answers no client.
+func (s *server) declareForKill(t testing.TB, queue string) {
+	t.Helper()
+	s.declare(t, queue, quorum)
+	s.eval(t, `[ok = dets:sync(Table) || Table <- dets:all()]`)
+}
+
 func killSource(t *testing.T, s *server) {
-	s.declare(t, "q", quorum)
+	s.declareForKill(t, "q")
 	connecttest.Kill(t, connecttest.Trial{
 		Endpoint: "{kind: amqp, " + s.url() + "}", Source: "{kind: amqp, queue: q}", Server: s,
 		Publish: func(ctx context.Context, body []byte) error {
