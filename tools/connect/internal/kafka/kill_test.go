@@ -32,6 +32,7 @@ func TestKafka(t *testing.T) {
 		{"aborted transaction", testAbortedTransaction},
 		{"invalid records", testInvalidRecords},
 		{"transaction markers", testMarkers},
+		{"unread transaction markers", testUnreadMarkers},
 		{"compressed records", testCompressedRecords},
 		{"compression", testCompression},
 		{"tombstones and properties", testProperties},
@@ -70,7 +71,11 @@ func (s *server) arrived(t *testing.T, topic string, partitions int32) func(cont
 	o := offsets{client: s.client, topic: topic, layout: layout{partitions: partitions}}
 	var seen [][]byte
 	return func(ctx context.Context) ([][]byte, error) {
-		total, err := o.lag(ctx)
+		backlog, err := o.backlog(ctx)
+		var total int64
+		for _, unread := range backlog {
+			total += unread.to - unread.from
+		}
 		for err == nil && int64(len(seen)) < total {
 			fetches := reader.PollFetches(ctx)
 			for record := range fetches.RecordsAll() {

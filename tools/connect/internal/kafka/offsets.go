@@ -113,18 +113,19 @@ func (o *offsets) snapshot() positions {
 	return maps.Clone(o.committed)
 }
 
-// lag returns the number of offsets after the committed ones.
-func (o *offsets) lag(ctx context.Context) (lag int64, err error) {
+// backlog returns the offsets after the committed ones, by partition.
+func (o *offsets) backlog(ctx context.Context) (map[int32]span, error) {
 	committed := o.snapshot()
 	starts, err := o.list(ctx, logStart)
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
 	ends, err := o.list(ctx, logEnd)
+	backlog := map[int32]span{}
 	for partition, end := range ends {
-		lag += max(0, end-max(starts[partition], committed[partition].Offset))
+		backlog[partition] = span{min(end, max(starts[partition], committed[partition].Offset)), end}
 	}
-	return lag, err
+	return backlog, err
 }
 
 // list returns one end of every partition.

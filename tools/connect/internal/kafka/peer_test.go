@@ -36,9 +36,20 @@ func testMarkers(t *testing.T, s *server) {
 		_, err := source.Receive(receiving, 1)
 		idle <- err
 	}()
-	kindtest.AwaitLag(t, source, 4)
+	kindtest.AwaitLag(t, source, 1)
 	kindtest.Check(t, source.Ack(ctx, first))
 	kindtest.AwaitLag(t, source, 0)
+	kindtest.Eventually(t, func(ctx context.Context) error {
+		o := offsets{client: s.client, group: "fitz-c", topic: "markers"}
+		var err error
+		if o.layout, err = (topicSpec{topic: o.topic}).describe(ctx, s.client); err == nil {
+			err = o.load(ctx)
+		}
+		if err == nil && o.committed[0].Offset != 4 {
+			err = fmt.Errorf("the committed offsets are %v", o.committed)
+		}
+		return err
+	})
 	stop()
 	kindtest.Fails(t, <-idle, "canceled")
 	source.Close()
@@ -46,6 +57,34 @@ func testMarkers(t *testing.T, s *server) {
 	s.deleteRecords(t, "markers", 4)
 	write("2", true)
 	kindtest.Expect(t, s.direct().Source(t, "topic: markers"), "2")
+}
+
+// testUnreadMarkers has a source that stands at its first message, as it does while its queue is full.
+func testUnreadMarkers(t *testing.T, s *server) {
+	s.create(t, "unread", 1, "compression.type", "uncompressed")
+	write := s.transactions(t, "unread")
+	write("1", true)
+	source := s.direct().Source(t, "topic: unread")
+	first := kindtest.Expect(t, source, "1")
+	for _, commit := range []bool{false, true, false, false, true, true} {
+		write(strings.Repeat("x", fetchBytesMax/3), commit) // so that it takes several fetches
+	}
+	for _, commit := range []bool{false, true, false, true} {
+		write("small", commit)
+	}
+	awaitLag := func(want int64) { // a count that passes want on its way down fails
+		kindtest.AwaitLag(t, source, want)
+		for range 5 {
+			if lag, err := source.Lag(kindtest.Context(t)); lag != want {
+				t.Fatalf("the lag is %d, want %d: %v", lag, want, err)
+			}
+		}
+	}
+	awaitLag(6)
+	kindtest.Check(t, source.Ack(kindtest.Context(t), first))
+	awaitLag(5)
+	s.deleteRecords(t, "unread", 7) // one more message, and an aborted record without its marker
+	awaitLag(4)
 }
 
 func TestMarkerDoesNotPassAnUnacknowledgedMessage(t *testing.T) {

@@ -29,6 +29,7 @@ type source struct {
 	sourceSpec
 	client  *kgo.Client
 	offsets *offsets
+	markers markers
 
 	// Only Receive uses the remaining fields.
 	next    positions
@@ -66,6 +67,11 @@ func (spec sourceSpec) Open(ctx context.Context, e *kind.Endpoint) (kind.Source,
 		return nil, err
 	}
 	s := &source{sourceSpec: spec, client: client, offsets: o, next: o.snapshot()}
+	s.markers.partitions = map[int32]*scan{}
+	if s.markers.client, err = spec.newClient(e); err != nil { // it connects at its first request
+		client.Close()
+		return nil, err
+	}
 	s.checked = time.Now()
 	starts := map[int32]kgo.Offset{}
 	for partition := range o.partitions {
@@ -181,6 +187,9 @@ func (s *source) add(p kgo.FetchPartition) {
 	first := len(s.ready)
 	for _, r := range p.Records {
 		s.next[p.Partition] = kgo.EpochOffset{Epoch: r.LeaderEpoch, Offset: r.Offset + 1}
+		if r.Attrs.IsTransactional() {
+			s.markers.seen.Store(true)
+		}
 		if !r.Attrs.IsControl() {
 			s.hand(p.Partition, kind.Message{
 				Headers: headers(r), Body: r.Value, Tombstone: r.Value == nil,
@@ -218,9 +227,21 @@ func (s *source) Ack(ctx context.Context, batch []kind.Message) error {
 	return s.offsets.commit(ctx, changed)
 }
 
-func (s *source) Lag(ctx context.Context) (int64, error) { return s.offsets.lag(ctx) }
+// Lag counts the offsets after the committed ones, without those that are known to hold no message.
+func (s *source) Lag(ctx context.Context) (lag int64, err error) {
+	backlog, err := s.offsets.backlog(ctx)
+	for _, unread := range backlog {
+		lag += unread.to - unread.from
+	}
+	if err != nil || !s.markers.seen.Load() {
+		return lag, err
+	}
+	empty, err := s.markers.count(ctx, s.offsets, backlog)
+	return lag - empty, err
+}
 
 func (s *source) Close() error {
 	s.client.Close()
+	s.markers.client.Close()
 	return nil
 }
