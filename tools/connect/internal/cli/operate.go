@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"runtime"
 	"time"
 
 	"golang.org/x/net/netutil"
@@ -142,5 +143,10 @@ func (c *runCmd) Run(a *app) error {
 		defer server.Close()
 		go server.Serve(netutil.LimitListener(listener, metricsConnectionsMax))
 	}
+	defer runtime.KeepAlive(make([]byte, heapFloorBytes))
 	return r.Run(a.ctx)
 }
+
+// heapFloorBytes is an unused allocation that makes garbage collections rarer. A runner's heap is so small that they
+// would take a sixth of a sink's CPU time, and a higher GOGC would also multiply the memory of large messages.
+const heapFloorBytes = 8 << 20

@@ -88,6 +88,18 @@ func TestCoreNATSSinkInTrouble(t *testing.T) {
 	}.Run(t)
 }
 
+func TestCopyOfAnUnsentMessageIsLogged(t *testing.T) {
+	t.Parallel()
+	rig := connecttest.NewRig(t, "{kind: nats, "+startServer(t, denying("a")).url()+"}")
+	rig.Apply("sink: {kind: nats, endpoint: e, subject: a}")
+	rig.Send("denied")
+	id := strconv.FormatUint(rig.Messages(connecttest.Queue)[0].ID, 10)
+	runner := rig.StartRunner()
+	rig.Await("the warning", func() bool {
+		return strings.Contains(runner.Log(), `has no expiry or max_attempts" connector=c id=`+id+"\n")
+	})
+}
+
 func TestDeniedPublishIsMarkedAndSparesTheOthers(t *testing.T) {
 	t.Parallel()
 	s, ctx := startServer(t, denying("s.closed.*")), kindtest.Context(t)

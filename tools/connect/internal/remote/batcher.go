@@ -19,7 +19,14 @@ type Batcher[T any] chan Call[T]
 // Send queues the item of a message, and waits for its result. It fails with the cause of life, or when ctx ends.
 func (b Batcher[T]) Send(ctx, life context.Context, m kind.Message, item T) error {
 	result := make(chan error, 1)
-	for calls := b; ; calls = nil {
+	calls := b
+	select {
+	case calls <- Call[T]{item, result}: // the usual case, which is cheaper than the select below
+		m.Placed()
+		calls = nil
+	default:
+	}
+	for ; ; calls = nil {
 		select {
 		case calls <- Call[T]{item, result}:
 			m.Placed()

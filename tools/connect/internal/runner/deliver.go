@@ -38,10 +38,7 @@ const (
 // deliver sends a message when its turn has begun, and repeats it while the server is busy. It is the one place that
 // decides whether a failure is that of the message or that of the server.
 func (p *sinkPump) deliver(ctx context.Context, id uint64, m kind.Message, turn <-chan struct{}) (result, error) {
-	select {
-	case <-turn:
-	case <-p.sending.Done():
-	}
+	p.await(turn)
 	var delay backoff
 	for tries := (tries{passed: p.peer.passed()}); p.enterWindow(); delay.wait(p.sending) {
 		if ctx.Err() != nil { // its reservation is lost, so another handler may be sending it
@@ -74,6 +71,19 @@ func (p *sinkPump) deliver(ctx context.Context, id uint64, m kind.Message, turn 
 		}
 	}
 	return unsent, nil
+}
+
+// await returns when an event has happened or the pump has halted.
+func (p *sinkPump) await(event <-chan struct{}) {
+	select {
+	case <-event: // without the lock of the channel that all handlers share
+		return
+	default:
+	}
+	select {
+	case <-event:
+	case <-p.sending.Done():
+	}
 }
 
 // tries is what the failed sends of one delivery have shown.

@@ -3,6 +3,8 @@ package runner
 import (
 	"context"
 	"errors"
+	"runtime"
+	"sync"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/tools/connect/internal/config"
@@ -55,4 +57,35 @@ func (c *connector) sync(ctx context.Context) error {
 		return nil
 	}
 	return c.client.Sync(ctx, syncLevels[c.level])
+}
+
+// sharedSync lets handlers that are ready together share one sync. The zero value is ready for use.
+type sharedSync struct {
+	mu   sync.Mutex
+	next *syncRound // which has not started, or nil
+}
+
+type syncRound struct {
+	done chan struct{}
+	err  error
+}
+
+// join returns the result of a sync that starts after this call: of run, or of another caller's.
+func (s *sharedSync) join(run func() error) error {
+	s.mu.Lock()
+	if round := s.next; round != nil {
+		s.mu.Unlock()
+		<-round.done
+		return round.err
+	}
+	round := &syncRound{done: make(chan struct{})}
+	s.next = round
+	s.mu.Unlock()
+	runtime.Gosched() // the broker answers commits in batches, whose other handlers can now join
+	s.mu.Lock()
+	s.next = nil
+	s.mu.Unlock()
+	defer close(round.done)
+	round.err = run()
+	return round.err
 }

@@ -14,10 +14,7 @@ import (
 // queue, and if that is unknown, to the connector's dead letters.
 func (p *sinkPump) moveOnce(ctx context.Context, m *fitz.QueueMessage, j *heldJob, out kind.Message) error {
 	if j.windowAhead != nil { // a crash loses what has left the queue: one window at most
-		select {
-		case <-j.windowAhead:
-		case <-p.sending.Done():
-		}
+		p.await(j.windowAhead)
 	}
 	if !p.connected() {
 		return release(ctx)
@@ -29,7 +26,7 @@ func (p *sinkPump) moveOnce(ctx context.Context, m *fitz.QueueMessage, j *heldJo
 		return release(ctx)
 	}
 	if err == nil {
-		err = p.sync(lasting)
+		err = p.syncs.join(func() error { return p.sync(lasting) })
 	}
 	if err != nil {
 		p.halt(err)
@@ -48,12 +45,20 @@ func (p *sinkPump) moveOnce(ctx context.Context, m *fitz.QueueMessage, j *heldJo
 	case result == failed: // a copy has no count of attempts, so a message that always fails would circle for ever
 		p.keepAsDeadLetter(lasting, m, out, err)
 	default:
-		headers := fitz.Headers(m.Headers)
-		if err := p.send(lasting, p.def.Queue, m.Body, fitz.SendOptions{Headers: &headers, Key: out.ID}); err != nil {
-			p.keepAsDeadLetter(lasting, m, out, fmt.Errorf("not sent, and not returned to its queue: %w", err))
-		}
+		p.returnCopy(lasting, m, out)
 	}
 	return nil
+}
+
+// returnCopy adds a message that was not sent to its queue again. A delivery does not tell a message's expiry or
+// max_attempts, so the copy cannot have them.
+func (p *sinkPump) returnCopy(ctx context.Context, m *fitz.QueueMessage, out kind.Message) {
+	headers := fitz.Headers(m.Headers)
+	if err := p.send(ctx, p.def.Queue, m.Body, fitz.SendOptions{Headers: &headers, Key: out.ID}); err != nil {
+		p.keepAsDeadLetter(ctx, m, out, fmt.Errorf("not sent, and not returned to its queue: %w", err))
+		return
+	}
+	p.log.Warn("message not sent: its copy in the queue has no expiry or max_attempts", "id", m.ID)
 }
 
 // keepAsDeadLetter makes a dead letter of a message that has already left its queue.

@@ -27,9 +27,10 @@ var (
 // has passed.
 type sinkPump struct {
 	*connector
-	sink kind.Sink
-	once bool // the sink proves only at_most_once
-	jobs heldJobs
+	sink  kind.Sink
+	once  bool // the sink proves only at_most_once
+	jobs  heldJobs
+	syncs sharedSync
 
 	sending context.Context // ends when no further send may start
 	halt    context.CancelCauseFunc

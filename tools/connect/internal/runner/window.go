@@ -40,9 +40,13 @@ func (w *window) enter(ctx context.Context) error {
 		w.mu.Unlock()
 		return err
 	}
+	if w.hasRoom() { // then nothing waits
+		w.running++
+		w.mu.Unlock()
+		return nil
+	}
 	admitted := make(chan struct{})
 	w.waiting = append(w.waiting, admitted)
-	w.admit()
 	w.mu.Unlock()
 	select {
 	case <-admitted:
@@ -159,9 +163,11 @@ func (w *window) release() {
 	}
 }
 
+func (w *window) hasRoom() bool { return w.running < w.size && w.notBefore.IsZero() }
+
 // admit starts waiting sends, the oldest first.
 func (w *window) admit() {
-	for len(w.waiting) > 0 && w.running < w.size && w.notBefore.IsZero() {
+	for len(w.waiting) > 0 && w.hasRoom() {
 		close(w.waiting[0])
 		w.waiting = w.waiting[1:]
 		w.running++
