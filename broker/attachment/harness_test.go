@@ -63,6 +63,9 @@ func limited(t *testing.T, limits func(*bounds.Limits)) *world {
 	return newWorld(t, storetest.Options{Limits: limits})
 }
 
+// unbuffered makes the first block of an upload go to the disk, where a test can stall it.
+func unbuffered(l *bounds.Limits) { l.AttachmentBufferBytesMax = 1 }
+
 func (w *world) intercept(before func(errorfs.Op) error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

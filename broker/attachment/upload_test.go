@@ -65,7 +65,7 @@ func TestBadBlockIsNotStored(t *testing.T) {
 
 // T-05
 func TestUploadResumesInAnotherSession(t *testing.T) {
-	w := limited(t, func(l *bounds.Limits) { l.AttachmentBufferBytesMax = 1 }) // so that the first block goes to the disk
+	w := limited(t, unbuffered)
 	first, second := w.Session(), w.Session()
 	x := w.create(first, false, 2*block+5)
 	stalled, resume := w.stallFiles(errorfs.OpFileWriteAt)
@@ -129,7 +129,7 @@ func TestIDsAndKeysWorkOnlyInTheirFamily(t *testing.T) {
 
 // T-04
 func TestDropEndsOnlyAnUnfinishedUpload(t *testing.T) {
-	w := newWorld(t, storetest.Options{})
+	w := limited(t, unbuffered)
 	s := w.Session()
 	x := w.create(s, false, 2*block+5)
 	stalled, resume := w.stallFiles(errorfs.OpFileWriteAt)
@@ -167,7 +167,7 @@ func TestIdleUploadIsRemoved(t *testing.T) {
 
 // T-05, T-08: a slow disk delays one upload. It does not make it idle, and the session's other requests pass it.
 func TestSlowDiskHoldsUpOnlyItsUpload(t *testing.T) {
-	w := limited(t, func(l *bounds.Limits) { l.AttachmentBufferBytesMax = 1 }) // so that the first block goes to the disk
+	w := limited(t, unbuffered)
 	s := w.Session()
 	x := w.create(s, false, window*block+5)
 	stalled, resume := w.stallFiles(errorfs.OpFileWriteAt)

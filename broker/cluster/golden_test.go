@@ -49,6 +49,9 @@ func TestFramesArePinned(t *testing.T) {
 			Process: 2, Wall: 3, Sent: 4, Echoes: map[uint64]int64{5: -6}, Settings: agreement.Digests{"limits/queue_key_ms": "07"}, Outvoted: true,
 		},
 	}, nil)
+	pin("itemReport with an older format", link.Control, itemReport, &replica.Report{
+		Name: "a", ID: 1, Names: names, Format: 6, OldestFormat: 5,
+	}, nil)
 	f.RequireConstants("item")
 	f.RequireFields(replica.Report{}, replica.Files{}, agreement.Report{})
 }

@@ -159,8 +159,9 @@ func (n *Node) open(ctx context.Context) (err error) {
 	n.metrics.SnapshotsTotal.WithLabelValues("received")
 	n.diskMetrics = n.newDiskMetrics()
 	n.slots = make(chan struct{}, n.front.Relays())
+	oldest := 0
 	if o.Format == 0 {
-		o.Format = store.Formats().Latest()
+		o.Format, oldest = store.Formats().Latest(), store.Formats().OldestWithLatestRows()
 	}
 	n.files = filestore.New(&o.Config.Limits, n.front.Clock())
 	if err := n.files.Open(o.Engine.Directory()); err != nil {
@@ -168,7 +169,8 @@ func (n *Node) open(ctx context.Context) (err error) {
 	}
 	n.sync = filesync.New(n.ctx, filesync.Options{Files: n.files, Engine: o.Engine, Limits: &o.Config.Limits, Cluster: n.mesh, Log: n.log})
 	n.replica, err = replica.Open(replica.Options{
-		Name: n.config.Node, Names: n.names(), Format: uint64(o.Format), Limits: &o.Config.Limits,
+		Name: n.config.Node, Names: n.names(), Format: uint64(o.Format), OldestFormat: uint64(oldest),
+		Limits:  &o.Config.Limits,
 		Engine:  timedEngine{o.Engine, o.Clock, n.diskMetrics},
 		Network: n.mesh, Mirror: n.sync.Mirror(n.standby), Files: n.sync.State,
 		Clock: o.Clock, Log: n.log, Metrics: n.metrics, Fail: o.Fail, OnLeader: n.onLeader,

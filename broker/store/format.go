@@ -12,6 +12,8 @@ type Format struct {
 	Steps   []Step  // convert data of the previous format, in this order
 	Freezes []Table // tables that are still read, and get no new rows
 	Removes []Table // tables that the steps leave empty
+	// SameRows means that only the files beside the rows differ, so its program can lead a cluster of the previous format.
+	SameRows bool
 }
 
 // History lists the formats from 1 on.
@@ -30,7 +32,7 @@ func Formats() History {
 		{Adds: []Table{KVRows, KVExpiries, KVVersions, StreamTombstones, StreamScopes, StreamGaps}, Freezes: []Table{KVPairs}}, // 3
 		{Adds: []Table{LeaseHorizons, LeaseTokens}},                                                                            // 4, which also has the state of a cluster node under keys that begin with 0
 		{Adds: []Table{FileReferences}},                                                                                        // 5, which also has the files that those name
-		{},                                                                                                                     // 6, in which files of medium size are records of packs
+		{SameRows: true},                                                                                                       // 6, in which files of medium size are records of packs
 	}
 }
 
@@ -39,6 +41,15 @@ const FirstFormatWithPacks = 6
 
 // Latest returns the number of the last format.
 func (h History) Latest() int { return len(h) }
+
+// OldestWithLatestRows returns the oldest format whose rows are those of the latest.
+func (h History) OldestWithLatestRows() int {
+	format := h.Latest()
+	for h[format-1].SameRows {
+		format--
+	}
+	return format
+}
 
 // Rewrites reports whether data of a format needs migration steps to reach a later one. If not,
 // only its number changes.

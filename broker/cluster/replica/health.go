@@ -27,12 +27,24 @@ type Report struct {
 	Unfit   bool     `json:"unfit,omitempty"` // it does not want to lead
 	Files   Files    `json:"files,omitzero"`
 
+	OldestFormat uint64 `json:"oldest_format,omitempty"` // that its program can serve; 0 is Format
+
 	Skewed    bool             `json:"skewed,omitempty"`   // its wall clock is too far from the majority's
 	Agreement agreement.Report `json:"agreement,omitzero"` // added when the report is sent
 
 	// Only a leader sets these.
 	Blocked     bool     `json:"blocked,omitempty"`     // it does not serve; in release 0.2.0, only if an operator must act
 	Replicating []uint64 `json:"replicating,omitempty"` // the members that take its entries
+}
+
+// serves reports whether the node's program can serve data of a format.
+func (p Report) serves(format uint64) bool {
+	return cmp.Or(p.OldestFormat, p.Format) <= format && format <= p.Format
+}
+
+// serves is Report.serves for this node.
+func (o *Options) serves(format uint64) bool {
+	return Report{Format: o.Format, OldestFormat: o.OldestFormat}.serves(format)
 }
 
 // Files is a node's state of the attachment files that its applied rows name (CL-15, CL-16).
@@ -74,8 +86,9 @@ func (r *Replica) Report() Report {
 
 func (r *Replica) report() Report {
 	return Report{
-		Name: r.Name, ID: r.id, Cluster: r.cluster, Names: r.Names, Format: r.Format, Applied: r.state.applied.index,
-		Free: r.health.free, Total: r.health.total, Low: r.low(), Unfit: r.unfit(), Files: r.Files(),
+		Name: r.Name, ID: r.id, Cluster: r.cluster, Names: r.Names, Format: r.Format, OldestFormat: r.OldestFormat,
+		Applied: r.state.applied.index,
+		Free:    r.health.free, Total: r.health.total, Low: r.low(), Unfit: r.unfit(), Files: r.Files(),
 		Blocked: r.blocked(), Replicating: r.replicating(), Skewed: r.health.skewed,
 	}
 }

@@ -101,7 +101,7 @@ func (r *Replica) yieldForFiles() {
 	}
 	r.lead.fetching++
 	if r.lead.fetching > int(takeover/tick)/confirmTicks {
-		r.resignTo(func(p Report) bool { return !p.Files.Behind && p.Format == r.members.Format })
+		r.resignTo(func(p Report) bool { return !p.Files.Behind && p.serves(r.members.Format) })
 	}
 	if r.lead.fetching == warnRounds {
 		r.Log.Warn("the leader cannot serve yet", "reason", "it is fetching attachment files")
@@ -187,7 +187,7 @@ func (r *Replica) successor(name string) (Report, error) {
 		return Report{}, fmt.Errorf("the clock of %q differs from the majority's by more than cluster_clock_skew_ms", name)
 	}
 	for _, unsuited := range []func(Report) bool{
-		func(p Report) bool { return p.Format != r.members.Format },
+		func(p Report) bool { return !p.serves(r.members.Format) },
 		func(p Report) bool { return p.Files.Behind },
 		func(p Report) bool { return p.Skewed },
 	} {
@@ -240,7 +240,7 @@ func (r *Replica) obstacle() string {
 	switch {
 	case len(r.members.Voters) < r.members.founders(smallestCluster):
 		return "not all nodes of the new cluster have joined"
-	case r.members.Format != r.Format:
+	case !r.serves(r.members.Format):
 		return "not all members run a fitzd with this one's data format"
 	}
 	return ""

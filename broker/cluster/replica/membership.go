@@ -131,15 +131,17 @@ func (r *Replica) promotion(names []string) *pb.ConfChangeV2 {
 	return &pb.ConfChangeV2{Changes: changes}
 }
 
-// reconcileFormat switches on this program's format once all members write it. Until then this
-// program cannot serve, so a node with the older one leads.
+// reconcileFormat switches on this program's format once all members write it. If this program
+// cannot serve until then, a node with the older one leads.
 func (r *Replica) reconcileFormat() {
 	if r.Format == r.members.Format {
 		return
 	}
 	for id := range r.members.Names {
 		if p, _ := r.peer(id); id != r.id && p.Format != r.Format {
-			r.resignTo(func(p Report) bool { return p.Format == r.members.Format })
+			if !r.serves(r.members.Format) {
+				r.resignTo(func(p Report) bool { return p.serves(r.members.Format) })
+			}
 			return
 		}
 	}

@@ -42,13 +42,15 @@ type Mirror interface {
 
 // Options describe a replica.
 type Options struct {
-	Name    string
-	Names   []string // of all nodes in this node's configuration, sorted
-	Engine  store.Engine
-	Format  uint64 // the data format that this program writes
-	Limits  *bounds.Limits
-	Network Network
-	Mirror  Mirror
+	Name   string
+	Names  []string // of all nodes in this node's configuration, sorted
+	Engine store.Engine
+	Format uint64 // the data format that this program writes
+	// OldestFormat is the oldest one with the same rows, in which it can serve too. 0 is Format.
+	OldestFormat uint64
+	Limits       *bounds.Limits
+	Network      Network
+	Mirror       Mirror
 	// Files describes the files of the data that Mirror has been given. It must not wait or call the replica.
 	Files   func() Files
 	Clock   clock.Clock

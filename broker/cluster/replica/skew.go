@@ -37,7 +37,7 @@ func (r *Replica) substitute() string {
 		}
 	})
 	for _, p := range r.otherVoters() {
-		if slices.Contains(current, p.ID) && !p.Unfit && !p.Skewed && !p.Files.Behind && !p.Files.Fetching && p.Format == r.members.Format {
+		if slices.Contains(current, p.ID) && !p.Unfit && !p.Skewed && !p.Files.Behind && !p.Files.Fetching && p.serves(r.members.Format) {
 			return p.Name
 		}
 	}

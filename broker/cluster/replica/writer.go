@@ -215,9 +215,14 @@ func (w *round) switchFormat(format uint64) {
 		r.must(formatError(format, r.Format))
 	}
 	w.own = append(w.own, store.MigrateFrom(next.Format))
+	sameRows := r.serves(next.Format)
 	next.Format = format
 	w.setMembers(next)
 	w.write()
+	if sameRows { // a lifetime may be serving them
+		r.must(upgrade(r.engine))
+		return
+	}
 	r.Mirror.Close()
 	r.must(upgrade(r.engine))
 	r.Mirror.Load(strict{r.engine.Snapshot(), r})

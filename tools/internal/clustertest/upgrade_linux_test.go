@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/internal/localcluster"
 	"github.com/fitzwire/fitz/internal/releases"
 )
@@ -55,6 +55,16 @@ func TestLastReleaseIsUpgradedNodeByNodeUnderWrites(t *testing.T) {
 		}
 		work.awaitWrites(20)
 	}
+	for _, n := range c.Nodes {
+		c.await(func() error {
+			text, err := os.ReadFile(filepath.Join(n.Dir, "VERSION"))
+			if want := fmt.Sprintf("fitz data %d\n", store.Formats().Latest()); err == nil && !strings.HasPrefix(string(text), want) {
+				return fmt.Errorf("node %s has %q", n.Name, text)
+			}
+			return err
+		})
+	}
+	work.awaitWrites(20)
 	work.verify()
 }
 
@@ -73,11 +83,7 @@ func TestLastReleaseAndThisOneSurviveEachOthersFailures(t *testing.T) {
 	upgraded.Kill()
 	upgraded.Program = current
 	work.whole()
-	pairs := [][2]*localcluster.Node{{old, upgraded}}
-	if canLead(t, upgraded) {
-		pairs = append(pairs, [2]*localcluster.Node{upgraded, old})
-	}
-	for _, pair := range pairs {
+	for _, pair := range [][2]*localcluster.Node{{old, upgraded}, {upgraded, old}} {
 		leader, follower := pair[0], pair[1]
 		c.handOver(leader)
 		must(t, follower.Wipe())
@@ -94,13 +100,6 @@ func TestLastReleaseAndThisOneSurviveEachOthersFailures(t *testing.T) {
 		work.whole()
 	}
 	work.verify()
-}
-
-// canLead reports whether a node's program has the cluster's data format. With a newer one it cannot lead yet.
-func canLead(t *testing.T, n *localcluster.Node) bool {
-	status, err := n.Status(t.Context())
-	must(t, err)
-	return slices.ContainsFunc(status.Nodes, func(own adminapi.ClusterNode) bool { return own.Name == n.Name && own.Format == status.Format })
 }
 
 // relayBothWays writes through the only upgraded node to an old leader, and the other way round.
@@ -127,7 +126,5 @@ func relayBothWays(w *workload, last releases.Release, upgraded *localcluster.No
 		slices.Reverse(old)
 	}
 	relay(upgraded, old[0], old[0])
-	if canLead(w.t, upgraded) {
-		relay(old[1], upgraded, old[1])
-	}
+	relay(old[1], upgraded, old[1])
 }
