@@ -2617,6 +2617,90 @@
     find: "if l.users > 0 {\n\t\treturn never, false"
     put: "if l.users > 0 || fault(\"transfer.session-never-closes\") {\n\t\treturn never, false"
 
+- id: ticket.new-each-time
+  side: broker
+  breaks: [T-50]
+  what: issues another ticket for each TICKET
+  killed_by: [BLOCKS-TICKET]
+  edits:
+  - file: broker/session/ticket.go
+    find: |-
+      if s.ticketing.ticket == nil {
+    put: |-
+      if s.ticketing.ticket == nil || fault("ticket.new-each-time") {
+
+- id: ticket.grants-everything
+  side: broker
+  breaks: [T-51]
+  what: gives a ticket's session every permission
+  killed_by: [BLOCKS-TICKET]
+  edits:
+  - file: broker/session/ticket.go
+    find: |-
+      s.identity.Store(t.main.identity.Load())
+    put: |-
+      s.identity.Store(t.main.identity.Load()); if fault("ticket.grants-everything") { s.grant(h.anonymous) }
+
+- id: ticket.ends-in-drain
+  side: broker
+  breaks: [T-52]
+  what: closes a ticket's sessions although their main session left after GOAWAY
+  killed_by: [TRANSFER-SDK-DRAIN]
+  edits:
+  - file: broker/session/ticket.go
+    find: |-
+      if graceEnd == 0 || left <= 0 {
+    put: |-
+      if graceEnd == 0 || left <= 0 || fault("ticket.ends-in-drain") {
+
+- id: transfer.asks-token-source
+  side: sdk
+  breaks: [T-53]
+  what: presents a JWT in the second session although the broker has tickets
+  killed_by: [TRANSFER-SDK-TICKET]
+  edits:
+  - file: generated/go/fitz/ticket.go
+    find: |-
+      !main.has(wire.CapTickets) {
+    put: |-
+      !main.has(wire.CapTickets) || fault("transfer.asks-token-source") {
+
+- id: transfer.bodies-share-slots
+  side: sdk
+  breaks: [T-54]
+  what: lets a large body wait behind attachments
+  killed_by: [TRANSFER-SDK-SLOTS]
+  edits:
+  - file: generated/go/fitz/slots.go
+    find: |-
+      p := c.slotsFor(use, what)
+    put: |-
+      if fault("transfer.bodies-share-slots") { what = bodyContent }; p := c.slotsFor(use, what)
+
+- id: transfer.progress-ignored
+  side: sdk
+  breaks: [T-54]
+  what: fails a wait for a slot although its holders move
+  killed_by: [TRANSFER-SDK-SLOTS]
+  edits:
+  - file: generated/go/fitz/transfer.go
+    find: |-
+      if t.slots != nil {
+    put: |-
+      if t.slots != nil && !fault("transfer.progress-ignored") {
+
+- id: body.failure-uses-attempt
+  side: sdk
+  breaks: [T-46]
+  what: retries a job whose body could not be fetched
+  killed_by: [BODY-SDK-UNFETCHED]
+  edits:
+  - file: generated/go/fitz/consumer_handle.go
+    find: |-
+      return j.fetchesBody && !crashed
+    put: |-
+      return j.fetchesBody && !crashed && !fault("body.failure-uses-attempt")
+
 - id: transfer.failure-is-end
   side: sdk
   breaks: [T-41]
@@ -2681,7 +2765,7 @@
   side: sdk
   breaks: [T-46]
   what: calls the handler although the body could not be fetched
-  killed_by: [BODY-SDK-QUEUE]
+  killed_by: [BODY-SDK-UNFETCHED]
   edits:
   - file: generated/go/fitz/consumer_handle.go
     find: "if err == nil {\n\t\terr = k.handler"

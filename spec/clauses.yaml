@@ -54,15 +54,15 @@ clauses:
   T-43: {proof: [{scenario: attachment/TRANSFER-SDK-RESUME}]}
   T-44: {proof: [{scenario: attachment/BODY-SDK-QUEUE}, {scenario: attachment/BODY-SDK-STORED}]}
   T-45: {proof: [{scenario: attachment/BODY-SDK-QUEUE}, {scenario: attachment/BODY-SDK-STORED}]}
-  T-46: {proof: [{scenario: attachment/BODY-SDK-QUEUE}]}
+  T-46: {proof: [{scenario: attachment/BODY-SDK-QUEUE}, {scenario: attachment/BODY-SDK-UNFETCHED}]}
   T-47: {proof: [{scenario: attachment/BODY-SDK-CALLS}, {scenario: attachment/ATTACHMENT-SDK-CALLS}]}
   T-48: {proof: [{scenario: attachment/BODY-SDK-CALLS}, {scenario: attachment/ATTACHMENT-SDK-CALLS}]}
   T-49: {proof: [{scenario: attachment/ATTACHMENT-SDK-STORED}]}
-  T-53: {proof: [{scenario: attachment/TRANSFER-SDK-SESSION}]}
-  T-54: {proof: [{scenario: attachment/TRANSFER-SDK-SESSION}]}
-  T-50: {proof: [{test: broker TestTicketGivesTheAuthorityOfItsSession}]}
-  T-51: {proof: [{test: broker TestTicketGivesTheAuthorityOfItsSession}, {test: broker/session TestTicketOnAnAnonymousListener}]}
-  T-52: {proof: [{test: broker/session TestTicketEndsWithItsSession}, {test: broker/session TestNewestSessionsKeepATicket}, {test: broker/session TestTransfersOutlastTheirMainSessionUntilItsGraceEnds}]}
+  T-53: {proof: [{scenario: attachment/TRANSFER-SDK-TICKET}, {test: broker TestSecondSessionEndsWithAMainSessionThatTheBrokerStillHas}]}
+  T-54: {proof: [{scenario: attachment/TRANSFER-SDK-SLOTS}]}
+  T-50: {proof: [{scenario: attachment/BLOCKS-TICKET}, {test: broker TestTicketOfAPrincipalOutlastsItsJWTAndIsNotLogged}, {test: broker TestTicketGivesTheAuthorityOfItsSession}]}
+  T-51: {proof: [{scenario: attachment/BLOCKS-TICKET}, {test: broker TestTicketGivesTheAuthorityOfItsSession}, {test: broker/session TestTicketOnAnAnonymousListener}]}
+  T-52: {proof: [{scenario: attachment/BLOCKS-TICKET}, {scenario: attachment/TRANSFER-SDK-DRAIN}, {test: broker/session TestTicketEndsWithItsSession}, {test: broker/session TestNewestSessionsKeepATicket}, {test: broker/session TestTransfersOutlastTheirMainSessionUntilItsGraceEnds}]}
   # auth.md
   A-01: {proof: [{scenario: auth/A-01-ACCEPTED}, {test: broker/session TestTokenOpensASession}, {test: broker TestFamiliesNeverMeet}, {test: broker TestAnonymousAndTokenListenersSideBySide}]}
   A-02: {proof: [{scenario: auth/A-02-REFUSED}, {test: broker/session TestRefusedTokens}, {test: broker/auth TestRefusalsAreFixedTexts}, {test: broker/session TestLogsHoldNoToken}]}

@@ -77,7 +77,7 @@ func TestMessages(t *testing.T) {
 			t.Errorf("%v is %+v", m.Type, info)
 		}
 	}
-	for _, n := range []wire.MessageType{250, 254, 481, 499, 954, 969} {
+	for _, n := range []wire.MessageType{250, 254, 481, 499, 955, 969} {
 		if info, known := wire.LookupMessage(n); !known || !info.Reserved {
 			t.Errorf("%d is not reserved", n)
 		}
@@ -126,7 +126,7 @@ func TestGrammars(t *testing.T) {
 // Clauses: D-6.
 func TestCapabilities(t *testing.T) {
 	c := wire.AnnouncedCapabilities | 1<<31
-	if got := strings.Join(c.Names(), " "); got != "correlation session_metadata kv_scan_exclusive rpc_cancellation lifecycle live_inventory transfer jobs schedule_jobs slow_handlers one_request commits levels workers bit 31" {
+	if got := strings.Join(c.Names(), " "); got != "correlation session_metadata kv_scan_exclusive rpc_cancellation lifecycle live_inventory transfer jobs schedule_jobs slow_handlers one_request commits levels workers tickets bit 31" {
 		t.Error(got)
 	}
 	if !c.Has(wire.CapLifecycle|wire.CapCorrelation) || c.Has(wire.CapLifecycle|1<<30) {
