@@ -383,16 +383,17 @@ func (s *Session) execute(call peer.Call, value, rest []byte, first bool) bool {
 	if handled, open := s.control(typ, value, rest, first); handled {
 		return open // a label on a control record is dropped (W-52)
 	}
-	if s.presentedTicket() && !movesBlocks(typ) {
-		return s.refuse(wire.CloseUnsupportedMessageType) // T-51
-	}
 	if typ == wire.TypeRPCCall || typ == wire.TypeRPCResponse || typ == wire.TypeRPCCancel {
 		label = 0 // W-52
 	}
 	if label != 0 && !s.admit(label) {
 		return false
 	}
-	switch s.hub.domains.Dispatch(s, peer.Call{Type: typ, Label: label}, value) {
+	outcome := dispatch.Unknown
+	if !s.presentedTicket() || movesBlocks(typ) { // T-51
+		outcome = s.hub.domains.Dispatch(s, peer.Call{Type: typ, Label: label}, value)
+	}
+	switch outcome {
 	case dispatch.Unknown:
 		return s.refuse(wire.CloseUnsupportedMessageType)
 	case dispatch.Malformed:
