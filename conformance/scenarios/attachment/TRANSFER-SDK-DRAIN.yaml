@@ -3,6 +3,8 @@ id: TRANSFER-SDK-DRAIN
 title: an upload finishes after GOAWAY, although the session whose ticket it uses has left
 proves: [T-40, T-52]
 transports: [tcp]
+auth: [token]
+auth_reason: only a client with a token presents a ticket
 subject: client
 time: virtual
 needs: [transfer]
