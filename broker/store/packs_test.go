@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"log/slog"
 	"math/rand/v2"
 	"runtime"
 	"slices"
@@ -37,7 +38,9 @@ func stored(w *storetest.World) (packs, others int, length int64) {
 		if stem, open := strings.CutSuffix(name, ".open"); open && slices.Contains(names, stem) {
 			continue // a power cut has kept both names of one file
 		}
-		length += must(w.Disk().Stat("data/attachments/" + name)).Size()
+		if info, err := w.Disk().Stat("data/attachments/" + name); err == nil { // or a compaction has just removed it
+			length += info.Size()
+		}
 		if strings.HasPrefix(name, "pack-") {
 			packs++
 		} else {
@@ -242,6 +245,143 @@ func TestFinishedWorkLeavesTheQuotaFree(t *testing.T) {
 	if _, code := w.Session().TryUpload(noise(0, medium)); code != wire.CodeAttachmentFull {
 		t.Errorf("an upload beyond the limit gives %v", code)
 	}
+}
+
+// T-17: a file without an owner is no way around a limit, neither by reading it for ever nor by naming it again.
+func TestReleasedFileCountsWhenItIsUsedAgain(t *testing.T) {
+	for name, o := range map[string]storetest.Options{
+		"attachment_family_bytes_max": {Limits: func(l *bounds.Limits) { l.AttachmentFamilyBytesMax = medium * 3 / 2 }},
+		"storage_quota":               {Quotas: store.Quotas{1: medium * 3 / 2}},
+	} {
+		w := storetest.New(t, o)
+		first := uploadOwned(t, w, 1, noise(1, medium))
+		disown(w, 1, 2, 0)
+		w.Settle()
+		uploadOwned(t, w, 2, noise(2, medium))
+		if code := own(w, 1, store.Files{Body: first}, 0); code != wire.CodeAttachmentFull {
+			t.Errorf("%s: naming a file without room for it gives %v", name, code)
+		}
+		disown(w, 2, 3, 0)
+		w.Settle()
+		if code := own(w, 1, store.Files{Body: first}, 0); code != 0 {
+			t.Errorf("%s: naming a file with room for it gives %v", name, code)
+		}
+		disown(w, 1, 2, 0)
+		for range 3 {
+			w.Advance(fileIdle / 2)
+			expectPayload(t, w, first, noise(1, medium))
+		}
+		if _, code := w.Session().TryUpload(noise(3, medium)); code != wire.CodeAttachmentFull {
+			t.Errorf("%s: an upload beside a file that reads keep gives %v", name, code)
+		}
+	}
+}
+
+// smallDisk has a number of bytes for attachments, which a test sets.
+type smallDisk struct {
+	vfs.FS
+	w    **storetest.World
+	room *atomic.Int64
+}
+
+const smallDiskBytes = 16 << 20 // so that a pack takes six payloads of 40 kB
+
+func (d smallDisk) free() int64 {
+	if *d.w == nil {
+		return d.room.Load()
+	}
+	_, _, length := stored(*d.w)
+	return max(d.room.Load()-length, 0)
+}
+
+func (d smallDisk) GetDiskUsage(string) (vfs.DiskUsage, error) {
+	return vfs.DiskUsage{AvailBytes: uint64(d.free()), TotalBytes: smallDiskBytes}, nil
+}
+
+// T-18, ST-06: on a full disk every removed payload gives its space back, and the copies never take all that is free.
+func TestFullDiskGetsBackTheSpaceOfEachRemovedFile(t *testing.T) {
+	const count, size, record = 20, 40_000, 40_960
+	var w *storetest.World
+	var room atomic.Int64
+	room.Store(smallDiskBytes)
+	var log bytes.Buffer
+	w = storetest.New(t, storetest.Options{Log: slog.New(slog.NewTextHandler(&log, nil)), Files: func(files vfs.FS) vfs.FS {
+		return smallDisk{files, &w, &room}
+	}})
+	for n := range count {
+		uploadOwned(t, w, n, noise(uint64(n), size))
+	}
+	disown(w, 0, 1, 0)
+	w.Advance(2 * fileIdle)
+	packs, _, before := stored(w)
+	if packs != 4 || before < count*record {
+		t.Fatalf("there are %d packs with %d bytes, want small ones that are not rewritten yet", packs, before)
+	}
+	fill := func(free int64) (length int64) {
+		room.Store(before + free)
+		w.Leave(0)
+		w.Advance(time.Second)
+		w.Store.Refusal(store.Adding) // which finds the disk full
+		w.Fill(false)
+		w.Advance(fileIdle)
+		_, _, length = stored(w)
+		return length
+	}
+	if length := fill(6 * record); length != before || !strings.Contains(log.String(), "no space is left to rewrite a pack") {
+		t.Errorf("without room for the copies %d bytes have become %d, and the log has:\n%s", before, length, &log)
+	}
+	if length := fill(smallDiskBytes / store.ReserveShare); length > before-size {
+		t.Errorf("with the reserve free %d bytes have become %d", before, length)
+	}
+}
+
+// T-10: a record that a crash has torn is no file, or a row could name it, and a follower would report it as stored.
+func TestTornRecordIsNoFile(t *testing.T) {
+	w := storetest.New(t, storetest.Options{})
+	torn, whole := w.Session().Upload(noise(1, medium)), w.Session().Upload(noise(2, medium))
+	content := contents(w.Disk())[firstPack+".open"]
+	w.Close()
+	_ = w.Disk().Remove(firstPack)
+	replace(w.Disk(), firstPack+".open", content[:4096]+string(make([]byte, 4096))+content[8192:])
+	w.Restart(0)
+	if code := own(w, 1, store.Files{Body: torn}, 0); code != wire.CodeAttachmentNotFound {
+		t.Errorf("naming it gives %v", code)
+	}
+	expectPayload(t, w, whole, noise(2, medium))
+}
+
+// T-16: a new pack does not take the name of one that is missing, so that an operator can put that back.
+func TestMissingPackCanBePutBack(t *testing.T) {
+	w := storetest.New(t, storetest.Options{})
+	first := uploadOwned(t, w, 1, noise(1, medium))
+	w.Close()
+	content := contents(w.Disk())[firstPack]
+	_ = w.Disk().Remove(firstPack)
+	w.Restart(0)
+	second := uploadOwned(t, w, 2, noise(2, medium))
+	w.Close()
+	replace(w.Disk(), firstPack, content)
+	w.Restart(0)
+	expectPayload(t, w, first, noise(1, medium))
+	expectPayload(t, w, second, noise(2, medium))
+}
+
+// T-12: a file that loses its owner during a survey is not judged by it, because that survey has passed over its row.
+func TestSurveySparesAFileThatItHasPassedOver(t *testing.T) {
+	w := storetest.New(t, storetest.Options{})
+	file, files := uploadOwned(t, w, 1, noise(1, medium)), w.Store.FileStore()
+	w.Advance(2 * fileIdle)
+	err := files.Survey(func(own func(filestore.Name, uint64)) error {
+		own(nameOf(file), file.Size)
+		files.AddOwners(nameOf(file), -1) // as for a delete that is not written yet
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.Session().Upload(nil) // which starts a sweep
+	w.Advance(2 * fileIdle)
+	expectPayload(t, w, file, noise(1, medium))
 }
 
 // T-10, T-18: the power fails at a random operation of uploads, seals and compactions, and then maybe of the start. Every payload that

@@ -224,6 +224,9 @@ func (s *Store) measure() {
 	free, total := s.engine.Space()
 	s.free.Store(free)
 	s.reserve.Store(reserveOf(s.limits, total))
+	if free < s.reserve.Load() {
+		s.files.Reclaim()
+	}
 }
 
 // reserveOf returns the reserve of a file system with a total size.

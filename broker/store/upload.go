@@ -33,7 +33,7 @@ func (t Tenant) FileRoom(bytes int64) (wire.Code, string) {
 		return wire.CodeAttachmentBusy, reason
 	}
 	if most := t.limits.AttachmentFamilyBytesMax; bytes > most-t.files.Usage(t.family).CountedBytes() {
-		return wire.CodeAttachmentFull, fmt.Sprintf("storage full: the family's files have reached attachment_family_bytes_max (%d)", most)
+		return wire.CodeAttachmentFull, t.textFamilyBytes()
 	}
 	if t.full() || t.free.Load() < t.reserve.Load()+uint64(bytes) || t.engine.Exhausted() {
 		return wire.CodeAttachmentFull, textReserve
@@ -42,6 +42,10 @@ func (t Tenant) FileRoom(bytes int64) (wire.Code, string) {
 		return wire.CodeAttachmentFull, reason
 	}
 	return 0, ""
+}
+
+func (t Tenant) textFamilyBytes() string {
+	return fmt.Sprintf("storage full: the family's files have reached attachment_family_bytes_max (%d)", t.limits.AttachmentFamilyBytesMax)
 }
 
 // Append stores the next block. After the last one the file is durable, and a row may name it. It waits for the disk, and in a cluster

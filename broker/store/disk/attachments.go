@@ -21,6 +21,7 @@ func (o *Options) attachmentsDir() string { return o.FS.PathJoin(o.Dir, "attachm
 // attachments implements filestore.Directory. The directory is made with its first file. Its errors fail one transfer and not the
 // process, so it does not use the guarded file system.
 type attachments struct {
+	engine   *engine
 	files    vfs.FS
 	dir      string
 	readOnly bool        // it is only checked or salvaged

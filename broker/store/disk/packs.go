@@ -30,6 +30,11 @@ func (e *engine) allowPacks() {
 
 func (p packs) Writable() bool { return p.of.mayPack.Load() }
 
+func (p packs) Space() (free, reserve uint64) {
+	free, total := p.of.engine.Space()
+	return free, store.Reserve(p.of.engine.Limits, total)
+}
+
 func (p packs) Path(number uint32, sealed bool) string {
 	path := p.of.files.PathJoin(p.of.dir, fmt.Sprintf(packName, number))
 	if sealed {

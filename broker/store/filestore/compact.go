@@ -2,7 +2,10 @@ package filestore
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+
+	"github.com/fitzwire/fitz/generated/go/bounds"
 )
 
 // A pack is rewritten when at least one part in wasteShare of it is removed. So packs take at most a third more than their payloads, and
@@ -12,7 +15,26 @@ const wasteShare = 4
 // copiesPerSync is how many records a compaction puts in front of an upload's.
 const copiesPerSync = 16
 
-func (p *pack) wasteful() bool { return (p.length-p.live)*wasteShare >= p.length }
+// wasteful reports whether to rewrite the pack. On a full disk one removed record is enough; a footer is shorter than any.
+func (p *pack) wasteful(full bool) bool {
+	waste := p.length - p.live
+	return waste*wasteShare >= p.length || full && waste > bounds.AttachmentPackedBytesMin
+}
+
+// errNoRoom is the error of a compaction whose copies would take the space that deletes need.
+var errNoRoom = fmt.Errorf("%w to rewrite a pack; delete more, or free some on the file system", ErrFull)
+
+// Reclaim makes the sweep free all the space that it can, because the disk is full.
+func (s *Store) Reclaim() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, p := range s.packs {
+		if p.wasteful(true) {
+			s.schedule()
+			return
+		}
+	}
+}
 
 // Compact frees the space of removed payloads: it copies the others of a wasteful pack, and removes the pack. It waits for the disk, and
 // ends early if stopped reports true. After an error the payloads are where they were.
@@ -29,14 +51,19 @@ func (s *Store) compact(stopped func() bool) (err error) {
 	}
 	s.compacting = true
 	defer func() { s.compacting = false }()
-	for s.adding { // a pack that is being written or sealed is not judged
+	free, reserve := s.space()
+	full := free < reserve+reserve/4 // an upload is rejected just above the reserve
+	for s.adding {                   // a pack that is being written or sealed is not judged
 		s.added.Wait()
 	}
-	if s.current != nil && s.current.wasteful() {
+	if s.current != nil && s.current.wasteful(full) {
 		s.whileAdding(s.sealCurrent)
 	}
-	packs, survivors := s.wastefulPacks()
+	packs, survivors := s.wastefulPacks(full)
 	for _, p := range packs {
+		if free, _ := s.space(); uint64(p.live) > free/2 {
+			return errNoRoom
+		}
 		var failed error
 		for some := range slices.Chunk(survivors[p.number], copiesPerSync) {
 			if stopped() {
@@ -55,10 +82,10 @@ func (s *Store) compact(stopped func() bool) (err error) {
 }
 
 // wastefulPacks returns the packs to rewrite with their records. The emptiest come first, because they free space for the others.
-func (s *Store) wastefulPacks() (packs []*pack, survivors map[uint32][]record) {
+func (s *Store) wastefulPacks(full bool) (packs []*pack, survivors map[uint32][]record) {
 	survivors = map[uint32][]record{}
 	for _, p := range s.packs {
-		if p.state == complete && p.wasteful() {
+		if p.state == complete && p.wasteful(full) {
 			packs, survivors[p.number] = append(packs, p), nil
 		}
 	}

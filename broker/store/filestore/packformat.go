@@ -28,6 +28,8 @@ type Packs interface {
 	List() ([]PackInfo, error)
 	// Writable reports whether packs may be created and sealed. Once it is true, it stays so.
 	Writable() bool
+	// Space returns the free bytes of the file system, and its reserve (ST-06). Without a known size the reserve is 0.
+	Space() (free, reserve uint64)
 	// Create makes an empty pack whose name survives a loss of power.
 	Create(number uint32) (File, error)
 	// Open opens a pack for reading, and with write for writing too.

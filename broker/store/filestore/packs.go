@@ -14,6 +14,7 @@ type pack struct {
 	file    // for its handle; finished means sealed
 	number  uint32
 	length  int64  // of the records, removed ones included
+	limit   int64  // of length, at which it takes no more records
 	live    int64  // of the records that are in the index
 	headers []byte // for the footer, until it is sealed
 }
@@ -25,6 +26,7 @@ type packing struct {
 	records  records
 	current  *pack // gets the next records; nil until there are some
 	lastPack uint32
+	spared   bool  // see spareLostPacks
 	buffered int64 // bytes that writers hold for a pack
 
 	waiting    []*addition
@@ -46,6 +48,33 @@ type addition struct {
 }
 
 func (s *Store) mayPack() bool { return s.packDir != nil && s.packDir.Writable() }
+
+// space is Packs.Space. The lock is held, and released meanwhile.
+func (s *Store) space() (free, reserve uint64) {
+	s.mu.Unlock()
+	defer s.mu.Lock()
+	return s.packDir.Space()
+}
+
+// packsPerReserve makes the packs of a small disk so small that the reserve can take the copy of one.
+const packsPerReserve = 8
+
+func packLimit(reserve uint64) int64 {
+	if reserve == 0 {
+		return bounds.AttachmentPackBytes
+	}
+	return int64(min(max(reserve/packsPerReserve, 1), bounds.AttachmentPackBytes))
+}
+
+// lostPacksMax is how many of the newest packs may be lost, and still keep their numbers.
+const lostPacksMax = 1 << 16
+
+// spareLostPacks keeps new packs from the numbers of missing ones, which an operator may put back. The lock is held.
+func (s *Store) spareLostPacks() {
+	if !s.spared {
+		s.spared, s.lastPack = true, s.lastPack+lostPacksMax
+	}
+}
 
 func (s *Store) newPack(number uint32) *pack {
 	p := &pack{number: number, file: file{state: complete}}
@@ -143,22 +172,23 @@ func (s *Store) whileAdding(work func()) {
 
 // writeGroup writes and syncs the waiting additions that fit the current pack. A failure ends that pack, because its content is unknown.
 func (s *Store) writeGroup() {
-	if s.current != nil && s.current.length >= bounds.AttachmentPackBytes {
+	if s.current != nil && s.current.length >= s.current.limit {
 		s.sealCurrent()
 	}
 	if s.current == nil {
+		_, reserve := s.space()
 		s.current = s.newPack(s.lastPack + 1)
-		s.current.state = writing
+		s.current.state, s.current.limit = writing, packLimit(reserve)
 	}
-	p := s.current
+	p, before := s.current, s.current.length
 	var group []*addition
 	var err error
-	for len(s.waiting) > 0 && p.length < bounds.AttachmentPackBytes && err == nil {
+	for len(s.waiting) > 0 && p.length < p.limit && err == nil {
 		a := s.waiting[0]
 		s.waiting[0], s.waiting, group = nil, s.waiting[1:], append(group, a)
 		err = s.writeRecord(p, a)
 	}
-	if err == nil && p.unsynced {
+	if err == nil && p.length > before {
 		err = s.use(&p.file, File.SyncData)
 		p.unsynced = false
 	}

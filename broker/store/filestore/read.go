@@ -21,7 +21,7 @@ func (s *Store) Read(name Name, number uint32, buffer []byte) (Block, error) {
 	s.mu.Lock()
 	f := s.files[name]
 	if f != nil && f.state == complete {
-		f.used = s.clock.Now()
+		s.noteRead(f)
 	}
 	s.mu.Unlock()
 	return s.read(name, number, buffer, false)

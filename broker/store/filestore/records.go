@@ -10,7 +10,7 @@ import (
 // IDs are hashes, so their first bits divide them evenly into short sorted lists. A pointer into it is valid until add or remove.
 type records struct{ lists map[uint16][]record }
 
-func listOf(name Name) uint16 { return uint16(name.ID[0])<<4 | uint16(name.ID[1]>>4) }
+func listOf(name Name) uint16 { return uint16(name.ID[0])<<2 | uint16(name.ID[1]>>6) }
 
 // Compare orders names.
 func (n Name) Compare(other Name) int {

@@ -22,6 +22,7 @@ type claims struct {
 	claimed   uint64 // the last epoch in which a row named it, or a hold ended
 	disowned  uint64 // the epoch in which it lost its owner
 	used      clock.Instant
+	lost      clock.Instant // when it was released
 }
 
 // ownership is the state of surveys and the sweep.
@@ -71,6 +72,8 @@ func (s *Store) Confirmed(name Name) (size uint64, found bool) {
 type Hold struct {
 	store *Store
 	files []*file
+	// Revived means that one of the files had lost its last owner. It counts for its family again.
+	Revived bool
 }
 
 // NewHold returns a hold without files.
@@ -90,6 +93,7 @@ func (h *Hold) Add(name Name, size uint64) error {
 	case f.size != size:
 		return ErrSize
 	}
+	h.Revived = h.Revived || f.released
 	s.update(f, func() { f.owned, f.holds = true, f.holds+1 })
 	s.holds++
 	h.files = append(h.files, f)
@@ -208,7 +212,8 @@ func (s *Store) Survey(scan Scan) error {
 	}
 	for r := range s.records.each { // the next survey decides on those that came without a sweep, or were found at the start
 		if r.owners == 0 && s.files[r.name] == nil {
-			s.files[r.name], s.changed = s.find(r.name), true
+			f := s.find(r.name)
+			s.files[r.name], f.lost, s.changed = f, s.clock.Now(), true
 			s.schedule()
 		}
 	}
@@ -225,7 +230,9 @@ func (s *Store) own(name Name, size uint64) {
 		return
 	case f == nil:
 		f = &file{name: name}
-		s.move(f, missing, size)
+		if s.move(f, missing, size); isMedium(size) {
+			s.spareLostPacks()
+		}
 	case f.state == complete && f.size != size && !f.packed:
 		s.move(f, complete, size)
 	}

@@ -46,6 +46,8 @@ type Options struct {
 	Log       *slog.Logger // nil discards the lines
 	Families  uint32       // that share the limits; 0 is one
 	Quotas    store.Quotas
+	// Files, if not nil, wraps the file system.
+	Files func(vfs.FS) vfs.FS
 	// WithoutPacks keeps the directory in the last format in which every file is stored alone.
 	WithoutPacks bool
 	// Before is called in front of each operation that changes the disk. It may wait, or return the result of the operation.
@@ -101,6 +103,9 @@ func (w *World) open(files *vfs.MemFS, wall time.Time) {
 		watched := Watch(files, w.power.count)
 		if w.options.Before != nil {
 			watched = Watch(watched, w.options.Before)
+		}
+		if w.options.Files != nil {
+			watched = w.options.Files(watched)
 		}
 		o := disk.Options{Dir: "data", Limits: &w.Limits, FS: watched, Fail: fail}
 		if w.options.WithoutPacks {
