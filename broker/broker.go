@@ -350,7 +350,7 @@ func (b *Broker) admin(d door) http.Handler {
 		Page: b.page(d.config), Console: b.console(), OpenReads: b.config.AdminOpenReads,
 		Data: admin.Data{
 			Backup: b.store.Backup, KVRoutes: b.kv.Routes, Streams: b.stream.Streams, DropRecords: b.stream.Drop, Schedules: b.schedule.Schedules,
-			Queues: b.queue.Queues, DeadLetters: b.queue.DeadLetters, RetryDead: b.queue.Retry, DropDead: b.queue.DropDead, Purge: b.queue.Purge,
+			Queues: b.queue.Queues, DeadLetters: b.queue.DeadLettersWithBodies, RetryDead: b.queue.Retry, DropDead: b.queue.DropDead, Purge: b.queue.Purge,
 			Cancel: b.queue.CancelWaiting,
 		},
 	})

@@ -355,6 +355,7 @@ paths:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
       - {name: selector, type: string, required: true, example: "queue://acme/**", doc: "The routes to list; * matches one segment and ** any number."}
       - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. By default all items are streamed."}
+      - {name: large_bodies, type: string, example: none, doc: "Which bodies larger than one record are included: all, which is the default, none, or those of these comma-separated message IDs."}
     answers:
       - status: 200
         type: dead_letters
@@ -722,7 +723,7 @@ types:
       - {name: headers, type: list<message_header>, doc: "The headers that it was sent with."}
       - {name: corrupt, type: bool, optional: true, doc: "True if the stored message cannot be read. Its body and headers are then empty."}
       - {name: size, type: u64, doc: "Bytes of its body."}
-      - {name: large_body, type: bool, optional: true, doc: "True if the body is larger than one record. The member body is then empty, and a client can read it."}
+      - {name: large_body, type: bool, optional: true, doc: "True if the body is larger than one record and left out, because of the parameter large_bodies or because it is corrupt. The member body is then empty."}
       - {name: has_attachment, type: bool, optional: true, doc: "True if it has an attachment."}
       - {name: attachment_size, type: u64, optional: true, doc: "Bytes of its attachment."}
   message_header:

@@ -39,7 +39,7 @@ clauses:
   T-23: {proof: [{scenario: attachment/FILES-QUEUE}, {scenario: attachment/FILES-KV}, {scenario: attachment/FILES-STREAM}, {test: broker/commit TestRepliesHaveRoomForFiles}]}
   T-24: {proof: [{scenario: attachment/FILES-QUEUE}, {test: broker/queue TestConsumersPassWhatTheyCannotTake}]}
   T-25: {proof: [{scenario: attachment/FILES-OWNERS}, {scenario: attachment/FILES-KV}]}
-  T-26: {proof: [{scenario: attachment/FILES-QUEUE}, {test: broker/commit TestOperatorsSeeSizes}]}
+  T-26: {proof: [{scenario: attachment/FILES-QUEUE}, {test: broker/commit TestOperatorsSeeSizes}, {test: tools/cmd/fitz TestDeadLettersHaveTheirLargeBodies}]}
   T-27: {proof: [{test: broker/commit TestAFileLastsAsLongAsItsOwner}]}
   T-28: {proof: [{test: broker/queue TestStrandedJobsAreReportedOnceUntilTaken}, {test: broker/queue TestJobsOfABusyConsumerAreNotStranded}]}
   T-30: {proof: [{scenario: attachment/PIPES-WORKERS}]}

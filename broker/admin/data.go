@@ -26,7 +26,7 @@ type Data struct {
 	Backup      func(ctx context.Context, w io.Writer) error
 	KVRoutes    Lister[adminapi.KVRoute]
 	Queues      Lister[adminapi.Queue]
-	DeadLetters Lister[adminapi.DeadLetter]
+	DeadLetters DeadLetterLister
 	Streams     Lister[adminapi.Stream]
 	Schedules   Lister[adminapi.Schedule]
 
@@ -54,7 +54,7 @@ func (o Options) dataPages() map[string]http.Handler {
 		settings.AdminPathBackup:      http.HandlerFunc(o.backup),
 		settings.AdminPathKVRoutes:    byRoute("routes", &route.KV, o.KVRoutes, func(x adminapi.KVRoute) string { return x.Route }),
 		settings.AdminPathQueues:      byRoute("queues", &route.Queue, o.Queues, func(x adminapi.Queue) string { return x.Route }),
-		settings.AdminPathDeadLetters: listPage[adminapi.DeadLetter]{"messages", "selector", storageUnavailable, &route.Queue, o.DeadLetters},
+		settings.AdminPathDeadLetters: deadLetters(o.DeadLetters),
 		settings.AdminPathStreams:     byRoute("streams", &route.Stream, o.Streams, func(x adminapi.Stream) string { return x.Route }),
 		settings.AdminPathSchedules:   byRoute("schedules", &route.Schedule, o.Schedules, func(x adminapi.Schedule) string { return x.Route }),
 		settings.AdminPathDeadRetry:   changePage{o.Log, o.RetryDead.run},

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"math"
 	"net/http"
 
@@ -87,7 +88,7 @@ func (p pager[T]) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	})
 	var wrong *mistake
 	switch {
-	case err == nil:
+	case err == nil && stream.failed == nil:
 		stream.end()
 	case stream.begun:
 		panic(http.ErrAbortHandler) // the way of net/http to show the client that the body is not complete
@@ -110,6 +111,7 @@ type listing struct {
 	limit     uint64
 	truncated bool
 	resumable bool
+	failed    error  // of an item, which may be written in part
 	last      string // the cursor of the last item; that of an empty key is empty
 }
 
@@ -128,17 +130,26 @@ func (l *listing) add(value any) bool {
 		l.truncated = true
 		return false
 	}
-	item, err := json.Marshal(value)
-	if err != nil {
-		return false
-	}
-	item = plainjson.Escape(item)
 	if l.written > 0 {
 		_ = l.out.WriteByte(',')
 	}
 	l.written++
-	_, err = l.out.Write(item)
-	return err == nil
+	l.failed = writeItem(l.out, value)
+	return l.failed == nil
+}
+
+// streamed is an item that writes itself, because it is too large to encode in memory.
+type streamed interface{ streamJSON(io.Writer) error }
+
+func writeItem(w io.Writer, value any) error {
+	if item, is := value.(streamed); is {
+		return item.streamJSON(w)
+	}
+	item, err := json.Marshal(value)
+	if err == nil {
+		_, err = w.Write(plainjson.Escape(item))
+	}
+	return err
 }
 
 func (l *listing) end() {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/base64"
+	"io"
 	"strconv"
 	"time"
 
@@ -112,8 +113,19 @@ func (d *Domain) Queues(ctx context.Context, number uint32, sel pattern.Selector
 	})
 }
 
-// DeadLetters lists dead letters for the admin interface. One that cannot be read is marked as corrupt, so that it can be found and dropped.
+// DeadLetters lists dead letters without their large bodies.
 func (d *Domain) DeadLetters(ctx context.Context, number uint32, sel pattern.Selector, yield func(adminapi.DeadLetter) bool) error {
+	none := func(uint64) bool { return false }
+	return d.DeadLettersWithBodies(ctx, number, sel, none, func(item adminapi.DeadLetter, _ func(io.Writer) error) bool { return yield(item) })
+}
+
+// DeadLettersWithBodies lists dead letters for the admin interface, and for a large body that is wanted also what writes it (T-26).
+// One that cannot be read is marked as corrupt, so that it can be found and dropped.
+func (d *Domain) DeadLettersWithBodies(
+	ctx context.Context, number uint32, sel pattern.Selector, wanted func(id uint64) bool,
+	yield func(item adminapi.DeadLetter, largeBody func(io.Writer) error) bool,
+) error {
+	var failed error
 	each := func(q *queue) bool {
 		for m, history := q.deadFrom(0); m != nil; m, history = q.deadFrom(m.id + 1) {
 			c, found, err := m.read(history, false)
@@ -121,15 +133,25 @@ func (d *Domain) DeadLetters(ctx context.Context, number uint32, sel pattern.Sel
 			if err != nil {
 				item.Corrupt, item.Reason = true, unreadable.String()
 			}
-			if ctx.Err() != nil || (found || item.Corrupt) && !yield(item) {
+			var largeBody func(io.Writer) error
+			if found && item.LargeBody && wanted(m.id) {
+				largeBody = func(w io.Writer) error { return q.family.Store.StreamFile(ctx, w, c.files.Body) }
+				failed = largeBody(io.Discard) // once the body has begun, it is too late to mark it
+				if store.IsCorruption(failed) {
+					item.Corrupt, item.Headers, largeBody, failed = true, []adminapi.MessageHeader{}, nil, nil
+				}
+				item.LargeBody = largeBody == nil
+			}
+			if ctx.Err() != nil || failed != nil || (found || item.Corrupt) && !yield(item, largeBody) {
 				return false
 			}
 		}
 		return true
 	}
-	return domain.ListTable(ctx, d.Durable, number, each, queuesOf, func(q *queue) (*queue, bool) {
+	err := domain.ListTable(ctx, d.Durable, number, each, queuesOf, func(q *queue) (*queue, bool) {
 		return q, q.dead.Len() > 0 && sel.Matches(q.route)
 	})
+	return cmp.Or(failed, err)
 }
 
 // deadFrom takes a turn and returns the first dead letter from an id on, if there is one.

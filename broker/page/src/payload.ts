@@ -1,4 +1,4 @@
-// Large bodies and attachments. The admin API has their sizes, and never their bytes or IDs.
+// Large bodies and attachments. The listings that the page reads have their sizes, and never their bytes or IDs.
 import { fromBase64, preview } from './bytes.js';
 import { size } from './format.js';
 import type { Fact } from './inspector.js';

@@ -354,7 +354,8 @@ type DeadLetter struct {
 	Corrupt bool `json:"corrupt,omitempty"`
 	// Bytes of its body.
 	Size uint64 `json:"size"`
-	// True if the body is larger than one record. The member body is then empty, and a client can read it.
+	// True if the body is larger than one record and left out, because of the parameter large_bodies or because it is
+	// corrupt. The member body is then empty.
 	LargeBody bool `json:"large_body,omitempty"`
 	// True if it has an attachment.
 	HasAttachment bool `json:"has_attachment,omitempty"`

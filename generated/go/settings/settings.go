@@ -105,7 +105,7 @@ var AdminPaths = map[string]AdminPath{
 	"/v1/backup":               {Guarded: true},
 	"/v1/kv/routes":            {Parameters: []string{"family", "selector", "after", "limit"}},
 	"/v1/queues":               {Parameters: []string{"family", "selector", "after", "limit"}},
-	"/v1/queues/dead":          {Guarded: true, Parameters: []string{"family", "selector", "limit"}},
+	"/v1/queues/dead":          {Guarded: true, Parameters: []string{"family", "selector", "limit", "large_bodies"}},
 	"/v1/queues/dead/retry":    {Guarded: true, Changes: true, Parameters: []string{"family", "route", "ids"}},
 	"/v1/queues/dead/drop":     {Guarded: true, Changes: true, Parameters: []string{"family", "route", "ids"}},
 	"/v1/queues/purge":         {Guarded: true, Changes: true, Parameters: []string{"family", "route"}},

@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -44,10 +45,19 @@ func (d *deadArgs) missing(found uint64) error {
 	return nil
 }
 
-// each calls take for the dead letters that are named, and returns their number.
-func (d *deadArgs) each(ctx context.Context, k *asker, take func(m adminapi.DeadLetter, body []byte) error) (found uint64, err error) {
-	ids := d.ids()
-	err = listing(ctx, k, settings.AdminPathDeadLetters, d.In.query("selector", d.Route), func(m adminapi.DeadLetter) error {
+// namedBodiesMax is how many ids a listing names in its URL. With more, it asks for all large bodies.
+const namedBodiesMax = 16
+
+// each calls take for the dead letters that are named, and returns their number. Without large, their large bodies are empty.
+func (d *deadArgs) each(ctx context.Context, k *asker, large bool, take func(m adminapi.DeadLetter, body []byte) error) (found uint64, err error) {
+	ids, query := d.ids(), d.In.query("selector", d.Route)
+	switch {
+	case !large:
+		query.Set("large_bodies", "none")
+	case len(ids) > 0 && len(ids) <= namedBodiesMax:
+		query.Set("large_bodies", strings.Join(slices.Sorted(maps.Keys(ids)), ","))
+	}
+	err = listing(ctx, k, settings.AdminPathDeadLetters, query, func(m adminapi.DeadLetter) error {
 		if len(ids) > 0 && !ids[m.ID] {
 			return nil
 		}
@@ -118,7 +128,7 @@ func (c *deadLsCmd) Run(a *app) error {
 	}
 	return c.Args.In.Admin.run(a, func(ctx context.Context, k *asker) error {
 		t := a.table("ROUTE", "ID", "ATTEMPTS", "FIRST READY", "SIZE", "REASON")
-		found, err := c.Args.each(ctx, k, func(m adminapi.DeadLetter, body []byte) error {
+		found, err := c.Args.each(ctx, k, false, func(m adminapi.DeadLetter, body []byte) error {
 			object := deadObject(m)
 			size := max(m.Size, uint64(len(body))) // older brokers send no size
 			object["bytes"] = size
@@ -144,12 +154,12 @@ func (c *deadShowCmd) Run(a *app) error {
 	p := a.printer(c.Output)
 	return c.Args.In.Admin.run(a, func(ctx context.Context, k *asker) error {
 		var unshown error
-		found, err := c.Args.each(ctx, k, func(m adminapi.DeadLetter, body []byte) error {
+		found, err := c.Args.each(ctx, k, true, func(m adminapi.DeadLetter, body []byte) error {
 			if m.Corrupt {
 				unshown = fmt.Errorf("message %s is corrupt, and its body cannot be shown", display.Text(m.ID))
 				return nil
 			}
-			if m.LargeBody {
+			if m.LargeBody { // from an older broker
 				unshown = fmt.Errorf(`message %s has a body of %s, which is too large for the admin interface; "fitz queue peek --state dead" prints it`,
 					display.Text(m.ID), display.Size(m.Size))
 				return nil
@@ -204,7 +214,7 @@ func (c *deadDropCmd) Run(a *app) error {
 		if remove {
 			count, err = c.Args.change(ctx, k, settings.AdminPathDeadDrop)
 		} else {
-			count, err = c.Args.each(ctx, k, func(adminapi.DeadLetter, []byte) error { return nil })
+			count, err = c.Args.each(ctx, k, false, func(adminapi.DeadLetter, []byte) error { return nil })
 		}
 		if err == nil {
 			err = a.showRemoval(remove, count, "dead letter", c.Args.Route)

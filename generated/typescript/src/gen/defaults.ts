@@ -3,7 +3,7 @@
 import type { Backoff } from '../operation.js';
 
 export const specVersion = '0.3.0';
-export const specFingerprint = 0xbebf8e6cfb4476c3n;
+export const specFingerprint = 0xe362b9738fbef887n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

@@ -4,7 +4,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.3.0";
-    public const ulong SpecFingerprint = 0xbebf8e6cfb4476c3;
+    public const ulong SpecFingerprint = 0xe362b9738fbef887;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";
