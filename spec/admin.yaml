@@ -315,7 +315,7 @@ paths:
     guarded: true
     doc: One consistent copy of all durable data, for fitzd restore.
     answers:
-      - {status: 200, type: binary, example: "fitz backup 1\n", doc: "The backup, followed by its checksum."}
+      - {status: 200, type: binary, example: "fitz backup 1\n", doc: "The backup, followed by its checksum. One that fails midway breaks off after a last pair with the reason, which fitz backup and fitzd restore print."}
       - {status: 503, type: failure, doc: "The store is not open or is not accepting writes, or the data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   kv_routes:
     path: /v1/kv/routes

@@ -42,6 +42,7 @@ clauses:
   T-26: {proof: [{scenario: attachment/FILES-QUEUE}, {test: broker/commit TestOperatorsSeeSizes}, {test: tools/cmd/fitz TestDeadLettersHaveTheirLargeBodies}]}
   T-27: {proof: [{test: broker/commit TestAFileLastsAsLongAsItsOwner}]}
   T-28: {proof: [{test: broker/queue TestStrandedJobsAreReportedOnceUntilTaken}, {test: broker/queue TestJobsOfABusyConsumerAreNotStranded}]}
+  T-29: {proof: [{test: tools/cmd/fitz TestFailedBackupNamesWhatToRemove}]}
   T-30: {proof: [{scenario: attachment/PIPES-WORKERS}]}
   T-31: {proof: [{scenario: attachment/PIPES-WORKERS}]}
   T-32: {proof: [{scenario: attachment/PIPES-CALLS}, {scenario: attachment/PIPES-PROGRESS}]}

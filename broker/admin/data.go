@@ -18,6 +18,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/internal/backup"
 )
 
 // Data is what the interface needs of the store and its domains.
@@ -180,12 +181,17 @@ func (o Options) backup(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "application/octet-stream")
 	out := &steadyWriter{w: w}
 	err := o.Backup(r.Context(), out)
+	if store.IsCorruption(err) {
+		o.Log.Error("a backup has failed on corrupt data", "error", err)
+	}
 	if err != nil && out.bytes == 0 {
 		refuse(w, http.StatusServiceUnavailable, storageCode(err), "", err.Error())
 		return
 	}
 	o.Log.Info("backup", "bytes", out.bytes, "complete", err == nil, "remote", r.RemoteAddr)
-	if err != nil {
+	if err != nil { // the status is sent, so the reason goes into the body, which must still break off
+		_ = backup.WriteFailure(out, err.Error()) // the client may be gone
+		_ = http.NewResponseController(w).Flush()
 		panic(http.ErrAbortHandler)
 	}
 }

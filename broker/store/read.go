@@ -122,11 +122,13 @@ func (s *Store) Backup(ctx context.Context, w io.Writer) error {
 	}
 	defer snapshot.Close()
 	var corrupt error
+	var reading filestore.Name
 	out := &untilError{w, &corrupt} // a backup that lacks data must not get the checksum of a whole one
 	read := func(name filestore.Name, number uint32, buffer []byte) (filestore.Block, error) {
+		reading = name
 		return s.readBlock(ctx, name, number, buffer)
 	}
-	return backup.Write(out, Formats().Latest(), func(yield func(key, value []byte) bool) {
+	err = backup.Write(out, Formats().Latest(), func(yield func(key, value []byte) bool) {
 		for key, value := range snapshot.Scan([]byte{1}, []byte{lastByte}, false, &corrupt) {
 			if !yield(key, value) {
 				return
@@ -136,6 +138,10 @@ func (s *Store) Backup(ctx context.Context, w io.Writer) error {
 			filePairs(snapshot.source, &corrupt, read)(yield)
 		}
 	})
+	if IsCorruption(err) && reading != (filestore.Name{}) {
+		return s.blameOwners(ctx, snapshot.source, reading, err)
+	}
+	return err
 }
 
 // untilError is a writer that fails once *err is set.

@@ -24,6 +24,21 @@ const heading = "fitz backup 1\n"
 // instead of serving data that it cannot read.
 const formatKey = "i\x00\x00\x00\x00this backup has format %d and needs a newer fitzd"
 
+// failureKey is the key of the pair with which a backup breaks off if its broker has failed. The value says why. No checksum follows,
+// so a reader that does not know the pair finds the backup incomplete.
+const failureKey = "i\x00\x00\x00\x00this backup has failed"
+
+// Failure is the error of a backup that its broker could not complete, with the broker's reason.
+type Failure string
+
+func (f Failure) Error() string { return "the broker could not complete the backup: " + string(f) }
+
+// WriteFailure ends what a failed Write has written with the reason, of which it keeps as much as a pair holds.
+func WriteFailure(w io.Writer, reason string) error {
+	_, err := w.Write(appendPart(appendPart(nil, []byte(failureKey)), []byte(reason[:min(len(reason), partMax)])))
+	return err
+}
+
 // partMax bounds a key or a value, which has at most the bytes of a request and of its route.
 const partMax = 2 * bounds.RecordValueMax
 
@@ -89,6 +104,9 @@ func (r *Reader) advance() (err error) {
 	r.key, err = readPart(r.from, r.sum)
 	if err == nil && len(r.key) > 0 {
 		r.value, err = readPart(r.from, r.sum)
+	}
+	if err == nil && string(r.key) == failureKey {
+		return Failure(r.value)
 	}
 	return err
 }

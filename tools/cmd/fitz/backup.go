@@ -67,6 +67,9 @@ func (k *asker) backup(ctx context.Context, w io.Writer) (int64, error) {
 	defer func() { _ = answer.Close() }() // what matters was read
 	passing := &passing{from: answer, to: w}
 	err = backup.Read(passing, func(_, _ []byte) error { return nil })
+	if errors.As(err, new(backup.Failure)) {
+		return passing.bytes, &failure{code: exitUnavailable, err: err}
+	}
 	if err = cmp.Or(passing.err, err); err != nil {
 		if found := k.corruption(ctx); found != "" {
 			err = fmt.Errorf("%w; the broker has found corruption: %s", err, display.Text(found))
@@ -75,7 +78,7 @@ func (k *asker) backup(ctx context.Context, w io.Writer) (int64, error) {
 	return passing.bytes, err
 }
 
-// corruption returns the corruption in the broker's status, if it has one. A backup that meets corruption just breaks off.
+// corruption returns the corruption in the broker's status, if it has one. An older broker breaks a backup off without a reason.
 func (k *asker) corruption(ctx context.Context) string {
 	answer, err := k.ask(ctx, settings.AdminPathStatus, nil)
 	if err != nil {

@@ -111,15 +111,21 @@ func fitzEnv(role string) []string {
 	return append(os.Environ(), noPause, mainEnv+"=1", roleEnv+"="+role)
 }
 
-// startBroker runs a broker on free ports until the test ends.
-func startBroker(t *testing.T, args ...string) *broker.Broker {
+// brokerConfig returns the configuration of a broker on free ports.
+func brokerConfig(t *testing.T, args ...string) *config.Config {
 	t.Helper()
 	args = append([]string{"--tcp", "127.0.0.1:0", "--http", "127.0.0.1:0", "--admin", "127.0.0.1:0"}, args...)
 	c, _, err := config.Load(args, func(string) string { return "" }, io.Discard)
 	if err != nil {
 		t.Fatal(err)
 	}
-	b, err := broker.Start(context.Background(), c)
+	return c
+}
+
+// startBroker runs a broker on free ports until the test ends.
+func startBroker(t *testing.T, args ...string) *broker.Broker {
+	t.Helper()
+	b, err := broker.Start(context.Background(), brokerConfig(t, args...))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -219,7 +219,9 @@ func (c *kvDelCmd) remove(ctx context.Context, kv *fitz.KVClient, key string) er
 	}
 	// A single delete would not tell whether the key existed.
 	return kv.Update(ctx, c.Args.Route, nil, func(tx *fitz.KVTransaction) error {
-		if _, found, err := tx.Get(ctx, key); err != nil || !found {
+		_, found, err := tx.Get(ctx, key)
+		code := fitz.CodeOf(err)
+		if unreadable := code == fitz.CodeAttachmentCorrupt || code == fitz.CodeAttachmentTooLarge; !found && !unreadable {
 			return cmp.Or(err, c.Args.absent())
 		}
 		return tx.Delete(ctx, key)
