@@ -24,8 +24,8 @@ const (
 )
 
 type kvExportCmd struct {
-	Route       string `arg:"" help:"kv://realm/area/resource"`
-	Attachments string `placeholder:"DIR" completes:"files" help:"Write the attachments to files in this directory, which is created if necessary."`
+	Route         string `arg:"" help:"kv://realm/area/resource"`
+	AttachmentDir string `placeholder:"DIR" completes:"files" help:"Write the attachments to files in this directory, which is created if necessary."`
 }
 
 // Help is the long help text.
@@ -34,7 +34,7 @@ func (*kvExportCmd) Help() string {
 versions. It must be read within kv_tx_age_ms, and is complete only if the exit code is 0. Expiry times are read just after the
 snapshot, and standard error counts the keys that have changed in between.
 
-With --attachments, attachment_file names each key's file, and the output begins when all files are complete. Without it, standard
+With --attachment-dir, attachment_file names each key's file, and the output begins when all files are complete. Without it, standard
 error counts the attachments that are left out.`
 }
 
@@ -43,11 +43,11 @@ func (c *kvExportCmd) Run(a *app) error {
 	if err := checkRoute(&route.KV, c.Route); err != nil {
 		return err
 	}
-	x := &export{app: a, route: c.Route, dir: c.Attachments, lines: a.stdout, files: map[string]fitz.Attachment{}}
+	x := &export{app: a, route: c.Route, dir: c.AttachmentDir, lines: a.stdout, files: map[string]fitz.Attachment{}}
 	run := x.printPairs
 	if x.dir != "" {
 		if err := os.MkdirAll(x.dir, 0o700); err != nil {
-			return usage("--attachments: %w", err)
+			return usage("--attachment-dir: %w", err)
 		}
 		run = x.printAfterFiles
 	}
@@ -59,7 +59,7 @@ func (c *kvExportCmd) Run(a *app) error {
 			"after a delete", counted(x.changed, "key"))
 	}
 	if x.leftOut > 0 {
-		a.note("left out %s; --attachments DIR exports them", counted(x.leftOut, "attachment"))
+		a.note("left out %s; --attachment-dir DIR exports them", counted(x.leftOut, "attachment"))
 	}
 	return nil
 }

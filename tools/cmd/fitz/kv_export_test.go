@@ -105,9 +105,9 @@ func TestExportAndImportCarryOrCountAttachments(t *testing.T) {
 	if code != exitOK || !strings.Contains(told, "left out 2 attachments") {
 		t.Errorf("exit code %d: %s", code, told)
 	}
-	with, began := s.ok("kv export kv://r/a/k --attachments "+dir, ""), time.Now()
+	with, began := s.ok("kv export kv://r/a/k --attachment-dir "+dir, ""), time.Now()
 	wantFiles(t, dir, 2)
-	const carry = "kv import kv://r/a/copy --attachments "
+	const carry = "kv import kv://r/a/copy --attachment-dir "
 	s.steps(
 		step{line: "kv import kv://r/a/copy", input: with, message: "left out 2 attachments"},
 		step{line: carry + dir, input: without, message: "left out 2 attachments"},
@@ -125,7 +125,7 @@ func TestExportAndImportCarryOrCountAttachments(t *testing.T) {
 	}
 	s.steps(
 		step{line: carry + dir, input: with, code: exitUsage, message: "is not a file of 0 bytes"},
-		step{line: carry + t.TempDir(), input: with, code: exitUsage, message: "line 1: --attachments"},
+		step{line: carry + t.TempDir(), input: with, code: exitUsage, message: "line 1: --attachment-dir"},
 		step{
 			line: carry + dir, input: `{"key":"a","value":"","attachment_bytes":5,"attachment_file":"../a"}`,
 			code: exitUsage, message: "within the directory",

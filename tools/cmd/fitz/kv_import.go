@@ -21,9 +21,9 @@ import (
 const commitBytesMax = bounds.BatchUploadBytesMax - bounds.CommitPartsMax*bounds.RouteBytesMax
 
 type kvImportCmd struct {
-	Route       string `arg:"" help:"kv://realm/area/resource"`
-	File        string `arg:"" optional:"" default:"-" type:"file" completes:"files" help:"File written by export, or - for standard input."`
-	Attachments string `placeholder:"DIR" completes:"files" help:"Read the attachments from this directory, to which export has written them."`
+	Route         string `arg:"" help:"kv://realm/area/resource"`
+	File          string `arg:"" optional:"" default:"-" type:"file" completes:"files" help:"File written by export, or - for standard input."`
+	AttachmentDir string `placeholder:"DIR" completes:"files" help:"Read the attachments from this directory, to which export has written them."`
 }
 
 // Help is the long help text.
@@ -49,7 +49,7 @@ func (c *kvImportCmd) Run(a *app) error {
 	}
 	defer func() { _ = source.Close() }() // it was only read
 	return a.change(func(ctx context.Context, client *fitz.Client) error {
-		m := &importing{app: a, client: client, route: c.Route, dir: c.Attachments, uploaded: map[string]*fitz.Attachment{}}
+		m := &importing{app: a, client: client, route: c.Route, dir: c.AttachmentDir, uploaded: map[string]*fitz.Attachment{}}
 		err := readLines(ctx, source, documentLines, parseExported, func(pairs []exported) error {
 			for _, pair := range pairs {
 				if err := m.add(ctx, pair); err != nil {
@@ -208,12 +208,12 @@ func (m *importing) storeAttached(ctx context.Context, pair exported) (err error
 func (m *importing) upload(ctx context.Context, pair exported) (*fitz.Attachment, error) {
 	file, err := os.OpenInRoot(m.dir, pair.file)
 	if err != nil {
-		return nil, usage("--attachments: %w", err)
+		return nil, usage("--attachment-dir: %w", err)
 	}
 	source := &upload{app: m.app, ReadCloser: file, size: pair.fileBytes}
 	defer source.close()
 	if info, err := file.Stat(); err != nil || !info.Mode().IsRegular() || uint64(info.Size()) != pair.fileBytes {
-		return nil, usage("--attachments: %s is not a file of %d bytes", file.Name(), pair.fileBytes)
+		return nil, usage("--attachment-dir: %s is not a file of %d bytes", file.Name(), pair.fileBytes)
 	}
 	return source.store(ctx, m.client, m.route)
 }
@@ -231,7 +231,7 @@ func (m *importing) finish(ctx context.Context) error {
 		m.note("left out %s whose expiry time has passed", counted(m.expired, "key"))
 	}
 	if m.leftOut > 0 {
-		m.note("left out %s; give --attachments DIR to both export and import", counted(m.leftOut, "attachment"))
+		m.note("left out %s; give --attachment-dir DIR to both export and import", counted(m.leftOut, "attachment"))
 	}
 	return nil
 }
