@@ -267,9 +267,16 @@ func TestReleasedFileCountsWhenItIsUsedAgain(t *testing.T) {
 			t.Errorf("%s: naming a file with room for it gives %v", name, code)
 		}
 		disown(w, 1, 2, 0)
+		w.Settle()
+		second := uploadOwned(t, w, 2, noise(2, medium))
+		disown(w, 2, 3, 0)
 		for range 3 {
 			w.Advance(fileIdle / 2)
 			expectPayload(t, w, first, noise(1, medium))
+			expectPayload(t, w, second, noise(2, medium))
+		}
+		if code := own(w, 1, store.Files{Body: first}, 0); code != wire.CodeAttachmentFull {
+			t.Errorf("%s: naming one of two files that reads keep gives %v", name, code)
 		}
 		if _, code := w.Session().TryUpload(noise(3, medium)); code != wire.CodeAttachmentFull {
 			t.Errorf("%s: an upload beside a file that reads keep gives %v", name, code)

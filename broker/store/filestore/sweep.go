@@ -17,6 +17,7 @@ type claims struct {
 	owned     bool // a row may name it
 	confirmed bool // it may get an owner
 	released  bool // it has lost its last owner, by the count
+	lingers   bool // reads have kept it for long since then
 	owners    uint32
 	holds     int
 	claimed   uint64 // the last epoch in which a row named it, or a hold ended

@@ -41,7 +41,7 @@ func (u *Usage) add(f *file, sign int64) {
 		names = 0
 	}
 	u.names, u.Bytes = u.names+names, u.Bytes+bytes
-	if f.released && f.holds == 0 {
+	if f.released && f.holds == 0 && !f.lingers {
 		u.releasedNames, u.releasedBytes = u.releasedNames+names, u.releasedBytes+bytes
 	}
 }
@@ -86,12 +86,12 @@ func (s *Store) AddOwners(name Name, count int) {
 }
 
 func (s *Store) setOwners(f *file, owners uint32) {
-	s.update(f, func() { f.owners, f.released, f.lost = owners, owners == 0, s.clock.Now() })
+	s.update(f, func() { f.owners, f.released, f.lingers, f.lost = owners, owners == 0, false, s.clock.Now() })
 }
 
 // noteRead restarts the idle time of a file. One that is kept by reads alone counts again, or a family could store without a limit.
 func (s *Store) noteRead(f *file) {
 	if f.used = s.clock.Now(); f.released && f.used > f.lost.Add(s.idleTime()) {
-		s.update(f, func() { f.released = false })
+		s.update(f, func() { f.lingers = true })
 	}
 }
