@@ -109,12 +109,12 @@ inside:
     reason: "a fault shows only while a flush is under way or when the power fails in one, and no peer can choose that moment"
   - clauses: [E-11, Q-15, Q-20, ST-05, ST-07, ST-13, ST-15, ST-16]
     reason: "needs a disk that stalls, fails or is damaged, or a session that ends at one moment inside the broker, which no peer can bring about"
-  - clauses: [T-10, T-11, T-13, T-15]
+  - clauses: [T-10, T-11, T-13, T-15, T-29]
     reason: "needs a power cut, a backup, or a disk that fails or is corrupt, which no peer can bring about"
   - clauses: [ATTACHMENT_BACKEND_ERROR]
     reason: "needs a disk that fails, which no peer can bring about"
     tests: [broker/attachment TestFailingDiskFailsOneUpload]
-  - clauses: [ST-14]
+  - clauses: [ST-14, T-16, T-18]
     reason: "the size of the files is not visible to a peer"
   - clauses: [ST-08]
     lacks: [rejecting]
@@ -130,6 +130,10 @@ inside:
   - clauses: [T-25, T-26, X-12]
     lacks: [rejecting]
     reason: "what stays readable, is shown or is accepted: scenarios compare it, and no fault is seeded for it"
+  - clauses: [T-17]
+    reason: "how this broker counts files against its quotas; tests in the broker fill and free each of them"
+  - clauses: [T-28]
+    reason: "shows only in the log and the overview, which no peer reads"
   - clauses: [T-27]
     reason: "how this broker counts files against its settings; a test in the broker fills a stream with them"
   - clauses: [S-71]
