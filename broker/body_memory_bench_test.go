@@ -29,8 +29,9 @@ const (
 // A recordWriter stores record number i.
 type recordWriter func(ctx context.Context, c *fitz.Client, i int, body []byte) error
 
-// BenchmarkMemoryOfBodies reports by how much the live heap grows for each stored record of 100 bytes and of 100 kB,
-// and the difference. It weighs the broker that stored the records, and one that has opened them after a restart.
+// BenchmarkMemoryOfBodies reports by how much the live heap grows for each stored record of 100
+// bytes and of 100 kB, and the difference. It weighs the broker that stored the records, and one
+// that has opened them after a restart.
 func BenchmarkMemoryOfBodies(b *testing.B) {
 	for _, domain := range []struct {
 		name  string
@@ -60,7 +61,8 @@ func BenchmarkMemoryOfBodies(b *testing.B) {
 	}
 }
 
-// weighRecords returns the bytes of heap for each record with a body of that size, before and after a restart.
+// weighRecords returns the bytes of heap for each record with a body of that size, before and after
+// a restart.
 func weighRecords(b *testing.B, write recordWriter, size int) (running, restarted float64) {
 	dir, n := b.TempDir(), *weighedRecords
 	weigh := func(first, records int) int64 {
@@ -77,7 +79,8 @@ func weighRecords(b *testing.B, write recordWriter, size int) (running, restarte
 	return float64(many-few) / float64(n), float64(manyRestarted-fewRestarted) / float64(n)
 }
 
-// startWeighed starts a broker with small caches, whose filling would otherwise count as a cost of the records.
+// startWeighed starts a broker with small caches, whose filling would otherwise count as a cost of
+// the records.
 func startWeighed(b *testing.B, dir string) (*Broker, *clock.Manual) {
 	c, _, err := config.Load([]string{
 		"--tcp", "127.0.0.1:0", "--http", "off", "--admin", "off", "--data-dir", dir,

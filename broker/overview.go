@@ -158,7 +158,8 @@ func strandedFindings(stranded []queue.Stranded) []adminapi.Finding {
 	})
 }
 
-// familyFindings returns a warning for each of the first families, and one that begins with also for the rest.
+// familyFindings returns a warning for each of the first families, and one that begins with also
+// for the rest.
 func familyFindings[T any](kind, also string, families []T, describe func(T) (family uint32, message string)) (found []adminapi.Finding) {
 	add := func(message string) {
 		found = append(found, adminapi.Finding{Severity: adminapi.FindingSeverityWarning, Kind: kind, Message: message})

@@ -19,14 +19,16 @@ import (
 	"github.com/fitzwire/fitz/internal/plainjson"
 )
 
-// DeadLetterLister is a Lister of dead letters. For one whose large body is wanted and readable, yield also gets what writes the body.
+// DeadLetterLister is a Lister of dead letters. For one whose large body is wanted and readable,
+// yield also gets what writes the body.
 type DeadLetterLister func(
 	ctx context.Context, family uint32, selector pattern.Selector, wanted func(id uint64) bool,
 	yield func(letter adminapi.DeadLetter, body func(io.Writer) error) bool,
 ) error
 
-// deadLetters serves the listing of dead letters. It includes large bodies unless the request declines them, because a client that
-// does not know the member large_body would take an empty body for the real one (T-26).
+// deadLetters serves the listing of dead letters. It includes large bodies unless the request
+// declines them, because a client that does not know the member large_body would take an empty body
+// for the real one (T-26).
 func deadLetters(list DeadLetterLister) http.Handler {
 	selected := func(ctx context.Context, q *parameters, yield func(any) bool) error {
 		family, selector, wanted := q.positive("family"), q.selector("selector", &route.Queue), q.largeBodies()

@@ -85,8 +85,8 @@ func (l *Link) Start() {
 	}
 }
 
-// Crowded reports whether it is the link of a pipe, and its family has used more than three quarters of its room for pipes, or
-// has no window left for an answer.
+// Crowded reports whether it is the link of a pipe, and its family has used more than three
+// quarters of its room for pipes, or has no window left for an answer.
 func (l *Link) Crowded() bool {
 	if l == nil || l.pipe == nil {
 		return false

@@ -42,7 +42,8 @@ type pipeWrite struct {
 	bytes  int
 }
 
-// hasRoom reports whether a family may reserve n more bytes for pipes. Its floor holds one call however small its share is (T-14).
+// hasRoom reports whether a family may reserve n more bytes for pipes. Its floor holds one call
+// however small its share is (T-14).
 func (d *Domain) hasRoom(family uint32, n int64) bool {
 	floor := min(d.Limits.AttachmentPipeFloorBytes, d.Limits.AttachmentPipeBytesMax)
 	return d.windows.UsedBy(family)+n <= floor || d.windows.Fits(family, n)

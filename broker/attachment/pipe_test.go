@@ -177,7 +177,8 @@ func TestEveryFamilyHasPipesForOneCall(t *testing.T) {
 	}
 }
 
-// T-35: bodies of two blocks leave more than a quarter of the floor free, but an answer needs a whole window.
+// T-35: bodies of two blocks leave more than a quarter of the floor free, but an answer needs a
+// whole window.
 func TestWaitingCallsLeaveAWindowOfTheFloor(t *testing.T) {
 	w := newWorld(t, storetest.Options{Memory: true, Families: 1024})
 	greedy, s := w.Session(), w.Session()

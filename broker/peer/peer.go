@@ -65,8 +65,8 @@ type Session interface {
 	// SentAway reports whether the client is connected through a cluster node that shuts down, and so is about to reconnect.
 	// If it is, and the session is negotiated, GOAWAY is enqueued already.
 	SentAway() bool
-	// IssueTicket returns the secret with which another session gets the authority of this one (T-50). Only a handler of the
-	// session's own request may call it.
+	// IssueTicket returns the secret with which another session gets the authority of this one
+	// (T-50). Only a handler of the session's own request may call it.
 	IssueTicket() string
 	// Authorize reports whether one single grant of the session with that access contains everything that sel can match.
 	Authorize(level wire.AccessLevel, sel pattern.Selector) bool

@@ -119,8 +119,9 @@ func (d *Domain) DeadLetters(ctx context.Context, number uint32, sel pattern.Sel
 	return d.DeadLettersWithBodies(ctx, number, sel, none, func(item adminapi.DeadLetter, _ func(io.Writer) error) bool { return yield(item) })
 }
 
-// DeadLettersWithBodies lists dead letters for the admin interface, and for a large body that is wanted also what writes it (T-26).
-// One that cannot be read is marked as corrupt, so that it can be found and dropped.
+// DeadLettersWithBodies lists dead letters for the admin interface, and for a large body that is
+// wanted also what writes it (T-26). One that cannot be read is marked as corrupt, so that it can
+// be found and dropped.
 func (d *Domain) DeadLettersWithBodies(
 	ctx context.Context, number uint32, sel pattern.Selector, wanted func(id uint64) bool,
 	yield func(item adminapi.DeadLetter, largeBody func(io.Writer) error) bool,

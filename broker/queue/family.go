@@ -74,7 +74,8 @@ func (f *family) token() uint64 {
 	return binary.BigEndian.Uint64(f.secret[:])
 }
 
-// timed is a message, a queue, a key, a request, a client, the log of dead letters or the watch for stranded messages.
+// timed is a message, a queue, a key, a request, a client, the log of dead letters or the watch for
+// stranded messages.
 type timed interface {
 	Due() clock.Instant
 	Links() *domain.WheelLinks[timed]

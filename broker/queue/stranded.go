@@ -12,17 +12,19 @@ import (
 	"github.com/fitzwire/fitz/generated/go/pattern"
 )
 
-// The ready messages of a lane are stranded if their queue has consumers, and all of them pass the lane (T-28). A busy consumer has no
-// request in the broker, so a session's interests are remembered.
+// The ready messages of a lane are stranded if their queue has consumers, and all of them pass the
+// lane (T-28). A busy consumer has no request in the broker, so a session's interests are
+// remembered.
 
 const (
-	// strandedCheck is the time between two checks. A lane is stranded once two in a row have found it so, which hides the moments
-	// in which workers restart.
+	// strandedCheck is the time between two checks. A lane is stranded once two in a row have found
+	// it so, which hides the moments in which workers restart.
 	strandedCheck = 5 * time.Second
-	// interestLasts is how long a session that holds no message counts as a consumer. It outlasts the longest wait, and a pause
-	// between two polls.
+	// interestLasts is how long a session that holds no message counts as a consumer. It outlasts
+	// the longest wait, and a pause between two polls.
 	interestLasts = 2 * bounds.QueueWaitSecsMax * time.Second
-	// strandedLogged is how many lanes of a family one check logs. The others follow with the next checks.
+	// strandedLogged is how many lanes of a family one check logs. The others follow with the next
+	// checks.
 	strandedLogged = 10
 )
 
@@ -162,7 +164,8 @@ func (w *strandedWatch) check(q *queue) (walked int) {
 	return walked
 }
 
-// greatestConsumer returns the greatest payload that a consumer of a route takes, and whether it has a consumer.
+// greatestConsumer returns the greatest payload that a consumer of a route takes, and whether it
+// has a consumer.
 func (w *strandedWatch) greatestConsumer(r pattern.Route, now clock.Instant) (takes domain.Payload, found bool, walked int) {
 	var matches subscription.Matches[*interest]
 	for _, index := range slices.Backward(w.interests[:]) {
@@ -205,7 +208,8 @@ type Stranded struct {
 	Jobs    int // in that lane
 }
 
-// StrandedQueues returns an entry for each family with messages that no connected consumer can take, in ascending order.
+// StrandedQueues returns an entry for each family with messages that no connected consumer can
+// take, in ascending order.
 func (d *Domain) StrandedQueues() (all []Stranded) {
 	var numbers []uint32
 	for number, b := range d.All {

@@ -36,7 +36,8 @@ func (w world) sendFiles(p domain.Payload, routes ...string) {
 	}
 }
 
-// consumer returns a new session that has asked for one message up to a kind of payload, to reserve it for an hour.
+// consumer returns a new session that has asked for one message up to a kind of payload, to reserve
+// it for an hour.
 func (w world) consumer(takes domain.Payload, selector string, wait uint64) session {
 	s := w.session()
 	if takes != domain.Inline {

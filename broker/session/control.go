@@ -84,8 +84,9 @@ func (s *Session) Announced(c wire.Capabilities) bool {
 	return s.announced&c != 0
 }
 
-// connect is CONNECT (W-32 to W-34). On an anonymous listener a token is only checked for its length and for being a ticket.
-// CLIENT_HELLO directly behind it changes only how it is answered; it is executed in its turn, when the hello has announced what it needs.
+// connect is CONNECT (W-32 to W-34). On an anonymous listener a token is only checked for its
+// length and for being a ticket. CLIENT_HELLO directly behind it changes only how it is
+// answered; it is executed in its turn, when the hello has announced what it needs.
 func (s *Session) connect(value, rest []byte, first bool) bool {
 	if !first {
 		return s.refuse(wire.CloseUnexpectedConnect)

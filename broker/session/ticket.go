@@ -22,12 +22,14 @@ type ticket struct {
 	sessions []*Session // that presented it and have not ended, oldest first; guarded by the hub's lock
 }
 
-// ticketKey is the hash by which the hub finds a ticket, so that the time of a look-up discloses nothing.
+// ticketKey is the hash by which the hub finds a ticket, so that the time of a look-up discloses
+// nothing.
 type ticketKey [sha256.Size]byte
 
 // ticketing is a session's part in a ticket.
 type ticketing struct {
-	// ticket is the one that the session has issued or presented. Records execute one at a time, and they alone set it.
+	// ticket is the one that the session has issued or presented. Records execute one at a time,
+	// and they alone set it.
 	ticket *ticket
 	// These belong to the session's lock.
 	graceEnd clock.Instant // as GOAWAY announced it; 0 without one
@@ -64,7 +66,8 @@ func (s *Session) IssueTicket() string {
 	return s.ticketing.ticket.text
 }
 
-// redeem gives the session the authority of a ticket's main session (T-51). False: the session ends.
+// redeem gives the session the authority of a ticket's main session (T-51). False: the session
+// ends.
 func (s *Session) redeem(text []byte, negotiates bool) bool {
 	h := s.hub
 	h.mu.Lock()
@@ -97,8 +100,8 @@ func (s *Session) redeem(text []byte, negotiates bool) bool {
 	return s.join()
 }
 
-// leaveTicket ends the ticket that the session has issued, or frees its slot in the one that it has presented (T-52).
-// No record of the session executes any more.
+// leaveTicket ends the ticket that the session has issued, or frees its slot in the one that it has
+// presented (T-52). No record of the session executes any more.
 func (s *Session) leaveTicket() {
 	h, t := s.hub, s.ticketing.ticket
 	if t == nil {
@@ -123,7 +126,8 @@ func (s *Session) leaveTicket() {
 	}
 }
 
-// outliveUntil closes a session whose main session has ended: at the end of that one's grace, or at once if none is left.
+// outliveUntil closes a session whose main session has ended: at the end of that one's grace, or at
+// once if none is left.
 func (s *Session) outliveUntil(graceEnd clock.Instant) {
 	left := graceEnd.Sub(s.hub.clock.Now())
 	if graceEnd == 0 || left <= 0 {

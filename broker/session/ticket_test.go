@@ -97,7 +97,8 @@ func TestTransfersOutlastTheirMainSessionUntilItsGraceEnds(t *testing.T) {
 	}
 }
 
-// T-51: an anonymous listener checks a ticket too, and gives its session the ticket's family and identity.
+// T-51: an anonymous listener checks a ticket too, and gives its session the ticket's family and
+// identity.
 func TestTicketOnAnAnonymousListener(t *testing.T) {
 	withTokens(t, nil, func(t *testing.T, w *world, dial func() *rawclient.Client) {
 		_, ticket := w.issue(dial())

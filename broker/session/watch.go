@@ -79,8 +79,8 @@ type deadline struct {
 	reason wire.CloseReason
 }
 
-// deadlinesLocked returns the deadlines in force. While the broker does not read, only those of the first record and of an ended ticket run (W-30,
-// W-66, T-52); Resume sets the timer again.
+// deadlinesLocked returns the deadlines in force. While the broker does not read, only those of the
+// first record and of an ended ticket run (W-30, W-66, T-52); Resume sets the timer again.
 func (s *Session) deadlinesLocked() [4]deadline {
 	var all [4]deadline
 	all[3] = deadline{s.ticketing.outlives, wire.CloseGoingAway}

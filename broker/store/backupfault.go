@@ -9,11 +9,13 @@ import (
 	"github.com/fitzwire/fitz/broker/store/filestore"
 )
 
-// ownersNamed is how many owners of corrupt files the error of a backup names. The next backup names the next ones.
+// ownersNamed is how many owners of corrupt files the error of a backup names. The next backup
+// names the next ones.
 const ownersNamed = 20
 
-// blameOwners returns the error of a backup that has failed at a corrupt file: it names the rows that an operator must remove (T-29).
-// It reads the files that the backup has not reached, so that one failure is enough to learn of them all.
+// blameOwners returns the error of a backup that has failed at a corrupt file: it names the rows
+// that an operator must remove (T-29). It reads the files that the backup has not reached, so that
+// one failure is enough to learn of them all.
 func (s *Store) blameOwners(ctx context.Context, data Source, first filestore.Name, cause error) error {
 	names, err := distinctFiles(data)
 	if err != nil {
@@ -58,8 +60,9 @@ func (s *Store) hasCorruptBlock(ctx context.Context, name filestore.Name, buffer
 	return false
 }
 
-// describeOwners names jobs, keys and records as an operator finds them. The key of a job's body lacks the queue, so the job's own row
-// is searched for. If those rows are corrupt too, the job is named by its ID alone.
+// describeOwners names jobs, keys and records as an operator finds them. The key of a job's body
+// lacks the queue, so the job's own row is searched for. If those rows are corrupt too, the job is
+// named by its ID alone.
 func describeOwners(data Source, owners [][]byte) []string {
 	named, jobs := make([]string, len(owners)), map[Key]int{}
 	for i, owner := range owners {

@@ -12,7 +12,8 @@ type Format struct {
 	Steps   []Step  // convert data of the previous format, in this order
 	Freezes []Table // tables that are still read, and get no new rows
 	Removes []Table // tables that the steps leave empty
-	// SameRows means that only the files beside the rows differ, so its program can lead a cluster of the previous format.
+	// SameRows means that only the files beside the rows differ, so its program can lead a cluster
+	// of the previous format.
 	SameRows bool
 }
 

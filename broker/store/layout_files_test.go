@@ -65,7 +65,8 @@ func writeFileLayouts(t *testing.T, w *storetest.World, family uint32) {
 	}
 }
 
-// describeFiles writes the names and bytes of a small file and of a pack, and the blocks of the packed file in a backup.
+// describeFiles writes the names and bytes of a small file and of a pack, and the blocks of the
+// packed file in a backup.
 func describeFiles(t *testing.T, out io.Writer) {
 	fs, limits := vfs.NewMem(), bounds.Default()
 	e := must(disk.Open(directory(fs)))

@@ -6,10 +6,12 @@ import (
 	"github.com/fitzwire/fitz/broker/store/filestore"
 )
 
-// countOwners tells the files which owners they gain and lose by batches that are about to be applied, so that a removed body stops
-// counting at once (T-17). Only the flusher changes references, so what it reads here is what the batches replace.
+// countOwners tells the files which owners they gain and lose by batches that are about to be
+// applied, so that a removed body stops counting at once (T-17). Only the flusher changes
+// references, so what it reads here is what the batches replace.
 //
-// A reference that cannot be read is passed over. Its file then counts until a later start, and whoever needs the row reports it.
+// A reference that cannot be read is passed over. Its file then counts until a later start, and
+// whoever needs the row reports it.
 func (s *Store) countOwners(batches []Batch) {
 	c := ownerCount{store: s, written: map[string][]byte{}}
 	for _, b := range batches {

@@ -60,7 +60,8 @@ func uploadMany(t *testing.T, w *storetest.World, count int) (files []store.File
 
 func nameOf(f store.File) filestore.Name { return filestore.Name{Family: 1, ID: f.ID} }
 
-// T-16: only payloads of medium size are packed, also if there is no memory for them while they are uploaded.
+// T-16: only payloads of medium size are packed, also if there is no memory for them while they are
+// uploaded.
 func TestMediumFilesSharePacks(t *testing.T) {
 	const least, most = bounds.AttachmentPackedBytesMin + 1, bounds.AttachmentPackedBytesMax
 	sizes := []int{least - 1, least, fileBlock, 2 * fileBlock, most, most + 1}
@@ -113,7 +114,8 @@ func TestFormatWithoutPacksGetsNone(t *testing.T) {
 	expectFiles(t, w, uploadMany(t, w, 2)...)
 }
 
-// T-18: one payload that stays keeps no space of the others, whether the pack is full, current, or from before a restart.
+// T-18: one payload that stays keeps no space of the others, whether the pack is full, current, or
+// from before a restart.
 func TestSpaceComesBackBesideALongLivedFile(t *testing.T) {
 	for name, between := range map[string]func(*storetest.World){
 		"current":   func(*storetest.World) {},
@@ -148,7 +150,8 @@ func TestSpaceComesBackBesideALongLivedFile(t *testing.T) {
 	}
 }
 
-// T-18: a removed payload that is still in its pack after a restart counts for nothing, and is removed again.
+// T-18: a removed payload that is still in its pack after a restart counts for nothing, and is
+// removed again.
 func TestRemovedFileDoesNotOutlastARestart(t *testing.T) {
 	w := storetest.New(t, storetest.Options{})
 	files := uploadMany(t, w, 8)
@@ -191,7 +194,8 @@ func TestFilesAreReadWhileTheyMove(t *testing.T) {
 	readers.Wait()
 }
 
-// T-17: what counts follows the owners exactly, also if one group of changes has many for one reference.
+// T-17: what counts follows the owners exactly, also if one group of changes has many for one
+// reference.
 func TestOnlyFilesWithAnOwnerCount(t *testing.T) {
 	const owners = 5
 	eachSeed(t, func(tb testing.TB, seed uint64) {
@@ -247,7 +251,8 @@ func TestFinishedWorkLeavesTheQuotaFree(t *testing.T) {
 	}
 }
 
-// T-17: a file without an owner is no way around a limit, neither by reading it for ever nor by naming it again.
+// T-17: a file without an owner is no way around a limit, neither by reading it for ever nor by
+// naming it again.
 func TestReleasedFileCountsWhenItIsUsedAgain(t *testing.T) {
 	for name, o := range map[string]storetest.Options{
 		"attachment_family_bytes_max": {Limits: func(l *bounds.Limits) { l.AttachmentFamilyBytesMax = medium * 3 / 2 }},
@@ -305,7 +310,8 @@ func (d smallDisk) GetDiskUsage(string) (vfs.DiskUsage, error) {
 	return vfs.DiskUsage{AvailBytes: uint64(d.free()), TotalBytes: smallDiskBytes}, nil
 }
 
-// T-18, ST-06: on a full disk every removed payload gives its space back, and the copies never take all that is free.
+// T-18, ST-06: on a full disk every removed payload gives its space back, and the copies never take
+// all that is free.
 func TestFullDiskGetsBackTheSpaceOfEachRemovedFile(t *testing.T) {
 	const count, size, record = 20, 40_000, 40_960
 	var w *storetest.World
@@ -342,7 +348,8 @@ func TestFullDiskGetsBackTheSpaceOfEachRemovedFile(t *testing.T) {
 	}
 }
 
-// T-10: a record that a crash has torn is no file, or a row could name it, and a follower would report it as stored.
+// T-10: a record that a crash has torn is no file, or a row could name it, and a follower would
+// report it as stored.
 func TestTornRecordIsNoFile(t *testing.T) {
 	w := storetest.New(t, storetest.Options{})
 	torn, whole := w.Session().Upload(noise(1, medium)), w.Session().Upload(noise(2, medium))
@@ -357,7 +364,8 @@ func TestTornRecordIsNoFile(t *testing.T) {
 	expectPayload(t, w, whole, noise(2, medium))
 }
 
-// T-16: a new pack does not take the name of one that is missing, so that an operator can put that back.
+// T-16: a new pack does not take the name of one that is missing, so that an operator can put that
+// back.
 func TestMissingPackCanBePutBack(t *testing.T) {
 	w := storetest.New(t, storetest.Options{})
 	first := uploadOwned(t, w, 1, noise(1, medium))
@@ -373,7 +381,8 @@ func TestMissingPackCanBePutBack(t *testing.T) {
 	expectPayload(t, w, second, noise(2, medium))
 }
 
-// T-12: a file that loses its owner during a survey is not judged by it, because that survey has passed over its row.
+// T-12: a file that loses its owner during a survey is not judged by it, because that survey has
+// passed over its row.
 func TestSurveySparesAFileThatItHasPassedOver(t *testing.T) {
 	w := storetest.New(t, storetest.Options{})
 	file, files := uploadOwned(t, w, 1, noise(1, medium)), w.Store.FileStore()
@@ -391,8 +400,9 @@ func TestSurveySparesAFileThatItHasPassedOver(t *testing.T) {
 	expectPayload(t, w, file, noise(1, medium))
 }
 
-// T-10, T-18: the power fails at a random operation of uploads, seals and compactions, and then maybe of the start. Every payload that
-// has an owner is whole, and in the end the others take no space.
+// T-10, T-18: the power fails at a random operation of uploads, seals and compactions, and then
+// maybe of the start. Every payload that has an owner is whole, and in the end the others take no
+// space.
 func TestPowerCutKeepsPackedFiles(t *testing.T) {
 	const owners, idle = 4, 20 * time.Millisecond
 	eachSeed(t, func(tb testing.TB, seed uint64) {
@@ -435,7 +445,8 @@ func TestPowerCutKeepsPackedFiles(t *testing.T) {
 	})
 }
 
-// T-15, T-18: whichever operation on a pack fails, no payload that was acknowledged is lost, and later work succeeds.
+// T-15, T-18: whichever operation on a pack fails, no payload that was acknowledged is lost, and
+// later work succeeds.
 func TestFailingDiskLosesNoPackedFile(t *testing.T) {
 	for _, cause := range []error{syscall.ENOSPC, syscall.EIO} {
 		for failing := int64(1); ; failing++ {
@@ -522,7 +533,8 @@ func TestDamagedPackLosesOnlyWhatIsDamaged(t *testing.T) {
 	}
 }
 
-// CL-18: a block of a pack is repaired in place, also after a compaction has copied it, and a vanished pack's payload is replaced.
+// CL-18: a block of a pack is repaired in place, also after a compaction has copied it, and a
+// vanished pack's payload is replaced.
 func TestPackedFileIsRepaired(t *testing.T) {
 	w := storetest.New(t, storetest.Options{})
 	file := uploadMany(t, w, 2)[0]

@@ -215,8 +215,9 @@ type Hold = filestore.Hold
 // TextUnknownFile is the message of a request that names no payload of its family.
 const TextUnknownFile = "the payload is unknown in this family: it is unfinished, was dropped or removed as idle, or a restart cut its upload"
 
-// Hold checks that files are complete and have their sizes, and holds them. It returns nil if none is present. One that has lost its last
-// owner needs room in its family again (T-17), and only then may it read the disk.
+// Hold checks that files are complete and have their sizes, and holds them. It returns nil if none
+// is present. One that has lost its last owner needs room in its family again (T-17), and only then
+// may it read the disk.
 func (t Tenant) Hold(files ...File) (h *Hold, code wire.Code, text string) {
 	for _, file := range files {
 		if !file.Present() {
@@ -247,7 +248,8 @@ func (t Tenant) Hold(files ...File) (h *Hold, code wire.Code, text string) {
 	return h, 0, ""
 }
 
-// beyondLimits returns which limit the family's files exceed, or the empty string. It may read the disk.
+// beyondLimits returns which limit the family's files exceed, or the empty string. It may read the
+// disk.
 func (t Tenant) beyondLimits() string {
 	if t.files.Usage(t.family).CountedBytes() > t.limits.AttachmentFamilyBytesMax {
 		return t.textFamilyBytes()

@@ -8,8 +8,8 @@ import (
 	"github.com/fitzwire/fitz/broker/store/filestore"
 )
 
-// StreamFile writes a file block by block, so it needs no memory for the whole. It waits for the disk. The error of a corrupt or
-// missing file is a *Corruption.
+// StreamFile writes a file block by block, so it needs no memory for the whole. It waits for the
+// disk. The error of a corrupt or missing file is a *Corruption.
 func (t Tenant) StreamFile(ctx context.Context, w io.Writer, f File) error {
 	buffer := make([]byte, filestore.BlockBytes)
 	for number := range uint32(filestore.Blocks(f.Size)) {

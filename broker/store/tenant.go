@@ -105,7 +105,8 @@ func (s *Store) For(family uint32) Tenant { return Tenant{s, family} }
 // Quota returns the family's quota in bytes, or 0 if it has none.
 func (t Tenant) Quota() int64 { return t.tenants.quotas[t.family] }
 
-// Usage returns the bytes of the family's rows and files that count for its quota. The store must be open.
+// Usage returns the bytes of the family's rows and files that count for its quota. The store must
+// be open.
 func (t Tenant) Usage() int64 {
 	return t.engine.Usage(t.family) + t.files.Usage(t.family).CountedBytes()
 }
@@ -233,7 +234,8 @@ func (s *Store) divide() *division {
 	}
 	usage, capacity := make([]int64, t.families+1), spare
 	for family := uint32(1); family <= t.families; family++ {
-		usage[family] = s.engine.Usage(family) + s.files.Usage(family).Bytes // a removed file takes space until it is swept
+		// A removed file takes space until it is swept.
+		usage[family] = s.engine.Usage(family) + s.files.Usage(family).Bytes
 		capacity += usage[family]
 	}
 	pool, each, most := share.NewPool(capacity, t.families), share.Of(capacity, t.families), slices.Max(usage)

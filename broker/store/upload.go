@@ -32,7 +32,7 @@ func (t Tenant) FileRoom(bytes int64) (wire.Code, string) {
 	if reason := t.Store.Refusal(Reading); reason != "" {
 		return wire.CodeAttachmentBusy, reason
 	}
-	if most := t.limits.AttachmentFamilyBytesMax; bytes > most-t.files.Usage(t.family).CountedBytes() {
+	if bytes > t.limits.AttachmentFamilyBytesMax-t.files.Usage(t.family).CountedBytes() {
 		return wire.CodeAttachmentFull, t.textFamilyBytes()
 	}
 	if t.full() || t.free.Load() < t.reserve.Load()+uint64(bytes) || t.engine.Exhausted() {
@@ -45,7 +45,8 @@ func (t Tenant) FileRoom(bytes int64) (wire.Code, string) {
 }
 
 func (t Tenant) textFamilyBytes() string {
-	return fmt.Sprintf("storage full: the family's files have reached attachment_family_bytes_max (%d)", t.limits.AttachmentFamilyBytesMax)
+	most := t.limits.AttachmentFamilyBytesMax
+	return fmt.Sprintf("storage full: the family's files have reached attachment_family_bytes_max (%d)", most)
 }
 
 // Append stores the next block. After the last one the file is durable, and a row may name it. It waits for the disk, and in a cluster

@@ -63,8 +63,8 @@ type Driver struct {
 	translate Translator // of this case, or nil
 }
 
-// A Translator returns what the runner shall see of a command's result or an event's fields. name is that of the
-// command or event. It must not call the driver.
+// A Translator returns what the runner shall see of a command's result or an event's fields. name
+// is that of the command or event. It must not call the driver.
 type Translator func(name string, fields map[string]any) map[string]any
 
 // ends is the runner's ends of the pipes of a driver, and its process.

@@ -32,7 +32,8 @@ func storesBody(part map[string]any) bool {
 	return slices.Contains([]any{"put", "insert", "append", "send"}, part["kind"])
 }
 
-// givenBodies are the bodies in the arguments of driver commands, in hex. An omitted body is an empty one.
+// givenBodies are the bodies in the arguments of driver commands, in hex. An omitted body is an
+// empty one.
 var givenBodies = map[string]place{
 	"queue.send": {path: "bytes"}, "outbox.put": {path: "bytes"},
 	"kv.put": {path: "bytes"}, "kv.insert": {path: "bytes"}, "kv.set": {path: "bytes"},
@@ -40,7 +41,8 @@ var givenBodies = map[string]place{
 	"commit.apply":  {"parts.bytes", storesBody},
 }
 
-// sentBodies are the bodies in the values of generated methods and in the requests of raw peers, as strings.
+// sentBodies are the bodies in the values of generated methods and in the requests of raw peers, as
+// strings.
 var sentBodies = map[string]place{
 	"queue.send": {path: "body"}, "queue.send_many": {path: "entries.body"},
 	"queue.enqueue": {path: "body"}, "queue.enqueue_batch": {path: "entries.body"},
@@ -57,7 +59,8 @@ var returnedBodies = map[string][]place{
 	"sub.read":      {{"items.bytes", having("offset")}, {"items.changes.bytes", having("bytes")}},
 }
 
-// replace returns v with other bodies at the place. It copies what it changes: v may belong to a scenario.
+// replace returns v with other bodies at the place. It copies what it changes: v may belong to a
+// scenario.
 func (p place) replace(v any, with func(body any) any) any {
 	switch v := v.(type) {
 	case []any:
@@ -80,8 +83,8 @@ func (p place) replace(v any, with func(body any) any) any {
 	return v
 }
 
-// bodies pads the bodies that one case gives, and verifies and strips those that its client returns. The steps
-// therefore see the scenario's own bodies.
+// bodies pads the bodies that one case gives, and verifies and strips those that its client
+// returns. The steps therefore see the scenario's own bodies.
 type bodies struct {
 	size int
 
@@ -179,8 +182,9 @@ func (b *bodies) script(reply map[string]any) {
 	}
 }
 
-// judgeBodies returns the counts of a case that ended with err, and its verdict. A faulty body comes first,
-// because it explains a failed step. The links must have carried each verified body in blocks.
+// judgeBodies returns the counts of a case that ended with err, and its verdict. A faulty body
+// comes first, because it explains a failed step. The links must have carried each verified body in
+// blocks.
 func (x *exec) judgeBodies(err error) (BodyCounts, error) {
 	b := x.bodies
 	b.mu.Lock()

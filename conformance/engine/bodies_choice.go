@@ -7,7 +7,8 @@ import (
 	"github.com/fitzwire/fitz/conformance/scenario"
 )
 
-// StoresBodies reports whether a scenario is about jobs, KV, streams or the commits that combine them.
+// StoresBodies reports whether a scenario is about jobs, KV, streams or the commits that combine
+// them.
 func StoresBodies(sc *scenario.Scenario) bool {
 	return slices.Contains([]string{"queue", "kv", "stream", "commit"}, path.Dir(sc.File))
 }

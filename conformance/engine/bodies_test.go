@@ -14,7 +14,8 @@ const (
 	getValue   = "  - {do: kv.get, on: c1, args: {route: $K, key: \"0a\"}}\n"
 )
 
-// The faulty cases have no step that looks at the body, so only the runner's own check can fail them.
+// The faulty cases have no step that looks at the body, so only the runner's own check can fail
+// them.
 func TestPaddedBodies(t *testing.T) {
 	for name, k := range map[string]struct {
 		steps, reason, says string

@@ -12,8 +12,8 @@ import (
 	"github.com/fitzwire/fitz/conformance/trace"
 )
 
-// enqueueLarge sends a raw peer's messages with padded bodies, and waits for the reply. It uses a session of
-// its own, because the peer has not negotiated transfers.
+// enqueueLarge sends a raw peer's messages with padded bodies, and waits for the reply. It uses a
+// session of its own, because the peer has not negotiated transfers.
 func (x *exec) enqueueLarge(ctx context.Context, message string, args map[string]any) (running, error) {
 	token, err := x.credentials(false, "")
 	if err != nil {
@@ -61,7 +61,8 @@ func (x *exec) upload(ctx context.Context, p *rawpeer.Peer, route any, data []by
 	return file["id"], err
 }
 
-// mainSession returns the link's latest open connection that has moved no blocks, or 0 if there is none.
+// mainSession returns the link's latest open connection that has moved no blocks, or 0 if there is
+// none.
 func (l *link) mainSession() int {
 	open := l.Open()
 	for _, e := range l.Trace().Entries() {

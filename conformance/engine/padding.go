@@ -11,8 +11,9 @@ import (
 // lengthDigits is the size of the decimal length with which a padded body ends.
 const lengthDigits = 8
 
-// pad returns size bytes: the body, filler and the body's length. The filler depends on the body, so equal
-// bodies stay equal and no block of one fits another. It is ASCII, because method.call takes bytes as a string.
+// pad returns size bytes: the body, filler and the body's length. The filler depends on the body,
+// so equal bodies stay equal and no block of one fits another. It is ASCII, because method.call
+// takes bytes as a string.
 func pad(body string, size int) string {
 	noise := make([]byte, size*3/4)
 	_, _ = rand.NewChaCha8(sha256.Sum256([]byte(body))).Read(noise) // it never fails

@@ -24,8 +24,9 @@ const heading = "fitz backup 1\n"
 // instead of serving data that it cannot read.
 const formatKey = "i\x00\x00\x00\x00this backup has format %d and needs a newer fitzd"
 
-// failureKey is the key of the pair with which a backup breaks off if its broker has failed. The value says why. No checksum follows,
-// so a reader that does not know the pair finds the backup incomplete.
+// failureKey is the key of the pair with which a backup breaks off if its broker has failed. The
+// value says why. No checksum follows, so a reader that does not know the pair finds the backup
+// incomplete.
 const failureKey = "i\x00\x00\x00\x00this backup has failed"
 
 // Failure is the error of a backup that its broker could not complete, with the broker's reason.
@@ -33,7 +34,8 @@ type Failure string
 
 func (f Failure) Error() string { return "the broker could not complete the backup: " + string(f) }
 
-// WriteFailure ends what a failed Write has written with the reason, of which it keeps as much as a pair holds.
+// WriteFailure ends what a failed Write has written with the reason, of which it keeps as much as a
+// pair holds.
 func WriteFailure(w io.Writer, reason string) error {
 	_, err := w.Write(appendPart(appendPart(nil, []byte(failureKey)), []byte(reason[:min(len(reason), partMax)])))
 	return err

@@ -18,8 +18,9 @@ var retentionKey = GroupRetention + "/" + settings.SettingStreamRetention.Name
 // machineLimits follow a machine's memory, disk or descriptors, so nodes may differ in them.
 var machineLimits = []string{
 	"attachment_buffer_bytes_max", "attachment_open_max", "cluster_disk_write_ms", "cluster_log_bytes_max",
-	"cluster_log_entries_max", "connections_max", "inbound_total_bytes_max", "kv_cache_bytes", "outbound_total_bytes_max", "preauth_sessions_max",
-	"storage_cache_bytes", "storage_memory_bytes_max", "storage_memtable_bytes", "storage_reserve_bytes",
+	"cluster_log_entries_max", "connections_max", "inbound_total_bytes_max", "kv_cache_bytes",
+	"outbound_total_bytes_max", "preauth_sessions_max", "storage_cache_bytes", "storage_memory_bytes_max",
+	"storage_memtable_bytes", "storage_reserve_bytes",
 }
 
 // Digest returns the digests of the settings in which nodes must agree (CL-20). It compares what a

@@ -77,7 +77,8 @@ func (s *Sync) unowned(complete []filestore.Name) (unowned []filestore.Name) {
 	if len(names) == 0 {
 		return nil
 	}
-	slices.SortFunc(names, filestore.Name.Compare) // a map of all names would take more memory than the index of the files
+	// A map of all names would take more memory than the index of the files.
+	slices.SortFunc(names, filestore.Name.Compare)
 	names = slices.Compact(names)
 	named := make([]bool, len(names))
 	s.eachNamed(func(name filestore.Name) {

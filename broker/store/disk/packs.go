@@ -22,8 +22,8 @@ type packs struct{ of *attachments }
 
 func (a *attachments) Packs() filestore.Packs { return packs{a} }
 
-// allowPacks lets files share packs if the directory's format has them. A cluster's node keeps an older format until all members can
-// follow, and an older program must find its files until then.
+// allowPacks lets files share packs if the directory's format has them. A cluster's node keeps an
+// older format until all members can follow, and an older program must find its files until then.
 func (e *engine) allowPacks() {
 	e.attachments.mayPack.Store(!e.attachments.readOnly && e.format >= store.FirstFormatWithPacks)
 }
@@ -52,7 +52,8 @@ func (p packs) List() (listed []filestore.PackInfo, err error) {
 	for _, name := range names {
 		stem, unsealed := strings.CutSuffix(name, unsealedSuffix)
 		pack := filestore.PackInfo{Sealed: !unsealed}
-		if _, err := fmt.Sscanf(stem, packName, &pack.Number); err != nil || stem != fmt.Sprintf(packName, pack.Number) {
+		_, _ = fmt.Sscanf(stem, packName, &pack.Number) // the comparison below finds what fails
+		if stem != fmt.Sprintf(packName, pack.Number) {
 			continue
 		}
 		info, err := p.of.files.Stat(p.Path(pack.Number, pack.Sealed))
@@ -89,7 +90,8 @@ func (p packs) Seal(number uint32) error {
 	return p.of.files.Rename(p.Path(number, false), p.Path(number, true))
 }
 
-// Remove syncs the directory, because a pack that came back would hide the copies of its records, which may have been repaired.
+// Remove syncs the directory, because a pack that came back would hide the copies of its records,
+// which may have been repaired.
 func (p packs) Remove(number uint32) error {
 	if err := errors.Join(p.of.removePath(p.Path(number, false)), p.of.removePath(p.Path(number, true))); err != nil {
 		return err

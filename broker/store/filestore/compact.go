@@ -8,14 +8,15 @@ import (
 	"github.com/fitzwire/fitz/generated/go/bounds"
 )
 
-// A pack is rewritten when at least one part in wasteShare of it is removed. So packs take at most a third more than their payloads, and
-// a removed byte costs at most three copied ones.
+// A pack is rewritten when at least one part in wasteShare of it is removed. So packs take at most
+// a third more than their payloads, and a removed byte costs at most three copied ones.
 const wasteShare = 4
 
 // copiesPerSync is how many records a compaction puts in front of an upload's.
 const copiesPerSync = 16
 
-// wasteful reports whether to rewrite the pack. On a full disk one removed record is enough; a footer is shorter than any.
+// wasteful reports whether to rewrite the pack. On a full disk one removed record is enough; a
+// footer is shorter than any.
 func (p *pack) wasteful(full bool) bool {
 	waste := p.length - p.live
 	return waste*wasteShare >= p.length || full && waste > bounds.AttachmentPackedBytesMin
@@ -36,8 +37,9 @@ func (s *Store) Reclaim() {
 	}
 }
 
-// Compact frees the space of removed payloads: it copies the others of a wasteful pack, and removes the pack. It waits for the disk, and
-// ends early if stopped reports true. After an error the payloads are where they were.
+// Compact frees the space of removed payloads: it copies the others of a wasteful pack, and removes
+// the pack. It waits for the disk, and ends early if stopped reports true. After an error the
+// payloads are where they were.
 func (s *Store) Compact(stopped func() bool) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -53,7 +55,8 @@ func (s *Store) compact(stopped func() bool) (err error) {
 	defer func() { s.compacting = false }()
 	free, reserve := s.space()
 	full := free < reserve+reserve/4 // an upload is rejected just above the reserve
-	for s.adding {                   // a pack that is being written or sealed is not judged
+	// A pack that is being written or sealed is not judged.
+	for s.adding {
 		s.added.Wait()
 	}
 	if s.current != nil && s.current.wasteful(full) {
@@ -81,7 +84,8 @@ func (s *Store) compact(stopped func() bool) (err error) {
 	return err
 }
 
-// wastefulPacks returns the packs to rewrite with their records. The emptiest come first, because they free space for the others.
+// wastefulPacks returns the packs to rewrite with their records. The emptiest come first, because
+// they free space for the others.
 func (s *Store) wastefulPacks(full bool) (packs []*pack, survivors map[uint32][]record) {
 	survivors = map[uint32][]record{}
 	for _, p := range s.packs {
@@ -89,7 +93,9 @@ func (s *Store) wastefulPacks(full bool) (packs []*pack, survivors map[uint32][]
 			packs, survivors[p.number] = append(packs, p), nil
 		}
 	}
-	slices.SortFunc(packs, func(a, b *pack) int { return cmp.Or(cmp.Compare(a.live, b.live), cmp.Compare(a.number, b.number)) })
+	slices.SortFunc(packs, func(a, b *pack) int {
+		return cmp.Or(cmp.Compare(a.live, b.live), cmp.Compare(a.number, b.number))
+	})
 	if len(packs) == 0 || packs[len(packs)-1].live == 0 {
 		return packs, nil
 	}
@@ -104,14 +110,17 @@ func (s *Store) wastefulPacks(full bool) (packs []*pack, survivors map[uint32][]
 	return packs, survivors
 }
 
-// copyRecords moves records to the current pack. It checks no block, so a corrupt one stays corrupt and can still be repaired.
+// copyRecords moves records to the current pack. It checks no block, so a corrupt one stays corrupt
+// and can still be repaired.
 func (s *Store) copyRecords(from []record) (err error) {
 	var additions []*addition
 	for _, old := range from {
 		additions = append(additions, &addition{
 			record: record{name: old.name, size: old.size},
 			fill: func(blocks []byte) error {
-				_, err := s.readRecord(old.name, func(open File, blocksAt int64) error { return readFull(open, blocks, blocksAt) })
+				_, err := s.readRecord(old.name, func(open File, blocksAt int64) error {
+					return readFull(open, blocks, blocksAt)
+				})
 				return err
 			},
 			publish: func(copied record) {

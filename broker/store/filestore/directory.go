@@ -62,7 +62,8 @@ type Directory interface {
 	Packs() Packs
 }
 
-// File is an open file. In a directory without packs, each read and write is of one whole Block, at a multiple of BlockBytes.
+// File is an open file. In a directory without packs, each read and write is of one whole Block, at
+// a multiple of BlockBytes.
 type File interface {
 	io.ReaderAt
 	io.WriterAt

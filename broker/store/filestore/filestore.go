@@ -1,8 +1,10 @@
-// Package filestore keeps the payloads that do not fit a row, each as an immutable file of checked blocks (attachment.md). On a disk,
-// the files of medium size are records in packs, so that they share inodes and syncs.
+// Package filestore keeps the payloads that do not fit a row, each as an immutable file of checked
+// blocks (attachment.md). On a disk, the files of medium size are records in packs, so that they
+// share inodes and syncs.
 //
-// It knows neither the engine nor the domains. Rows name files: a survey reads them all, and the sweep removes the files that the last
-// survey found without an owner. A file that is about to get an owner is held meanwhile.
+// It knows neither the engine nor the domains. Rows name files: a survey reads them all, and the
+// sweep removes the files that the last survey found without an owner. A file that is about to get
+// an owner is held meanwhile.
 //
 // One mutex guards the index. No code waits for the disk while holding it, so only the methods that say so may block.
 //
@@ -104,7 +106,8 @@ func (s *Store) Open(dir Directory) error {
 	return s.openPacks()
 }
 
-// find returns the entry of a name, or nil. One that it makes of a record joins the index only with update. The lock is held.
+// find returns the entry of a name, or nil. One that it makes of a record joins the index only with
+// update. The lock is held.
 func (s *Store) find(name Name) *file {
 	if f := s.files[name]; f != nil {
 		return f
@@ -126,7 +129,8 @@ func (s *Store) move(f *file, to state, size uint64) {
 
 // update makes a change to a file, and with it to the index and the usage. The lock is held.
 //
-// A packed file keeps only its record, which is a fifth of an entry, unless it is held or the sweep must watch it.
+// A packed file keeps only its record, which is a fifth of an entry, unless it is held or the sweep
+// must watch it.
 func (s *Store) update(f *file, change func()) {
 	usage := s.usage[f.name.Family]
 	usage.add(f, -1)

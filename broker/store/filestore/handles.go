@@ -89,8 +89,9 @@ func (s *Store) open(f *file) (err error) {
 	return nil
 }
 
-// closeThen waits until a file has no user, closes it, and calls then before anything can open it again. then gets the failure of
-// this or an earlier sync or close. The lock is held, and released meanwhile.
+// closeThen waits until a file has no user, closes it, and calls then before anything can open it
+// again. then gets the failure of this or an earlier sync or close. The lock is held, and released
+// meanwhile.
 //
 // A file that is being written is synced first, because the OS may forget a failed write-back with the last descriptor.
 func (s *Store) closeThen(f *file, then func(failure error)) {

@@ -9,26 +9,29 @@ import (
 	"github.com/fitzwire/fitz/generated/go/bounds"
 )
 
-// A pack is a series of records, each padded with zeros to whole pages, so that a write never touches a page of an earlier record:
+// A pack is a series of records, each padded with zeros to whole pages, so that a write never
+// touches a page of an earlier record:
 //
 //	header  family (4), ID (16), size (4), offset (4), and the CRC-32 of these, started from the pack's number (4)
 //	blocks  as in a file of its own
 //
-// A sealed pack ends with a copy of the headers and their count (4), so that a start need not read the records.
+// A sealed pack ends with a copy of the headers and their count (4), so that a start need not read
+// the records.
 const (
 	pageBytes   = 4096
 	headerBytes = 32
 	countBytes  = 4
 )
 
-// Packs holds the files that medium payloads share. Each is either open for more records, or sealed. It is safe for concurrent use with
-// different numbers.
+// Packs holds the files that medium payloads share. Each is either open for more records, or
+// sealed. It is safe for concurrent use with different numbers.
 type Packs interface {
 	// List returns each pack once, by ascending number.
 	List() ([]PackInfo, error)
 	// Writable reports whether packs may be created and sealed. Once it is true, it stays so.
 	Writable() bool
-	// Space returns the free bytes of the file system, and its reserve (ST-06). Without a known size the reserve is 0.
+	// Space returns the free bytes of the file system, and its reserve (ST-06). Without a known
+	// size the reserve is 0.
 	Space() (free, reserve uint64)
 	// Create makes an empty pack whose name survives a loss of power.
 	Create(number uint32) (File, error)
@@ -49,12 +52,14 @@ type PackInfo struct {
 	Length int64
 }
 
-// isMedium reports whether a payload of that size belongs in a pack. The lower limit bounds the number of records by their bytes.
+// isMedium reports whether a payload of that size belongs in a pack. The lower limit bounds the
+// number of records by their bytes.
 func isMedium(size uint64) bool {
 	return size > bounds.AttachmentPackedBytesMin && size <= bounds.AttachmentPackedBytesMax
 }
 
-// record is where a payload lies. A store has one for each packed payload, so it is small and has no pointer.
+// record is where a payload lies. A store has one for each packed payload, so it is small and has
+// no pointer.
 type record struct {
 	name   Name
 	size   uint32
@@ -83,7 +88,8 @@ func (r *record) appendHeader(dst []byte) []byte {
 
 func decodeHeader(pack uint32, header []byte) (r record, ok bool) {
 	number := binary.BigEndian.Uint32
-	r = record{name: Name{number(header), [16]byte(header[4:])}, size: number(header[20:]), offset: number(header[24:]), pack: pack}
+	name := Name{number(header), [16]byte(header[4:])}
+	r = record{name: name, size: number(header[20:]), offset: number(header[24:]), pack: pack}
 	return r, number(header[28:]) == Checksum(pack, header[:28]) && isMedium(uint64(r.size))
 }
 
@@ -117,7 +123,8 @@ func readFooter(from io.ReaderAt, p PackInfo) (records []record, err error) {
 	return records, nil
 }
 
-// scanRecords returns the intact records of a pack. It passes over the others, which a crash has torn or the disk has lost.
+// scanRecords returns the intact records of a pack. It passes over the others, which a crash has
+// torn or the disk has lost.
 func scanRecords(from io.ReaderAt, p PackInfo) (records []record, err error) {
 	header, buffer := make([]byte, headerBytes), make([]byte, BlockBytes)
 	for offset := int64(0); offset < p.Length; {

@@ -39,7 +39,8 @@ type packing struct {
 // addition is a payload on its way into the current pack.
 type addition struct {
 	record
-	// fill provides the blocks, and publish gets the record once it is synced. The lock is held, and fill may release it.
+	// fill provides the blocks, and publish gets the record once it is synced. The lock is held,
+	// and fill may release it.
 	fill    func(blocks []byte) error
 	publish func(record)
 
@@ -56,7 +57,8 @@ func (s *Store) space() (free, reserve uint64) {
 	return s.packDir.Space()
 }
 
-// packsPerReserve makes the packs of a small disk so small that the reserve can take the copy of one.
+// packsPerReserve makes the packs of a small disk so small that the reserve can take the copy of
+// one.
 const packsPerReserve = 8
 
 func packLimit(reserve uint64) int64 {
@@ -69,7 +71,8 @@ func packLimit(reserve uint64) int64 {
 // lostPacksMax is how many of the newest packs may be lost, and still keep their numbers.
 const lostPacksMax = 1 << 16
 
-// spareLostPacks keeps new packs from the numbers of missing ones, which an operator may put back. The lock is held.
+// spareLostPacks keeps new packs from the numbers of missing ones, which an operator may put back.
+// The lock is held.
 func (s *Store) spareLostPacks() {
 	if !s.spared {
 		s.spared, s.lastPack = true, s.lastPack+lostPacksMax
@@ -82,10 +85,12 @@ func (s *Store) newPack(number uint32) *pack {
 	return p
 }
 
-// openPacks reads which records the packs have, and seals those that a crash has left open. The lock is held.
+// openPacks reads which records the packs have, and seals those that a crash has left open. The
+// lock is held.
 //
-// Removals are not stored, so a removed payload comes back without an owner until its pack is compacted. Of two records of one name the
-// earlier counts: the later is a compaction's copy, whose sync may have failed.
+// Removals are not stored, so a removed payload comes back without an owner until its pack is
+// compacted. Of two records of one name the earlier counts: the later is a compaction's copy, whose
+// sync may have failed.
 func (s *Store) openPacks() error {
 	listed, err := s.packDir.List()
 	if err != nil {
@@ -149,7 +154,8 @@ func (s *Store) unindex(name Name) {
 	s.schedule()
 }
 
-// add returns when each addition is synced and published, or has failed. The lock is held, and released meanwhile.
+// add returns when each addition is synced and published, or has failed. The lock is held, and
+// released meanwhile.
 //
 // The first goroutine writes all that wait, so they share one sync.
 func (s *Store) add(additions ...*addition) {
@@ -170,7 +176,8 @@ func (s *Store) whileAdding(work func()) {
 	s.added.Broadcast()
 }
 
-// writeGroup writes and syncs the waiting additions that fit the current pack. A failure ends that pack, because its content is unknown.
+// writeGroup writes and syncs the waiting additions that fit the current pack. A failure ends that
+// pack, because its content is unknown.
 func (s *Store) writeGroup() {
 	if s.current != nil && s.current.length >= s.current.limit {
 		s.sealCurrent()
@@ -231,7 +238,8 @@ func (s *Store) sealCurrent() {
 	}
 }
 
-// seal ends a pack whose records are synced. If that fails nothing is lost: the next start reads the records, and seals it.
+// seal ends a pack whose records are synced. If that fails nothing is lost: the next start reads
+// the records, and seals it.
 func (s *Store) seal(p *pack) {
 	footer, offset := encodeFooter(p.headers), p.length
 	err := s.use(&p.file, func(open File) error {
@@ -240,11 +248,14 @@ func (s *Store) seal(p *pack) {
 	})
 	p.unsynced, p.headers = err == nil, nil
 	sealed := false
-	s.closeThen(&p.file, func(failure error) { sealed = err == nil && failure == nil && s.packDir.Seal(p.number) == nil })
+	s.closeThen(&p.file, func(failure error) {
+		sealed = err == nil && failure == nil && s.packDir.Seal(p.number) == nil
+	})
 	p.state, p.finished = complete, sealed
 }
 
-// readRecord reads a part of a packed payload's blocks, and returns the pack that it has tried. The lock is held, and released meanwhile.
+// readRecord reads a part of a packed payload's blocks, and returns the pack that it has tried. The
+// lock is held, and released meanwhile.
 func (s *Store) readRecord(name Name, read func(open File, blocksAt int64) error) (from *pack, err error) {
 	for {
 		r := s.records.find(name)
@@ -252,7 +263,8 @@ func (s *Store) readRecord(name Name, read func(open File, blocksAt int64) error
 			return nil, ErrUnknown
 		}
 		from, blocksAt := s.packs[r.pack], r.blocksAt()
-		if err := s.use(&from.file, func(open File) error { return read(open, blocksAt) }); !errors.Is(err, ErrUnknown) {
+		err := s.use(&from.file, func(open File) error { return read(open, blocksAt) })
+		if !errors.Is(err, ErrUnknown) {
 			return from, err
 		}
 		// A compaction has moved the record and removed the pack.
@@ -269,7 +281,8 @@ func (s *Store) repairRecord(r record, number uint32, block Block) (err error) {
 			err = errors.Join(err, open.SyncData(), open.Close())
 		}
 	})
-	if now := s.records.find(r.name); now != nil && now.pack != r.pack && (err == nil || errors.Is(err, fs.ErrNotExist)) {
+	now := s.records.find(r.name)
+	if now != nil && now.pack != r.pack && (err == nil || errors.Is(err, fs.ErrNotExist)) {
 		return s.repairRecord(*now, number, block) // a compaction has copied it meanwhile
 	}
 	return err

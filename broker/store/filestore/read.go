@@ -90,7 +90,8 @@ func (s *Store) describe(name Name, from *pack, number uint32, err error) error 
 		return err
 	}
 	if from != nil {
-		return &Damage{s.packDir.Path(from.number, from.finished), "for the payload " + Redact(name.String()) + ", " + what}
+		what = "for the payload " + Redact(name.String()) + ", " + what
+		return &Damage{s.packDir.Path(from.number, from.finished), what}
 	}
 	return &Damage{s.dir.Path(name), what}
 }

@@ -6,8 +6,9 @@ import (
 	"slices"
 )
 
-// records finds the record of a name. It takes about 40 bytes for each, where a map would take up to twice as many, and it shrinks.
-// IDs are hashes, so their first bits divide them evenly into short sorted lists. A pointer into it is valid until add or remove.
+// records finds the record of a name. It takes about 40 bytes for each, where a map would take up
+// to twice as many, and it shrinks. IDs are hashes, so their first bits divide them evenly into
+// short sorted lists. A pointer into it is valid until add or remove.
 type records struct{ lists map[uint16][]record }
 
 func listOf(name Name) uint16 { return uint16(name.ID[0])<<2 | uint16(name.ID[1]>>6) }

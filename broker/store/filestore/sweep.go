@@ -125,7 +125,8 @@ func (s *Store) Holds() int {
 	return s.holds
 }
 
-// Touch restarts the idle time of a file. One without an entry has an owner, and its time starts when it loses that.
+// Touch restarts the idle time of a file. One without an entry has an owner, and its time starts
+// when it loses that.
 func (s *Store) Touch(name Name) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -211,7 +212,8 @@ func (s *Store) Survey(scan Scan) error {
 			s.move(f, absent, 0)
 		}
 	}
-	for r := range s.records.each { // the next survey decides on those that came without a sweep, or were found at the start
+	// The next survey decides on the records that came without a sweep, or were found at the start.
+	for r := range s.records.each {
 		if r.owners == 0 && s.files[r.name] == nil {
 			f := s.find(r.name)
 			s.files[r.name], f.lost, s.changed = f, s.clock.Now(), true
@@ -243,7 +245,8 @@ func (s *Store) own(name Name, size uint64) {
 // Sweep describes the removal of files without an owner.
 type Sweep struct {
 	Scan Scan
-	// Freed, if not nil, learns that space may have become free. A removal or compaction that has failed is repeated.
+	// Freed, if not nil, learns that space may have become free. A removal or compaction that has
+	// failed is repeated.
 	Freed func(error)
 }
 

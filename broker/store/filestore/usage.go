@@ -2,8 +2,9 @@ package filestore
 
 import "github.com/fitzwire/fitz/generated/go/bounds"
 
-// A file that has lost its last owner stays for a while (T-12), but counts for no quota or limit of its family. The store counts the
-// owners for that purpose, and to know which entries it can drop from memory. A removal never depends on that count alone.
+// A file that has lost its last owner stays for a while (T-12), but counts for no quota or limit of
+// its family. The store counts the owners for that purpose, and to know which entries it can drop
+// from memory. A removal never depends on that count alone.
 
 // Usage is what a family, or all of them, has.
 type Usage struct {
@@ -89,7 +90,8 @@ func (s *Store) setOwners(f *file, owners uint32) {
 	s.update(f, func() { f.owners, f.released, f.lingers, f.lost = owners, owners == 0, false, s.clock.Now() })
 }
 
-// noteRead restarts the idle time of a file. One that is kept by reads alone counts again, or a family could store without a limit.
+// noteRead restarts the idle time of a file. One that is kept by reads alone counts again, or a
+// family could store without a limit.
 func (s *Store) noteRead(f *file) {
 	if f.used = s.clock.Now(); f.released && f.used > f.lost.Add(s.idleTime()) {
 		s.update(f, func() { f.lingers = true })

@@ -65,7 +65,8 @@ func (w *Writer) Append(block Block) error {
 
 var blockBuffers = sync.Pool{New: func() any { return new([BlockBytes]byte) }}
 
-// buffer keeps a block in memory, because the file may still end as a record of a pack. The lock is held, and released meanwhile.
+// buffer keeps a block in memory, because the file may still end as a record of a pack. The lock is
+// held, and released meanwhile.
 func (w *Writer) buffer(block Block) {
 	s := w.store
 	s.buffered += BlockBytes
@@ -84,7 +85,8 @@ func (s *Store) releaseBlocks(f *file) {
 	f.blocks = nil
 }
 
-// write puts the blocks in memory, and then another, into the payload's own file. The lock is held, and released meanwhile.
+// write puts the blocks in memory, and then another, into the payload's own file. The lock is held,
+// and released meanwhile.
 func (w *Writer) write(block Block) error {
 	s, f := w.store, w.file
 	err := s.use(f, func(open File) error {
@@ -173,8 +175,8 @@ func (w *Writer) finishAlone() (err error) {
 	return err
 }
 
-// finishInPack copies the blocks to a pack. They are in memory, or in the payload's own file if attachment_buffer_bytes_max had no
-// room. The lock is held, and released meanwhile.
+// finishInPack copies the blocks to a pack. They are in memory, or in the payload's own file if
+// attachment_buffer_bytes_max had no room. The lock is held, and released meanwhile.
 func (w *Writer) finishInPack() error {
 	s, f := w.store, w.file
 	a := &addition{record: record{name: f.name, size: uint32(f.size)}}

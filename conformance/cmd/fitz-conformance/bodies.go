@@ -19,8 +19,8 @@ const bodiesMax = 128 << 10
 // paddedLineMax limits a driver's output line, which may hold all items of a scan.
 const paddedLineMax = 64 << 20
 
-// padBodies applies --bodies. It narrows a run to the scenarios that can have large bodies, and prints each of
-// the others with its reason.
+// padBodies applies --bodies. It narrows a run to the scenarios that can have large bodies, and
+// prints each of the others with its reason.
 func (r *runCommand) padBodies(c *engine.Config, log io.Writer) error {
 	size, err := input.Size(r.Bodies)
 	if err == nil && (size <= bounds.RecordValueMax || size > bodiesMax) {

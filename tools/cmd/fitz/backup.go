@@ -78,7 +78,8 @@ func (k *asker) backup(ctx context.Context, w io.Writer) (int64, error) {
 	return passing.bytes, err
 }
 
-// corruption returns the corruption in the broker's status, if it has one. An older broker breaks a backup off without a reason.
+// corruption returns the corruption in the broker's status, if it has one. An older broker breaks a
+// backup off without a reason.
 func (k *asker) corruption(ctx context.Context) string {
 	answer, err := k.ask(ctx, settings.AdminPathStatus, nil)
 	if err != nil {

@@ -45,10 +45,12 @@ func (d *deadArgs) missing(found uint64) error {
 	return nil
 }
 
-// namedBodiesMax is how many ids a listing names in its URL. With more, it asks for all large bodies.
+// namedBodiesMax is how many ids a listing names in its URL. With more, it asks for all large
+// bodies.
 const namedBodiesMax = 16
 
-// each calls take for the dead letters that are named, and returns their number. Without large, their large bodies are empty.
+// each calls take for the dead letters that are named, and returns their number. Without large,
+// their large bodies are empty.
 func (d *deadArgs) each(ctx context.Context, k *asker, large bool, take func(m adminapi.DeadLetter, body []byte) error) (found uint64, err error) {
 	ids, query := d.ids(), d.In.query("selector", d.Route)
 	switch {

@@ -50,7 +50,8 @@ func (s *site) reject(body string) uint64 {
 	return messages[0].ID
 }
 
-// deadBodies describes the listing of dead letters: for each its size, the size of the body that it has, and its marks.
+// deadBodies describes the listing of dead letters: for each its size, the size of the body that it
+// has, and its marks.
 func (s *site) deadBodies(query string) string {
 	s.t.Helper()
 	_, answer, err := s.get(settings.AdminPathDeadLetters + "?family=1&selector=queue://r/a/k" + query)

@@ -17,7 +17,8 @@ import (
 	"github.com/fitzwire/fitz/generated/go/route"
 )
 
-// A scan reports no expiry times, so export reads each key again: this many at a time, or until their values have this many bytes.
+// A scan reports no expiry times, so export reads each key again: this many at a time, or until
+// their values have this many bytes.
 const (
 	exportReadsMax = 128
 	exportBytesMax = 4 << 20
@@ -73,8 +74,9 @@ type export struct {
 	changed, leftOut uint64
 }
 
-// printAfterFiles keeps the lines in a temporary file until the attachments are saved. So no download uses up the snapshot's time, and
-// an import at the other end of a pipe finds every file that a line names.
+// printAfterFiles keeps the lines in a temporary file until the attachments are saved. So no
+// download uses up the snapshot's time, and an import at the other end of a pipe finds every file
+// that a line names.
 func (x *export) printAfterFiles(ctx context.Context, client *fitz.Client) error {
 	spool, err := os.CreateTemp(x.dir, ".lines.*.part")
 	if err != nil {
@@ -123,7 +125,8 @@ func (x *export) printPairs(ctx context.Context, client *fitz.Client) error {
 	})
 }
 
-// printWithExpiry prints pairs of the snapshot, except those that have expired since it has yielded them.
+// printWithExpiry prints pairs of the snapshot, except those that have expired since it has yielded
+// them.
 func (x *export) printWithExpiry(ctx context.Context, client *fitz.Client, snapshot *fitz.KVTransaction, pairs []fitz.KVPair) error {
 	entries, errs := make([]fitz.KVEntry, len(pairs)), make([]error, len(pairs))
 	var reads sync.WaitGroup

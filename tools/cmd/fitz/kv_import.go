@@ -17,7 +17,8 @@ import (
 	"github.com/fitzwire/fitz/generated/go/route"
 )
 
-// A transaction cannot set a TTL, so keys that expire are stored by a commit, which holds less. Each of its parts repeats the route.
+// A transaction cannot set a TTL, so keys that expire are stored by a commit, which holds less.
+// Each of its parts repeats the route.
 const commitBytesMax = bounds.BatchUploadBytesMax - bounds.CommitPartsMax*bounds.RouteBytesMax
 
 type kvImportCmd struct {
@@ -119,7 +120,8 @@ func (m *importing) keep(pair exported) bool {
 	return true
 }
 
-// ttl returns what is left of a key's life, which is 0 if it has no expiry time. It counts a key that has expired.
+// ttl returns what is left of a key's life, which is 0 if it has no expiry time. It counts a key
+// that has expired.
 func (m *importing) ttl(expiresAt time.Time) (ttl time.Duration, alive bool) {
 	if expiresAt.IsZero() {
 		return 0, true
@@ -158,7 +160,8 @@ func (m *importing) commit(ctx context.Context) (err error) {
 	return m.done(map[string]any{"route": m.route, "count": count})
 }
 
-// commitExpiring stores the pending pairs with their TTLs, and returns their number. A commit takes a key once, so its last line counts.
+// commitExpiring stores the pending pairs with their TTLs, and returns their number. A commit takes
+// a key once, so its last line counts.
 func (m *importing) commitExpiring(ctx context.Context) (count int, err error) {
 	operations, seen := m.pending.operations, map[string]bool{}
 	var commit fitz.Commit
@@ -181,7 +184,8 @@ func (m *importing) commitExpiring(ctx context.Context) (count int, err error) {
 	return count, nil
 }
 
-// storeAttached uploads a pair's attachment and stores the pair at once, because the broker removes an upload that no key names.
+// storeAttached uploads a pair's attachment and stores the pair at once, because the broker removes
+// an upload that no key names.
 func (m *importing) storeAttached(ctx context.Context, pair exported) (err error) {
 	attachment, shared := m.uploaded[pair.file]
 	if !shared {

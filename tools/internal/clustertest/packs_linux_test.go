@@ -24,7 +24,8 @@ func packsOf(n *localcluster.Node) (paths []string, length int64) {
 	return paths, length
 }
 
-// T-16, T-18, CL-15, CL-18: every node packs its copies, repairs them from the others, and frees their space.
+// T-16, T-18, CL-15, CL-18: every node packs its copies, repairs them from the others, and frees
+// their space.
 func TestPackedBodiesAreReplicatedRepairedAndFreed(t *testing.T) {
 	t.Parallel()
 	const route, count, size = "kv://test/cluster/packed", 12, 100_000

@@ -59,8 +59,9 @@ default_users.%[5]s.configure = ^$
 	})
 }
 
-// declareForKill declares a quorum queue that survives a kill. RabbitMQ saves its list of quorum queues with a delay.
-// Killed before that, it logs name_not_registered, and the queue is empty and answers no client.
+// declareForKill declares a quorum queue that survives a kill. RabbitMQ saves its list of quorum
+// queues with a delay. Killed before that, it logs name_not_registered, and the queue is empty and
+// answers no client.
 func (s *server) declareForKill(t testing.TB, queue string) {
 	t.Helper()
 	s.declare(t, queue, quorum)

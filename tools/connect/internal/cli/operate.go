@@ -147,6 +147,7 @@ func (c *runCmd) Run(a *app) error {
 	return r.Run(a.ctx)
 }
 
-// heapFloorBytes is an unused allocation that makes garbage collections rarer. A runner's heap is so small that they
-// would take a sixth of a sink's CPU time, and a higher GOGC would also multiply the memory of large messages.
+// heapFloorBytes is an unused allocation that makes garbage collections rarer. A runner's heap is
+// so small that they would take a sixth of a sink's CPU time, and a higher GOGC would also multiply
+// the memory of large messages.
 const heapFloorBytes = 8 << 20

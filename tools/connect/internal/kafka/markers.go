@@ -12,7 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// spansMax limits the spans that a source remembers, to 1 MiB. It looks further ahead once it has passed some.
+// spansMax limits the spans that a source remembers, to 1 MiB. It looks further ahead once it has
+// passed some.
 const spansMax = 1 << 16
 
 // The parts of a record batch that markers reads.
@@ -26,8 +27,9 @@ const (
 // span is the offsets from from to just before to.
 type span struct{ from, to int64 }
 
-// markers finds the offsets in a backlog that hold no message: transaction markers and aborted records. Kafka does not
-// count them, so each look at the lag reads the batch headers of one more fetch.
+// markers finds the offsets in a backlog that hold no message: transaction markers and aborted
+// records. Kafka does not count them, so each look at the lag reads the batch headers of one more
+// fetch.
 type markers struct {
 	seen atomic.Bool // the source has read a transaction's record; other topics are not read twice
 

@@ -59,7 +59,8 @@ func testMarkers(t *testing.T, s *server) {
 	kindtest.Expect(t, s.direct().Source(t, "topic: markers"), "2")
 }
 
-// testUnreadMarkers has a source that stands at its first message, as it does while its queue is full.
+// testUnreadMarkers has a source that stands at its first message, as it does while its queue is
+// full.
 func testUnreadMarkers(t *testing.T, s *server) {
 	s.create(t, "unread", 1, "compression.type", "uncompressed")
 	write := s.transactions(t, "unread")

@@ -104,8 +104,8 @@ func (c *connection) run(ctx context.Context, queue func(redis.Pipeliner)) error
 	return cmp.Or(ctx.Err(), withoutEcho(err))
 }
 
-// withoutEcho removes the arguments that Redis quotes for an unknown command. They can be the password or a message,
-// and other clients can read an error in the status.
+// withoutEcho removes the arguments that Redis quotes for an unknown command. They can be the
+// password or a message, and other clients can read an error in the status.
 func withoutEcho(err error) error {
 	if err == nil {
 		return nil

@@ -13,7 +13,8 @@ import (
 	"github.com/fitzwire/fitz/tools/connect/internal/remote"
 )
 
-// busyStatus is what a sink reports while it sends nothing to a busy server. It outlasts connections, as the pause does.
+// busyStatus is what a sink reports while it sends nothing to a busy server. It outlasts
+// connections, as the pause does.
 type busyStatus struct {
 	mu     sync.Mutex // held while the status changes, so that the start and the end of a pause stay in order
 	reason string     // empty unless the sink pauses
@@ -42,7 +43,8 @@ func (c *connector) notePause(id uint64, problem error) {
 	}
 }
 
-// noteMoved counts a message that the server has taken, which ends a pause unless the server has asked for it.
+// noteMoved counts a message that the server has taken, which ends a pause unless the server has
+// asked for it.
 func (c *connector) noteMoved() {
 	c.report.moved.Add(1)
 	c.busy.mu.Lock()
@@ -53,7 +55,8 @@ func (c *connector) noteMoved() {
 	}
 }
 
-// awaitPause waits out a pause that an earlier pump has begun, and returns false if ctx ends first. No pump may run.
+// awaitPause waits out a pause that an earlier pump has begun, and returns false if ctx ends first.
+// No pump may run.
 func (c *connector) awaitPause(ctx context.Context) bool {
 	if c.peer.pauses() {
 		c.report.enter(connectors.Retrying, c.busy.reason, nil)

@@ -90,8 +90,8 @@ func (c *connector) connectOnce(ctx, idle context.Context) (err error) {
 	return c.pumpSource(ctx, idle, source)
 }
 
-// checkQueue asks what the queue proves, and sets the connector's level. It fails if the queue and the foreign side
-// cannot give the required guarantee.
+// checkQueue asks what the queue proves, and sets the connector's level. It fails if the queue and
+// the foreign side cannot give the required guarantee.
 func (c *connector) checkQueue(ctx context.Context, foreign kind.Proof) (config.Queue, error) {
 	queue, err := ProveQueue(ctx, c.client, c.def)
 	if err != nil {

@@ -50,8 +50,8 @@ func (p *sinkPump) moveOnce(ctx context.Context, m *fitz.QueueMessage, j *heldJo
 	return nil
 }
 
-// returnCopy adds a message that was not sent to its queue again. A delivery does not tell a message's expiry or
-// max_attempts, so the copy cannot have them.
+// returnCopy adds a message that was not sent to its queue again. A delivery does not tell a
+// message's expiry or max_attempts, so the copy cannot have them.
 func (p *sinkPump) returnCopy(ctx context.Context, m *fitz.QueueMessage, out kind.Message) {
 	headers := fitz.Headers(m.Headers)
 	if err := p.send(ctx, p.def.Queue, m.Body, fitz.SendOptions{Headers: &headers, Key: out.ID}); err != nil {
