@@ -13,7 +13,7 @@ steps:
       # unassigned, to the client, reserved, of capabilities that are not announced
       in: ["00 0000", "06 0000", "c9 0000", "ff0194 0000", "ff00ff 0000", "ffffff 0000",
            "03 0008 0000000000000001", "04 0006 0001 00000000", "f3 0000", "f4 0000", "f6 0009 000000000000000100", "ff0199 0000",
-           "fa 0000", "fe 0000", "ff01e0 0000", "ff01e1 0000", "ff01f3 0000", "ff03ba 0000",
+           "fa 0000", "fe 0000", "ff01e0 0000", "ff01e1 0000", "ff01f3 0000", "ff03bb 0000",
            "73 0000", "6f 0000", "ff0267 0000", "ff02c1 0000"]
       var: bytes
       steps:

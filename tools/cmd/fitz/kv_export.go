@@ -26,7 +26,7 @@ const (
 
 type kvExportCmd struct {
 	Route         string `arg:"" help:"kv://realm/area/resource"`
-	AttachmentDir string `placeholder:"DIR" completes:"files" help:"Write the attachments to files in this directory, which is created if necessary."`
+	AttachmentDir string `name:"attachment-dir" placeholder:"DIR" completes:"files" help:"Write the attachments to files in this directory, which is created if necessary."`
 }
 
 // Help is the long help text.

@@ -24,7 +24,7 @@ const commitBytesMax = bounds.BatchUploadBytesMax - bounds.CommitPartsMax*bounds
 type kvImportCmd struct {
 	Route         string `arg:"" help:"kv://realm/area/resource"`
 	File          string `arg:"" optional:"" default:"-" type:"file" completes:"files" help:"File written by export, or - for standard input."`
-	AttachmentDir string `placeholder:"DIR" completes:"files" help:"Read the attachments from this directory, to which export has written them."`
+	AttachmentDir string `name:"attachment-dir" placeholder:"DIR" completes:"files" help:"Read the attachments from this directory, to which export has written them."`
 }
 
 // Help is the long help text.
