@@ -228,7 +228,7 @@ tasks:
     cmds:
       - '{{.GO_TEST}} -count 1 -run ^TestEachRuleIsNeeded$ ./broker/cluster -mutants'
       - '{{.GO_TEST}} -count 1 -run ^TestUpCluster$ ./tools/cmd/fitz-up -cluster'
-      - '{{.GO_TEST}} ./tools/internal/clustertest -full'
+      - '{{.GO_TEST}} ./tools/internal/e2e/clustertest -full'
 
   test:simulation:
     desc: Simulate clusters under random faults (-- -seeds N -seed FIRST -logs)
@@ -244,17 +244,17 @@ tasks:
     desc: Inject FAULTS random faults (default 100) into each of two clusters of real processes, of three and five nodes; needs root and nftables
     cmds:
       - for: [3, 5]
-        cmd: go test -count 1 -timeout 120m -run '^TestRandomFaults$' -v ./tools/internal/clustertest -kinds {{.KINDS | default "all"}} -nodes {{.ITEM}} -faults {{.FAULTS | default "100"}} -seed {{.SEED | default "0"}}
+        cmd: go test -count 1 -timeout 120m -run '^TestRandomFaults$' -v ./tools/internal/e2e/clustertest -kinds {{.KINDS | default "all"}} -nodes {{.ITEM}} -faults {{.FAULTS | default "100"}} -seed {{.SEED | default "0"}}
 
   test:install:
     desc: Install the programs and each SDK from a git URL of the last commit as the manual says, and run the quick starts
     cmds:
-      - go test -count 1 -timeout 60m -run '^TestInstallFromGit$' -v ./internal/doctest -install
+      - go test -count 1 -timeout 60m -run '^TestInstallFromGit$' -v ./internal/dev/doctest -install
 
   test:release:
     desc: Build a release for this Linux platform into .task/release, install its packages and run the quick starts; -- -dist DIR tests an existing release
     cmds:
-      - go test -vet=off -count 1 -timeout 90m -run '^TestRelease$' -v ./internal/doctest -release {{.CLI_ARGS}}
+      - go test -vet=off -count 1 -timeout 90m -run '^TestRelease$' -v ./internal/dev/doctest -release {{.CLI_ARGS}}
 
   test:peers:
     desc: Vet and test tools/peers, and run each benchmark row briefly
@@ -308,7 +308,7 @@ tasks:
     desc: Build one SDK and run its unit tests (for example sdk:typescript)
     cmds:
       - go run ./tools/cmd/sdktest {{index .MATCH 0}}
-      - FITZ_LANGUAGES={{index .MATCH 0}} {{.GO_TEST}} -count 1 -run '^TestGuideExamples$' ./internal/doctest
+      - FITZ_LANGUAGES={{index .MATCH 0}} {{.GO_TEST}} -count 1 -run '^TestGuideExamples$' ./internal/dev/doctest
 
   sdk:parity:
     desc: Print the matrix of names and defaults in all SDKs, with the checks of check:compat
@@ -412,7 +412,7 @@ tasks:
       - FITZ_SCHEDULES={{.SCHEDULES | default "10000"}} go test -v -count 1 -timeout 60m ./sdk-templates/go/fitz
       - FITZ_SCHEDULES={{.SCHEDULES | default "10000"}} FITZ_REQUESTS=100000 FITZ_FUZZ_SECONDS=600 go run ./tools/cmd/sdktest all
       - FITZ_REQUESTS={{.REQUESTS | default "1000000"}} go test -v -count 1 -timeout 60m -run '^TestNoCrosstalk' ./sdk-templates/go/package/tests
-      - go test -v -count 1 -timeout 60m ./tools/internal/realtime ./tools/internal/fleet
+      - go test -v -count 1 -timeout 60m ./tools/internal/e2e/realtime ./tools/internal/demo/fleet
       - FITZ_LATENCY=1 go test -count 1 -timeout 60m -run '^TestLatencyUnderSiege$' -v ./broker
       - |
         packages=$(git grep -l pgregory.net/rapid -- '*_test.go' | xargs -n 1 dirname | sort -u | sed 's|^|./|')

@@ -23,7 +23,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/settings"
 	"github.com/fitzwire/fitz/generated/go/wire"
-	"github.com/fitzwire/fitz/internal/reference"
+	"github.com/fitzwire/fitz/internal/dev/reference"
 )
 
 func TestMain(m *testing.M) {

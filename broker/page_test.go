@@ -20,7 +20,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/settings"
 	"github.com/fitzwire/fitz/generated/go/wire"
-	"github.com/fitzwire/fitz/internal/devcert"
+	"github.com/fitzwire/fitz/internal/testenv/devcert"
 )
 
 func adminAddress(b *broker.Broker) string { return b.Addresses()[settings.ListenerAdmin.Name] }

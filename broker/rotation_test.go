@@ -14,7 +14,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker/internal/rawclient"
 	"github.com/fitzwire/fitz/generated/go/fitz"
-	"github.com/fitzwire/fitz/internal/devcert"
+	"github.com/fitzwire/fitz/internal/testenv/devcert"
 )
 
 // renewals are the ways in which agents replace a certificate and its key. Each calls look at every state that the

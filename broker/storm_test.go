@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/broker/internal/rawclient"
-	"github.com/fitzwire/fitz/internal/devcert"
+	"github.com/fitzwire/fitz/internal/testenv/devcert"
 )
 
 // Clients that come back at once after a restart.

@@ -25,8 +25,8 @@ import (
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/settings"
 	"github.com/fitzwire/fitz/generated/go/wire"
-	"github.com/fitzwire/fitz/internal/devcert"
 	"github.com/fitzwire/fitz/internal/devtoken"
+	"github.com/fitzwire/fitz/internal/testenv/devcert"
 )
 
 // authority signs the certificates of all tests; another one is somebody that nobody knows.

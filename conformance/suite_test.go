@@ -15,7 +15,7 @@ import (
 	"github.com/fitzwire/fitz/conformance/engine"
 	"github.com/fitzwire/fitz/conformance/kit"
 	"github.com/fitzwire/fitz/conformance/report"
-	"github.com/fitzwire/fitz/internal/languages"
+	"github.com/fitzwire/fitz/internal/dev/languages"
 )
 
 // The suite asks the Go driver and the brokers of the tree. FITZ_CONFORMANCE_BIN is a folder that holds them already built;

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fitzwire/fitz/internal/testtool"
+	"github.com/fitzwire/fitz/internal/testenv/testtool"
 )
 
 // rustls, and so the Rust SDK, rejects a server certificate that is a CA, which is openssl's default.

@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
-	"github.com/fitzwire/fitz/internal/wsframe"
+	"github.com/fitzwire/fitz/internal/testenv/wsframe"
 )
 
 // pieceKind defines what a framing found at the start of a stream.

@@ -15,7 +15,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/codec"
 	"github.com/fitzwire/fitz/generated/go/wire"
-	"github.com/fitzwire/fitz/internal/wsframe"
+	"github.com/fitzwire/fitz/internal/testenv/wsframe"
 )
 
 // across writes a stream in pieces through a new network and returns what comes out, and the relay.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/fitzwire/fitz/fitztest"
 	"github.com/fitzwire/fitz/generated/go/fitz"
-	"github.com/fitzwire/fitz/internal/testtool"
+	"github.com/fitzwire/fitz/internal/testenv/testtool"
 )
 
 // failing records why a test has failed.

@@ -12,8 +12,8 @@ import (
 	"github.com/fitzwire/fitz/broker/config"
 	"github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/generated/go/settings"
-	"github.com/fitzwire/fitz/internal/devcert"
 	"github.com/fitzwire/fitz/internal/devtoken"
+	"github.com/fitzwire/fitz/internal/testenv/devcert"
 )
 
 // WithTokens makes a broker with two more listeners, which ask for tokens: those of TokenURL and TokenWebSocketURL. Tokens come from Broker.Token

@@ -105,30 +105,30 @@ clauses:
   A-41: {proof: [{test: broker TestCrossRealmGrant}]}
   A-42: {proof: [{test: broker TestCrossRealmGrant}]}
   A-43: {proof: [{test: broker TestFamiliesNeverMeet}, {test: broker/auth TestClauseA23}]}
-  A-44: {proof: [{test: internal/doctest TestDisclosure}, {test: internal/doctest TestSharedText}]}
+  A-44: {proof: [{test: internal/dev/doctest TestDisclosure}, {test: internal/dev/doctest TestSharedText}]}
   A-50: {proof: [{test: broker TestClientKeyIsAPrincipalWithoutACA}, {test: broker TestClientCAStillAppliesToPrincipals}, {test: broker TestServiceAccountIsAPrincipal}, {test: broker TestPeerListenerServesNothingBeforeConnect}, {test: broker/auth TestWithoutKeysAJWTProvesNothing}]}
   A-51: {proof: [{test: broker/auth TestFirstMatchingPrincipalDecides}, {test: broker/auth TestPrincipalGetsOnlyTheRowsPermissions}]}
   A-52: {proof: [{test: broker/auth TestPrincipalsAreReloaded}, {test: broker/auth TestInvalidPrincipalsAreNamedWithTheirLine}, {test: broker TestInvalidTableIsReportedAndThePreviousStays}]}
   # cluster.md
-  CL-01: {proof: [{test: broker/cluster TestBufferedWriteWaitsForAMajority}, {test: broker TestLossWindowWaitsForTheCommit}, {test: broker/cluster TestLargeWritesAndMessagesPassThroughAFollower}, {test: broker/cluster TestSimulation}, {test: tools/internal/clustertest TestRandomFaults}]}
+  CL-01: {proof: [{test: broker/cluster TestBufferedWriteWaitsForAMajority}, {test: broker TestLossWindowWaitsForTheCommit}, {test: broker/cluster TestLargeWritesAndMessagesPassThroughAFollower}, {test: broker/cluster TestSimulation}, {test: tools/internal/e2e/clustertest TestRandomFaults}]}
   CL-02: {proof: [{test: broker/cluster TestAcknowledgedWriteSurvivesAPowerCutEverywhere}, {test: broker/cluster/replica TestPayloadIsFoundByDescriptorNotByIndex}]}
   CL-03: {proof: [{test: broker/cluster TestDataAndAppliedIndexAreOneWrite}, {test: broker/cluster TestUncommittedWriteIsNeverApplied}, {test: broker/cluster TestSnapshotSurvivesAPowerCutAtEachWrite}]}
-  CL-04: {proof: [{test: broker/cluster TestRecoveredClusterServesWithTwoOfThreeNodes}, {test: broker/cluster TestWipedNodeHasNoVote}, {test: broker/cluster TestNewClusterServesOnceAllNodesVote}, {test: broker/cluster TestWrongDirectoriesAreRejected}, {test: tools/internal/clustertest TestLinesArriveOnceWhileNodesAreKilled}]}
+  CL-04: {proof: [{test: broker/cluster TestRecoveredClusterServesWithTwoOfThreeNodes}, {test: broker/cluster TestWipedNodeHasNoVote}, {test: broker/cluster TestNewClusterServesOnceAllNodesVote}, {test: broker/cluster TestWrongDirectoriesAreRejected}, {test: tools/internal/e2e/clustertest TestLinesArriveOnceWhileNodesAreKilled}]}
   CL-05: {proof: [{test: broker/cluster TestLifetimeLoadsWhatEarlierLeadersCommitted}, {test: broker/cluster/replica TestEndedLifetimeSeesNoLaterWrite}, {test: broker TestEndedLifetimeReportsNoSuccess}]}
-  CL-06: {proof: [{test: broker/cluster TestReplacedLeaderServesNoStaleRead}, {test: tools/internal/clustertest TestRandomFaults}]}
+  CL-06: {proof: [{test: broker/cluster TestReplacedLeaderServesNoStaleRead}, {test: tools/internal/e2e/clustertest TestRandomFaults}]}
   CL-07: {proof: [{test: broker/cluster TestReplacedLeaderServesNoStaleRead}]}
   CL-08: {proof: [{test: broker TestHorizonIsCommittedBeforeGrantAndRenewal}, {test: broker TestHorizonIsWhatHoldersTrust}, {test: broker TestDrainClearsTheHorizonWithoutHolders}]}
-  CL-09: {proof: [{test: broker TestNoGrantUntilTheHorizonHasPassed}, {test: broker TestHorizonIsLoweredOnlyAfterItHasPassed}, {test: tools/internal/clustertest TestRandomFaults}]}
+  CL-09: {proof: [{test: broker TestNoGrantUntilTheHorizonHasPassed}, {test: broker TestHorizonIsLoweredOnlyAfterItHasPassed}, {test: tools/internal/e2e/clustertest TestRandomFaults}]}
   CL-10: {proof: [{test: broker TestFencingTokensGrowOverFailovers}, {test: broker TestTokenBlockIsCommittedBeforeTheQueuedReply}, {test: broker TestFencingTokensGrowWithoutAStoredBlock}]}
   CL-11: {proof: [{test: broker/cluster TestFollowerResetsItsClientsWhenTheLeaderChanges}, {test: broker/cluster TestConnectionIsHeldWithoutALeaderAndThenReset}, {test: broker/cluster TestLostRelayIsNoProofThatTheClientHasClosed}, {test: broker/cluster/link TestRelayTellsTheClientsEndFromALostLink}]}
-  CL-12: {proof: [{test: broker/cluster TestHeartbeatsDoNotWaitBehindAppends}, {test: broker/cluster/link TestEachNodeMustProveItsName}, {test: broker/cluster TestNodeOfAnotherClusterIsRejected}, {test: broker/cluster TestDuplicateNameIsRejected}, {test: broker/config TestInvalidClusterIsOneLine}, {test: tools/internal/clustertest TestInvalidSetupsAreRejectedAndChangeNothing}]}
-  CL-13: {proof: [{test: broker/cluster TestLeaderWhoseDiskHangsStepsDown}, {test: broker/cluster TestNodeThatIsLowOnSpaceNeitherLeadsNorTakesEntries}, {test: broker/cluster TestSpaceIsThatOfAMajority}, {test: tools/internal/clustertest TestRandomFaults}]}
+  CL-12: {proof: [{test: broker/cluster TestHeartbeatsDoNotWaitBehindAppends}, {test: broker/cluster/link TestEachNodeMustProveItsName}, {test: broker/cluster TestNodeOfAnotherClusterIsRejected}, {test: broker/cluster TestDuplicateNameIsRejected}, {test: broker/config TestInvalidClusterIsOneLine}, {test: tools/internal/e2e/clustertest TestInvalidSetupsAreRejectedAndChangeNothing}]}
+  CL-13: {proof: [{test: broker/cluster TestLeaderWhoseDiskHangsStepsDown}, {test: broker/cluster TestNodeThatIsLowOnSpaceNeitherLeadsNorTakesEntries}, {test: broker/cluster TestSpaceIsThatOfAMajority}, {test: tools/internal/e2e/clustertest TestRandomFaults}]}
   CL-14: {proof: [{test: broker/cluster TestAcknowledgedFileSurvivesAPowerCutAndTheLossOfTheLeader}, {test: broker/cluster TestFileIsCopiedWhileItIsUploaded}, {test: broker/cluster TestUploadWaitsForAMajorityWhileOtherWritesGoOn}, {test: broker/cluster TestUploadNeedsNoMoreThanAMajority}, {test: broker/cluster TestFileStaysOutOfAFollowersReserve}, {test: broker/cluster TestFileOfAnEarlierLeaderCannotBeNamed}, {test: broker/cluster TestSimulation}]}
-  CL-15: {proof: [{test: broker/cluster TestNodeThatWasDownFetchesItsFilesAndLeads}, {test: tools/internal/clustertest TestAttachmentOutlastsEveryNodeThatHadItWhenItWasSent}]}
+  CL-15: {proof: [{test: broker/cluster TestNodeThatWasDownFetchesItsFilesAndLeads}, {test: tools/internal/e2e/clustertest TestAttachmentOutlastsEveryNodeThatHadItWhenItWasSent}]}
   CL-16: {proof: [{test: broker/cluster TestLeaderThatLacksAFileHandsOverBeforeItServes}, {test: broker/cluster TestLearnerVotesOnlyWithItsFiles}, {test: broker/cluster TestFileThatNoNodeHasFailsOnlyItsRead}]}
   CL-17: {proof: [{test: broker/cluster TestFollowersRemoveFilesWithoutAnOwner}, {test: broker/cluster TestFollowerKeepsAFileThatCanStillBeNamed}]}
   CL-18: {proof: [{test: broker/cluster TestCorruptBlocksAreRepairedFromOtherNodes}]}
-  CL-19: {proof: [{test: broker/cluster TestWeakerListenerOfTheLeaderAdmitsNobody}, {test: broker/cluster TestTokensAreSwitchedOnWithoutLockingClientsOut}, {test: broker/cluster TestMismatchClosesTheLivePageButNotTheAdminAPI}, {test: broker/cluster/link TestPolicyIsMetOnlyByAnEqualOrStricterOne}, {test: tools/internal/clustertest TestLastReleaseIsUpgradedNodeByNodeUnderWrites}]}
+  CL-19: {proof: [{test: broker/cluster TestWeakerListenerOfTheLeaderAdmitsNobody}, {test: broker/cluster TestTokensAreSwitchedOnWithoutLockingClientsOut}, {test: broker/cluster TestMismatchClosesTheLivePageButNotTheAdminAPI}, {test: broker/cluster/link TestPolicyIsMetOnlyByAnEqualOrStricterOne}, {test: tools/internal/e2e/clustertest TestLastReleaseIsUpgradedNodeByNodeUnderWrites}]}
   CL-20: {proof: [{test: broker/cluster/agreement TestEveryNodeNamesTheSameDifferences}, {test: broker/cluster/agreement TestDigestsCompareMeanings}, {test: broker/cluster/agreement TestDigestsConfirmNoSecret}, {test: broker/cluster/agreement TestOlderNodesAgree}]}
   CL-21: {proof: [{test: broker/cluster/agreement TestTimesOfTheFirstNode}, {test: broker/cluster TestNodeWithAWrongClockIsReportedAndGetsNoHandover}, {test: broker/cluster TestWinnerWithAWrongClockHandsOverBeforeItServes}, {test: broker/cluster TestLeaderWhoseClockStepsHandsOverAndDeletesNothing}]}
   CL-22: {proof: [{test: broker/cluster/agreement TestSlowLinksAreNoWrongClock}, {test: broker/cluster TestOfTwoNodesTheEarlierClockExpiresData}, {test: broker/cluster TestOfTwoNodesTheLaterClockStartsLifetimes}]}
@@ -263,7 +263,7 @@ clauses:
   L-04: {proof: [{test: broker/lease TestListOnlyHeld}, {scenario: listing/LIST-HELD}]}
   L-05: {proof: [{test: broker/lease TestObservationChangesNothing}, {test: broker/lease TestRenewReleaseQueryTable}, {scenario: lease/LEASE-OBSERVE}]}
   L-06: {proof: [{test: broker/lease TestOneCommandAtATime}, {test: broker/lease TestLinearizable}]}
-  L-10: {proof: [{test: broker/lease TestAcquireChecksBeforeTheDomain}, {test: tools/internal/display TestText}, {test: internal/plainjson TestEscapeKeepsTheValue}, {test: broker/admin TestListingEscapesControls}, {test: codegen/golang/wiretest TestRefusalsOfAcquire}, {scenario: lease/LEASE-CHECKS}]}
+  L-10: {proof: [{test: broker/lease TestAcquireChecksBeforeTheDomain}, {test: tools/internal/cli/display TestText}, {test: internal/plainjson TestEscapeKeepsTheValue}, {test: broker/admin TestListingEscapesControls}, {test: codegen/golang/wiretest TestRefusalsOfAcquire}, {scenario: lease/LEASE-CHECKS}]}
   L-11: {proof: [{test: broker/lease TestAcquireTable}, {test: broker/lease TestRenewReleaseQueryTable}, {scenario: lease/LEASE-OWNER}]}
   L-12: {proof: [{test: broker/lease TestLogicalOwnerOnly}, {scenario: lease/LEASE-LOGICAL-OWNER}]}
   L-13: {proof: [{test: broker/session TestIncarnation}, {test: broker/session TestHelloFields}, {test: broker TestSessionEndsWithEverything}, {scenario: lease/LEASE-INCARNATION}]}
@@ -344,15 +344,15 @@ clauses:
   L-92: {proof: [{test: broker/lease TestSlicedFanout}, {test: broker/lease TestProbesPerChange}, {test: broker/lease TestPausedFamily}, {scenario: subscription/SUB-FANOUT}]}
   L-93: {proof: [{test: broker/lease TestLaterPagesDoNotTakeTheLock}, {test: broker/lease TestPagesWhileTheFamilyChanges}]}
   L-94: {proof: [{test: fitztest TestInventoryIsData}, {scenario: client/HOSTILE-GRANTS}, {scenario: client/HANDLE-LIFETIME}]}
-  L-95: {proof: [{test: sdk-templates/go/fitz TestNoLeaseOutlivesItsSignal}, {test: tools/internal/realtime TestStoppedProcess}, {scenario: client/HANDLE-DEADLINE}, {scenario: client/HANDLE-DEFERRED}, {scenario: client/HANDLE-UNCONFIRMED}, {scenario: client/HANDLE-LATE-GRANT}]}
-  L-96: {proof: [{test: sdk-templates/go/fitz TestNoLeaseOutlivesItsSignal}, {test: tools/internal/realtime TestFrozenSocket}, {test: tools/internal/realtime TestLateAnswer}, {scenario: client/HANDLE-BLACKHOLE}, {scenario: client/HANDLE-UNHEARD}, {scenario: client/HANDLE-RENEWAL}]}
+  L-95: {proof: [{test: sdk-templates/go/fitz TestNoLeaseOutlivesItsSignal}, {test: tools/internal/e2e/realtime TestStoppedProcess}, {scenario: client/HANDLE-DEADLINE}, {scenario: client/HANDLE-DEFERRED}, {scenario: client/HANDLE-UNCONFIRMED}, {scenario: client/HANDLE-LATE-GRANT}]}
+  L-96: {proof: [{test: sdk-templates/go/fitz TestNoLeaseOutlivesItsSignal}, {test: tools/internal/e2e/realtime TestFrozenSocket}, {test: tools/internal/e2e/realtime TestLateAnswer}, {scenario: client/HANDLE-BLACKHOLE}, {scenario: client/HANDLE-UNHEARD}, {scenario: client/HANDLE-RENEWAL}]}
   L-97: {proof: [{test: sdk-templates/go/fitz TestNoLeaseOutlivesItsSignal}, {scenario: client/HANDLE-RENEW-RETRY}, {scenario: client/HANDLE-RELEASE}, {scenario: client/HANDLE-FROZEN}]}
   L-98: {proof: [{scenario: client/HANDLE-REFUSED}]}
   L-99: {proof: [{test: sdk-templates/go/fitz TestNoLeaseOutlivesItsSignal}, {test: sdk-templates/go/fitz TestLineIsBounded}, {scenario: client/HANDLE-ONE-PER-ROUTE}, {scenario: client/HANDLE-EXPIRED-AGAIN}]}
   L-100: {proof: [{test: sdk-templates/go/fitz TestNoLeaseOutlivesItsSignal}, {scenario: client/HANDLE-ALREADY-HELD}, {scenario: client/CANCEL-AFTER-SEND}]}
   L-101: {proof: [{scenario: client/HANDLE-LONG-WAIT}, {scenario: client/HANDLE-WAIT-AWAY}, {scenario: client/HANDLE-WAIT-TIMEOUT}]}
-  L-103: {proof: [{test: tools/internal/realtime TestClockJump}, {test: tools/internal/realtime TestNoTimeOfDay}, {scenario: client/HANDLE-WALL}]}
-  L-104: {proof: [{test: sdk-templates/go/fitz TestNoLeaseOutlivesItsSignal}, {test: tools/internal/realtime TestStoppedProcess}, {test: tools/internal/fleet TestStoppedAndKilledProcess}]}
+  L-103: {proof: [{test: tools/internal/e2e/realtime TestClockJump}, {test: tools/internal/e2e/realtime TestNoTimeOfDay}, {scenario: client/HANDLE-WALL}]}
+  L-104: {proof: [{test: sdk-templates/go/fitz TestNoLeaseOutlivesItsSignal}, {test: tools/internal/e2e/realtime TestStoppedProcess}, {test: tools/internal/demo/fleet TestStoppedAndKilledProcess}]}
   L-105: {proof: [{test: sdk-templates/go/fitz TestRunPanics}, {scenario: client/SCOPED-RELEASE}]}
   L-106: {proof: [{scenario: client/SCOPED-ENDS}]}
   L-107: {proof: [{scenario: client/HANDLE-RELEASE}, {scenario: client/HANDLE-REFUSED}]}
@@ -418,12 +418,12 @@ clauses:
   OB-62: {proof: [{scenario: observer/OBS-078}]}
   OB-66: {proof: [{scenario: observer/OBS-073}, {scenario: observer/OBS-074}, {scenario: observer/OBS-075}]}
   OB-67: {proof: [{scenario: observer/OB-67}]}
-  OB-70: {proof: [{test: internal/doctest TestSharedText}, {test: codegen/golang TestSDKReadme}]}
-  OB-71: {proof: [{test: internal/doctest TestSharedText}, {test: codegen/golang TestSDKReadme}]}
-  OB-72: {proof: [{test: internal/doctest TestSharedText}, {test: codegen/golang TestSDKReadme}]}
-  OB-73: {proof: [{test: internal/doctest TestGuideNumbers}, {test: internal/doctest TestSharedText}]}
-  OB-74: {proof: [{test: internal/doctest TestSharedText}, {test: codegen/golang TestSDKReadme}]}
-  OB-75: {proof: [{test: internal/doctest TestSharedText}, {test: codegen/golang TestSDKReadme}]}
+  OB-70: {proof: [{test: internal/dev/doctest TestSharedText}, {test: codegen/golang TestSDKReadme}]}
+  OB-71: {proof: [{test: internal/dev/doctest TestSharedText}, {test: codegen/golang TestSDKReadme}]}
+  OB-72: {proof: [{test: internal/dev/doctest TestSharedText}, {test: codegen/golang TestSDKReadme}]}
+  OB-73: {proof: [{test: internal/dev/doctest TestGuideNumbers}, {test: internal/dev/doctest TestSharedText}]}
+  OB-74: {proof: [{test: internal/dev/doctest TestSharedText}, {test: codegen/golang TestSDKReadme}]}
+  OB-75: {proof: [{test: internal/dev/doctest TestSharedText}, {test: codegen/golang TestSDKReadme}]}
   # queue.md
   Q-01: {proof: [{test: broker/queue TestIdsAndTokens}, {scenario: queue/QUEUE-ORDER}]}
   Q-02: {proof: [{test: broker/queue TestLargestBodyFitsEveryReply}, {scenario: queue/QUEUE-VALUES}]}
@@ -502,7 +502,7 @@ clauses:
   R-34: {proof: [{test: broker/subscription TestTrieCostFollowsMatches}, {test: broker/subscription TestTrieHostilePatterns}, {test: broker/subscription TestProbesDoNotGrowWithRegistrations}, {test: broker/subscription TestIndexAgreesWithNaiveMatching}, {test: broker/lease TestProbesPerChange}]}
   R-35: {proof: [{test: broker/subscription TestTrieAgreesWithMatches}, {test: broker/subscription TestMatchYieldsEachRegistrationOnceInOrder}, {test: broker/lease TestOverlappingRegistrations}]}
   R-36: {proof: [{test: broker/lease TestRegistrationsEndWithTheSession}]}
-  R-40: {proof: [{test: sdk-templates/go/runtime/pattern TestTableTextsInEveryDomain}, {test: internal/reference TestGrammarsAgreeWithDepths}, {scenario: subscription/SUB-SELECTORS}]}
+  R-40: {proof: [{test: sdk-templates/go/runtime/pattern TestTableTextsInEveryDomain}, {test: internal/dev/reference TestGrammarsAgreeWithDepths}, {scenario: subscription/SUB-SELECTORS}]}
   # rpc.md
   P-01: {proof: [{scenario: rpc/RPC-PLAIN}, {scenario: rpc/RPC-REFUSED}]}
   P-02: {proof: [{scenario: rpc/RPC-DENIED}, {scenario: rpc/RPC-PLAIN}, {scenario: rpc/RPC-REFUSED}]}
@@ -734,7 +734,7 @@ clauses:
   AC-P03: {proof: [{test: broker/lease TestOneGrammar}, {scenario: lease/LEASE-ROUTES}]}
   AC-P04: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}, {test: sdk-templates/go/runtime/pattern TestEveryPatternOfDepth3}, {test: broker/auth TestClauseA37}]}
   AC-P05: {proof: [{test: broker/lease TestIdentityOfALease}, {test: broker/lease TestRegistrationsEndWithTheSession}, {test: broker/lease TestCursorMisuseTable}, {test: broker TestFamiliesNeverMeet}]}
-  AC-P06: {proof: [{test: broker/lease TestListShapes}, {test: sdk-templates/go/runtime/pattern TestContainments}, {test: internal/doctest TestDisclosure}, {test: broker TestCrossRealmGrant}]}
+  AC-P06: {proof: [{test: broker/lease TestListShapes}, {test: sdk-templates/go/runtime/pattern TestContainments}, {test: internal/dev/doctest TestDisclosure}, {test: broker TestCrossRealmGrant}]}
   AC-I01: {proof: [{test: broker/lease TestListPoint}, {test: broker/lease TestListShapes}, {scenario: listing/LIST-SELECTORS}]}
   AC-I02: {proof: [{test: broker/lease TestNothingTreatsAnExpiredLeaseAsHeld}, {test: broker/lease TestListDeadlineFilterAndLateFields}, {test: broker/lease TestWaitersAreInvisible}, {scenario: listing/LIST-HELD}]}
   AC-I03: {proof: [{test: broker/lease TestListOnlyHeld}, {scenario: listing/LIST-HELD}]}
@@ -754,18 +754,18 @@ clauses:
   AC-S08: {proof: [{test: broker/subscription TestProbesDoNotGrowWithRegistrations}, {test: broker/lease TestProbesPerChange}, {test: broker/lease TestSlicedFanout}, {scenario: subscription/SUB-FANOUT}]}
   AC-B01: {proof: [{test: sdk-templates/go/fitz TestObserverModel}, {scenario: observer/OBS-003}, {scenario: observer/OBS-004}, {scenario: observer/OBS-005}, {scenario: observer/OBS-006}]}
   AC-B02: {proof: [{test: sdk-templates/go/fitz TestObserverModel}, {scenario: observer/OBS-002}, {scenario: observer/OBS-079}]}
-  AC-B03: {proof: [{test: internal/languages TestTable}, {test: internal/languages TestChoose}, {test: conformance TestConformance}]}
+  AC-B03: {proof: [{test: internal/dev/languages TestTable}, {test: internal/dev/languages TestChoose}, {test: conformance TestConformance}]}
   AC-B04: {proof: [{test: sdk-templates/go/fitz TestObserverModel}, {test: fitztest TestObserverSchedules}, {test: broker/lease TestObservationChangesNothing}]}
   AC-B05: {proof: [{test: sdk-templates/go/fitz TestObserverModel}, {test: fitztest TestObserverSchedules}, {scenario: observer/OBS-040}, {scenario: observer/OBS-041}, {scenario: observer/OBS-042}]}
-  AC-B06: {proof: [{test: internal/doctest TestGuideNumbers}, {scenario: observer/OBS-031}, {scenario: observer/OBS-032}, {scenario: observer/OBS-053}]}
+  AC-B06: {proof: [{test: internal/dev/doctest TestGuideNumbers}, {scenario: observer/OBS-031}, {scenario: observer/OBS-032}, {scenario: observer/OBS-053}]}
   AC-B07: {proof: [{test: broker TestRestartIsAnEmptyUniverse}, {test: broker/lease TestIdentityOfALease}, {scenario: lease/LEASE-TWO-BROKERS}]}
   AC-B08: {proof: [{test: fitztest TestInventoryIsData}, {test: broker/lease TestObservationChangesNothing}, {test: broker/lease TestRenewReleaseQueryTable}, {scenario: lease/LEASE-OWNER}]}
   AC-B09: {proof: [{test: broker TestRestartIsAnEmptyUniverse}, {scenario: lease/LEASE-RESTART}]}
   AC-X01: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}, {test: broker/lease TestCursorMisuseTable}, {test: broker/lease TestLeaseAndWaiterBounds}]}
   AC-X02: {proof: [{test: conformance TestConformance}]}
   AC-X03: {proof: [{test: broker/lease TestListShapes}, {test: broker/lease TestListExaminedBound}, {test: broker/lease TestMillionLeasesAreListedUnderRenewals}, {test: broker/subscription TestProbesDoNotGrowWithRegistrations}]}
-  AC-X04: {proof: [{test: internal/languages TestTable}, {test: internal/languages TestChoose}, {test: conformance TestConformance}]}
-  AC-X05: {proof: [{test: internal/doctest TestLaws}, {test: internal/doctest TestImports}, {test: internal/doctest TestClientRequirements}, {test: internal/doctest TestGoBlocks}, {test: internal/doctest TestBrokerWithoutList}]}
+  AC-X04: {proof: [{test: internal/dev/languages TestTable}, {test: internal/dev/languages TestChoose}, {test: conformance TestConformance}]}
+  AC-X05: {proof: [{test: internal/dev/doctest TestLaws}, {test: internal/dev/doctest TestImports}, {test: internal/dev/doctest TestClientRequirements}, {test: internal/dev/doctest TestGoBlocks}, {test: internal/dev/doctest TestBrokerWithoutList}]}
   # fixtures/observer.md
   OBS-001: {proof: [{scenario: observer/OBS-001}]}
   OBS-002: {proof: [{scenario: observer/OBS-002}]}

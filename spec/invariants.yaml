@@ -61,7 +61,7 @@ invariants:
     state: enforced
     checks:
       - test: conformance/cmd/fitz-conformance TestSuiteOverUnixSocketsAndEmbedded
-      - test: tools/internal/clustertest TestOneServiceRunsInEveryTopology
+      - test: tools/internal/e2e/clustertest TestOneServiceRunsInEveryTopology
       - test: broker/embedded TestSDKLinksNoBrokerAndEmbeddedLinksNoRaft
   # A client that knows the parts depends on them.
   - number: 9
@@ -78,7 +78,7 @@ invariants:
     state: enforced
     checks:
       - test: broker/cluster/replica TestRaftCarriesOnlyDescriptors
-      - test: internal/doctest TestOnlyTheReplicaImportsRaft
+      - test: internal/dev/doctest TestOnlyTheReplicaImportsRaft
   # As 3, for the way between parts of a broker. Payloads flow alongside Raft's messages, and no node holds a whole snapshot in memory.
   - number: 11
     name: replication_streams

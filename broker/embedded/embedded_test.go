@@ -16,7 +16,7 @@ import (
 	"github.com/fitzwire/fitz/broker/embedded"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/sdk"
-	"github.com/fitzwire/fitz/internal/devcert"
+	"github.com/fitzwire/fitz/internal/testenv/devcert"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

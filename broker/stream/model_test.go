@@ -15,7 +15,7 @@ import (
 	"github.com/fitzwire/fitz/broker/stream"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
-	"github.com/fitzwire/fitz/internal/reference"
+	"github.com/fitzwire/fitz/internal/dev/reference"
 )
 
 var (

@@ -14,7 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/fitzwire/fitz/generated/go/wire"
-	"github.com/fitzwire/fitz/internal/wsframe"
+	"github.com/fitzwire/fitz/internal/testenv/wsframe"
 )
 
 // frame returns a frame of a client.

@@ -29,7 +29,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/reload"
-	"github.com/fitzwire/fitz/internal/devcert"
+	"github.com/fitzwire/fitz/internal/testenv/devcert"
 )
 
 // The suites of TLS 1.2 are those of the library that have forward secrecy and authenticated encryption, all of them and no other. Those

@@ -65,7 +65,7 @@ const (
 	adminAPIPath = generatedPath + "adminapi"
 	peerPath     = modulePath + "/broker/peer"
 
-	referencePath = modulePath + "/internal/reference"
+	referencePath = modulePath + "/internal/dev/reference"
 )
 
 // printer writes one Go file.

@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"github.com/fitzwire/fitz/codegen/model"
-	"github.com/fitzwire/fitz/internal/reference"
+	"github.com/fitzwire/fitz/internal/dev/reference"
 )
 
 // Generated is the rule that looks at generated files. The generator asks it about the files that it is about to write.

@@ -15,7 +15,7 @@ import (
 	"github.com/fitzwire/fitz/conformance/mutants"
 	"github.com/fitzwire/fitz/conformance/oracle"
 	"github.com/fitzwire/fitz/conformance/vectors"
-	"github.com/fitzwire/fitz/internal/reference"
+	"github.com/fitzwire/fitz/internal/dev/reference"
 )
 
 // Local is the group of the conditions that a client finds by itself.

@@ -10,7 +10,7 @@ import (
 	"github.com/fitzwire/fitz/conformance/brokerproc"
 	"github.com/fitzwire/fitz/conformance/driver"
 	"github.com/fitzwire/fitz/conformance/scenario"
-	"github.com/fitzwire/fitz/internal/settle"
+	"github.com/fitzwire/fitz/internal/testenv/settle"
 )
 
 // tell gives the driver a command about its clock and returns the result, none without a driver.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/fitzwire/fitz/conformance/proxy"
 	"github.com/fitzwire/fitz/conformance/scenario"
-	"github.com/fitzwire/fitz/internal/devcert"
+	"github.com/fitzwire/fitz/internal/testenv/devcert"
 )
 
 // authorities are those that sign the certificates of links with TLS, and the certificates.

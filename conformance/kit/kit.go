@@ -22,8 +22,8 @@ import (
 	"github.com/fitzwire/fitz/conformance/oracle"
 	"github.com/fitzwire/fitz/conformance/scenario"
 	"github.com/fitzwire/fitz/conformance/vectors"
+	"github.com/fitzwire/fitz/internal/dev/languages"
 	"github.com/fitzwire/fitz/internal/input"
-	"github.com/fitzwire/fitz/internal/languages"
 	"github.com/fitzwire/fitz/internal/poison"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/fitzwire/fitz/conformance/scenario"
-	"github.com/fitzwire/fitz/internal/change"
+	"github.com/fitzwire/fitz/internal/dev/change"
 )
 
 // Changes is what differs between a revision and the working tree.

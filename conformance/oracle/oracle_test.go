@@ -12,7 +12,7 @@ import (
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
-	"github.com/fitzwire/fitz/internal/reference"
+	"github.com/fitzwire/fitz/internal/dev/reference"
 )
 
 const specDir = "../../spec"

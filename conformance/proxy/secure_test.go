@@ -10,7 +10,7 @@ import (
 
 	"github.com/fitzwire/fitz/conformance/proxy"
 	"github.com/fitzwire/fitz/conformance/trace"
-	"github.com/fitzwire/fitz/internal/devcert"
+	"github.com/fitzwire/fitz/internal/testenv/devcert"
 )
 
 // secured opens TLS in front of the proxy of a rig and returns its address and what a client needs to trust it.

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/fitzwire/fitz/tools/internal/scrape"
+	"github.com/fitzwire/fitz/tools/internal/e2e/scrape"
 )
 
 // Costs that every held item has. The sizing guide refers to them by name.

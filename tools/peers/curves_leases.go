@@ -8,7 +8,7 @@ import (
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
-	"github.com/fitzwire/fitz/tools/internal/scrape"
+	"github.com/fitzwire/fitz/tools/internal/e2e/scrape"
 )
 
 // allMatch names the series of a listing of every lease.

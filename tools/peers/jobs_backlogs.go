@@ -3,7 +3,7 @@ package main
 import (
 	"fmt"
 
-	"github.com/fitzwire/fitz/tools/internal/scrape"
+	"github.com/fitzwire/fitz/tools/internal/e2e/scrape"
 )
 
 // A backlog is the one queue of a server, which is filled and checked between the rounds.

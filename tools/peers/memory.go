@@ -7,7 +7,7 @@ import (
 	"regexp"
 	"strconv"
 
-	"github.com/fitzwire/fitz/internal/languages"
+	"github.com/fitzwire/fitz/internal/dev/languages"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/fitzwire/fitz/internal/languages"
+	"github.com/fitzwire/fitz/internal/dev/languages"
 )
 
 // A part of a run adds its results to the report, unless it fails.

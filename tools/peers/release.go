@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/fitzwire/fitz/internal/releases"
+	"github.com/fitzwire/fitz/internal/dev/releases"
 )
 
 // The last release, with whose broker the rows are compared.

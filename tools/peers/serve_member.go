@@ -17,7 +17,7 @@ import (
 	"go.etcd.io/etcd/server/v3/embed"
 
 	"github.com/fitzwire/fitz/broker/cluster"
-	"github.com/fitzwire/fitz/internal/localcluster"
+	"github.com/fitzwire/fitz/internal/testenv/localcluster"
 )
 
 const (

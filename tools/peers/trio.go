@@ -13,7 +13,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/fitzwire/fitz/internal/localcluster"
+	"github.com/fitzwire/fitz/internal/testenv/localcluster"
 )
 
 const (

@@ -15,7 +15,7 @@ import (
 	"github.com/fitzwire/fitz/broker/cluster/certs"
 	"github.com/fitzwire/fitz/broker/config"
 	"github.com/fitzwire/fitz/generated/go/settings"
-	"github.com/fitzwire/fitz/internal/devcert"
+	"github.com/fitzwire/fitz/internal/testenv/devcert"
 )
 
 var now = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)

@@ -20,7 +20,7 @@ import (
 	"github.com/fitzwire/fitz/broker/internal/program"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/settings"
-	"github.com/fitzwire/fitz/internal/testtool"
+	"github.com/fitzwire/fitz/internal/testenv/testtool"
 )
 
 var fitzdCommands = []string{"check", "cluster", "completion", "healthcheck", "key", "man", "restore", "salvage", "serve", "version"}

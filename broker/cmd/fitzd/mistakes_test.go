@@ -10,7 +10,7 @@ import (
 
 	"github.com/fitzwire/fitz/broker/internal/program"
 	"github.com/fitzwire/fitz/generated/go/settings"
-	"github.com/fitzwire/fitz/internal/devcert"
+	"github.com/fitzwire/fitz/internal/testenv/devcert"
 )
 
 // written writes a file into a folder of the test.

@@ -49,7 +49,7 @@ import (
 	"github.com/fitzwire/fitz/broker/lease"
 	"github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/generated/go/settings"
-	"github.com/fitzwire/fitz/internal/settle"
+	"github.com/fitzwire/fitz/internal/testenv/settle"
 )
 
 // Bounds of the control port.

@@ -19,7 +19,7 @@ import (
 
 	"github.com/fitzwire/fitz/generated/go/codec"
 	"github.com/fitzwire/fitz/generated/go/wire"
-	"github.com/fitzwire/fitz/internal/wsframe"
+	"github.com/fitzwire/fitz/internal/testenv/wsframe"
 )
 
 // Transports that Dial knows.

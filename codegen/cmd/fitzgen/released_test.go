@@ -10,7 +10,7 @@ import (
 	"github.com/fitzwire/fitz/codegen/load"
 	"github.com/fitzwire/fitz/codegen/rules"
 	"github.com/fitzwire/fitz/codegen/selftest"
-	"github.com/fitzwire/fitz/internal/releases"
+	"github.com/fitzwire/fitz/internal/dev/releases"
 )
 
 // treeOf writes the files of a commit to a temporary folder.

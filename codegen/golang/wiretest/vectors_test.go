@@ -10,7 +10,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/codec"
 	"github.com/fitzwire/fitz/generated/go/wire"
-	"github.com/fitzwire/fitz/internal/reference"
+	"github.com/fitzwire/fitz/internal/dev/reference"
 )
 
 // said is what one record of a vector says. Exactly one of value, refusal and raw is set.

@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 
 	"github.com/fitzwire/fitz/conformance/oracle"
-	"github.com/fitzwire/fitz/internal/wsframe"
+	"github.com/fitzwire/fitz/internal/testenv/wsframe"
 )
 
 // capture builds a pcap file with one TCP connection. It cuts the bytes of each direction into segments of random sizes,

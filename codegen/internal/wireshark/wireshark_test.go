@@ -15,8 +15,8 @@ import (
 	"testing"
 
 	"github.com/fitzwire/fitz/conformance/oracle"
-	"github.com/fitzwire/fitz/internal/testtool"
-	"github.com/fitzwire/fitz/internal/wsframe"
+	"github.com/fitzwire/fitz/internal/testenv/testtool"
+	"github.com/fitzwire/fitz/internal/testenv/wsframe"
 )
 
 const (

@@ -13,7 +13,7 @@ import (
 	"github.com/fitzwire/fitz/conformance/engine"
 	"github.com/fitzwire/fitz/conformance/kit"
 	"github.com/fitzwire/fitz/generated/go/bounds"
-	"github.com/fitzwire/fitz/internal/localcluster"
+	"github.com/fitzwire/fitz/internal/testenv/localcluster"
 )
 
 // followerAttempts limits the runs that elections can interrupt.

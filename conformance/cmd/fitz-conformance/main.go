@@ -23,8 +23,8 @@ import (
 	"github.com/fitzwire/fitz/conformance/report"
 	"github.com/fitzwire/fitz/conformance/scenario"
 	"github.com/fitzwire/fitz/generated/go/wire"
+	"github.com/fitzwire/fitz/internal/dev/languages"
 	"github.com/fitzwire/fitz/internal/input"
-	"github.com/fitzwire/fitz/internal/languages"
 	"github.com/fitzwire/fitz/internal/version"
 )
 

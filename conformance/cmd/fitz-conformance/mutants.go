@@ -14,7 +14,7 @@ import (
 
 	"github.com/fitzwire/fitz/conformance/kit"
 	"github.com/fitzwire/fitz/conformance/mutants"
-	"github.com/fitzwire/fitz/internal/change"
+	"github.com/fitzwire/fitz/internal/dev/change"
 	"github.com/fitzwire/fitz/internal/plainjson"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fitzwire/fitz/internal/languages"
+	"github.com/fitzwire/fitz/internal/dev/languages"
 )
 
 func TestFlagsSelectTheSteps(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/fitzwire/fitz/internal/languages"
+	"github.com/fitzwire/fitz/internal/dev/languages"
 )
 
 // checkToolchains fails unless every SDK can be packed on this machine.

@@ -33,8 +33,8 @@ import (
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/settings"
-	"github.com/fitzwire/fitz/internal/languages"
-	"github.com/fitzwire/fitz/tools/internal/fleet"
+	"github.com/fitzwire/fitz/internal/dev/languages"
+	"github.com/fitzwire/fitz/tools/internal/demo/fleet"
 )
 
 // demoWorkers are the workers of the fleet that are processes of their own, to be killed.

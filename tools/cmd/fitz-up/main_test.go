@@ -21,8 +21,8 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
-	"github.com/fitzwire/fitz/internal/languages"
-	"github.com/fitzwire/fitz/internal/testtool"
+	"github.com/fitzwire/fitz/internal/dev/languages"
+	"github.com/fitzwire/fitz/internal/testenv/testtool"
 )
 
 func TestSummary(t *testing.T) {

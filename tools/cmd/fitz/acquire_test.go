@@ -17,7 +17,7 @@ import (
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
-	"github.com/fitzwire/fitz/tools/internal/job"
+	"github.com/fitzwire/fitz/tools/internal/cli/job"
 )
 
 const leased = "lease://r/a/k"

@@ -23,7 +23,7 @@ import (
 	"github.com/fitzwire/fitz/internal/input"
 	"github.com/fitzwire/fitz/internal/plainjson"
 	"github.com/fitzwire/fitz/internal/version"
-	"github.com/fitzwire/fitz/tools/internal/display"
+	"github.com/fitzwire/fitz/tools/internal/cli/display"
 )
 
 // Exit codes. The help text documents them.

@@ -14,7 +14,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/settings"
 	"github.com/fitzwire/fitz/internal/backup"
-	"github.com/fitzwire/fitz/tools/internal/display"
+	"github.com/fitzwire/fitz/tools/internal/cli/display"
 )
 
 type backupCmd struct {

@@ -11,8 +11,8 @@ import (
 
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/settings"
-	"github.com/fitzwire/fitz/tools/internal/display"
-	"github.com/fitzwire/fitz/tools/internal/overview"
+	"github.com/fitzwire/fitz/tools/internal/cli/display"
+	"github.com/fitzwire/fitz/tools/internal/cli/overview"
 )
 
 // clusterPoll is the time between two looks at a cluster that is changing its leader.

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fitzwire/fitz/internal/testtool"
+	"github.com/fitzwire/fitz/internal/testenv/testtool"
 )
 
 // names walks a grammar and returns its commands and flags as they are written.

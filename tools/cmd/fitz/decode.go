@@ -5,7 +5,7 @@ import (
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/internal/input"
-	"github.com/fitzwire/fitz/tools/internal/decode"
+	"github.com/fitzwire/fitz/tools/internal/cli/decode"
 )
 
 type decodeCmd struct {

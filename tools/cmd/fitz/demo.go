@@ -18,8 +18,8 @@ import (
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/route"
-	"github.com/fitzwire/fitz/tools/internal/balance"
-	"github.com/fitzwire/fitz/tools/internal/fleet"
+	"github.com/fitzwire/fitz/tools/internal/demo/balance"
+	"github.com/fitzwire/fitz/tools/internal/demo/fleet"
 )
 
 type demoCmd struct {

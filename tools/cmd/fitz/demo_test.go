@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
-	"github.com/fitzwire/fitz/tools/internal/fleet"
+	"github.com/fitzwire/fitz/tools/internal/demo/fleet"
 )
 
 // quick are arguments of a demo whose rounds are short. The ttl is not, so that a busy machine costs no worker its leases.

@@ -14,8 +14,8 @@ import (
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/route"
-	"github.com/fitzwire/fitz/tools/internal/display"
-	"github.com/fitzwire/fitz/tools/internal/watch"
+	"github.com/fitzwire/fitz/tools/internal/cli/display"
+	"github.com/fitzwire/fitz/tools/internal/cli/watch"
 )
 
 type lsCmd struct {

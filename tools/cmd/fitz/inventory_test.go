@@ -20,7 +20,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/wire"
 	"github.com/fitzwire/fitz/internal/version"
-	"github.com/fitzwire/fitz/tools/internal/watch"
+	"github.com/fitzwire/fitz/tools/internal/cli/watch"
 )
 
 // inProcess runs fitz without a process of its own.

@@ -12,7 +12,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/route"
-	"github.com/fitzwire/fitz/tools/internal/display"
+	"github.com/fitzwire/fitz/tools/internal/cli/display"
 )
 
 // keyArgs name one key.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/settings"
-	"github.com/fitzwire/fitz/tools/internal/overview"
+	"github.com/fitzwire/fitz/tools/internal/cli/overview"
 )
 
 type overviewCmd struct {

@@ -11,7 +11,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/generated/go/settings"
-	"github.com/fitzwire/fitz/tools/internal/display"
+	"github.com/fitzwire/fitz/tools/internal/cli/display"
 )
 
 // messageObject is a message for programs. Its id is text, because a number of 64 bits does not survive every reader of JSON.

@@ -14,7 +14,7 @@ import (
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
-	"github.com/fitzwire/fitz/tools/internal/job"
+	"github.com/fitzwire/fitz/tools/internal/cli/job"
 )
 
 type peeked struct {

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
-	"github.com/fitzwire/fitz/tools/internal/watch"
+	"github.com/fitzwire/fitz/tools/internal/cli/watch"
 )
 
 // redrawEvery is how often a screen is drawn anew although nothing changed: times since something go on.

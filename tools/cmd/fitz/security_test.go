@@ -13,8 +13,8 @@ import (
 	"github.com/fitzwire/fitz/broker"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/settings"
-	"github.com/fitzwire/fitz/internal/devcert"
 	"github.com/fitzwire/fitz/internal/devtoken"
+	"github.com/fitzwire/fitz/internal/testenv/devcert"
 )
 
 // asked runs fitz with an environment, and checks the exit code and a part of what it says.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/settings"
-	"github.com/fitzwire/fitz/tools/internal/overview"
+	"github.com/fitzwire/fitz/tools/internal/cli/overview"
 )
 
 type statusCmd struct {

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/fitzwire/fitz/tools/internal/pty"
+	"github.com/fitzwire/fitz/tools/internal/e2e/pty"
 )
 
 // terminal is a pseudo terminal whose output a test reads.

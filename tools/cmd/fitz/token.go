@@ -16,7 +16,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/settings"
 	"github.com/fitzwire/fitz/internal/devtoken"
 	"github.com/fitzwire/fitz/internal/input"
-	"github.com/fitzwire/fitz/tools/internal/display"
+	"github.com/fitzwire/fitz/tools/internal/cli/display"
 )
 
 // secretEnv is the variable that holds a secret, as the broker reads it. There is no flag: arguments are visible on the whole machine.

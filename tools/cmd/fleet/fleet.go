@@ -25,7 +25,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/settings"
-	"github.com/fitzwire/fitz/internal/languages"
+	"github.com/fitzwire/fitz/internal/dev/languages"
 )
 
 const (

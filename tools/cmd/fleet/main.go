@@ -86,7 +86,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/fitzwire/fitz/internal/languages"
+	"github.com/fitzwire/fitz/internal/dev/languages"
 )
 
 func main() {

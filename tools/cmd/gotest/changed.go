@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fitzwire/fitz/internal/change"
+	"github.com/fitzwire/fitz/internal/dev/change"
 )
 
 // changedTests returns the tests that the latest change added or edited. If it edited only the helpers in a file, all

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fitzwire/fitz/internal/languages"
+	"github.com/fitzwire/fitz/internal/dev/languages"
 )
 
 const (

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/fitzwire/fitz/internal/languages"
-	"github.com/fitzwire/fitz/internal/shell"
+	"github.com/fitzwire/fitz/internal/dev/languages"
+	"github.com/fitzwire/fitz/internal/dev/shell"
 )
 
 // event is a line of go test -json.

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/fitzwire/fitz/internal/change"
-	"github.com/fitzwire/fitz/internal/languages"
+	"github.com/fitzwire/fitz/internal/dev/change"
+	"github.com/fitzwire/fitz/internal/dev/languages"
 )
 
 // star ends the name of a task that there is for every language.

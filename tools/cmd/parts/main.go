@@ -27,7 +27,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/fitzwire/fitz/internal/languages"
+	"github.com/fitzwire/fitz/internal/dev/languages"
 )
 
 // every is how often a task that runs shows its time and the last line that it has printed.

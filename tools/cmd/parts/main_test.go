@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fitzwire/fitz/internal/languages"
+	"github.com/fitzwire/fitz/internal/dev/languages"
 )
 
 const addressVariable = "PARTS_TEST_ADDRESS"

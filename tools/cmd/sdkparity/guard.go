@@ -15,7 +15,7 @@ import (
 
 	"gopkg.in/yaml.v3"
 
-	"github.com/fitzwire/fitz/internal/releases"
+	"github.com/fitzwire/fitz/internal/dev/releases"
 )
 
 // recordFolder holds one record for each surface: the version of the last release, then the lines of all releases.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fitzwire/fitz/internal/languages"
-	"github.com/fitzwire/fitz/internal/releases"
+	"github.com/fitzwire/fitz/internal/dev/languages"
+	"github.com/fitzwire/fitz/internal/dev/releases"
 )
 
 // One API in two languages, with bars for tabs.

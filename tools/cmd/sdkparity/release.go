@@ -16,7 +16,7 @@ import (
 	"strings"
 
 	"github.com/fitzwire/fitz/codegen/load"
-	"github.com/fitzwire/fitz/internal/releases"
+	"github.com/fitzwire/fitz/internal/dev/releases"
 )
 
 const (

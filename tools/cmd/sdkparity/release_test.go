@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fitzwire/fitz/internal/releases"
+	"github.com/fitzwire/fitz/internal/dev/releases"
 )
 
 // candidate enters a repository whose commit "candidate" adds kit.Stop to release 0.9.0, and whose HEAD adds kit.Later.

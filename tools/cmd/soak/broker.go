@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/settings"
-	"github.com/fitzwire/fitz/tools/internal/scrape"
+	"github.com/fitzwire/fitz/tools/internal/e2e/scrape"
 )
 
 // A broker is one process of fitzd-slow.

@@ -17,8 +17,8 @@ import (
 	"slices"
 	"syscall"
 
-	"github.com/fitzwire/fitz/internal/change"
-	"github.com/fitzwire/fitz/internal/languages"
+	"github.com/fitzwire/fitz/internal/dev/change"
+	"github.com/fitzwire/fitz/internal/dev/languages"
 )
 
 func main() {

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/fitzwire/fitz/internal/languages"
-	"github.com/fitzwire/fitz/internal/shell"
+	"github.com/fitzwire/fitz/internal/dev/languages"
+	"github.com/fitzwire/fitz/internal/dev/shell"
 )
 
 // goModules are the folders of the modules that have tests.

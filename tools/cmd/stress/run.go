@@ -7,7 +7,7 @@ import (
 	"os/exec"
 	"time"
 
-	group "github.com/fitzwire/fitz/tools/internal/job"
+	group "github.com/fitzwire/fitz/tools/internal/cli/job"
 )
 
 // grace is how long a cancelled command may take to exit before it is killed.

@@ -8,7 +8,7 @@ import (
 	"log"
 	"os"
 
-	"github.com/fitzwire/fitz/internal/testtool"
+	"github.com/fitzwire/fitz/internal/testenv/testtool"
 )
 
 func main() {

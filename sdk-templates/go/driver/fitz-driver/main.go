@@ -6,7 +6,7 @@ import (
 	"log"
 	"os"
 
-	"github.com/fitzwire/fitz/internal/settle"
+	"github.com/fitzwire/fitz/internal/testenv/settle"
 	"github.com/fitzwire/fitz/sdk-templates/go/driver"
 )
 

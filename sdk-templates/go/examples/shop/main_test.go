@@ -18,7 +18,7 @@ import (
 
 	"github.com/fitzwire/fitz/conformance/brokerproc"
 	"github.com/fitzwire/fitz/generated/go/fitz"
-	"github.com/fitzwire/fitz/internal/testtool"
+	"github.com/fitzwire/fitz/internal/testenv/testtool"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/fitzwire/fitz/fitztest"
 	"github.com/fitzwire/fitz/generated/go/fitz"
-	"github.com/fitzwire/fitz/internal/testtool"
+	"github.com/fitzwire/fitz/internal/testenv/testtool"
 )
 
 func TestWorkerFinishesItsJobBeforeItExits(t *testing.T) {

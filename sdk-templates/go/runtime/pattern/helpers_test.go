@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
-	"github.com/fitzwire/fitz/internal/reference"
+	"github.com/fitzwire/fitz/internal/dev/reference"
 	"github.com/fitzwire/fitz/sdk-templates/go/runtime/pattern"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/fitzwire/fitz/internal/reference"
+	"github.com/fitzwire/fitz/internal/dev/reference"
 	"github.com/fitzwire/fitz/sdk-templates/go/runtime/pattern"
 )
 

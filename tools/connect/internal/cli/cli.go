@@ -23,7 +23,7 @@ import (
 	"github.com/fitzwire/fitz/internal/plainjson"
 	"github.com/fitzwire/fitz/internal/version"
 	"github.com/fitzwire/fitz/tools/connect/internal/kind"
-	"github.com/fitzwire/fitz/tools/internal/display"
+	"github.com/fitzwire/fitz/tools/internal/cli/display"
 )
 
 const (

@@ -15,7 +15,7 @@ import (
 	"github.com/fitzwire/fitz/internal/connectors"
 	"github.com/fitzwire/fitz/tools/connect/internal/config"
 	"github.com/fitzwire/fitz/tools/connect/internal/runner"
-	"github.com/fitzwire/fitz/tools/internal/display"
+	"github.com/fitzwire/fitz/tools/internal/cli/display"
 )
 
 type lsCmd struct{}

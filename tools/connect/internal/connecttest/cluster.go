@@ -6,7 +6,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/fitzwire/fitz/internal/localcluster"
+	"github.com/fitzwire/fitz/internal/testenv/localcluster"
 )
 
 // newClusterRig is NewRig with a cluster of three nodes.

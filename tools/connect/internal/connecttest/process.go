@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/fitzwire/fitz/internal/localcluster"
+	"github.com/fitzwire/fitz/internal/testenv/localcluster"
 )
 
 const (

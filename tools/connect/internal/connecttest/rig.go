@@ -17,7 +17,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/internal/connectors"
-	"github.com/fitzwire/fitz/internal/testtool"
+	"github.com/fitzwire/fitz/internal/testenv/testtool"
 	"github.com/fitzwire/fitz/tools/connect/internal/cli"
 	"github.com/fitzwire/fitz/tools/connect/internal/kind"
 )

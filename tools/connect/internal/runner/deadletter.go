@@ -10,7 +10,7 @@ import (
 	"github.com/fitzwire/fitz/internal/connectors"
 	"github.com/fitzwire/fitz/tools/connect/internal/config"
 	"github.com/fitzwire/fitz/tools/connect/internal/kind"
-	"github.com/fitzwire/fitz/tools/internal/display"
+	"github.com/fitzwire/fitz/tools/internal/cli/display"
 )
 
 // The headers of a source's dead letter.

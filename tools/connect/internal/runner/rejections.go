@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/broker/clock"
-	"github.com/fitzwire/fitz/tools/internal/display"
+	"github.com/fitzwire/fitz/tools/internal/cli/display"
 )
 
 // rejectionLogEvery limits the log to one line about a connector's rejections in this time, because strangers cause

@@ -14,7 +14,7 @@ import (
 	"github.com/go-zeromq/zmq4"
 	"github.com/go-zeromq/zmq4/security/null"
 
-	"github.com/fitzwire/fitz/internal/testtool"
+	"github.com/fitzwire/fitz/internal/testenv/testtool"
 	"github.com/fitzwire/fitz/tools/connect/internal/connecttest"
 	"github.com/fitzwire/fitz/tools/connect/internal/kindtest"
 )

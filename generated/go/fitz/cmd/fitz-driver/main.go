@@ -9,7 +9,7 @@ import (
 	"os"
 
 	"github.com/fitzwire/fitz/generated/go/fitz/cmd/fitz-driver/driver"
-	"github.com/fitzwire/fitz/internal/settle"
+	"github.com/fitzwire/fitz/internal/testenv/settle"
 )
 
 func main() {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/fitzwire/fitz/fitztest"
 	"github.com/fitzwire/fitz/generated/go/fitz"
-	"github.com/fitzwire/fitz/internal/settle"
+	"github.com/fitzwire/fitz/internal/testenv/settle"
 )
 
 // clocks are the time and the chance of the clients.

@@ -1,0 +1,188 @@
+package doctest
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"os"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/fitzwire/fitz/broker"
+	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/internal/dev/languages"
+)
+
+// domainGuides are the guides that have an example program in every language, by the name of that.
+var domainGuides = map[string]string{
+	"kv": "docs/guides/kv.md", "queue": "docs/guides/queues.md", "stream": "docs/guides/streams.md", "schedule": "docs/guides/schedules.md",
+}
+
+// A guide shows every language, and each snippet that does not run by itself is a part of an example that the guide
+// links to, apart from indentation.
+func TestGuidesShowEveryLanguage(t *testing.T) {
+	sdks := map[string]string{"go": "go", "ts": "typescript", "python": "python", "rust": "rust", "csharp": "dotnet"}
+	for _, guide := range domainGuides {
+		for language, sdk := range sdks {
+			checkSnippets(t, guide, language, sdk)
+		}
+	}
+	for _, example := range patternExamples {
+		for language, sdk := range sdks {
+			if sdk != languages.Go { // TestGoBlocks compiles or runs those
+				checkSnippets(t, example.guide, language, sdk)
+				if got, want := len(guideBlocks(t, example.guide, language)), len(guideBlocks(t, example.guide, "go")); got != want {
+					t.Errorf("%s has %d blocks in %s and %d in Go", example.guide, got, sdk, want)
+				}
+			}
+		}
+	}
+	checkSnippets(t, readme, "python", "python")
+}
+
+func checkSnippets(t *testing.T, page, language, sdk string) {
+	t.Helper()
+	words := func(text string) string { return strings.Join(strings.Fields(text), " ") }
+	examples := regexp.MustCompile(`sdk-templates/`+sdk+`/examples/[^)]+`).FindAllString(read(t, page), -1)
+	shown := guideBlocks(t, page, language)
+	if len(examples) == 0 || len(shown) == 0 {
+		t.Fatalf("%s has no example in %s", page, sdk)
+	}
+	for _, block := range shown {
+		pieces := []string{block.Text}
+		if language == "go" { // a block may leave out functions
+			pieces = strings.SplitAfter(block.Text, "\n}\n")
+		}
+		for _, piece := range pieces {
+			contains := func(example string) bool { return strings.Contains(words(read(t, example)), words(piece)) }
+			if !block.Runs() && !slices.ContainsFunc(examples, contains) {
+				t.Errorf("%v is not a part of any of %v", block, examples)
+			}
+		}
+	}
+}
+
+// Every excerpt is a part of the shop, and the guide shows the rule of retention with which that runs.
+func TestExcerpts(t *testing.T) {
+	const guide = "docs/guides/example-shop.md"
+	program := read(t, "sdk-templates/go/examples/shop/main.go")
+	excerpts := slices.DeleteFunc(blocks(t, "go"), func(b Block) bool { return !b.Excerpt() })
+	for _, b := range excerpts {
+		if !strings.Contains(program, b.Text) {
+			t.Errorf("%v: the shop does not have\n%s", b, b.Text)
+		}
+	}
+	if len(excerpts) == 0 {
+		t.Error("no excerpts")
+	}
+	_, rest, _ := strings.Cut(read(t, guide), "--stream-retention '")
+	if rule, _, _ := strings.Cut(rest, "'"); !strings.Contains(read(t, "tools/cmd/fitz-up/main.go"), `shopRetention = "`+rule+`"`) {
+		t.Errorf("%s has the rule %q, and fitz-up another", guide, rule)
+	}
+}
+
+// In each language of FITZ_LANGUAGES the programs print what their guides show, and the guides link to them.
+func TestGuideExamples(t *testing.T) {
+	if testing.Short() {
+		t.Skip("builds programs")
+	}
+	chosen, missing, err := languages.FromEnvironment(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(missing) > 0 {
+		t.Run("missing", func(t *testing.T) { t.Skip(missing) })
+	}
+	for _, l := range chosen {
+		if err := l.Prepare(t.Context(), root, os.Stderr); err != nil {
+			t.Fatal(err)
+		}
+		for name, guide := range domainGuides {
+			t.Run(l.Name+"/"+name, func(t *testing.T) {
+				t.Parallel()
+				if len(l.Example) == 0 || !strings.Contains(read(t, guide), "](../../"+l.Folder()+"/examples/") {
+					t.Fatalf("the table of languages or %s has no example", guide)
+				}
+				if got, want := runExample(t, exampleCommand(l, name), name == "schedule"), guideBlocks(t, guide, "text")[0].Text; got != want {
+					t.Errorf("printed\n%s\nand %s has\n%s", got, guide, want)
+				}
+			})
+		}
+		if l.Name != languages.Go {
+			testPatternExamples(t, l)
+		}
+	}
+}
+
+func exampleCommand(l *languages.Language, name string) []string {
+	command := slices.Clone(l.Example)
+	for i := range command {
+		command[i] = strings.ReplaceAll(command[i], "$name", name)
+	}
+	return command
+}
+
+// runExample runs a program with a broker of its own, and returns what it has printed.
+func runExample(t *testing.T, command []string, scheduled bool) string {
+	ctx, stop := context.WithTimeout(t.Context(), toolTimeout)
+	defer stop()
+	c, _, err := config.Load([]string{"--tcp", "127.0.0.1:0", "--http", "127.0.0.1:0", "--admin", "127.0.0.1:0", "--storage", "memory"},
+		func(string) string { return "" }, io.Discard)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var options []broker.Option
+	manual := clock.NewManual(time.Now().Truncate(time.Minute).Add(-time.Second))
+	if scheduled {
+		options = append(options, broker.WithClock(manual))
+	}
+	b, err := broker.Start(context.Background(), c, options...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer b.Close()
+	url := "fitz://" + b.Addresses()[settings.ListenerTCP.Name]
+	printed := make(chan string, 1)
+	go func() {
+		printed <- runProgram(ctx, t, command, fitz.EnvURL+"="+url)
+		stop()
+	}()
+	if scheduled && awaitDefinition(ctx, url) {
+		manual.Advance(time.Second) // the next minute begins
+	}
+	return <-printed
+}
+
+// runProgram runs a command with further environment variables, and returns its standard output.
+func runProgram(ctx context.Context, t *testing.T, command []string, env ...string) string {
+	var out, log bytes.Buffer
+	program := exec.CommandContext(ctx, command[0], command[1:]...)
+	program.Dir, program.Env, program.Stdout, program.Stderr = root, append(os.Environ(), env...), &out, &log
+	program.WaitDelay = time.Second
+	if err := program.Run(); err != nil {
+		t.Errorf("%v: %v\n%s", command, err, &log)
+	}
+	return out.String()
+}
+
+// awaitDefinition waits until another process has created a schedule. False: ctx has ended first.
+func awaitDefinition(ctx context.Context, url string) bool {
+	client, err := fitz.Connect(ctx, url)
+	if err != nil {
+		return false
+	}
+	defer client.Close()
+	for {
+		for _, err := range client.Schedule().List(ctx) {
+			return err == nil
+		}
+		time.Sleep(10 * time.Millisecond)
+	}
+}

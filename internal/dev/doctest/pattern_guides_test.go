@@ -1,0 +1,115 @@
+package doctest
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/internal/dev/languages"
+	"github.com/fitzwire/fitz/internal/devtoken"
+	"github.com/fitzwire/fitz/internal/testenv/devcert"
+)
+
+const testingGuide = "docs/guides/testing.md"
+
+// patternExamples are the example programs of every language but Go, whose blocks need no program around them.
+var patternExamples = []struct {
+	name   string
+	guide  string // shows each of its Go blocks in the other languages too
+	prints string // ignoring case and underscores, in which the languages' names for constants differ
+}{
+	{"attachment", "docs/guides/attachments.md", "encoding frames\ncopied frames\n"},
+	{"client", "docs/guides/clients.md", "ready\nready with a JWT\nready with TLS\n"},
+	{"commit", "docs/guides/commits.md",
+		"the job is message 1\nplaced before, so no event and no job were added\ninvoice for 17\n2 in stock\nthe total is 42\n"},
+	{"errors", "docs/guides/errors.md", "config.invalid applied nothing; retry: never\ncancelled\n"},
+	{"lease", leaseGuide, "writing with token 1\nwriting with token 2\nwriting with token 3\n" +
+		"stored b1 9\nfenced\nstored b2 1\nfenced\n" +
+		"lease://acme/renderers/1 ada\nada holds it, with 0 waiting\nlease://acme/renderers/3 is held by ada\n" +
+		"starting over with 0\nlease://acme/renderers/2 is held\nstop working: client_closed\n"},
+	{"notice", "docs/guides/notices.md", "notice://acme/builds/41/done green\n"},
+	{"outbox", "docs/guides/acknowledgements.md", "100 stored, 0 abandoned\n"},
+	{"rpc", "docs/guides/rpc.md", "hello, Ada\nhello, \nAda\n"},
+}
+
+// testPatternExamples runs each example of a language against an empty broker with a disk.
+func testPatternExamples(t *testing.T, l *languages.Language) {
+	fold := func(text string) string { return strings.ToLower(strings.ReplaceAll(text, "_", "")) }
+	for _, example := range patternExamples {
+		t.Run(l.Name+"/"+example.name, func(t *testing.T) {
+			t.Parallel()
+			env := []string{fitz.EnvURL + "=" + startBroker(t)}
+			if example.name == "client" {
+				env = append(env, startSecuredBrokers(t)...)
+			}
+			ctx, stop := context.WithTimeout(t.Context(), toolTimeout)
+			defer stop()
+			if got := runProgram(ctx, t, exampleCommand(l, example.name), env...); fold(got) != fold(example.prints) {
+				t.Errorf("printed\n%s\nwant\n%s", got, example.prints)
+			}
+		})
+	}
+}
+
+// startSecuredBrokers starts a broker that requires a JWT, and one that also requires mutual TLS. It returns the
+// environment variables by which the client guide's example finds them and its credentials.
+func startSecuredBrokers(t *testing.T) []string {
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	brokerFiles, clientFiles := t.TempDir(), t.TempDir()
+
+	secret, secretFile := []byte(strings.Repeat("s", 64)), filepath.Join(brokerFiles, "secret")
+	check(os.WriteFile(secretFile, secret, 0o600))
+	token, err := devtoken.Mint(secret, devtoken.Claims{
+		Subject: "worker", Audience: []string{settings.DevelopmentAudience}, Expires: time.Now().Add(time.Hour),
+		Family: "acme", Permissions: []string{"lease://**#read"},
+	})
+	check(err)
+	check(os.WriteFile(filepath.Join(clientFiles, "token"), []byte(token), 0o600))
+
+	authority, err := devcert.New("guides")
+	check(err)
+	ca, err := authority.Write(clientFiles)
+	check(err)
+	issue := func(leaf devcert.Leaf, dir string) (cert, key string) {
+		pair, err := authority.Issue(leaf)
+		check(err)
+		cert, key, err = pair.Write(dir)
+		check(err)
+		return cert, key
+	}
+	issue(devcert.Leaf{Name: "worker", Client: true}, clientFiles)
+	cert, key := issue(devcert.Leaf{Name: "broker", Hosts: []string{"broker.example.org"}}, brokerFiles)
+
+	auth := []string{"--auth=token", "--family=acme=1", "--hmac-secret-file=" + secretFile}
+	tls := []string{"--tls-cert=" + cert, "--tls-key=" + key, "--tls-client-ca=" + ca, "--tls-client-auth=required"}
+	return []string{
+		"TOKEN_URL=" + startBroker(t, auth...), "ACCESS_TOKEN=" + token,
+		"TLS_URL=fitzs" + strings.TrimPrefix(startBroker(t, slices.Concat(auth, tls)...), "fitz"), "SECRETS=" + clientFiles,
+	}
+}
+
+// The testing guide shows the worker test of each SDK's README, which the tests of that SDK run.
+func TestTestingGuideShowsEveryLanguage(t *testing.T) {
+	for language, sdk := range map[string]string{"ts": "typescript", "python": "python", "rust": "rust", "csharp": "dotnet"} {
+		shown := guideBlocks(t, testingGuide, language)
+		if len(shown) == 0 {
+			t.Errorf("%s has no example in %s", testingGuide, sdk)
+		}
+		for _, block := range shown {
+			if page := "generated/" + sdk + "/README.md"; !strings.Contains(read(t, page), block.Text) {
+				t.Errorf("%v is not a part of %s", block, page)
+			}
+		}
+	}
+}

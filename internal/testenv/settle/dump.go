@@ -1,0 +1,50 @@
+package settle
+
+import (
+	"bytes"
+	"runtime"
+	"slices"
+	"sync"
+)
+
+// blockedStates are the prefixes of the states in which a goroutine waits for the network, a clock or another goroutine.
+// Any other state, such as a wait for the garbage collector, ends by itself and counts as work.
+var blockedStates = []string{"chan ", "select", "IO wait", "sync.", "sleep", "coroutine", "finalizer wait", "cleanup wait"}
+
+// idleFunctions do no work of the program, whatever state their goroutine is in.
+var idleFunctions = []string{"internal/testenv/settle.Wait(", "os/signal.signal_recv("}
+
+// dump is the buffer for the stacks of all goroutines.
+var dump = struct {
+	sync.Mutex
+	buffer []byte
+}{buffer: make([]byte, 64<<10)}
+
+// allIdle reports whether no goroutine can proceed, from a dump of their stacks. The runtime stops the world for
+// the dump, so work that passes from one goroutine to another cannot be missed.
+func allIdle(inputReaders []string) bool {
+	dump.Lock()
+	defer dump.Unlock()
+	n := runtime.Stack(dump.buffer, true)
+	for n == len(dump.buffer) {
+		dump.buffer = make([]byte, 2*n)
+		n = runtime.Stack(dump.buffer, true)
+	}
+	for stack := range bytes.SplitSeq(dump.buffer[:n], []byte("\n\n")) {
+		if !isIdle(stack, inputReaders) {
+			return false
+		}
+	}
+	return true
+}
+
+// isIdle classifies one stack, which starts like "goroutine 7 [select, 2 minutes]:".
+func isIdle(stack []byte, inputReaders []string) bool {
+	_, state, _ := bytes.Cut(stack, []byte("["))
+	is := func(prefix string) bool { return bytes.HasPrefix(state, []byte(prefix)) }
+	calls := func(function string) bool { return bytes.Contains(stack, []byte(function)) }
+	return slices.ContainsFunc(blockedStates, is) ||
+		is("semacquire") && calls("internal/poll.") || // behind another user of a socket, not behind the runtime
+		is("syscall") && slices.ContainsFunc(inputReaders, calls) ||
+		slices.ContainsFunc(idleFunctions, calls)
+}

@@ -1,0 +1,107 @@
+// Package overview shows the state of a broker as text.
+package overview
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/tools/internal/cli/display"
+)
+
+// Lines is the state in lines for people. What the broker sent is shown so that a terminal does not act on it.
+func Lines(s *adminapi.Status) []string {
+	lines := []string{
+		fmt.Sprintf("%s %s (commit %s, spec %s)", display.Text(s.Program), display.Text(s.Version), display.Text(s.Commit), display.Text(s.SpecFingerprint)),
+		fmt.Sprintf("%s for %s, since %s, lifetime %s", display.Text(s.State), display.Age(s.UptimeSeconds), display.Text(s.StartedAt), display.Text(s.Lifetime)),
+		fmt.Sprintf("sessions  %d tcp, %d websocket, %d without a first record, %d paused", s.Sessions.TCP, s.Sessions.Websocket, s.Sessions.Preauth, s.Sessions.Paused),
+		fmt.Sprintf("leases    %d held, %d waiting, %d subscriptions, %d snapshots", s.Leases.Held, s.Leases.Waiters, s.Leases.Subscriptions, s.Leases.Snapshots),
+		fmt.Sprintf("notices   %d subscriptions, %d unfinished publishes", s.Notices.Subscriptions, s.Notices.Jobs),
+		fmt.Sprintf("calls     %d running, %d waiting, %d workers with %d free credits", s.RPC.Running, s.RPC.Waiting, s.RPC.Workers, s.RPC.FreeCredit),
+		fmt.Sprintf("kv        %d open transactions, %d subscriptions", s.KV.Transactions, s.KV.Subscriptions),
+		fmt.Sprintf("queues    %d with %d ready, %d delayed, %d reserved and %d dead messages, %d parked requests, %d subscriptions",
+			s.Queue.Queues, s.Queue.Ready, s.Queue.Delayed, s.Queue.Reserved, s.Queue.Dead, s.Queue.Parked, s.Queue.Subscriptions),
+		fmt.Sprintf("streams   %d with %d append sessions, %d subscriptions", s.Stream.Resources, s.Stream.AppendSessions, s.Stream.Subscriptions),
+		fmt.Sprintf("schedules %d definitions, %d subscriptions", s.Schedule.Definitions, s.Schedule.Subscriptions),
+		"store     " + store(s.Storage),
+	}
+	if a := s.Attachments; a != (adminapi.AttachmentStatus{}) {
+		lines = append(lines, fmt.Sprintf("files     %d with %d bytes, %d missing, %d uploads, %d pipes", a.Files, a.Bytes, a.Missing, a.Uploads, a.Pipes))
+	}
+	if s.Storage.Problem != "" {
+		lines = append(lines, "problem   "+display.Text(s.Storage.Problem))
+	}
+	if s.Storage.Corruption != "" {
+		lines = append(lines, "corrupt   "+display.Text(s.Storage.Corruption))
+	}
+	for _, rule := range s.Stream.Retention {
+		lines = append(lines, "retention "+display.Text(rule))
+	}
+	lines = append(lines, "")
+	rows := [][]string{{"LISTENER", "TRANSPORT", "ADDRESS", "AUTH", "TLS"}}
+	for _, l := range s.Listeners {
+		rows = append(rows, []string{display.Text(l.Name), display.Text(l.Transport), display.Text(l.Address), display.Text(l.Auth), yes(l.Tls)})
+	}
+	lines = append(lines, append(display.Table(rows), "")...)
+	if len(s.Families) > 0 {
+		rows = [][]string{{"FAMILY", "SESSIONS", "HELD", "WAITING", "SUBSCRIPTIONS", "CHARGED"}}
+		for _, f := range s.Families {
+			rows = append(rows, []string{number(uint64(f.Family)), number(f.Sessions), number(f.Held), number(f.Waiters), number(f.Subscriptions), display.Size(f.ChargedBytes)})
+		}
+		lines = append(lines, append(display.Table(rows), "")...)
+	}
+	lines = append(lines, tenants(s.Tenants)...)
+	rows = [][]string{{"BOUND", "USED", "LIMIT", "SHARE"}}
+	for _, b := range s.Bounds {
+		used, limit := number(b.Used), number(b.Limit)
+		if strings.HasSuffix(b.Name, "_bytes_max") {
+			used, limit = display.Size(b.Used), display.Size(b.Limit)
+		}
+		rows = append(rows, []string{display.Text(b.Name), used, limit, share(b.Used, b.Limit)})
+	}
+	return append(lines, display.Table(rows)...)
+}
+
+// tenants shows what each family uses. A single family without a quota would only repeat the totals.
+func tenants(all []adminapi.Tenant) []string {
+	if len(all) == 0 || len(all) == 1 && all[0].StorageQuotaBytes == 0 {
+		return nil
+	}
+	rows := [][]string{{"FAMILY", "CONNECTIONS", "STORED", "QUOTA", "PROBLEM"}}
+	for _, t := range all {
+		quota := "-"
+		if t.StorageQuotaBytes > 0 {
+			quota = display.Size(t.StorageQuotaBytes)
+		}
+		problem := cmp.Or(display.Text(t.StorageProblem), "-")
+		rows = append(rows, []string{number(uint64(t.Family)), number(t.Connections), display.Size(t.StorageBytes), quota, problem})
+	}
+	return append(display.Table(rows), "")
+}
+
+// store describes the store. One without files has no file system to speak of.
+func store(s adminapi.Storage) string {
+	text := display.Text(s.Kind) + ", " + display.Size(s.Bytes)
+	if s.Files > 0 {
+		text += fmt.Sprintf(" in %d files, %s free, reserve %s", s.Files, display.Size(s.FreeBytes), display.Size(s.ReserveBytes))
+	}
+	return text
+}
+
+func number(n uint64) string { return strconv.FormatUint(n, 10) }
+
+func yes(b bool) string {
+	if b {
+		return "yes"
+	}
+	return "no"
+}
+
+func share(used, limit uint64) string {
+	if limit == 0 {
+		return "-"
+	}
+	return strconv.FormatFloat(100*float64(used)/float64(limit), 'f', 1, 64) + " %"
+}
