@@ -506,6 +506,9 @@ func (f *file) operation(i int, op *descriptor.Operation) {
 	f.P("        Domain = %s,", quoted(op.Domain.Name))
 	f.P("        Type = %d,", op.Number)
 	f.P("        ReadOnly = %t,", op.ReadOnly)
+	for _, trait := range op.Traits() {
+		f.P("        %s = %t,", source.Pascal(trait.Name), trait.Value)
+	}
 	f.P("        Subject = %s,", subject)
 	f.P("        Check = %s,", check)
 	f.needs(op)

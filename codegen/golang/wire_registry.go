@@ -123,6 +123,7 @@ func (g printer) registry() {
 	g.f.Func().Params(jen.Id("t").Id("MessageType")).Id("DomainNumber").Params().Uint8().Block(
 		jen.Return(jen.Uint8().Call(jen.Id("t").Op("/").Lit(100))),
 	)
+	g.traits()
 	g.f.Add(doc("String returns the name of the message: lease.acquire."))
 	g.f.Func().Params(jen.Id("t").Id("MessageType")).Id("String").Params().String().Block(
 		jen.If(jen.List(jen.Id("info"), jen.Id("known")).Op(":=").Id("LookupMessage").Call(jen.Id("t")), jen.Id("known").Op("&&").Op("!").Id("info").Dot("Reserved")).Block(

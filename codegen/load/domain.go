@@ -119,6 +119,12 @@ func operation(k, v node, domain model.Mistakes) *model.Operation {
 
 		CheckedByHandler: v.get("checked_by_handler").boolean(),
 		Parks:            v.get("parks").boolean(),
+
+		WaitsForWriter: v.get("waits_for_writer").boolean(),
+		WaitsForData:   v.get("waits_for_data").boolean(),
+		Priority:       v.get("priority").boolean(),
+		MayOvertake:    v.get("may_overtake").boolean(),
+		DelaysDrain:    !v.get("delays_drain").exists() || v.get("delays_drain").boolean(),
 	}
 	if m := v.get("method"); m.exists() {
 		op.Method = &model.Method{

@@ -316,6 +316,12 @@ type Operation struct {
 	CheckedByHandler bool // dispatch only decodes
 	Parks            bool // its only reply may come late, and CANCEL gives up the wait
 	Twin             bool // it is the operation before it with its other reply
+
+	WaitsForWriter bool // it parks while its route has another writer
+	WaitsForData   bool // it parks while there is nothing to read
+	Priority       bool // SDKs give it a window of its own
+	MayOvertake    bool // the broker may answer it ahead of earlier requests
+	DelaysDrain    bool // a client that drains or leaves a session waits for its reply
 }
 
 // Method means that every SDK gets a generated method for an operation.

@@ -296,6 +296,18 @@ func (g pages) operationFacts(op *descriptor.Operation) []string {
 	if op.Parks {
 		add("the request may be parked (long polling)")
 	}
+	if op.WaitsForWriter {
+		add("it waits for another writer of its route")
+	}
+	if op.Priority {
+		add("SDKs send it in the priority window")
+	}
+	if op.MayOvertake {
+		add("it may overtake earlier requests")
+	}
+	if !op.DelaysDrain {
+		add("a draining client does not wait for its reply")
+	}
 	if op.NoReply {
 		add("success has no reply")
 	}

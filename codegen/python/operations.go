@@ -27,6 +27,9 @@ func (f *file) operation(op *descriptor.Operation) {
 	f.P("    domain=%s,", quoted(op.Domain.Name))
 	f.P("    type=%d,", op.Number)
 	f.P("    read_only=%s,", boolean(op.ReadOnly))
+	for _, trait := range op.Traits() {
+		f.P("    %s=%s,", trait.Name, boolean(trait.Value))
+	}
 	f.P("    subject=%s,", subject)
 	f.P("    check=%s,", check)
 	f.needs(op)

@@ -18,6 +18,7 @@ var messageRules = []Rule{
 	{"OPERATION_MISTAKES", "Every mistake that is found before the domain is asked has an answer.", operationMistakes},
 	{"OPERATION_ACCESS", "The permission names a route of the request as exact or a selector as contained.", operationAccess},
 	{"OPERATION_DEFERRED", "A deferred reply hangs on values of an enumeration in the reply.", operationDeferred},
+	{"OPERATION_TRAITS", "A request that waits parks, and one that may overtake has priority.", operationTraits},
 	{"OPERATION_PAGED", "A listing names a cursor that goes in and comes out, and a list.", operationPaged},
 	{"OPERATION_REGISTERS", "A subscription names a push that carries its id.", operationRegisters},
 	{"OPERATION_IDEMPOTENT", "What makes two requests the same is the session or a field.", operationIdempotent},
@@ -297,6 +298,21 @@ func operationAccess(c *checker) {
 			c.add(op.Where("access/on"), fmt.Sprintf("the request has no field %s", a.On), "name a field of the request")
 		case f.Type != want:
 			c.add(op.Where("access/as"), fmt.Sprintf("a permission that is %s is on a field of type %s; %s is %s", a.As, want, a.On, f.Type), "change as or the type")
+		}
+	})
+}
+
+func operationTraits(c *checker) {
+	c.eachOperation(func(_ *model.Domain, op *model.Operation) {
+		if op.WaitsForWriter && !op.Parks {
+			c.add(op.Where("waits_for_writer"), "the request waits for a writer, but cannot be parked", "add parks: true")
+		}
+		if op.WaitsForData && !op.Parks {
+			c.add(op.Where("waits_for_data"), "the request waits for data, but cannot be parked", "add parks: true")
+		}
+		if op.MayOvertake && !op.Priority {
+			c.add(op.Where("may_overtake"), "the request may overtake others in the broker, but waits behind them in the SDK",
+				"add priority: true")
 		}
 	})
 }

@@ -26,6 +26,14 @@ func (f *file) operation(op *descriptor.Operation) {
 	f.P("    const NAME: &str = %s;", quoted(op.Text()))
 	f.P("    const DOMAIN: &str = %s;", quoted(op.Domain.Name))
 	f.P("    const READ_ONLY: bool = %t;", op.ReadOnly)
+	if traits := op.Traits(); len(traits) > 0 {
+		f.P("    const TRAITS: %s = Traits {", f.use("operation", "Traits"))
+		for _, trait := range traits {
+			f.P("        %s: %t,", trait.Name, trait.Value)
+		}
+		f.P("        ..Traits::PLAIN")
+		f.P("    };")
+	}
 	f.P("")
 	f.P("    fn subject(&self) -> &str {")
 	f.P("        %s", subject)

@@ -37,6 +37,9 @@ func (f *file) operation(op *descriptor.Operation) {
 	f.P("  domain: %s,", quoted(op.Domain.Name))
 	f.P("  type: %d,", op.Number)
 	f.P("  readOnly: %t,", op.ReadOnly)
+	for _, trait := range op.Traits() {
+		f.P("  %s: %t,", source.Camel(trait.Name), trait.Value)
+	}
 	f.P("  subject: %s,", subject)
 	f.P("  check: %s,", check)
 	f.needs(op)

@@ -131,6 +131,7 @@ operations:
     parks: true
     errors: [COMMIT_BAD_REQUEST, COMMIT_BUSY, COMMIT_BACKEND_ERROR, COMMIT_FENCED, COMMIT_UNAUTHORIZED, REQUEST_CANCELLED, ATTACHMENT_BAD_REQUEST, ATTACHMENT_NOT_FOUND]
     envelope: coded
+    waits_for_writer: true
     clauses: [X-01, X-02, X-03, X-04, X-05, X-06]
 
   sync:

@@ -260,6 +260,7 @@ operations:
     parks: true
     errors: [KV_INVALID_ROUTE, KV_UNAUTHORIZED, KV_BUSY, KV_ISOLATION_CONFLICT, KV_KEY_EXISTS, KV_VERSION_CONFLICT, KV_BACKEND_ERROR, REQUEST_CANCELLED, STORAGE_CORRUPT, ATTACHMENT_BAD_REQUEST, ATTACHMENT_NOT_FOUND]
     envelope: coded
+    waits_for_writer: true
     clauses: [K-41, K-42, K-43, K-44, K-45]
 
   begin_wait:
@@ -275,6 +276,7 @@ operations:
     parks: true
     errors: [KV_INVALID_ROUTE, KV_UNAUTHORIZED, KV_BUSY, KV_ISOLATION_CONFLICT, REQUEST_CANCELLED]
     envelope: coded
+    waits_for_writer: true
     clauses: [K-15, K-21, K-45, K-46]
 
 messages:

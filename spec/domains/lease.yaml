@@ -85,6 +85,9 @@ operations:
       - {name: fencing_token, type: u64, role: capability, doc: Token to use from now on.}
     errors: [LEASE_INVALID_FENCE, LEASE_EXPIRED, LEASE_NOT_FOUND, LEASE_QUEUE_FULL, LEASE_BAD_REQUEST, LEASE_UNAUTHORIZED]
     envelope: coded
+    priority: true
+    may_overtake: true
+    delays_drain: false
     clauses: [L-40, L-41, L-42, L-43, L-44, L-46]
 
   release:
@@ -98,6 +101,7 @@ operations:
     reply: []
     errors: [LEASE_INVALID_FENCE, LEASE_NOT_FOUND, LEASE_QUEUE_FULL, LEASE_BAD_REQUEST, LEASE_UNAUTHORIZED]
     envelope: coded
+    priority: true
     clauses: [L-40, L-41, L-42, L-43, L-44]
 
   query:

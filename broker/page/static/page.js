@@ -1209,6 +1209,9 @@ var leaseRenew = {
   domain: "lease",
   type: 401,
   readOnly: false,
+  priority: true,
+  mayOvertake: true,
+  delaysDrain: false,
   subject: (request) => request.route,
   check: (text) => void parseRoute(leaseRoutes, text),
   request: /* @__PURE__ */ codec(writeLeaseRenewRequest, readLeaseRenewRequest),
@@ -1219,6 +1222,7 @@ var leaseRelease = {
   domain: "lease",
   type: 402,
   readOnly: false,
+  priority: true,
   subject: (request) => request.route,
   check: (text) => void parseRoute(leaseRoutes, text),
   request: /* @__PURE__ */ codec(writeLeaseReleaseRequest, readLeaseReleaseRequest),
@@ -1558,7 +1562,7 @@ function textOf(problem) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.3.0";
-var specFingerprint = 0xe362b9738fbef887n;
+var specFingerprint = 0x24d4ca61289d9a08n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";

@@ -55,6 +55,8 @@ func (c *comparison) operationBehaviour(old, cur *frame) {
 	}
 	traits := []trait{
 		parks,
+		trait{"waits_for_writer", flagged(was.WaitsForWriter), flagged(is.WaitsForWriter)}.ifStated(),
+		trait{"may_overtake", flagged(was.MayOvertake), flagged(is.MayOvertake)}.ifStated(),
 		{"deferred", flagged(was.Deferred != nil), flagged(is.Deferred != nil)},
 		{"answered_by", c.messageName(old.domain, was.AnsweredBy), is.AnsweredBy},
 		{"registers", c.messageName(old.domain, was.Registers), is.Registers},

@@ -26,6 +26,8 @@ var harmless = map[string][]string{
 	"it shapes an SDK or a program, which check:compat compares": {
 		"sdk", "broker", "admin", "answer", "metrics", "errors.local", "bounds.bounds.least", "bounds.bounds.operator_may_change",
 		"domain.operations.method", "domain.operations.sdk_name", "domain.structs.method"},
+	"it decides only how a client waits": {
+		"domain.operations.priority", "domain.operations.waits_for_data", "domain.operations.delays_drain"},
 	"names do not travel": {
 		"domain.domain", "domain.operations.other_reply.name", "routes.schemes.segments", "wire.capabilities.name",
 		"wire.close_reasons.name"},

@@ -368,6 +368,51 @@ func (t MessageType) DomainNumber() uint8 {
 	return uint8(t / 100)
 }
 
+// Priority reports whether an SDK gives a request a window of its own (W-57).
+func (t MessageType) Priority() bool {
+	switch t {
+	case TypeLeaseRenew, TypeLeaseRelease, TypeQueueExtend, TypeQueueComplete, TypeQueueKeep, TypeQueueSettle:
+		return true
+	}
+	return false
+}
+
+// MayOvertake reports whether the broker may answer a request ahead of earlier ones (W-85).
+func (t MessageType) MayOvertake() bool {
+	switch t {
+	case TypeLeaseRenew, TypeQueueExtend, TypeQueueKeep:
+		return true
+	}
+	return false
+}
+
+// WaitsForWriter reports whether a request parks while its route has another writer (K-36).
+func (t MessageType) WaitsForWriter() bool {
+	switch t {
+	case TypeKVWrite, TypeKVBeginWait, TypeStreamAppendBatch, TypeStreamBeginWait, TypeCommitApply:
+		return true
+	}
+	return false
+}
+
+// WaitsForData reports whether a request may park while there is nothing to read.
+func (t MessageType) WaitsForData() bool {
+	switch t {
+	case TypeQueueReserve, TypeQueueTake, TypeStreamFetch:
+		return true
+	}
+	return false
+}
+
+// DelaysDrain reports whether a client that drains or leaves a session waits for the reply (W-67).
+func (t MessageType) DelaysDrain() bool {
+	switch t {
+	case TypeLeaseRenew, TypeQueueKeep:
+		return false
+	}
+	return true
+}
+
 // String returns the name of the message: lease.acquire.
 func (t MessageType) String() string {
 	if info, known := LookupMessage(t); known && !info.Reserved {

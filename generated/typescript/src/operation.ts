@@ -15,6 +15,16 @@ export interface OneWay<Request> extends Named {
   readonly type: number;
   /** It changes nothing, so that it may be sent again. */
   readonly readOnly: boolean;
+  /** It has a window of its own, so that it waits behind no other request (W-57). */
+  readonly priority?: boolean;
+  /** The broker may answer it ahead of earlier requests, so its reply confirms none of them (W-85). */
+  readonly mayOvertake?: boolean;
+  /** It waits in the broker while its route has another writer (K-36). */
+  readonly waitsForWriter?: boolean;
+  /** It may wait in the broker while there is nothing to read. */
+  readonly waitsForData?: boolean;
+  /** Unless it is false, a client that drains or leaves a session waits for the reply (W-67). */
+  readonly delaysDrain?: boolean;
   /** Returns the route or selector of a request, empty when it has none. */
   readonly subject: (request: Request) => string;
   /** Checks a route or selector. Throws RouteError. */

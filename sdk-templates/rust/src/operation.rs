@@ -20,6 +20,7 @@ pub(crate) trait Request: Record {
     const DOMAIN: &'static str;
     /// It changes nothing, so that it may be sent again.
     const READ_ONLY: bool;
+    const TRAITS: Traits = Traits::PLAIN;
 
     /// Returns its route or selector, empty when it has none.
     fn subject(&self) -> &str;
@@ -31,6 +32,32 @@ pub(crate) trait Request: Record {
     fn needs(&self) -> u32 {
         0
     }
+}
+
+/// How a session treats a request.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Traits {
+    /// It has a window of its own, so that it waits behind no other request (W-57).
+    pub priority: bool,
+    /// The broker may answer it ahead of earlier requests, so its reply confirms none of them (W-85).
+    pub may_overtake: bool,
+    /// It waits in the broker while its route has another writer (K-36).
+    pub waits_for_writer: bool,
+    /// It may wait in the broker while there is nothing to read.
+    pub waits_for_data: bool,
+    /// A client that drains or leaves a session waits for its reply (W-67).
+    pub delays_drain: bool,
+}
+
+impl Traits {
+    /// The traits of most requests.
+    pub const PLAIN: Traits = Traits {
+        priority: false,
+        may_overtake: false,
+        waits_for_writer: false,
+        waits_for_data: false,
+        delays_drain: true,
+    };
 }
 
 /// A request whose success is answered.

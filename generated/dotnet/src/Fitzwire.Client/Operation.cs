@@ -16,6 +16,21 @@ internal abstract class Operation
     /// <summary>It changes nothing, so that it may be sent again.</summary>
     public required bool ReadOnly { get; init; }
 
+    /// <summary>It has a window of its own, so that it waits behind no other request (W-57).</summary>
+    public bool Priority { get; init; }
+
+    /// <summary>The broker may answer it ahead of earlier requests, so its reply confirms none of them (W-85).</summary>
+    public bool MayOvertake { get; init; }
+
+    /// <summary>It waits in the broker while its route has another writer (K-36).</summary>
+    public bool WaitsForWriter { get; init; }
+
+    /// <summary>It may wait in the broker while there is nothing to read.</summary>
+    public bool WaitsForData { get; init; }
+
+    /// <summary>A client that drains or leaves a session waits for its reply (W-67).</summary>
+    public bool DelaysDrain { get; init; } = true;
+
     /// <summary>Checks a route or selector. Throws <see cref="RouteException"/>.</summary>
     public required Action<string> Check { get; init; }
 }

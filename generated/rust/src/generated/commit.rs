@@ -3,7 +3,7 @@
 
 use crate::codec::{Closed, CodecError, Ends, Reader, Record, Writer, cut_text};
 use crate::generated::{bounds};
-use crate::operation::{Operation, Request};
+use crate::operation::{Operation, Request, Traits};
 use crate::pattern::{RouteError};
 
 /// How far a change has come.
@@ -608,6 +608,10 @@ impl Request for CommitApplyRequest {
     const NAME: &str = "commit.apply";
     const DOMAIN: &str = "commit";
     const READ_ONLY: bool = false;
+    const TRAITS: Traits = Traits {
+        waits_for_writer: true,
+        ..Traits::PLAIN
+    };
 
     fn subject(&self) -> &str {
         ""

@@ -3,7 +3,7 @@
 
 use crate::codec::{Closed, CodecError, Ends, Reader, Record, Writer};
 use crate::generated::{bounds, routes};
-use crate::operation::{Feed, Message, Operation, Request, Subscribe};
+use crate::operation::{Feed, Message, Operation, Request, Subscribe, Traits};
 use crate::pattern::{RouteError, parse_route, parse_selector};
 
 /// A transaction's mode.
@@ -1203,6 +1203,10 @@ impl Request for KvWriteRequest {
     const NAME: &str = "kv.write";
     const DOMAIN: &str = "kv";
     const READ_ONLY: bool = false;
+    const TRAITS: Traits = Traits {
+        waits_for_writer: true,
+        ..Traits::PLAIN
+    };
 
     fn subject(&self) -> &str {
         &self.route
@@ -1226,6 +1230,10 @@ impl Request for KvBeginWaitRequest {
     const NAME: &str = "kv.begin_wait";
     const DOMAIN: &str = "kv";
     const READ_ONLY: bool = false;
+    const TRAITS: Traits = Traits {
+        waits_for_writer: true,
+        ..Traits::PLAIN
+    };
 
     fn subject(&self) -> &str {
         &self.route

@@ -3,7 +3,7 @@
 
 use crate::codec::{Closed, CodecError, Ends, Reader, Record, Writer};
 use crate::generated::{bounds, routes};
-use crate::operation::{Feed, Message, Operation, Request, Subscribe};
+use crate::operation::{Feed, Message, Operation, Request, Subscribe, Traits};
 use crate::pattern::{RouteError, parse_route, parse_selector};
 
 /// How an ACQUIRE was answered.
@@ -622,6 +622,12 @@ impl Request for LeaseRenewRequest {
     const NAME: &str = "lease.extend";
     const DOMAIN: &str = "lease";
     const READ_ONLY: bool = false;
+    const TRAITS: Traits = Traits {
+        priority: true,
+        may_overtake: true,
+        delays_drain: false,
+        ..Traits::PLAIN
+    };
 
     fn subject(&self) -> &str {
         &self.route
@@ -641,6 +647,10 @@ impl Request for LeaseReleaseRequest {
     const NAME: &str = "lease.release";
     const DOMAIN: &str = "lease";
     const READ_ONLY: bool = false;
+    const TRAITS: Traits = Traits {
+        priority: true,
+        ..Traits::PLAIN
+    };
 
     fn subject(&self) -> &str {
         &self.route

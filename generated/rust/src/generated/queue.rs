@@ -3,7 +3,7 @@
 
 use crate::codec::{Closed, CodecError, Ends, Reader, Record, Writer};
 use crate::generated::{bounds, routes};
-use crate::operation::{Feed, Message, Operation, Request, Subscribe};
+use crate::operation::{Feed, Message, Operation, Request, Subscribe, Traits};
 use crate::pattern::{RouteError, parse_route, parse_selector};
 
 /// How a reservation ends.
@@ -1374,6 +1374,10 @@ impl Request for QueueReserveRequest {
     const NAME: &str = "queue.receive";
     const DOMAIN: &str = "queue";
     const READ_ONLY: bool = false;
+    const TRAITS: Traits = Traits {
+        waits_for_data: true,
+        ..Traits::PLAIN
+    };
 
     fn subject(&self) -> &str {
         &self.selector
@@ -1393,6 +1397,10 @@ impl Request for QueueReserveRoutedRequest {
     const NAME: &str = "queue.receive";
     const DOMAIN: &str = "queue";
     const READ_ONLY: bool = false;
+    const TRAITS: Traits = Traits {
+        waits_for_data: true,
+        ..Traits::PLAIN
+    };
 
     fn subject(&self) -> &str {
         &self.selector
@@ -1412,6 +1420,11 @@ impl Request for QueueExtendRequest {
     const NAME: &str = "queue.extend";
     const DOMAIN: &str = "queue";
     const READ_ONLY: bool = false;
+    const TRAITS: Traits = Traits {
+        priority: true,
+        may_overtake: true,
+        ..Traits::PLAIN
+    };
 
     fn subject(&self) -> &str {
         &self.route
@@ -1431,6 +1444,10 @@ impl Request for QueueCompleteRequest {
     const NAME: &str = "queue.complete";
     const DOMAIN: &str = "queue";
     const READ_ONLY: bool = false;
+    const TRAITS: Traits = Traits {
+        priority: true,
+        ..Traits::PLAIN
+    };
 
     fn subject(&self) -> &str {
         &self.route
@@ -1511,6 +1528,10 @@ impl Request for QueueTakeRequest {
     const NAME: &str = "queue.take";
     const DOMAIN: &str = "queue";
     const READ_ONLY: bool = false;
+    const TRAITS: Traits = Traits {
+        waits_for_data: true,
+        ..Traits::PLAIN
+    };
 
     fn subject(&self) -> &str {
         &self.selector
@@ -1534,6 +1555,12 @@ impl Request for QueueKeepRequest {
     const NAME: &str = "queue.keep";
     const DOMAIN: &str = "queue";
     const READ_ONLY: bool = false;
+    const TRAITS: Traits = Traits {
+        priority: true,
+        may_overtake: true,
+        delays_drain: false,
+        ..Traits::PLAIN
+    };
 
     fn subject(&self) -> &str {
         &self.route
@@ -1557,6 +1584,10 @@ impl Request for QueueSettleRequest {
     const NAME: &str = "queue.settle";
     const DOMAIN: &str = "queue";
     const READ_ONLY: bool = false;
+    const TRAITS: Traits = Traits {
+        priority: true,
+        ..Traits::PLAIN
+    };
 
     fn subject(&self) -> &str {
         &self.route

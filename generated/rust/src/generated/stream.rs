@@ -3,7 +3,7 @@
 
 use crate::codec::{Closed, CodecError, Ends, Reader, Record, Writer};
 use crate::generated::{bounds, routes};
-use crate::operation::{Feed, Message, Operation, Request, Subscribe};
+use crate::operation::{Feed, Message, Operation, Request, Subscribe, Traits};
 use crate::pattern::{RouteError, parse_route, parse_selector};
 
 /// Why offsets are left out.
@@ -1907,6 +1907,10 @@ impl Request for StreamAppendBatchRequest {
     const NAME: &str = "stream.append_batch";
     const DOMAIN: &str = "stream";
     const READ_ONLY: bool = false;
+    const TRAITS: Traits = Traits {
+        waits_for_writer: true,
+        ..Traits::PLAIN
+    };
 
     fn subject(&self) -> &str {
         &self.route
@@ -1930,6 +1934,10 @@ impl Request for StreamFetchRequest {
     const NAME: &str = "stream.fetch";
     const DOMAIN: &str = "stream";
     const READ_ONLY: bool = true;
+    const TRAITS: Traits = Traits {
+        waits_for_data: true,
+        ..Traits::PLAIN
+    };
 
     fn subject(&self) -> &str {
         &self.selector
@@ -1976,6 +1984,10 @@ impl Request for StreamBeginWaitRequest {
     const NAME: &str = "stream.begin_wait";
     const DOMAIN: &str = "stream";
     const READ_ONLY: bool = false;
+    const TRAITS: Traits = Traits {
+        waits_for_writer: true,
+        ..Traits::PLAIN
+    };
 
     fn subject(&self) -> &str {
         &self.route

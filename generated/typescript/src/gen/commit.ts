@@ -547,6 +547,7 @@ export const commitApply: Operation<CommitApplyRequest, CommitApplyReply> = {
   domain: 'commit',
   type: 800,
   readOnly: false,
+  waitsForWriter: true,
   subject: () => '',
   check: () => {},
   needs: () => Capability.commits,

@@ -3,7 +3,7 @@
 import type { Backoff } from '../operation.js';
 
 export const specVersion = '0.3.0';
-export const specFingerprint = 0xe362b9738fbef887n;
+export const specFingerprint = 0x24d4ca61289d9a08n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

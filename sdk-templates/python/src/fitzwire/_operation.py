@@ -39,6 +39,16 @@ class OneWay(Named, Generic[Request]):
     """Of its records."""
     read_only: bool
     """It changes nothing, so that it may be sent again."""
+    priority: bool = False
+    """It has a window of its own, so that it waits behind no other request (W-57)."""
+    may_overtake: bool = False
+    """The broker may answer it ahead of earlier requests, so its reply confirms none of them (W-85)."""
+    waits_for_writer: bool = False
+    """It waits in the broker while its route has another writer (K-36)."""
+    waits_for_data: bool = False
+    """It may wait in the broker while there is nothing to read."""
+    delays_drain: bool = True
+    """A client that drains or leaves a session waits for its reply (W-67)."""
     subject: Callable[[Request], str]
     """Returns the route or selector of a request, empty when it has none."""
     check: Callable[[str], object]

@@ -637,6 +637,7 @@ internal static partial class Operations
         Domain = "commit",
         Type = 800,
         ReadOnly = false,
+        WaitsForWriter = true,
         Subject = _ => "",
         Check = _ => { },
         Needs = request => Capability.Commits,

@@ -573,6 +573,7 @@ COMMIT_APPLY: Final[Operation[CommitApplyRequest, CommitApplyReply]] = Operation
     domain="commit",
     type=800,
     read_only=False,
+    waits_for_writer=True,
     subject=lambda _: "",
     check=lambda _: None,
     needs=lambda request: Capability.COMMITS,

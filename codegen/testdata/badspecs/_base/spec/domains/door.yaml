@@ -109,6 +109,11 @@ operations:
     access: {level: session}
     checked_by_handler: true
     parks: true
+    waits_for_writer: true
+    waits_for_data: true
+    priority: true
+    may_overtake: true
+    delays_drain: false
     request: []
     reply: [{name: visitor, type: bytes, holds: place, bound: name_max, doc: Where the visitor is.}]
     other_reply: {name: linger_long, doc: Wait for several., fields: [{name: visitors, type: u32, doc: How many.}]}

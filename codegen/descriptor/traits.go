@@ -1,0 +1,23 @@
+package descriptor
+
+// Trait is a property of a request that tells an SDK's session how to treat it.
+type Trait struct {
+	Name  string // its key in the specification
+	Value bool
+}
+
+// Traits returns the traits in which an operation differs from a plain request, which only delays a drain.
+func (op *Operation) Traits() []Trait {
+	var traits []Trait
+	add := func(name string, value, plain bool) {
+		if value != plain {
+			traits = append(traits, Trait{name, value})
+		}
+	}
+	add("priority", op.Priority, false)
+	add("may_overtake", op.MayOvertake, false)
+	add("waits_for_writer", op.WaitsForWriter, false)
+	add("waits_for_data", op.WaitsForData, false)
+	add("delays_drain", op.DelaysDrain, true)
+	return traits
+}
