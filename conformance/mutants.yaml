@@ -1070,7 +1070,7 @@
   what: gives up when the longest wait of one request is over although the caller wanted to wait longer
   killed_by: [HANDLE-LONG-WAIT]
   edits:
-  - file: generated/go/fitz/lease.go
+  - file: generated/go/fitz/lease_client.go
     find: 'case CodeOf(err) == sdk.CodeLeaseTimeout && left > turn:'
     put: 'case CodeOf(err) == sdk.CodeLeaseTimeout && left > turn && !fault("sdk.long-wait-not-repeated"):'
 
@@ -1080,7 +1080,7 @@
   what: hands out a lease of a deferred grant without a renewal that confirms it
   killed_by: [HANDLE-DEFERRED]
   edits:
-  - file: generated/go/fitz/lease.go
+  - file: generated/go/fitz/lease_client.go
     find: if queued { // the moment
     put: if queued && !fault("sdk.unsure-grant-not-confirmed") { // the moment
 
@@ -1090,7 +1090,7 @@
   what: makes a handle of an acquire that the broker answers as already held
   killed_by: [HANDLE-ALREADY-HELD]
   edits:
-  - file: generated/go/fitz/lease.go
+  - file: generated/go/fitz/lease_client.go
     find: grant.Kind == wire.LeaseGrantKindAcquired &&
     put: (grant.Kind == wire.LeaseGrantKindAcquired || fault("sdk.held-already-accepted")) &&
 
@@ -1100,7 +1100,7 @@
   what: does not release a lease that is granted to an acquire which was given up
   killed_by: [WIRE-LATE-GRANT]
   edits:
-  - file: generated/go/fitz/lease.go
+  - file: generated/go/fitz/lease_client.go
     find: if late && m.DecodeValue(reply) == nil {
     put: if late && m.DecodeValue(reply) == nil && !fault("sdk.late-grant-kept") {
 
@@ -1110,7 +1110,7 @@
   what: asks the broker for a lease that this client holds already
   killed_by: [HANDLE-ONE-PER-ROUTE]
   edits:
-  - file: generated/go/fitz/lease.go
+  - file: generated/go/fitz/lease_client.go
     find: line, taken := l.lines[key]
     put: |-
       line, taken := l.lines[key]
@@ -1122,7 +1122,7 @@
   what: keeps what the broker still counts as held when a lease has expired here
   killed_by: [HANDLE-EXPIRED-AGAIN]
   edits:
-  - file: generated/go/fitz/handle.go
+  - file: generated/go/fitz/lease_handle.go
     find: if reason == sdk.LeaseLostExpired && cause == nil {
     put: if reason == sdk.LeaseLostExpired && cause == nil && !fault("sdk.expired-not-released") {
 
@@ -1132,7 +1132,7 @@
   what: keeps leases when the session ends in which they were granted
   killed_by: [HANDLE-ENDS]
   edits:
-  - file: generated/go/fitz/session.go
+  - file: generated/go/fitz/core_session.go
     find: l.lose(why, reason)
     put: |-
       if !fault("sdk.lease-survives-session") {
@@ -1145,7 +1145,7 @@
   what: counts a lease as held until the whole ttl is over
   killed_by: [HANDLE-DEADLINE]
   edits:
-  - file: generated/go/fitz/handle.go
+  - file: generated/go/fitz/lease_handle.go
     find: func expiry(sent, ttl time.Duration) time.Duration {
     put: |-
       func expiry(sent, ttl time.Duration) time.Duration {
@@ -1159,7 +1159,7 @@
   what: counts the ttl of a grant from its answer instead of its request
   killed_by: [HANDLE-DEADLINE]
   edits:
-  - file: generated/go/fitz/lease.go
+  - file: generated/go/fitz/lease_client.go
     find: return a.hold(s, token, sent)
     put: |-
       if fault("sdk.deadline-from-answer") {
@@ -1173,7 +1173,7 @@
   what: counts the ttl of a renewal from its answer instead of its request
   killed_by: [HANDLE-SLOW-BROKER]
   edits:
-  - file: generated/go/fitz/handle.go
+  - file: generated/go/fitz/lease_handle.go
     find: h.renewed(sent, ttl)
     put: |-
       if fault("sdk.renewed-from-answer") {
@@ -1187,7 +1187,7 @@
   what: keeps a lease beyond its deadline while the broker does not answer
   killed_by: [HANDLE-BLACKHOLE]
   edits:
-  - file: generated/go/fitz/handle.go
+  - file: generated/go/fitz/lease_handle.go
     find: expired := now >= h.deadline
     put: expired := now >= h.deadline && !fault("sdk.deadline-ignored")
 
@@ -1197,7 +1197,7 @@
   what: keeps a session, and its leases, although the broker has answered nothing for so long that it may have ended it
   killed_by: [HANDLE-UNHEARD, WIRE-HEARTBEAT]
   edits:
-  - file: generated/go/fitz/session.go
+  - file: generated/go/fitz/core_session.go
     find: return s.answered + time.Duration(silence*float64(s.heartbeat))
     put: |-
       if fault("sdk.silent-peer-kept") {
@@ -1211,7 +1211,7 @@
   what: never renews
   killed_by: [HANDLE-RENEWAL]
   edits:
-  - file: generated/go/fitz/handle.go
+  - file: generated/go/fitz/lease_handle.go
     find: h.client.background(h.keep)
     put: |-
       if !fault("sdk.no-renewal") {
@@ -1224,7 +1224,7 @@
   what: goes on with the token of the grant when a renewal brings another
   killed_by: [HANDLE-TOKEN]
   edits:
-  - file: generated/go/fitz/handle.go
+  - file: generated/go/fitz/lease_handle.go
     find: h.token = reply.FencingToken // L-46
     put: |-
       if !fault("sdk.renewed-token-ignored") {
@@ -1237,7 +1237,7 @@
   what: keeps a lease although a renewal is answered with its loss
   killed_by: [HANDLE-REFUSED]
   edits:
-  - file: generated/go/fitz/handle.go
+  - file: generated/go/fitz/lease_handle.go
     find: if reason := lostOf(err); reason != "" {
     put: if reason := lostOf(err); reason != "" && !fault("sdk.loss-ignored") {
 
@@ -1247,7 +1247,7 @@
   what: loses a lease when the outcome of a renewal is not known
   killed_by: [HANDLE-RENEW-RETRY]
   edits:
-  - file: generated/go/fitz/handle.go
+  - file: generated/go/fitz/lease_handle.go
     find: h.failures++
     put: |-
       h.failures++
@@ -1261,7 +1261,7 @@
   what: sends RELEASE for a handle that has ended
   killed_by: [HANDLE-RELEASE]
   edits:
-  - file: generated/go/fitz/handle.go
+  - file: generated/go/fitz/lease_handle.go
     find: if !x.over(ErrReleased) {
     put: if !x.over(ErrReleased) && !fault("sdk.release-of-ended-sends") {
 
@@ -1271,7 +1271,7 @@
   what: releases the lease of a scoped form when it is cancelled, before its body has ended
   killed_by: [SCOPED-RELEASE]
   edits:
-  - file: generated/go/fitz/lease.go
+  - file: generated/go/fitz/lease_client.go
     find: working, cancel := lease.Context(ctx)
     put: |-
       working, cancel := lease.Context(ctx)
@@ -1285,7 +1285,7 @@
   what: acquires again when the outcome of an acquire is unknown
   killed_by: [ERROR-CONN-LOST]
   edits:
-  - file: generated/go/fitz/lease.go
+  - file: generated/go/fitz/lease_client.go
     find: 'case isUnsent(err): // another'
     put: 'case isUnsent(err) || fault("sdk.unknown-outcome-sent-again") && OutcomeOf(err) == sdk.OutcomeUnknown: // another'
 
@@ -1295,7 +1295,7 @@
   what: takes a reply for that of the oldest request of its type
   killed_by: [WIRE-REPLIES-MIXED]
   edits:
-  - file: generated/go/fitz/session_request.go
+  - file: generated/go/fitz/core_session_requests.go
     find: r := s.pending[label]
     put: |-
       r := s.pending[label]
@@ -1311,7 +1311,7 @@
   what: gives up an acquire in line without asking the broker to cancel it
   killed_by: [CANCEL-QUEUED]
   edits:
-  - file: generated/go/fitz/session_request.go
+  - file: generated/go/fitz/core_session_requests.go
     find: if r.queued != nil || r.parkable > 0 || r.wait > 0 ||
     put: if (r.queued != nil || r.parkable > 0 || r.wait > 0) && !fault("sdk.cancel-not-sent") ||
 
@@ -1321,7 +1321,7 @@
   what: keeps any number of given-up requests that are not answered
   killed_by: [WIRE-GIVEN-UP]
   edits:
-  - file: generated/go/fitz/session_request.go
+  - file: generated/go/fitz/core_session_requests.go
     find: tooMany := s.givenUp > bounds.SDKCancelledMax
     put: tooMany := s.givenUp > bounds.SDKCancelledMax && !fault("sdk.given-up-unbounded")
 
@@ -1331,7 +1331,7 @@
   what: frees the slot of every abandoned request, however many are not answered
   killed_by: [WIRE-GIVEN-UP-SLOTS]
   edits:
-  - file: generated/go/fitz/session_request.go
+  - file: generated/go/fitz/core_session_requests.go
     find: s.givenUp <= cap(s.slots) {
     put: s.givenUp <= cap(s.slots) || fault("sdk.given-up-frees-slot") {
 
@@ -1341,7 +1341,7 @@
   what: sends any number of requests at a time
   killed_by: [WIRE-IN-FLIGHT]
   edits:
-  - file: generated/go/fitz/session.go
+  - file: generated/go/fitz/core_session.go
     find: 'slots:   make(chan struct{}, c.options.limits.InFlight)'
     put: 'slots:   make(chan struct{}, c.options.limits.InFlight+map[bool]int{true: 1 << 16}[fault("sdk.in-flight-unbounded")])'
 
@@ -1361,7 +1361,7 @@
   what: answers PING with another nonce
   killed_by: [WIRE-PING]
   edits:
-  - file: generated/go/fitz/session_io.go
+  - file: generated/go/fitz/core_session_io.go
     find: return s.pong(m.Nonce)
     put: |-
       if fault("sdk.pong-of-another-nonce") {
@@ -1375,7 +1375,7 @@
   what: never sends PING
   killed_by: [WIRE-HEARTBEAT]
   edits:
-  - file: generated/go/fitz/session.go
+  - file: generated/go/fitz/core_session.go
     find: 's.enqueue(appendControl(nil, wire.TypePing, &wire.Ping{Nonce: s.nonce}))'
     put: |-
       if !fault("sdk.no-heartbeat") {
@@ -1388,7 +1388,7 @@
   what: ignores that the broker announces its end
   killed_by: [WIRE-GOAWAY]
   edits:
-  - file: generated/go/fitz/session_io.go
+  - file: generated/go/fitz/core_session_io.go
     find: 'case s.leaving <- m:'
     put: 'case map[bool]chan wire.Goaway{false: s.leaving}[fault("sdk.goaway-ignored")] <- m:'
 
@@ -1398,7 +1398,7 @@
   what: tries only the first address of a list
   killed_by: [CLIENT-ADDRESSES]
   edits:
-  - file: generated/go/fitz/race.go
+  - file: generated/go/fitz/core_dial.go
     find: for i := range count {
     put: |-
       for i := range count {
@@ -1422,7 +1422,7 @@
   what: trusts any key when the address pins one
   killed_by: [TLS-PINNED]
   edits:
-  - file: generated/go/fitz/tls.go
+  - file: generated/go/fitz/core_tls.go
     find: if key != pin {
     put: if key != pin && !fault("sdk.pin-unchecked") {
 
@@ -1432,7 +1432,7 @@
   what: ignores that the broker has ended a registration
   killed_by: [FEED-ENDED, OBS-042]
   edits:
-  - file: generated/go/fitz/session_io.go
+  - file: generated/go/fitz/core_session_io.go
     find: return s.registrationEnded(value)
     put: |-
       if fault("sdk.sub-ended-ignored") {
@@ -1483,7 +1483,7 @@
   what: is ready with a broker that lacks what it needs
   killed_by: [CLIENT-UNSUPPORTED]
   edits:
-  - file: generated/go/fitz/session.go
+  - file: generated/go/fitz/core_session.go
     find: missing := wanted &^ s.hello.Capabilities; missing != 0
     put: missing := wanted &^ s.hello.Capabilities; missing != 0 && !fault("sdk.capabilities-unchecked")
 
@@ -1493,7 +1493,7 @@
   what: shows a token in the text of an error
   killed_by: [TOKEN-SOURCE-FAILS]
   edits:
-  - file: generated/go/fitz/errors.go
+  - file: generated/go/fitz/base_error.go
     find: func hide(text, token string) string {
     put: |-
       func hide(text, token string) string {
@@ -1507,7 +1507,7 @@
   what: unsubscribes although another user of the same selector is left
   killed_by: [OBS-095]
   edits:
-  - file: generated/go/fitz/registration.go
+  - file: generated/go/fitz/core_registration.go
     find: if len(r.watchers) > 0 {
     put: if len(r.watchers) > 0 && !fault("sdk.shared-registration-ended") {
 
@@ -1517,7 +1517,7 @@
   what: does not unsubscribe when the last user of a selector has left
   killed_by: [OBS-073, FEED-OVERFLOW]
   edits:
-  - file: generated/go/fitz/registration.go
+  - file: generated/go/fitz/core_registration.go
     find: |-
       if !r.over &&
     put: |-
@@ -1529,7 +1529,7 @@
   what: ignores changes that do not decode
   killed_by: [FEED-MALFORMED, OBS-047]
   edits:
-  - file: generated/go/fitz/registration.go
+  - file: generated/go/fitz/core_registration.go
     find: for _, r := range hit {
     put: |-
       if fault("sdk.undecodable-change-ignored") {
@@ -1543,7 +1543,7 @@
   what: does not report that registrations have ended with their session
   killed_by: [FEED-DISCONNECT, OBS-040]
   edits:
-  - file: generated/go/fitz/session.go
+  - file: generated/go/fitz/core_session.go
     find: for _, r := range registrations {
     put: |-
       if fault("sdk.lost-subscription-silent") {
@@ -1557,7 +1557,7 @@
   what: drops changes that a slow reader leaves no room for, without an end
   killed_by: [FEED-OVERFLOW]
   edits:
-  - file: generated/go/fitz/subscription.go
+  - file: generated/go/fitz/lease_subscription.go
     find: if s.unwatch(selector, w) {
     put: if !fault("sdk.overflow-silent") && s.unwatch(selector, w) {
 
@@ -1567,7 +1567,7 @@
   what: applies changes that are not newer than the view
   killed_by: [OBS-008]
   edits:
-  - file: generated/go/fitz/observer.go
+  - file: generated/go/fitz/lease_observer.go
     find: delete(o.drift, change.Route)
     put: |-
       delete(o.drift, change.Route)
@@ -1581,7 +1581,7 @@
   what: lists only once
   killed_by: [OBS-030]
   edits:
-  - file: generated/go/fitz/observer.go
+  - file: generated/go/fitz/lease_observer.go
     find: failures = 0
     put: |-
       failures = 0
@@ -1595,7 +1595,7 @@
   what: installs the first page of a listing
   killed_by: [OBS-015]
   edits:
-  - file: generated/go/fitz/observer.go
+  - file: generated/go/fitz/lease_observer.go
     find: revision = page.revision
     put: |-
       revision = page.revision
@@ -1609,7 +1609,7 @@
   what: replaces the view after a gap without the differences
   killed_by: [OBS-040]
   edits:
-  - file: generated/go/fitz/observer.go
+  - file: generated/go/fitz/lease_observer.go
     find: changes = append(changes, o.change(before, after))
     put: |-
       if !fault("observer.silent-replacement") {
@@ -1622,7 +1622,7 @@
   what: accepts options outside of their ranges
   killed_by: [OBS-071]
   edits:
-  - file: generated/go/fitz/observer.go
+  - file: generated/go/fitz/lease_observer.go
     find: options, bad := o.complete()
     put: |-
       options, bad := o.complete()
@@ -1636,7 +1636,7 @@
   what: lists before its subscription is answered
   killed_by: [OBS-002]
   edits:
-  - file: generated/go/fitz/observer.go
+  - file: generated/go/fitz/lease_observer.go
     find: o.begin(w, s.lifetime())
     put: |-
       o.begin(w, s.lifetime())
@@ -1650,7 +1650,7 @@
   what: lets the recovery of a gap wait for an interval
   killed_by: [OBS-053]
   edits:
-  - file: generated/go/fitz/observer.go
+  - file: generated/go/fitz/lease_observer.go
     find: began := o.client.clock.Now()
     put: |-
       began := o.client.clock.Now()
@@ -1664,7 +1664,7 @@
   what: waits equally long before each attempt of a listing that fails
   killed_by: [OB-43]
   edits:
-  - file: generated/go/fitz/observer.go
+  - file: generated/go/fitz/lease_observer.go
     find: wait = o.client.delay(sdk.DefaultGapBackoff, failures)
     put: |-
       wait = o.client.delay(sdk.DefaultGapBackoff, failures)
@@ -1678,7 +1678,7 @@
   what: forgets what changes while a listing runs
   killed_by: [OBS-005, OBS-007]
   edits:
-  - file: generated/go/fitz/observer.go
+  - file: generated/go/fitz/lease_observer.go
     find: next = slices.DeleteFunc(next,
     put: |-
       if fault("observer.change-during-listing-lost") {
@@ -1692,7 +1692,7 @@
   what: takes no notice of changes
   killed_by: [OBS-006]
   edits:
-  - file: generated/go/fitz/observer.go
+  - file: generated/go/fitz/lease_observer.go
     find: 'next := pushed{revision: change.Revision}'
     put: |-
       if fault("observer.changes-ignored") {
@@ -1706,7 +1706,7 @@
   what: waits for the next listing with every change
   killed_by: [OBS-008, OBS-020, OBS-021, OBS-022, OBS-023, OBS-024, OBS-049]
   edits:
-  - file: generated/go/fitz/observer.go
+  - file: generated/go/fitz/lease_observer.go
     find: if !o.live || change.Revision <= o.revision {
     put: if !o.live || change.Revision <= o.revision || fault("observer.changes-not-applied") {
 
@@ -1716,7 +1716,7 @@
   what: accepts a route twice in one listing
   killed_by: [OB-16-REPEATED]
   edits:
-  - file: generated/go/fitz/inventory.go
+  - file: generated/go/fitz/lease_inventory.go
     find: if found[i].Route == found[i+1].Route {
     put: if found[i].Route == found[i+1].Route && !fault("observer.repeated-item-accepted") {
 
@@ -1726,7 +1726,7 @@
   what: keeps more leases than max_items
   killed_by: [OBS-082]
   edits:
-  - file: generated/go/fitz/observer.go
+  - file: generated/go/fitz/lease_observer.go
     find: len(o.view) == o.options.MaxItems {
     put: len(o.view) == o.options.MaxItems && !fault("observer.view-unbounded") {
 
@@ -1736,7 +1736,7 @@
   what: remembers any number of changes while a listing runs
   killed_by: [OB-14]
   edits:
-  - file: generated/go/fitz/observer.go
+  - file: generated/go/fitz/lease_observer.go
     find: if len(o.changed) > o.options.MaxItems {
     put: if len(o.changed) > o.options.MaxItems && !fault("observer.changed-unbounded") {
 
@@ -1746,7 +1746,7 @@
   what: does not see that the next session is one of another broker process
   killed_by: [OB-30-RESTARTED]
   edits:
-  - file: generated/go/fitz/observer.go
+  - file: generated/go/fitz/lease_observer.go
     find: o.now.BrokerLifetime != lifetime {
     put: o.now.BrokerLifetime != lifetime && !fault("observer.restart-unnoticed") {
 
@@ -1756,7 +1756,7 @@
   what: takes the view of before a gap for current
   killed_by: [OBS-040, OBS-041, OBS-042, OBS-047]
   edits:
-  - file: generated/go/fitz/observer.go
+  - file: generated/go/fitz/lease_observer.go
     find: |-
       if o.source != w || o.life.Err() != nil {
       		return
@@ -1772,7 +1772,7 @@
   what: ends when a selector is refused that was accepted before
   killed_by: [OBS-080]
   edits:
-  - file: generated/go/fitz/observer.go
+  - file: generated/go/fitz/lease_observer.go
     find: if refused && o.version == 0 ||
     put: if refused && (o.version == 0 || fault("observer.refusal-final")) ||
 
@@ -1782,7 +1782,7 @@
   what: leaves its registration at the broker when it is closed
   killed_by: [OBS-073]
   edits:
-  - file: generated/go/fitz/observer.go
+  - file: generated/go/fitz/lease_observer.go
     find: 	defer s.unwatch(o.selector.String(), w)
     put: |-
       defer func() {
@@ -1797,7 +1797,7 @@
   what: lets refresh return with a listing that began before it
   killed_by: [OBS-078]
   edits:
-  - file: generated/go/fitz/observer.go
+  - file: generated/go/fitz/lease_observer.go
     find: |-
       next := o.begun + 1
     put: |-
@@ -1812,7 +1812,7 @@
   what: emits a change for a renewal alone
   killed_by: [OBS-025]
   edits:
-  - file: generated/go/fitz/observer.go
+  - file: generated/go/fitz/lease_observer.go
     find: (!renewal || o.options.IncludeRenewals)
     put: (!renewal || o.options.IncludeRenewals || fault("observer.renewals-emitted"))
 
@@ -1822,7 +1822,7 @@
   what: lists at exact intervals
   killed_by: [OBS-032]
   edits:
-  - file: generated/go/fitz/observer.go
+  - file: generated/go/fitz/lease_observer.go
     find: wait = time.Duration(float64(o.options.interval()) * spread)
     put: |-
       wait = time.Duration(float64(o.options.interval()) * spread)
@@ -1836,7 +1836,7 @@
   what: drops what a slow consumer has not read without a reset
   killed_by: [OBS-060]
   edits:
-  - file: generated/go/fitz/changes.go
+  - file: generated/go/fitz/lease_changes.go
     find: case place > next ||
     put: case place > next && !fault("observer.overflow-silent") ||
 
@@ -1846,7 +1846,7 @@
   what: accepts pages of two snapshots in one listing
   killed_by: [PAGER-IMPOSSIBLE, OBS-015]
   edits:
-  - file: generated/go/fitz/list.go
+  - file: generated/go/fitz/lease_list.go
     find: 'next.at.SnapshotID != c.at.SnapshotID:'
     put: 'next.at.SnapshotID != c.at.SnapshotID && !fault("pager.mixed-snapshots"):'
 
@@ -1856,7 +1856,7 @@
   what: accepts the cursor does not advance
   killed_by: [PAGER-IMPOSSIBLE, OBS-016]
   edits:
-  - file: generated/go/fitz/list.go
+  - file: generated/go/fitz/lease_list.go
     find: 'next.at.Offset <= c.at.Offset:'
     put: 'next.at.Offset <= c.at.Offset && !fault("pager.stuck-cursor-accepted"):'
 
@@ -1866,7 +1866,7 @@
   what: starts a listing again of which items were given out
   killed_by: [PAGER-CURSOR]
   edits:
-  - file: generated/go/fitz/list.go
+  - file: generated/go/fitz/lease_list.go
     find: |-
       err = after.follows(page.Cursor)
       			}
@@ -1884,7 +1884,7 @@
   what: ends a listing at an empty page
   killed_by: [PAGER-EMPTY-PAGE]
   edits:
-  - file: generated/go/fitz/list.go
+  - file: generated/go/fitz/lease_list.go
     find: if !yield(page, nil) || page.Cursor.IsZero()
     put: if !yield(page, nil) || page.Cursor.IsZero() || len(page.Items) == 0 && fault("pager.stops-at-empty-page")
 
@@ -2071,7 +2071,7 @@
   what: publishes without waiting for the broker
   killed_by: [NOTICES-WINDOW]
   edits:
-  - file: generated/go/fitz/window.go
+  - file: generated/go/fitz/core_window.go
     find: |-
       full := s.window.used() >= bounds.SDKPublishWindowBytes
     put: |-
@@ -2083,7 +2083,7 @@
   what: flushes with success after a session has ended with unconfirmed notices
   killed_by: [NOTICES-UNCONFIRMED]
   edits:
-  - file: generated/go/fitz/publish.go
+  - file: generated/go/fitz/notice_client.go
     find: |-
       || w.confirmed < w.published
     put: |-
@@ -2095,7 +2095,7 @@
   what: reports only the last notice that it dropped
   killed_by: [NOTICES-OVERFLOW]
   edits:
-  - file: generated/go/fitz/notice.go
+  - file: generated/go/fitz/core_subscription.go
     find: |-
       other.Lost += g.Lost
     put: |-
@@ -2107,7 +2107,7 @@
   what: restores a subscription without a gap
   killed_by: [NOTICES-OVERFLOW]
   edits:
-  - file: generated/go/fitz/notice.go
+  - file: generated/go/fitz/core_subscription.go
     find: |-
       func() { n.add(Notice{Gap: gap}) }
     put: |-
@@ -2293,7 +2293,7 @@
   what: gives up a call without a word
   killed_by: [CALLS-CANCEL]
   edits:
-  - file: generated/go/fitz/call.go
+  - file: generated/go/fitz/rpc_caller.go
     find: |-
       s.enqueue(appendControl(nil, wire.TypeRPCCancel, &m))
     put: |-
@@ -2305,7 +2305,7 @@
   what: sends a result that reads as a failure
   killed_by: [WORKER-PLAIN]
   edits:
-  - file: generated/go/fitz/worker.go
+  - file: generated/go/fitz/rpc_worker.go
     find: |-
       ; ambiguous {
     put: |-
@@ -2317,7 +2317,7 @@
   what: cancels the handlers of a worker that drains
   killed_by: [WORKER-DRAIN]
   edits:
-  - file: generated/go/fitz/worker.go
+  - file: generated/go/fitz/rpc_worker.go
     find: |-
       e := w.leave()
     put: |-
@@ -2541,7 +2541,7 @@
   what: returns a failure as the answer
   killed_by: [CALLS-CODES]
   edits:
-  - file: generated/go/fitz/call.go
+  - file: generated/go/fitz/rpc_caller.go
     find: |-
       m.Last && failed
     put: |-
@@ -2553,7 +2553,7 @@
   what: returns only the last frame of an answer
   killed_by: [CALLS-PLAIN]
   edits:
-  - file: generated/go/fitz/call.go
+  - file: generated/go/fitz/rpc_caller.go
     find: |-
       answer != nil
     put: |-
@@ -2565,7 +2565,7 @@
   what: takes frames out of sequence
   killed_by: [CALLS-LOST]
   edits:
-  - file: generated/go/fitz/call.go
+  - file: generated/go/fitz/rpc_caller.go
     find: |-
       m.Sequence != call.sequence
     put: |-
@@ -2577,7 +2577,7 @@
   what: resends a call that a worker has begun to answer
   killed_by: [CALLS-RESENT]
   edits:
-  - file: generated/go/fitz/call.go
+  - file: generated/go/fitz/rpc_caller.go
     find: |-
       call.sequence == 0
     put: |-
@@ -2589,7 +2589,7 @@
   what: lets handlers outlast their session
   killed_by: [WORKER-RESTORED]
   edits:
-  - file: generated/go/fitz/call.go
+  - file: generated/go/fitz/rpc_caller.go
     find: |-
       r.cancel()
     put: |-
@@ -2601,7 +2601,7 @@
   what: serves a pattern twice
   killed_by: [WORKER-PATTERNS]
   edits:
-  - file: generated/go/fitz/worker.go
+  - file: generated/go/fitz/rpc_worker.go
     find: |-
       ; taken {
     put: |-
@@ -2613,7 +2613,7 @@
   what: keeps the second session open although it is idle
   killed_by: [TRANSFER-SDK-SESSION]
   edits:
-  - file: generated/go/fitz/link.go
+  - file: generated/go/fitz/transfer_link.go
     find: "if l.users > 0 {\n\t\treturn never, false"
     put: "if l.users > 0 || fault(\"transfer.session-never-closes\") {\n\t\treturn never, false"
 
@@ -2659,7 +2659,7 @@
   what: presents a JWT in the second session although the broker has tickets
   killed_by: [TRANSFER-SDK-TICKET]
   edits:
-  - file: generated/go/fitz/ticket.go
+  - file: generated/go/fitz/transfer_ticket.go
     find: |-
       !main.has(wire.CapTickets) {
     put: |-
@@ -2671,7 +2671,7 @@
   what: lets a large body wait behind attachments
   killed_by: [TRANSFER-SDK-SLOTS]
   edits:
-  - file: generated/go/fitz/slots.go
+  - file: generated/go/fitz/transfer_slots.go
     find: |-
       p := c.slotsFor(use, what)
     put: |-
@@ -2683,7 +2683,7 @@
   what: fails a wait for a slot although its holders move
   killed_by: [TRANSFER-SDK-SLOTS]
   edits:
-  - file: generated/go/fitz/transfer.go
+  - file: generated/go/fitz/transfer_flow.go
     find: |-
       if t.slots != nil {
     put: |-
@@ -2695,7 +2695,7 @@
   what: retries a job whose body could not be fetched
   killed_by: [BODY-SDK-UNFETCHED]
   edits:
-  - file: generated/go/fitz/consumer_handle.go
+  - file: generated/go/fitz/queue_job.go
     find: |-
       return j.fetchesBody && !crashed
     put: |-
@@ -2707,7 +2707,7 @@
   what: takes the failure of a source for its end
   killed_by: [TRANSFER-SDK-FAILURES]
   edits:
-  - file: generated/go/fitz/upload.go
+  - file: generated/go/fitz/transfer_upload.go
     find: |-
       t.sourceEnded = err == io.EOF
     put: |-
@@ -2719,7 +2719,7 @@
   what: hands on a block without checking its checksum
   killed_by: [TRANSFER-SDK-FAILURES]
   edits:
-  - file: generated/go/fitz/download.go
+  - file: generated/go/fitz/transfer_download.go
     find: |-
       != reply.Crc {
     put: |-
@@ -2731,7 +2731,7 @@
   what: fails a file when its connection is lost
   killed_by: [TRANSFER-SDK-RESUME]
   edits:
-  - file: generated/go/fitz/transfer.go
+  - file: generated/go/fitz/transfer_flow.go
     find: |-
       if t.pipe {
     put: |-
@@ -2743,7 +2743,7 @@
   what: sends a body above body_max
   killed_by: [BODY-SDK-QUEUE]
   edits:
-  - file: generated/go/fitz/body.go
+  - file: generated/go/fitz/transfer_bodies.go
     find: |-
       int64(len(body)) > most {
     put: |-
@@ -2755,7 +2755,7 @@
   what: returns a large value as an empty one
   killed_by: [BODY-SDK-STORED]
   edits:
-  - file: generated/go/fitz/body.go
+  - file: generated/go/fitz/transfer_bodies.go
     find: |-
       if p.body == nil {
     put: |-
@@ -2767,7 +2767,7 @@
   what: calls the handler although the body could not be fetched
   killed_by: [BODY-SDK-UNFETCHED]
   edits:
-  - file: generated/go/fitz/consumer_handle.go
+  - file: generated/go/fitz/queue_job.go
     find: "if err == nil {\n\t\terr = k.handler"
     put: "if err == nil || fault(\"body.failure-reaches-handler\") {\n\t\terr = k.handler"
 
@@ -2777,7 +2777,7 @@
   what: gives a call with an attachment the default timeout
   killed_by: [ATTACHMENT-SDK-CALLS]
   edits:
-  - file: generated/go/fitz/call.go
+  - file: generated/go/fitz/rpc_caller.go
     find: |-
       joined && !o.streams())
     put: |-
@@ -2789,7 +2789,7 @@
   what: gives a handler an empty body in place of a large one
   killed_by: [BODY-SDK-CALLS]
   edits:
-  - file: generated/go/fitz/call_pipes.go
+  - file: generated/go/fitz/rpc_pipes.go
     find: |-
       if r.largeBody != nil {
     put: |-
@@ -2801,7 +2801,7 @@
   what: takes messages with an attachment although the program has not asked
   killed_by: [ATTACHMENT-SDK-STORED]
   edits:
-  - file: generated/go/fitz/queue_take.go
+  - file: generated/go/fitz/queue_receive.go
     find: |-
       Attachments: t.Attachments, HasAttachments: t.Attachments,
     put: |-
@@ -2813,7 +2813,7 @@
   what: lets sync succeed although a restart may have lost earlier writes
   killed_by: [SYNC-SDK]
   edits:
-  - file: generated/go/fitz/sync.go
+  - file: generated/go/fitz/durable_levels.go
     find: |-
       if u.unsure {
     put: |-
@@ -2825,7 +2825,7 @@
   what: takes messages beyond its limits
   killed_by: [OUTBOX-SDK-FULL]
   edits:
-  - file: generated/go/fitz/outbox.go
+  - file: generated/go/fitz/queue_outbox.go
     find: |-
       ; held == 0 ||
     put: |-
@@ -2837,7 +2837,7 @@
   what: counts a message as stored without a SYNC
   killed_by: [OUTBOX-SDK-ORDER]
   edits:
-  - file: generated/go/fitz/outbox_send.go
+  - file: generated/go/fitz/queue_outbox_sender.go
     find: |-
       if accepted > 0 &&
     put: |-
@@ -2849,7 +2849,7 @@
   what: repeats sequence 0 although the broker may have forgotten the key
   killed_by: [OUTBOX-SDK-OUTAGE]
   edits:
-  - file: generated/go/fitz/outbox_send.go
+  - file: generated/go/fitz/queue_outbox_sender.go
     find: |-
       if sequence == 0 &&
     put: |-
@@ -3989,7 +3989,7 @@
   what: commits without waiting for the flush although the caller has not asked for that
   killed_by: [KV-SDK-PLAIN, STREAM-SDK-APPEND]
   edits:
-  - file: generated/go/fitz/transaction.go
+  - file: generated/go/fitz/durable_transaction.go
     find: |-
       return o == nil || !o.Buffered
     put: |-
@@ -4001,7 +4001,7 @@
   what: leaves the transaction of a BEGIN that was given up open
   killed_by: [KV-SDK-GIVEN-UP, STREAM-SDK-ROLLBACK]
   edits:
-  - file: generated/go/fitz/transaction.go
+  - file: generated/go/fitz/durable_transaction.go
     find: |-
       if late && begin.reply.DecodeValue(reply) == nil {
     put: |-
@@ -4013,7 +4013,7 @@
   what: sends COMMIT before every write has succeeded
   killed_by: [KV-SDK-WRITES, STREAM-SDK-ROLLBACK]
   edits:
-  - file: generated/go/fitz/transaction.go
+  - file: generated/go/fitz/durable_transaction.go
     find: |-
       err := t.ask(ctx, what)
     put: |-
@@ -4026,7 +4026,7 @@
   what: reports a COMMIT whose reply was lost as rejected
   killed_by: [KV-SDK-OUTCOMES, STREAM-SDK-WRITER]
   edits:
-  - file: generated/go/fitz/transaction.go
+  - file: generated/go/fitz/durable_transaction.go
     find: |-
       errEnded; err == errOver {
     put: |-
@@ -4038,7 +4038,7 @@
   what: lets a handler run on when its reservation may have expired
   killed_by: [QUEUE-SDK-KEEP]
   edits:
-  - file: generated/go/fitz/consumer_keep.go
+  - file: generated/go/fitz/queue_renewal.go
     find: |-
       j.lose(errReservationLost)
     put: |-
@@ -4050,7 +4050,7 @@
   what: sends a set without its version condition
   killed_by: [KV-SDK-VERSIONS]
   edits:
-  - file: generated/go/fitz/kv_key.go
+  - file: generated/go/fitz/kv_entry.go
     find: |-
       request.IfVersion, request.HasIfVersion = optional(o.IfVersion)
     put: |-
@@ -4063,7 +4063,7 @@
   what: counts a parked writer for the request window
   killed_by: [KV-SDK-LINE]
   edits:
-  - file: generated/go/fitz/session_io.go
+  - file: generated/go/fitz/core_session_io.go
     find: |-
       return s.parked(value)
     put: |-
@@ -4076,7 +4076,7 @@
   what: sends a commit without parts
   killed_by: [COMMIT-SDK-INVALID]
   edits:
-  - file: generated/go/fitz/commit.go
+  - file: generated/go/fitz/commit_apply.go
     find: |-
       case len(c.parts) == 0:
     put: |-
@@ -4088,7 +4088,7 @@
   what: accepts a verdict with too few results
   killed_by: [COMMIT-SDK-OUTCOMES]
   edits:
-  - file: generated/go/fitz/commit.go
+  - file: generated/go/fitz/commit_apply.go
     find: |-
       len(v.Committed.Results) != len(r.parts):
     put: |-
@@ -4100,7 +4100,7 @@
   what: blames the first part for every rejection
   killed_by: [COMMIT-SDK-REJECTED]
   edits:
-  - file: generated/go/fitz/commit.go
+  - file: generated/go/fitz/commit_apply.go
     find: |-
       v := &r.Verdict.Rejected
     put: |-
@@ -4113,7 +4113,7 @@
   what: sends a commit without its fence
   killed_by: [COMMIT-SDK-FENCE]
   edits:
-  - file: generated/go/fitz/commit.go
+  - file: generated/go/fitz/commit_apply.go
     find: |-
       request.Fence, request.HasFence = *c.fence, true
     put: |-
@@ -4125,7 +4125,7 @@
   what: treats a delivery as open after its commit
   killed_by: [COMMIT-SDK-HANDLER]
   edits:
-  - file: generated/go/fitz/commit.go
+  - file: generated/go/fitz/commit_apply.go
     find: |-
       j.committing--
     put: |-
@@ -4138,7 +4138,7 @@
   what: ends a scan with its first page
   killed_by: [KV-SDK-PAGES]
   edits:
-  - file: generated/go/fitz/kv.go
+  - file: generated/go/fitz/kv_client.go
     find: |-
       if !reply.HasMore {
     put: |-
@@ -4162,7 +4162,7 @@
   what: keeps the messages that come for a RESERVE which was given up
   killed_by: [QUEUE-SDK-WAIT]
   edits:
-  - file: generated/go/fitz/queue_take.go
+  - file: generated/go/fitz/queue_receive.go
     find: |-
       if late && reply.DecodeValue(value) == nil {
     put: |-
@@ -4174,7 +4174,7 @@
   what: reserves more messages than it has handlers free
   killed_by: [QUEUE-SDK-CONSUME]
   edits:
-  - file: generated/go/fitz/consumer.go
+  - file: generated/go/fitz/queue_consumer.go
     find: |-
       first := k.terms(k.options.Concurrency+k.options.Prefetch, 0)
     put: |-
@@ -4186,7 +4186,7 @@
   what: returns from the drain of a consumer while handlers run
   killed_by: [QUEUE-SDK-DRAIN]
   edits:
-  - file: generated/go/fitz/consumer.go
+  - file: generated/go/fitz/queue_consumer.go
     find: |-
       k.stop(nil)
     put: |-
@@ -4198,7 +4198,7 @@
   what: leaves its position in front of offsets that are filtered
   killed_by: [STREAM-SDK-FILTER]
   edits:
-  - file: generated/go/fitz/reader.go
+  - file: generated/go/fitz/stream_reader.go
     find: |-
       r.position.Store(page.Next)
     put: |-
@@ -4210,7 +4210,7 @@
   what: asks again long before the longest wait is over
   killed_by: [STREAM-SDK-FOLLOW]
   edits:
-  - file: generated/go/fitz/reader.go
+  - file: generated/go/fitz/stream_reader.go
     find: |-
       r.follow, r.request.Wait = true, bounds.StreamFetchWaitMsMax
     put: |-
@@ -4222,7 +4222,7 @@
   what: starts at the end although the caller has given a time
   killed_by: [STREAM-SDK-START]
   edits:
-  - file: generated/go/fitz/reader.go
+  - file: generated/go/fitz/stream_reader.go
     find: |-
       HasSince: !o.FromEnd}
     put: |-
@@ -4234,7 +4234,7 @@
   what: leaves the data identity out of its FETCH
   killed_by: [STREAM-SDK-REPLACED]
   edits:
-  - file: generated/go/fitz/reader.go
+  - file: generated/go/fitz/stream_reader.go
     find: |-
       request.HasDataID = request.DataID != 0
     put: |-
@@ -4246,7 +4246,7 @@
   what: passes over removed records although the caller has asked for an error
   killed_by: [STREAM-SDK-REMOVED]
   edits:
-  - file: generated/go/fitz/reader.go
+  - file: generated/go/fitz/stream_reader.go
     find: |-
       FailOnRemoved: o.FailOnRemoved,
     put: |-
@@ -4258,7 +4258,7 @@
   what: lists only the first page of definitions
   killed_by: [SCHEDULE-SDK-PLAIN]
   edits:
-  - file: generated/go/fitz/method.go
+  - file: generated/go/fitz/core_method.go
     find: |-
       if !page.more {
     put: |-
@@ -4270,7 +4270,7 @@
   what: completes a message whose handler has failed
   killed_by: [QUEUE-SDK-FAILURES]
   edits:
-  - file: generated/go/fitz/consumer_handle.go
+  - file: generated/go/fitz/queue_job.go
     find: |-
       cancelled := j.ctx.Err() != nil
     put: |-
@@ -4283,7 +4283,7 @@
   what: cancels a kept handler when its session ends
   killed_by: [QUEUE-SDK-RESUME]
   edits:
-  - file: generated/go/fitz/consumer_keep.go
+  - file: generated/go/fitz/queue_renewal.go
     find: |-
       !j.kept && !j.keeping
     put: |-
@@ -4295,7 +4295,7 @@
   what: releases the message of a handler that has timed out
   killed_by: [QUEUE-SDK-TIMEOUT]
   edits:
-  - file: generated/go/fitz/consumer_handle.go
+  - file: generated/go/fitz/queue_job.go
     find: |-
       if j.timedOut || j.stalled {
     put: |-
@@ -4307,7 +4307,7 @@
   what: completes the job of a handler that returned because it was cancelled
   killed_by: [JOBS-SDK-CANCELLED, JOBS-SDK-UNCONFIRMED]
   edits:
-  - file: generated/go/fitz/consumer_handle.go
+  - file: generated/go/fitz/queue_job.go
     find: |-
       cancelled && j.watched.noticed.Load()
     put: |-
@@ -4319,7 +4319,7 @@
   what: starts a handler before its long reservation is kept
   killed_by: [JOBS-SDK-LONG]
   edits:
-  - file: generated/go/fitz/consumer_handle.go
+  - file: generated/go/fitz/queue_job.go
     find: |-
       if k.keepsFirst(j)
     put: |-
@@ -4331,7 +4331,7 @@
   what: releases the job of a stalled handler
   killed_by: [JOBS-SDK-STALL]
   edits:
-  - file: generated/go/fitz/consumer_watchdog.go
+  - file: generated/go/fitz/queue_watchdog.go
     find: |-
       j.stalled = j.ctx.Err() == nil
     put: |-
@@ -4343,7 +4343,7 @@
   what: starts a job again while its earlier runs hang
   killed_by: [JOBS-SDK-HUNG]
   edits:
-  - file: generated/go/fitz/consumer_handle.go
+  - file: generated/go/fitz/queue_job.go
     find: |-
       k.hogsSlots(j)
     put: |-
@@ -4367,7 +4367,7 @@
   what: discards the messages in doubt when its key has expired
   killed_by: [OUTBOX-SDK-RESEND]
   edits:
-  - file: generated/go/fitz/outbox_send.go
+  - file: generated/go/fitz/queue_outbox_sender.go
     find: |-
       case b.options.InDoubt == OutboxInDoubtResend
     put: |-
@@ -4379,7 +4379,7 @@
   what: repeats a batch that its queue can never hold
   killed_by: [OUTBOX-SDK-HALVE]
   edits:
-  - file: generated/go/fitz/outbox_send.go
+  - file: generated/go/fitz/queue_outbox_sender.go
     find: |-
       if half == 0
     put: |-
@@ -4403,7 +4403,7 @@
   what: fails a call beyond the default limits at once
   killed_by: [JOBS-SDK-BACKPRESSURE]
   edits:
-  - file: generated/go/fitz/backpressure.go
+  - file: generated/go/fitz/core_backpressure.go
     find: |-
       if c.options.strictQueue
     put: |-
@@ -4415,7 +4415,7 @@
   what: completes a message that its handler has snoozed
   killed_by: [QUEUE-SDK-OUTCOMES]
   edits:
-  - file: generated/go/fitz/consumer_handle.go
+  - file: generated/go/fitz/queue_job.go
     find: |-
       (!j.decided || j.imposed)
     put: |-
@@ -4427,7 +4427,7 @@
   what: forgets an outcome after a transient error
   killed_by: [QUEUE-SDK-SETTLE]
   edits:
-  - file: generated/go/fitz/consumer_settle.go
+  - file: generated/go/fitz/queue_outcomes.go
     find: |-
       k.ready = append(k.ready, b...)
     put: |-
@@ -4439,7 +4439,7 @@
   what: sends no KEEP for its running handlers after GOAWAY
   killed_by: [QUEUE-SDK-LEAVING]
   edits:
-  - file: generated/go/fitz/consumer_keep.go
+  - file: generated/go/fitz/queue_renewal.go
     find: |-
       k.leaving == s && j.partedIn != s
     put: |-
@@ -4451,7 +4451,7 @@
   what: reads on after a hint, but not after a gap
   killed_by: [KV-SDK-WATCH-PREFIX]
   edits:
-  - file: generated/go/fitz/notice.go
+  - file: generated/go/fitz/core_subscription.go
     find: |-
       if n.merged && len(n.items) > 0 {
     put: |-

@@ -94,8 +94,8 @@ func TestClockJump(t *testing.T) {
 func TestNoTimeOfDay(t *testing.T) {
 	sdk := filepath.Join("..", "..", "..", "..", "generated", "go", "fitz")
 	may := map[string]bool{
-		"clock.go":   true, // the clock of the machine
-		"options.go": true, // the time of day that a WallClock replaces
+		"base_clock.go":   true, // the clock of the machine
+		"core_options.go": true, // the time of day that a WallClock replaces
 	}
 	forbidden := []string{"Now", "Since", "Until", "After", "AfterFunc", "Tick", "NewTicker", "NewTimer", "Sleep"}
 	files, err := filepath.Glob(filepath.Join(sdk, "*.go"))
