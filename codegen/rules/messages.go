@@ -304,6 +304,9 @@ func operationAccess(c *checker) {
 
 func operationTraits(c *checker) {
 	c.eachOperation(func(_ *model.Domain, op *model.Operation) {
+		if op.Twin {
+			return
+		}
 		if op.WaitsForWriter && !op.Parks {
 			c.add(op.Where("waits_for_writer"), "the request waits for a writer, but cannot be parked", "add parks: true")
 		}
