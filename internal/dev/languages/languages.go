@@ -27,6 +27,8 @@ type Language struct {
 	Bench   []string   // in Folder, after Build: benchmarks; those of Go are in its packages
 	Printed string     // folder of printed code, copied from the generated package into Folder before the build; may be empty
 
+	Imports ImportRule
+
 	TestFiles TestFiles // Go has none: tools/cmd/gotest selects single functions
 
 	Driver []string // of the conformance suite; of Go the tools build their own

@@ -1,9 +1,10 @@
 // Command sdktest installs and builds the SDKs of languages and runs their unit tests, which --build leaves out. In place
 // of a name, all stands for every language whose toolchain is there. With --pack it only writes the packages into a
-// folder, and prints their paths. With --bench it runs the benchmarks in place of the tests, and with --lint the linters.
-// A failure in one language does not stop the others.
+// folder, and prints their paths. With --bench it runs the benchmarks in place of the tests, with --lint the linters and the
+// import rule, and with --selftest it shows that the import rule can fail. A failure in one language does not stop
+// the others.
 //
-//	sdktest [--build | --bench | --lint | --pack FOLDER] typescript
+//	sdktest [--build | --bench | --lint | --selftest | --pack FOLDER] typescript
 package main
 
 import (
@@ -32,7 +33,7 @@ func main() {
 
 func run(ctx context.Context, args []string) error {
 	var mode string
-	if len(args) > 0 && slices.Contains([]string{"--build", "--bench", "--lint"}, args[0]) {
+	if len(args) > 0 && slices.Contains([]string{"--build", "--bench", "--lint", "--selftest"}, args[0]) {
 		mode, args = args[0], args[1:]
 	}
 	var out string
@@ -63,12 +64,27 @@ func run(ctx context.Context, args []string) error {
 			failures = append(failures, err)
 			continue
 		}
-		commands := map[string][][]string{"": {l.Test}, "--bench": {l.Bench}, "--lint": l.Lint, "--build": nil}
+		commands := map[string][][]string{"": {l.Test}, "--bench": {l.Bench}, "--lint": l.Lint}
 		for _, command := range commands[mode] {
 			if err := l.Run(ctx, ".", command, os.Stdout); err != nil {
 				failures = append(failures, fmt.Errorf("%s: %w", l.Name, err))
 			}
 		}
+		if err := imports(ctx, l, mode); err != nil {
+			failures = append(failures, fmt.Errorf("%s: %w", l.Name, err))
+		}
 	}
 	return errors.Join(failures...)
+}
+
+// imports does what a mode asks of a language's import rule.
+func imports(ctx context.Context, l *languages.Language, mode string) error {
+	switch mode {
+	case "--lint":
+		return l.CheckImports(ctx, ".")
+	case "--selftest":
+		return l.SelfTestImports(ctx, ".", os.Stdout)
+	default:
+		return nil
+	}
 }
