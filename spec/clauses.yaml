@@ -378,7 +378,7 @@ clauses:
   N-10: {proof: [{test: broker/notice TestDeadline}, {scenario: notice/NOTICE-FULL}, {scenario: notice/NOTICE-REFUSED}]}
   N-11: {proof: [{scenario: notice/NOTICE-DENIED}, {scenario: notice/NOTICE-LARGEST}]}
   N-16: {proof: [{scenario: notice/NOTICE-NO-ROOM}, {scenario: notice/NOTICES-DROPPED}, {test: broker/notice TestLosses}, {test: broker TestStoppedReaderOfNotices}]}
-  N-12: {proof: [{scenario: notice/NOTICES-LEAVING}, {scenario: notice/NOTICES-PLAIN}, {scenario: notice/NOTICES-UNCONFIRMED}, {scenario: notice/NOTICES-WINDOW}, {scenario: session/BULK-WRITES}]}
+  N-12: {proof: [{scenario: notice/NOTICES-LEAVING}, {scenario: notice/NOTICES-PLAIN}, {scenario: notice/NOTICES-UNCONFIRMED}, {scenario: notice/NOTICES-WINDOW}, {scenario: session/BULK-WRITES}, {scenario: session/BULK-CONFIRMED}]}
   N-13: {proof: [{scenario: notice/NOTICES-PLAIN}, {scenario: notice/NOTICES-REFUSED}, {scenario: notice/NOTICES-UNCONFIRMED}]}
   N-14: {proof: [{scenario: notice/NOTICES-OVERFLOW}, {scenario: notice/NOTICES-PLAIN}, {scenario: notice/NOTICES-REFUSED}]}
   N-15: {proof: [{scenario: notice/NOTICES-RESTORED}, {scenario: notice/NOTICES-SHARED}]}
@@ -701,7 +701,7 @@ clauses:
   W-64: {proof: [{test: broker/session TestClientHelloForms}]}
   W-65: {proof: [{test: broker/session TestPing}, {scenario: client/WIRE-PING}, {scenario: client/WIRE-HEARTBEAT}]}
   W-66: {proof: [{test: broker/session TestIdleTimeout}, {test: broker/session TestPausedTimeDoesNotCount}, {scenario: client/WIRE-HEARTBEAT}, {scenario: session/W-66-NO-HEARTBEAT}, {test: broker/config TestPrecedence}, {test: broker/config TestMistakes}, {test: sdk-templates/go/package/tests TestLostBeforeTheBrokerIsTiredOfWaiting}]}
-  W-67: {proof: [{test: broker/session TestDrain}, {test: broker TestShutdown}, {scenario: client/WIRE-GOAWAY}, {test: sdk-templates/go/package/tests TestGoaway}]}
+  W-67: {proof: [{test: broker/session TestDrain}, {test: broker TestShutdown}, {scenario: client/WIRE-GOAWAY}, {test: sdk-templates/go/package/tests TestGoaway}, {scenario: queue/QUEUE-SDK-LEAVING-RENEWALS}]}
   W-68: {proof: [{test: broker/lease TestSlowConsumer}, {test: broker/session TestNotifyBudget}, {test: broker/lease TestLostNotificationsEndRegistrations}]}
   W-70: {proof: [{test: broker/lease TestCancelOneOfSeveral}]}
   W-71: {proof: [{test: broker/lease TestCancelTheLast}, {test: broker TestCancelWaitingAcquire}]}

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/fitzwire/fitz/generated/go/codec"
-	"github.com/fitzwire/fitz/internal/reference"
+	"github.com/fitzwire/fitz/internal/dev/reference"
 )
 
 func FuzzLifecycleHello(f *testing.F) {
