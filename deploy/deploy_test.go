@@ -20,6 +20,7 @@ import (
 	"github.com/fitzwire/fitz/broker/config"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/internal/dev/taskfile"
 	"github.com/fitzwire/fitz/internal/testenv/testtool"
 )
 
@@ -460,14 +461,16 @@ func TestImageAsksForItsHealth(t *testing.T) {
 
 // The tasks that CONTRIBUTING.md names exist.
 func TestContributingNamesTasksThatExist(t *testing.T) {
-	tasks := read(t, root+"/Taskfile.yml")
+	tasks, err := taskfile.Read(os.DirFS(root))
+	if err != nil {
+		t.Fatal(err)
+	}
 	named := regexp.MustCompile(`\./task ([a-z:]+)`).FindAllStringSubmatch(read(t, root+"/CONTRIBUTING.md"), -1)
 	if len(named) < 5 {
 		t.Errorf("%d tasks are named", len(named))
 	}
 	for _, m := range named {
-		family, _, _ := strings.Cut(m[1], ":") // test:typescript is one of test:*
-		if !strings.Contains(tasks, "\n  "+m[1]+":\n") && !strings.Contains(tasks, "\n  "+family+":*:\n") {
+		if _, found := tasks.Find(m[1]); !found {
 			t.Errorf("there is no task %s", m[1])
 		}
 	}

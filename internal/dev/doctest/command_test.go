@@ -6,23 +6,21 @@ import (
 	"maps"
 	"os"
 	"os/exec"
-	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
-	"gopkg.in/yaml.v3"
-
 	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/internal/dev/taskfile"
 )
 
 // programs checks commands: each against what the program itself says that it takes.
 type programs struct {
 	dir   string            // of the built programs
 	help  map[string]string // by command line
-	tasks map[string]any
+	tasks taskfile.Tasks
 }
 
 func newPrograms(t testing.TB) *programs {
@@ -33,11 +31,11 @@ func newPrograms(t testing.TB) *programs {
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	var file struct{ Tasks map[string]any }
-	if err := yaml.Unmarshal([]byte(read(t, "Taskfile.yml")), &file); err != nil || len(file.Tasks) == 0 {
+	tasks, err := taskfile.Read(os.DirFS(root))
+	if err != nil || len(tasks) == 0 {
 		t.Fatalf("no tasks: %v", err)
 	}
-	p.tasks = file.Tasks
+	p.tasks = tasks
 	return p
 }
 
@@ -111,20 +109,15 @@ func (p *programs) task(args []string) string {
 	if len(args) == 0 {
 		return ""
 	}
-	definition := p.tasks[args[0]]
-	for name, one := range p.tasks {
-		if matched, err := path.Match(name, args[0]); definition == nil && err == nil && matched {
-			definition = one
-		}
-	}
-	if definition == nil {
+	task, found := p.tasks.Find(args[0])
+	if !found {
 		return "there is no such task"
 	}
 	rest := args[1:]
 	if len(rest) == 0 {
 		return ""
 	}
-	if text, err := yaml.Marshal(definition); err != nil || rest[0] != "--" || !strings.Contains(string(text), "{{.CLI_ARGS") {
+	if rest[0] != "--" || !strings.Contains(task.Definition, "{{.CLI_ARGS") {
 		return "it takes no arguments, or they stand behind --"
 	}
 	if args[0] == "up" {

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"gopkg.in/yaml.v3"
+
+	"github.com/fitzwire/fitz/internal/dev/taskfile"
 )
 
 // programs is the name of the surface that is no SDK: what scripts, configurations and dashboards depend on.
@@ -140,19 +142,9 @@ func (s *surface) metrics() error {
 }
 
 func (s *surface) tasks() error {
-	var file struct {
-		Tasks map[string]struct {
-			Internal bool
-			Aliases  []string
-		}
-	}
-	err := readYAML("Taskfile.yml", &file)
-	for name, task := range file.Tasks {
-		for _, name := range append(task.Aliases, name) {
-			if !task.Internal {
-				s.add("task", "", name)
-			}
-		}
+	tasks, err := taskfile.Read(os.DirFS("."))
+	for name := range tasks {
+		s.add("task", "", name)
 	}
 	return err
 }

@@ -15,7 +15,8 @@ func TestRenamedDeclarationsAreFound(t *testing.T) {
 		"spec/bounds.yaml":            {"\n  connect_wait_ms", "removed: limit connect_wait_ms"},
 		"spec/sdk.yaml":               {"FITZ_CA_FILE", "removed: variable clients FITZ_CA_FILE"},
 		"generated/docs/openapi.json": {`"uptime_seconds`, "removed: field GET /v1/status 200 $.uptime_seconds"},
-		"Taskfile.yml":                {"\n  check:drift", "removed: task check:drift"},
+		"Taskfile.yml":                {"\n  gen:notices", "removed: task gen:notices"},
+		"tools/tasks/check.yml":       {"\n  check:drift", "removed: task check:drift"},
 	}
 	renamed := t.TempDir()
 	t.Chdir("../../..")
@@ -35,6 +36,9 @@ func TestRenamedDeclarationsAreFound(t *testing.T) {
 		return strings.ReplaceAll(strings.Join(api{programs, lines}.broken(recorded, nil), "\n"), "\t", " ")
 	}
 	before := findings()
+	if err := os.CopyFS(filepath.Join(renamed, "tools/tasks"), os.DirFS("tools/tasks")); err != nil {
+		t.Fatal(err)
+	}
 	for file, rename := range renames {
 		text, err := os.ReadFile(file)
 		if err != nil {

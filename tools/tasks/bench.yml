@@ -1,0 +1,48 @@
+# Benchmarks. Taskfile.yml includes these tasks and defines their variables.
+version: "3"
+
+tasks:
+  bench:
+    desc: Run the benchmarks, each with its baseline; arguments after -- go to go test
+    cmds:
+      - go test -run '^$' -bench . -benchmem -timeout 60m {{.CLI_ARGS}} ./codegen/... ./sdk-templates/go/runtime/... ./generated/go/... ./broker/... ./fitztest/... ./tools/...
+
+  bench:smoke:
+    desc: Run every benchmark once, as a smoke test
+    cmds:
+      - task: bench
+        vars: {CLI_ARGS: -benchtime 1x}
+
+  bench:peers:
+    desc: Benchmark the broker against Redis, NATS, etcd and its last release (about 45 minutes); arguments after -- go to tools/peers
+    env: {CGO_ENABLED: 0} # as a release, in which the engine of the store has its cache on the heap of Go
+    preconditions:
+      - {sh: 'test {{OS}} = linux', msg: "bench:peers pins processes to cores, for which it needs Linux"}
+    cmds:
+      - go -C tools/peers build -ldflags "{{.LDFLAGS}}" -o "{{.ROOT_DIR}}/.task/bin/peers" .
+      - .task/bin/peers {{.CLI_ARGS}}
+
+  bench:connectors:
+    desc: Benchmark each connector beside its two ends alone (about 3 minutes); -- -scale 0.1 shortens it
+    dir: tools/connect
+    set: [pipefail]
+    cmds:
+      - |
+        echo '| connector                    | messages | foreign alone/s | Fitz alone/s | connector/s | ratio | MiB at 1/5 | MiB at all |'
+        echo '|------------------------------|---------:|----------------:|-------------:|------------:|------:|-----------:|-----------:|'
+        for kind in webhook mqtt nats amqp kafka redis zeromq; do
+          go test {{.TEST_FLAGS}} -v -run '^$' -bench . -benchtime 1x ./internal/$kind {{.CLI_ARGS}} |
+            sed -E '/^($|goos:|goarch:|pkg:|cpu:|PASS|ok |Benchmark)/d'
+        done
+
+  bench:*:
+    desc: Run one SDK's benchmarks (for example bench:typescript)
+    cmds:
+      - go run ./tools/cmd/sdktest --bench {{index .MATCH 0}}
+
+  page:trace:
+    desc: Benchmark the live page in Chromium with 10,000 rows and 100 changes per second
+    deps: [build:demo]
+    cmds:
+      - task: page:npm
+        vars: {SCRIPT: trace, WHAT: the trace of the live page, NEEDS: chromium}

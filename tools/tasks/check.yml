@@ -1,0 +1,108 @@
+# Static checks. Taskfile.yml includes these tasks and defines their variables.
+version: "3"
+
+tasks:
+  check:
+    desc: Run the static checks (format, spec rules, generated code, and lint for every language whose toolchain is installed)
+    cmds:
+      - '{{.PARTS}} {{.QUICK_CHECKS}} check:lint check:connectors check:peers check:page check:sdks'
+
+  check:shell:
+    desc: Run shellcheck on every shell script
+    cmds:
+      - |
+        if ! command -v shellcheck >/dev/null; then echo "left out: shell scripts: shellcheck is not installed"; exit 0; fi
+        { git grep --untracked -l '' -- '*.sh'; git grep --untracked -nIE '^#!.*[/ ](ba)?sh( |$)' | sed -n 's/:1:#!.*//p'; } |
+          sort -u | xargs shellcheck
+
+  check:connectors:
+    desc: Run go vet and staticcheck on fitz-connect
+    env: {GOGC: 400}
+    cmds:
+      - task: build:staticcheck
+      - cd tools/connect && go vet ./... && ../../.task/bin/staticcheck ./...
+
+  check:peers:
+    desc: Run go vet and staticcheck on tools/peers
+    env: {GOGC: 400}
+    cmds:
+      - task: build:staticcheck
+      - cd tools/peers && go vet ./... && ../../.task/bin/staticcheck ./...
+
+  check:page:
+    desc: Type-check and lint the live page
+    cmds:
+      - task: page:npm
+        vars: {SCRIPT: pretest, WHAT: lint of the live page}
+
+  check:sdks:
+    desc: Build and lint each SDK whose toolchain is installed; select with -- python rust
+    cmds:
+      - go run ./tools/cmd/sdktest --lint {{.CLI_ARGS | default "all"}}
+
+  check:format:
+    desc: Check that Go files are formatted
+    cmds:
+      - |
+        unformatted=$(git ls-files --cached --others --exclude-standard '*.go' | xargs gofmt -l)
+        if [ -n "$unformatted" ]; then echo "not formatted (gofmt -w):"; echo "$unformatted"; exit 1; fi
+
+  check:lint:
+    desc: Run go vet and staticcheck, also with the testclock tag
+    env: {GOGC: 400}
+    cmds:
+      - task: build:staticcheck
+      - go vet ./... && .task/bin/staticcheck ./...
+      - go vet -tags testclock ./broker/... ./conformance/... && .task/bin/staticcheck -tags testclock ./broker/... ./conformance/...
+
+  check:platforms:
+    desc: Run go vet for the other release platforms
+    env: {GOGC: 400}
+    cmds:
+      - for: [windows, darwin]
+        cmd: CGO_ENABLED=0 GOOS={{.ITEM}} go vet -gcflags 'all=-N -l -dwarf=false' ./... # it needs the types of what is imported, not good code
+
+  check:platforms:connectors:
+    desc: Run go vet on fitz-connect for the other release platforms
+    cmds:
+      - for: [windows, darwin]
+        cmd: CGO_ENABLED=0 GOOS={{.ITEM}} go -C tools/connect vet -gcflags 'all=-N -l -dwarf=false' ./...
+
+  check:spec:
+    desc: Validate the spec, and check that no change breaks a released client or broker
+    cmds:
+      - go run ./codegen/cmd/fitzgen check
+      - go run ./codegen/cmd/fitzgen breaking
+
+  check:drift:
+    desc: Check that generated/ and the live page bundle are up to date
+    cmds:
+      - go run ./codegen/cmd/fitzgen drift
+      - task: page:npm
+        vars: {SCRIPT: drift, WHAT: drift of the script of the live page}
+
+  check:compat:
+    desc: Check that the SDKs and programs keep everything that a release offered (includes sdk:parity); select parts with -- --only go,programs
+    cmds:
+      - go run ./tools/cmd/sdkparity --quiet {{.CLI_ARGS}}
+
+  check:selftest:
+    desc: Verify that each check fails on a deliberately broken copy
+    cmds:
+      - go run ./codegen/cmd/fitzgen selftest
+
+  sdk:parity:
+    desc: Print the matrix of names and defaults in all SDKs, with the checks of check:compat
+    cmds:
+      - go run ./tools/cmd/sdkparity {{.CLI_ARGS}}
+
+  check:reference:
+    desc: Check that the TypeScript API reference builds without warnings
+    cmds:
+      - go run ./tools/cmd/sdktest --build typescript
+      - cd sdk-templates/typescript/reference && npm ci --silent && npm run --silent build
+
+  build:staticcheck:
+    internal: true
+    cmds:
+      - go -C tools/deps build -o "{{.ROOT_DIR}}/.task/bin/staticcheck" honnef.co/go/tools/cmd/staticcheck

@@ -1,0 +1,117 @@
+# The conformance suite. Taskfile.yml includes these tasks and defines their variables.
+version: "3"
+
+tasks:
+  conformance:
+    desc: Run the conformance suite on fitzd and every SDK whose toolchain is installed; arguments after -- go to fitz-conformance run
+    env: {FITZ_LANGUAGES: all}
+    cmds:
+      - task: conformance:build
+      - GOGC=400 {{.CONFORMANCE}} {{.REPORTS}} {{.CLI_ARGS}}
+
+  conformance:sparse:
+    desc: Run the conformance suite with half of the SDKs' cases, which still have every scenario, transport and authentication mode
+    cmds:
+      - task: conformance
+        vars: {CLI_ARGS: --sparse}
+
+  conformance:bodies:
+    desc: Run the scenarios for jobs, KV and streams with bodies of 100 kB, with the Go SDK; arguments after -- go to fitz-conformance run
+    cmds:
+      - task: conformance:build
+      - GOGC=400 {{.CONFORMANCE}} --bodies 100kB --quiet {{.CLI_ARGS | default "--language go --sparse"}}
+
+  conformance:ledger:
+    desc: Check that naive workers and producers lose no job under faults; arguments after -- go to fitz-conformance ledger
+    env: {FITZ_LANGUAGES: all}
+    cmds:
+      - task: conformance:build
+      - .task/conformance/fitz-conformance ledger --programs .task/conformance {{.CLI_ARGS | default "--seed 1"}}
+
+  conformance:ginkgo:
+    desc: Run the conformance suite under Ginkgo, with the Go SDK
+    cmds:
+      - '{{.GO_TEST}} ./conformance'
+
+  conformance:run:
+    desc: Deprecated name of the task conformance
+    cmds:
+      - task: conformance
+
+  conformance:browser:
+    desc: Test the TypeScript SDK's leases, observers and transfers in headless Chromium (must be on PATH)
+    vars:
+      ORIGIN: env FITZ_WEBSOCKET_ORIGINS=http://localhost
+    cmds:
+      - task: conformance:build
+      - go run ./tools/cmd/sdktest --build typescript
+      - go build -ldflags=-X=github.com/fitzwire/fitz/internal/poison.linked=on -o .task/conformance/ ./broker/cmd/fitzd
+      - go build -tags testclock -o .task/conformance/ ./broker/cmd/fitzd-test
+      - >-
+        .task/conformance/fitz-conformance run --driver 'node sdk-templates/typescript/dist/driver/browser.js'
+        --broker '{{.ORIGIN}} .task/conformance/fitzd' --broker-virtual '{{.ORIGIN}} .task/conformance/fitzd-test'
+        --scenario 'PLAIN-*,OBS-*-REAL,TRANSFER-SDK-REAL' --transport ws --slots 2 --hello-timeout 1m --answer-timeout 10s {{.CLI_ARGS}}
+
+  conformance:follower:
+    desc: Run the conformance suite through a follower of a three-node cluster, with the Go SDK; arguments after -- go to fitz-conformance run
+    cmds:
+      - task: conformance:build
+      - GOGC=400 {{.CONFORMANCE}} --follower --quiet {{.CLI_ARGS | default "--language go --sparse"}}
+
+  conformance:repeat:
+    desc: Run the conformance suite with five other seeds
+    env: {FITZ_LANGUAGES: all}
+    cmds:
+      - task: conformance:build
+      - for: [1, 2, 3, 4, 5]
+        cmd: '{{.CONFORMANCE}} --quiet --seed $(( $(date +%s) * 10 + {{.ITEM}} ))'
+
+  conformance:local:
+    desc: Run the conformance suite over Unix sockets and against the embedded broker, with every SDK; arguments after -- go to fitz-conformance run
+    env: {FITZ_LANGUAGES: all}
+    cmds:
+      - task: conformance:build
+      - for: [unix, embedded]
+        cmd: GOGC=400 {{.CONFORMANCE}} --over {{.ITEM}} --quiet {{.CLI_ARGS}}
+
+  conformance:coverage:
+    desc: Check that every rule and error code has an accepting and a rejecting case, or a stated reason
+    cmds:
+      - go run ./conformance/cmd/fitz-conformance coverage {{.CLI_ARGS}}
+
+  conformance:mutants:
+    desc: Run mutation tests, checking that the suite catches every mutant; arguments after -- go to fitz-conformance mutants
+    cmds:
+      - task: conformance:build
+      - .task/conformance/fitz-conformance mutants --programs .task/conformance/mutants {{.CLI_ARGS}}
+
+  conformance:mutants:changed:
+    desc: Run the mutation tests that the latest change can affect
+    cmds:
+      - task: conformance:mutants
+        vars: {CLI_ARGS: --changed-since auto}
+
+  conformance:mutants:sample:
+    desc: Run about three minutes of mutation tests, picked by the commit's hash, affected mutants first
+    cmds:
+      - task: conformance:mutants
+        vars: {CLI_ARGS: '--sample 3m {{.CLI_ARGS}}'}
+
+  conformance:build:
+    desc: Build the conformance runner into .task/conformance/
+    cmds:
+      - mkdir -p .task/conformance
+      - go build -o .task/conformance/ ./conformance/cmd/fitz-conformance
+
+  conformance:list:
+    desc: Check the scenario files and list the cases
+    cmds:
+      - go run ./conformance/cmd/fitz-conformance list {{.CLI_ARGS}}
+
+  sdk:one-edit:
+    desc: Check that an operation added to a copy of the spec becomes a documented, conforming method of every SDK
+    env: {FITZ_LANGUAGES: all}
+    cmds:
+      - go run ./tools/cmd/sdktest --build all
+      - go build -o .task/conformance/ ./codegen/cmd/fitzgen ./conformance/cmd/fitz-conformance
+      - sh codegen/testdata/one-edit/run.sh

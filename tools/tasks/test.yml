@@ -1,0 +1,228 @@
+# Tests, apart from the conformance suite. Taskfile.yml includes these tasks and defines their variables.
+version: "3"
+
+tasks:
+  test:
+    desc: Run the checks for every commit (format, spec, generated code, build, unit and conformance tests, a small fleet, the live page) for Go and each changed SDK
+    cmds:
+      - >-
+        {{.PARTS}} {{.QUICK_CHECKS}} {{if eq (env "CI") "true"}}{{.SLOW_CHECKS}}{{end}}
+        build test:unit 'sdk:*' conformance:sparse conformance:bodies conformance:ledger fleet:small page:test
+
+  test:ci:
+    desc: Run what CI adds to the task test (lint, other platforms, race detector, self-tests, program tests, a sample of mutants)
+    cmds:
+      - >-
+        {{.PARTS}} {{.SLOW_CHECKS}} check:connectors check:peers check:platforms
+        test:programs test:race test:simulation conformance:follower conformance:browser
+        test:connectors:ci test:peers:ci conformance:mutants:sample
+
+  test:stress:
+    desc: Repeat the tests and scenarios that the latest change added or edited, COUNT times (default 20) with every core busy; arguments after -- go to go test
+    cmds:
+      - go run ./tools/cmd/stress -count {{.COUNT | default "20"}} -- {{.CLI_ARGS}}
+
+  test:full:
+    desc: Run the remaining tests, which take hours on two cores (all mutants, long randomized and real-time runs, more seeds, benchmarks)
+    cmds:
+      - >-
+        {{.PARTS}} check:platforms:connectors conformance:mutants sdk:one-edit conformance:ginkgo
+        test:race:full test:crate test:unshortened test:long test:disk test:models 'test:simulation -- -seeds 3000'
+        test:cluster test:faults 'conformance:follower -- --language all' fleet conformance:repeat conformance:local
+        'test:fuzz FUZZTIME=5m' bench:smoke 'bench:connectors -- -scale 0.01' test:peers test:connectors
+        'conformance:bodies -- --language all' 'conformance:ledger -- --language all --rounds 50' test:install test:release soak
+
+  test:crate:
+    desc: Run the ignored Rust tests, which use the crate from an empty project
+    cmds:
+      - go run ./tools/cmd/sdktest --build rust
+      - cd sdk-templates/rust && cargo test --locked --all-features --tests -- --ignored
+
+  test:disk:
+    desc: Run 30 minutes of power cuts, deletes on a full disk, and a 2 GB attachment
+    cmds:
+      - go test -count 1 -timeout 60m -run '^TestPowerCut$' -v ./broker/store -seed-time 30m
+      - '{{.GO_TEST}} -count 1 -run ^TestDeletesOnAFullDisk$ ./broker/cmd/fitzd -full-disk'
+      - '{{.GO_TEST}} -count 1 -run ^TestAttachmentOutlivesTheBroker$ ./tools/cmd/fitz -attachment-bytes 2000000000'
+
+  test:cluster:
+    desc: Run the cluster's mutants, its demo and the operator's long procedures
+    cmds:
+      - '{{.GO_TEST}} -count 1 -run ^TestEachRuleIsNeeded$ ./broker/cluster -mutants'
+      - '{{.GO_TEST}} -count 1 -run ^TestUpCluster$ ./tools/cmd/fitz-up -cluster'
+      - '{{.GO_TEST}} ./tools/internal/e2e/clustertest -full'
+
+  test:simulation:
+    desc: Simulate clusters under random faults (-- -seeds N -seed FIRST -logs)
+    cmds:
+      - 'go test -vet=off -count 1 -timeout 120m -run ^TestSimulation$ ./broker/cluster {{.CLI_ARGS | default "-seeds 60"}}'
+
+  test:models:
+    desc: Verify the Spin models of the cluster, and check that each fails without any one of its rules; needs spin and gcc
+    cmds:
+      - spec/models/check.sh {{.CLI_ARGS}}
+
+  test:faults:
+    desc: Inject FAULTS random faults (default 100) into each of two clusters of real processes, of three and five nodes; needs root and nftables
+    cmds:
+      - for: [3, 5]
+        cmd: go test -count 1 -timeout 120m -run '^TestRandomFaults$' -v ./tools/internal/e2e/clustertest -kinds {{.KINDS | default "all"}} -nodes {{.ITEM}} -faults {{.FAULTS | default "100"}} -seed {{.SEED | default "0"}}
+
+  test:install:
+    desc: Install the programs and each SDK from a git URL of the last commit as the manual says, and run the quick starts
+    cmds:
+      - go test -count 1 -timeout 60m -run '^TestInstallFromGit$' -v ./internal/dev/doctest -install
+
+  test:release:
+    desc: Build a release for this Linux platform into .task/release, install its packages and run the quick starts; -- -dist DIR tests an existing release
+    cmds:
+      - go test -vet=off -count 1 -timeout 90m -run '^TestRelease$' -v ./internal/dev/doctest -release {{.CLI_ARGS}}
+
+  test:peers:
+    desc: Vet and test tools/peers, and run each benchmark row briefly
+    cmds:
+      - task: check:peers
+      - task: test:peers:ci
+      - task: bench:peers
+        vars: {CLI_ARGS: "--rows '*' --round 20ms --rounds 2 --largest 10000 --gigabytes 0.01 --out .task/peers"}
+      - .task/python/bin/python -m pyright --project tools/peers/jobs # after the run, which installs nats-py
+      - cargo clippy --quiet --locked --target-dir .task/peers-rust --manifest-path tools/peers/jobs/rust/Cargo.toml -- -D warnings
+
+  test:peers:ci:
+    desc: Run the unit tests of tools/peers
+    cmds:
+      - '{{.GOTEST}} -C tools/peers -- {{.TEST_FLAGS}} ./...'
+
+  test:connectors:
+    desc: Test fitz-connect against real servers on loopback, and list those that are missing; arguments after -- go to go test
+    cmds:
+      - task: connectors:run
+        vars: {PACKAGES: ./..., FLAGS: '{{.CLI_ARGS}}'}
+
+  test:connectors:ci:
+    desc: Test fitz-connect against webhooks, MQTT, NATS and Redis
+    cmds:
+      - 'echo "left out: the AMQP, Kafka and ZeroMQ connectors: ./task test:connectors runs them"'
+      - task: connectors:run
+        vars:
+          PACKAGES: $(go -C tools/connect list ./... | grep -vE '/(amqp|kafka|zeromq)$' | sed 's|.*/tools/connect/|./|')
+          FLAGS: -short
+
+  connectors:run:
+    internal: true
+    cmds:
+      - |
+        {{.GOTEST}} -C tools/connect -show acknowledged, -- {{.TEST_FLAGS}} -count 1 -parallel 4 {{.FLAGS}} {{.PACKAGES}}
+
+  test:unit:
+    desc: Run the unit tests and short property tests
+    cmds:
+      - '{{.GOTEST}} -suite {{.UNIT_SUITE | default "unit"}} -- {{.TEST_FLAGS}}'
+
+  test:*:
+    desc: Test one SDK, including its conformance cases (for example test:typescript)
+    cmds:
+      - task: sdk:{{index .MATCH 0}}
+      - task: conformance
+        vars: {CLI_ARGS: '--language {{index .MATCH 0}} --subject client'}
+
+  sdk:*:
+    desc: Build one SDK and run its unit tests (for example sdk:typescript)
+    cmds:
+      - go run ./tools/cmd/sdktest {{index .MATCH 0}}
+      - FITZ_LANGUAGES={{index .MATCH 0}} {{.GO_TEST}} -count 1 -run '^TestGuideExamples$' ./internal/dev/doctest
+
+  page:test:
+    desc: Type-check and lint the live page, and test it in headless Chromium
+    deps: [build:demo]
+    cmds:
+      - task: page:npm
+        vars: {SCRIPT: test, WHAT: the tests of the live page, NEEDS: chromium}
+
+  test:programs:
+    desc: Run the tests that test:unit omits because they start whole programs or are skipped with -short
+    cmds:
+      - |
+        status=0
+        {{.GOTEST}} -suite programs -- {{.TEST_FLAGS}} || status=$?
+        {{.GO_TEST}} ./conformance -ginkgo.label-filter "lease || vectors" || status=$? # conformance:sparse runs every scenario
+        exit $status
+
+  test:unshortened:
+    desc: Run at full size the tests that -short reduces
+    cmds:
+      - '{{.GOTEST}} -suite unshortened -- {{.TEST_FLAGS}}'
+
+  test:race:
+    desc: Test the broker, the Go SDK and fitztest with the race detector
+    cmds:
+      - '{{.GOTEST}} -suite race -- {{.TEST_FLAGS}}'
+
+  test:race:full:
+    desc: Run the tools' tests and the bulky tests with the race detector
+    cmds:
+      - '{{.GO_TEST}} -race -short ./tools/...'
+      - '{{.GOTEST}} -suite bulky -- {{.TEST_FLAGS}}'
+
+  build:race:
+    desc: Compile the tests of test:race into Go's build cache, without running them
+    env: {GOGC: 400}
+    cmds:
+      - go list -race -test -export $({{.GOTEST}} -suite race -list) >/dev/null
+
+  build:modules:
+    desc: Fill Go's build cache for test:connectors:ci and test:peers:ci, without running tests
+    env: {GOGC: 400}
+    cmds:
+      - task: check:connectors
+      - go -C tools/connect tool -n nats-server >/dev/null
+      - task: check:peers
+
+  test:long:
+    desc: Run longer randomized tests and all real-time tests
+    cmds:
+      - go test -v -count 1 -timeout 60m -run '^TestLinearizable$' ./broker/lease -histories {{.HISTORIES | default "100000"}}
+      - go test -v -count 1 -timeout 60m -run '^TestModel$' ./broker/rpc -histories {{.HISTORIES | default "100000"}}
+      - go test -count 1 -timeout 60m -run '^(TestLinearizable|TestVersionsAreLinearizable|TestModelInMemory|TestFlippedBit)$' -v ./broker/store -seeds {{.SEEDS | default "20000"}}
+      - go test -v -count 1 -timeout 60m -run 'PowerCuts?During' ./broker/store -seeds 1000
+      - go test -v -count 1 -timeout 60m -run '^TestScanWhileOthersWrite$' ./broker/kv -keys 1000000
+      - go test -count 1 -timeout 120m -run '^(TestKilled|TestBankUnderKills)$' -v ./broker/cmd/fitzd -kills {{.KILLS | default "1000"}}
+      - go test -count 1 -timeout 120m -run '^(TestModel|TestLongFilteredRead)$' -v ./broker/stream -crashes {{.CRASHES | default "100000"}} -records 10000000
+      - go test -v -count 1 -timeout 60m -run '^TestVerdictAgreesWithCodecs$' ./codegen/internal/breaking -edits {{.EDITS | default "450"}}
+      - go test -v -count 1 -timeout 60m ./broker/queue ./broker/schedule ./internal/cron -full
+      - FITZ_SCHEDULES={{.SCHEDULES | default "10000"}} go test -v -count 1 -timeout 60m ./sdk-templates/go/fitz
+      - FITZ_SCHEDULES={{.SCHEDULES | default "10000"}} FITZ_REQUESTS=100000 FITZ_FUZZ_SECONDS=600 go run ./tools/cmd/sdktest all
+      - FITZ_REQUESTS={{.REQUESTS | default "1000000"}} go test -v -count 1 -timeout 60m -run '^TestNoCrosstalk' ./sdk-templates/go/package/tests
+      - go test -v -count 1 -timeout 60m ./tools/internal/e2e/realtime ./tools/internal/demo/fleet
+      - FITZ_LATENCY=1 go test -count 1 -timeout 60m -run '^TestLatencyUnderSiege$' -v ./broker
+      - |
+        packages=$(git grep -l pgregory.net/rapid -- '*_test.go' | xargs -n 1 dirname | sort -u | sed 's|^|./|')
+        go test -v -count 1 -timeout 120m $packages -rapid.checks {{.CHECKS | default "2000"}}
+
+  test:fuzz:
+    desc: Run every fuzz target for FUZZTIME, a duration or an execution count (default 2000x), two at a time
+    vars:
+      FUZZTIME: '{{.FUZZTIME | default "2000x"}}'
+    cmds:
+      - go run ./tools/cmd/fuzzall -fuzztime {{.FUZZTIME}}
+
+  fleet:
+    desc: Check that 2,000 real clients survive broker restarts, proxies, key rotation and dead links; arguments after -- go to tools/cmd/fleet
+    env: {FITZ_LANGUAGES: all}
+    cmds:
+      - mkdir -p .task/fleet
+      - go build -o .task/fleet/ ./broker/cmd/fitzd ./tools/cmd/fleet
+      - .task/fleet/fleet {{.CLI_ARGS}}
+
+  fleet:small:
+    desc: Run the fleet test with a few clients
+    cmds:
+      - task: fleet
+        vars: {CLI_ARGS: --clients 80 calm log pause kill-1s}
+
+  soak:
+    desc: Run a 30-minute soak test with kills and other faults, checking fitzd for leaks and data loss; arguments after -- go to tools/cmd/soak
+    cmds:
+      - mkdir -p .task/soak
+      - go build -o .task/soak/ ./broker/cmd/fitzd ./broker/cmd/fitzd-slow ./tools/cmd/soak
+      - .task/soak/soak {{.CLI_ARGS}}
