@@ -16,7 +16,7 @@ vars:
   BINARIES: ./broker/cmd/fitzd ./codegen/cmd/fitzgen ./tools/cmd/fitz ./tools/cmd/fitz-up ./sdk-templates/go/examples/shop ./conformance/cmd/fitz-conformance
   CONFORMANCE: .task/conformance/fitz-conformance run --programs .task/conformance
   PARTS: go run ./tools/cmd/parts -task {{.TASK_EXE}}
-  QUICK_CHECKS: check:format check:shell check:spec check:drift
+  QUICK_CHECKS: check:format check:shell check:spec check:drift check:imports
   # With CI=true the task test runs these before any test. The other checks of test:ci wait for the cache that .ci/run fills.
   SLOW_CHECKS: check:lint check:selftest conformance:coverage check:reference check:compat docs
   # gotest reports skips, and selects tests by the tier that they declare: see go doc ./tools/cmd/gotest.

@@ -3,7 +3,7 @@ version: "3"
 
 tasks:
   check:
-    desc: Run the static checks (format, spec rules, generated code, and lint for every language whose toolchain is installed)
+    desc: Run the static checks (format, spec rules, generated code, imports, and lint for every language whose toolchain is installed)
     cmds:
       - '{{.PARTS}} {{.QUICK_CHECKS}} check:lint check:connectors check:peers check:page check:sdks'
 
@@ -80,6 +80,11 @@ tasks:
       - go run ./codegen/cmd/fitzgen drift
       - task: page:npm
         vars: {SCRIPT: drift, WHAT: drift of the script of the live page}
+
+  check:imports:
+    desc: Check that each Go package imports only what its layer allows, and that no shipped program links test code
+    cmds:
+      - '{{.GO_TEST}} -count 1 -run ^TestImports$ ./internal/dev/doctest'
 
   check:compat:
     desc: Check that the SDKs and programs keep everything that a release offered (includes sdk:parity); select parts with -- --only go,programs

@@ -32,9 +32,14 @@ type importRule struct {
 // libraries represents every module of others in a row.
 const libraries = "libraries"
 
-func (r *importRule) allows(imported string) bool {
+// isLibrary reports whether a result of importsOf belongs to a third-party module.
+func isLibrary(imported string) bool {
 	first, _, _ := strings.Cut(imported, "/")
-	return strings.Contains(first, ".") && slices.Contains(r.allowed, libraries) ||
+	return strings.Contains(first, ".")
+}
+
+func (r *importRule) allows(imported string) bool {
+	return isLibrary(imported) && slices.Contains(r.allowed, libraries) ||
 		slices.ContainsFunc(r.allowed, func(p string) bool { return meansPackage(p, imported) })
 }
 
@@ -178,8 +183,49 @@ func forbiddenImports(tree fs.FS, folders []string, rules []importRule) (problem
 	return problems, nil
 }
 
+// shipped are the programs that users install, and the broker that they embed.
+var shipped = []string{"broker/cmd/fitzd", "broker/embedded", "tools/cmd/fitz", "tools/connect/cmd/fitz-connect"}
+
+// unshipped are the packages that only develop and test Fitz.
+var unshipped = []string{"internal/dev/...", "internal/testenv/...", "tools/internal/e2e/..."}
+
+// forbiddenDependencies returns an import chain to each banned package that a program links, directly or not. It reads
+// the files of all platforms and build tags.
+func forbiddenDependencies(tree fs.FS, folders, programs, banned []string) (chains []string, err error) {
+	packages, err := sources(tree, folders, parser.ImportsOnly)
+	if err != nil {
+		return nil, err
+	}
+	for _, program := range programs {
+		chainTo := map[string]string{program: program}
+		for queue := []string{program}; len(queue) > 0; queue = queue[1:] {
+			name := queue[0]
+			if slices.ContainsFunc(banned, func(p string) bool { return meansPackage(p, name) }) {
+				chains = append(chains, chainTo[name])
+				continue
+			}
+			if packages[name] == nil {
+				return nil, fmt.Errorf("%s, which is in none of the folders %s", chainTo[name], folders)
+			}
+			for _, file := range slices.Sorted(maps.Keys(packages[name])) {
+				imports, err := importsOf(packages[name][file])
+				if err != nil {
+					return nil, err
+				}
+				for _, imported := range imports {
+					if !isLibrary(imported) && chainTo[imported] == "" {
+						chainTo[imported] = chainTo[name] + " imports " + imported
+						queue = append(queue, imported)
+					}
+				}
+			}
+		}
+	}
+	return chains, nil
+}
+
 // Every package imports only what the table of the boundaries lets it (design: each layer imports only what is below it; generated code
-// imports runtimes and never the other way round).
+// imports runtimes and never the other way round). No shipped program links a package for development or tests.
 func TestImports(t *testing.T) {
 	rules, err := importRules(read(t, importFile))
 	if err != nil {
@@ -192,6 +238,47 @@ func TestImports(t *testing.T) {
 	for _, problem := range problems {
 		t.Error(problem)
 	}
+	folders := append([]string{"tools/cmd/fitz", "tools/connect", "tools/internal"}, judgedTrees...)
+	chains, err := forbiddenDependencies(os.DirFS(root), folders, shipped, unshipped)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, chain := range chains {
+		t.Errorf("%s, which must not ship", chain)
+	}
+}
+
+// importing returns a Go file with these imports.
+func importing(imports ...string) *fstest.MapFile {
+	text := "package p\n"
+	for _, i := range imports {
+		text += "import _ " + strconv.Quote(i) + "\n"
+	}
+	return &fstest.MapFile{Data: []byte(text)}
+}
+
+func TestForbiddenDependenciesAreFound(t *testing.T) {
+	tree := fstest.MapFS{
+		"broker/cmd/fitzd/main.go":               importing("os", "example.org/m", modulePath+"broker"),
+		"broker/embedded/embedded.go":            importing(modulePath + "internal/input"),
+		"broker/embedded/embedded_test.go":       importing(modulePath + "internal/testenv/devcert"),
+		"broker/broker_windows.go":               importing(modulePath + "internal/testenv/settle"),
+		"internal/input/input.go":                importing("fmt"),
+		"tools/cmd/fitz/main.go":                 importing(modulePath + "internal/dev/languages"),
+		"tools/connect/cmd/fitz-connect/main.go": importing(modulePath + "tools/internal/e2e/pty"),
+	}
+	got, err := forbiddenDependencies(tree, []string{"."}, shipped, unshipped)
+	want := []string{
+		"broker/cmd/fitzd imports broker imports internal/testenv/settle",
+		"tools/cmd/fitz imports internal/dev/languages",
+		"tools/connect/cmd/fitz-connect imports tools/internal/e2e/pty",
+	}
+	if err != nil || !slices.Equal(got, want) {
+		t.Errorf("%q, %v", got, err)
+	}
+	if _, err := forbiddenDependencies(tree, []string{"broker", "tools"}, shipped, unshipped); err == nil {
+		t.Error("a dependency whose source was not read passes")
+	}
 }
 
 func TestForbiddenImportsAreFound(t *testing.T) {
@@ -199,16 +286,9 @@ func TestForbiddenImportsAreFound(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	file := func(imports ...string) *fstest.MapFile {
-		text := "package p\n"
-		for _, i := range imports {
-			text += "import _ " + strconv.Quote(i) + "\n"
-		}
-		return &fstest.MapFile{Data: []byte(text)}
-	}
 	tree := fstest.MapFS{
-		"a/a.go": file("fmt", modulePath+"b", modulePath+"a/y"), "a/y/y.go": file("example.org/m"), "a/x/x.go": file(modulePath + "b"),
-		"a/x/x_test.go": file("example.org/any"), "b/b.go": file("net"), "c/c.go": file(), "d/d.go": file("example.org/any", modulePath+"b"),
+		"a/a.go": importing("fmt", modulePath+"b", modulePath+"a/y"), "a/y/y.go": importing("example.org/m"), "a/x/x.go": importing(modulePath + "b"),
+		"a/x/x_test.go": importing("example.org/any"), "b/b.go": importing("net"), "c/c.go": importing(), "d/d.go": importing("example.org/any", modulePath+"b"),
 	}
 	got, err := forbiddenImports(tree, []string{"a", "b", "c", "d"}, rules)
 	want := []string{"a/x/x.go may not import b", "a/y/y.go may not import example.org/m", "c stands in no row", "d/d.go may not import b", "no package is gone"}
