@@ -95,6 +95,7 @@ tasks:
     desc: Verify that each check fails on a deliberately broken copy
     cmds:
       - go run ./codegen/cmd/fitzgen selftest
+      - go run ./tools/cmd/sdktest --selftest all
 
   sdk:parity:
     desc: Print the matrix of names and defaults in all SDKs, with the checks of check:compat
