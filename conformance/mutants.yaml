@@ -1132,7 +1132,7 @@
   what: keeps leases when the session ends in which they were granted
   killed_by: [HANDLE-ENDS]
   edits:
-  - file: generated/go/fitz/core_session.go
+  - file: generated/go/fitz/lease_handle.go
     find: l.lose(why, reason)
     put: |-
       if !fault("sdk.lease-survives-session") {
@@ -1145,7 +1145,7 @@
   what: counts a lease as held until the whole ttl is over
   killed_by: [HANDLE-DEADLINE]
   edits:
-  - file: generated/go/fitz/lease_handle.go
+  - file: generated/go/fitz/base_clock.go
     find: func expiry(sent, ttl time.Duration) time.Duration {
     put: |-
       func expiry(sent, ttl time.Duration) time.Duration {
@@ -1201,7 +1201,7 @@
     find: return s.answered + time.Duration(silence*float64(s.heartbeat))
     put: |-
       if fault("sdk.silent-peer-kept") {
-      	return s.client.clock.Now() + time.Hour
+      	return s.engine.clock.Now() + time.Hour
       }
       return s.answered + time.Duration(silence*float64(s.heartbeat))
 
@@ -1212,10 +1212,10 @@
   killed_by: [HANDLE-RENEWAL]
   edits:
   - file: generated/go/fitz/lease_handle.go
-    find: h.client.background(h.keep)
+    find: h.engine.background(h.keep)
     put: |-
       if !fault("sdk.no-renewal") {
-      	h.client.background(h.keep)
+      	h.engine.background(h.keep)
       }
 
 - id: sdk.renewed-token-ignored
@@ -1351,7 +1351,7 @@
   what: queues any number of requests
   killed_by: [WIRE-IN-FLIGHT]
   edits:
-  - file: generated/go/fitz/client.go
+  - file: generated/go/fitz/core_engine.go
     find: if c.waiting >= limits.Queue ||
     put: if c.waiting >= limits.Queue && !fault("sdk.queue-unbounded") ||
 
@@ -1412,7 +1412,7 @@
   what: starts the backoff over for every new broker lifetime, also in a crash loop
   killed_by: [CLIENT-FAILOVERS]
   edits:
-  - file: generated/go/fitz/client.go
+  - file: generated/go/fitz/core_engine.go
     find: lasted >= failoverSession
     put: (lasted >= failoverSession || fault("sdk.backoff-never-grows"))
 
@@ -1446,7 +1446,7 @@
   what: connects again with the token that was refused
   killed_by: [TOKEN-EXPIRED-RECONNECT]
   edits:
-  - file: generated/go/fitz/client.go
+  - file: generated/go/fitz/core_dial.go
     find: if !c.again {
     put: if !c.again && !(fault("sdk.refused-token-sent-again") && c.refusals > 0) {
 
@@ -1456,7 +1456,7 @@
   what: gives up when a token is refused at a reconnect
   killed_by: [CLIENT-AUTH-LATER]
   edits:
-  - file: generated/go/fitz/client.go
+  - file: generated/go/fitz/core_engine.go
     find: 'c.event(Event{Name: sdk.EventConnectFailed, Err: reason, Count: uint64(failures + 1)})'
     put: |-
       if fault("sdk.refusal-ends-client") && CodeOf(reason) == sdk.CodeAuthRejected {
@@ -1469,7 +1469,7 @@
   what: gives up when a connection ends without a hello
   killed_by: [CLIENT-PROXY]
   edits:
-  - file: generated/go/fitz/client.go
+  - file: generated/go/fitz/core_engine.go
     find: if err == nil || ctx.Err() != nil {
     put: |-
       if err != nil && fault("sdk.silence-ends-client") {
@@ -1651,11 +1651,11 @@
   killed_by: [OBS-053]
   edits:
   - file: generated/go/fitz/lease_observer.go
-    find: began := o.client.clock.Now()
+    find: began := o.engine.clock.Now()
     put: |-
-      began := o.client.clock.Now()
+      began := o.engine.clock.Now()
       		if attempt > 0 && fault("observer.recovery-waits") {
-      			_ = sleep(o.life, o.client.clock, o.options.interval())
+      			_ = sleep(o.life, o.engine.clock, o.options.interval())
       		}
 
 - id: observer.backoff-does-not-grow
@@ -1665,11 +1665,11 @@
   killed_by: [OB-43]
   edits:
   - file: generated/go/fitz/lease_observer.go
-    find: wait = o.client.delay(sdk.DefaultGapBackoff, failures)
+    find: wait = o.engine.delay(sdk.DefaultGapBackoff, failures)
     put: |-
-      wait = o.client.delay(sdk.DefaultGapBackoff, failures)
+      wait = o.engine.delay(sdk.DefaultGapBackoff, failures)
       			if fault("observer.backoff-does-not-grow") {
-      				wait = o.client.delay(sdk.DefaultGapBackoff, 0)
+      				wait = o.engine.delay(sdk.DefaultGapBackoff, 0)
       			}
 
 - id: observer.change-during-listing-lost
@@ -1894,7 +1894,7 @@
   what: runs any number of listings at a time
   killed_by: [OB-29]
   edits:
-  - file: generated/go/fitz/client.go
+  - file: generated/go/fitz/lease_client.go
     find: bounds.SDKListParallelMax
     put: 'bounds.SDKListParallelMax+map[bool]int{true: 1 << 16}[fault("pager.listings-unbounded")]'
 
@@ -2085,9 +2085,9 @@
   edits:
   - file: generated/go/fitz/notice_client.go
     find: |-
-      || w.confirmed < w.published
+      || s.window.confirmed < s.published().sent
     put: |-
-      || w.confirmed < w.published && !fault("sdk.notice-flush-forgets-loss")
+      || s.window.confirmed < s.published().sent && !fault("sdk.notice-flush-forgets-loss")
 
 - id: sdk.notice-losses-not-summed
   side: sdk
@@ -2589,7 +2589,7 @@
   what: lets handlers outlast their session
   killed_by: [WORKER-RESTORED]
   edits:
-  - file: generated/go/fitz/rpc_caller.go
+  - file: generated/go/fitz/rpc_client.go
     find: |-
       r.cancel()
     put: |-
@@ -4015,10 +4015,10 @@
   edits:
   - file: generated/go/fitz/durable_transaction.go
     find: |-
-      err := t.ask(ctx, what)
+      err := t.askCounted(ctx, what, &t.session.engine.unsynced().writes)
     put: |-
       if fault("sdk.kv-commit-unconfirmed") { t.writes = nil }
-      err := t.ask(ctx, what)
+      err := t.askCounted(ctx, what, &t.session.engine.unsynced().writes)
 
 - id: sdk.kv-lost-commit-rejected
   side: sdk
@@ -4125,7 +4125,7 @@
   what: treats a delivery as open after its commit
   killed_by: [COMMIT-SDK-HANDLER]
   edits:
-  - file: generated/go/fitz/commit_apply.go
+  - file: generated/go/fitz/queue_commit.go
     find: |-
       j.committing--
     put: |-
@@ -4391,11 +4391,11 @@
   what: closes a client without flushing its outboxes
   killed_by: [OUTBOX-SDK-CLOSE]
   edits:
-  - file: generated/go/fitz/client.go
+  - file: generated/go/fitz/shutdown.go
     find: |-
-      c.flushOutboxes(s, late)
+      c.queues.outboxes.flush(s, late)
     put: |-
-      if !fault("sdk.outbox-not-flushed") { c.flushOutboxes(s, late) }
+      if !fault("sdk.outbox-not-flushed") { c.queues.outboxes.flush(s, late) }
 
 - id: sdk.no-backpressure
   side: sdk

@@ -166,9 +166,6 @@ func (g *lines) request(m *descriptor.Method) {
 		g.P("o = %s(o, &%s{})", g.use("cmp", "Or"), g.exported(m.OptionsName))
 	}
 	g.P("e := encoder{op: &%s, route: %s}", g.use(sdkNamesPath, g.operationName(m.Operation)+"Operation"), subject)
-	if m.Attaches() {
-		g.P("e.attachment = o.Attachment")
-	}
 	if m.Spread {
 		g.P("request := %s(%s)", request, g.encode(m.Arguments[0], g.local(m.Arguments[0].Name), "&e"))
 		return
@@ -192,14 +189,22 @@ func (g *lines) request(m *descriptor.Method) {
 	}
 }
 
+// ask returns the call that sends the request and reads its reply.
+func ask(m *descriptor.Method, reply string) string {
+	if m.Attaches() {
+		return "c.askWith(ctx, &e, &request, " + reply + ", o.Attachment)"
+	}
+	return "c.ask(ctx, &e, &request, " + reply + ")"
+}
+
 func (g *lines) exchange(m *descriptor.Method) {
 	reply := g.use(wirePath, g.typeName(m.Reply))
 	if m.Result == nil && m.Returns == nil {
-		g.P("return e.ask(ctx, c.client, &request, &%s{})", reply)
+		g.P("return %s", ask(m, "&"+reply+"{}"))
 		return
 	}
 	g.P("var r %s", reply)
-	g.P("if err := e.ask(ctx, c.client, &request, &r); err != nil {")
+	g.P("if err := %s; err != nil {", ask(m, "&r"))
 	g.P("return v, err")
 	g.P("}")
 	if m.Result != nil {
@@ -224,7 +229,7 @@ func (g *lines) pages(m *descriptor.Method) {
 	g.P("request := request // each loop over the result starts from the first page")
 	g.P("request.%s, request.Has%[1]s = cursor, resumed", g.fieldName(pager.Cursor))
 	g.P("var r %s", g.use(wirePath, g.typeName(m.Reply)))
-	g.P("err := e.ask(ctx, c.client, &request, &r)")
+	g.P("err := %s", ask(m, "&r"))
 	g.P("return %s{", page)
 	g.P("items: %s,", g.decode(pager.Items, "r."+g.fieldName(pager.Items.Field)))
 	g.P("more: r.%s, next: r.%s, hasNext: r.Has%[2]s,", more, next)

@@ -7,6 +7,8 @@ import (
 	"math"
 	"sync"
 	"time"
+
+	"github.com/fitzwire/fitz/generated/go/sdk"
 )
 
 // Clock is the source of every time that a client measures. It is monotonic. Its methods may be called from any
@@ -141,3 +143,25 @@ func withTimeout(parent context.Context, c Clock, d time.Duration, cause error) 
 		cancel(context.Canceled)
 	}
 }
+
+// expiry returns when a lease counts as expired that was granted or renewed by a request of that instant: earlier than
+// the broker does (L-95).
+func expiry(sent, ttl time.Duration) time.Duration {
+	return sent + ttl - margin(ttl)
+}
+
+// margin is how much earlier that is.
+func margin(ttl time.Duration) time.Duration {
+	return min(max(ttl/sdk.DefaultLostMarginFraction, sdk.DefaultLostMarginMin), sdk.DefaultLostMarginMax)
+}
+
+// never is the deadline of something that has none.
+const never = time.Duration(math.MaxInt64)
+
+// ceilMs rounds a time that is not negative up to milliseconds.
+func ceilMs(d time.Duration) uint64 {
+	return (uint64(d) + uint64(time.Millisecond) - 1) / uint64(time.Millisecond)
+}
+
+// secondMs is the unit of fields that count whole seconds.
+const secondMs = int(time.Second / time.Millisecond)

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/sdk"
-	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // encoder converts the arguments of a generated method to their wire form, and keeps the first error.
@@ -22,8 +21,6 @@ type encoder struct {
 	op    *sdk.Operation
 	route string // that errors name
 	err   error
-
-	attachment *Attachment // the option of a method that sends one body
 }
 
 func (e *encoder) check(err error) {
@@ -39,22 +36,12 @@ func (e *encoder) within(route string) (leave func()) {
 	return func() { e.route = outer }
 }
 
-// ask sends the request, unless an argument was invalid. It moves large bodies in both directions.
-func (e *encoder) ask(ctx context.Context, c *Client, request sdk.Message, reply sdk.Reply) error {
+// ask sends the request of a generated method, unless an argument was invalid.
+func (b baseService) ask(ctx context.Context, e *encoder, request sdk.Message, reply sdk.Reply) error {
 	if e.err != nil {
 		return e.err
 	}
-	switch m := request.(type) {
-	case *wire.QueueEnqueueRequest:
-		return c.enqueue(ctx, e, m, m.HasKey, reply)
-	case *wire.QueueEnqueueBatchRequest:
-		return c.enqueue(ctx, e, m, m.HasKey, reply)
-	}
-	err := c.ask(ctx, e.op, e.route, request, reply)
-	if read, ok := reply.(*wire.QueueReadBodyReply); ok && err == nil {
-		read.Body, err = c.storedBody(ctx, e.route, read.Body, payloadsOf(read.Files, 0))
-	}
-	return err
+	return b.engine.ask(ctx, e.op, e.route, request, reply)
 }
 
 // encodeRoute checks a route or selector that the connection core does not check.

@@ -29,17 +29,8 @@ func (r *registration) key() registrationID {
 	return registrationID{r.feed.Subscribe.Type.DomainNumber(), r.id}
 }
 
-// decoders read pushes. With an error the id is 0, unless it could be read.
-var decoders = map[wire.MessageType]func(value []byte) (id uint64, item any, err error){
-	wire.TypeLeaseChanged:   decodeLeaseChange,
-	wire.TypeNoticeNotify:   decodeNotice,
-	wire.TypeNoticeLost:     decodeLost,
-	wire.TypeKVNotify:       decodeKVHint,
-	wire.TypeQueueNotify:    decodeQueueHint,
-	wire.TypeStreamNotify:   decodeStreamHint,
-	wire.TypeScheduleNotify: decodeOccurrence,
-	wire.TypeScheduleDue:    decodeDue,
-}
+// decoder reads a push. With an error the id is 0, unless it could be read.
+type decoder func(value []byte) (id uint64, item any, err error)
 
 // watcher is one user of a registration. Its functions are called in the goroutine that reads and must not wait.
 type watcher struct {
@@ -135,8 +126,8 @@ func (s *session) unsubscribe(feed *sdk.Feed, selector string, id uint64, attemp
 		if !refusedIt || !passes(refused(r.typ, refusal)) {
 			return
 		}
-		s.client.background(func() {
-			_ = sleep(s.client.life, s.client.clock, s.client.delay(sdk.DefaultRetryBackoff, attempt))
+		s.engine.background(func() {
+			_ = sleep(s.engine.life, s.engine.clock, s.engine.delay(sdk.DefaultRetryBackoff, attempt))
 			s.mu.Lock()
 			defer s.mu.Unlock()
 			if wanted := s.registrations[selector]; wanted == nil {
@@ -149,18 +140,21 @@ func (s *session) unsubscribe(feed *sdk.Feed, selector string, id uint64, attemp
 	_ = s.post(r) // the end of the session ends the registration, too
 }
 
-// pushed hands a push to the watchers of its registration. One of a registration that has ended is ignored.
-func (s *session) pushed(typ wire.MessageType, value []byte) error {
-	decode := decoders[typ]
-	if decode == nil {
-		s.client.unknownRecords.Add(1)
+// pushReceiver returns the receiver for one type of a feed's pushes.
+func pushReceiver(feed *sdk.Feed, decode decoder) receiver {
+	return func(s *session, value []byte) error {
+		s.pushed(feed, decode, value)
 		return nil
 	}
+}
+
+// pushed hands a push to the watchers of its registration. One of a registration that has ended is ignored.
+func (s *session) pushed(feed *sdk.Feed, decode decoder, value []byte) {
 	id, item, err := decode(value)
-	key := registrationID{typ.DomainNumber(), id}
+	key := registrationID{feed.Subscribe.Type.DomainNumber(), id}
 	if err != nil {
 		s.undecodable(key, err)
-		return nil
+		return
 	}
 	s.mu.Lock()
 	var watchers []*watcher
@@ -173,7 +167,6 @@ func (s *session) pushed(typ wire.MessageType, value []byte) error {
 			w.pushed(item)
 		}
 	}
-	return nil
 }
 
 // undecodable ends the registration of a push that cannot be read, and all of its domain when not even its id can.

@@ -8,7 +8,6 @@ import (
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/sdk"
-	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // window counts the bytes that may still be on their way to the broker: publishes, calls and answers, which have no
@@ -16,7 +15,6 @@ import (
 type window struct {
 	sent, confirmed     int64         // of messages without a reply, which only a barrier confirms
 	requested, received int64         // of large requests, which most replies to later requests confirm too
-	published           int64         // sent, behind the last publish
 	waiting             atomic.Int64  // senders; needs no lock
 	turn                chan struct{} // holds something for the first of them
 	room                chan struct{} // holds something when the first should try again
@@ -34,9 +32,9 @@ func (s *session) send(ctx context.Context, message []byte, sent func()) error {
 			return err
 		}
 	}
-	overdue, stop := after(s.client.clock, s.client.options.limits.RequestTimeout)
+	overdue, stop := after(s.engine.clock, s.engine.options.limits.RequestTimeout)
 	defer stop()
-	return s.client.whileQueued(len(message), func() {}, func() error { return s.awaitRoom(ctx, overdue, try) })
+	return s.engine.whileQueued(len(message), func() {}, func() error { return s.awaitRoom(ctx, overdue, try) })
 }
 
 // submitLarge sends a request that has its slot as soon as the window has room. The slots limit how many wait here, so
@@ -106,7 +104,7 @@ func (s *session) trySend(message []byte, sent func()) (full bool, err error) {
 
 // tryPost sends a large request, unless the window is full.
 func (s *session) tryPost(r *request) (full bool, err error) {
-	s.endIfSilent(s.client.clock.Now())
+	s.endIfSilent(s.engine.clock.Now())
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.err == nil && s.checkFull() {
@@ -148,9 +146,9 @@ func (s *session) barrier() <-chan struct{} {
 	if w.barrier == nil {
 		sent := w.sent
 		w.barrier = make(chan struct{})
-		value, _ := (&wire.NoticeUnsubscribeRequest{}).AppendValue(nil) // a number
+		value, _ := s.engine.barrier.message.AppendValue(nil) // a constant
 		// It fails only in a session that has ended, which those that wait look for.
-		_ = s.post(&request{typ: wire.TypeNoticeUnsubscribe, value: value, arrived: func([]byte, bool) {
+		_ = s.post(&request{typ: s.engine.barrier.typ, value: value, arrived: func([]byte, bool) {
 			s.mu.Lock()
 			defer s.mu.Unlock()
 			close(w.barrier)
@@ -193,5 +191,5 @@ func (s *session) shutWindow(overdue <-chan struct{}) {
 	s.mu.Lock()
 	s.window.shut = true
 	s.mu.Unlock()
-	_ = s.confirm(s.client.life, &s.window.sent, overdue)
+	_ = s.confirm(s.engine.life, &s.window.sent, overdue)
 }

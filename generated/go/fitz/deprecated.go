@@ -64,8 +64,6 @@ func (p *Pager[T]) Close() error {
 	return nil
 }
 
-var errPagerClosed = local(sdk.CodeConnClosed, "the listing was closed", nil)
-
 // LogValue implements slog.LogValuer.
 //
 // Deprecated: Log the result of Selector.

@@ -37,13 +37,8 @@ var syncOperation = func() *sdk.Operation {
 	return op
 }()
 
-// Sync returns when every write that has succeeded on this client has reached a level. It makes many buffered writes
-// durable with one fsync. A level that the broker cannot reach fails with commit.level_unreachable: stored with memory
-// storage, and replicated without a cluster.
-//
-// If the broker has restarted or failed over after writes that no Sync had covered, they may be lost. The next Sync
-// of stored or replicated then fails once with conn.lost and the outcome unknown.
-func (c *Client) Sync(ctx context.Context, level Level) (err error) {
+// sync is Client.Sync.
+func (c *engine) sync(ctx context.Context, level Level) (err error) {
 	e := encoder{op: syncOperation}
 	request := &wire.CommitSyncRequest{Level: encodeWord(&e, "level", level, numbersOfLevel)}
 	if e.err != nil {
@@ -51,43 +46,35 @@ func (c *Client) Sync(ctx context.Context, level Level) (err error) {
 	}
 	ctx, done := c.begin(ctx, syncOperation, "")
 	defer func() { done(err) }()
-	writes := c.unsynced.writes.Load()
-	err = anySession{c}.Exchange(ctx, syncOperation, "", request, &wire.CommitSyncReply{})
+	writes := c.unsynced().writes.Load()
+	err = c.exchange(ctx, syncOperation, "", request, &wire.CommitSyncReply{}, 0)
 	if err != nil || level == LevelAccepted {
 		return err
 	}
-	return in(sdk.OpSync, "", c.unsynced.cover(writes))
+	return in(sdk.OpSync, "", c.unsynced().cover(writes))
 }
 
 // unsynced tracks whether a broker lifetime has ended with writes that no Sync had covered.
 type unsynced struct {
-	writes atomic.Uint64 // that have succeeded
+	baseService
+	// writes counts those that have succeeded, as request.successes. An outbox repeats its own until they are synced, so
+	// they do not count.
+	writes atomic.Uint64
 
-	mu       sync.Mutex
-	covered  uint64 // of them
-	lifetime string
-	unsure   bool // until a Sync has reported it
+	mu      sync.Mutex
+	covered uint64 // of them
+	unsure  bool   // until a Sync has reported it
 }
 
-// count notes a reply if it is the success of a write.
-func (u *unsynced) count(typ wire.MessageType, reply []byte) {
-	switch typ {
-	case wire.TypeQueueEnqueue, wire.TypeQueueEnqueueBatch, wire.TypeKVCommit, wire.TypeKVWrite,
-		wire.TypeStreamCommit, wire.TypeStreamAppendBatch, wire.TypeCommitApply:
-		if _, rejected := wire.DecodeRefusal(reply); !rejected {
-			u.writes.Add(1)
-		}
-	}
-}
+func (c *engine) unsynced() *unsynced { return serviceOf[*unsynced](c) }
 
-// opened notes the broker lifetime of a new session.
-func (u *unsynced) opened(lifetime string) {
+// opening notes whether a restart may have lost writes.
+func (u *unsynced) opening(_ *session, restarted bool) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if writes := u.writes.Load(); lifetime != u.lifetime && writes > u.covered {
+	if writes := u.writes.Load(); restarted && writes > u.covered {
 		u.covered, u.unsure = writes, true
 	}
-	u.lifetime = lifetime
 }
 
 // cover notes that a SYNC has succeeded that was sent after so many writes, and returns Sync's result.

@@ -5,6 +5,7 @@ package fitz
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 
 	"github.com/fitzwire/fitz/generated/go/sdk"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -33,13 +34,6 @@ var errStrayAttachment error = local(sdk.CodeConfigInvalid,
 
 func (o *WriteOptions) sync() bool { return o == nil || !o.Buffered }
 
-// step is a request of a transaction with the place for its reply.
-type step struct {
-	typ     wire.MessageType
-	message sdk.Message
-	reply   sdk.Reply
-}
-
 // transaction is a transaction of KV or an append session of a stream. It belongs to one session.
 type transaction struct {
 	session  *session
@@ -63,7 +57,7 @@ var (
 
 // transact runs body in a transaction, which is rolled back unless body commits it (K-30, S-60). The caller names the
 // operation in errors and hooks.
-func (c *Client) transact(
+func (c *engine) transact(
 	ctx context.Context, op *sdk.Operation, route string, begin step, rollback func() step,
 	body func(context.Context, *transaction) error,
 ) error {
@@ -80,7 +74,7 @@ func (c *Client) transact(
 }
 
 // openTransaction sends BEGIN or BEGIN_WAIT, in the next session too if it is lost (K-31).
-func (c *Client) openTransaction(
+func (c *engine) openTransaction(
 	ctx context.Context, op *sdk.Operation, begin step, value []byte, rollback func() step,
 ) (t *transaction, err error) {
 	err = c.resend(ctx, op, len(value), func(s *session) error {
@@ -99,7 +93,7 @@ func (t *transaction) begin(ctx context.Context, begin step, value []byte) error
 		}
 	}}
 	if begin.typ != wire.TypeKVBegin {
-		r.parkable = s.client.writerWait()
+		r.parkable = s.engine.writerWait()
 	}
 	s.count(1)
 	err := s.exchange(ctx, r, begin.reply)
@@ -107,32 +101,6 @@ func (t *transaction) begin(ctx context.Context, begin step, value []byte) error
 		s.count(-1)
 	}
 	return t.rejected(err)
-}
-
-// count changes the number of unfinished things that a drain waits for.
-func (s *session) count(change int) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.unfinished += change
-	s.settle()
-}
-
-// insist sends a request that frees something and that no caller waits for, again after a delay when the broker could
-// not execute it.
-func (s *session) insist(what step, attempt int) {
-	value, _ := what.message.AppendValue(nil) // numbers, and a route that was sent or received before
-	r := &request{typ: what.typ, value: value, arrived: func(reply []byte, _ bool) {
-		if refusal, ok := wire.DecodeRefusal(reply); ok && passes(refused(what.typ, refusal)) {
-			c := s.client
-			c.background(func() {
-				_ = c.until(s, nil, c.delay(sdk.DefaultRetryBackoff, attempt)) // an ended session takes no request
-				s.insist(what, attempt+1)
-			})
-		}
-	}}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	_ = s.post(r) // the end of the session frees it, too
 }
 
 // rejected returns a failure in front of COMMIT, by which nothing is applied.
@@ -160,7 +128,7 @@ func (t *transaction) write(ctx context.Context, what step) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	s := t.session
-	if err := t.confirm(ctx, max(s.client.options.limits.InFlight/2-1, 0)); err != nil {
+	if err := t.confirm(ctx, max(s.engine.options.limits.InFlight/2-1, 0)); err != nil {
 		return err
 	}
 	value, err := what.message.AppendValue(nil)
@@ -168,7 +136,7 @@ func (t *transaction) write(ctx context.Context, what step) error {
 		return t.fail(invalid(err))
 	}
 	r := &request{typ: what.typ, value: value}
-	overdue, stop := after(s.client.clock, s.client.options.limits.RequestTimeout)
+	overdue, stop := after(s.engine.clock, s.engine.options.limits.RequestTimeout)
 	defer stop()
 	if err := s.submit(ctx, r, overdue); err != nil {
 		return t.fail(err)
@@ -183,7 +151,7 @@ func (t *transaction) confirm(ctx context.Context, most int) error {
 	for t.err == nil && len(t.writes) > most {
 		w := t.writes[0]
 		t.writes = t.writes[1:]
-		overdue, stop := after(s.client.clock, s.client.options.limits.RequestTimeout)
+		overdue, stop := after(s.engine.clock, s.engine.options.limits.RequestTimeout)
 		value, err := s.await(ctx, w.request, overdue)
 		stop()
 		if err == nil {
@@ -197,7 +165,10 @@ func (t *transaction) confirm(ctx context.Context, most int) error {
 }
 
 // ask sends a request when every write before it has succeeded, and reads its reply. The lock is held.
-func (t *transaction) ask(ctx context.Context, what step) error {
+func (t *transaction) ask(ctx context.Context, what step) error { return t.askCounted(ctx, what, nil) }
+
+// askCounted is ask with request.successes.
+func (t *transaction) askCounted(ctx context.Context, what step, successes *atomic.Uint64) error {
 	if err := t.confirm(ctx, 0); err != nil {
 		return err
 	}
@@ -205,7 +176,7 @@ func (t *transaction) ask(ctx context.Context, what step) error {
 	if err != nil {
 		return invalid(err)
 	}
-	return t.session.exchange(ctx, &request{typ: what.typ, value: value}, what.reply)
+	return t.session.exchange(ctx, &request{typ: what.typ, value: value, successes: successes}, what.reply)
 }
 
 // read is ask for a request that changes nothing.
@@ -219,7 +190,7 @@ func (t *transaction) read(ctx context.Context, what step) error {
 func (t *transaction) commit(ctx context.Context, what step) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	err := t.ask(ctx, what)
+	err := t.askCounted(ctx, what, &t.session.engine.unsynced().writes)
 	if t.committed, t.err = err == nil, errEnded; err == errOver {
 		return t.rejected(err)
 	}

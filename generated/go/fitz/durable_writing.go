@@ -11,35 +11,24 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// variant returns an operation under the name that errors and spans have for it, with the capabilities that it needs.
-func variant(op sdk.Operation, name string, needs wire.Capabilities) *sdk.Operation {
-	op.Name, op.Needs = name, func(sdk.Message) wire.Capabilities { return needs }
-	return &op
-}
-
 // writerWait is how long a write waits in the broker for another writer of its route.
-func (c *Client) writerWait() time.Duration {
+func (c *engine) writerWait() time.Duration {
 	return min(c.options.limits.RequestTimeout, bounds.WriterWaitMsMax*time.Millisecond)
 }
 
 // writerWaitMs is writerWait as a request carries it.
-func (c *Client) writerWaitMs() uint32 { return uint32(ceilMs(c.writerWait())) }
-
-// ceilMs rounds a time that is not negative up to milliseconds.
-func ceilMs(d time.Duration) uint64 {
-	return (uint64(d) + uint64(time.Millisecond) - 1) / uint64(time.Millisecond)
-}
+func (c *engine) writerWaitMs() uint32 { return uint32(ceilMs(c.writerWait())) }
 
 // write sends a WRITE, APPEND_BATCH or COMMIT, which may wait in the broker, and reads its reply.
 func (s *session) write(ctx context.Context, typ wire.MessageType, d *draft, reply sdk.Reply) error {
 	r := d.request(typ)
-	r.parkable = s.client.writerWait()
+	r.parkable, r.successes = s.engine.writerWait(), &s.engine.unsynced().writes
 	return s.exchange(ctx, r, reply)
 }
 
 // resend calls send with a session that has what a variant needs. It calls it again, until the request timeout, after a
 // transient error that has certainly changed nothing (K-31). bytes is the size of the request.
-func (c *Client) resend(ctx context.Context, op *sdk.Operation, bytes int, send func(*session) error) error {
+func (c *engine) resend(ctx context.Context, op *sdk.Operation, bytes int, send func(*session) error) error {
 	until := c.clock.Now() + c.options.limits.RequestTimeout
 	for attempt := 0; ; attempt++ {
 		s, err := c.ready(ctx, bytes, 0)
@@ -61,7 +50,7 @@ func (c *Client) resend(ctx context.Context, op *sdk.Operation, bytes int, send 
 	}
 }
 
-func (c *Client) resendable(err error) bool {
+func (c *engine) resendable(err error) bool {
 	switch CodeOf(err) {
 	case sdk.CodeKVBusy, sdk.CodeStreamBusy, sdk.CodeCommitBusy:
 		return true
@@ -71,4 +60,11 @@ func (c *Client) resendable(err error) bool {
 		return c.writerWait() < c.options.limits.RequestTimeout
 	}
 	return false
+}
+
+func optional(number *uint64) (value uint64, present bool) {
+	if number == nil {
+		return 0, false
+	}
+	return *number, true
 }

@@ -11,16 +11,14 @@ import (
 	"strings"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/generated/go/sdk"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // KVClient reads and changes keyspaces, one for each route such as kv://acme/config/web. Keys are any bytes, and are
 // ordered by them.
-type KVClient struct{ client *Client }
-
-// KV returns the operations on keys and values.
-func (c *Client) KV() *KVClient { return &KVClient{c} }
+type KVClient struct{ baseService }
 
 // KVTransaction is a transaction while its function runs. Its operations run one after the other.
 //
@@ -74,7 +72,7 @@ var (
 func (k *KVClient) transact(
 	ctx context.Context, mode wire.KVTxMode, route string, body func(context.Context, *KVTransaction) error,
 ) (err error) {
-	c := k.client
+	c := k.engine
 	var viewing wire.KVBeginReply
 	var updating wire.KVBeginWaitReply
 	op, id := kvViewOperation, &viewing.Tx
@@ -100,7 +98,7 @@ func (k *KVClient) transact(
 func (tx *KVTransaction) Get(ctx context.Context, key string) (value []byte, found bool, err error) {
 	reply, err := tx.get(ctx, key)
 	if err == nil {
-		value, err = tx.t.session.client.storedBody(ctx, tx.route, reply.Value, payloadsOf(reply.Files, 0))
+		value, err = tx.t.session.engine.storedBody(ctx, tx.route, reply.Value, payloadsOf(reply.Files, 0))
 	}
 	return value, reply.HasValue && err == nil, err
 }
@@ -147,7 +145,7 @@ func (tx *KVTransaction) newPut(
 	if t.err != nil {
 		return nil, t.err
 	}
-	err := t.session.client.carry(ctx, []parcel{kvParcel(tx.route, put.Key, &put.Value, attachment)}, func(files []file) error {
+	err := t.session.engine.carry(ctx, []parcel{kvParcel(tx.route, put.Key, &put.Value, attachment)}, func(files []file) error {
 		put.Files, put.HasFiles = listFiles[wire.KVFile](files)
 		if _, err := put.AppendValue(nil); err != nil {
 			return invalid(err)
@@ -251,7 +249,7 @@ func (tx *KVTransaction) scan(ctx context.Context, o *ScanOptions, yield func(KV
 				return nil
 			}
 			files := payloadsOf(reply.Files, i)
-			value, err := tx.t.session.client.storedBody(ctx, tx.route, pair.Value, files)
+			value, err := tx.t.session.engine.storedBody(ctx, tx.route, pair.Value, files)
 			if err != nil || !yield(KVPair{string(pair.Key), value, files.attachment}) {
 				return err
 			}
@@ -277,7 +275,7 @@ func (k *KVClient) Scan(ctx context.Context, route string, o *ScanOptions) iter.
 // Watch returns a hint with the route for every commit to a keyspace that matches a pattern such as kv://acme/config/*.
 // The subscription is restored and has gaps, like one to notices.
 func (k *KVClient) Watch(ctx context.Context, pattern string, o *SubscribeOptions) (*NoticeSubscription, error) {
-	return k.client.subscribe(ctx, &sdk.KVFeed, pattern, o, false)
+	return k.engine.subscribe(ctx, &sdk.KVFeed, pattern, o, false)
 }
 
 // KVChange is a key that has another value or attachment than before, or none any more.
@@ -298,13 +296,13 @@ func (k *KVClient) WatchPrefix(ctx context.Context, route, prefix string) iter.S
 		if err := sdk.KVBeginOperation.Check(route); err != nil {
 			return in(sdk.OpKVSubscribe, route, invalid(err))
 		}
-		hints, err := k.client.subscribe(ctx, &sdk.KVFeed, route, nil, true)
+		hints, err := k.engine.subscribe(ctx, &sdk.KVFeed, route, nil, true)
 		if err != nil {
 			return err
 		}
 		defer hints.Close()
 		for before := map[string]KVPair(nil); err == nil; _, err = hints.Next(ctx) {
-			now, err := persist(ctx, k.client, func() (map[string]KVPair, error) { return k.load(ctx, route, prefix) })
+			now, err := persist(ctx, k.engine, func() (map[string]KVPair, error) { return k.load(ctx, route, prefix) })
 			if err != nil {
 				return err
 			}
@@ -347,4 +345,14 @@ func changedKeys(before, now map[string]KVPair) (changes []KVChange) {
 	}
 	slices.SortFunc(changes, func(a, b KVChange) int { return strings.Compare(a.Key, b.Key) })
 	return changes
+}
+
+func (*KVClient) receivers() receivers {
+	return receivers{wire.TypeKVNotify: pushReceiver(&sdk.KVFeed, decodeKVHint)}
+}
+
+func decodeKVHint(value []byte) (uint64, any, error) {
+	var view wire.KVNotifyView
+	err := view.DecodeValue(value)
+	return routed(&route.KV, view.SubscriptionID, view.ConcreteRoute, Notice{}, err)
 }

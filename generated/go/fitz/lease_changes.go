@@ -24,7 +24,7 @@ func (o *InventoryObserver) change(before, after *item) InventoryChange {
 	if before == nil {
 		change.Kind = sdk.InventoryAdded
 	} else {
-		change.Before = before.aged(o.client.clock.Now())
+		change.Before = before.aged(o.engine.clock.Now())
 	}
 	if after == nil {
 		change.Kind = sdk.InventoryRemoved

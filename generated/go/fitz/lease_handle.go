@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/sdk"
+	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // Lease is a lease that is held. It comes only from an acquire (L-94) and renews itself until it is released or lost.
@@ -22,7 +23,7 @@ type Lease struct{ *held }
 
 // held is a lease without the handle, which the program may lose sight of.
 type held struct {
-	client  *Client
+	engine  *engine
 	session *session
 	key     leaseKey
 	manual  bool
@@ -41,28 +42,42 @@ type held struct {
 	renewal  Timer
 }
 
-// expiry returns when a lease counts as expired that was granted or renewed by a request of that instant: earlier than
-// the broker does (L-95).
-func expiry(sent, ttl time.Duration) time.Duration {
-	return sent + ttl - margin(ttl)
+// heldLeases is the set of leases that a session holds.
+type heldLeases map[*held]struct{}
+
+// leases returns the session's leases. The lock is held.
+func (s *session) leases() heldLeases {
+	return *stateOf(s, func() *heldLeases { return &heldLeases{} })
 }
 
-// margin is how much earlier that is.
-func margin(ttl time.Duration) time.Duration {
-	return min(max(ttl/sdk.DefaultLostMarginFraction, sdk.DefaultLostMarginMin), sdk.DefaultLostMarginMax)
+// ended loses the leases of a session.
+func (*LeaseClient) ended(s *session, reason error) {
+	s.mu.Lock()
+	leases, goaway := slices.Collect(maps.Keys(s.leases())), s.goaway
+	s.mu.Unlock()
+	why := LeaseLostReason(sdk.LeaseLostDisconnected)
+	switch {
+	case reason == errClosed:
+		why = sdk.LeaseLostClientClosed
+	case goaway == wire.CodeGoawayShutdown:
+		why = sdk.LeaseLostBrokerRestarted
+	}
+	for _, l := range leases {
+		l.lose(why, reason)
+	}
 }
 
 // hold makes a lease of a grant that was asked for or confirmed at that instant.
 func (a *acquire) hold(s *session, token uint64, sent time.Duration) (*Lease, error) {
-	c := a.client
-	h := &held{client: c, session: s, key: a.key, manual: a.manual, turn: make(chan struct{}, 1), token: token}
+	c := a.engine
+	h := &held{engine: c, session: s, key: a.key, manual: a.manual, turn: make(chan struct{}, 1), token: token}
 	h.life, h.end = context.WithCancelCause(context.Background())
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	s.mu.Lock()
 	over := s.err
 	if over == nil {
-		s.leases[h] = struct{}{}
+		s.leases()[h] = struct{}{}
 	}
 	s.mu.Unlock()
 	if over != nil {
@@ -77,7 +92,7 @@ func (a *acquire) hold(s *session, token uint64, sent time.Duration) (*Lease, er
 // renewed sets the times after a request of that instant has succeeded. The lock is held.
 func (h *held) renewed(sent, ttl time.Duration) {
 	h.ttl, h.failures = ttl, 0
-	spread := 1 + sdk.DefaultRenewJitter*(2*h.client.options.random()-1)
+	spread := 1 + sdk.DefaultRenewJitter*(2*h.engine.options.random()-1)
 	if h.manual {
 		h.expireAt(expiry(sent, ttl))
 		return
@@ -104,13 +119,13 @@ func (h *held) renewAt(at time.Duration) {
 // at replaces a timer. The lock is held.
 func (h *held) at(old Timer, at time.Duration, f func()) Timer {
 	stopTimer(old)
-	return h.client.clock.AfterFunc(max(at-h.client.clock.Now(), 0), f)
+	return h.engine.clock.AfterFunc(max(at-h.engine.clock.Now(), 0), f)
 }
 
 // look ends a lease that is over although no timer has come yet (L-104): its deadline has passed, or the broker may
 // have ended the session.
 func (h *held) look() {
-	now := h.client.clock.Now()
+	now := h.engine.clock.Now()
 	h.session.lookAt(now)
 	h.mu.Lock()
 	expired := now >= h.deadline
@@ -126,14 +141,14 @@ func (h *held) renewalDue() {
 	defer h.mu.Unlock()
 	if h.life.Err() == nil {
 		h.expireAt(h.deadline)
-		h.client.background(h.keep)
+		h.engine.background(h.keep)
 	}
 }
 
 // keep makes one automatic renewal, which schedules the next one.
 func (h *held) keep() {
 	if h.unseen.Swap(false) { // it is renewed without end
-		h.client.event(Event{Name: sdk.EventLeaseLeaked, Route: h.key.route})
+		h.engine.event(Event{Name: sdk.EventLeaseLeaked, Route: h.key.route})
 	}
 	_ = h.renew(h.life, 0) // is tried again
 }
@@ -148,7 +163,7 @@ func (h *held) renew(ctx context.Context, ttl time.Duration) error {
 	}
 	defer func() { <-h.turn }()
 	h.look() // a timer that comes late sends nothing (L-104)
-	c := h.client
+	c := h.engine
 	h.mu.Lock()
 	if h.life.Err() != nil {
 		h.mu.Unlock()
@@ -195,10 +210,10 @@ func (h *held) over(how error) bool {
 	stopTimer(h.renewal)
 	h.mu.Unlock()
 	h.session.mu.Lock()
-	delete(h.session.leases, h)
+	delete(h.session.leases(), h)
 	h.session.mu.Unlock()
 	if how != ErrReleased {
-		h.client.event(Event{Name: sdk.EventLeaseLost, Route: h.key.route, Err: how})
+		h.engine.event(Event{Name: sdk.EventLeaseLost, Route: h.key.route, Err: how})
 	}
 	return true
 }
@@ -213,9 +228,9 @@ func (h *held) lose(reason LeaseLostReason, cause error) {
 		return
 	}
 	if reason == sdk.LeaseLostExpired && cause == nil {
-		h.client.background(h.freeLate)
+		h.engine.background(h.freeLate)
 	} else {
-		h.client.lease.leave(h.key)
+		h.engine.leaseClient().leave(h.key)
 	}
 }
 
@@ -225,7 +240,7 @@ func (h *held) freeLate() {
 	h.mu.Lock()
 	rest := margin(h.ttl)
 	h.mu.Unlock()
-	_ = sleep(h.client.life, h.client.clock, rest) // a client that is closed needs no margin
+	_ = sleep(h.engine.life, h.engine.clock, rest) // a client that is closed needs no margin
 	<-h.newRelease().start()
 }
 
@@ -241,7 +256,7 @@ func (h *held) newRelease() *release {
 // time, and no longer than the leases would last.
 func (s *session) releaseAll(most time.Duration) {
 	s.mu.Lock()
-	leases := slices.Collect(maps.Keys(s.leases))
+	leases := slices.Collect(maps.Keys(s.leases()))
 	s.mu.Unlock()
 	var released []<-chan error
 	left := time.Duration(0)
@@ -249,11 +264,11 @@ func (s *session) releaseAll(most time.Duration) {
 		if h.over(h.lost(sdk.LeaseLostClientClosed, errClosed)) {
 			released = append(released, h.newRelease().start())
 			h.mu.Lock()
-			left = max(left, h.deadline-s.client.clock.Now())
+			left = max(left, h.deadline-s.engine.clock.Now())
 			h.mu.Unlock()
 		}
 	}
-	late, stop := after(s.client.clock, min(most, left))
+	late, stop := after(s.engine.clock, min(most, left))
 	defer stop()
 	for _, r := range released {
 		select {
@@ -290,7 +305,7 @@ func (x *Lease) BrokerLifetime() string { return x.session.lifetime() }
 func (x *Lease) Deadline() time.Time {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	return x.client.options.wall().Add(x.deadline - x.client.clock.Now())
+	return x.engine.options.wall().Add(x.deadline - x.engine.clock.Now())
 }
 
 // Done returns a channel that is closed when the lease is released or lost. It is closed before the broker can give the
@@ -341,7 +356,7 @@ func (x *Lease) Extend(ctx context.Context, ttl time.Duration) (err error) {
 	if err := checkTTL(ttl); err != nil {
 		return in(sdk.OpLeaseExtend, x.Route(), invalid(err))
 	}
-	ctx, done := x.client.begin(ctx, &sdk.LeaseRenewOperation, x.Route())
+	ctx, done := x.engine.begin(ctx, &sdk.LeaseRenewOperation, x.Route())
 	defer func() { done(err) }()
 	if err := x.Err(); err != nil {
 		return err
@@ -358,7 +373,7 @@ func (x *Lease) Extend(ctx context.Context, ttl time.Duration) (err error) {
 // Release ends the lease. It has ended here at once, and Release waits for the answer of the broker; when ctx ends
 // first, its error is returned and the release goes on. A lease that is released or lost already needs nothing (L-107).
 func (x *Lease) Release(ctx context.Context) (err error) {
-	ctx, done := x.client.begin(ctx, &sdk.LeaseReleaseOperation, x.Route())
+	ctx, done := x.engine.begin(ctx, &sdk.LeaseReleaseOperation, x.Route())
 	defer func() { done(err) }()
 	x.look()
 	if !x.over(ErrReleased) {

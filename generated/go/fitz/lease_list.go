@@ -140,18 +140,18 @@ func (l *LeaseClient) List(selector string, o *ListOptions) *Pager[LeaseEntry] {
 	if o == nil {
 		o = &ListOptions{}
 	}
-	return l.client.list(anySession{l.client}, selector, *o)
+	return l.engine.list(anySession{l.engine}, selector, *o)
 }
 
 // list lists in one session, or in whatever sessions a client has.
-func (c *Client) list(via sdk.Caller, selector string, o ListOptions) *Pager[LeaseEntry] {
+func (c *engine) list(via sdk.Caller, selector string, o ListOptions) *Pager[LeaseEntry] {
 	return &Pager[LeaseEntry]{start: o.Cursor, fetch: func(ctx context.Context, after Cursor) (Page[LeaseEntry], error) {
 		return c.leasePage(ctx, via, selector, after, o.PageSize)
 	}}
 }
 
 // leasePage asks for a page.
-func (c *Client) leasePage(
+func (c *engine) leasePage(
 	ctx context.Context, via sdk.Caller, selector string, after Cursor, size int,
 ) (page Page[LeaseEntry], err error) {
 	if size < 0 || size > bounds.LeaseListPageMax {
@@ -180,3 +180,5 @@ func (c *Client) leasePage(
 	page.revision = reply.Live.Revision
 	return page, nil
 }
+
+var errPagerClosed = local(sdk.CodeConnClosed, "the listing was closed", nil)

@@ -3,9 +3,7 @@
 package fitz
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"iter"
 	"runtime"
 
@@ -13,32 +11,6 @@ import (
 	"github.com/fitzwire/fitz/generated/go/sdk"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
-
-// SubscribeOptions says how to subscribe. Nil and zero fields mean the defaults.
-type SubscribeOptions struct {
-	// Buffer is how many items are kept for the reader, at most 65,536; a larger value is clamped. One more item ends a
-	// subscription to leases, and drops the oldest of any other.
-	Buffer int
-}
-
-// complete fills in the defaults.
-func (o *SubscribeOptions) complete() SubscribeOptions {
-	out := *cmp.Or(o, &SubscribeOptions{})
-	out.Buffer = min(cmp.Or(out.Buffer, sdk.DefaultSubscriptionBuffer), 1<<16)
-	return out
-}
-
-// check returns the size of the buffer, or what is wrong with it or with the selector.
-func (o *SubscribeOptions) check(op *sdk.Operation, selector string) (int, error) {
-	buffer, err := o.complete().Buffer, op.Check(selector)
-	if buffer < 0 {
-		err = errors.New("buffer: out of range")
-	}
-	if err != nil {
-		return 0, in(op.Name, selector, invalid(err))
-	}
-	return buffer, nil
-}
 
 // Subscription is a raw subscription: it yields everything that happens, and ends with *SubscriptionLost when something
 // may have been missed. It is not restored (L-75). All methods may be called from any goroutine.
@@ -80,42 +52,11 @@ func (s *Subscription[T]) All(ctx context.Context) iter.Seq2[T, error] {
 	return stream(ctx, s.Next, s.Close)
 }
 
-func stream[T any](ctx context.Context, next func(context.Context) (T, error), end func() error) iter.Seq2[T, error] {
-	return func(yield func(T, error) bool) {
-		defer func() { _ = end() }()
-		for {
-			item, err := next(ctx)
-			if !yield(item, err) || err != nil {
-				return
-			}
-		}
-	}
-}
-
-// sequence makes an iterator of a function that yields items and returns what has ended it.
-func sequence[T any](run func(yield func(T) bool) error) iter.Seq2[T, error] {
-	return func(yield func(T, error) bool) {
-		wanted := true
-		err := run(func(item T) bool {
-			wanted = yield(item, nil)
-			return wanted
-		})
-		if err != nil && wanted {
-			var none T
-			yield(none, err)
-		}
-	}
-}
-
 // Close ends the subscription at once. It is idempotent.
 func (s *Subscription[T]) Close() error {
 	s.leave()
 	s.end(subscriptionClosed(s.selector))
 	return nil
-}
-
-func subscriptionClosed(selector string) error {
-	return in(sdk.OpSubscription, selector, local(sdk.CodeConnClosed, "the subscription was closed", nil))
 }
 
 // Selector returns the text that was subscribed to.
@@ -136,7 +77,7 @@ type LeaseChange struct {
 func (l *LeaseClient) Subscribe(
 	ctx context.Context, selector string, o *SubscribeOptions,
 ) (*Subscription[LeaseChange], error) {
-	c, op := l.client, &sdk.LeaseSubscribeOperation
+	c, op := l.engine, &sdk.LeaseSubscribeOperation
 	buffer, err := o.check(op, selector)
 	if err != nil {
 		return nil, err
@@ -175,6 +116,10 @@ func (l *LeaseClient) Subscribe(
 		return nil, in(op.Name, selector, err)
 	}
 	return sub, nil
+}
+
+func (*LeaseClient) receivers() receivers {
+	return receivers{wire.TypeLeaseChanged: pushReceiver(&sdk.LeaseFeed, decodeLeaseChange)}
 }
 
 // decodeLeaseChange reads a change that was pushed.

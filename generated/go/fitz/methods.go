@@ -292,7 +292,7 @@ func (c *LeaseClient) Query(ctx context.Context, route string) (v LeaseInfo, err
 	var request wire.LeaseQueryRequest
 	request.Route = route
 	var r wire.LeaseQueryReply
-	if err := e.ask(ctx, c.client, &request, &r); err != nil {
+	if err := c.ask(ctx, &e, &request, &r); err != nil {
 		return v, err
 	}
 	return decodeLeaseInfo(r), nil
@@ -352,7 +352,6 @@ type Headers map[string]string
 func (c *QueueClient) Send(ctx context.Context, route string, body []byte, o *SendOptions) (v uint64, err error) {
 	o = cmp.Or(o, &SendOptions{})
 	e := encoder{op: &sdk.QueueEnqueueOperation, route: route}
-	e.attachment = o.Attachment
 	var request wire.QueueEnqueueRequest
 	request.Route = route
 	request.Body = body
@@ -381,7 +380,7 @@ func (c *QueueClient) Send(ctx context.Context, route string, body []byte, o *Se
 		request.KeyLifetime, request.HasKeyLifetime = encodeDuration[uint64](&e, "key_lifetime", o.KeyLifetime, 1000), true
 	}
 	var r wire.QueueEnqueueReply
-	if err := e.ask(ctx, c.client, &request, &r); err != nil {
+	if err := c.askWith(ctx, &e, &request, &r, o.Attachment); err != nil {
 		return v, err
 	}
 	v = r.MessageID
@@ -435,7 +434,7 @@ func (c *QueueClient) SendMany(ctx context.Context, route string, entries []Queu
 		request.KeyLifetime, request.HasKeyLifetime = encodeDuration[uint64](&e, "key_lifetime", o.KeyLifetime, 1000), true
 	}
 	var r wire.QueueEnqueueBatchReply
-	if err := e.ask(ctx, c.client, &request, &r); err != nil {
+	if err := c.ask(ctx, &e, &request, &r); err != nil {
 		return v, err
 	}
 	return decodeQueueReceipt(r), nil
@@ -473,7 +472,7 @@ func (c *QueueClient) Peek(ctx context.Context, route string, o *PeekOptions) it
 		request := request // each loop over the result starts from the first page
 		request.After, request.HasAfter = cursor, resumed
 		var r wire.QueuePeekReply
-		err := e.ask(ctx, c.client, &request, &r)
+		err := c.ask(ctx, &e, &request, &r)
 		return listingPage[QueueMessageInfo, uint64]{
 			items: decodeItems(r.Messages, func(one wire.QueueMessageInfo) QueueMessageInfo { return decodeQueueMessageInfo(one) }),
 			more:  r.HasNext, next: r.Next, hasNext: r.HasNext,
@@ -500,7 +499,7 @@ func (c *QueueClient) Cancel(ctx context.Context, route string, messageID uint64
 	var request wire.QueueRemoveRequest
 	request.Route = route
 	request.MessageID = messageID
-	return e.ask(ctx, c.client, &request, &wire.QueueRemoveReply{})
+	return c.ask(ctx, &e, &request, &wire.QueueRemoveReply{})
 }
 
 // QueueReadBodyOptions are the options of ReadBody. Nil and the zero value mean the defaults.
@@ -522,7 +521,7 @@ func (c *QueueClient) ReadBody(ctx context.Context, route string, messageID uint
 	request.Route = route
 	request.MessageID = messageID
 	var r wire.QueueReadBodyReply
-	if err := e.ask(ctx, c.client, &request, &r); err != nil {
+	if err := c.ask(ctx, &e, &request, &r); err != nil {
 		return v, err
 	}
 	v = r.Body
@@ -544,7 +543,7 @@ func (c *QueueClient) KeyLimits(ctx context.Context, route string, o *QueueKeyLi
 	var request wire.QueueKeyLimitsRequest
 	request.Route = route
 	var r wire.QueueKeyLimitsReply
-	if err := e.ask(ctx, c.client, &request, &r); err != nil {
+	if err := c.ask(ctx, &e, &request, &r); err != nil {
 		return v, err
 	}
 	return decodeQueueKeyLimits(r), nil
@@ -566,7 +565,7 @@ func (c *StreamClient) Delete(ctx context.Context, route string, o *StreamDelete
 	e := encoder{op: &sdk.StreamDeleteOperation, route: route}
 	var request wire.StreamDeleteRequest
 	request.Route = route
-	return e.ask(ctx, c.client, &request, &wire.StreamDeleteReply{})
+	return c.ask(ctx, &e, &request, &wire.StreamDeleteReply{})
 }
 
 // LocateOptions are the options of Locate. Nil and the zero value mean the defaults.
@@ -592,7 +591,7 @@ func (c *StreamClient) Locate(ctx context.Context, selector string, o *LocateOpt
 		request.Since, request.HasSince = encodeInstant(&e, "since", o.Since), true
 	}
 	var r wire.StreamLocateReply
-	if err := e.ask(ctx, c.client, &request, &r); err != nil {
+	if err := c.ask(ctx, &e, &request, &r); err != nil {
 		return v, err
 	}
 	return decodeStreamLocation(r), nil
@@ -608,7 +607,7 @@ func (c *StreamClient) Locate(ctx context.Context, selector string, o *LocateOpt
 func (c *ScheduleClient) Create(ctx context.Context, entry ScheduleEntry) error {
 	e := encoder{op: &sdk.ScheduleCreateOperation, route: entry.Route}
 	request := wire.ScheduleCreateRequest(encodeScheduleEntry(&e, entry))
-	return e.ask(ctx, c.client, &request, &wire.ScheduleCreateReply{})
+	return c.ask(ctx, &e, &request, &wire.ScheduleCreateReply{})
 }
 
 // Cancel removes a definition. Cancelling one that does not exist succeeds.
@@ -621,7 +620,7 @@ func (c *ScheduleClient) Cancel(ctx context.Context, route string) error {
 	e := encoder{op: &sdk.ScheduleCancelOperation, route: route}
 	var request wire.ScheduleCancelRequest
 	request.Route = route
-	return e.ask(ctx, c.client, &request, &wire.ScheduleCancelReply{})
+	return c.ask(ctx, &e, &request, &wire.ScheduleCancelReply{})
 }
 
 // CreateMany stores one or more definitions with distinct routes, all or none.
@@ -634,7 +633,7 @@ func (c *ScheduleClient) CreateMany(ctx context.Context, entries []ScheduleEntry
 	e := encoder{op: &sdk.ScheduleCreateBatchOperation, route: ""}
 	var request wire.ScheduleCreateBatchRequest
 	request.Entries = encodeItems(entries, func(one ScheduleEntry) wire.ScheduleEntry { return encodeScheduleEntry(&e, one) })
-	return e.ask(ctx, c.client, &request, &wire.ScheduleCreateBatchReply{})
+	return c.ask(ctx, &e, &request, &wire.ScheduleCreateBatchReply{})
 }
 
 // List yields every definition, ordered by route. It needs read access to schedule://**. It requests each page when
@@ -650,7 +649,7 @@ func (c *ScheduleClient) List(ctx context.Context) iter.Seq2[ScheduleEntry, erro
 		request := request // each loop over the result starts from the first page
 		request.Continuation, request.HasContinuation = cursor, resumed
 		var r wire.ScheduleListV2Reply
-		err := e.ask(ctx, c.client, &request, &r)
+		err := c.ask(ctx, &e, &request, &r)
 		return listingPage[ScheduleEntry, string]{
 			items: decodeItems(r.Entries, func(one wire.ScheduleEntry) ScheduleEntry { return decodeScheduleEntry(one) }),
 			more:  r.HasMore, next: r.Continuation, hasNext: r.HasContinuation,
@@ -710,7 +709,7 @@ func (c *ScheduleClient) Define(ctx context.Context, route string, cron string, 
 		request.Single, request.HasSingle = o.Single, true
 	}
 	var r wire.ScheduleDefineReply
-	if err := e.ask(ctx, c.client, &request, &r); err != nil {
+	if err := c.ask(ctx, &e, &request, &r); err != nil {
 		return v, err
 	}
 	return decodeScheduleReceipt(r), nil
@@ -732,7 +731,7 @@ func (c *ScheduleClient) Describe(ctx context.Context, o *DescribeOptions) iter.
 		request := request // each loop over the result starts from the first page
 		request.After, request.HasAfter = cursor, resumed
 		var r wire.ScheduleDescribeReply
-		err := e.ask(ctx, c.client, &request, &r)
+		err := c.ask(ctx, &e, &request, &r)
 		return listingPage[ScheduleInfo, string]{
 			items: decodeItems(r.Schedules, func(one wire.ScheduleInfo) ScheduleInfo { return decodeScheduleInfo(one) }),
 			more:  r.HasNext, next: r.Next, hasNext: r.HasNext,

@@ -18,15 +18,12 @@ import (
 
 // NoticeClient publishes and subscribes. Notices are live: delivered at most once, and never stored.
 type NoticeClient struct {
-	client *Client
+	baseService
 
 	mu       sync.Mutex
 	refusals []NoticeRefusal // since the last flush
 	unsure   bool            // a session has ended with unconfirmed publishes, until a flush has reported it
 }
-
-// Notice returns the operations on notices.
-func (c *Client) Notice() *NoticeClient { return &c.notice }
 
 // NoticeRefusal is publishes that the broker has refused.
 type NoticeRefusal struct {
@@ -35,10 +32,31 @@ type NoticeRefusal struct {
 	Count uint64
 }
 
+// noticeBarrier ends a registration that cannot exist. Any reply to it will do (N-10).
+var noticeBarrier = step{typ: wire.TypeNoticeUnsubscribe, message: &wire.NoticeUnsubscribeRequest{}}
+
+// lastPublish is where a session's latest publish is in its window.
+type lastPublish struct {
+	sent int64 // window.sent, that publish included
+}
+
+// published returns the session's latest publish. The lock is held.
+func (s *session) published() *lastPublish {
+	return stateOf(s, func() *lastPublish { return &lastPublish{} })
+}
+
+func (n *NoticeClient) receivers() receivers {
+	return receivers{
+		wire.TypeNoticePublish: n.refused,
+		wire.TypeNoticeNotify:  pushReceiver(&sdk.NoticeFeed, decodeNotice),
+		wire.TypeNoticeLost:    pushReceiver(&sdk.NoticeFeed, decodeLost),
+	}
+}
+
 // Publish hands a notice to the session. It does not wait for the broker, unless that is far behind; Flush reports
 // whether it took the notice. The body is copied. Notices of one goroutine arrive in the order of its calls.
 func (n *NoticeClient) Publish(ctx context.Context, route string, body []byte) (err error) {
-	c, op := n.client, &sdk.NoticePublishOperation
+	c, op := n.engine, &sdk.NoticePublishOperation
 	ctx, done := c.begin(ctx, op, route)
 	defer func() { done(err) }()
 	value, err := encode(op, route, &wire.NoticePublishRequest{Route: route, Body: body})
@@ -52,7 +70,7 @@ func (n *NoticeClient) Publish(ctx context.Context, route string, body []byte) (
 	for ctx.Err() == nil {
 		s, err := c.ready(ctx, len(message), 0)
 		if err == nil {
-			err = s.send(ctx, message, func() { s.window.published = s.window.sent })
+			err = s.send(ctx, message, func() { s.published().sent = s.window.sent })
 		}
 		if err == nil || !isUnsent(err) {
 			return in(op.Name, route, err)
@@ -65,7 +83,7 @@ func (n *NoticeClient) Publish(ctx context.Context, route string, body []byte) (
 // since the last Flush of this client, whichever goroutine called that. It fails once with conn.lost when
 // a session has ended before that was known.
 func (n *NoticeClient) Flush(ctx context.Context) (refusals []NoticeRefusal, err error) {
-	c, op := n.client, &sdk.Operation{Name: sdk.OpNoticeFlush, Domain: sdk.NoticePublishOperation.Domain}
+	c, op := n.engine, &sdk.Operation{Name: sdk.OpNoticeFlush, Domain: sdk.NoticePublishOperation.Domain}
 	ctx, done := c.begin(ctx, op, "")
 	defer func() { done(err) }()
 	c.mu.Lock()
@@ -77,7 +95,10 @@ func (n *NoticeClient) Flush(ctx context.Context) (refusals []NoticeRefusal, err
 		if err == nil {
 			overdue, stop := after(c.clock, c.options.limits.RequestTimeout)
 			defer stop()
-			err = s.confirm(ctx, &s.window.published, overdue)
+			s.mu.Lock()
+			last := s.published()
+			s.mu.Unlock()
+			err = s.confirm(ctx, &last.sent, overdue)
 		}
 	}
 	n.mu.Lock()
@@ -91,15 +112,15 @@ func (n *NoticeClient) Flush(ctx context.Context) (refusals []NoticeRefusal, err
 	return refusals, in(op.Name, "", err)
 }
 
-// sessionEnded notes whether a session leaves unconfirmed publishes.
-func (n *NoticeClient) sessionEnded(w *window) {
+// ending notes whether a session leaves unconfirmed publishes.
+func (n *NoticeClient) ending(s *session) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.unsure = n.unsure || w.confirmed < w.published
+	n.unsure = n.unsure || s.window.confirmed < s.published().sent
 }
 
 // refused counts the error frame of a PUBLISH (N-11, N-13).
-func (n *NoticeClient) refused(value []byte) error {
+func (n *NoticeClient) refused(_ *session, value []byte) error {
 	refusal, ok := wire.DecodeRefusal(value)
 	if !ok {
 		return violation("the refusal of a notice", nil)
@@ -122,4 +143,28 @@ func (n *NoticeClient) refused(value []byte) error {
 	}
 	n.refusals[at].Count++
 	return nil
+}
+
+// Subscribe returns the notices whose routes match a pattern such as notice://acme/builds/**, from now on.
+//
+// When the reader is too slow the oldest notices are dropped. After a reconnect the subscription comes back by itself.
+// Both leave a gap in the stream, as does what the broker drops because the connection is too slow.
+func (n *NoticeClient) Subscribe(
+	ctx context.Context, pattern string, o *SubscribeOptions,
+) (*NoticeSubscription, error) {
+	return n.engine.subscribe(ctx, &sdk.NoticeFeed, pattern, o, false)
+}
+
+// decodeNotice reads a NOTIFY. The body aliases the value.
+func decodeNotice(value []byte) (uint64, any, error) {
+	var view wire.NoticeNotifyView
+	err := view.DecodeValue(value)
+	return routed(&route.Notice, view.SubscriptionID, view.ConcreteRoute, Notice{Body: view.Body}, err)
+}
+
+// decodeLost reads how many notices the broker has dropped (N-16).
+func decodeLost(value []byte) (uint64, any, error) {
+	var view wire.NoticeLostView
+	err := view.DecodeValue(value)
+	return view.SubscriptionID, Notice{Gap: &NoticeGap{sdk.SubscriptionLostOverflow, view.Count}}, err
 }

@@ -15,7 +15,7 @@ import (
 
 // loadBody fetches the large body of a delivery, if it has one.
 func (d *delivery) loadBody(ctx context.Context) (err error) {
-	d.message.Body, err = d.session.client.storedBody(ctx, d.route, d.message.Body, d.files)
+	d.message.Body, err = d.session.engine.storedBody(ctx, d.route, d.message.Body, d.files)
 	return err
 }
 
@@ -71,7 +71,7 @@ func (s *session) keepReserved(ctx context.Context, deliveries []*delivery, rese
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	running.Go(func() {
-		for sleep(ctx, s.client.clock, reservation/sdk.DefaultRenewFraction) == nil {
+		for sleep(ctx, s.engine.clock, reservation/sdk.DefaultRenewFraction) == nil {
 			for _, d := range deliveries {
 				s.insist(step{typ: wire.TypeQueueExtend, message: &wire.QueueExtendRequest{
 					Route: d.route, MessageID: d.id, Token: d.token, Reservation: uint64(reservation / time.Second),

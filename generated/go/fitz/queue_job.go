@@ -61,7 +61,7 @@ func (k *QueueConsumer) dispatch() {
 
 // work runs jobs until none can start.
 func (k *QueueConsumer) work() {
-	now := k.client.clock.Now()
+	now := k.engine.clock.Now()
 	k.mu.Lock()
 	k.spare = false
 	j := k.startNext(now)
@@ -97,7 +97,7 @@ func (k *QueueConsumer) startNext(now time.Duration) *job {
 		j.fetchesBody = k.announce(j)
 		due := j.keepAt
 		if due <= now {
-			due = min(k.reviewPace(j, now), k.reviewReservation(j, k.client.live(), now))
+			due = min(k.reviewPace(j, now), k.reviewReservation(j, k.engine.live(), now))
 		}
 		k.arm(min(due, k.timeoutAt(j)), now)
 		return j
@@ -129,7 +129,7 @@ func (k *QueueConsumer) handle(j *job) (next *job) {
 		if err != nil {
 			reason = fmt.Sprint(err) // which survives a nil pointer
 		}
-		now := k.client.clock.Now()
+		now := k.engine.clock.Now()
 		k.mu.Lock()
 		defer k.mu.Unlock()
 		k.finish(j, err, reason)
@@ -141,7 +141,7 @@ func (k *QueueConsumer) handle(j *job) (next *job) {
 		}
 	}()
 	ctx := j.ctx
-	if extract := k.client.options.hooks.Extract; extract != nil {
+	if extract := k.engine.options.hooks.Extract; extract != nil {
 		ctx = extract(ctx, j.message.Headers)
 	}
 	if j.firstKeep != nil {
@@ -303,7 +303,7 @@ func (k *QueueConsumer) reportFailure(j *job, err error) {
 		k.alert(Event{Name: sdk.EventQueueRequestFailed, Route: j.route, Err: err}, details...)
 		return
 	}
-	k.client.alert(Event{Name: sdk.EventQueueHandlerFailed, Route: j.route, Err: err}, details...)
+	k.engine.alert(Event{Name: sdk.EventQueueHandlerFailed, Route: j.route, Err: err}, details...)
 }
 
 // crash is the error of a handler that panicked or called runtime.Goexit.

@@ -70,7 +70,7 @@ func (m *QueueMessage) Extend(ctx context.Context, reservation time.Duration) er
 		return in(op.Name, d.route, invalid(err))
 	}
 	extend := &wire.QueueExtendRequest{Route: d.route, MessageID: d.id, Token: d.token, Reservation: secs}
-	return d.session.client.askVia(ctx, d.session, op, d.route, extend, &wire.QueueExtendReply{})
+	return d.session.engine.askVia(ctx, d.session, op, d.route, extend, &wire.QueueExtendReply{})
 }
 
 // Complete removes the message for good. After Receive, it fails with handle.stale in a later session.
@@ -86,7 +86,7 @@ func (m *QueueMessage) Complete(ctx context.Context) error {
 		return in(op.Name, d.route, errSettled)
 	}
 	complete := &wire.QueueCompleteRequest{Route: d.route, MessageID: d.id, Token: d.token}
-	err := d.session.client.askVia(ctx, d.session, op, d.route, complete, &wire.QueueCompleteReply{})
+	err := d.session.engine.askVia(ctx, d.session, op, d.route, complete, &wire.QueueCompleteReply{})
 	if err == nil {
 		d.completed.Store(true)
 	}
@@ -139,7 +139,7 @@ func (d *delivery) settle(ctx context.Context, outcome wire.QueueOutcome, reason
 	}
 	var reply wire.QueueSettleReply
 	request := &wire.QueueSettleRequest{Route: d.route, Settlements: []wire.QueueSettlement{one}}
-	if err := d.session.client.askVia(ctx, d.session, op, d.route, request, &reply); err != nil {
+	if err := d.session.engine.askVia(ctx, d.session, op, d.route, request, &reply); err != nil {
 		d.settled.Store(false) // SETTLE is safe to resend
 		return err
 	}

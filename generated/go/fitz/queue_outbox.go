@@ -82,7 +82,8 @@ type OutboxCounts struct {
 // resends the messages that were in flight, which can duplicate them (see OutboxOptions.InDoubt). A permanent error,
 // such as queue.unauthorized, ends the outbox. Resent and abandoned messages are logged.
 type Outbox struct {
-	client  *Client
+	engine  *engine
+	set     *outboxSet
 	route   string
 	options OutboxOptions
 	level   wire.CommitLevel
@@ -103,9 +104,6 @@ type Outbox struct {
 	changed  chan struct{} // closed when any of this changes; nil: not waited for
 }
 
-// outboxTotals is what all outboxes of a client have abandoned.
-type outboxTotals struct{ unknown, unsent, dropped atomic.Uint64 }
-
 var (
 	outboxOperation = variant(sdk.QueueEnqueueBatchOperation, sdk.OpQueueOutbox, wire.CapJobs|wire.CapLevels)
 
@@ -116,7 +114,7 @@ var (
 // Outbox returns an outbox for a queue. Nothing is sent, and an empty outbox holds no resources. An invalid route or
 // option fails every Put with config.invalid.
 func (q *QueueClient) Outbox(route string, o *OutboxOptions) *Outbox {
-	b := &Outbox{client: q.client, route: route, options: o.complete()}
+	b := &Outbox{engine: q.engine, set: q.outboxes, route: route, options: o.complete()}
 	e := encoder{op: outboxOperation, route: route}
 	e.check(outboxOperation.Check(route))
 	b.level = encodeWord(&e, "level", b.options.Level, numbersOfLevel)
@@ -140,7 +138,7 @@ func (b *Outbox) Put(ctx context.Context, body []byte) (uint64, error) {
 }
 
 func (b *Outbox) putEntry(ctx context.Context, entry wire.QueueEntry) (_ uint64, err error) {
-	ctx, done := b.client.begin(ctx, outboxOperation, b.route)
+	ctx, done := b.engine.begin(ctx, outboxOperation, b.route)
 	defer func() {
 		err = in(outboxOperation.Name, b.route, err)
 		done(err)
@@ -164,7 +162,7 @@ func (b *Outbox) putEntry(ctx context.Context, entry wire.QueueEntry) (_ uint64,
 			return 0, local(sdk.CodeRequestOverload, "the outbox is full", nil)
 		case OutboxFullDrop:
 			b.counts.Dropped++
-			b.client.outboxTotals.dropped.Add(1)
+			b.set.dropped.Add(1)
 			return 0, nil
 		}
 		b.awaitChange(ctx)
@@ -178,9 +176,23 @@ func (b *Outbox) putEntry(ctx context.Context, entry wire.QueueEntry) (_ uint64,
 	return b.put, nil
 }
 
+// traced returns an entry with the headers of Hooks.Inject, or unchanged if they do not fit.
+func (b *Outbox) traced(ctx context.Context, entry wire.QueueEntry) wire.QueueEntry {
+	if b.engine.options.hooks.Inject == nil {
+		return entry
+	}
+	traced := entry
+	traced.Headers = mergeHeaders(entry.Headers, b.engine.injected(ctx))
+	traced.HasHeaders = len(traced.Headers) > 0
+	if b.checkEntry(traced) != nil {
+		return entry
+	}
+	return traced
+}
+
 // checkEntry reports why a message could never be sent.
 func (b *Outbox) checkEntry(entry wire.QueueEntry) error {
-	s := b.client.latestSession()
+	s := b.engine.latestSession()
 	if err := s.require(outboxOperation.Needs(nil)); err != nil {
 		return err
 	}
@@ -188,7 +200,7 @@ func (b *Outbox) checkEntry(entry wire.QueueEntry) error {
 		return invalid(fmt.Errorf("a message of %d bytes does not fit the broker's frame_recv_max", heldBytes(entry)))
 	}
 	if len(entry.Body) > smallBody {
-		if err := b.client.checkBodySize(entry.Body); err != nil && b.travelsInBlocks(entry) {
+		if err := b.engine.checkBodySize(entry.Body); err != nil && b.travelsInBlocks(entry) {
 			return err
 		}
 	}
@@ -204,7 +216,7 @@ func (b *Outbox) checkOpen() error {
 	if b.err == nil && b.draining {
 		return errOutboxDrained
 	}
-	return cmp.Or(b.err, b.client.checkOutboxes())
+	return cmp.Or(b.err, b.set.checkOpen())
 }
 
 func heldBytes(entry wire.QueueEntry) int64 {
@@ -241,7 +253,7 @@ func (b *Outbox) announce() {
 // conn.lost and the outcome unknown if the outbox may have counted the message as unknown, with request.overload for
 // the number 0, and with the outbox's error if that has ended first.
 func (b *Outbox) Wait(ctx context.Context, number uint64, level Level) (err error) {
-	ctx, done := b.client.begin(ctx, outboxOperation, b.route)
+	ctx, done := b.engine.begin(ctx, outboxOperation, b.route)
 	defer func() {
 		err = in(outboxOperation.Name, b.route, err)
 		done(err)
@@ -290,18 +302,29 @@ func (b *Outbox) awaitEmpty(ctx context.Context) {
 	}
 }
 
-// checkOutboxes reports that the client is draining or closed.
-func (c *Client) checkOutboxes() error {
+// outboxSet is the outboxes of one client.
+type outboxSet struct {
+	engine  *engine
+	holding sync.Map // *Outbox of those that hold messages
+	shut    bool     // the client drains, so that no outbox takes a message; it belongs to the engine's lock
+
+	unknown, unsent, dropped atomic.Uint64 // messages that all outboxes have abandoned
+}
+
+// checkOpen reports that the client is draining or closed.
+func (set *outboxSet) checkOpen() error {
+	c := set.engine
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.outboxesShut {
+	if set.shut {
 		return errClosed
 	}
 	return c.closed
 }
 
-// flushOutboxes waits until all outboxes of a closing client are empty, its session has ended, or it is too late.
-func (c *Client) flushOutboxes(s *session, late <-chan struct{}) {
+// flush waits until all outboxes of a closing client are empty, its session has ended, or it is too late.
+func (set *outboxSet) flush(s *session, late <-chan struct{}) {
+	c := set.engine
 	ctx, cancel := context.WithCancel(c.life)
 	defer cancel()
 	c.background(func() {
@@ -312,15 +335,15 @@ func (c *Client) flushOutboxes(s *session, late <-chan struct{}) {
 		case <-ctx.Done():
 		}
 	})
-	c.drainOutboxes(ctx)
+	set.drain(ctx)
 }
 
-// drainOutboxes lets no outbox take a message, and waits until all are empty or ctx ends.
-func (c *Client) drainOutboxes(ctx context.Context) {
-	c.mu.Lock()
-	c.outboxesShut = true
-	c.mu.Unlock()
-	for key := range c.outboxes.Range {
+// drain lets no outbox take a message, and waits until all are empty or ctx ends.
+func (set *outboxSet) drain(ctx context.Context) {
+	set.engine.mu.Lock()
+	set.shut = true
+	set.engine.mu.Unlock()
+	for key := range set.holding.Range {
 		b := key.(*Outbox)
 		b.mu.Lock()
 		b.announce()

@@ -71,7 +71,7 @@ func (k *QueueConsumer) settleFor(ctx context.Context, j *job, settlement wire.Q
 		return ctx.Err()
 	}
 	// Completing is how a cancelled handler confirms its work, so that cancellation must not fail it.
-	overdue, stop := after(k.client.clock, k.client.options.limits.RequestTimeout)
+	overdue, stop := after(k.engine.clock, k.engine.options.limits.RequestTimeout)
 	defer stop()
 	select {
 	case err := <-result:
@@ -85,7 +85,7 @@ func (k *QueueConsumer) allUnanswered() []*outcome { return slices.Collect(maps.
 
 // limitOutcomes abandons outcomes that are still unanswered after the request timeout. The lock is held.
 func (k *QueueConsumer) limitOutcomes(outcomes []*outcome) {
-	k.later(k.client.options.limits.RequestTimeout, func() { k.failOutcomes(outcomes, errUnsettled) })
+	k.later(k.engine.options.limits.RequestTimeout, func() { k.failOutcomes(outcomes, errUnsettled) })
 }
 
 // resolve ends an outcome. It returns false if that has ended before. The lock is held.
@@ -131,7 +131,7 @@ func (k *QueueConsumer) nextBatches(s *session) []batch {
 
 // send writes one SETTLE, and leaves its reply to another goroutine.
 func (k *QueueConsumer) send(s *session, b batch) {
-	c, op, route := k.client, &sdk.QueueSettleOperation, b[0].route
+	c, op, route := k.engine, &sdk.QueueSettleOperation, b[0].route
 	_, done := c.begin(k.life, op, route)
 	overdue, stop := after(c.clock, c.options.limits.RequestTimeout)
 	r := &request{typ: op.Type}
@@ -181,7 +181,7 @@ func (k *QueueConsumer) confirm(b batch, stale []uint64) {
 
 // resend queues the outcomes of a failed SETTLE again, after a backoff or as soon as its session has ended.
 func (k *QueueConsumer) resend(s *session, b batch, mayHaveApplied bool) {
-	passed, stop := after(k.client.clock, k.client.delay(sdk.DefaultRetryBackoff, b[0].failures))
+	passed, stop := after(k.engine.clock, k.engine.delay(sdk.DefaultRetryBackoff, b[0].failures))
 	defer stop()
 	select {
 	case <-passed:

@@ -72,7 +72,7 @@ func (k *QueueConsumer) awaitFirstKeep(j *job) error {
 	if err := j.ctx.Err(); err != nil {
 		return err
 	}
-	j.since, j.unstarted = k.client.clock.Now(), false
+	j.since, j.unstarted = k.engine.clock.Now(), false
 	k.arm(k.timeoutAt(j), j.since)
 	return nil
 }
@@ -83,7 +83,7 @@ func (k *QueueConsumer) arm(due, now time.Duration) {
 		return
 	}
 	k.disarm()
-	k.timer, k.reviewAt = k.client.clock.AfterFunc(max(due-now, 0), k.lockAndReview), due
+	k.timer, k.reviewAt = k.engine.clock.AfterFunc(max(due-now, 0), k.lockAndReview), due
 }
 
 func (k *QueueConsumer) disarm() {
@@ -101,7 +101,7 @@ func (k *QueueConsumer) lockAndReview() {
 
 // review does for every job what the time and the client's session call for, and sets the timer. The lock is held.
 func (k *QueueConsumer) review() {
-	s, now, due := k.client.live(), k.client.clock.Now(), never
+	s, now, due := k.engine.live(), k.engine.clock.Now(), never
 	for j := range k.running {
 		k.reviewStall(j, now)
 		due = min(due, k.reviewPace(j, now), k.reviewTimeout(j, now), k.reviewReservation(j, s, now))
@@ -158,7 +158,7 @@ func (k *QueueConsumer) reviewReservation(j *job, s *session, now time.Duration)
 
 // keep sends one KEEP, no earlier than sent, and acts on its result.
 func (k *QueueConsumer) keep(j *job, s *session, sent, reservation time.Duration) {
-	c := k.client
+	c := k.engine
 	var reply wire.QueueKeepReply
 	err := c.askVia(k.life, s, &sdk.QueueKeepOperation, j.route, &wire.QueueKeepRequest{
 		Route: j.route, MessageID: j.id, Token: j.token, Reservation: uint64(reservation / time.Second),

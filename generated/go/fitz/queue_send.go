@@ -14,7 +14,9 @@ import (
 )
 
 // enqueue sends an ENQUEUE or ENQUEUE_BATCH. One with a key is resent after a lost session.
-func (c *Client) enqueue(ctx context.Context, e *encoder, message sdk.Message, keyed bool, reply sdk.Reply) (err error) {
+func (c *engine) enqueue(
+	ctx context.Context, e *encoder, message sdk.Message, attachment *Attachment, keyed bool, reply sdk.Reply,
+) (err error) {
 	op := e.op
 	ctx, done := c.begin(ctx, op, e.route)
 	defer func() {
@@ -23,14 +25,14 @@ func (c *Client) enqueue(ctx context.Context, e *encoder, message sdk.Message, k
 	}()
 	d, err := c.draftTraced(ctx, op, message, func(m sdk.Message) (*draft, error) {
 		if one, ok := m.(*wire.QueueEnqueueRequest); ok {
-			return c.draftMessage(ctx, op, one, e.attachment)
+			return c.draftMessage(ctx, op, one, attachment)
 		}
 		return c.draftBatch(ctx, op, m.(*wire.QueueEnqueueBatchRequest))
 	})
 	if err != nil {
 		return err
 	}
-	send := sending{client: c, op: op, draft: d, reply: reply}
+	send := sending{engine: c, op: op, draft: d, reply: reply}
 	if keyed {
 		return send.untilAnswered(ctx)
 	}
@@ -40,7 +42,7 @@ func (c *Client) enqueue(ctx context.Context, e *encoder, message sdk.Message, k
 
 // sending is an ENQUEUE or ENQUEUE_BATCH on its way to the broker.
 type sending struct {
-	client  *Client
+	engine  *engine
 	op      *sdk.Operation
 	draft   *draft
 	reply   sdk.Reply
@@ -50,7 +52,7 @@ type sending struct {
 // once writes the request at most once, and returns when it did so. It waits for a session until connecting ends.
 func (x *sending) once(ctx, connecting context.Context) (sent time.Duration, _ error) {
 	for {
-		s, err := x.client.ready(connecting, x.draft.size, 0)
+		s, err := x.engine.ready(connecting, x.draft.size, 0)
 		if err == nil && x.op.Needs != nil {
 			err = s.require(x.op.Needs(x.draft.message) | uploadNeeds(x.draft.message))
 		}
@@ -58,7 +60,7 @@ func (x *sending) once(ctx, connecting context.Context) (sent time.Duration, _ e
 			return 0, err
 		}
 		r := x.draft.request(x.op.Type)
-		r.writeBy = x.writeBy
+		r.writeBy, r.successes = x.writeBy, &x.engine.unsynced().writes
 		if err := s.exchange(ctx, r, x.reply); !isUnsent(err) {
 			return r.sent, err
 		}
@@ -68,8 +70,8 @@ func (x *sending) once(ctx, connecting context.Context) (sent time.Duration, _ e
 // untilAnswered writes the request in one session after another, within the request timeout and for as long as the
 // broker surely remembers its key.
 func (x *sending) untilAnswered(ctx context.Context) error {
-	clock := x.client.clock
-	deadline := clock.Now() + x.client.options.limits.RequestTimeout
+	clock := x.engine.clock
+	deadline := clock.Now() + x.engine.options.limits.RequestTimeout
 	sent, lost := x.once(ctx, ctx)
 	if !isSessionLoss(lost) {
 		return lost
@@ -99,7 +101,7 @@ func isSessionLoss(err error) bool {
 }
 
 // draftMessage encodes an ENQUEUE. It names the attachment, and uploads a large body.
-func (c *Client) draftMessage(
+func (c *engine) draftMessage(
 	ctx context.Context, op *sdk.Operation, m *wire.QueueEnqueueRequest, attachment *Attachment,
 ) (*draft, error) {
 	if mayNeedFiles(m.Body, attachment) {
@@ -116,7 +118,7 @@ func (c *Client) draftMessage(
 }
 
 // draftBatch encodes an ENQUEUE_BATCH, and uploads what does not fit it.
-func (c *Client) draftBatch(ctx context.Context, op *sdk.Operation, m *wire.QueueEnqueueBatchRequest) (*draft, error) {
+func (c *engine) draftBatch(ctx context.Context, op *sdk.Operation, m *wire.QueueEnqueueBatchRequest) (*draft, error) {
 	if len(m.Entries) > bounds.QueueBatchMax {
 		return nil, invalid(fmt.Errorf("a batch holds at most %d messages (queue_batch_max), not %d",
 			bounds.QueueBatchMax, len(m.Entries)))

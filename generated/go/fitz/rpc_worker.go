@@ -63,7 +63,8 @@ func (o *ServeOptions) complete() ServeOptions {
 // RPCWorker serves the calls of a pattern, in every session of its client, until it is drained or closed. All methods
 // may be called from any goroutine.
 type RPCWorker struct {
-	client  *Client
+	engine  *engine
+	rpc     *RPCClient
 	pattern string
 	value   []byte // of its 300
 	handler RPCHandler
@@ -95,7 +96,7 @@ type enlistment struct {
 func (r *RPCClient) Serve(
 	ctx context.Context, pattern string, handler RPCHandler, o *ServeOptions,
 ) (_ *RPCWorker, err error) {
-	c := r.client
+	c := r.engine
 	op := sdk.RPCSubscribeWorkerOperation
 	op.Name = sdk.OpRPCServe
 	ctx, done := c.begin(ctx, &op, pattern)
@@ -107,7 +108,9 @@ func (r *RPCClient) Serve(
 	if handler == nil || concurrency < 1 || concurrency > bounds.RPCWorkerCreditMax {
 		return nil, invalid(fmt.Errorf("a worker needs a handler and a concurrency from 1 to %d", bounds.RPCWorkerCreditMax))
 	}
-	w := &RPCWorker{client: c, pattern: pattern, handler: handler, credit: concurrency, done: make(chan struct{})}
+	w := &RPCWorker{
+		engine: c, rpc: r, pattern: pattern, handler: handler, credit: concurrency, done: make(chan struct{}),
+	}
 	if attachments {
 		w.needs = wire.CapTransfer
 	}
@@ -129,8 +132,8 @@ func (r *RPCClient) Serve(
 
 // start registers for the first time (P-44).
 func (w *RPCWorker) start(ctx context.Context) (err error) {
-	c := w.client
-	if _, taken := c.rpc.workers.LoadOrStore(w.pattern, w); taken {
+	c := w.engine
+	if _, taken := w.rpc.workers.LoadOrStore(w.pattern, w); taken {
 		return local(sdk.CodeConfigInvalid, "the client already serves this pattern", nil)
 	}
 	var s *session
@@ -158,7 +161,7 @@ func (w *RPCWorker) register(ctx context.Context, s *session) error {
 	if err != nil {
 		return err
 	}
-	overdue, stop := after(w.client.clock, w.client.options.limits.RequestTimeout)
+	overdue, stop := after(w.engine.clock, w.engine.options.limits.RequestTimeout)
 	defer stop()
 	value, err := s.await(ctx, r, overdue)
 	if err == nil {
@@ -185,7 +188,8 @@ func (w *RPCWorker) enlist(s *session, r *request) (*enlistment, error) {
 		return nil, err
 	}
 	w.latest = &enlistment{worker: w, session: s, label: r.label, idle: make(chan struct{})}
-	s.workers[r.label] = w.latest
+	s.rpc().workers[r.label] = w.latest
+	s.listeners++
 	return w.latest, nil
 }
 
@@ -212,8 +216,9 @@ func (e *enlistment) close() {
 }
 
 func (e *enlistment) settle() {
-	if s := e.session; e.closed && e.running == 0 && s.workers[e.label] != nil {
-		delete(s.workers, e.label)
+	if s := e.session; e.closed && e.running == 0 && s.rpc().workers[e.label] != nil {
+		delete(s.rpc().workers, e.label)
+		s.listeners--
 		close(e.idle)
 	}
 }
@@ -222,7 +227,7 @@ func (e *enlistment) settle() {
 func (s *session) finishServing(overdue <-chan struct{}) {
 	s.mu.Lock()
 	var running []chan struct{}
-	for _, e := range s.workers {
+	for _, e := range s.rpc().workers {
 		e.withdraw()
 		running = append(running, e.idle)
 	}
@@ -232,7 +237,7 @@ func (s *session) finishServing(overdue <-chan struct{}) {
 		case <-ended:
 		case <-overdue:
 		case <-s.done:
-		case <-s.client.life.Done():
+		case <-s.engine.life.Done():
 		}
 	}
 }
@@ -248,14 +253,14 @@ func (w *RPCWorker) keep(s *session) {
 		}
 	}
 	e := w.leave()
-	w.client.outwait(e.idle)
+	w.engine.outwait(e.idle)
 	_ = e.session.confirm(w.life, &e.session.window.sent, nil) // the process may end now
 	w.close()
 	close(w.done)
 }
 
 // outwait waits for the end of handlers. One that is stuck must not keep the client from closing.
-func (c *Client) outwait(ended <-chan struct{}) {
+func (c *engine) outwait(ended <-chan struct{}) {
 	select {
 	case <-ended:
 	case <-c.life.Done():
@@ -270,7 +275,7 @@ func (c *Client) outwait(ended <-chan struct{}) {
 
 // restore returns the session in which the worker is registered again, or nil when it stops first.
 func (w *RPCWorker) restore() *session {
-	c := w.client
+	c := w.engine
 	grace, stop := after(c.clock, bounds.RPCCancelGraceMs*time.Millisecond)
 	select {
 	case <-w.latest.idle: // only this goroutine changes latest
@@ -302,7 +307,7 @@ func (w *RPCWorker) leave() *enlistment {
 		e.withdraw()
 		e.session.mu.Unlock()
 	}
-	w.client.rpc.workers.CompareAndDelete(w.pattern, w)
+	w.rpc.workers.CompareAndDelete(w.pattern, w)
 	return w.latest
 }
 
@@ -334,17 +339,14 @@ func (r *RPCClient) drain(ctx context.Context) {
 	for _, w := range r.workers.Range {
 		w.(*RPCWorker).leave()
 	}
-	r.client.mu.Lock()
-	s := r.client.latest
-	r.client.mu.Unlock()
-	s.finishServing(ctx.Done())
+	r.engine.latestSession().finishServing(ctx.Done())
 }
 
 // closeWorkers closes the workers of a session, also those that drain.
 func (s *session) closeWorkers() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, e := range s.workers {
+	for _, e := range s.rpc().workers {
 		e.withdraw()
 		e.worker.close()
 	}
@@ -364,10 +366,10 @@ func (s *session) invoked(value []byte) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.invocations[r.id] != nil {
+	if s.rpc().invocations[r.id] != nil {
 		return violation("a duplicate id of a running call", nil)
 	}
-	e := s.workers[binary.BigEndian.Uint64(r.id[:])]
+	e := s.rpc().workers[binary.BigEndian.Uint64(r.id[:])]
 	if e == nil || e.closed || e.worker.life.Err() != nil || e.running == e.worker.credit {
 		if len(s.out) >= backlogMax {
 			return violation("calls whose refusals are not read", nil)
@@ -378,7 +380,7 @@ func (s *session) invoked(value []byte) error {
 	w := e.worker
 	e.running++
 	r.ctx, r.cancel = context.WithCancel(w.life)
-	s.invocations[r.id] = r
+	s.rpc().invocations[r.id] = r
 	go w.handle(e, r)
 	return nil
 }
@@ -391,7 +393,7 @@ func (s *session) signalled(value []byte) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if r := s.invocations[m.Signal.Stop.CallID]; r != nil && m.Signal.Kind == wire.RPCSignalKindStop {
+	if r := s.rpc().invocations[m.Signal.Stop.CallID]; r != nil && m.Signal.Kind == wire.RPCSignalKindStop {
 		r.cancel()
 	}
 	return nil
@@ -400,7 +402,7 @@ func (s *session) signalled(value []byte) error {
 var errCrashed = errors.New("the handler crashed")
 
 // logCrash logs the panic of a handler, if there was one.
-func (c *Client) logCrash(route string, cause any) {
+func (c *engine) logCrash(route string, cause any) {
 	if cause != nil {
 		c.options.log.Error(errCrashed.Error(), "route", route, "panic", cause, "stack", string(debug.Stack()))
 	}
@@ -410,7 +412,7 @@ func (c *Client) logCrash(route string, cause any) {
 func (w *RPCWorker) handle(e *enlistment, r *RPCRequest) {
 	result, err := []byte(nil), errCrashed
 	defer func() {
-		w.client.logCrash(r.Route, recover())
+		w.engine.logCrash(r.Route, recover())
 		frames := w.ending(r, result, err)
 		r.cancel()
 		r.sending <- struct{}{}
@@ -432,7 +434,7 @@ func (w *RPCWorker) ending(r *RPCRequest, result []byte, err error) [][]byte {
 		err = fmt.Errorf("the result has %d bytes, and a frame at most %d", len(result), most)
 	}
 	if err != nil {
-		w.client.event(Event{Name: sdk.EventRPCHandlerFailed, Route: r.Route, Err: err})
+		w.engine.event(Event{Name: sdk.EventRPCHandlerFailed, Route: r.Route, Err: err})
 		return [][]byte{wire.AppendCoded(nil, wire.CodeRPCBackendError, fmt.Sprint(err))} // which survives a nil pointer
 	}
 	if _, ambiguous := failure(result); ambiguous {
@@ -460,7 +462,7 @@ func (r *RPCRequest) finish(frames ...[]byte) {
 	}
 	done := wire.RPCNote{Kind: wire.RPCNoteKindDone, Done: wire.RPCNoteDone{CallID: r.id}}
 	s.enqueue(appendControl(nil, wire.TypeRPCCancel, &wire.RPCCancel{Note: done}))
-	delete(s.invocations, r.id)
+	delete(s.rpc().invocations, r.id)
 }
 
 // Send sends a frame of the answer ahead of the result. It waits while the broker is far behind, but never for the

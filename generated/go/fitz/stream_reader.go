@@ -39,7 +39,7 @@ const (
 )
 
 // wholeRecord returns a record as programs see it, after fetching a large body.
-func (c *Client) wholeRecord(ctx context.Context, e wire.StreamFetchedRecord, on axis, files payloads) (StreamRecord, error) {
+func (c *engine) wholeRecord(ctx context.Context, e wire.StreamFetchedRecord, on axis, files payloads) (StreamRecord, error) {
 	body, err := c.storedBody(ctx, e.ConcreteRoute, e.Body, files)
 	if err != nil {
 		return StreamRecord{}, err
@@ -121,7 +121,7 @@ func (o *ReadOptions) filter() ([]byte, error) {
 
 // StreamReader reads the logs of a selector in one order. It runs one loop at a time.
 type StreamReader struct {
-	client   *Client
+	engine   *engine
 	follow   bool
 	axis     axis
 	request  wire.StreamFetchRequest   // without a place
@@ -140,10 +140,10 @@ func (s *StreamClient) Read(selector string, o *ReadOptions) *StreamReader {
 	o = cmp.Or(o, &ReadOptions{})
 	parsed, err := route.Stream.ParseSelector(selector)
 	filter, other := o.filter()
-	r := &StreamReader{client: s.client, axis: axis(parsed.Prefix()), request: wire.StreamFetchRequest{
+	r := &StreamReader{engine: s.engine, axis: axis(parsed.Prefix()), request: wire.StreamFetchRequest{
 		Selector: selector, Limit: uint32(cmp.Or(o.PageSize, bounds.StreamReadItemsMax)),
 		Filter: filter, HasFilter: filter != nil, FailOnRemoved: o.FailOnRemoved,
-	}, removals: removals{client: s.client, selector: selector}}
+	}, removals: removals{engine: s.engine, selector: selector}}
 	if err = cmp.Or(err, o.check(), other); err != nil {
 		r.err = in(sdk.OpStreamRead, selector, invalid(err))
 	}
@@ -187,7 +187,7 @@ func (r *StreamReader) run(ctx context.Context, yield func(StreamRecord) bool) e
 	if r.err != nil {
 		return r.err
 	}
-	if _, _, err := r.client.usable(); err != nil {
+	if _, _, err := r.engine.usable(); err != nil {
 		return in(sdk.OpStreamRead, r.request.Selector, err)
 	}
 	if r.start != nil {
@@ -229,7 +229,7 @@ func (r *StreamReader) yieldPage(
 	for i, fetched := range page.Records {
 		var record StreamRecord
 		err := r.attempt(ctx, func() (err error) {
-			record, err = r.client.wholeRecord(ctx, fetched, r.axis, payloadsOf(page.Files, i))
+			record, err = r.engine.wholeRecord(ctx, fetched, r.axis, payloadsOf(page.Files, i))
 			return err
 		})
 		if err != nil {
@@ -249,7 +249,7 @@ func (r *StreamReader) attempt(ctx context.Context, ask func() error) error {
 	if !r.follow {
 		return ask()
 	}
-	_, err := persist(ctx, r.client, func() (struct{}, error) { return struct{}{}, ask() })
+	_, err := persist(ctx, r.engine, func() (struct{}, error) { return struct{}{}, ask() })
 	if CodeOf(err) == sdk.CodeConnClosed {
 		return &SubscriptionLost{Selector: r.request.Selector, Reason: sdk.SubscriptionLostClientClosed, Err: errClosed}
 	}
@@ -259,7 +259,7 @@ func (r *StreamReader) attempt(ctx context.Context, ask func() error) error {
 // locate asks where the reader starts.
 func (r *StreamReader) locate(ctx context.Context) error {
 	var at wire.StreamLocateReply
-	if err := r.client.ask(ctx, &sdk.StreamLocateOperation, r.start.Selector, r.start, &at); err != nil {
+	if err := r.engine.ask(ctx, &sdk.StreamLocateOperation, r.start.Selector, r.start, &at); err != nil {
 		return err
 	}
 	r.start = nil
@@ -273,7 +273,8 @@ func (r *StreamReader) locate(ctx context.Context) error {
 func (r *StreamReader) fetch(ctx context.Context, request *wire.StreamFetchRequest, page *wire.StreamFetchReply) error {
 	request.Position, request.KnownEnd, request.DataID = r.Position(), r.knownEnd.Load(), r.DataID()
 	request.HasDataID = request.DataID != 0
-	if err := r.client.ask(ctx, fetchOperation, request.Selector, request, page); err != nil {
+	wait := sdk.Time(request.Wait, 1)
+	if err := r.engine.poll(ctx, fetchOperation, request.Selector, request, page, wait); err != nil {
 		return err
 	}
 	if !r.advances(request, page) {

@@ -14,7 +14,7 @@ const removalInterval = time.Second
 
 // removals reports the removed records that a reader has skipped.
 type removals struct {
-	client   *Client
+	engine   *engine
 	selector string
 
 	mu    sync.Mutex
@@ -31,10 +31,10 @@ func (r *removals) add(count uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.count += count
-	if left := r.next - r.client.clock.Now(); left <= 0 {
+	if left := r.next - r.engine.clock.Now(); left <= 0 {
 		r.report()
 	} else if r.timer == nil {
-		r.timer = r.client.clock.AfterFunc(left, func() { go r.flush() })
+		r.timer = r.engine.clock.AfterFunc(left, func() { go r.flush() })
 	}
 }
 
@@ -52,7 +52,7 @@ func (r *removals) report() {
 	if r.timer != nil {
 		r.timer.Stop()
 	}
-	c := r.client
+	c := r.engine
 	c.visibleLog().Warn(sdk.EventStreamRecordsRemoved, "route", r.selector, "count", r.count)
 	c.event(Event{Name: sdk.EventStreamRecordsRemoved, Route: r.selector, Count: r.count})
 	r.count, r.next, r.timer = 0, c.clock.Now()+removalInterval, nil

@@ -45,7 +45,7 @@ func (b *block) data() []byte { return b.buffer[blockHead : blockHead+b.size] }
 // transfer moves the blocks of one file or pipe in one direction, with a window of unanswered requests (T-43).
 // One goroutine uses it, but any may close it.
 type transfer struct {
-	client  *Client
+	engine  *engine
 	typ     wire.MessageType // WRITE or READ
 	pipe    bool
 	id, key uuid
@@ -65,9 +65,9 @@ type transfer struct {
 }
 
 // newTransfer returns a transfer, which must be closed.
-func (c *Client) newTransfer(typ wire.MessageType, pipe bool) *transfer {
-	c.link.join()
-	return &transfer{client: c, typ: typ, pipe: pipe, window: windowLeast}
+func (c *engine) newTransfer(typ wire.MessageType, pipe bool) *transfer {
+	c.link().join()
+	return &transfer{engine: c, typ: typ, pipe: pipe, window: windowLeast}
 }
 
 // close cancels an unfinished transfer in the broker, without waiting for the reply.
@@ -76,7 +76,7 @@ func (t *transfer) close() {
 		if s := t.session.Load(); s != nil && t.droppable.Load() {
 			s.drop(t.id)
 		}
-		t.client.link.part(t.client.clock.Now())
+		t.engine.link().part(t.engine.clock.Now())
 	})
 }
 
@@ -87,7 +87,7 @@ func (s *session) drop(id uuid) {
 // connect gives the transfer a session, within the request timeout.
 func (t *transfer) connect(ctx context.Context) error {
 	for {
-		s, err := t.client.linkSession(ctx)
+		s, err := t.engine.linkSession(ctx)
 		if err == nil {
 			t.session.Store(s)
 			return nil
@@ -101,7 +101,7 @@ func (t *transfer) connect(ctx context.Context) error {
 // backOff waits before another attempt. It returns an error if the cause is permanent, or if a request timeout has
 // passed without a success.
 func (t *transfer) backOff(ctx context.Context, cause error) error {
-	c, backoff := t.client, sdk.DefaultRetryBackoff
+	c, backoff := t.engine, sdk.DefaultRetryBackoff
 	switch CodeOf(cause) {
 	case sdk.CodeConnLost, sdk.CodeConnRefused:
 	case sdk.CodeAttachmentBusy:
@@ -165,7 +165,7 @@ func (t *transfer) send(b *block) {
 		b.answer <- answer{err: err}
 		return
 	}
-	b.label, b.sent = s.label, s.client.clock.Now()
+	b.label, b.sent = s.label, s.engine.clock.Now()
 	s.pending[b.label] = &b.request
 	s.enqueue(message)
 	b.place = s.enqueued
@@ -208,7 +208,7 @@ func (t *transfer) receive(ctx context.Context, reply sdk.Reply) error {
 	var b *block
 	b, t.sent = shift(t.sent)
 	t.spent, t.failures = append(t.spent, b), 0
-	now := t.client.clock.Now()
+	now := t.engine.clock.Now()
 	if t.slots != nil {
 		t.slots.noteProgress(now)
 	}
@@ -217,7 +217,7 @@ func (t *transfer) receive(ctx context.Context, reply sdk.Reply) error {
 	} else {
 		t.window /= 2
 	}
-	t.window = max(min(t.window, t.client.link.share()), windowLeast)
+	t.window = max(min(t.window, t.engine.link().share()), windowLeast)
 	return nil
 }
 
@@ -228,7 +228,7 @@ func (t *transfer) await(ctx context.Context, b *block, reply sdk.Reply) error {
 	}
 	var overdue <-chan struct{}
 	if !t.pipe && len(b.answer) == 0 {
-		passed, stop := after(t.client.clock, t.client.options.limits.RequestTimeout)
+		passed, stop := after(t.engine.clock, t.engine.options.limits.RequestTimeout)
 		defer stop()
 		overdue = passed
 	}

@@ -26,7 +26,7 @@ type bundle struct {
 
 // carryBundle uploads the large bodies of a bundle and, if it still does not fit, its items as one file (T-44). An
 // invalid request fails before anything is uploaded.
-func (c *Client) carryBundle(ctx context.Context, b bundle) (*draft, error) {
+func (c *engine) carryBundle(ctx context.Context, b bundle) (*draft, error) {
 	var files []file
 	var packed []byte
 	err := c.carry(ctx, b.parcels, func(planned []file) error {

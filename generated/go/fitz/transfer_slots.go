@@ -46,8 +46,8 @@ func (p *slots) noteProgress(now time.Duration) { p.moved.Store(int64(now)) }
 
 func (p *slots) release() { <-p.held }
 
-func (c *Client) slotsFor(use slotUse, what content) *slots {
-	l := &c.link
+func (c *engine) slotsFor(use slotUse, what content) *slots {
+	l := c.link()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.slots[use][what] == nil {
@@ -58,7 +58,7 @@ func (c *Client) slotsFor(use slotUse, what content) *slots {
 
 // takeSlot waits until another transfer of a kind may run. It fails if the running ones stand still for a request
 // timeout, because they may be waiting for its caller.
-func (c *Client) takeSlot(ctx context.Context, use slotUse, what content) (*slots, error) {
+func (c *engine) takeSlot(ctx context.Context, use slotUse, what content) (*slots, error) {
 	p := c.slotsFor(use, what)
 	select {
 	case p.held <- struct{}{}:
@@ -83,7 +83,7 @@ func (c *Client) takeSlot(ctx context.Context, use slotUse, what content) (*slot
 
 // watchProgress returns a channel that is closed after a request timeout without progress. A goroutine does the timing,
 // so that the waiter keeps its position in the wait queue.
-func (c *Client) watchProgress(p *slots) (stalled <-chan struct{}, stop func()) {
+func (c *engine) watchProgress(p *slots) (stalled <-chan struct{}, stop func()) {
 	ctx, stop := context.WithCancel(context.Background())
 	start, passed := c.clock.Now(), make(chan struct{})
 	go func() {

@@ -12,7 +12,7 @@ import (
 
 // linkCredential returns what the second session presents in CONNECT (T-53). If that is a ticket, issuer is the main
 // session with which it ends.
-func (c *Client) linkCredential(ctx context.Context) (credential string, issuer *session, err error) {
+func (c *engine) linkCredential(ctx context.Context) (credential string, issuer *session, err error) {
 	main := c.latestSession()
 	if main.token == "" || !main.has(wire.CapTickets) {
 		credential, err = c.askToken(ctx)

@@ -50,9 +50,6 @@ func (s sentinel) Error() string { return string(s) }
 
 func (s sentinel) meaning() *Error { return local(Code(s), "", nil) }
 
-// ErrReleased is how a lease ended that was released. It is no failure.
-var ErrReleased = errors.New("fitz: the lease was released")
-
 // Error is a refusal by the broker, or a condition that the SDK found by itself.
 type Error struct {
 	Code    Code
@@ -130,29 +127,6 @@ func RetryOf(err error) Retry { return meaningOf(err).Retry }
 // OutcomeOf returns what an operation did that failed with an error of this package; empty for any other error, and for
 // the end of a lease or of a subscription, which is no operation.
 func OutcomeOf(err error) Outcome { return meaningOf(err).Outcome }
-
-// LeaseLostReason says why a lease was lost.
-type LeaseLostReason string
-
-// LeaseLost is how a lease ended that was not released.
-type LeaseLost struct {
-	Route, OwnerID string
-	Reason         LeaseLostReason
-	Err            error // cause, or nil
-}
-
-// Error describes the loss in one line.
-func (e *LeaseLost) Error() string {
-	return string(sdk.CodeLeaseLost) + " " + strconv.Quote(e.Route) + ": " + string(e.Reason)
-}
-
-// Unwrap returns the cause.
-func (e *LeaseLost) Unwrap() error { return e.Err }
-
-// Is reports whether target is ErrLeaseLost.
-func (e *LeaseLost) Is(target error) bool { return target == sentinel(sdk.CodeLeaseLost) }
-
-func (e *LeaseLost) meaning() *Error { return local(sdk.CodeLeaseLost, "", nil) }
 
 // SubscriptionLostReason says why a subscription ended.
 type SubscriptionLostReason string
@@ -236,6 +210,14 @@ func refused(typ wire.MessageType, refusal wire.Refusal) *Error {
 	default:
 		e.Code, e.Outcome = Code(refusal.Code.String()), sdk.OutcomeUnknown
 	}
+	return e
+}
+
+// ownRefusal is a refusal that the client knows without asking (L-99).
+func ownRefusal(code wire.Code, message string) *Error {
+	// The type of the message matters only without a code.
+	e := refused(0, wire.Refusal{Code: code, HasCode: true, Message: message})
+	e.fromBroker = false
 	return e
 }
 

@@ -28,13 +28,14 @@ type ClientStats struct {
 
 // Stats returns what the client is at work on.
 func (c *Client) Stats() ClientStats {
+	outboxes := c.queues.outboxes
 	out := ClientStats{
 		Acquiring: int(c.lease.acquiring.Load()),
 		Sessions:  c.Status().Sessions, UnknownRecords: c.unknownRecords.Load(), LateReplies: c.lateReplies.Load(),
-		OutboxUnknown: c.outboxTotals.unknown.Load(), OutboxUnsent: c.outboxTotals.unsent.Load(),
-		OutboxDropped: c.outboxTotals.dropped.Load(),
+		OutboxUnknown: outboxes.unknown.Load(), OutboxUnsent: outboxes.unsent.Load(),
+		OutboxDropped: outboxes.dropped.Load(),
 	}
-	for range c.observers.Range {
+	for range c.lease.observers.Range {
 		out.Observers++
 	}
 	c.mu.Lock()
@@ -43,9 +44,9 @@ func (c *Client) Stats() ClientStats {
 	c.mu.Unlock()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	out.Pending, out.GivenUp, out.Leases, out.Registrations = len(s.pending), s.givenUp, len(s.leases), len(s.watched)
-	out.Pending += len(s.calls)
-	for _, e := range s.workers {
+	out.Pending, out.GivenUp, out.Leases, out.Registrations = len(s.pending), s.givenUp, len(s.leases()), len(s.watched)
+	out.Pending += len(s.rpc().calls)
+	for _, e := range s.rpc().workers {
 		if !e.closed {
 			out.Registrations++
 		}

@@ -9,7 +9,7 @@ var errQueueFull error = local(sdk.CodeRequestOverload, "too many requests are q
 
 // whileQueued calls wait for a request of a connected client, which counts as queued meanwhile. If the queue is full,
 // the request waits all the same, after shrink has freed its memory, and its timeout is request.overload (W-57).
-func (c *Client) whileQueued(bytes int, shrink func(), wait func() error) error {
+func (c *engine) whileQueued(bytes int, shrink func(), wait func() error) error {
 	leave, full := c.queue(bytes)
 	if full == nil {
 		defer leave()

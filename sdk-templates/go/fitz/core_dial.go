@@ -3,6 +3,7 @@ package fitz
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"net"
 	"net/netip"
@@ -17,6 +18,99 @@ const (
 	headStart = 500 * time.Millisecond // how long a target is tried alone before the next one starts
 	racersMax = 16                     // targets that are tried at once
 )
+
+// errLate is why something was given up that took too long. It is none of the errors of a context, so that it is not
+// taken for the end of the caller's own.
+var errLate = errors.New("timeout")
+
+// dial opens a session, within the connect timeout.
+func (c *engine) dial(ctx context.Context) (*session, error) {
+	timed, cancel := withTimeout(ctx, c.clock, c.options.limits.ConnectTimeout, errLate)
+	defer cancel()
+	s, err := c.attempt(timed)
+	code := CodeOf(err)
+	if code == sdk.CodeAuthRejected {
+		c.refusals++
+		c.again = !c.again && RetryOf(err) == sdk.RetryBackoff
+	} else {
+		c.refusals, c.again = 0, false
+	}
+	switch {
+	case err == nil || code == sdk.CodeConfigInvalid || code == sdk.CodeAuthRejected || code == sdk.CodeConnUnsupported:
+		return s, err
+	case ctx.Err() != nil:
+		return nil, ctx.Err()
+	case timed.Err() != nil:
+		err = fmt.Errorf("no session within the connect timeout: %w", err)
+	}
+	return nil, guarded(sdk.CodeConnRefused, err, c.token)
+}
+
+func (c *engine) attempt(ctx context.Context) (*session, error) {
+	r, err := c.newRace()
+	if err != nil {
+		return nil, err
+	}
+	if !c.again {
+		token, err := c.askToken(ctx)
+		if err != nil {
+			return nil, err
+		}
+		c.token = token
+	}
+	r.token, r.previous = c.token, c.reached
+	s, err := r.run(ctx)
+	if err != nil {
+		return nil, err
+	}
+	c.reached = &s.target
+	s.start()
+	return s, nil
+}
+
+// newRace prepares an attempt to connect, without its token.
+func (c *engine) newRace() (*race, error) {
+	r := &race{engine: c}
+	for _, a := range c.addresses {
+		secure, err := c.options.tls.config(a, c.options.wall)
+		if err != nil {
+			return nil, invalid(err)
+		}
+		r.secure = append(r.secure, secure)
+	}
+	return r, nil
+}
+
+// askToken asks the source for the token of the next session. A source that does not return in time is left alone, and
+// not asked again before it has returned.
+func (c *engine) askToken(ctx context.Context) (string, error) {
+	if c.options.token == nil {
+		return "", nil
+	}
+	type answer struct {
+		token string
+		err   error
+	}
+	answers := make(chan answer, 1)
+	select {
+	case c.asking <- struct{}{}:
+		go func() {
+			defer func() { <-c.asking }()
+			token, err := c.options.token(ctx)
+			answers <- answer{token, err}
+		}()
+	case <-ctx.Done():
+	}
+	select {
+	case a := <-answers:
+		if a.err != nil {
+			return "", fmt.Errorf("token source: %w", a.err)
+		}
+		return a.token, nil
+	case <-ctx.Done():
+		return "", fmt.Errorf("token source: %w", context.Cause(ctx))
+	}
+}
 
 // lookupFunc resolves a host name, as net.Resolver.LookupNetIP does.
 type lookupFunc func(ctx context.Context, network, host string) ([]netip.Addr, error)
@@ -40,7 +134,7 @@ type racer struct {
 // race is one attempt to connect (W-26). A frozen broker accepts connections and never answers, and a node without a
 // leader answers late, so no target has a timeout of its own: they start one after another, and the first hello wins.
 type race struct {
-	client    *Client
+	engine    *engine
 	token     string
 	secure    []*tls.Config // by member
 	previous  *target       // of the last session, which is tried last; nil before the first
@@ -83,7 +177,7 @@ func (r *race) run(ctx context.Context) (*session, error) {
 
 // lineUp orders the members. That of the last session is last, unless it is a name, which may have further addresses.
 func (r *race) lineUp() {
-	first, count := 0, len(r.client.addresses)
+	first, count := 0, len(r.engine.addresses)
 	if r.previous != nil {
 		first = r.previous.member
 		if !r.previous.ip.IsValid() {
@@ -144,7 +238,7 @@ func (r *race) startNext(ctx context.Context) {
 func (r *race) await(ctx context.Context) *racer {
 	var due <-chan struct{}
 	if len(r.waiting) > 0 && ctx.Err() == nil {
-		passed, stop := after(r.client.clock, headStart)
+		passed, stop := after(r.engine.clock, headStart)
 		defer stop()
 		due = passed
 	}
@@ -159,7 +253,7 @@ func (r *race) await(ctx context.Context) *racer {
 
 // try resolves a name, or opens a session at an address.
 func (r *race) try(ctx context.Context, t *racer) {
-	c := r.client
+	c := r.engine
 	a := c.addresses[t.member]
 	if a.isName() && !t.ip.IsValid() && c.options.lookup != nil {
 		t.ips, t.err = c.options.lookup(ctx, "ip", a.host)
@@ -185,7 +279,7 @@ func (r *race) try(ctx context.Context, t *racer) {
 
 // endpoint returns what is dialled for a target: host and port, or the path of a socket.
 func (r *race) endpoint(t target) string {
-	a := r.client.addresses[t.member]
+	a := r.engine.addresses[t.member]
 	if !t.ip.IsValid() {
 		return a.String()
 	}

@@ -33,7 +33,7 @@ func TestOrderOfTargets(t *testing.T) {
 		"gone:2 127.0.0.9:3 127.0.0.1:1 [::1]:1 127.0.0.3:1": {0, ip("127.0.0.3")},
 		"127.0.0.9:3 127.0.0.1:1 [::1]:1 127.0.0.3:1 gone:2": {member: 1},
 	} {
-		c := &Client{options: o, clock: o.clock, addresses: list, reached: previous}
+		c := &engine{options: o, clock: o.clock, addresses: list, reached: previous}
 		_, err := c.attempt(t.Context())
 		tried := strings.NewReplacer(": refused", "", ": unknown", "", "; ", " ").Replace(err.Error())
 		if tried != want || !errors.Is(err, refused) {

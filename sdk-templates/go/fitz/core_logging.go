@@ -36,7 +36,7 @@ func (p *pendingAlerts) done() {
 }
 
 // alert emits an event with a visible log record. It never waits.
-func (c *Client) alert(e Event, details ...any) {
+func (c *engine) alert(e Event, details ...any) {
 	n := notable{Event: e, details: details, alert: true}
 	c.alerts.count.Add(1)
 	select {
@@ -65,7 +65,7 @@ type logWindow struct {
 }
 
 // alertLimited is alert with at most one log record of a kind per queue_log_interval. The hook gets every event.
-func (c *Client) alertLimited(l *logLimiter, e Event, details ...any) {
+func (c *engine) alertLimited(l *logLimiter, e Event, details ...any) {
 	if *l == nil {
 		*l = logLimiter{}
 	}
@@ -84,7 +84,7 @@ func (c *Client) alertLimited(l *logLimiter, e Event, details ...any) {
 	c.alert(e, details...)
 }
 
-func (c *Client) logAlert(e notable) {
+func (c *engine) logAlert(e notable) {
 	attributes := []any{"route", e.Route}
 	if e.Count > 0 {
 		attributes = append(attributes, "count", e.Count)
@@ -97,7 +97,7 @@ func (c *Client) logAlert(e notable) {
 }
 
 // flushAlerts waits at most for d until all alerts are reported, because a program may exit right after Close.
-func (c *Client) flushAlerts(d time.Duration) {
+func (c *engine) flushAlerts(d time.Duration) {
 	late, stop := after(c.clock, d)
 	defer stop()
 	for c.alerts.count.Load() > 0 {

@@ -17,7 +17,7 @@ func WithServiceName(name string) Option {
 
 // checkServiceName logs and forgets a name that the broker would drop. Connect does not fail, because released
 // versions accept any name.
-func (c *Client) checkServiceName() {
+func (c *engine) checkServiceName() {
 	name := c.options.service
 	if len(name) > bounds.ServiceNameMax || !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl) {
 		c.visibleLog().Warn("the service name is ignored: it is too long or not printable", "name", name)
@@ -27,7 +27,7 @@ func (c *Client) checkServiceName() {
 
 // sendServiceName queues the client's name as the first message of a session (W-07).
 func (s *session) sendServiceName() {
-	if name := s.client.options.service; name != "" && s.has(wire.CapSessionMetadata) {
+	if name := s.engine.options.service; name != "" && s.has(wire.CapSessionMetadata) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.enqueue(appendControl(nil, wire.TypeSessionMetadata, &wire.SessionMetadata{ServiceName: name}))

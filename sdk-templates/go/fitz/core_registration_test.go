@@ -27,7 +27,7 @@ func TestAllWatchersLeaveBeforeOneEnds(t *testing.T) {
 // A session that ends between the reply of a SUBSCRIBE and its registration must not leave a watcher that never ends.
 func TestSessionEndsBehindTheReply(t *testing.T) {
 	o, _ := newOptions(nil)
-	s := &session{client: &Client{options: o, clock: o.clock}, done: make(chan struct{}), wake: make(chan struct{}, 1),
+	s := &session{engine: &engine{options: o, clock: o.clock}, done: make(chan struct{}), wake: make(chan struct{}, 1),
 		slots: make(chan struct{}, 1), pending: map[uint64]*request{}, registrations: map[string]*registration{}}
 	result := make(chan error)
 	go func() { result <- s.watch(t.Context(), &sdk.LeaseFeed, "lease://**", &watcher{}) }()

@@ -17,7 +17,7 @@ import (
 // session is one negotiated session with a broker: its requests, registrations and leases end with it (W-35). It ends
 // once and is never opened again.
 type session struct {
-	client    *Client
+	engine    *engine
 	transport transport
 	buffered  bool // see transport.buffered
 	target    target
@@ -33,8 +33,8 @@ type session struct {
 
 	silentFrom atomic.Int64 // silentAt, for callers without the lock
 
-	taking     context.Context // ends when consumers reserve nothing more in it
-	stopTaking context.CancelFunc
+	staying      context.Context // ends when the client begins to leave it, after GOAWAY
+	beginLeaving context.CancelFunc
 
 	mu                sync.Mutex
 	err               error // why it has ended
@@ -53,11 +53,9 @@ type session struct {
 	window            window
 	registrations     map[string]*registration // by selector
 	watched           map[registrationID]*registration
-	leases            map[*held]struct{}
-	calls             map[uuid]*outgoing
-	workers           map[uint64]*enlistment // by label
-	invocations       map[uuid]*RPCRequest
-	unfinished        int // open transactions, and requests that wait for the window
+	states            []any // of the domains; see stateOf
+	listeners         int   // how many things besides registrations expect pushes
+	unfinished        int   // open transactions, and requests that wait for the window
 }
 
 // request is a request of a session.
@@ -75,8 +73,8 @@ type request struct {
 	arrived func(reply []byte, late bool)
 	// into is where the reply is copied if it fits. Nil allocates.
 	into []byte
-	// repeatable marks a write that its sender repeats until it is synced, so that Client.Sync need not cover it.
-	repeatable bool
+	// successes counts the last reply unless it is a refusal, also if the request was given up. It may be nil.
+	successes *atomic.Uint64
 	// draft lets value be freed while the request waits beyond the client's queue. It may be nil.
 	draft *draft
 	// writeBy is the time after which the request must not be sent. Zero means no limit.
@@ -108,18 +106,17 @@ const understood = wire.CapScheduleJobs | wire.CapSlowHandlers | wire.CapOneRequ
 
 // openSession sends the first transport message, which holds CONNECT and directly behind it CLIENT_HELLO, and reads the
 // answer (W-31). On an error nothing of the session is left.
-func (c *Client) openSession(t transport, token string) (*session, error) {
+func (c *engine) openSession(t transport, token string) (*session, error) {
 	s := &session{
-		client: c, transport: t, token: token, done: make(chan struct{}), wake: make(chan struct{}, 1),
+		engine: c, transport: t, token: token, done: make(chan struct{}), wake: make(chan struct{}, 1),
 		slots:   make(chan struct{}, c.options.limits.InFlight),
 		keeping: make(chan struct{}, c.options.limits.InFlight), leaving: make(chan wire.Goaway, 1),
 		pending: map[uint64]*request{}, registrations: map[string]*registration{},
-		watched: map[registrationID]*registration{}, leases: map[*held]struct{}{}, answered: c.clock.Now(),
-		calls: map[uuid]*outgoing{}, workers: map[uint64]*enlistment{}, invocations: map[uuid]*RPCRequest{},
+		watched: map[registrationID]*registration{}, answered: c.clock.Now(),
 		window: window{turn: make(chan struct{}, 1), room: make(chan struct{}, 1)},
 	}
 	s.buffered = t.buffered()
-	s.taking, s.stopTaking = context.WithCancel(context.Background())
+	s.staying, s.beginLeaving = context.WithCancel(context.Background())
 	connect, err := (&wire.Connect{Token: token}).AppendValue(nil)
 	if err != nil {
 		return nil, invalid(err)
@@ -176,8 +173,8 @@ func (s *session) greeted(typ wire.MessageType, value []byte) error {
 
 // start begins to read and to write.
 func (s *session) start() {
-	s.client.background(s.readLoop)
-	s.client.background(s.writeLoop)
+	s.engine.background(s.readLoop)
+	s.engine.background(s.writeLoop)
 	s.keep()
 }
 
@@ -199,7 +196,7 @@ const silence = float64(bounds.SDKPeerTimeoutMs) / float64(bounds.HeartbeatMs)
 
 // look ends a session in which nothing was answered for so long that the broker may have ended it, however much it
 // still sends (W-66).
-func (s *session) look() { s.lookAt(s.client.clock.Now()) }
+func (s *session) look() { s.lookAt(s.engine.clock.Now()) }
 
 // lookAt is look for a caller that has just read the clock, which may be a system call.
 func (s *session) lookAt(now time.Duration) {
@@ -243,14 +240,14 @@ func (s *session) keep() {
 	if s.heartbeat == 0 || s.err != nil {
 		return
 	}
-	now := s.client.clock.Now()
+	now := s.engine.clock.Now()
 	due := max(s.answered, s.pinged) + s.heartbeat
 	if now >= due {
 		s.nonce++
 		s.pinged, due = now, now+s.heartbeat
 		s.enqueue(appendControl(nil, wire.TypePing, &wire.Ping{Nonce: s.nonce}))
 	}
-	s.keeper = s.client.clock.AfterFunc(max(min(due, s.silentAt())-now, 0), s.keep)
+	s.keeper = s.engine.clock.AfterFunc(max(min(due, s.silentAt())-now, 0), s.keep)
 }
 
 // end ends the session once. Everything that belongs to it is over before end waits for anything.
@@ -263,7 +260,7 @@ func (s *session) end(reason error) {
 // leave is end in order: the broker learns of it at once, as far as the close timeout allows.
 func (s *session) leave(reason error) {
 	if s.over(reason) {
-		late := s.client.clock.AfterFunc(s.client.options.limits.CloseTimeout/4, s.transport.close)
+		late := s.engine.clock.AfterFunc(s.engine.options.limits.CloseTimeout/4, s.transport.close)
 		s.transport.leave()
 		late.Stop()
 		s.transport.close()
@@ -279,23 +276,20 @@ func (s *session) over(reason error) bool {
 	}
 	s.err = reason
 	stopTimer(s.keeper)
-	pending, registrations, leases, goaway := s.pending, s.registrations, s.leases, s.goaway
-	s.pending, s.givenUp, s.registrations, s.watched, s.leases = nil, 0, nil, nil, nil
-	s.endCalls()
+	pending, registrations := s.pending, s.registrations
+	s.pending, s.givenUp, s.registrations, s.watched = nil, 0, nil, nil
+	for _, v := range s.engine.services {
+		v.ending(s)
+	}
 	s.settle()
-	s.client.notice.sessionEnded(&s.window)
 	close(s.done)
 	s.mu.Unlock()
-	s.client.reviewConsumers()
-	why, ended := LeaseLostReason(sdk.LeaseLostDisconnected), SubscriptionLostReason(sdk.SubscriptionLostDisconnected)
-	switch {
-	case reason == errClosed:
-		why, ended = sdk.LeaseLostClientClosed, sdk.SubscriptionLostClientClosed
-	case goaway == wire.CodeGoawayShutdown:
-		why = sdk.LeaseLostBrokerRestarted
+	for _, v := range s.engine.services {
+		v.ended(s, reason)
 	}
-	for l := range leases {
-		l.lose(why, reason)
+	ended := SubscriptionLostReason(sdk.SubscriptionLostDisconnected)
+	if reason == errClosed {
+		ended = sdk.SubscriptionLostClientClosed
 	}
 	for _, r := range registrations {
 		for _, w := range r.watchers {

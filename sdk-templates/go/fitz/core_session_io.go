@@ -61,7 +61,7 @@ func (s *session) handle(records []byte) error {
 func (s *session) handleRecord(label uint64, typ wire.MessageType, value []byte) error {
 	info, _ := wire.LookupMessage(typ) // without a class when it is unknown or reserved
 	if info.Class == 0 {
-		s.client.unknownRecords.Add(1) // W-05
+		s.engine.unknownRecords.Add(1) // W-05
 		return nil
 	}
 	if label != 0 {
@@ -102,19 +102,15 @@ func (s *session) handleRecord(label uint64, typ wire.MessageType, value []byte)
 		default: // announced before
 		}
 		return nil
-	case wire.TypeNoticePublish:
-		return s.client.notice.refused(value)
-	case wire.TypeRPCInvoke:
-		return s.invoked(value)
-	case wire.TypeRPCResponse:
-		return s.responded(value)
-	case wire.TypeRPCLifecycle:
-		return s.signalled(value)
 	case wire.TypeSubEnded:
 		return s.registrationEnded(value)
 	}
+	if receive := s.engine.receivers[typ]; receive != nil {
+		return receive(s, value)
+	}
 	if info.Class == wire.Push {
-		return s.pushed(typ, value)
+		s.engine.unknownRecords.Add(1)
+		return nil
 	}
 	return violation("a record that only a client may send, or an uncorrelated reply", nil)
 }
@@ -206,5 +202,5 @@ func (s *session) canWriteDirectly() bool {
 // wasAlone reports whether a request that has its last reply was all the session's traffic: none was in flight with it,
 // and no push is expected. The lock is held.
 func (s *session) wasAlone(r *request) bool {
-	return r.direct && r.label == s.label && len(s.registrations)+len(s.workers)+len(s.calls) == 0
+	return r.direct && r.label == s.label && len(s.registrations)+s.listeners == 0
 }

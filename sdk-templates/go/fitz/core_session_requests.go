@@ -26,7 +26,7 @@ func (s *session) call(ctx context.Context, r *request) ([]byte, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	limit, sent, err := s.trySubmit(r, r.wait+s.client.options.limits.RequestTimeout)
+	limit, sent, err := s.trySubmit(r, r.wait+s.engine.options.limits.RequestTimeout)
 	defer limit.timer.Stop()
 	if !sent {
 		err = s.submit(ctx, r, limit.overdue)
@@ -43,7 +43,7 @@ func (s *session) call(ctx context.Context, r *request) ([]byte, error) {
 // The system clock's timer is set after the write, while the broker works. Any other clock may be advanced as soon as
 // the request is seen, so its timer is set first.
 func (s *session) trySubmit(r *request, d time.Duration) (limit timeout, sent bool, err error) {
-	clock := s.client.clock
+	clock := s.engine.clock
 	_, system := clock.(systemClock)
 	if !system {
 		limit = newTimeout(clock, d)
@@ -77,7 +77,7 @@ func (s *session) submit(ctx context.Context, r *request, overdue <-chan struct{
 // dispatch sends a request that has its slot and does not wait for the window. It never blocks.
 func (s *session) dispatch(r *request) error {
 	r.answer = make(chan answer, 1)
-	now := s.client.clock.Now()
+	now := s.engine.clock.Now()
 	s.endIfSilent(now)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -113,7 +113,7 @@ func (s *session) await(ctx context.Context, r *request, overdue <-chan struct{}
 		err = ctx.Err()
 	case <-overdue:
 		if more := s.extraTime(r); more > 0 {
-			overdue, stop := after(s.client.clock, more)
+			overdue, stop := after(s.engine.clock, more)
 			defer stop()
 			return s.await(ctx, r, overdue)
 		}
@@ -147,7 +147,7 @@ func (s *session) slot(ctx context.Context, r *request, overdue <-chan struct{})
 	if r.slots != s.slots {
 		return wait()
 	}
-	err := s.client.whileQueued(len(r.value), r.forgetValue, wait)
+	err := s.engine.whileQueued(len(r.value), r.forgetValue, wait)
 	if err == nil && r.draft != nil {
 		r.value = r.draft.encoded()
 	}
@@ -186,7 +186,7 @@ func (s *session) trySlot(r *request) bool {
 
 // post sends a request. The lock is held.
 func (s *session) post(r *request) error {
-	message, err := s.register(r, s.client.clock.Now())
+	message, err := s.register(r, s.engine.clock.Now())
 	if err == nil {
 		s.enqueue(message)
 	}
@@ -330,7 +330,7 @@ func (s *session) replied(label uint64, typ wire.MessageType, value []byte) erro
 		if r != nil {
 			return violation("a reply to another request", nil)
 		}
-		s.client.lateReplies.Add(1) // W-58
+		s.engine.lateReplies.Add(1) // W-58
 		return nil
 	}
 	s.received(r)
@@ -348,11 +348,13 @@ func (s *session) replied(label uint64, typ wire.MessageType, value []byte) erro
 	if r.late {
 		s.givenUp--
 		if !s.second {
-			s.client.lateReplies.Add(1)
+			s.engine.lateReplies.Add(1)
 		}
 	}
-	if !r.repeatable {
-		s.client.unsynced.count(typ, value)
+	if r.successes != nil {
+		if _, rejected := wire.DecodeRefusal(value); !rejected {
+			r.successes.Add(1)
+		}
 	}
 	late, alone := r.late, s.wasAlone(r)
 	s.mu.Unlock()
@@ -370,8 +372,13 @@ func (s *session) replied(label uint64, typ wire.MessageType, value []byte) erro
 
 // settle wakes who waits for the last answer. There may always be a renewal, and a line may be long: neither counts. The lock is held.
 func (s *session) settle() {
-	if s.idle == nil || len(s.calls) > 0 || s.unfinished > 0 {
+	if s.idle == nil || s.unfinished > 0 {
 		return
+	}
+	for _, v := range s.engine.services {
+		if v.busy(s) {
+			return
+		}
 	}
 	for _, r := range s.pending {
 		if r.parked || r.slots != nil && !r.late && r.typ != wire.TypeLeaseRenew {
@@ -450,4 +457,37 @@ func encode(op *sdk.Operation, route string, request sdk.Message) ([]byte, error
 		return nil, in(op.Name, route, invalid(err))
 	}
 	return value, nil
+}
+
+// count changes the number of unfinished things that a drain waits for.
+func (s *session) count(change int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.unfinished += change
+	s.settle()
+}
+
+// step is a request that is not encoded yet, with the place for its reply.
+type step struct {
+	typ     wire.MessageType
+	message sdk.Message
+	reply   sdk.Reply
+}
+
+// insist sends a request that frees something and that no caller waits for, again after a delay when the broker could
+// not execute it.
+func (s *session) insist(what step, attempt int) {
+	value, _ := what.message.AppendValue(nil) // numbers, and a route that was sent or received before
+	r := &request{typ: what.typ, value: value, arrived: func(reply []byte, _ bool) {
+		if refusal, ok := wire.DecodeRefusal(reply); ok && passes(refused(what.typ, refusal)) {
+			c := s.engine
+			c.background(func() {
+				_ = c.until(s, nil, c.delay(sdk.DefaultRetryBackoff, attempt)) // an ended session takes no request
+				s.insist(what, attempt+1)
+			})
+		}
+	}}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	_ = s.post(r) // the end of the session frees it, too
 }

@@ -1,7 +1,9 @@
 package fitz
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"iter"
 	"runtime"
 	"slices"
@@ -9,10 +11,34 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/pattern"
-	"github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/generated/go/sdk"
-	"github.com/fitzwire/fitz/generated/go/wire"
 )
+
+// SubscribeOptions says how to subscribe. Nil and zero fields mean the defaults.
+type SubscribeOptions struct {
+	// Buffer is how many items are kept for the reader, at most 65,536; a larger value is clamped. One more item ends a
+	// subscription to leases, and drops the oldest of any other.
+	Buffer int
+}
+
+// complete fills in the defaults.
+func (o *SubscribeOptions) complete() SubscribeOptions {
+	out := *cmp.Or(o, &SubscribeOptions{})
+	out.Buffer = min(cmp.Or(out.Buffer, sdk.DefaultSubscriptionBuffer), 1<<16)
+	return out
+}
+
+// check returns the size of the buffer, or what is wrong with it or with the selector.
+func (o *SubscribeOptions) check(op *sdk.Operation, selector string) (int, error) {
+	buffer, err := o.complete().Buffer, op.Check(selector)
+	if buffer < 0 {
+		err = errors.New("buffer: out of range")
+	}
+	if err != nil {
+		return 0, in(op.Name, selector, invalid(err))
+	}
+	return buffer, nil
+}
 
 // Notice is one item of a NoticeSubscription: something that has happened on a route, or a gap.
 type Notice struct {
@@ -21,6 +47,11 @@ type Notice struct {
 	Backlog *QueueBacklog // of a hint of a queue, else nil
 	Gap     *NoticeGap    // not nil: this is no notice, but the place where some are or may be missing
 	Due     time.Time     // the minute for which a schedule fired; zero for other notices and from a 0.1.0 broker
+}
+
+// QueueBacklog counts the messages of a queue at one moment.
+type QueueBacklog struct {
+	Ready, Delayed, Reserved uint64
 }
 
 // NoticeGap describes notices that a subscription has missed (N-14).
@@ -45,7 +76,7 @@ func (g *NoticeGap) join(other NoticeGap) *NoticeGap {
 // The hints of KV and of queues and the occurrences of schedules come as notices, too. All methods may be called from
 // any goroutine.
 type NoticeSubscription struct {
-	client  *Client
+	engine  *engine
 	feed    *sdk.Feed
 	pattern string
 	buffer  int
@@ -59,23 +90,13 @@ type NoticeSubscription struct {
 	items   []Notice
 }
 
-// Subscribe returns the notices whose routes match a pattern such as notice://acme/builds/**, from now on.
-//
-// When the reader is too slow the oldest notices are dropped. After a reconnect the subscription comes back by itself.
-// Both leave a gap in the stream, as does what the broker drops because the connection is too slow.
-func (n *NoticeClient) Subscribe(
-	ctx context.Context, pattern string, o *SubscribeOptions,
-) (*NoticeSubscription, error) {
-	return n.client.subscribe(ctx, &sdk.NoticeFeed, pattern, o, false)
-}
-
-func (c *Client) subscribe(
+func (c *engine) subscribe(
 	ctx context.Context, feed *sdk.Feed, pattern string, o *SubscribeOptions, merged bool,
 ) (_ *NoticeSubscription, err error) {
 	op := feed.Subscribe
 	ctx, done := c.begin(ctx, op, pattern)
 	defer func() { done(err) }()
-	sub := &NoticeSubscription{client: c, feed: feed, pattern: pattern, merged: merged, wake: make(chan struct{}, 1)}
+	sub := &NoticeSubscription{engine: c, feed: feed, pattern: pattern, merged: merged, wake: make(chan struct{}, 1)}
 	if sub.buffer, err = o.check(op, pattern); err != nil {
 		return nil, err
 	}
@@ -124,7 +145,7 @@ func (n *NoticeSubscription) register(
 
 // keep registers again whenever the registration ends (N-15). It returns why the stream ends.
 func (n *NoticeSubscription) keep(hold func(context.Context) *SubscriptionLost) error {
-	c := n.client
+	c := n.engine
 	ctx, cancel := context.WithCancel(c.life)
 	defer cancel()
 	defer context.AfterFunc(n.life, cancel)()
@@ -202,7 +223,7 @@ func (n *NoticeSubscription) take() (item Notice, ok bool) {
 		notify(n.wake) // for another reader
 	}
 	if gap := item.Gap; gap != nil {
-		n.client.event(Event{Name: sdk.EventSubscriptionLost, Route: n.pattern, Count: gap.Lost,
+		n.engine.event(Event{Name: sdk.EventSubscriptionLost, Route: n.pattern, Count: gap.Lost,
 			Err: &SubscriptionLost{Selector: n.pattern, Reason: gap.Reason, Dropped: gap.Lost}})
 	}
 	return item, true
@@ -248,45 +269,6 @@ func (n *NoticeSubscription) Close() error {
 // Pattern returns the text that was subscribed to.
 func (n *NoticeSubscription) Pattern() string { return n.pattern }
 
-// decodeNotice reads a NOTIFY. The body aliases the value.
-func decodeNotice(value []byte) (uint64, any, error) {
-	var view wire.NoticeNotifyView
-	err := view.DecodeValue(value)
-	return routed(&route.Notice, view.SubscriptionID, view.ConcreteRoute, Notice{Body: view.Body}, err)
-}
-
-func decodeKVHint(value []byte) (uint64, any, error) {
-	var view wire.KVNotifyView
-	err := view.DecodeValue(value)
-	return routed(&route.KV, view.SubscriptionID, view.ConcreteRoute, Notice{}, err)
-}
-
-func decodeQueueHint(value []byte) (uint64, any, error) {
-	var view wire.QueueNotifyView
-	err := view.DecodeValue(value)
-	hint := Notice{Backlog: &QueueBacklog{view.Ready, view.Delayed, view.Inflight}}
-	return routed(&route.Queue, view.SubscriptionID, view.ConcreteRoute, hint, err)
-}
-
-func decodeStreamHint(value []byte) (uint64, any, error) {
-	var view wire.StreamNotifyView
-	err := view.DecodeValue(value)
-	return routed(&route.Stream, view.SubscriptionID, view.ConcreteRoute, Notice{}, err)
-}
-
-func decodeOccurrence(value []byte) (uint64, any, error) {
-	var view wire.ScheduleNotifyView
-	err := view.DecodeValue(value)
-	return routed(&route.Schedule, view.SubscriptionID, view.ConcreteRoute, Notice{Body: view.Payload}, err)
-}
-
-func decodeDue(value []byte) (uint64, any, error) {
-	var view wire.ScheduleDueView
-	err := view.DecodeValue(value)
-	occurrence := Notice{Body: view.Payload, Due: decodeInstant(view.DueAt)}
-	return routed(&route.Schedule, view.SubscriptionID, view.ConcreteRoute, occurrence, err)
-}
-
 // routed gives a push its route, which must be one of its domain.
 func routed(grammar *pattern.Grammar, id uint64, text []byte, notice Notice, err error) (uint64, any, error) {
 	if notice.Route = string(text); err == nil {
@@ -295,9 +277,6 @@ func routed(grammar *pattern.Grammar, id uint64, text []byte, notice Notice, err
 	return id, notice, err
 }
 
-// decodeLost reads how many notices the broker has dropped (N-16).
-func decodeLost(value []byte) (uint64, any, error) {
-	var view wire.NoticeLostView
-	err := view.DecodeValue(value)
-	return view.SubscriptionID, Notice{Gap: &NoticeGap{sdk.SubscriptionLostOverflow, view.Count}}, err
+func subscriptionClosed(selector string) error {
+	return in(sdk.OpSubscription, selector, local(sdk.CodeConnClosed, "the subscription was closed", nil))
 }

@@ -41,7 +41,7 @@ type Hooks struct {
 }
 
 // begin calls the hook for an operation that begins.
-func (c *Client) begin(ctx context.Context, op *sdk.Operation, route string) (context.Context, func(error)) {
+func (c *engine) begin(ctx context.Context, op *sdk.Operation, route string) (context.Context, func(error)) {
 	if c.options.hooks.Begin == nil {
 		return ctx, func(error) {}
 	}
@@ -56,7 +56,7 @@ type notable struct {
 }
 
 // event hands an event to the goroutine that logs it and calls the hook. It never waits.
-func (c *Client) event(e Event, details ...any) {
+func (c *engine) event(e Event, details ...any) {
 	select {
 	case c.events <- notable{Event: e, details: details}:
 	default:
@@ -64,7 +64,7 @@ func (c *Client) event(e Event, details ...any) {
 }
 
 // report logs events and calls the hook until the client has ended.
-func (c *Client) report() {
+func (c *engine) report() {
 	for {
 		var e notable
 		select {
@@ -87,7 +87,7 @@ func (c *Client) report() {
 }
 
 // visibleLog returns the logger for what a program must learn of even if it has set up neither a logger nor a hook.
-func (c *Client) visibleLog() *slog.Logger {
+func (c *engine) visibleLog() *slog.Logger {
 	if c.options.silent && c.options.hooks.Event == nil {
 		return slog.Default()
 	}
@@ -95,7 +95,7 @@ func (c *Client) visibleLog() *slog.Logger {
 }
 
 // log writes the record of an event. Text from users is only in attributes, which handlers quote.
-func (c *Client) log(e notable) {
+func (c *engine) log(e notable) {
 	if e.alert {
 		c.logAlert(e)
 		return

@@ -135,7 +135,7 @@ func (t *tcpTransport) write(messages [][]byte) error {
 	t.sending = t.sending[:0]
 	for _, message := range messages {
 		t.sending = binary.BigEndian.AppendUint32(t.sending, uint32(len(message)))
-		if len(message) < blockBytes {
+		if len(message) < bounds.AttachmentBlockBytes {
 			t.sending = append(t.sending, message...)
 		} else if err := t.writeLarge(message); err != nil {
 			return err

@@ -11,7 +11,7 @@ import (
 
 // draftTraced calls build for a request with the headers of Hooks.Inject. If they make the request invalid or too large,
 // it calls build again without them.
-func (c *Client) draftTraced(
+func (c *engine) draftTraced(
 	ctx context.Context, op *sdk.Operation, request sdk.Message, build func(sdk.Message) (*draft, error),
 ) (*draft, error) {
 	if traced := c.traced(ctx, request); traced != nil {
@@ -24,7 +24,7 @@ func (c *Client) draftTraced(
 }
 
 // traced returns a copy of an ENQUEUE, ENQUEUE_BATCH or COMMIT with the headers of Hooks.Inject, or nil if there are none.
-func (c *Client) traced(ctx context.Context, request sdk.Message) sdk.Message {
+func (c *engine) traced(ctx context.Context, request sdk.Message) sdk.Message {
 	if c.options.hooks.Inject == nil || !c.latestSession().has(wire.CapJobs) {
 		return nil
 	}
@@ -63,22 +63,8 @@ func (c *Client) traced(ctx context.Context, request sdk.Message) sdk.Message {
 	return request
 }
 
-// traced returns an entry with the headers of Hooks.Inject, or unchanged if they do not fit.
-func (b *Outbox) traced(ctx context.Context, entry wire.QueueEntry) wire.QueueEntry {
-	if b.client.options.hooks.Inject == nil {
-		return entry
-	}
-	traced := entry
-	traced.Headers = mergeHeaders(entry.Headers, b.client.injected(ctx))
-	traced.HasHeaders = len(traced.Headers) > 0
-	if b.checkEntry(traced) != nil {
-		return entry
-	}
-	return traced
-}
-
 // injected returns the headers that the hook adds, sorted by name.
-func (c *Client) injected(ctx context.Context) (added []wire.QueueHeader) {
+func (c *engine) injected(ctx context.Context) (added []wire.QueueHeader) {
 	headers := map[string]string{}
 	c.options.hooks.Inject(ctx, headers)
 	delete(headers, "") // the broker would reject the message

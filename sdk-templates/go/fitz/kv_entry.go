@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/sdk"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -37,12 +38,12 @@ func (k *KVClient) Get(ctx context.Context, route, key string) (value []byte, fo
 // GetEntry is Get with the key's version and expiry.
 func (k *KVClient) GetEntry(ctx context.Context, route, key string) (entry KVEntry, found bool, err error) {
 	var reply wire.KVReadReply
-	err = k.client.ask(ctx, kvGetOperation, route, &wire.KVReadRequest{Route: route, Key: []byte(key)}, &reply)
+	err = k.engine.ask(ctx, kvGetOperation, route, &wire.KVReadRequest{Route: route, Key: []byte(key)}, &reply)
 	if err != nil || !reply.HasRow {
 		return entry, false, err
 	}
 	files := payloadsOf(reply.Files, 0)
-	value, err := k.client.storedBody(ctx, route, reply.Row.Value, files)
+	value, err := k.engine.storedBody(ctx, route, reply.Row.Value, files)
 	if err != nil {
 		return entry, false, err
 	}
@@ -98,13 +99,6 @@ func encodeTTL(ttl time.Duration) (ms uint64, err error) {
 	return ceilMs(ttl), nil
 }
 
-func optional(number *uint64) (value uint64, present bool) {
-	if number == nil {
-		return 0, false
-	}
-	return *number, true
-}
-
 // Insert sets the value of a key that is absent. Otherwise it fails with kv.key_exists.
 func (k *KVClient) Insert(ctx context.Context, route, key string, value []byte, o *WriteOptions) error {
 	_, err := k.write(ctx, kvInsertOperation, o.attachment(), &wire.KVWriteRequest{
@@ -133,7 +127,7 @@ func (k *KVClient) DeleteIf(ctx context.Context, route, key string, version uint
 func (k *KVClient) write(
 	ctx context.Context, op *sdk.Operation, attachment *Attachment, m *wire.KVWriteRequest,
 ) (_ uint64, err error) {
-	c := k.client
+	c := k.engine
 	ctx, done := c.begin(ctx, op, m.Route)
 	defer func() {
 		err = in(op.Name, m.Route, err)
@@ -162,4 +156,8 @@ func (k *KVClient) write(
 	var reply wire.KVWriteReply
 	err = c.resend(ctx, op, d.size, func(s *session) error { return s.write(ctx, op.Type, d, &reply) })
 	return reply.Version, err
+}
+
+func kvParcel(route string, key []byte, value *[]byte, attachment *Attachment) parcel {
+	return parcel{route: route, body: value, limit: bounds.KVValueBytesMax - len(route) - len(key), attachment: attachment}
 }

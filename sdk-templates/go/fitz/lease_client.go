@@ -17,14 +17,26 @@ import (
 
 // LeaseClient is the operations on leases of one client. All methods may be called from any goroutine.
 type LeaseClient struct {
-	client    *Client
-	acquiring atomic.Int64 // acquires that are under way or wait in a line
-	mu        sync.Mutex
+	baseService
+	acquiring atomic.Int64  // acquires that are under way or wait in a line
+	observers sync.Map      // *InventoryObserver of those that live
+	listings  chan struct{} // holds something for every listing of an observer (OB-29)
+
+	mu sync.Mutex
 	// who waits for a key that is held or asked for; closed in turn, first in first out
 	lines map[leaseKey][]chan struct{}
 }
 
-// leaseKey is what can be held once in a client: a route by an owner (L-99).
+func newLeaseClient(base baseService) *LeaseClient {
+	return &LeaseClient{
+		baseService: base, lines: map[leaseKey][]chan struct{}{},
+		listings: make(chan struct{}, bounds.SDKListParallelMax),
+	}
+}
+
+func (c *engine) leaseClient() *LeaseClient { return serviceOf[*LeaseClient](c) }
+
+// leaseKey is what can be held once in a engine: a route by an owner (L-99).
 type leaseKey struct{ route, owner string }
 
 // AcquireOptions says how to acquire. Nil and zero fields mean the defaults.
@@ -101,8 +113,8 @@ func (l *LeaseClient) acquire(
 	ctx context.Context, route string, ttl, wait time.Duration, o *AcquireOptions,
 ) (lease *Lease, err error) {
 	op := &sdk.LeaseAcquireOperation
-	a := acquire{LeaseClient: l, key: leaseKey{route, l.client.options.owner}, ttl: ttl, wait: wait,
-		began: l.client.clock.Now()}
+	a := acquire{LeaseClient: l, key: leaseKey{route, l.engine.options.owner}, ttl: ttl, wait: wait,
+		began: l.engine.clock.Now()}
 	if o != nil {
 		a.manual = o.ManualRenew
 		if o.OwnerID != "" {
@@ -118,7 +130,7 @@ func (l *LeaseClient) acquire(
 	}
 	l.acquiring.Add(1)
 	defer l.acquiring.Add(-1)
-	ctx, done := l.client.begin(ctx, op, route)
+	ctx, done := l.engine.begin(ctx, op, route)
 	defer func() { done(err) }()
 	if err := l.enter(ctx, a.key, wait); err != nil {
 		return nil, in(op.Name, route, err)
@@ -140,7 +152,7 @@ func (l *LeaseClient) enter(ctx context.Context, key leaseKey, wait time.Duratio
 		l.lines[key] = nil
 	case wait == 0:
 		err = ownRefusal(wire.CodeLeaseHeld, "this client holds the lease or waits for it")
-	case len(line) >= l.client.options.limits.Queue:
+	case len(line) >= l.engine.options.limits.Queue:
 		err = local(sdk.CodeRequestOverload, "too many waiters for this lease", nil)
 	}
 	if !taken || err != nil {
@@ -150,7 +162,7 @@ func (l *LeaseClient) enter(ctx context.Context, key leaseKey, wait time.Duratio
 	turn := make(chan struct{})
 	l.lines[key] = append(line, turn)
 	l.mu.Unlock()
-	over, stop := after(l.client.clock, wait)
+	over, stop := after(l.engine.clock, wait)
 	defer stop()
 	select {
 	case <-turn:
@@ -159,7 +171,7 @@ func (l *LeaseClient) enter(ctx context.Context, key leaseKey, wait time.Duratio
 		err = ctx.Err()
 	case <-over:
 		err = ownRefusal(wire.CodeLeaseTimeout, "the wait timed out")
-	case <-l.client.life.Done():
+	case <-l.engine.life.Done():
 		err = errClosed
 	}
 	l.mu.Lock()
@@ -187,13 +199,6 @@ func (l *LeaseClient) leave(key leaseKey) {
 	l.lines[key] = slices.Delete(line, 0, 1)
 }
 
-// ownRefusal is a refusal that the client knows without asking (L-99).
-func ownRefusal(code wire.Code, message string) *Error {
-	e := refused(wire.TypeLeaseAcquire, wire.Refusal{Code: code, HasCode: true, Message: message})
-	e.fromBroker = false
-	return e
-}
-
 // acquire is one acquire that has its key.
 type acquire struct {
 	*LeaseClient
@@ -207,7 +212,7 @@ type acquire struct {
 // run asks until there is a lease or a refusal. A wait that is longer than one request may ask for is served by asking
 // again, which means to join the tail of the line (L-101).
 func (a *acquire) run(ctx context.Context) (*Lease, error) {
-	c := a.client
+	c := a.engine
 	left := a.wait // in whole seconds
 	for useless := 0; ; {
 		s, err := c.ready(ctx, 0, max(a.wait-(c.clock.Now()-a.began), 0)) // however long the broker is away (L-101)
@@ -283,7 +288,7 @@ func (a *acquire) ask(
 		arrived: func(reply []byte, late bool) {
 			var m wire.LeaseAcquireReplyView
 			if late && m.DecodeValue(reply) == nil { // a grant that is not wanted any more (L-73)
-				a.client.event(Event{Name: sdk.EventLeaseLateGrant, Route: a.key.route})
+				a.engine.event(Event{Name: sdk.EventLeaseLateGrant, Route: a.key.route})
 				a.discard(s, m.FencingToken)
 			}
 		},

@@ -86,8 +86,9 @@ func TestItems(t *testing.T) {
 
 // detached is an observer without a session, and the registration whose changes count.
 func detached(ctx context.Context, o ObserveOptions) (*InventoryObserver, *watcher) {
-	c := &Client{options: &options{wall: time.Now, limits: Limits{StatusEvents: 1}}, clock: systemClock{}, life: ctx,
+	c := &engine{options: &options{wall: time.Now, limits: Limits{StatusEvents: 1}}, clock: systemClock{}, life: ctx,
 		events: make(chan notable, 1)}
+	c.setServices(newLeaseClient(baseService{c}))
 	x, w := newObserver(c, Selector{}, o), &watcher{}
 	x.source = w
 	return x, w

@@ -109,7 +109,7 @@ type ObserverStatus struct {
 // broker has ended) the inventory is stale until a new listing is complete; nothing is replayed (OB-71 to OB-74). All
 // methods may be called from any goroutine.
 type InventoryObserver struct {
-	client   *Client
+	engine   *engine
 	selector Selector
 	options  ObserveOptions
 	life     context.Context // its cause is why the observer has ended
@@ -153,18 +153,25 @@ func (l *LeaseClient) Observe(selector string, o *ObserveOptions) (*InventoryObs
 	if err = errors.Join(err, bad); err != nil {
 		return nil, in(sdk.OpLeaseObserve, selector, invalid(err))
 	}
-	x := newObserver(l.client, Selector{parsed}, options)
-	l.client.observers.Store(x, true)
-	if _, _, closed := l.client.usable(); closed != nil || !l.client.background(x.run) {
-		l.client.observers.Delete(x)
+	x := newObserver(l.engine, Selector{parsed}, options)
+	l.observers.Store(x, true)
+	if _, _, closed := l.engine.usable(); closed != nil || !l.engine.background(x.run) {
+		l.observers.Delete(x)
 		return nil, in(sdk.OpLeaseObserve, selector, errClosed)
 	}
 	return x, nil
 }
 
-func newObserver(c *Client, selector Selector, options ObserveOptions) *InventoryObserver {
+// closeObservers closes all observers of the client.
+func (l *LeaseClient) closeObservers() {
+	for o := range l.observers.Range {
+		_ = o.(*InventoryObserver).Close()
+	}
+}
+
+func newObserver(c *engine, selector Selector, options ObserveOptions) *InventoryObserver {
 	o := &InventoryObserver{
-		client: c, selector: selector, options: options, wanted: make(chan struct{}, 1), moved: make(chan struct{}),
+		engine: c, selector: selector, options: options, wanted: make(chan struct{}, 1), moved: make(chan struct{}),
 		now:     ObserverStatus{State: sdk.ObserverStarting, Generation: 1},
 		changes: newFeed(options.ChangeBuffer, InventoryChange{}),
 	}
@@ -177,18 +184,18 @@ func newObserver(c *Client, selector Selector, options ObserveOptions) *Inventor
 // delay, until a minute has passed without a gap (OB-43).
 func (o *InventoryObserver) run() {
 	for attempt := 0; ; attempt++ {
-		s := o.client.awaitSession(o.life)
+		s := o.engine.awaitSession(o.life)
 		if s == nil {
 			break
 		}
-		began := o.client.clock.Now()
+		began := o.engine.clock.Now()
 		o.follow(s)
-		if o.client.clock.Now()-began >= sdk.DefaultGapBackoffReset {
+		if o.engine.clock.Now()-began >= sdk.DefaultGapBackoffReset {
 			attempt = 0
 		}
 		if attempt > 0 {
 			// its end is seen by session
-			_ = sleep(o.life, o.client.clock, o.client.delay(sdk.DefaultGapBackoff, attempt-1))
+			_ = sleep(o.life, o.engine.clock, o.engine.delay(sdk.DefaultGapBackoff, attempt-1))
 		}
 	}
 	o.finish(context.Cause(o.life))
@@ -213,15 +220,15 @@ func (o *InventoryObserver) follow(s *session) {
 	for failures := 0; ctx.Err() == nil; {
 		var wait time.Duration
 		if err := o.list(ctx, s); err == nil { // OB-41
-			spread := 1 + o.options.ReconcileJitter*(2*o.client.options.random()-1)
+			spread := 1 + o.options.ReconcileJitter*(2*o.engine.options.random()-1)
 			wait = time.Duration(float64(o.options.interval()) * spread)
 			failures = 0
 		} else if ctx.Err() == nil {
 			o.fail(err)
-			wait = o.client.delay(sdk.DefaultGapBackoff, failures)
+			wait = o.engine.delay(sdk.DefaultGapBackoff, failures)
 			failures++
 		}
-		due, stop := after(o.client.clock, wait)
+		due, stop := after(o.engine.clock, wait)
 		select {
 		case <-due:
 		case <-o.wanted:
@@ -250,7 +257,7 @@ func (o *InventoryObserver) fail(err error) {
 		return
 	}
 	o.now.LastError = err
-	if o.live && o.client.clock.Now()-o.syncedAt >= 3*o.options.interval() { // OB-36
+	if o.live && o.engine.clock.Now()-o.syncedAt >= 3*o.options.interval() { // OB-36
 		o.move(sdk.StaleNoRecentPass)
 	} else {
 		o.move(o.now.Reason)
@@ -266,18 +273,19 @@ func (o *InventoryObserver) fail(err error) {
 // list makes the view anew out of a complete listing and of the changes that come meanwhile.
 func (o *InventoryObserver) list(ctx context.Context, s *session) error {
 	number, revision := o.collect(), uint64(0)
+	listings := o.engine.leaseClient().listings
 	select {
-	case o.client.listings <- struct{}{}:
-		defer func() { <-o.client.listings }()
+	case listings <- struct{}{}:
+		defer func() { <-listings }()
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 	var found []*item
-	for page, err := range o.client.list(s, o.selector.String(), ListOptions{PageSize: o.options.PageSize}).Pages(ctx) {
+	for page, err := range o.engine.list(s, o.selector.String(), ListOptions{PageSize: o.options.PageSize}).Pages(ctx) {
 		if err != nil {
 			return err
 		}
-		now := o.client.clock.Now()
+		now := o.engine.clock.Now()
 		for _, entry := range page.Items {
 			found = append(found, &item{entry, now})
 		}
@@ -347,8 +355,8 @@ func (o *InventoryObserver) install(number uint64, next items, revision uint64, 
 		o.version++
 	}
 	o.view, o.shared, o.revision, o.changed = next, false, newest, nil
-	o.live, o.listed, o.syncedAt = true, number, o.client.clock.Now()
-	o.now.Synced, o.now.BrokerLifetime, o.now.LastSyncAt = true, lifetime, o.client.options.wall()
+	o.live, o.listed, o.syncedAt = true, number, o.engine.clock.Now()
+	o.now.Synced, o.now.BrokerLifetime, o.now.LastSyncAt = true, lifetime, o.engine.options.wall()
 	o.now.Passes++
 	o.move("")
 	switch {
@@ -367,7 +375,7 @@ func (o *InventoryObserver) install(number uint64, next items, revision uint64, 
 func (o *InventoryObserver) push(w *watcher, change LeaseChange) {
 	next := pushed{revision: change.Revision}
 	if change.Held != nil {
-		next.item = &item{*change.Held, o.client.clock.Now()}
+		next.item = &item{*change.Held, o.engine.clock.Now()}
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -443,7 +451,7 @@ func (o *InventoryObserver) move(reason StaleReason) {
 		o.changes.put(InventoryChange{Kind: sdk.InventoryStale, Reason: reason})
 	}
 	o.status.put(o.now)
-	o.client.event(Event{Name: sdk.EventObserverState, Route: o.selector.String(), Err: o.now.LastError})
+	o.engine.event(Event{Name: sdk.EventObserverState, Route: o.selector.String(), Err: o.now.LastError})
 }
 
 // finish notes why the observer has ended.
@@ -458,7 +466,7 @@ func (o *InventoryObserver) finish(reason error) {
 		o.move(sdk.StaleFailed)
 	}
 	o.changes.put(InventoryChange{}) // the end
-	o.client.observers.Delete(o)
+	o.engine.leaseClient().observers.Delete(o)
 }
 
 // Selector returns what the inventory is about.
@@ -511,7 +519,7 @@ func (o *InventoryObserver) Snapshot() (*Inventory, bool) {
 
 // look notices a dead session although no timer has come yet (L-104).
 func (o *InventoryObserver) look() {
-	if s, _, _ := o.client.usable(); s != nil {
+	if s, _, _ := o.engine.usable(); s != nil {
 		s.look()
 	}
 }
@@ -520,9 +528,9 @@ func (o *InventoryObserver) look() {
 func (o *InventoryObserver) inventory() *Inventory {
 	o.shared = true
 	return &Inventory{
-		Version: o.version, BrokerLifetime: o.now.BrokerLifetime, TakenAt: o.client.options.wall(),
+		Version: o.version, BrokerLifetime: o.now.BrokerLifetime, TakenAt: o.engine.options.wall(),
 		Stale: o.now.Reason != "",
-		items: o.view, at: o.client.clock.Now(),
+		items: o.view, at: o.engine.clock.Now(),
 	}
 }
 

@@ -55,7 +55,7 @@ func (r *release) start() <-chan error {
 // detach gets the reply and finishes in a goroutine, and returns the channel of the result.
 func (r *release) detach(reply func() ([]byte, error)) <-chan error {
 	result := make(chan error, 1)
-	if !r.session.client.background(func() { result <- r.finish(reply()) }) {
+	if !r.session.engine.background(func() { result <- r.finish(reply()) }) {
 		stopTimer(r.limit.timer)
 		result <- nil // the client has ended, and its session
 	}
@@ -71,7 +71,7 @@ func (r *release) begin() error {
 		return err
 	}
 	r.request = request{typ: op.Type, value: value}
-	patience := min(sdk.DefaultReleaseTimeout, s.client.options.limits.RequestTimeout)
+	patience := min(sdk.DefaultReleaseTimeout, s.engine.options.limits.RequestTimeout)
 	r.limit, r.sent, err = s.trySubmit(&r.request, patience)
 	return err
 }
@@ -80,16 +80,16 @@ func (r *release) begin() error {
 func (r *release) await() ([]byte, error) {
 	s := r.session
 	if !r.sent {
-		if err := s.submit(s.client.life, &r.request, r.limit.overdue); err != nil {
+		if err := s.submit(s.engine.life, &r.request, r.limit.overdue); err != nil {
 			return nil, err
 		}
 	}
-	return s.await(s.client.life, &r.request, r.limit.overdue)
+	return s.await(s.engine.life, &r.request, r.limit.overdue)
 }
 
 // finish turns the reply into the result, reports a failure and leaves the key.
 func (r *release) finish(reply []byte, err error) error {
-	c := r.session.client
+	c := r.session.engine
 	stopTimer(r.limit.timer)
 	if err == nil {
 		err = r.session.decode(r.request.typ, reply, &wire.LeaseReleaseReply{})
@@ -102,7 +102,7 @@ func (r *release) finish(reply []byte, err error) error {
 		c.event(Event{Name: sdk.EventLeaseReleaseFailed, Route: r.key.route, Err: err})
 	}
 	if r.leavesKey {
-		c.lease.leave(r.key)
+		c.leaseClient().leave(r.key)
 	}
 	return err
 }

@@ -5,19 +5,26 @@ import (
 	"context"
 	"time"
 
+	"github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/generated/go/sdk"
+	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // QueueClient sends and receives messages that wait in the broker, in one queue for each route such as
 // queue://acme/jobs/mail. A message is delivered at least once. Reservations, waits and the times of Send are whole
 // seconds, and are never rounded.
-type QueueClient struct{ client *Client }
+type QueueClient struct {
+	baseService
+	consumers *consumerSet
+	outboxes  *outboxSet
+}
 
-// Queue returns the operations on queues.
-func (c *Client) Queue() *QueueClient { return &QueueClient{c} }
+func newQueueClient(base baseService) *QueueClient {
+	return &QueueClient{base, newConsumerSet(base.engine), &outboxSet{engine: base.engine}}
+}
 
-// secondMs is the unit of the times of queues.
-const secondMs = int(time.Second / time.Millisecond)
+func (q *QueueClient) opened(*session)       { q.consumers.review() }
+func (q *QueueClient) ended(*session, error) { q.consumers.review() }
 
 // ReceiveOptions are the options of Receive. Nil and zero fields mean the defaults.
 type ReceiveOptions struct {
@@ -47,7 +54,7 @@ func (q *QueueClient) Receive(ctx context.Context, selector string, o *ReceiveOp
 		return nil, err
 	}
 	for {
-		s, err := q.client.ready(ctx, 0, 0)
+		s, err := q.engine.ready(ctx, 0, 0)
 		if err != nil {
 			return nil, in(sdk.OpQueueReceive, selector, err)
 		}
@@ -69,13 +76,19 @@ func (q *QueueClient) Receive(ctx context.Context, selector string, o *ReceiveOp
 	}
 }
 
-// QueueBacklog counts the messages of a queue at one moment.
-type QueueBacklog struct {
-	Ready, Delayed, Reserved uint64
-}
-
 // Subscribe returns a hint with route and backlog whenever a message becomes ready in a queue that matches a pattern.
 // The subscription is restored and has gaps, like one to notices. A consumer does not need it.
 func (q *QueueClient) Subscribe(ctx context.Context, pattern string, o *SubscribeOptions) (*NoticeSubscription, error) {
-	return q.client.subscribe(ctx, &sdk.QueueFeed, pattern, o, false)
+	return q.engine.subscribe(ctx, &sdk.QueueFeed, pattern, o, false)
+}
+
+func (*QueueClient) receivers() receivers {
+	return receivers{wire.TypeQueueNotify: pushReceiver(&sdk.QueueFeed, decodeQueueHint)}
+}
+
+func decodeQueueHint(value []byte) (uint64, any, error) {
+	var view wire.QueueNotifyView
+	err := view.DecodeValue(value)
+	hint := Notice{Backlog: &QueueBacklog{view.Ready, view.Delayed, view.Inflight}}
+	return routed(&route.Queue, view.SubscriptionID, view.ConcreteRoute, hint, err)
 }

@@ -71,7 +71,8 @@ func (o ConsumeOptions) check() error {
 // QueueConsumer hands the messages of a selector to a handler, in every session of its client, until it is drained or
 // closed. All methods may be called from any goroutine.
 type QueueConsumer struct {
-	client   *Client
+	engine   *engine
+	set      *consumerSet
 	selector string
 	handler  QueueHandler
 	options  ConsumeOptions
@@ -105,10 +106,9 @@ type QueueConsumer struct {
 func (q *QueueClient) Consume(
 	ctx context.Context, selector string, handler QueueHandler, o *ConsumeOptions,
 ) (*QueueConsumer, error) {
-	c := q.client
 	k := &QueueConsumer{
-		client: c, selector: selector, handler: handler, options: o.complete(), observer: sdk.JobObserverOf(ctx),
-		wake: make(chan struct{}, 1), done: make(chan struct{}),
+		engine: q.engine, set: q.consumers, selector: selector, handler: handler, options: o.complete(),
+		observer: sdk.JobObserverOf(ctx), wake: make(chan struct{}, 1), done: make(chan struct{}),
 		intake:   intake{taking: true},
 		handlers: handlers{running: map[*job]struct{}{}},
 		keeper:   keeper{reviewAt: never, reservation: o.complete().Reservation},
@@ -127,7 +127,7 @@ func (q *QueueClient) Consume(
 	}
 	k.serving, k.stopServing = context.WithCancelCause(context.Background())
 	k.life, k.end = context.WithCancel(context.Background())
-	if !c.addConsumer(k) {
+	if !k.set.add(k) {
 		return nil, in(sdk.OpQueueReceive, selector, errClosed)
 	}
 	if err := k.takeFirst(ctx, first); err != nil {
@@ -138,7 +138,7 @@ func (q *QueueClient) Consume(
 
 // run sends outcomes and TAKEs, in that order, until the consumer has stopped and holds nothing.
 func (k *QueueConsumer) run() {
-	c := k.client
+	c := k.engine
 	for closed := c.life.Done(); ; {
 		s := c.live()
 		k.mu.Lock()
@@ -169,7 +169,7 @@ func (k *QueueConsumer) run() {
 	}
 	k.end()
 	k.requests.Wait()
-	c.removeConsumer(k)
+	k.set.remove(k)
 	k.mu.Lock()
 	for _, t := range k.timers {
 		t.Stop()
@@ -184,7 +184,7 @@ func (k *QueueConsumer) later(d time.Duration, f func()) {
 	if k.ended {
 		return
 	}
-	k.timers = append(k.timers, k.client.clock.AfterFunc(d, func() {
+	k.timers = append(k.timers, k.engine.clock.AfterFunc(d, func() {
 		k.mu.Lock()
 		defer k.mu.Unlock()
 		f()
@@ -216,12 +216,12 @@ func (k *QueueConsumer) fail(err error) {
 	}
 	k.failure = in(sdk.OpQueueReceive, k.selector, err)
 	k.alert(Event{Name: sdk.EventQueueConsumerFailed, Route: k.selector, Err: k.failure})
-	k.client.setUnhealthy(k.failure)
+	k.set.setUnhealthy(k.failure)
 }
 
 // alert emits an event with a rate-limited log record. The lock is held.
 func (k *QueueConsumer) alert(e Event, details ...any) {
-	k.client.alertLimited(&k.logged, e, details...)
+	k.engine.alertLimited(&k.logged, e, details...)
 }
 
 // close stops the consumer and cancels its handlers.
@@ -241,7 +241,7 @@ func (k *QueueConsumer) closeWithClient() {
 	k.close(errClosed)
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.later(k.client.options.limits.CloseTimeout/4, func() {
+	k.later(k.engine.options.limits.CloseTimeout/4, func() {
 		k.abandoned = true
 		for j := range k.running {
 			k.settleCancelled(j)
@@ -278,33 +278,50 @@ func (k *QueueConsumer) Close() error {
 	return nil
 }
 
-// addConsumer starts a consumer's goroutine. It returns false if the client is closing.
-func (c *Client) addConsumer(k *QueueConsumer) bool {
+// consumerSet is the consumers of one client.
+type consumerSet struct {
+	engine  *engine
+	running []*QueueConsumer // replaced, never changed; it belongs to the engine's lock
+
+	healthy      context.Context // ends when a consumer fails or the client closes; its cause is why
+	setUnhealthy context.CancelCauseFunc
+}
+
+func newConsumerSet(c *engine) *consumerSet {
+	set := &consumerSet{engine: c}
+	set.healthy, set.setUnhealthy = context.WithCancelCause(context.Background())
+	return set
+}
+
+// add starts a consumer's goroutine. It returns false if the client is closing.
+func (set *consumerSet) add(k *QueueConsumer) bool {
+	c := set.engine
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed != nil {
 		return false
 	}
-	c.consumers = append(slices.Clip(c.consumers), k)
+	set.running = append(slices.Clip(set.running), k)
 	c.tasks.Go(k.run)
 	return true
 }
 
-func (c *Client) removeConsumer(k *QueueConsumer) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.consumers = slices.DeleteFunc(slices.Clone(c.consumers), func(other *QueueConsumer) bool { return other == k })
+func (set *consumerSet) remove(k *QueueConsumer) {
+	set.engine.mu.Lock()
+	defer set.engine.mu.Unlock()
+	set.running = slices.DeleteFunc(slices.Clone(set.running), func(other *QueueConsumer) bool { return other == k })
 }
 
-func (c *Client) allConsumers() []*QueueConsumer {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.consumers
+// all returns the consumers that have not ended.
+func (set *consumerSet) all() []*QueueConsumer {
+	set.engine.mu.Lock()
+	defer set.engine.mu.Unlock()
+	return set.running
 }
 
-// reviewConsumers tells the consumers that a session has begun or ended.
-func (c *Client) reviewConsumers() {
-	for _, k := range c.allConsumers() {
+// review tells the consumers that a session has begun or ended.
+func (set *consumerSet) review() {
+	for _, k := range set.all() {
 		k.lockAndReview()
 	}
 }

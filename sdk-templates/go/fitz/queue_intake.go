@@ -42,13 +42,13 @@ func (k *QueueConsumer) nextTake(s *session) int {
 
 // takesIn reports whether the consumer wants messages from a session.
 func (k *QueueConsumer) takesIn(s *session) bool {
-	return k.serving.Err() == nil && s.taking.Err() == nil
+	return k.serving.Err() == nil && s.staying.Err() == nil
 }
 
 // takeFirst sends the first TAKE, which does not wait. After an error the consumer ends.
 func (k *QueueConsumer) takeFirst(ctx context.Context, first take) error {
 	for {
-		s, err := k.client.ready(ctx, 0, 0)
+		s, err := k.engine.ready(ctx, 0, 0)
 		var deliveries []*delivery
 		var late <-chan struct{}
 		if err == nil {
@@ -72,10 +72,10 @@ func (k *QueueConsumer) takeFirst(ctx context.Context, first take) error {
 
 // takeMore sends a TAKE that waits. It is cancelled when the consumer stops or the session is being left.
 func (k *QueueConsumer) takeMore(s *session, terms take) {
-	c := k.client
+	c := k.engine
 	ctx, cancel := context.WithCancel(k.serving)
 	defer cancel()
-	defer context.AfterFunc(s.taking, cancel)()
+	defer context.AfterFunc(s.staying, cancel)()
 	deliveries, late, err := s.take(ctx, terms, k.releaseDeliveries)
 	switch {
 	case err == nil:
@@ -99,7 +99,7 @@ func (k *QueueConsumer) takeMore(s *session, terms take) {
 func (k *QueueConsumer) reportTake(err error) {
 	e := Event{Name: sdk.EventQueueRequestFailed, Route: k.selector, Err: err}
 	if k.takeFailures == 0 && !meaningOf(err).fromBroker {
-		k.client.event(e)
+		k.engine.event(e)
 		return
 	}
 	k.mu.Lock()
@@ -110,13 +110,13 @@ func (k *QueueConsumer) reportTake(err error) {
 // awaitLate waits for the reply to an abandoned TAKE, if there is one, so that its messages are released in order.
 func (k *QueueConsumer) awaitLate(s *session, late <-chan struct{}) {
 	if late != nil {
-		_ = k.client.until(s, late, k.client.options.limits.RequestTimeout) // otherwise no reply will come
+		_ = k.engine.until(s, late, k.engine.options.limits.RequestTimeout) // otherwise no reply will come
 	}
 }
 
 // finishTake hands the result of a TAKE to the handlers, and allows the next TAKE.
 func (k *QueueConsumer) finishTake(deliveries []*delivery) {
-	now := k.client.clock.Now()
+	now := k.engine.clock.Now()
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.taking = false

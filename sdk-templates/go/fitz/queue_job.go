@@ -59,7 +59,7 @@ func (k *QueueConsumer) dispatch() {
 
 // work runs jobs until none can start.
 func (k *QueueConsumer) work() {
-	now := k.client.clock.Now()
+	now := k.engine.clock.Now()
 	k.mu.Lock()
 	k.spare = false
 	j := k.startNext(now)
@@ -95,7 +95,7 @@ func (k *QueueConsumer) startNext(now time.Duration) *job {
 		j.fetchesBody = k.announce(j)
 		due := j.keepAt
 		if due <= now {
-			due = min(k.reviewPace(j, now), k.reviewReservation(j, k.client.live(), now))
+			due = min(k.reviewPace(j, now), k.reviewReservation(j, k.engine.live(), now))
 		}
 		k.arm(min(due, k.timeoutAt(j)), now)
 		return j
@@ -127,7 +127,7 @@ func (k *QueueConsumer) handle(j *job) (next *job) {
 		if err != nil {
 			reason = fmt.Sprint(err) // which survives a nil pointer
 		}
-		now := k.client.clock.Now()
+		now := k.engine.clock.Now()
 		k.mu.Lock()
 		defer k.mu.Unlock()
 		k.finish(j, err, reason)
@@ -139,7 +139,7 @@ func (k *QueueConsumer) handle(j *job) (next *job) {
 		}
 	}()
 	ctx := j.ctx
-	if extract := k.client.options.hooks.Extract; extract != nil {
+	if extract := k.engine.options.hooks.Extract; extract != nil {
 		ctx = extract(ctx, j.message.Headers)
 	}
 	if j.firstKeep != nil {
@@ -301,7 +301,7 @@ func (k *QueueConsumer) reportFailure(j *job, err error) {
 		k.alert(Event{Name: sdk.EventQueueRequestFailed, Route: j.route, Err: err}, details...)
 		return
 	}
-	k.client.alert(Event{Name: sdk.EventQueueHandlerFailed, Route: j.route, Err: err}, details...)
+	k.engine.alert(Event{Name: sdk.EventQueueHandlerFailed, Route: j.route, Err: err}, details...)
 }
 
 // crash is the error of a handler that panicked or called runtime.Goexit.

@@ -41,35 +41,30 @@ const keyIdle = bounds.QueueKeyMs / 4 * time.Millisecond
 // errKeyExpired stands for the gap that a broker cannot report, because every unknown key accepts the sequence 0.
 var errKeyExpired = ownRefusal(wire.CodeQueueSequenceGap, "the key may have expired")
 
-// outboxMark marks the context of an outbox's requests, which a closing client still sends.
-type outboxMark struct{}
-
-func isOutbox(ctx context.Context) bool { return ctx.Value(outboxMark{}) != nil }
-
 // start makes sure that the sending goroutine runs. The lock is held.
 func (b *Outbox) start() error {
 	if b.stop != nil {
 		return nil
 	}
-	c := b.client
+	c := b.engine
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.outboxesShut || c.closed != nil {
+	if b.set.shut || c.closed != nil {
 		return errClosed
 	}
 	if b.key == "" {
 		b.key = rand.Text()
 	}
-	ctx, stop := context.WithCancel(context.WithValue(c.life, outboxMark{}, true))
+	ctx, stop := context.WithCancel(context.WithValue(c.life, closingMark{}, true))
 	b.stop = stop
-	c.outboxes.Store(b, nil)
+	b.set.holding.Store(b, nil)
 	c.tasks.Go(func() { b.run(ctx) })
 	return nil
 }
 
 // run sends round after round, until the outbox is empty or has ended.
 func (b *Outbox) run(ctx context.Context) {
-	c := b.client
+	c := b.engine
 	for failures := 0; ; {
 		var err error = errClosed
 		if s := c.awaitSession(ctx); s != nil {
@@ -101,7 +96,7 @@ func (b *Outbox) run(ctx context.Context) {
 func (b *Outbox) reportRetry(err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.client.alertLimited(&b.logged, Event{Name: sdk.EventQueueRequestFailed, Route: b.route, Err: err})
+	b.engine.alertLimited(&b.logged, Event{Name: sdk.EventQueueRequestFailed, Route: b.route, Err: err})
 }
 
 func isTransientForOutbox(err error) bool {
@@ -125,7 +120,7 @@ func (b *Outbox) finishRound(err error, transient bool) (more bool) {
 		b.changeKey()
 	default:
 		if err != errClosed {
-			b.client.event(Event{Name: sdk.EventQueueRequestFailed, Route: b.route, Count: b.put - b.gone, Err: err})
+			b.engine.event(Event{Name: sdk.EventQueueRequestFailed, Route: b.route, Count: b.put - b.gone, Err: err})
 		}
 		b.end(err)
 	}
@@ -134,7 +129,7 @@ func (b *Outbox) finishRound(err error, transient bool) (more bool) {
 	}
 	b.stop()
 	b.stop = nil
-	b.client.outboxes.Delete(b)
+	b.set.holding.Delete(b)
 	return false
 }
 
@@ -144,7 +139,7 @@ func (b *Outbox) round(ctx context.Context, s *session) (err error) {
 		return err
 	}
 	b.mu.Lock()
-	if doubtful, _ := b.doubtful(); doubtful == 0 && b.sequence > 0 && b.client.clock.Now()-b.confirmedAt > keyIdle {
+	if doubtful, _ := b.doubtful(); doubtful == 0 && b.sequence > 0 && b.engine.clock.Now()-b.confirmedAt > keyIdle {
 		b.changeKey()
 	}
 	b.formBatches(s.valueMax())
@@ -205,7 +200,7 @@ func (b *Outbox) send(ctx context.Context, s *session, batch *outboxBatch, key s
 		Route: b.route, Entries: batch.entries, Key: key, HasKey: true, Sequence: sequence, HasSequence: true,
 		Buffered: true, HasBuffered: true,
 	}
-	d, err := b.client.draftBatch(ctx, outboxOperation, m)
+	d, err := b.engine.draftBatch(ctx, outboxOperation, m)
 	if err != nil {
 		return err
 	}
@@ -213,7 +208,7 @@ func (b *Outbox) send(ctx context.Context, s *session, batch *outboxBatch, key s
 	if err != nil {
 		return err
 	}
-	err = s.exchange(ctx, &request{typ: outboxOperation.Type, value: d.value, repeatable: true}, &wire.QueueEnqueueBatchReply{})
+	err = s.exchange(ctx, &request{typ: outboxOperation.Type, value: d.value}, &wire.QueueEnqueueBatchReply{})
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	switch {
@@ -248,7 +243,7 @@ func (b *Outbox) halve(batch *outboxBatch) {
 func (b *Outbox) doubt(batch *outboxBatch, sequence uint64) (was bool, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	now := b.client.clock.Now()
+	now := b.engine.clock.Now()
 	if !batch.doubtful {
 		batch.doubtful, batch.sentAt = true, now
 		return false, b.err
@@ -266,7 +261,7 @@ func (b *Outbox) confirm(batches int) {
 	if b.err != nil || batches == 0 {
 		return
 	}
-	b.confirmedAt, b.advanced = b.client.clock.Now(), true
+	b.confirmedAt, b.advanced = b.engine.clock.Now(), true
 	if count := b.forget(batches); b.level == wire.CommitLevelAccepted {
 		b.counts.Accepted += count
 	} else {
@@ -309,7 +304,7 @@ func (b *Outbox) changeKey() {
 		}
 		b.doubted = max(b.doubted, last)
 		b.counts.Resent += last - b.gone
-		b.client.alertLimited(&b.logged, Event{Name: sdk.EventOutboxResent, Route: b.route, Count: last - b.gone})
+		b.engine.alertLimited(&b.logged, Event{Name: sdk.EventOutboxResent, Route: b.route, Count: last - b.gone})
 	default:
 		if b.unknown[0] == 0 {
 			b.unknown[0] = b.gone + 1
@@ -341,9 +336,9 @@ func (b *Outbox) abandon(unknown, unsent uint64, why error) {
 		return
 	}
 	e := Event{Name: sdk.EventOutboxAbandoned, Route: b.route, Count: unknown + unsent, Err: why}
-	b.client.alert(e, "unknown", unknown, "unsent", unsent)
+	b.engine.alert(e, "unknown", unknown, "unsent", unsent)
 	b.counts.Unknown += unknown
 	b.counts.Unsent += unsent
-	b.client.outboxTotals.unknown.Add(unknown)
-	b.client.outboxTotals.unsent.Add(unsent)
+	b.set.unknown.Add(unknown)
+	b.set.unsent.Add(unsent)
 }

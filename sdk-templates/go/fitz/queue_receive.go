@@ -51,7 +51,7 @@ func (t take) request() (*request, error) {
 func (s *session) take(
 	ctx context.Context, t take, release func([]*delivery),
 ) (_ []*delivery, late <-chan struct{}, err error) {
-	ctx, done := s.client.begin(ctx, takeOperation, t.selector)
+	ctx, done := s.engine.begin(ctx, takeOperation, t.selector)
 	defer func() {
 		err = in(takeOperation.Name, t.selector, err)
 		done(err)
@@ -91,7 +91,7 @@ func (s *session) readBodies(ctx context.Context, deliveries []*delivery) ([]*de
 		if d.bodyAbsent {
 			var reply wire.QueueReadBodyReply
 			read := &wire.QueueReadBodyRequest{Route: d.route, MessageID: d.id}
-			err := s.client.ask(ctx, &sdk.QueueReadBodyOperation, d.route, read, &reply)
+			err := s.engine.ask(ctx, &sdk.QueueReadBodyOperation, d.route, read, &reply)
 			if CodeOf(err) == sdk.CodeQueueMessageNotFound { // an earlier holder has completed it
 				continue
 			}

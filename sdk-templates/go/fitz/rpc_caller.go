@@ -7,26 +7,13 @@ import (
 	"errors"
 	"io"
 	"iter"
-	"math"
 	"slices"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/sdk"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
-
-// RPCClient calls workers and serves calls. A call goes to one worker, at most once.
-type RPCClient struct {
-	client  *Client
-	calls   atomic.Uint64
-	workers sync.Map // *RPCWorker by pattern
-}
-
-// RPC returns the operations on calls.
-func (c *Client) RPC() *RPCClient { return &c.rpc }
 
 // CallOptions are the options of a call. Nil and the zero value mean the defaults.
 type CallOptions struct {
@@ -53,8 +40,6 @@ type frame struct {
 }
 
 func (f frame) piped() bool { return f.files != payloads{} }
-
-type uuid = [16]byte
 
 // outgoing is a call of this client. It belongs to the lock of its session.
 type outgoing struct {
@@ -112,7 +97,7 @@ var (
 func (r *RPCClient) run(
 	ctx context.Context, route string, body []byte, o *CallOptions, joined bool, yield func([]byte) bool,
 ) (err error) {
-	c, op := r.client, &sdk.RPCCallOperation
+	c, op := r.engine, &sdk.RPCCallOperation
 	ctx, done := c.begin(ctx, op, route)
 	defer func() {
 		err = in(op.Name, route, err)
@@ -166,7 +151,7 @@ func (s *session) receive(
 			return cmp.Or(ctx.Err(), err)
 		}
 		if f.piped() {
-			f.body, err = s.client.readFrame(timed, route, call, f, sink)
+			f.body, err = s.engine.readFrame(timed, route, call, f, sink)
 		}
 		switch {
 		case err != nil && timed.Err() != nil:
@@ -180,11 +165,8 @@ func (s *session) receive(
 	}
 }
 
-// never is the deadline of a call that has none.
-const never = time.Duration(math.MaxInt64)
-
 // limit returns the context of a call, and when that ends by the clock of the client.
-func (c *Client) limit(
+func (c *engine) limit(
 	ctx context.Context, timeout time.Duration, needed bool,
 ) (_ context.Context, due time.Duration, cancel func(), _ error) {
 	if timeout < 0 {
@@ -207,7 +189,7 @@ func (c *Client) limit(
 func (r *RPCClient) send(
 	ctx context.Context, call *outgoing, m *wire.RPCCallRequest, due time.Duration,
 ) (*session, error) {
-	c := r.client
+	c := r.engine
 	m.HasExt = due != never || m.HasAttachments || m.HasFiles
 	value, err := encode(&sdk.RPCCallOperation, m.Route, m)
 	if err != nil {
@@ -228,7 +210,7 @@ func (r *RPCClient) send(
 		left := min(max(due-now, 0), bounds.RPCBudgetMsMax*time.Millisecond)
 		m.CallID, m.Ext.Budget = call.id, uint32((left + time.Millisecond - 1).Milliseconds())
 		value, _ = m.AppendValue(value[:0]) // was checked
-		err = s.send(ctx, appendRecord(nil, wire.TypeRPCCall, value), func() { s.calls[call.id] = call })
+		err = s.send(ctx, appendRecord(nil, wire.TypeRPCCall, value), func() { s.beginCall(call) })
 		if err == nil || !isUnsent(err) {
 			return s, err
 		}
@@ -280,26 +262,19 @@ func (s *session) cancelCall(call *outgoing, why error) {
 	s.endCall(call, why)
 }
 
+// beginCall notes that a call was sent. The lock is held.
+func (s *session) beginCall(call *outgoing) {
+	s.rpc().calls[call.id] = call
+	s.listeners++
+}
+
 // endCall ends a call behind the frames that it has. The lock is held.
 func (s *session) endCall(call *outgoing, err error) {
 	call.over, call.err = true, err
-	delete(s.calls, call.id)
+	delete(s.rpc().calls, call.id)
+	s.listeners--
 	notify(call.wake)
 	s.settle()
-}
-
-// endCalls ends the calls and handlers of a session that has ended (P-43). The lock is held.
-func (s *session) endCalls() {
-	for _, call := range s.calls {
-		s.endCall(call, afterSending(s.err))
-	}
-	for _, r := range s.invocations {
-		r.cancel()
-	}
-	for _, e := range s.workers {
-		e.close()
-	}
-	s.invocations = nil
 }
 
 // responded hands a 303 to its call.
@@ -310,7 +285,7 @@ func (s *session) responded(value []byte) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	call, size := s.calls[m.CallID], len(m.Body)+bounds.SDKFrameOverhead
+	call, size := s.rpc().calls[m.CallID], len(m.Body)+bounds.SDKFrameOverhead
 	switch refusal, failed := failure(m.Body); {
 	case call == nil: // it was cancelled
 	case m.Last && failed:

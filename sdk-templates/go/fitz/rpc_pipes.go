@@ -22,7 +22,7 @@ type pipe struct {
 }
 
 // openPipe creates a pipe, which must be closed. If source is nil, it carries body.
-func (c *Client) openPipe(ctx context.Context, route string, body []byte, source io.Reader) (*pipe, error) {
+func (c *engine) openPipe(ctx context.Context, route string, body []byte, source io.Reader) (*pipe, error) {
 	p := &pipe{route: route, source: source}
 	if source == nil {
 		if err := c.checkBodySize(body); err != nil {
@@ -44,7 +44,7 @@ func (c *Client) openPipe(ctx context.Context, route string, body []byte, source
 
 // run writes the source, and returns when the receiver has read it.
 func (p *pipe) run(ctx context.Context) (err error) {
-	ctx, done := p.client.begin(ctx, uploadOperation, p.route)
+	ctx, done := p.engine.begin(ctx, uploadOperation, p.route)
 	defer func() { done(err) }()
 	first, err := p.fill(ctx, 0, p.source)
 	if err == nil {
@@ -61,7 +61,7 @@ type callPipes struct {
 }
 
 // open creates the pipes that a call needs, and names them in its request.
-func (cp *callPipes) open(ctx context.Context, c *Client, m *wire.RPCCallRequest, o *CallOptions) error {
+func (cp *callPipes) open(ctx context.Context, c *engine, m *wire.RPCCallRequest, o *CallOptions) error {
 	limit, unsupported := bounds.RPCRequestBodyMax-len(m.Route), c.requires(wire.CapTransfer)
 	if o.streams() {
 		limit -= bounds.AttachmentListBytes
@@ -143,7 +143,7 @@ func (cp *callPipes) close() {
 }
 
 // readFrame returns the large body of a frame, if it has one, and copies its attachment to the sink.
-func (c *Client) readFrame(ctx context.Context, route string, call *outgoing, f frame, sink io.Writer) (_ []byte, err error) {
+func (c *engine) readFrame(ctx context.Context, route string, call *outgoing, f frame, sink io.Writer) (_ []byte, err error) {
 	if large := f.files.body; large != nil {
 		if call.joined {
 			call.fetched += large.Size
@@ -191,7 +191,7 @@ func (r *RPCRequest) sendPipe(body []byte, source io.Reader) error {
 	if err := cmp.Or(r.ctx.Err(), r.session.require(wire.CapTransfer)); err != nil {
 		return in(sdk.OpRPCSend, r.Route, err)
 	}
-	p, err := r.session.client.openPipe(r.ctx, r.Route, body, source)
+	p, err := r.session.engine.openPipe(r.ctx, r.Route, body, source)
 	if err != nil {
 		return in(sdk.OpRPCSend, r.Route, err)
 	}
@@ -210,7 +210,7 @@ func (r *RPCRequest) needsPipe(body []byte) bool {
 // serve runs a handler between fetching a large request and sending a large result, so that its slot covers both.
 func (r *RPCRequest) serve(handler RPCHandler) (result []byte, err error) {
 	if r.largeBody != nil {
-		if r.Body, err = r.session.client.fetchBody(r.ctx, r.Route, r.largeBody, true); err != nil {
+		if r.Body, err = r.session.engine.fetchBody(r.ctx, r.Route, r.largeBody, true); err != nil {
 			return nil, err
 		}
 	}

@@ -22,14 +22,14 @@ func (c *Client) RunUntilSignal(ctx context.Context) error {
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	defer signal.Stop(signals)
-	received := 0
+	received, healthy := 0, c.queues.consumers.healthy
 	select {
 	case <-signals:
 		received++
 	case <-ctx.Done():
-	case <-c.healthy.Done():
+	case <-healthy.Done():
 	}
-	failure := context.Cause(c.healthy)
+	failure := context.Cause(healthy)
 
 	draining, stop := context.WithCancel(context.WithoutCancel(ctx))
 	defer stop()
@@ -53,7 +53,7 @@ func (c *Client) RunUntilSignal(ctx context.Context) error {
 	if isContext(err) {
 		err = c.Close() // which Drain has begun, and not waited for
 	}
-	if cause := context.Cause(c.healthy); cause != errClosed { // a consumer may also fail during the drain
+	if cause := context.Cause(healthy); cause != errClosed { // a consumer may also fail during the drain
 		failure = cause
 	}
 	return cmp.Or(failure, err)
@@ -62,12 +62,12 @@ func (c *Client) RunUntilSignal(ctx context.Context) error {
 // logSlowDrain logs the unfinished work, because a supervisor may soon kill the process.
 func (c *Client) logSlowDrain() {
 	held := uint64(0)
-	for key := range c.outboxes.Range {
+	for key := range c.queues.outboxes.holding.Range {
 		b := key.(*Outbox)
 		b.mu.Lock()
 		held += b.put - b.gone
 		b.mu.Unlock()
 	}
 	c.visibleLog().Warn("still draining; a second signal closes",
-		"busy_consumers", len(c.allConsumers()), "outbox_messages", held, "connection", c.Status().State)
+		"busy_consumers", len(c.queues.consumers.all()), "outbox_messages", held, "connection", c.Status().State)
 }

@@ -9,15 +9,13 @@ import (
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/generated/go/sdk"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // StreamClient appends to logs and reads them. There is one log for each route such as stream://acme/orders/17.
-type StreamClient struct{ client *Client }
-
-// Stream returns the operations on streams.
-func (c *Client) Stream() *StreamClient { return &StreamClient{c} }
+type StreamClient struct{ baseService }
 
 // StreamEntry is a record that is to be appended.
 type StreamEntry struct {
@@ -47,7 +45,7 @@ var errNeedsSession = errors.New("the records need an append session")
 func (s *StreamClient) append(
 	ctx context.Context, route string, o *WriteOptions, expected *uint64, entries []StreamEntry,
 ) (first uint64, err error) {
-	ctx, done := s.client.begin(ctx, appendOperation, route)
+	ctx, done := s.engine.begin(ctx, appendOperation, route)
 	defer func() {
 		err = in(sdk.OpStreamAppend, route, err)
 		done(err)
@@ -80,7 +78,7 @@ func (s *StreamClient) carryRecords(
 	for i, e := range entries {
 		parcels[i] = streamParcel(route, &entries[i].Body, e.Metadata, e.Type, attachment)
 	}
-	err = s.client.carry(ctx, parcels, func(files []file) error {
+	err = s.engine.carry(ctx, parcels, func(files []file) error {
 		all = files
 		return nil // an append session takes any number of records
 	})
@@ -101,7 +99,7 @@ func recordFiles(all []file, index int) (files []file) {
 func (s *StreamClient) appendBatch(
 	ctx context.Context, route string, o *WriteOptions, expected *uint64, entries []StreamEntry, files []file,
 ) (uint64, error) {
-	c, op := s.client, appendOperation
+	c, op := s.engine, appendOperation
 	size := wire.StreamAppendBatchRequestMinSize + len(route)
 	if expected != nil {
 		size += 8
@@ -138,7 +136,7 @@ func (s *StreamClient) appendBatch(
 func (s *StreamClient) appendInSession(
 	ctx context.Context, route string, o *WriteOptions, expected *uint64, entries []StreamEntry, files []file,
 ) (first uint64, err error) {
-	c := s.client
+	c := s.engine
 	var begun wire.StreamBeginWaitReply
 	begin := step{wire.TypeStreamBeginWait, &wire.StreamBeginWaitRequest{Route: route, Wait: c.writerWaitMs()}, &begun}
 	rollback := func() step {
@@ -205,7 +203,7 @@ func (s *StreamClient) describe(
 	ctx context.Context, op sdk.Operation, route string, m sdk.Message, reply sdk.Reply,
 ) error {
 	op.Check = sdk.StreamBeginOperation.Check
-	return s.client.ask(ctx, &op, route, m, reply)
+	return s.engine.ask(ctx, &op, route, m, reply)
 }
 
 // Last returns the latest record of a log, and whether there is one.
@@ -216,7 +214,7 @@ func (s *StreamClient) Last(ctx context.Context, route string) (record StreamRec
 		return record, false, err
 	}
 	e := &reply.Entry
-	record, err = s.client.wholeRecord(ctx, wire.StreamFetchedRecord{
+	record, err = s.engine.wholeRecord(ctx, wire.StreamFetchedRecord{
 		ConcreteRoute: route, ResourceOffset: e.ResourceOffset, AreaOffset: e.AreaOffset, RealmOffset: e.RealmOffset,
 		Body: e.Body, Metadata: e.Metadata, CreatedAt: e.CreatedAt,
 	}, inResource, payloadsOf(reply.Files, 0))
@@ -248,4 +246,21 @@ func (s *StreamClient) Info(ctx context.Context, route string) (StreamInfo, erro
 		info.First = info.Next
 	}
 	return info, err
+}
+
+func (*StreamClient) receivers() receivers {
+	return receivers{wire.TypeStreamNotify: pushReceiver(&sdk.StreamFeed, decodeStreamHint)}
+}
+
+func decodeStreamHint(value []byte) (uint64, any, error) {
+	var view wire.StreamNotifyView
+	err := view.DecodeValue(value)
+	return routed(&route.Stream, view.SubscriptionID, view.ConcreteRoute, Notice{}, err)
+}
+
+func streamParcel(route string, body *[]byte, metadata []byte, typ string, attachment *Attachment) parcel {
+	const optionalLengths = 4 + 4 // of the metadata and the type in an APPEND
+	room := bounds.RecordValueMax - wire.StreamAppendRequestMinSize - optionalLengths - len(typ)
+	limit := min(bounds.StreamRecordBytesMax-len(route), room) - len(metadata)
+	return parcel{route: route, body: body, limit: limit, attachment: attachment}
 }

@@ -44,17 +44,6 @@ func queueParcel(route string, body *[]byte, attachment *Attachment) parcel {
 	return parcel{route: route, body: body, limit: bounds.QueueBodyMax - len(route), attachment: attachment}
 }
 
-func kvParcel(route string, key []byte, value *[]byte, attachment *Attachment) parcel {
-	return parcel{route: route, body: value, limit: bounds.KVValueBytesMax - len(route) - len(key), attachment: attachment}
-}
-
-func streamParcel(route string, body *[]byte, metadata []byte, typ string, attachment *Attachment) parcel {
-	const optionalLengths = 4 + 4 // of the metadata and the type in an APPEND
-	room := bounds.RecordValueMax - wire.StreamAppendRequestMinSize - optionalLengths - len(typ)
-	limit := min(bounds.StreamRecordBytesMax-len(route), room) - len(metadata)
-	return parcel{route: route, body: body, limit: limit, attachment: attachment}
-}
-
 func (i parcel) size() int {
 	if i.body == nil {
 		return 0
@@ -76,7 +65,7 @@ func mayNeedFiles(body []byte, attachment *Attachment) bool {
 
 // carry uploads the bodies that do not fit a request, and empties their fields (T-44). place must put a list of files
 // into the request, and return why the request then cannot be sent. Its last call has the final list.
-func (c *Client) carry(ctx context.Context, parcels []parcel, place func([]file) error) error {
+func (c *engine) carry(ctx context.Context, parcels []parcel, place func([]file) error) error {
 	if err := c.requires(wire.CapTransfer); err != nil {
 		if slices.ContainsFunc(parcels, func(i parcel) bool { return i.attachment != nil }) {
 			return err
@@ -145,7 +134,7 @@ func filesOfParcels(parcels []parcel) (files []file, _ error) {
 }
 
 // checkBodySize rejects a body that is too large even to travel in blocks.
-func (c *Client) checkBodySize(body []byte) error {
+func (c *engine) checkBodySize(body []byte) error {
 	if most := c.options.limits.BodyMax; int64(len(body)) > most {
 		return invalid(fmt.Errorf("the body has %d bytes, but body_max is %d: send it as an attachment", len(body), most))
 	}
@@ -174,14 +163,14 @@ func payloadsOf[F ~file](files []F, index int) (p payloads) {
 }
 
 // storedBody returns the body of a received message, value or record: the large one if there is one (T-45).
-func (c *Client) storedBody(ctx context.Context, route string, inline []byte, p payloads) ([]byte, error) {
+func (c *engine) storedBody(ctx context.Context, route string, inline []byte, p payloads) ([]byte, error) {
 	if p.body == nil {
 		return inline, nil
 	}
 	return c.fetchBody(ctx, route, p.body, false)
 }
 
-func (c *Client) fetchBody(ctx context.Context, route string, body *Attachment, pipe bool) ([]byte, error) {
+func (c *engine) fetchBody(ctx context.Context, route string, body *Attachment, pipe bool) ([]byte, error) {
 	if most := c.options.limits.BodyMax; body.Size > uint64(most) {
 		return nil, in(downloadOperation.Name, route, errBodyTooLarge(body.Size, most))
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 // download copies a file or a pipe to a sink (T-42). The route only names the transfer in errors and spans.
-func (c *Client) download(
+func (c *engine) download(
 	ctx context.Context, route string, what content, a *Attachment, pipe bool, sink io.Writer,
 ) (err error) {
 	ctx, done := c.begin(ctx, downloadOperation, route)

@@ -11,8 +11,10 @@ import (
 )
 
 // link is a client's second session, which carries only blocks, so that renewals and small requests never queue behind
-// them (T-40). It is opened on first use and closed when idle. Its zero value holds nothing.
+// them (T-40). It is opened on first use and closed when idle.
 type link struct {
+	baseService
+
 	mu        sync.Mutex
 	session   *session
 	dial      *linkDial     // in progress
@@ -22,6 +24,8 @@ type link struct {
 	wake      chan struct{} // holds something when the session's watcher should look again
 	slots     [slotUses][contents]*slots
 }
+
+func (c *engine) link() *link { return serviceOf[*link](c) }
 
 // linkDial is one attempt to open the second session, which all transfers share.
 type linkDial struct {
@@ -76,9 +80,9 @@ func (l *link) awaitIdle(ctx context.Context) {
 	}
 }
 
-// follow ends the session if the first one has reached another broker lifetime. After a failover the old broker may be
+// opening ends the session if the first one has reached another broker lifetime. After a failover the old broker may be
 // silent, and its transfers are over.
-func (l *link) follow(first *session) {
+func (l *link) opening(first *session, _ bool) {
 	l.mu.Lock()
 	s := l.session
 	l.mu.Unlock()
@@ -88,8 +92,8 @@ func (l *link) follow(first *session) {
 }
 
 // linkSession returns the second session, after one attempt to open it if there is none.
-func (c *Client) linkSession(ctx context.Context) (*session, error) {
-	l := &c.link
+func (c *engine) linkSession(ctx context.Context) (*session, error) {
+	l := c.link()
 	l.mu.Lock()
 	s, dial := l.session, l.dial
 	if s != nil && !s.hasEnded() {
@@ -116,8 +120,8 @@ func (c *Client) linkSession(ctx context.Context) (*session, error) {
 }
 
 // runLink opens the second session, and closes it when it is not needed any more.
-func (c *Client) runLink(dial *linkDial) {
-	l, wake := &c.link, make(chan struct{}, 1)
+func (c *engine) runLink(dial *linkDial) {
+	l, wake := c.link(), make(chan struct{}, 1)
 	s, issuer, err := c.dialLink()
 	l.mu.Lock()
 	l.session, l.dial, l.wake = s, nil, wake
@@ -180,7 +184,7 @@ func (l *link) retire(s *session, cutoff time.Duration) (left time.Duration, ret
 
 // dialLink makes one attempt to open the second session, first at the target of the first session. issuer is the session
 // whose ticket it has presented, or nil.
-func (c *Client) dialLink() (s, issuer *session, err error) {
+func (c *engine) dialLink() (s, issuer *session, err error) {
 	ctx, cancel := withTimeout(c.life, c.clock, c.options.limits.ConnectTimeout, errLate)
 	defer cancel()
 	r, err := c.newRace()

@@ -11,7 +11,7 @@ import (
 )
 
 // upload stores a file (T-41).
-func (c *Client) upload(ctx context.Context, route string, what content, source io.Reader) (_ Attachment, err error) {
+func (c *engine) upload(ctx context.Context, route string, what content, source io.Reader) (_ Attachment, err error) {
 	ctx, done := c.begin(ctx, uploadOperation, route)
 	defer func() {
 		if e, ok := err.(*Error); ok { // nothing names the file, whatever the broker has of it
@@ -19,7 +19,7 @@ func (c *Client) upload(ctx context.Context, route string, what content, source 
 		}
 		done(err)
 	}()
-	if _, _, err := c.usable(); err != nil && !isOutbox(ctx) {
+	if _, _, err := c.usable(); err != nil && !sendsWhileClosing(ctx) {
 		return Attachment{}, err
 	}
 	if err := c.requires(wire.CapTransfer); err != nil {
@@ -78,7 +78,7 @@ func (s *session) create(ctx context.Context, value []byte, reply *wire.Attachme
 // askAhead is exchange for a request that takes no slot, and so waits for no other.
 func (s *session) askAhead(ctx context.Context, r *request, reply sdk.Reply) error {
 	r.answer = make(chan answer, 1)
-	s.endIfSilent(s.client.clock.Now())
+	s.endIfSilent(s.engine.clock.Now())
 	s.mu.Lock()
 	err := s.post(r)
 	if err == errOver {
@@ -88,7 +88,7 @@ func (s *session) askAhead(ctx context.Context, r *request, reply sdk.Reply) err
 	if err != nil {
 		return err
 	}
-	overdue, stop := after(s.client.clock, s.client.options.limits.RequestTimeout)
+	overdue, stop := after(s.engine.clock, s.engine.options.limits.RequestTimeout)
 	defer stop()
 	value, err := s.await(ctx, r, overdue)
 	if err != nil {

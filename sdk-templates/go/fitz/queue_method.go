@@ -1,0 +1,36 @@
+//lint:file-ignore U1000 The generated methods use these.
+
+package fitz
+
+import (
+	"context"
+
+	"github.com/fitzwire/fitz/generated/go/sdk"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// ask sends the request of a generated method, unless an argument was invalid. It moves large bodies in both directions.
+func (q *QueueClient) ask(ctx context.Context, e *encoder, request sdk.Message, reply sdk.Reply) error {
+	return q.askWith(ctx, e, request, reply, nil)
+}
+
+// askWith is ask for a method that sends one body, and so may have an attachment.
+func (q *QueueClient) askWith(
+	ctx context.Context, e *encoder, request sdk.Message, reply sdk.Reply, attachment *Attachment,
+) error {
+	if e.err != nil {
+		return e.err
+	}
+	c := q.engine
+	switch m := request.(type) {
+	case *wire.QueueEnqueueRequest:
+		return c.enqueue(ctx, e, m, attachment, m.HasKey, reply)
+	case *wire.QueueEnqueueBatchRequest:
+		return c.enqueue(ctx, e, m, nil, m.HasKey, reply)
+	}
+	err := c.ask(ctx, e.op, e.route, request, reply)
+	if read, ok := reply.(*wire.QueueReadBodyReply); ok && err == nil {
+		read.Body, err = c.storedBody(ctx, e.route, read.Body, payloadsOf(read.Files, 0))
+	}
+	return err
+}
