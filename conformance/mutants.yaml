@@ -1312,8 +1312,8 @@
   killed_by: [CANCEL-QUEUED]
   edits:
   - file: generated/go/fitz/core_session_requests.go
-    find: if r.queued != nil || r.parkable > 0 || r.wait > 0 ||
-    put: if (r.queued != nil || r.parkable > 0 || r.wait > 0) && !fault("sdk.cancel-not-sent") ||
+    find: if r.queued != nil || r.typ.WaitsForWriter() ||
+    put: if (r.queued != nil || r.typ.WaitsForWriter()) && !fault("sdk.cancel-not-sent") ||
 
 - id: sdk.given-up-unbounded
   side: sdk

@@ -103,7 +103,7 @@ func (r *request) large() bool { return len(r.value) > bounds.SDKSmallRequestByt
 
 // polls reports whether a request may wait in the broker for something to read.
 func (r *request) polls() bool {
-	return r.wait > 0 && (r.typ == wire.TypeQueueTake || r.typ == wire.TypeStreamFetch)
+	return r.wait > 0 && r.typ.WaitsForData()
 }
 
 // await returns the last reply of a request that was sent, or gives the request up.
@@ -136,7 +136,12 @@ func (s *session) extraTime(r *request) time.Duration {
 		return 0
 	}
 	r.extended = true
-	return r.parkable
+	return s.engine.writerWait()
+}
+
+// writerWait is how long a write waits in the broker for another writer of its route.
+func (c *engine) writerWait() time.Duration {
+	return min(c.options.limits.RequestTimeout, bounds.WriterWaitMsMax*time.Millisecond)
 }
 
 // slot waits until another request may be in flight. The queue is bounded but for the requests that keep and free
@@ -173,9 +178,7 @@ func (s *session) awaitSlot(ctx context.Context, r *request, overdue <-chan stru
 // trySlot chooses where a request counts as in flight, and takes a slot there if one is free.
 func (s *session) trySlot(r *request) bool {
 	r.slots = s.slots
-	switch r.typ {
-	case wire.TypeLeaseRenew, wire.TypeLeaseRelease, wire.TypeQueueExtend, wire.TypeQueueComplete,
-		wire.TypeQueueKeep, wire.TypeQueueSettle:
+	if r.typ.Priority() {
 		r.slots = s.keeping
 	}
 	select {
@@ -275,7 +278,7 @@ func (s *session) giveUp(r *request) bool {
 		s.vacate(r)
 	}
 	s.settle()
-	if r.queued != nil || r.parkable > 0 || r.wait > 0 || r.typ == wire.TypeQueueTake {
+	if r.queued != nil || r.typ.WaitsForWriter() || r.typ.WaitsForData() {
 		s.enqueue(appendControl(nil, wire.TypeCancel, &wire.Cancel{CorrelationID: r.label}))
 	}
 	tooMany := s.givenUp > bounds.SDKCancelledMax
@@ -303,7 +306,7 @@ func (s *session) parked(value []byte) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if r := s.pending[m.CorrelationID]; r != nil && r.parkable > 0 && r.slots != nil {
+	if r := s.pending[m.CorrelationID]; r != nil && r.typ.WaitsForWriter() && r.slots != nil {
 		<-r.slots
 		r.slots, r.parked = nil, !r.late
 		s.received(r)
@@ -314,7 +317,7 @@ func (s *session) parked(value []byte) error {
 // received notes that the broker has read a request, which frees the window up to it. The lock is held.
 func (s *session) received(r *request) {
 	s.noteAnswer(r.sent)
-	if r.typ == wire.TypeLeaseRenew || r.typ == wire.TypeQueueExtend || r.typ == wire.TypeQueueKeep {
+	if r.typ.MayOvertake() {
 		return // the broker may have executed it ahead of earlier requests
 	}
 	if w := &s.window; r.mark > w.received {
@@ -372,7 +375,8 @@ func (s *session) replied(label uint64, typ wire.MessageType, value []byte) erro
 	return nil
 }
 
-// settle wakes who waits for the last answer. There may always be a renewal, and a line may be long: neither counts. The lock is held.
+// settle wakes who waits for the last answer. There may always be a renewal, and a line may be long: neither
+// counts. The lock is held.
 func (s *session) settle() {
 	if s.idle == nil || s.unfinished > 0 {
 		return
@@ -383,7 +387,7 @@ func (s *session) settle() {
 		}
 	}
 	for _, r := range s.pending {
-		if r.parked || r.slots != nil && !r.late && r.typ != wire.TypeLeaseRenew {
+		if r.parked || r.slots != nil && !r.late && r.typ.DelaysDrain() {
 			return
 		}
 	}

@@ -4,17 +4,10 @@ package fitz
 
 import (
 	"context"
-	"time"
 
-	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/sdk"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
-
-// writerWait is how long a write waits in the broker for another writer of its route.
-func (c *engine) writerWait() time.Duration {
-	return min(c.options.limits.RequestTimeout, bounds.WriterWaitMsMax*time.Millisecond)
-}
 
 // writerWaitMs is writerWait as a request carries it.
 func (c *engine) writerWaitMs() uint32 { return uint32(ceilMs(c.writerWait())) }
@@ -22,7 +15,7 @@ func (c *engine) writerWaitMs() uint32 { return uint32(ceilMs(c.writerWait())) }
 // write sends a WRITE, APPEND_BATCH or COMMIT, which may wait in the broker, and reads its reply.
 func (s *session) write(ctx context.Context, typ wire.MessageType, d *draft, reply sdk.Reply) error {
 	r := d.request(typ)
-	r.parkable, r.successes = s.engine.writerWait(), &s.engine.unsynced().writes
+	r.successes = &s.engine.unsynced().writes
 	return s.exchange(ctx, r, reply)
 }
 

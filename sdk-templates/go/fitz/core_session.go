@@ -63,9 +63,6 @@ type request struct {
 	typ   wire.MessageType
 	value []byte
 	wait  time.Duration // how long the broker may hold the last reply back, besides the request timeout
-	// parkable is how long the broker may hold the reply back once it has sent PARKED. A request with it is cancelled
-	// when it is abandoned.
-	parkable time.Duration
 	// queued reports whether another reply follows this one. A request with it is cancelled when it is given up.
 	queued func(reply []byte) bool
 	// arrived is called with the last reply in the goroutine that reads, before anything that came later is looked at;
@@ -86,7 +83,7 @@ type request struct {
 	mark     int64         // window.requested, this request included
 	direct   bool          // its caller wrote it, to an idle connection
 	parked   bool          // it waits in the broker for another writer
-	extended bool          // its timeout was extended by parkable
+	extended bool          // its timeout was extended because it is parked
 	waiting  bool          // a first reply has said that another one follows
 	late     bool          // it was given up
 	answer   chan answer   // nil: nothing waits for it

@@ -6,7 +6,6 @@ import (
 	"sync/atomic"
 
 	"github.com/fitzwire/fitz/generated/go/sdk"
-	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // WriteOptions says how a commit is stored. Nil and the zero value mean sync: the success follows the flush, and no
@@ -90,9 +89,6 @@ func (t *transaction) begin(ctx context.Context, begin step, value []byte) error
 			s.insist(t.rollback(), 0)
 		}
 	}}
-	if begin.typ != wire.TypeKVBegin {
-		r.parkable = s.engine.writerWait()
-	}
 	s.count(1)
 	err := s.exchange(ctx, r, begin.reply)
 	if err != nil {
