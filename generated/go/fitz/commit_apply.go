@@ -85,7 +85,7 @@ func (c *engine) draftCommit(ctx context.Context, m *wire.CommitApplyRequest, at
 		}
 		return encodeCommit(&request)
 	}
-	return c.carryBundle(ctx, b)
+	return c.uploadBundle(ctx, b)
 }
 
 // request returns the COMMIT, or what is wrong with the commit.

@@ -145,7 +145,8 @@ func (tx *KVTransaction) newPut(
 	if t.err != nil {
 		return nil, t.err
 	}
-	err := t.session.engine.carry(ctx, []parcel{kvParcel(tx.route, put.Key, &put.Value, attachment)}, func(files []file) error {
+	parcels := []parcel{kvParcel(tx.route, put.Key, &put.Value, attachment)}
+	err := t.session.engine.uploadLargeBodies(ctx, parcels, func(files []file) error {
 		put.Files, put.HasFiles = listFiles[wire.KVFile](files)
 		if _, err := put.AppendValue(nil); err != nil {
 			return invalid(err)

@@ -140,7 +140,8 @@ func (k *KVClient) write(
 		return 0, errStrayAttachment
 	}
 	if mayNeedFiles(m.Value, attachment) {
-		err := c.carry(ctx, []parcel{kvParcel(m.Route, m.Key, &m.Value, attachment)}, func(files []file) error {
+		parcels := []parcel{kvParcel(m.Route, m.Key, &m.Value, attachment)}
+		err := c.uploadLargeBodies(ctx, parcels, func(files []file) error {
 			m.Files, m.HasFiles = listFiles[wire.KVFile](files)
 			_, err := encode(op, m.Route, m)
 			return err

@@ -93,8 +93,8 @@ type QueueConsumer struct {
 	mu sync.Mutex
 	intake
 	handlers
-	keeper
-	settler
+	renewal
+	outcomes
 	watchdog
 	logged    logLimiter
 	failure   error   // that has stopped the consumer
@@ -113,8 +113,8 @@ func (q *QueueClient) Consume(
 		observer: sdk.JobObserverOf(ctx), wake: make(chan struct{}, 1), done: make(chan struct{}),
 		intake:   intake{taking: true},
 		handlers: handlers{running: map[*job]struct{}{}},
-		keeper:   keeper{reviewAt: never, reservation: o.complete().Reservation},
-		settler:  settler{unanswered: map[*outcome]struct{}{}},
+		renewal:  renewal{reviewAt: never, reservation: o.complete().Reservation},
+		outcomes: outcomes{unanswered: map[*outcome]struct{}{}},
 	}
 	err := k.options.check()
 	if handler == nil {

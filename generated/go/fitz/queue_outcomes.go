@@ -12,8 +12,8 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// settler is the part of a consumer that gets outcomes to the broker, in batches and across sessions.
-type settler struct {
+// outcomes is the part of a consumer that gets outcomes to the broker, in batches and across sessions.
+type outcomes struct {
 	unanswered map[*outcome]struct{}
 	ready      []*outcome // of them, to be sent
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// keeper is the part of a consumer that stores and renews the reservations of running handlers, and cancels a handler
+// renewal is the part of a consumer that stores and renews the reservations of running handlers, and cancels a handler
 // before its reservation can have expired. All jobs share one timer, so that a short job costs none.
-type keeper struct {
+type renewal struct {
 	reservation time.Duration // that is asked for: the option, or more after a stall
 
 	timer    Timer
@@ -23,8 +23,8 @@ type keeper struct {
 	parted  chan struct{} // closed when the consumer needs that session no more; nil: not waited for
 }
 
-// renewal is the state of a job's KEEPs.
-type renewal struct {
+// jobRenewal is the state of a job's KEEPs.
+type jobRenewal struct {
 	keepAt   time.Duration // when the next one is due
 	keeping  bool          // one is in flight
 	keptIn   *session      // where the last one was sent

@@ -55,7 +55,7 @@ func (s *StreamClient) append(
 	if o.attachment() != nil && (len(entries) != 1 || expected != nil) {
 		return 0, errStrayAttachment
 	}
-	entries, files, err := s.carryRecords(ctx, route, entries, o.attachment())
+	entries, files, err := s.uploadLargeRecords(ctx, route, entries, o.attachment())
 	if err != nil {
 		return 0, err
 	}
@@ -65,8 +65,8 @@ func (s *StreamClient) append(
 	return first, err
 }
 
-// carryRecords uploads the bodies that fit no record, and returns the entries without them.
-func (s *StreamClient) carryRecords(
+// uploadLargeRecords uploads the bodies that fit no record, and returns the entries without them.
+func (s *StreamClient) uploadLargeRecords(
 	ctx context.Context, route string, entries []StreamEntry, attachment *Attachment,
 ) (_ []StreamEntry, all []file, err error) {
 	if !slices.ContainsFunc(entries, func(e StreamEntry) bool { return mayNeedFiles(e.Body, attachment) }) {
@@ -80,7 +80,7 @@ func (s *StreamClient) carryRecords(
 	for i, e := range entries {
 		parcels[i] = streamParcel(route, &entries[i].Body, e.Metadata, e.Type, attachment)
 	}
-	err = s.engine.carry(ctx, parcels, func(files []file) error {
+	err = s.engine.uploadLargeBodies(ctx, parcels, func(files []file) error {
 		all = files
 		return nil // an append session takes any number of records
 	})

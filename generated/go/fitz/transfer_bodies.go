@@ -60,14 +60,14 @@ func (i parcel) overLimit() bool {
 	return i.size() > i.limit
 }
 
-// mayNeedFiles is the quick test that spares small writes the work of carry.
+// mayNeedFiles is the quick test that spares small writes the work of uploadLargeBodies.
 func mayNeedFiles(body []byte, attachment *Attachment) bool {
 	return attachment != nil || len(body) > smallBody
 }
 
-// carry uploads the bodies that do not fit a request, and empties their fields (T-44). place must put a list of files
-// into the request, and return why the request then cannot be sent. Its last call has the final list.
-func (c *engine) carry(ctx context.Context, parcels []parcel, place func([]file) error) error {
+// uploadLargeBodies uploads the bodies that do not fit a request, and empties their fields (T-44). place must put a
+// list of files into the request, and return why the request then cannot be sent. Its last call has the final list.
+func (c *engine) uploadLargeBodies(ctx context.Context, parcels []parcel, place func([]file) error) error {
 	if err := c.requires(wire.CapTransfer); err != nil {
 		if slices.ContainsFunc(parcels, func(i parcel) bool { return i.attachment != nil }) {
 			return err

@@ -24,12 +24,12 @@ type bundle struct {
 	draft func(files []file, upload *uuid) (*draft, error)
 }
 
-// carryBundle uploads the large bodies of a bundle and, if it still does not fit, its items as one file (T-44). An
+// uploadBundle uploads the large bodies of a bundle and, if it still does not fit, its items as one file (T-44). An
 // invalid request fails before anything is uploaded.
-func (c *engine) carryBundle(ctx context.Context, b bundle) (*draft, error) {
+func (c *engine) uploadBundle(ctx context.Context, b bundle) (*draft, error) {
 	var files []file
 	var packed []byte
-	err := c.carry(ctx, b.parcels, func(planned []file) error {
+	err := c.uploadLargeBodies(ctx, b.parcels, func(planned []file) error {
 		files = planned
 		if packed != nil {
 			return nil

@@ -38,7 +38,7 @@ type job struct {
 	overdue  bool // it counts in watchdog.overdue
 	decided  bool // it has an outcome
 	imposed  bool // that outcome was sent for a stuck handler, whose success still counts
-	renewal
+	jobRenewal
 	deadline time.Duration // when the handler is cancelled, unless a KEEP succeeds
 }
 

@@ -103,7 +103,8 @@ func (c *engine) draftMessage(
 	ctx context.Context, op *sdk.Operation, m *wire.QueueEnqueueRequest, attachment *Attachment,
 ) (*draft, error) {
 	if mayNeedFiles(m.Body, attachment) {
-		err := c.carry(ctx, []parcel{queueParcel(m.Route, &m.Body, attachment)}, func(files []file) error {
+		parcels := []parcel{queueParcel(m.Route, &m.Body, attachment)}
+		err := c.uploadLargeBodies(ctx, parcels, func(files []file) error {
 			m.Files, m.HasFiles = listFiles[wire.QueueFile](files)
 			_, err := encode(op, m.Route, m)
 			return err
@@ -141,5 +142,5 @@ func (c *engine) draftBatch(ctx context.Context, op *sdk.Operation, m *wire.Queu
 		}
 		return newDraft(op, m.Route, &request)
 	}
-	return c.carryBundle(ctx, b)
+	return c.uploadBundle(ctx, b)
 }
