@@ -82,9 +82,10 @@ tasks:
         vars: {SCRIPT: drift, WHAT: drift of the script of the live page}
 
   check:imports:
-    desc: Check that each Go package imports only what its layer allows, and that no shipped program links test code
+    desc: Check that each Go package, and each file of the Go SDK, uses only what its layer allows, and that no shipped program links test code
     cmds:
       - '{{.GO_TEST}} -count 1 -run ^TestImports$ ./internal/dev/doctest'
+      - '{{.GO_TEST}} -count 1 -run ^TestLayers ./sdk-templates/go/fitz'
 
   check:compat:
     desc: Check that the SDKs and programs keep everything that a release offered (includes sdk:parity); select parts with -- --only go,programs
