@@ -8,10 +8,11 @@ auth_reason: it is long, and a token plays no part
 subject: client
 time: virtual
 needs: [queue]
-vars: {Q: "queue://$REALM/jobs/a", L: "lease://$REALM/work/a", large: {$repeat: {text: "00", times: 60000}}}
+vars: {Q: "queue://$REALM/jobs/a", L: "lease://$REALM/work/a", M: "lease://$REALM/work/b", large: {$repeat: {text: "00", times: 60000}}}
 steps:
   - connect: c1
   - {do: lease.acquire, on: c1, as: l1, args: {route: $L, ttl_ms: 6000}}
+  - {do: lease.acquire, on: c1, as: l2, args: {route: $M, ttl_ms: 600000}}
   # Neither the replies to the large requests nor a barrier confirm anything.
   - hold_alone: {link: c1, dir: down, message: queue.enqueue, times: 0, as: replies}
   - hold_alone: {link: c1, dir: down, message: notice.unsubscribe, times: 0, as: barriers}
@@ -27,7 +28,12 @@ steps:
   - await: {link: c1, dir: up, message: queue.enqueue, at: read, n: 16}
   - settle: all
   - count: {link: c1, dir: up, message: queue.enqueue, at: read, max: 20}
-  - {do: lease.query, on: c1, args: {route: $L}}
+  - {do: lease.release, of: l2}
   - await: {link: c1, dir: down, message: queue.enqueue, at: read, n: 24}
+  # So does an ordinary request. It is made while no large one waits, because an SDK may keep them all in order.
+  - {do: lease.query, on: c1, args: {route: $L}}
+  - repeat: {times: 8, var: i, steps: [{start: queue.send, on: c1, args: {route: $Q, bytes: $large}, call: "more$i"}]}
+  - await: {link: c1, dir: down, message: queue.enqueue, at: read, n: 32}
   - release: replies
   - repeat: {times: 24, var: i, steps: [{join: "send$i"}]}
+  - repeat: {times: 8, var: i, steps: [{join: "more$i"}]}
