@@ -87,7 +87,7 @@ var mutants = []struct{ name, file, find, put, pkg, killedBy string }{
 		"cluster", "TestLeaderWhoseClockStepsHandsOverAndDeletesNothing"},
 	{"CL-22 expiry by the leader's time", "clock/agreed.go", "reached.Before(wall)", "reached.IsZero()",
 		"cluster", "TestOfTwoNodesTheEarlierClockExpiresData"},
-	{"CL-22 an index that a wrong clock has built", "standby_clock.go", "return !c.earliest.IsZero() &&", "return false &&",
+	{"CL-22 an index that a wrong clock has built", "instance_standby_clock.go", "return !c.earliest.IsZero() &&", "return false &&",
 		"cluster", "TestOfTwoNodesTheEarlierClockExpiresData"},
 	{"CL-22 lifetimes by the leader's time", "clock/agreed.go", "wall.Add(agreed.Ahead())", "wall.Add(0 * agreed.Ahead())",
 		"cluster", "TestOfTwoNodesTheLaterClockStartsLifetimes"},
