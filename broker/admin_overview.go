@@ -22,8 +22,8 @@ const (
 )
 
 // overview returns what needs attention, and the fullest limits.
-func (b *Broker) overview() adminapi.Overview {
-	status := b.Status()
+func (in *instance) overview() adminapi.Overview {
+	status := in.status()
 	process := fullness{}
 	for _, bound := range status.Bounds {
 		process.use(bound.Name, int64(bound.Used), int64(bound.Limit))
@@ -32,19 +32,16 @@ func (b *Broker) overview() adminapi.Overview {
 	for _, t := range status.Tenants {
 		family := fullness{}
 		family.use(settings.SettingStorageQuota.Name, int64(t.StorageBytes), int64(t.StorageQuotaBytes))
-		for _, d := range b.inspected() {
+		for _, d := range in.inspected() {
 			d.Usage(t.Family, family.use)
 		}
 		o.Limits = append(o.Limits, family.fullest(t.Family)...)
 	}
-	var cluster adminapi.Cluster
-	if b.term != nil {
-		cluster = b.term.cluster.Describe()
-	}
-	o.Findings = findingsOf(&status, o.Limits, b.queue.FamiliesWithDeadLetters(), cluster.Nodes)
+	cluster := in.role.describeCluster()
+	o.Findings = findingsOf(&status, o.Limits, in.queue.FamiliesWithDeadLetters(), cluster.Nodes)
 	o.Findings = append(o.Findings, differenceFindings(cluster)...)
-	o.Findings = append(o.Findings, failingFindings(b.queue.FailingQueues())...)
-	o.Findings = append(o.Findings, strandedFindings(b.queue.StrandedQueues())...)
+	o.Findings = append(o.Findings, failingFindings(in.queue.FailingQueues())...)
+	o.Findings = append(o.Findings, strandedFindings(in.queue.StrandedQueues())...)
 	if len(o.Findings) > 0 {
 		o.Health = o.Findings[0].Severity
 	}

@@ -14,32 +14,32 @@ import (
 )
 
 // page returns how the live page of an admin listener gets its sessions.
-func (b *Broker) page(l config.Listener) admin.Page {
-	access := b.pageAccess(l)
+func (in *instance) page(l config.Listener) admin.Page {
+	access := in.host.pageAccess(l)
 	door := session.Door{Name: l.Name, ReadOnly: true}
 	if access.Auth == adminapi.PageAccessAuthToken {
-		door.Authority = b.keys.authority
+		door.Authority = in.host.keys.authority
 	}
 	return admin.Page{Access: access, Upgrade: func(w http.ResponseWriter, r *http.Request) error {
 		accepted := r.Context().Value(acceptedKey{}).(*transport.Accepted)
 		switch {
 		case access.Auth == adminapi.PageAccessAuthNone:
 			return errors.New(access.Problem)
-		case !b.ready():
+		case !in.ready():
 			return errors.New("the broker is not accepting new sessions")
-		case !accepted.Move(b.slots, b.preauth): // open pages must not take the connections of health checks
+		case !accepted.Move(in.acceptor.slots, in.acceptor.preauth): // open pages must not take the connections of health checks
 			return errors.New("the broker is at connections_max")
 		}
-		b.upgrade(w, r, r.Header.Values("Origin"), door) // the admin interface has checked it
+		in.upgrade(w, r, r.Header.Values("Origin"), door) // the admin interface has checked it
 		return nil
 	}}
 }
 
 // pageAccess returns the authentication of the strictest WebSocket listener, so that the page is never the easier way in.
-func (b *Broker) pageAccess(l config.Listener) adminapi.PageAccess {
-	access := adminapi.PageAccess{Auth: adminapi.PageAccessAuthNone, AnonymousFamily: settings.AnonymousFamily, AdminToken: b.adminTokenUse(l)}
+func (h *host) pageAccess(l config.Listener) adminapi.PageAccess {
+	access := adminapi.PageAccess{Auth: adminapi.PageAccessAuthNone, AnonymousFamily: settings.AnonymousFamily, AdminToken: h.adminTokenUse(l)}
 	exists := func(has func(config.Listener) bool) bool {
-		return slices.ContainsFunc(b.doors, func(d door) bool { return d.config.Transport == config.TransportWebSocket && has(d.config) })
+		return slices.ContainsFunc(h.doors, func(d *door) bool { return d.config.Transport == config.TransportWebSocket && has(d.config) })
 	}
 	switch {
 	case !exists(func(config.Listener) bool { return true }):
@@ -57,11 +57,11 @@ func (b *Broker) pageAccess(l config.Listener) adminapi.PageAccess {
 }
 
 // adminTokenUse returns whether an admin listener has a token, and whether it needs one for reading.
-func (b *Broker) adminTokenUse(l config.Listener) string {
+func (h *host) adminTokenUse(l config.Listener) string {
 	switch {
-	case b.keys.adminToken == nil:
+	case h.keys.adminToken == nil:
 		return adminapi.PageAccessAdminTokenNone
-	case b.config.AdminOpenReads && l.Loopback():
+	case h.config.AdminOpenReads && l.Loopback():
 		return adminapi.PageAccessAdminTokenOptional
 	}
 	return adminapi.PageAccessAdminTokenRequired

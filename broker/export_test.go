@@ -12,15 +12,15 @@ import (
 
 // WithBindErrors makes binding a listener fail with what fail returns for its name, unless that is 0.
 func WithBindErrors(fail func(listener string) syscall.Errno) Option {
-	return func(b *Broker) {
-		b.listen = func(ctx context.Context, l config.Listener) ([]net.Listener, error) {
+	return option(func(s *setup) {
+		s.listen = func(ctx context.Context, l config.Listener) ([]net.Listener, error) {
 			if errno := fail(l.Name); errno != 0 {
 				return nil, bindError(l, errno)
 			}
 			return listen(ctx, l)
 		}
-	}
+	})
 }
 
 // Registerer takes further metrics.
-func (b *Broker) Registerer() prometheus.Registerer { return b.observed.registry }
+func (b *Broker) Registerer() prometheus.Registerer { return b.host.observed.registry }

@@ -26,11 +26,11 @@ import (
 // Front is the part of a cluster's node that outlasts broker lifetimes: its keys, its sockets, its
 // admin interface and the metrics of its process.
 type Front struct {
-	base    *Broker // never assembled
+	host    *host
+	current atomic.Pointer[instance] // of the lifetime that runs on this node
 	options []Option
 	node    Node
-	current atomic.Pointer[Broker] // the lifetime that runs on this node
-	stop    context.CancelFunc
+	scraper *scrape // of the host's metrics
 
 	mismatches map[string]*handoff // by the name of a WebSocket listener
 }
@@ -55,48 +55,38 @@ type Socket struct {
 // OpenFront reads the keys and binds the listeners as Start does, but serves nothing yet. The options
 // also apply to every lifetime. Close must follow.
 func OpenFront(ctx context.Context, c *config.Config, options ...Option) (*Front, error) {
-	b := prepare(c, options)
-	err := b.countDescriptors()
-	if err == nil {
-		err = b.openKeys()
-	}
-	if err == nil {
-		err = b.bind(ctx)
-	}
-	if err == nil {
-		err = b.awaitDependencies(ctx, func(int) {})
-	}
+	h, err := openHost(ctx, c, options)
 	if err != nil {
-		b.unbind()
 		return nil, err
 	}
-	b.startedAt = b.clock.Wall()
-	b.slots, b.adminSlots = transport.NewSlots(b.connections), transport.NewSlots(bounds.AdminConnectionsMax)
-	b.preauth = transport.NewPreauth(b.clock, b.connections, b.connections, nil)
-	b.watchAdmission()
-	b.scraper = &scrape{b: b}
-	running, stop := context.WithCancel(context.Background())
-	b.refreshKeys(running)
-	return &Front{base: b, options: options, stop: stop}, nil
+	if err := h.awaitDependencies(ctx, func(*door) {}); err != nil {
+		closeDoors(h.doors)
+		return nil, err
+	}
+	h.observed.noteStart(h.clock.Wall())
+	h.refreshKeys()
+	f := &Front{host: h, options: options}
+	f.scraper = &scrape{observed: h.observed, droppedLines: h.droppedLines, sample: f.sample}
+	return f, nil
 }
 
 // Clock returns the clock of the lifetimes.
-func (f *Front) Clock() clock.Clock { return f.base.clock }
+func (f *Front) Clock() clock.Clock { return f.host.clock }
 
 // Registerer takes the node's metrics.
-func (f *Front) Registerer() prometheus.Registerer { return f.base.observed.registry }
+func (f *Front) Registerer() prometheus.Registerer { return f.host.observed.registry }
 
 // NoteCertificate sets the metric of when a listener's certificate expires.
 func (f *Front) NoteCertificate(listener string, until time.Time) {
-	f.base.observed.tls.CertificateExpiryTimestampSeconds.WithLabelValues(listener).Set(float64(until.Unix()))
+	f.host.observed.tls.CertificateExpiryTimestampSeconds.WithLabelValues(listener).Set(float64(until.Unix()))
 }
 
 // Addresses is Broker.Addresses.
-func (f *Front) Addresses() map[string]string { return f.base.addresses }
+func (f *Front) Addresses() map[string]string { return f.host.addresses }
 
 // Sockets returns the sockets from which the node accepts clients.
 func (f *Front) Sockets() (sockets []Socket) {
-	for _, d := range f.base.doors {
+	for _, d := range f.host.doors {
 		if d.config.Transport != config.TransportAdmin {
 			sockets = append(sockets, Socket{d.config, d.socket})
 		}
@@ -109,40 +99,30 @@ func (f *Front) Sockets() (sockets []Socket) {
 func (f *Front) Relays() int {
 	const reserved = bounds.DescriptorsReserved + bounds.StorageOpenFilesMax
 	if most, limited := descriptors(); limited && most > reserved {
-		return int(max(min(uint64(f.base.connections), (most-reserved)/2), 1))
+		return int(max(min(uint64(f.host.connections), (most-reserved)/2), 1))
 	}
-	return f.base.connections
+	return f.host.connections
 }
 
 // Serve starts the admin interface, and writes the addresses file.
 func (f *Front) Serve(node Node) error {
-	b := f.base
 	f.node = node
-	for _, d := range b.doors {
-		if d.config.Transport != config.TransportAdmin {
-			continue
+	a := f.host.acceptor
+	for _, d := range f.host.doors {
+		if d.config.Transport == config.TransportAdmin {
+			a.serveAdmin(a.listen(d), f.admin(d))
 		}
-		preauth := transport.NewPreauth(b.clock, bounds.AdminConnectionsMax, bounds.AdminConnectionsMax, nil)
-		preauth.Grace = 0
-		listener := transport.Listen(d.socket, b.adminSlots, preauth, b.acceptFailed(d.config.Name))
-		b.guard(listener, d.config)
-		b.admins = append(b.admins, b.serveHTTP(listener, f.admin(d)))
 	}
 	f.serveMismatches()
-	b.logListeners()
-	if b.config.AddressesFile == "" {
-		return nil
-	}
-	return writeAddresses(b.config.AddressesFile, b.addresses)
+	return f.host.announce()
 }
 
-func (f *Front) admin(d door) http.Handler {
-	b := f.base
-	options := admin.Options{
-		Metrics: prometheus.GathererFunc(f.gather), Cluster: f.node.Cluster, Log: b.log, Refused: f.adminRefused,
-		Port: d.socket.Addr().(*net.TCPAddr).AddrPort().Port(), Token: b.keys.adminToken, AnyHost: !d.config.Loopback(),
-		OpenReads: b.config.AdminOpenReads,
-	}
+// admin returns a listener's admin interface, which forwards the requests that need the leader.
+func (f *Front) admin(d *door) http.Handler {
+	a := f.host.acceptor
+	options := a.adminOptions(d)
+	options.Metrics = prometheus.GathererFunc(f.gather)
+	options.Cluster, options.Refused = f.node.Cluster, f.adminRefused
 	forwardAs := func(l config.Listener) http.Handler {
 		return admin.Forwarding(options, admin.Probes(f.node.State), func(ctx context.Context) (net.Conn, error) {
 			return f.node.DialLeader(ctx, l, ctx.Value(acceptedKey{}).(*transport.Accepted))
@@ -153,13 +133,9 @@ func (f *Front) admin(d door) http.Handler {
 	l.Auth = config.AuthAnonymous // other requests open no session, and a handover must work while the nodes differ
 	requests := forwardAs(l)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !b.administering.enter() {
-			panic(http.ErrAbortHandler) // its connection is closed already
-		}
-		defer b.administering.leave()
 		if r.URL.Path == settings.AdminPathPageSession { // open pages must not take the connections of health checks
 			accepted := r.Context().Value(acceptedKey{}).(*transport.Accepted)
-			if !accepted.Move(b.slots, b.preauth) {
+			if !accepted.Move(a.slots, a.preauth) {
 				panic(http.ErrAbortHandler)
 			}
 			accepted.Entry.Leave()
@@ -172,9 +148,9 @@ func (f *Front) admin(d door) http.Handler {
 
 func (f *Front) adminRefused(reason string) {
 	if lifetime := f.current.Load(); lifetime != nil {
-		lifetime.adminRefused(reason)
+		lifetime.acceptor.adminRefused(reason)
 	}
-	f.base.adminRefused(reason)
+	f.host.acceptor.adminRefused(reason)
 }
 
 // processMetrics are the prefixes of the metrics that count for the process, also while a lifetime runs.
@@ -187,12 +163,12 @@ var processMetrics = []string{
 // gather returns the node's metrics, and those of its lifetime if it has one. An error comes with all
 // the valid series.
 func (f *Front) gather() ([]*dto.MetricFamily, error) {
-	own, ownErr := f.gatherOwn()
+	own, ownErr := f.scraper.Gather()
 	lifetime := f.current.Load()
-	if lifetime == nil || !lifetime.administering.enter() {
+	if lifetime == nil || !lifetime.acceptor.administering.enter() {
 		return own, ownErr
 	}
-	defer lifetime.administering.leave()
+	defer lifetime.acceptor.administering.leave()
 	families, err := lifetime.scraper.Gather()
 	byName := map[string]*dto.MetricFamily{}
 	for _, family := range families {
@@ -208,29 +184,25 @@ func (f *Front) gather() ([]*dto.MetricFamily, error) {
 	return slices.SortedFunc(maps.Values(byName), func(a, b *dto.MetricFamily) int { return strings.Compare(a.GetName(), b.GetName()) }), err
 }
 
-func (f *Front) gatherOwn() ([]*dto.MetricFamily, error) {
-	s := f.base.scraper
-	s.mu.Lock()
-	defer s.mu.Unlock()
+// sample brings the node's own metrics up to date.
+func (f *Front) sample() {
 	f.node.Sample()
 	ready := 0.0
 	if f.node.State() == adminapi.StatusStateReady {
 		ready = 1
 	}
-	f.base.observed.broker.Ready.Set(ready)
-	return s.gatherSampled()
+	f.host.observed.broker.Ready.Set(ready)
 }
 
 // Close closes the sockets, and waits for the admin requests. No lifetime runs.
 func (f *Front) Close() {
-	b := f.base
-	f.stop()
-	b.unbind()
-	for _, server := range slices.Concat(b.admins, b.servers) {
-		_ = server.Close()
-	}
-	b.accepting.Wait()
-	b.administering.close()
-	b.adminSlots.End()
-	b.slots.End()
+	a := f.host.acceptor
+	a.stop()
+	closeDoors(f.host.doors)
+	closeServers(a.admins)
+	closeServers(a.servers)
+	a.accepting.Wait()
+	a.administering.close()
+	a.adminSlots.End()
+	a.slots.End()
 }

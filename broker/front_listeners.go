@@ -19,13 +19,13 @@ const authClosed = "closed"
 // Listener returns the listener with a name, as far as the leader enforces it (CL-19). Each node checks
 // its admin listeners' TLS and admin token itself, which leaves the authentication of the live page's sessions.
 func (f *Front) Listener(name string) (l config.Listener, found bool) {
-	i := slices.IndexFunc(f.base.doors, func(d door) bool { return d.config.Name == name })
+	i := slices.IndexFunc(f.host.doors, func(d *door) bool { return d.config.Name == name })
 	if i < 0 {
 		return l, false
 	}
-	l = f.base.doors[i].config
+	l = f.host.doors[i].config
 	if l.Transport == config.TransportAdmin {
-		l.Auth, l.TLS = f.base.pageAccess(l).Auth, nil
+		l.Auth, l.TLS = f.host.pageAccess(l).Auth, nil
 		if l.Auth == adminapi.PageAccessAuthNone {
 			l.Auth = authClosed
 		}
@@ -35,7 +35,7 @@ func (f *Front) Listener(name string) (l config.Listener, found bool) {
 
 // serveMismatches starts the servers behind AnswerMismatch.
 func (f *Front) serveMismatches() {
-	b := f.base
+	a := f.host.acceptor
 	probes := admin.Probes(f.node.State)
 	delete(probes, settings.AdminPathReadyz) // the node is alive, but this port serves nobody
 	answer := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -46,12 +46,12 @@ func (f *Front) serveMismatches() {
 		admin.ListenerMismatch(w)
 	})
 	f.mismatches = map[string]*handoff{}
-	for _, d := range b.doors {
+	for _, d := range f.host.doors {
 		if name := d.config.Name; d.config.Transport == config.TransportWebSocket && f.mismatches[name] == nil {
 			f.mismatches[name] = newHandoff(d.socket.Addr())
-			listener := transport.Listen(f.mismatches[name], b.slots, b.preauth, b.acceptFailed(name))
-			listener.Secure(b.keys.secure[d.config])
-			b.servers = append(b.servers, b.serveHTTP(listener, answer))
+			listener := transport.Listen(f.mismatches[name], a.slots, a.preauth, a.acceptFailed(name))
+			listener.Secure(a.keys.secure[d.config])
+			a.serveWebSocket(listener, answer)
 		}
 	}
 }

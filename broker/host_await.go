@@ -16,26 +16,26 @@ const (
 
 // awaitDependencies returns once every listen address is bound and every key set is fetched. After
 // a boot the network, DNS or the issuer may come up later than the broker, so these are retried
-// with exponential backoff until ctx ends. bound is called with the index of each door that it binds.
-func (b *Broker) awaitDependencies(ctx context.Context, bound func(door int)) error {
-	nextLog := b.clock.Now()
+// with exponential backoff until ctx ends. bound is called with each door that it binds.
+func (h *host) awaitDependencies(ctx context.Context, bound func(*door)) error {
+	nextLog := h.clock.Now()
 	for pause := retryFirst; ; pause = min(2*pause, retryMax) {
-		missing := b.bindLate(ctx, bound)
+		missing := h.bindLate(ctx, bound)
 		if missing != nil && !isNotUp(missing) {
 			return missing
 		}
-		if b.keys.authority != nil {
-			missing = errors.Join(missing, placed(b.config.AuthFrom, b.keys.authority.Fetch(ctx)))
+		if h.keys.authority != nil {
+			missing = errors.Join(missing, placed(h.config.AuthFrom, h.keys.authority.Fetch(ctx)))
 		}
 		if missing == nil {
 			return nil
 		}
-		if now := b.clock.Now(); now >= nextLog && ctx.Err() == nil {
+		if now := h.clock.Now(); now >= nextLog && ctx.Err() == nil {
 			nextLog = now.Add(retryLogEvery)
-			b.log.Warn("not ready, retrying", "error", missing)
+			h.log.Warn("not ready, retrying", "error", missing)
 		}
 		passed := make(chan struct{})
-		timer := b.clock.AfterFunc(pause, func() { close(passed) })
+		timer := h.clock.AfterFunc(pause, func() { close(passed) })
 		select {
 		case <-passed:
 		case <-ctx.Done():
@@ -46,13 +46,13 @@ func (b *Broker) awaitDependencies(ctx context.Context, bound func(door int)) er
 }
 
 // bindLate tries once to bind the addresses that were not up. A permanent error takes precedence.
-func (b *Broker) bindLate(ctx context.Context, bound func(door int)) error {
+func (h *host) bindLate(ctx context.Context, bound func(*door)) error {
 	var missing error
-	for i, d := range b.doors {
+	for _, d := range h.doors {
 		if !d.waits() {
 			continue
 		}
-		sockets, err := b.listen(ctx, d.late.config)
+		sockets, err := h.listen(ctx, d.late.config)
 		if isNotUp(err) {
 			missing = errors.Join(missing, err)
 			continue
@@ -61,8 +61,8 @@ func (b *Broker) bindLate(ctx context.Context, bound func(door int)) error {
 			return err
 		}
 		d.late.socket.Store(&sockets[0])
-		b.addresses[d.config.Name] = sockets[0].Addr().String()
-		bound(i)
+		h.addresses[d.config.Name] = sockets[0].Addr().String()
+		bound(d)
 	}
 	return missing
 }

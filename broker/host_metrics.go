@@ -1,9 +1,8 @@
 package broker
 
 import (
-	"errors"
-	"net/http"
 	"sync"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
@@ -65,9 +64,16 @@ const (
 	upgradeHandshake = "handshake"
 )
 
+func (o *observed) noteStart(at time.Time) {
+	o.broker.StartTimeSeconds.Set(float64(at.UnixMilli()) / 1000)
+}
+
 // scrape is the Gatherer of a broker: it looks at what is not counted while it happens, and gathers.
 type scrape struct {
-	b       *Broker
+	observed     *observed
+	sample       func()
+	droppedLines func() int64 // nil when nothing counts them
+
 	mu      sync.Mutex // one look at a time, so that an answer holds numbers of one look
 	dropped int64      // lines of the log that the metric has
 }
@@ -76,70 +82,11 @@ type scrape struct {
 func (s *scrape) Gather() ([]*dto.MetricFamily, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.b.sample()
-	return s.gatherSampled()
-}
-
-// gatherSampled gathers after a look. The lock is held.
-func (s *scrape) gatherSampled() ([]*dto.MetricFamily, error) {
-	if s.b.droppedLines != nil {
-		n := s.b.droppedLines()
-		s.b.observed.broker.LogDroppedLinesTotal.Add(float64(n - s.dropped))
+	s.sample()
+	if s.droppedLines != nil {
+		n := s.droppedLines()
+		s.observed.broker.LogDroppedLinesTotal.Add(float64(n - s.dropped))
 		s.dropped = n
 	}
-	return prometheus.Gatherers{s.b.observed.registry, s.b.observed.process}.Gather()
+	return prometheus.Gatherers{s.observed.registry, s.observed.process}.Gather()
 }
-
-// sample brings the metrics up to date that are looked at on request.
-func (b *Broker) sample() {
-	m := b.observed.broker
-	m.Ready.Set(0)
-	if b.ready() {
-		m.Ready.Set(1)
-	}
-	m.Connections.Set(float64(b.slots.Used()))
-	b.hub.Sample()
-	b.store.Sample()
-	b.sampleTenants()
-	b.queue.SampleRoutes(b.families(), b.config.QueueMetrics)
-	for _, d := range b.domains {
-		d.Sample()
-	}
-}
-
-// watchAdmission counts what the bounds of connections do.
-func (b *Broker) watchAdmission() {
-	m := b.observed.broker
-	m.StartTimeSeconds.Set(float64(b.startedAt.UnixMilli()) / 1000)
-	m.ConnectionsLimit.Set(float64(b.connections))
-	b.slots.Full = m.AcceptPausesTotal.Inc
-	b.slots.Unread, b.adminSlots.Unread = m.UnreadResetsTotal.Inc, m.UnreadResetsTotal.Inc
-	b.preauth.Evicted = func(bound string) { m.PreauthEvictionsTotal.WithLabelValues(bound).Inc() }
-}
-
-// acceptFailed returns what a listener calls when the system gives it no connection.
-func (b *Broker) acceptFailed(name string) func(error) {
-	failures := b.observed.broker.AcceptFailuresTotal.WithLabelValues(name)
-	return func(err error) {
-		failures.Inc()
-		b.log.Warn("accept failed", "listener", name, "error", err)
-	}
-}
-
-// upgradeRefused notes a request that became no session. What the peer sent is not in the log: it may be anything.
-func (b *Broker) upgradeRefused(r *http.Request, err error) {
-	reason := upgradeHandshake
-	if errors.Is(err, transport.ErrOrigin) {
-		reason = upgradeOrigin
-	}
-	b.observed.broker.UpgradeRefusalsTotal.WithLabelValues(reason).Inc()
-	b.log.Info("upgrade refused", "reason", reason, "remote", r.RemoteAddr)
-}
-
-// adminRefused counts a request that the admin interface refused.
-func (b *Broker) adminRefused(reason string) {
-	b.observed.broker.AdminRefusalsTotal.WithLabelValues(reason).Inc()
-}
-
-// Registry returns the metrics of the broker.
-func (b *Broker) Registry() prometheus.Gatherer { return b.scraper }

@@ -8,22 +8,22 @@ import (
 )
 
 // openClientAuth reads what these listeners check their clients with: keys for JWTs, and the principals table.
-func (b *Broker) openClientAuth(listeners []config.Listener) (err error) {
-	c := b.config
+func (h *host) openClientAuth(listeners []config.Listener) (err error) {
+	c := h.config
 	uses := func(way string) bool {
 		return slices.ContainsFunc(listeners, func(l config.Listener) bool { return l.Auth == way })
 	}
 	options := auth.Options{
-		Config: c.Auth, Limits: c.Limits, Clock: b.clock, Log: b.log, Metrics: b.observed.auth, Reload: b.observed.reload,
+		Config: c.Auth, Limits: c.Limits, Clock: h.clock, Log: h.log, Metrics: h.observed.auth, Reload: h.observed.reload,
 		FetchLater: true, VerifyOnly: !uses(config.AuthToken),
 	}
 	if uses(config.AuthToken) || uses(config.AuthPeer) && c.Auth.HasKeys() {
-		if b.keys.authority, err = auth.New(options); err != nil {
+		if h.keys.authority, err = auth.New(options); err != nil {
 			return placed(c.AuthFrom, err)
 		}
 	}
 	if uses(config.AuthPeer) {
-		b.keys.principals, err = auth.OpenPrincipals(c.PrincipalsFile, b.keys.authority, options)
+		h.keys.principals, err = auth.OpenPrincipals(c.PrincipalsFile, h.keys.authority, options)
 	}
 	return placed(c.PrincipalsFrom, err)
 }

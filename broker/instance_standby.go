@@ -29,13 +29,9 @@ type Standby struct {
 // NewStandby returns a standby without an index. Of the options it uses the log and the clock, which
 // must be that of the broker that takes it over.
 func NewStandby(c *config.Config, options ...Option) *Standby {
-	b := prepare(c, options)
-	return &Standby{limits: &c.Limits, clock: b.clock, log: b.log}
+	s := newSetup(c, options)
+	return &Standby{limits: &c.Limits, clock: s.clock, log: s.log}
 }
-
-// WithStandby makes the broker's start take over the index, which must have every change in the
-// store. If the standby has none, the start reads the store. Apply then does nothing until the next Load.
-func WithStandby(s *Standby) Option { return func(b *Broker) { b.standby = s } }
 
 // Load discards the index, and builds another from one moment of the store in the background. It
 // closes the source.

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"io"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/fitzwire/fitz/broker/attachment"
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/commit"
@@ -14,16 +16,10 @@ import (
 	"github.com/fitzwire/fitz/broker/queue"
 	"github.com/fitzwire/fitz/broker/schedule"
 	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/broker/store/filestore"
 	"github.com/fitzwire/fitz/broker/stream"
 	"github.com/fitzwire/fitz/generated/go/metrics"
 )
-
-// WithDisk sets what opens the data directory when the setting storage is local. Without it the data is in memory whatever the setting, so
-// that tests and the test kit neither link the engine nor leave files.
-func WithDisk(open func() (store.Engine, error)) Option { return func(b *Broker) { b.openDisk = open } }
-
-// WithStorageFailure sets what ends the process when the store fails (ST-05). It must not return. Without it the broker panics.
-func WithStorageFailure(fail func(error)) Option { return func(b *Broker) { b.storageFailed = fail } }
 
 // durable is the store with the domains on it.
 type durable struct {
@@ -34,78 +30,81 @@ type durable struct {
 	schedule   *schedule.Domain
 	commit     *commit.Domain
 	attachment *attachment.Domain
-
-	opensAt *clock.Instant // of WithFailover; nil in a single broker
-	standby *Standby       // of WithStandby
+	lease      *lease.Domain // on the store only with WithFailover
 }
 
-// assembleDurable makes domains that refuse every request until openStore has succeeded.
-func (b *Broker) assembleDurable(tokenSeed [32]byte) {
-	c, registry := b.config, b.observed.registry
-	b.store = store.New(&c.Limits, b.clock, metrics.NewStorage(registry), b.storageFailed)
-	b.store.Divide(b.families(), c.StorageQuotas)
-	b.store.Log = b.log
-	if b.opensAt != nil {
-		b.store.FlushAlways()
-	}
-	if b.term != nil && b.term.Files != nil {
-		b.store.UseFiles(b.term.Files, b.term.Replicator)
-	}
-	env := domain.NewEnv(&c.Limits, b.clock, b.store, b.log)
-	b.attachment = attachment.New(env, metrics.NewAttachment(registry))
-	b.kv = kv.New(env, metrics.NewKV(registry))
-	b.queue = queue.New(env, metrics.NewQueue(registry), tokenSeed)
-	b.queue.ResumeLimitsAll = c.QueueResumeSet
-	if b.term != nil {
-		b.queue.OlderNodes = b.term.OlderNodes
-	}
-	if b.standby != nil {
-		b.queue.TakeOver(b.standby.take)
-	}
-	b.stream = stream.New(env, metrics.NewStream(registry), c.StreamRetention, c.StreamErrorForm)
-	if b.term != nil && b.term.RetentionPaused != nil {
-		b.stream.RetentionPaused = b.term.RetentionPaused
-	}
-	b.schedule = schedule.New(env, metrics.NewSchedule(registry), b.queue)
-	b.commit = commit.New(env, metrics.NewCommit(registry), commit.Domains{KV: b.kv, Stream: b.stream, Queue: b.queue, Lease: b.lease})
+// replication is what the durable domains get from a cluster: see Term. It is zero in a single broker.
+type replication struct {
+	files           *filestore.Store
+	replicator      store.Replicator
+	retentionPaused func() bool
+	olderNodes      func() (known, possible bool)
 }
 
-func (b *Broker) open(e store.Engine) error {
-	loaders := []store.Loader{b.kv, b.queue, b.stream, b.schedule}
-	if b.opensAt != nil {
-		loaders = append(loaders, b.lease.Failover(b.store, *b.opensAt))
+// newDurable makes domains that refuse every request until open has succeeded.
+func newDurable(
+	s *setup, registry *prometheus.Registry, leases *lease.Domain, tokenSeed [32]byte, r replication,
+) durable {
+	c, d := s.config, durable{lease: leases}
+	d.store = store.New(&c.Limits, s.clock, metrics.NewStorage(registry), s.storageFailed)
+	d.store.Divide(s.families(), c.StorageQuotas)
+	d.store.Log = s.log
+	if s.opensAt != nil {
+		d.store.FlushAlways()
 	}
-	return b.store.Open(e, loaders...)
+	if r.files != nil {
+		d.store.UseFiles(r.files, r.replicator)
+	}
+	env := domain.NewEnv(&c.Limits, s.clock, d.store, s.log)
+	d.attachment = attachment.New(env, metrics.NewAttachment(registry))
+	d.kv = kv.New(env, metrics.NewKV(registry))
+	d.queue = queue.New(env, metrics.NewQueue(registry), tokenSeed)
+	d.queue.ResumeLimitsAll = c.QueueResumeSet
+	d.queue.OlderNodes = r.olderNodes
+	if s.standby != nil {
+		d.queue.TakeOver(s.standby.take)
+	}
+	d.stream = stream.New(env, metrics.NewStream(registry), c.StreamRetention, c.StreamErrorForm)
+	if r.retentionPaused != nil {
+		d.stream.RetentionPaused = r.retentionPaused
+	}
+	d.schedule = schedule.New(env, metrics.NewSchedule(registry), d.queue)
+	d.commit = commit.New(env, metrics.NewCommit(registry), commit.Domains{KV: d.kv, Stream: d.stream, Queue: d.queue, Lease: d.lease})
+	return d
 }
 
-func (b *Broker) onDisk() bool { return b.openDisk != nil && b.config.Storage == config.StorageLocal }
+// open loads the domains from an engine. opensAt is that of WithFailover, or nil.
+func (d *durable) open(e store.Engine, opensAt *clock.Instant) error {
+	loaders := []store.Loader{d.kv, d.queue, d.stream, d.schedule}
+	if opensAt != nil {
+		loaders = append(loaders, d.lease.Failover(d.store, *opensAt))
+	}
+	return d.store.Open(e, loaders...)
+}
 
-// openStore is ST-07 and ST-08.
-func (b *Broker) openStore() error {
-	c := b.config
-	if b.term != nil {
-		return b.open(b.term.Engine)
+// openLocalStore opens a single broker's store, in memory or in its data directory (ST-07, ST-08).
+func (in *instance) openLocalStore() error {
+	c := in.config
+	if !in.onDisk() {
+		return in.open(store.Memory(uint64(c.Limits.StorageMemoryBytesMax)), in.opensAt)
 	}
-	if !b.onDisk() {
-		return b.open(store.Memory(uint64(c.Limits.StorageMemoryBytesMax)))
-	}
-	engine, err := b.openDisk()
+	engine, err := in.openDisk()
 	if errors.Is(err, store.ErrUnwritable) && c.DataDirFrom == "" {
-		b.log.Warn("KV, queues, streams and schedules are refused", "error", err)
-		b.store.Refuse(err.Error())
+		in.log.Warn("KV, queues, streams and schedules are refused", "error", err)
+		in.store.Refuse(err.Error())
 		return nil
 	}
 	if err == nil {
-		err = placed(c.DataDir, b.openAlone(engine))
+		err = placed(c.DataDir, in.openAlone(engine))
 	}
 	if err == nil {
-		b.log.Info("store opened", "dir", c.DataDir)
+		in.log.Info("store opened", "dir", c.DataDir)
 	}
 	return placed(c.DataDirFrom, err)
 }
 
 // openAlone opens a directory that belongs to no cluster.
-func (b *Broker) openAlone(engine store.Engine) error {
+func (in *instance) openAlone(engine store.Engine) error {
 	member, err := store.IsMember(engine)
 	if member {
 		err = store.ErrMember
@@ -113,7 +112,7 @@ func (b *Broker) openAlone(engine store.Engine) error {
 	if err != nil {
 		return errors.Join(err, engine.Close())
 	}
-	return b.open(engine)
+	return in.open(engine, in.opensAt)
 }
 
 // Repairs are those of all domains, for a salvage.
@@ -123,14 +122,14 @@ func Repairs() []func(*store.Repair) {
 
 // CheckData checks every invariant of every domain in an engine, and closes it. It writes a line for each domain.
 func CheckData(c *config.Config, engine store.Engine, out io.Writer, options ...Option) error {
-	b := prepare(c, options)
-	b.assembleDurable([32]byte{})
-	defer b.store.Close()
-	if err := b.open(engine); err != nil {
+	s := newSetup(c, options)
+	d := newDurable(s, prometheus.NewRegistry(), nil, [32]byte{}, replication{})
+	defer d.store.Close()
+	if err := d.open(engine, s.opensAt); err != nil {
 		return err
 	}
-	checkLeases := func() (string, error) { return lease.Check(b.store) }
-	for _, check := range []func() (string, error){b.kv.Check, b.queue.Check, b.stream.Check, b.schedule.Check, checkLeases, b.store.CheckFiles} {
+	checkLeases := func() (string, error) { return lease.Check(d.store) }
+	for _, check := range []func() (string, error){d.kv.Check, d.queue.Check, d.stream.Check, d.schedule.Check, checkLeases, d.store.CheckFiles} {
 		summary, err := check()
 		if err == nil && summary != "" {
 			_, err = io.WriteString(out, summary+"\n")

@@ -48,17 +48,17 @@ func TestNothingNegotiatedNothingKept(t *testing.T) {
 				client.Request(label, wire.TypeLeaseRelease, &wire.LeaseReleaseRequest{Route: route, OwnerID: "w1", FencingToken: reply.FencingToken})
 				client.Expect(label, wire.TypeLeaseRelease)
 			}
-			b.hub.Each(func(s *session.Session) {
+			b.instance.hub.Each(func(s *session.Session) {
 				for s.Capacities().QueueBytes != 0 { // the reader frees the buffer just after the write that the client saw
 				}
 				if got := s.Capacities(); got != (session.Capacities{}) {
 					t.Errorf("session: %+v", got)
 				}
-				if got := b.lease.Capacities(s.Family(), s.Number()); got != (lease.Capacities{}) {
+				if got := b.instance.lease.Capacities(s.Family(), s.Number()); got != (lease.Capacities{}) {
 					t.Errorf("lease domain: %+v", got)
 				}
 			})
-			if used := b.inbound.Used(); used != 0 {
+			if used := b.instance.inbound.Used(); used != 0 {
 				t.Errorf("%d bytes in receive buffers", used)
 			}
 		})

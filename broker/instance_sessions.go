@@ -1,0 +1,103 @@
+package broker
+
+import (
+	"errors"
+	"net"
+	"net/http"
+	"time"
+
+	"github.com/fitzwire/fitz/broker/admin"
+	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/broker/session"
+	"github.com/fitzwire/fitz/broker/transport"
+	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/settings"
+)
+
+// sessionDoor returns what sessions need to know of their listener.
+func (in *instance) sessionDoor(l config.Listener) session.Door {
+	door := session.Door{Hello: l.Hello, Name: l.Name}
+	if l.Auth == config.AuthToken {
+		door.Authority = in.host.keys.authority
+	}
+	if l.Auth == config.AuthPeer {
+		door.Principals = in.host.keys.principals
+	}
+	return door
+}
+
+func (in *instance) acceptTCP(listener net.Listener, door session.Door) {
+	for {
+		nc, err := listener.Accept()
+		if err != nil {
+			return // closed
+		}
+		accepted := nc.(*transport.Accepted)
+		conn := transport.NewTCP(accepted, int(in.config.Limits.FrameRecvMax), in.inbound)
+		in.session(conn, accepted, door)
+	}
+}
+
+// session serves a new connection in its own goroutine.
+func (in *instance) session(conn transport.Conn, accepted *transport.Accepted, door session.Door) {
+	if !in.serving.enter() {
+		conn.Abort() // the broker has ended
+		return
+	}
+	s := in.role.openSession(in, conn, accepted, door)
+	go func() {
+		s.Run()
+		in.serving.leave()
+	}()
+}
+
+// webSocket answers probes and makes sessions of upgrades (W-20). Paths are compared as they are: a multiplexer would redirect those that it
+// can shorten.
+func (in *instance) webSocket(door session.Door) http.Handler {
+	probes := admin.Probes(in.currentState)
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		// A client may use any path but /healthz for its session, even that of another probe.
+		upgrades := r.Header.Get("Upgrade") != "" && r.URL.Path != settings.AdminPathHealthz
+		if probe := probes[r.URL.Path]; probe != nil && !upgrades {
+			probe.ServeHTTP(w, r)
+			return
+		}
+		if in.currentState() == adminapi.StatusStateStarting {
+			in.holdUntilReady(w, r)
+		}
+		in.upgrade(w, r, in.config.Origins, door)
+	})
+}
+
+// holdUntilReady delays a request until the start is complete. It aborts the request if the connection closes first.
+func (in *instance) holdUntilReady(w http.ResponseWriter, r *http.Request) {
+	select {
+	case <-in.becameReady:
+	case <-r.Context().Done():
+		panic(http.ErrAbortHandler)
+	}
+	deadline := time.Now().Add(milliseconds(in.config.Limits.SessionWriteTimeoutMs))
+	_ = http.NewResponseController(w).SetWriteDeadline(deadline) // on a closed connection the upgrade fails too
+}
+
+// upgrade makes a session of a request from one of the origins, or answers it with a refusal.
+func (in *instance) upgrade(w http.ResponseWriter, r *http.Request, origins []string, door session.Door) {
+	upgrader := transport.Upgrader{Origins: origins, MaxMessage: int(in.config.Limits.FrameRecvMax), Inbound: in.inbound}
+	conn, err := upgrader.Upgrade(w, r)
+	if err != nil {
+		in.upgradeRefused(r, err)
+		return
+	}
+	accepted := r.Context().Value(acceptedKey{}).(*transport.Accepted)
+	in.session(conn, accepted, door)
+}
+
+// upgradeRefused notes a request that became no session. What the peer sent is not in the log: it may be anything.
+func (in *instance) upgradeRefused(r *http.Request, err error) {
+	reason := upgradeHandshake
+	if errors.Is(err, transport.ErrOrigin) {
+		reason = upgradeOrigin
+	}
+	in.observed.broker.UpgradeRefusalsTotal.WithLabelValues(reason).Inc()
+	in.log.Info("upgrade refused", "reason", reason, "remote", r.RemoteAddr)
+}
