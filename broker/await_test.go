@@ -19,6 +19,7 @@ import (
 	"github.com/fitzwire/fitz/broker"
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/broker/internal/brokertest"
 	"github.com/fitzwire/fitz/broker/internal/rawclient"
 )
 
@@ -40,7 +41,7 @@ func (c retryClock) AfterFunc(d time.Duration, f func()) clock.Timer {
 // starting is a broker whose Start has not returned, with an admin and a WebSocket listener that are known beforehand.
 type starting struct {
 	clock            retryClock
-	log              *output
+	log              *brokertest.Output
 	admin, webSocket string
 	cancel           context.CancelFunc
 	done             chan error
@@ -50,7 +51,7 @@ type starting struct {
 func beginStart(t *testing.T, c *config.Config, options ...broker.Option) *starting {
 	t.Helper()
 	manual := clock.NewManual(time.Unix(1_700_000_000, 0))
-	s := &starting{clock: retryClock{manual, make(chan time.Duration, 1)}, log: &output{}, done: make(chan error, 1)}
+	s := &starting{clock: retryClock{manual, make(chan time.Duration, 1)}, log: &brokertest.Output{}, done: make(chan error, 1)}
 	for transport, address := range map[string]*string{config.TransportAdmin: &s.admin, config.TransportWebSocket: &s.webSocket} {
 		socket, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
@@ -87,7 +88,7 @@ func (s *starting) probes(t *testing.T, ready int) {
 	t.Helper()
 	for path, want := range map[string]int{"/healthz": http.StatusOK, "/livez": http.StatusOK, "/readyz": ready, "/startupz": ready} {
 		for _, at := range []string{s.admin, s.webSocket} {
-			if status, body := get(t, at, path, ""); status != want {
+			if status, body := brokertest.Get(t, at, path, ""); status != want {
 				t.Errorf("%s%s: %d %q, want %d", at, path, status, body, want)
 			}
 		}
@@ -112,7 +113,7 @@ func TestIssuerThatIsAwayAtTheStartIsRetried(t *testing.T) {
 		fmt.Fprintf(w, `{"keys":[{"kty":"OKP","crv":"Ed25519","x":%q}]}`, base64.RawURLEncoding.EncodeToString(public))
 	}))
 	defer issuer.Close()
-	c := load(t, "--tcp", "127.0.0.1:0", "--http", "off", "--admin", "off", "--auth", "token", "--family", "dev=1", "--jwks", "i="+issuer.URL)
+	c := brokertest.Load(t, "--tcp", "127.0.0.1:0", "--http", "off", "--admin", "off", "--auth", "token", "--family", "dev=1", "--jwks", "i="+issuer.URL)
 	if err := broker.Check(c); err == nil || !strings.Contains(err.Error(), `jwks of issuer "i"`) {
 		t.Errorf("the check does not report the issuer: %v", err)
 	}
@@ -142,7 +143,7 @@ func TestAddressThatIsNotUpIsRetried(t *testing.T) {
 	failing := broker.WithBindErrors(func(string) syscall.Errno { return syscall.Errno(errno.Load()) })
 	begin := func(t *testing.T) (*starting, time.Duration) {
 		errno.Store(uintptr(syscall.EADDRNOTAVAIL))
-		s := beginStart(t, load(t, "--tcp", "127.0.0.1:0", "--http", "localhost:0", "--admin", "127.0.0.1:0"), failing)
+		s := beginStart(t, brokertest.Load(t, "--tcp", "127.0.0.1:0", "--http", "localhost:0", "--admin", "127.0.0.1:0"), failing)
 		return s, s.retrying(t)
 	}
 
@@ -157,7 +158,7 @@ func TestAddressThatIsNotUpIsRetried(t *testing.T) {
 		fmt.Fprint(early, "GET /readyz HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"+
 			"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n")
 		s.probes(t, http.StatusServiceUnavailable)
-		if _, status := get(t, s.admin, "/v1/status", ""); !strings.Contains(status, `"starting"`) {
+		if _, status := brokertest.Get(t, s.admin, "/v1/status", ""); !strings.Contains(status, `"starting"`) {
 			t.Errorf("status %s", status)
 		}
 		errno.Store(0)
@@ -167,9 +168,9 @@ func TestAddressThatIsNotUpIsRetried(t *testing.T) {
 			t.Errorf("the early client gets %s", response.Status)
 		}
 		for _, transport := range rawclient.Transports {
-			rawclient.Dial(t, transport, address(s.broker, transport)).Connect()
+			rawclient.Dial(t, transport, brokertest.Address(s.broker, transport)).Connect()
 		}
-		if status, _ := get(t, s.broker.Addresses()["admin"], "/readyz", ""); status != http.StatusOK {
+		if status, _ := brokertest.Get(t, s.broker.Addresses()["admin"], "/readyz", ""); status != http.StatusOK {
 			t.Errorf("the late admin listener answers %d", status)
 		}
 	})

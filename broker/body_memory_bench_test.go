@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/fitzwire/fitz/broker"
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/config"
 	"github.com/fitzwire/fitz/broker/store"
@@ -81,7 +82,7 @@ func weighRecords(b *testing.B, write recordWriter, size int) (running, restarte
 
 // startWeighed starts a broker with small caches, whose filling would otherwise count as a cost of
 // the records.
-func startWeighed(b *testing.B, dir string) (*Broker, *clock.Manual) {
+func startWeighed(b *testing.B, dir string) (*broker.Broker, *clock.Manual) {
 	c, _, err := config.Load([]string{
 		"--tcp", "127.0.0.1:0", "--http", "off", "--admin", "off", "--data-dir", dir,
 		"--limit", "storage_cache_bytes=65536", "--limit", "storage_memtable_bytes=65536",
@@ -90,7 +91,7 @@ func startWeighed(b *testing.B, dir string) (*Broker, *clock.Manual) {
 		b.Fatal(err)
 	}
 	now := clock.NewManual(time.Now())
-	server, err := Start(b.Context(), c, WithClock(now), WithDisk(func() (store.Engine, error) {
+	server, err := broker.Start(b.Context(), c, broker.WithClock(now), broker.WithDisk(func() (store.Engine, error) {
 		return disk.Open(disk.Options{Dir: dir, Limits: &c.Limits, Fail: func(err error) { panic(err) }})
 	}))
 	if err != nil {
@@ -100,7 +101,7 @@ func startWeighed(b *testing.B, dir string) (*Broker, *clock.Manual) {
 }
 
 // writeRecords stores records through a client, which it closes so that its memory does not count.
-func writeRecords(ctx context.Context, server *Broker, write recordWriter, body []byte, first, records int) error {
+func writeRecords(ctx context.Context, server *broker.Broker, write recordWriter, body []byte, first, records int) error {
 	client, err := fitz.Connect(ctx, "fitz://"+server.Addresses()[settings.ListenerTCP.Name])
 	if err != nil {
 		return err

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/binary"
 	"encoding/json"
-	"io"
 	"net"
 	"net/http"
 	"os"
@@ -18,7 +17,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/fitzwire/fitz/broker"
-	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/broker/internal/brokertest"
 	"github.com/fitzwire/fitz/broker/internal/rawclient"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/settings"
@@ -36,15 +35,14 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// load returns the configuration of a command line.
-func load(tb testing.TB, args ...string) *config.Config {
-	tb.Helper()
-	c, _, err := config.Load(args, func(string) string { return "" }, io.Discard)
-	if err != nil {
-		tb.Fatal(err)
-	}
-	return c
-}
+// Short names of the helpers that most files use.
+var (
+	load    = brokertest.Load
+	address = brokertest.Address
+	get     = brokertest.Get
+)
+
+type output = brokertest.Output
 
 // start runs a broker on free ports until the test ends.
 func start(tb testing.TB, args ...string) *broker.Broker {
@@ -56,14 +54,6 @@ func start(tb testing.TB, args ...string) *broker.Broker {
 	}
 	tb.Cleanup(b.Close)
 	return b
-}
-
-// address is that of the listener for a transport.
-func address(b *broker.Broker, transport string) string {
-	if transport == rawclient.WebSocket {
-		return b.Addresses()[settings.ListenerHTTP.Name]
-	}
-	return b.Addresses()[settings.ListenerTCP.Name]
 }
 
 // each runs a test with a broker over each transport.
@@ -314,27 +304,6 @@ func TestUpgrades(t *testing.T) {
 			t.Errorf("%d %q", status, body)
 		}
 	})
-}
-
-// get asks an HTTP listener; an empty host is the address.
-func get(t testing.TB, address, path, host string) (int, string) {
-	t.Helper()
-	request, err := http.NewRequest(http.MethodGet, "http://"+address+path, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	request.Host = host
-	request.Close = true
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = response.Body.Close() }()
-	body, err := io.ReadAll(response.Body)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return response.StatusCode, string(body)
 }
 
 // The admin interface: health, metrics and the inventory, which never shows a fencing token.

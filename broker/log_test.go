@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/fitzwire/fitz/broker/internal/brokertest"
 )
 
 // logMethods are the calls that write a line, with the position of the message and of the first key.
@@ -85,7 +87,7 @@ func checkDocumented(t *testing.T, path, page, message string, keys []string) {
 	t.Helper()
 	place := page
 	if message != "session ended" {
-		place = around(page, "| `"+message+"` |")
+		place = brokertest.Around(page, "| `"+message+"` |")
 	}
 	if !strings.Contains(place, "`"+message+"`") {
 		t.Errorf("%s: the line %q is not documented", path, message)

@@ -13,7 +13,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
@@ -24,6 +23,7 @@ import (
 	"github.com/fitzwire/fitz/broker"
 	"github.com/fitzwire/fitz/broker/auth"
 	"github.com/fitzwire/fitz/broker/config"
+	"github.com/fitzwire/fitz/broker/internal/brokertest"
 	"github.com/fitzwire/fitz/broker/internal/rawclient"
 	"github.com/fitzwire/fitz/broker/reload"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
@@ -43,24 +43,6 @@ const (
 	markAdmin    = "zqadmin"
 	markFence    = 7_394_857_394_857_394_857
 )
-
-// output is a log that several goroutines write.
-type output struct {
-	mu   sync.Mutex
-	text bytes.Buffer
-}
-
-func (o *output) Write(p []byte) (int, error) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.text.Write(p)
-}
-
-func (o *output) String() string {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.text.String()
-}
 
 // startMarked runs a broker that logs everything, with secrets that can be looked for.
 func startMarked(t *testing.T, args ...string) (*broker.Broker, *output) {
@@ -198,7 +180,7 @@ func TestNothingLeaks(t *testing.T) {
 				}
 				for _, mark := range said {
 					if where != "inventory" && strings.Contains(text, mark) {
-						t.Errorf("%s holds %q: %s", where, mark, around(text, mark))
+						t.Errorf("%s holds %q: %s", where, mark, brokertest.Around(text, mark))
 					}
 				}
 			}
@@ -248,16 +230,6 @@ func TestAdmissionIsCounted(t *testing.T) {
 	if ready := sum(t, crowded, "fitz_ready"); ready != 0 {
 		t.Errorf("ready %v after the end", ready)
 	}
-}
-
-// around is the line of a text that holds a mark.
-func around(text, mark string) string {
-	for line := range strings.Lines(text) {
-		if strings.Contains(line, mark) {
-			return line
-		}
-	}
-	return ""
 }
 
 // Every metric keeps the conventions of Prometheus, and a scrape holds no more series than the spec and the listeners explain.

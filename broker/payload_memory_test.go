@@ -1,4 +1,4 @@
-package broker
+package broker_test
 
 import (
 	"context"
@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"testing"
 
+	"github.com/fitzwire/fitz/broker"
 	"github.com/fitzwire/fitz/broker/config"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/disk"
@@ -64,7 +65,7 @@ func TestMemoryDoesNotFollowThePayload(t *testing.T) {
 	c, _, err := config.Load(args, func(string) string { return "" }, io.Discard)
 	check(err)
 	ctx := t.Context()
-	b, err := Start(ctx, c, WithDisk(func() (store.Engine, error) {
+	b, err := broker.Start(ctx, c, broker.WithDisk(func() (store.Engine, error) {
 		return disk.Open(disk.Options{Dir: c.DataDir, Limits: &c.Limits, Fail: func(err error) { panic(err) }})
 	}))
 	check(err)

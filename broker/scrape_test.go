@@ -10,40 +10,44 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"github.com/fitzwire/fitz/broker"
+	"github.com/fitzwire/fitz/broker/internal/brokertest"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/codec"
 	"github.com/fitzwire/fitz/generated/go/settings"
 )
 
-const validSeries = `fitz_broken{label="unharmed"} 0`
+const (
+	validSeries = `fitz_broken{label="unharmed"} 0`
+	markLabel   = "zqlabel" // must not reach the log
+)
 
 // breakMetric registers validSeries, a duplicate of it, and a series whose label is not UTF-8.
 func breakMetric(r prometheus.Registerer) {
 	metric := promauto.With(r).NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_broken"}, []string{"label"})
 	metric.WithLabelValues("unharmed")
-	for before, after := range map[string]string{"repeated": "unharmed", "not text": markOwner + "\xff"} {
+	for before, after := range map[string]string{"repeated": "unharmed", "not text": markLabel + "\xff"} {
 		label := []byte(before)
 		metric.WithLabelValues(codec.Alias(label))
 		copy(label, after)
 	}
 }
 
-func expectPartialScrape(t *testing.T, addresses map[string]string, log *output, metric string) {
+func expectPartialScrape(t *testing.T, addresses map[string]string, log *brokertest.Output, metric string) {
 	t.Helper()
-	status, body := get(t, addresses[settings.ListenerAdmin.Name], settings.AdminPathMetrics, "")
+	status, body := brokertest.Get(t, addresses[settings.ListenerAdmin.Name], settings.AdminPathMetrics, "")
 	if status != http.StatusOK || strings.Count(body, "fitz_broken{") != 1 || !strings.Contains(body, validSeries) ||
 		!strings.Contains(body, "\n"+metric+" ") {
 		t.Errorf("want the valid series and %s, got %d: %.300s", metric, status, body)
 	}
-	if text := log.String(); strings.Count(text, "metrics=fitz_broken\n") != 1 || strings.Contains(text, markOwner) {
+	if text := log.String(); strings.Count(text, "metrics=fitz_broken\n") != 1 || strings.Contains(text, markLabel) {
 		t.Errorf("want one line with the metric's name and no label, got:\n%s", text)
 	}
 }
 
 func TestInvalidSeriesFailsNoScrape(t *testing.T) {
-	log := &output{}
-	c := load(t, "--tcp=127.0.0.1:0", "--http=off", "--admin=127.0.0.1:0")
+	log := &brokertest.Output{}
+	c := brokertest.Load(t, "--tcp=127.0.0.1:0", "--http=off", "--admin=127.0.0.1:0")
 	b, err := broker.Start(t.Context(), c, broker.WithLog(slog.New(slog.NewTextHandler(log, nil))))
 	if err != nil {
 		t.Fatal(err)
@@ -55,8 +59,8 @@ func TestInvalidSeriesFailsNoScrape(t *testing.T) {
 }
 
 func TestInvalidSeriesFailsNoScrapeOfAFollowerOrLeader(t *testing.T) {
-	log := &output{}
-	c := load(t, "--tcp=127.0.0.1:0", "--http=off", "--admin=127.0.0.1:0")
+	log := &brokertest.Output{}
+	c := brokertest.Load(t, "--tcp=127.0.0.1:0", "--http=off", "--admin=127.0.0.1:0")
 	front, err := broker.OpenFront(t.Context(), c, broker.WithLog(slog.New(slog.NewTextHandler(log, nil))))
 	if err != nil {
 		t.Fatal(err)
