@@ -5,7 +5,7 @@
 #   {generated: name}           a check that the generator writes into code           a scenario of the conformance suite
 clauses:
   # README.md
-  D-1: {proof: [{test: sdk-templates/go/runtime/codec TestReaderMistakes}, {test: broker/transport TestTCPBufferGrowsWithArrivedBytes}, {test: broker TestAnnouncedMessagesCostNothing}, {test: broker/transport TestHeadsAreJudgedAlone}, {test: broker TestSiegeUnderMemoryLimit}]}
+  D-1: {proof: [{test: sdk-templates/go/runtime/codec TestReaderMistakes}, {test: broker/transport TestTCPBufferGrowsWithArrivedBytes}, {test: broker/internal/e2e TestAnnouncedMessagesCostNothing}, {test: broker/transport TestHeadsAreJudgedAlone}, {test: broker/internal/e2e TestSiegeUnderMemoryLimit}]}
   D-2: {proof: [{test: sdk-templates/go/runtime/codec TestLists}, {test: codegen/golang/wiretest TestCountIsNoAllocation}]}
   D-3: {proof: [{test: sdk-templates/go/runtime/codec TestReaderMistakes}, {test: codegen/golang/wiretest TestBounds}, {test: broker/session TestBoundMistakesDoNotCount}]}
   D-4: {proof: [{test: codegen/golang/wiretest TestExtension}, {test: broker/session TestMalformedIsNotPartlyApplied}]}
@@ -16,19 +16,19 @@ clauses:
   D-9: {proof: [{test: conformance/oracle TestMistakes}, {test: conformance/vectors TestGoDecodes}, {test: conformance/vectors/brokertest TestBroker}]}
   D-10: {proof: [{test: conformance/oracle TestMistakes}, {test: conformance/vectors TestGoDecodes}, {test: conformance/vectors TestGoCut}]}
   # attachment.md
-  T-01: {proof: [{scenario: attachment/BLOCKS-FILE}, {scenario: attachment/BLOCKS-DENIED}, {test: broker TestCreateNeedsWriteAccessToARouteWithPayloads}, {test: broker/attachment TestIDsAndKeysWorkOnlyInTheirFamily}]}
+  T-01: {proof: [{scenario: attachment/BLOCKS-FILE}, {scenario: attachment/BLOCKS-DENIED}, {test: broker/internal/e2e TestCreateNeedsWriteAccessToARouteWithPayloads}, {test: broker/attachment TestIDsAndKeysWorkOnlyInTheirFamily}]}
   T-02: {proof: [{scenario: attachment/BLOCKS-FILE}, {test: broker/attachment TestFileComesBackAsItWasWritten}]}
   T-03: {proof: [{scenario: attachment/BLOCKS-FILE}, {test: broker/attachment TestFileComesBackAsItWasWritten}]}
   T-04: {proof: [{scenario: attachment/BLOCKS-FILE}, {test: broker/attachment TestDropEndsOnlyAnUnfinishedUpload}]}
   T-05: {proof: [{scenario: attachment/BLOCKS-FILE}, {test: broker/attachment TestBadBlockIsNotStored}, {test: broker/attachment TestUploadResumesInAnotherSession}]}
-  T-06: {proof: [{scenario: attachment/BLOCKS-PIPE}, {test: broker/attachment TestSlowerEndOfAPipeSetsThePace}, {test: broker TestParkedBlocksInASession}]}
+  T-06: {proof: [{scenario: attachment/BLOCKS-PIPE}, {test: broker/attachment TestSlowerEndOfAPipeSetsThePace}, {test: broker/internal/e2e TestParkedBlocksInASession}]}
   T-07: {proof: [{scenario: attachment/BLOCKS-PIPE}, {test: broker/attachment TestBrokenPipeFailsAtBothEnds}, {test: broker/attachment TestCancelAbortsAPipe}]}
   T-08: {proof: [{scenario: attachment/BLOCKS-LIMITS}, {test: broker/attachment TestIdleUploadIsRemoved}, {test: broker/attachment TestSlowDiskHoldsUpOnlyItsUpload}]}
   T-10: {proof: [{test: broker/attachment TestLastBlockIsAnsweredWhenTheFileSurvivesAPowerCut}, {test: broker/cmd/fitzd TestKilledBetweenUploadAndRead}]}
   T-11: {proof: [{test: broker/store TestPowerCutKeepsFilesAndOwnersTogether}, {test: broker/store TestRowsWithoutFilesPayNothing}]}
   T-12: {proof: [{scenario: attachment/BLOCKS-LIMITS}, {test: broker/store TestFileStaysUntilItsLastOwnerIsGone}, {test: broker/store TestSnapshotKeepsOnlyTheFilesThatItMayName}, {test: broker/store TestFileIsKeptUntilItsBatchIsWritten}]}
   T-13: {proof: [{test: broker/store TestBackupHasTheFilesOfItsMoment}, {test: broker/store TestLostFileIsFoundAndSalvaged}, {test: broker/store TestSalvageKeepsRowsBetweenLostReferences}, {test: broker/commit TestAnOwnerWithoutItsReferenceIsFoundAndSalvaged}]}
-  T-14: {proof: [{scenario: attachment/BLOCKS-LIMITS}, {test: broker/attachment TestLimitEndsOneUpload}, {test: broker/attachment TestUploadLeavesTheReserve}, {test: broker/attachment TestEveryFamilyHasPipesForOneCall}, {test: broker TestFilesLeaveOtherFamiliesTheirShare}, {test: broker/store/filestore TestMoreTransfersThanOpenFiles}]}
+  T-14: {proof: [{scenario: attachment/BLOCKS-LIMITS}, {test: broker/attachment TestLimitEndsOneUpload}, {test: broker/attachment TestUploadLeavesTheReserve}, {test: broker/attachment TestEveryFamilyHasPipesForOneCall}, {test: broker/internal/e2e TestFilesLeaveOtherFamiliesTheirShare}, {test: broker/store/filestore TestMoreTransfersThanOpenFiles}]}
   T-15: {proof: [{test: broker/attachment TestFailingDiskFailsOneUpload}, {test: broker/attachment TestCorruptBlockFailsOnlyItsReads}]}
   T-16: {proof: [{test: broker/store TestMediumFilesSharePacks}, {test: broker/store TestUploadsShareASync}, {test: broker/store TestFormatWithoutPacksGetsNone}, {test: broker/store TestDamagedPackLosesOnlyWhatIsDamaged}, {test: broker/store TestPackedFileIsRepaired}]}
   T-17: {proof: [{test: broker/store TestOnlyFilesWithAnOwnerCount}, {test: broker/store TestFinishedWorkLeavesTheQuotaFree}, {test: broker/store TestReleasedFileCountsWhenItIsUsedAgain}]}
@@ -59,18 +59,18 @@ clauses:
   T-47: {proof: [{scenario: attachment/BODY-SDK-CALLS}, {scenario: attachment/ATTACHMENT-SDK-CALLS}]}
   T-48: {proof: [{scenario: attachment/BODY-SDK-CALLS}, {scenario: attachment/ATTACHMENT-SDK-CALLS}]}
   T-49: {proof: [{scenario: attachment/ATTACHMENT-SDK-STORED}]}
-  T-53: {proof: [{scenario: attachment/TRANSFER-SDK-TICKET}, {test: broker TestSecondSessionEndsWithAMainSessionThatTheBrokerStillHas}]}
+  T-53: {proof: [{scenario: attachment/TRANSFER-SDK-TICKET}, {test: broker/internal/e2e TestSecondSessionEndsWithAMainSessionThatTheBrokerStillHas}]}
   T-54: {proof: [{scenario: attachment/TRANSFER-SDK-SLOTS}]}
-  T-50: {proof: [{scenario: attachment/BLOCKS-TICKET}, {test: broker TestTicketOfAPrincipalOutlastsItsJWTAndIsNotLogged}, {test: broker TestTicketGivesTheAuthorityOfItsSession}]}
-  T-51: {proof: [{scenario: attachment/BLOCKS-TICKET}, {test: broker TestTicketGivesTheAuthorityOfItsSession}, {test: broker/session TestTicketOnAnAnonymousListener}]}
+  T-50: {proof: [{scenario: attachment/BLOCKS-TICKET}, {test: broker/internal/e2e TestTicketOfAPrincipalOutlastsItsJWTAndIsNotLogged}, {test: broker/internal/e2e TestTicketGivesTheAuthorityOfItsSession}]}
+  T-51: {proof: [{scenario: attachment/BLOCKS-TICKET}, {test: broker/internal/e2e TestTicketGivesTheAuthorityOfItsSession}, {test: broker/session TestTicketOnAnAnonymousListener}]}
   T-52: {proof: [{scenario: attachment/BLOCKS-TICKET}, {scenario: attachment/TRANSFER-SDK-DRAIN}, {test: broker/session TestTicketEndsWithItsSession}, {test: broker/session TestNewestSessionsKeepATicket}, {test: broker/session TestTransfersOutlastTheirMainSessionUntilItsGraceEnds}]}
   # auth.md
-  A-01: {proof: [{scenario: auth/A-01-ACCEPTED}, {test: broker/session TestTokenOpensASession}, {test: broker TestFamiliesNeverMeet}, {test: broker TestAnonymousAndTokenListenersSideBySide}]}
+  A-01: {proof: [{scenario: auth/A-01-ACCEPTED}, {test: broker/session TestTokenOpensASession}, {test: broker/internal/e2e TestFamiliesNeverMeet}, {test: broker/internal/e2e TestAnonymousAndTokenListenersSideBySide}]}
   A-02: {proof: [{scenario: auth/A-02-REFUSED}, {test: broker/session TestRefusedTokens}, {test: broker/auth TestRefusalsAreFixedTexts}, {test: broker/session TestLogsHoldNoToken}]}
-  A-03: {proof: [{test: broker TestAnyTokenIsAnonymous}, {test: broker/session TestAnonymousToken}]}
+  A-03: {proof: [{test: broker/internal/e2e TestAnyTokenIsAnonymous}, {test: broker/session TestAnonymousToken}]}
   A-04: {proof: [{scenario: auth/A-12-KEY-SETS}, {test: broker TestIssuerThatIsAwayAtTheStartIsRetried}, {test: broker/auth TestUnknownKeyStartsARefresh}, {test: broker/auth TestRefreshesAreRare}, {test: broker/auth TestRefusedSetLeavesThePrevious}, {test: broker/auth TestKeySetFilesAreReloaded}, {test: broker/auth TestSecretFileIsReloadedAtOnce}, {test: broker/reload TestFailedTriesLookAgain}]}
   A-05: {proof: [{scenario: auth/TOKEN-REFUSED}, {scenario: auth/TOKEN-NEXT}, {scenario: client/CLIENT-AUTH-LATER}, {test: fitztest TestTokenAtReconnect}, {test: fitztest TestTokenSourceThatBlocks}]}
-  A-06: {proof: [{scenario: auth/A-06-ENDINGS}, {test: fitztest TestTokenAtConnect}, {test: broker TestRefusalIsAnOrderlyClose}, {test: broker TestTLSRefusalIsOrderly}, {test: broker/transport TestEndOfSendingOverTLS}, {scenario: client/WIRE-HELLO}, {scenario: client/CLIENT-PROXY}]}
+  A-06: {proof: [{scenario: auth/A-06-ENDINGS}, {test: fitztest TestTokenAtConnect}, {test: broker/internal/e2e TestRefusalIsAnOrderlyClose}, {test: broker/internal/e2e TestTLSRefusalIsOrderly}, {test: broker/transport TestEndOfSendingOverTLS}, {scenario: client/WIRE-HELLO}, {scenario: client/CLIENT-PROXY}]}
   A-07: {proof: [{scenario: auth/A-07-REASONS}, {test: broker/session TestRefusalOfAFirstMessage}]}
   A-10: {proof: [{test: broker/auth TestClauseA10}, {test: broker/auth TestTokenBytesMax}, {test: broker/auth TestChangedTokensAreRefused}, {test: broker/auth FuzzDecodeToken}]}
   A-11: {proof: [{scenario: auth/A-11-SIGNATURE}, {test: broker/auth TestClauseA11}, {test: broker/auth TestKeysInTheHeaderAreIgnored}]}
@@ -84,13 +84,13 @@ clauses:
   A-19: {proof: [{test: broker/auth TestClausesA18AndA19}]}
   A-20: {proof: [{test: broker/auth TestClausesA20AndA21}, {test: broker/session TestTokenOpensASession}]}
   A-21: {proof: [{test: broker/auth TestClausesA20AndA21}]}
-  A-22: {proof: [{test: broker/auth TestClauseA22}, {test: broker TestMostFamilies}]}
-  A-23: {proof: [{test: broker/auth TestClauseA23}, {test: broker TestCrossRealmGrant}]}
-  A-24: {proof: [{scenario: auth/A-24-APART}, {test: broker TestFamiliesNeverMeet}, {test: broker TestCursorsBelongToTheirFamily}, {test: broker/lease TestMostFamilies}, {test: broker/lease TestBoundsAreThoseOfOneFamily}]}
+  A-22: {proof: [{test: broker/auth TestClauseA22}, {test: broker/internal/e2e TestMostFamilies}]}
+  A-23: {proof: [{test: broker/auth TestClauseA23}, {test: broker/internal/e2e TestCrossRealmGrant}]}
+  A-24: {proof: [{scenario: auth/A-24-APART}, {test: broker/internal/e2e TestFamiliesNeverMeet}, {test: broker/internal/e2e TestCursorsBelongToTheirFamily}, {test: broker/lease TestMostFamilies}, {test: broker/lease TestBoundsAreThoseOfOneFamily}]}
   A-25: {proof: [{scenario: auth/A-25-NESTED}, {test: broker/auth TestNestedClaims}]}
-  A-26: {proof: [{test: broker TestFamilyWorksWhileAnotherFillsALimit}, {test: broker/share TestPoolAgreesWithItsDefinition}]}
-  A-27: {proof: [{test: broker TestFamilyWorksWhileAnotherFillsALimit}]}
-  A-28: {proof: [{test: broker TestConnectionsOfOnePeerAreLimited}]}
+  A-26: {proof: [{test: broker/internal/e2e TestFamilyWorksWhileAnotherFillsALimit}, {test: broker/share TestPoolAgreesWithItsDefinition}]}
+  A-27: {proof: [{test: broker/internal/e2e TestFamilyWorksWhileAnotherFillsALimit}]}
+  A-28: {proof: [{test: broker/internal/e2e TestConnectionsOfOnePeerAreLimited}]}
   A-30: {proof: [{test: broker/auth TestEntriesOfOtherServicesGrantNothing}, {scenario: auth/A-30-SOURCES}, {test: broker/auth TestClauseA30}, {test: broker/auth TestClauseA30Forms}]}
   A-31: {proof: [{test: broker/auth TestClauseA31}]}
   A-32: {proof: [{test: broker/auth TestClausesA32AndA34}, {test: broker/auth FuzzPermission}]}
@@ -100,26 +100,26 @@ clauses:
   A-36: {proof: [{test: broker/auth TestClauseA36}, {test: broker/session TestAnonymousListenersTakeAnyToken}]}
   A-37: {proof: [{scenario: auth/A-37-CONTAINED}, {test: broker/auth TestClauseA37}, {test: broker/auth TestIndexAgreesWithEveryGrantAlone}, {test: broker/auth TestGrantsAreNeverUnited}, {test: broker/auth TestContainmentNeverWidens}, {test: sdk-templates/go/runtime/pattern TestContainments}, {test: sdk-templates/go/runtime/pattern TestEveryPatternOfDepth3}]}
   A-38: {proof: [{test: broker/session TestDenials}, {test: broker/session TestClauseW39}]}
-  A-39: {proof: [{test: broker TestPageIsReadOnly}, {test: broker TestPageWithTokens}, {test: broker TestPageHostAndOrigin}, {test: broker TestPageWithAdminToken}, {test: broker TestPageFollowsTheWebSocketListeners}, {test: broker TestPageWithClientCertificates}, {test: broker TestPagesCountAsClients}, {test: broker TestPageDrains}, {test: broker TestPageIsNoWayAroundPrincipals}]}
-  A-40: {proof: [{scenario: auth/A-40-WILDCARD-REALM}, {test: broker TestCrossRealmGrant}]}
-  A-41: {proof: [{test: broker TestCrossRealmGrant}]}
-  A-42: {proof: [{test: broker TestCrossRealmGrant}]}
-  A-43: {proof: [{test: broker TestFamiliesNeverMeet}, {test: broker/auth TestClauseA23}]}
+  A-39: {proof: [{test: broker/internal/e2e TestPageIsReadOnly}, {test: broker/internal/e2e TestPageWithTokens}, {test: broker/internal/e2e TestPageHostAndOrigin}, {test: broker/internal/e2e TestPageWithAdminToken}, {test: broker/internal/e2e TestPageFollowsTheWebSocketListeners}, {test: broker/internal/e2e TestPageWithClientCertificates}, {test: broker/internal/e2e TestPagesCountAsClients}, {test: broker/internal/e2e TestPageDrains}, {test: broker/internal/e2e TestPageIsNoWayAroundPrincipals}]}
+  A-40: {proof: [{scenario: auth/A-40-WILDCARD-REALM}, {test: broker/internal/e2e TestCrossRealmGrant}]}
+  A-41: {proof: [{test: broker/internal/e2e TestCrossRealmGrant}]}
+  A-42: {proof: [{test: broker/internal/e2e TestCrossRealmGrant}]}
+  A-43: {proof: [{test: broker/internal/e2e TestFamiliesNeverMeet}, {test: broker/auth TestClauseA23}]}
   A-44: {proof: [{test: internal/dev/doctest TestDisclosure}, {test: internal/dev/doctest TestSharedText}]}
-  A-50: {proof: [{test: broker TestClientKeyIsAPrincipalWithoutACA}, {test: broker TestClientCAStillAppliesToPrincipals}, {test: broker TestServiceAccountIsAPrincipal}, {test: broker TestPeerListenerServesNothingBeforeConnect}, {test: broker/auth TestWithoutKeysAJWTProvesNothing}]}
+  A-50: {proof: [{test: broker/internal/e2e TestClientKeyIsAPrincipalWithoutACA}, {test: broker/internal/e2e TestClientCAStillAppliesToPrincipals}, {test: broker/internal/e2e TestServiceAccountIsAPrincipal}, {test: broker/internal/e2e TestPeerListenerServesNothingBeforeConnect}, {test: broker/auth TestWithoutKeysAJWTProvesNothing}]}
   A-51: {proof: [{test: broker/auth TestFirstMatchingPrincipalDecides}, {test: broker/auth TestPrincipalGetsOnlyTheRowsPermissions}]}
-  A-52: {proof: [{test: broker/auth TestPrincipalsAreReloaded}, {test: broker/auth TestInvalidPrincipalsAreNamedWithTheirLine}, {test: broker TestInvalidTableIsReportedAndThePreviousStays}]}
+  A-52: {proof: [{test: broker/auth TestPrincipalsAreReloaded}, {test: broker/auth TestInvalidPrincipalsAreNamedWithTheirLine}, {test: broker/internal/e2e TestInvalidTableIsReportedAndThePreviousStays}]}
   # cluster.md
-  CL-01: {proof: [{test: broker/cluster TestBufferedWriteWaitsForAMajority}, {test: broker TestLossWindowWaitsForTheCommit}, {test: broker/cluster TestLargeWritesAndMessagesPassThroughAFollower}, {test: broker/cluster TestSimulation}, {test: tools/internal/e2e/clustertest TestRandomFaults}]}
+  CL-01: {proof: [{test: broker/cluster TestBufferedWriteWaitsForAMajority}, {test: broker/internal/e2e TestLossWindowWaitsForTheCommit}, {test: broker/cluster TestLargeWritesAndMessagesPassThroughAFollower}, {test: broker/cluster TestSimulation}, {test: tools/internal/e2e/clustertest TestRandomFaults}]}
   CL-02: {proof: [{test: broker/cluster TestAcknowledgedWriteSurvivesAPowerCutEverywhere}, {test: broker/cluster/replica TestPayloadIsFoundByDescriptorNotByIndex}]}
   CL-03: {proof: [{test: broker/cluster TestDataAndAppliedIndexAreOneWrite}, {test: broker/cluster TestUncommittedWriteIsNeverApplied}, {test: broker/cluster TestSnapshotSurvivesAPowerCutAtEachWrite}]}
   CL-04: {proof: [{test: broker/cluster TestRecoveredClusterServesWithTwoOfThreeNodes}, {test: broker/cluster TestWipedNodeHasNoVote}, {test: broker/cluster TestNewClusterServesOnceAllNodesVote}, {test: broker/cluster TestWrongDirectoriesAreRejected}, {test: tools/internal/e2e/clustertest TestLinesArriveOnceWhileNodesAreKilled}]}
-  CL-05: {proof: [{test: broker/cluster TestLifetimeLoadsWhatEarlierLeadersCommitted}, {test: broker/cluster/replica TestEndedLifetimeSeesNoLaterWrite}, {test: broker TestEndedLifetimeReportsNoSuccess}]}
+  CL-05: {proof: [{test: broker/cluster TestLifetimeLoadsWhatEarlierLeadersCommitted}, {test: broker/cluster/replica TestEndedLifetimeSeesNoLaterWrite}, {test: broker/internal/e2e TestEndedLifetimeReportsNoSuccess}]}
   CL-06: {proof: [{test: broker/cluster TestReplacedLeaderServesNoStaleRead}, {test: tools/internal/e2e/clustertest TestRandomFaults}]}
   CL-07: {proof: [{test: broker/cluster TestReplacedLeaderServesNoStaleRead}]}
-  CL-08: {proof: [{test: broker TestHorizonIsCommittedBeforeGrantAndRenewal}, {test: broker TestHorizonIsWhatHoldersTrust}, {test: broker TestDrainClearsTheHorizonWithoutHolders}]}
-  CL-09: {proof: [{test: broker TestNoGrantUntilTheHorizonHasPassed}, {test: broker TestHorizonIsLoweredOnlyAfterItHasPassed}, {test: tools/internal/e2e/clustertest TestRandomFaults}]}
-  CL-10: {proof: [{test: broker TestFencingTokensGrowOverFailovers}, {test: broker TestTokenBlockIsCommittedBeforeTheQueuedReply}, {test: broker TestFencingTokensGrowWithoutAStoredBlock}]}
+  CL-08: {proof: [{test: broker/internal/e2e TestHorizonIsCommittedBeforeGrantAndRenewal}, {test: broker/internal/e2e TestHorizonIsWhatHoldersTrust}, {test: broker/internal/e2e TestDrainClearsTheHorizonWithoutHolders}]}
+  CL-09: {proof: [{test: broker/internal/e2e TestNoGrantUntilTheHorizonHasPassed}, {test: broker/internal/e2e TestHorizonIsLoweredOnlyAfterItHasPassed}, {test: tools/internal/e2e/clustertest TestRandomFaults}]}
+  CL-10: {proof: [{test: broker/internal/e2e TestFencingTokensGrowOverFailovers}, {test: broker/internal/e2e TestTokenBlockIsCommittedBeforeTheQueuedReply}, {test: broker/internal/e2e TestFencingTokensGrowWithoutAStoredBlock}]}
   CL-11: {proof: [{test: broker/cluster TestFollowerResetsItsClientsWhenTheLeaderChanges}, {test: broker/cluster TestConnectionIsHeldWithoutALeaderAndThenReset}, {test: broker/cluster TestLostRelayIsNoProofThatTheClientHasClosed}, {test: broker/cluster/link TestRelayTellsTheClientsEndFromALostLink}]}
   CL-12: {proof: [{test: broker/cluster TestHeartbeatsDoNotWaitBehindAppends}, {test: broker/cluster/link TestEachNodeMustProveItsName}, {test: broker/cluster TestNodeOfAnotherClusterIsRejected}, {test: broker/cluster TestDuplicateNameIsRejected}, {test: broker/config TestInvalidClusterIsOneLine}, {test: tools/internal/e2e/clustertest TestInvalidSetupsAreRejectedAndChangeNothing}]}
   CL-13: {proof: [{test: broker/cluster TestLeaderWhoseDiskHangsStepsDown}, {test: broker/cluster TestNodeThatIsLowOnSpaceNeitherLeadsNorTakesEntries}, {test: broker/cluster TestSpaceIsThatOfAMajority}, {test: tools/internal/e2e/clustertest TestRandomFaults}]}
@@ -166,7 +166,7 @@ clauses:
   C-06: {proof: [{scenario: stream/STREAM-SCOPES}]}
   C-07: {proof: [{scenario: compat/C-07-EMPTY-OWNER}, {scenario: client/HANDLE-OWNER}]}
   C-08: {proof: [{scenario: stream/STREAM-APPEND}]}
-  C-09: {proof: [{scenario: queue/QUEUE-PLAIN}, {scenario: stream/STREAM-PLAIN}, {scenario: schedule/SCHEDULE-PLAIN}, {test: broker TestErrorFormsOfDurableDomains}]}
+  C-09: {proof: [{scenario: queue/QUEUE-PLAIN}, {scenario: stream/STREAM-PLAIN}, {scenario: schedule/SCHEDULE-PLAIN}, {test: broker/internal/e2e TestErrorFormsOfDurableDomains}]}
   C-10: {proof: [{scenario: compat/C-10-GENERATION-A}, {scenario: session/W-31-ANY-FIRST-RECORD}, {scenario: compat/HELLO-OFF}]}
   C-11: {proof: [{scenario: compat/C-11-SEVERAL-RECORDS}, {scenario: compat/C-10-GENERATION-A}]}
   C-12: {proof: [{scenario: compat/C-12-ANY-TOKEN}]}
@@ -176,7 +176,7 @@ clauses:
   C-23: {proof: [{scenario: session/W-40-ORDER}, {scenario: session/W-42-DEFERRED}, {scenario: queue/QUEUE-UNLABELLED}, {scenario: storage/STORAGE-PIPELINE}]}
   C-24: {proof: [{scenario: session/W-42-DEFERRED}]}
   C-25: {proof: [{scenario: session/W-34-REFUSED-CONNECT}, {test: broker/session TestRefusedConnectClosesAtOnce}]}
-  C-26: {proof: [{scenario: session/W-30-CONNECT-TIMEOUT}, {test: broker TestFleetComesBack}, {scenario: session/W-37-DRAIN}, {scenario: session/W-38-BACKLOG}]}
+  C-26: {proof: [{scenario: session/W-30-CONNECT-TIMEOUT}, {test: broker/internal/e2e TestFleetComesBack}, {scenario: session/W-37-DRAIN}, {scenario: session/W-38-BACKLOG}]}
   C-27: {later: runs of the existing clients}
   C-28: {proof: [{scenario: compat/C-28-PING}, {scenario: wire/W-23-FRAGMENTS}]}
   C-29: {proof: [{scenario: compat/C-33-IDS}, {scenario: compat/C-10-GENERATION-A}, {scenario: kv/KV-TRANSACTIONS}, {scenario: stream/STREAM-PLAIN}]}
@@ -189,7 +189,7 @@ clauses:
   C-36: {proof: [{scenario: rpc/RPC-REFUSED}]}
   C-37: {proof: [{scenario: compat/C-05-NO-WAIT}]}
   C-38: {proof: [{scenario: queue/QUEUE-BOUNDS}]}
-  C-39: {proof: [{scenario: compat/C-39-PATHS}, {test: broker TestAddressesFileAndLocalhost}]}
+  C-39: {proof: [{scenario: compat/C-39-PATHS}, {test: broker/internal/e2e TestAddressesFileAndLocalhost}]}
   C-40: {proof: [{scenario: client/HANDLE-WHOLE-SECONDS}, {scenario: client/CLIENT-CONNECT}, {scenario: client/HANDLE-OWNER}]}
   C-50: {later: runs of the existing clients}
   C-51: {later: runs of the existing clients}
@@ -199,7 +199,7 @@ clauses:
   C-55: {later: runs of the existing clients}
   C-56: {later: runs of the existing clients}
   C-57: {later: runs of the existing clients}
-  C-58: {proof: [{scenario: stream/STREAM-PLAIN}, {test: broker TestErrorFormsOfDurableDomains}]}
+  C-58: {proof: [{scenario: stream/STREAM-PLAIN}, {test: broker/internal/e2e TestErrorFormsOfDurableDomains}]}
   C-70: {later: runs of the existing clients}
   C-71: {later: runs of the existing clients}
   C-72: {later: runs of the existing clients}
@@ -258,15 +258,15 @@ clauses:
   K-36: {proof: [{scenario: kv/KV-SDK-LINE}, {scenario: kv/KV-SDK-CONTENTION}, {scenario: kv/KV-SDK-CANCEL}, {scenario: kv/KV-SDK-LEAVING}]}
   # lease.md
   L-01: {proof: [{test: broker/lease TestIdentityOfALease}, {scenario: lease/LEASE-GRANT}]}
-  L-02: {proof: [{test: broker TestRestartIsAnEmptyUniverse}, {test: broker/lease TestIdentityOfALease}, {scenario: lease/LEASE-TWO-BROKERS}]}
-  L-03: {proof: [{test: broker TestRestartIsAnEmptyUniverse}, {scenario: lease/LEASE-RESTART}]}
+  L-02: {proof: [{test: broker/internal/e2e TestRestartIsAnEmptyUniverse}, {test: broker/lease TestIdentityOfALease}, {scenario: lease/LEASE-TWO-BROKERS}]}
+  L-03: {proof: [{test: broker/internal/e2e TestRestartIsAnEmptyUniverse}, {scenario: lease/LEASE-RESTART}]}
   L-04: {proof: [{test: broker/lease TestListOnlyHeld}, {scenario: listing/LIST-HELD}]}
   L-05: {proof: [{test: broker/lease TestObservationChangesNothing}, {test: broker/lease TestRenewReleaseQueryTable}, {scenario: lease/LEASE-OBSERVE}]}
   L-06: {proof: [{test: broker/lease TestOneCommandAtATime}, {test: broker/lease TestLinearizable}]}
   L-10: {proof: [{test: broker/lease TestAcquireChecksBeforeTheDomain}, {test: tools/internal/cli/display TestText}, {test: internal/plainjson TestEscapeKeepsTheValue}, {test: broker/admin TestListingEscapesControls}, {test: codegen/golang/wiretest TestRefusalsOfAcquire}, {scenario: lease/LEASE-CHECKS}]}
   L-11: {proof: [{test: broker/lease TestAcquireTable}, {test: broker/lease TestRenewReleaseQueryTable}, {scenario: lease/LEASE-OWNER}]}
   L-12: {proof: [{test: broker/lease TestLogicalOwnerOnly}, {scenario: lease/LEASE-LOGICAL-OWNER}]}
-  L-13: {proof: [{test: broker/session TestIncarnation}, {test: broker/session TestHelloFields}, {test: broker TestSessionEndsWithEverything}, {scenario: lease/LEASE-INCARNATION}]}
+  L-13: {proof: [{test: broker/session TestIncarnation}, {test: broker/session TestHelloFields}, {test: broker/internal/e2e TestSessionEndsWithEverything}, {scenario: lease/LEASE-INCARNATION}]}
   L-14: {proof: [{test: broker/lease TestWallClockSteps}, {test: broker/lease TestExpiry}, {test: broker/clock TestManualWallStepChangesNoTimer}, {scenario: lease/LEASE-WALL}]}
   L-15: {proof: [{test: broker/lease TestExpiry}, {test: broker/domain TestWheelAgreesWithASortedList}, {scenario: lease/LEASE-EXPIRES}]}
   L-16: {proof: [{test: broker/lease TestNothingTreatsAnExpiredLeaseAsHeld}, {scenario: lease/LEASE-EXPIRED-UNSWEPT}]}
@@ -296,7 +296,7 @@ clauses:
   L-46: {proof: [{test: broker/lease TestRenewReplacesTheDeadline}, {scenario: lease/LEASE-RENEW}, {scenario: client/HANDLE-TOKEN}]}
   L-47: {proof: [{test: broker/lease TestFencedAndQueryTexts}, {scenario: lease/LEASE-FENCED}]}
   L-48: {proof: [{test: broker/lease TestFencedAndQueryTexts}, {test: broker/lease TestRenewReleaseQueryTable}, {scenario: lease/LEASE-EXPIRED-UNSWEPT}]}
-  L-49: {proof: [{test: broker/lease TestTokens}, {test: broker TestRestartIsAnEmptyUniverse}, {scenario: lease/LEASE-TOKENS}]}
+  L-49: {proof: [{test: broker/lease TestTokens}, {test: broker/internal/e2e TestRestartIsAnEmptyUniverse}, {scenario: lease/LEASE-TOKENS}]}
   L-50: {proof: [{test: broker/lease TestListShapes}, {test: broker/lease TestPagingUnderChurn}, {scenario: listing/LIST-SELECTORS}]}
   L-51: {proof: [{test: broker/lease TestListShapes}, {test: broker/lease TestListSeveralMasks}, {test: broker/lease TestPagingUnderChurn}, {scenario: listing/LIST-SNAPSHOT}]}
   L-52: {proof: [{test: broker/lease TestMillionLeasesAreListedUnderRenewals}, {test: broker/lease TestListEmptyPageWithNext}]}
@@ -320,7 +320,7 @@ clauses:
   LC-01: {proof: [{test: broker/lease TestCursorMisuseTable}, {scenario: listing/LC-01}]}
   LC-02: {proof: [{test: broker/lease TestCursorMisuseTable}, {scenario: listing/LC-02}]}
   LC-03: {proof: [{test: broker/lease TestCursorMisuseTable}, {test: broker/lease TestCursorMemory}, {scenario: listing/LC-03}]}
-  LC-04: {proof: [{scenario: auth/LC-04}, {test: fitztest TestFamiliesNeverMeet}, {test: broker/lease TestCursorMisuseTable}, {test: broker/lease TestEndedSnapshotsOfOthers}, {test: broker TestCursorsBelongToTheirFamily}]}
+  LC-04: {proof: [{scenario: auth/LC-04}, {test: fitztest TestFamiliesNeverMeet}, {test: broker/lease TestCursorMisuseTable}, {test: broker/lease TestEndedSnapshotsOfOthers}, {test: broker/internal/e2e TestCursorsBelongToTheirFamily}]}
   LC-05: {proof: [{test: broker/lease TestCursorMisuseTable}, {test: broker/lease TestEndedSnapshotsOfOthers}, {test: broker/lease TestCursorOfAClosedSession}, {scenario: listing/LC-05}]}
   LC-06: {proof: [{test: broker/lease TestCursorMisuseTable}, {scenario: listing/LC-06}]}
   LC-07: {proof: [{test: broker/lease TestCursorMisuseTable}, {scenario: listing/LC-07}]}
@@ -334,13 +334,13 @@ clauses:
   L-73: {proof: [{test: sdk-templates/go/fitz TestNoLeaseOutlivesItsSignal}, {test: sdk-templates/go/fitz TestCloseReleasesEverything}, {scenario: client/CANCEL-AFTER-SEND}, {scenario: client/WIRE-LATE-GRANT}]}
   L-74: {proof: [{test: broker/lease TestEveryCauseNotifies}, {test: codegen/golang/wiretest TestVectors}, {scenario: lease/LEASE-NOTIFY}]}
   L-75: {proof: [{test: sdk-templates/go/package/tests TestSubscriptionEnds}, {scenario: client/FEED-OVERFLOW}, {scenario: client/FEED-DISCONNECT}, {scenario: client/FEED-MALFORMED}]}
-  L-80: {proof: [{test: broker/lease TestCloseSession}, {test: broker/lease TestCloseSessionInSlices}, {test: broker TestSessionEndsWithEverything}, {scenario: lease/LEASE-CLOSE}, {scenario: session/L-80-GIVEN-UP}, {test: broker/session TestLeasesOutlastTheirConnection}, {test: broker/lease TestDisconnect}, {test: broker TestLateCloseIsNoticed}, {test: broker/session TestLeasesOutlastABrokenConnection}]}
-  L-81: {proof: [{test: broker/lease TestUndeliverableImmediateGrant}, {test: broker/lease TestUndeliverableGrantToWaiters}, {test: broker TestUndeliverableGrant}]}
+  L-80: {proof: [{test: broker/lease TestCloseSession}, {test: broker/lease TestCloseSessionInSlices}, {test: broker/internal/e2e TestSessionEndsWithEverything}, {scenario: lease/LEASE-CLOSE}, {scenario: session/L-80-GIVEN-UP}, {test: broker/session TestLeasesOutlastTheirConnection}, {test: broker/lease TestDisconnect}, {test: broker/internal/e2e TestLateCloseIsNoticed}, {test: broker/session TestLeasesOutlastABrokenConnection}]}
+  L-81: {proof: [{test: broker/lease TestUndeliverableImmediateGrant}, {test: broker/lease TestUndeliverableGrantToWaiters}, {test: broker/internal/e2e TestUndeliverableGrant}]}
   L-82: {proof: [{test: broker/lease TestUndeliverableQueuedAndSubscribe}]}
-  L-83: {proof: [{test: broker/session TestAnswersBudget}, {test: broker TestOutboundLimitEndsEverything}, {scenario: subscription/SUB-SLOW}]}
+  L-83: {proof: [{test: broker/session TestAnswersBudget}, {test: broker/internal/e2e TestOutboundLimitEndsEverything}, {scenario: subscription/SUB-SLOW}]}
   L-84: {proof: [{test: broker/session TestLostRelayShortensRetentionOnlyWithHeartbeats}, {test: broker/cluster TestLeaseEndsSoonAfterItsFollowerDies}]}
   L-90: {proof: [{test: broker/lease TestListExaminedBound}, {test: broker/lease TestListPageBytes}, {test: broker/lease TestFanoutSliceBound}, {scenario: listing/LIST-EXAMINED}]}
-  L-91: {proof: [{test: broker/session TestNotifyBudget}, {test: broker TestOutboundLimitEndsEverything}]}
+  L-91: {proof: [{test: broker/session TestNotifyBudget}, {test: broker/internal/e2e TestOutboundLimitEndsEverything}]}
   L-92: {proof: [{test: broker/lease TestSlicedFanout}, {test: broker/lease TestProbesPerChange}, {test: broker/lease TestPausedFamily}, {scenario: subscription/SUB-FANOUT}]}
   L-93: {proof: [{test: broker/lease TestLaterPagesDoNotTakeTheLock}, {test: broker/lease TestPagesWhileTheFamilyChanges}]}
   L-94: {proof: [{test: fitztest TestInventoryIsData}, {scenario: client/HOSTILE-GRANTS}, {scenario: client/HANDLE-LIFETIME}]}
@@ -373,11 +373,11 @@ clauses:
   N-05: {proof: [{scenario: notice/NOTICE-LARGEST}]}
   N-06: {proof: [{test: broker/notice TestModel}, {scenario: notice/NOTICE-DELIVERY}, {scenario: notice/NOTICE-SLICES}]}
   N-07: {proof: [{test: broker/notice TestLargePublishDelaysNobody}, {test: broker/notice TestSliceEndsAtItsSteps}, {test: broker/notice TestJobsAreBounded}, {test: broker/notice TestFastPublisherIsSlowedDown}, {scenario: notice/NOTICE-FULL}, {scenario: notice/NOTICE-SLICES}]}
-  N-08: {proof: [{test: broker/notice TestLosses}, {test: broker TestStoppedReaderOfNotices}, {scenario: notice/NOTICE-NO-ROOM}]}
+  N-08: {proof: [{test: broker/notice TestLosses}, {test: broker/internal/e2e TestStoppedReaderOfNotices}, {scenario: notice/NOTICE-NO-ROOM}]}
   N-09: {proof: [{scenario: notice/NOTICE-UNSUBSCRIBE}]}
   N-10: {proof: [{test: broker/notice TestDeadline}, {scenario: notice/NOTICE-FULL}, {scenario: notice/NOTICE-REFUSED}]}
   N-11: {proof: [{scenario: notice/NOTICE-DENIED}, {scenario: notice/NOTICE-LARGEST}]}
-  N-16: {proof: [{scenario: notice/NOTICE-NO-ROOM}, {scenario: notice/NOTICES-DROPPED}, {test: broker/notice TestLosses}, {test: broker TestStoppedReaderOfNotices}]}
+  N-16: {proof: [{scenario: notice/NOTICE-NO-ROOM}, {scenario: notice/NOTICES-DROPPED}, {test: broker/notice TestLosses}, {test: broker/internal/e2e TestStoppedReaderOfNotices}]}
   N-12: {proof: [{scenario: notice/NOTICES-LEAVING}, {scenario: notice/NOTICES-PLAIN}, {scenario: notice/NOTICES-UNCONFIRMED}, {scenario: notice/NOTICES-WINDOW}, {scenario: session/BULK-WRITES}, {scenario: session/BULK-CONFIRMED}]}
   N-13: {proof: [{scenario: notice/NOTICES-PLAIN}, {scenario: notice/NOTICES-REFUSED}, {scenario: notice/NOTICES-UNCONFIRMED}]}
   N-14: {proof: [{scenario: notice/NOTICES-OVERFLOW}, {scenario: notice/NOTICES-PLAIN}, {scenario: notice/NOTICES-REFUSED}]}
@@ -437,13 +437,13 @@ clauses:
   Q-10: {proof: [{test: broker/queue TestExpiryComesBeforeEveryOperation}, {test: broker/queue TestConsumerThatHoldsEverything}, {scenario: queue/QUEUE-EXPIRY}]}
   Q-11: {proof: [{test: broker/queue TestWhatDoesNotFitStaysReady}, {scenario: queue/QUEUE-VALUES}]}
   Q-12: {proof: [{test: broker/queue TestWildcardTakesFromEachQueueInTurn}, {test: broker/queue TestWildcardQueuesMax}, {test: broker/queue TestWildcardIsFairOverManyQueues}, {scenario: queue/QUEUE-WILDCARD}]}
-  Q-13: {proof: [{test: broker/queue TestDefaultsTakeAThousandWorkersAndAMillionJobs}, {test: broker/queue TestModel}, {test: broker/queue TestParkedAreServedInOrder}, {test: broker/queue TestBoundsOfParked}, {test: broker/queue TestSkippedRequestIsServedWhenItsSessionHasRoom}, {test: broker/queue TestManyParkedSessions}, {test: broker TestParkedRequestOfAStoppedReader}, {scenario: queue/QUEUE-PARKED}]}
+  Q-13: {proof: [{test: broker/queue TestDefaultsTakeAThousandWorkersAndAMillionJobs}, {test: broker/queue TestModel}, {test: broker/queue TestParkedAreServedInOrder}, {test: broker/queue TestBoundsOfParked}, {test: broker/queue TestSkippedRequestIsServedWhenItsSessionHasRoom}, {test: broker/queue TestManyParkedSessions}, {test: broker/internal/e2e TestParkedRequestOfAStoppedReader}, {scenario: queue/QUEUE-PARKED}]}
   Q-14: {proof: [{test: broker/queue TestWaitEndsAtItsDeadline}, {test: broker/queue TestCancelAndCloseEndAWait}, {scenario: queue/QUEUE-PARKED}]}
   Q-15: {proof: [{test: broker/queue TestReplyThatIsNotTakenReturnsItsMessages}]}
   Q-16: {proof: [{test: broker/queue TestHeadersAndKeysAreCharged}, {test: broker/queue TestBoundsOfQueues}, {test: broker/queue TestReservationsOfASessionAreBounded}, {test: broker/queue TestRefusedEnqueueCreatesNoQueue}, {scenario: queue/QUEUE-BOUNDS}]}
   Q-17: {proof: [{test: broker/queue TestOutcomeIsSeenAfterItsFsync}, {test: broker/queue TestModel}, {test: broker/queue TestSuccessFollowsTheFlush}, {test: broker/queue TestLossWindow}, {scenario: queue/QUEUE-RESTART}]}
-  Q-18: {proof: [{test: broker/queue TestAttemptsAreCountedWithoutALimit}, {test: broker/queue TestDeadLettersAreLoggedAndCounted}, {test: broker/queue TestDeadLetters}, {test: broker/queue TestEndOfTheBrokerIsNoAttempt}, {test: broker TestOperatorChangesAQueue}, {scenario: queue/QUEUE-DEAD}]}
-  Q-19: {proof: [{test: broker/queue TestNotify}, {test: broker TestBurstOfEnqueueAndReserve}, {scenario: queue/QUEUE-NOTIFY}]}
+  Q-18: {proof: [{test: broker/queue TestAttemptsAreCountedWithoutALimit}, {test: broker/queue TestDeadLettersAreLoggedAndCounted}, {test: broker/queue TestDeadLetters}, {test: broker/queue TestEndOfTheBrokerIsNoAttempt}, {test: broker/internal/e2e TestOperatorChangesAQueue}, {scenario: queue/QUEUE-DEAD}]}
+  Q-19: {proof: [{test: broker/queue TestNotify}, {test: broker/internal/e2e TestBurstOfEnqueueAndReserve}, {scenario: queue/QUEUE-NOTIFY}]}
   Q-20: {proof: [{test: broker/queue TestUnavailableStore}, {test: broker/queue TestMissingBodyFailsTheRequest}]}
   Q-21: {proof: [{test: broker/queue TestCodesOfExtendAndComplete}, {scenario: queue/QUEUE-EXPIRY}]}
   Q-22: {proof: [{test: broker/queue TestIdsAndTokens}, {test: broker/queue TestIdOfALostMessageIsNotUsedAgain}, {test: broker/queue TestModel}, {scenario: queue/QUEUE-RESTART}]}
@@ -520,9 +520,9 @@ clauses:
   P-14: {proof: [{scenario: rpc/RPC-LEAVING}, {test: broker/rpc TestModel}]}
   P-15: {proof: [{scenario: rpc/RPC-PLAIN}]}
   P-16: {proof: [{scenario: rpc/RPC-REFUSED}]}
-  P-17: {proof: [{scenario: rpc/RPC-BOUNDS}, {test: broker/rpc TestRunningCallsAreBounded}, {test: broker TestDeafCallersAndMuteWorkers}]}
+  P-17: {proof: [{scenario: rpc/RPC-BOUNDS}, {test: broker/rpc TestRunningCallsAreBounded}, {test: broker/internal/e2e TestDeafCallersAndMuteWorkers}]}
   P-18: {proof: [{scenario: rpc/RPC-IDLE}, {scenario: rpc/RPC-LEAVING}, {test: broker/rpc TestModel}]}
-  P-19: {proof: [{scenario: rpc/RPC-SLOW-CALLER}, {scenario: rpc/RPC-UNREAD}, {test: broker/session TestRPCBudget}, {test: broker TestBurstOfFrames}]}
+  P-19: {proof: [{scenario: rpc/RPC-SLOW-CALLER}, {scenario: rpc/RPC-UNREAD}, {test: broker/session TestRPCBudget}, {test: broker/internal/e2e TestBurstOfFrames}]}
   P-20: {proof: [{scenario: rpc/RPC-IDLE}]}
   P-21: {proof: [{scenario: rpc/RPC-BUDGET}, {scenario: rpc/RPC-REFUSED}, {scenario: rpc/WORKER-SLOW}, {test: broker/config TestSetRPCTimeoutCapsDeadlines}]}
   P-22: {proof: [{scenario: rpc/RPC-BUDGET}]}
@@ -556,7 +556,7 @@ clauses:
   H-05: {proof: [{test: broker/schedule TestListByContinuation}, {test: broker/schedule TestPagesOfLargeEntries}, {scenario: schedule/SCHEDULE-LIST}]}
   H-06: {proof: [{test: broker/schedule TestMistakesOfADefinition}, {test: broker/schedule TestFiresOnTheMinuteOfUTC}, {test: internal/cron TestEveryMinuteOfEightYears}, {test: internal/cron TestFourHundredYears}, {test: internal/cron TestSpellings}, {test: internal/cron FuzzParse}, {scenario: schedule/SCHEDULE-CRON}]}
   H-07: {proof: [{test: broker/schedule TestMinuteIsClaimedBeforeItIsDelivered}, {test: broker/schedule TestClaimFarAheadIsIgnored}, {test: broker/schedule TestPowerCutsAroundAMinute}, {scenario: schedule/SCHEDULE-CLOCK}]}
-  H-08: {proof: [{test: broker TestLargeMinuteReachesASubscriber}, {test: broker/schedule TestFiresOnTheMinuteOfUTC}, {test: broker/schedule TestMinuteIsSpread}, {scenario: schedule/SCHEDULE-CRON}, {scenario: schedule/SCHEDULE-DELIVERY}]}
+  H-08: {proof: [{test: broker/internal/e2e TestLargeMinuteReachesASubscriber}, {test: broker/schedule TestFiresOnTheMinuteOfUTC}, {test: broker/schedule TestMinuteIsSpread}, {scenario: schedule/SCHEDULE-CRON}, {scenario: schedule/SCHEDULE-DELIVERY}]}
   H-09: {proof: [{test: broker/schedule TestBroadcast}, {test: broker/schedule TestSingle}, {scenario: schedule/SCHEDULE-DELIVERY}, {scenario: schedule/SCHEDULE-NO-ROOM}]}
   H-10: {proof: [{test: broker/schedule TestSingle}, {test: broker/schedule TestOccurrenceThatNobodyTookIsMissed}, {scenario: schedule/SCHEDULE-DELIVERY}, {scenario: schedule/SCHEDULE-NO-ROOM}]}
   H-11: {proof: [{test: broker/schedule TestSelectors}, {scenario: schedule/SCHEDULE-DELIVERY}]}
@@ -586,13 +586,13 @@ clauses:
   ST-14: {proof: [{test: broker/store TestSpaceComesBackWhenIdle}, {test: broker/store/disk TestSpaceComesBackBesideAParkedCompaction}]}
   ST-15: {proof: [{test: broker/store TestAnotherProgramFillsTheDisk}, {test: broker/store TestStartOnAFullDisk}, {test: broker/store TestStartFreesOutdatedListsOfFiles}, {test: broker/store TestFileSystemWithoutASize}]}
   ST-16: {proof: [{test: broker/store TestSalvageOfAnyFile}, {test: broker/store TestSalvageLosesOnlyTheBadPart}, {test: broker/store TestRepairOfAnyRows}, {test: broker/store TestRepairNamesWhatIsLost}]}
-  ST-20: {proof: [{test: broker TestFamilyDeletesItsWayOutOfItsQuota}, {test: broker TestOverwritesDoNotUseUpAQuota}, {test: broker TestParkedWritesObeyTheQuota}, {test: broker/config TestStorageQuotas}]}
-  ST-21: {proof: [{test: broker TestFamilyWorksWhileAnotherFillsALimit}, {test: broker TestLargestFamilyIsRejectedFirst}]}
+  ST-20: {proof: [{test: broker/internal/e2e TestFamilyDeletesItsWayOutOfItsQuota}, {test: broker/internal/e2e TestOverwritesDoNotUseUpAQuota}, {test: broker/internal/e2e TestParkedWritesObeyTheQuota}, {test: broker/config TestStorageQuotas}]}
+  ST-21: {proof: [{test: broker/internal/e2e TestFamilyWorksWhileAnotherFillsALimit}, {test: broker/internal/e2e TestLargestFamilyIsRejectedFirst}]}
   ST-30: {proof: [{test: broker/store TestRestoreChangesTheIdentity}]}
   ST-31: {proof: [{test: broker/store TestRestoreRaisesMessageIDs}]}
   # stream.md
   S-01: {proof: [{scenario: stream/STREAM-SCOPES}, {test: broker/stream TestSelectorsOfTheReference}, {test: broker/stream TestSelectorsThatAreRefused}]}
-  S-02: {proof: [{scenario: stream/STREAM-DENIED}, {scenario: stream/STREAM-GLOBAL}, {scenario: stream/STREAM-NOTIFY}, {scenario: stream/STREAM-SCOPES}, {test: broker/stream TestAliases}, {test: broker TestStreamPermissions}]}
+  S-02: {proof: [{scenario: stream/STREAM-DENIED}, {scenario: stream/STREAM-GLOBAL}, {scenario: stream/STREAM-NOTIFY}, {scenario: stream/STREAM-SCOPES}, {test: broker/stream TestAliases}, {test: broker/internal/e2e TestStreamPermissions}]}
   S-10: {proof: [{scenario: stream/STREAM-APPEND}, {scenario: stream/STREAM-BOUNDS}, {test: broker/stream TestOneWriterForEachResource}, {test: broker/stream TestBoundsOfAppendSessions}, {test: broker/stream TestBoundsOfResources}]}
   S-11: {proof: [{scenario: stream/STREAM-APPEND}, {test: broker/stream TestExpectedOffset}]}
   S-12: {proof: [{scenario: stream/STREAM-BOUNDS}, {test: broker/stream TestLargestRecord}]}
@@ -602,7 +602,7 @@ clauses:
   S-16: {proof: [{scenario: stream/STREAM-APPEND}, {scenario: stream/STREAM-FILTER}, {test: broker/stream TestEmptyIsAbsent}]}
   S-17: {proof: [{scenario: stream/STREAM-RESTART}, {test: broker/stream TestSyncFollowsTheFlush}, {test: broker/stream TestModel}]}
   S-18: {proof: [{scenario: stream/STREAM-RESTART}, {scenario: stream/STREAM-SCOPES}, {test: broker/stream TestModel}, {test: broker/stream TestCheckFindsDamage}]}
-  S-19: {proof: [{scenario: stream/STREAM-APPEND}, {scenario: stream/STREAM-DENIED}, {scenario: stream/STREAM-PLAIN}, {scenario: storage/STORAGE-PIPELINE}, {test: broker/stream TestBeginWaitsForCommit}, {test: broker TestStreamOfAnExistingClient}]}
+  S-19: {proof: [{scenario: stream/STREAM-APPEND}, {scenario: stream/STREAM-DENIED}, {scenario: stream/STREAM-PLAIN}, {scenario: storage/STORAGE-PIPELINE}, {test: broker/stream TestBeginWaitsForCommit}, {test: broker/internal/e2e TestStreamOfAnExistingClient}]}
   S-70: {proof: [{scenario: stream/STREAM-BATCH}, {test: broker/stream TestBatchIsCheckedAsAnAppendSession}, {test: broker/stream TestShareCountsItsEarlierParts}]}
   S-71: {proof: [{test: broker/stream TestAppendsToOneStreamShareAnFsync}]}
   S-72: {proof: [{scenario: stream/STREAM-BATCH}, {test: broker/stream TestWritersWaitInOrder}, {test: broker/stream TestLongQueueOfWritersFollowsARollback}]}
@@ -620,9 +620,9 @@ clauses:
   S-29: {proof: [{scenario: stream/STREAM-RETENTION}, {test: broker/stream TestRetentionByAge}, {test: broker/stream TestRetentionAfterARestart}, {test: broker/stream TestRetentionWithAClockThatSteps}, {test: broker/stream TestBriefClockExcursionRemovesNothing}, {test: broker/stream TestFutureTimestampsDoNotStopRetention}]}
   S-30: {proof: [{scenario: stream/STREAM-PAGES}, {test: broker/stream TestCursor}]}
   S-31: {proof: [{scenario: stream/STREAM-FILTER}, {test: broker/stream TestBadFilters}, {test: broker/stream FuzzFilter}]}
-  S-32: {proof: [{scenario: stream/STREAM-FILTER}, {scenario: stream/STREAM-PLAIN}, {test: broker TestErrorFormsOfDurableDomains}]}
+  S-32: {proof: [{scenario: stream/STREAM-FILTER}, {scenario: stream/STREAM-PLAIN}, {test: broker/internal/e2e TestErrorFormsOfDurableDomains}]}
   S-33: {proof: [{scenario: stream/STREAM-NOTIFY}, {scenario: stream/STREAM-RESTART}, {scenario: storage/STORAGE-PIPELINE}, {test: broker/stream TestReadsWaitForTheFlush}, {test: broker/stream TestHintsFollowTheFlush}, {test: broker/stream TestModel}]}
-  S-34: {proof: [{scenario: stream/STREAM-RETENTION}, {test: broker/stream TestRetentionByAge}, {test: broker/stream TestRetentionByBytes}, {test: broker/stream TestRetentionBudget}, {test: broker/stream TestRetentionFreesTheDisk}, {test: broker/config TestStreamRetention}, {test: broker TestOperatingStreams}]}
+  S-34: {proof: [{scenario: stream/STREAM-RETENTION}, {test: broker/stream TestRetentionByAge}, {test: broker/stream TestRetentionByBytes}, {test: broker/stream TestRetentionBudget}, {test: broker/stream TestRetentionFreesTheDisk}, {test: broker/config TestStreamRetention}, {test: broker/internal/e2e TestOperatingStreams}]}
   S-35: {proof: [{scenario: stream/STREAM-APPEND}, {test: broker/stream TestIngestMetadata}]}
   S-36: {proof: [{scenario: stream/STREAM-BOUNDS}, {test: broker/stream TestBytesOfAllAppendSessions}]}
   S-73: {proof: [{scenario: stream/STREAM-FETCH}, {test: broker/stream TestFetchEndsAtItsLimits}, {test: broker/stream TestModelOfDeletion}]}
@@ -631,12 +631,12 @@ clauses:
   S-78: {proof: [{scenario: stream/STREAM-FETCH}, {test: broker/stream TestLocate}]}
   S-79: {proof: [{scenario: stream/STREAM-FETCH}, {test: broker/stream TestFetchRejectsAPositionOfOtherData}]}
   S-40: {proof: [{scenario: stream/STREAM-APPEND}, {test: broker/stream TestLastAndMetadata}]}
-  S-41: {proof: [{scenario: stream/STREAM-DENIED}, {scenario: stream/STREAM-SCOPES}, {test: broker/stream TestLastAndMetadata}, {test: broker TestStreamPermissions}]}
+  S-41: {proof: [{scenario: stream/STREAM-DENIED}, {scenario: stream/STREAM-SCOPES}, {test: broker/stream TestLastAndMetadata}, {test: broker/internal/e2e TestStreamPermissions}]}
   S-42: {proof: [{scenario: stream/STREAM-APPEND}, {scenario: stream/STREAM-BOUNDS}, {test: broker/stream TestLastAndMetadata}]}
   S-50: {proof: [{scenario: stream/STREAM-NOTIFY}, {test: broker/stream TestHintsAreMerged}, {test: broker/stream TestHintsFollowTheFlush}]}
   S-51: {proof: [{scenario: stream/STREAM-NOTIFY}, {test: broker/stream TestHintsAreMerged}, {test: broker/stream TestHintsAcrossARegistration}]}
   S-52: {proof: [{scenario: stream/STREAM-NOTIFY}, {test: broker/stream TestHintsAreMerged}]}
-  S-53: {proof: [{scenario: stream/STREAM-NOTIFY}, {test: broker TestStreamOfAnExistingClient}]}
+  S-53: {proof: [{scenario: stream/STREAM-NOTIFY}, {test: broker/internal/e2e TestStreamOfAnExistingClient}]}
   S-60: {proof: [{scenario: stream/STREAM-SDK-APPEND}, {scenario: stream/STREAM-SDK-ROLLBACK}, {scenario: stream/STREAM-SDK-SESSION}, {scenario: stream/STREAM-SDK-WAIT}, {scenario: stream/STREAM-SDK-WRITER}]}
   S-61: {proof: [{scenario: stream/STREAM-SDK-FILTER}, {scenario: stream/STREAM-SDK-PAGES}, {scenario: stream/STREAM-SDK-READ}]}
   S-62: {proof: [{scenario: stream/STREAM-SDK-FOLLOW}, {scenario: stream/STREAM-SDK-GAPS}, {test: sdk-templates/go/package/tests TestFollowersUnderCuts}]}
@@ -645,39 +645,39 @@ clauses:
   S-65: {proof: [{scenario: stream/STREAM-SDK-REMOVED}]}
   # wire.md
   W-01: {proof: [{test: sdk-templates/go/runtime/codec TestRecordHeader}, {test: sdk-templates/go/runtime/codec TestCheckRecords}, {test: broker/session TestClosingRules}]}
-  W-02: {proof: [{test: sdk-templates/go/runtime/codec TestRecordHeader}, {test: sdk-templates/go/runtime/codec TestRecordHeaderRefusesLongValues}, {test: broker TestLargestMessage}]}
+  W-02: {proof: [{test: sdk-templates/go/runtime/codec TestRecordHeader}, {test: sdk-templates/go/runtime/codec TestRecordHeaderRefusesLongValues}, {test: broker/internal/e2e TestLargestMessage}]}
   W-03: {proof: [{test: broker/session TestClosingRules}, {test: broker/session TestBoundariesAreCheckedFirst}, {test: sdk-templates/go/runtime/codec TestCheckRecords}, {test: broker/transport TestCutMessageIsNoMessage}]}
   W-04: {proof: [{test: broker/session TestSeveralRecordsInOneMessage}]}
   W-05: {proof: [{test: broker/session TestEveryOtherTypeCloses}, {test: broker/session TestFeaturesNeedTheHello}, {scenario: client/WIRE-LATER-VERSIONS}]}
   W-06: {proof: [{test: broker/session TestMalformedValueOfEveryOperation}, {test: broker/session TestMalformedRequests}, {test: codegen/golang/wiretest TestCodesOfOperations}]}
   W-07: {proof: [{test: broker/session TestClosingRules}, {test: broker/session TestSessionMetadata}]}
-  W-10: {proof: [{test: broker TestTCPLengths}, {test: broker/transport TestTCPHooks}, {test: broker TestLargestMessage}, {test: broker/session TestFirstMessageIsBounded}, {test: broker/transport TestSetMaxMessage}, {test: broker TestSiegeOfTokens}, {test: broker/session TestLargestFirstMessage}]}
+  W-10: {proof: [{test: broker/internal/e2e TestTCPLengths}, {test: broker/transport TestTCPHooks}, {test: broker/internal/e2e TestLargestMessage}, {test: broker/session TestFirstMessageIsBounded}, {test: broker/transport TestSetMaxMessage}, {test: broker/internal/e2e TestSiegeOfTokens}, {test: broker/session TestLargestFirstMessage}]}
   W-11: {proof: [{test: broker/session TestMessagesAreWrittenWhole}, {test: broker/transport TestSocketOptions}]}
   W-12: {proof: [{test: broker/session TestSeveralRecordsInOneMessage}, {test: broker/session FuzzRecords}]}
   W-13: {proof: [{test: broker/session TestLargestReply}, {test: broker/lease TestListLargestItemsFitIntoReplies}]}
   W-14: {proof: [{test: sdk-templates/go/package/tests TestLargeMessages}, {scenario: client/WIRE-FRAME-MAX}]}
-  W-20: {proof: [{test: broker TestUpgrades}, {test: broker TestUpgradeAtAnyPath}]}
-  W-21: {proof: [{test: broker TestUpgrades}]}
+  W-20: {proof: [{test: broker/internal/e2e TestUpgrades}, {test: broker/internal/e2e TestUpgradeAtAnyPath}]}
+  W-21: {proof: [{test: broker/internal/e2e TestUpgrades}]}
   W-22: {proof: [{test: broker/session TestWebSocketViolations}]}
   W-23: {proof: [{test: broker/session TestWebSocketViolations}, {test: broker/session TestWebSocketFragments}, {test: broker/session TestPongsPauseReading}, {test: broker/transport TestHeadsAreJudgedAlone}, {test: broker/transport FuzzWebSocketReader}]}
-  W-24: {proof: [{test: broker TestUpgrades}, {test: broker TestOriginIsOne}, {test: broker/transport TestNormalizeOrigin}]}
+  W-24: {proof: [{test: broker/internal/e2e TestUpgrades}, {test: broker/internal/e2e TestOriginIsOne}, {test: broker/transport TestNormalizeOrigin}]}
   W-25: {proof: [{scenario: client/CLIENT-ADDRESSES}, {test: sdk-templates/go/fitz TestAddressLists}, {test: sdk-templates/go/fitz TestBadAddressesNameTheirCause}]}
   W-26: {proof: [{scenario: client/CLIENT-ADDRESSES}, {test: sdk-templates/go/fitz TestOrderOfTargets}, {test: sdk-templates/go/package/tests TestLateHelloOfAnEarlierNodeWins}, {test: sdk-templates/go/package/tests TestRejectedTokenEndsTheAttempt}, {test: sdk-templates/go/package/tests TestAtMostSixteenNodesAreTriedAtOnce}]}
   W-27: {proof: [{scenario: client/CLIENT-FAILOVERS}, {test: sdk-templates/go/package/tests TestBackoffStartsOverAfterAFailoverButNotInACrashLoop}]}
   W-28: {proof: [{test: sdk-templates/go/package/tests TestUnixSocket}, {test: sdk-templates/go/fitz TestBadAddressesNameTheirCause}, {test: fitztest TestBrokerProcess}]}
   W-29: {proof: [{scenario: auth/TLS-PINNED}, {test: sdk-templates/go/package/tests TestPinnedKeyReplacesTheCA}]}
-  W-30: {proof: [{test: broker/session TestConnectTimeout}, {test: broker/session TestTricklingMessageIsClosed}, {test: broker/session TestPausedTimeDoesNotCountForAMessage}, {test: broker TestTLSHandshakeThatNeverEnds}, {test: broker/session TestPingInParts}, {test: broker TestSiege}]}
+  W-30: {proof: [{test: broker/session TestConnectTimeout}, {test: broker/session TestTricklingMessageIsClosed}, {test: broker/session TestPausedTimeDoesNotCountForAMessage}, {test: broker/internal/e2e TestTLSHandshakeThatNeverEnds}, {test: broker/session TestPingInParts}, {test: broker/internal/e2e TestSiege}]}
   W-31: {proof: [{scenario: auth/W-31-CONNECT-REQUIRED}, {test: broker/session TestAnyRequestMayComeFirst}, {test: broker/session TestConnectIsFirst}, {scenario: session/W-31-FIRST-MESSAGE}, {scenario: client/WIRE-HELLO}]}
   W-32: {proof: [{test: broker/session TestClosingRules}, {test: broker/session TestSecondConnectOnATokenListener}]}
   W-33: {proof: [{test: broker/session TestHelloModes}, {test: broker/session TestFeaturesNeedTheHello}, {test: broker/session TestFirstMessageNegotiates}]}
-  W-34: {proof: [{test: broker/session TestRefusedConnectClosesAtOnce}, {test: broker/session TestRefusedTokens}, {scenario: auth/A-07-REASONS}, {test: broker/session TestRefusalOfAFirstMessage}, {test: broker TestKilledBrokerRefusesNobody}]}
+  W-34: {proof: [{test: broker/session TestRefusedConnectClosesAtOnce}, {test: broker/session TestRefusedTokens}, {scenario: auth/A-07-REASONS}, {test: broker/session TestRefusalOfAFirstMessage}, {test: broker/internal/e2e TestKilledBrokerRefusesNobody}]}
   W-35: {proof: [{test: broker/lease TestCloseSession}, {test: broker/lease TestRegistrationsEndWithTheSession}, {test: broker/lease TestCursorOfAClosedSession}]}
   W-36: {proof: [{test: broker/session TestRequestsBehindTheEndAreDiscarded}, {test: broker/lease TestCloseSession}]}
-  W-37: {proof: [{test: broker/session TestDrain}, {test: broker TestShutdown}, {test: broker/cmd/fitzd TestSignals}, {test: broker/session TestDrainForReplacement}, {test: broker TestDrainLosesNothing}, {test: broker/cmd/fitzd TestReplacementSignal}, {test: broker/session TestFirstMessageDuringADrain}]}
-  W-38: {proof: [{test: broker TestFleetComesBack}, {test: broker TestSilentPeersGiveWayToOthers}, {test: broker TestUnreadConnectionsAreReset}, {test: broker/transport TestNothingIsAcceptedAtTheBound}, {test: broker TestConnectionsMax}, {test: broker TestPreauthLimits}, {test: broker TestTLSHandshakesGiveWay}, {test: broker TestSiegeOfEveryKind}]}
+  W-37: {proof: [{test: broker/session TestDrain}, {test: broker/internal/e2e TestShutdown}, {test: broker/cmd/fitzd TestSignals}, {test: broker/session TestDrainForReplacement}, {test: broker/internal/e2e TestDrainLosesNothing}, {test: broker/cmd/fitzd TestReplacementSignal}, {test: broker/session TestFirstMessageDuringADrain}]}
+  W-38: {proof: [{test: broker/internal/e2e TestFleetComesBack}, {test: broker/internal/e2e TestSilentPeersGiveWayToOthers}, {test: broker/internal/e2e TestUnreadConnectionsAreReset}, {test: broker/transport TestNothingIsAcceptedAtTheBound}, {test: broker/internal/e2e TestConnectionsMax}, {test: broker/internal/e2e TestPreauthLimits}, {test: broker/internal/e2e TestTLSHandshakesGiveWay}, {test: broker/internal/e2e TestSiegeOfEveryKind}]}
   W-39: {proof: [{scenario: auth/W-39-EXPIRED-LATER}, {test: broker/session TestClauseW39}]}
-  W-40: {proof: [{test: broker TestPipelinedRequestsKeepTheirOrder}, {test: broker TestRequestsBehindAWaitingOne}, {test: broker/kv TestBeginWaitsForTheCommit}]}
-  W-41: {proof: [{test: broker TestPipelinedRequestsKeepTheirOrder}, {test: broker/session TestHeldReplyKeepsItsPlace}]}
+  W-40: {proof: [{test: broker/internal/e2e TestPipelinedRequestsKeepTheirOrder}, {test: broker/internal/e2e TestRequestsBehindAWaitingOne}, {test: broker/kv TestBeginWaitsForTheCommit}]}
+  W-41: {proof: [{test: broker/internal/e2e TestPipelinedRequestsKeepTheirOrder}, {test: broker/session TestHeldReplyKeepsItsPlace}]}
   W-42: {proof: [{test: broker/session TestUnlabelledWaiting}, {test: broker/lease TestWaitersAreServedInOrder}]}
   W-43: {proof: [{test: broker/queue TestUnlabelledWaitsBehindParked}, {scenario: queue/QUEUE-UNLABELLED}]}
   W-44: {proof: [{test: sdk-templates/go/package/tests TestNoCrosstalk}, {scenario: client/WIRE-REPLIES-MIXED}]}
@@ -701,10 +701,10 @@ clauses:
   W-64: {proof: [{test: broker/session TestClientHelloForms}]}
   W-65: {proof: [{test: broker/session TestPing}, {scenario: client/WIRE-PING}, {scenario: client/WIRE-HEARTBEAT}]}
   W-66: {proof: [{test: broker/session TestIdleTimeout}, {test: broker/session TestPausedTimeDoesNotCount}, {scenario: client/WIRE-HEARTBEAT}, {scenario: session/W-66-NO-HEARTBEAT}, {test: broker/config TestPrecedence}, {test: broker/config TestMistakes}, {test: sdk-templates/go/package/tests TestLostBeforeTheBrokerIsTiredOfWaiting}]}
-  W-67: {proof: [{test: broker/session TestDrain}, {test: broker TestShutdown}, {scenario: client/WIRE-GOAWAY}, {test: sdk-templates/go/package/tests TestGoaway}, {scenario: queue/QUEUE-SDK-LEAVING-RENEWALS}]}
+  W-67: {proof: [{test: broker/session TestDrain}, {test: broker/internal/e2e TestShutdown}, {scenario: client/WIRE-GOAWAY}, {test: sdk-templates/go/package/tests TestGoaway}, {scenario: queue/QUEUE-SDK-LEAVING-RENEWALS}]}
   W-68: {proof: [{test: broker/lease TestSlowConsumer}, {test: broker/session TestNotifyBudget}, {test: broker/lease TestLostNotificationsEndRegistrations}]}
   W-70: {proof: [{test: broker/lease TestCancelOneOfSeveral}]}
-  W-71: {proof: [{test: broker/lease TestCancelTheLast}, {test: broker TestCancelWaitingAcquire}]}
+  W-71: {proof: [{test: broker/lease TestCancelTheLast}, {test: broker/internal/e2e TestCancelWaitingAcquire}]}
   W-72: {proof: [{scenario: queue/QUEUE-PARKED}]}
   W-73: {proof: [{test: broker/session TestCancelCompleted}, {test: broker/session TestCancelLosesAgainstGrant}, {test: broker/session TestCancelOfAHeldRequest}]}
   W-74: {proof: [{test: broker/session TestCancelCompleted}]}
@@ -714,10 +714,10 @@ clauses:
   W-78: {proof: [{test: broker/session TestCancelLosesAgainstGrant}, {test: broker/lease TestCancelComesAfterWhatIsDue}]}
   W-79: {proof: [{test: broker/session TestCancelMemoryIsARing}, {test: broker/session TestCancelCompleted}, {test: broker/session TestLabelsOnControlRecordsAreDropped}, {test: broker/session TestCancelOfAHeldRequest}, {test: broker/session TestHeldRequestsPauseReading}]}
   W-80: {proof: [{test: broker/session TestDeferredRepliesHaveNoBudget}, {test: broker/session TestLateRepliesHaveNoBudget}]}
-  W-81: {proof: [{test: broker/session TestReadPause}, {test: broker/session TestReadPauseBytes}, {test: broker/session TestInboundTotal}, {test: broker/session TestReceiveBufferIsGivenBack}, {test: broker TestSiege}, {test: broker TestWaitingRequestsDoNotCutTheirClient}, {test: broker/session TestHeldRequestsPauseReading}, {test: broker/cmd/fitzd TestClientStopsReadingAScan}]}
+  W-81: {proof: [{test: broker/session TestReadPause}, {test: broker/session TestReadPauseBytes}, {test: broker/session TestInboundTotal}, {test: broker/session TestReceiveBufferIsGivenBack}, {test: broker/internal/e2e TestSiege}, {test: broker/internal/e2e TestWaitingRequestsDoNotCutTheirClient}, {test: broker/session TestHeldRequestsPauseReading}, {test: broker/cmd/fitzd TestClientStopsReadingAScan}]}
   W-82: {proof: [{test: broker/session TestWriteTimeout}, {test: broker/session TestSlowReaderIsNotCut}, {test: broker/session TestOutboundTotal}, {test: broker/session TestPushesGoBeforeSessions}, {scenario: session/W-82-REGISTRATIONS}, {test: broker/transport TestWritesOverTLSGoOnAfterDeadlines}]}
   W-83: {proof: [{test: broker/lease TestSlowConsumer}, {test: broker/session TestNotifyBudget}, {scenario: subscription/SUB-OVERFLOW}]}
-  W-84: {proof: [{test: broker/session TestSlowSessionStillReads}, {test: broker TestSiege}, {test: broker/session TestResume}, {test: broker TestSlowReadHoldsUpNobody}]}
+  W-84: {proof: [{test: broker/session TestSlowSessionStillReads}, {test: broker/internal/e2e TestSiege}, {test: broker/session TestResume}, {test: broker/internal/e2e TestSlowReadHoldsUpNobody}]}
   W-85: {proof: [{test: broker/session TestRenewalsAndHeartbeatsOvertakeBulkReplies}, {test: broker/session TestNothingOvertakesWithoutTheCapability}, {scenario: session/W-85-URGENT}, {scenario: session/BULK-READS}]}
   W-86: {proof: [{test: broker/session TestReadingAheadIsLimited}, {test: broker/session TestPostponedRequestsExecuteBeforeAClose}, {scenario: session/W-85-URGENT}, {scenario: session/BULK-READS}]}
   W-90: {proof: [{test: broker/lease TestRegistrationsEndWithTheSession}, {scenario: subscription/SUB-SESSION}]}
@@ -733,13 +733,13 @@ clauses:
   AC-P02: {proof: [{test: broker/lease TestOneGrammar}, {test: sdk-templates/go/runtime/pattern TestInvalidRoutes}, {test: broker/lease TestAcquireChecksBeforeTheDomain}, {scenario: lease/LEASE-ROUTES}]}
   AC-P03: {proof: [{test: broker/lease TestOneGrammar}, {scenario: lease/LEASE-ROUTES}]}
   AC-P04: {proof: [{test: sdk-templates/go/runtime/pattern TestContainments}, {test: sdk-templates/go/runtime/pattern TestEveryPatternOfDepth3}, {test: broker/auth TestClauseA37}]}
-  AC-P05: {proof: [{test: broker/lease TestIdentityOfALease}, {test: broker/lease TestRegistrationsEndWithTheSession}, {test: broker/lease TestCursorMisuseTable}, {test: broker TestFamiliesNeverMeet}]}
-  AC-P06: {proof: [{test: broker/lease TestListShapes}, {test: sdk-templates/go/runtime/pattern TestContainments}, {test: internal/dev/doctest TestDisclosure}, {test: broker TestCrossRealmGrant}]}
+  AC-P05: {proof: [{test: broker/lease TestIdentityOfALease}, {test: broker/lease TestRegistrationsEndWithTheSession}, {test: broker/lease TestCursorMisuseTable}, {test: broker/internal/e2e TestFamiliesNeverMeet}]}
+  AC-P06: {proof: [{test: broker/lease TestListShapes}, {test: sdk-templates/go/runtime/pattern TestContainments}, {test: internal/dev/doctest TestDisclosure}, {test: broker/internal/e2e TestCrossRealmGrant}]}
   AC-I01: {proof: [{test: broker/lease TestListPoint}, {test: broker/lease TestListShapes}, {scenario: listing/LIST-SELECTORS}]}
   AC-I02: {proof: [{test: broker/lease TestNothingTreatsAnExpiredLeaseAsHeld}, {test: broker/lease TestListDeadlineFilterAndLateFields}, {test: broker/lease TestWaitersAreInvisible}, {scenario: listing/LIST-HELD}]}
   AC-I03: {proof: [{test: broker/lease TestListOnlyHeld}, {scenario: listing/LIST-HELD}]}
   AC-I04: {proof: [{test: broker/lease TestAcquireTable}, {test: broker/lease TestLogicalOwnerOnly}, {test: broker/session TestIncarnation}, {scenario: listing/LIST-ITEM}]}
-  AC-I05: {proof: [{test: broker TestRestartIsAnEmptyUniverse}, {test: broker TestSessionEndsWithEverything}, {test: broker/session TestIncarnation}, {scenario: lease/LEASE-INCARNATION}]}
+  AC-I05: {proof: [{test: broker/internal/e2e TestRestartIsAnEmptyUniverse}, {test: broker/internal/e2e TestSessionEndsWithEverything}, {test: broker/session TestIncarnation}, {scenario: lease/LEASE-INCARNATION}]}
   AC-I06: {proof: [{test: broker/lease TestObservationChangesNothing}, {test: codegen/golang/wiretest TestVectors}, {scenario: listing/LIST-ITEM}]}
   AC-I07: {proof: [{test: broker/lease TestPagingUnderChurn}, {test: broker/lease TestListShapes}, {test: broker/lease TestListEmptyPageWithNext}, {scenario: listing/LIST-SNAPSHOT}]}
   AC-I08: {proof: [{test: broker/lease TestCursorForm}, {test: broker/lease TestCursorMisuseTable}, {test: broker/lease TestEveryPageIsAuthorized}, {scenario: listing/LC-05}]}
@@ -758,9 +758,9 @@ clauses:
   AC-B04: {proof: [{test: sdk-templates/go/fitz TestObserverModel}, {test: fitztest TestObserverSchedules}, {test: broker/lease TestObservationChangesNothing}]}
   AC-B05: {proof: [{test: sdk-templates/go/fitz TestObserverModel}, {test: fitztest TestObserverSchedules}, {scenario: observer/OBS-040}, {scenario: observer/OBS-041}, {scenario: observer/OBS-042}]}
   AC-B06: {proof: [{test: internal/dev/doctest TestGuideNumbers}, {scenario: observer/OBS-031}, {scenario: observer/OBS-032}, {scenario: observer/OBS-053}]}
-  AC-B07: {proof: [{test: broker TestRestartIsAnEmptyUniverse}, {test: broker/lease TestIdentityOfALease}, {scenario: lease/LEASE-TWO-BROKERS}]}
+  AC-B07: {proof: [{test: broker/internal/e2e TestRestartIsAnEmptyUniverse}, {test: broker/lease TestIdentityOfALease}, {scenario: lease/LEASE-TWO-BROKERS}]}
   AC-B08: {proof: [{test: fitztest TestInventoryIsData}, {test: broker/lease TestObservationChangesNothing}, {test: broker/lease TestRenewReleaseQueryTable}, {scenario: lease/LEASE-OWNER}]}
-  AC-B09: {proof: [{test: broker TestRestartIsAnEmptyUniverse}, {scenario: lease/LEASE-RESTART}]}
+  AC-B09: {proof: [{test: broker/internal/e2e TestRestartIsAnEmptyUniverse}, {scenario: lease/LEASE-RESTART}]}
   AC-X01: {proof: [{test: sdk-templates/go/runtime/pattern TestInvalidRoutes}, {test: broker/lease TestCursorMisuseTable}, {test: broker/lease TestLeaseAndWaiterBounds}]}
   AC-X02: {proof: [{test: conformance TestConformance}]}
   AC-X03: {proof: [{test: broker/lease TestListShapes}, {test: broker/lease TestListExaminedBound}, {test: broker/lease TestMillionLeasesAreListedUnderRenewals}, {test: broker/subscription TestProbesDoNotGrowWithRegistrations}]}
@@ -1005,32 +1005,32 @@ clauses:
   RM-14: {proof: [{test: sdk-templates/go/runtime/pattern TestMatches}]}
   RM-15: {proof: [{test: sdk-templates/go/runtime/pattern TestMatches}]}
   # fixtures/vectors.md
-  V-01: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker TestTCPMessageVectors}]}
+  V-01: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker/internal/e2e TestTCPMessageVectors}]}
   V-02: {proof: [{test: codegen/golang/wiretest TestVectors}]}
-  V-03: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker TestWireVectors}]}
-  V-04: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker TestWireVectors}]}
-  V-05: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker TestWireVectors}]}
+  V-03: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker/internal/e2e TestWireVectors}]}
+  V-04: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker/internal/e2e TestWireVectors}]}
+  V-05: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker/internal/e2e TestWireVectors}]}
   V-06: {proof: [{test: codegen/golang/wiretest TestVectors}]}
   V-07: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker/session TestNotifyBudget}]}
-  V-08: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker TestWireVectors}]}
-  V-09: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker TestTCPMessageVectors}]}
-  V-10: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker TestTCPMessageVectors}]}
+  V-08: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker/internal/e2e TestWireVectors}]}
+  V-09: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker/internal/e2e TestTCPMessageVectors}]}
+  V-10: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker/internal/e2e TestTCPMessageVectors}]}
   V-11: {proof: [{test: codegen/golang/wiretest TestVectors}]}
   V-12: {proof: [{test: codegen/golang/wiretest TestVectors}]}
   V-13: {proof: [{test: codegen/golang/wiretest TestVectors}]}
-  V-14: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker TestWireVectors}]}
+  V-14: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker/internal/e2e TestWireVectors}]}
   V-15: {proof: [{test: codegen/golang/wiretest TestVectors}]}
   V-16: {proof: [{test: codegen/golang/wiretest TestVectors}]}
-  LV-01: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker TestLeaseVectors}]}
+  LV-01: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker/internal/e2e TestLeaseVectors}]}
   LV-02: {proof: [{test: codegen/golang/wiretest TestVectors}]}
-  LV-03: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker TestLeaseVectors}]}
+  LV-03: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker/internal/e2e TestLeaseVectors}]}
   LV-04: {proof: [{test: codegen/golang/wiretest TestVectors}]}
   LV-05: {proof: [{test: codegen/golang/wiretest TestVectors}]}
-  LV-06: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker TestLeaseVectors}]}
-  LV-07: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker TestLeaseVectors}]}
-  LV-08: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker TestLeaseVectors}]}
+  LV-06: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker/internal/e2e TestLeaseVectors}]}
+  LV-07: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker/internal/e2e TestLeaseVectors}]}
+  LV-08: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker/internal/e2e TestLeaseVectors}]}
   LV-09: {proof: [{test: codegen/golang/wiretest TestVectors}]}
-  LV-10: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker TestLeaseVectors}]}
+  LV-10: {proof: [{test: codegen/golang/wiretest TestVectors}, {test: broker/internal/e2e TestLeaseVectors}]}
   LV-11: {proof: [{test: codegen/golang/wiretest TestVectors}]}
   LV-12: {proof: [{test: codegen/golang/wiretest TestVectors}]}
   LV-13: {proof: [{test: codegen/golang/wiretest TestVectors}]}

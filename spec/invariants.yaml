@@ -24,7 +24,7 @@ invariants:
     doc: "The core never has to hold a whole payload."
     state: enforced
     checks:
-      - test: broker TestMemoryDoesNotFollowThePayload
+      - test: broker/internal/e2e TestMemoryDoesNotFollowThePayload
   # A flow that is not read must not hold up another.
   - number: 4
     name: one_flow_one_stream
@@ -118,7 +118,7 @@ invariants:
       - test: broker/notice TestJobsAreBounded
       - test: broker/rpc TestWaitingCallsAreBounded
       - test: broker/rpc TestRunningCallsAreBounded
-      - test: broker TestFamilyWorksWhileAnotherFillsALimit
+      - test: broker/internal/e2e TestFamilyWorksWhileAnotherFillsALimit
   # The weakest of the three decides.
   - number: 14
     name: connector_honesty

@@ -129,15 +129,15 @@ func TestThreatTable(t *testing.T) {
 // Rows that name something that does not exist are found.
 func TestThreatTableMistakes(t *testing.T) {
 	known := newKnownNames(t)
-	good := threat{"t", "`frame_recv_max`, W-10", "closed", "`broker TestSiege`, `wire/W-20-UPGRADE`"}
+	good := threat{"t", "`frame_recv_max`, W-10", "closed", "`broker/internal/e2e TestSiege`, `wire/W-20-UPGRADE`"}
 	if problems := known.problems(good); len(problems) != 0 {
 		t.Errorf("%v", problems)
 	}
 	for _, bad := range []threat{
-		{"t", "`frame_recv_most`", "closed", "`broker TestSiege`"},
-		{"t", "W-999", "closed", "`broker TestSiege`"},
+		{"t", "`frame_recv_most`", "closed", "`broker/internal/e2e TestSiege`"},
+		{"t", "W-999", "closed", "`broker/internal/e2e TestSiege`"},
 		{"t", "W-10", "closed", ""},
-		{"t", "W-10", "closed", "`broker TestSieg`"},
+		{"t", "W-10", "closed", "`broker/internal/e2e TestSieg`"},
 		{"t", "W-10", "closed", "`brokers TestSiege`"},
 		{"t", "W-10", "closed", "`wire/W-20`"},
 		{"t", "W-10", "closed", "TestSiege"},

@@ -1,6 +1,0 @@
-//go:build !race
-
-package broker_test
-
-// memoryFactor is how much more memory the race detector makes everything take: nothing without it.
-const memoryFactor = 1
