@@ -4,6 +4,7 @@
 // settings of fitzd it has:
 //
 //	--control ADDRESS   loopback address of the control port, default 127.0.0.1:0; its address is in the addresses file as "control"
+//	--control-file PATH file that receives the control port's address, for a caller that cannot read the addresses file
 //	--seed NUMBER       seed of the lifetime id and of the incarnation key, default a random one
 //	--wall TIME         time of day at the start, RFC 3339, default 2030-01-01T00:00:00Z
 //	--embedded PATH     run package embedded, and bridge this Unix socket to its in-memory connections; without --control, in real time
@@ -42,6 +43,7 @@ func main() {
 // own are the flags that fitzd does not have.
 type own struct {
 	control, embedded string
+	controlFile       string
 	seed              uint64
 	wall              time.Time
 }
@@ -68,6 +70,12 @@ func run(args []string, env func(string) string, stdout, stderr io.Writer, signa
 		return program.ExitConfig
 	}
 	defer port.Close()
+	if flags.controlFile != "" {
+		if err := os.WriteFile(flags.controlFile, []byte(port.Address()), 0o600); err != nil {
+			p.Complain(stderr, fmt.Errorf("--control-file: %w", err))
+			return program.ExitConfig
+		}
+	}
 	var key [32]byte
 	binary.BigEndian.PutUint64(key[:], flags.seed)
 	p.Options = []broker.Option{
@@ -119,6 +127,8 @@ func (o *own) setter(name string) func(string) error {
 	switch name {
 	case "--control":
 		return func(text string) error { o.control = text; return nil }
+	case "--control-file":
+		return func(text string) error { o.controlFile = text; return nil }
 	case "--embedded":
 		return func(text string) error { o.embedded = text; return nil }
 	case "--seed":
