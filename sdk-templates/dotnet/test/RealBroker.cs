@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text.Json.Nodes;
+using Fitzwire.Testing;
 
 namespace Fitzwire.Tests;
 
@@ -9,28 +10,24 @@ internal sealed class RealBroker : IDisposable
 {
     private static readonly ConcurrentDictionary<string, string> Built = [];
 
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("fitzd-");
-    private readonly Process _process;
+    private readonly BrokerProcess _process;
 
     /// <summary>Builds fitzd from its source, or fitzd-test, whose clock is moved by hand, and starts it.</summary>
     public RealBroker(string name, params string[] more)
     {
-        string program = Build(name);
-        string addresses = Path.Combine(_folder.FullName, "addresses.json");
-        string[] flags =
-        [
-            "--tcp=127.0.0.1:0", "--http=off", "--admin=off", "--storage=memory", "--log-format=json", $"--addresses-file={addresses}",
-            .. more,
-        ];
-        _process = Process.Start(new ProcessStartInfo(program, flags) { RedirectStandardError = true })!;
-        while (_process.StandardError.ReadLine() is { } line)
+        DirectoryInfo folder = Directory.CreateTempSubdirectory("fitzd-");
+        try
         {
-            if (JsonNode.Parse(line)!.Text("msg") != "started") continue;
-            _ = _process.StandardError.ReadToEndAsync(); // what follows is not needed
-            Addresses = JsonNode.Parse(File.ReadAllText(addresses))!;
-            return;
+            string control = Path.Combine(folder.FullName, "control");
+            bool controlled = name == "fitzd-test";
+            _process = BrokerProcess.Start(Build(name), controlled ? [$"--control-file={control}", .. more] : more);
+            Addresses = new JsonObject { ["tcp"] = new Uri(_process.Url).Authority };
+            if (controlled) Addresses["control"] = File.ReadAllText(control);
         }
-        throw new InvalidOperationException($"{name} has ended");
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
     }
 
     /// <summary>The path of fitzd, which is built once for all tests that start it themselves.</summary>
@@ -66,11 +63,5 @@ internal sealed class RealBroker : IDisposable
         return output;
     }
 
-    public void Dispose()
-    {
-        _process.Kill();
-        _process.WaitForExit();
-        _process.Dispose();
-        _folder.Delete(recursive: true);
-    }
+    public void Dispose() => _process.Dispose();
 }

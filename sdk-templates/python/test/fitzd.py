@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-import json
 import subprocess
 from collections.abc import Generator
 from contextlib import contextmanager
 from functools import cache
 from pathlib import Path
 from tempfile import TemporaryDirectory
+from urllib.parse import urlsplit
+
+from fitzwire.testing import BrokerProcess
 
 ROOT = Path(__file__).resolve().parents[3]
 
@@ -22,23 +24,12 @@ def build(name: str = "fitzd") -> Path:
 
 @contextmanager
 def fitzd(name: str = "fitzd", *flags: str) -> Generator[dict[str, str]]:
-    """Builds a broker, starts it and yields its addresses by name."""
+    """Builds a broker, starts it and yields its addresses by name. Only fitzd-test has a control port."""
     with TemporaryDirectory() as folder:
-        program, file = build(name), Path(folder, "addresses.json")
-        common = ["--admin=off", "--storage=memory", "--log-format=json", f"--addresses-file={file}"]
-        with subprocess.Popen(
-            [program, "--tcp=127.0.0.1:0", "--http=127.0.0.1:0", *common, *flags], stderr=subprocess.PIPE, text=True
-        ) as process:
-            assert process.stderr is not None
-            seen: list[str] = []
-            for line in process.stderr:
-                seen.append(line)
-                if '"msg":"started"' in line:
-                    break
-            else:
-                raise RuntimeError(f"{name} has ended: {''.join(seen)}")
-            try:
-                yield json.loads(file.read_text())
-            finally:
-                process.kill()
-                process.stderr.read()
+        control = Path(folder, "control")
+        own = [f"--control-file={control}"] if name == "fitzd-test" else []
+        with BrokerProcess(binary=build(name), args=[*own, *flags]) as broker:
+            addresses = {"tcp": urlsplit(broker.url).netloc, "http": urlsplit(broker.websocket_url).netloc}
+            if own:
+                addresses["control"] = control.read_text()
+            yield addresses

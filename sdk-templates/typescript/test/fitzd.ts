@@ -1,9 +1,8 @@
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
+import { BrokerProcess } from '@fitzwire/client/testing';
 
 /** The root of the repository, seen from a compiled test. */
 export const root: URL = new URL('../../../../', import.meta.url);
@@ -28,34 +27,15 @@ export function buildBroker(name: 'fitzd' | 'fitzd-test'): string {
 /** Builds a broker and starts it. */
 export async function startBroker(name: 'fitzd' | 'fitzd-test', ...flags: string[]): Promise<RealBroker> {
   const folder = mkdtempSync(join(tmpdir(), 'fitzd-'));
-  const program = buildBroker(name);
-  const file = join(folder, 'addresses.json');
-  const child: ChildProcess = spawn(
-    program,
-    [
-      '--tcp=127.0.0.1:0',
-      '--http=off',
-      '--admin=off',
-      '--storage=memory',
-      '--log-format=json',
-      `--addresses-file=${file}`,
-      ...flags,
-    ],
-    { stdio: ['ignore', 'ignore', 'pipe'] },
-  );
-  const ended = once(child, 'exit');
-  const stop = async (): Promise<void> => {
-    child.kill('SIGKILL');
-    await ended;
+  try {
+    const file = join(folder, 'control');
+    const controlled = name === 'fitzd-test';
+    const args = controlled ? [`--control-file=${file}`, ...flags] : flags;
+    const broker = await BrokerProcess.start({ binary: buildBroker(name), args });
+    const addresses = { tcp: new URL(broker.url).host, control: controlled ? readFileSync(file, 'utf8') : '' };
+    const stop = (): Promise<void> => broker.stop();
+    return { addresses, stop, [Symbol.asyncDispose]: stop };
+  } finally {
     rmSync(folder, { recursive: true });
-  };
-  const seen: string[] = [];
-  for await (const line of createInterface({ input: child.stderr as NodeJS.ReadableStream })) {
-    seen.push(line);
-    if (JSON.parse(line).msg !== 'started') continue;
-    child.stderr?.resume(); // what follows is not read
-    return { addresses: JSON.parse(readFileSync(file, 'utf8')), stop, [Symbol.asyncDispose]: stop };
   }
-  await stop();
-  throw new Error(`${name} has ended: ${seen.join('\n')}`);
 }

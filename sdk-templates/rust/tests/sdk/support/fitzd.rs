@@ -1,13 +1,14 @@
 //! The real broker.
 
-use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::sync::LazyLock;
+
+use fitzwire::testing::BrokerProcess;
 
 /// A running broker. It ends with this.
 pub struct Fitzd {
-    child: Child,
+    _process: BrokerProcess,
     pub url: String,
 }
 
@@ -27,30 +28,9 @@ pub static BINARY: LazyLock<PathBuf> = LazyLock::new(|| {
 });
 
 impl Fitzd {
-    /// Starts the broker in a folder.
-    pub fn start(folder: &Path, arguments: &[&str]) -> Self {
-        let addresses = folder.join("addresses.json");
-        let mut child = Command::new(&*BINARY)
-            .args(["--tcp=127.0.0.1:0", "--http=off", "--admin=off", "--storage=memory", "--log-format=json"])
-            .arg(format!("--addresses-file={}", addresses.display()))
-            .args(arguments)
-            .current_dir(folder)
-            .stderr(Stdio::piped())
-            .spawn()
-            .expect("it was built");
-        let mut log = BufReader::new(child.stderr.take().expect("it is a pipe")).lines();
-        let started = log.by_ref().map_while(Result::ok).any(|line| line.contains(r#""msg":"started""#));
-        assert!(started, "the broker has ended");
-        std::thread::spawn(move || log.for_each(drop));
-        let text = std::fs::read_to_string(addresses).expect("it is written before");
-        let addresses: serde_json::Value = serde_json::from_str(&text).expect("it is JSON");
-        Self { child, url: format!("fitz://{}", addresses["tcp"].as_str().expect("it has one")) }
-    }
-}
-
-impl Drop for Fitzd {
-    fn drop(&mut self) {
-        let _ = self.child.kill();
-        let _ = self.child.wait();
+    /// Starts the broker. It keeps its files in a temporary folder of its own.
+    pub fn start(_folder: &Path, arguments: &[&str]) -> Self {
+        let process = BrokerProcess::start_binary(&*BINARY, arguments).expect("the broker starts");
+        Self { url: process.url().to_owned(), _process: process }
     }
 }
