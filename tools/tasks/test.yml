@@ -194,7 +194,7 @@ tasks:
       - FITZ_SCHEDULES={{.SCHEDULES | default "10000"}} FITZ_REQUESTS=100000 FITZ_FUZZ_SECONDS=600 go run ./tools/cmd/sdktest all
       - FITZ_REQUESTS={{.REQUESTS | default "1000000"}} go test -v -count 1 -timeout 60m -run '^TestNoCrosstalk' ./sdk-templates/go/package/tests
       - go test -v -count 1 -timeout 60m ./tools/internal/e2e/realtime ./tools/internal/demo/fleet
-      - FITZ_LATENCY=1 go test -count 1 -timeout 60m -run '^TestLatencyUnderSiege$' -v ./broker
+      - FITZ_LATENCY=1 go test -count 1 -timeout 60m -run '^TestLatencyUnderSiege$' -v ./broker/internal/e2e
       - |
         packages=$(git grep -l pgregory.net/rapid -- '*_test.go' | xargs -n 1 dirname | sort -u | sed 's|^|./|')
         go test -v -count 1 -timeout 120m $packages -rapid.checks {{.CHECKS | default "2000"}}
