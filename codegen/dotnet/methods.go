@@ -193,8 +193,14 @@ func (f *file) pages(pager *descriptor.Pager, operation string) {
 
 // needs writes which capabilities a request of an operation needs, if it can need any.
 func (f *file) needs(op *descriptor.Operation) {
+	needs := op.RequestNeeds()
+	for _, field := range op.Request.Fields {
+		if field.NamesUpload() && field.Needs != "" { // the SDK sets it, so it is no option of a method
+			needs = append(needs, descriptor.Need{Capability: field.Needs, Field: field})
+		}
+	}
 	var terms []string
-	for _, need := range op.RequestNeeds() {
+	for _, need := range needs {
 		term := "Capability." + source.Pascal(need.Capability)
 		if need.Field != nil {
 			term = fmt.Sprintf("(request.%s is null ? 0 : %s)", source.Pascal(need.Field.Name), term)

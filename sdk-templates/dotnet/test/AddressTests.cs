@@ -84,7 +84,7 @@ public sealed class AddressTests
     public Task EveryIpAddressIsTriedBeginningAfterTheLatest() => Schedules.OnceAsync(async time =>
     {
         FitzClientOptions options = new TestBroker(time).Serve();
-        var engine = new Engine(options);
+        Engine engine = FitzClient.NewEngine(options);
         IPAddress[] ips = [.. Enumerable.Range(1, 3).Select(last => IPAddress.Parse($"127.0.0.{last}"))];
         string[] order = ["127.0.0.9:1", .. ips.Select(ip => $"{ip}:1"), "/socket"];
         var tried = new List<string>();

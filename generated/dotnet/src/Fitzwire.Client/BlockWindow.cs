@@ -25,7 +25,7 @@ internal sealed class BlockWindow<TRequest, TReply> : IDisposable
     public BlockWindow(Transfer transfer, Operation<TRequest, TReply> operation, bool pipe, Session session)
     {
         (_transfer, _operation, _pipe, _session) = (transfer, operation, pipe, session);
-        Engine.Transfers.Windows++;
+        Engine.State<Transfers>().Windows++;
     }
 
     public bool IsEmpty => _blocks.Count == 0;
@@ -36,7 +36,7 @@ internal sealed class BlockWindow<TRequest, TReply> : IDisposable
 
     public void Send(TRequest request)
     {
-        var block = new Block(new(_operation.Type, Session.Encode(_operation, request)) { HasNoTimeout = _pipe });
+        var block = new Block(new(_operation, Session.Encode(_operation, request)) { HasNoTimeout = _pipe });
         block.Call = _session?.Submit(block.Request, _transfer.Token);
         _blocks.Enqueue(block);
     }
@@ -74,7 +74,7 @@ internal sealed class BlockWindow<TRequest, TReply> : IDisposable
         _blocks.Dequeue();
         _transfer.Moved();
         int wanted = Engine.Clock.Now - answered.Sent < TimeSpan.FromSeconds(1) ? _size + 1 : _size / 2;
-        int share = SharedBlocks / Math.Max(Engine.Transfers.Windows, 1);
+        int share = SharedBlocks / Math.Max(Engine.State<Transfers>().Windows, 1);
         _size = Math.Clamp(Math.Min(wanted, share), SizeMin, Bounds.AttachmentWindowMax);
     }
 
@@ -103,7 +103,7 @@ internal sealed class BlockWindow<TRequest, TReply> : IDisposable
     public void Dispose()
     {
         Abandon();
-        Engine.Transfers.Windows--;
+        Engine.State<Transfers>().Windows--;
     }
 
     private sealed class Block(Request request)

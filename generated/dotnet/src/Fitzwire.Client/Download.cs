@@ -27,7 +27,8 @@ internal static class Download
         await RunAsync(engine, route, Copy, cancellationToken).ConfigureAwait(Loop.IsCurrent);
         return bytes;
 
-        Task<bool> Copy(Transfer transfer) => CopyAsync(transfer, engine.Transfers.BodyDownloads, body, pipe, sink);
+        Task<bool> Copy(Transfer transfer) =>
+            CopyAsync(transfer, engine.State<Transfers>().BodyDownloads, body, pipe, sink);
     }
 
     /// <summary>Copies an attachment to a sink, and flushes the sink.</summary>
@@ -36,7 +37,7 @@ internal static class Download
         RunAsync(
             engine,
             route,
-            transfer => CopyAsync(transfer, engine.Transfers.Downloads, payload, pipe, sink),
+            transfer => CopyAsync(transfer, engine.State<Transfers>().Downloads, payload, pipe, sink),
             cancellationToken);
 
     private static Task<bool> RunAsync(

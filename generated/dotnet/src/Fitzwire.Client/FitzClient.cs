@@ -80,6 +80,7 @@ public sealed record ClientStats
 public class FitzClient : IAsyncDisposable, IDisposable
 {
     private readonly Engine? _engine;
+    private readonly Shutdown? _shutdown;
     private readonly LeaseClient? _lease;
     private readonly NoticeClient? _notice;
     private readonly RpcClient? _rpc;
@@ -98,11 +99,12 @@ public class FitzClient : IAsyncDisposable, IDisposable
     /// as they do for any other.
     /// </summary>
     public FitzClient(FitzClientOptions options)
-        : this(new Engine(options)) => Engine.Start();
+        : this(NewEngine(options)) => Engine.Start();
 
     private FitzClient(Engine engine)
     {
         _engine = engine;
+        _shutdown = new(engine);
         _lease = new(engine);
         _notice = new(engine);
         _rpc = new(engine);
@@ -113,6 +115,32 @@ public class FitzClient : IAsyncDisposable, IDisposable
     }
 
     private Engine Engine => _engine ?? throw new NotSupportedException("a client without a connection");
+
+    /// <summary>Makes an engine with the services of all domains.</summary>
+    internal static Engine NewEngine(FitzClientOptions options) =>
+        new(options, ServicesOf, Publisher.Barrier, Shutdown.LeaveAsync);
+
+    /// <summary>
+    /// Leases come first, so that they are lost before anything else reports the end of their session. Transfers come
+    /// after calls, whose errors explain why their pipes have failed.
+    /// </summary>
+    private static Service[] ServicesOf(Engine engine) =>
+    [
+        new Leases(engine),
+        new Publisher(engine),
+        new RpcSessions(),
+        new Transactions(),
+        new Coverage(engine),
+        new Consumers(),
+        new Outboxes(engine),
+        new Transfers(engine),
+        .. LeaseClient.Decoders,
+        .. NoticeClient.Decoders,
+        .. KvClient.Decoders,
+        .. QueueClient.Decoders,
+        .. StreamClient.Decoders,
+        .. ScheduleClient.Decoders,
+    ];
 
     /// <summary>Opens a client at an address: see <see cref="FitzClientOptions.Url"/>.</summary>
     public static Task<FitzClient> ConnectAsync(string? url = null, CancellationToken cancellationToken = default) =>
@@ -128,7 +156,7 @@ public class FitzClient : IAsyncDisposable, IDisposable
     public static async Task<FitzClient> ConnectAsync(
         FitzClientOptions options, CancellationToken cancellationToken = default)
     {
-        var engine = new Engine(options);
+        Engine engine = NewEngine(options);
         await engine.OpenAsync(cancellationToken).ConfigureAwait(Loop.IsCurrent);
         return new(engine);
     }
@@ -221,7 +249,7 @@ public class FitzClient : IAsyncDisposable, IDisposable
     /// </remarks>
     public virtual Task SyncAsync(Level level, CancellationToken cancellationToken = default) =>
         Engine.OperationAsync(
-            FitzTelemetry.SyncOperation, "", () => Engine.Coverage.SyncAsync(level, cancellationToken));
+            FitzTelemetry.SyncOperation, "", () => Engine.State<Coverage>().SyncAsync(level, cancellationToken));
 
     /// <summary>The current state.</summary>
     public virtual ConnStatus Status => Engine.Status.Latest;
@@ -236,7 +264,29 @@ public class FitzClient : IAsyncDisposable, IDisposable
             Engine.Loop, (status, missed) => status with { Missed = missed }, cancellationToken);
 
     /// <summary>Returns what the client is at work on.</summary>
-    public virtual ClientStats GetStats() => Engine.Loop.Do(Engine.Stats);
+    public virtual ClientStats GetStats() => Engine.Loop.Do(() =>
+    {
+        Session? session = Engine.Open;
+        RpcSession? rpc = session is null ? null : RpcSession.Of(session);
+        Leases leases = Engine.State<Leases>();
+        OutboxCounts outboxes = Engine.State<Outboxes>().Totals;
+        return new ClientStats
+        {
+            Pending = (session?.Pending + rpc?.Calls.Count) ?? 0,
+            GivenUp = session?.GivenUp ?? 0,
+            Queued = Engine.SendQueue.Count,
+            Leases = leases.Held.Count,
+            Acquiring = leases.Acquiring,
+            Registrations = (session?.Registrations.Count + rpc?.Workers.Count) ?? 0,
+            Buffered = session?.Registrations.Unread ?? 0,
+            Sessions = Engine.Status.Latest.Sessions,
+            UnknownRecords = Engine.UnknownRecords,
+            LateReplies = Engine.LateReplies,
+            OutboxUnknown = outboxes.Unknown,
+            OutboxUnsent = outboxes.Unsent,
+            OutboxDropped = outboxes.Dropped,
+        };
+    });
 
     /// <summary>
     /// Closes the client in order: its workers and consumers are drained, and its outboxes emptied; then nothing new
@@ -245,7 +295,7 @@ public class FitzClient : IAsyncDisposable, IDisposable
     /// running is given up.
     /// </summary>
     public virtual Task DrainAsync(CancellationToken cancellationToken = default) =>
-        Engine.Loop.CallAsync(() => Engine.DrainAsync(cancellationToken));
+        Engine.Loop.CallAsync(() => _shutdown!.DrainAsync(cancellationToken));
 
     /// <summary>
     /// Lets the client's consumers and workers run until SIGTERM or Ctrl-C, and then is <see cref="DrainAsync"/>. A
@@ -257,7 +307,7 @@ public class FitzClient : IAsyncDisposable, IDisposable
     /// </remarks>
     /// <param name="cancellationToken">Starts the drain like a signal, for example a host's stopping token.</param>
     public virtual Task RunUntilSignalAsync(CancellationToken cancellationToken = default) =>
-        Engine.Loop.CallAsync(() => Signals.RunUntilAsync(Engine, cancellationToken));
+        Engine.Loop.CallAsync(() => Signals.RunUntilAsync(Engine, _shutdown!, cancellationToken));
 
     /// <summary>
     /// Releases every lease of the client, ends its subscriptions and its session, and waits for that, all within the
@@ -267,7 +317,7 @@ public class FitzClient : IAsyncDisposable, IDisposable
     /// </summary>
     public virtual async ValueTask DisposeAsync()
     {
-        if (_engine is not null) await _engine.Loop.Do(_engine.CloseAsync).ConfigureAwait(Loop.IsCurrent);
+        if (_engine is not null) await _engine.Loop.Do(_shutdown!.CloseAsync).ConfigureAwait(Loop.IsCurrent);
         GC.SuppressFinalize(this);
     }
 
@@ -275,7 +325,7 @@ public class FitzClient : IAsyncDisposable, IDisposable
     public virtual void Dispose()
     {
         // The timers of the client need the thread pool, which callers of this method may have used up.
-        _engine?.Loop.Do(_engine.CloseAsync).Wait(
+        _engine?.Loop.Do(_shutdown!.CloseAsync).Wait(
             _engine.Options.CloseTimeout < Clock.Longest ? _engine.Options.CloseTimeout : Clock.Longest);
         GC.SuppressFinalize(this);
     }

@@ -84,6 +84,9 @@ public class FitzException : Exception
     /// <summary>Returns a copy for a request that was sent and not answered.</summary>
     internal FitzException Unknown() => With(info => info with { Outcome = Outcome.Unknown });
 
+    /// <summary>Returns an exception of another class with the same details.</summary>
+    internal FitzException As(Func<ErrorInfo, FitzException> make) => make(_info);
+
     /// <summary>Returns a copy of the exception with other details.</summary>
     internal FitzException With(Func<ErrorInfo, ErrorInfo> change)
     {

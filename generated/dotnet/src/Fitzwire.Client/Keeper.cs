@@ -30,7 +30,7 @@ internal sealed class Keeper(
     private bool _stopped;
 
     /// <summary>Watches the deadline of the reservation as it was taken.</summary>
-    public void Start() => ExpireAt(Held.Expiry(reservation.Began, reservation.Time));
+    public void Start() => ExpireAt(Expiry.Of(reservation.Began, reservation.Time));
 
     /// <summary>Reports the loss of a reservation that was not stored before its session ended.</summary>
     public void SessionEnded()
@@ -63,7 +63,7 @@ internal sealed class Keeper(
             if (_stopped || number < _confirmed) return;
             _confirmed = number;
             _failures = 0;
-            ExpireAt(Held.Expiry(sent, granted));
+            ExpireAt(Expiry.Of(sent, granted));
             TimeSpan interval = Units.Min(Units.Min(granted, time) / Defaults.RenewFraction, Defaults.QueueRenewMax);
             if (number == _requests) RenewAt(sent + interval);
             if (!_stopped) kept();

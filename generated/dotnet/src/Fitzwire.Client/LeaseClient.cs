@@ -45,6 +45,12 @@ public partial class LeaseClient
 
     private Engine Engine => _engine ?? throw new NotSupportedException("leases without a client");
 
+    /// <summary>Decode the pushes of its subscriptions.</summary>
+    internal static PushDecoder[] Decoders { get; } =
+    [
+        PushDecoder.Of(Feeds.Lease, Messages.LeaseChanged, LeaseChange.Of),
+    ];
+
     /// <summary>
     /// Takes the lease of a concrete route for a time in whole seconds, and waits in line while another owner holds it.
     /// When the caller cancels, no lease is left behind.
@@ -84,11 +90,12 @@ public partial class LeaseClient
             Check.Subject(Operations.LeaseAcquire, route);
             Check.Ttl(ttl);
             Check.Seconds("Wait", wait, 0, int.MaxValue);
-            Engine.Acquiring++;
+            Leases leases = Engine.State<Leases>();
+            leases.Acquiring++;
             try
             {
                 TimeSpan began = Engine.Clock.Now;
-                await Engine.Keys.EnterAsync(key, wait, cancellationToken);
+                await leases.Keys.EnterAsync(key, wait, cancellationToken);
                 try
                 {
                     var acquire = new Acquire(Engine, key, ttl, wait, options.AutoRenew, cancellationToken);
@@ -96,13 +103,13 @@ public partial class LeaseClient
                 }
                 catch
                 {
-                    Engine.Keys.Leave(key);
+                    leases.Keys.Leave(key);
                     throw;
                 }
             }
             finally
             {
-                Engine.Acquiring--;
+                leases.Acquiring--;
             }
         });
 
@@ -175,7 +182,7 @@ public partial class LeaseClient
                 var watcher = new SubscriptionWatcher(session, selector, buffer);
                 try
                 {
-                    await session.Registrations.WatchAsync(Feeds.Lease, selector, watcher, cancellationToken);
+                    await Leases.WatchAsync(session, selector, watcher, cancellationToken);
                     return new Subscription<LeaseChange>(selector, watcher.Changes.Reader, watcher.Close);
                 }
                 catch (FitzException error) when (Failures.IsUnsent(error))

@@ -92,6 +92,12 @@ internal sealed class Loop : SynchronizationContext, IThreadPoolWorkItem
     }
 }
 
+/// <summary>A clock whose clients all run on one loop, so that a test sees when nothing is left to do.</summary>
+internal interface IHasLoop
+{
+    Loop Loop { get; }
+}
+
 /// <summary>A task that is completed by hand. What awaits it never runs inside of that.</summary>
 internal sealed class Deferred<T>() : TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
 

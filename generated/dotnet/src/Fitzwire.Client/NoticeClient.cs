@@ -25,6 +25,17 @@ public partial class NoticeClient
 
     private Engine Engine => _engine ?? throw new NotSupportedException("notices without a client");
 
+    private Publisher Publisher => Engine.State<Publisher>();
+
+    /// <summary>Decode the pushes of its subscriptions.</summary>
+    internal static PushDecoder[] Decoders { get; } =
+    [
+        PushDecoder.Of(Feeds.Notice, Messages.NoticeNotify, push =>
+            Notice.Of(Routes.Notice, push.ConcreteRoute, push.Body)),
+        PushDecoder.Of(Feeds.Notice, Messages.NoticeLost, push => // what the broker has dropped (N-16)
+            new NoticeGap(SubscriptionLostReason.Overflow, long.CreateSaturating(push.Count))),
+    ];
+
     /// <summary>
     /// Hands a notice to the session. It does not wait for the broker, unless that is far behind;
     /// <see cref="FlushAsync"/> reports whether it took the notice.
@@ -36,7 +47,7 @@ public partial class NoticeClient
     public virtual Task PublishAsync(
         string route, ReadOnlyMemory<byte> body, CancellationToken cancellationToken = default) =>
         Engine.OperationAsync(Operations.NoticePublish, route, () =>
-            Engine.Publisher.PublishAsync(new() { Route = route, Body = body.ToArray() }, cancellationToken));
+            Publisher.PublishAsync(new() { Route = route, Body = body.ToArray() }, cancellationToken));
 
     /// <summary>Publishes a text as UTF-8. Half of a surrogate pair becomes U+FFFD.</summary>
     public virtual Task PublishAsync(string route, string body, CancellationToken cancellationToken = default) =>
@@ -49,7 +60,7 @@ public partial class NoticeClient
     /// </summary>
     public virtual Task<IReadOnlyList<NoticeRefusal>> FlushAsync(CancellationToken cancellationToken = default) =>
         Engine.OperationAsync(
-            FitzTelemetry.NoticeFlushOperation, "", () => Engine.Publisher.FlushAsync(cancellationToken));
+            FitzTelemetry.NoticeFlushOperation, "", () => Publisher.FlushAsync(cancellationToken));
 
     /// <summary>Returns the notices whose routes match a pattern such as <c>notice://acme/**</c>.</summary>
     /// <remarks>

@@ -25,22 +25,8 @@ public sealed record Notice(string Route, ReadOnlyMemory<byte> Body) : NoticeEve
     /// <summary>The minute for which a schedule fired. It is null for other notices and from a 0.1.0 broker.</summary>
     public DateTimeOffset? Due { get; init; }
 
-    internal static Notice Of(NoticeNotify push) => Of(Routes.Notice, push.ConcreteRoute, push.Body);
-
-    internal static Notice Of(KvNotify push) => Of(Routes.Kv, push.ConcreteRoute, []);
-
-    internal static Notice Of(QueueNotify push) =>
-        Of(Routes.Queue, push.ConcreteRoute, []) with { Backlog = new(push.Ready, push.Delayed, push.Inflight) };
-
-    internal static Notice Of(StreamNotify push) => Of(Routes.Stream, push.ConcreteRoute, []);
-
-    internal static Notice Of(ScheduleNotify push) => Of(Routes.Schedule, push.ConcreteRoute, push.Payload);
-
-    internal static Notice Of(ScheduleDue push) =>
-        Of(Routes.Schedule, push.ConcreteRoute, push.Payload) with { Due = Conversions.Instant(push.DueAt) };
-
     /// <summary>The route of a push must be one of its domain.</summary>
-    private static Notice Of(Grammar grammar, string route, byte[] body)
+    internal static Notice Of(Grammar grammar, string route, byte[] body)
     {
         grammar.ParseRoute(route);
         return new(route, body);
@@ -50,12 +36,7 @@ public sealed record Notice(string Route, ReadOnlyMemory<byte> Body) : NoticeEve
 /// <summary>The place where notices are or may be missing (N-14).</summary>
 /// <param name="Reason">Why.</param>
 /// <param name="Lost">How many, without those that were published while there was no registration.</param>
-public sealed record NoticeGap(SubscriptionLostReason Reason, long Lost) : NoticeEvent
-{
-    /// <summary>What the broker has dropped (N-16).</summary>
-    internal static NoticeGap Of(NoticeLost message) =>
-        new(SubscriptionLostReason.Overflow, long.CreateSaturating(message.Count));
-}
+public sealed record NoticeGap(SubscriptionLostReason Reason, long Lost) : NoticeEvent;
 
 /// <summary>
 /// Notices and gaps, across reconnects, until it is disposed. It ends with a <see cref="SubscriptionLostException"/>

@@ -3,10 +3,13 @@
 namespace Fitzwire;
 
 /// <summary>The outboxes that hold messages. They are flushed when the client closes or the process exits.</summary>
-internal sealed class Outboxes(Engine engine)
+internal sealed class Outboxes(Engine engine) : Service
 {
     private readonly HashSet<OutboxSender> _busy = [];
     private bool _watchesExit;
+
+    /// <summary>The sums of all outboxes, also of those that hold nothing.</summary>
+    public OutboxCounts Totals { get; set; } = new();
 
     /// <summary>How many messages they hold.</summary>
     public long Held => _busy.Sum(outbox => (long)outbox.Held);

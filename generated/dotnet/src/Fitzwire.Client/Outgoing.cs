@@ -91,16 +91,17 @@ internal sealed class Outgoing(Engine engine, string route, CallOptions? options
         engine.ThrowIfClosed();
         TimeSpan? left = due - engine.Clock.Now;
         if (engine.Current is not { } session || left <= TimeSpan.Zero) return false; // timers may be late
-        session.Rpc.ThrowIfUnsupported();
+        RpcSession rpc = RpcSession.Of(session);
+        rpc.ThrowIfUnsupported();
         if (request.Attachments is not null || request.Files is not null) left ??= TimeSpan.MaxValue; // a tail follows
         if (!session.Window.TrySend(Message)) return false;
         _session = session;
-        session.Rpc.Calls.Add(_id, this);
+        rpc.Calls.Add(_id, this);
         return true;
 
         byte[] Message()
         {
-            _id = session.Rpc.NextId();
+            _id = rpc.NextId();
             RpcBudgetExt? ext = left is { TotalMilliseconds: var ms }
                 ? new() { Budget = (uint)Math.Min(Math.Ceiling(ms), Bounds.RpcBudgetMsMax) }
                 : null;
@@ -227,7 +228,7 @@ internal sealed class Outgoing(Engine engine, string route, CallOptions? options
     public void End(Exception? error)
     {
         if (_session is null) return;
-        _session.Rpc.Calls.Remove(_id);
+        RpcSession.Of(_session).Calls.Remove(_id);
         _session.Settle();
         _session = null;
         _caughtUp?.TrySetResult();

@@ -73,8 +73,10 @@ internal sealed class PlannedCommit(PlannedPart[] parts, CommitFence? fence)
             CommitApplyRequest request = Request(engine);
             string route = (Array.Find(parts, part => part.Part is not CommitPartCheck) ?? parts[0]).Route;
             Attachment?[] attachments = Array.ConvertAll(parts, part => part.Attachment);
+            object? traced = TraceHeaders.Traced(request);
             request = await Batches
-                .FitAsync(engine, Operations.CommitApply, request, route, attachments, OfPart, cancellationToken)
+                .FitAsync(
+                    engine, Operations.CommitApply, request, traced, route, attachments, OfPart, cancellationToken)
                 .ConfigureAwait(Loop.IsCurrent);
             return await engine.Loop.Do(() => around(Send)).ConfigureAwait(Loop.IsCurrent);
 

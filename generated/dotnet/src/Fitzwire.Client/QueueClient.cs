@@ -86,6 +86,15 @@ public partial class QueueClient
 
     private Engine Engine => _engine ?? throw new NotSupportedException("queues without a client");
 
+    /// <summary>Decode the pushes of its subscriptions.</summary>
+    internal static PushDecoder[] Decoders { get; } =
+    [
+        PushDecoder.Of(Feeds.Queue, Messages.QueueNotify, push => Notice.Of(Routes.Queue, push.ConcreteRoute, []) with
+        {
+            Backlog = new(push.Ready, push.Delayed, push.Inflight),
+        }),
+    ];
+
     /// <summary>
     /// Reserves the oldest messages of the queues that match a selector. It returns none when the wait is over. The
     /// caller completes each message, and extends it when the work takes longer; <see cref="ConsumeAsync"/> does both.

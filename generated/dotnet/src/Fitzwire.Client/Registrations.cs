@@ -22,22 +22,22 @@ internal interface IWatcher
     int Unread { get; }
 }
 
+/// <summary>Decodes one type of push for the watchers of a feed. It has no state, so all clients share it.</summary>
+internal sealed class PushDecoder(Feed feed, ushort pushType, Func<ReadOnlyMemory<byte>, object> decode) : Service
+{
+    public override IEnumerable<ushort> PushTypes => [pushType];
+
+    /// <summary>Makes the decoder of a push, with the function that turns it into what the watchers take.</summary>
+    public static PushDecoder Of<T>(Feed feed, Message<T> push, Func<T, object> convert) =>
+        new(feed, push.Type, value => convert(push.Decode(value)));
+
+    public override void Received(Session session, ushort type, ReadOnlyMemory<byte> value) =>
+        session.Registrations.Pushed(feed, decode, value);
+}
+
 /// <summary>The registrations of a session.</summary>
 internal sealed class Registrations(Session session)
 {
-    /// <summary>What reads the pushes of each domain.</summary>
-    private static readonly Dictionary<ushort, (Feed, Func<ReadOnlyMemory<byte>, object>)> Decoders = new()
-    {
-        [Messages.LeaseChanged.Type] = (Feeds.Lease, value => LeaseChange.Of(Messages.LeaseChanged.Decode(value))),
-        [Messages.NoticeNotify.Type] = (Feeds.Notice, value => Notice.Of(Messages.NoticeNotify.Decode(value))),
-        [Messages.NoticeLost.Type] = (Feeds.Notice, value => NoticeGap.Of(Messages.NoticeLost.Decode(value))),
-        [Messages.KvNotify.Type] = (Feeds.Kv, value => Notice.Of(Messages.KvNotify.Decode(value))),
-        [Messages.QueueNotify.Type] = (Feeds.Queue, value => Notice.Of(Messages.QueueNotify.Decode(value))),
-        [Messages.StreamNotify.Type] = (Feeds.Stream, value => Notice.Of(Messages.StreamNotify.Decode(value))),
-        [Messages.ScheduleNotify.Type] = (Feeds.Schedule, value => Notice.Of(Messages.ScheduleNotify.Decode(value))),
-        [Messages.ScheduleDue.Type] = (Feeds.Schedule, value => Notice.Of(Messages.ScheduleDue.Decode(value))),
-    };
-
     private readonly Dictionary<(Feed Feed, string Selector), Registration> _bySelector = [];
     private readonly Dictionary<(byte Domain, ulong? Id), Registration> _byId = [];
 
@@ -157,31 +157,26 @@ internal sealed class Registrations(Session session)
     /// <summary>
     /// Hands a push to the watchers of its registration. One of a registration that has ended is ignored.
     /// </summary>
-    public void Pushed(ushort type, ReadOnlyMemory<byte> value)
+    public void Pushed(Feed feed, Func<ReadOnlyMemory<byte>, object> decode, ReadOnlyMemory<byte> value)
     {
-        if (!Decoders.TryGetValue(type, out (Feed Feed, Func<ReadOnlyMemory<byte>, object> Decode) decoder))
-        {
-            session.Engine.UnknownRecords++;
-            return;
-        }
         ulong? id = value.Length >= sizeof(ulong) ? new Reader(value).U64() : null; // with it every push begins
         object item;
         try
         {
-            item = decoder.Decode(value);
+            item = decode(value);
         }
         catch (Exception error) when (error is CodecException or FitzException or RouteException)
         {
             foreach (Registration hit in _byId.Values.ToArray())
             {
                 // Without an id every registration of the domain may have missed it.
-                if (hit.Feed != decoder.Feed || (id is not null && hit.Id != id)) continue;
+                if (hit.Feed != feed || (id is not null && hit.Id != id)) continue;
                 FitzException cause = Failures.Violation("a push", error);
                 End(hit, Failures.SubscriptionLost(hit.Selector, SubscriptionLostReason.DecodeError, 0, cause));
             }
             return;
         }
-        if (!_byId.TryGetValue((decoder.Feed.Domain, id), out Registration? registration)) return;
+        if (!_byId.TryGetValue((feed.Domain, id), out Registration? registration)) return;
         foreach (IWatcher watcher in registration.Active) watcher.Pushed(item);
     }
 

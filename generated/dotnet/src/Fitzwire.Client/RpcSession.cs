@@ -4,6 +4,52 @@ using Fitzwire.Wire;
 
 namespace Fitzwire;
 
+/// <summary>The workers of a client, and the calls of each of its sessions.</summary>
+internal sealed class RpcSessions : Service
+{
+    private readonly Dictionary<Session, RpcSession> _open = [];
+
+    /// <summary>Until their last handler has ended.</summary>
+    public HashSet<Worker> Workers { get; } = [];
+
+    public override IEnumerable<ushort> PushTypes =>
+        [Messages.RpcInvoke.Type, Messages.RpcResponse.Type, Messages.RpcLifecycle.Type];
+
+    /// <summary>Returns the state of a session. That of a session which has ended is empty, and is not kept.</summary>
+    public RpcSession Of(Session session)
+    {
+        if (_open.TryGetValue(session, out RpcSession? rpc)) return rpc;
+        rpc = new(session);
+        if (session.Over is null) _open.Add(session, rpc);
+        return rpc;
+    }
+
+    public override void Received(Session session, ushort type, ReadOnlyMemory<byte> value)
+    {
+        RpcSession rpc = Of(session);
+        if (type == Messages.RpcInvoke.Type)
+        {
+            rpc.Invoked(Session.Decode(Messages.RpcInvoke, value, "a call"));
+        }
+        else if (type == Messages.RpcResponse.Type)
+        {
+            rpc.Responded(Session.Decode(Messages.RpcResponse, value, "a frame of an answer"));
+        }
+        else
+        {
+            rpc.Signalled(Session.Decode(Messages.RpcLifecycle, value, "a signal of a call"));
+        }
+    }
+
+    public override bool IsBusy(Session session) => Of(session).Calls.Count > 0;
+
+    public override void Ended(Session session, Exception reason)
+    {
+        Of(session).End(reason is FitzException error ? error.Unknown() : reason);
+        _open.Remove(session);
+    }
+}
+
 /// <summary>The calls, workers and handlers of one session.</summary>
 internal sealed class RpcSession(Session session)
 {
@@ -17,7 +63,7 @@ internal sealed class RpcSession(Session session)
     /// <summary>By the label of their 300, with which the ids of their calls begin (P-10).</summary>
     public Dictionary<ulong, Worker> Workers { get; } = [];
 
-    public bool IsBusy => Calls.Count > 0;
+    public static RpcSession Of(Session session) => session.Engine.State<RpcSessions>().Of(session);
 
     /// <summary>Returns the failure that the body of a last frame stands for, if any (P-11).</summary>
     public static Refusal? FailureOf(byte[] body)
@@ -64,7 +110,7 @@ internal sealed class RpcSession(Session session)
         {
             if (worker != (only ?? worker) || !_withdrawn.Add(label)) continue;
             byte[] value = Session.Encode(Operations.RpcUnsubscribeWorker, new() { Pattern = worker.Pattern });
-            session.Post(new(Operations.RpcUnsubscribeWorker.Type, value) { Arrived = (_, _) => Forget(label) });
+            session.Post(new(Operations.RpcUnsubscribeWorker, value) { Arrived = (_, _) => Forget(label) });
         }
     }
 

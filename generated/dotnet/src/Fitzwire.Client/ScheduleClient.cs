@@ -21,6 +21,18 @@ public partial class ScheduleClient
 
     private Engine Engine => _engine ?? throw new NotSupportedException("schedules without a client");
 
+    /// <summary>Decode the pushes of its subscriptions.</summary>
+    internal static PushDecoder[] Decoders { get; } =
+    [
+        PushDecoder.Of(Feeds.Schedule, Messages.ScheduleNotify, push =>
+            Notice.Of(Routes.Schedule, push.ConcreteRoute, push.Payload)),
+        PushDecoder.Of(Feeds.Schedule, Messages.ScheduleDue, push =>
+            Notice.Of(Routes.Schedule, push.ConcreteRoute, push.Payload) with
+            {
+                Due = Conversions.Instant(push.DueAt),
+            }),
+    ];
+
     /// <summary>
     /// Returns the occurrences whose routes match a selector such as <c>schedule://acme/**</c>, with the payload as the
     /// body. The subscription is restored and has gaps, like one to notices; what is missed does not come again.

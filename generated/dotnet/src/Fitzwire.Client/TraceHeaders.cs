@@ -10,8 +10,17 @@ internal static class TraceHeaders
 {
     private const string TraceParent = "traceparent";
 
+    /// <summary>Returns a request with the trace context in its headers. Null: there is nothing to add.</summary>
+    public static object? Traced(object? request)
+    {
+        if (Telemetry.Sender is not { } current) return null;
+        object? traced = null;
+        Telemetry.Guard(() => traced = Inject(request, current));
+        return traced;
+    }
+
     /// <summary>Returns a copy of a request whose messages carry an activity. Null: it sends no messages.</summary>
-    public static object? Inject(object? request, Activity activity)
+    private static object? Inject(object? request, Activity activity)
     {
         if (request is not (QueueEnqueueRequest or QueueEnqueueBatchRequest or CommitApplyRequest or Wire.QueueEntry))
         {
@@ -44,21 +53,5 @@ internal static class TraceHeaders
     {
         if (own is null) return added;
         return own.Any(header => header.Key == TraceParent) ? own : [.. own.UnionBy(added, header => header.Key)];
-    }
-
-    /// <summary>Returns the sender's context, or the default if the headers have no valid one.</summary>
-    public static ActivityContext Extract(IReadOnlyDictionary<string, string> headers)
-    {
-        DistributedContextPropagator.Current.ExtractTraceIdAndState(headers, Get, out string? id, out string? state);
-        return ActivityContext.TryParse(id, state, isRemote: true, out ActivityContext context) ? context : default;
-    }
-
-    public static IEnumerable<KeyValuePair<string, string?>> Baggage(IReadOnlyDictionary<string, string> headers) =>
-        DistributedContextPropagator.Current.ExtractBaggage(headers, Get) ?? [];
-
-    private static void Get(object? headers, string name, out string? value, out IEnumerable<string>? values)
-    {
-        value = ((IReadOnlyDictionary<string, string>)headers!).GetValueOrDefault(name);
-        values = null;
     }
 }

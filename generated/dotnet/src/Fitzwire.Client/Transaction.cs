@@ -24,6 +24,15 @@ public sealed record WriteOptions
         operation, route, Failures.Invalid("only a put, an insert or an append of one record takes an attachment")));
 }
 
+/// <summary>The transactions of a client, which a drain waits for.</summary>
+internal sealed class Transactions : Service
+{
+    /// <summary>From before their BEGIN is sent.</summary>
+    public HashSet<Transaction> Open { get; } = [];
+
+    public override bool IsBusy(Session session) => Open.Any(transaction => transaction.Session == session);
+}
+
 /// <summary>
 /// A transaction of KV or an append session of a stream. It belongs to one session. Its operations are called from any
 /// thread, and run in the order of their calls (K-32).
@@ -74,7 +83,7 @@ internal sealed class Transaction(Session session, string name, string route)
         {
             Request sent = session.Prepare(begin, request) with { Arrived = Arrived };
             var transaction = new Transaction(session, name, route);
-            session.Transactions++;
+            engine.State<Transactions>().Open.Add(transaction);
             try
             {
                 return (transaction, session.Read(begin, await session.CallAsync(sent, cancellationToken)));
@@ -105,7 +114,7 @@ internal sealed class Transaction(Session session, string name, string route)
             request = await Payloads.FitAsync(session.Engine, operation, request, attachment, cancellationToken);
             // Unconfirmed writes take at most half of the requests in flight.
             await AwaitWritesAsync(Math.Max((session.Engine.Options.InFlight / 2) - 1, 0), cancellationToken);
-            Call call = session.Submit(new(operation.Type, Session.Encode(operation, request)), cancellationToken);
+            Call call = session.Submit(new(operation, Session.Encode(operation, request)), cancellationToken);
             _writes.Enqueue((call, reply => session.Read(operation, reply)));
             await session.SentAsync(call, cancellationToken);
             return true;
@@ -173,7 +182,7 @@ internal sealed class Transaction(Session session, string name, string route)
         Operation<TRequest, TReply> operation, TRequest request, CancellationToken cancellationToken)
     {
         await AwaitWritesAsync(0, cancellationToken);
-        var sent = new Request(operation.Type, Session.Encode(operation, request));
+        var sent = new Request(operation, Session.Encode(operation, request));
         return session.Read(operation, await session.CallAsync(sent, cancellationToken));
     }
 
@@ -226,7 +235,7 @@ internal sealed class Transaction(Session session, string name, string route)
         }
         _writes.Clear();
         if (!_committed) rollBack?.Invoke();
-        session.Transactions--;
+        session.Engine.State<Transactions>().Open.Remove(this);
         session.Settle();
     }
 }

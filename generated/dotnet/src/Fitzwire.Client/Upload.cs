@@ -21,7 +21,8 @@ internal sealed class Upload(Transfer transfer, Session session, bool pipe, Atta
             {
                 Task<Block> first = ReadAsync(transfer, source, 0);
                 await first; // before the slot, because the source may wait for another transfer
-                await transfer.TakeSlotAsync(isBody ? engine.Transfers.BodyUploads : engine.Transfers.Uploads);
+                Transfers transfers = engine.State<Transfers>();
+                await transfer.TakeSlotAsync(isBody ? transfers.BodyUploads : transfers.Uploads);
                 Upload upload = await CreateAsync(transfer, route, pipe: false);
                 return new(upload.Id, await upload.WriteAsync(source, first));
             }
@@ -42,7 +43,7 @@ internal sealed class Upload(Transfer transfer, Session session, bool pipe, Atta
             Session session = await transfer.SessionAsync(until);
             try
             {
-                var request = new Request(Operations.AttachmentCreate.Type, value) { Arrived = Arrived };
+                var request = new Request(Operations.AttachmentCreate, value) { Arrived = Arrived };
                 AttachmentCreateReply created =
                     session.Read(Operations.AttachmentCreate, await session.CallAsync(request, transfer.Token));
                 transfer.Unfinished.Add(created.Id);

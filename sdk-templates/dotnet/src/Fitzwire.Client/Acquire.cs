@@ -71,7 +71,7 @@ internal sealed record Acquire(
             // "Already held" means that the broker does not know yet that a lease has ended or that an acquire was
             // given up. That makes no handle, so that no two of them have one fencing token (L-100).
             bool acquired = problem is null && reply.Kind == LeaseGrantKind.Acquired;
-            if (acquired && clock.Now < Held.Expiry(sent, Ttl))
+            if (acquired && clock.Now < Expiry.Of(sent, Ttl))
             {
                 return session.Over is null ? new Lease(new Held(session, this, token, sent)) : throw session.Over;
             }

@@ -27,6 +27,8 @@ internal sealed partial record Address(bool WebSocket, bool Tls, string Host, in
     /// <summary>Host and port, or the path of a Unix socket.</summary>
     public string Server => Unix ? Host : $"{(Host.Contains(':') ? $"[{Host}]" : Host)}:{Port}";
 
+    public Endpoint Endpoint => new(Host, Unix ? null : Port);
+
     /// <summary>What is connected to: the IP address and port if the name is resolved.</summary>
     public string Target => Ip is null ? Server : $"{new IPEndPoint(Ip, Port)}";
 

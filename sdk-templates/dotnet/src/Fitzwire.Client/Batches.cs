@@ -10,18 +10,13 @@ namespace Fitzwire;
 /// </summary>
 internal static class Batches
 {
-    /// <summary>Returns the capability that a request needs for its uploaded items.</summary>
-    public static Capability Needs(object? request) =>
-        request is QueueEnqueueBatchRequest { Upload: not null } or CommitApplyRequest { Upload: not null }
-            ? Capability.Workers
-            : 0;
-
     /// <summary>
     /// Returns the request to send, with trace headers unless they exceed a limit. An invalid request uploads nothing.
     /// </summary>
     /// <param name="engine">The client.</param>
     /// <param name="operation">ENQUEUE_BATCH or APPLY.</param>
     /// <param name="request">With all its items and bodies.</param>
+    /// <param name="traced">The same request with trace headers, or null.</param>
     /// <param name="route">A route that the request writes, whose permission covers the upload.</param>
     /// <param name="attachments">By item.</param>
     /// <param name="blame">Names the item that an error belongs to.</param>
@@ -30,12 +25,12 @@ internal static class Batches
         Engine engine,
         Operation<T> operation,
         T request,
+        object? traced,
         string route,
         Attachment?[] attachments,
         Func<int, FitzException, FitzException>? blame,
         CancellationToken cancellationToken)
     {
-        object? traced = Telemetry.Traced(request);
         T chosen = traced is T withHeaders ? withHeaders : request;
         bool inline = !Payloads.HasMovable(request) && Array.TrueForAll(attachments, one => one is null);
         if (inline && Size(operation, chosen) <= engine.ValueMax) return chosen;

@@ -27,7 +27,8 @@ internal sealed class CallPipes(Engine engine, string route, CancellationToken c
             : null;
         return await transfer.GuardAsync(async () =>
         {
-            await transfer.TakeSlotAsync(upload is null ? engine.Transfers.BodyCalls : engine.Transfers.Calls);
+            Transfers transfers = engine.State<Transfers>();
+            await transfer.TakeSlotAsync(upload is null ? transfers.BodyCalls : transfers.Calls);
             Attachment? body = await CreateAsync(files.Body, new MemoryStream(request.Body, writable: false));
             return Bodies.With(request, [new(body, await CreateAsync(files.Attachment, upload))]);
         });

@@ -8,6 +8,7 @@ namespace Fitzwire;
 /// </summary>
 internal sealed class Consumer
 {
+    private readonly Consumers _all;
     private readonly QueueTakeRequest _request; // with the batch and the wait of the first one
     private readonly Life _serving = new(); // ends when it takes nothing more
     private readonly HashSet<Delivery> _running = [];
@@ -24,6 +25,7 @@ internal sealed class Consumer
     public Consumer(Engine engine, string selector, QueueHandler handler, ConsumeOptions options)
     {
         Engine = engine;
+        _all = engine.State<Consumers>();
         Handler = handler ?? throw Failures.Invalid("no handler");
         Options = options;
         Check.Number("Concurrency", options.Concurrency, 1, Bounds.QueueBatchMax);
@@ -77,7 +79,7 @@ internal sealed class Consumer
     /// <summary>Sends the first TAKE, which does not wait, and throws its error.</summary>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
-        Engine.Consumers.Add(this);
+        _all.Running.Add(this);
         try
         {
             await Engine.InSessionAsync(session => TakeAsync(session, _request, cancellationToken), cancellationToken);
@@ -131,7 +133,7 @@ internal sealed class Consumer
         _alarm?.Dispose();
         Overdue.StopReports();
         Warnings.Flush();
-        Engine.Consumers.Remove(this);
+        _all.Running.Remove(this);
     }
 
     /// <summary>Waits until a TAKE may be written, and returns its session and size. Null: there is no more.</summary>
@@ -151,7 +153,7 @@ internal sealed class Consumer
     }
 
     private bool TakesIn(Session session) =>
-        !_serving.IsOver && !Engine.IsDraining && session.Over is null && !session.Leaving.Task.IsCompleted;
+        !_serving.IsOver && !_all.IsDraining && session.Over is null && !session.Leaving.Task.IsCompleted;
 
     /// <summary>Returns how many messages to ask for.</summary>
     private int Wanted()
@@ -201,7 +203,7 @@ internal sealed class Consumer
         while (_running.Count < Options.Concurrency && _buffer.TryDequeue(out var next))
         {
             TimeSpan now = Now;
-            if (now >= Held.Expiry(next.Reservation.Began, next.Reservation.Time))
+            if (now >= Expiry.Of(next.Reservation.Began, next.Reservation.Time))
             {
                 Release(next.Reservation);
                 continue;
@@ -283,7 +285,7 @@ internal sealed class Consumer
             _failure = Failures.Named(FitzTelemetry.QueueReceiveOperation, Selector, error);
             var failed = new FitzEvent(FitzTelemetry.QueueConsumerFailedEvent, Selector, Error: _failure);
             Warnings.Add(failed, "queue consumer stopped");
-            Engine.ConsumerFailed.TrySetResult(_failure);
+            _all.Failed.TrySetResult(_failure);
         }
         _serving.End(error);
         Stop();

@@ -3,7 +3,8 @@ using Fitzwire.Wire;
 namespace Fitzwire;
 
 /// <summary>
-/// What a client consists of: it keeps a session open until it is closed, and carries out operations in it.
+/// The connection of a client: it keeps a session open until it is closed, and carries out operations in it. The
+/// domains keep their state in services.
 /// </summary>
 internal sealed class Engine
 {
@@ -18,38 +19,41 @@ internal sealed class Engine
 
     private readonly Targets _targets;
     private readonly Dial _dial;
-    private readonly Bell _listed; // rings when there may be room for another listing
+    private readonly Func<Session, Goaway, Task<Exception>> _leave;
     private Session? _current; // for new calls
     private Session? _latest; // also while it takes no new calls
-    private FitzException? _closed; // why no new call begins any more
-    private Task? _closing;
-    private Transfers? _transfers;
-    private Task _running = Task.CompletedTask;
-    private int _listings;
     private Task _asking = Task.CompletedTask; // the last question to the source of tokens
     private string _token = ""; // the last one
     private bool _again; // it is sent once more
     private int _refusals; // of tokens in a row
 
-    public Engine(FitzClientOptions options)
+    /// <summary>Makes an engine that has not begun to connect.</summary>
+    /// <param name="options">The options as the program gave them.</param>
+    /// <param name="services">Makes the services, in the order in which they are called.</param>
+    /// <param name="barrier">A request that changes nothing, and is answered after all earlier messages (N-10).</param>
+    /// <param name="leave">Finishes the work of a session after GOAWAY, and returns why the session is left.</param>
+    public Engine(
+        FitzClientOptions options,
+        Func<Engine, Service[]> services,
+        Request barrier,
+        Func<Session, Goaway, Task<Exception>> leave)
     {
+        Barrier = barrier;
+        _leave = leave;
         Options = options.Checked();
         string? url = Options.Url ?? Environment.GetEnvironmentVariable(Defaults.UrlEnvironment);
         Address[] addresses = Address.ParseList(string.IsNullOrEmpty(url) ? Defaults.Url : url);
         _dial = Options.Dial ?? Network.Dial(Options.Tls);
-        Telemetry = new(addresses[0], Options.Logger);
+        Telemetry = new(addresses[0].Endpoint, Options.Logger);
         Loop = Options.Loop!;
         Clock = new(Loop, Options.TimeProvider == TimeProvider.System ? new MachineTime() : Options.TimeProvider);
         Resolve? resolve = Options.Dial is null ? Network.Resolve(Options.Tls) : null;
         _targets = new(addresses, Clock, resolve, (target, attempt) => GreetAsync(target, _token, false, attempt));
-        Keys = new(this);
         SendQueue = new(this);
         WaitQueue = new(this);
-        Publisher = new(this);
-        Coverage = new(this);
         Changed = new(Loop);
-        _listed = new(Loop);
         Status = new(Options.StatusEvents, new() { State = ConnState.Connecting });
+        Services = new(services(this));
     }
 
     public FitzClientOptions Options { get; }
@@ -60,40 +64,16 @@ internal sealed class Engine
 
     public Telemetry Telemetry { get; }
 
-    public Keys Keys { get; }
+    public Services Services { get; }
+
+    /// <summary>The request with which a window finds out what the broker has read.</summary>
+    public Request Barrier { get; }
 
     public SendQueue SendQueue { get; }
 
     public WaitQueue WaitQueue { get; }
 
-    public Publisher Publisher { get; }
-
-    public Coverage Coverage { get; }
-
-    /// <summary>Is made by the first transfer.</summary>
-    public Transfers Transfers => _transfers ??= new(this);
-
-    /// <summary>Those that hold messages.</summary>
-    public Outboxes Outboxes => field ??= new(this);
-
-    /// <summary>The sums of all outboxes. Null: none has counted anything.</summary>
-    public OutboxCounts? OutboxTotals { get; set; }
-
     public StatusFeed<ConnStatus> Status { get; }
-
-    public HashSet<Observer> Observers { get; } = [];
-
-    /// <summary>Until their last handler has ended.</summary>
-    public HashSet<Worker> Workers { get; } = [];
-
-    /// <summary>Until their last handler has returned and its outcome is answered.</summary>
-    public HashSet<Consumer> Consumers { get; } = [];
-
-    /// <summary>Completed with the first error that has stopped a consumer.</summary>
-    public Deferred<Exception> ConsumerFailed => field ??= new();
-
-    /// <summary>Whether the client has begun to drain or close, so that consumers take nothing more.</summary>
-    public bool IsDraining { get; private set; }
 
     /// <summary>The largest transport message that the latest session accepts. Any thread may read it.</summary>
     public int FrameMax => _latest?.FrameMax ?? int.MaxValue;
@@ -110,12 +90,26 @@ internal sealed class Engine
     /// <summary>Ends when the client is closed.</summary>
     public Life Life { get; } = new();
 
-    /// <summary>Acquires that are under way or wait in a line.</summary>
-    public int Acquiring { get; set; }
+    /// <summary>Why no new call begins any more. Null: the client accepts calls.</summary>
+    public FitzException? Closed { get; private set; }
+
+    /// <summary>Completed when no session is kept or dialled any more, which follows the end of the life.</summary>
+    public Task Running { get; private set; } = Task.CompletedTask;
 
     public long UnknownRecords { get; set; }
 
     public long LateReplies { get; set; }
+
+    /// <summary>Returns the service that holds the state of a domain. Any thread may call it.</summary>
+    public T State<T>()
+        where T : Service
+    {
+        foreach (Service service in Services.All)
+        {
+            if (service is T wanted) return wanted;
+        }
+        throw new InvalidOperationException($"the client has no service {typeof(T).Name}");
+    }
 
     /// <summary>Opens the first session.</summary>
     public Task OpenAsync(CancellationToken cancellationToken) =>
@@ -126,7 +120,7 @@ internal sealed class Engine
             try
             {
                 Session session = await BeginAsync(error => Options.WaitForBroker && error is not ConfigException);
-                _running = RunAsync(session);
+                Running = RunAsync(session);
                 return true;
             }
             catch (Exception error)
@@ -140,7 +134,7 @@ internal sealed class Engine
     /// <summary>Opens the first session in the background, however many attempts it takes.</summary>
     public void Start()
     {
-        _running = Loop.Do(StartAsync);
+        Running = Loop.Do(StartAsync);
 
         async Task StartAsync()
         {
@@ -178,10 +172,9 @@ internal sealed class Engine
         {
             TimeSpan opened = Clock.Now;
             Exception reason = await StayAsync(session);
-            if (_current == session) _current = null;
+            Retire(session);
             if (Life.IsOver) return;
             SetStatus(ConnState.Reconnecting, reason);
-            if (session.IssuesTickets && !session.Leaving.Task.IsCompleted) _transfers?.TicketEnded();
             await session.LeaveAsync(reason);
             Event(new(FitzTelemetry.ConnectionLostEvent, Error: reason));
             TimeSpan enough = session.Lifetime == previousLifetime ? Defaults.ReconnectBackoffReset : StableSession;
@@ -203,54 +196,27 @@ internal sealed class Engine
     private async Task<Exception> StayAsync(Session session)
     {
         await Clock.First(session.Leaving.Task, session.Ended.Task);
-        return session.Over ?? await DepartAsync(session, await session.Leaving.Task);
+        return session.Over ?? await _leave(session, await session.Leaving.Task);
     }
 
-    /// <summary>
-    /// Finishes the work of a session that the broker will close, within its grace period. Queue handlers are not
-    /// awaited: their reservations are stored, and they resume in the next session (W-67, Q-38).
-    /// </summary>
-    private async Task<Exception> DepartAsync(Session session, Goaway announced)
+    /// <summary>Sends no new calls in a session any more. They wait for the next one.</summary>
+    public void Retire(Session session)
     {
-        string text = Failures.Hide(announced.Reason, _token);
-        FitzException reason = Failures.Of(ErrorCodes.ConnGoaway, $"the broker is shutting down: {text}");
-        SetStatus(ConnState.Draining, reason);
-        TimeSpan end = Clock.Now + TimeSpan.FromMilliseconds(announced.GraceMs);
-        session.Rpc.Withdraw();
-        Task kept = Clock.All(Consumers.Select(consumer => consumer.LeaveAsync()));
-        foreach (Worker worker in Workers.ToArray()) // first, because handlers may need the session
-        {
-            await Clock.AtMost(Rest(), Clock.First(session.Ended.Task, worker.IdleAsync()));
-        }
-        if (Consumers.Count > 0)
-        {
-            await Clock.AtMost(Rest(), kept);
-            await Clock.AtMost(Rest(), Clock.All(Consumers.Select(consumer => consumer.QuietAsync(session))));
-        }
         if (_current == session) _current = null;
-        if (session.Over is null)
-        {
-            Task confirmed = session.Window.ConfirmAsync(Rest()); // the next flush reports a failure
-            await Clock.AtMost(Rest(), Clock.First(session.Ended.Task, session.QuietAsync()));
-            await confirmed;
-        }
-        return session.Over ?? reason;
-
-        TimeSpan Rest() => TimeSpan.FromTicks(Math.Max((end - Clock.Now).Ticks, 0));
     }
 
     /// <summary>Makes a session the current one.</summary>
     private void Use(Session session)
     {
-        if (_latest is not null && _latest.Lifetime != session.Lifetime) Coverage.LifetimeEnded();
+        bool restarted = _latest is not null && _latest.Lifetime != session.Lifetime;
         _current = _latest = session;
-        Telemetry.Server = _targets.Current;
+        Telemetry.Server = _targets.Current.Endpoint;
         long sessions = Status.Latest.Sessions + 1;
         Status.Put(new() { State = ConnState.Ready, Sessions = sessions, BrokerLifetime = session.Lifetime });
         Event(new(FitzTelemetry.ConnectedEvent, Count: sessions));
         Changed.Ring();
         WaitQueue.Resume();
-        foreach (Consumer consumer in Consumers) consumer.Resume();
+        foreach (Service service in Services.All) service.Opened(session, restarted);
     }
 
     /// <summary>Opens a session after a failure, however many attempts it takes.</summary>
@@ -314,38 +280,13 @@ internal sealed class Engine
     }
 
     /// <summary>Opens the second session, which has no effect on the client's status.</summary>
-    public async Task<Session> DialForTransfersAsync()
+    /// <param name="askTicket">Returns the credential for the latest session's broker. Null: a token is used.</param>
+    public Task<Session> DialForTransfersAsync(Func<CancellationToken, Task<string>>? askTicket)
     {
-        Session main = _latest!;
-        bool usesTicket = main.IssuesTickets;
         string token = "";
-        Targets targets = _targets.Beside(usesTicket, (target, attempt) => GreetAsync(target, token, true, attempt));
-        Session session;
-        try
-        {
-            session = await OpenAsync(targets, async attempt =>
-                token = await (usesTicket ? AskTicketAsync(main, attempt) : AskTokenAsync(attempt)));
-        }
-        catch (AuthException error) when (usesTicket) // its session has ended, and the next one will have another
-        {
-            throw Failures.Of(ErrorCodes.ConnRefused, $"the ticket was rejected: {error.Text}");
-        }
-        if (session.Capabilities.HasFlag(Capability.Transfer)) return session;
-        session.End(LacksTransfer());
-        throw LacksTransfer();
-    }
-
-    /// <summary>Asks for the authority of the main session, which may have outlived its JWT (T-53).</summary>
-    private static async Task<string> AskTicketAsync(Session main, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return (await main.ExchangeAsync(Operations.AttachmentTicket, new(), cancellationToken)).Ticket;
-        }
-        catch (FitzException error)
-        {
-            throw Failures.Of(ErrorCodes.ConnRefused, $"no ticket from the main session: {error.Text}");
-        }
+        Targets targets =
+            _targets.Beside(askTicket is not null, (target, attempt) => GreetAsync(target, token, true, attempt));
+        return OpenAsync(targets, async attempt => token = await (askTicket ?? AskTokenAsync)(attempt));
     }
 
     /// <summary>Gets a token and opens a session, within the connect timeout.</summary>
@@ -477,12 +418,12 @@ internal sealed class Engine
         if (!HasTransfer) throw LacksTransfer();
     }
 
-    private static FitzException LacksTransfer() =>
+    public static FitzException LacksTransfer() =>
         Failures.Of(ErrorCodes.ConnUnsupported, "the broker lacks the capability transfer");
 
     public void ThrowIfClosed()
     {
-        if (_closed is not null) throw _closed;
+        if (Closed is not null) throw Closed;
     }
 
     /// <summary>
@@ -492,32 +433,17 @@ internal sealed class Engine
     public int WaitingSize<TRequest>(Operation<TRequest> operation, TRequest request) =>
         Current is null ? Session.Encode(operation, request).Length : 0;
 
-    /// <summary>Waits until another observer may list (OB-29).</summary>
-    public Task<IDisposable> EnterListingAsync(CancellationToken cancellationToken) => Loop.Do(async () =>
-    {
-        while (_listings >= Bounds.SdkListParallelMax) await _listed.WaitAsync(cancellationToken);
-        _listings++;
-        return (IDisposable)new Place(Loop, () =>
-        {
-            _listings--;
-            _listed.Ring();
-        });
-    });
-
     /// <summary>
     /// Carries out an operation in whatever session there is. One that changes nothing is tried again when it fails for
-    /// a reason that passes (errors.md section 2).
+    /// a reason that passes (errors.md section 2), and so is one that the caller declares repeatable.
     /// </summary>
     public async Task<TReply> ExchangeAsync<TRequest, TReply>(
         Operation<TRequest, TReply> operation,
         TRequest request,
         CancellationToken cancellationToken,
-        Func<Request, Request>? more = null)
+        Func<Request, Request>? more = null,
+        bool repeatable = false)
     {
-        if (KeyedSend.HasKey(request))
-        {
-            return await KeyedSend.ExchangeAsync(this, operation, request, cancellationToken);
-        }
         for (int attempt = 1; ;)
         {
             try
@@ -529,7 +455,7 @@ internal sealed class Engine
             {
                 if (Failures.IsUnsent(error)) continue;
                 bool again = error.Retry is Retry.Backoff or Retry.Reconnect;
-                bool harmless = operation.ReadOnly || operation.Type == Operations.CommitSync.Type;
+                bool harmless = operation.ReadOnly || repeatable;
                 if (!again || !harmless || attempt >= Defaults.RetryAttempts) throw;
             }
             await PauseAsync(Defaults.RetryBackoff, attempt - 1, cancellationToken);
@@ -541,48 +467,9 @@ internal sealed class Engine
     public Task<TReply> AskAsync<TRequest, TReply>(
         Operation<TRequest, TReply> operation, TRequest request, CancellationToken cancellationToken) =>
         Telemetry.OperationAsync(
-            operation.Name, operation.Subject(request), () => SendAsync(operation, request, cancellationToken));
-
-    /// <summary>The same for a request with bodies, of which the large ones are uploaded first.</summary>
-    public Task<TReply> AskWithFilesAsync<TRequest, TReply>(
-        Operation<TRequest, TReply> operation,
-        TRequest request,
-        Attachment? attachment,
-        CancellationToken cancellationToken) =>
-        Telemetry.OperationAsync(operation.Name, operation.Subject(request), async () =>
-        {
-            if (request is QueueEnqueueBatchRequest { Route: var route })
-            {
-                TRequest batch = await Batches.FitAsync(this, operation, request, route, [], null, cancellationToken)
-                    .ConfigureAwait(Loop.IsCurrent);
-                return await Loop.Do(() => ExchangeAsync(operation, batch, cancellationToken))
-                    .ConfigureAwait(Loop.IsCurrent);
-            }
-            TRequest fitted = await Payloads.FitAsync(this, operation, request, attachment, cancellationToken)
-                .ConfigureAwait(Loop.IsCurrent);
-            return await SendAsync(operation, fitted, cancellationToken).ConfigureAwait(Loop.IsCurrent);
-        });
-
-    private Task<TReply> SendAsync<TRequest, TReply>(
-        Operation<TRequest, TReply> operation, TRequest request, CancellationToken cancellationToken) =>
-        Telemetry.Traced(request) is TRequest traced
-            ? Loop.Do(() => ExchangeTracedAsync(operation, traced, request, cancellationToken))
-            : Loop.Do(() => ExchangeAsync(operation, request, cancellationToken));
-
-    /// <summary>Sends a request with trace headers, or without them if they do not fit or are not supported.</summary>
-    private async Task<TReply> ExchangeTracedAsync<TRequest, TReply>(
-        Operation<TRequest, TReply> operation, TRequest traced, TRequest plain, CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await ExchangeAsync(operation, traced, cancellationToken);
-        }
-        catch (FitzException error) when (
-            error is { Code: ErrorCodes.ConfigInvalid or ErrorCodes.ConnUnsupported, Outcome: not Outcome.Unknown })
-        {
-            return await ExchangeAsync(operation, plain, cancellationToken); // nothing was sent
-        }
-    }
+            operation.Name,
+            operation.Subject(request),
+            () => Loop.Do(() => ExchangeAsync(operation, request, cancellationToken)));
 
     /// <summary>
     /// Repeats a read, off the loop, for as long as it fails for a reason that passes (K-34, S-62). A mistake of the
@@ -652,7 +539,7 @@ internal sealed class Engine
 
     // State and end.
 
-    private void SetStatus(ConnState state, Exception? reason = null)
+    public void SetStatus(ConnState state, Exception? reason = null)
     {
         if (Status.Latest.State == ConnState.Closed) return;
         Status.Put(new() { State = state, Reason = reason, Sessions = Status.Latest.Sessions });
@@ -666,121 +553,15 @@ internal sealed class Engine
         return read();
     });
 
-    /// <summary>What the client is at work on.</summary>
-    public ClientStats Stats()
-    {
-        Session? session = Open;
-        return new()
-        {
-            Pending = session?.Pending ?? 0,
-            GivenUp = session?.GivenUp ?? 0,
-            Queued = SendQueue.Count,
-            Leases = session?.Leases.Count ?? 0,
-            Acquiring = Acquiring,
-            Registrations = (session?.Registrations.Count + session?.Rpc.Workers.Count) ?? 0,
-            Buffered = session?.Registrations.Unread ?? 0,
-            Sessions = Status.Latest.Sessions,
-            UnknownRecords = UnknownRecords,
-            LateReplies = LateReplies,
-            OutboxUnknown = OutboxTotals?.Unknown ?? 0,
-            OutboxUnsent = OutboxTotals?.Unsent ?? 0,
-            OutboxDropped = OutboxTotals?.Dropped ?? 0,
-        };
-    }
+    /// <summary>Returns a text from the broker without the client's token.</summary>
+    public string HideToken(string text) => Failures.Hide(text, _token);
 
-    /// <summary>Lets nothing new begin.</summary>
-    private FitzException Refuse()
+    /// <summary>Fails the calls that wait for a session or a window, and all later ones, with the result.</summary>
+    public FitzException RejectCalls()
     {
-        _closed ??= Failures.Of(ErrorCodes.ConnClosed, "the client was closed");
+        Closed ??= Failures.Of(ErrorCodes.ConnClosed, "the client was closed");
         Changed.Ring();
         WaitQueue.Resume();
-        foreach (Observer observer in Observers.ToArray()) observer.Close();
-        foreach (Worker worker in Workers.ToArray()) worker.Close();
-        IsDraining = true;
-        foreach (Consumer consumer in Consumers) consumer.Cancel();
-        return _closed;
-    }
-
-    /// <summary>Closes the client when no call waits for an answer any more.</summary>
-    public async Task DrainAsync(CancellationToken cancellationToken)
-    {
-        // Workers and consumers first, because their handlers may need the client.
-        var stop = new Life();
-        using IDisposable cancelled = cancellationToken.OnCancelled(Loop, () => stop.End());
-        using IDisposable closed = Life.Token.OnCancelled(Loop, () => stop.End());
-        IsDraining = true;
-        foreach (Consumer consumer in Consumers) consumer.Drain();
-        Task delivered = Clock.All(Consumers.Select(consumer => consumer.IdleAsync()));
-        while (Workers.Count > 0 && !stop.IsOver)
-        {
-            Task[] drained = [.. Workers.ToArray().Select(worker => worker.DrainAsync(stop.Token))];
-            foreach (Task one in drained) await one.Quietly();
-        }
-        await Clock.OrCancelled(delivered, stop.Token).Quietly();
-        await Outboxes.EmptyAsync(stop.Token).Quietly();
-        Refuse();
-        SetStatus(ConnState.Draining);
-        if (_latest is { Over: null } session)
-        {
-            Task quiet = Clock.First(session.QuietAsync(), session.Ended.Task);
-            await session.Window.ConfirmPublishesAsync(Options.RequestTimeout, cancellationToken).Quietly();
-            await Clock.OrCancelled(quiet, cancellationToken).Quietly();
-        }
-        if (_transfers is not null) await _transfers.FinishedAsync(stop.Token).Quietly();
-        await Clock.OrCancelled(CloseAsync(), cancellationToken);
-    }
-
-    /// <summary>Releases every lease, and ends everything.</summary>
-    public Task CloseAsync()
-    {
-        return _closing ??= EndAsync();
-
-        async Task EndAsync()
-        {
-            FitzException closed = Refuse();
-            TimeSpan end = Clock.Now + Options.CloseTimeout;
-            Task flushed = Outboxes.CloseAsync(closed);
-            // A broker that does not answer gets half of the close timeout for releases and the window.
-            if (_latest is { } session)
-            {
-                Task confirmed = session.Window.ConfirmAsync(Options.CloseTimeout / 2);
-                Task released = ReleaseMessagesAsync(session, Options.CloseTimeout / 2);
-                await ReleaseAsync(session, Options.CloseTimeout / 2);
-                await released;
-                await confirmed;
-            }
-            await flushed;
-            Life.End(closed);
-            Task transfers = _transfers?.CloseAsync() ?? Task.CompletedTask;
-            if (_latest is not null) await _latest.LeaveAsync(closed);
-            await transfers;
-            await _running;
-            SetStatus(ConnState.Closed, closed);
-            Telemetry.Close();
-            // The process may exit next. With a manual clock, a blocked logger would hold this up forever.
-            if (Clock.IsReal && !Telemetry.Warned.IsCompleted) await Clock.AtMost(end - Clock.Now, Telemetry.Warned);
-        }
-    }
-
-    /// <summary>
-    /// Releases the messages of all consumers, so that closing uses no attempt. It waits at most for that time,
-    /// and half of it for cancelled handlers, which may still succeed.
-    /// </summary>
-    private async Task ReleaseMessagesAsync(Session session, TimeSpan most)
-    {
-        Task released = Clock.All(Consumers.Select(consumer => consumer.ReleaseAsync(session, most / 2)));
-        if (!released.IsCompleted) await Clock.AtMost(most, released);
-    }
-
-    /// <summary>
-    /// Releases what a session holds. It waits at most for that time, and no longer than the leases would last.
-    /// </summary>
-    private async Task ReleaseAsync(Session session, TimeSpan most)
-    {
-        Held[] leases = [.. session.Leases];
-        if (leases.Length == 0) return;
-        TimeSpan left = leases.Max(lease => lease.Deadline) - Clock.Now;
-        Task[] released = [.. leases.Select(lease => lease.Release(_closed)?.Quietly() ?? Task.CompletedTask)];
-        await Clock.AtMost(Units.Min(left, most), Clock.First(session.Ended.Task, Clock.All(released)));
+        return Closed;
     }
 }

@@ -64,11 +64,6 @@ internal static partial class Failures
             string code = $"code {refusal.Code}";
             meaning = new(refusal.Code, code, Retry.Never, Outcome.Unknown, info => new ServerException(info));
         }
-        else if (type == Operations.LeaseSubscribe.Type && meaning.Code == ErrorCodes.LeaseBadRequest)
-        {
-            // Of SUBSCRIBE, and of nothing else, a registration cap is reached (errors.md section 3).
-            meaning = meaning with { Make = info => new SubscriptionLimitException(info) };
-        }
         else if (type == Messages.SubEnded.Type)
         {
             meaning = meaning with { Make = info => new ServerException(info) }; // the cause of a lost subscription

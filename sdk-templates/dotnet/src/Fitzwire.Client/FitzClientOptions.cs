@@ -1,4 +1,3 @@
-using Fitzwire.Testing;
 using Fitzwire.Wire;
 using Microsoft.Extensions.Logging;
 
@@ -118,7 +117,7 @@ public sealed class FitzClientOptions
     internal FitzClientOptions Checked()
     {
         var copy = (FitzClientOptions)MemberwiseClone();
-        copy.Loop ??= (TimeProvider as ManualTime)?.Loop ?? new();
+        copy.Loop ??= (TimeProvider as IHasLoop)?.Loop ?? new();
         string? fromEnvironment = Environment.GetEnvironmentVariable(Defaults.TokenFileEnvironment);
         bool useEnvironment = Token is null && TokenSource is null && !string.IsNullOrEmpty(fromEnvironment);
         string? file = TokenFile ?? (useEnvironment ? fromEnvironment : null);

@@ -8,6 +8,7 @@ internal sealed class Held
     private readonly Life _life = new();
     private readonly CancellationTokenSource _lost = new();
     private readonly Engine _engine;
+    private readonly Leases _leases;
     private readonly bool _autoRenew;
     private TimeSpan _ttl;
     private int _failures; // of renewals in a row
@@ -21,8 +22,9 @@ internal sealed class Held
         Key = acquire.Key;
         Token = token;
         _engine = session.Engine;
+        _leases = _engine.State<Leases>();
         _autoRenew = acquire.AutoRenew;
-        session.Leases.Add(this);
+        _leases.Held.Add(this);
         Renewed(sent, acquire.Ttl);
     }
 
@@ -48,20 +50,6 @@ internal sealed class Held
     public bool Unseen { get; set; }
 
     /// <summary>
-    /// When a lease counts as expired that was granted or renewed by a request of that instant: earlier than the broker
-    /// does (L-95).
-    /// </summary>
-    public static TimeSpan Expiry(TimeSpan sent, TimeSpan ttl) => sent + ttl - Margin(ttl);
-
-    /// <summary>How much earlier that is.</summary>
-    private static TimeSpan Margin(TimeSpan ttl)
-    {
-        TimeSpan margin = ttl / Defaults.LostMarginFraction;
-        if (margin < Defaults.LostMarginMin) return Defaults.LostMarginMin;
-        return margin > Defaults.LostMarginMax ? Defaults.LostMarginMax : margin;
-    }
-
-    /// <summary>
     /// Returns how a lease was lost when the broker has refused with an error, null when it was not (L-98).
     /// </summary>
     public static LeaseLostReason? LostBy(FitzException error) => error.Code switch
@@ -76,7 +64,7 @@ internal sealed class Held
     {
         _ttl = ttl;
         _failures = 0;
-        ExpireAt(Expiry(sent, ttl));
+        ExpireAt(Expiry.Of(sent, ttl));
         RenewAt(sent + _engine.Spread(ttl / Defaults.RenewFraction, Defaults.RenewJitter)); // L-96
     }
 
@@ -142,7 +130,7 @@ internal sealed class Held
         Clock clock = _engine.Clock;
         TimeSpan sent = clock.Now;
         TimeSpan before = Deadline;
-        TimeSpan expiry = Expiry(sent, ttl);
+        TimeSpan expiry = Expiry.Of(sent, ttl);
         if (expiry < before) ExpireAt(expiry); // a shorter ttl counts as soon as it is sent
         try
         {
@@ -176,7 +164,7 @@ internal sealed class Held
         Lost = lost;
         _expiry?.Dispose();
         _renewal?.Dispose();
-        Session.Leases.Remove(this);
+        _leases.Held.Remove(this);
         _ = _lost.CancelAsync();
         _life.End();
         if (lost is not null) _engine.Event(new(FitzTelemetry.LeaseLostEvent, Key.Route, Error: lost));
@@ -189,12 +177,12 @@ internal sealed class Held
         if (!End(Failures.LeaseLost(Key.Route, reason, cause))) return;
         if (reason != LeaseLostReason.Expired || cause is not null)
         {
-            _engine.Keys.Leave(Key);
+            _leases.Keys.Leave(Key);
             return;
         }
         // The broker may count it as held for long: a renewal whose answer did not come has moved its deadline. The
         // margin is the program's, to end its work before others begin.
-        _engine.Later(Margin(_ttl), () => _ = FreeAsync().Quietly());
+        _engine.Later(Expiry.Margin(_ttl), () => _ = FreeAsync().Quietly());
     }
 
     /// <summary>Releases the lease, also because the client is closed. Null: it had ended.</summary>
@@ -217,7 +205,7 @@ internal sealed class Held
         }
         finally
         {
-            _engine.Keys.Leave(Key);
+            _leases.Keys.Leave(Key);
         }
     }
 }

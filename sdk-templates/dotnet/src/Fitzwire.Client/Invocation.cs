@@ -14,7 +14,7 @@ internal sealed class Invocation(Session session, RpcInvoke call)
     public void Start(Worker worker)
     {
         worker.Running.Add(this);
-        session.Rpc.Invocations.Add(call.CallId, this);
+        RpcSession.Of(session).Invocations.Add(call.CallId, this);
         // Unsafe: a handler is no part of the activity or request in which the client was made.
         ThreadPool.UnsafeQueueUserWorkItem(one => _ = HandleAsync(one), worker, preferLocal: false);
     }
@@ -43,7 +43,7 @@ internal sealed class Invocation(Session session, RpcInvoke call)
             Engine.Loop.Do(() =>
             {
                 worker.Running.Remove(this);
-                session.Rpc.Invocations.Remove(call.CallId);
+                RpcSession.Of(session).Invocations.Remove(call.CallId);
                 if (_working.IsCancellationRequested) Fail(ErrorCodes.RpcWorkerNotFound, "the handler was cancelled");
                 else if (failure is not null) Fail(ErrorCodes.RpcBackendError, failure);
                 else Finish(RpcSession.FailureOf(result) is null ? [result] : [result, []]);

@@ -27,6 +27,12 @@ public partial class KvClient
 
     private Engine Engine => _engine ?? throw new NotSupportedException("keys and values without a client");
 
+    /// <summary>Decode the pushes of its subscriptions.</summary>
+    internal static PushDecoder[] Decoders { get; } =
+    [
+        PushDecoder.Of(Feeds.Kv, Messages.KvNotify, push => Notice.Of(Routes.Kv, push.ConcreteRoute, [])),
+    ];
+
     /// <summary>Runs a function in a read-only transaction, which sees the keyspace as it was at one moment.</summary>
     public virtual Task<T> ViewAsync<T>(
         string route, Func<KvTransaction, Task<T>> body, CancellationToken cancellationToken = default) =>

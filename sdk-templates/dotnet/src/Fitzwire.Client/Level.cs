@@ -18,7 +18,7 @@ public enum Level
 /// <summary>
 /// Counts the writes of a client, because a broker cannot vouch for those that an earlier lifetime has answered.
 /// </summary>
-internal sealed class Coverage(Engine engine)
+internal sealed class Coverage(Engine engine) : Service
 {
     private long _written;
     private long _covered; // by a sync, or to be reported as lost
@@ -27,18 +27,23 @@ internal sealed class Coverage(Engine engine)
     public static CommitSyncRequest Request(Level level) =>
         new() { Level = (CommitLevel)Conversions.Defined(nameof(level), level) };
 
-    /// <summary>Counts a reply if it is the success of a durable write.</summary>
-    public void Replied(ushort type, ReadOnlyMemory<byte> value)
+    /// <summary>The writes that a sync covers.</summary>
+    public override IEnumerable<ushort> ReplyTypes =>
+    [
+        Operations.QueueEnqueue.Type, Operations.QueueEnqueueBatch.Type, Operations.KvCommit.Type,
+        Operations.KvWrite.Type, Operations.StreamCommit.Type, Operations.StreamAppendBatch.Type,
+        Operations.CommitApply.Type,
+    ];
+
+    /// <summary>Counts a write if it has succeeded.</summary>
+    public override void Received(Session session, ushort type, ReadOnlyMemory<byte> value)
     {
-        bool durable = type == Operations.QueueEnqueue.Type || type == Operations.QueueEnqueueBatch.Type
-            || type == Operations.KvCommit.Type || type == Operations.KvWrite.Type
-            || type == Operations.StreamCommit.Type || type == Operations.StreamAppendBatch.Type
-            || type == Operations.CommitApply.Type;
-        if (durable && Refusals.Read(value) is null) _written++;
+        if (Refusals.Read(value) is null) _written++;
     }
 
-    public void LifetimeEnded()
+    public override void Opened(Session session, bool restarted)
     {
+        if (!restarted) return;
         _lost |= _covered < _written;
         _covered = _written;
     }
@@ -49,7 +54,7 @@ internal sealed class Coverage(Engine engine)
         long written = _written;
         try
         {
-            await engine.ExchangeAsync(Operations.CommitSync, Request(level), cancellationToken);
+            await engine.ExchangeAsync(Operations.CommitSync, Request(level), cancellationToken, repeatable: true);
         }
         catch (FitzException error)
         {

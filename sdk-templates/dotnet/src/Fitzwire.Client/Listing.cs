@@ -133,7 +133,7 @@ internal static class Listing
         // for its own place (OB-29).
         using IDisposable? place = session is null
             ? null
-            : await engine.EnterListingAsync(cancellationToken).ConfigureAwait(Loop.IsCurrent);
+            : await engine.State<Leases>().EnterListingAsync(cancellationToken).ConfigureAwait(Loop.IsCurrent);
         for (LeaseCursor? after = options.Cursor?.At; ;)
         {
             LeasePage page = await engine.OperationAsync(list, selector, FetchAsync).ConfigureAwait(Loop.IsCurrent);

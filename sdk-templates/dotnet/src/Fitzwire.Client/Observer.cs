@@ -49,7 +49,7 @@ internal sealed class Observer
         {
             throw Failures.Named(FitzTelemetry.LeaseObserveOperation, selector, error);
         }
-        engine.Observers.Add(this);
+        engine.State<Leases>().Observers.Add(this);
         _ = RunAsync();
     }
 
@@ -113,7 +113,7 @@ internal sealed class Observer
         Begin(watcher, session.Lifetime);
         try
         {
-            await session.Registrations.WatchAsync(Feeds.Lease, Selector, watcher, gap);
+            await Leases.WatchAsync(session, Selector, watcher, gap);
             for (int failures = 0; ;)
             {
                 TimeSpan wait;
@@ -307,7 +307,7 @@ internal sealed class Observer
         Move(closed ? StaleReason.Closed : StaleReason.Failed);
         Status.End();
         foreach (Channel<InventoryChange> loop in _loops) loop.Writer.TryComplete(closed ? null : reason);
-        Engine.Observers.Remove(this);
+        Engine.State<Leases>().Observers.Remove(this);
         _moved.Ring();
     }
 

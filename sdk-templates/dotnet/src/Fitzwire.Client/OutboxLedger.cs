@@ -188,7 +188,8 @@ internal sealed class OutboxLedger(Engine engine, OutboxOptions options)
     private void Count(OutboxCounts more)
     {
         Counts = Sum(Counts);
-        engine.OutboxTotals = Sum(engine.OutboxTotals ?? new());
+        Outboxes all = engine.State<Outboxes>();
+        all.Totals = Sum(all.Totals);
 
         OutboxCounts Sum(OutboxCounts before) => new()
         {

@@ -49,7 +49,7 @@ internal sealed class OutboxSender
         _engine.ScopeAsync(FitzTelemetry.QueueOutboxOperation, _route, () =>
         {
             Wire.QueueEntry copy = Conversions.Encode(entry, FitzTelemetry.QueueOutboxOperation);
-            var traced = Telemetry.Traced(copy) as Wire.QueueEntry;
+            var traced = TraceHeaders.Traced(copy) as Wire.QueueEntry;
             return _engine.Loop.Do(() => AddAsync(copy, traced, cancellationToken));
         });
 
@@ -66,7 +66,7 @@ internal sealed class OutboxSender
             if (_ledger.HasRoom(message))
             {
                 ulong number = _ledger.Add(message);
-                if (_engine.Outboxes.Add(this)) _ = RunAsync();
+                if (_engine.State<Outboxes>().Add(this)) _ = RunAsync();
                 return number;
             }
             if (_options.Full == OutboxFull.Fail) throw Failures.Of(ErrorCodes.RequestOverload, "the outbox is full");
@@ -144,7 +144,7 @@ internal sealed class OutboxSender
     {
         _warnings.Flush();
         LogAbandoned(_ledger.End(error), error);
-        _engine.Outboxes.Remove(this);
+        _engine.State<Outboxes>().Remove(this);
         _life.End();
         _changed.Ring();
     }
@@ -207,7 +207,7 @@ internal sealed class OutboxSender
         catch (OperationCanceledException) // the outbox has ended
         {
         }
-        _engine.Outboxes.Remove(this);
+        _engine.State<Outboxes>().Remove(this);
 
         Task PauseAsync(int attempt) => _engine.Clock.Delay(_engine.Delay(Defaults.RetryBackoff, attempt), _life.Token);
     }
@@ -299,7 +299,8 @@ internal sealed class OutboxSender
     private async Task ExchangeAsync<TRequest, TReply>(
         Session session, Operation<TRequest, TReply> operation, TRequest request)
     {
-        Request sent = session.Prepare(operation, request) with { IsOfOutbox = true };
+        // An outbox knows the level of its own messages, so the client's sync does not count them.
+        Request sent = session.Prepare(operation, request) with { HidesReply = true };
         session.Read(operation, await session.CallAsync(sent, _life.Token));
     }
 }

@@ -3,15 +3,24 @@ using Fitzwire.Wire;
 namespace Fitzwire;
 
 /// <summary>The publishes of a client that wait, and what the next flush reports (N-12, N-13).</summary>
-internal sealed class Publisher(Engine engine)
+internal sealed class Publisher(Engine engine) : Service
 {
     private readonly HashSet<Task> _waiting = [];
     private List<NoticeRefusal> _refusals = [];
     private Window? _window; // of the last publish
     private long _reported; // of the losses, by a flush
+    private long _losses; // sessions that have ended with unconfirmed publishes
 
-    /// <summary>How many sessions have ended with unconfirmed publishes.</summary>
-    public long Losses { get; set; }
+    /// <summary>An UNSUBSCRIBE that removes nothing. Its reply confirms all earlier publishes (N-10).</summary>
+    public static Request Barrier { get; } =
+        new(Operations.NoticeUnsubscribe, Session.Encode(Operations.NoticeUnsubscribe, new() { SubscriptionId = 0 }));
+
+    public override IEnumerable<ushort> PushTypes => [Operations.NoticePublish.Type];
+
+    public override void Ended(Session session, Exception reason)
+    {
+        if (session.Window.HasUnconfirmedPublishes) _losses++;
+    }
 
     public async Task PublishAsync(NoticePublishRequest request, CancellationToken cancellationToken)
     {
@@ -63,9 +72,9 @@ internal sealed class Publisher(Engine engine)
         {
             throw Failures.Of(ErrorCodes.RequestTimeout, "no reply in time");
         }
-        if (Losses > reported)
+        if (_losses > reported)
         {
-            _reported = Losses;
+            _reported = _losses;
             throw Failures.Of(ErrorCodes.ConnLost, "the session ended before the broker confirmed all notices");
         }
         List<NoticeRefusal> refusals = _refusals;
@@ -74,7 +83,7 @@ internal sealed class Publisher(Engine engine)
     }
 
     /// <summary>Counts the error frame of a PUBLISH (N-11).</summary>
-    public void Refused(ReadOnlyMemory<byte> value)
+    public override void Received(Session session, ushort type, ReadOnlyMemory<byte> value)
     {
         Refusal refusal = Refusals.Read(value) ?? throw Failures.Violation("the refusal of a notice");
         string code = Failures.Refused(Operations.NoticePublish.Type, Operations.NoticePublish.Domain, refusal).Code;

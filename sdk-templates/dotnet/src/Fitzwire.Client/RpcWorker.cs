@@ -99,9 +99,11 @@ public class RpcWorker : IAsyncDisposable
 /// <summary>Keeps a pattern registered, and knows the handlers that run for it (P-44, P-46).</summary>
 internal sealed class Worker(Engine engine, string pattern, RpcHandler handler, int places)
 {
+    private readonly HashSet<Worker> _all = engine.State<RpcSessions>().Workers;
     private readonly Life _serving = new();
     private readonly Deferred _drained = new();
     private Session? _session; // of the last 300
+    private RpcSession? _rpc; // of that session
     private Deferred? _idle;
     private bool _closed;
 
@@ -120,11 +122,11 @@ internal sealed class Worker(Engine engine, string pattern, RpcHandler handler, 
 
     public async Task OpenAsync(CancellationToken cancellationToken)
     {
-        if (engine.Workers.Any(other => other.Pattern == pattern && !other._serving.IsOver))
+        if (_all.Any(other => other.Pattern == pattern && !other._serving.IsOver))
         {
             throw Failures.Invalid("the client already serves this pattern");
         }
-        engine.Workers.Add(this);
+        _all.Add(this);
         using IDisposable cancelled = cancellationToken.OnCancelled(engine.Loop, Close);
         try
         {
@@ -145,9 +147,11 @@ internal sealed class Worker(Engine engine, string pattern, RpcHandler handler, 
 
     private async Task RegisterAsync(Session session)
     {
-        session.Rpc.ThrowIfUnsupported();
+        RpcSession rpc = RpcSession.Of(session);
+        rpc.ThrowIfUnsupported();
         if (TakesAttachments) engine.RequireTransfer();
         _session = session;
+        _rpc = rpc;
         try
         {
             await session.ExchangeAsync(
@@ -160,11 +164,11 @@ internal sealed class Worker(Engine engine, string pattern, RpcHandler handler, 
                     Attachments = Conversions.UnlessZero(TakesAttachments),
                 },
                 _serving.Token,
-                request => request with { Labelled = label => session.Rpc.Workers.Add(label, this) });
+                request => request with { Labelled = label => rpc.Workers.Add(label, this) });
         }
         catch (FitzException error)
         {
-            session.Rpc.Withdraw(this); // after a timeout it may yet succeed
+            rpc.Withdraw(this); // after a timeout it may yet succeed
             throw error.With(info => info with { Operation = FitzTelemetry.RpcServeOperation });
         }
     }
@@ -206,7 +210,7 @@ internal sealed class Worker(Engine engine, string pattern, RpcHandler handler, 
     private void Stop()
     {
         _serving.End();
-        _session?.Rpc.Withdraw(this);
+        _rpc?.Withdraw(this);
         Settle();
     }
 
@@ -237,11 +241,11 @@ internal sealed class Worker(Engine engine, string pattern, RpcHandler handler, 
     /// <summary>Ends a worker that has stopped, when no handler runs and no call can be on its way.</summary>
     public void Settle()
     {
-        if (Running.Count > 0 || (_session?.Rpc.Workers.ContainsValue(this) ?? false)) return;
+        if (Running.Count > 0 || (_rpc?.Workers.ContainsValue(this) ?? false)) return;
         _idle?.TrySetResult();
         _idle = null;
         if (!_serving.IsOver) return;
-        engine.Workers.Remove(this);
+        _all.Remove(this);
         _drained.TrySetResult();
     }
 }

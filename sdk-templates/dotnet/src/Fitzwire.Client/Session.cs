@@ -3,8 +3,10 @@ using Fitzwire.Wire;
 namespace Fitzwire;
 
 /// <summary>A request of a session.</summary>
-internal sealed record Request(ushort Type, ReadOnlyMemory<byte> Value)
+internal sealed record Request(Operation Operation, ReadOnlyMemory<byte> Value)
 {
+    public ushort Type => Operation.Type;
+
     /// <summary>How long the broker may hold the last reply back, besides the request timeout.</summary>
     public TimeSpan Wait { get; init; }
 
@@ -14,8 +16,11 @@ internal sealed record Request(ushort Type, ReadOnlyMemory<byte> Value)
     /// <summary>The instant after which it must not be written.</summary>
     public TimeSpan? NotAfter { get; init; }
 
-    /// <summary>An outbox knows the level of its own messages, so the client's sync does not count them.</summary>
-    public bool IsOfOutbox { get; init; }
+    /// <summary>No service sees its reply.</summary>
+    public bool HidesReply { get; init; }
+
+    /// <summary>It is sent at once, and does not count among the requests in flight.</summary>
+    public bool NeedsNoSlot { get; init; }
 
     /// <summary>Whether another reply follows this one. A request with it is cancelled when it is given up.</summary>
     public Func<ReadOnlyMemory<byte>, bool>? Queued { get; init; }
@@ -131,14 +136,12 @@ internal sealed class Session
     private TimeSpan _pinged;
     private ulong _nonce;
     private IDisposable? _keeper;
-    private uint _goaway; // the code of it
 
     public Session(Engine engine, Transport transport, string token)
     {
         Engine = engine;
         Registrations = new(this);
         Window = new(this);
-        Rpc = new(this);
         _transport = transport;
         _token = token;
         _clock = engine.Clock;
@@ -158,18 +161,14 @@ internal sealed class Session
 
     public Window Window { get; }
 
-    public RpcSession Rpc { get; }
-
-    public HashSet<Held> Leases { get; } = [];
-
-    /// <summary>How many are open, from before their BEGIN is sent.</summary>
-    public int Transactions { get; set; }
-
     /// <summary>Completed when the session has ended.</summary>
     public Deferred Ended { get; } = new();
 
     /// <summary>Completed when the broker has announced the end of the session.</summary>
     public Deferred<Goaway> Leaving { get; } = new();
+
+    /// <summary>The code of the latest GOAWAY. 0: there was none.</summary>
+    public uint GoawayCode { get; private set; }
 
     /// <summary>Why the session has ended.</summary>
     public Exception? Over { get; private set; }
@@ -177,7 +176,7 @@ internal sealed class Session
     /// <summary>Identity of the broker process.</summary>
     public string Lifetime { get; private set; } = "";
 
-    public int Pending => _pending.Count + Rpc.Calls.Count;
+    public int Pending => _pending.Count;
 
     public int GivenUp { get; private set; }
 
@@ -223,7 +222,7 @@ internal sealed class Session
         Lane lane = LaneOf(call);
         bool behindOverflow = lane == _others && _overflow.Count > 0;
         bool first = lane.Line.Count == 0 && !behindOverflow;
-        if (Over is not null || request.Labelled is not null || IsTicket(call) || (first && MaySend(call)))
+        if (Over is not null || request.Labelled is not null || request.NeedsNoSlot || (first && MaySend(call)))
         {
             Send(call);
         }
@@ -365,9 +364,6 @@ internal sealed class Session
     private static bool Polls(Call call) => call.Request.Wait > TimeSpan.Zero
         && (call.Request.Type == Operations.QueueTake.Type || call.Request.Type == Operations.StreamFetch.Type);
 
-    /// <summary>Nothing holds a TICKET back, because the requests in flight may wait for a transfer.</summary>
-    private static bool IsTicket(Call call) => call.Request.Type == Operations.AttachmentTicket.Type;
-
     private static bool IsCancellable(Call call) => call.Request.Queued is not null || Polls(call)
         || call.Request.Type == Operations.QueueTake.Type || Writes.MayPark(call.Request.Type);
 
@@ -392,7 +388,7 @@ internal sealed class Session
     /// </summary>
     public void Insist(Operation operation, byte[] value, Func<bool>? wanted = null, int attempt = 0)
     {
-        Post(new(operation.Type, value) { Arrived = Arrived });
+        Post(new(operation, value) { Arrived = Arrived });
 
         void Arrived(ReadOnlyMemory<byte> reply, bool late)
         {
@@ -430,7 +426,7 @@ internal sealed class Session
         }
         call.Label = _labels;
         call.Sent = _clock.Now;
-        call.InFlight = call.Answer is not null && !Polls(call) && !IsTicket(call); // these do not count (W-57, T-53)
+        call.InFlight = call.Answer is not null && !Polls(call) && !call.Request.NeedsNoSlot; // W-57, T-53
         call.Mark = Window.Count(IsBulk(call) ? message : null);
         if (call.InFlight) LaneOf(call).InFlight++;
         _pending.Add(call.Label, call);
@@ -525,14 +521,14 @@ internal sealed class Session
             GivenUp--;
             if (!IsForTransfers) Engine.LateReplies++;
         }
-        if (!call.Request.IsOfOutbox) Engine.Coverage.Replied(type, value);
+        if (!call.Request.HidesReply) Engine.Services.OfReply(type)?.Received(this, type, value);
         call.Request.Arrived?.Invoke(value, call.Late);
         call.Answer?.TrySetResult(value);
         if (call.Parked) Settle();
     }
 
     /// <summary>
-    /// Completed when no transaction is open and no call waits; renewals, acquires in line and polls are left out.
+    /// Completed when no service is busy and no call waits; renewals, acquires in line and polls are left out.
     /// </summary>
     public Task QuietAsync()
     {
@@ -543,7 +539,11 @@ internal sealed class Session
 
     public void Settle()
     {
-        if (_quiet is null || Rpc.IsBusy || Transactions > 0 || _others.Line.Count + _overflow.Count > 0) return;
+        if (_quiet is null || _others.Line.Count + _overflow.Count > 0) return;
+        foreach (Service service in Engine.Services.All)
+        {
+            if (service.IsBusy(this)) return;
+        }
         IEnumerable<Call> awaited = _pending.Values.Where(call => !call.Late);
         if (awaited.Any(call => call.Parked)) return;
         if (awaited.Any(call => call.InFlight && call.Request.Type != Operations.LeaseRenew.Type)) return;
@@ -574,13 +574,13 @@ internal sealed class Session
     public Request Prepare<TRequest>(Operation<TRequest> operation, TRequest request)
     {
         Require(operation, request);
-        return new(operation.Type, Encode(operation, request));
+        return new(operation, Encode(operation, request));
     }
 
     /// <summary>Throws if the broker lacks a capability that a request needs.</summary>
     public void Require<TRequest>(Operation<TRequest> operation, TRequest request)
     {
-        Capability missing = ((operation.Needs?.Invoke(request) ?? 0) | Batches.Needs(request)) & ~Capabilities;
+        Capability missing = (operation.Needs?.Invoke(request) ?? 0) & ~Capabilities;
         if (missing == 0) return;
         string name = Failures.Word(Enum.GetValues<Capability>().First(one => missing.HasFlag(one)));
         throw Failures.Of(ErrorCodes.ConnUnsupported, $"the broker lacks the capability {name}");
@@ -690,7 +690,8 @@ internal sealed class Session
         _pauseLeft -= _clock.Now - began;
     }
 
-    private static T Decode<T>(Message<T> message, ReadOnlyMemory<byte> value, string what)
+    /// <summary>Decodes a message of the broker, or throws <c>protocol.violation</c>.</summary>
+    public static T Decode<T>(Message<T> message, ReadOnlyMemory<byte> value, string what)
     {
         try
         {
@@ -762,32 +763,20 @@ internal sealed class Session
         else if (type == Messages.Goaway.Type)
         {
             Goaway announced = Decode(Messages.Goaway, value, "goaway");
-            _goaway = announced.Code;
+            GoawayCode = announced.Code;
             Leaving.TrySetResult(announced);
         }
         else if (type == Messages.SubEnded.Type)
         {
             Registrations.Ended(Decode(Messages.SubEnded, value, "the end of a registration"));
         }
-        else if (type == Operations.NoticePublish.Type)
+        else if (Engine.Services.OfPush(type) is { } service)
         {
-            Engine.Publisher.Refused(value);
-        }
-        else if (type == Messages.RpcInvoke.Type)
-        {
-            Rpc.Invoked(Decode(Messages.RpcInvoke, value, "a call"));
-        }
-        else if (type == Messages.RpcResponse.Type)
-        {
-            Rpc.Responded(Decode(Messages.RpcResponse, value, "a frame of an answer"));
-        }
-        else if (type == Messages.RpcLifecycle.Type)
-        {
-            Rpc.Signalled(Decode(Messages.RpcLifecycle, value, "a signal of a call"));
+            service.Received(this, type, value);
         }
         else if (kind == RecordClass.Push)
         {
-            Registrations.Pushed(type, value);
+            Engine.UnknownRecords++;
         }
         else if (type != Messages.Cancelled.Type) // what became of the request is in its reply
         {
@@ -890,11 +879,8 @@ internal sealed class Session
         _keeper?.Dispose();
         Window.End();
         _greeted.TrySetException(reason);
+        foreach (Service service in Engine.Services.All) service.Ended(this, reason);
         bool closed = reason is FitzException { Code: ErrorCodes.ConnClosed };
-        LeaseLostReason why = LeaseLostReason.Disconnected;
-        if (closed) why = LeaseLostReason.ClientClosed;
-        else if (_goaway == Failures.NumberOf(ErrorCodes.GoawayShutdown)) why = LeaseLostReason.BrokerRestarted;
-        foreach (Held lease in Leases.ToArray()) lease.Lose(why, reason);
         Registrations.End(
             closed ? SubscriptionLostReason.ClientClosed : SubscriptionLostReason.Disconnected, reason);
         Call[] pending = [.. _pending.Values];
@@ -905,7 +891,6 @@ internal sealed class Session
         _others.Line.Clear();
         GivenUp = 0;
         if (reason is FitzException error) reason = error.Unknown();
-        Rpc.End(reason);
         Settle();
         foreach (Call call in pending) call.Answer?.TrySetException(reason);
         foreach (Call call in line)
@@ -913,7 +898,6 @@ internal sealed class Session
             call.Place?.Dispose();
             call.Answer?.TrySetException(Unsent());
         }
-        foreach (Consumer consumer in Engine.Consumers) consumer.SessionEnded(this);
         Ended.SetResult();
         return true;
     }

@@ -9,7 +9,7 @@ internal static class Signals
     private static readonly TimeSpan SlowDrain = TimeSpan.FromSeconds(5);
 
     /// <summary>Is <see cref="FitzClient.RunUntilSignalAsync"/>, on the loop.</summary>
-    public static async Task RunUntilAsync(Engine engine, CancellationToken cancellationToken)
+    public static async Task RunUntilAsync(Engine engine, Shutdown shutdown, CancellationToken cancellationToken)
     {
         var stop = new Deferred();
         int signals = 0;
@@ -18,16 +18,17 @@ internal static class Signals
         using IDisposable cancelled = cancellationToken.OnCancelled(engine.Loop, () => stop.TrySetResult());
         var closed = new Deferred();
         using IDisposable ended = engine.Life.Token.OnCancelled(engine.Loop, closed.SetResult);
-        Task<Exception> failed = engine.ConsumerFailed.Task;
+        Consumers consumers = engine.State<Consumers>();
+        Task<Exception> failed = consumers.Failed.Task;
 
         await Clock.First(stop.Task, failed, closed.Task);
         Exception? closedEarly = stop.Task.IsCompleted ? null : engine.Life.Reason;
         using IDisposable slow = engine.Clock.After(SlowDrain, () => engine.Telemetry.Warn(
             new(FitzTelemetry.SystemName, "client"),
-            $"still draining (busy consumers: {engine.Consumers.Count(consumer => consumer.IsBusy)}, outbox messages: "
-            + $"{engine.Outboxes.Held}, connection: {Failures.Word(engine.Status.Latest.State)}); "
+            $"still draining (busy consumers: {consumers.Running.Count(one => one.IsBusy)}, outbox messages: "
+            + $"{engine.State<Outboxes>().Held}, connection: {Failures.Word(engine.Status.Latest.State)}); "
             + "a second signal closes"));
-        await engine.DrainAsync(CancellationToken.None);
+        await shutdown.DrainAsync(CancellationToken.None);
         if (failed.IsCompleted) throw await failed;
         if (closedEarly is not null) throw closedEarly;
 
@@ -35,7 +36,7 @@ internal static class Signals
         {
             signal.Cancel = true;
             stop.TrySetResult();
-            if (Interlocked.Increment(ref signals) > 1) _ = engine.Loop.Do(engine.CloseAsync);
+            if (Interlocked.Increment(ref signals) > 1) _ = engine.Loop.Do(shutdown.CloseAsync);
         }
     }
 }

@@ -52,6 +52,12 @@ public partial class StreamClient
 
     private Engine Engine => _engine ?? throw new NotSupportedException("streams without a client");
 
+    /// <summary>Decode the pushes of its subscriptions.</summary>
+    internal static PushDecoder[] Decoders { get; } =
+    [
+        PushDecoder.Of(Feeds.Stream, Messages.StreamNotify, push => Notice.Of(Routes.Stream, push.ConcreteRoute, [])),
+    ];
+
     /// <summary>
     /// Stores records at the end of a log, all or none, and returns the offset of the first. Without records it returns
     /// the next offset. The entries are copied at once.

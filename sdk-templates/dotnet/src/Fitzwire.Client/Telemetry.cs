@@ -9,6 +9,9 @@ namespace Fitzwire;
 /// <summary>Something that happened without being the result of a call.</summary>
 internal sealed record FitzEvent(string Name, string? Route = null, long Count = 0, Exception? Error = null);
 
+/// <summary>A broker as telemetry names it. A Unix socket has its path as the host, and no port.</summary>
+internal sealed record Endpoint(string Host, int? Port);
+
 /// <summary>
 /// Reports what a client does to the diagnostics of the platform and to its logger. These run code of the program, so
 /// that nothing is reported on the loop of the client: who is slow there delays nothing.
@@ -35,7 +38,7 @@ internal sealed partial class Telemetry
     private readonly ILogger? _logger;
     private int _unwritten; // warnings
 
-    public Telemetry(Address server, ILogger? logger)
+    public Telemetry(Endpoint server, ILogger? logger)
     {
         Server = server;
         _logger = logger;
@@ -43,7 +46,7 @@ internal sealed partial class Telemetry
     }
 
     /// <summary>The broker that operations are attributed to.</summary>
-    public Address Server { get; set; }
+    public Endpoint Server { get; set; }
 
     /// <summary>Takes note of an event, and never waits.</summary>
     public void Event(FitzEvent happened) => _reports.Writer.TryWrite(() =>
@@ -111,14 +114,8 @@ internal sealed partial class Telemetry
     private static string Printable(string text) => string.Concat(
         text.Select(c => char.IsControl(c) || c is '\u2028' or '\u2029' ? $"\\u{(int)c:x4}" : c.ToString()));
 
-    /// <summary>Returns a request with the trace context in its headers. Null: there is nothing to add.</summary>
-    public static object? Traced(object? request)
-    {
-        if (!Source.HasListeners() || Activity.Current is not { } current) return null;
-        object? traced = null;
-        Guard(() => traced = TraceHeaders.Inject(request, current));
-        return traced;
-    }
+    /// <summary>The activity whose context goes into the messages that are sent now. Null: nothing is traced.</summary>
+    public static Activity? Sender => Source.HasListeners() ? Activity.Current : null;
 
     /// <summary>Starts the activity of a queue handler, as a child of the one that sent its message.</summary>
     public Activity? BeginHandler(IReadOnlyDictionary<string, string> headers)
@@ -131,12 +128,28 @@ internal sealed partial class Telemetry
             Guard(() =>
             {
                 const string Name = $"{FitzTelemetry.SystemName}.{HandlerOperation}";
-                ActivityContext sender = TraceHeaders.Extract(headers);
+                ActivityContext sender = Extract(headers);
                 activity = Source.StartActivity(Name, ActivityKind.Consumer, sender, Tags(HandlerOperation));
-                foreach ((string key, string? value) in TraceHeaders.Baggage(headers)) activity?.AddBaggage(key, value);
+                foreach ((string key, string? value) in Baggage(headers)) activity?.AddBaggage(key, value);
             });
             return activity;
         }
+    }
+
+    /// <summary>Returns the sender's context, or the default if the headers have no valid one.</summary>
+    private static ActivityContext Extract(IReadOnlyDictionary<string, string> headers)
+    {
+        DistributedContextPropagator.Current.ExtractTraceIdAndState(headers, Get, out string? id, out string? state);
+        return ActivityContext.TryParse(id, state, isRemote: true, out ActivityContext context) ? context : default;
+    }
+
+    private static IEnumerable<KeyValuePair<string, string?>> Baggage(IReadOnlyDictionary<string, string> headers) =>
+        DistributedContextPropagator.Current.ExtractBaggage(headers, Get) ?? [];
+
+    private static void Get(object? headers, string name, out string? value, out IEnumerable<string>? values)
+    {
+        value = ((IReadOnlyDictionary<string, string>)headers!).GetValueOrDefault(name);
+        values = null;
     }
 
     public static void EndHandler(Activity? activity, Exception? failure)
@@ -153,14 +166,14 @@ internal sealed partial class Telemetry
 
     private TagList Tags(string operation)
     {
-        Address server = Server;
+        Endpoint server = Server;
         var tags = new TagList
         {
             { FitzTelemetry.SystemAttribute, FitzTelemetry.SystemName },
             { FitzTelemetry.OperationAttribute, operation },
             { FitzTelemetry.ServerAddressAttribute, server.Host },
         };
-        if (!server.Unix) tags.Add(FitzTelemetry.ServerPortAttribute, server.Port);
+        if (server.Port is { } port) tags.Add(FitzTelemetry.ServerPortAttribute, port);
         return tags;
     }
 
@@ -180,7 +193,7 @@ internal sealed partial class Telemetry
     }
 
     /// <summary>Calls listeners or the logger. What they throw changes no result.</summary>
-    private static void Guard(Action report)
+    public static void Guard(Action report)
     {
         try
         {

@@ -6,7 +6,7 @@ namespace Fitzwire;
 /// The second session of a client, in which blocks travel so that no renewal waits behind them. It is opened by the
 /// first transfer that needs it, and closed when it has been idle for a while.
 /// </summary>
-internal sealed class Transfers(Engine engine)
+internal sealed class Transfers(Engine engine) : Service
 {
     private readonly Bell _idle = new(engine.Loop);
     private Session? _session;
@@ -40,7 +40,7 @@ internal sealed class Transfers(Engine engine)
         _expiry?.Dispose();
     }
 
-    public void Ended()
+    public void Finished()
     {
         _running--;
         Watch();
@@ -80,7 +80,7 @@ internal sealed class Transfers(Engine engine)
 
     private async Task DialAsync()
     {
-        _session = await engine.DialForTransfersAsync();
+        _session = await Ticket.DialAsync(engine);
         _ = FollowAsync(_session);
 
         async Task FollowAsync(Session session)
@@ -112,7 +112,11 @@ internal sealed class Transfers(Engine engine)
     /// Ends the session after the loss of the main one. The broker may notice that loss much later, and would then
     /// abort the pipes of the next main session (T-52).
     /// </summary>
-    public void TicketEnded() => Current?.End(Failures.Of(ErrorCodes.ConnLost, "the main session was lost"));
+    public override void Ended(Session session, Exception reason)
+    {
+        bool lost = session == engine.Latest && !engine.Life.IsOver && !session.Leaving.Task.IsCompleted;
+        if (lost && session.IssuesTickets) Current?.End(Failures.Of(ErrorCodes.ConnLost, "the main session was lost"));
+    }
 
     /// <summary>Waits until no transfer runs.</summary>
     public async Task FinishedAsync(CancellationToken cancellationToken)

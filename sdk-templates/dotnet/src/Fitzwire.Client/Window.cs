@@ -93,6 +93,8 @@ internal sealed class Window(Session session)
 
     public bool IsOver => session.Over is not null;
 
+    public bool HasUnconfirmedPublishes => _confirmed < _published;
+
     private bool IsFull => _sent - _received >= Bounds.SdkPublishWindowBytes;
 
     /// <summary>Whether more may be sent. If not, a barrier is in flight.</summary>
@@ -149,8 +151,7 @@ internal sealed class Window(Session session)
         if (_asking) return;
         _asking = true;
         long sent = _sent;
-        byte[] value = Session.Encode(Operations.NoticeUnsubscribe, new() { SubscriptionId = 0 });
-        session.Post(new(Operations.NoticeUnsubscribe.Type, value) { Arrived = Arrived });
+        session.Post(session.Engine.Barrier with { Arrived = Arrived });
 
         void Arrived(ReadOnlyMemory<byte> reply, bool late)
         {
@@ -183,9 +184,5 @@ internal sealed class Window(Session session)
     }
 
     /// <summary>Ends together with the session.</summary>
-    public void End()
-    {
-        if (_confirmed < _published) session.Engine.Publisher.Losses++;
-        _moved.Ring();
-    }
+    public void End() => _moved.Ring();
 }

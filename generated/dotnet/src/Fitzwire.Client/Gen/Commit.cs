@@ -640,7 +640,7 @@ internal static partial class Operations
         WaitsForWriter = true,
         Subject = _ => "",
         Check = _ => { },
-        Needs = request => Capability.Commits,
+        Needs = request => Capability.Commits | (request.Upload is null ? 0 : Capability.Workers),
         Request = new(Wire.CommitApplyRequest.Write, Wire.CommitApplyRequest.Read),
         Reply = new(Wire.CommitApplyReply.Write, Wire.CommitApplyReply.Read),
     };

@@ -1697,7 +1697,7 @@ internal static partial class Operations
         ReadOnly = false,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.Jobs | (request.Buffered is null ? 0 : Capability.Levels) | (request.KeyLifetime is null ? 0 : Capability.Workers),
+        Needs = request => Capability.Jobs | (request.Buffered is null ? 0 : Capability.Levels) | (request.KeyLifetime is null ? 0 : Capability.Workers) | (request.Upload is null ? 0 : Capability.Workers),
         Request = new(Wire.QueueEnqueueBatchRequest.Write, Wire.QueueEnqueueBatchRequest.Read),
         Reply = new(Wire.QueueEnqueueBatchReply.Write, Wire.QueueEnqueueBatchReply.Read),
     };

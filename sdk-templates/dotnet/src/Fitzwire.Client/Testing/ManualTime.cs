@@ -4,7 +4,7 @@ namespace Fitzwire.Testing;
 /// A clock that moves only when a test moves it. Everything that a client measures follows it when it is the
 /// <see cref="FitzClientOptions.TimeProvider"/>.
 /// </summary>
-public sealed class ManualTime : TimeProvider
+public sealed class ManualTime : TimeProvider, IHasLoop
 {
     private readonly DateTimeOffset _start = DateTimeOffset.UtcNow;
     private readonly SortedSet<ManualTimer> _timers = new(ManualTimer.Order);
@@ -21,6 +21,8 @@ public sealed class ManualTime : TimeProvider
 
     /// <summary>Runs the clients of this clock.</summary>
     internal Loop Loop { get; }
+
+    Loop IHasLoop.Loop => Loop;
 
     /// <summary>Time since the clock was made.</summary>
     public TimeSpan Now { get; private set; }

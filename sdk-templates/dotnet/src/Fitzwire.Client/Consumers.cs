@@ -1,0 +1,24 @@
+namespace Fitzwire;
+
+/// <summary>The consumers of a client, which continue in each of its sessions.</summary>
+internal sealed class Consumers : Service
+{
+    /// <summary>Until their last handler has returned and its outcome is answered.</summary>
+    public HashSet<Consumer> Running { get; } = [];
+
+    /// <summary>Completed with the first error that has stopped a consumer.</summary>
+    public Deferred<Exception> Failed { get; } = new();
+
+    /// <summary>Whether the client has begun to drain or close, so that consumers take nothing more.</summary>
+    public bool IsDraining { get; set; }
+
+    public override void Opened(Session session, bool restarted)
+    {
+        foreach (Consumer consumer in Running) consumer.Resume();
+    }
+
+    public override void Ended(Session session, Exception reason)
+    {
+        foreach (Consumer consumer in Running) consumer.SessionEnded(session);
+    }
+}

@@ -1,0 +1,151 @@
+using Fitzwire.Wire;
+
+namespace Fitzwire;
+
+/// <summary>
+/// The three ways in which a client stops work: it leaves a session after GOAWAY, drains, or closes. The order of the
+/// steps in each is the contract. All of it runs on the loop.
+/// </summary>
+internal sealed class Shutdown(Engine engine)
+{
+    private readonly Clock _clock = engine.Clock;
+    private readonly Leases _leases = engine.State<Leases>();
+    private readonly HashSet<Worker> _workers = engine.State<RpcSessions>().Workers;
+    private readonly Consumers _consumers = engine.State<Consumers>();
+    private readonly Outboxes _outboxes = engine.State<Outboxes>();
+    private readonly Transfers _transfers = engine.State<Transfers>();
+    private Task? _closing;
+
+    /// <summary>
+    /// Finishes the work of a session that the broker will close, within its grace period. Queue handlers are not
+    /// awaited: their reservations are stored, and they resume in the next session (W-67, Q-38).
+    /// </summary>
+    public static async Task<Exception> LeaveAsync(Session session, Goaway announced)
+    {
+        Engine engine = session.Engine;
+        Clock clock = engine.Clock;
+        HashSet<Consumer> consumers = engine.State<Consumers>().Running;
+        string text = engine.HideToken(announced.Reason);
+        FitzException reason = Failures.Of(ErrorCodes.ConnGoaway, $"the broker is shutting down: {text}");
+        engine.SetStatus(ConnState.Draining, reason);
+        TimeSpan end = clock.Now + TimeSpan.FromMilliseconds(announced.GraceMs);
+        RpcSession.Of(session).Withdraw();
+        Task kept = Clock.All(consumers.Select(consumer => consumer.LeaveAsync()));
+        // Workers first, because handlers may need the session.
+        foreach (Worker worker in engine.State<RpcSessions>().Workers.ToArray())
+        {
+            await clock.AtMost(Rest(), Clock.First(session.Ended.Task, worker.IdleAsync()));
+        }
+        if (consumers.Count > 0)
+        {
+            await clock.AtMost(Rest(), kept);
+            await clock.AtMost(Rest(), Clock.All(consumers.Select(consumer => consumer.QuietAsync(session))));
+        }
+        engine.Retire(session);
+        if (session.Over is null)
+        {
+            Task confirmed = session.Window.ConfirmAsync(Rest()); // the next flush reports a failure
+            await clock.AtMost(Rest(), Clock.First(session.Ended.Task, session.QuietAsync()));
+            await confirmed;
+        }
+        return session.Over ?? reason;
+
+        TimeSpan Rest() => TimeSpan.FromTicks(Math.Max((end - clock.Now).Ticks, 0));
+    }
+
+    /// <summary>Closes the client when no call waits for an answer any more.</summary>
+    public async Task DrainAsync(CancellationToken cancellationToken)
+    {
+        // Workers and consumers first, because their handlers may need the client.
+        var stop = new Life();
+        using IDisposable cancelled = cancellationToken.OnCancelled(engine.Loop, () => stop.End());
+        using IDisposable closed = engine.Life.Token.OnCancelled(engine.Loop, () => stop.End());
+        _consumers.IsDraining = true;
+        foreach (Consumer consumer in _consumers.Running) consumer.Drain();
+        Task delivered = Clock.All(_consumers.Running.Select(consumer => consumer.IdleAsync()));
+        while (_workers.Count > 0 && !stop.IsOver)
+        {
+            Task[] drained = [.. _workers.ToArray().Select(worker => worker.DrainAsync(stop.Token))];
+            foreach (Task one in drained) await one.Quietly();
+        }
+        await _clock.OrCancelled(delivered, stop.Token).Quietly();
+        await _outboxes.EmptyAsync(stop.Token).Quietly();
+        RejectNewWork();
+        engine.SetStatus(ConnState.Draining);
+        if (engine.Open is { } session)
+        {
+            Task quiet = Clock.First(session.QuietAsync(), session.Ended.Task);
+            await session.Window.ConfirmPublishesAsync(engine.Options.RequestTimeout, cancellationToken).Quietly();
+            await _clock.OrCancelled(quiet, cancellationToken).Quietly();
+        }
+        await _transfers.FinishedAsync(stop.Token).Quietly();
+        await _clock.OrCancelled(CloseAsync(), cancellationToken);
+    }
+
+    /// <summary>Releases every lease, and ends everything.</summary>
+    public Task CloseAsync()
+    {
+        return _closing ??= EndAsync();
+
+        async Task EndAsync()
+        {
+            FitzException closed = RejectNewWork();
+            TimeSpan timeout = engine.Options.CloseTimeout;
+            TimeSpan end = _clock.Now + timeout;
+            Task flushed = _outboxes.CloseAsync(closed);
+            // A broker that does not answer gets half of the close timeout for releases and the window.
+            if (engine.Latest is { } session)
+            {
+                Task confirmed = session.Window.ConfirmAsync(timeout / 2);
+                Task released = ReleaseMessagesAsync(session, timeout / 2);
+                await ReleaseLeasesAsync(session, timeout / 2);
+                await released;
+                await confirmed;
+            }
+            await flushed;
+            engine.Life.End(closed);
+            Task transfers = _transfers.CloseAsync();
+            if (engine.Latest is { } last) await last.LeaveAsync(closed);
+            await transfers;
+            await engine.Running;
+            engine.SetStatus(ConnState.Closed, closed);
+            engine.Telemetry.Close();
+            // The process may exit next. With a manual clock, a blocked logger would hold this up forever.
+            Task warned = engine.Telemetry.Warned;
+            if (_clock.IsReal && !warned.IsCompleted) await _clock.AtMost(end - _clock.Now, warned);
+        }
+    }
+
+    /// <summary>Lets nothing new begin, and returns the error of whatever tries.</summary>
+    private FitzException RejectNewWork()
+    {
+        FitzException closed = engine.RejectCalls();
+        foreach (Observer observer in _leases.Observers.ToArray()) observer.Close();
+        foreach (Worker worker in _workers.ToArray()) worker.Close();
+        _consumers.IsDraining = true;
+        foreach (Consumer consumer in _consumers.Running) consumer.Cancel();
+        return closed;
+    }
+
+    /// <summary>
+    /// Releases the messages of all consumers, so that closing uses no attempt. It waits at most for that time,
+    /// and half of it for cancelled handlers, which may still succeed.
+    /// </summary>
+    private async Task ReleaseMessagesAsync(Session session, TimeSpan most)
+    {
+        Task released = Clock.All(_consumers.Running.Select(consumer => consumer.ReleaseAsync(session, most / 2)));
+        if (!released.IsCompleted) await _clock.AtMost(most, released);
+    }
+
+    /// <summary>
+    /// Releases what a session holds. It waits at most for that time, and no longer than the leases would last.
+    /// </summary>
+    private async Task ReleaseLeasesAsync(Session session, TimeSpan most)
+    {
+        Held[] leases = _leases.HeldIn(session);
+        if (leases.Length == 0) return;
+        TimeSpan left = leases.Max(lease => lease.Deadline) - _clock.Now;
+        Task[] released = [.. leases.Select(lease => lease.Release(engine.Closed)?.Quietly() ?? Task.CompletedTask)];
+        await _clock.AtMost(Units.Min(left, most), Clock.First(session.Ended.Task, Clock.All(released)));
+    }
+}
