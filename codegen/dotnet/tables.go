@@ -392,7 +392,7 @@ func (f *file) telemetry() error {
 	return nil
 }
 
-// plainClasses are the classes that people write, in FitzException.cs.
+// plainClasses are the classes that people write, in Base/Error.cs.
 var plainClasses = []string{"FitzError", "LeaseLost", "SubscriptionLost"}
 
 // className is the name of an exception. System has a TimeoutException, which most programs import.

@@ -1,0 +1,308 @@
+namespace Fitzwire;
+
+/// <summary>What a client is at work on at one moment, and from <see cref="Sessions"/> on its totals.</summary>
+public sealed record ClientStats
+{
+    /// <summary>
+    /// Requests that are sent and whose last reply has not arrived, those that were given up included.
+    /// </summary>
+    public int Pending { get; init; }
+
+    /// <summary>Those of them that were given up.</summary>
+    public int GivenUp { get; init; }
+
+    /// <summary>Requests that wait to be sent.</summary>
+    public int Queued { get; init; }
+
+    /// <summary>Leases that are held.</summary>
+    public int Leases { get; init; }
+
+    /// <summary>Acquires that are under way or wait in the line of this client.</summary>
+    public int Acquiring { get; init; }
+
+    /// <summary>As the broker knows them: subscriptions and observers of one selector share one.</summary>
+    public int Registrations { get; init; }
+
+    /// <summary>Changes that open subscriptions have and their readers have not.</summary>
+    public int Buffered { get; init; }
+
+    /// <summary>Sessions that were opened.</summary>
+    public long Sessions { get; init; }
+
+    /// <summary>Records that the client does not know and has ignored (W-05).</summary>
+    public long UnknownRecords { get; init; }
+
+    /// <summary>Replies of requests that were given up (W-58).</summary>
+    public long LateReplies { get; init; }
+
+    /// <summary>Messages of outboxes that may be in their queue or not.</summary>
+    public ulong OutboxUnknown { get; init; }
+
+    /// <summary>Messages that were not sent, because their outbox ended first.</summary>
+    public ulong OutboxUnsent { get; init; }
+
+    /// <summary>Messages that a full outbox has discarded.</summary>
+    public ulong OutboxDropped { get; init; }
+}
+
+/// <summary>
+/// A connection to a broker that is opened again whenever it is lost, until it is closed. Its members, and those of all
+/// that comes from it, can be used by any thread.
+/// </summary>
+/// <remarks>
+/// Calls that are made while there is no session wait for the next one, at most for the request timeout. What belongs
+/// to a session ends with it: leases are lost, and their subscriptions end.
+/// </remarks>
+public class FitzClient : IAsyncDisposable, IDisposable
+{
+    private readonly Engine? _engine;
+    private readonly Shutdown? _shutdown;
+    private readonly LeaseClient? _lease;
+    private readonly NoticeClient? _notice;
+    private readonly RpcClient? _rpc;
+    private readonly KvClient? _kv;
+    private readonly QueueClient? _queue;
+    private readonly StreamClient? _stream;
+    private readonly ScheduleClient? _schedule;
+
+    /// <summary>For tests of programs, which override what they need.</summary>
+    protected FitzClient()
+    {
+    }
+
+    /// <summary>
+    /// Makes a client that connects in the background, however many attempts it takes. Calls wait for its first session
+    /// as they do for any other.
+    /// </summary>
+    public FitzClient(FitzClientOptions options)
+        : this(NewEngine(options)) => Engine.Start();
+
+    private FitzClient(Engine engine)
+    {
+        _engine = engine;
+        _shutdown = new(engine);
+        _lease = new(engine);
+        _notice = new(engine);
+        _rpc = new(engine);
+        _kv = new(engine);
+        _queue = new(engine);
+        _stream = new(engine);
+        _schedule = new(engine);
+    }
+
+    private Engine Engine => _engine ?? throw new NotSupportedException("a client without a connection");
+
+    /// <summary>Makes an engine with the services of all domains.</summary>
+    internal static Engine NewEngine(FitzClientOptions options) =>
+        new(options, ServicesOf, Publisher.Barrier, Shutdown.LeaveAsync);
+
+    /// <summary>
+    /// Leases come first, so that they are lost before anything else reports the end of their session. Transfers come
+    /// after calls, whose errors explain why their pipes have failed.
+    /// </summary>
+    private static Service[] ServicesOf(Engine engine) =>
+    [
+        new Leases(engine),
+        new Publisher(engine),
+        new RpcSessions(),
+        new Transactions(),
+        new Coverage(engine),
+        new Consumers(),
+        new Outboxes(engine),
+        new Transfers(engine),
+        .. LeaseClient.Decoders,
+        .. NoticeClient.Decoders,
+        .. KvClient.Decoders,
+        .. QueueClient.Decoders,
+        .. StreamClient.Decoders,
+        .. ScheduleClient.Decoders,
+    ];
+
+    /// <summary>Opens a client at an address: see <see cref="FitzClientOptions.Url"/>.</summary>
+    public static Task<FitzClient> ConnectAsync(string? url = null, CancellationToken cancellationToken = default) =>
+        ConnectAsync(new FitzClientOptions { Url = url }, cancellationToken);
+
+    /// <summary>Opens a client and waits for its first session. It stays connected until it is closed.</summary>
+    /// <remarks>
+    /// One attempt is made, so that a mistake shows at once; <see cref="FitzClientOptions.WaitForBroker"/> makes more.
+    /// Afterwards the client connects again without end. Throws <see cref="ConfigException"/> for a bad address, option
+    /// or file, <see cref="AuthException"/> when the broker refuses the token, and
+    /// <see cref="ConnectionRefusedException"/> when there is no session.
+    /// </remarks>
+    public static async Task<FitzClient> ConnectAsync(
+        FitzClientOptions options, CancellationToken cancellationToken = default)
+    {
+        Engine engine = NewEngine(options);
+        await engine.OpenAsync(cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        return new(engine);
+    }
+
+    /// <summary>The operations on leases.</summary>
+    public virtual LeaseClient Lease => _lease ?? throw new NotSupportedException("a client without leases");
+
+    /// <summary>The operations on notices.</summary>
+    public virtual NoticeClient Notice => _notice ?? throw new NotSupportedException("a client without notices");
+
+    /// <summary>The operations on calls.</summary>
+    public virtual RpcClient Rpc => _rpc ?? throw new NotSupportedException("a client without calls");
+
+    /// <summary>The operations on keys and values.</summary>
+    public virtual KvClient Kv => _kv ?? throw new NotSupportedException("a client without keys and values");
+
+    /// <summary>The operations on queues.</summary>
+    public virtual QueueClient Queue => _queue ?? throw new NotSupportedException("a client without queues");
+
+    /// <summary>The operations on streams.</summary>
+    public virtual StreamClient Stream => _stream ?? throw new NotSupportedException("a client without streams");
+
+    /// <summary>The operations on schedules.</summary>
+    public virtual ScheduleClient Schedule =>
+        _schedule ?? throw new NotSupportedException("a client without schedules");
+
+    /// <summary>
+    /// Applies all parts of a commit or none, and returns once they are durable, with one result for each part.
+    /// </summary>
+    /// <remarks>
+    /// A rejected part throws the exception of its own operation, with <see cref="FitzException.Part"/>. The call waits
+    /// for open transactions on its routes, at most for the request timeout. After an exception with the outcome
+    /// unknown, and after a cancellation, the commit may have been applied. After any other it was not.
+    /// </remarks>
+    public virtual Task<IReadOnlyList<ulong>> CommitAsync(
+        Commit commit, CancellationToken cancellationToken = default) =>
+        commit.Plan().RunAsync(Engine, send => send(), cancellationToken);
+
+    /// <summary>
+    /// Reads a stream to its end and stores it as an attachment for a queue, keyspace or stream. The broker removes it
+    /// unless a write names it within a minute (<c>attachment_idle_ms</c>).
+    /// </summary>
+    /// <remarks>
+    /// The upload resumes after a lost connection, and the request timeout applies to each block. It fails with
+    /// <c>attachment.aborted</c> if the stream throws, and with <c>attachment.not_found</c> if the broker restarts
+    /// meanwhile. The stream is not closed.
+    /// </remarks>
+    public virtual async Task<Attachment> UploadAsync(
+        string route, Stream source, CancellationToken cancellationToken = default)
+    {
+        await Engine.KnownAsync(cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        Failures.Before(FitzTelemetry.AttachmentUploadOperation, route, () => CheckTransfer(source));
+        return await Upload.FileAsync(Engine, route, source, isBody: false, cancellationToken)
+            .ConfigureAwait(Loop.IsCurrent);
+    }
+
+    /// <summary>Copies an attachment to a stream, which is flushed and not closed.</summary>
+    /// <remarks>
+    /// Each block is checked before it is written. The download of a stored attachment resumes after a lost connection.
+    /// It fails with <c>attachment.aborted</c> if the stream throws, or a caller has cancelled its upload. After any
+    /// failure the stream holds only a part of the payload.
+    /// </remarks>
+    public virtual async Task DownloadAsync(
+        Attachment attachment, Stream destination, CancellationToken cancellationToken = default)
+    {
+        await Engine.KnownAsync(cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        Failures.Before(FitzTelemetry.AttachmentDownloadOperation, "", () =>
+        {
+            CheckTransfer(destination);
+            return attachment?.Checked() ?? throw Failures.Invalid("no attachment");
+        });
+        await Download.CopyAsync(Engine, "", attachment, attachment.MayBePipe, destination, cancellationToken)
+            .ConfigureAwait(Loop.IsCurrent);
+    }
+
+    private Stream CheckTransfer(Stream stream)
+    {
+        Engine.ThrowIfClosed();
+        Engine.RequireTransfer();
+        return stream ?? throw Failures.Invalid("no stream");
+    }
+
+    /// <summary>
+    /// Returns when every write that has succeeded on this client, buffered ones included, has reached a level. Use
+    /// <see cref="Outbox.WaitAsync"/> for the messages of an outbox.
+    /// </summary>
+    /// <remarks>
+    /// It fails with <c>commit.level_unreachable</c> for stored with memory storage, and for replicated without a
+    /// cluster. It fails once with <c>conn.lost</c> if the broker has restarted since a write that no sync covered.
+    /// </remarks>
+    public virtual Task SyncAsync(Level level, CancellationToken cancellationToken = default) =>
+        Engine.OperationAsync(
+            FitzTelemetry.SyncOperation, "", () => Engine.State<Coverage>().SyncAsync(level, cancellationToken));
+
+    /// <summary>The current state.</summary>
+    public virtual ConnStatus Status => Engine.Status.Latest;
+
+    /// <summary>
+    /// Returns the current state and then every change, until the client is closed. A reader that falls behind misses
+    /// the oldest changes and sees how many.
+    /// </summary>
+    public virtual IAsyncEnumerable<ConnStatus> StatusChangesAsync(
+        CancellationToken cancellationToken = default) =>
+        Engine.Status.FollowAsync(
+            Engine.Loop, (status, missed) => status with { Missed = missed }, cancellationToken);
+
+    /// <summary>Returns what the client is at work on.</summary>
+    public virtual ClientStats GetStats() => Engine.Loop.Do(() =>
+    {
+        Session? session = Engine.Open;
+        RpcSession? rpc = session is null ? null : RpcSession.Of(session);
+        Leases leases = Engine.State<Leases>();
+        OutboxCounts outboxes = Engine.State<Outboxes>().Totals;
+        return new ClientStats
+        {
+            Pending = (session?.Pending + rpc?.Calls.Count) ?? 0,
+            GivenUp = session?.GivenUp ?? 0,
+            Queued = Engine.SendQueue.Count,
+            Leases = leases.Held.Count,
+            Acquiring = leases.Acquiring,
+            Registrations = (session?.Registrations.Count + rpc?.Workers.Count) ?? 0,
+            Buffered = session?.Registrations.Unread ?? 0,
+            Sessions = Engine.Status.Latest.Sessions,
+            UnknownRecords = Engine.UnknownRecords,
+            LateReplies = Engine.LateReplies,
+            OutboxUnknown = outboxes.Unknown,
+            OutboxUnsent = outboxes.Unsent,
+            OutboxDropped = outboxes.Dropped,
+        };
+    });
+
+    /// <summary>
+    /// Closes the client in order: its workers and consumers are drained, and its outboxes emptied; then nothing new
+    /// begins, which fails with <see cref="ConnectionClosedException"/>; what is running is waited for, transactions
+    /// and transfers too, but no acquire in line and no receive that waits. When the caller cancels, what is still
+    /// running is given up.
+    /// </summary>
+    public virtual Task DrainAsync(CancellationToken cancellationToken = default) =>
+        Engine.Loop.CallAsync(() => _shutdown!.DrainAsync(cancellationToken));
+
+    /// <summary>
+    /// Lets the client's consumers and workers run until SIGTERM or Ctrl-C, and then is <see cref="DrainAsync"/>. A
+    /// second signal closes the client at once. The signals are handled only during this call.
+    /// </summary>
+    /// <remarks>
+    /// If a consumer has stopped with an error, it drains the others and throws that error. If the client is closed
+    /// first, it throws <see cref="ConnectionClosedException"/>.
+    /// </remarks>
+    /// <param name="cancellationToken">Starts the drain like a signal, for example a host's stopping token.</param>
+    public virtual Task RunUntilSignalAsync(CancellationToken cancellationToken = default) =>
+        Engine.Loop.CallAsync(() => Signals.RunUntilAsync(Engine, _shutdown!, cancellationToken));
+
+    /// <summary>
+    /// Releases every lease of the client, ends its subscriptions and its session, and waits for that, all within the
+    /// close timeout. Calls that are running fail with <see cref="ConnectionClosedException"/>; handlers are cancelled,
+    /// and the messages of consumers are released without using an attempt. A connected client flushes its outboxes,
+    /// and messages that remain in them are logged.
+    /// </summary>
+    public virtual async ValueTask DisposeAsync()
+    {
+        if (_engine is not null) await _engine.Loop.Do(_shutdown!.CloseAsync).ConfigureAwait(Loop.IsCurrent);
+        GC.SuppressFinalize(this);
+    }
+
+    /// <summary>Is <see cref="DisposeAsync"/> for callers that cannot await. It blocks the thread meanwhile.</summary>
+    public virtual void Dispose()
+    {
+        // The timers of the client need the thread pool, which callers of this method may have used up.
+        _engine?.Loop.Do(_shutdown!.CloseAsync).Wait(
+            _engine.Options.CloseTimeout < Clock.Longest ? _engine.Options.CloseTimeout : Clock.Longest);
+        GC.SuppressFinalize(this);
+    }
+}
