@@ -111,7 +111,7 @@ public class FitzClient : IAsyncDisposable, IDisposable
         new Coverage(engine),
         new Consumers(),
         new Outboxes(engine),
-        new Transfers(engine),
+        new Link(engine),
         .. LeaseClient.Decoders,
         .. NoticeClient.Decoders,
         .. KvClient.Decoders,

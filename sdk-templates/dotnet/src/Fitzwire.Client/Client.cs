@@ -109,7 +109,7 @@ public class FitzClient : IAsyncDisposable, IDisposable
         new Coverage(engine),
         new Consumers(),
         new Outboxes(engine),
-        new Transfers(engine),
+        new Link(engine),
         .. LeaseClient.Decoders,
         .. NoticeClient.Decoders,
         .. KvClient.Decoders,

@@ -13,7 +13,7 @@ internal sealed class Shutdown(Engine engine)
     private readonly HashSet<Worker> _workers = engine.State<RpcSessions>().Workers;
     private readonly Consumers _consumers = engine.State<Consumers>();
     private readonly Outboxes _outboxes = engine.State<Outboxes>();
-    private readonly Transfers _transfers = engine.State<Transfers>();
+    private readonly Link _transfers = engine.State<Link>();
     private Task? _closing;
 
     /// <summary>

@@ -73,18 +73,18 @@ internal sealed class PlannedCommit(PlannedPart[] parts, CommitFence? fence)
             CommitApplyRequest request = Request(engine);
             string route = (Array.Find(parts, part => part.Part is not CommitPartCheck) ?? parts[0]).Route;
             Attachment?[] attachments = Array.ConvertAll(parts, part => part.Attachment);
-            object? traced = TraceHeaders.Traced(request);
-            request = await Batches
+            object? traced = Propagation.Traced(request);
+            request = await Packing
                 .FitAsync(
                     engine, Operations.CommitApply, request, traced, route, attachments, OfPart, cancellationToken)
                 .ConfigureAwait(Loop.IsCurrent);
             return await engine.Loop.Do(() => around(Send)).ConfigureAwait(Loop.IsCurrent);
 
             Task<IReadOnlyList<ulong>> Send() =>
-                Writes.RetryAsync(engine, Operations.CommitApply, request, begins: false, SendIn, cancellationToken);
+                Writing.RetryAsync(engine, Operations.CommitApply, request, begins: false, SendIn, cancellationToken);
 
             async Task<IReadOnlyList<ulong>> SendIn(Session session) =>
-                Results(session, await Writes.CallAsync(session, Operations.CommitApply, request, cancellationToken));
+                Results(session, await Writing.CallAsync(session, Operations.CommitApply, request, cancellationToken));
         });
 
     private CommitApplyRequest Request(Engine engine)
@@ -105,7 +105,7 @@ internal sealed class PlannedCommit(PlannedPart[] parts, CommitFence? fence)
                 throw Failures.Invalid("the broker lifetime of a fence must be 32 lower-case hex digits");
             }
         }
-        return new() { Parts = [.. parts.Select(part => part.Part!)], Fence = fence, Wait = Writes.Wait(engine) };
+        return new() { Parts = [.. parts.Select(part => part.Part!)], Fence = fence, Wait = Writing.Wait(engine) };
     }
 
     private IReadOnlyList<ulong> Results(Session session, CommitApplyReply reply) => reply.Verdict switch

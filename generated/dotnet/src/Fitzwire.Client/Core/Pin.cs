@@ -9,7 +9,7 @@ namespace Fitzwire;
 /// <summary>
 /// Accepts a broker that proves possession of one key, whatever the name, dates and issuer of its certificate.
 /// </summary>
-internal static class PinnedKey
+internal static class Pin
 {
     /// <summary>Makes a handshake fail unless the broker's key has this hash, in lower-case hex.</summary>
     public static void Require(SslClientAuthenticationOptions secure, string pin)

@@ -6,7 +6,7 @@ using Fitzwire.Wire;
 namespace Fitzwire;
 
 /// <summary>Carries the trace context in the headers of queue messages, through the platform's propagator.</summary>
-internal static class TraceHeaders
+internal static class Propagation
 {
     private const string TraceParent = "traceparent";
 

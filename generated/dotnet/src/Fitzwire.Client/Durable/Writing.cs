@@ -5,7 +5,7 @@ using Fitzwire.Wire;
 namespace Fitzwire;
 
 /// <summary>Sends the requests that wait in the broker for the other writers of their route.</summary>
-internal static class Writes
+internal static class Writing
 {
     /// <summary>Returns how many milliseconds the broker may let a request wait.</summary>
     public static uint Wait(Engine engine) =>

@@ -79,7 +79,7 @@ public partial class KvClient
         if (writing?.Attachment is not null) return WriteOptions.Misplaced<T>(FitzTelemetry.KvUpdateOperation, route);
         return writing is null
             ? RunAsync(Operations.KvBegin, new() { Route = route, Mode = KvTxMode.ReadOnly }, begun => begun.Tx)
-            : RunAsync(Operations.KvBeginWait, new() { Route = route, Wait = Writes.Wait(Engine) }, begun => begun.Tx);
+            : RunAsync(Operations.KvBeginWait, new() { Route = route, Wait = Writing.Wait(Engine) }, begun => begun.Tx);
 
         Task<T> RunAsync<TRequest, TReply>(Operation<TRequest, TReply> begin, TRequest request, Func<TReply, ulong> id)
         {

@@ -102,12 +102,12 @@ public partial class QueueClient
         string selector, ReceiveOptions? options = null, CancellationToken cancellationToken = default) =>
         Engine.OperationAsync<IReadOnlyList<QueueMessage>>(Operations.QueueReserve, selector, async () =>
         {
-            for (options ??= new(); ; options = options with { Wait = options.Wait - Take.LongestWait })
+            for (options ??= new(); ; options = options with { Wait = options.Wait - Receive.LongestWait })
             {
-                QueueTakeRequest request = Take.Request(selector, options, settles: false);
+                QueueTakeRequest request = Receive.Request(selector, options, settles: false);
                 Reservation[] taken = await Engine.InSessionAsync(
                     session => TakeAsync(session, request, cancellationToken), cancellationToken);
-                if (taken.Length > 0 || options.Wait <= Take.LongestWait)
+                if (taken.Length > 0 || options.Wait <= Receive.LongestWait)
                 {
                     return [.. taken.Select(reservation => reservation.ToMessage())];
                 }
@@ -117,11 +117,11 @@ public partial class QueueClient
     private static async Task<Reservation[]> TakeAsync(
         Session session, QueueTakeRequest request, CancellationToken cancellationToken)
     {
-        Reservation[] answered = await new Take(session, request, cancellationToken).AnswerAsync(cancellationToken);
+        Reservation[] answered = await new Receive(session, request, cancellationToken).AnswerAsync(cancellationToken);
         List<Reservation> taken = [.. answered];
         try
         {
-            taken = [.. await Take.WithBodiesAsync(answered, cancellationToken)];
+            taken = [.. await Receive.WithBodiesAsync(answered, cancellationToken)];
             if (taken.Exists(reservation => reservation.LargeBody is not null))
             {
                 await ReceivedBodies.FetchAsync(session, taken, request.Reservation, cancellationToken);

@@ -16,8 +16,8 @@ internal sealed class OutboxSender
     private readonly Engine _engine;
     private readonly string _route;
     private readonly OutboxOptions _options;
-    private readonly OutboxLedger _ledger;
-    private readonly Warnings _warnings;
+    private readonly OutboxBatches _batches;
+    private readonly Reporter _reporter;
     private readonly Bell _changed;
     private readonly Life _life = new();
     private readonly int _overhead; // the encoded size of a batch without its entries
@@ -32,26 +32,26 @@ internal sealed class OutboxSender
         Check.Number(nameof(options.MaxMessages), options.MaxMessages, 1, int.MaxValue);
         Check.Number(nameof(options.MaxBytes), options.MaxBytes, 1, int.MaxValue);
         (_engine, _route, _options) = (engine, route, options);
-        _ledger = new(engine, options);
-        _warnings = new(engine);
+        _batches = new(engine, options);
+        _reporter = new(engine);
         _changed = new(engine.Loop);
         _overhead = Session.Encode(Operations.QueueEnqueueBatch, Request(0, [])).Length;
     }
 
-    public int Held => _ledger.Held;
+    public int Held => _batches.Held;
 
-    public bool IsEmpty => _ledger.IsEmpty;
+    public bool IsEmpty => _batches.IsEmpty;
 
     private static FitzException Drained() => Failures.Of(ErrorCodes.HandleStale, "the outbox was drained");
 
     private QueueEnqueueBatchRequest Request(ulong sequence, Wire.QueueEntry[] entries) =>
-        new() { Route = _route, Entries = entries, Key = _ledger.Key, Sequence = sequence, Buffered = true };
+        new() { Route = _route, Entries = entries, Key = _batches.Key, Sequence = sequence, Buffered = true };
 
     public Task<ulong> PutAsync(QueueEntry entry, CancellationToken cancellationToken) =>
         _engine.ScopeAsync(FitzTelemetry.QueueOutboxOperation, _route, () =>
         {
             Wire.QueueEntry copy = Conversions.Encode(entry, FitzTelemetry.QueueOutboxOperation);
-            var traced = TraceHeaders.Traced(copy) as Wire.QueueEntry;
+            var traced = Propagation.Traced(copy) as Wire.QueueEntry;
             return _engine.Loop.Do(() => AddAsync(copy, traced, cancellationToken));
         });
 
@@ -63,17 +63,17 @@ internal sealed class OutboxSender
         {
             cancellationToken.ThrowIfCancellationRequested();
             _engine.ThrowIfClosed();
-            if (_ledger.Ended is FitzException ended) throw ended.Rejected();
+            if (_batches.Ended is FitzException ended) throw ended.Rejected();
             if (_draining) throw Drained();
-            if (_ledger.HasRoom(message))
+            if (_batches.HasRoom(message))
             {
-                ulong number = _ledger.Add(message);
+                ulong number = _batches.Add(message);
                 if (_engine.State<Outboxes>().Add(this)) _ = RunAsync();
                 return number;
             }
             if (_options.Full == OutboxFull.Fail) throw Failures.Of(ErrorCodes.RequestOverload, "the outbox is full");
             if (_options.Full == OutboxFull.Block) continue;
-            _ledger.Drop();
+            _batches.Drop();
             return 0;
         }
     }
@@ -119,7 +119,7 @@ internal sealed class OutboxSender
             {
                 throw Failures.Invalid($"the level {level} is above the outbox's, {_options.Level}");
             }
-            while (!_ledger.HasReached(number, level)) await _changed.WaitAsync(cancellationToken);
+            while (!_batches.HasReached(number, level)) await _changed.WaitAsync(cancellationToken);
             return true;
         });
 
@@ -133,19 +133,19 @@ internal sealed class OutboxSender
                 : null;
             await EmptyAsync(cancellationToken).Quietly();
             End(Drained());
-            return _ledger.Counts;
+            return _batches.Counts;
         });
 
     public async Task EmptyAsync(CancellationToken cancellationToken)
     {
-        while (!_ledger.IsEmpty) await _changed.WaitAsync(cancellationToken);
+        while (!_batches.IsEmpty) await _changed.WaitAsync(cancellationToken);
     }
 
     /// <summary>Counts the messages that are held as unknown or unsent, and logs them.</summary>
     public void End(FitzException error)
     {
-        _warnings.Flush();
-        LogAbandoned(_ledger.End(error), error);
+        _reporter.Flush();
+        LogAbandoned(_batches.End(error), error);
         _engine.State<Outboxes>().Remove(this);
         _life.End();
         _changed.Ring();
@@ -161,7 +161,7 @@ internal sealed class OutboxSender
 
     private void StartOver(FitzException error)
     {
-        long count = (long)_ledger.StartOver();
+        long count = (long)_batches.StartOver();
         _changed.Ring();
         if (_options.InDoubt == OutboxInDoubt.Drop)
         {
@@ -169,7 +169,7 @@ internal sealed class OutboxSender
         }
         else if (count > 0)
         {
-            _warnings.Add(
+            _reporter.Add(
                 new(FitzTelemetry.OutboxResentEvent, _route, count),
                 $"outbox resends messages that may already be stored: count {count}");
         }
@@ -181,7 +181,7 @@ internal sealed class OutboxSender
         await Task.Yield(); // the round is no part of the put that starts it
         try
         {
-            while (!_ledger.IsEmpty)
+            while (!_batches.IsEmpty)
             {
                 while (_engine.Current is null) await _engine.Changed.WaitAsync(_life.Token);
                 Session session = _engine.Current;
@@ -196,7 +196,7 @@ internal sealed class OutboxSender
                 }
                 catch (FitzException error) when (IsTransient(session, error))
                 {
-                    if (session.Over is null) _warnings.RequestFailed(_route, error);
+                    if (session.Over is null) _reporter.RequestFailed(_route, error);
                     await PauseAsync(_failures++);
                 }
             }
@@ -222,13 +222,13 @@ internal sealed class OutboxSender
     /// <summary>Sends the held messages until the first error, and forgets those that reach the level.</summary>
     private async Task RoundAsync(Session session)
     {
-        _ledger.RenewIdleKey();
-        ulong upTo = _ledger.Numbered;
+        _batches.RenewIdleKey();
+        ulong upTo = _batches.Numbered;
         int accepted = 0;
         FitzException? failure = null;
         try
         {
-            while (_ledger.Batch(accepted, upTo, _engine.ValueMax - _overhead) is { } batch)
+            while (_batches.Batch(accepted, upTo, _engine.ValueMax - _overhead) is { } batch)
             {
                 try
                 {
@@ -236,10 +236,10 @@ internal sealed class OutboxSender
                 }
                 catch (FitzException error) when (!_life.IsOver && MayHalve(batch, error))
                 {
-                    _ledger.Halve(accepted);
+                    _batches.Halve(accepted);
                     continue;
                 }
-                _ledger.Accept(batch);
+                _batches.Accept(batch);
                 if (_options.Level == Level.Accepted) Finish(1);
                 else accepted++;
                 _changed.Ring();
@@ -260,7 +260,7 @@ internal sealed class OutboxSender
 
     private void Finish(int batches)
     {
-        _ledger.Finish(batches);
+        _batches.Finish(batches);
         _failures = 0;
     }
 

@@ -8,18 +8,18 @@ namespace Fitzwire;
 /// <param name="clock">The client's clock.</param>
 /// <param name="slots">The consumer's concurrency.</param>
 /// <param name="stuck">Is called when they hold every slot, and again at intervals for as long as they do.</param>
-internal sealed class OverdueRuns(Clock clock, int slots, Action stuck)
+internal sealed class Overdue(Clock clock, int slots, Action stuck)
 {
-    private readonly HashSet<Delivery> _runs = [];
+    private readonly HashSet<Job> _runs = [];
     private IDisposable? _reminder;
 
-    public void Add(Delivery run)
+    public void Add(Job run)
     {
         _runs.Add(run);
         if (_runs.Count == slots) Report();
     }
 
-    public void Remove(Delivery run)
+    public void Remove(Job run)
     {
         if (_runs.Remove(run)) StopReports();
     }

@@ -5,7 +5,7 @@ using Fitzwire.Wire;
 namespace Fitzwire;
 
 /// <summary>One TAKE request. Messages that arrive after it was abandoned are released .</summary>
-internal sealed class Take
+internal sealed class Receive
 {
     /// <summary>How long one request can wait.</summary>
     public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(Bounds.QueueWaitSecsMax);
@@ -16,7 +16,7 @@ internal sealed class Take
     private IDisposable? _withdrawn; // limits the wait for the answer
 
     /// <summary>Sends the request. The caller awaits <see cref="AnswerAsync"/>.</summary>
-    public Take(Session session, QueueTakeRequest request, CancellationToken cancellationToken)
+    public Receive(Session session, QueueTakeRequest request, CancellationToken cancellationToken)
     {
         _session = session;
         _request = request;

@@ -7,7 +7,7 @@ namespace Fitzwire;
 /// <summary>
 /// Logs the problems of one consumer or outbox: the first of each kind at once, then at most one per interval.
 /// </summary>
-internal sealed class Warnings(Engine engine)
+internal sealed class Reporter(Engine engine)
 {
     private readonly Dictionary<string, Kind> _kinds = [];
 

@@ -78,7 +78,7 @@ internal sealed class Reservation(
     }
 
     /// <summary>Returns the message for a handler, or without one for the caller of a receive.</summary>
-    public QueueMessage ToMessage(Delivery? handled = null) => new(Id, route, _body)
+    public QueueMessage ToMessage(Job? handled = null) => new(Id, route, _body)
     {
         Attempt = Attempt,
         SentAt = Conversions.Instant(delivery.SentAt),
@@ -88,7 +88,7 @@ internal sealed class Reservation(
         LastError = delivery.LastError ?? "",
         Attachment = files.Attachment,
         Reservation = handled is null ? this : null,
-        Delivery = handled,
+        Job = handled,
     };
 
     public QueueSettlement Settlement(Verdict verdict) => new()

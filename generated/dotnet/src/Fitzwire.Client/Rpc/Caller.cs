@@ -10,7 +10,7 @@ namespace Fitzwire;
 /// A call of this client (P-40 to P-42). Its frames are taken without the loop, which a burst keeps busy; if they are
 /// joined, not before the end or the first pipe.
 /// </summary>
-internal sealed class Outgoing(Engine engine, string route, CallOptions? options, bool joined)
+internal sealed class Caller(Engine engine, string route, CallOptions? options, bool joined)
 {
     private readonly Channel<Frame> _frames = Channel.CreateUnbounded<Frame>(new() { SingleReader = true });
     private Deferred _ended = new(); // of its time in one session
@@ -35,7 +35,7 @@ internal sealed class Outgoing(Engine engine, string route, CallOptions? options
         engine.OperationAsync(Operations.RpcCall, route, async () =>
         {
             bool streams = (options?.Upload ?? options?.Download) is not null;
-            using CallPipes? pipes = streams || body.Length > Body.Small ? new(engine, route, cancellationToken) : null;
+            using Pipes? pipes = streams || body.Length > Body.Small ? new(engine, route, cancellationToken) : null;
             try
             {
                 TimeSpan? timeout = options?.Timeout ?? (joined && !streams ? engine.Options.RequestTimeout : null);

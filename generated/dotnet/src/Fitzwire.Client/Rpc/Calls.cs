@@ -56,7 +56,7 @@ internal sealed class RpcSession(Session session)
     private readonly HashSet<ulong> _withdrawn = []; // of the workers, those whose 301 is under way
     private ulong _calls;
 
-    public Dictionary<string, Outgoing> Calls { get; } = [];
+    public Dictionary<string, Caller> Calls { get; } = [];
 
     public Dictionary<string, Invocation> Invocations { get; } = [];
 
@@ -93,7 +93,7 @@ internal sealed class RpcSession(Session session)
 
     public void Responded(RpcResponse frame)
     {
-        if (Calls.TryGetValue(frame.CallId, out Outgoing? call)) call.Responded(frame);
+        if (Calls.TryGetValue(frame.CallId, out Caller? call)) call.Responded(frame);
         else Transfer.Discard(session.Engine, Files.Of(frame.Files));
     }
 
@@ -123,7 +123,7 @@ internal sealed class RpcSession(Session session)
     /// <summary>Ends together with the session (P-43).</summary>
     public void End(Exception reason)
     {
-        foreach (Outgoing call in Calls.Values.ToArray()) call.End(reason);
+        foreach (Caller call in Calls.Values.ToArray()) call.End(reason);
         foreach (Invocation invocation in Invocations.Values) invocation.Cancel();
         Invocations.Clear();
         foreach (ulong label in Workers.Keys.ToArray()) Forget(label);

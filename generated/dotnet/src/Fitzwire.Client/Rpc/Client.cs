@@ -65,7 +65,7 @@ public partial class RpcClient
         CallOptions? options = null,
         CancellationToken cancellationToken = default)
     {
-        var call = new Outgoing(Engine, route, options, joined: true);
+        var call = new Caller(Engine, route, options, joined: true);
         Task running = call.RunAsync(body.ToArray(), cancellationToken);
         await Task.WhenAny(running, call.HasPipes).ConfigureAwait(Loop.IsCurrent); // other frames can wait for the end
         using var answer = new MemoryStream();
@@ -104,7 +104,7 @@ public partial class RpcClient
     private async IAsyncEnumerable<byte[]> FramesAsync(
         string route, byte[] body, CallOptions? options, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var call = new Outgoing(Engine, route, options, joined: false);
+        var call = new Caller(Engine, route, options, joined: false);
         Task running = call.RunAsync(body, cancellationToken);
         await foreach (byte[] frame in call.ReadAsync(running, cancellationToken).ConfigureAwait(Loop.IsCurrent))
         {

@@ -90,7 +90,7 @@ public partial class StreamClient
             Records = [.. entries.Select(Copy)],
             ExpectedOffset = expected,
             Sync = options?.Buffered != true,
-            Wait = Writes.Wait(Engine),
+            Wait = Writing.Wait(Engine),
         };
         const string Name = FitzTelemetry.StreamAppendOperation;
         Attachment? attachment = options?.Attachment;
@@ -99,7 +99,7 @@ public partial class StreamClient
 
         Task<ulong> SendAsync(StreamAppendBatchRequest fitted) => FitsOneRequest(fitted)
             ? Engine.OperationAsync(Name, route, async () =>
-                (await Writes.SendAsync(Engine, Operations.StreamAppendBatch, fitted, cancellationToken)).FirstOffset)
+                (await Writing.SendAsync(Engine, Operations.StreamAppendBatch, fitted, cancellationToken)).FirstOffset)
             : AppendInSessionAsync(fitted, cancellationToken);
 
         async Task<ulong> FitAndSendAsync()
@@ -108,7 +108,7 @@ public partial class StreamClient
             try
             {
                 fitted = await Payloads
-                    .FitAsync(Engine, Operations.StreamAppendBatch, batch, attachment, cancellationToken)
+                    .UploadLargeBodiesAsync(Engine, Operations.StreamAppendBatch, batch, attachment, cancellationToken)
                     .ConfigureAwait(Loop.IsCurrent);
             }
             catch (FitzException error)

@@ -258,7 +258,7 @@ internal sealed class Session
     private void Enqueue(Call call)
     {
         int bytes = call.Request.Value.Length;
-        if (Writes.MayPark(call.Request.Type)) bytes = Writes.QueuedSize(bytes);
+        if (Writing.MayPark(call.Request.Type)) bytes = Writing.QueuedSize(bytes);
         if (_overflow.Count == 0 && !Engine.SendQueue.MustWait(bytes))
         {
             call.Place = Engine.SendQueue.Take(bytes);
@@ -365,7 +365,7 @@ internal sealed class Session
         && (call.Request.Type == Operations.QueueTake.Type || call.Request.Type == Operations.StreamFetch.Type);
 
     private static bool IsCancellable(Call call) => call.Request.Queued is not null || Polls(call)
-        || call.Request.Type == Operations.QueueTake.Type || Writes.MayPark(call.Request.Type);
+        || call.Request.Type == Operations.QueueTake.Type || Writing.MayPark(call.Request.Type);
 
     private Lane LaneOf(Call call)
     {
@@ -495,7 +495,7 @@ internal sealed class Session
     /// <summary>Frees the slot of a write that waits, which must not block the transaction that it waits for.</summary>
     private void Parked(ulong label)
     {
-        if (!_pending.TryGetValue(label, out Call? call) || !Writes.MayPark(call.Request.Type)) return;
+        if (!_pending.TryGetValue(label, out Call? call) || !Writing.MayPark(call.Request.Type)) return;
         call.Parked = true;
         Acknowledged(call);
     }

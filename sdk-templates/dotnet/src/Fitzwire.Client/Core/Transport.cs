@@ -108,7 +108,7 @@ internal static class Network
         {
             if (address.Pin is { } pin)
             {
-                PinnedKey.Require(secure, pin);
+                Pin.Require(secure, pin);
             }
             else if (options?.CaFile is { } authorities)
             {

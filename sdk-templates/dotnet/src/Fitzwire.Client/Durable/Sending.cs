@@ -16,21 +16,22 @@ internal static class Sending
         {
             if (request is QueueEnqueueBatchRequest { Route: var route })
             {
-                object? traced = TraceHeaders.Traced(request);
-                TRequest batch = await Batches
+                object? traced = Propagation.Traced(request);
+                TRequest batch = await Packing
                     .FitAsync(engine, operation, request, traced, route, [], null, cancellationToken)
                     .ConfigureAwait(Loop.IsCurrent);
                 return await engine.Loop.Do(() => ExchangeAsync(engine, operation, batch, cancellationToken))
                     .ConfigureAwait(Loop.IsCurrent);
             }
-            TRequest fitted = await Payloads.FitAsync(engine, operation, request, attachment, cancellationToken)
+            TRequest fitted = await Payloads
+                .UploadLargeBodiesAsync(engine, operation, request, attachment, cancellationToken)
                 .ConfigureAwait(Loop.IsCurrent);
             return await SendAsync(engine, operation, fitted, cancellationToken).ConfigureAwait(Loop.IsCurrent);
         });
 
     private static Task<TReply> SendAsync<TRequest, TReply>(
         Engine engine, Operation<TRequest, TReply> operation, TRequest request, CancellationToken cancellationToken) =>
-        TraceHeaders.Traced(request) is TRequest traced
+        Propagation.Traced(request) is TRequest traced
             ? engine.Loop.Do(() => ExchangeTracedAsync(engine, operation, traced, request, cancellationToken))
             : engine.Loop.Do(() => ExchangeAsync(engine, operation, request, cancellationToken));
 

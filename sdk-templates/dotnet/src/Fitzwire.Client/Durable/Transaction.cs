@@ -75,7 +75,7 @@ internal sealed class Transaction(Session session, string name, string route)
         });
 
         Task<(Transaction, TReply)> OpenAsync() =>
-            Writes.RetryAsync(engine, begin, request, begins: true, BeginAsync, cancellationToken);
+            Writing.RetryAsync(engine, begin, request, begins: true, BeginAsync, cancellationToken);
 
         async Task<(Transaction, TReply)> BeginAsync(Session session)
         {
@@ -109,7 +109,8 @@ internal sealed class Transaction(Session session, string name, string route)
         InTurnAsync(Fail, async () =>
         {
             if (_failure is not null) throw _failure;
-            request = await Payloads.FitAsync(session.Engine, operation, request, attachment, cancellationToken);
+            request = await Payloads.UploadLargeBodiesAsync(
+                session.Engine, operation, request, attachment, cancellationToken);
             // Unconfirmed writes take at most half of the requests in flight.
             await AwaitWritesAsync(Math.Max((session.Engine.Options.InFlight / 2) - 1, 0), cancellationToken);
             Call call = session.Submit(new(operation, Session.Encode(operation, request)), cancellationToken);
@@ -140,7 +141,8 @@ internal sealed class Transaction(Session session, string name, string route)
         async () =>
         {
             if (_failure is not null) throw _failure;
-            request = await Payloads.FitAsync(session.Engine, Operations.KvInsert, request, null, cancellationToken);
+            request = await Payloads.UploadLargeBodiesAsync(
+                session.Engine, Operations.KvInsert, request, null, cancellationToken);
             return await AskAsync(Operations.KvInsert, request, cancellationToken);
         });
 

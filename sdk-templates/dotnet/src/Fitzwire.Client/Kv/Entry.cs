@@ -154,19 +154,19 @@ public partial class KvClient
                 Value = value,
                 Verb = verb,
                 Sync = !options.Buffered,
-                Wait = Writes.Wait(Engine),
+                Wait = Writing.Wait(Engine),
                 Ttl = SetOptions.Milliseconds(options.Ttl),
                 IfVersion = options.IfVersion,
             };
-            request =
-                await Payloads.FitAsync(Engine, Operations.KvWrite, request, options.Attachment, cancellationToken);
+            request = await Payloads.UploadLargeBodiesAsync(
+                Engine, Operations.KvWrite, request, options.Attachment, cancellationToken);
             value = request.Value;
             if (Texts.Bytes(route) + request.Key.Length + value.Length > Bounds.KvValueBytesMax)
             {
                 // The codec of a transaction's put names this limit in its error.
                 Session.Encode(Operations.KvPut, new() { Tx = 0, Route = route, Key = request.Key, Value = value });
             }
-            return (await Writes.SendAsync(Engine, Operations.KvWrite, request, cancellationToken)).Version;
+            return (await Writing.SendAsync(Engine, Operations.KvWrite, request, cancellationToken)).Version;
         });
     }
 }

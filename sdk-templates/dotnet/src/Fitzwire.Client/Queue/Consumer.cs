@@ -11,11 +11,11 @@ internal sealed class Consumer
     private readonly Consumers _all;
     private readonly QueueTakeRequest _request; // with the batch and the wait of the first one
     private readonly Life _serving = new(); // ends when it takes nothing more
-    private readonly HashSet<Delivery> _running = [];
+    private readonly HashSet<Job> _running = [];
     private readonly Queue<(Reservation Reservation, TimeSpan Arrived)> _buffer = [];
     private readonly Bell _changed;
     private Task _ended = Task.CompletedTask;
-    private Take? _take; // until its messages are started, buffered or released
+    private Receive? _take; // until its messages are started, buffered or released
     private IDisposable? _alarm;
     private TimeSpan _alarmAt = TimeSpan.MaxValue;
     private Exception? _failure;
@@ -40,12 +40,12 @@ internal sealed class Consumer
             Reservation = options.Reservation,
             Attachments = options.Attachments,
         };
-        _request = Take.Request(selector, first, settles: true);
+        _request = Receive.Request(selector, first, settles: true);
         _changed = new(engine.Loop);
         _keepsFirst = options.Reservation > TimeSpan.FromMilliseconds(Bounds.QueueResumeMs);
         ReservationTime = options.Reservation;
-        Warnings = new(engine);
-        Settler = new(engine, Warnings, _changed.Ring);
+        Reporter = new(engine);
+        Outcomes = new(engine, Reporter, _changed.Ring);
         Overdue = new(engine.Clock, options.Concurrency, Stuck);
     }
 
@@ -55,11 +55,11 @@ internal sealed class Consumer
 
     public ConsumeOptions Options { get; }
 
-    public Settler Settler { get; }
+    public Outcomes Outcomes { get; }
 
-    public Warnings Warnings { get; }
+    public Reporter Reporter { get; }
 
-    public OverdueRuns Overdue { get; }
+    public Overdue Overdue { get; }
 
     /// <summary>The reservation to ask for: that of the options, until a stall raises it.</summary>
     public TimeSpan ReservationTime { get; private set; }
@@ -72,7 +72,7 @@ internal sealed class Consumer
     private TimeSpan Now => Engine.Clock.Now;
 
     /// <summary>Whether no TAKE and no outcome awaits its answer.</summary>
-    private bool IsQuiet => _take is null && Settler.Count == 0;
+    private bool IsQuiet => _take is null && Outcomes.Count == 0;
 
     // Taking.
 
@@ -120,7 +120,7 @@ internal sealed class Consumer
                 Failures.Passes(error) || error is UnauthorizedException or { Code: ErrorCodes.QueueBadRequest })
             {
                 // Every reconnect fails one TAKE, which is no reason for a warning.
-                if (session.Over is null) Warnings.RequestFailed(Selector, error);
+                if (session.Over is null) Reporter.RequestFailed(Selector, error);
                 else Engine.Event(new(FitzTelemetry.QueueRequestFailedEvent, Selector, Error: error));
                 await Engine.Clock.Delay(Engine.Delay(Defaults.GapBackoff, failures++), _serving.Token).Quietly();
             }
@@ -132,7 +132,7 @@ internal sealed class Consumer
         await IdleAsync();
         _alarm?.Dispose();
         Overdue.StopReports();
-        Warnings.Flush();
+        Reporter.Flush();
         _all.Running.Remove(this);
     }
 
@@ -141,11 +141,11 @@ internal sealed class Consumer
     {
         while (!_serving.IsOver)
         {
-            if (Engine.Current is { } session && TakesIn(session) && Settler.Count < Bounds.SdkQueueUnsettledMax)
+            if (Engine.Current is { } session && TakesIn(session) && Outcomes.Count < Bounds.SdkQueueUnsettledMax)
             {
                 int count = Wanted();
-                if (count > 0) Settler.Flush();
-                if (count > 0 && !Settler.IsQueued) return (session, count);
+                if (count > 0) Outcomes.Flush();
+                if (count > 0 && !Outcomes.IsQueued) return (session, count);
             }
             await _changed.WaitAsync(default);
         }
@@ -166,7 +166,7 @@ internal sealed class Consumer
     private bool HasSlowHandler() => _running.Count > 0 && Now >= SlowAt();
 
     /// <summary>Returns when the oldest running handler stops being a short job.</summary>
-    private TimeSpan SlowAt() => _running.Min(delivery => delivery.Started) + Defaults.QueueKeepAfter;
+    private TimeSpan SlowAt() => _running.Min(job => job.Started) + Defaults.QueueKeepAfter;
 
     /// <summary>Sends one TAKE, and starts, buffers or releases its messages. Returns how many there were.</summary>
     private async Task<int> TakeAsync(Session session, QueueTakeRequest request, CancellationToken cancellationToken)
@@ -176,7 +176,7 @@ internal sealed class Consumer
         {
             _take = new(session, request, cancellationToken);
             taken = await _take.AnswerAsync(cancellationToken);
-            if (TakesIn(session)) taken = await Take.WithBodiesAsync(taken, cancellationToken);
+            if (TakesIn(session)) taken = await Receive.WithBodiesAsync(taken, cancellationToken);
         }
         catch
         {
@@ -213,15 +213,15 @@ internal sealed class Consumer
                 RetryUnstarted(next.Reservation);
                 continue;
             }
-            var delivery = new Delivery(this, next.Reservation, now);
-            _running.Add(delivery);
+            var job = new Job(this, next.Reservation, now);
+            _running.Add(job);
             if (_keepsFirst)
             {
-                delivery.StartWhenKept();
+                job.StartWhenKept();
                 continue;
             }
-            Watch(delivery, now);
-            delivery.Start();
+            Watch(job, now);
+            job.Start();
         }
     }
 
@@ -229,14 +229,14 @@ internal sealed class Consumer
     {
         const string Reason = "earlier runs of this job have not returned";
         Engine.Telemetry.HandlerFailed(job.Route, job.Id, job.Attempt, new TimeoutException(Reason));
-        Settler.Add(job, Verdict.Retry(Reason));
+        Outcomes.Add(job, Verdict.Retry(Reason));
     }
 
     /// <summary>Frees the slot of a handler that has returned.</summary>
-    public void Finished(Delivery delivery)
+    public void Finished(Job job)
     {
-        _running.Remove(delivery);
-        Overdue.Remove(delivery);
+        _running.Remove(job);
+        Overdue.Remove(job);
         StartHandlers();
         _changed.Ring();
     }
@@ -249,7 +249,7 @@ internal sealed class Consumer
 
     private void Release(Reservation reservation)
     {
-        if (reservation.Session.Over is null) Settler.Add(reservation, Verdict.Release);
+        if (reservation.Session.Over is null) Outcomes.Add(reservation, Verdict.Release);
     }
 
     // Stalls and failures.
@@ -263,7 +263,7 @@ internal sealed class Consumer
         if (raised > ReservationTime) ReservationTime = raised;
         _keepsFirst = true; // a waiting TAKE has the old time, and a stall can end the session of a short reservation
         string reason = $"process stalled for {seconds}s";
-        Warnings.Add(
+        Reporter.Add(
             new(FitzTelemetry.QueueStalledEvent, Selector),
             $"queue consumer stalled; raising its reservation to {(long)ReservationTime.TotalSeconds}s: {reason}");
         return reason;
@@ -272,7 +272,7 @@ internal sealed class Consumer
     private void Stuck()
     {
         string text = $"queue consumer is stuck: every handler is overdue (concurrency {Options.Concurrency})";
-        Warnings.Add(new(FitzTelemetry.QueueStuckEvent, Selector, Options.Concurrency), text);
+        Reporter.Add(new(FitzTelemetry.QueueStuckEvent, Selector, Options.Concurrency), text);
         if (!Options.StopWhenStuck) return;
         _stuck = true;
         Fail(Failures.Of(ErrorCodes.ConsumerStuck, text));
@@ -284,7 +284,7 @@ internal sealed class Consumer
         {
             _failure = Failures.Named(FitzTelemetry.QueueReceiveOperation, Selector, error);
             var failed = new FitzEvent(FitzTelemetry.QueueConsumerFailedEvent, Selector, Error: _failure);
-            Warnings.Add(failed, "queue consumer stopped");
+            Reporter.Add(failed, "queue consumer stopped");
             _all.Failed.TrySetResult(_failure);
         }
         _serving.End(error);
@@ -293,10 +293,10 @@ internal sealed class Consumer
 
     // The timer.
 
-    private void Watch(Delivery delivery, TimeSpan now)
+    private void Watch(Job job, TimeSpan now)
     {
-        if (delivery.Due is not { } due) return;
-        if (due <= now) delivery.Watch();
+        if (job.Due is not { } due) return;
+        if (due <= now) job.Watch();
         else WakeAt(due);
     }
 
@@ -319,7 +319,7 @@ internal sealed class Consumer
         {
             _alarmAt = TimeSpan.MaxValue;
             TimeSpan now = Now;
-            foreach (Delivery delivery in _running.OrderBy(delivery => delivery.Due)) Watch(delivery, now);
+            foreach (Job job in _running.OrderBy(job => job.Due)) Watch(job, now);
             WatchBuffer();
         });
     }
@@ -329,8 +329,8 @@ internal sealed class Consumer
     /// <summary>Resends outcomes and renews reservations in a new session.</summary>
     public void Resume()
     {
-        Settler.Flush();
-        foreach (Delivery delivery in _running) _ = delivery.KeepAsync();
+        Outcomes.Flush();
+        foreach (Job job in _running) _ = job.KeepAsync();
         _changed.Ring();
     }
 
@@ -338,7 +338,7 @@ internal sealed class Consumer
     public Task LeaveAsync()
     {
         StopTaking();
-        return Clock.All(_running.Select(delivery => delivery.KeepAsync()));
+        return Clock.All(_running.Select(job => job.KeepAsync()));
     }
 
     /// <summary>Waits until a session can end without losing a message or an outcome.</summary>
@@ -347,7 +347,7 @@ internal sealed class Consumer
     public void SessionEnded(Session session)
     {
         if (_buffer.TryPeek(out var oldest) && oldest.Reservation.Session == session) _buffer.Clear();
-        foreach (Delivery delivery in _running) delivery.SessionEnded(session);
+        foreach (Job job in _running) job.SessionEnded(session);
         _changed.Ring();
     }
 
@@ -362,7 +362,7 @@ internal sealed class Consumer
     /// <summary>Takes nothing more, because the consumer has stopped or its client drains.</summary>
     public void Drain()
     {
-        Settler.Limit();
+        Outcomes.Limit();
         StopTaking();
     }
 
@@ -370,7 +370,7 @@ internal sealed class Consumer
     public void Cancel()
     {
         Drain();
-        foreach (Delivery delivery in _running) delivery.Cancel();
+        foreach (Job job in _running) job.Cancel();
     }
 
     public void Stop()
@@ -395,16 +395,16 @@ internal sealed class Consumer
         {
             await Engine.Clock.AtMost(patience, UntilAsync(() => _running.Count == 0 || session.Over is not null));
         }
-        foreach (Delivery delivery in _running) delivery.Release();
+        foreach (Job job in _running) job.Release();
         await QuietAsync(session);
     }
 
     private void ClientClosed()
     {
         _serving.End(Engine.Life.Reason);
-        Settler.Close(Engine.Life.Reason!);
-        foreach (Delivery delivery in _running) delivery.Release();
-        Warnings.Flush();
+        Outcomes.Close(Engine.Life.Reason!);
+        foreach (Job job in _running) job.Release();
+        Reporter.Flush();
         _changed.Ring();
     }
 

@@ -8,10 +8,10 @@ namespace Fitzwire;
 /// One run of a handler, and the outcome that follows from it (Q-34). It has no timer until the consumer calls
 /// <see cref="Watch"/>, which a short job does not live to see.
 /// </summary>
-internal sealed class Delivery(Consumer consumer, Reservation reservation, TimeSpan started) : IThreadPoolWorkItem
+internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan started) : IThreadPoolWorkItem
 {
     private readonly CancellationTokenSource _working = new(); // its callbacks are code of the program
-    private Keeper? _keeper;
+    private Renewal? _renewal;
     private IDisposable? _limit; // the timer of the timeout, and after a cancellation of the grace period
     private TimeSpan _started = started;
     private string? _retryReason; // a timeout or stall has cancelled the handler, which uses an attempt
@@ -129,7 +129,7 @@ internal sealed class Delivery(Consumer consumer, Reservation reservation, TimeS
     {
         if (_settled) return;
         Settle(Verdict.Unfetched(error));
-        consumer.Warnings.Add(
+        consumer.Reporter.Add(
             new(FitzTelemetry.QueueRequestFailedEvent, reservation.Route, Error: error),
             $"queue request failed: the body of message {reservation.Id} was not fetched");
     }
@@ -154,7 +154,7 @@ internal sealed class Delivery(Consumer consumer, Reservation reservation, TimeS
         LogInterruption(error is OperationCanceledException ? null : error);
     }
 
-    private void LogInterruption(Exception? error = null) => consumer.Warnings.Add(
+    private void LogInterruption(Exception? error = null) => consumer.Reporter.Add(
         new(FitzTelemetry.QueueHandlerInterruptedEvent, reservation.Route, Error: error),
         $"queue handler was interrupted; its job is not completed: message {reservation.Id} "
         + $"attempt {reservation.Attempt}, {_retryReason ?? "the consumer closed or lost the reservation"}");
@@ -190,20 +190,20 @@ internal sealed class Delivery(Consumer consumer, Reservation reservation, TimeS
     {
         _settled = true;
         StopRenewals();
-        consumer.Settler.Add(reservation, verdict, answered);
+        consumer.Outcomes.Add(reservation, verdict, answered);
     }
 
     private void StopRenewals()
     {
         _held = false;
-        _keeper?.Stop();
+        _renewal?.Stop();
     }
 
     /// <summary>Starts the renewals and the timer of the timeout.</summary>
     public void Watch()
     {
         StartTimers();
-        _keeper?.RenewAt(FirstKeep);
+        _renewal?.RenewAt(FirstKeep);
     }
 
     private void StartTimers()
@@ -211,8 +211,8 @@ internal sealed class Delivery(Consumer consumer, Reservation reservation, TimeS
         _watched = true;
         if (!_awaitsKeep) StartTimeout();
         if (!_held) return;
-        _keeper = new(reservation, consumer.ReservationTime, FirstKeep, Kept, Lost);
-        _keeper.Start();
+        _renewal = new(reservation, consumer.ReservationTime, FirstKeep, Kept, Lost);
+        _renewal.Start();
     }
 
     private void StartTimeout()
@@ -252,7 +252,7 @@ internal sealed class Delivery(Consumer consumer, Reservation reservation, TimeS
     public Task KeepAsync()
     {
         if (!_watched) StartTimers();
-        return _keeper?.RenewAsync() ?? Task.CompletedTask;
+        return _renewal?.RenewAsync() ?? Task.CompletedTask;
     }
 
     /// <summary>Cancels the handler if its reservation has ended with a session.</summary>
@@ -260,7 +260,7 @@ internal sealed class Delivery(Consumer consumer, Reservation reservation, TimeS
     {
         if (!_held || session != reservation.Session) return;
         if (!_watched) StartTimers();
-        _keeper!.SessionEnded();
+        _renewal!.SessionEnded();
     }
 
     /// <summary>Cancels the handler, and renews no more.</summary>

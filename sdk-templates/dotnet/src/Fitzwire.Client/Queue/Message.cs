@@ -51,7 +51,7 @@ public class QueueMessage(ulong id, string route, ReadOnlyMemory<byte> body)
     internal Reservation? Reservation { get; init; }
 
     /// <summary>Set in a handler.</summary>
-    internal Delivery? Delivery { get; init; }
+    internal Job? Job { get; init; }
 
     /// <summary>
     /// Lets the reservation expire after a time from now on, which may be shorter than before: a message that is
@@ -100,7 +100,7 @@ public class QueueMessage(ulong id, string route, ReadOnlyMemory<byte> body)
     /// </remarks>
     public virtual Task<IReadOnlyList<ulong>> CommitAsync(
         Commit commit, CancellationToken cancellationToken = default) =>
-        Delivery?.CommitAsync(commit, cancellationToken)
+        Job?.CommitAsync(commit, cancellationToken)
         ?? Reservation?.CommitAsync(commit, cancellationToken)
         ?? Task.FromException<IReadOnlyList<ulong>>(Failures.Named(
             FitzTelemetry.CommitOperation, route, Failures.Invalid("the message did not come from a broker")));
@@ -110,7 +110,7 @@ public class QueueMessage(ulong id, string route, ReadOnlyMemory<byte> body)
         try
         {
             Verdict verdict = decide();
-            Task settled = Delivery?.DecideAsync(verdict, cancellationToken)
+            Task settled = Job?.DecideAsync(verdict, cancellationToken)
                 ?? Reservation?.SettleAsync(verdict, cancellationToken)
                 ?? throw Failures.Invalid("the message did not come from a broker");
             await settled.ConfigureAwait(Loop.IsCurrent);

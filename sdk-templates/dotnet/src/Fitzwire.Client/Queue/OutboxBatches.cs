@@ -24,7 +24,7 @@ internal sealed class OutboxBatch(OutboxMessage[] messages, ulong last, ulong se
 }
 
 /// <summary>The messages that an outbox holds, and what became of the others. Nothing here sends or waits.</summary>
-internal sealed class OutboxLedger(Engine engine, OutboxOptions options)
+internal sealed class OutboxBatches(Engine engine, OutboxOptions options)
 {
     /// <summary>How long a key may be unused. An older one could expire during a short outage.</summary>
     private static readonly TimeSpan KeyIdle = TimeSpan.FromMilliseconds(Bounds.QueueKeyMs) / 4;

@@ -7,9 +7,9 @@ namespace Fitzwire;
 /// SETTLE, and none waits for an earlier reply.
 /// </summary>
 /// <param name="engine">The client.</param>
-/// <param name="warnings">Logs abandoned outcomes.</param>
+/// <param name="reporter">Logs abandoned outcomes.</param>
 /// <param name="progressed">Is called when a request or an outcome has ended.</param>
-internal sealed class Settler(Engine engine, Warnings warnings, Action progressed)
+internal sealed class Outcomes(Engine engine, Reporter reporter, Action progressed)
 {
     /// <summary>The most bytes that a settlement takes besides the text of its reason.</summary>
     private const int SettlementBytes = 39;
@@ -167,7 +167,7 @@ internal sealed class Settler(Engine engine, Warnings warnings, Action progresse
         foreach (IGrouping<string, Entry> queue in entries.FindAll(_unanswered.Contains).GroupBy(one => one.Route))
         {
             Exception error = Failures.Named(Operations.QueueSettle.Name, queue.Key, reason);
-            warnings.RequestFailed(queue.Key, error);
+            reporter.RequestFailed(queue.Key, error);
             foreach (Entry entry in queue) End(entry, error);
         }
     }

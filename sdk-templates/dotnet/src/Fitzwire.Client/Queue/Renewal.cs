@@ -13,14 +13,14 @@ namespace Fitzwire;
 /// Is called before the reservation can have expired, or after a permanent error. If a stall is the cause, it gets the
 /// instant of the missed renewal.
 /// </param>
-internal sealed class Keeper(
+internal sealed class Renewal(
     Reservation reservation, TimeSpan time, TimeSpan first, Action kept, Action<TimeSpan?> lost)
 {
     private readonly Engine _engine = reservation.Session.Engine;
     private readonly StallProbe _probe = new(reservation.Session.Engine.Clock, first);
     private TimeSpan _deadline;
     private IDisposable? _expiry;
-    private IDisposable? _renewal;
+    private IDisposable? _timer;
     private long _requests;
     private long _confirmed; // number of the latest request that has succeeded
     private int _failures; // in a row
@@ -43,13 +43,13 @@ internal sealed class Keeper(
         _stopped = true;
         _probe.Stop();
         _expiry?.Dispose();
-        _renewal?.Dispose();
+        _timer?.Dispose();
     }
 
     /// <summary>Sends a KEEP now, even if one is in flight. Without a session it does nothing.</summary>
     public async Task RenewAsync()
     {
-        _renewal?.Dispose();
+        _timer?.Dispose();
         TimeSpan sent = _engine.Clock.Now;
         if (!_stopped && sent >= _deadline) Expire(); // the timer is late
         _probe.Fired(again: sent + ((_deadline - sent) / 2)); // a stall can also keep the reply from being read
@@ -109,7 +109,7 @@ internal sealed class Keeper(
         if (_stopped) return;
         _probe.Expect(instant);
         TimeSpan left = instant - _engine.Clock.Now;
-        if (left > TimeSpan.Zero) _renewal = _engine.Clock.After(left, () => _ = RenewAsync());
+        if (left > TimeSpan.Zero) _timer = _engine.Clock.After(left, () => _ = RenewAsync());
         else _ = RenewAsync();
     }
 }

@@ -3,7 +3,7 @@ using Fitzwire.Wire;
 namespace Fitzwire;
 
 /// <summary>The pipes of a call's large body and upload. Disposing it cancels what is unwritten.</summary>
-internal sealed class CallPipes(Engine engine, string route, CancellationToken cancellationToken) : IDisposable
+internal sealed class Pipes(Engine engine, string route, CancellationToken cancellationToken) : IDisposable
 {
     private readonly List<(Upload Pipe, Stream Source)> _pipes = [];
     private Transfer? _transfer;
@@ -23,11 +23,11 @@ internal sealed class CallPipes(Engine engine, string route, CancellationToken c
         engine.ThrowIfClosed();
         Transfer transfer = _transfer = new(engine, cancellationToken);
         using IDisposable? late = due - engine.Clock.Now is { } left
-            ? engine.Clock.After(left, () => transfer.Fail(Transfers.Late("no pipe in time", null)))
+            ? engine.Clock.After(left, () => transfer.Fail(Link.Late("no pipe in time", null)))
             : null;
         return await transfer.GuardAsync(async () =>
         {
-            Transfers transfers = engine.State<Transfers>();
+            Link transfers = engine.State<Link>();
             await transfer.TakeSlotAsync(upload is null ? transfers.BodyCalls : transfers.Calls);
             Attachment? body = await CreateAsync(files.Body, new MemoryStream(request.Body, writable: false));
             return Bodies.With(request, [new(body, await CreateAsync(files.Attachment, upload))]);

@@ -128,7 +128,7 @@ public class FitzStreamReader : IAsyncEnumerable<StreamRecord>
     private readonly string _selector = "";
     private readonly ReadOptions _options = new();
     private readonly bool _follows;
-    private readonly RemovedRecords? _removed;
+    private readonly Removals? _removed;
     private ulong _position;
     private ulong _dataId; // 0: not known yet
     private ulong _knownEnd;

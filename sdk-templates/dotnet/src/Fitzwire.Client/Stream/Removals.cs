@@ -1,7 +1,7 @@
 namespace Fitzwire;
 
 /// <summary>Reports the removed records that one reader passes over, at most once a second. It runs on the loop.</summary>
-internal sealed class RemovedRecords(Engine engine, string selector)
+internal sealed class Removals(Engine engine, string selector)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 

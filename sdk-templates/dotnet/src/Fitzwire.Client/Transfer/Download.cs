@@ -26,7 +26,7 @@ internal static class Download
         return bytes;
 
         Task<bool> Copy(Transfer transfer) =>
-            CopyAsync(transfer, engine.State<Transfers>().BodyDownloads, body, pipe, sink);
+            CopyAsync(transfer, engine.State<Link>().BodyDownloads, body, pipe, sink);
     }
 
     /// <summary>Copies an attachment to a sink, and flushes the sink.</summary>
@@ -35,7 +35,7 @@ internal static class Download
         RunAsync(
             engine,
             route,
-            transfer => CopyAsync(transfer, engine.State<Transfers>().Downloads, payload, pipe, sink),
+            transfer => CopyAsync(transfer, engine.State<Link>().Downloads, payload, pipe, sink),
             cancellationToken);
 
     private static Task<bool> RunAsync(
@@ -47,7 +47,7 @@ internal static class Download
     {
         if (pipe) transfer.Unfinished.Add(payload.Id);
         else await transfer.TakeSlotAsync(slots);
-        using var window = new BlockWindow<AttachmentReadRequest, AttachmentReadReply>(
+        using var window = new Flow<AttachmentReadRequest, AttachmentReadReply>(
             transfer, Operations.AttachmentRead, pipe, await transfer.SessionAsync(transfer.Deadline));
         ulong last = payload.Size == 0 ? ulong.MaxValue : payload.Size / Bounds.AttachmentBlockBytes;
         uint asked = 0;

@@ -6,7 +6,7 @@ namespace Fitzwire;
 /// The unanswered block requests of one payload. Those of a file have a timeout, and are sent again after a lost
 /// session. Those of a pipe wait for the other end.
 /// </summary>
-internal sealed class BlockWindow<TRequest, TReply> : IDisposable
+internal sealed class Flow<TRequest, TReply> : IDisposable
 {
     private const int SizeMin = 2;
 
@@ -20,10 +20,10 @@ internal sealed class BlockWindow<TRequest, TReply> : IDisposable
     private Session? _session; // null while the transfer is interrupted
     private int _size = SizeMin;
 
-    public BlockWindow(Transfer transfer, Operation<TRequest, TReply> operation, bool pipe, Session session)
+    public Flow(Transfer transfer, Operation<TRequest, TReply> operation, bool pipe, Session session)
     {
         (_transfer, _operation, _pipe, _session) = (transfer, operation, pipe, session);
-        Engine.State<Transfers>().Windows++;
+        Engine.State<Link>().Windows++;
     }
 
     public bool IsEmpty => _blocks.Count == 0;
@@ -56,7 +56,7 @@ internal sealed class BlockWindow<TRequest, TReply> : IDisposable
             catch (FitzException error) when (!_pipe && Transfer.IsResent(session, error))
             {
                 until ??= _transfer.Deadline;
-                if (Engine.Clock.Now >= until) throw Transfers.Late("the transfer makes no progress", error);
+                if (Engine.Clock.Now >= until) throw Link.Late("the transfer makes no progress", error);
             }
             catch (FitzException error) when (Failures.IsUnsent(error))
             {
@@ -72,7 +72,7 @@ internal sealed class BlockWindow<TRequest, TReply> : IDisposable
         _blocks.Dequeue();
         _transfer.Moved();
         int wanted = Engine.Clock.Now - answered.Sent < TimeSpan.FromSeconds(1) ? _size + 1 : _size / 2;
-        int share = SharedBlocks / Math.Max(Engine.State<Transfers>().Windows, 1);
+        int share = SharedBlocks / Math.Max(Engine.State<Link>().Windows, 1);
         _size = Math.Clamp(Math.Min(wanted, share), SizeMin, Bounds.AttachmentWindowMax);
     }
 
@@ -101,7 +101,7 @@ internal sealed class BlockWindow<TRequest, TReply> : IDisposable
     public void Dispose()
     {
         Abandon();
-        Engine.State<Transfers>().Windows--;
+        Engine.State<Link>().Windows--;
     }
 
     private sealed class Block(Request request)

@@ -6,7 +6,7 @@ namespace Fitzwire;
 /// The second session of a client, in which blocks travel so that no renewal waits behind them. It is opened by the
 /// first transfer that needs it, and closed when it has been idle for a while.
 /// </summary>
-internal sealed class Transfers(Engine engine) : Service
+internal sealed class Link(Engine engine) : Service
 {
     private readonly Bell _idle = new(engine.Loop);
     private Session? _session;

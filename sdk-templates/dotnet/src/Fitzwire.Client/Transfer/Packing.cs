@@ -8,7 +8,7 @@ namespace Fitzwire;
 /// Makes a batch of messages or a commit fit one record. Large bodies travel as files, and if that is not enough, all
 /// items travel as one more file, so that the request stays atomic (T-44).
 /// </summary>
-internal static class Batches
+internal static class Packing
 {
     /// <summary>
     /// Returns the request to send, with trace headers unless they exceed a limit. An invalid request uploads nothing.

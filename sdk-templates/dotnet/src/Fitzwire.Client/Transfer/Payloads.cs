@@ -22,7 +22,7 @@ internal static class Payloads
     /// Returns a request that fits, after uploading its large bodies. The attachment is that of its only item. An
     /// invalid request uploads nothing.
     /// </summary>
-    public static ValueTask<T> FitAsync<T>(
+    public static ValueTask<T> UploadLargeBodiesAsync<T>(
         Engine engine, Operation<T> operation, T request, Attachment? attachment, CancellationToken cancellationToken)
     {
         return attachment is null && !HasMovable(request) ? new(request) : MoveAsync();
@@ -77,7 +77,7 @@ internal static class Payloads
         {
             if (request is StreamAppendBatchRequest) return true;
             if (inline > Bounds.RecordValueMax) return false; // saves encoding a huge request again and again
-            return Batches.Size(operation, Bodies.With(request, items)) is not null;
+            return Packing.Size(operation, Bodies.With(request, items)) is not null;
         }
     }
 

@@ -18,7 +18,7 @@ internal sealed class Transfer : IDisposable
     public Transfer(Engine engine, CancellationToken cancellationToken)
     {
         Engine = engine;
-        engine.State<Transfers>().Began();
+        engine.State<Link>().Began();
         _cancelled = cancellationToken.OnCancelled(
             engine.Loop, () => Fail(new OperationCanceledException(cancellationToken)));
         _closed = engine.Life.Token.OnCancelled(engine.Loop, () => Fail(engine.Life.Reason!));
@@ -89,7 +89,7 @@ internal sealed class Transfer : IDisposable
     /// <summary>Notes the reply to a block, for the transfers that wait for its slot.</summary>
     public void Moved() => _slots?.Moved();
 
-    public Task<Session> SessionAsync(TimeSpan until) => Engine.State<Transfers>().SessionAsync(until, Token);
+    public Task<Session> SessionAsync(TimeSpan until) => Engine.State<Link>().SessionAsync(until, Token);
 
     /// <summary>Uses a stream of the program, off the loop. One that ignores its token is not waited for.</summary>
     public Task<T> StreamAsync<T>(string what, Func<CancellationToken, Task<T>> use)
@@ -117,9 +117,9 @@ internal sealed class Transfer : IDisposable
         _cancelled.Dispose();
         _closed.Dispose();
         Fail(new OperationCanceledException());
-        Session? session = Engine.State<Transfers>().Current;
+        Session? session = Engine.State<Link>().Current;
         foreach (string id in Unfinished) session?.Insist(Operations.AttachmentDrop, new() { Id = id });
         _slots?.Release();
-        Engine.State<Transfers>().Finished();
+        Engine.State<Link>().Finished();
     }
 }

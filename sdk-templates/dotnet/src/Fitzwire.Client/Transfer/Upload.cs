@@ -19,7 +19,7 @@ internal sealed class Upload(Transfer transfer, Session session, bool pipe, Atta
             {
                 Task<Block> first = ReadAsync(transfer, source, 0);
                 await first; // before the slot, because the source may wait for another transfer
-                Transfers transfers = engine.State<Transfers>();
+                Link transfers = engine.State<Link>();
                 await transfer.TakeSlotAsync(isBody ? transfers.BodyUploads : transfers.Uploads);
                 Upload upload = await CreateAsync(transfer, route, pipe: false);
                 return new(upload.Id, await upload.WriteAsync(source, first));
@@ -72,7 +72,7 @@ internal sealed class Upload(Transfer transfer, Session session, bool pipe, Atta
     /// <summary>Writes all blocks and returns their size. The source is read while replies are awaited.</summary>
     private async Task<ulong> WriteAsync(Stream source, Task<Block>? reading)
     {
-        using var window = new BlockWindow<AttachmentWriteRequest, AttachmentWriteReply>(
+        using var window = new Flow<AttachmentWriteRequest, AttachmentWriteReply>(
             transfer, Operations.AttachmentWrite, pipe, session);
         Task? oldest = null;
         uint number = 0;
