@@ -21,6 +21,12 @@ internal sealed class SendQueue(Engine engine)
     public static FitzException Overload() =>
         Failures.Of(ErrorCodes.RequestOverload, "too many requests are queued to be sent");
 
+    /// <summary>
+    /// Returns what a write counts for <c>sdk_queue_bytes_max</c>. Only their number limits the writers that wait, as
+    /// it does for those with a transaction.
+    /// </summary>
+    public static int WriterSize(int bytes) => Math.Min(bytes, Bounds.SdkSmallRequestBytes);
+
     /// <summary>Whether a request must call <see cref="Wait"/> in place of <see cref="Take"/>.</summary>
     public bool MustWait(int bytes) =>
         (_waiting.Count > 0 || !HasRoom(bytes)) && HasDefaultLimits && engine.Current is not null;

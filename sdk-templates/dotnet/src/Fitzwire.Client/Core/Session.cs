@@ -258,7 +258,7 @@ internal sealed class Session
     private void Enqueue(Call call)
     {
         int bytes = call.Request.Value.Length;
-        if (Writing.MayPark(call.Request.Type)) bytes = Writing.QueuedSize(bytes);
+        if (call.Request.Operation.WaitsForWriter) bytes = SendQueue.WriterSize(bytes);
         if (_overflow.Count == 0 && !Engine.SendQueue.MustWait(bytes))
         {
             call.Place = Engine.SendQueue.Take(bytes);
@@ -361,20 +361,12 @@ internal sealed class Session
     }
 
     /// <summary>Whether a request waits in the broker for messages or records.</summary>
-    private static bool Polls(Call call) => call.Request.Wait > TimeSpan.Zero
-        && (call.Request.Type == Operations.QueueTake.Type || call.Request.Type == Operations.StreamFetch.Type);
+    private static bool Polls(Call call) => call.Request is { Operation.WaitsForData: true, Wait.Ticks: > 0 };
 
-    private static bool IsCancellable(Call call) => call.Request.Queued is not null || Polls(call)
-        || call.Request.Type == Operations.QueueTake.Type || Writing.MayPark(call.Request.Type);
+    private static bool IsCancellable(Call call) =>
+        call.Request is { Queued: not null } or { Operation.WaitsForData: true } or { Operation.WaitsForWriter: true };
 
-    private Lane LaneOf(Call call)
-    {
-        int type = call.Request.Type;
-        bool ofLease = type == Operations.LeaseRenew.Type || type == Operations.LeaseRelease.Type;
-        bool ofReservation = type == Operations.QueueExtend.Type || type == Operations.QueueComplete.Type
-            || type == Operations.QueueKeep.Type || type == Operations.QueueSettle.Type;
-        return ofLease || ofReservation ? _keeping : _others;
-    }
+    private Lane LaneOf(Call call) => call.Request.Operation.Priority ? _keeping : _others;
 
     /// <summary>Sends a request without waiting for its answer.</summary>
     public void Post(Request request)
@@ -488,14 +480,14 @@ internal sealed class Session
     private void Acknowledged(Call call)
     {
         if (call.Sent > _answered) _answered = call.Sent;
-        if (LaneOf(call) == _others) Window.Received(call.Mark); // a renewal may have overtaken (W-86)
+        if (!call.Request.Operation.MayOvertake) Window.Received(call.Mark); // W-86
         Vacate(call);
     }
 
     /// <summary>Frees the slot of a write that waits, which must not block the transaction that it waits for.</summary>
     private void Parked(ulong label)
     {
-        if (!_pending.TryGetValue(label, out Call? call) || !Writing.MayPark(call.Request.Type)) return;
+        if (!_pending.TryGetValue(label, out Call? call) || !call.Request.Operation.WaitsForWriter) return;
         call.Parked = true;
         Acknowledged(call);
     }
@@ -546,7 +538,7 @@ internal sealed class Session
         }
         IEnumerable<Call> awaited = _pending.Values.Where(call => !call.Late);
         if (awaited.Any(call => call.Parked)) return;
-        if (awaited.Any(call => call.InFlight && call.Request.Type != Operations.LeaseRenew.Type)) return;
+        if (awaited.Any(call => call.InFlight && call.Request.Operation.DelaysDrain)) return;
         _quiet.SetResult();
         _quiet = null;
     }

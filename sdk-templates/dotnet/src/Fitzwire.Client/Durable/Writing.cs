@@ -43,7 +43,7 @@ internal static class Writing
         TimeSpan until = engine.Clock.Now + engine.Options.RequestTimeout;
         for (int failures = 0; ;)
         {
-            int bytes = QueuedSize(engine.WaitingSize(operation, request));
+            int bytes = SendQueue.WriterSize(engine.WaitingSize(operation, request));
             Session session = await engine.ReadyAsync(cancellationToken, bytes);
             try
             {
@@ -59,18 +59,6 @@ internal static class Writing
             await engine.PauseAsync(Defaults.ContentionBackoff, failures++, cancellationToken);
         }
     }
-
-    /// <summary>
-    /// Returns what a write counts for <c>sdk_queue_bytes_max</c>. Only their number limits the writers that wait, as
-    /// it does for those with a transaction.
-    /// </summary>
-    public static int QueuedSize(int bytes) => Math.Min(bytes, Bounds.SdkSmallRequestBytes);
-
-    /// <summary>Whether the broker may park requests of a type behind other writers.</summary>
-    public static bool MayPark(ushort type) =>
-        type == Operations.KvWrite.Type || type == Operations.KvBeginWait.Type
-        || type == Operations.StreamAppendBatch.Type || type == Operations.StreamBeginWait.Type
-        || type == Operations.CommitApply.Type;
 
     private static bool IsBusy(FitzException error) =>
         error.Code is ErrorCodes.KvBusy or ErrorCodes.StreamBusy or ErrorCodes.CommitBusy;
