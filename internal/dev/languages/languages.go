@@ -153,6 +153,7 @@ var Table = []Language{
 			{"dotnet", "build", "-c", "Release", "driver"},
 			{"dotnet", "build", "-c", "Release", "examples/Balance"},
 			{"dotnet", "build", "-c", "Release", "examples/Guides"},
+			{"dotnet", "build", "-c", "Release", "layers"},
 		},
 		Test:   []string{"dotnet", "run", "-c", "Release", "--project", "test"},
 		Bench:  []string{"dotnet", "run", "-c", "Release", "--project", "bench"},
@@ -174,6 +175,16 @@ var Table = []Language{
 			Packages: []Package{{"*.$version.nupkg", 2, "*.nuspec"}},
 		},
 		API: []string{"dotnet", "run", "-c", "Release", "--project", "api"},
+
+		Imports: ImportRule{
+			Check: []string{"dotnet", "artifacts/bin/Fitzwire.Layers/release/Fitzwire.Layers.dll", "$sdk"},
+			Reads: []string{"src/Fitzwire.Client"},
+			Violations: []Violation{
+				{"src/Fitzwire.Client/Core/Engine.cs", "class Upward { Consumer consumer; }"},
+				{"src/Fitzwire.Client/Kv/Transaction.cs", "class Sibling { StreamClient streams; }"},
+				{"src/Fitzwire.Client/Core/Session.cs", "class Generated { object renew = Operations.LeaseRenew; }"},
+			},
+		},
 
 		Example: []string{"dotnet", "sdk-templates/dotnet/artifacts/bin/Guides/release/Guides.dll", "$name"},
 		TestFiles: TestFiles{
