@@ -25,9 +25,11 @@ from ._gen.kv import KV_WRITE
 from ._gen.lease import LEASE_RENEW
 from ._gen.queue import QUEUE_ENQUEUE
 from ._gen.queue_methods import QueueEntry, encode_queue_entry
+from ._levels import Writes
 from ._logs import APPEND, StreamEntry, new_record, record_item
 from ._options import check_number, check_type
 from ._packing import may_pack, pack
+from ._propagation import traced
 from ._sending import message_item
 from ._session import Session, check, encode
 from ._window import Data, bytes_of
@@ -264,10 +266,10 @@ async def apply(engine: Engine, drafts: tuple[Draft, ...], fence: wire.CommitFen
     async def send(session: Session, request: wire.CommitApplyRequest) -> list[int]:
         verdict = (await session.exchange(COMMIT, request)).verdict
         if isinstance(verdict, wire.CommitVerdictCommitted) and len(verdict.results) == len(parts):
-            engine.writes.count += 1
+            engine.state(Writes).count += 1
             return list(verdict.results)
         if isinstance(verdict, wire.CommitVerdictRejected) and verdict.part < len(parts):
-            error = refused(COMMIT.type, COMMIT.domain, Refusal(verdict.code, verdict.message))
+            error = refused(COMMIT.name, COMMIT.domain, Refusal(verdict.code, verdict.message))
             raise about_part(error, verdict.part, parts[verdict.part].route)
         raise violation("a verdict that does not match the parts of its commit")
 
@@ -288,4 +290,4 @@ async def apply(engine: Engine, drafts: tuple[Draft, ...], fence: wire.CommitFen
     with engine.operating(COMMIT, ""):
         if not 0 < len(parts) <= COMMIT_PARTS_MAX:
             raise invalid(f"a commit needs 1 to {COMMIT_PARTS_MAX} parts (commit_parts_max), not {len(parts)}")
-        return await engine.traced(wire.CommitApplyRequest(parts=parts, fence=fence, wait=0), fit_and_send)
+        return await traced(engine, wire.CommitApplyRequest(parts=parts, fence=fence, wait=0), fit_and_send)

@@ -18,12 +18,13 @@ from ._error import FitzError
 from ._failures import code_of, is_transient, is_unsent, named
 from ._gen.bounds import QUEUE_BATCH_MAX, QUEUE_RESUME_MS, QUEUE_WAIT_SECS_MAX, SDK_QUEUE_UNSETTLED_MAX
 from ._gen.defaults import GAP_BACKOFF, QUEUE_KEEP_AFTER, QUEUE_RAISED_RESERVATION_MAX, QUEUE_STALL_FACTOR
-from ._gen.queue import QueueOutcome, QueueTakeRequest
+from ._gen.queue import QUEUE_SETTLE, QUEUE_TAKE, QueueOutcome, QueueTakeRequest
 from ._job import Job
 from ._message import QueueMessage, Reserved, Term
 from ._method import SECOND_MS
 from ._overdue import Overdue
 from ._reporter import Reporter
+from ._service import Service
 from ._session import Session
 from ._settler import Outcome, Settler
 from ._taking import take
@@ -91,7 +92,7 @@ class Consumer:
         self._asked = 0  # by the TAKE in flight
         self._wake = asyncio.Event()
         self._takers: set[asyncio.Task[None]] = set()  # the current one, and cancelled ones until they have ended
-        engine.consumers.add(self)
+        engine.state(Consumers).running.add(self)
         self._admit(messages)
         self._restart_taker()
 
@@ -240,7 +241,7 @@ class Consumer:
             return
         if not self._running:
             self.alarm.clear()
-            self.engine.consumers.discard(self)
+            self.engine.state(Consumers).running.discard(self)
         if not self._drained.done() and (not self._running or code_of(self._reason) == "consumer.stuck"):
             self._drained.set_result(None)
 
@@ -293,8 +294,8 @@ class Consumer:
         engine, selector = self.engine, self.terms.selector
         self._reason = error = named("queue.receive", selector, error)
         engine.warn(FitzEvent(name="fitz.queue.consumer_failed", route=selector, error=error))
-        if not engine.consumer_failure.done():
-            engine.consumer_failure.set_result(error)
+        if not (failure := engine.state(Consumers).failure).done():
+            failure.set_result(error)
         self.drain(error)
         self._progressed()
 
@@ -321,6 +322,47 @@ class Consumer:
             await asyncio.shield(engine.close())
         if self._reason is not None:
             raise named("queue.receive", self.terms.selector, self._reason)
+
+
+class Consumers(Service):
+    """The consumers of one client."""
+
+    def __init__(self, engine: Engine) -> None:
+        super().__init__(engine)
+        self.running: set[Consumer] = set()
+        """Until their last handler has returned and its outcome is answered."""
+        self.failure: asyncio.Future[FitzError] = asyncio.get_running_loop().create_future()
+        """The error of the first consumer that has stopped on its own."""
+
+    def opened(self, session: Session, restarted: bool) -> None:
+        for consumer in list(self.running):
+            consumer.resume()
+
+    def ended(self, session: Session, reason: FitzError) -> None:
+        if session is self.engine.latest:
+            for consumer in self.running:
+                consumer.session_ended(session)
+
+    async def await_replies(self, session: Session, late: Seconds) -> None:
+        """Waits for the answers to outcomes, renewals and cancelled TAKEs, at most until an instant."""
+        clock = self.engine.clock
+        while session.over is None and not clock.reached(late):
+            if not is_releasing(session) and not any(consumer.busy for consumer in self.running):
+                return
+            await first(clock, late - clock.now(), self.engine.progress.next, session.ended)
+
+    async def end_jobs(self, late: Seconds) -> None:
+        """Lets cancelled handlers clean up until an instant, then releases the messages of the others."""
+        clock = self.engine.clock
+        while any(consumer.handling for consumer in self.running) and not clock.reached(late):
+            await first(clock, late - clock.now(), self.engine.progress.next)
+        for consumer in list(self.running):
+            consumer.abandon_jobs()
+
+
+def is_releasing(session: Session) -> bool:
+    """Whether a SETTLE is unanswered, or a cancelled TAKE, whose reply may bring messages to release."""
+    return any(call.type == (QUEUE_TAKE.type if call.late else QUEUE_SETTLE.type) for call in session.pending)
 
 
 class QueueConsumer:

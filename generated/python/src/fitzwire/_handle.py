@@ -9,7 +9,7 @@ from datetime import timedelta
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, Literal, TypeAlias, TypeVar
 
-from ._clock import Scope, Seconds
+from ._clock import Scope, Seconds, first
 from ._error import FitzError, LeaseLost, changed
 from ._failures import code_of, failure, is_unsent, lease_lost
 from ._gen.defaults import (
@@ -23,11 +23,13 @@ from ._gen.defaults import (
 )
 from ._gen.lease import LEASE_RELEASE, LEASE_RENEW, LeaseReleaseRequest, LeaseRenewRequest
 from ._gen.names import LeaseLostReason, LeaseState
-from ._keys import LeaseKey
+from ._keys import Keys, LeaseKey
 from ._options import check_ttl
+from ._service import Service
 from ._telemetry import FitzEvent
 
 if TYPE_CHECKING:
+    from ._engine import Engine
     from ._session import Session
 
 H = TypeVar("H", bound=AbstractAsyncContextManager[Any])
@@ -106,6 +108,33 @@ def expiry(sent: Seconds, ttl: Seconds) -> Seconds:
     return sent + ttl - margin(ttl)
 
 
+class Leases(Service):
+    """The leases that a client holds or asks for."""
+
+    def __init__(self, engine: Engine) -> None:
+        super().__init__(engine)
+        self.keys: Keys = Keys(engine)
+        self.held: set[Held] = set()
+        self.acquiring: int = 0
+
+    def held_in(self, session: Session) -> list[Held]:
+        return [lease for lease in self.held if lease.session is session]
+
+    def ended(self, session: Session, reason: FitzError) -> None:
+        why: LeaseLostReason = "broker_restarted" if session.shut_down else "disconnected"
+        for lease in self.held_in(session):
+            lease.lose("client_closed" if code_of(reason) == "conn.closed" else why, reason)
+
+    async def release_all(self, session: Session, closed: FitzError, timeout: Seconds) -> None:
+        """Releases the leases of a client that is closed. It waits for the replies no longer than the leases last."""
+        clock, leases = self.engine.clock, self.held_in(session)
+        left = max((lease.deadline - clock.now() for lease in leases), default=0)
+        releases = [release for lease in leases if (release := lease.release(closed)) is not None]
+        if releases:
+            released = asyncio.gather(*releases, return_exceptions=True)
+            await first(clock, max(min(timeout, left), 0), released, session.ended)
+
+
 class Held:
     """A lease without its handle."""
 
@@ -126,7 +155,8 @@ class Held:
         self._turn = asyncio.Lock()  # one RENEW at a time: the deadline of the broker is that of the last one
         self._stop_expiry: Callable[[], None] = lambda: None
         self._stop_renewal: Callable[[], None] = lambda: None
-        session.leases.add(self)
+        self._leases = session.engine.state(Leases)
+        self._leases.held.add(self)
         self._renewed(sent, ttl)
 
     def _renewed(self, sent: Seconds, ttl: int) -> None:
@@ -226,7 +256,7 @@ class Held:
         self.lost = lost
         self._stop_expiry()
         self._stop_renewal()
-        self.session.leases.discard(self)
+        self._leases.held.discard(self)
         self.over.set_result(None)
         if lost is not None:
             self.session.engine.event(FitzEvent(name="fitz.lease.lost", route=self.key.route, error=lost))
@@ -238,7 +268,7 @@ class Held:
         if not self._end(lease_lost(self.key.route, reason, cause)):
             return
         if reason != "expired" or cause is not None:
-            engine.keys.leave(self.key)
+            self._leases.keys.leave(self.key)
             return
         # The broker may count it as held for long: a renewal whose answer did not come has moved its deadline. The
         # margin is the program's, to end its work before others begin.
@@ -256,7 +286,7 @@ class Held:
         try:
             await release(self.session, self.key, self.token)
         finally:
-            self.session.engine.keys.leave(self.key)
+            self._leases.keys.leave(self.key)
 
 
 class Lease:

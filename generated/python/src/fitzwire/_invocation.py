@@ -80,7 +80,9 @@ end. Until it does, it occupies one slot of the worker's concurrency.
 class Invocation:
     """A call that this client answers."""
 
-    def __init__(self, session: Session, invoke: RpcInvoke) -> None:
+    def __init__(self, session: Session, invoke: RpcInvoke, running: dict[str, Invocation]) -> None:
+        """running lists the invocations of the session by ID. This one removes itself when it has finished."""
+        self._running = running
         self.cancelled: bool = False
         self._session = session
         self._window = session.engine.window
@@ -175,7 +177,7 @@ class Invocation:
         """Sends the last frame, unless that was done, and 304 (P-38)."""
         session, id = self._session, self._invoke.call_id
         self._over = True
-        session.calls.invocations.pop(id, None)
+        self._running.pop(id, None)
         try:
             if last is not None:
                 self._frame(last, last=True)

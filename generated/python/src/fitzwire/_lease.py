@@ -12,7 +12,7 @@ from ._failures import invalid, is_unsent, named
 from ._gen.defaults import ACQUIRE_WAIT, SUBSCRIPTION_BUFFER
 from ._gen.lease import LEASE_ACQUIRE, LEASE_SUBSCRIBE
 from ._gen.lease_methods import LeaseMethods
-from ._handle import Held, Lease, OnLost, Opening
+from ._handle import Held, Lease, Leases, OnLost, Opening
 from ._keys import LeaseKey
 from ._list import Cursor, LeasePages, Pager
 from ._observer import InventoryObserver, ObserveOptions
@@ -113,18 +113,19 @@ class LeaseClient(LeaseMethods):
         check(LEASE_ACQUIRE, route)
         whole_ttl, whole_wait = check_ttl(ttl), check_seconds("wait", wait, 0, None)
         key = LeaseKey(route, engine.owner if owner_id is None else check_owner(owner_id))
-        engine.acquiring += 1
+        leases = engine.state(Leases)
+        leases.acquiring += 1
         try:
             began = engine.clock.now()
-            await engine.keys.enter(key, whole_wait)
+            await leases.keys.enter(key, whole_wait)
             try:
                 terms = Terms(key=key, ttl=whole_ttl, wait=whole_wait, began=began, auto_renew=auto_renew)
                 return await grant(engine, terms)
             except BaseException:
-                engine.keys.leave(key)
+                leases.keys.leave(key)
                 raise
         finally:
-            engine.acquiring -= 1
+            leases.acquiring -= 1
 
     async def _subscribe(self, selector: str, buffer: int) -> Subscription:
         engine = self._engine

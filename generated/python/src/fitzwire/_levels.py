@@ -10,9 +10,11 @@ from typing import TYPE_CHECKING, Final, Literal, TypeAlias
 from ._failures import failure
 from ._gen.commit import COMMIT_SYNC, CommitLevel, CommitSyncRequest
 from ._method import encode_word
+from ._service import Service
 
 if TYPE_CHECKING:
     from ._engine import Engine
+    from ._session import Session
 
 Level: TypeAlias = Literal["accepted", "stored", "replicated"]
 """How far a change has come.
@@ -31,23 +33,25 @@ def level_of(level: Level) -> CommitLevel:
     return encode_word("level", level, CommitLevel)
 
 
-class Writes:
+class Writes(Service):
     """Counts a client's durable writes. A broker knows nothing of those that it answered in an earlier lifetime."""
 
-    def __init__(self) -> None:
+    def __init__(self, engine: Engine) -> None:
+        super().__init__(engine)
         self.count: int = 0
         """How many have succeeded."""
         self._covered = 0  # by a sync
         self._doubtful = False
 
-    def lifetime_changed(self) -> None:
-        self._doubtful |= self.count > self._covered
-        self._covered = self.count
+    def opened(self, session: Session, restarted: bool) -> None:
+        if restarted:
+            self._doubtful |= self.count > self._covered
+            self._covered = self.count
 
-    async def sync(self, engine: Engine, level: Level) -> None:
-        with engine.operating(SYNC, ""):
+    async def sync(self, level: Level) -> None:
+        with self.engine.operating(SYNC, ""):
             count = self.count
-            await engine.exchange(SYNC, CommitSyncRequest(level=level_of(level)))
+            await self.engine.exchange(SYNC, CommitSyncRequest(level=level_of(level)))
             if level == "accepted":
                 return
             self._covered = max(self._covered, count)

@@ -19,6 +19,7 @@ from ._gen.bounds import SDK_TRANSFER_IDLE_MS
 from ._gen.defaults import RETRY_BACKOFF
 from ._gen.session import Capability
 from ._operation import Named
+from ._service import Service
 from ._session import Session
 from ._slots import Slots
 
@@ -56,9 +57,7 @@ class Transfer:
 def link_of(engine: Engine) -> Link:
     """Returns the one link of a client."""
     engine.check_process()
-    if engine.link is None:
-        engine.link = Link(engine)
-    return engine.link
+    return engine.state(Link)
 
 
 def at_once(_label: int) -> None:
@@ -73,11 +72,11 @@ def stalled(cause: FitzError | None = None) -> FitzError:
     return failure("request.timeout", f"the transfer makes no progress{why}", cause, "rejected")
 
 
-class Link:
+class Link(Service):
     """Opens the session for the first transfer, and closes it when it is idle."""
 
     def __init__(self, engine: Engine) -> None:
-        self.engine = engine
+        super().__init__(engine)
         self.slots: dict[tuple[Kind, bool], Slots] = defaultdict(lambda: Slots(engine))
         """Separate limits, so that no transfer waits for its own other end, and no large body for an attachment."""
         self.flows: int = 0
@@ -166,9 +165,9 @@ class Link:
         self._issuer = main
         return (await main.exchange(ATTACHMENT_TICKET, AttachmentTicketRequest(), labelled=at_once)).ticket
 
-    def main_ended(self, main: Session) -> None:
+    def ended(self, session: Session, reason: FitzError) -> None:
         """Ends the session with its ticket, which the broker may notice only later. It outlasts a GOAWAY (T-52)."""
-        if self._live is not None and main is self._issuer and not main.leaving.done():
+        if self._live is not None and session is self._issuer and not session.leaving.done():
             self._live.end(failure("conn.lost", "the main session has ended"))
 
     def drop(self, id: str) -> None:
@@ -176,9 +175,9 @@ class Link:
         if self._live is not None:
             self._live.insist(ATTACHMENT_DROP, AttachmentDropRequest(id=id))
 
-    def lifetime_changed(self, lifetime: str) -> None:
+    def opened(self, session: Session, restarted: bool) -> None:
         """Ends a session with an earlier broker process, which may be frozen or unreachable."""
-        if self._live is not None and self._live.lifetime != lifetime:
+        if restarted and self._live is not None and self._live.lifetime != session.lifetime:
             self._live.end(failure("conn.lost", "the broker has restarted"))
 
     def _rest(self) -> None:

@@ -23,7 +23,7 @@ from ._lease import BUFFER_MAX
 from ._operation import Message, Named
 from ._options import check_number
 from ._pattern import Grammar, parse_route
-from ._publisher import NoticeRefusal
+from ._publisher import NoticeRefusal, Publisher
 from ._registration import Source, Watcher
 from ._session import Session, check
 from ._stream import Stream
@@ -88,7 +88,7 @@ class NoticeClient(NoticeMethods):
         """
         name: OperationName = "notice.flush"
         op = Named(name=name, domain=NOTICE_PUBLISH.domain)
-        return await self._engine.operation(op, "", self._engine.publisher.flush())
+        return await self._engine.operation(op, "", self._engine.state(Publisher).flush())
 
     def subscribe(self, pattern: str, *, buffer: int = SUBSCRIPTION_BUFFER) -> Opening[NoticeSubscription]:
         """Yields the notices whose routes match a pattern such as `notice://acme/builds/**`, from now on.
@@ -100,7 +100,7 @@ class NoticeClient(NoticeMethods):
 
     async def _publish(self, route: str, body: bytes | bytearray | memoryview | str) -> None:
         request = NoticePublishRequest(route=route, body=bytes_of(body))
-        await self._engine.publisher.publish(request)
+        await self._engine.state(Publisher).publish(request)
 
 
 async def subscribe(

@@ -11,7 +11,7 @@ from typing import Literal, TypeAlias, get_args
 
 from ._batches import OUTBOX, Held
 from ._clock import Seconds
-from ._courier import Courier
+from ._courier import Courier, Outboxes
 from ._engine import Engine, call_hook
 from ._error import FitzError, changed
 from ._failures import failure, invalid, naming
@@ -128,7 +128,7 @@ class Outbox:
 
     def _check_open(self) -> None:
         self._engine.check_process()
-        if (reason := self._courier.sealed or self._engine.finishing) is not None:
+        if (reason := self._courier.sealed or self._engine.state(Outboxes).sealed) is not None:
             raise changed(reason)
 
     def _has_room(self, message: Held) -> bool:

@@ -5,20 +5,27 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from ._codec import encode_record
 from ._error import FitzError, changed
 from ._failures import failure, invalid, refused, violation
 from ._gen.bounds import SDK_REFUSALS_MAX
 from ._gen.names import ErrorCode
-from ._gen.notice import NOTICE_PUBLISH, NoticePublishRequest
+from ._gen.notice import NOTICE_PUBLISH, NOTICE_UNSUBSCRIBE, NoticePublishRequest, NoticeUnsubscribeRequest
 from ._gen.routes import NOTICE_ROUTES
 from ._gen.session import decode_refusal
-from ._session import check, encode
+from ._service import Service
+from ._session import Session, check, encode
+from ._window import Barrier
 
 if TYPE_CHECKING:
     from ._engine import Engine
+
+BARRIER: Final[Barrier] = (
+    NOTICE_UNSUBSCRIBE,
+    NOTICE_UNSUBSCRIBE.request.encode(NoticeUnsubscribeRequest(subscription_id=0)),
+)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -39,18 +46,20 @@ def encode_publish(request: NoticePublishRequest) -> bytes:
         raise invalid(f"{error.text}: store the payload in KV and publish its key") from None
 
 
-class Publisher:
+class Publisher(Service):
     """The publishes of one client."""
 
+    receives = (NOTICE_PUBLISH.type,)
+
     def __init__(self, engine: Engine) -> None:
-        self._engine = engine
+        super().__init__(engine)
         self._waiting: set[Callable[[], bool]] = set()  # in the line of the window
         self._refusals: dict[tuple[str, ErrorCode] | None, NoticeRefusal] = {}  # None: all beyond the bound
         self._reported = 0  # losses of the window, by a flush
 
     async def publish(self, request: NoticePublishRequest) -> None:
         """Sends a PUBLISH behind all that wait."""
-        window, message = self._engine.window, encode_publish(request)
+        window, message = self.engine.window, encode_publish(request)
 
         def attempt() -> bool:
             if (session := window.vacant()) is not None:
@@ -60,7 +69,7 @@ class Publisher:
         if attempt():
             return await window.pace()
         size = len(message)
-        if self._engine.holds_back(size):
+        if self.engine.holds_back(size):
             message = b""  # the queue's byte limit does not cover this copy
         self._waiting.add(attempt)
         try:
@@ -70,7 +79,7 @@ class Publisher:
 
     async def flush(self) -> list[NoticeRefusal]:
         """Waits for the publishes that have begun, those in line included, and takes the refusals (N-13)."""
-        engine = self._engine
+        engine = self.engine
         engine.check_process()
         if engine.closed is not None:
             raise changed(engine.closed)
@@ -85,12 +94,12 @@ class Publisher:
         refusals, self._refusals = self._refusals, {}
         return list(refusals.values())
 
-    def refused(self, value: bytes) -> None:
+    def received(self, session: Session, type: int, value: bytes) -> None:
         """Counts the error frame of a PUBLISH (N-11, N-13)."""
         refusal = decode_refusal(value)
         if refusal is None:
             raise violation("the refusal of a notice")
-        code = refused(NOTICE_PUBLISH.type, NOTICE_PUBLISH.domain, refusal).code
+        code = refused(NOTICE_PUBLISH.name, NOTICE_PUBLISH.domain, refusal).code
         _, scheme, path = refusal.message.partition(f": {NOTICE_ROUTES.scheme}://")
         route = scheme.removeprefix(": ") + path
         key: tuple[str, ErrorCode] | None = (route, code)

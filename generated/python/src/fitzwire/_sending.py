@@ -17,9 +17,11 @@ from ._failures import is_unsent
 from ._gen.bounds import QUEUE_BODY_MAX
 from ._gen.defaults import QUEUE_KEYED_RESEND
 from ._gen.queue import QueueEnqueueBatchRequest, QueueEnqueueRequest, QueueEntry, QueueFile
+from ._levels import Writes
 from ._operation import Operation
 from ._options import size_of
 from ._packing import may_pack, pack
+from ._propagation import traced
 from ._session import check, encode
 
 if TYPE_CHECKING:
@@ -57,20 +59,20 @@ async def ask_sending(engine: Engine, op: Operation[Q, A], request: Q, attachmen
     """Is `Engine.ask` for a request that stores messages."""
     exchange = partial(exchange_keyed, engine) if request.key else engine.exchange
 
-    async def send(traced: Q) -> A:
+    async def send(request: Q) -> A:
         try:
-            if any(may_need_files(message.body, attachment) for message in messages_of(traced)):
-                return await exchange(op, await stow(engine, cargo_of(op, traced, attachment)))
-            return await exchange(op, traced)
+            if any(may_need_files(message.body, attachment) for message in messages_of(request)):
+                return await exchange(op, await stow(engine, cargo_of(op, request, attachment)))
+            return await exchange(op, request)
         except FitzError as error:
-            if not isinstance(traced, QueueEnqueueBatchRequest) or not may_pack(engine, error):
+            if not isinstance(request, QueueEnqueueBatchRequest) or not may_pack(engine, error):
                 raise
-            packed = await pack(engine, cast("Cargo[Any]", cargo_of(op, traced, attachment)), error)
+            packed = await pack(engine, cast("Cargo[Any]", cargo_of(op, request, attachment)), error)
         return await exchange(op, packed)
 
     with engine.operating(op, request.route):
-        reply = await (send(request) if engine.inject is None else engine.traced(request, send))
-        engine.writes.count += 1
+        reply = await (send(request) if engine.inject is None else traced(engine, request, send))
+        engine.state(Writes).count += 1
         return reply
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections import OrderedDict
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from dataclasses import dataclass, field
 from math import inf
 from typing import TYPE_CHECKING, Any, Final, TypeVar, cast
@@ -17,7 +17,6 @@ from ._gen.bounds import (
     HEARTBEAT_MS,
     RECORD_VALUE_MAX,
     RECORDS_PER_FRAME_MAX,
-    RPC_RESPONSE_BODY_MAX,
     SDK_CANCELLED_MAX,
     SDK_PEER_TIMEOUT_MS,
     SDK_PUBLISH_WINDOW_BYTES,
@@ -28,8 +27,7 @@ from ._gen.defaults import RETRY_BACKOFF, SCHEME, SPEC_FINGERPRINT, SPEC_VERSION
 from ._gen.errors import REFUSALS
 from ._gen.kv import KV_BEGIN_WAIT, KV_WRITE
 from ._gen.lease import LEASE_RELEASE, LEASE_RENEW
-from ._gen.names import LeaseLostReason, OperationName
-from ._gen.notice import NOTICE_PUBLISH
+from ._gen.names import OperationName
 from ._gen.queue import QUEUE_COMPLETE, QUEUE_EXTEND, QUEUE_KEEP, QUEUE_SETTLE, QUEUE_TAKE
 from ._gen.registry import RECORD_CLASSES
 from ._gen.session import (
@@ -64,9 +62,7 @@ from ._registration import Registrations
 from ._transport import Transport
 
 if TYPE_CHECKING:
-    from ._calls import Calls
     from ._engine import Engine
-    from ._handle import Held
 
 T = TypeVar("T")
 Q = TypeVar("Q")
@@ -170,22 +166,18 @@ class Lane:
 class Session:
     """One negotiated session with a broker.
 
-    Its requests, registrations and leases end with it (W-35). It ends once and is never opened again.
+    Its requests, its registrations and the services' state in it end with it (W-35). It is never opened again.
     """
 
     hello: ServerHello
-    calls: Calls
 
     def __init__(self, engine: Engine, token: str, second: bool) -> None:
         """A second session carries the blocks of transfers. It has no part in the byte window or the stats."""
         loop = asyncio.get_running_loop()
         self.engine = engine
         self.registrations: Registrations = Registrations(self)
-        self.leases: set[Held] = set()
-        self.transactions = 0
-        """How many are open."""
         self.finishing: asyncio.Future[None] = loop.create_future()
-        """Done when the client leaves the session, so that consumers reserve nothing more in it."""
+        """Done when the client leaves the session, so that no more work is fetched in it."""
         self.ended: asyncio.Future[None] = loop.create_future()
         """Done when the session has ended."""
         self.leaving: asyncio.Future[Goaway] = loop.create_future()
@@ -469,7 +461,7 @@ class Session:
             call.unwanted(value)
 
     def quiet(self) -> asyncio.Future[None]:
-        """Returns what is done as soon as no transaction is open and no call waits.
+        """Returns what is done as soon as no service is busy and no request waits.
 
         Renewals, acquires in line, and TAKEs and FETCHes that wait are left out.
         """
@@ -477,15 +469,9 @@ class Session:
         self.settle()
         return quiet
 
-    @property
-    def releasing(self) -> bool:
-        """Whether a SETTLE is unanswered, or a cancelled TAKE, whose reply may bring messages to release."""
-        calls = self._pending.values()
-        return any(call.type == (QUEUE_TAKE.type if call.late else QUEUE_SETTLE.type) for call in calls)
-
     def settle(self) -> None:
         """Looks whether the session has become quiet."""
-        if self._quiet is None or self.calls.busy or self.transactions > 0 or self._deferred:
+        if self._quiet is None or self._deferred or any(service.busy(self) for service in self.engine.services):
             return
         awaited = (call for call in self._pending.values() if not call.late)
         if any(call.parked or (call.in_flight and call.type not in RENEWALS) for call in awaited):
@@ -522,7 +508,7 @@ class Session:
         """Reads a reply, and raises a refusal. One that is neither a success nor a refusal ends the session."""
         refusal = decode_refusal(value)
         if refusal is not None:
-            raise refused(op.type, op.domain, refusal)
+            raise refused(op.name, op.domain, refusal)
         try:
             return op.reply.decode(value)
         except ValueError as error:
@@ -559,7 +545,7 @@ class Session:
         """Reads the first record of the broker: a hello, or the reason why there is none (W-34)."""
         if type == GOAWAY.type:
             refusal = decode(GOAWAY, value, "goaway")
-            cause = refused(type, "", Refusal(refusal.code, hide(refusal.reason, self._token)))
+            cause = refused("", "", Refusal(refusal.code, hide(refusal.reason, self._token)))
             raise changed(failure("auth.rejected", cause.text, cause), retry=cause.retry)
         if type != SERVER_HELLO.type:
             raise violation("the first record is neither a hello nor a rejection")
@@ -596,19 +582,17 @@ class Session:
                 self.leaving.set_result(announced)
         elif type == SUB_ENDED.type:
             self.registrations.ended(decode(SUB_ENDED, value, "the end of a registration"))
-        elif self.calls.received(type, value):
-            pass
+        elif (service := self.engine.receivers.get(type)) is not None:
+            service.received(self, type, value)
         elif kind == "push":
             self.registrations.pushed(type, value)
-        elif type == NOTICE_PUBLISH.type:
-            self.engine.publisher.refused(value)
         else:
             raise violation("a record that only a client may send, or an uncorrelated reply")
 
     def check_backlog(self, what: str) -> None:
         """A peer that asks and never reads is left. A full window and the results of handlers are no sign of that."""
         most = max(self.engine.options.queue_bytes, 2 * SDK_PUBLISH_WINDOW_BYTES)
-        most += sum(worker.concurrency for worker in self.engine.workers) * RPC_RESPONSE_BODY_MAX
+        most += sum(service.unsent_max() for service in self.engine.services)
         most += len(self._pending) * RECORD_VALUE_MAX if self._second else 0
         if self._transport is not None and self._transport.unsent > most:
             raise violation(f"{what} whose answers are not read")
@@ -686,22 +670,13 @@ class Session:
             return False
         self.over = reason
         self._stop_keeping()
-        closed = code_of(reason) == "conn.closed"
-        why: LeaseLostReason = "client_closed" if closed else "disconnected"
-        meaning = REFUSALS.get(self._goaway)
-        if not closed and meaning is not None and meaning.code == "goaway.shutdown":
-            why = "broker_restarted"
-        for lease in list(self.leases):
-            lease.lose(why, reason)
-        self.registrations.end("client_closed" if closed else "disconnected", reason)
         pending, line = list(self._pending.values()), [call for lane in self._lanes for call in lane.line]
         line += self._deferred
         self._pending.clear()
         self._given_up = 0
-        self.calls.end(changed(reason, outcome="unknown"))
-        if self is self.engine.latest:
-            for consumer in self.engine.consumers:
-                consumer.session_ended(self)
+        for service in self.engine.services:
+            service.ended(self, reason)
+        self.registrations.end("client_closed" if code_of(reason) == "conn.closed" else "disconnected", reason)
         for call in pending:
             call.fail(changed(reason, outcome="unknown"))
         for call in line:
@@ -712,9 +687,15 @@ class Session:
         return True
 
     @property
-    def pending(self) -> int:
+    def shut_down(self) -> bool:
+        """Whether the broker has announced that its process ends."""
+        meaning = REFUSALS.get(self._goaway)
+        return meaning is not None and meaning.code == "goaway.shutdown"
+
+    @property
+    def pending(self) -> Collection[Call]:
         """Requests that are sent and whose last reply has not arrived."""
-        return len(self._pending) + len(self.calls.outgoing)
+        return self._pending.values()
 
     @property
     def given_up(self) -> int:

@@ -8,9 +8,12 @@ import asyncio
 from typing import Final
 
 from ._clock import first
+from ._consumer import Consumers
+from ._courier import Outboxes
 from ._engine import Engine
 from ._error import changed
 from ._logging import log
+from ._shutdown import drain
 
 SLOW_DRAIN: Final = 5
 """After so many seconds a drain logs what it waits for. Docker kills a process after 10."""
@@ -37,21 +40,21 @@ class Shutdown:
 
     def _report_delay(self) -> None:
         engine = self._engine
-        busy = sum(consumer.handling for consumer in engine.consumers)
-        held = sum(len(courier.batches) for courier in engine.couriers)
+        busy = sum(consumer.handling for consumer in engine.state(Consumers).running)
+        held = sum(len(courier.batches) for courier in engine.state(Outboxes).holding)
         if busy or held:
             text = "still draining (busy consumers: %d, outbox messages: %d, connection: %s); a second signal closes"
             log.warning(text, busy, held, engine.status.state)
 
     async def run(self) -> None:
-        engine, failed = self._engine, self._engine.consumer_failure
+        engine, failed = self._engine, self._engine.state(Consumers).failure
         await first(engine.clock, None, self._requested, failed, engine.life)
         closed = None if self._requested.done() else engine.closed
-        for consumer in list(engine.consumers):
+        for consumer in list(engine.state(Consumers).running):
             consumer.drain()  # without a reason, which an enclosing `async with` would raise
         stop = engine.clock.call_later(SLOW_DRAIN, self._report_delay)
         try:
-            await engine.drain()
+            await drain(engine)
         finally:
             stop()
         if (error := failed.result() if failed.done() else closed) is not None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections import deque
+from collections import Counter, deque
 from collections.abc import Awaitable, Callable, Generator
 from contextlib import contextmanager, suppress
 from typing import Any, TypeAlias, TypeVar
@@ -11,7 +11,9 @@ from typing import Any, TypeAlias, TypeVar
 from ._engine import Engine
 from ._error import FitzError, changed
 from ._failures import code_of, failure, is_unsent, naming
+from ._levels import Writes
 from ._operation import Named, OneWay, Operation
+from ._service import Service
 from ._session import Call, Session, encode
 from ._writing import BUSY_OR_LOST, resending
 
@@ -21,6 +23,23 @@ R = TypeVar("R")
 
 Prepare: TypeAlias = Callable[[Q], Awaitable[Q]]
 """Completes a write when it has its turn, for example by uploading its value."""
+
+
+class Transactions(Service):
+    """Counts the open transactions of each session, which a client that leaves it waits for."""
+
+    def __init__(self, engine: Engine) -> None:
+        super().__init__(engine)
+        self._open: Counter[Session] = Counter()
+
+    def count(self, session: Session, change: int) -> None:
+        self._open[session] += change
+        if self._open[session] == 0:
+            del self._open[session]
+        session.settle()
+
+    def busy(self, session: Session) -> bool:
+        return session in self._open
 
 
 @contextmanager
@@ -81,8 +100,7 @@ class Transaction:
         return begun
 
     def _count(self, change: int) -> None:
-        self.session.transactions += change
-        self.session.settle()
+        self._engine.state(Transactions).count(self.session, change)
 
     async def _exchange(self, op: Operation[Q, A], call: Call, commits: bool = False) -> A:
         with self._rejecting(commits):
@@ -157,7 +175,7 @@ class Transaction:
             with naming(self.op, self.route):
                 await self._exchange(op, Call(op.type, encode(op, request)), commits=True)
             self._committed = True
-            self._engine.writes.count += 1
+            self._engine.state(Writes).count += 1
 
     def _stop(self, error: FitzError) -> None:
         self._error = error

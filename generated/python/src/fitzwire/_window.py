@@ -6,13 +6,13 @@ import asyncio
 from collections.abc import Callable
 from dataclasses import dataclass
 from math import inf
-from typing import TYPE_CHECKING, Final, TypeAlias
+from typing import TYPE_CHECKING, Any, Final, TypeAlias
 
 from ._clock import Seconds, first
 from ._error import FitzError, changed
 from ._failures import failure, invalid, overloaded
 from ._gen.bounds import SDK_PUBLISH_OVERHEAD, SDK_PUBLISH_WINDOW_BYTES
-from ._gen.notice import NOTICE_UNSUBSCRIBE, NoticeUnsubscribeRequest
+from ._operation import OneWay
 
 if TYPE_CHECKING:
     from ._engine import Engine
@@ -20,6 +20,9 @@ if TYPE_CHECKING:
 
 Data: TypeAlias = bytes | bytearray | memoryview | str
 """What a program may give in place of bytes."""
+
+Barrier: TypeAlias = tuple[OneWay[Any], bytes]
+"""A request without an effect, and its value. Its reply confirms everything that was sent before it (N-10)."""
 
 # After so many messages or so many seconds, a sender lets the event loop run.
 TURN_MESSAGES: Final = 64
@@ -49,12 +52,13 @@ class Counts:
 class Window:
     """Limits the publishes, calls, frames and large requests that the broker has not confirmed (N-12)."""
 
-    def __init__(self, engine: Engine) -> None:
+    def __init__(self, engine: Engine, barrier: Barrier) -> None:
         self.losses: int = 0
         """Sessions that have ended with unconfirmed publishes."""
         self.line: dict[Callable[[], bool], asyncio.Future[None]] = {}
         """The attempts that wait for a session or for room."""
         self._engine = engine
+        self._barrier_request = barrier
         self._counts: Counts | None = None
         self._messages = 0
         self._paused = engine.clock.now()
@@ -157,7 +161,7 @@ class Window:
         """Returns the barrier that is under way, or sends one (N-10). Any reply will do."""
         if counts.barrier is not None:
             return counts.barrier
-        op, sent = NOTICE_UNSUBSCRIBE, counts.sent
+        (op, value), sent = self._barrier_request, counts.sent
         barrier = counts.barrier = asyncio.get_running_loop().create_future()
 
         def arrived(_: bytes) -> None:
@@ -165,7 +169,7 @@ class Window:
             barrier.set_result(None)
             self.wake()
 
-        counts.session.post(op.type, op.request.encode(NoticeUnsubscribeRequest(subscription_id=0)), arrived)
+        counts.session.post(op.type, value, arrived)
         return barrier
 
     async def confirm(self, late: Seconds, only_publishes: bool = False) -> bool:

@@ -7,7 +7,7 @@ from contextvars import copy_context
 from dataclasses import replace
 from typing import Any, Final
 
-from ._calls import Enlistment
+from ._calls import Enlistment, Rpc, calls_in
 from ._clock import Bell, Seconds, first, sleep
 from ._engine import Engine
 from ._error import FitzError
@@ -46,9 +46,9 @@ class Worker:
     async def start(self) -> None:
         """Registers for the first time (P-44)."""
         engine = self._engine
-        if any(other._serving and other.pattern == self.pattern for other in engine.workers):
+        if any(other._serving and other.pattern == self.pattern for other in engine.state(Rpc).workers):
             raise invalid("the client already serves this pattern")
-        engine.workers.add(self)
+        engine.state(Rpc).workers.add(self)
         try:
             session = await engine.ready()
             if self._serving:
@@ -64,7 +64,7 @@ class Worker:
         def labelled(label: int) -> None:
             Enlistment(self, session, label)
 
-        session.calls.check_support()
+        calls_in(session).check_support()
         if self._attachments:
             session.require_all(Capability.TRANSFER)
         ext = RpcWorkerExt(cancellation=True)
@@ -126,7 +126,7 @@ class Worker:
         """Looks whether the worker is drained."""
         self._fewer.ring()
         if not (self._serving or self.enlistments or self._running or self._drained.done()):
-            self._engine.workers.remove(self)
+            self._engine.state(Rpc).workers.remove(self)
             self._drained.set_result(None)
 
     def drain(self) -> asyncio.Future[None]:

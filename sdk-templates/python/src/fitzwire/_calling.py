@@ -10,7 +10,7 @@ from math import ceil, inf
 
 from ._attachment import Content, Writable
 from ._bodies import SMALL_BODY, fetch_body, payloads_of
-from ._calls import Answered, Outgoing
+from ._calls import Answered, Outgoing, calls_in
 from ._clock import TICK, Scope, Seconds, first
 from ._codec import encode_record
 from ._content import Sink
@@ -134,10 +134,11 @@ class Calling:
                 raise failure("handle.stale", "the call has ended")
             if (session := window.vacant()) is None:
                 return False
-            session.calls.check_support()
-            call.id = session.calls.next_id()
+            calls = calls_in(session)
+            calls.check_support()
+            call.id = calls.next_id()
             window.charge(session, self._message(body, files))
-            call.session, session.calls.outgoing[call.id] = session, call
+            call.session, calls.outgoing[call.id] = session, call
             self._sent = True
             return True
 

@@ -5,9 +5,9 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
 from ._clock import Scope
-from ._error import FitzError
+from ._error import FitzError, changed
 from ._failures import coded, failure, refused, violation
-from ._gen.bounds import SDK_ANSWER_BYTES_MAX, SDK_FRAME_OVERHEAD
+from ._gen.bounds import RPC_RESPONSE_BODY_MAX, SDK_ANSWER_BYTES_MAX, SDK_FRAME_OVERHEAD
 from ._gen.rpc import (
     RPC_CALL,
     RPC_CANCEL,
@@ -25,10 +25,12 @@ from ._gen.rpc import (
 )
 from ._gen.session import Capability
 from ._invocation import Invocation, failure_in
+from ._service import Service
 from ._session import Session, decode, record
 from ._stream import Stream
 
 if TYPE_CHECKING:
+    from ._engine import Engine
     from ._worker import Worker
 
 HALF_DIGITS: Final = 16
@@ -65,7 +67,7 @@ class Outgoing:
 
     def responded(self, frame: RpcResponse) -> None:
         if frame.last and (refusal := failure_in(frame.body)) is not None:
-            error, session = refused(RPC_CALL.type, RPC_CALL.domain, refusal), self.session
+            error, session = refused(RPC_CALL.name, RPC_CALL.domain, refusal), self.session
             if error.code == "rpc.backpressure" and self.sequence == 0 and session and session.leaving.done():
                 self.turned_away_by = session
             return self.end(error)
@@ -101,7 +103,7 @@ class Outgoing:
         if self.reading is not None and error is not None and not error.from_broker:
             self.reading.end(error)  # frames that precede a worker's failure are still delivered
         if session is not None:
-            del session.calls.outgoing[self.id]
+            del calls_in(session).outgoing[self.id]
             session.settle()
 
 
@@ -113,7 +115,7 @@ class Enlistment:
         self._session = session
         self._label = label
         self._withdrawn = False
-        session.calls.enlisted[label] = self
+        calls_in(session).enlisted[label] = self
         worker.enlistments.add(self)
 
     def withdraw(self) -> None:
@@ -124,7 +126,7 @@ class Enlistment:
             self._session.post(RPC_UNSUBSCRIBE_WORKER.type, value, lambda _: self.end())
 
     def end(self) -> None:
-        del self._session.calls.enlisted[self._label]
+        del calls_in(self._session).enlisted[self._label]
         self.worker.enlistments.remove(self)
         self.worker.settle()
 
@@ -140,11 +142,6 @@ class Calls:
         self._session = session
         self._count = 0
 
-    @property
-    def busy(self) -> bool:
-        """Whether a client that leaves the session has something to wait for (P-46)."""
-        return bool(self.outgoing)
-
     def check_support(self) -> None:
         if not self._session.hello.capabilities & Capability.RPC_CANCELLATION:
             raise failure("conn.unsupported", "the broker does not support RPC cancellation")
@@ -159,26 +156,22 @@ class Calls:
         for enlistment in self.enlisted.values():
             enlistment.withdraw()
 
-    def received(self, type: int, value: bytes) -> bool:
-        """Takes a record without a label. False: it is of another domain."""
+    def received(self, type: int, value: bytes) -> None:
         if type == RPC_RESPONSE.type:
             frame = decode(RPC_RESPONSE, value, "a frame of an answer")
             if call := self.outgoing.get(frame.call_id):  # otherwise it was cancelled
                 call.responded(frame)
         elif type == RPC_INVOKE.type:
             self._invoked(decode(RPC_INVOKE, value, "a call"))
-        elif type == RPC_LIFECYCLE.type:
+        else:
             signal = decode(RPC_LIFECYCLE, value, "a signal of a call").signal
             if isinstance(signal, RpcSignalStop) and (invocation := self.invocations.get(signal.call_id)):
                 invocation.cancel()
-        else:
-            return False
-        return True
 
     def _invoked(self, invoke: RpcInvoke) -> None:
         if invoke.call_id in self.invocations:
             raise violation("a duplicate id of a running call")
-        invocation = self.invocations[invoke.call_id] = Invocation(self._session, invoke)
+        invocation = self.invocations[invoke.call_id] = Invocation(self._session, invoke, self.invocations)
         enlistment = self.enlisted.get(int(invoke.call_id[:HALF_DIGITS], 16))
         if enlistment is None or not enlistment.worker.take(invocation):
             self._session.check_backlog("calls")
@@ -192,3 +185,43 @@ class Calls:
             enlistment.end()
         while self.invocations:
             self.invocations.popitem()[1].cancel()
+
+
+class Rpc(Service):
+    """The workers of one client, and the calls of each of its sessions."""
+
+    receives = (RPC_RESPONSE.type, RPC_INVOKE.type, RPC_LIFECYCLE.type)
+
+    def __init__(self, engine: Engine) -> None:
+        super().__init__(engine)
+        self.workers: set[Worker] = set()
+        """Until their last handler has ended."""
+        self._calls: dict[Session, Calls] = {}
+
+    def calls(self, session: Session) -> Calls:
+        """Returns the calls of a session. One that has ended has none, and is not remembered."""
+        calls = self._calls.get(session)
+        if calls is None:
+            calls = Calls(session)
+            if session.over is None:
+                self._calls[session] = calls
+        return calls
+
+    def received(self, session: Session, type: int, value: bytes) -> None:
+        self.calls(session).received(type, value)
+
+    def busy(self, session: Session) -> bool:
+        """A client that leaves a session waits for the answers to its own calls (P-46)."""
+        return bool(self.calls(session).outgoing)
+
+    def unsent_max(self) -> int:
+        return sum(worker.concurrency for worker in self.workers) * RPC_RESPONSE_BODY_MAX
+
+    def ended(self, session: Session, reason: FitzError) -> None:
+        if session in self._calls:
+            self._calls[session].end(changed(reason, outcome="unknown"))
+            del self._calls[session]
+
+
+def calls_in(session: Session) -> Calls:
+    return session.engine.state(Rpc).calls(session)

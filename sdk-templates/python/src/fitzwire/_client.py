@@ -5,25 +5,46 @@ import warnings
 from collections.abc import AsyncGenerator, AsyncIterator
 from contextlib import aclosing
 from dataclasses import dataclass
+from typing import Final
 
+from . import _shutdown
 from ._attachment import Attachment, Content, check_attachment
+from ._calls import Rpc, calls_in
 from ._commit import Commit, apply, contents
+from ._consumer import Consumers
+from ._courier import Outboxes
 from ._engine import ConnStatus, Engine, follow
 from ._failures import naming
-from ._handle import Opening
+from ._handle import Leases, Opening
 from ._kv import KvClient
 from ._lease import LeaseClient
-from ._levels import Level
-from ._link import DOWNLOAD, UPLOAD
+from ._levels import Level, Writes
+from ._link import DOWNLOAD, UPLOAD, Link
 from ._logs import StreamClient
 from ._notice import NoticeClient
+from ._observer import Observers
 from ._options import Options
+from ._publisher import BARRIER, Publisher
 from ._queue import QueueClient
 from ._rpc import RpcClient
 from ._schedule import ScheduleClient
+from ._service import Service
 from ._signals import Shutdown
+from ._transaction import Transactions
 from ._transfer import read, upload
 from ._trap import trapping
+
+SERVICES: Final[tuple[type[Service], ...]] = (
+    Leases,  # first: a program must learn that a lease is lost before anything else about the end of its session
+    Observers,
+    Writes,
+    Transactions,
+    Link,
+    Publisher,
+    Rpc,
+    Consumers,
+    Outboxes,
+)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -100,20 +121,21 @@ class Client:
         engine = self._engine
         latest = engine.latest
         session = latest if latest is not None and latest.over is None else None
+        leases, losses = engine.state(Leases), engine.state(Outboxes).losses
         return ClientStats(
-            pending=session.pending if session else 0,
+            pending=len(session.pending) + len(calls_in(session).outgoing) if session else 0,
             given_up=session.given_up if session else 0,
             queued=engine.queued,
-            leases=len(session.leases) if session else 0,
-            acquiring=engine.acquiring,
-            registrations=session.registrations.count + len(session.calls.enlisted) if session else 0,
+            leases=len(leases.held_in(session)) if session else 0,
+            acquiring=leases.acquiring,
+            registrations=session.registrations.count + len(calls_in(session).enlisted) if session else 0,
             buffered=session.registrations.buffered if session else 0,
             sessions=engine.status.sessions,
             unknown_records=engine.unknown_records,
             late_replies=engine.late_replies,
-            outbox_unknown=engine.outbox_losses["unknown"],
-            outbox_unsent=engine.outbox_losses["unsent"],
-            outbox_dropped=engine.outbox_losses["dropped"],
+            outbox_unknown=losses["unknown"],
+            outbox_unsent=losses["unsent"],
+            outbox_dropped=losses["dropped"],
         )
 
     async def commit(self, commit: Commit) -> list[int]:
@@ -159,7 +181,7 @@ class Client:
         It raises `commit.level_unreachable` if this broker cannot reach the level. If the broker has restarted since
         writes that no sync has covered, it raises `conn.lost` with the outcome `unknown`, once.
         """
-        await self._engine.writes.sync(self._engine, level)
+        await self._engine.state(Writes).sync(level)
 
     async def run_until_signal(self) -> None:
         """Lets the client's consumers and workers run until SIGTERM or Ctrl-C, then drains the client and returns.
@@ -179,7 +201,7 @@ class Client:
         `conn.closed`; what is running is waited for, transactions and transfers too, but no acquire in line and no
         receive or follower that waits. When the call is cancelled, what is still running is given up.
         """
-        await self._engine.drain()
+        await _shutdown.drain(self._engine)
 
     async def aclose(self) -> None:
         """Releases every lease, flushes the outboxes, ends its subscriptions and its session, and waits for that.
@@ -224,6 +246,6 @@ class connect(Options, Opening[Client]):
         self._opening = self._open()
 
     async def _open(self) -> Client:
-        engine = Engine(self)
+        engine = Engine(self, services=SERVICES, barrier=BARRIER, leave=_shutdown.leave, close=_shutdown.close)
         await engine.open()
         return Client(engine)

@@ -24,6 +24,7 @@ from ._gen.defaults import RETRY_BACKOFF
 from ._operation import part_of
 from ._reporter import Reporter
 from ._sending import cargo_of
+from ._service import Service
 from ._session import Session
 from ._telemetry import FitzEvent
 
@@ -39,6 +40,18 @@ STORING: Final = ("queue.backend_error", "commit.backend_error", "attachment.bac
 def is_passing(error: FitzError) -> bool:
     """Whether a later round may succeed."""
     return error.code != "conn.unsupported" and (error.code in STORING or is_transient(error) or is_unsent(error))
+
+
+class Outboxes(Service):
+    """The outboxes of one client."""
+
+    def __init__(self, engine: Engine) -> None:
+        super().__init__(engine)
+        self.holding: set[Courier] = set()
+        """The senders of the outboxes that hold messages."""
+        self.losses: Counter[str] = Counter()
+        self.sealed: FitzError | None = None
+        """Why no outbox takes messages any more."""
 
 
 class Courier:
@@ -71,14 +84,14 @@ class Courier:
 
     def add(self, message: Held) -> int:
         if self._task is None:
-            self._engine.couriers.add(self)
+            self._engine.state(Outboxes).holding.add(self)
             flush_at_exit(self, self._engine)
             self._task = self._engine.spawn(self._run())
         return self.batches.add(message)
 
     def lose(self, how: Literal["unknown", "unsent", "dropped"], count: int) -> None:
         self.counts[how] += count
-        self._engine.outbox_losses[how] += count
+        self._engine.state(Outboxes).losses[how] += count
 
     def seal(self, reason: FitzError) -> None:
         """Takes no more messages."""
@@ -116,7 +129,7 @@ class Courier:
         self.changed.ring()
 
     def _unregister(self) -> None:
-        self._engine.couriers.discard(self)
+        self._engine.state(Outboxes).holding.discard(self)
         HOLDING.pop(self, None)
 
     def abandonment(self, count: int, reason: FitzError) -> FitzEvent:

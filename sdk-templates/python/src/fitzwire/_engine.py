@@ -2,19 +2,16 @@ from __future__ import annotations
 
 import asyncio
 import os
-from collections import Counter
 from collections.abc import Awaitable, Callable, Coroutine, Generator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Any, Final, TypeVar, cast
+from typing import Any, Final, TypeVar, cast
 from weakref import WeakSet
 
 from ._address import Target, parse_addresses
-from ._calls import Calls
 from ._clock import Bell, Clock, Scope, Seconds, first, foreign, sleep
 from ._error import FitzError, changed
 from ._failures import code_of, failure, hide, invalid, is_transient, is_unsent, named, naming, overloaded
-from ._gen.bounds import SDK_LIST_PARALLEL_MAX
 from ._gen.defaults import (
     DEFAULT_URL,
     GAP_BACKOFF,
@@ -27,29 +24,21 @@ from ._gen.defaults import (
 )
 from ._gen.names import ConnState, OperationName
 from ._gen.session import Goaway
-from ._keys import Keys
-from ._levels import Writes
 from ._logging import log, log_event
 from ._operation import Backoff, Named, Operation
 from ._options import DefaultLimit, Options, default_owner, seconds_of
-from ._propagation import injected, sends_messages, with_headers
-from ._publisher import Publisher
 from ._race import Outcome, Place, Race
+from ._service import Service
 from ._session import Session, encode
 from ._stream import Stream
 from ._telemetry import FitzEvent, OperationInfo, overridden
 from ._transport import dial, is_name, resolve
-from ._window import Window
-
-if TYPE_CHECKING:
-    from ._consumer import Consumer
-    from ._courier import Courier
-    from ._link import Link
-    from ._worker import Worker
+from ._window import Barrier, Window
 
 T = TypeVar("T")
 Q = TypeVar("Q")
 A = TypeVar("A")
+S = TypeVar("S", bound=Service)
 
 AHEAD: Final = 5
 """Turns of the event loop in which blocks and their tasks hear that a lease is lost, before a logger does (L-96)."""
@@ -79,7 +68,16 @@ class ConnStatus:
 class Engine:
     """What a client consists of: it keeps a session open until it is closed, and carries out operations in it."""
 
-    def __init__(self, options: Options) -> None:
+    def __init__(
+        self,
+        options: Options,
+        *,
+        services: Sequence[type[Service]],
+        barrier: Barrier,
+        leave: Callable[[Engine, Session, Seconds], Awaitable[None]],
+        close: Callable[[Engine], Coroutine[Any, Any, None]],
+    ) -> None:
+        """leave finishes the work of a session after GOAWAY, until an instant. close ends the client."""
         options._check()  # pyright: ignore[reportPrivateUsage]
         self.options = options
         self._addresses = parse_addresses(options.url or os.environ.get(URL_ENV) or DEFAULT_URL)
@@ -103,37 +101,18 @@ class Engine:
         self.inject: Callable[[dict[str, str]], None] | None = overridden(options.hooks, "inject")
         self.extract: Callable[[Mapping[str, str]], Callable[[BaseException | None], None] | None] | None
         self.extract = overridden(options.hooks, "extract")
-        self.listings: asyncio.Semaphore = asyncio.Semaphore(SDK_LIST_PARALLEL_MAX)
-        """Places of the listings of observers (OB-29)."""
-        self.keys: Keys = Keys(self)
-        self.workers: set[Worker] = set()
-        """Until their last handler has ended."""
-        self.consumers: set[Consumer] = set()
-        """Until their last handler has returned and its outcome is answered."""
-        self.consumer_failure: asyncio.Future[FitzError] = asyncio.get_running_loop().create_future()
-        """The error of the first consumer that has stopped on its own."""
-        self.window: Window = Window(self)
-        self.publisher: Publisher = Publisher(self)
-        self.link: Link | None = None
-        """Made by the first transfer."""
-        self.writes: Writes = Writes()
-        self.couriers: set[Courier] = set()
-        """Of the outboxes that hold messages."""
-        self.outbox_losses: Counter[str] = Counter()
-        self.finishing: FitzError | None = None
-        """Why outboxes take no more messages."""
-        self.observers: set[Callable[[], None]] = set()
-        """What closes each of them."""
+        self.window: Window = Window(self, barrier)
         self.status: ConnStatus = ConnStatus(state="connecting")
         self.readers: WeakSet[Stream[ConnStatus]] = WeakSet()
         self.latest: Session | None = None
         """The newest session, also while it takes no new calls."""
-        self.acquiring = 0
         self.queued: int = 0
         """Requests that wait to be sent."""
         self.unknown_records = 0
         self.late_replies = 0
 
+        self._leave = leave
+        self._close = close
         self._process = os.getpid()
         self._current: Session | None = None  # for new calls
         self._reached: Place | None = None  # of the latest session
@@ -146,6 +125,15 @@ class Engine:
         self._asking = asyncio.Lock()  # the source of tokens
         self._again = False  # it is sent once more
         self._refusals = 0  # of tokens in a row
+
+        self._states = {kind: kind(self) for kind in services}
+        self.services: tuple[Service, ...] = tuple(self._states.values())
+        self.receivers: dict[int, Service] = {type: one for one in self.services for type in one.receives}
+        """By the type of an uncorrelated record."""
+
+    def state(self, kind: type[S]) -> S:
+        """Returns the client's service of a class."""
+        return self._states[kind]  # pyright: ignore[reportReturnType]  # a cast would be one more call per request
 
     async def open(self) -> None:
         """Opens the first session."""
@@ -167,11 +155,8 @@ class Engine:
         while True:
             opened = self.clock.now()
             reason = await self._stay(session)
-            if self._current is session:
-                self._current = None
-            self._set_status("reconnecting", reason=reason)
-            if self.link is not None:
-                self.link.main_ended(session)
+            self.retire(session)
+            self.set_status("reconnecting", reason=reason)
             await session.leave(reason)
             self.event(FitzEvent(name="fitz.connection_lost", error=reason))
             enough = RECONNECT_BACKOFF_RESET if session.lifetime == previous else FAILOVER_SESSION
@@ -188,49 +173,28 @@ class Engine:
         return session.over or await self._depart(session, session.leaving.result())
 
     async def _depart(self, session: Session, goaway: Goaway) -> FitzError:
-        """Finishes the work in flight of a session that the broker will close, within its grace period (W-67).
-
-        Queue handlers are not waited for: their reservations are stored, and resume in the next session.
-        """
+        """Leaves a session that the broker will close, within its grace period (W-67)."""
         reason = failure("conn.goaway", f"the broker is shutting down: {hide(goaway.reason, self._token)}")
-        self._set_status("draining", reason=reason)
-        late = self.clock.now() + goaway.grace_ms / 1000
-        session.calls.withdraw()
-        session.finishing.set_result(None)
-        for consumer in list(self.consumers):
-            consumer.leave()
-        for worker in list(self.workers):  # first: handlers may need the session
-            await worker.idle(late, session.ended)
-        await self._await_queues(session, late)
-        if self._current is session:
-            self._current = None
-        if session.over is None:
-            await first(self.clock, max(late - self.clock.now(), 0), session.ended, session.quiet())
-            await self.window.confirm(late)  # the next flush reports a failure
-            await self._await_queues(session, late)  # for handlers that have returned meanwhile
+        self.set_status("draining", reason=reason)
+        await self._leave(self, session, self.clock.now() + goaway.grace_ms / 1000)
         return session.over or reason
-
-    async def _await_queues(self, session: Session, late: Seconds) -> None:
-        """Waits for the answers to outcomes, renewals and cancelled TAKEs, at most until an instant."""
-        while session.over is None and not self.clock.reached(late):
-            if not session.releasing and not any(consumer.busy for consumer in self.consumers):
-                return
-            await first(self.clock, late - self.clock.now(), self.progress.next, session.ended)
 
     def _use(self, session: Session) -> None:
         """Makes a session the current one."""
-        if self.latest is not None and self.latest.lifetime != session.lifetime:
-            self.writes.lifetime_changed()
-            if self.link is not None:
-                self.link.lifetime_changed(session.lifetime)
+        restarted = self.latest is not None and self.latest.lifetime != session.lifetime
         self._current = self.latest = session
         sessions = self.status.sessions + 1
-        self._set_status("ready", sessions=sessions, broker_lifetime=session.lifetime)
+        self.set_status("ready", sessions=sessions, broker_lifetime=session.lifetime)
         self.event(FitzEvent(name="fitz.connected", count=sessions))
         self.moved.ring()
         self.window.wake()
-        for consumer in list(self.consumers):
-            consumer.resume()
+        for service in self.services:
+            service.opened(session, restarted)
+
+    def retire(self, session: Session) -> None:
+        """Gives a session no new calls."""
+        if self._current is session:
+            self._current = None
 
     async def _redial(self, reason: FitzError, failures: int) -> Session:
         """Opens a session after a failure, however many attempts it takes."""
@@ -248,7 +212,7 @@ class Engine:
                 reason = error
             failures += 1
             self.event(FitzEvent(name="fitz.connect_failed", error=reason, count=failures))
-            self._set_status(self.status.state, reason=reason)
+            self.set_status(self.status.state, reason=reason)
 
     def delay(self, backoff: Backoff, attempt: int) -> Seconds:
         """Returns the delay before an attempt, counted from 0. Half of it is random."""
@@ -320,7 +284,6 @@ class Engine:
             if self.options.dial is dial and is_name(target):
                 return await resolve(target)
             session = Session(self, token, second)
-            session.calls = Calls(session)
             transport = await foreign(self.options.dial(target, session, self.options))
         except FitzError:
             raise
@@ -454,17 +417,6 @@ class Engine:
         with self.operating(op, op.subject(request)):
             return await self.exchange(op, request)
 
-    async def traced(self, request: Q, send: Callable[[Q], Awaitable[T]]) -> T:
-        """Sends a request with the headers of the `inject` hook in its messages, or without them if they do not fit."""
-        if self.inject is not None and sends_messages(request) and (added := call_hook(injected, self.inject)):
-            try:
-                return await send(with_headers(request, added))
-            except FitzError as error:
-                # With these two nothing was sent: the headers do not fit, or the broker does not know headers.
-                if error.code not in ("config.invalid", "conn.unsupported") or error.outcome != "rejected":
-                    raise
-        return await send(request)
-
     async def persist(self, op: Named, route: str, read: Callable[[], Awaitable[T]]) -> T:
         """Repeats a read while it fails for a reason that passes, which no mistake of the broker does (K-34, S-62)."""
         attempt = 0
@@ -553,7 +505,7 @@ class Engine:
 
     # State and end.
 
-    def _set_status(self, state: ConnState, **details: Any) -> None:
+    def set_status(self, state: ConnState, **details: Any) -> None:
         if self.status.state == "closed":
             return
         details.setdefault("sessions", self.status.sessions)
@@ -563,98 +515,23 @@ class Engine:
             if state == "closed":
                 reader.end()
 
-    def refuse(self) -> None:
-        """Lets nothing new begin."""
-        if self.closed is None:
-            self.closed = failure("conn.closed", "the client was closed")
-        self.finishing = self.closed
-        for courier in list(self.couriers):
-            courier.seal(self.closed)
-        self.moved.ring()
-        self.window.wake()
-        for close in list(self.observers):
-            close()
-        for worker in list(self.workers):
-            worker.close()
-        for consumer in list(self.consumers):
-            consumer.close(self.closed)
-
-    async def drain(self) -> None:
-        self.check_process()
-        try:
-            for drained in self._finish_serving():  # first: handlers may need the client
-                await first(self.clock, None, drained, self.life)
-            self.finishing = failure("conn.closed", "the client was closed")
-            for courier in list(self.couriers):
-                await courier.drain(self.finishing)
-            self.refuse()
-            self._set_status("draining")
-            if self.latest is not None and self.latest.over is None:
-                await first(self.clock, None, self.latest.quiet(), self.latest.ended)
-            if self.link is not None:
-                await self.link.quiet()
-        finally:
-            closing = self.close()
-        await asyncio.shield(closing)
-
-    def _finish_serving(self) -> list[asyncio.Future[None]]:
-        """Lets no further handler begin. Returns what is done when those that run have ended."""
-        closed = failure("conn.closed", "the client was closed")
-        workers = [worker.drain() for worker in list(self.workers)]
-        return workers + [consumer.drain(closed) for consumer in list(self.consumers)]
-
     def close(self) -> asyncio.Task[None]:
         """Closes the client, whatever becomes of the caller."""
         self.check_process()
         if self._closing is None:
-            self._closing = asyncio.get_running_loop().create_task(self._close())
+            self._closing = asyncio.get_running_loop().create_task(self._close(self))
         return self._closing
 
-    async def _close(self) -> None:
-        self.refuse()
-        closed = cast(FitzError, self.closed)
-        session, begun = self.latest, self.clock.now()
-        if session is not None:
-            # A broker that does not answer gets half of the close timeout for releases, outcomes, outboxes and
-            # notices, and for the releases no more than the leases last.
-            late = begun + self.close_timeout / 2
-            leases = list(session.leases)
-            left = max((lease.deadline - self.clock.now() for lease in leases), default=0)
-            releases = [release for lease in leases if (release := lease.release(closed)) is not None]
-            if releases:
-                released = asyncio.gather(*releases, return_exceptions=True)
-                await first(self.clock, max(min(self.close_timeout / 2, left), 0), released, session.ended)
-            await self._end_jobs(begun + self.close_timeout / 4)
-            await self._await_queues(session, late)
-            for courier in list(self.couriers):
-                await courier.flush(closed, late)
-            await self.window.confirm(late)  # a program that must know calls flush
-        self.life.set_result(None)
-        for consumer in list(self.consumers):
-            consumer.settler.abandon()
+    def stop_reconnecting(self) -> None:
         if self._running is not None:
             self._running.cancel()
-        if self.link is not None:
-            self.link.close(closed)  # first, or transfers would see the end of their ticket as a lost connection
-        if session is not None:
-            await session.leave(closed)
-        if self.link is not None:
-            await self.link.wait_closed()
+
+    async def cancel_tasks(self) -> None:
+        """Cancels the background work, and waits until it has ended."""
         for task in list(self._tasks):
             task.cancel()
         if self._tasks:
             await asyncio.wait(list(self._tasks))
-        end = self.clock.now() + self.close_timeout / 4
-        for worker in list(self.workers):  # the handlers are cancelled and clean up
-            await first(self.clock, end - self.clock.now(), worker.drain())
-        self._set_status("closed", reason=closed)
-
-    async def _end_jobs(self, late: Seconds) -> None:
-        """Lets cancelled queue handlers clean up until an instant, then releases the messages of the others."""
-        while any(consumer.handling for consumer in self.consumers) and not self.clock.reached(late):
-            await first(self.clock, late - self.clock.now(), self.progress.next)
-        for consumer in list(self.consumers):
-            consumer.abandon_jobs()
 
 
 def call_hook(hook: Callable[[A], T], argument: A) -> T | None:

@@ -11,10 +11,12 @@ from ._codec import Refusal, Writer, cut_text
 from ._error import FitzError, LeaseLost, Meaning, SubscriptionLost, changed
 from ._gen.bounds import ERROR_MESSAGE_MAX
 from ._gen.errors import CONDITIONS, DOMAIN_ERRORS, REFUSALS, ServerError, SubscriptionLimit
-from ._gen.lease import LEASE_SUBSCRIBE
 from ._gen.names import ConditionCode, ErrorCode, LeaseLostReason, OperationName, Outcome, SubscriptionLostReason
 from ._gen.session import CODED_STATUS, decode_refusal
 from ._operation import Named, OneWay
+
+REGISTRATION_CAP: Final[tuple[OperationName, ErrorCode]] = ("lease.subscribe", "lease.bad_request")
+"""For this operation only, the code means that a registration cap is reached (errors.md section 3)."""
 
 
 def failure(
@@ -67,7 +69,7 @@ def subscription_lost(
     return lost
 
 
-def refused(type: int, domain: str, refusal: Refusal, from_broker: bool = True) -> FitzError:
+def refused(operation: str, domain: str, refusal: Refusal, from_broker: bool = True) -> FitzError:
     """Makes the error of a refusal. Its code is never guessed from its text (E-02, E-04, E-05)."""
     number, text = refusal.code, refusal.message
     if number is None:
@@ -76,10 +78,8 @@ def refused(type: int, domain: str, refusal: Refusal, from_broker: bool = True) 
         unknown = Meaning(cast(ErrorCode, f"code {number}"), ServerError, "never", "unknown")
         meaning = REFUSALS.get(number, unknown)
     kind = meaning.type
-    if type == LEASE_SUBSCRIBE.type and meaning.code == "lease.bad_request":
-        kind = (
-            SubscriptionLimit  # of SUBSCRIBE, and of nothing else, a registration cap is reached (errors.md section 3)
-        )
+    if (operation, meaning.code) == REGISTRATION_CAP:
+        kind = SubscriptionLimit
     elif kind is SubscriptionLost:
         kind = ServerError  # it is the cause of one
     return kind(
@@ -108,7 +108,7 @@ def coded(code: ErrorCode, text: str) -> bytes:
 
 def own_refusal(code: ErrorCode, text: str, cause: BaseException | None = None) -> FitzError:
     """Makes a refusal that the client knows without asking (L-99, S-60)."""
-    error = refused(0, "", Refusal(number_of(code), text), from_broker=False)
+    error = refused("", "", Refusal(number_of(code), text), from_broker=False)
     error.__cause__ = cause
     return error
 
@@ -137,7 +137,7 @@ def is_transient(error: object) -> bool:
 def is_put_off(op: OneWay[Any], reply: bytes) -> bool:
     """Whether a reply is a refusal for a reason that passes."""
     refusal = decode_refusal(reply)
-    return refusal is not None and is_transient(refused(op.type, op.domain, refusal))
+    return refusal is not None and is_transient(refused(op.name, op.domain, refusal))
 
 
 def is_unsent(error: object) -> bool:

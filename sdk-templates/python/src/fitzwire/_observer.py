@@ -1,7 +1,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Generator
+from collections.abc import AsyncIterator, Callable, Generator
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Any, Final, Literal, TypeAlias, TypedDict, cast
@@ -11,7 +11,13 @@ from ._clock import Bell, Scope, Seconds, first, sleep
 from ._engine import follow
 from ._error import FitzError, SubscriptionLost
 from ._failures import failure, invalid, is_transient, named
-from ._gen.bounds import LEASE_LIST_PAGE_MAX, LEASE_TTL_SECS_MAX, OBS_CHANGE_BUFFER, OBS_VIEW_ITEMS_MAX
+from ._gen.bounds import (
+    LEASE_LIST_PAGE_MAX,
+    LEASE_TTL_SECS_MAX,
+    OBS_CHANGE_BUFFER,
+    OBS_VIEW_ITEMS_MAX,
+    SDK_LIST_PARALLEL_MAX,
+)
 from ._gen.defaults import (
     GAP_BACKOFF,
     GAP_BACKOFF_RESET,
@@ -28,6 +34,7 @@ from ._list import LEASE_CHANGES, LeaseChange, LeaseEntry, LeasePages
 from ._options import check_number, seconds_of
 from ._registration import Watcher
 from ._selector import Selector
+from ._service import Service
 from ._session import Session, check
 from ._stream import Stream
 from ._telemetry import FitzEvent
@@ -183,6 +190,17 @@ class Pushed:
     item: Item | None
 
 
+class Observers(Service):
+    """The observers of one client."""
+
+    def __init__(self, engine: Engine) -> None:
+        super().__init__(engine)
+        self.closers: set[Callable[[], None]] = set()
+        """What closes each of them."""
+        self.listings: asyncio.Semaphore = asyncio.Semaphore(SDK_LIST_PARALLEL_MAX)
+        """Limits how many of their listings run at a time (OB-29)."""
+
+
 class InventoryObserver:
     """Keeps an inventory of the leases that match a selector.
 
@@ -220,7 +238,7 @@ class InventoryObserver:
         self._listed = 0  # number of the listing that made the view
         self._synced_at = 0.0
 
-        engine.observers.add(self._close)
+        engine.state(Observers).closers.add(self._close)
         self._task = engine.spawn(self._run())
 
     async def _run(self) -> None:
@@ -304,7 +322,7 @@ class InventoryObserver:
         self._move(self._now.reason)
         found: list[Item] = []
         revision = 0
-        async with self._engine.listings:
+        async with self._engine.state(Observers).listings:
             async for page in LeasePages(self._engine, session, self.selector.text, self._settings.page_size, None):
                 seen = self._engine.clock.now()
                 found += [item_of(entry, seen) for entry in page.items]
@@ -444,7 +462,7 @@ class InventoryObserver:
         for loop in list(self._loops):
             loop.end(None if closed else reason)
         self._moved.ring()
-        self._engine.observers.discard(self._close)
+        self._engine.state(Observers).closers.discard(self._close)
         self._task.cancel()
 
     # Changes.

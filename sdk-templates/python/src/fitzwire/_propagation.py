@@ -2,13 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from dataclasses import replace
-from typing import Any
+from typing import Any, TypeVar
 
+from ._engine import Engine, call_hook
+from ._error import FitzError
 from ._gen.commit import CommitApplyRequest, CommitHeader, CommitPartSend
 from ._gen.queue import QueueEnqueueBatchRequest, QueueEnqueueRequest, QueueHeader
 from ._method import encode_pairs
+
+T = TypeVar("T")
+Q = TypeVar("Q")
 
 
 def sends_messages(request: object) -> bool:
@@ -39,3 +44,15 @@ def with_headers(request: Any, added: list[QueueHeader]) -> Any:
     names = {header.key for header in own}
     lacking = (kind(key=header.key, value=header.value) for header in added if header.key not in names)
     return replace(request, headers=(*own, *lacking))
+
+
+async def traced(engine: Engine, request: Q, send: Callable[[Q], Awaitable[T]]) -> T:
+    """Sends a request with the headers of the `inject` hook in its messages, or without them if they do not fit."""
+    if engine.inject is not None and sends_messages(request) and (added := call_hook(injected, engine.inject)):
+        try:
+            return await send(with_headers(request, added))
+        except FitzError as error:
+            # With these two nothing was sent: the headers do not fit, or the broker does not know headers.
+            if error.code not in ("config.invalid", "conn.unsupported") or error.outcome != "rejected":
+                raise
+    return await send(request)

@@ -10,7 +10,7 @@ from ._error import FitzError, SubscriptionLost, changed
 from ._failures import is_put_off, refused, subscription_lost, violation
 from ._gen.defaults import RETRY_BACKOFF
 from ._gen.names import SubscriptionLostReason
-from ._gen.session import SUB_ENDED, SubEnded
+from ._gen.session import SubEnded
 from ._operation import Feed
 
 if TYPE_CHECKING:
@@ -183,7 +183,7 @@ class Registrations:
             return
         registration.id = 0
         registration.over = all(registration.watchers.values())
-        cause = refused(SUB_ENDED.type, registration.feed.subscribe.domain, Refusal(end.code, end.reason))
+        cause = refused("", registration.feed.subscribe.domain, Refusal(end.code, end.reason))
         self._end(registration, subscription_lost(registration.selector, "subscription_ended", end.dropped, cause))
 
     def _end(self, registration: Registration, lost: SubscriptionLost) -> None:

@@ -12,6 +12,7 @@ from ._failures import is_unsent
 from ._gen.bounds import WRITER_WAIT_MS_MAX
 from ._gen.defaults import CONTENTION_BACKOFF
 from ._gen.names import ErrorCode
+from ._levels import Writes
 from ._method import SECOND_MS
 from ._operation import OneWay, Operation
 from ._session import Session, encode
@@ -58,5 +59,5 @@ async def resending(
 async def write(engine: Engine, op: Operation[Q, A], request_for: Callable[[int], Q]) -> A:
     """Sends a write that is one request. It is never resent once it may have been applied."""
     reply = await resending(engine, op, request_for, lambda session, request: session.exchange(op, request))
-    engine.writes.count += 1
+    engine.state(Writes).count += 1
     return reply

@@ -1,0 +1,107 @@
+"""The three ways in which a client stops using a session. The order of their steps is the contract."""
+
+from __future__ import annotations
+
+import asyncio
+
+from ._calls import Rpc
+from ._clock import Seconds, first
+from ._consumer import Consumers
+from ._courier import Outboxes
+from ._engine import Engine
+from ._error import FitzError
+from ._failures import failure
+from ._handle import Leases
+from ._link import Link
+from ._observer import Observers
+from ._session import Session
+
+
+async def leave(engine: Engine, session: Session, late: Seconds) -> None:
+    """Finishes the work in flight of a session that the broker will close, at most until an instant (W-67).
+
+    Queue handlers are not waited for: their reservations are stored, and resume in the next session.
+    """
+    rpc, consumers = engine.state(Rpc), engine.state(Consumers)
+    rpc.calls(session).withdraw()
+    session.finishing.set_result(None)
+    for consumer in list(consumers.running):
+        consumer.leave()
+    for worker in list(rpc.workers):  # first: handlers may need the session
+        await worker.idle(late, session.ended)
+    await consumers.await_replies(session, late)
+    engine.retire(session)
+    if session.over is None:
+        await first(engine.clock, max(late - engine.clock.now(), 0), session.ended, session.quiet())
+        await engine.window.confirm(late)  # the next flush reports a failure
+        await consumers.await_replies(session, late)  # for handlers that have returned meanwhile
+
+
+async def drain(engine: Engine) -> None:
+    """Waits for the work that has begun, and then closes the client, also when it is cancelled."""
+    engine.check_process()
+    outboxes, closed = engine.state(Outboxes), failure("conn.closed", "the client was closed")
+    try:
+        serving = [worker.drain() for worker in list(engine.state(Rpc).workers)]
+        serving += [consumer.drain(closed) for consumer in list(engine.state(Consumers).running)]
+        for drained in serving:  # first: handlers may need the client
+            await first(engine.clock, None, drained, engine.life)
+        outboxes.sealed = closed
+        for courier in list(outboxes.holding):
+            await courier.drain(closed)
+        reject_new_work(engine)
+        engine.set_status("draining")
+        if engine.latest is not None and engine.latest.over is None:
+            await first(engine.clock, None, engine.latest.quiet(), engine.latest.ended)
+        await engine.state(Link).quiet()
+    finally:
+        closing = engine.close()
+    await asyncio.shield(closing)
+
+
+async def close(engine: Engine) -> None:
+    """Ends everything within the close timeout. `Engine.close` runs it once, in a task of its own."""
+    clock, timeout = engine.clock, engine.close_timeout
+    consumers, link = engine.state(Consumers), engine.state(Link)
+    closed = reject_new_work(engine)
+    session, begun = engine.latest, clock.now()
+    if session is not None:
+        # A broker that does not answer gets half of the close timeout for releases, outcomes, outboxes and notices.
+        late = begun + timeout / 2
+        await engine.state(Leases).release_all(session, closed, timeout / 2)
+        await consumers.end_jobs(begun + timeout / 4)
+        await consumers.await_replies(session, late)
+        for courier in list(engine.state(Outboxes).holding):
+            await courier.flush(closed, late)
+        await engine.window.confirm(late)  # a program that must know calls flush
+    engine.life.set_result(None)
+    for consumer in list(consumers.running):
+        consumer.settler.abandon()
+    engine.stop_reconnecting()
+    link.close(closed)  # first, or transfers would see the end of their ticket as a lost connection
+    if session is not None:
+        await session.leave(closed)
+    await link.wait_closed()
+    await engine.cancel_tasks()
+    end = clock.now() + timeout / 4
+    for worker in list(engine.state(Rpc).workers):  # the handlers are cancelled and clean up
+        await first(clock, end - clock.now(), worker.drain())
+    engine.set_status("closed", reason=closed)
+
+
+def reject_new_work(engine: Engine) -> FitzError:
+    """Lets nothing new begin, and cancels the handlers. Returns the error that new calls fail with."""
+    closed = engine.closed = engine.closed or failure("conn.closed", "the client was closed")
+    outboxes = engine.state(Outboxes)
+    outboxes.sealed = closed
+    for courier in list(outboxes.holding):
+        courier.seal(closed)
+    engine.moved.ring()
+    engine.window.wake()
+    for close_observer in list(engine.state(Observers).closers):
+        close_observer()
+    for worker in list(engine.state(Rpc).workers):
+        worker.close()
+    for consumer in list(engine.state(Consumers).running):
+        consumer.close(closed)
+    return closed
