@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 
 from fitzwire import Client, FitzError, KvChange, QueueMessage, StreamEntry, connect
-from fitzwire._failures import lease_lost
+from fitzwire._handle import lease_lost
 from fitzwire.testing import ManualClock
 
 pytestmark = pytest.mark.asyncio

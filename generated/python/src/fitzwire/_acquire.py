@@ -8,11 +8,12 @@ from typing import TYPE_CHECKING
 
 from ._clock import TICK, Seconds, sleep
 from ._error import FitzError, changed
-from ._failures import is_unsent, lease_lost, own_refusal
+from ._expiry import expiry
+from ._failures import is_unsent, own_refusal
 from ._gen.bounds import LEASE_WAIT_SECS_MAX
 from ._gen.defaults import RETRY_BACKOFF
 from ._gen.lease import LEASE_ACQUIRE, LeaseAcquireReply, LeaseAcquireRequest, LeaseGrantKind
-from ._handle import Held, expiry, lost_by, release, renew
+from ._handle import Held, lease_lost, lost_by, release, renew
 from ._keys import LeaseKey
 from ._telemetry import FitzEvent
 

@@ -11,10 +11,10 @@ from typing import TYPE_CHECKING
 
 from ._clock import Bell, Seconds
 from ._error import FitzError
+from ._expiry import expiry, margin
 from ._failures import is_transient
 from ._gen.defaults import LOST_MARGIN_MIN, QUEUE_RENEW_MAX, RENEW_FRACTION, RETRY_BACKOFF
 from ._gen.queue import QUEUE_KEEP, QueueKeepRequest
-from ._handle import expiry, margin
 from ._message import Reserved
 from ._method import SECOND_MS
 from ._session import Session

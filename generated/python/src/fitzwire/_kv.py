@@ -21,11 +21,11 @@ from ._gen.kv_methods import KvMethods
 from ._gen.names import OperationName
 from ._gen.routes import KV_ROUTES
 from ._gen.session import Capability
-from ._handle import Opening
-from ._notice import NoticeSubscription, decoders, subscribe
+from ._opening import Opening
 from ._operation import Named
 from ._options import check_number
 from ._registration import Source
+from ._restored import NoticeSubscription, decoders, subscribe
 from ._session import check
 from ._transaction import Transaction, transacting
 from ._window import Data, bytes_of

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from datetime import timedelta
-from typing import Final, Unpack, get_args
+from typing import Unpack, get_args
 
 from ._acquire import Terms, grant
 from ._clock import Seconds
@@ -12,16 +12,15 @@ from ._failures import invalid, is_unsent, named
 from ._gen.defaults import ACQUIRE_WAIT, SUBSCRIPTION_BUFFER
 from ._gen.lease import LEASE_ACQUIRE, LEASE_SUBSCRIBE
 from ._gen.lease_methods import LeaseMethods
-from ._handle import Held, Lease, Leases, OnLost, Opening
+from ._handle import Held, Lease, Leases, OnLost
 from ._keys import LeaseKey
 from ._list import Cursor, LeasePages, Pager
 from ._observer import InventoryObserver, ObserveOptions
+from ._opening import Opening
 from ._options import check_number, check_owner, check_seconds, check_ttl
+from ._restored import BUFFER_MAX
 from ._session import check
 from ._subscription import Subscription, feed
-
-BUFFER_MAX: Final = 1 << 16
-"""Largest buffer of a subscription."""
 
 
 class LeaseClient(LeaseMethods):

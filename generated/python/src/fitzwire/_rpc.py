@@ -13,8 +13,8 @@ from ._clock import Seconds
 from ._gen.bounds import RPC_WORKER_CREDIT_MAX
 from ._gen.defaults import RPC_CONCURRENCY
 from ._gen.rpc_methods import RpcMethods
-from ._handle import Opening
 from ._invocation import RpcHandler
+from ._opening import Opening
 from ._options import check_number, seconds_of
 from ._session import check
 from ._worker import RPC_SERVE, Worker

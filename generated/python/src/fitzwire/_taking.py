@@ -13,12 +13,12 @@ from typing import Final
 from ._bodies import payloads_of
 from ._clock import Clock, Seconds, sleep
 from ._error import FitzError
+from ._expiry import expiry
 from ._failures import violation
 from ._gen import queue as wire
 from ._gen.bounds import SDK_BODY_HELD_BYTES_MAX
 from ._gen.defaults import RENEW_FRACTION
 from ._gen.session import Capability
-from ._handle import expiry
 from ._message import Reserved, Term
 from ._method import SECOND_MS
 from ._session import Session

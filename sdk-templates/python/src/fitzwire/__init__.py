@@ -27,7 +27,7 @@ from ._gen.names import (
     SubscriptionLostReason,
 )
 from ._gen.telemetry import Attribute, Metric
-from ._handle import Lease, Opening
+from ._handle import Lease
 from ._inventory import Inventory
 from ._invocation import RpcHandler, RpcRequest
 from ._kv import KvChange, KvClient, KvPair, KvTransaction
@@ -36,7 +36,7 @@ from ._levels import Level
 from ._list import Cursor, LeaseChange, LeaseEntry, Page, Pager
 from ._logs import StreamClient, StreamEntry, StreamInfo, StreamWriter
 from ._message import QueueMessage
-from ._notice import Notice, NoticeClient, NoticeEvent, NoticeGap, NoticeSubscription, QueueBacklog
+from ._notice import NoticeClient
 from ._observer import (
     Added,
     Changed,
@@ -49,11 +49,13 @@ from ._observer import (
     Reset,
     Stale,
 )
+from ._opening import Opening
 from ._options import Options, TokenSource
 from ._outbox import Outbox, OutboxCounts, OutboxFull, OutboxInDoubt
 from ._publisher import NoticeRefusal
 from ._queue import QueueClient
 from ._reader import StreamReader, StreamRecord
+from ._restored import Notice, NoticeEvent, NoticeGap, NoticeSubscription, QueueBacklog
 from ._rpc import RpcClient, RpcWorker
 from ._schedule import ScheduleClient
 from ._selector import Selector

@@ -15,7 +15,7 @@ from ._consumer import Consumers
 from ._courier import Outboxes
 from ._engine import ConnStatus, Engine, follow
 from ._failures import naming
-from ._handle import Leases, Opening
+from ._handle import Leases
 from ._kv import KvClient
 from ._lease import LeaseClient
 from ._levels import Level, Writes
@@ -23,6 +23,7 @@ from ._link import DOWNLOAD, UPLOAD, Link
 from ._logs import StreamClient
 from ._notice import NoticeClient
 from ._observer import Observers
+from ._opening import Opening
 from ._options import Options
 from ._publisher import BARRIER, Publisher
 from ._queue import QueueClient

@@ -8,10 +8,10 @@ from contextlib import contextmanager
 from typing import Any, Final, cast
 
 from ._codec import Refusal, Writer, cut_text
-from ._error import FitzError, LeaseLost, Meaning, SubscriptionLost, changed
+from ._error import FitzError, Meaning, SubscriptionLost, changed
 from ._gen.bounds import ERROR_MESSAGE_MAX
 from ._gen.errors import CONDITIONS, DOMAIN_ERRORS, REFUSALS, ServerError, SubscriptionLimit
-from ._gen.names import ConditionCode, ErrorCode, LeaseLostReason, OperationName, Outcome, SubscriptionLostReason
+from ._gen.names import ConditionCode, ErrorCode, OperationName, Outcome, SubscriptionLostReason
 from ._gen.session import CODED_STATUS, decode_refusal
 from ._operation import Named, OneWay
 
@@ -41,15 +41,6 @@ def overloaded() -> FitzError:
 def violation(what: str, cause: Exception | None = None) -> FitzError:
     """Makes the error of a mistake of the broker, which ends the session."""
     return failure("protocol.violation", what if cause is None else f"{what}: {text_of(cause)}", cause)
-
-
-def lease_lost(route: str, reason: LeaseLostReason, cause: BaseException | None = None) -> LeaseLost:
-    meaning = CONDITIONS["lease.lost"]
-    lost = LeaseLost(
-        code=meaning.code, retry=meaning.retry, outcome=meaning.outcome, route=route, reason=reason, text=reason
-    )
-    lost.__cause__ = cause
-    return lost
 
 
 def subscription_lost(

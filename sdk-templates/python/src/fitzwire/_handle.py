@@ -1,24 +1,21 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Coroutine, Generator
-from contextlib import AbstractAsyncContextManager
+from collections.abc import Callable
 from datetime import timedelta
-from types import TracebackType
-from typing import TYPE_CHECKING, Any, Literal, TypeAlias, TypeVar
+from typing import TYPE_CHECKING, Literal, TypeAlias
 
 from ._clock import Scope, Seconds, first
 from ._error import FitzError, LeaseLost, changed
-from ._failures import code_of, failure, is_unsent, lease_lost
+from ._expiry import expiry, margin
+from ._failures import code_of, failure, is_unsent
 from ._gen.defaults import (
-    LOST_MARGIN_FRACTION,
-    LOST_MARGIN_MAX,
-    LOST_MARGIN_MIN,
     RELEASE_TIMEOUT,
     RENEW_FRACTION,
     RENEW_JITTER,
     RETRY_BACKOFF,
 )
+from ._gen.errors import CONDITIONS
 from ._gen.lease import LEASE_RELEASE, LEASE_RENEW, LeaseReleaseRequest, LeaseRenewRequest
 from ._gen.names import LeaseLostReason, LeaseState
 from ._keys import Keys, LeaseKey
@@ -30,39 +27,7 @@ if TYPE_CHECKING:
     from ._engine import Engine
     from ._session import Session
 
-H = TypeVar("H", bound=AbstractAsyncContextManager[Any])
-
 OnLost: TypeAlias = Literal["cancel", "signal"]
-
-
-class Opening(Coroutine[Any, Any, H]):
-    """What is opened when it is awaited, or for the time of an `async with`. A task can run it, as any coroutine."""
-
-    _handle: H
-
-    def __init__(self, opening: Coroutine[Any, Any, H]) -> None:
-        self._opening = opening
-
-    def __await__(self) -> Generator[Any, Any, H]:
-        return self._opening.__await__()
-
-    def send(self, value: Any, /) -> Any:
-        return self._opening.send(value)
-
-    def throw(self, kind: Any, value: Any = None, trace: Any = None, /) -> Any:
-        return self._opening.throw(kind if value is None else value)
-
-    def close(self) -> None:
-        self._opening.close()
-
-    async def __aenter__(self) -> H:
-        self._handle = await self
-        return await self._handle.__aenter__()
-
-    async def __aexit__(
-        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
-    ) -> None:
-        await self._handle.__aexit__(kind, error, trace)
 
 
 async def renew(session: Session, key: LeaseKey, token: int, ttl: int) -> int:
@@ -85,6 +50,15 @@ async def release(session: Session, key: LeaseKey, token: int) -> None:
         raise
 
 
+def lease_lost(route: str, reason: LeaseLostReason, cause: BaseException | None = None) -> LeaseLost:
+    meaning = CONDITIONS["lease.lost"]
+    lost = LeaseLost(
+        code=meaning.code, retry=meaning.retry, outcome=meaning.outcome, route=route, reason=reason, text=reason
+    )
+    lost.__cause__ = cause
+    return lost
+
+
 def lost_by(error: object) -> LeaseLostReason | None:
     """Returns how a lease was lost when the broker has refused with an error, None when it was not (L-98)."""
     match code_of(error):
@@ -94,16 +68,6 @@ def lost_by(error: object) -> LeaseLostReason | None:
             return "expired"
         case _:
             return None
-
-
-def margin(ttl: Seconds) -> Seconds:
-    """Returns how much earlier than the broker a client takes a lease for expired (L-95)."""
-    return min(max(ttl / LOST_MARGIN_FRACTION, LOST_MARGIN_MIN), LOST_MARGIN_MAX)
-
-
-def expiry(sent: Seconds, ttl: Seconds) -> Seconds:
-    """Returns when a lease counts as expired that was granted or renewed by a request of that instant."""
-    return sent + ttl - margin(ttl)
 
 
 class Leases(Service):

@@ -15,13 +15,13 @@ from ._gen.bounds import QUEUE_BATCH_MAX, QUEUE_RESERVATION_SECS_MAX, QUEUE_WAIT
 from ._gen.defaults import OUTBOX_BYTES, OUTBOX_MESSAGES, QUEUE_CONCURRENCY, QUEUE_RESERVATION, SUBSCRIPTION_BUFFER
 from ._gen.queue_methods import QueueMethods
 from ._gen.routes import QUEUE_ROUTES
-from ._handle import Opening
 from ._levels import Level
 from ._message import QueueMessage, Reserved
-from ._notice import Notice, NoticeSubscription, QueueBacklog, decoders, subscribe
+from ._opening import Opening
 from ._options import check_number, check_seconds, check_span
 from ._outbox import Outbox, OutboxFull, OutboxInDoubt, outbox_terms
 from ._registration import Source
+from ._restored import Notice, NoticeSubscription, QueueBacklog, decoders, subscribe
 from ._session import check
 from ._taking import RECEIVE, fetch_bodies, release, take
 

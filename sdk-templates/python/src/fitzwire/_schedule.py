@@ -7,10 +7,10 @@ from ._gen.defaults import SUBSCRIPTION_BUFFER
 from ._gen.routes import SCHEDULE_ROUTES
 from ._gen.schedule_methods import ScheduleEntry as ScheduleEntry  # pickles of 0.1.0 name this module
 from ._gen.schedule_methods import ScheduleMethods
-from ._handle import Opening
 from ._method import decode_instant
-from ._notice import Notice, NoticeSubscription, decoders, subscribe
+from ._opening import Opening
 from ._registration import Source
+from ._restored import Notice, NoticeSubscription, decoders, subscribe
 
 OCCURRENCES: Final = Source(
     wire.SCHEDULE_FEED,

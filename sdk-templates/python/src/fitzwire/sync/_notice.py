@@ -4,8 +4,8 @@ import fitzwire
 
 from .._gen.defaults import SUBSCRIPTION_BUFFER
 from .._gen.notice_blocking import BlockingNoticeMethods
-from .._notice import NoticeEvent
 from .._publisher import NoticeRefusal
+from .._restored import NoticeEvent
 from .._window import Data
 from ._items import Items
 from ._loop import Background
