@@ -30,7 +30,7 @@ func (f *file) exports() error {
 func (f *file) methods(d *descriptor.Domain) error {
 	f.P("")
 	f.P("if %s:", f.use("typing", "TYPE_CHECKING"))
-	f.P("    from .._engine import Engine")
+	f.P("    from .._core.engine import Engine")
 	for _, t := range d.Types {
 		f.declare(t)
 	}
@@ -59,7 +59,7 @@ func (f *file) parameters(m *descriptor.Method) string {
 		parameters = append(parameters, local(v.Name)+": "+f.annotation(v, asParameter)+" = "+f.unset(v))
 	}
 	if m.Attaches() {
-		parameters = append(parameters, "attachment: "+f.use(".._attachment", "Attachment")+" | None = None")
+		parameters = append(parameters, "attachment: "+f.use(".._transfer.attachment", "Attachment")+" | None = None")
 	}
 	return strings.Join(parameters, ", ")
 }
@@ -95,9 +95,9 @@ func (f *file) ask(m *descriptor.Method, operation string) string {
 	}
 	switch {
 	case slices.ContainsFunc(m.Request.Fields, (*descriptor.Field).NamesFiles):
-		return fmt.Sprintf("await %s(self._engine, %s)", f.use(".._sending", "ask_sending"), arguments)
+		return fmt.Sprintf("await %s(self._engine, %s)", f.use(".._durable.sending", "ask_sending"), arguments)
 	case m.Reply != nil && slices.ContainsFunc(m.Reply.Fields, (*descriptor.Field).NamesFiles):
-		return fmt.Sprintf("await %s(self._engine, %s)", f.use(".._bodies", "ask_body"), arguments)
+		return fmt.Sprintf("await %s(self._engine, %s)", f.use(".._transfer.bodies", "ask_body"), arguments)
 	}
 	return fmt.Sprintf("await self._engine.ask(%s)", arguments)
 }
@@ -130,7 +130,7 @@ func (f *file) request(m *descriptor.Method, operation string) {
 	if m.Subject() != nil && !m.Spread {
 		subject = local(m.Subject().Name)
 	}
-	f.P("        with %s(%s, %s):", f.use(".._failures", "naming"), operation, subject)
+	f.P("        with %s(%s, %s):", f.use(".._base.failures", "naming"), operation, subject)
 	if m.Spread {
 		f.P("            one = %s", f.encode(m.Arguments[0], local(m.Arguments[0].Name), operation))
 	}
@@ -157,7 +157,7 @@ func (f *file) pages(pager *descriptor.Pager, operation string) {
 	if pager.More != nil {
 		more = "r." + local(pager.More.Name)
 	}
-	f.P("        async for page in %s(", f.use(".._method", "Pages"))
+	f.P("        async for page in %s(", f.use(".._core.method", "Pages"))
 	f.P("            self._engine,")
 	f.P("            %s,", operation)
 	f.P("            request,")

@@ -105,7 +105,7 @@ func (f *file) telemetry() error {
 	return nil
 }
 
-// plainClasses are the classes that people write, in _error.py.
+// plainClasses are the classes that people write, in _base/error.py.
 var plainClasses = []string{"FitzError", "LeaseLost", "SubscriptionLost"}
 
 // native are the classes that are also the exception of Python with their name.
@@ -122,7 +122,7 @@ func (f *file) errors() error {
 	f.P("]")
 	for _, c := range f.Classes {
 		if known[c.Name] = true; slices.Contains(plainClasses, c.Name) {
-			f.use(".._error", c.Name)
+			f.use(".._base.error", c.Name)
 			continue
 		}
 		if !known[c.Parent] {
@@ -146,7 +146,7 @@ func (f *file) errors() error {
 		}
 	}
 	table := func(name, key string) {
-		f.P("%s: %s[%s[%s, %s]] = {", name, f.use("typing", "Final"), f.use("collections.abc", "Mapping"), key, f.use(".._error", "Meaning"))
+		f.P("%s: %s[%s[%s, %s]] = {", name, f.use("typing", "Final"), f.use("collections.abc", "Mapping"), key, f.use(".._base.error", "Meaning"))
 	}
 	f.section()
 	table("REFUSALS", "int")

@@ -15,14 +15,14 @@ func (f *file) operation(op *descriptor.Operation) {
 	subject, check := `lambda _: ""`, "lambda _: None"
 	for _, field := range op.Request.Fields {
 		if field.Kind == descriptor.Route {
-			parse := f.use(".._pattern", "parse_"+field.Type)
+			parse := f.use(".._base.pattern", "parse_"+field.Type)
 			subject = "lambda request: request." + local(field.Name)
 			check = fmt.Sprintf("lambda text: %s(%s, text)", parse, f.use(".routes", constant(op.Domain.Scheme)+"_ROUTES"))
 			break
 		}
 	}
 	f.P("")
-	f.P("%s: %s[%s[%s]] = %s(", constant(op.Domain.Full(op.Name)), f.use("typing", "Final"), f.use(".._operation", class), types, class)
+	f.P("%s: %s[%s[%s]] = %s(", constant(op.Domain.Full(op.Name)), f.use("typing", "Final"), f.use(".._base.operation", class), types, class)
 	f.P("    name=%s,", quoted(op.Text()))
 	f.P("    domain=%s,", quoted(op.Domain.Name))
 	f.P("    type=%d,", op.Number)
@@ -50,7 +50,7 @@ func (f *file) feed(feed *descriptor.Feed) {
 	}
 	f.P("")
 	f.P("%s: %s[%s[%s, %s, %s]] = Feed(", constant(d.Full("feed")), f.use("typing", "Final"),
-		f.use(".._operation", "Feed"), typeName(begin.Request), typeName(begin.Reply), typeName(end.Request))
+		f.use(".._base.operation", "Feed"), typeName(begin.Request), typeName(begin.Reply), typeName(end.Request))
 	f.P("    domain=%d,", d.Number)
 	f.P("    subscribe=%s,", constant(d.Full(begin.Name)))
 	f.P("    unsubscribe=%s,", constant(d.Full(end.Name)))
@@ -64,7 +64,7 @@ func (f *file) feed(feed *descriptor.Feed) {
 
 // codec makes a codec of the functions of a record.
 func (f *file) codec(r *descriptor.Record) string {
-	return fmt.Sprintf("%s(%s)", f.use(".._codec", "Codec"), functions(r))
+	return fmt.Sprintf("%s(%s)", f.use(".._base.codec", "Codec"), functions(r))
 }
 
 // functions are the arguments of a codec.
@@ -79,7 +79,7 @@ func functions(r *descriptor.Record) string {
 // message writes a message that is no request.
 func (f *file) message(r *descriptor.Record) {
 	f.P("")
-	f.P("%s: %s[%s[%s]] = Message(type=%d, %s)", constant(r.Full()), f.use("typing", "Final"), f.use(".._operation", "Message"), typeName(r),
+	f.P("%s: %s[%s[%s]] = Message(type=%d, %s)", constant(r.Full()), f.use("typing", "Final"), f.use(".._base.operation", "Message"), typeName(r),
 		r.Message.Number, functions(r))
 	f.docstring("", descriptor.Sentence(r.Doc), descriptor.Rules(r.Clauses))
 }

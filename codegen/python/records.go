@@ -127,7 +127,7 @@ func (f *file) union(r *descriptor.Record) {
 	f.P("%s: %s = %s", name, f.use("typing", "TypeAlias"), quoted(strings.Join(forms, " | ")))
 	f.docstring("", descriptor.Sentence(r.Doc), descriptor.Rules(r.Clauses))
 	f.section()
-	f.P("def %s(w: %s, v: %s) -> None:", writer(r), f.use(".._codec", "Writer"), name)
+	f.P("def %s(w: %s, v: %s) -> None:", writer(r), f.use(".._base.codec", "Writer"), name)
 	for i, form := range r.Forms {
 		switch i {
 		case 0:
@@ -141,7 +141,7 @@ func (f *file) union(r *descriptor.Record) {
 		f.P("        %s(w, v)", writer(form.Record))
 	}
 	f.section()
-	f.P("def %s(r: %s) -> %s:", reader(r), f.use(".._codec", "Reader"), name)
+	f.P("def %s(r: %s) -> %s:", reader(r), f.use(".._base.codec", "Reader"), name)
 	f.P("    form = r.u%d()", r.Tag)
 	for _, form := range r.Forms {
 		f.P("    if form == %d:", form.Value)
@@ -153,7 +153,7 @@ func (f *file) union(r *descriptor.Record) {
 // write writes the function that writes the fields of a record.
 func (f *file) write(r *descriptor.Record) {
 	f.section()
-	f.P("def %s(w: %s, v: %s) -> None:", writer(r), f.use(".._codec", "Writer"), typeName(r))
+	f.P("def %s(w: %s, v: %s) -> None:", writer(r), f.use(".._base.codec", "Writer"), typeName(r))
 	if r.Status != nil {
 		f.P("    w.u8(%d)", r.Status.Status)
 	}
@@ -269,7 +269,7 @@ func (f *file) writingUnnamed(field *descriptor.Field, value string) string {
 		return fmt.Sprintf("w.u%d(%s)", field.Bits, f.checked(field, "w", value))
 	case descriptor.Text:
 		if field.Above == "cut" {
-			value = fmt.Sprintf("%s(%s, %s)", f.use(".._codec", "cut_text"), value, most)
+			value = fmt.Sprintf("%s(%s, %s)", f.use(".._base.codec", "cut_text"), value, most)
 		}
 		return fmt.Sprintf("w.text(%s, %s%s)", value, most, rest)
 	case descriptor.Route:
@@ -287,7 +287,7 @@ func (f *file) writingUnnamed(field *descriptor.Field, value string) string {
 // read writes the function that reads the fields of a record.
 func (f *file) read(r *descriptor.Record) {
 	f.section()
-	f.P("def %s(r: %s) -> %s:", reader(r), f.use(".._codec", "Reader"), typeName(r))
+	f.P("def %s(r: %s) -> %s:", reader(r), f.use(".._base.codec", "Reader"), typeName(r))
 	if r.Status != nil {
 		f.P("    r.constant(r.u8(), %d)", r.Status.Status)
 	}

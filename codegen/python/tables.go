@@ -92,7 +92,7 @@ func (f *file) setting(d *descriptor.Default) {
 	name, factor := constant(d.Name), seconds(d.Unit)
 	switch {
 	case d.First != 0:
-		f.P("%s = %s(first=%s, cap=%s, factor=%s)%s", f.final(name), f.use(".._operation", "Backoff"), duration(d.First, factor),
+		f.P("%s = %s(first=%s, cap=%s, factor=%s)%s", f.final(name), f.use(".._base.operation", "Backoff"), duration(d.First, factor),
 			duration(d.Cap, factor), number(d.Factor), remark)
 	case factor != 0:
 		f.P("%s = %s%s", f.final(name), duration(d.Value, factor), remark)
@@ -115,7 +115,7 @@ func (f *file) routes() error {
 		name := constant(s.Name) + "_ROUTES"
 		rows = append(rows, fmt.Sprintf("    %s: %s,", quoted(s.Name), name))
 		f.P("")
-		f.P("%s = %s(", f.final(name), f.use(".._pattern", "Grammar"))
+		f.P("%s = %s(", f.final(name), f.use(".._base.pattern", "Grammar"))
 		f.P("    scheme=%s,", quoted(s.Name))
 		f.P("    depth=%d,", s.Depth)
 		f.P("    max_bytes=%s,", bound(f.Routes.Bytes))
@@ -172,9 +172,9 @@ func (f *file) refusals() {
 	f.P("CODED_STATUS: %s = %d", f.use("typing", "Final"), f.Envelopes[0].Status.Status)
 	f.docstring("", "The first byte of a coded envelope.")
 	f.section()
-	f.P("def decode_refusal(value: bytes) -> %s | None:", f.use(".._codec", "Refusal"))
+	f.P("def decode_refusal(value: bytes) -> %s | None:", f.use(".._base.codec", "Refusal"))
 	f.docstring("    ", "Reads a refusal in any of its forms (E-02). None when the value is none.")
-	f.P("    return %s(value, [%s], %s)", f.use(".._codec", "read_refusal"), strings.Join(forms, ", "), f.bound(f.Envelopes[0].Find("message").Bound))
+	f.P("    return %s(value, [%s], %s)", f.use(".._base.codec", "read_refusal"), strings.Join(forms, ", "), f.bound(f.Envelopes[0].Find("message").Bound))
 }
 
 // registry writes what a client needs to know of a record before it reads it.
@@ -189,7 +189,7 @@ func (f *file) registry() error {
 		}
 	}
 	f.P("")
-	f.P("RECORD_CLASSES: %s[%s[int, %s]] = {", f.use("typing", "Final"), f.use("collections.abc", "Mapping"), f.use(".._operation", "RecordClass"))
+	f.P("RECORD_CLASSES: %s[%s[int, %s]] = {", f.use("typing", "Final"), f.use("collections.abc", "Mapping"), f.use(".._base.operation", "RecordClass"))
 	for _, n := range slices.Sorted(maps.Keys(classes)) {
 		f.P("    %d: %s,", n, quoted(classes[n]))
 	}
@@ -208,7 +208,7 @@ func (f *file) registry() error {
 // messages writes the table of all records.
 func (f *file) messages() error {
 	f.P("")
-	f.P("MESSAGES: %s[%s[%s]] = (", f.use("typing", "Final"), f.use("collections.abc", "Sequence"), f.use(".._operation", "RecordCodec"))
+	f.P("MESSAGES: %s[%s[%s]] = (", f.use("typing", "Final"), f.use("collections.abc", "Sequence"), f.use(".._base.operation", "RecordCodec"))
 	row := func(r *descriptor.Record, number int, dir, form, codec string) {
 		f.P("    RecordCodec(%s, %d, %s, %s, %s),", quoted(r.Domain.Name+"."+r.Name), number, quoted(dir), quoted(form), codec)
 	}

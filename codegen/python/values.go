@@ -36,15 +36,15 @@ func (f *file) annotation(v *descriptor.Value, at position) string {
 	case descriptor.Bytes:
 		typ = "bytes"
 		if at == asParameter {
-			typ = f.use(".._window", "Data")
+			typ = f.use(".._core.window", "Data")
 		}
 	case descriptor.Duration:
-		typ = f.use(".._clock", "Seconds")
+		typ = f.use(".._base.clock", "Seconds")
 		if at == asParameter {
 			typ += " | " + f.use("datetime", "timedelta")
 		}
 	case descriptor.Instant:
-		typ = f.use(".._method", "Instant")
+		typ = f.use(".._core.method", "Instant")
 	case descriptor.Word, descriptor.Struct:
 		typ = f.public(v.Owner.Domain, v.Type)
 	case descriptor.Sequence:
@@ -79,7 +79,7 @@ func (f *file) unset(v *descriptor.Value) string {
 	case descriptor.Sequence:
 		return "()"
 	case descriptor.Map:
-		return f.use(".._method", "NO_ENTRIES")
+		return f.use(".._core.method", "NO_ENTRIES")
 	}
 	return "0"
 }
@@ -131,10 +131,10 @@ func (f *file) declare(t *descriptor.Type) {
 func (f *file) encoder(t *descriptor.Type) {
 	name, wire, indent := source.Pascal(t.Name), f.wire(t.Record.Domain, typeName(t.Record)), "    "
 	f.section()
-	f.P("def encode_%s(operation: %s, v: %s) -> %s:", t.Name, f.use(".._operation", "Named"), name, wire)
-	f.P("    %s(%s, v, %s)", f.use(".._options", "check_type"), quoted(t.Record.Name), name)
+	f.P("def encode_%s(operation: %s, v: %s) -> %s:", t.Name, f.use(".._base.operation", "Named"), name, wire)
+	f.P("    %s(%s, v, %s)", f.use(".._core.options", "check_type"), quoted(t.Record.Name), name)
 	if subject := t.Subject(); subject != nil {
-		f.P("    with %s(operation, v.%s):", f.use(".._failures", "naming"), local(subject.Name))
+		f.P("    with %s(operation, v.%s):", f.use(".._base.failures", "naming"), local(subject.Name))
 		indent += "    "
 	}
 	f.P("%sreturn %s(", indent, wire)
@@ -175,26 +175,26 @@ func (f *file) encode(v *descriptor.Value, x, operation string) string {
 		return fmt.Sprintf("%s.%s if %s else %[1]s.%[4]s", f.wire(d, enumName(v.Enum)), constant(on.Name), x, constant(off.Name))
 	case descriptor.String:
 		if v.Kind == descriptor.Route && !v.IsSubject() {
-			return fmt.Sprintf("%s(%s, %s, %s)", f.use(".._method", "encode_route"),
-				f.use(".._pattern", "parse_"+v.Field.Type), f.use(".routes", constant(d.Scheme)+"_ROUTES"), x)
+			return fmt.Sprintf("%s(%s, %s, %s)", f.use(".._core.method", "encode_route"),
+				f.use(".._base.pattern", "parse_"+v.Field.Type), f.use(".routes", constant(d.Scheme)+"_ROUTES"), x)
 		}
 	case descriptor.Bytes:
-		return fmt.Sprintf("%s(%s, %s)", f.use(".._window", "bytes_of"), x, name)
+		return fmt.Sprintf("%s(%s, %s)", f.use(".._core.window", "bytes_of"), x, name)
 	case descriptor.Duration:
-		return fmt.Sprintf("%s(%s, %s, %d)", f.use(".._method", "encode_duration"), name, x, v.Milliseconds())
+		return fmt.Sprintf("%s(%s, %s, %d)", f.use(".._core.method", "encode_duration"), name, x, v.Milliseconds())
 	case descriptor.Instant:
-		return fmt.Sprintf("%s(%s, %s)", f.use(".._method", "encode_instant"), name, x)
+		return fmt.Sprintf("%s(%s, %s)", f.use(".._core.method", "encode_instant"), name, x)
 	case descriptor.Word:
-		return fmt.Sprintf("%s(%s, %s, %s)", f.use(".._method", "encode_word"), name, x, f.wire(d, enumName(v.Enum)))
+		return fmt.Sprintf("%s(%s, %s, %s)", f.use(".._core.method", "encode_word"), name, x, f.wire(d, enumName(v.Enum)))
 	case descriptor.Struct:
 		return fmt.Sprintf("encode_%s(%s, %s)", v.Type.Name, operation, x)
 	case descriptor.Sequence:
 		return fmt.Sprintf("tuple(%s for one in %s(%s, %s))",
-			f.encode(v.Elem, "one", operation), f.use(".._method", "encode_items"), name, x)
+			f.encode(v.Elem, "one", operation), f.use(".._core.method", "encode_items"), name, x)
 	case descriptor.Map:
 		pair, key, value := v.Pair()
 		return fmt.Sprintf("tuple(%s(%s=one[0], %s=one[1]) for one in %s(%s, %s))", f.wire(d, typeName(pair)),
-			local(key.Name), local(value.Name), f.use(".._method", "encode_pairs"), name, x)
+			local(key.Name), local(value.Name), f.use(".._core.method", "encode_pairs"), name, x)
 	}
 	return x
 }
@@ -220,9 +220,9 @@ func (f *file) decode(v *descriptor.Value, x string) string {
 			return x + " / 1000"
 		}
 	case descriptor.Instant:
-		return fmt.Sprintf("%s(%s)", f.use(".._method", "decode_instant"), x)
+		return fmt.Sprintf("%s(%s)", f.use(".._core.method", "decode_instant"), x)
 	case descriptor.Word:
-		return fmt.Sprintf("%s(%s)", f.use(".._method", "decode_word"), x)
+		return fmt.Sprintf("%s(%s)", f.use(".._core.method", "decode_word"), x)
 	case descriptor.Struct:
 		return fmt.Sprintf("decode_%s(%s)", v.Type.Name, x)
 	case descriptor.Sequence:

@@ -115,7 +115,7 @@ def lines() -> Lines:
             yield from values("constant", name, value)
     for field in dataclasses.fields(sdk.connect):
         yield from values("default", f"Options.{field.name}", field.default)
-    for name, value in load("._observer").Settings({}).__dict__.items():
+    for name, value in load("._lease.observer").Settings({}).__dict__.items():
         if name in sdk.ObserveOptions.__annotations__:
             yield from values("default", f"ObserveOptions.{name}", value)
     errors = load("._gen.errors")

@@ -16,7 +16,7 @@ from fitzd import fitzd
 from raw import RawSession
 
 from fitzwire import Client, Receiver, Transport, connect
-from fitzwire._codec import encode_record
+from fitzwire._base.codec import encode_record
 from fitzwire._gen.lease import (
     LEASE_ACQUIRE,
     LEASE_CHANGED,

@@ -9,10 +9,10 @@ from contextlib import asynccontextmanager
 from typing import Any
 
 from fitzwire import Client, FitzEvent, Hooks, Transport, connect
-from fitzwire._codec import split_records
+from fitzwire._base.codec import split_records
+from fitzwire._base.operation import Operation
+from fitzwire._core.transport import dial
 from fitzwire._gen.bounds import RECORDS_PER_FRAME_MAX
-from fitzwire._operation import Operation
-from fitzwire._transport import dial
 from fitzwire.testing import ManualClock, settle
 
 

@@ -7,7 +7,8 @@ from collections.abc import Callable
 from typing import Any, TypeVar
 
 from fitzwire import Address, Dial, Options, Transport
-from fitzwire._codec import Refusal, encode_record, split_records
+from fitzwire._base.codec import Refusal, encode_record, split_records
+from fitzwire._base.operation import Message, Operation
 from fitzwire._gen.bounds import RECORDS_PER_FRAME_MAX
 from fitzwire._gen.lease import LEASE_CHANGED, LeaseChanged
 from fitzwire._gen.session import (
@@ -25,7 +26,6 @@ from fitzwire._gen.session import (
     ServerHello,
     decode_refusal,
 )
-from fitzwire._operation import Message, Operation
 
 T = TypeVar("T")
 Q = TypeVar("Q")

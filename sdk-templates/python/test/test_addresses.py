@@ -18,7 +18,7 @@ from urllib.parse import quote, urlsplit
 import pytest
 
 from fitzwire import Address, ConfigError, ConnectionRefused, connect, sync
-from fitzwire._pin import key_of
+from fitzwire._core.pin import key_of
 from fitzwire.testing import BrokerProcess, ManualClock, TestBroker
 
 PIN = f"sha256:{'aB' * 32}@"

@@ -10,7 +10,7 @@ from typing import Any, Literal
 import pytest
 
 from fitzwire import Client, Lease, LeaseLost, StaleHandleError, connect
-from fitzwire._clock import Scope
+from fitzwire._base.clock import Scope
 from fitzwire.testing import ManualClock, TestBroker, settle
 
 ROUTE = "lease://a/b/c"

@@ -16,7 +16,9 @@ from fitzd import fitzd
 from raw import RawSession
 from schedule import Chance
 
-from fitzwire._codec import Refusal
+from fitzwire._base.codec import Refusal
+from fitzwire._base.operation import Operation
+from fitzwire._core.transport import dial
 from fitzwire._gen.bounds import HEARTBEAT_MS, SESSION_IDLE_MS
 from fitzwire._gen.lease import (
     LEASE_ACQUIRE,
@@ -37,8 +39,6 @@ from fitzwire._gen.lease import (
     LeaseSubscribeRequest,
     LeaseUnsubscribeRequest,
 )
-from fitzwire._operation import Operation
-from fitzwire._transport import dial
 from fitzwire.testing import ManualClock, TestBroker
 
 ROUTES = ["lease://a/b/1", "lease://a/b/2", "lease://a/c/1"]

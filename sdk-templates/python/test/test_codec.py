@@ -11,14 +11,14 @@ from typing import Any, cast
 import pytest
 from vectors import all_vectors, reason_text
 
-from fitzwire._codec import CodecError, Reader, Refusal, encode_record, split_records
+from fitzwire._base.codec import CodecError, Reader, Refusal, encode_record, split_records
+from fitzwire._base.operation import OneWay, RecordCodec
 from fitzwire._gen.bounds import RECORDS_PER_FRAME_MAX
 from fitzwire._gen.messages import MESSAGES
 from fitzwire._gen.registry import RECORD_CLASSES
 from fitzwire._gen.routes import GRAMMARS
 from fitzwire._gen.schedule import SCHEDULE_CREATE, SCHEDULE_CREATE_BATCH
 from fitzwire._gen.session import CORRELATE, CORRELATED, decode_refusal
-from fitzwire._operation import OneWay, RecordCodec
 
 VECTORS = all_vectors()
 

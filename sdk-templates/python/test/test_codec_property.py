@@ -13,7 +13,7 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 from vectors import all_vectors
 
-from fitzwire._codec import CodecError, split_records
+from fitzwire._base.codec import CodecError, split_records
 from fitzwire._gen.bounds import RECORDS_PER_FRAME_MAX
 from fitzwire._gen.messages import MESSAGES
 from fitzwire._gen.session import decode_refusal

@@ -26,7 +26,7 @@ from fitzwire import (
     connect,
     sync,
 )
-from fitzwire._entry import ttl_ms
+from fitzwire._kv.entry import ttl_ms
 from fitzwire.testing import TestBroker
 
 KEYS = "kv://a/b/c"

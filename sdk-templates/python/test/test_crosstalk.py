@@ -8,7 +8,7 @@ import pytest
 from schedule import Chance, run_seeds
 
 from fitzwire import Client, FitzError, Receiver, Transport, connect
-from fitzwire._clock import sleep
+from fitzwire._base.clock import sleep
 from fitzwire._gen.bounds import RECORDS_PER_FRAME_MAX
 from fitzwire._gen.session import CORRELATED
 from fitzwire.testing import ManualClock, TestBroker, split_records

@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 
 from fitzwire import Client, FitzError, KvChange, QueueMessage, StreamEntry, connect
-from fitzwire._handle import lease_lost
+from fitzwire._lease.handle import lease_lost
 from fitzwire.testing import ManualClock
 
 pytestmark = pytest.mark.asyncio
@@ -205,7 +205,7 @@ async def test_loops_that_are_left_end_what_they_hold_and_a_reader_goes_on(broke
 
 
 async def test_a_watched_prefix_is_bounded(broker: dict[str, str], monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("fitzwire._kv.OBS_VIEW_ITEMS_MAX", 1)
+    monkeypatch.setattr("fitzwire._kv.client.OBS_VIEW_ITEMS_MAX", 1)
     keys = route("kv")
     async with connected(broker) as client:
         await client.kv.put(keys, "a", "1")

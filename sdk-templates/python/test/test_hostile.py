@@ -10,9 +10,9 @@ from schedule import Chance, schedules
 from websockets.utils import accept_key
 
 from fitzwire import Address, Client, FitzError, ProtocolError, Receiver, Transport, connect
-from fitzwire._clock import sleep
+from fitzwire._base.clock import sleep
+from fitzwire._core.transport import Tcp, WebSocket
 from fitzwire._gen.bounds import SDK_QUEUE_BYTES_MAX
-from fitzwire._transport import Tcp, WebSocket
 from fitzwire.testing import ManualClock, TestBroker
 
 

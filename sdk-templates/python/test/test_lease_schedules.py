@@ -9,7 +9,7 @@ from typing import Any
 from schedule import Chance, schedules
 
 from fitzwire import Client, Clock, FitzError, Lease, Receiver, Transport, connect
-from fitzwire._clock import sleep
+from fitzwire._base.clock import sleep
 from fitzwire.testing import ManualClock, TestBroker
 
 ROUTE = "lease://a/b/c"

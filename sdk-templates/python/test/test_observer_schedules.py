@@ -26,7 +26,7 @@ from fitzwire import (
     Transport,
     connect,
 )
-from fitzwire._clock import sleep
+from fitzwire._base.clock import sleep
 from fitzwire._gen.bounds import HEARTBEAT_MS
 from fitzwire._gen.lease import LEASE_CHANGED, LEASE_SUBSCRIBE, LeaseChanged, LeaseChangeHeld, LeaseSubscribeRequest
 from fitzwire.testing import ManualClock, TestBroker, split_records

@@ -5,8 +5,8 @@ from dataclasses import replace
 import pytest
 from vectors import reason_text, route_vectors
 
+from fitzwire._base.pattern import RouteError, parse_route, parse_selector
 from fitzwire._gen.routes import GRAMMARS
-from fitzwire._pattern import RouteError, parse_route, parse_selector
 
 VECTORS = route_vectors()
 

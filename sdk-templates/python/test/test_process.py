@@ -10,7 +10,7 @@ from urllib.parse import urlsplit
 import pytest
 
 import fitzwire
-from fitzwire._options import Options
+from fitzwire._core.options import Options
 from fitzwire.testing import BrokerProcess, TestBroker
 from fitzwire.testing._broker import CAPABILITIES
 

@@ -20,7 +20,7 @@ from test_durable import connected, route
 from fitzwire import Commit, FitzError, FitzEvent, Hooks, OperationInfo, QueueEntry, QueueMessage, connect, sync
 from fitzwire._gen.bounds import QUEUE_BODY_MAX, QUEUE_HEADERS_MAX, QUEUE_REASON_BYTES_MAX
 from fitzwire._gen.session import Capability
-from fitzwire._message import delay_ms
+from fitzwire._queue.message import delay_ms
 from fitzwire.testing import ManualClock, TestBroker
 
 FAILING_WORKER = r"""

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from fitzwire import FitzError, Receiver, Transport, connect
-from fitzwire._transport import Tcp
+from fitzwire._core.transport import Tcp
 from fitzwire.testing import ManualClock, TestBroker, settle
 
 SELECTOR = "lease://a/b/*"

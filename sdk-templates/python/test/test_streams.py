@@ -9,8 +9,8 @@ import pytest
 from test_durable import connected, route
 
 from fitzwire import ConfigError, FitzError, FitzEvent, Hooks, StreamEntry, connect, sync
+from fitzwire._base.logging import log_event
 from fitzwire._gen.bounds import RECORD_VALUE_MAX
-from fitzwire._logging import log_event
 from fitzwire.testing import ManualClock, settle
 
 

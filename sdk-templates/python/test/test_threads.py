@@ -7,24 +7,24 @@ import threading
 
 import pytest
 
-from fitzwire import _threads
+from fitzwire._base import threads
 
 
 def test_a_thread_whose_event_loop_has_closed_takes_the_next_function(monkeypatch: pytest.MonkeyPatch) -> None:
     release, listed = threading.Event(), threading.Event()
 
-    class Idle(list[_threads.Inbox]):
-        def append(self, inbox: _threads.Inbox) -> None:
+    class Idle(list[threads.Inbox]):
+        def append(self, inbox: threads.Inbox) -> None:
             super().append(inbox)
             listed.set()
 
     async def abandon() -> None:
-        _threads.in_thread(release.wait).cancel()
+        threads.in_thread(release.wait).cancel()
 
     async def use() -> str:
-        return await asyncio.wait_for(_threads.in_thread(lambda: "done"), 60)
+        return await asyncio.wait_for(threads.in_thread(lambda: "done"), 60)
 
-    monkeypatch.setattr(_threads, "IDLE", Idle())
+    monkeypatch.setattr(threads, "IDLE", Idle())
     asyncio.run(abandon())
     release.set()
     listed.wait()

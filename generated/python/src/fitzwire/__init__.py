@@ -2,15 +2,18 @@
 
 """Client of the Fitz broker: leases, notices, calls, KV, queues, streams and schedules."""
 
-from ._address import Address
-from ._attachment import Attachment
+from ._base.clock import Clock, Seconds
+from ._base.error import FitzError, LeaseLost, SubscriptionLost
+from ._base.opening import Opening
+from ._base.telemetry import FitzEvent, Hooks, OperationInfo
 from ._client import Client, ClientStats, connect
-from ._clock import Clock, Seconds
-from ._commit import Commit
-from ._consumer import QueueConsumer, QueueHandler
-from ._engine import ConnStatus
-from ._entry import KvEntry
-from ._error import FitzError, LeaseLost, SubscriptionLost
+from ._commit.client import Commit
+from ._core.address import Address
+from ._core.engine import ConnStatus
+from ._core.options import Options, TokenSource
+from ._core.subscription import Notice, NoticeEvent, NoticeGap, NoticeSubscription, QueueBacklog
+from ._core.transport import Dial, Dialling, Receiver, Transport
+from ._durable.levels import Level
 from ._gen import errors as _errors
 from ._gen import methods as _methods
 from ._gen.errors import *  # noqa: F403
@@ -29,17 +32,13 @@ from ._gen.names import (
     SubscriptionLostReason,
 )
 from ._gen.telemetry import Attribute, Metric
-from ._handle import Lease
-from ._inventory import Inventory
-from ._invocation import RpcHandler, RpcRequest
-from ._kv import KvChange, KvClient, KvPair, KvTransaction
-from ._lease import LeaseClient
-from ._levels import Level
-from ._list import Cursor, LeaseChange, LeaseEntry, Page, Pager
-from ._logs import StreamClient, StreamEntry, StreamInfo, StreamWriter
-from ._message import QueueMessage
-from ._notice import NoticeClient
-from ._observer import (
+from ._kv.client import KvChange, KvClient, KvPair, KvTransaction
+from ._kv.entry import KvEntry
+from ._lease.client import LeaseClient
+from ._lease.handle import Lease
+from ._lease.inventory import Inventory
+from ._lease.list import Cursor, LeaseChange, LeaseEntry, Page, Pager
+from ._lease.observer import (
     Added,
     Changed,
     Fresh,
@@ -51,19 +50,20 @@ from ._observer import (
     Reset,
     Stale,
 )
-from ._opening import Opening
-from ._options import Options, TokenSource
-from ._outbox import Outbox, OutboxCounts, OutboxFull, OutboxInDoubt
-from ._publisher import NoticeRefusal
-from ._queue import QueueClient
-from ._reader import StreamReader, StreamRecord
-from ._restored import Notice, NoticeEvent, NoticeGap, NoticeSubscription, QueueBacklog
-from ._rpc import RpcClient, RpcWorker
-from ._schedule import ScheduleClient
-from ._selector import Selector
-from ._subscription import Subscription
-from ._telemetry import FitzEvent, Hooks, OperationInfo
-from ._transport import Dial, Dialling, Receiver, Transport
+from ._lease.selector import Selector
+from ._lease.subscription import Subscription
+from ._notice.client import NoticeClient
+from ._notice.publisher import NoticeRefusal
+from ._queue.client import QueueClient
+from ._queue.consumer import QueueConsumer, QueueHandler
+from ._queue.message import QueueMessage
+from ._queue.outbox import Outbox, OutboxCounts, OutboxFull, OutboxInDoubt
+from ._rpc.client import RpcClient, RpcWorker
+from ._rpc.invocation import RpcHandler, RpcRequest
+from ._schedule.client import ScheduleClient
+from ._stream.client import StreamClient, StreamEntry, StreamInfo, StreamWriter
+from ._stream.reader import StreamReader, StreamRecord
+from ._transfer.attachment import Attachment
 
 __all__ = [
     "Added",

@@ -10,32 +10,32 @@ from dataclasses import dataclass
 from typing import Final
 
 from . import _shutdown
-from ._attachment import Attachment, Content, check_attachment
-from ._calls import Rpc, calls_in
-from ._commit import Commit, apply, contents
-from ._consumer import Consumers
-from ._courier import Outboxes
-from ._engine import ConnStatus, Engine, follow
-from ._failures import naming
-from ._handle import Leases
-from ._kv import KvClient
-from ._lease import LeaseClient
-from ._levels import Level, Writes
-from ._link import DOWNLOAD, UPLOAD, Link
-from ._logs import StreamClient
-from ._notice import NoticeClient
-from ._observer import Observers
-from ._opening import Opening
-from ._options import Options
-from ._publisher import BARRIER, Publisher
-from ._queue import QueueClient
-from ._rpc import RpcClient
-from ._schedule import ScheduleClient
-from ._service import Service
+from ._base.failures import naming
+from ._base.opening import Opening
+from ._base.trap import trapping
+from ._commit.client import Commit, apply, contents
+from ._core.engine import ConnStatus, Engine, follow
+from ._core.options import Options
+from ._core.service import Service
+from ._durable.levels import Level, Writes
+from ._durable.transaction import Transactions
+from ._kv.client import KvClient
+from ._lease.client import LeaseClient
+from ._lease.handle import Leases
+from ._lease.observer import Observers
+from ._notice.client import NoticeClient
+from ._notice.publisher import BARRIER, Publisher
+from ._queue.client import QueueClient
+from ._queue.consumer import Consumers
+from ._queue.outbox_sender import Outboxes
+from ._rpc.calls import Rpc, calls_in
+from ._rpc.client import RpcClient
+from ._schedule.client import ScheduleClient
 from ._signals import Shutdown
-from ._transaction import Transactions
-from ._transfer import read, upload
-from ._trap import trapping
+from ._stream.client import StreamClient
+from ._transfer.attachment import Attachment, Content, check_attachment
+from ._transfer.files import read, upload
+from ._transfer.link import DOWNLOAD, UPLOAD, Link
 
 SERVICES: Final[tuple[type[Service], ...]] = (
     Leases,  # first: a program must learn that a lease is lost before anything else about the end of its session

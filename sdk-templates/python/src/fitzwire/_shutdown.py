@@ -4,17 +4,17 @@ from __future__ import annotations
 
 import asyncio
 
-from ._calls import Rpc
-from ._clock import Seconds, first
-from ._consumer import Consumers
-from ._courier import Outboxes
-from ._engine import Engine
-from ._error import FitzError
-from ._failures import failure
-from ._handle import Leases
-from ._link import Link
-from ._observer import Observers
-from ._session import Session
+from ._base.clock import Seconds, first
+from ._base.error import FitzError
+from ._base.failures import failure
+from ._core.engine import Engine
+from ._core.session import Session
+from ._lease.handle import Leases
+from ._lease.observer import Observers
+from ._queue.consumer import Consumers
+from ._queue.outbox_sender import Outboxes
+from ._rpc.calls import Rpc
+from ._transfer.link import Link
 
 
 async def leave(engine: Engine, session: Session, late: Seconds) -> None:

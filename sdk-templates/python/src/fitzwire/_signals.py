@@ -5,12 +5,12 @@ from __future__ import annotations
 import asyncio
 from typing import Final
 
-from ._clock import first
-from ._consumer import Consumers
-from ._courier import Outboxes
-from ._engine import Engine
-from ._error import changed
-from ._logging import log
+from ._base.clock import first
+from ._base.error import changed
+from ._base.logging import log
+from ._core.engine import Engine
+from ._queue.consumer import Consumers
+from ._queue.outbox_sender import Outboxes
 from ._shutdown import drain
 
 SLOW_DRAIN: Final = 5

@@ -6,8 +6,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Final
 
-from .._codec import Codec, Reader, Writer
-from .._operation import Operation
+from .._base.codec import Codec, Reader, Writer
+from .._base.operation import Operation
 from .bounds import ATTACHMENT_BLOCK_BYTES, ROUTE_BYTES_MAX, TICKET_BYTES_MAX
 from .session import Capability
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 
 from typing import Any
 
+from .._core.method import decode_instant, encode_instant
 from .._client import Client
-from .._method import decode_instant, encode_instant
 from .lease_methods import LeaseInfo
 from .queue_methods import QueueEntry, QueueKeyLimits, QueueMessageInfo, QueueReceipt
 from .schedule_methods import ScheduleEntry, ScheduleInfo, ScheduleReceipt

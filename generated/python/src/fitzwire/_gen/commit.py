@@ -8,8 +8,8 @@ from enum import IntEnum
 from math import inf
 from typing import Final, TypeAlias
 
-from .._codec import Codec, Reader, Writer, cut_text
-from .._operation import Operation
+from .._base.codec import Codec, Reader, Writer, cut_text
+from .._base.operation import Operation
 from .bounds import (
     ATTACHMENT_LIST_MAX,
     COMMIT_PARTS_MAX,

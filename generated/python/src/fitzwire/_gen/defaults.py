@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from .._operation import Backoff
+from .._base.operation import Backoff
 
 SPEC_VERSION: Final = "0.3.0"
 SPEC_FINGERPRINT: Final = 0x24D4CA61289D9A08

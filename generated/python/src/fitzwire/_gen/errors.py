@@ -7,7 +7,7 @@ from builtins import ConnectionError as NativeConnectionError, TimeoutError as N
 from collections.abc import Mapping
 from typing import Final
 
-from .._error import FitzError, LeaseLost, Meaning, SubscriptionLost
+from .._base.error import FitzError, LeaseLost, Meaning, SubscriptionLost
 from .names import ConditionCode
 
 __all__ = [

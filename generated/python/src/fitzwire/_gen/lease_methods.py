@@ -6,12 +6,12 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from .._clock import Seconds
-from .._failures import naming
+from .._base.clock import Seconds
+from .._base.failures import naming
 from .lease import LEASE_QUERY, LeaseQueryReply as WireLeaseQueryReply, LeaseQueryRequest
 
 if TYPE_CHECKING:
-    from .._engine import Engine
+    from .._core.engine import Engine
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from .._operation import RecordCodec
+from .._base.operation import RecordCodec
 from .attachment import ATTACHMENT_CREATE, ATTACHMENT_DROP, ATTACHMENT_READ, ATTACHMENT_TICKET, ATTACHMENT_WRITE
 from .commit import COMMIT_APPLY, COMMIT_SYNC
 from .kv import (

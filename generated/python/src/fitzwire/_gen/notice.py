@@ -6,9 +6,9 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Final
 
-from .._codec import Codec, Reader, Writer
-from .._operation import Feed, Message, OneWay, Operation
-from .._pattern import parse_route, parse_selector
+from .._base.codec import Codec, Reader, Writer
+from .._base.operation import Feed, Message, OneWay, Operation
+from .._base.pattern import parse_route, parse_selector
 from .bounds import NOTICE_BODY_MAX, RECORD_VALUE_MAX, ROUTE_BYTES_MAX
 from .routes import NOTICE_ROUTES
 

@@ -6,12 +6,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from datetime import timedelta
 
+from .._base.clock import Seconds
+from .._core.method import NO_ENTRIES
+from .._core.window import Data
+from .._transfer.attachment import Attachment
 from ..sync._connection import Domain
 from ..sync._items import Items
-from .._attachment import Attachment
-from .._clock import Seconds
-from .._method import NO_ENTRIES
-from .._window import Data
 from .queue_methods import QueueEntry, QueueKeyLimits, QueueMessageInfo, QueueMessageState, QueueReceipt
 
 

@@ -8,11 +8,10 @@ from dataclasses import dataclass, field
 from datetime import timedelta
 from typing import Literal, TYPE_CHECKING, TypeAlias
 
-from .._attachment import Attachment
-from .._bodies import ask_body
-from .._clock import Seconds
-from .._failures import naming
-from .._method import (
+from .._base.clock import Seconds
+from .._base.failures import naming
+from .._base.operation import Named
+from .._core.method import (
     Instant,
     NO_ENTRIES,
     Pages,
@@ -23,10 +22,11 @@ from .._method import (
     encode_pairs,
     encode_word,
 )
-from .._operation import Named
-from .._options import check_type
-from .._sending import ask_sending
-from .._window import Data, bytes_of
+from .._core.options import check_type
+from .._core.window import Data, bytes_of
+from .._durable.sending import ask_sending
+from .._transfer.attachment import Attachment
+from .._transfer.bodies import ask_body
 from .queue import (
     QUEUE_ENQUEUE,
     QUEUE_ENQUEUE_BATCH,
@@ -49,7 +49,7 @@ from .queue import (
 )
 
 if TYPE_CHECKING:
-    from .._engine import Engine
+    from .._core.engine import Engine
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

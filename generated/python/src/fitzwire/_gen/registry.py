@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from .._operation import RecordClass
+from .._base.operation import RecordClass
 
 RECORD_CLASSES: Final[Mapping[int, RecordClass]] = {
     1: "control",

@@ -6,7 +6,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from .._pattern import Grammar
+from .._base.pattern import Grammar
 from .bounds import CONTAINMENT_SEGMENTS_MAX, CONTAINMENT_STATES_MAX, ROUTE_BYTES_MAX, ROUTE_SEGMENTS_MAX
 
 KV_ROUTES: Final = Grammar(

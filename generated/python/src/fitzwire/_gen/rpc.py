@@ -7,9 +7,9 @@ from dataclasses import dataclass
 from enum import IntEnum
 from typing import Final, TypeAlias
 
-from .._codec import Codec, Reader, Writer
-from .._operation import Message, OneWay, Operation
-from .._pattern import parse_route, parse_selector
+from .._base.codec import Codec, Reader, Writer
+from .._base.operation import Message, OneWay, Operation
+from .._base.pattern import parse_route, parse_selector
 from .bounds import (
     ATTACHMENT_LIST_MAX,
     RECORD_VALUE_MAX,

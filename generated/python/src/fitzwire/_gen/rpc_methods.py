@@ -6,7 +6,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from .._engine import Engine
+    from .._core.engine import Engine
 
 
 class RpcMethods:

@@ -7,9 +7,9 @@ from dataclasses import dataclass
 from enum import IntEnum
 from typing import Final
 
-from .._codec import Codec, Reader, Writer
-from .._operation import Feed, Message, Operation
-from .._pattern import parse_route, parse_selector
+from .._base.codec import Codec, Reader, Writer
+from .._base.operation import Feed, Message, Operation
+from .._base.pattern import parse_route, parse_selector
 from .bounds import (
     RECORD_VALUE_MAX,
     REPLY_VALUE_MAX,

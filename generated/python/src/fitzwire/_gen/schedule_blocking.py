@@ -5,9 +5,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from .._core.window import Data
 from ..sync._connection import Domain
 from ..sync._items import Items
-from .._window import Data
 from .schedule_methods import ScheduleEntry, ScheduleInfo, ScheduleMissedPolicy, ScheduleReceipt
 
 

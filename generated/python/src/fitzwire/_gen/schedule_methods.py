@@ -7,12 +7,12 @@ from collections.abc import AsyncGenerator, Iterable
 from dataclasses import dataclass
 from typing import Literal, TYPE_CHECKING, TypeAlias
 
-from .._failures import naming
-from .._method import Instant, Pages, decode_instant, decode_word, encode_items, encode_route, encode_word
-from .._operation import Named
-from .._options import check_type
-from .._pattern import parse_route
-from .._window import Data, bytes_of
+from .._base.failures import naming
+from .._base.operation import Named
+from .._base.pattern import parse_route
+from .._core.method import Instant, Pages, decode_instant, decode_word, encode_items, encode_route, encode_word
+from .._core.options import check_type
+from .._core.window import Data, bytes_of
 from .bounds import SCHEDULE_LIST_PAGE_MAX
 from .routes import SCHEDULE_ROUTES
 from .schedule import (
@@ -36,7 +36,7 @@ from .schedule import (
 )
 
 if TYPE_CHECKING:
-    from .._engine import Engine
+    from .._core.engine import Engine
 
 
 @dataclass(frozen=True, slots=True)

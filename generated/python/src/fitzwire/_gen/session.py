@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from enum import IntEnum, IntFlag
 from typing import Final
 
-from .._codec import Reader, Refusal, Writer, cut_text, read_refusal
-from .._operation import Message
+from .._base.codec import Reader, Refusal, Writer, cut_text, read_refusal
+from .._base.operation import Message
 from .bounds import (
     ERROR_MESSAGE_MAX,
     HELLO_EXT_MAX,

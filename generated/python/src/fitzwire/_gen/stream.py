@@ -8,9 +8,9 @@ from enum import IntEnum
 from math import inf
 from typing import Final, TypeAlias
 
-from .._codec import Codec, Reader, Writer
-from .._operation import Feed, Message, Operation
-from .._pattern import parse_route, parse_selector
+from .._base.codec import Codec, Reader, Writer
+from .._base.operation import Feed, Message, Operation
+from .._base.pattern import parse_route, parse_selector
 from .bounds import (
     ATTACHMENT_LIST_MAX,
     RECORD_VALUE_MAX,

@@ -3,8 +3,8 @@
 
 from __future__ import annotations
 
+from .._core.method import Instant
 from ..sync._connection import Domain
-from .._method import Instant
 from .stream_methods import StreamLocation
 
 

@@ -6,8 +6,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from .._failures import naming
-from .._method import Instant, encode_instant
+from .._base.failures import naming
+from .._core.method import Instant, encode_instant
 from .stream import (
     STREAM_DELETE,
     STREAM_LOCATE,
@@ -17,7 +17,7 @@ from .stream import (
 )
 
 if TYPE_CHECKING:
-    from .._engine import Engine
+    from .._core.engine import Engine
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

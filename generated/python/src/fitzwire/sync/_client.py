@@ -11,15 +11,15 @@ from typing import ParamSpec, Self
 
 import fitzwire
 
-from .._attachment import Attachment, Content
+from .._base.clock import Seconds
+from .._base.trap import trapping
 from .._client import ClientStats, engine_of
-from .._clock import Seconds
-from .._commit import Commit
-from .._engine import ConnStatus
-from .._levels import Level
-from .._options import Options
+from .._commit.client import Commit
+from .._core.engine import ConnStatus
+from .._core.options import Options
+from .._durable.levels import Level
 from .._signals import Shutdown
-from .._trap import trapping
+from .._transfer.attachment import Attachment, Content
 from ._connection import Connection
 from ._items import Items
 from ._kv import KvClient

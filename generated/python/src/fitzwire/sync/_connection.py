@@ -8,11 +8,11 @@ from collections.abc import AsyncIterator, Awaitable, Callable
 from dataclasses import fields
 from typing import Any, Generic, TypeVar
 
+from .._base.clock import Scope
+from .._base.failures import failure
+from .._base.threads import in_thread
 from .._client import Client, connect
-from .._clock import Scope
-from .._failures import failure
-from .._options import Options, TokenSource
-from .._threads import in_thread
+from .._core.options import Options, TokenSource
 from ._items import Items
 from ._loop import Background, Undo
 

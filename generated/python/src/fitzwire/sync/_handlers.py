@@ -10,8 +10,8 @@ import threading
 from collections.abc import Callable
 from typing import TypeVar
 
-from .._failures import invalid
-from .._threads import in_thread
+from .._base.failures import invalid
+from .._base.threads import in_thread
 
 T = TypeVar("T")
 

@@ -9,7 +9,7 @@ from datetime import timedelta
 from functools import partial
 from typing import Any, Generic, Self, TypeVar
 
-from .._clock import Seconds
+from .._base.clock import Seconds
 from ._loop import Background, Call, acquire, check_timeout, timed_out
 
 T = TypeVar("T")

@@ -10,13 +10,13 @@ from functools import partial
 
 import fitzwire
 
-from .._attachment import Attachment
-from .._clock import Seconds
-from .._entry import KvEntry
+from .._base.clock import Seconds
+from .._core.window import Data
 from .._gen.defaults import SUBSCRIPTION_BUFFER
 from .._gen.kv_blocking import BlockingKvMethods
-from .._kv import KvChange, KvPair
-from .._window import Data
+from .._kv.client import KvChange, KvPair
+from .._kv.entry import KvEntry
+from .._transfer.attachment import Attachment
 from ._connection import Handle
 from ._items import Items
 from ._loop import Background

@@ -7,13 +7,13 @@ from typing import Self, Unpack
 
 import fitzwire
 
-from .._clock import Seconds
-from .._error import LeaseLost
+from .._base.clock import Seconds
+from .._base.error import LeaseLost
 from .._gen.defaults import ACQUIRE_WAIT, SUBSCRIPTION_BUFFER
 from .._gen.lease_blocking import BlockingLeaseMethods
 from .._gen.names import LeaseState
-from .._list import Cursor, LeaseChange, LeaseEntry, Page
-from .._observer import ObserveOptions
+from .._lease.list import Cursor, LeaseChange, LeaseEntry, Page
+from .._lease.observer import ObserveOptions
 from ._connection import Connection, Handle
 from ._items import Items
 from ._loop import Background

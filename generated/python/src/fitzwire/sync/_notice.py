@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import fitzwire
 
+from .._core.subscription import NoticeEvent
+from .._core.window import Data
 from .._gen.defaults import SUBSCRIPTION_BUFFER
 from .._gen.notice_blocking import BlockingNoticeMethods
-from .._publisher import NoticeRefusal
-from .._restored import NoticeEvent
-from .._window import Data
+from .._notice.publisher import NoticeRefusal
 from ._items import Items
 from ._loop import Background
 

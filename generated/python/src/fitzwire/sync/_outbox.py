@@ -8,12 +8,12 @@ from typing import TypeVar
 
 import fitzwire
 
+from .._base.clock import Seconds
 from .._client import engine_of
-from .._clock import Seconds
+from .._core.window import Data
+from .._durable.levels import Level
 from .._gen.queue_methods import QueueEntry
-from .._levels import Level
-from .._outbox import OutboxCounts, OutboxTerms
-from .._window import Data
+from .._queue.outbox import OutboxCounts, OutboxTerms
 from ._connection import Connection, Handle
 from ._loop import Background
 

@@ -9,15 +9,15 @@ from typing import Self, TypeAlias, cast
 
 import fitzwire
 
-from .._attachment import Attachment
-from .._clock import Seconds
-from .._commit import Commit
+from .._base.clock import Seconds
+from .._commit.client import Commit
+from .._durable.levels import Level
 from .._gen.defaults import OUTBOX_BYTES, OUTBOX_MESSAGES, QUEUE_CONCURRENCY, QUEUE_RESERVATION, SUBSCRIPTION_BUFFER
 from .._gen.queue_blocking import BlockingQueueMethods
-from .._levels import Level
-from .._message import reservations, trust_return
-from .._outbox import OutboxFull, OutboxInDoubt, outbox_terms
-from .._taking import release
+from .._queue.message import reservations, trust_return
+from .._queue.outbox import OutboxFull, OutboxInDoubt, outbox_terms
+from .._queue.receive import release
+from .._transfer.attachment import Attachment
 from ._connection import Handle
 from ._handlers import Cancellation, check_handler, handle
 from ._notice import NoticeSubscription

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
-from .._calls import uuid
-from .._failures import coded
+from .._base.failures import coded
+from .._base.pattern import parse_route, parse_selector
 from .._gen.names import ErrorCode
 from .._gen.routes import RPC_ROUTES
 from .._gen.rpc import (
@@ -26,7 +26,7 @@ from .._gen.rpc import (
     RpcSubscribeWorkerReply,
     RpcUnsubscribeWorkerReply,
 )
-from .._pattern import parse_route, parse_selector
+from .._rpc.calls import uuid
 from ._leases import Call, Registration, Session, record
 
 

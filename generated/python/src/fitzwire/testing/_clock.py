@@ -9,7 +9,7 @@ from datetime import datetime, timedelta
 from operator import attrgetter
 from typing import Final, NamedTuple, TypeVar
 
-from .._clock import TICK, Clock, Seconds, sleep
+from .._base.clock import TICK, Clock, Seconds, sleep
 
 T = TypeVar("T")
 

@@ -6,9 +6,11 @@ from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from typing import Any, Generic, Protocol, TypeVar
 
-from .._clock import TICK, Clock, Seconds
-from .._codec import Writer, encode_record
-from .._failures import coded, number_of
+from .._base.clock import TICK, Clock, Seconds
+from .._base.codec import Writer, encode_record
+from .._base.failures import coded, number_of
+from .._base.operation import Message, Operation
+from .._base.pattern import Pattern, parse_route, parse_selector
 from .._gen.bounds import LEASE_LIST_PAGE_BYTES_MAX, LEASE_LIST_PAGE_DEFAULT, LEASE_LIST_PAGE_MAX
 from .._gen.lease import (
     LEASE_ACQUIRE,
@@ -56,9 +58,7 @@ from .._gen.session import (
     Correlated,
     SubEnded,
 )
-from .._inventory import order_of
-from .._operation import Message, Operation
-from .._pattern import Pattern, parse_route, parse_selector
+from .._lease.inventory import order_of
 
 T = TypeVar("T")
 Q = TypeVar("Q")

@@ -18,12 +18,12 @@ from datetime import timedelta
 from functools import partial
 from typing import Any, Final, Generic, TypeAlias, TypeVar
 
+from .._base.clock import Scope, Seconds
+from .._base.error import FitzError
+from .._base.failures import failure, invalid
+from .._base.threads import in_thread
 from .._client import Client
-from .._clock import Scope, Seconds
-from .._error import FitzError
-from .._failures import failure, invalid
-from .._options import seconds_of
-from .._threads import in_thread
+from .._core.options import seconds_of
 from ._gevent import confine_running_loop, is_patched, process_selector
 
 T = TypeVar("T")

@@ -5,10 +5,10 @@ from typing import Self
 
 import fitzwire
 
-from .._clock import Seconds
-from .._inventory import Inventory
-from .._observer import InventoryChange, ObserverStatus
-from .._selector import Selector
+from .._base.clock import Seconds
+from .._lease.inventory import Inventory
+from .._lease.observer import InventoryChange, ObserverStatus
+from .._lease.selector import Selector
 from ._connection import Handle
 from ._items import Items
 

@@ -7,11 +7,11 @@ from typing import Self, TypeAlias
 
 import fitzwire
 
-from .._attachment import Attachment, Content, Writable
-from .._clock import Seconds
+from .._base.clock import Seconds
+from .._core.window import Data
 from .._gen.defaults import RPC_CONCURRENCY
 from .._gen.rpc_blocking import BlockingRpcMethods
-from .._window import Data
+from .._transfer.attachment import Attachment, Content, Writable
 from ._connection import Handle
 from ._handlers import check_handler, handle
 from ._items import Items

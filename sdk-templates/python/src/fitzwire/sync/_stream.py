@@ -5,10 +5,10 @@ from datetime import datetime
 
 import fitzwire
 
-from .._attachment import Attachment
 from .._gen.stream_blocking import BlockingStreamMethods
-from .._logs import StreamEntry, StreamInfo
-from .._reader import Reading, StreamRecord
+from .._stream.client import StreamEntry, StreamInfo
+from .._stream.reader import Reading, StreamRecord
+from .._transfer.attachment import Attachment
 from ._connection import Connection, Handle
 from ._items import Items
 from ._loop import Background

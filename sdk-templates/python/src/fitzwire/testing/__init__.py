@@ -1,11 +1,11 @@
 """What tests use: a clock that moves by hand, a broker in memory, and the records of the protocol."""
 
-from .._codec import Codec, CodecError, Record, Refusal, encode_record, split_records
+from .._base.codec import Codec, CodecError, Record, Refusal, encode_record, split_records
+from .._base.operation import RecordCodec
 from .._gen.calls import call_named
 from .._gen.defaults import SPEC_VERSION
 from .._gen.messages import MESSAGES
 from .._gen.session import decode_refusal
-from .._operation import RecordCodec
 from ._broker import TestBroker
 from ._clock import ManualClock, settle
 from ._positional import call_method

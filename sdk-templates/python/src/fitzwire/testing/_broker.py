@@ -5,9 +5,10 @@ import os
 from collections import deque
 from collections.abc import Callable
 
-from .._address import Address
-from .._clock import Clock, Seconds
-from .._codec import encode_record, split_records
+from .._base.clock import Clock, Seconds
+from .._base.codec import encode_record, split_records
+from .._core.address import Address
+from .._core.transport import Dialling, Receiver, Transport
 from .._gen.bounds import FRAME_RECV_MAX, HEARTBEAT_MS, RECORDS_PER_FRAME_MAX, SESSION_IDLE_MS
 from .._gen.defaults import SCHEME, SPEC_FINGERPRINT
 from .._gen.session import (
@@ -23,7 +24,6 @@ from .._gen.session import (
     LifecycleHello,
     ServerHello,
 )
-from .._transport import Dialling, Receiver, Transport
 from ._calls import Calls
 from ._leases import Leases, record
 from ._notices import Notices

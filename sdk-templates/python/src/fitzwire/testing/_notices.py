@@ -1,6 +1,7 @@
 from __future__ import annotations
 
-from .._failures import number_of
+from .._base.failures import number_of
+from .._base.pattern import parse_route, parse_selector
 from .._gen.notice import (
     NOTICE_FEED,
     NOTICE_NOTIFY,
@@ -13,7 +14,6 @@ from .._gen.notice import (
 )
 from .._gen.routes import NOTICE_ROUTES
 from .._gen.session import SUB_ENDED, SubEnded
-from .._pattern import parse_route, parse_selector
 from ._leases import Call, Registration, Session, record
 
 

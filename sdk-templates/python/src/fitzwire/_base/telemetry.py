@@ -1,0 +1,61 @@
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from .._gen.names import EventName, OperationName
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class OperationInfo:
+    """An operation that begins."""
+
+    name: OperationName
+    domain: str
+    route: str
+    """Concrete route or selector. It belongs into spans and logs, never into the attributes of a metric."""
+    server: str
+    """Host and port of the broker."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class FitzEvent:
+    """Something that happened without being the result of a call."""
+
+    name: EventName
+    route: str = ""
+    count: int | None = None
+    """How many, where that means something."""
+    error: BaseException | None = None
+
+
+class Hooks:
+    """Methods that are called for what a client does. Override those that you need.
+
+    What they raise changes no result, and goes to the exception handler of the event loop.
+    """
+
+    def begin(self, operation: OperationInfo) -> Callable[[BaseException | None], None] | None:
+        """Called when an operation begins. What it returns is called when the operation ends, with its error."""
+
+    def event(self, event: FitzEvent) -> None:
+        """Called for what happens in the background, after the client has acted on it."""
+
+    def inject(self, headers: dict[str, str]) -> None:
+        """Called after `begin` of a send, an outbox's put or a commit with messages, to add headers like `traceparent`.
+
+        The caller's own headers win. A request that would become too large is sent without the added ones.
+        """
+
+    def extract(self, headers: Mapping[str, str]) -> Callable[[BaseException | None], None] | None:
+        """Called with a message's headers in its handler's task, so the handler sees the context variables set here.
+
+        What it returns is called when the handler ends, with its error.
+        """
+
+
+def overridden(hooks: Hooks | None, name: str) -> Any:
+    """Returns a hook if the program has one of that name, else None."""
+    hook = getattr(hooks, name, None)
+    return None if getattr(hook, "__func__", None) is getattr(Hooks, name) else hook

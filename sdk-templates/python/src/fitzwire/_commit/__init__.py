@@ -1,0 +1,1 @@
+"""Commits, which span keyspaces, streams and queues."""

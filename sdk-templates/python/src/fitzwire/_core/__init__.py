@@ -1,0 +1,1 @@
+"""The connection: sessions, requests, registrations and flow control. It knows domains only as services."""

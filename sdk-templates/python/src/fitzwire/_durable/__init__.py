@@ -1,0 +1,1 @@
+"""What the writes of KV, streams, queues and commits share."""

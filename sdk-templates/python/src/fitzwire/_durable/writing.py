@@ -1,0 +1,63 @@
+"""Sends the requests that wait in the broker for their route, and decides when they are resent (K-31, K-36)."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+from math import ceil
+from typing import Final, TypeVar
+
+from .._base.error import FitzError
+from .._base.failures import is_unsent
+from .._base.operation import OneWay, Operation
+from .._core.engine import Engine
+from .._core.method import SECOND_MS
+from .._core.session import Session, encode
+from .._gen.bounds import WRITER_WAIT_MS_MAX
+from .._gen.defaults import CONTENTION_BACKOFF
+from .._gen.names import ErrorCode
+from .levels import Writes
+
+T = TypeVar("T")
+Q = TypeVar("Q")
+A = TypeVar("A")
+
+BUSY: Final[tuple[ErrorCode, ...]] = ("kv.busy", "stream.busy", "commit.busy")
+"""The broker has not executed the request."""
+
+BUSY_OR_LOST: Final[tuple[ErrorCode, ...]] = (*BUSY, "conn.lost", "conn.goaway")
+"""For a BEGIN, whose transaction has ended with its session."""
+
+
+async def resending(
+    engine: Engine,
+    op: OneWay[Q],
+    request_for: Callable[[int], Q],
+    send: Callable[[Session, Q], Awaitable[T]],
+    after: tuple[ErrorCode, ...] = BUSY,
+) -> T:
+    """Sends a request, and again with backoff after some errors, until the request timeout.
+
+    request_for gets the milliseconds that are left for waiting in the broker.
+    """
+    left, attempt = engine.request_timeout, 0
+    late = engine.clock.now() + left
+    while True:
+        request = request_for(ceil(min(left * SECOND_MS, WRITER_WAIT_MS_MAX)))
+        session = engine.usable or await engine.ready(len(encode(op, request)))
+        try:
+            return await send(session, request)
+        except FitzError as error:
+            if is_unsent(error):
+                continue
+            if error.code not in after or engine.clock.reached(late):
+                raise
+        await engine.pause(engine.delay(CONTENTION_BACKOFF, attempt))
+        left = max(late - engine.clock.now(), 0)
+        attempt += 1
+
+
+async def write(engine: Engine, op: Operation[Q, A], request_for: Callable[[int], Q]) -> A:
+    """Sends a write that is one request. It is never resent once it may have been applied."""
+    reply = await resending(engine, op, request_for, lambda session, request: session.exchange(op, request))
+    engine.state(Writes).count += 1
+    return reply

@@ -1,0 +1,139 @@
+from __future__ import annotations
+
+from datetime import timedelta
+from typing import Unpack, get_args
+
+from .._base.clock import Seconds
+from .._base.error import FitzError
+from .._base.failures import invalid, is_unsent, named
+from .._base.opening import Opening
+from .._core.options import check_number, check_owner, check_seconds, check_ttl
+from .._core.session import check
+from .._core.subscription import BUFFER_MAX
+from .._gen.defaults import ACQUIRE_WAIT, SUBSCRIPTION_BUFFER
+from .._gen.lease import LEASE_ACQUIRE, LEASE_SUBSCRIBE
+from .._gen.lease_methods import LeaseMethods
+from .acquire import Terms, grant
+from .handle import Held, Lease, Leases, OnLost
+from .keys import LeaseKey
+from .list import Cursor, LeasePages, Pager
+from .observer import InventoryObserver, ObserveOptions
+from .subscription import Subscription, feed
+
+
+class LeaseClient(LeaseMethods):
+    """The operations on leases of one client."""
+
+    def acquire(
+        self,
+        route: str,
+        *,
+        ttl: Seconds | timedelta,
+        wait: Seconds | timedelta = ACQUIRE_WAIT,
+        owner_id: str | None = None,
+        auto_renew: bool = True,
+        on_lost: OnLost = "cancel",
+    ) -> Opening[Lease]:
+        """Takes the lease of a concrete route, and waits in line while another owner holds it.
+
+        Await it, or hold the lease for the time of a block with `async with`, which on_lost is for. When the call is
+        cancelled, no lease is left behind. ttl and wait are whole seconds; without auto_renew the lease ends with its
+        ttl unless `extend` is called.
+
+        Within one client a route can be held once by an owner. A second acquire of it waits until the first lease is
+        released or lost (L-99). A wait of more than 30 s is served by asking again, and every new request joins the
+        tail of the line (L-101).
+        """
+        return Opening(self._acquire(route, ttl, wait, owner_id, auto_renew, on_lost))
+
+    async def try_acquire(
+        self,
+        route: str,
+        *,
+        ttl: Seconds | timedelta,
+        owner_id: str | None = None,
+        auto_renew: bool = True,
+        on_lost: OnLost = "cancel",
+    ) -> Lease | None:
+        """Takes the lease unless it is held, by another owner or by this client."""
+        try:
+            return await self._acquire(route, ttl, 0, owner_id, auto_renew, on_lost)
+        except FitzError as error:
+            if error.code == "lease.held":
+                return None
+            raise
+
+    def list(self, selector: str, *, page_size: int | None = None, cursor: Cursor | None = None) -> Pager:
+        """Lists the leases that match a selector, from a cursor on or from the beginning. Nothing is sent before a
+        loop.
+        """
+        return Pager(lambda: LeasePages(self._engine, self._engine, str(selector), page_size, cursor))
+
+    def subscribe(self, selector: str, *, buffer: int = SUBSCRIPTION_BUFFER) -> Opening[Subscription]:
+        """Yields every change of the leases that match a selector.
+
+        The subscription ends with SubscriptionLost when a change may have been missed: on a disconnect, when the broker
+        ends it, when the reader is too slow and more changes than the buffer holds are unread. It is not restored;
+        subscribe and list again, or use an observer, which does both. For a reader that awaits other things between
+        changes, the buffer must hold the largest burst, such as all leases of a worker that dies.
+        """
+        subscribing = self._subscribe(str(selector), buffer)
+        return Opening(self._engine.operation(LEASE_SUBSCRIBE, str(selector), subscribing))
+
+    def observe(self, selector: str, **options: Unpack[ObserveOptions]) -> InventoryObserver:
+        """Starts an observer, which lives until it is closed.
+
+        It waits for nothing: a bad selector or option raises here, a selector that the broker refuses is reported by
+        `ready`.
+        """
+        return InventoryObserver(self._engine, str(selector), options)
+
+    async def _acquire(
+        self,
+        route: str,
+        ttl: Seconds | timedelta,
+        wait: Seconds | timedelta,
+        owner_id: str | None,
+        auto_renew: bool,
+        on_lost: OnLost,
+    ) -> Lease:
+        if on_lost not in get_args(OnLost):
+            raise named("lease.acquire", route, invalid(f'on_lost must be "cancel" or "signal", not {on_lost!r}'))
+        taking = self._take(route, ttl, wait, owner_id, auto_renew)
+        return Lease(await self._engine.operation(LEASE_ACQUIRE, route, taking), on_lost)
+
+    async def _take(
+        self, route: str, ttl: Seconds | timedelta, wait: Seconds | timedelta, owner_id: str | None, auto_renew: bool
+    ) -> Held:
+        engine = self._engine
+        engine.check_process()
+        check(LEASE_ACQUIRE, route)
+        whole_ttl, whole_wait = check_ttl(ttl), check_seconds("wait", wait, 0, None)
+        key = LeaseKey(route, engine.owner if owner_id is None else check_owner(owner_id))
+        leases = engine.state(Leases)
+        leases.acquiring += 1
+        try:
+            began = engine.clock.now()
+            await leases.keys.enter(key, whole_wait)
+            try:
+                terms = Terms(key=key, ttl=whole_ttl, wait=whole_wait, began=began, auto_renew=auto_renew)
+                return await grant(engine, terms)
+            except BaseException:
+                leases.keys.leave(key)
+                raise
+        finally:
+            leases.acquiring -= 1
+
+    async def _subscribe(self, selector: str, buffer: int) -> Subscription:
+        engine = self._engine
+        check(LEASE_SUBSCRIBE, selector)
+        check_number("buffer", buffer, 1, BUFFER_MAX)
+        while True:
+            registrations = (await engine.ready()).registrations
+            watcher, changes = feed(engine, registrations, selector, buffer)
+            try:
+                await registrations.watch(selector, watcher)
+                return Subscription(selector, changes)
+            except FitzError as error:
+                if not is_unsent(error):
+                    raise

@@ -1,0 +1,62 @@
+from __future__ import annotations
+
+from typing import Final
+
+from .._base.opening import Opening
+from .._base.operation import Named
+from .._core.registration import Source
+from .._core.subscription import Notice, NoticeEvent, NoticeGap, NoticeSubscription, decoders, subscribe
+from .._core.window import bytes_of
+from .._gen.defaults import SUBSCRIPTION_BUFFER
+from .._gen.names import OperationName
+from .._gen.notice import NOTICE_FEED, NOTICE_LOST, NOTICE_NOTIFY, NOTICE_PUBLISH, NoticePublishRequest
+from .._gen.notice_methods import NoticeMethods
+from .._gen.routes import NOTICE_ROUTES
+from .publisher import NoticeRefusal, Publisher
+
+
+class NoticeClient(NoticeMethods):
+    """Publishes and subscribes. Notices are live: delivered at most once, and never stored."""
+
+    async def publish(self, route: str, body: bytes | bytearray | memoryview | str) -> None:
+        """Hands a notice to the session.
+
+        It does not wait for the broker, unless that is far behind; `flush` reports whether it took the notice. The body
+        is copied, a text as UTF-8. Notices are sent in the order in which their calls begin to run. That of a cancelled
+        call may have been sent before, and is never sent later.
+        """
+        await self._engine.operation(NOTICE_PUBLISH, route, self._publish(route, body))
+
+    async def flush(self) -> list[NoticeRefusal]:
+        """Waits until the broker has taken or refused every notice that was published before.
+
+        Returns the refusals since the last flush. It fails once with `conn.lost` when a session has ended before that
+        was known.
+        """
+        name: OperationName = "notice.flush"
+        op = Named(name=name, domain=NOTICE_PUBLISH.domain)
+        return await self._engine.operation(op, "", self._engine.state(Publisher).flush())
+
+    def subscribe(self, pattern: str, *, buffer: int = SUBSCRIPTION_BUFFER) -> Opening[NoticeSubscription]:
+        """Yields the notices whose routes match a pattern such as `notice://acme/builds/**`, from now on.
+
+        When more than the buffer holds stay unread, the oldest are dropped. After a reconnect the subscription comes
+        back by itself. Both leave a gap. What the broker drops for a slow connection is a gap too.
+        """
+        return Opening(subscribe(self._engine, NOTICES, pattern, buffer))
+
+    async def _publish(self, route: str, body: bytes | bytearray | memoryview | str) -> None:
+        request = NoticePublishRequest(route=route, body=bytes_of(body))
+        await self._engine.state(Publisher).publish(request)
+
+
+def decode_lost(value: bytes) -> tuple[int, NoticeEvent]:
+    message = NOTICE_LOST.decode(value)
+    return message.subscription_id, NoticeGap("overflow", message.count)
+
+
+NOTICES: Final = Source(
+    NOTICE_FEED,
+    decoders(NOTICE_NOTIFY, NOTICE_ROUTES, lambda push: Notice(push.concrete_route, push.body))
+    | {NOTICE_LOST.type: decode_lost},
+)

@@ -1,0 +1,1 @@
+"""Queues: consumers, their jobs, and outboxes."""

@@ -1,0 +1,404 @@
+"""A queue consumer: it takes messages for its free slots, and starts a job for each (Q-32, Q-35)."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import deque
+from collections.abc import Awaitable, Callable
+from contextvars import copy_context
+from dataclasses import dataclass
+from math import ceil, inf
+from typing import TypeAlias
+
+from .._base.clock import Alarm, Seconds, first, sleep
+from .._base.error import FitzError
+from .._base.failures import code_of, is_transient, is_unsent, named
+from .._base.telemetry import FitzEvent
+from .._core.engine import Engine
+from .._core.method import SECOND_MS
+from .._core.service import Service
+from .._core.session import Session
+from .._gen.bounds import QUEUE_BATCH_MAX, QUEUE_RESUME_MS, QUEUE_WAIT_SECS_MAX, SDK_QUEUE_UNSETTLED_MAX
+from .._gen.defaults import GAP_BACKOFF, QUEUE_KEEP_AFTER, QUEUE_RAISED_RESERVATION_MAX, QUEUE_STALL_FACTOR
+from .._gen.queue import QUEUE_SETTLE, QUEUE_TAKE, QueueOutcome, QueueTakeRequest
+from .job import Job
+from .message import QueueMessage, Reserved, Term
+from .outcomes import Outcome, Settler
+from .overdue import Overdue
+from .receive import take
+from .reporter import Reporter
+
+QueueHandler: TypeAlias = Callable[[QueueMessage], Awaitable[object]]
+"""Handles one message, in a task of its own. When it returns, the message is completed. When it raises, the error is
+logged and the message is retried with backoff. It can choose another outcome with `retry`, `reject` or `snooze`.
+
+The task is cancelled at the consumer's timeout, when the consumer is closed, before the reservation can have expired,
+and when the connection is lost in its first second. It must then end: it occupies a slot until it does. If it
+catches the cancellation and returns, the message is redelivered, unless it has called `complete` or `commit`.
+"""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Terms:
+    """The checked options of a consumer."""
+
+    selector: str
+    concurrency: int
+    prefetch: int
+    reservation: int
+    timeout: Seconds
+    """Infinite if there is none."""
+    attachments: bool
+    complete_on_return: bool
+    stop_when_stuck: bool
+
+    def request(self, count: int, wait: int, reservation: int) -> QueueTakeRequest:
+        batch = min(count, QUEUE_BATCH_MAX)
+        return QueueTakeRequest(
+            selector=self.selector,
+            reservation=reservation,
+            batch=batch,
+            wait=wait,
+            settles=True,
+            attachments=self.attachments or None,
+        )
+
+
+class Consumer:
+    """Keeps one TAKE in flight while there is room, in every session. One alarm serves all of its jobs."""
+
+    def __init__(self, engine: Engine, terms: Terms, handler: QueueHandler, messages: list[Reserved]) -> None:
+        self.engine = engine
+        self.terms = terms
+        self.handler = handler
+        self.loop: asyncio.AbstractEventLoop = asyncio.get_running_loop()
+        self.reservation: int = terms.reservation
+        """Grows after a stall."""
+        self.reporter: Reporter = Reporter(engine)
+        self.overdue: Overdue = Overdue(self)
+        self.alarm: Alarm = Alarm(engine.clock, self._tick)
+        self.settler: Settler = Settler(engine, self.reporter, self._progressed, gather=terms.prefetch > 0)
+        self.starting: asyncio.Lock = asyncio.Lock()
+        """Starts the handlers that await a KEEP one by one, so that renewals are sent between them."""
+        self._context = copy_context()
+        self._serving = True
+        self._stall_seen: Seconds = -inf
+        self._reason: FitzError | None = None  # why it serves no more
+        self._drained: asyncio.Future[None] = self.loop.create_future()
+        self._running: dict[Job, None] = {}  # oldest first
+        self._buffer: deque[tuple[Seconds, Reserved]] = deque()  # prefetched messages, with their time of arrival
+        self._asked = 0  # by the TAKE in flight
+        self._wake = asyncio.Event()
+        self._takers: set[asyncio.Task[None]] = set()  # the current one, and cancelled ones until they have ended
+        engine.state(Consumers).running.add(self)
+        self._admit(messages)
+        self._restart_taker()
+
+    # Taking.
+
+    def _restart_taker(self) -> None:
+        """Cancels the TAKE in flight, and starts over if the consumer still serves."""
+        for taker in self._takers:
+            taker.cancel()
+        self._asked = 0
+        if self._serving:
+            taker = self._context.copy().run(self.engine.spawn, self._take_forever())
+            taker.add_done_callback(self._taker_ended)
+            self._takers.add(taker)
+
+    def _taker_ended(self, taker: asyncio.Task[None]) -> None:
+        self._takers.remove(taker)
+        self._progressed()
+
+    async def _take_forever(self) -> None:
+        engine, failures = self.engine, 0
+        while self._serving:
+            try:
+                self._admit(await self._take())
+                failures = 0
+            except FitzError as error:
+                if is_transient(error) or error.code in ("queue.unauthorized", "queue.bad_request"):
+                    event = FitzEvent(name="fitz.queue.request_failed", route=self.terms.selector, error=error)
+                    self.reporter.report(event)
+                    await sleep(engine.clock, engine.delay(GAP_BACKOFF, failures))
+                    failures += 1
+                elif not is_unsent(error):
+                    self.fail(error)
+
+    async def _take(self) -> list[Reserved]:
+        """Waits for room and a session, and sends one TAKE after the outcomes that are ready."""
+        while True:
+            self.settler.flush()
+            session, room = self.engine.current, self._room()
+            if session is not None and not session.finishing.done() and room > 0 and not self.settler.backed_up:
+                break
+            self._wake.clear()
+            await self._wake.wait()
+        self._asked = room
+        messages = await take(session, self.terms.request(room, QUEUE_WAIT_SECS_MAX, self.reservation))
+        self._asked = 0
+        return messages
+
+    @property
+    def _stocked(self) -> bool:
+        """Whether more than half of the buffer is left, so that it is not worth a TAKE."""
+        return len(self._buffer) > self.terms.prefetch // 2
+
+    def _room(self) -> int:
+        """Returns how many messages to ask for."""
+        prefetch = self.terms.prefetch if self.terms.prefetch and not self._slow() else 0
+        if len(self.settler.unanswered) >= SDK_QUEUE_UNSETTLED_MAX or self._stocked:
+            return 0
+        return self.terms.concurrency - len(self._running) + prefetch - len(self._buffer)
+
+    def _admit(self, messages: list[Reserved]) -> None:
+        if not messages or messages[0].session.over is not None:
+            return
+        now = self.engine.clock.now()
+        self._buffer.extend([(now, message) for message in messages])
+        if messages[0].session.finishing.done():
+            self._release_buffer()
+        self._start_jobs()
+
+    # Running.
+
+    def _start_jobs(self) -> None:
+        buffer, running, now = self._buffer, self._running, self.engine.clock.now()
+        while buffer and len(running) < self.terms.concurrency:
+            _, message = buffer.popleft()
+            if self.overdue.jobs and self.overdue.blocks(message):
+                self.overdue.retry_unstarted(message)
+                continue
+            job = Job(self, message, now, self._context.copy())
+            running[job] = None
+            self.alarm.set(job.due)
+        if self.terms.prefetch:
+            self._limit_prefetch()
+
+    def keeps_first(self, term: Term) -> bool:
+        """Whether a handler has to wait for its first KEEP, because only that secures the whole reservation (Q-33)."""
+        return self.reservation > QUEUE_RESUME_MS / SECOND_MS or self.reservation > term.seconds  # raised meanwhile
+
+    def stalled(self, since: Seconds) -> str:
+        """Raises the reservation so that the next run survives such a stall. Returns the reason for a retry."""
+        now = self.engine.clock.now()
+        reason = f"event loop blocked for {now - since:.0f}s"
+        enough = min(QUEUE_STALL_FACTOR * round(now - since, 3), QUEUE_RAISED_RESERVATION_MAX)
+        self.reservation = max(self.reservation, ceil(enough))
+        if since >= self._stall_seen:  # otherwise another job has reported this stall
+            self._stall_seen = now
+            event = FitzEvent(name="fitz.queue.stalled", route=self.terms.selector)
+            self.reporter.report(event, f" ({reason}, reservation {self.reservation}s)")
+        return reason
+
+    def _slow(self) -> bool:
+        """Whether a handler has run for too long to keep messages waiting behind it."""
+        oldest = next(iter(self._running), None)
+        return oldest is not None and self.engine.clock.reached(oldest.start + QUEUE_KEEP_AFTER)
+
+    def _limit_prefetch(self) -> None:
+        """Leaves prefetched messages to other workers when this one is slow, and sets the alarm for the next check."""
+        slow, clock = self._slow(), self.engine.clock
+        if slow or (self._buffer and clock.reached(self._buffer[0][0] + QUEUE_KEEP_AFTER)):
+            self._release_buffer()
+        if slow and self._asked > self.terms.concurrency - len(self._running):
+            self._restart_taker()
+        if self._running and not slow:
+            self.alarm.set(next(iter(self._running)).start + QUEUE_KEEP_AFTER)
+        if self._buffer:
+            self.alarm.set(self._buffer[0][0] + QUEUE_KEEP_AFTER)
+
+    def _release_buffer(self) -> None:
+        while self._buffer:
+            _, message = self._buffer.popleft()
+            self.settler.add(Outcome(message, message.settlement(QueueOutcome.RELEASE)))
+            self._wake.set()
+
+    def _tick(self) -> None:
+        for job in list(self._running):
+            if self.engine.clock.reached(job.due):
+                job.tick()
+        if self._running:
+            self.alarm.set(min(job.due for job in self._running))
+        if self.terms.prefetch:
+            self._limit_prefetch()
+
+    def finished(self, job: Job) -> None:
+        del self._running[job]
+        if job in self.overdue.jobs:
+            self.overdue.remove(job)
+        if self.terms.prefetch:
+            self._start_jobs()
+        self._progressed()
+
+    def _progressed(self) -> None:
+        if not self._buffer or not self._stocked:
+            self._wake.set()
+        self.engine.progress.ring()
+        if self._serving or self._takers or self.settler.unanswered:
+            return
+        if not self._running:
+            self.alarm.clear()
+            self.engine.state(Consumers).running.discard(self)
+        if not self._drained.done() and (not self._running or code_of(self._reason) == "consumer.stuck"):
+            self._drained.set_result(None)
+
+    # Sessions.
+
+    def resume(self) -> None:
+        """Continues in a new session."""
+        self.settler.flush()
+        for job in self._running:
+            job.renew()
+        self._wake.set()
+
+    def leave(self) -> None:
+        """Prepares for the end of the session, which the handlers are to survive (Q-38)."""
+        self._restart_taker()
+        self._release_buffer()
+        for job in self._running:
+            job.renew()
+
+    def session_ended(self, session: Session) -> None:
+        self._buffer.clear()
+        for job in self._running:
+            job.session_ended(session)
+
+    @property
+    def handling(self) -> bool:
+        return bool(self._running)
+
+    @property
+    def busy(self) -> bool:
+        """Whether it has requests that should be answered before the connection is closed."""
+        cancelling = len(self._takers) > int(self._serving)
+        return cancelling or bool(self.settler.unanswered) or any(job.renewing for job in self._running)
+
+    # The end.
+
+    def drain(self, reason: FitzError | None = None) -> asyncio.Future[None]:
+        """Takes nothing more. Returns what is done when the handlers have returned and their outcomes are answered."""
+        self.engine.check_process()
+        if self._serving:
+            self._serving, self._reason = False, reason
+            self._restart_taker()
+            self.settler.hurry()
+            self._release_buffer()
+            self._progressed()
+        return self._drained
+
+    def fail(self, error: FitzError) -> None:
+        """Stops the consumer for good, and reports that even if nobody waits for it."""
+        engine, selector = self.engine, self.terms.selector
+        self._reason = error = named("queue.receive", selector, error)
+        engine.warn(FitzEvent(name="fitz.queue.consumer_failed", route=selector, error=error))
+        if not (failure := engine.state(Consumers).failure).done():
+            failure.set_result(error)
+        self.drain(error)
+        self._progressed()
+
+    def close(self, reason: FitzError | None = None) -> None:
+        self.drain(reason)
+        for job in self._running:
+            job.cancel()
+
+    def abandon_jobs(self) -> None:
+        """Releases the messages of handlers that ignore their cancellation."""
+        for job in list(self._running):
+            job.abandon()
+            if self.terms.stop_when_stuck and job in self.overdue.jobs:
+                job.kill()
+        self.overdue.alarm.clear()
+        self.alarm.clear()
+        self.settler.flush()
+
+    async def wait(self) -> None:
+        engine = self.engine
+        engine.check_process()
+        await first(engine.clock, None, self._drained, engine.life)
+        if not self._drained.done():  # that bounds the wait for a handler that is stuck
+            await asyncio.shield(engine.close())
+        if self._reason is not None:
+            raise named("queue.receive", self.terms.selector, self._reason)
+
+
+class Consumers(Service):
+    """The consumers of one client."""
+
+    def __init__(self, engine: Engine) -> None:
+        super().__init__(engine)
+        self.running: set[Consumer] = set()
+        """Until their last handler has returned and its outcome is answered."""
+        self.failure: asyncio.Future[FitzError] = asyncio.get_running_loop().create_future()
+        """The error of the first consumer that has stopped on its own."""
+
+    def opened(self, session: Session, restarted: bool) -> None:
+        for consumer in list(self.running):
+            consumer.resume()
+
+    def ended(self, session: Session, reason: FitzError) -> None:
+        if session is self.engine.latest:
+            for consumer in self.running:
+                consumer.session_ended(session)
+
+    async def await_replies(self, session: Session, late: Seconds) -> None:
+        """Waits for the answers to outcomes, renewals and cancelled TAKEs, at most until an instant."""
+        clock = self.engine.clock
+        while session.over is None and not clock.reached(late):
+            if not is_releasing(session) and not any(consumer.busy for consumer in self.running):
+                return
+            await first(clock, late - clock.now(), self.engine.progress.next, session.ended)
+
+    async def end_jobs(self, late: Seconds) -> None:
+        """Lets cancelled handlers clean up until an instant, then releases the messages of the others."""
+        clock = self.engine.clock
+        while any(consumer.handling for consumer in self.running) and not clock.reached(late):
+            await first(clock, late - clock.now(), self.engine.progress.next)
+        for consumer in list(self.running):
+            consumer.abandon_jobs()
+
+
+def is_releasing(session: Session) -> bool:
+    """Whether a SETTLE is unanswered, or a cancelled TAKE, whose reply may bring messages to release."""
+    return any(call.type == (QUEUE_TAKE.type if call.late else QUEUE_SETTLE.type) for call in session.pending)
+
+
+class QueueConsumer:
+    """Hands the messages of a selector to a handler, in every session of its client, until it is drained or closed.
+
+    The end of `async with` drains it, and closes it when that is cancelled.
+    """
+
+    def __init__(self, consumer: Consumer) -> None:
+        self._consumer = consumer
+
+    async def wait(self) -> None:
+        """Returns when the consumer and its handlers have ended after `drain` or `aclose`.
+
+        It raises `conn.closed` when the client was closed, or the error that has stopped the consumer.
+        """
+        await self._consumer.wait()
+
+    async def drain(self) -> None:
+        """Ends the consumer in order: it reserves nothing more, and its handlers finish. It then ends like `wait`.
+
+        Prefetched messages are released. When this is cancelled, the handlers go on until `aclose`.
+        """
+        self._consumer.drain()
+        await self.wait()
+
+    async def aclose(self) -> None:
+        """Ends the consumer at once: its handlers are cancelled, and their messages are released.
+
+        It uses no attempt, and does not wait for the handlers.
+        """
+        self._consumer.close()
+
+    async def __aenter__(self) -> QueueConsumer:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        try:
+            await self.drain()
+        finally:
+            self._consumer.close()

@@ -1,0 +1,300 @@
+"""One run of a queue handler, from its start to its outcome (Q-33, Q-34)."""
+
+from __future__ import annotations
+
+import asyncio
+from contextlib import suppress
+from contextvars import Context
+from inspect import isawaitable
+from math import inf
+from types import CoroutineType
+from typing import TYPE_CHECKING
+
+from .._base.awaiting import not_async
+from .._base.clock import TICK, Seconds
+from .._base.failures import failure
+from .._base.logging import describe
+from .._base.telemetry import FitzEvent
+from .._commit.client import Commit
+from .._core.engine import call_hook
+from .._core.session import Session
+from .._gen.defaults import QUEUE_KEEP_AFTER, QUEUE_TIMEOUT_GRACE
+from .._gen.queue import QueueOutcome, QueueSettlement
+from .message import QueueMessage, Reserved
+from .outcomes import Outcome
+from .renewal import Keeper
+
+if TYPE_CHECKING:
+    from .consumer import Consumer
+
+
+class Job:
+    """A handler's task and the message that it works on. A short job costs nothing else: no timer and no keeper.
+
+    The code that every job runs avoids calls, even of `min`: each takes about 1% of a short job's time.
+    """
+
+    # Initial values are on the class, because a short job changes hardly any.
+    _keeper: Keeper | None = None
+    _cancelled = False
+    _started = False
+    _fetching = False  # the handler has not been called, because its large body is still missing
+    _returned = False
+    _in_grace = False
+    _timed_out = False  # the timeout was the first cause of the cancellation
+    _stall: str | None = None  # the reason of the retry, if a stall was the first cause
+    _abandoned = False  # the consumer no longer waits for the handler's result
+    _chose = False  # the handler has given the message an outcome
+
+    def __init__(self, consumer: Consumer, message: Reserved, now: Seconds, context: Context) -> None:
+        self.start: Seconds = now
+        self.trusted: bool = consumer.terms.complete_on_return
+        """Whether the handler's return completes the message even after a cancellation."""
+        self._consumer = consumer
+        self._message = message
+        slow_at, renew_at = now + QUEUE_KEEP_AFTER, message.term.renew_at
+        self._first_keep = slow_at if slow_at < renew_at else renew_at
+        self._limit = now + consumer.terms.timeout  # then the end of the grace period
+        self._task = consumer.loop.create_task(self._handle(), context=context)
+        self._task.add_done_callback(self._ended)
+
+    async def _handle(self) -> None:
+        consumer, term = self._consumer, self._message.term
+        now = consumer.engine.clock.now()
+        if now > term.deadline - TICK:
+            self._cancelled = True
+            raise asyncio.CancelledError
+        # A start is late if earlier handlers have blocked the event loop. Their blocking must not add up to a stall.
+        if consumer.keeps_first(term) or now > self.start + QUEUE_KEEP_AFTER:
+            await self._await_keep()
+        self._started = True
+        if self._message.payloads.body is not None:  # here, so that renewals and the timeout cover it
+            self._fetching = True
+            await self._message.fetch_body()
+            self._fetching = False
+        message, extract = QueueMessage(self._message, self), consumer.engine.extract
+        done = None if extract is None else call_hook(extract, message.headers)
+        try:
+            running = consumer.handler(message)
+            if type(running) is not CoroutineType and not isawaitable(running):
+                consumer.fail(mistake := not_async(consumer.handler))
+                consumer.close()
+                raise mistake
+            await running
+        except BaseException as error:
+            if done is not None:
+                call_hook(done, error)
+            raise
+        self._returned = True
+        if done is not None:
+            call_hook(done, None)
+
+    async def _await_keep(self) -> None:
+        """Stores the reservation before the handler can block the event loop. The timeout counts from then on."""
+        consumer, self._limit = self._consumer, inf
+        self.renew()
+        async with consumer.starting:
+            self.tick()
+            if self.renewing or not self.keeper.kept:
+                await self.keeper.renewed.wait()
+        self.keeper.tick()  # another handler may have blocked since the reply
+        if self._cancelled:
+            raise asyncio.CancelledError
+        self._limit = consumer.engine.clock.now() + consumer.terms.timeout
+        consumer.alarm.set(self._limit)
+
+    def cancel(self) -> None:
+        """Cancels the handler, only once, so that it can clean up."""
+        if not self._cancelled and not self._task.done():
+            self._cancelled = True
+            self._task.cancel()
+
+    # The reservation.
+
+    @property
+    def keeper(self) -> Keeper:
+        if self._keeper is None:
+            self._keeper = Keeper(self._consumer, self._message, self.start, self._first_keep, self.cancel)
+            if self._message.outcome is not None:
+                self._keeper.stop()
+        return self._keeper
+
+    @property
+    def renewing(self) -> bool:
+        """Whether a KEEP that the handler depends on is in flight."""
+        return self._keeper is not None and self._keeper.active and self._keeper.in_flight > 0
+
+    def session_ended(self, session: Session) -> None:
+        """Cancels the handler if its reservation has ended with the session."""
+        if self._message.session is session and self.keeper.active and not self.keeper.kept:
+            self._check_stall()
+            self.keeper.stop()
+            self.cancel()
+
+    def renew(self) -> None:
+        """Renews the reservation ahead of time."""
+        self._check_stall()
+        if not self._task.done():
+            self.keeper.renew()
+
+    def _check_stall(self) -> None:
+        """Cancels the handler and tells the consumer if a blocked event loop has cost the reservation."""
+        if (since := self.keeper.stalled_since()) is not None:
+            reason = self._consumer.stalled(since)
+            if self._started and not self._cancelled and not self._task.done():
+                self._stall = reason
+            self.keeper.stop()
+            self.cancel()
+
+    # Time.
+
+    @property
+    def due(self) -> Seconds:
+        """When `tick` has something to do."""
+        keep = self._first_keep if self._keeper is None else self._keeper.due
+        return keep if keep < self._limit else self._limit
+
+    def tick(self) -> None:
+        self._check_stall()
+        if self._task.done():
+            self._limit = inf
+            return self.keeper.stop()
+        if self._consumer.engine.clock.reached(self._limit):
+            self._pass_limit()
+        self.keeper.tick()
+
+    def _pass_limit(self) -> None:
+        """Cancels the handler at its timeout, and gives up on it after the grace period."""
+        if self._in_grace:
+            self.abandon()
+            return self._consumer.overdue.add(self, self._message)
+        self._in_grace = True
+        self._timed_out = not self._cancelled
+        self._limit += QUEUE_TIMEOUT_GRACE
+        self.cancel()
+
+    # The outcome.
+
+    async def settle(self, settlement: QueueSettlement) -> None:
+        """Delivers an outcome that the handler has chosen, and waits for the answer."""
+        answered: asyncio.Future[None] = self._consumer.loop.create_future()
+        self._chose = True
+        self._deliver(settlement, answered)
+        await answered
+
+    def check_open(self) -> None:
+        """Fails if the handler has chosen an outcome. A success may still follow the retry of an overdue job."""
+        if self._chose or not self._abandoned or self._message.outcome is QueueOutcome.COMPLETE:
+            self._message.check_open()
+
+    async def complete(self) -> None:
+        self._consumer.engine.check_process()
+        self.check_open()
+        await self.settle(self._message.settlement(QueueOutcome.COMPLETE))
+
+    async def commit(self, commit: Commit) -> list[int]:
+        """Sends the handler's commit. If that completes the message, the renewals end and nothing else is sent."""
+        with self.keeper.postponing_rejections():
+            try:
+                return await self._message.commit(commit)
+            finally:
+                if self._message.outcome is QueueOutcome.COMPLETE:
+                    self._chose = True
+                    self.keeper.stop()
+
+    def abandon(self) -> None:
+        """Ends the reservation of a cancelled handler that has not returned. A later success still counts."""
+        if not self._task.done() and not self._abandoned:
+            self._abandoned = True
+            self._limit = inf
+            self._fail(None)
+
+    def kill(self) -> None:
+        """Ends the task of a handler that swallows every cancellation, for which `asyncio.run` would wait forever."""
+        with suppress(Exception, asyncio.CancelledError):  # its failure is already reported
+            self._task.get_coro().close()
+        self._task.cancel()
+
+    def _ended(self, task: asyncio.Task[None]) -> None:
+        engine = self._consumer.engine
+        if engine.clock.now() > self._first_keep:
+            self._check_stall()
+        if (task.cancelling() or task.cancelled()) and engine.interrupted:
+            self._cancelled = True  # a shutdown is no failure of the message
+        try:
+            task.result()
+        except BaseException as error:
+            if self._returned:  # it was cancelled after its last await, so nothing was raised inside it
+                self._succeed(confirmed=True)
+            elif not self._abandoned:
+                self._fail(error)
+        else:
+            self._succeed(confirmed=self.trusted or not self._cancelled)
+        self._consumer.finished(self)
+
+    def _succeed(self, confirmed: bool) -> None:
+        """Completes the message of a handler that has returned, unless it may have stopped halfway (Q-34)."""
+        if self._chose:
+            return
+        if confirmed:
+            return self._deliver(self._message.settlement(QueueOutcome.COMPLETE))
+        if self._timed_out and not self._abandoned:
+            self._report_timeout(None)
+        self._report_interruption()
+        if (reason := self._retry_reason) is not None:  # even a second, stale retry: the broker counts the flag
+            self._deliver(self._message.settlement(QueueOutcome.RETRY, reason), unconfirmed=True)
+        elif not self._abandoned:
+            self._deliver(self._message.settlement(QueueOutcome.RELEASE))
+
+    def _fail(self, error: BaseException | None) -> None:
+        """Retries the message of a handler that has failed, timed out or stalled, and releases a cancelled one's."""
+        if self._fetching:
+            return self._fail_fetch(error)
+        message, reason = self._message, self._retry_reason
+        if self._timed_out:
+            self._report_timeout(error)
+        elif error is not None and not self._cancelled:
+            reason = describe(error)
+            self._report(error)
+        elif self._started and not self._chose:
+            self._report_interruption()
+        if message.outcome is None:
+            self._deliver(message.settlement(QueueOutcome.RELEASE if reason is None else QueueOutcome.RETRY, reason))
+
+    def _fail_fetch(self, error: BaseException | None) -> None:
+        """Settles a message whose body has not arrived, without using an attempt (T-46)."""
+        message = self._message
+        if self._timed_out:
+            error = failure("request.timeout", "the body was not fetched within the consumer's timeout")
+        elif self._cancelled:
+            error = None
+        if error is not None:
+            event = FitzEvent(name="fitz.queue.request_failed", route=message.route, error=error)
+            self._consumer.reporter.report(event, message.detail)
+        failed = error is not None or self._stall is not None
+        self._deliver(message.unfetched_settlement(error) if failed else message.settlement(QueueOutcome.RELEASE))
+
+    @property
+    def _retry_reason(self) -> str | None:
+        """Why the cancellation uses an attempt, if it does."""
+        return f"handler timed out after {self._consumer.terms.timeout:g}s" if self._timed_out else self._stall
+
+    def _report_timeout(self, cause: BaseException | None) -> None:
+        overdue = TimeoutError(self._retry_reason)
+        overdue.__cause__ = cause  # its stack shows where the handler was waiting
+        self._report(overdue)
+
+    def _report_interruption(self) -> None:
+        event = FitzEvent(name="fitz.queue.handler_interrupted", route=self._message.route)
+        self._consumer.reporter.report(event, self._message.detail)
+
+    def _report(self, error: BaseException) -> None:
+        event = FitzEvent(name="fitz.queue.handler_failed", route=self._message.route, error=error)
+        self._consumer.engine.event(event, detail=self._message.detail)
+
+    def _deliver(
+        self, settlement: QueueSettlement, answered: asyncio.Future[None] | None = None, unconfirmed: bool = False
+    ) -> None:
+        if self._keeper is not None:
+            self._keeper.stop()
+        self._consumer.settler.add(Outcome(self._message, settlement, answered, unconfirmed))

@@ -1,0 +1,239 @@
+"""A delivered queue message, and the outcomes that a program can give it."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+from datetime import datetime, timedelta
+from typing import TYPE_CHECKING, Final
+
+from .._base.clock import Seconds
+from .._base.codec import cut_text
+from .._base.error import FitzError
+from .._base.failures import code_of, failure, invalid, naming
+from .._commit.client import COMMIT, Commit, Draft, apply, contents
+from .._core.method import SECOND_MS, decode_instant, encode_rounded_ms
+from .._core.options import check_seconds, check_type
+from .._core.session import Session
+from .._gen import queue as wire
+from .._gen.bounds import QUEUE_REASON_BYTES_MAX, QUEUE_RETRY_DELAY_MS_MAX
+from .._gen.commit import CommitPartComplete
+from .._gen.defaults import QUEUE_FETCH_PAUSE
+from .._gen.queue import QueueOutcome, QueueSettlement
+from .._transfer.attachment import Attachment
+from .._transfer.bodies import NO_PAYLOADS, Payloads, fetch_body
+
+if TYPE_CHECKING:
+    from .job import Job
+
+SURROGATE: Final = re.compile("[\ud800-\udfff]")
+
+
+@dataclass(slots=True)
+class Term:
+    """The reservation that one TAKE has made for its messages."""
+
+    began: Seconds
+    """The earliest instant at which it can have begun."""
+    seconds: int
+    renew_at: Seconds
+    """The latest time for its first renewal."""
+    deadline: Seconds
+    """When the client treats it as expired."""
+
+
+@dataclass(eq=False, slots=True)
+class Reserved:
+    """A message that a session has reserved."""
+
+    session: Session
+    route: str
+    delivery: wire.QueueDelivery
+    term: Term
+    payloads: Payloads = NO_PAYLOADS
+    outcome: QueueOutcome | None = None
+    """The outcome that the message was given."""
+
+    @property
+    def detail(self) -> str:
+        """Identifies the delivery in a log record."""
+        return f" (message {self.delivery.message_id}, attempt {self.delivery.attempt})"
+
+    def settlement(self, outcome: QueueOutcome, reason: str | None = None, delay: int | None = None) -> QueueSettlement:
+        """Records an outcome and returns its wire form. The reason is made to fit, and the delay is in milliseconds."""
+        self.outcome = outcome
+        if reason is not None:
+            reason = cut_text(SURROGATE.sub("\ufffd", reason[:QUEUE_REASON_BYTES_MAX]), QUEUE_REASON_BYTES_MAX)
+        one = self.delivery
+        return QueueSettlement(
+            message_id=one.message_id, token=one.token, sent_at=one.sent_at, outcome=outcome, delay=delay, reason=reason
+        )
+
+    async def fetch_body(self) -> None:
+        """Fetches its large body, if it has one. The program must not see the message before that."""
+        if self.payloads.body is not None:
+            self.delivery.body = await fetch_body(self.session.engine, self.route, self.payloads.body)
+
+    def unfetched_settlement(self, error: BaseException | None) -> QueueSettlement:
+        """Records the outcome of a failed fetch. The job has not run, so it uses no attempt (T-46)."""
+        if code_of(error) == "attachment.corrupt":
+            return self.settlement(QueueOutcome.REJECT, "attachment.corrupt")
+        return self.settlement(QueueOutcome.SNOOZE, delay=delay_ms(QUEUE_FETCH_PAUSE))
+
+    def check_open(self) -> None:
+        if self.outcome is not None:
+            raise failure("handle.stale", "this delivery already has an outcome")
+
+    async def extend(self, reservation: int) -> None:
+        engine, one = self.session.engine, self.delivery
+        with engine.operating(wire.QUEUE_EXTEND, self.route):
+            engine.check_process()
+            request = wire.QueueExtendRequest(
+                route=self.route, message_id=one.message_id, token=one.token, reservation=reservation
+            )
+            await self.session.exchange(wire.QUEUE_EXTEND, request)
+
+    async def complete(self) -> None:
+        engine, one = self.session.engine, self.delivery
+        with engine.operating(wire.QUEUE_COMPLETE, self.route):
+            engine.check_process()
+            if self.outcome is not QueueOutcome.COMPLETE:  # the broker rejects a repeated COMPLETE with its own code
+                self.check_open()
+            request = wire.QueueCompleteRequest(route=self.route, message_id=one.message_id, token=one.token)
+            await self.session.exchange(wire.QUEUE_COMPLETE, request)
+            self.outcome = QueueOutcome.COMPLETE
+
+    async def commit(self, commit: Commit) -> list[int]:
+        """Sends a commit whose last part completes the message, in whatever session there is (X-24)."""
+        parts, fence = contents(commit)
+        complete = CommitPartComplete(
+            route=self.route, message_id=self.delivery.message_id, sent_at=self.delivery.sent_at
+        )
+        try:
+            results = await apply(self.session.engine, (*parts, Draft(complete)), fence)
+        except FitzError as error:
+            if error.part == len(parts) and error.code == "queue.message_not_found":
+                self.outcome = QueueOutcome.COMPLETE  # by another worker, or by an attempt whose outcome was unknown
+            raise
+        self.outcome = QueueOutcome.COMPLETE
+        return results[:-1]
+
+    async def settle(self, settlement: QueueSettlement) -> None:
+        """Sends one outcome in the message's own session. After a failed request the program may send another."""
+        with self.session.engine.operating(wire.QUEUE_SETTLE, self.route):
+            request = wire.QueueSettleRequest(route=self.route, settlements=(settlement,))
+            try:
+                reply = await self.session.exchange(wire.QUEUE_SETTLE, request)
+            except FitzError:
+                self.outcome = None
+                raise
+            if settlement.message_id in reply.stale:
+                raise reservation_ended()
+
+
+def reservation_ended() -> FitzError:
+    return failure("handle.stale", "the reservation has ended")
+
+
+def delay_ms(delay: Seconds | timedelta) -> int:
+    """Rounds a delay up to milliseconds."""
+    return encode_rounded_ms("delay", delay, QUEUE_RETRY_DELAY_MS_MAX // SECOND_MS)
+
+
+class QueueMessage:
+    """A message that this client has reserved.
+
+    Unless it is completed or rejected, it is delivered again. Each delivery takes one outcome: a second one fails with
+    `handle.stale`, as does a `retry`, `reject` or `snooze` after the reservation has ended.
+    """
+
+    def __init__(self, reserved: Reserved, consumed: Job | None = None) -> None:
+        delivery = reserved.delivery
+        self.id: int = delivery.message_id
+        """The same in every delivery, and never that of another message."""
+        self.route: str = reserved.route
+        self.body: bytes = delivery.body or b""
+        self.attempt: int = delivery.attempt
+        """The number of this attempt, from 1. The broker counts across workers and restarts."""
+        self.sent_at: datetime = decode_instant(delivery.sent_at)
+        """When the broker accepted the message, in UTC."""
+        self.headers: Mapping[str, str] = {one.key: one.value for one in delivery.headers} if delivery.headers else {}
+        """The headers that the message was sent with."""
+        self.last_error: str = delivery.last_error or ""
+        """Why the previous attempt failed. It is empty if none has."""
+        self.attachment: Attachment | None = reserved.payloads.attachment
+        """The payload that the message was sent with. Read it with `Client.download`."""
+        self._reserved = reserved
+        self._job = consumed
+
+    async def extend(self, reservation: Seconds | timedelta) -> None:
+        """Lets the reservation expire after so many whole seconds from now on, which may be sooner than before.
+
+        So a message that is extended and forgotten is delivered again after that time. In a later session it fails
+        with `handle.stale`.
+        """
+        with naming(wire.QUEUE_EXTEND, self.route):
+            if self._job is not None:
+                raise invalid("the consumer extends the message's reservation")
+            await self._reserved.extend(check_seconds("reservation", reservation, 1, None))
+
+    async def complete(self) -> None:
+        """Removes the message for good.
+
+        A handler calls it to confirm that its work is done although it was cancelled. For a message from `receive`,
+        it fails with `handle.stale` in a later session.
+        """
+        with naming(wire.QUEUE_COMPLETE, self.route):
+            await (self._job or self._reserved).complete()
+
+    async def commit(self, commit: Commit) -> list[int]:
+        """Stores the parts of a commit and completes the message, all or nothing, so that the job takes effect once.
+
+        It returns the results of the parts, like `Client.commit`. The builder may be empty, and is not changed. It also
+        works after a reconnect. If the message is already gone, nothing is stored and it raises
+        `queue.message_not_found`. After that error or a success, a handler's result settles nothing. After any other
+        error the delivery has no outcome yet, and you can commit again.
+        """
+        with naming(COMMIT, self.route):
+            self._reserved.session.engine.check_process()
+            (self._job or self._reserved).check_open()
+        return await (self._job or self._reserved).commit(commit)
+
+    async def retry(self, reason: str, *, delay: Seconds | timedelta = 0) -> None:
+        """Ends this attempt as failed, and returns once that is durable.
+
+        The message is redelivered after the delay, which is rounded up to milliseconds. Zero selects the broker's
+        backoff. After its last attempt it becomes a dead letter. The reason is the next delivery's `last_error`, and is
+        cut to 1024 bytes.
+        """
+        with naming(wire.QUEUE_SETTLE, self.route):
+            check_type("reason", reason, str)
+            await self._settle(QueueOutcome.RETRY, reason, delay_ms(delay) or None)
+
+    async def reject(self, reason: str) -> None:
+        """Makes the message a dead letter with a reason, and returns once that is durable."""
+        with naming(wire.QUEUE_SETTLE, self.route):
+            check_type("reason", reason, str)
+            await self._settle(QueueOutcome.REJECT, reason, None)
+
+    async def snooze(self, delay: Seconds | timedelta) -> None:
+        """Has the message redelivered after a delay without using an attempt, and returns once that is durable."""
+        with naming(wire.QUEUE_SETTLE, self.route):
+            await self._settle(QueueOutcome.SNOOZE, None, delay_ms(delay))
+
+    async def _settle(self, outcome: QueueOutcome, reason: str | None, delay: int | None) -> None:
+        reserved = self._reserved
+        reserved.session.engine.check_process()
+        reserved.check_open()
+        await (self._job or reserved).settle(reserved.settlement(outcome, reason, delay))
+
+
+def trust_return(message: QueueMessage) -> None:
+    """Lets a cancelled handler's return complete its message, because the handler has not seen the cancellation."""
+    if (job := message._job) is not None:  # pyright: ignore[reportPrivateUsage]
+        job.trusted = True
+
+
+def reservations(messages: Iterable[QueueMessage]) -> list[Reserved]:
+    return [message._reserved for message in messages]  # pyright: ignore[reportPrivateUsage]

@@ -1,0 +1,170 @@
+"""An outbox as a program sees it."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from dataclasses import dataclass
+from datetime import timedelta
+from typing import Literal, TypeAlias, get_args
+
+from .._base.clock import Seconds
+from .._base.error import FitzError, changed
+from .._base.failures import failure, invalid, naming
+from .._core.engine import Engine, call_hook
+from .._core.options import check_number, seconds_of
+from .._core.session import check
+from .._core.window import Data
+from .._durable.levels import Level, level_of
+from .._durable.propagation import injected, with_headers
+from .._gen.commit import CommitLevel
+from .._gen.queue_methods import QueueEntry, encode_queue_entry
+from .._gen.session import Capability
+from .outbox_batches import OUTBOX, Held
+from .outbox_sender import Courier, Outboxes
+
+OutboxFull: TypeAlias = Literal["block", "fail", "drop"]
+"""What `put` does when an outbox is full: wait for room, raise `request.overload`, or discard the new message."""
+
+OutboxInDoubt: TypeAlias = Literal["resend", "drop"]
+"""What an outbox does when the broker can no longer tell whether it has stored some messages: send them again, at the
+risk of duplicates, or count them as unknown, at the risk of losing them.
+"""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class OutboxCounts:
+    """What has become of the messages of an outbox since it was made."""
+
+    stored: int = 0
+    """They have reached the level `stored` or `replicated`."""
+    accepted: int = 0
+    """They have reached the level `accepted`, in an outbox of that level."""
+    unknown: int = 0
+    """They were sent, and may or may not be in the queue."""
+    unsent: int = 0
+    """They are not in the queue, because the outbox ended first."""
+    dropped: int = 0
+    """They were discarded because the outbox was full."""
+    resent: int = 0
+    """They were sent again after a long outage, and may be in the queue twice. Another count includes them too."""
+
+
+@dataclass(frozen=True, slots=True)
+class OutboxTerms:
+    """The checked options of an outbox."""
+
+    route: str
+    full: OutboxFull
+    level: CommitLevel
+    max_messages: int
+    max_bytes: int
+    in_doubt: OutboxInDoubt
+
+
+def outbox_terms(
+    route: str, full: OutboxFull, level: Level, max_messages: int, max_bytes: int, in_doubt: OutboxInDoubt
+) -> OutboxTerms:
+    with naming(OUTBOX, route):
+        check(OUTBOX, route)
+        for name, word, words in ("full", full, get_args(OutboxFull)), ("in_doubt", in_doubt, get_args(OutboxInDoubt)):
+            if word not in words:
+                raise invalid(f"{name} must be one of {', '.join(words)}, not {word!r}")
+        check_number("max_messages", max_messages, 1, None)
+        check_number("max_bytes", max_bytes, 1, None)
+        return OutboxTerms(route, full, level_of(level), max_messages, max_bytes, in_doubt)
+
+
+class Outbox:
+    """Sends messages to one queue in the background, in order, across reconnects and restarts.
+
+    It holds each message in memory until that has reached the outbox's level. Only an outage that outlasts queue_key_ms
+    can cause duplicates. Closing the client sends what it can within the close timeout, and logs what remains.
+    """
+
+    def __init__(self, engine: Engine, terms: OutboxTerms) -> None:
+        self._engine = engine
+        self._route = terms.route
+        self._full = terms.full
+        self._max_messages = terms.max_messages
+        self._max_bytes = terms.max_bytes
+        self._courier = Courier(engine, terms.route, terms.level, resend=terms.in_doubt == "resend")
+
+    async def put(self, body: Data) -> int:
+        """Copies a message into the outbox and returns its number, from 1, without waiting for the broker.
+
+        It returns 0 if the message was dropped. A cancelled call may have added its message.
+        """
+        return await self.put_entry(QueueEntry(body))
+
+    async def put_entry(self, entry: QueueEntry) -> int:
+        """Is `put` for a message with options."""
+        engine, courier = self._engine, self._courier
+        with engine.operating(OUTBOX, self._route):
+            self._check_open()
+            engine.require(Capability.LEVELS)
+            message = self._prepare(entry)
+            while self._full == "block" and not self._has_room(message):
+                await courier.changed.wait()
+                self._check_open()
+            if self._has_room(message):
+                number = courier.add(message)
+            elif self._full == "fail":
+                raise failure("request.overload", "the outbox is full")
+            else:
+                number = 0
+                courier.lose("dropped", 1)
+            await engine.window.pace()
+            return number
+
+    def _prepare(self, entry: QueueEntry) -> Held:
+        """Checks a message, and adds the headers of the `inject` hook if they fit."""
+        engine, batches, plain = self._engine, self._courier.batches, encode_queue_entry(OUTBOX, entry)
+        if engine.inject is not None and (added := call_hook(injected, engine.inject)):
+            with suppress(FitzError):  # an error of the message itself is raised below
+                return batches.measure(engine, with_headers(plain, added))
+        return batches.measure(engine, plain)
+
+    def _check_open(self) -> None:
+        self._engine.check_process()
+        if (reason := self._courier.sealed or self._engine.state(Outboxes).sealed) is not None:
+            raise changed(reason)
+
+    def _has_room(self, message: Held) -> bool:
+        held = self._courier.batches
+        return not held or (len(held) < self._max_messages and held.size + message.size <= self._max_bytes)
+
+    async def wait(self, number: int, level: Level) -> None:
+        """Waits until a message has reached a level, which must not be above the outbox's.
+
+        It raises `conn.lost` with the outcome `unknown` if `in_doubt="drop"` has abandoned the message,
+        and the outbox's error if that ended first.
+        """
+        courier = self._courier
+        with self._engine.operating(OUTBOX, self._route):
+            self._engine.check_process()
+            if level_of(level) > courier.level:
+                raise invalid(f"the level {level} is above that of the outbox")
+            if check_number("number", number, 0, courier.batches.newest) == 0:
+                raise failure("request.overload", "the message was dropped")
+            while True:
+                if number in courier.lost:
+                    raise failure("conn.lost", "the broker has forgotten whether it has the message")
+                if number <= (courier.accepted if level == "accepted" else courier.reached):
+                    return
+                if courier.error is not None and number <= courier.doubted:
+                    raise changed(courier.error, outcome="unknown")
+                if courier.error is not None:
+                    raise changed(courier.error)
+                await courier.changed.wait()
+
+    async def drain(self, timeout: Seconds | timedelta | None = None) -> OutboxCounts:
+        """Takes no more messages, waits until all have reached the outbox's level, and returns the counts.
+
+        After the timeout it gives up the rest, which are counted as unknown or unsent. Without a timeout it outwaits
+        any outage. When it is cancelled, the outbox continues to send.
+        """
+        self._engine.check_process()
+        drained = failure("handle.stale", "the outbox was drained")
+        await self._courier.drain(drained, None if timeout is None else seconds_of(timeout))
+        self._courier.end(drained)
+        return OutboxCounts(**self._courier.counts)

@@ -1,0 +1,128 @@
+from __future__ import annotations
+
+from collections.abc import AsyncGenerator
+from datetime import timedelta
+from math import inf
+
+from .._base.awaiting import check_async
+from .._base.clock import Seconds
+from .._base.opening import Opening
+from .._core.options import check_number, seconds_of
+from .._core.session import check
+from .._gen.bounds import RPC_WORKER_CREDIT_MAX
+from .._gen.defaults import RPC_CONCURRENCY
+from .._gen.rpc_methods import RpcMethods
+from .._transfer.attachment import Content, Writable
+from .caller import frames
+from .invocation import RpcHandler
+from .worker import RPC_SERVE, Worker
+
+
+class RpcClient(RpcMethods):
+    """Calls workers and serves calls. A call goes to one worker, at most once."""
+
+    async def call(
+        self,
+        route: str,
+        body: bytes | bytearray | memoryview | str,
+        *,
+        timeout: Seconds | timedelta | None = None,
+        upload: Content | None = None,
+        download: Writable | None = None,
+    ) -> bytes:
+        """Returns the answer of one worker of the route, all its frames joined. A text is sent as UTF-8.
+
+        The timeout, by default the request timeout, limits the whole call and is the budget of its handler; the broker
+        allows at most its rpc_deadline_ms. Cancelling the task cancels the call.
+
+        It fails with `rpc.route_not_registered` when there is no worker, and with `rpc.backend_error` when the handler
+        has failed. The `outcome` of its error says whether a worker may have run it. The client resends a call only if
+        a draining broker has rejected it.
+
+        upload: A source as for `Client.upload`, which the handler reads as its request's `attachment` while it is being
+        sent. Only a worker with the option attachments gets such a call.
+        download: A binary file, blocking or async, that receives what the handler passes to its request's `upload`. It
+        is flushed and not closed, and after an error it may hold only a part.
+
+        With either of them there is no default timeout: the call lasts while frames or blocks keep coming.
+        """
+        default = self._engine.request_timeout if upload is None and download is None else inf
+        limit = default if timeout is None else seconds_of(timeout)
+        answer = frames(self._engine, route, body, limit, upload, download, joined=True)
+        return b"".join([frame async for frame in answer])
+
+    def stream(
+        self,
+        route: str,
+        body: bytes | bytearray | memoryview | str,
+        *,
+        timeout: Seconds | timedelta | None = None,
+        upload: Content | None = None,
+        download: Writable | None = None,
+    ) -> AsyncGenerator[bytes, None]:
+        """Is `call` with the frames as they come. Without a timeout it lasts while frames keep coming.
+
+        The call is made with the first read. It is cancelled when a read is, or when the generator is closed or
+        dropped, as by leaving `async for frame in client.rpc.stream(...)`.
+
+        Nothing slows the worker down. A loop that falls far behind fails with `request.overload`, and the broker fails
+        a call whose connection is too slow for the frames (P-19).
+        """
+        limit = inf if timeout is None else seconds_of(timeout)
+        return frames(self._engine, route, body, limit, upload, download, joined=False)
+
+    def serve(
+        self, pattern: str, handler: RpcHandler, *, concurrency: int = RPC_CONCURRENCY, attachments: bool = False
+    ) -> Opening[RpcWorker]:
+        """Registers a handler for the routes that match a pattern such as `rpc://acme/images/**`.
+
+        It returns when the broker has confirmed that. Calls are spread evenly over all workers that match; those beyond
+        the concurrency wait in the broker. A handler that is cancelled must end, or the session is closed (P-32).
+
+        attachments: Also takes calls that have an attachment. By default they go to other workers, or fail.
+        """
+        serving = self._serve(pattern, handler, concurrency, bool(attachments))
+        return Opening(self._engine.operation(RPC_SERVE, pattern, serving))
+
+    async def _serve(self, pattern: str, handler: RpcHandler, concurrency: int, attachments: bool) -> RpcWorker:
+        check(RPC_SERVE, pattern)
+        check_async(handler)
+        check_number("concurrency", concurrency, 1, RPC_WORKER_CREDIT_MAX)
+        worker = Worker(self._engine, pattern, handler, concurrency, attachments)
+        await worker.start()
+        return RpcWorker(worker)
+
+
+class RpcWorker:
+    """Serves the calls of a pattern, in every session of its client, until it is drained or closed.
+
+    The end of `async with` drains it, and closes it when that is cancelled.
+    """
+
+    def __init__(self, worker: Worker) -> None:
+        self.pattern: str = worker.pattern
+        """What is served."""
+        self._worker = worker
+
+    async def drain(self) -> None:
+        """Ends the worker in order: it gets no new calls, and those that it has are finished.
+
+        When this is cancelled, the handlers go on until `aclose`.
+        """
+        await self._worker.finish()
+
+    async def aclose(self) -> None:
+        """Ends the worker at once: its handlers are cancelled, and their calls fail with `rpc.worker_not_found`.
+
+        It does not wait for the handlers.
+        """
+        self._worker.close()
+
+    async def __aenter__(self) -> RpcWorker:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        try:
+            await self.drain()
+        finally:
+            self._worker.close()

@@ -1,0 +1,144 @@
+from __future__ import annotations
+
+import asyncio
+from contextvars import copy_context
+from dataclasses import replace
+from typing import Any, Final
+
+from .._base.clock import Bell, Seconds, first, sleep
+from .._base.error import FitzError
+from .._base.failures import failure, invalid
+from .._base.telemetry import FitzEvent
+from .._core.engine import Engine
+from .._core.session import Session
+from .._gen.bounds import RPC_CANCEL_GRACE_MS
+from .._gen.defaults import GAP_BACKOFF
+from .._gen.names import OperationName
+from .._gen.rpc import RPC_SUBSCRIBE_WORKER, RpcSubscribeWorkerRequest, RpcWorkerExt
+from .._gen.session import Capability
+from .calls import Enlistment, Rpc, calls_in
+from .invocation import Invocation, RpcHandler
+
+SERVE: Final[OperationName] = "rpc.serve"
+RPC_SERVE: Final = replace(RPC_SUBSCRIBE_WORKER, name=SERVE)
+
+
+class Worker:
+    """Keeps a registration in every session, and runs the handlers of its calls."""
+
+    def __init__(self, engine: Engine, pattern: str, handler: RpcHandler, concurrency: int, attachments: bool) -> None:
+        self.pattern = pattern
+        self.concurrency = concurrency
+        self.enlistments: set[Enlistment] = set()
+        self._engine = engine
+        self._handler = handler
+        self._attachments = attachments
+        self._context = copy_context()
+        self._running: set[Invocation] = set()
+        self._keeping: asyncio.Task[None] | None = None
+        self._drained: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        self._fewer = Bell()
+        self._serving = True
+        self._closed = False
+
+    async def start(self) -> None:
+        """Registers for the first time (P-44)."""
+        engine = self._engine
+        if any(other._serving and other.pattern == self.pattern for other in engine.state(Rpc).workers):
+            raise invalid("the client already serves this pattern")
+        engine.state(Rpc).workers.add(self)
+        try:
+            session = await engine.ready()
+            if self._serving:
+                await self._register(session)
+            if not self._serving:
+                raise failure("conn.closed", "the client was closed")
+        except BaseException:
+            self.close()
+            raise
+        self._keeping = engine.spawn(self._keep(session))
+
+    async def _register(self, session: Session) -> None:
+        def labelled(label: int) -> None:
+            Enlistment(self, session, label)
+
+        calls_in(session).check_support()
+        if self._attachments:
+            session.require_all(Capability.TRANSFER)
+        ext = RpcWorkerExt(cancellation=True)
+        request = RpcSubscribeWorkerRequest(
+            pattern=self.pattern, max_concurrent=self.concurrency, ext=ext, attachments=self._attachments or None
+        )
+        await session.exchange(RPC_SERVE, request, labelled=labelled)
+
+    async def _keep(self, session: Session) -> None:
+        """Registers in every new session (P-46)."""
+        engine, failures = self._engine, 0
+        while True:
+            while (current := engine.current) is None or current is session:
+                await first(engine.clock, None, engine.moved.next)
+            if self._running:
+                await self.idle(engine.clock.now() + RPC_CANCEL_GRACE_MS / 1000, engine.life)
+                self._running.clear()  # a handler that is stuck must not end the worker
+                continue
+            try:
+                await self._register(current)
+                session, failures = current, 0
+            except FitzError as error:
+                self._withdraw()  # a 300 without an answer may have succeeded
+                engine.event(FitzEvent(name="fitz.rpc.restore_failed", route=self.pattern, error=error))
+                await sleep(engine.clock, engine.delay(GAP_BACKOFF, failures))
+                failures += 1
+
+    async def idle(self, late: Seconds, over: asyncio.Future[Any]) -> None:
+        """Waits until no handler runs and no call can come, at most until that instant or event."""
+        clock = self._engine.clock
+        while (self.enlistments or self._running) and not clock.reached(late) and not over.done():
+            await first(clock, late - clock.now(), self._fewer.next, over)
+
+    async def finish(self) -> None:
+        """Drains, and waits until the broker has the last frames, so that the process may end."""
+        engine = self._engine
+        await asyncio.shield(self.drain())
+        await engine.window.confirm(engine.clock.now() + engine.request_timeout)
+
+    def _withdraw(self) -> None:
+        for enlistment in self.enlistments:
+            enlistment.withdraw()
+
+    def take(self, invocation: Invocation) -> bool:
+        """Starts the handler for a call. False: there is no place."""
+
+        def ended(task: asyncio.Task[bytes]) -> None:
+            self._running.discard(invocation)
+            invocation.ended(task)
+            self.settle()
+
+        if self._closed or len(self._running) >= self.concurrency:
+            return False
+        self._running.add(invocation)
+        asyncio.create_task(invocation.run(self._handler), context=self._context.copy()).add_done_callback(ended)
+        return True
+
+    def settle(self) -> None:
+        """Looks whether the worker is drained."""
+        self._fewer.ring()
+        if not (self._serving or self.enlistments or self._running or self._drained.done()):
+            self._engine.state(Rpc).workers.remove(self)
+            self._drained.set_result(None)
+
+    def drain(self) -> asyncio.Future[None]:
+        """Lets no new call come. Returns what is done when the last handler has ended."""
+        self._engine.check_process()
+        self._serving = False
+        if self._keeping is not None:
+            self._keeping.cancel()
+        self._withdraw()
+        self.settle()
+        return self._drained
+
+    def close(self) -> None:
+        self.drain()
+        self._closed = True
+        for invocation in self._running:
+            invocation.cancel()

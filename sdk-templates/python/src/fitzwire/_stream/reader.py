@@ -1,0 +1,275 @@
+from __future__ import annotations
+
+from collections.abc import AsyncGenerator, Awaitable, Callable, Sequence
+from dataclasses import dataclass, field, replace
+from datetime import datetime, timedelta
+from enum import IntEnum
+from functools import partial
+from itertools import pairwise, takewhile
+from typing import Final, TypeVar
+
+from .._base.codec import Codec
+from .._base.error import FitzError, changed
+from .._base.failures import invalid, naming, subscription_lost, violation
+from .._base.pattern import WILDCARDS
+from .._core.engine import Engine
+from .._core.method import EPOCH, SECOND_MS, encode_instant
+from .._core.options import check_number
+from .._core.session import encode
+from .._gen import stream as wire
+from .._gen.bounds import STREAM_FETCH_WAIT_MS_MAX, STREAM_READ_ITEMS_MAX
+from .._transfer.attachment import Attachment
+from .._transfer.bodies import Payloads, body_of, payloads_of
+from .removals import Removals
+
+T = TypeVar("T")
+
+FETCH: Final = replace(wire.STREAM_FETCH, name=wire.STREAM_READ.name)
+"""FETCH under the name by which errors and hooks know it."""
+
+CONDITIONS: Final = Codec(write=wire.write_stream_conditions, read=wire.read_stream_conditions)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class StreamRecord:
+    """A record that was read."""
+
+    route: str
+    offset: int
+    """In its log."""
+    area_offset: int
+    """Among the logs of its area."""
+    realm_offset: int
+    """Among the logs of its realm."""
+    global_offset: int | None
+    """Among all logs. None unless the realm of the selector is a wildcard."""
+    position: int
+    """From which a read of the same selector goes on behind this record."""
+    body: bytes
+    metadata: bytes
+    created_at: datetime
+    """Wall clock of the broker at the commit."""
+    attachment: Attachment | None = None
+    """The payload that was appended with the record."""
+
+
+class Axis(IntEnum):
+    """The offsets by which a selector is read. It is the number of segments in front of the first wildcard."""
+
+    GLOBAL = 0
+    REALM = 1
+    AREA = 2
+    RESOURCE = 3
+
+
+def axis_of(selector: str) -> Axis:
+    segments = selector.partition("://")[2].split("/")
+    return Axis(len(list(takewhile(lambda segment: segment not in WILDCARDS, segments))))
+
+
+def creation_time(unix_ms: int) -> datetime:
+    try:
+        return EPOCH + timedelta(milliseconds=unix_ms)
+    except OverflowError:
+        raise violation("created_at is not a time") from None
+
+
+def stream_record(fetched: wire.StreamFetchedRecord, axis: Axis) -> StreamRecord:
+    offsets = (fetched.global_offset, fetched.realm_offset, fetched.area_offset, fetched.resource_offset)
+    if (offset := offsets[axis]) is None:
+        raise violation("a record of a global read without its global offset")
+    return StreamRecord(
+        route=fetched.concrete_route,
+        offset=fetched.resource_offset,
+        area_offset=fetched.area_offset,
+        realm_offset=fetched.realm_offset,
+        global_offset=fetched.global_offset,
+        position=offset + 1,
+        body=fetched.body,
+        metadata=fetched.metadata,
+        created_at=creation_time(fetched.created_at),
+    )
+
+
+def last_record(route: str, entry: wire.StreamEntry) -> StreamRecord:
+    """Returns the record of a LAST reply."""
+    fetched = wire.StreamFetchedRecord(
+        concrete_route=route,
+        resource_offset=entry.resource_offset,
+        area_offset=entry.area_offset or 0,
+        realm_offset=entry.realm_offset or 0,
+        created_at=entry.created_at,
+        body=entry.body,
+        metadata=entry.metadata or b"",
+    )
+    return stream_record(fetched, Axis.RESOURCE)
+
+
+async def with_payloads(engine: Engine, record: StreamRecord, payloads: Payloads) -> StreamRecord:
+    """Returns a record with the large body and the attachment that its reply names for it."""
+    body = await body_of(engine, record.route, record.body, payloads)
+    return replace(record, body=body, attachment=payloads.attachment)
+
+
+@dataclass(slots=True, kw_only=True)
+class Reading:
+    """What a reader was asked for, and what its loops have learned of the broker's data."""
+
+    selector: str
+    from_: int
+    types: Sequence[str] | None
+    except_types: Sequence[str] | None
+    type_prefix: str | None
+    page_size: int | None
+    from_end: bool
+    since: datetime | None
+    data_id: int | None
+    fail_on_removed: bool
+    follow: bool
+
+    start: int | None = None
+    """The position that from_end or since has turned out to be."""
+    known_end: int = 0
+    """The largest end that the broker has reported."""
+    removals: Removals = field(default_factory=Removals)
+
+    def not_before_start(self, position: int) -> int:
+        return position if self.start is None else max(position, self.start)
+
+    def request(self) -> wire.StreamFetchRequest:
+        """Returns a FETCH without its position, or raises what is wrong with the selector or the options."""
+        check_number("from_", self.from_, 0, None)
+        if (self.from_ > 0) + bool(self.from_end) + (self.since is not None) > 1:
+            raise invalid("give only one of from_, from_end and since")
+        limit = STREAM_READ_ITEMS_MAX if self.page_size is None else self.page_size
+        request = wire.StreamFetchRequest(
+            selector=self.selector,
+            position=self.from_,
+            limit=check_number("page_size", limit, 1, STREAM_READ_ITEMS_MAX),
+            filter=self._filter(),
+            wait=STREAM_FETCH_WAIT_MS_MAX if self.follow else 0,
+            data_id=check_number("data_id", self.data_id or 0, 0, None) or None,
+            known_end=self.from_ if self.data_id else 0,
+            fail_on_removed=bool(self.fail_on_removed),
+        )
+        encode(FETCH, request)
+        return request
+
+    def locating(self) -> wire.StreamLocateRequest | None:
+        """Returns the LOCATE that must come before the first FETCH, if any."""
+        if self.start is not None or not (self.from_end or self.since is not None):
+            return None
+        since = None if self.since is None else encode_instant("since", self.since)
+        return wire.StreamLocateRequest(selector=self.selector, since=since)
+
+    def _filter(self) -> bytes | None:
+        if isinstance(self.types, str) or isinstance(self.except_types, str):
+            raise invalid("types and except_types must be sequences of strings, not a string")
+        clauses: list[wire.StreamCondition] = []
+        if self.types:
+            clauses.append(wire.StreamConditionAnyOf(choices=tuple(wire.StreamChoice(text=one) for one in self.types)))
+        clauses += [wire.StreamConditionDifferent(text=one) for one in self.except_types or ()]
+        if self.type_prefix:
+            clauses.append(wire.StreamConditionStartsWith(text=self.type_prefix))
+        try:
+            return CONDITIONS.encode(wire.StreamConditions(clauses=tuple(clauses))) if clauses else None
+        except ValueError as error:
+            raise invalid(error) from None
+
+
+class StreamReader:
+    """Reads the logs of a selector in one order, with `async for`. It runs one loop at a time.
+
+    Every loop goes on from the position, also after one that was left, was cancelled or has failed.
+    """
+
+    def __init__(self, engine: Engine, reading: Reading, position: int) -> None:
+        self._engine = engine
+        self._reading = reading
+        self._position = position
+
+    @property
+    def position(self) -> int:
+        """Where the reader goes on: behind the last record that it has yielded, and what it has passed over since.
+
+        Store it with `data_id`. As `from_` of the same selector it stays valid until the broker's data is restored.
+        """
+        return self._reading.not_before_start(self._position)
+
+    @property
+    def data_id(self) -> int | None:
+        """The identity of the data that the position belongs to, or None until it is known. A restore changes it."""
+        return self._reading.data_id or None
+
+    async def __aiter__(self) -> AsyncGenerator[StreamRecord, None]:
+        reading = self._reading
+        with naming(FETCH, reading.selector):
+            request, locate = reading.request(), reading.locating()
+            if self._engine.closed is not None:
+                raise changed(self._engine.closed)
+        if locate is not None:
+            location = await self._retrying(partial(self._engine.ask, wire.STREAM_LOCATE, locate))
+            reading.data_id = reading.data_id or location.data_id
+            reading.start = location.position
+        axis = axis_of(reading.selector)
+        while True:
+            request.position = self.position
+            request.data_id = self.data_id
+            request.known_end = max(request.known_end, reading.known_end)
+            page, records = await self._retrying(partial(self._fetch, request, axis))
+            reading.data_id = page.data_id
+            reading.known_end = max(request.known_end, page.end)
+            reading.removals.add(self._engine, reading.selector, page.removed)
+            for index, record in enumerate(records):
+                if page.files is not None and (record := await self._complete(page, index, record)) is None:
+                    break
+                self._position = record.position
+                yield record
+            else:
+                self._position = page.next
+                if not reading.follow and not has_more(request, page):
+                    return
+            if reading.follow:
+                continue
+            if axis == Axis.GLOBAL and request.until is None:  # or a busy broker could keep it reading forever
+                request.until = page.end
+
+    async def _complete(self, page: wire.StreamFetchReply, index: int, record: StreamRecord) -> StreamRecord | None:
+        """Returns a record with its files. None: it was removed while the loop was busy, so the page is out of date."""
+        with naming(FETCH, self._reading.selector):
+            try:
+                return await self._retrying(
+                    partial(with_payloads, self._engine, record, payloads_of(page.files, index))
+                )
+            except FitzError as error:
+                if index > 0 and error.code == "attachment.not_found":
+                    return None
+                raise
+
+    async def _retrying(self, ask: Callable[[], Awaitable[T]]) -> T:
+        """A follower repeats a request after every transient error, and ends like a subscription (S-62)."""
+        if not self._reading.follow:
+            return await ask()
+        try:
+            return await self._engine.persist(FETCH, self._reading.selector, ask)
+        except FitzError as error:
+            if error.code == "conn.closed":
+                raise subscription_lost(self._reading.selector, "client_closed", 0, error) from error
+            raise
+
+    async def _fetch(
+        self, request: wire.StreamFetchRequest, axis: Axis
+    ) -> tuple[wire.StreamFetchReply, list[StreamRecord]]:
+        """Asks for one page, and checks that it leads on (S-61)."""
+        with self._engine.operating(FETCH, request.selector):
+            page = await self._engine.exchange(FETCH, request, request.wait / SECOND_MS)
+            records = [stream_record(one, axis) for one in page.records]
+            positions = [request.position, *(record.position for record in records)]
+            ordered = all(before < after for before, after in pairwise(positions)) and page.next >= positions[-1]
+            if not ordered or (has_more(request, page) and page.next == request.position):
+                raise violation("the page cursor does not advance")
+        return page, records
+
+
+def has_more(request: wire.StreamFetchRequest, page: wire.StreamFetchReply) -> bool:
+    return page.next < (page.end if request.until is None else min(page.end, request.until))

@@ -1,0 +1,1 @@
+"""Attachments and large bodies, and the second session that carries them."""

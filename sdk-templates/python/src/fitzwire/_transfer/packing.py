@@ -1,0 +1,82 @@
+"""Sends the entries of a batch, or the parts of a commit, as one upload when they exceed a record (T-44)."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import TYPE_CHECKING, TypeVar
+
+from .._base.error import FitzError
+from .._base.failures import invalid
+from .._gen.bounds import BATCH_UPLOAD_BYTES_MAX, QUEUE_BATCH_MAX
+from .._gen.commit import COMMIT_APPLY, CommitApplyRequest, CommitPartCheck
+from .._gen.queue import QUEUE_ENQUEUE_BATCH, QueueEnqueueBatchRequest
+from .._gen.session import Capability
+from .bodies import NO_ID, SMALL_BODY, Cargo, check_body_max, upload_bodies
+from .files import upload
+
+if TYPE_CHECKING:
+    from .._core.engine import Engine
+
+Q = TypeVar("Q", bound=QueueEnqueueBatchRequest | CommitApplyRequest)
+
+
+def may_pack(engine: Engine, error: FitzError) -> bool:
+    """Whether a request may have failed, unsent, only because of its size. `pack` finds any other cause again."""
+    unsent = error.code == "config.invalid" and error.outcome == "rejected" and error.part is None
+    return unsent and engine.offers(Capability.WORKERS) and engine.offers(Capability.TRANSFER)
+
+
+async def pack(engine: Engine, cargo: Cargo[Q], error: FitzError) -> Q:
+    """Uploads the items of a request that has failed with an error, and returns the request that names the upload."""
+    moved = {index: NO_ID for index, item in enumerate(cargo.items) if len(item.body) > SMALL_BODY}
+    draft = cargo.assemble(moved)
+    if is_valid(cargo, draft):
+        raise error
+    if len(cargo.items) > QUEUE_BATCH_MAX:
+        raise invalid(f"a batch has at most {QUEUE_BATCH_MAX} entries (queue_batch_max), not {len(cargo.items)}")
+    cargo.check(emptied(draft, NO_ID))
+    content = bytearray()
+    for index, item in enumerate(cargo.items):
+        try:
+            if index in moved:
+                check_body_max(engine, item.body)
+            value = encode_item(draft, index)
+        except FitzError as mistake:
+            raise cargo.blame(mistake, index) from None
+        content += len(value).to_bytes(4) + value
+        if len(content) > BATCH_UPLOAD_BYTES_MAX:
+            raise invalid(f"a batch or commit has at most {BATCH_UPLOAD_BYTES_MAX} bytes (batch_upload_bytes_max)")
+    request = await upload_bodies(engine, cargo, moved)
+    return emptied(request, (await upload(engine, upload_route(request), content, is_body=True)).id)
+
+
+def is_valid(cargo: Cargo[Q], request: Q) -> bool:
+    try:
+        cargo.check(request)
+    except FitzError:
+        return False
+    return True
+
+
+def encode_item(request: QueueEnqueueBatchRequest | CommitApplyRequest, index: int) -> bytes:
+    """Returns the value of a request that holds only one of the items."""
+    try:
+        if isinstance(request, CommitApplyRequest):
+            return COMMIT_APPLY.request.encode(CommitApplyRequest(parts=(request.parts[index],), wait=0))
+        return QUEUE_ENQUEUE_BATCH.request.encode(QueueEnqueueBatchRequest(route="", entries=(request.entries[index],)))
+    except ValueError as error:
+        raise invalid(error) from None
+
+
+def emptied(request: Q, file: str) -> Q:
+    """Returns a request in which a file stands for the items."""
+    if isinstance(request, CommitApplyRequest):
+        return replace(request, parts=(), upload=file)
+    return replace(request, entries=(), upload=file)
+
+
+def upload_route(request: QueueEnqueueBatchRequest | CommitApplyRequest) -> str:
+    """Returns a route that the request writes to, because an upload needs that permission."""
+    if isinstance(request, QueueEnqueueBatchRequest):
+        return request.route
+    return next((part for part in request.parts if not isinstance(part, CommitPartCheck)), request.parts[0]).route
