@@ -11,7 +11,6 @@ from .._core.subscription import Notice, NoticeSubscription, decoders, subscribe
 from .._gen import schedule as wire
 from .._gen.defaults import SUBSCRIPTION_BUFFER
 from .._gen.routes import SCHEDULE_ROUTES
-from .._gen.schedule_methods import ScheduleEntry as ScheduleEntry  # pickles of 0.1.0 name this module
 from .._gen.schedule_methods import ScheduleMethods
 
 OCCURRENCES: Final = Source(
