@@ -236,7 +236,7 @@ def test_exit_flushes_the_outbox_of_a_stopped_event_loop_and_reports_a_closed_on
         import asyncio, atexit, os, sys, warnings
         @atexit.register  # before the SDK's function, so it runs afterwards
         def count():
-            print(outboxes[0]._courier.counts["accepted"])
+            print(outboxes[0]._sender.counts["accepted"])
             os._exit(0)
         import fitzwire
         warnings.simplefilter("ignore", ResourceWarning)

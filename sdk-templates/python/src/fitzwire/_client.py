@@ -29,7 +29,7 @@ from ._queue.outbox_sender import Outboxes
 from ._rpc.calls import Rpc, calls_in
 from ._rpc.client import RpcClient
 from ._schedule.client import ScheduleClient
-from ._signals import Shutdown
+from ._signals import SignalDrain
 from ._stream.client import StreamClient
 from ._transfer.attachment import Attachment, Content, check_attachment
 from ._transfer.files import read, upload
@@ -191,7 +191,7 @@ class Client:
         the client is closed, it drains the rest and raises that error. Call it in the main thread. It restores the
         signal handlers.
         """
-        shutdown = Shutdown(self._engine)
+        shutdown = SignalDrain(self._engine)
         with trapping(shutdown.request):
             await shutdown.run()
 

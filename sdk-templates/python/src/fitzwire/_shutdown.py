@@ -47,8 +47,8 @@ async def drain(engine: Engine) -> None:
         for drained in serving:  # first: handlers may need the client
             await first(engine.clock, None, drained, engine.life)
         outboxes.sealed = closed
-        for courier in list(outboxes.holding):
-            await courier.drain(closed)
+        for sender in list(outboxes.holding):
+            await sender.drain(closed)
         reject_new_work(engine)
         engine.set_status("draining")
         if engine.latest is not None and engine.latest.over is None:
@@ -71,12 +71,12 @@ async def close(engine: Engine) -> None:
         await engine.state(Leases).release_all(session, closed, timeout / 2)
         await consumers.end_jobs(begun + timeout / 4)
         await consumers.await_replies(session, late)
-        for courier in list(engine.state(Outboxes).holding):
-            await courier.flush(closed, late)
+        for sender in list(engine.state(Outboxes).holding):
+            await sender.flush(closed, late)
         await engine.window.confirm(late)  # a program that must know calls flush
     engine.life.set_result(None)
     for consumer in list(consumers.running):
-        consumer.settler.abandon()
+        consumer.outcomes.abandon()
     engine.stop_reconnecting()
     link.close(closed)  # first, or transfers would see the end of their ticket as a lost connection
     if session is not None:
@@ -94,8 +94,8 @@ def reject_new_work(engine: Engine) -> FitzError:
     closed = engine.closed = engine.closed or failure("conn.closed", "the client was closed")
     outboxes = engine.state(Outboxes)
     outboxes.sealed = closed
-    for courier in list(outboxes.holding):
-        courier.seal(closed)
+    for sender in list(outboxes.holding):
+        sender.seal(closed)
     engine.moved.ring()
     engine.window.wake()
     for close_observer in list(engine.state(Observers).closers):

@@ -17,7 +17,7 @@ SLOW_DRAIN: Final = 5
 """After so many seconds a drain logs what it waits for. Docker kills a process after 10."""
 
 
-class Shutdown:
+class SignalDrain:
     """Drains a client at the first signal, and closes it at the second. It is made on the client's event loop."""
 
     def __init__(self, engine: Engine) -> None:
@@ -39,7 +39,7 @@ class Shutdown:
     def _report_delay(self) -> None:
         engine = self._engine
         busy = sum(consumer.handling for consumer in engine.state(Consumers).running)
-        held = sum(len(courier.batches) for courier in engine.state(Outboxes).holding)
+        held = sum(len(sender.batches) for sender in engine.state(Outboxes).holding)
         if busy or held:
             text = "still draining (busy consumers: %d, outbox messages: %d, connection: %s); a second signal closes"
             log.warning(text, busy, held, engine.status.state)

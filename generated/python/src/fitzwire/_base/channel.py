@@ -12,7 +12,7 @@ from .error import FitzError, changed
 T = TypeVar("T")
 
 
-class Stream(AsyncIterator[T], Generic[T]):
+class Channel(AsyncIterator[T], Generic[T]):
     """Items for a reader, who gets them in order and waits for those to come. It ends behind its last item.
 
     `overflow` returns what there is for the reader when there is no room for further items. `closed` is called when the
@@ -24,8 +24,8 @@ class Stream(AsyncIterator[T], Generic[T]):
         check: Callable[[], None],
         most: int,
         overflow: Callable[[list[T], list[T]], Iterable[T]],
-        closed: Callable[[Stream[T]], object],
-        start: Callable[[Stream[T]], None] | None = None,
+        closed: Callable[[Channel[T]], object],
+        start: Callable[[Channel[T]], None] | None = None,
     ) -> None:
         check()
         self._check = check

@@ -10,7 +10,7 @@ from dataclasses import dataclass, replace
 from typing import Any, Final, TypeVar, cast
 from weakref import WeakSet
 
-from .._base.channel import Stream
+from .._base.channel import Channel
 from .._base.clock import Bell, Clock, Scope, Seconds, first, foreign, sleep
 from .._base.error import FitzError, changed
 from .._base.failures import code_of, failure, hide, invalid, is_transient, is_unsent, named, naming, overloaded
@@ -105,7 +105,7 @@ class Engine:
         self.extract = overridden(options.hooks, "extract")
         self.window: Window = Window(self, barrier)
         self.status: ConnStatus = ConnStatus(state="connecting")
-        self.readers: WeakSet[Stream[ConnStatus]] = WeakSet()
+        self.readers: WeakSet[Channel[ConnStatus]] = WeakSet()
         self.latest: Session | None = None
         """The newest session, also while it takes no new calls."""
         self.queued: int = 0
@@ -548,10 +548,10 @@ def call_hook(hook: Callable[[A], T], argument: A) -> T | None:
 
 def follow(
     engine: Engine,
-    readers: WeakSet[Stream[T]],
+    readers: WeakSet[Channel[T]],
     current: Callable[[], T],
     over: Callable[[], bool],
-) -> Stream[T]:
+) -> Channel[T]:
     """Yields the current status and then every change. A reader that falls behind misses the oldest ones and sees how
     many.
     """
@@ -560,10 +560,10 @@ def follow(
         oldest, following, *rest = cast(list[Any], unread + items)
         return [replace(following, missed=oldest.missed + following.missed + 1), *rest]
 
-    def start(stream: Stream[T]) -> None:
-        readers.add(stream)
-        stream.put(current())
+    def start(channel: Channel[T]) -> None:
+        readers.add(channel)
+        channel.put(current())
         if over():
-            stream.end()
+            channel.end()
 
-    return Stream(engine.check_process, engine.options.status_events, overflow, readers.discard, start)
+    return Channel(engine.check_process, engine.options.status_events, overflow, readers.discard, start)

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import Any, Final, Literal, TypeAlias
 
-from .._base.channel import Stream
+from .._base.channel import Channel
 from .._base.clock import sleep
 from .._base.error import FitzError, SubscriptionLost
 from .._base.failures import is_unsent, subscription_lost
@@ -93,7 +93,7 @@ class NoticeSubscription(AsyncIterator[NoticeEvent]):
     back. It ends when it is closed or when the program has no reference to it any more.
     """
 
-    def __init__(self, engine: Engine, pattern: str, items: Stream[NoticeEvent]) -> None:
+    def __init__(self, engine: Engine, pattern: str, items: Channel[NoticeEvent]) -> None:
         self.pattern = pattern
         """What was subscribed to."""
         self._engine = engine
@@ -128,7 +128,7 @@ class Keeper:
     """Keeps a registration for a subscription (N-15), to which it has no reference, so that a dropped one ends."""
 
     def __init__(self, engine: Engine, source: Source[NoticeEvent], pattern: str, buffer: int, merged: bool) -> None:
-        self.items: Stream[NoticeEvent] = Stream(engine.check_process, buffer, gap_for, self._stop)
+        self.items: Channel[NoticeEvent] = Channel(engine.check_process, buffer, gap_for, self._stop)
         self._engine = engine
         self._source = source
         self._pattern = pattern

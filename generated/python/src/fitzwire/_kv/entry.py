@@ -19,7 +19,7 @@ from .._durable.writing import write
 from .._gen import kv as wire
 from .._gen.bounds import KV_KEY_BYTES_MAX, KV_TTL_MS_MAX, KV_VALUE_BYTES_MAX
 from .._transfer.attachment import Attachment
-from .._transfer.bodies import Cargo, Item, body_of, may_need_files, payloads_of, stow
+from .._transfer.bodies import Item, RequestDraft, body_of, may_need_files, payloads_of, upload_large_bodies
 
 Q = TypeVar("Q", bound=wire.KvWriteRequest | wire.KvPutRequest | wire.KvInsertRequest)
 
@@ -65,8 +65,8 @@ def value_item(route: str, key: bytes, value: bytes, attachment: Attachment | No
     return Item(route, value, KV_VALUE_BYTES_MAX - size_of(route) - len(key), attachment)
 
 
-async def stow_value(engine: Engine, op: OneWay[Q], attachment: Attachment | None, request: Q) -> Q:
-    """Is `stow` for a request that writes one key."""
+async def upload_large_value(engine: Engine, op: OneWay[Q], attachment: Attachment | None, request: Q) -> Q:
+    """Is `upload_large_bodies` for a request that writes one key."""
     if not may_need_files(request.value, attachment):
         check_sizes(request.route, request.key, request.value)
         return request
@@ -76,13 +76,13 @@ async def stow_value(engine: Engine, op: OneWay[Q], attachment: Attachment | Non
         encode(op, built)
 
     check(op, request.route)
-    cargo = Cargo(
+    draft = RequestDraft(
         items=[value_item(request.route, request.key, request.value, attachment)],
         file=wire.KvFile,
         build=lambda bodies, files: replace(request, value=bodies[0], files=files),
         check=check_request,
     )
-    return await stow(engine, cargo)
+    return await upload_large_bodies(engine, draft)
 
 
 async def read_key(engine: Engine, route: str, key: Data) -> KvEntry | None:
@@ -121,7 +121,7 @@ async def write_key(
             ttl=ttl_ms(ttl),
             if_version=condition("if_version", if_version),
         )
-        request = await stow_value(engine, op, attachment, request)
+        request = await upload_large_value(engine, op, attachment, request)
 
         def request_for(wait: int) -> wire.KvWriteRequest:
             request.wait = wait

@@ -22,7 +22,7 @@ from .._gen.commit import CommitLevel
 from .._gen.queue_methods import QueueEntry, encode_queue_entry
 from .._gen.session import Capability
 from .outbox_batches import OUTBOX, Held
-from .outbox_sender import Courier, Outboxes
+from .outbox_sender import Outboxes, OutboxSender
 
 OutboxFull: TypeAlias = Literal["block", "fail", "drop"]
 """What `put` does when an outbox is full: wait for room, raise `request.overload`, or discard the new message."""
@@ -89,7 +89,7 @@ class Outbox:
         self._full = terms.full
         self._max_messages = terms.max_messages
         self._max_bytes = terms.max_bytes
-        self._courier = Courier(engine, terms.route, terms.level, resend=terms.in_doubt == "resend")
+        self._sender = OutboxSender(engine, terms.route, terms.level, resend=terms.in_doubt == "resend")
 
     async def put(self, body: Data) -> int:
         """Copies a message into the outbox and returns its number, from 1, without waiting for the broker.
@@ -100,27 +100,27 @@ class Outbox:
 
     async def put_entry(self, entry: QueueEntry) -> int:
         """Is `put` for a message with options."""
-        engine, courier = self._engine, self._courier
+        engine, sender = self._engine, self._sender
         with engine.operating(OUTBOX, self._route):
             self._check_open()
             engine.require(Capability.LEVELS)
             message = self._prepare(entry)
             while self._full == "block" and not self._has_room(message):
-                await courier.changed.wait()
+                await sender.changed.wait()
                 self._check_open()
             if self._has_room(message):
-                number = courier.add(message)
+                number = sender.add(message)
             elif self._full == "fail":
                 raise failure("request.overload", "the outbox is full")
             else:
                 number = 0
-                courier.lose("dropped", 1)
+                sender.lose("dropped", 1)
             await engine.window.pace()
             return number
 
     def _prepare(self, entry: QueueEntry) -> Held:
         """Checks a message, and adds the headers of the `inject` hook if they fit."""
-        engine, batches, plain = self._engine, self._courier.batches, encode_queue_entry(OUTBOX, entry)
+        engine, batches, plain = self._engine, self._sender.batches, encode_queue_entry(OUTBOX, entry)
         if engine.inject is not None and (added := call_hook(injected, engine.inject)):
             with suppress(FitzError):  # an error of the message itself is raised below
                 return batches.measure(engine, with_headers(plain, added))
@@ -128,11 +128,11 @@ class Outbox:
 
     def _check_open(self) -> None:
         self._engine.check_process()
-        if (reason := self._courier.sealed or self._engine.state(Outboxes).sealed) is not None:
+        if (reason := self._sender.sealed or self._engine.state(Outboxes).sealed) is not None:
             raise changed(reason)
 
     def _has_room(self, message: Held) -> bool:
-        held = self._courier.batches
+        held = self._sender.batches
         return not held or (len(held) < self._max_messages and held.size + message.size <= self._max_bytes)
 
     async def wait(self, number: int, level: Level) -> None:
@@ -141,23 +141,23 @@ class Outbox:
         It raises `conn.lost` with the outcome `unknown` if `in_doubt="drop"` has abandoned the message,
         and the outbox's error if that ended first.
         """
-        courier = self._courier
+        sender = self._sender
         with self._engine.operating(OUTBOX, self._route):
             self._engine.check_process()
-            if level_of(level) > courier.level:
+            if level_of(level) > sender.level:
                 raise invalid(f"the level {level} is above that of the outbox")
-            if check_number("number", number, 0, courier.batches.newest) == 0:
+            if check_number("number", number, 0, sender.batches.newest) == 0:
                 raise failure("request.overload", "the message was dropped")
             while True:
-                if number in courier.lost:
+                if number in sender.lost:
                     raise failure("conn.lost", "the broker has forgotten whether it has the message")
-                if number <= (courier.accepted if level == "accepted" else courier.reached):
+                if number <= (sender.accepted if level == "accepted" else sender.reached):
                     return
-                if courier.error is not None and number <= courier.doubted:
-                    raise changed(courier.error, outcome="unknown")
-                if courier.error is not None:
-                    raise changed(courier.error)
-                await courier.changed.wait()
+                if sender.error is not None and number <= sender.doubted:
+                    raise changed(sender.error, outcome="unknown")
+                if sender.error is not None:
+                    raise changed(sender.error)
+                await sender.changed.wait()
 
     async def drain(self, timeout: Seconds | timedelta | None = None) -> OutboxCounts:
         """Takes no more messages, waits until all have reached the outbox's level, and returns the counts.
@@ -167,6 +167,6 @@ class Outbox:
         """
         self._engine.check_process()
         drained = failure("handle.stale", "the outbox was drained")
-        await self._courier.drain(drained, None if timeout is None else seconds_of(timeout))
-        self._courier.end(drained)
-        return OutboxCounts(**self._courier.counts)
+        await self._sender.drain(drained, None if timeout is None else seconds_of(timeout))
+        self._sender.end(drained)
+        return OutboxCounts(**self._sender.counts)

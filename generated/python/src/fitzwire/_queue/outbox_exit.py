@@ -18,17 +18,17 @@ from .._base.logging import log, log_event
 from .._core.engine import Engine
 
 if TYPE_CHECKING:
-    from .outbox_sender import Courier
+    from .outbox_sender import OutboxSender
 
-HOLDING: Final[dict[Courier, Engine]] = {}
+HOLDING: Final[dict[OutboxSender, Engine]] = {}
 """The outboxes of this process that hold messages."""
 
 if hasattr(os, "register_at_fork"):
     os.register_at_fork(after_in_child=HOLDING.clear)
 
 
-def flush_at_exit(courier: Courier, engine: Engine) -> None:
-    HOLDING[courier] = engine
+def flush_at_exit(sender: OutboxSender, engine: Engine) -> None:
+    HOLDING[sender] = engine
     if parent_process() is not None:
         watch_child(os.getpid())
 
@@ -73,8 +73,8 @@ def flush_all() -> None:
         for engine in set(HOLDING.values()):
             close_from_outside(engine)
     finally:
-        for courier in list(HOLDING):  # without a working event loop, no hook can be called
-            event = courier.abandonment(len(courier.batches), failure("conn.closed", "the process is exiting"))
+        for sender in list(HOLDING):  # without a working event loop, no hook can be called
+            event = sender.abandonment(len(sender.batches), failure("conn.closed", "the process is exiting"))
             log_event(event, "", hooked=False)
         HOLDING.clear()
 

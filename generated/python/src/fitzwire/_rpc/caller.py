@@ -10,7 +10,7 @@ from contextlib import aclosing, suppress
 from functools import partial
 from math import ceil, inf
 
-from .._base.channel import Stream
+from .._base.channel import Channel
 from .._base.clock import TICK, Scope, Seconds, first
 from .._base.codec import encode_record
 from .._base.error import FitzError, changed
@@ -80,7 +80,7 @@ class Calling:
 
     def _new_call(self) -> Outgoing:
         # Frames are bounded by their bytes, not by their number (P-42).
-        return Outgoing(Stream(self._engine.check_process, sys.maxsize, lambda rest, _: rest, lambda _: None))
+        return Outgoing(Channel(self._engine.check_process, sys.maxsize, lambda rest, _: rest, lambda _: None))
 
     # Sending.
 

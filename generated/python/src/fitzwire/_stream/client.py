@@ -21,7 +21,7 @@ from .._gen import stream as wire
 from .._gen.bounds import RECORD_VALUE_MAX, STREAM_APPEND_RECORDS_MAX, STREAM_RECORD_BYTES_MAX
 from .._gen.stream_methods import StreamMethods
 from .._transfer.attachment import Attachment
-from .._transfer.bodies import Cargo, Item, may_need_files, payloads_of, stow
+from .._transfer.bodies import Item, RequestDraft, may_need_files, payloads_of, upload_large_bodies
 from .reader import Reading, StreamReader, StreamRecord, last_record, with_payloads
 
 APPEND: Final = replace(wire.STREAM_APPEND_BATCH, name=wire.STREAM_APPEND.name)
@@ -80,9 +80,9 @@ def record_item(route: str, body: bytes, metadata: bytes, attachment: Attachment
     return Item(route, body, STREAM_RECORD_BYTES_MAX - size_of(route) - len(metadata), attachment)
 
 
-def cargo_of(
+def draft_of(
     batch: wire.StreamAppendBatchRequest, attachment: Attachment | None
-) -> Cargo[wire.StreamAppendBatchRequest]:
+) -> RequestDraft[wire.StreamAppendBatchRequest]:
     def build(bodies: list[bytes], files: Any) -> wire.StreamAppendBatchRequest:
         records = tuple(replace(record, body=body) for record, body in zip(batch.records, bodies, strict=True))
         return replace(batch, records=records, files=files)
@@ -93,7 +93,7 @@ def cargo_of(
 
     check(APPEND, batch.route)
     items = [record_item(batch.route, record.body, record.metadata, attachment) for record in batch.records]
-    return Cargo(items=items, file=wire.StreamFile, build=build, check=check_records, separate=True)
+    return RequestDraft(items=items, file=wire.StreamFile, build=build, check=check_records, separate=True)
 
 
 def append_of(batch: wire.StreamAppendBatchRequest, index: int, session: int, first: int) -> wire.StreamAppendRequest:
@@ -141,7 +141,7 @@ async def append(
         if attachment is not None and len(entries) != 1:
             raise invalid(f"an append with an attachment needs exactly one entry, not {len(entries)}")
         if any(may_need_files(record.body, attachment) for record in batch.records):
-            batch = await stow(engine, cargo_of(batch, attachment))
+            batch = await upload_large_bodies(engine, draft_of(batch, attachment))
         if fits_one_request(engine, batch):
             return (await write(engine, APPEND, request_for)).first_offset
         transaction = Transaction(engine, APPEND, route)

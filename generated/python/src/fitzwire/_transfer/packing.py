@@ -13,7 +13,7 @@ from .._gen.bounds import BATCH_UPLOAD_BYTES_MAX, QUEUE_BATCH_MAX
 from .._gen.commit import COMMIT_APPLY, CommitApplyRequest, CommitPartCheck
 from .._gen.queue import QUEUE_ENQUEUE_BATCH, QueueEnqueueBatchRequest
 from .._gen.session import Capability
-from .bodies import NO_ID, SMALL_BODY, Cargo, check_body_max, upload_bodies
+from .bodies import NO_ID, SMALL_BODY, RequestDraft, check_body_max, upload_bodies
 from .files import upload
 
 if TYPE_CHECKING:
@@ -28,33 +28,33 @@ def may_pack(engine: Engine, error: FitzError) -> bool:
     return unsent and engine.offers(Capability.WORKERS) and engine.offers(Capability.TRANSFER)
 
 
-async def pack(engine: Engine, cargo: Cargo[Q], error: FitzError) -> Q:
+async def pack(engine: Engine, draft: RequestDraft[Q], error: FitzError) -> Q:
     """Uploads the items of a request that has failed with an error, and returns the request that names the upload."""
-    moved = {index: NO_ID for index, item in enumerate(cargo.items) if len(item.body) > SMALL_BODY}
-    draft = cargo.assemble(moved)
-    if is_valid(cargo, draft):
+    moved = {index: NO_ID for index, item in enumerate(draft.items) if len(item.body) > SMALL_BODY}
+    unpacked = draft.assemble(moved)
+    if is_valid(draft, unpacked):
         raise error
-    if len(cargo.items) > QUEUE_BATCH_MAX:
-        raise invalid(f"a batch has at most {QUEUE_BATCH_MAX} entries (queue_batch_max), not {len(cargo.items)}")
-    cargo.check(emptied(draft, NO_ID))
+    if len(draft.items) > QUEUE_BATCH_MAX:
+        raise invalid(f"a batch has at most {QUEUE_BATCH_MAX} entries (queue_batch_max), not {len(draft.items)}")
+    draft.check(emptied(unpacked, NO_ID))
     content = bytearray()
-    for index, item in enumerate(cargo.items):
+    for index, item in enumerate(draft.items):
         try:
             if index in moved:
                 check_body_max(engine, item.body)
-            value = encode_item(draft, index)
+            value = encode_item(unpacked, index)
         except FitzError as mistake:
-            raise cargo.blame(mistake, index) from None
+            raise draft.blame(mistake, index) from None
         content += len(value).to_bytes(4) + value
         if len(content) > BATCH_UPLOAD_BYTES_MAX:
             raise invalid(f"a batch or commit has at most {BATCH_UPLOAD_BYTES_MAX} bytes (batch_upload_bytes_max)")
-    request = await upload_bodies(engine, cargo, moved)
+    request = await upload_bodies(engine, draft, moved)
     return emptied(request, (await upload(engine, upload_route(request), content, is_body=True)).id)
 
 
-def is_valid(cargo: Cargo[Q], request: Q) -> bool:
+def is_valid(draft: RequestDraft[Q], request: Q) -> bool:
     try:
-        cargo.check(request)
+        draft.check(request)
     except FitzError:
         return False
     return True

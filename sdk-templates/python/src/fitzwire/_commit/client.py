@@ -30,7 +30,7 @@ from .._gen.queue_methods import QueueEntry, encode_queue_entry
 from .._kv.entry import check_sizes, condition, ttl_ms, value_item
 from .._stream.client import APPEND, StreamEntry, new_record, record_item
 from .._transfer.attachment import Attachment, check_attachment
-from .._transfer.bodies import SMALL_BODY, Cargo, Item, may_need_files, stow
+from .._transfer.bodies import SMALL_BODY, Item, RequestDraft, may_need_files, upload_large_bodies
 from .._transfer.packing import may_pack, pack
 
 COMMIT: Final = replace(wire.COMMIT_APPLY, name="commit")
@@ -234,7 +234,7 @@ def contents(commit: Commit) -> tuple[tuple[Draft, ...], wire.CommitFence | None
     return tuple(commit._parts), commit._fence  # pyright: ignore[reportPrivateUsage]
 
 
-def cargo_of(drafts: tuple[Draft, ...], request: wire.CommitApplyRequest) -> Cargo[wire.CommitApplyRequest]:
+def draft_of(drafts: tuple[Draft, ...], request: wire.CommitApplyRequest) -> RequestDraft[wire.CommitApplyRequest]:
     """Describes a request, whose parts are those of the drafts with the headers of the `inject` hook."""
     drafts = tuple(Draft(part, draft.attachment) for part, draft in zip(request.parts, drafts, strict=True))
 
@@ -254,7 +254,7 @@ def cargo_of(drafts: tuple[Draft, ...], request: wire.CommitApplyRequest) -> Car
         encode(COMMIT, built)
 
     items = [draft.item() for draft in drafts]
-    return Cargo(items=items, file=wire.CommitFile, build=build, check=check_request, blame=blame)
+    return RequestDraft(items=items, file=wire.CommitFile, build=build, check=check_request, blame=blame)
 
 
 async def apply(engine: Engine, drafts: tuple[Draft, ...], fence: wire.CommitFence | None) -> list[int]:
@@ -277,12 +277,12 @@ async def apply(engine: Engine, drafts: tuple[Draft, ...], fence: wire.CommitFen
     async def fit_and_send(request: wire.CommitApplyRequest) -> list[int]:
         try:
             if any(may_need_files(draft.body, draft.attachment) for draft in drafts):
-                return await exchange(await stow(engine, cargo_of(drafts, request)))
+                return await exchange(await upload_large_bodies(engine, draft_of(drafts, request)))
             return await exchange(request)
         except FitzError as error:
             if not may_pack(engine, error):
                 raise
-            packed = await pack(engine, cargo_of(drafts, request), error)
+            packed = await pack(engine, draft_of(drafts, request), error)
         return await exchange(packed)
 
     with engine.operating(COMMIT, ""):

@@ -17,7 +17,7 @@ from .._gen.bounds import QUEUE_BODY_MAX
 from .._gen.defaults import QUEUE_KEYED_RESEND
 from .._gen.queue import QueueEnqueueBatchRequest, QueueEnqueueRequest, QueueEntry, QueueFile
 from .._transfer.attachment import Attachment
-from .._transfer.bodies import Cargo, Item, may_need_files, stow
+from .._transfer.bodies import Item, RequestDraft, may_need_files, upload_large_bodies
 from .._transfer.packing import may_pack, pack
 from .levels import Writes
 from .propagation import traced
@@ -39,7 +39,7 @@ def message_item(route: str, body: bytes, attachment: Attachment | None) -> Item
     return Item(route, body, QUEUE_BODY_MAX - size_of(route), attachment)
 
 
-def cargo_of(op: Operation[Q, A], request: Q, attachment: Attachment | None = None) -> Cargo[Q]:
+def draft_of(op: Operation[Q, A], request: Q, attachment: Attachment | None = None) -> RequestDraft[Q]:
     """Describes a request that sends one message or several."""
     check(op, request.route)
 
@@ -50,7 +50,7 @@ def cargo_of(op: Operation[Q, A], request: Q, attachment: Attachment | None = No
         return replace(request, body=bodies[0], files=files)
 
     items = [message_item(request.route, message.body, attachment) for message in messages_of(request)]
-    return Cargo(items=items, file=QueueFile, build=build, check=partial(encode, op))
+    return RequestDraft(items=items, file=QueueFile, build=build, check=partial(encode, op))
 
 
 async def ask_sending(engine: Engine, op: Operation[Q, A], request: Q, attachment: Attachment | None = None) -> A:
@@ -60,12 +60,12 @@ async def ask_sending(engine: Engine, op: Operation[Q, A], request: Q, attachmen
     async def send(request: Q) -> A:
         try:
             if any(may_need_files(message.body, attachment) for message in messages_of(request)):
-                return await exchange(op, await stow(engine, cargo_of(op, request, attachment)))
+                return await exchange(op, await upload_large_bodies(engine, draft_of(op, request, attachment)))
             return await exchange(op, request)
         except FitzError as error:
             if not isinstance(request, QueueEnqueueBatchRequest) or not may_pack(engine, error):
                 raise
-            packed = await pack(engine, cast("Cargo[Any]", cargo_of(op, request, attachment)), error)
+            packed = await pack(engine, cast("RequestDraft[Any]", draft_of(op, request, attachment)), error)
         return await exchange(op, packed)
 
     with engine.operating(op, request.route):

@@ -26,7 +26,7 @@ from .._gen.routes import KV_ROUTES
 from .._gen.session import Capability
 from .._transfer.attachment import Attachment, check_attachment
 from .._transfer.bodies import body_of, payloads_of
-from .entry import WRITES, KvEntry, read_key, stow_value, write_key
+from .entry import WRITES, KvEntry, read_key, upload_large_value, write_key
 
 VIEW: Final[OperationName] = "kv.view"
 UPDATE: Final[OperationName] = "kv.update"
@@ -102,14 +102,14 @@ class KvTransaction:
     async def _put(self, key: Data, value: Data, attachment: Attachment | None) -> None:
         key, value = bytes_of(key, "key"), bytes_of(value, "value")
         request = wire.KvPutRequest(tx=self._id, route=self._route, key=key, value=value)
-        await self._tx.write(wire.KV_PUT, request, partial(stow_value, self._engine, wire.KV_PUT, attachment))
+        await self._tx.write(wire.KV_PUT, request, partial(upload_large_value, self._engine, wire.KV_PUT, attachment))
 
     async def insert(self, key: Data, value: Data) -> None:
         """Sets the value of a key that is absent. Otherwise it raises `kv.key_exists`, and the transaction goes on."""
         with self._tx.writing():
             key, value = bytes_of(key, "key"), bytes_of(value, "value")
             request = wire.KvInsertRequest(tx=self._id, route=self._route, key=key, value=value)
-            await self._tx.ask(wire.KV_INSERT, request, partial(stow_value, self._engine, wire.KV_INSERT, None))
+            await self._tx.ask(wire.KV_INSERT, request, partial(upload_large_value, self._engine, wire.KV_INSERT, None))
 
     async def delete(self, key: Data) -> None:
         """Removes a key, if it is present."""

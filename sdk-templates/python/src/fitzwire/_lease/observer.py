@@ -7,7 +7,7 @@ from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Any, Final, Literal, TypeAlias, TypedDict, cast
 from weakref import WeakSet
 
-from .._base.channel import Stream
+from .._base.channel import Channel
 from .._base.clock import Bell, Scope, Seconds, first, sleep
 from .._base.error import FitzError, SubscriptionLost
 from .._base.failures import failure, invalid, is_transient, named
@@ -218,8 +218,8 @@ class InventoryObserver:
         except FitzError as error:
             raise named("lease.observe", selector, error) from None
         self._engine = engine
-        self._readers: WeakSet[Stream[ObserverStatus]] = WeakSet()
-        self._loops: WeakSet[Stream[InventoryChange]] = WeakSet()
+        self._readers: WeakSet[Channel[ObserverStatus]] = WeakSet()
+        self._loops: WeakSet[Channel[InventoryChange]] = WeakSet()
         self._wanted: asyncio.Future[None] = asyncio.get_running_loop().create_future()  # done when a listing is wanted
         self._moved = Bell()  # a listing has become the view, or the observer has ended
         self._now = ObserverStatus()
@@ -492,14 +492,14 @@ class InventoryObserver:
             self._note(dropped=self._now.dropped + len(unread) + len(changes))
             return [Reset(self._inventory())]
 
-        def start(stream: Stream[InventoryChange]) -> None:
+        def start(stream: Channel[InventoryChange]) -> None:
             self._loops.add(stream)
             if self._version > 0:
                 stream.put(Reset(self._inventory()))
             if self._over is not None:
                 stream.end(None if self._now.state == "closed" else self._over)
 
-        return Stream(self._engine.check_process, self._settings.change_buffer, overflow, self._loops.discard, start)
+        return Channel(self._engine.check_process, self._settings.change_buffer, overflow, self._loops.discard, start)
 
     # The view.
 

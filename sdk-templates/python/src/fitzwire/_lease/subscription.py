@@ -4,7 +4,7 @@ import asyncio
 from collections.abc import AsyncIterator
 from typing import TYPE_CHECKING
 
-from .._base.channel import Stream
+from .._base.channel import Channel
 from .._base.error import SubscriptionLost
 from .._base.failures import subscription_lost
 from .._base.telemetry import FitzEvent
@@ -22,7 +22,7 @@ class Subscription(AsyncIterator[LeaseChange]):
     restored (L-75). It ends when it is closed or when the program has no reference to it any more.
     """
 
-    def __init__(self, selector: str, changes: Stream[LeaseChange]) -> None:
+    def __init__(self, selector: str, changes: Channel[LeaseChange]) -> None:
         self.selector = selector
         """What was subscribed to."""
         self._changes = changes
@@ -49,7 +49,7 @@ class Subscription(AsyncIterator[LeaseChange]):
 
 def feed(
     engine: Engine, registrations: Registrations, selector: str, buffer: int
-) -> tuple[Watcher[LeaseChange], Stream[LeaseChange]]:
+) -> tuple[Watcher[LeaseChange], Channel[LeaseChange]]:
     """Makes a stream for a subscription, and what puts the changes of a registration into it."""
 
     def leave(_: object = None) -> bool:
@@ -64,6 +64,6 @@ def feed(
         engine.event(FitzEvent(name="fitz.subscription.lost", route=selector, count=lost.dropped, error=lost))
         changes.end(lost)
 
-    changes: Stream[LeaseChange] = Stream(engine.check_process, buffer, overflow, leave)
+    changes: Channel[LeaseChange] = Channel(engine.check_process, buffer, overflow, leave)
     watcher = Watcher(LEASE_CHANGES, changes.put, ended, lambda: changes.unread)
     return watcher, changes

@@ -23,7 +23,7 @@ from .._gen.defaults import GAP_BACKOFF, QUEUE_KEEP_AFTER, QUEUE_RAISED_RESERVAT
 from .._gen.queue import QUEUE_SETTLE, QUEUE_TAKE, QueueOutcome, QueueTakeRequest
 from .job import Job
 from .message import QueueMessage, Reserved, Term
-from .outcomes import Outcome, Settler
+from .outcomes import Outcome, Outcomes
 from .overdue import Overdue
 from .receive import take
 from .reporter import Reporter
@@ -77,7 +77,7 @@ class Consumer:
         self.reporter: Reporter = Reporter(engine)
         self.overdue: Overdue = Overdue(self)
         self.alarm: Alarm = Alarm(engine.clock, self._tick)
-        self.settler: Settler = Settler(engine, self.reporter, self._progressed, gather=terms.prefetch > 0)
+        self.outcomes: Outcomes = Outcomes(engine, self.reporter, self._progressed, gather=terms.prefetch > 0)
         self.starting: asyncio.Lock = asyncio.Lock()
         """Starts the handlers that await a KEEP one by one, so that renewals are sent between them."""
         self._context = copy_context()
@@ -128,9 +128,9 @@ class Consumer:
     async def _take(self) -> list[Reserved]:
         """Waits for room and a session, and sends one TAKE after the outcomes that are ready."""
         while True:
-            self.settler.flush()
+            self.outcomes.flush()
             session, room = self.engine.current, self._room()
-            if session is not None and not session.finishing.done() and room > 0 and not self.settler.backed_up:
+            if session is not None and not session.finishing.done() and room > 0 and not self.outcomes.backed_up:
                 break
             self._wake.clear()
             await self._wake.wait()
@@ -147,7 +147,7 @@ class Consumer:
     def _room(self) -> int:
         """Returns how many messages to ask for."""
         prefetch = self.terms.prefetch if self.terms.prefetch and not self._slow() else 0
-        if len(self.settler.unanswered) >= SDK_QUEUE_UNSETTLED_MAX or self._stocked:
+        if len(self.outcomes.unanswered) >= SDK_QUEUE_UNSETTLED_MAX or self._stocked:
             return 0
         return self.terms.concurrency - len(self._running) + prefetch - len(self._buffer)
 
@@ -211,7 +211,7 @@ class Consumer:
     def _release_buffer(self) -> None:
         while self._buffer:
             _, message = self._buffer.popleft()
-            self.settler.add(Outcome(message, message.settlement(QueueOutcome.RELEASE)))
+            self.outcomes.add(Outcome(message, message.settlement(QueueOutcome.RELEASE)))
             self._wake.set()
 
     def _tick(self) -> None:
@@ -235,7 +235,7 @@ class Consumer:
         if not self._buffer or not self._stocked:
             self._wake.set()
         self.engine.progress.ring()
-        if self._serving or self._takers or self.settler.unanswered:
+        if self._serving or self._takers or self.outcomes.unanswered:
             return
         if not self._running:
             self.alarm.clear()
@@ -247,7 +247,7 @@ class Consumer:
 
     def resume(self) -> None:
         """Continues in a new session."""
-        self.settler.flush()
+        self.outcomes.flush()
         for job in self._running:
             job.renew()
         self._wake.set()
@@ -272,7 +272,7 @@ class Consumer:
     def busy(self) -> bool:
         """Whether it has requests that should be answered before the connection is closed."""
         cancelling = len(self._takers) > int(self._serving)
-        return cancelling or bool(self.settler.unanswered) or any(job.renewing for job in self._running)
+        return cancelling or bool(self.outcomes.unanswered) or any(job.renewing for job in self._running)
 
     # The end.
 
@@ -282,7 +282,7 @@ class Consumer:
         if self._serving:
             self._serving, self._reason = False, reason
             self._restart_taker()
-            self.settler.hurry()
+            self.outcomes.hurry()
             self._release_buffer()
             self._progressed()
         return self._drained
@@ -310,7 +310,7 @@ class Consumer:
                 job.kill()
         self.overdue.alarm.clear()
         self.alarm.clear()
-        self.settler.flush()
+        self.outcomes.flush()
 
     async def wait(self) -> None:
         engine = self.engine

@@ -22,20 +22,20 @@ from .._gen.defaults import QUEUE_KEEP_AFTER, QUEUE_TIMEOUT_GRACE
 from .._gen.queue import QueueOutcome, QueueSettlement
 from .message import QueueMessage, Reserved
 from .outcomes import Outcome
-from .renewal import Keeper
+from .renewal import Renewal
 
 if TYPE_CHECKING:
     from .consumer import Consumer
 
 
 class Job:
-    """A handler's task and the message that it works on. A short job costs nothing else: no timer and no keeper.
+    """A handler's task and the message that it works on. A short job costs nothing else: no timer and no renewal.
 
     The code that every job runs avoids calls, even of `min`: each takes about 1% of a short job's time.
     """
 
     # Initial values are on the class, because a short job changes hardly any.
-    _keeper: Keeper | None = None
+    _renewal: Renewal | None = None
     _cancelled = False
     _started = False
     _fetching = False  # the handler has not been called, because its large body is still missing
@@ -95,9 +95,9 @@ class Job:
         self.renew()
         async with consumer.starting:
             self.tick()
-            if self.renewing or not self.keeper.kept:
-                await self.keeper.renewed.wait()
-        self.keeper.tick()  # another handler may have blocked since the reply
+            if self.renewing or not self.renewal.kept:
+                await self.renewal.renewed.wait()
+        self.renewal.tick()  # another handler may have blocked since the reply
         if self._cancelled:
             raise asyncio.CancelledError
         self._limit = consumer.engine.clock.now() + consumer.terms.timeout
@@ -112,38 +112,38 @@ class Job:
     # The reservation.
 
     @property
-    def keeper(self) -> Keeper:
-        if self._keeper is None:
-            self._keeper = Keeper(self._consumer, self._message, self.start, self._first_keep, self.cancel)
+    def renewal(self) -> Renewal:
+        if self._renewal is None:
+            self._renewal = Renewal(self._consumer, self._message, self.start, self._first_keep, self.cancel)
             if self._message.outcome is not None:
-                self._keeper.stop()
-        return self._keeper
+                self._renewal.stop()
+        return self._renewal
 
     @property
     def renewing(self) -> bool:
         """Whether a KEEP that the handler depends on is in flight."""
-        return self._keeper is not None and self._keeper.active and self._keeper.in_flight > 0
+        return self._renewal is not None and self._renewal.active and self._renewal.in_flight > 0
 
     def session_ended(self, session: Session) -> None:
         """Cancels the handler if its reservation has ended with the session."""
-        if self._message.session is session and self.keeper.active and not self.keeper.kept:
+        if self._message.session is session and self.renewal.active and not self.renewal.kept:
             self._check_stall()
-            self.keeper.stop()
+            self.renewal.stop()
             self.cancel()
 
     def renew(self) -> None:
         """Renews the reservation ahead of time."""
         self._check_stall()
         if not self._task.done():
-            self.keeper.renew()
+            self.renewal.renew()
 
     def _check_stall(self) -> None:
         """Cancels the handler and tells the consumer if a blocked event loop has cost the reservation."""
-        if (since := self.keeper.stalled_since()) is not None:
+        if (since := self.renewal.stalled_since()) is not None:
             reason = self._consumer.stalled(since)
             if self._started and not self._cancelled and not self._task.done():
                 self._stall = reason
-            self.keeper.stop()
+            self.renewal.stop()
             self.cancel()
 
     # Time.
@@ -151,17 +151,17 @@ class Job:
     @property
     def due(self) -> Seconds:
         """When `tick` has something to do."""
-        keep = self._first_keep if self._keeper is None else self._keeper.due
+        keep = self._first_keep if self._renewal is None else self._renewal.due
         return keep if keep < self._limit else self._limit
 
     def tick(self) -> None:
         self._check_stall()
         if self._task.done():
             self._limit = inf
-            return self.keeper.stop()
+            return self.renewal.stop()
         if self._consumer.engine.clock.reached(self._limit):
             self._pass_limit()
-        self.keeper.tick()
+        self.renewal.tick()
 
     def _pass_limit(self) -> None:
         """Cancels the handler at its timeout, and gives up on it after the grace period."""
@@ -194,13 +194,13 @@ class Job:
 
     async def commit(self, commit: Commit) -> list[int]:
         """Sends the handler's commit. If that completes the message, the renewals end and nothing else is sent."""
-        with self.keeper.postponing_rejections():
+        with self.renewal.postponing_rejections():
             try:
                 return await self._message.commit(commit)
             finally:
                 if self._message.outcome is QueueOutcome.COMPLETE:
                     self._chose = True
-                    self.keeper.stop()
+                    self.renewal.stop()
 
     def abandon(self) -> None:
         """Ends the reservation of a cancelled handler that has not returned. A later success still counts."""
@@ -295,6 +295,6 @@ class Job:
     def _deliver(
         self, settlement: QueueSettlement, answered: asyncio.Future[None] | None = None, unconfirmed: bool = False
     ) -> None:
-        if self._keeper is not None:
-            self._keeper.stop()
-        self._consumer.settler.add(Outcome(self._message, settlement, answered, unconfirmed))
+        if self._renewal is not None:
+            self._renewal.stop()
+        self._consumer.outcomes.add(Outcome(self._message, settlement, answered, unconfirmed))

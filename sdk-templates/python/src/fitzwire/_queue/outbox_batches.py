@@ -13,7 +13,7 @@ from .._base.clock import Seconds
 from .._base.failures import invalid
 from .._core.engine import Engine
 from .._core.session import Session, encode
-from .._durable.sending import cargo_of
+from .._durable.sending import draft_of
 from .._gen import queue as wire
 from .._gen.bounds import QUEUE_BATCH_MAX, RECORD_VALUE_MAX
 from .._transfer.bodies import may_need_files, plan
@@ -51,7 +51,7 @@ class Batch:
     """When the first attempt was sent that may have stored it."""
 
 
-class Batches:
+class OutboxBatches:
     """Holds messages in order. They are numbered from 1, and leave only at the front."""
 
     def __init__(self, route: str) -> None:
@@ -99,7 +99,7 @@ class Batches:
         if any(not one.key for one in entry.headers or ()):
             raise invalid("the name of a header must not be empty")
         request = self._request(entry)
-        large = may_need_files(entry.body, None) and plan(engine, cargo_of(OUTBOX, request))
+        large = may_need_files(entry.body, None) and plan(engine, draft_of(OUTBOX, request))
         wire_size = inf if large else len(encode(OUTBOX, request)) - self._empty_size
         frame_max = inf if engine.latest is None else engine.latest.frame_max
         if not large and wire_size > frame_max - FRAME_BYTES - self._empty_size:

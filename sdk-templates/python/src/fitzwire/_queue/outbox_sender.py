@@ -19,12 +19,12 @@ from .._base.telemetry import FitzEvent
 from .._core.engine import Engine
 from .._core.service import Service
 from .._core.session import Session
-from .._durable.sending import cargo_of
+from .._durable.sending import draft_of
 from .._gen.bounds import QUEUE_KEY_MS
 from .._gen.commit import COMMIT_SYNC, CommitLevel, CommitSyncRequest
 from .._gen.defaults import RETRY_BACKOFF
-from .._transfer.bodies import stow
-from .outbox_batches import OUTBOX, Batch, Batches, Held
+from .._transfer.bodies import upload_large_bodies
+from .outbox_batches import OUTBOX, Batch, Held, OutboxBatches
 from .outbox_exit import HOLDING, flush_at_exit
 from .reporter import Reporter
 
@@ -47,20 +47,20 @@ class Outboxes(Service):
 
     def __init__(self, engine: Engine) -> None:
         super().__init__(engine)
-        self.holding: set[Courier] = set()
+        self.holding: set[OutboxSender] = set()
         """The senders of the outboxes that hold messages."""
         self.losses: Counter[str] = Counter()
         self.sealed: FitzError | None = None
         """Why no outbox takes messages any more."""
 
 
-class Courier:
+class OutboxSender:
     """Has a task only while it holds messages."""
 
     def __init__(self, engine: Engine, route: str, level: CommitLevel, resend: bool) -> None:
         """resend says what happens to doubtful messages when the broker has forgotten their key."""
         self.level = level
-        self.batches: Batches = Batches(route)
+        self.batches: OutboxBatches = OutboxBatches(route)
         self.counts: Counter[str] = Counter()
         self.changed: Bell = Bell()
         self.accepted: int = 0
@@ -200,7 +200,7 @@ class Courier:
     async def _send(self, session: Session, batch: Batch) -> None:
         clock, request, since = self._engine.clock, batch.request, batch.doubtful_since
         if batch.large:
-            request = await stow(self._engine, cargo_of(OUTBOX, request))
+            request = await upload_large_bodies(self._engine, draft_of(OUTBOX, request))
         if since is None:
             batch.doubtful_since = clock.now()
         elif request.sequence == 0 and clock.now() > since + RESEND_FOR:

@@ -74,7 +74,7 @@ def batches(session: Session, outcomes: Iterable[Outcome]) -> Iterator[tuple[Que
             yield request, part
 
 
-class Settler:
+class Outcomes:
     """Sends the outcomes of one turn of the event loop together, without waiting for earlier replies."""
 
     def __init__(self, engine: Engine, reporter: Reporter, progressed: Callable[[], None], gather: bool) -> None:

@@ -48,7 +48,7 @@ class Overdue:
         """Uses an attempt, as one more timeout would."""
         event = FitzEvent(name="fitz.queue.handler_failed", route=message.route, error=TimeoutError(STILL_RUNNING))
         self._consumer.reporter.report(event, message.detail)
-        self._consumer.settler.add(Outcome(message, message.settlement(QueueOutcome.RETRY, STILL_RUNNING)))
+        self._consumer.outcomes.add(Outcome(message, message.settlement(QueueOutcome.RETRY, STILL_RUNNING)))
 
     def _report_stuck(self) -> None:
         engine, terms = self._consumer.engine, self._consumer.terms

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from .consumer import Consumer
 
 
-class Keeper:
+class Renewal:
     """Sends KEEP in whatever session there is. It has no timer of its own: the consumer's alarm calls `tick`."""
 
     def __init__(
@@ -88,7 +88,7 @@ class Keeper:
     def postponing_rejections(self) -> Generator[None]:
         """Runs a commit that completes the message, which makes the broker reject a later KEEP (X-24).
 
-        Such a rejection counts only if the keeper has not been stopped by the end of the block.
+        Such a rejection counts only if the renewal has not been stopped by the end of the block.
         """
         self._commits += 1
         try:

@@ -4,7 +4,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
-from .._base.channel import Stream
+from .._base.channel import Channel
 from .._base.clock import Scope
 from .._base.error import FitzError, changed
 from .._base.failures import coded, failure, refused, violation
@@ -48,7 +48,7 @@ class Answered(Exception):
 class Outgoing:
     """A call of this client."""
 
-    frames: Stream[RpcResponse]
+    frames: Channel[RpcResponse]
     id: str = uuid(0, 0)
     session: Session | None = None
     """None before it is sent and behind its end."""

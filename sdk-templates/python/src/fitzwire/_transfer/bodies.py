@@ -48,7 +48,7 @@ class Item:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Cargo(Generic[Q]):
+class RequestDraft(Generic[Q]):
     """A request with items."""
 
     items: Sequence[Item]
@@ -86,9 +86,9 @@ def check_body_max(engine: Engine, body: bytes) -> None:
         raise invalid(f"a body has at most {most} bytes (body_max), not {len(body)}: send it as an attachment")
 
 
-def plan(engine: Engine, cargo: Cargo[Q]) -> dict[int, str]:
+def plan(engine: Engine, draft: RequestDraft[Q]) -> dict[int, str]:
     """Checks a request, and returns the items whose bodies do not fit it, each with an ID that is to be replaced."""
-    items, moved = cargo.items, dict[int, str]()
+    items, moved = draft.items, dict[int, str]()
     if any(item.attachment is not None for item in items):
         engine.require(Capability.TRANSFER)
     large = [i for i, item in enumerate(items) if len(item.body) > SMALL_BODY and engine.offers(Capability.TRANSFER)]
@@ -98,35 +98,35 @@ def plan(engine: Engine, cargo: Cargo[Q]) -> dict[int, str]:
         try:
             check_body_max(engine, items[index].body)
         except FitzError as error:
-            raise cargo.blame(error, index) from None
+            raise draft.blame(error, index) from None
         moved[index] = NO_ID
 
     for index in large:
         item = items[index]
         over_limit = len(item.body) > item.inline_max - (0 if item.attachment is None else ATTACHMENT_LIST_BYTES)
-        if over_limit or not (cargo.separate or index == large[-1]):
+        if over_limit or not (draft.separate or index == large[-1]):
             move(index)
     try:
-        cargo.check(cargo.assemble(moved))
+        draft.check(draft.assemble(moved))
         return moved
     except FitzError:
         if not large or large[-1] in moved:
             raise
     move(large[-1])
-    cargo.check(cargo.assemble(moved))
+    draft.check(draft.assemble(moved))
     return moved
 
 
-async def stow(engine: Engine, cargo: Cargo[Q]) -> Q:
+async def upload_large_bodies(engine: Engine, draft: RequestDraft[Q]) -> Q:
     """Returns a request after uploading the bodies that do not fit it."""
-    return await upload_bodies(engine, cargo, plan(engine, cargo))
+    return await upload_bodies(engine, draft, plan(engine, draft))
 
 
-async def upload_bodies(engine: Engine, cargo: Cargo[Q], moved: dict[int, str]) -> Q:
+async def upload_bodies(engine: Engine, draft: RequestDraft[Q], moved: dict[int, str]) -> Q:
     """Returns a request after uploading the bodies of some items."""
     for index in moved:
-        moved[index] = (await upload(engine, cargo.items[index].route, cargo.items[index].body, is_body=True)).id
-    return cargo.assemble(moved)
+        moved[index] = (await upload(engine, draft.items[index].route, draft.items[index].body, is_body=True)).id
+    return draft.assemble(moved)
 
 
 @dataclass(frozen=True, slots=True)

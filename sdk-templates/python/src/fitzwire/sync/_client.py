@@ -16,7 +16,7 @@ from .._commit.client import Commit
 from .._core.engine import ConnStatus
 from .._core.options import Options
 from .._durable.levels import Level
-from .._signals import Shutdown
+from .._signals import SignalDrain
 from .._transfer.attachment import Attachment, Content
 from ._connection import Connection
 from ._items import Items
@@ -85,7 +85,7 @@ class Client:
         the client is closed, it drains the rest and raises that error. Call it in the main thread. It restores the
         signal handlers.
         """
-        shutdown = self._connection.get(lambda client: Shutdown(engine_of(client)))
+        shutdown = self._connection.get(lambda client: SignalDrain(engine_of(client)))
         with trapping(shutdown.request):
             Background.current().run(lambda: self._connection.finish(lambda _: shutdown.run()))
 
