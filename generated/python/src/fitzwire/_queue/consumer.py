@@ -362,7 +362,7 @@ class Consumers(Service):
 
 def is_releasing(session: Session) -> bool:
     """Whether a SETTLE is unanswered, or a cancelled TAKE, whose reply may bring messages to release."""
-    return any(call.type == (QUEUE_TAKE.type if call.late else QUEUE_SETTLE.type) for call in session.pending)
+    return any(call.op.type == (QUEUE_TAKE.type if call.late else QUEUE_SETTLE.type) for call in session.pending)
 
 
 class QueueConsumer:

@@ -117,7 +117,7 @@ class Outcomes:
             return
         ready, self._ready = self._ready, []
         for request, part in batches(session, [one for one in ready if one in self.unanswered]):
-            call = Call(QUEUE_SETTLE.type, QUEUE_SETTLE.request.encode(request))
+            call = Call(QUEUE_SETTLE, QUEUE_SETTLE.request.encode(request))
             session.submit(call)
             self._latest = call
             self._engine.spawn(self._await_reply(session, call, request.route, part))

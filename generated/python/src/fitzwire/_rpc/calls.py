@@ -125,7 +125,7 @@ class Enlistment:
         if not self._withdrawn:
             self._withdrawn = True
             value = RPC_UNSUBSCRIBE_WORKER.request.encode(RpcUnsubscribeWorkerRequest(pattern=self.worker.pattern))
-            self._session.post(RPC_UNSUBSCRIBE_WORKER.type, value, lambda _: self.end())
+            self._session.post(RPC_UNSUBSCRIBE_WORKER, value, lambda _: self.end())
 
     def end(self) -> None:
         del calls_in(self._session).enlisted[self._label]

@@ -153,7 +153,7 @@ class Registrations:
             if is_put_off(op, reply):
                 engine.later(engine.delay(RETRY_BACKOFF, attempt), again)
 
-        self._session.post(op.type, op.request.encode(feed.end(selector, id)), arrived)
+        self._session.post(op, op.request.encode(feed.end(selector, id)), arrived)
 
     def pushed(self, type: int, value: bytes) -> None:
         """Hands a push to the watchers of its registration. One of a registration that has ended is ignored."""

@@ -21,13 +21,9 @@ from .._gen.bounds import (
     SDK_PUBLISH_WINDOW_BYTES,
     SDK_SMALL_REQUEST_BYTES,
 )
-from .._gen.commit import COMMIT_APPLY
 from .._gen.defaults import RETRY_BACKOFF, SCHEME, SPEC_FINGERPRINT, SPEC_VERSION
 from .._gen.errors import REFUSALS
-from .._gen.kv import KV_BEGIN_WAIT, KV_WRITE
-from .._gen.lease import LEASE_RELEASE, LEASE_RENEW
 from .._gen.names import OperationName
-from .._gen.queue import QUEUE_COMPLETE, QUEUE_EXTEND, QUEUE_KEEP, QUEUE_SETTLE, QUEUE_TAKE
 from .._gen.registry import RECORD_CLASSES
 from .._gen.session import (
     CANCEL,
@@ -55,7 +51,6 @@ from .._gen.session import (
     SessionMetadata,
     decode_refusal,
 )
-from .._gen.stream import STREAM_APPEND_BATCH, STREAM_BEGIN_WAIT
 from .registration import Registrations
 from .transport import Transport
 
@@ -84,26 +79,12 @@ WELCOME: Final = (
 SILENCE: Final = SDK_PEER_TIMEOUT_MS / HEARTBEAT_MS
 """How many heartbeats may pass without an answer."""
 
-KEEPING: Final = frozenset(
-    op.type for op in (LEASE_RENEW, LEASE_RELEASE, QUEUE_EXTEND, QUEUE_COMPLETE, QUEUE_KEEP, QUEUE_SETTLE)
-)
-"""The requests that keep and free leases and reservations. They wait for no other ones, and are no more than there are
-of those, so that they need no place in a queue (W-57).
-"""
-
-RENEWALS: Final = (LEASE_RENEW.type, QUEUE_KEEP.type)
-
-WRITERS: Final = frozenset(
-    op.type for op in (KV_WRITE, KV_BEGIN_WAIT, STREAM_APPEND_BATCH, STREAM_BEGIN_WAIT, COMMIT_APPLY)
-)
-"""The requests that wait in the broker while their route has another writer (K-36)."""
-
 
 @dataclass(eq=False, slots=True)
 class Call:
     """A request on its way."""
 
-    type: int
+    op: OneWay[Any]
     value: bytes
     reply: asyncio.Future[bytes] = field(default_factory=asyncio.Future[bytes])
     queued: Callable[[bytes], bool] | None = None
@@ -140,12 +121,12 @@ class Call:
     @property
     def large(self) -> bool:
         """Whether it passes through the byte window, so that it cannot delay renewals for long (N-12)."""
-        return len(self.value) > SDK_SMALL_REQUEST_BYTES and self.type not in KEEPING
+        return len(self.value) > SDK_SMALL_REQUEST_BYTES and not self.op.priority
 
     @property
     def cancellable(self) -> bool:
         """Whether the broker may be keeping it waiting, which a CANCEL ends."""
-        return self.queued is not None or self.parks or self.type == QUEUE_TAKE.type or self.type in WRITERS
+        return self.queued is not None or self.op.waits_for_data or self.op.waits_for_writer
 
     def fail(self, error: FitzError) -> None:
         self.leave()
@@ -189,7 +170,7 @@ class Session:
         self._greeted: asyncio.Future[None] = loop.create_future()
         self._labels = 0
         self._pending: dict[int, Call] = {}  # by label, until the last reply
-        self._lanes = (Lane(), Lane())  # of most requests, and of KEEPING
+        self._lanes = (Lane(), Lane())  # of most requests, and of those with priority
         self._deferred: set[Call] = set()  # large requests that have a slot and wait for the byte window
         self._given_up = 0
         self._quiet: asyncio.Future[None] | None = None
@@ -248,7 +229,7 @@ class Session:
         elif self.over is not None or lane.in_flight < self.engine.options.in_flight:
             self._admit(call)
         else:
-            if call.type not in KEEPING:
+            if not call.op.priority:  # there are no more of those than leases and reservations (W-57)
                 self._enqueue(call)
             lane.line[call] = None
         if call.label == 0:
@@ -294,12 +275,12 @@ class Session:
             stop()
 
     def _lane(self, call: Call) -> Lane:
-        return self._lanes[call.type in KEEPING]
+        return self._lanes[call.op.priority]
 
-    def post(self, type: int, value: bytes, arrived: Callable[[bytes], None]) -> None:
+    def post(self, op: OneWay[Any], value: bytes, arrived: Callable[[bytes], None]) -> None:
         """Sends a request without waiting for its answer."""
         if self.over is None:
-            call = Call(type, value, arrived=arrived)
+            call = Call(op, value, arrived=arrived)
             call.reply.add_done_callback(lambda reply: reply.exception())  # nobody waits for it
             self._send(call)
 
@@ -311,7 +292,7 @@ class Session:
                 delay = self.engine.delay(RETRY_BACKOFF, attempt)
                 self.engine.later(delay, lambda: self.insist(op, request, attempt + 1))
 
-        self.post(op.type, op.request.encode(request), arrived)
+        self.post(op, op.request.encode(request), arrived)
 
     def tell(self, message: bytes) -> None:
         """Sends a record without a label, which a success does not answer (W-53)."""
@@ -358,7 +339,7 @@ class Session:
     def _send(self, call: Call) -> None:
         call.leave()
         label = self._labels + 1
-        message = record(CORRELATE, Correlate(id=label)) + encode_record(call.type, call.value)
+        message = record(CORRELATE, Correlate(id=label)) + encode_record(call.op.type, call.value)
         obstacle = self._obstacle(message) if self.alive() else failure("handle.stale", "the session has ended")
         if obstacle is not None:
             call.fail(obstacle)
@@ -396,7 +377,7 @@ class Session:
             self._write(record(CANCEL, Cancel(correlation_id=call.label)))
         call.parked = False
         # Beyond one window of abandoned requests the slot stays taken, or their replies could pile up without limit.
-        if call.type not in KEEPING and self._given_up > self.engine.options.in_flight:
+        if not call.op.priority and self._given_up > self.engine.options.in_flight:
             self.settle()
         else:
             self._vacate(call)
@@ -418,14 +399,14 @@ class Session:
     def _arrived(self, call: Call) -> None:
         """Notes that the broker has read a request, and frees what the request held."""
         self._answered = max(self._answered, call.sent)
-        if call.type not in KEEPING:  # the broker may execute a renewal ahead of earlier requests
+        if not call.op.may_overtake:
             self.engine.window.confirm_requests(call.bulk_mark)
         self._vacate(call)
 
     def _parked(self, label: int) -> None:
         """Takes a writer out of the window, which the transaction that it waits for may need (W-57)."""
         call = self._pending.get(label)
-        if call is not None and call.type in WRITERS and not call.late:
+        if call is not None and call.op.waits_for_writer and not call.late:
             call.parked = True
             self._arrived(call)
 
@@ -434,7 +415,7 @@ class Session:
         if call is None:
             self.engine.late_replies += not self._second  # W-58
             return
-        if call.type != type:
+        if call.op.type != type:
             raise violation("a reply to another request")
         call.parked = False
         self._arrived(call)
@@ -472,7 +453,7 @@ class Session:
         if self._quiet is None or self._deferred or any(service.busy(self) for service in self.engine.services):
             return
         awaited = (call for call in self._pending.values() if not call.late)
-        if any(call.parked or (call.in_flight and call.type not in RENEWALS) for call in awaited):
+        if any(call.parked or (call.in_flight and call.op.delays_drain) for call in awaited):
             return
         self._quiet.set_result(None)
         self._quiet = None
@@ -487,7 +468,7 @@ class Session:
         subject = op.subject(request)
         try:
             self.require(op, request)
-            call = Call(op.type, encode(op, request), source=(op, request), **callbacks)
+            call = Call(op, encode(op, request), source=(op, request), **callbacks)
             return self.success(op, await self.call(call, timeout))
         except FitzError as error:
             raise named(cast(OperationName, op.name), subject, error) from error.__cause__

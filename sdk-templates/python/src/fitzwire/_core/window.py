@@ -167,7 +167,7 @@ class Window:
             barrier.set_result(None)
             self.wake()
 
-        counts.session.post(op.type, value, arrived)
+        counts.session.post(op, value, arrived)
         return barrier
 
     async def confirm(self, late: Seconds, only_publishes: bool = False) -> bool:

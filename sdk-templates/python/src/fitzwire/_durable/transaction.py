@@ -90,7 +90,7 @@ class Transaction:
 
         self._count(1)
         try:
-            begun = await self._exchange(op, Call(op.type, value, unwanted=unwanted))
+            begun = await self._exchange(op, Call(op, value, unwanted=unwanted))
         except BaseException:
             self._count(-1)
             raise
@@ -131,7 +131,7 @@ class Transaction:
         async with self._turn:
             with self.writing():
                 await self._confirm(max(self._engine.options.in_flight // 2 - 1, 0))
-                call = Call(op.type, encode(op, await self._prepared(request, prepare)))
+                call = Call(op, encode(op, await self._prepared(request, prepare)))
                 self.session.submit(call)
                 self._writes.append((op, call))
                 with self._rejecting():
@@ -165,13 +165,13 @@ class Transaction:
         async with self._turn:
             await self._confirm()
             with naming(self.op, self.route):
-                return await self._exchange(op, Call(op.type, encode(op, await self._prepared(request, prepare))))
+                return await self._exchange(op, Call(op, encode(op, await self._prepared(request, prepare))))
 
     async def commit(self, op: Operation[Q, A], request: Q) -> None:
         async with self._turn:
             await self._confirm()
             with naming(self.op, self.route):
-                await self._exchange(op, Call(op.type, encode(op, request)), commits=True)
+                await self._exchange(op, Call(op, encode(op, request)), commits=True)
             self._committed = True
             self._engine.state(Writes).count += 1
 

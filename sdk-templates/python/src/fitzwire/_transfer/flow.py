@@ -69,7 +69,7 @@ class Flow(Generic[Q, A]):
         self._submit(encode(self._op, request))
 
     def _submit(self, value: bytes) -> None:
-        call = Call(self._op.type, value, labelled=at_once)
+        call = Call(self._op, value, labelled=at_once)
         call.reply.add_done_callback(partial(self._adapt, self._link.engine.clock.now()))
         self._sent.append(call)
         self._session.submit(call)
