@@ -12,11 +12,12 @@ import ssl
 from collections.abc import AsyncIterator, Callable, Coroutine
 from typing import Any, TypeAlias
 
+from call import Call, Handle, Result
+from failure import Failure, describe
 from payloads import attached
 from streams import Ahead, Listing
 from vector import read_vector
 
-from driver import HELLO, Call, Failure, Handle, Result, describe
 from fitzwire import (
     ConnStatus,
     FitzEvent,
@@ -35,11 +36,24 @@ from fitzwire import (
     Subscription,
     connect,
 )
-from fitzwire.testing import call_named
+from fitzwire.testing import SPEC_VERSION, call_named
 
 Command: TypeAlias = Callable[[Call], Coroutine[Any, Any, Result | None]]
 
 COMMANDS: dict[str, Command] = {}
+
+FEATURES = (
+    "virtual real labels tcp ws lease scoped methods list sub obs vectors stats rng wall token tokens tls notice rpc "
+    "kv queue stream schedule transfer levels workers"
+)
+
+HELLO: Result = {
+    "protocol": 1,
+    "name": "fitz-python",
+    "version": SPEC_VERSION,
+    "language": "python",
+    "features": FEATURES.split(),
+}
 
 ARGUMENTS = set(
     """

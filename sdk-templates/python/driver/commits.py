@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+from call import Call, Result
 from commands import body_of, command
 from durable import binary, integers, message_of, stream_entry
+from failure import Failure
 from payloads import attaching
 
-from driver import Call, Failure, Result
 from fitzwire import Commit, QueueEntry
 
 

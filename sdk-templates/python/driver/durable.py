@@ -9,11 +9,12 @@ from datetime import UTC, datetime, timedelta
 from functools import partial
 from typing import Any
 
+from call import Call, Handle, Result
 from commands import SUBSCRIPTION_AHEAD, body_of, command, end_as_asked, keep_subscription, notice_event
+from failure import Failure
 from payloads import attached, attaching
 from streams import Ahead
 
-from driver import Call, Failure, Handle, Result
 from fitzwire import KvChange, QueueMessage, ScheduleEntry, StreamEntry, StreamRecord
 
 

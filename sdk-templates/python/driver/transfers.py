@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import dataclasses
 
+from call import Call, Handle, Result
 from commands import body_of, command, handler_of
 from durable import binary, integers
 from payloads import Source, attached, attaching
 
-from driver import Call, Handle, Result
 from fitzwire import QueueEntry
 
 
