@@ -111,6 +111,15 @@ var Table = []Language{
 		API: []string{"../../.task/python/bin/python", "api"},
 
 		Lint: [][]string{{"../../.task/python/bin/python", "-m", "pytest", "test/test_tools.py::test_tools_find_nothing"}},
+		Imports: ImportRule{
+			Check: []string{"env", "PYTHONPATH=$sdk/src", "../../.task/python/bin/lint-imports", "$sdk/.importlinter", "--no-cache", "--no-logo"},
+			Reads: []string{"src", ".importlinter"},
+			Violations: []Violation{
+				{"src/fitzwire/_core/engine.py", "if TYPE_CHECKING: from .._queue.consumer import Consumer"},
+				{"src/fitzwire/_kv/entry.py", "from .._lease.handle import Lease"},
+				{"src/fitzwire/_core/window.py", "from .._gen.notice import NOTICE_PUBLISH"},
+			},
+		},
 		TestFiles: TestFiles{
 			regexp.MustCompile(`(?m)^\s*(async )?def test_`), ".py",
 			[]string{"../../.task/python/bin/python", "-m", "pytest", "-ra", "test/$name.py"},
