@@ -58,7 +58,7 @@ func (f *file) options(m *descriptor.Method) {
 	}
 	if m.Attaches() {
 		f.doc("  ", "A payload from `client.upload` that the message carries. Only a consumer that asks for attachments gets it.")
-		f.P("  readonly attachment?: %s | undefined;", f.useType("../attachment.js", "Attachment"))
+		f.P("  readonly attachment?: %s | undefined;", f.useType("../transfer/attachment.js", "Attachment"))
 	}
 	f.P("}")
 }
@@ -126,11 +126,11 @@ func (f *file) method(m *descriptor.Method) {
 func (f *file) asker(m *descriptor.Method) string {
 	switch {
 	case slices.ContainsFunc(m.Request.Fields, (*descriptor.Field).NamesFiles):
-		return f.use("../queue/send.js", "askSending")
+		return f.use("../durable/sending.js", "askSending")
 	case m.Reply != nil && slices.ContainsFunc(m.Reply.Fields, (*descriptor.Field).NamesFiles):
 		return f.use("../transfer/bodies.js", "askBody")
 	}
-	return f.use("../method.js", "ask")
+	return f.use("../core/method.js", "ask")
 }
 
 // request writes the check for unknown options, and the function that checks the arguments and builds the request.
@@ -140,7 +140,7 @@ func (f *file) request(m *descriptor.Method) {
 		known = append(known, quoted("attachment"))
 	}
 	known = append(known, quoted("signal"))
-	f.P("    %s(options, [%s], this.#client);", f.use("../unknown.js", "checkOptions"), strings.Join(known, ", "))
+	f.P("    %s(options, [%s], this.#client);", f.use("../core/unknown.js", "checkOptions"), strings.Join(known, ", "))
 	typ, operation := f.useType(module(m.Domain), typeName(m.Request)), quoted(m.Text())
 	if m.Spread {
 		f.P("    const request = (): %s => %s;", typ, f.encode(m.Arguments[0], parameterName(m.Arguments[0]), operation))
@@ -174,7 +174,7 @@ func (f *file) pages(pager *descriptor.Pager, operation, subject string) {
 	if pager.More != nil {
 		more = "r." + source.Camel(pager.More.Name)
 	}
-	f.P("    return %s(this.#client, %s, %s, request, options.signal, {", f.use("../pages.js", "paged"), operation, subject)
+	f.P("    return %s(this.#client, %s, %s, request, options.signal, {", f.use("../core/pages.js", "paged"), operation, subject)
 	f.P("      items: (r) => %s,", f.decodeField(pager.Items))
 	f.P("      more: (r) => %s,", more)
 	f.P("      next: (r) => %s,", next)

@@ -89,7 +89,7 @@ func (f *file) telemetry() error {
 	return nil
 }
 
-// plainClasses are the classes that people write, in src/error.ts.
+// plainClasses are the classes that people write, in src/base/error.ts.
 var plainClasses = []string{"FitzError", "LeaseLost", "SubscriptionLost"}
 
 // className is the name of a class of errors, which ends with Error.
@@ -163,7 +163,7 @@ func (f *file) errorClasses() error {
 	known := map[string]bool{}
 	for _, c := range f.Classes {
 		if known[c.Name] = true; slices.Contains(plainClasses, c.Name) {
-			f.use("../error.js", className(c.Name))
+			f.use("../base/error.js", className(c.Name))
 			continue
 		}
 		if !known[c.Parent] {

@@ -17,14 +17,14 @@ func (f *file) operation(op *descriptor.Operation) {
 	typ := fmt.Sprintf("%s<%s>", "OneWay", request)
 	if op.Reply != nil {
 		typ = fmt.Sprintf("%s<%s, %s>", "Operation", request, typeName(op.Reply))
-		f.useType("../operation.js", "Operation")
+		f.useType("../base/operation.js", "Operation")
 	} else {
-		f.useType("../operation.js", "OneWay")
+		f.useType("../base/operation.js", "OneWay")
 	}
 	subject, check := "() => ''", "() => {}"
 	for _, field := range op.Request.Fields {
 		if field.Kind == descriptor.Route {
-			parse := f.use("../pattern.js", "parse"+descriptor.Capital(field.Type))
+			parse := f.use("../base/pattern.js", "parse"+descriptor.Capital(field.Type))
 			subject = fmt.Sprintf("(request) => request.%s", source.Camel(field.Name))
 			check = fmt.Sprintf("(text) => void %s(%s, text)", parse, f.use("./routes.js", source.Camel(op.Domain.Scheme)+"Routes"))
 			break
@@ -59,7 +59,7 @@ func (f *file) feed(feed *descriptor.Feed) {
 	}
 	f.P("")
 	f.doc("", "Makes and ends the registrations of the domain.")
-	f.P("export const %s: %s<%s, %s, %s> = {", local(d.Full("feed")), f.useType("../operation.js", "Feed"),
+	f.P("export const %s: %s<%s, %s, %s> = {", local(d.Full("feed")), f.useType("../base/operation.js", "Feed"),
 		typeName(begin.Request), typeName(begin.Reply), typeName(end.Request))
 	f.P("  domain: %d,", d.Number)
 	f.P("  subscribe: %s,", local(d.Full(begin.Name)))
@@ -73,7 +73,7 @@ func (f *file) feed(feed *descriptor.Feed) {
 
 // codec makes a codec of the functions of a record.
 func (f *file) codec(r *descriptor.Record) string {
-	return fmt.Sprintf("%s %s(write%s, read%s%s)", pure, f.use("../codec.js", "codec"), typeName(r), typeName(r), openArg(r))
+	return fmt.Sprintf("%s %s(write%s, read%s%s)", pure, f.use("../base/codec.js", "codec"), typeName(r), typeName(r), openArg(r))
 }
 
 func openArg(r *descriptor.Record) string {
@@ -87,6 +87,6 @@ func openArg(r *descriptor.Record) string {
 func (f *file) message(r *descriptor.Record) {
 	f.P("")
 	f.doc("", descriptor.Sentence(r.Doc), descriptor.Rules(r.Clauses))
-	f.P("export const %s: %s<%s> = %s %s(%d, write%s, read%s%s);", local(r.Full()), f.useType("../operation.js", "Message"), typeName(r),
-		pure, f.use("../operation.js", "message"), r.Message.Number, typeName(r), typeName(r), openArg(r))
+	f.P("export const %s: %s<%s> = %s %s(%d, write%s, read%s%s);", local(r.Full()), f.useType("../base/operation.js", "Message"), typeName(r),
+		pure, f.use("../base/operation.js", "message"), r.Message.Number, typeName(r), typeName(r), openArg(r))
 }

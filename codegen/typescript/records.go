@@ -159,7 +159,7 @@ func (f *file) union(r *descriptor.Record) {
 	f.P("}")
 }
 
-func (f *file) codecType(name string) string { return f.useType("../codec.js", name) }
+func (f *file) codecType(name string) string { return f.useType("../base/codec.js", name) }
 
 // export is the keyword of functions that another domain may need.
 func export(r *descriptor.Record) string {
@@ -295,7 +295,7 @@ func (f *file) writingUnnamed(field *descriptor.Field, value string) string {
 		return fmt.Sprintf("w.u%d(%s)", field.Bits, f.checked(field, "w", value))
 	case descriptor.Text:
 		if field.Above == "cut" {
-			value = fmt.Sprintf("%s(%s, %s)", f.use("../codec.js", "cutText"), value, max)
+			value = fmt.Sprintf("%s(%s, %s)", f.use("../base/codec.js", "cutText"), value, max)
 		}
 		return fmt.Sprintf("w.text(%s, %s%s)", value, max, rest)
 	case descriptor.Route:
@@ -482,7 +482,7 @@ func (f *file) max(field *descriptor.Field, prefix string) string {
 		if other.Kind == descriptor.Blob {
 			max += " - " + name + ".length"
 		} else {
-			max += fmt.Sprintf(" - %s(%s)", f.use("../codec.js", "textBytes"), name)
+			max += fmt.Sprintf(" - %s(%s)", f.use("../base/codec.js", "textBytes"), name)
 		}
 	}
 	return max

@@ -80,7 +80,7 @@ func (f *file) setting(d *descriptor.Default) {
 	factor := milliseconds(d.Unit)
 	switch {
 	case d.First != 0:
-		f.P("export const %s: %s = { firstMs: %s, capMs: %s, factor: %s };%s", source.Camel(d.Name), f.useType("../operation.js", "Backoff"),
+		f.P("export const %s: %s = { firstMs: %s, capMs: %s, factor: %s };%s", source.Camel(d.Name), f.useType("../base/operation.js", "Backoff"),
 			number(d.First*factor), number(d.Cap*factor), number(d.Factor), remark)
 	case factor != 0:
 		f.P("export const %sMs = %s;%s", source.Camel(d.Name), number(d.Value*factor), remark)
@@ -98,7 +98,7 @@ func (f *file) setting(d *descriptor.Default) {
 // routes writes the grammars.
 func (f *file) routes() error {
 	bound := func(name string) string { return f.use("./bounds.js", source.Camel(name)) }
-	f.useType("../pattern.js", "Grammar")
+	f.useType("../base/pattern.js", "Grammar")
 	for _, s := range f.Routes.Schemes {
 		f.P("")
 		f.P("export const %sRoutes: Grammar = {", source.Camel(s.Name))
@@ -153,7 +153,7 @@ func (f *file) capabilities() {
 // refusals writes the forms of a refusal and the function that reads one.
 func (f *file) refusals() {
 	f.P("")
-	f.P("export type { Refusal } from '../codec.js';")
+	f.P("export type { Refusal } from '../base/codec.js';")
 	f.P("")
 	f.P("/** The first byte of a coded envelope. */")
 	f.P("export const codedStatus = %d;", f.Envelopes[0].Status.Status)
@@ -164,7 +164,7 @@ func (f *file) refusals() {
 	for _, e := range f.Envelopes {
 		forms = append(forms, fmt.Sprintf("[%d, %t]", e.Status.Status, e.Find("code") != nil))
 	}
-	f.P("  return %s(value, [%s], %s);", f.use("../codec.js", "readRefusal"), strings.Join(forms, ", "), f.bound(f.Envelopes[0].Find("message").Bound))
+	f.P("  return %s(value, [%s], %s);", f.use("../base/codec.js", "readRefusal"), strings.Join(forms, ", "), f.bound(f.Envelopes[0].Find("message").Bound))
 	f.P("}")
 }
 

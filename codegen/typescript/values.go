@@ -135,12 +135,12 @@ func (f *file) encoder(t *descriptor.Type) {
 		parameters += ", operation: " + f.useType("./names.js", "OperationName")
 	}
 	if subject := t.Subject(); subject != nil {
-		open, end = fmt.Sprintf("%s(operation, v.%s, () => ({", f.use("../method.js", "checked"), publicName(subject)), "}))"
+		open, end = fmt.Sprintf("%s(operation, v.%s, () => ({", f.use("../core/method.js", "checked"), publicName(subject)), "}))"
 	}
 	f.P("")
 	f.P("/** @internal */") // exported for hand-written code that embeds the type, as a commit does
 	f.P("export function encode%s(%s): %s {", source.Pascal(t.Name), parameters, f.wire(t.Record))
-	f.P("  %s(v, [%s]);", f.use("../unknown.js", "checkOptions"), strings.Join(publicNames(t.Fields), ", "))
+	f.P("  %s(v, [%s]);", f.use("../core/unknown.js", "checkOptions"), strings.Join(publicNames(t.Fields), ", "))
 	f.P("  return %s", open)
 	for _, v := range t.Fields {
 		f.P("    %s: %s,", source.Camel(v.Field.Name), f.encodeField(v, "v."+publicName(v), "operation"))
@@ -186,7 +186,7 @@ func (f *file) encodeField(v *descriptor.Value, x, operation string) string {
 	case v.Nullable:
 		return fmt.Sprintf("%s === undefined ? undefined : %s", x, f.encode(v, x, operation))
 	case v.Optional():
-		unlessZero := f.use("../method.js", "unlessZero")
+		unlessZero := f.use("../core/method.js", "unlessZero")
 		return fmt.Sprintf("%s === undefined ? undefined : %s(%s)", x, unlessZero, f.encode(v, x, operation))
 	}
 	return f.encode(v, fmt.Sprintf("(%s === undefined ? %s : %[1]s)", x, f.zero(v)), operation)
@@ -196,14 +196,14 @@ func (f *file) encodeField(v *descriptor.Value, x, operation string) string {
 func (f *file) encode(v *descriptor.Value, x, operation string) string {
 	name := quoted(publicName(v))
 	helper := func(function string, arguments ...string) string {
-		return f.use("../method.js", function) + "(" + strings.Join(arguments, ", ") + ")"
+		return f.use("../core/method.js", function) + "(" + strings.Join(arguments, ", ") + ")"
 	}
 	switch v.Shape {
 	case descriptor.Switch:
 		return x + " ? 1 : 0"
 	case descriptor.String:
 		if v.Kind == descriptor.Route && !v.IsSubject() {
-			return helper("encodeRoute", f.use("../pattern.js", "parse"+descriptor.Capital(v.Field.Type)),
+			return helper("encodeRoute", f.use("../base/pattern.js", "parse"+descriptor.Capital(v.Field.Type)),
 				f.use("./routes.js", source.Camel(v.Owner.Domain.Scheme)+"Routes"), x)
 		}
 	case descriptor.Bytes:
@@ -212,7 +212,7 @@ func (f *file) encode(v *descriptor.Value, x, operation string) string {
 		if v.Unit == "s" && v.Max != nil && v.Above != "clamp" {
 			return widened(v.Field, helper("encodeSeconds", name, x, f.limit(v.Max)))
 		}
-		return widened(v.Field, fmt.Sprintf("%s(%s, %s, %d)", f.use("../options.js", "units"), name, x, v.Milliseconds()))
+		return widened(v.Field, fmt.Sprintf("%s(%s, %s, %d)", f.use("../core/options.js", "units"), name, x, v.Milliseconds()))
 	case descriptor.Instant:
 		return helper("encodeInstant", name, x)
 	case descriptor.Word:
@@ -253,9 +253,9 @@ func (f *file) decode(v *descriptor.Value, x string) string {
 	case descriptor.Duration:
 		return fmt.Sprintf("Number(%s) * %d", x, v.Milliseconds())
 	case descriptor.Instant:
-		return f.use("../method.js", "decodeInstant") + "(" + x + ")"
+		return f.use("../core/method.js", "decodeInstant") + "(" + x + ")"
 	case descriptor.Word:
-		return fmt.Sprintf("%s(%s, numbersOf%s)", f.use("../method.js", "decodeWord"), x, source.Pascal(v.Type.Name))
+		return fmt.Sprintf("%s(%s, numbersOf%s)", f.use("../core/method.js", "decodeWord"), x, source.Pascal(v.Type.Name))
 	case descriptor.Struct:
 		return fmt.Sprintf("decode%s(%s)", source.Pascal(v.Type.Name), x)
 	case descriptor.Sequence:

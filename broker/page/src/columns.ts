@@ -1,5 +1,5 @@
 // Columns that several tables have.
-import { compareRoutes } from 'sdk/inventory.js';
+import { compareRoutes } from 'sdk/lease/inventory.js';
 import { badge, element } from './dom.js';
 import { count, printable } from './format.js';
 import type { Column } from './table.js';

@@ -1,5 +1,5 @@
 import { AuthError, type Client, type ConnState, connect, type Dial } from 'sdk/browser.js';
-import { openWebSocket, type Socket } from 'sdk/websocket.js';
+import { openWebSocket, type Socket } from 'sdk/core/websocket.js';
 import { find, pause, setChip, setText } from './dom.js';
 import { explain } from './format.js';
 import { type Answers, pageAccessPath, pageSessionPath } from './gen/admin.js';

@@ -1,4 +1,4 @@
-import { platformClock, sleep } from 'sdk/clock.js';
+import { platformClock, sleep } from 'sdk/base/clock.js';
 import { printable } from './format.js';
 
 /** Returns a new element. Text is never read as markup. */

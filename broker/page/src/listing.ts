@@ -1,5 +1,5 @@
 // The views that poll the admin interface for the routes of a domain: no message of the protocol lists them.
-import type { Grammar } from 'sdk/pattern.js';
+import type { Grammar } from 'sdk/base/pattern.js';
 import { byRoute, linkedRouteColumn, routeColumn, scaleBars } from './columns.js';
 import { type Connection, rowsMax } from './connection.js';
 import { copy, find } from './dom.js';

@@ -3,21 +3,21 @@
 import { setMaxListeners } from 'node:events';
 import { hostname, uptime } from 'node:os';
 import * as zlib from 'node:zlib';
+import { onListening, platformClock } from './base/clock.js';
+import { invalid } from './base/failures.js';
 import { Client, type Platform } from './client.js';
-import { onListening, platformClock } from './clock.js';
-import { invalid } from './failures.js';
+import { readTextFile } from './core/node_file.js';
+import { checkSocket, nodeLookup, type TlsOptions } from './core/node_socket.js';
+import { nodeDial } from './core/node_transport.js';
+import { type ConnectOptions, connectOptions } from './core/options.js';
+import { checkOptions } from './core/unknown.js';
 import { tokenBytesMax } from './gen/bounds.js';
 import { tokenFileEnv, urlEnv } from './gen/defaults.js';
-import { readTextFile } from './node/file.js';
-import { reportAtExit, runUntilSignal } from './node/shutdown.js';
-import { checkSocket, nodeLookup, type TlsOptions } from './node/socket.js';
-import { nodeDial } from './node/transport.js';
-import { type ConnectOptions, connectOptions } from './options.js';
+import { reportAtExit, runUntilSignal } from './signals.js';
 import { crc32 } from './transfer/crc.js';
-import { checkOptions } from './unknown.js';
 
+export type { TlsOptions } from './core/node_socket.js';
 export * from './exports.js';
-export type { TlsOptions } from './node/socket.js';
 
 // Calls share signals, so that more than the ten listeners of which Node warns are usual.
 onListening((signal) => setMaxListeners(0, signal));

@@ -6,98 +6,16 @@
  * @module
  */
 
-import type { CallOptions, Client } from './client.js';
-import { encodeRecord, textBytes } from './codec.js';
-import { invalid, textOf } from './failures.js';
-import { noticeBodyMax } from './gen/bounds.js';
-import type { OperationName } from './gen/names.js';
-import { noticeFeed, noticeLost, noticeNotify, noticePublish } from './gen/notice.js';
-import { NoticeMethods } from './gen/notice_methods.js';
-import { noticeRoutes } from './gen/routes.js';
-import type { SubscribeOptions } from './lease.js';
-import { type NoticeRefusal, Publisher } from './notice/publisher.js';
-import { type NoticeEvent, type NoticeSubscription, notices, subscribe } from './notice/subscription.js';
-import type { Source } from './registration.js';
-import { encode } from './session.js';
-import { checkOptions } from './unknown.js';
-import { bytesOf } from './window.js';
+import type { Client } from './client.js';
+import { NoticeClient } from './notice/client.js';
 
+export type { Notice, NoticeEvent, NoticeGap, NoticeSubscription } from './core/subscription.js';
 export type * from './gen/notice_methods.js';
-export type { Notice, NoticeEvent, NoticeGap } from './notice/subscription.js';
-export type { NoticeClient, NoticeRefusal, NoticeSubscription };
-
-const { domain } = noticePublish;
-
-const source: Source<NoticeEvent> = {
-  feed: noticeFeed,
-  decoders: {
-    ...notices(noticeNotify, noticeRoutes, ({ body }) => ({ body })),
-    [noticeLost.type](value) {
-      const { subscriptionId, count } = noticeLost.decode(value);
-      return [subscriptionId, { kind: 'gap', reason: 'overflow', lost: Number(count) }];
-    },
-  },
-};
-
-/** Encodes a PUBLISH. The error of a body that is too large says what to use instead. */
-function encodeNotice(route: string, body: Uint8Array): Uint8Array {
-  try {
-    return encode(noticePublish, { route, body });
-  } catch (error) {
-    if (body.length <= noticeBodyMax - textBytes(route)) throw error;
-    throw invalid(`${textOf((error as Error).cause)}: store the payload in KV and publish its key`);
-  }
-}
+export type { NoticeRefusal } from './notice/publisher.js';
+export type { NoticeClient };
 
 /** Returns the operations on notices of a client, the same ones in every call. */
 export function notice(client: Client): NoticeClient {
-  if (!client.domains.has(domain)) client.domains.set(domain, new NoticeClient(client));
-  return client.domains.get(domain) as NoticeClient;
-}
-
-/** Publishes and subscribes. Notices are live: delivered at most once, and never stored. */
-class NoticeClient extends NoticeMethods {
-  readonly #client: Client;
-  readonly #publisher: Publisher;
-
-  /** @internal */
-  constructor(client: Client) {
-    super(client);
-    this.#client = client;
-    this.#publisher = new Publisher(client);
-  }
-
-  /**
-   * Hands a notice to the session. It does not wait for the broker, unless that is far behind; `flush` reports whether
-   * it took the notice. The body is copied at once, a text as UTF-8. Notices are sent in the order of their calls; that
-   * of a call which rejects was not sent.
-   */
-  publish(route: string, body: Uint8Array | string, options: CallOptions = {}): Promise<void> {
-    checkOptions(options, ['signal'], this.#client);
-    return this.#client.operation(noticePublish, route, () => {
-      const value = encodeNotice(route, bytesOf(body));
-      return this.#publisher.publish(encodeRecord(noticePublish.type, value), options.signal);
-    });
-  }
-
-  /**
-   * Waits until the broker has taken or refused every notice that was published before, and returns the refusals since
-   * the last flush. It rejects once with `conn.lost` when a session has ended before that was known.
-   */
-  flush(options: CallOptions = {}): Promise<NoticeRefusal[]> {
-    checkOptions(options, ['signal'], this.#client);
-    const name: OperationName = 'notice.flush';
-    return this.#client.operation({ name, domain }, '', () => this.#publisher.flush(options.signal));
-  }
-
-  /**
-   * Yields the notices whose routes match a pattern such as `notice://acme/builds/**`, from now on.
-   *
-   * When the reader is too slow the oldest notices are dropped. After a reconnect the subscription comes back by
-   * itself. Both leave a gap. What the broker drops for a slow connection is a gap too.
-   */
-  subscribe(pattern: string, options: SubscribeOptions = {}): Promise<NoticeSubscription> {
-    checkOptions(options, ['buffer', 'signal'], this.#client);
-    return subscribe(this.#client, source, pattern, options);
-  }
+  if (!client.domains.has('notice')) client.domains.set('notice', new NoticeClient(client));
+  return client.domains.get('notice') as NoticeClient;
 }

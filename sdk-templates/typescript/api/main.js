@@ -1,6 +1,6 @@
 // Prints the API of a package in the form of tools/cmd/sdkparity: node api/main.js TARBALL
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -10,6 +10,16 @@ const folder = realpathSync(mkdtempSync(join(tmpdir(), 'fitz-api-')));
 const built = (name) => join(folder, 'package/dist/esm', name);
 const load = (name) => import(pathToFileURL(built(`${name}.js`)));
 const print = (kind, name, detail = '') => console.log(`${kind}\t${name}\t${detail}`);
+
+/** Returns a value that no entry exports. It is found by its name, because releases have it in different modules. */
+async function internal(name) {
+  const declaration = new RegExp(`^export (const|function) ${name}\\b`, 'm');
+  const modules = readdirSync(built(''), { recursive: true }).filter(
+    (file) => file.endsWith('.js') && declaration.test(readFileSync(built(file), 'utf8')),
+  );
+  if (modules.length !== 1) throw new Error(`${modules.length} modules declare ${name}`);
+  return (await import(pathToFileURL(built(modules[0]))))[name];
+}
 
 /** The declarations of a symbol in the package, each on one line and without comments. */
 function declared(symbol) {
@@ -86,14 +96,14 @@ try {
 
   await load('node'); // first, as in a program
   values('constant', '', await load('gen/defaults'));
-  values('default', 'ConnectOptions.', (await load('options')).limitsOf({}));
-  values('default', 'AcquireOptions.', (await load('lease')).acquireDefaults);
-  values('default', 'SubscribeOptions.', (await load('lease')).subscribeDefaults);
-  values('default', 'ServeOptions.', (await load('rpc')).serveDefaults);
-  values('default', 'ReceiveOptions.', (await load('queue/message')).receiveDefaults);
-  values('default', 'ConsumeOptions.', (await load('queue/consumer')).consumeDefaults);
-  values('default', 'OutboxOptions.', (await load('queue/outbox')).outboxDefaults);
-  values('default', 'ObserveOptions.', (await load('observer')).observeDefaults);
+  values('default', 'ConnectOptions.', (await internal('limitsOf'))({}));
+  values('default', 'AcquireOptions.', await internal('acquireDefaults'));
+  values('default', 'SubscribeOptions.', await internal('subscribeDefaults'));
+  values('default', 'ServeOptions.', await internal('serveDefaults'));
+  values('default', 'ReceiveOptions.', await internal('receiveDefaults'));
+  values('default', 'ConsumeOptions.', await internal('consumeDefaults'));
+  values('default', 'OutboxOptions.', await internal('outboxDefaults'));
+  values('default', 'ObserveOptions.', await internal('observeDefaults'));
   const { refusals, conditions } = await load('gen/errors');
   for (const [key, { code, type, retry, outcome }] of Object.entries({ ...refusals, ...conditions })) {
     print('error', code, `${key in refusals ? key : 0} ${type.name} ${retry} ${outcome}`);

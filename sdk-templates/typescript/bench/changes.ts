@@ -1,6 +1,6 @@
 import { type Client, connect, type Receiver } from '@fitzwire/client';
 import { ManualClock, TestBroker } from '@fitzwire/client/testing';
-import { encodeRecord } from '../src/codec.js';
+import { encodeRecord } from '../src/base/codec.js';
 import { leaseAcquire, leaseChanged } from '../src/gen/lease.js';
 import { RawSession } from '../test/raw.js';
 import { readByHand } from './codec.js';

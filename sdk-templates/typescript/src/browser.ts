@@ -1,10 +1,10 @@
+import { platformClock } from './base/clock.js';
+import { invalid } from './base/failures.js';
 import { Client, type Platform } from './client.js';
-import { platformClock } from './clock.js';
-import { invalid } from './failures.js';
-import { type ConnectOptions, connectOptions } from './options.js';
+import { type ConnectOptions, connectOptions } from './core/options.js';
+import { checkOptions } from './core/unknown.js';
+import { openWebSocket, type Socket } from './core/websocket.js';
 import { crc32 } from './transfer/crc.js';
-import { checkOptions } from './unknown.js';
-import { openWebSocket, type Socket } from './websocket.js';
 
 export * from './exports.js';
 

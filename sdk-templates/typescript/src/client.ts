@@ -1,9 +1,26 @@
-import { endpointOf, parseAddresses, type Target } from './address.js';
-import type { Attachment, AttachmentSource } from './attachment.js';
-import { atMost, type Clock, Deferred, nextTurn, onAbort, orAbort, sleep, underBoth } from './clock.js';
-import type { Commit } from './commit.js';
-import { FitzError } from './error.js';
-import { codeOf, failure, hide, invalid, isUnsent, named, overloaded } from './failures.js';
+import { listen, type Stream } from './base/channel.js';
+import { atMost, type Clock, Deferred, nextTurn, onAbort, orAbort, sleep, underBoth } from './base/clock.js';
+import { FitzError } from './base/error.js';
+import { codeOf, failure, hide, invalid, isUnsent, named, overloaded } from './base/failures.js';
+import type { Backoff, Named, Operation } from './base/operation.js';
+import { Places } from './base/places.js';
+import type { FitzEvent, Hooks, OperationInfo } from './base/telemetry.js';
+import type { Commit } from './commit/client.js';
+import { endpointOf, parseAddresses, type Target } from './core/address.js';
+import { type Place, race } from './core/dial.js';
+import {
+  type ConnectOptions,
+  checkOwner,
+  checkServiceName,
+  checkToken,
+  type Limits,
+  limitsOf,
+} from './core/options.js';
+import { encode, type Follow, Session } from './core/session.js';
+import type { Dial } from './core/transport.js';
+import { signalOf } from './core/unknown.js';
+import type { Window } from './core/window.js';
+import { type Level, Writes } from './durable/levels.js';
 import { sdkListParallelMax } from './gen/bounds.js';
 import {
   defaultUrl,
@@ -15,22 +32,12 @@ import {
 } from './gen/defaults.js';
 import type { ConnState, OperationName } from './gen/names.js';
 import { Capability, type Goaway } from './gen/session.js';
-import { listen, type Stream } from './iteration.js';
-import { LeaseClient } from './lease.js';
-import { type Level, Writes } from './levels.js';
-import type { Backoff, Named, Operation } from './operation.js';
-import { type ConnectOptions, checkOwner, checkServiceName, checkToken, type Limits, limitsOf } from './options.js';
-import { Places } from './places.js';
-import { type Place, race } from './race.js';
-import { encode, type Follow, Session } from './session.js';
-import type { FitzEvent, Hooks, OperationInfo } from './telemetry.js';
+import { LeaseClient } from './lease/client.js';
+import type { Attachment, AttachmentSource } from './transfer/attachment.js';
 import type { Crc32 } from './transfer/crc.js';
+import { download } from './transfer/download.js';
 import type { Link } from './transfer/link.js';
-import { download } from './transfer/read.js';
-import { upload } from './transfer/write.js';
-import type { Dial } from './transport.js';
-import { signalOf } from './unknown.js';
-import type { Window } from './window.js';
+import { upload } from './transfer/upload.js';
 
 /** Options of every call. */
 export interface CallOptions {

@@ -1,10 +1,13 @@
 // What programs import on every platform.
 
-export type { Address } from './address.js';
-export type { Attachment, AttachmentSource } from './attachment.js';
+export type { Clock } from './base/clock.js';
+export { FitzError, LeaseLostError, SubscriptionLostError } from './base/error.js';
+export type { FitzEvent, Hooks, OperationInfo } from './base/telemetry.js';
 export type { CallOptions, Client, ClientStats, ConnStatus } from './client.js';
-export type { Clock } from './clock.js';
-export { FitzError, LeaseLostError, SubscriptionLostError } from './error.js';
+export type { Address } from './core/address.js';
+export type { ConnectOptions, TokenSource } from './core/options.js';
+export type { Dial, DialOptions, Receiver, Transport } from './core/transport.js';
+export type { Level } from './durable/levels.js';
 export * from './gen/errors.js';
 export type * from './gen/lease_methods.js';
 export type {
@@ -19,14 +22,11 @@ export type {
   SubscriptionLostReason,
 } from './gen/names.js';
 export { Attribute, Metric, telemetrySystem } from './gen/telemetry.js';
-export type { Lease } from './handle.js';
-export type { Inventory } from './inventory.js';
-export type { AcquireOptions, LeaseClient, SubscribeOptions, TryAcquireOptions } from './lease.js';
-export type { Level } from './levels.js';
-export type { Cursor, LeaseChange, LeaseEntry, ListOptions, Page, Pager } from './list.js';
-export type { InventoryChange, InventoryObserver, ObserveOptions, ObserverStatus } from './observer.js';
-export type { ConnectOptions, TokenSource } from './options.js';
-export { Selector } from './selector.js';
-export type { Subscription } from './subscription.js';
-export type { FitzEvent, Hooks, OperationInfo } from './telemetry.js';
-export type { Dial, DialOptions, Receiver, Transport } from './transport.js';
+export type { AcquireOptions, LeaseClient, SubscribeOptions, TryAcquireOptions } from './lease/client.js';
+export type { Lease } from './lease/handle.js';
+export type { Inventory } from './lease/inventory.js';
+export type { Cursor, LeaseChange, LeaseEntry, ListOptions, Page, Pager } from './lease/list.js';
+export type { InventoryChange, InventoryObserver, ObserveOptions, ObserverStatus } from './lease/observer.js';
+export { Selector } from './lease/selector.js';
+export type { Subscription } from './lease/subscription.js';
+export type { Attachment, AttachmentSource } from './transfer/attachment.js';

@@ -4,149 +4,17 @@
  * @module
  */
 
-import { checkNoAttachment } from './attachment.js';
-import type { CallOptions, Client } from './client.js';
-import type { WriteOptions } from './durable/transaction.js';
-import { invalid, named } from './failures.js';
-import { streamBegin, streamGetMetadata, streamLast } from './gen/stream.js';
-import { StreamMethods } from './gen/stream_methods.js';
-import { ask, checked } from './method.js';
-import type { Operation } from './operation.js';
-import { append, type StreamEntry } from './stream/append.js';
-import { type ReadOptions, recordOf, StreamReader, type StreamRecord, withFiles } from './stream/reader.js';
-import { checkOptions, signalOf } from './unknown.js';
+import type { Client } from './client.js';
+import { StreamClient } from './stream/client.js';
 
+export type { WriteOptions } from './durable/transaction.js';
 export type * from './gen/stream_methods.js';
-export type { ReadOptions, StreamClient, StreamEntry, StreamReader, StreamRecord, StreamWriter, WriteOptions };
-
-/** Describes a log. Of one that was never written every field is 0. */
-export interface StreamInfo {
-  /** The records from this offset on and below `next` are kept. */
-  readonly first: bigint;
-  readonly next: bigint;
-  /** The next offset of its area. */
-  readonly areaNext: bigint;
-  /** The next offset of its realm. */
-  readonly realmNext: bigint;
-  /** At which the broker removes records; 0: none. */
-  readonly maxAgeMs: number;
-  /** Of one append. */
-  readonly maxBatchRecords: number;
-  readonly maxBatchBytes: number;
-}
+export type { StreamEntry } from './stream/append.js';
+export type { StreamInfo, StreamWriter } from './stream/client.js';
+export type { ReadOptions, StreamReader, StreamRecord } from './stream/reader.js';
+export type { StreamClient };
 
 /** Returns the operations on streams of a client. */
 export function stream(client: Client): StreamClient {
   return new StreamClient(client);
-}
-
-/** Appends to logs and reads them. There is one log for each route such as `stream://acme/orders/17`. */
-class StreamClient extends StreamMethods {
-  readonly #client: Client;
-
-  /** @internal */
-  constructor(client: Client) {
-    super(client);
-    this.#client = client;
-  }
-
-  /**
-   * Stores records at the end of a log, all or none, and returns the offset of the first. Without records it returns
-   * the next offset. It waits for an open append session of the log, at most for the request timeout.
-   *
-   * After an error with the outcome `unknown`, and after the reason of the signal, the records may have been stored.
-   * After any other they were not.
-   */
-  append(route: string, entries: readonly StreamEntry[], options: WriteOptions = {}): Promise<bigint> {
-    checkOptions(options, ['buffered', 'attachment', 'signal'], this.#client);
-    return append(this.#client, route, entries, options);
-  }
-
-  /** Returns a writer that expects an offset to be the next one of a log: 0 for a new log. Nothing is sent. */
-  writer(route: string, offset: bigint, options: Pick<WriteOptions, 'buffered'> = {}): StreamWriter {
-    checkOptions(options, ['buffered'], this.#client);
-    checked('stream.append', route, () => checkNoAttachment(options as WriteOptions));
-    if (typeof offset !== 'bigint') throw named('stream.append', route, invalid('offset must be a bigint'));
-    return new StreamWriter(this.#client, route, offset, options.buffered);
-  }
-
-  /**
-   * Returns a reader that ends behind the last record of the logs that match a selector such as
-   * `stream://acme/orders/*`. Nothing is sent before its loop, which fails with `config.invalid` for a selector or an
-   * option that cannot be.
-   */
-  read(selector: string, options: ReadOptions = {}): StreamReader {
-    return new StreamReader(this.#client, selector, options, false);
-  }
-
-  /**
-   * Is `read` with a reader that waits for further records. It misses and repeats none, also over reconnects and
-   * restarts of the broker, and ends only with an error or when it is left. If the broker's data was restored or
-   * replaced, that error is `stream.log_replaced`.
-   */
-  follow(selector: string, options: ReadOptions = {}): StreamReader {
-    return new StreamReader(this.#client, selector, options, true);
-  }
-
-  /** Returns the latest record of a log, or undefined when there is none. */
-  async last(route: string, options: CallOptions = {}): Promise<StreamRecord | undefined> {
-    const signal = signalOf(options, this.#client);
-    const { entry, files } = await this.#describe(streamLast, route, signal);
-    return entry && (await withFiles(this.#client, recordOf(route, route, entry), files, 0, signal));
-  }
-
-  /** Describes a log. */
-  async info(route: string, options: CallOptions = {}): Promise<StreamInfo> {
-    const signal = signalOf(options, this.#client);
-    const { metadata } = await this.#describe(streamGetMetadata, route, signal);
-    const next = (metadata?.last ?? -1n) + 1n;
-    return {
-      first: metadata?.first ?? next,
-      next,
-      areaNext: metadata?.areaWatermark ?? 0n,
-      realmNext: metadata?.realmWatermark ?? 0n,
-      maxAgeMs: Number(metadata?.ttlSeconds ?? 0) * 1000,
-      maxBatchRecords: Number(metadata?.maxBatchEvents ?? 0),
-      maxBatchBytes: Number(metadata?.maxBatchBytes ?? 0),
-    };
-  }
-
-  /** Asks for something about one log. The wire would also take a pattern, and answer nothing. */
-  #describe<A>(op: Operation<{ route: string }, A>, route: string, signal: AbortSignal | undefined): Promise<A> {
-    return ask(this.#client, { ...op, check: streamBegin.check }, route, () => ({ route }), signal);
-  }
-}
-
-/** Appends to a log only at the offset that it expects. */
-class StreamWriter {
-  readonly #client: Client;
-  readonly #route: string;
-  readonly #buffered: boolean | undefined;
-  #offset: bigint;
-
-  /** @internal */
-  constructor(client: Client, route: string, offset: bigint, buffered: boolean | undefined) {
-    this.#client = client;
-    this.#route = route;
-    this.#offset = offset;
-    this.#buffered = buffered;
-  }
-
-  /** The offset that the writer expects to be the next one. */
-  get offset(): bigint {
-    return this.#offset;
-  }
-
-  /**
-   * Is `append` of the client, and rejects with `stream.concurrency_conflict` unless the log is where the writer expects
-   * it. Only a success moves the writer. So records whose outcome is unknown can be appended again without being stored
-   * twice: for the only writer of a log, unless it is buffered, the conflict then means that they were stored.
-   */
-  async append(entries: readonly StreamEntry[], options: CallOptions = {}): Promise<bigint> {
-    const signal = signalOf(options, this.#client);
-    const count = BigInt(entries.length);
-    const first = await append(this.#client, this.#route, entries, { buffered: this.#buffered, signal }, this.#offset);
-    if (this.#offset === first) this.#offset += count;
-    return first;
-  }
 }

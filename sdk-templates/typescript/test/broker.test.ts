@@ -4,6 +4,8 @@ import { createInterface } from 'node:readline';
 import { test } from 'node:test';
 import type { Dial } from '@fitzwire/client';
 import { ManualClock, type Refusal, TestBroker } from '@fitzwire/client/testing';
+import type { Operation } from '../src/base/operation.js';
+import { nodeDial } from '../src/core/node_transport.js';
 import { heartbeatMs, sessionIdleMs } from '../src/gen/bounds.js';
 import {
   type LeaseAcquireReply,
@@ -18,8 +20,6 @@ import {
   leaseSubscribe,
   leaseUnsubscribe,
 } from '../src/gen/lease.js';
-import { nodeDial } from '../src/node/transport.js';
-import type { Operation } from '../src/operation.js';
 import { type RealBroker, startBroker } from './fitzd.js';
 import { RawSession } from './raw.js';
 import { Chance, schedules } from './schedule.js';

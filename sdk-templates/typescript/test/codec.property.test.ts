@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { CodecError, splitRecords } from '../src/codec.js';
+import { CodecError, splitRecords } from '../src/base/codec.js';
 import { recordsPerFrameMax } from '../src/gen/bounds.js';
 import { messages } from '../src/gen/messages.js';
 import { decodeRefusal } from '../src/gen/session.js';

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { inspect } from 'node:util';
-import { CodecError, encodeRecord, Reader, splitRecords } from '../src/codec.js';
+import { CodecError, encodeRecord, Reader, splitRecords } from '../src/base/codec.js';
+import type { OneWay } from '../src/base/operation.js';
 import { recordsPerFrameMax } from '../src/gen/bounds.js';
 import { messages } from '../src/gen/messages.js';
 import { domainNumbers, recordClass } from '../src/gen/registry.js';
 import { scheduleCreate, scheduleCreateBatch } from '../src/gen/schedule.js';
 import { correlate, correlated, decodeRefusal } from '../src/gen/session.js';
-import type { OneWay } from '../src/operation.js';
 import { allVectors, reasonText, type Vector, type VectorRecord } from './vectors.js';
 
 const vectors = allVectors();

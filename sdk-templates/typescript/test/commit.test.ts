@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { KvVersionConflictError } from '@fitzwire/client';
 import { Commit } from '@fitzwire/client/commit';
 import { queue } from '@fitzwire/client/queue';
-import { numberOf } from '../src/failures.js';
+import { numberOf } from '../src/base/failures.js';
 import { commitPartsMax } from '../src/gen/bounds.js';
 import { type CommitApplyReply, commitApply } from '../src/gen/commit.js';
 import { queueKeepAfterMs } from '../src/gen/defaults.js';

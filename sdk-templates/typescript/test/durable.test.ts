@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { kv } from '@fitzwire/client/kv';
 import { queue } from '@fitzwire/client/queue';
 import { stream } from '@fitzwire/client/stream';
-import { Deferred } from '../src/clock.js';
+import { Deferred } from '../src/base/clock.js';
 import { obsViewItemsMax, queueReasonBytesMax, sdkQueueUnsettledMax } from '../src/gen/bounds.js';
 import { queueReservationMs } from '../src/gen/defaults.js';
 import { kvBeginWait, kvPut, kvScan } from '../src/gen/kv.js';

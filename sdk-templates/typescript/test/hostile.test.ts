@@ -4,7 +4,7 @@ import { type AddressInfo, createServer, type Server } from 'node:net';
 import { test } from 'node:test';
 import { type Client, connect, type Dial, FitzError, type Transport } from '@fitzwire/client';
 import { ManualClock, TestBroker } from '@fitzwire/client/testing';
-import { nodeDial } from '../src/node/transport.js';
+import { nodeDial } from '../src/core/node_transport.js';
 import { type Chance, schedules, sleep } from './schedule.js';
 
 /** Changes some messages of the broker, as long as it is wanted. */

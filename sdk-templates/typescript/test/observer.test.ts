@@ -10,7 +10,7 @@ import {
   type LeaseEntry,
 } from '@fitzwire/client';
 import { ManualClock, splitRecords, TestBroker } from '@fitzwire/client/testing';
-import { concat, encodeRecord } from '../src/codec.js';
+import { concat, encodeRecord } from '../src/base/codec.js';
 import { heartbeatMs } from '../src/gen/bounds.js';
 import { type LeaseItem, leaseChanged, leaseList, leaseSubscribe } from '../src/gen/lease.js';
 import { RawSession } from './raw.js';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { type Grammar, parseRoute, parseSelector, RouteError } from '../src/base/pattern.js';
 import { grammars } from '../src/gen/routes.js';
-import { type Grammar, parseRoute, parseSelector, RouteError } from '../src/pattern.js';
 import { reasonText, routeVectors } from './vectors.js';
 
 const { texts, matches, containment } = routeVectors();

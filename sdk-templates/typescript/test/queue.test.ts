@@ -5,7 +5,7 @@ import { after, test } from 'node:test';
 import { type Client, connect, type FitzEvent, type Hooks, type OperationInfo } from '@fitzwire/client';
 import { Commit } from '@fitzwire/client/commit';
 import { type QueueEntry, type QueueHandler, queue } from '@fitzwire/client/queue';
-import { Deferred } from '../src/clock.js';
+import { Deferred } from '../src/base/clock.js';
 import { queueBodyMax, queueHeadersMax } from '../src/gen/bounds.js';
 import { startBroker } from './fitzd.js';
 

@@ -1,6 +1,7 @@
 import type { Dial, Receiver, Transport } from '@fitzwire/client';
 import { decodeRefusal, type Refusal, splitRecords } from '@fitzwire/client/testing';
-import { concat, encodeRecord } from '../src/codec.js';
+import { concat, encodeRecord } from '../src/base/codec.js';
+import type { Message, Operation } from '../src/base/operation.js';
 import { recordsPerFrameMax } from '../src/gen/bounds.js';
 import { type LeaseChanged, leaseChanged } from '../src/gen/lease.js';
 import {
@@ -13,7 +14,6 @@ import {
   type ServerHello,
   serverHello,
 } from '../src/gen/session.js';
-import type { Message, Operation } from '../src/operation.js';
 
 /** A session without the SDK: it sends what a test asks for, and reports what comes back. */
 export class RawSession implements Receiver {

@@ -4,7 +4,7 @@ import { connect } from '@fitzwire/client';
 import { notice } from '@fitzwire/client/notice';
 import { rpc } from '@fitzwire/client/rpc';
 import { ManualClock, TestBroker } from '@fitzwire/client/testing';
-import { Deferred } from '../src/clock.js';
+import { Deferred } from '../src/base/clock.js';
 import { rpcCancelGraceMs, sdkAnswerBytesMax, sdkFrameOverhead, sdkPublishWindowBytes } from '../src/gen/bounds.js';
 
 const route = 'rpc://a/b';

@@ -3,15 +3,15 @@ import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import { type ConnectOptions, connect, type Dial } from '@fitzwire/client';
 import { ManualClock, TestBroker } from '@fitzwire/client/testing';
-import { concat, encodeRecord, splitRecords } from '../src/codec.js';
-import { coded } from '../src/failures.js';
+import { concat, encodeRecord, splitRecords } from '../src/base/codec.js';
+import { coded } from '../src/base/failures.js';
+import type { Operation } from '../src/base/operation.js';
 import { recordsPerFrameMax } from '../src/gen/bounds.js';
 import type { ErrorCode } from '../src/gen/errors.js';
 import { kvBegin, kvBeginWait, kvCommit, kvGet, kvPut, kvRollback, kvSubscribe, kvUnsubscribe } from '../src/gen/kv.js';
 import { queueSettle } from '../src/gen/queue.js';
 import { Capability, correlate, correlated, parked, serverHello } from '../src/gen/session.js';
 import type { StreamFetchReply } from '../src/gen/stream.js';
-import type { Operation } from '../src/operation.js';
 
 const empty = new Uint8Array();
 

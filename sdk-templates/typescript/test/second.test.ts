@@ -12,9 +12,9 @@ import { kv } from '@fitzwire/client/kv';
 import { queue } from '@fitzwire/client/queue';
 import { rpc } from '@fitzwire/client/rpc';
 import { ManualClock } from '@fitzwire/client/testing';
-import { Deferred } from '../src/clock.js';
+import { Deferred } from '../src/base/clock.js';
+import { nodeDial } from '../src/core/node_transport.js';
 import { attachmentBlockBytes } from '../src/gen/bounds.js';
-import { nodeDial } from '../src/node/transport.js';
 import { startBroker } from './fitzd.js';
 
 const [folder, secret] = [mkdtempSync(join(tmpdir(), 'second-')), '0123456789abcdef'.repeat(4)];

@@ -6,7 +6,7 @@ import { connect } from '@fitzwire/client';
 import { Commit } from '@fitzwire/client/commit';
 import { kv } from '@fitzwire/client/kv';
 import { queue } from '@fitzwire/client/queue';
-import { sleep } from '../src/clock.js';
+import { sleep } from '../src/base/clock.js';
 import { inFlight, queueLogIntervalMs, queue as queueMax, requestTimeoutMs } from '../src/gen/defaults.js';
 import { QueueOutcome, queueEnqueue, queueEnqueueBatch, queueKeep, queueSettle, queueTake } from '../src/gen/queue.js';
 import { Capability } from '../src/gen/session.js';

@@ -1,6 +1,6 @@
 import type { InventoryChange, InventoryObserver, LeaseEntry, ObserverStatus, StaleReason } from 'sdk/browser.js';
 import { leaseRoutes } from 'sdk/gen/routes.js';
-import { sameHolding } from 'sdk/inventory.js';
+import { sameHolding } from 'sdk/lease/inventory.js';
 import { barColumn, byRoute, numberColumn, routeColumn, scaleBars } from '../columns.js';
 import type { Connection } from '../connection.js';
 import { copy, element, find, pause } from '../dom.js';

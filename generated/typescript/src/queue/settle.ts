@@ -2,10 +2,11 @@
 
 // The SETTLE request: its entries, how many fit in one, and sending it once.
 
-import { cutText, textBytes } from '../codec.js';
-import { insist } from '../durable/requests.js';
-import type { FitzError } from '../error.js';
-import { codeOf, failure } from '../failures.js';
+import { cutText, textBytes } from '../base/codec.js';
+import type { FitzError } from '../base/error.js';
+import { codeOf, failure } from '../base/failures.js';
+import { insist } from '../core/requests.js';
+import type { Session } from '../core/session.js';
 import { queueBatchMax, queueReasonBytesMax, recordValueMax } from '../gen/bounds.js';
 import { queueFetchPauseMs } from '../gen/defaults.js';
 import {
@@ -16,7 +17,6 @@ import {
   queueSettle,
 } from '../gen/queue.js';
 import { Capability } from '../gen/session.js';
-import type { Session } from '../session.js';
 
 /** The most that a settlement takes besides the text of its reason. */
 const settlementBytes = 39;

@@ -3,10 +3,10 @@
 import { queueBatchMax } from '../gen/bounds.js';
 import { queueKeepAfterMs } from '../gen/defaults.js';
 import { QueueOutcome } from '../gen/queue.js';
-import { expiry } from '../handle.js';
+import { expiry } from '../lease/handle.js';
 import { Job, type Workshop } from './job.js';
-import type { Reserved } from './keeper.js';
-import { reportHandler } from './report.js';
+import type { Reserved } from './renewal.js';
+import { reportHandler } from './reporter.js';
 import { settlementOf } from './settle.js';
 
 /** The running handlers of a consumer, and the buffer of messages that wait for one. */

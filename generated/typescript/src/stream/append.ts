@@ -2,13 +2,15 @@
 
 // An append: one request, or an append session for records that do not fit one (S-60).
 
-import { type Attachment, checkNoAttachment } from '../attachment.js';
+import { textBytes } from '../base/codec.js';
+import { checkSubject, invalid, ownRefusal } from '../base/failures.js';
 import type { Client } from '../client.js';
-import { textBytes } from '../codec.js';
-import { insist } from '../durable/requests.js';
+import { copyOf } from '../core/method.js';
+import { insist } from '../core/requests.js';
+import { encode, type Session } from '../core/session.js';
+import { checkOptions } from '../core/unknown.js';
 import { type Terms, transact, type WriteOptions } from '../durable/transaction.js';
-import { waitOf, writeOnce } from '../durable/waiting.js';
-import { checkSubject, invalid, ownRefusal } from '../failures.js';
+import { waitOf, writeOnce } from '../durable/writing.js';
 import { recordValueMax, streamAppendRecordsMax, streamRecordBytesMax } from '../gen/bounds.js';
 import {
   type StreamAppendBatchRequest,
@@ -22,10 +24,8 @@ import {
   streamCommit,
   streamRollback,
 } from '../gen/stream.js';
-import { copyOf } from '../method.js';
-import { encode, type Session } from '../session.js';
+import { type Attachment, checkNoAttachment } from '../transfer/attachment.js';
 import { type Cargo, type Item, mayNeedFiles, stow, whenStowed } from '../transfer/bodies.js';
-import { checkOptions } from '../unknown.js';
 
 /** A record that is to be appended. It is copied at once, a text as UTF-8. */
 export interface StreamEntry {

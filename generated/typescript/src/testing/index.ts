@@ -6,7 +6,7 @@
  *
  * @module
  */
-export { CodecError, encodeRecord, splitRecords, type WireRecord } from '../codec.js';
+export { CodecError, encodeRecord, splitRecords, type WireRecord } from '../base/codec.js';
 export { callNamed } from '../gen/calls.js';
 export { specVersion } from '../gen/defaults.js';
 export { messages, type RecordCodec } from '../gen/messages.js';

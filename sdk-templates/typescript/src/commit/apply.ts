@@ -1,11 +1,13 @@
 // The COMMIT request: checking its parts, sending it, and reading its verdict.
 
-import type { Attachment } from '../attachment.js';
+import { textBytes, Writer } from '../base/codec.js';
+import { FitzError } from '../base/error.js';
+import { changed, invalid, refused, textOf, violation } from '../base/failures.js';
+import { parseRoute } from '../base/pattern.js';
 import type { Client } from '../client.js';
-import { textBytes, Writer } from '../codec.js';
-import { waitOf, writeOnce } from '../durable/waiting.js';
-import { FitzError } from '../error.js';
-import { changed, invalid, refused, textOf, violation } from '../failures.js';
+import { encode } from '../core/session.js';
+import { sendTraced, withHeaders } from '../durable/propagation.js';
+import { waitOf, writeOnce } from '../durable/writing.js';
 import { commitPartsMax, queueBodyMax, recordValueMax } from '../gen/bounds.js';
 import {
   type CommitApplyRequest,
@@ -18,13 +20,11 @@ import {
 import type { OperationName } from '../gen/names.js';
 import { kvRoutes, leaseRoutes, queueRoutes, streamRoutes } from '../gen/routes.js';
 import { Capability } from '../gen/session.js';
-import { itemOf as valueItem } from '../kv/values.js';
-import { parseRoute } from '../pattern.js';
-import { encode } from '../session.js';
+import { itemOf as valueItem } from '../kv/entry.js';
 import { itemOf as recordItem } from '../stream/append.js';
-import { sendTraced, withHeaders } from '../tracing.js';
+import type { Attachment } from '../transfer/attachment.js';
 import { type Cargo, type Item, mayNeedFiles, noBytes, stow, whenStowed } from '../transfer/bodies.js';
-import { type Bulk, pack, sendBulk } from '../transfer/bulk.js';
+import { type Bulk, pack, sendBulk } from '../transfer/packing.js';
 
 export type Part = CommitPart & { readonly attachment?: Attachment };
 

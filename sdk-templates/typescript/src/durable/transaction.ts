@@ -1,14 +1,14 @@
-import type { Attachment } from '../attachment.js';
+import { Deferred, onAbort, orAbort, underBoth } from '../base/clock.js';
+import { FitzError } from '../base/error.js';
+import { changed, codeOf, failure, isUnsent } from '../base/failures.js';
+import type { Operation } from '../base/operation.js';
 import type { CallOptions, Client } from '../client.js';
-import { Deferred, onAbort, orAbort, underBoth } from '../clock.js';
-import { FitzError } from '../error.js';
-import { changed, codeOf, failure, isUnsent } from '../failures.js';
+import { whenLate } from '../core/requests.js';
+import { encode, type Follow, type Session } from '../core/session.js';
 import type { ErrorCode } from '../gen/errors.js';
 import type { OperationName } from '../gen/names.js';
-import type { Operation } from '../operation.js';
-import { encode, type Follow, type Session } from '../session.js';
-import { whenLate } from './requests.js';
-import { busy, retrying } from './waiting.js';
+import type { Attachment } from '../transfer/attachment.js';
+import { busy, retrying } from './writing.js';
 
 /** How a commit is stored. By default its success follows the flush, and no crash takes it back. */
 export interface WriteOptions extends CallOptions {

@@ -1,8 +1,10 @@
-import { type Attachment, checkAttachment } from '../attachment.js';
+import { failure, violation } from '../base/failures.js';
+import { type Emit, Sequence } from '../base/sequence.js';
 import type { CallOptions } from '../client.js';
-import { type Emit, Sequence } from '../durable/sequence.js';
+import { checked, copyOf } from '../core/method.js';
+import { checkNumber } from '../core/options.js';
+import { checkOptions, signalOf } from '../core/unknown.js';
 import type { Prepare, Transaction } from '../durable/transaction.js';
-import { failure, violation } from '../failures.js';
 import { kvScanPageMax } from '../gen/bounds.js';
 import {
   type KvPutRequest,
@@ -15,11 +17,9 @@ import {
   kvScan,
 } from '../gen/kv.js';
 import { Capability } from '../gen/session.js';
-import { checked, copyOf } from '../method.js';
-import { checkNumber } from '../options.js';
+import { type Attachment, checkAttachment } from '../transfer/attachment.js';
 import { attachmentOf, bodyFileOf, type Files, fetchBody } from '../transfer/bodies.js';
-import { checkOptions, signalOf } from '../unknown.js';
-import { stowValue } from './values.js';
+import { stowValue } from './entry.js';
 
 /** A key with its value. */
 export interface KvPair {

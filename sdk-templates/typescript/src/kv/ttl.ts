@@ -1,4 +1,4 @@
-import { invalid } from '../failures.js';
+import { invalid } from '../base/failures.js';
 import { kvTtlMsMax } from '../gen/bounds.js';
 
 /** Returns a time to live in whole milliseconds, rounded up, or undefined for none. */

@@ -1,12 +1,12 @@
+import { atMost } from '../base/clock.js';
+import { failure, refused, violation } from '../base/failures.js';
 import type { Client, Sender } from '../client.js';
-import { atMost } from '../clock.js';
-import { failure, refused, violation } from '../failures.js';
+import { type Window, windowOf } from '../core/window.js';
 import { sdkRefusalsMax } from '../gen/bounds.js';
 import type { ErrorCode } from '../gen/errors.js';
 import { noticePublish } from '../gen/notice.js';
 import { noticeRoutes } from '../gen/routes.js';
 import { decodeRefusal } from '../gen/session.js';
-import { type Window, windowOf } from '../window.js';
 
 /** Publishes that the broker has refused. */
 export interface NoticeRefusal {

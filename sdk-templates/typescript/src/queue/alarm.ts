@@ -1,4 +1,4 @@
-import type { Clock } from '../clock.js';
+import type { Clock } from '../base/clock.js';
 
 /**
  * One timer for many instants. It rings at the earliest one that was set since it last rang, and the callback sets

@@ -1,18 +1,18 @@
+import { Deferred, nextTurn, onAbort, orAbort } from '../base/clock.js';
+import { codeOf, failure, isTransient, isUnsent, named } from '../base/failures.js';
 import type { CallOptions, Client, Serving } from '../client.js';
-import { Deferred, nextTurn, onAbort, orAbort } from '../clock.js';
-import { codeOf, failure, isTransient, isUnsent, named } from '../failures.js';
+import { record, type Session } from '../core/session.js';
+import { signalOf } from '../core/unknown.js';
 import { sdkQueueUnsettledMax } from '../gen/bounds.js';
 import { gapBackoff, queueConcurrency, queueReservationMs, queueStuckLogIntervalMs } from '../gen/defaults.js';
 import { cancel } from '../gen/session.js';
-import { record, type Session } from '../session.js';
-import { signalOf } from '../unknown.js';
 import { Alarm } from './alarm.js';
 import { type Job, type QueueHandler, seesSignal } from './job.js';
-import { Reporter } from './report.js';
+import { Settler } from './outcomes.js';
+import { longestWaitMs, queueReceive, take } from './receive.js';
+import { Reporter } from './reporter.js';
 import { ReservationTime } from './reservation.js';
-import { Settler } from './settler.js';
 import { Slots } from './slots.js';
-import { longestWaitMs, queueReceive, take } from './take.js';
 
 /** The fields of ConsumeOptions, each with a value. */
 export interface Settings {

@@ -1,13 +1,13 @@
 // Fetches the large bodies of the messages that `receive` is about to return.
 
-import { insist } from '../durable/requests.js';
+import { insist } from '../core/requests.js';
+import type { Session } from '../core/session.js';
 import { sdkBodyHeldBytesMax } from '../gen/bounds.js';
 import { renewFraction } from '../gen/defaults.js';
 import { queueSettle } from '../gen/queue.js';
-import type { Session } from '../session.js';
 import type { QueueMessage } from './message.js';
+import type { Taken } from './receive.js';
 import { releaseUnseen, unfetchedSettlement } from './settle.js';
-import type { Taken } from './take.js';
 
 /** Returns the messages with their bodies, and keeps them reserved meanwhile. Those that it leaves out are released. */
 export async function fetchBodies(

@@ -1,16 +1,16 @@
+import { Deferred, lookFirst } from '../base/clock.js';
+import { failure } from '../base/failures.js';
 import { type Client, callHook } from '../client.js';
-import { Deferred, lookFirst } from '../clock.js';
-import { failure } from '../failures.js';
+import type { Session } from '../core/session.js';
 import { queueKeepAfterMs, queueTimeoutGraceMs } from '../gen/defaults.js';
 import { QueueOutcome, type QueueSettlement } from '../gen/queue.js';
-import type { Session } from '../session.js';
 import type { Alarm } from './alarm.js';
-import { Keeper, never, type Reserved, timerSlackMs } from './keeper.js';
 import type { Handling, QueueMessage } from './message.js';
-import { type Reporter, reasonOf, reportHandler } from './report.js';
+import type { Settler } from './outcomes.js';
+import { Keeper, never, type Reserved, timerSlackMs } from './renewal.js';
+import { type Reporter, reasonOf, reportHandler } from './reporter.js';
 import type { ReservationTime } from './reservation.js';
 import { reservationEnded, type Settlement, settlementOf, unfetchedSettlement } from './settle.js';
-import type { Settler } from './settler.js';
 
 /**
  * Handles one message. When it returns, the message is completed. When it throws, the attempt fails with the error's

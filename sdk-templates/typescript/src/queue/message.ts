@@ -1,9 +1,12 @@
-import type { Attachment } from '../attachment.js';
+import { orAbort } from '../base/clock.js';
+import { FitzError } from '../base/error.js';
+import { codeOf, invalid, named } from '../base/failures.js';
 import { type CallOptions, checkCommit } from '../client.js';
-import { orAbort } from '../clock.js';
-import type { Commit } from '../commit.js';
-import { FitzError } from '../error.js';
-import { codeOf, invalid, named } from '../failures.js';
+import type { Commit } from '../commit/client.js';
+import { decodeInstant } from '../core/method.js';
+import { checkSeconds } from '../core/options.js';
+import type { Session } from '../core/session.js';
+import { checkOptions, signalOf } from '../core/unknown.js';
 import { queueReservationSecsMax, queueRetryDelayMsMax } from '../gen/bounds.js';
 import { queueReservationMs } from '../gen/defaults.js';
 import {
@@ -14,11 +17,8 @@ import {
   queueExtend,
   queueSettle,
 } from '../gen/queue.js';
-import { decodeInstant } from '../method.js';
-import { checkSeconds } from '../options.js';
-import type { Session } from '../session.js';
+import type { Attachment } from '../transfer/attachment.js';
 import { attachmentOf, bodyFileOf, type Files, fetchBody, type WireFile } from '../transfer/bodies.js';
-import { checkOptions, signalOf } from '../unknown.js';
 import { reservationEnded, sendSettle, settlementOf } from './settle.js';
 
 /** What one TAKE asks for. */

@@ -1,24 +1,24 @@
+import { atMost, Deferred, orAbort, sleep } from '../base/clock.js';
+import { FitzError } from '../base/error.js';
+import { changed, codeOf, failure, invalid, isTransient, isUnsent, named, ownRefusal } from '../base/failures.js';
+import type { OperationInfo } from '../base/telemetry.js';
 import type { CallOptions, Client, Outgoing } from '../client.js';
-import { atMost, Deferred, orAbort, sleep } from '../clock.js';
-import { FitzError } from '../error.js';
-import { changed, codeOf, failure, invalid, isTransient, isUnsent, named, ownRefusal } from '../failures.js';
+import { bigintOf } from '../core/method.js';
+import { checkNumber } from '../core/options.js';
+import type { Follow, Session } from '../core/session.js';
+import { signalOf } from '../core/unknown.js';
+import { windowOf } from '../core/window.js';
+import { type Level, levelOf } from '../durable/levels.js';
+import { injectedHeaders, withHeaders } from '../durable/propagation.js';
+import { cargoOf } from '../durable/sending.js';
 import { queueKeyMs } from '../gen/bounds.js';
 import { CommitLevel, commitSync } from '../gen/commit.js';
 import { outboxBytes, outboxMessages, retryBackoff } from '../gen/defaults.js';
 import { encodeQueueEntry, type QueueEntry } from '../gen/queue_methods.js';
 import { Capability } from '../gen/session.js';
-import { type Level, levelOf } from '../levels.js';
-import { bigintOf } from '../method.js';
-import { checkNumber } from '../options.js';
-import type { Follow, Session } from '../session.js';
-import type { OperationInfo } from '../telemetry.js';
-import { injectedHeaders, withHeaders } from '../tracing.js';
 import { stow } from '../transfer/bodies.js';
-import { signalOf } from '../unknown.js';
-import { windowOf } from '../window.js';
-import { type Batch, Batches, type Held, outboxRequest } from './batches.js';
-import { Reporter } from './report.js';
-import { cargoOf } from './send.js';
+import { type Batch, Batches, type Held, outboxRequest } from './outbox_batches.js';
+import { Reporter } from './reporter.js';
 
 /** What `put` does when an outbox is full: wait for room, reject with `request.overload`, or discard the new message. */
 export type OutboxFull = 'block' | 'fail' | 'drop';

@@ -1,6 +1,6 @@
 import { queueRaisedReservationMaxMs, queueStallFactor } from '../gen/defaults.js';
 import { type QueueMessage, secondMs } from './message.js';
-import type { Reporter } from './report.js';
+import type { Reporter } from './reporter.js';
 
 /** The time for which a consumer reserves messages. It rises after a stall, which protects the next run. */
 export class ReservationTime {

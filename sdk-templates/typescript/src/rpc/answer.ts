@@ -1,8 +1,8 @@
 // Where the frames of an answer go: into one result, or to a loop.
 
-import { Deferred } from '../clock.js';
+import { Stream } from '../base/channel.js';
+import { Deferred } from '../base/clock.js';
 import { sdkAnswerBytesMax, sdkFrameOverhead } from '../gen/bounds.js';
-import { Stream } from '../iteration.js';
 
 /** Takes the frames of a call in order. */
 export interface Answer {

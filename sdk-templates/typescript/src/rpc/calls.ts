@@ -1,6 +1,7 @@
-import { Deferred } from '../clock.js';
-import type { FitzError } from '../error.js';
-import { failure, refused, violation } from '../failures.js';
+import { Deferred } from '../base/clock.js';
+import type { FitzError } from '../base/error.js';
+import { failure, refused, violation } from '../base/failures.js';
+import { decode, record, type Session } from '../core/session.js';
 import {
   RpcCallerReason,
   type RpcInvoke,
@@ -13,7 +14,6 @@ import {
   rpcUnsubscribeWorker,
 } from '../gen/rpc.js';
 import { Capability } from '../gen/session.js';
-import { decode, record, type Session } from '../session.js';
 import type { Files } from '../transfer/bodies.js';
 import { failureIn, Invocation } from './invocation.js';
 import type { RpcWorker } from './worker.js';

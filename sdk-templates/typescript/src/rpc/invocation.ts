@@ -1,13 +1,13 @@
-import type { Attachment, AttachmentSource } from '../attachment.js';
-import { coded, failure, invalid, named, textOf } from '../failures.js';
+import { coded, failure, invalid, named, textOf } from '../base/failures.js';
+import { record } from '../core/session.js';
+import { bytesOf, type Window, windowOf } from '../core/window.js';
 import { rpcResponseBodyMax } from '../gen/bounds.js';
 import { type ErrorCode, refusals } from '../gen/errors.js';
 import { type RpcInvoke, rpcCall, rpcCancel, rpcResponse } from '../gen/rpc.js';
 import { Capability, codedStatus, decodeRefusal, type Refusal } from '../gen/session.js';
-import { record } from '../session.js';
-import { Blocks } from '../transfer/blocks.js';
+import type { Attachment, AttachmentSource } from '../transfer/attachment.js';
 import { attachmentOf, bodyFileOf, type Files, fetchBody, noBytes } from '../transfer/bodies.js';
-import { bytesOf, type Window, windowOf } from '../window.js';
+import { Blocks } from '../transfer/content.js';
 import type { Calls } from './calls.js';
 import { attachmentPayload, bodyPayload, type Payload, sendPipes } from './pipes.js';
 

@@ -1,10 +1,10 @@
 // The sending end of the pipes that a call or a frame names.
 
 import type { Client } from '../client.js';
-import { Blocks } from '../transfer/blocks.js';
 import { aboveBodyMax, noId, type WireFile } from '../transfer/bodies.js';
+import { Blocks } from '../transfer/content.js';
 import { linkOf, type Transfer } from '../transfer/link.js';
-import { type Created, create, fill } from '../transfer/write.js';
+import { type Created, create, fill } from '../transfer/upload.js';
 
 /** The reason for stopping the pipes of a call that has ended. It is no failure of theirs. */
 export const callEnded: unique symbol = Symbol('the call has ended');

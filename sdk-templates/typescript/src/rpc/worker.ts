@@ -1,13 +1,13 @@
+import { atMost, onAbort, orAbort, sleep, underBoth } from '../base/clock.js';
+import { failure, isUnsent } from '../base/failures.js';
 import type { CallOptions, Client } from '../client.js';
-import { atMost, onAbort, orAbort, sleep, underBoth } from '../clock.js';
-import { failure, isUnsent } from '../failures.js';
+import type { Session } from '../core/session.js';
+import { signalOf } from '../core/unknown.js';
 import { rpcCancelGraceMs } from '../gen/bounds.js';
 import { gapBackoff } from '../gen/defaults.js';
 import type { OperationName } from '../gen/names.js';
 import { rpcSubscribeWorker } from '../gen/rpc.js';
 import { Capability } from '../gen/session.js';
-import type { Session } from '../session.js';
-import { signalOf } from '../unknown.js';
 import { callsOf, half } from './calls.js';
 import type { Invocation, RpcHandler } from './invocation.js';
 

@@ -1,9 +1,12 @@
-import type { Attachment } from '../attachment.js';
+import { codec } from '../base/codec.js';
+import { checkSubject, codeOf, invalid, named, subscriptionLost, violation } from '../base/failures.js';
+import { type Emit, Sequence } from '../base/sequence.js';
 import type { CallOptions, Client } from '../client.js';
-import { codec } from '../codec.js';
-import { persist } from '../durable/requests.js';
-import { type Emit, Sequence } from '../durable/sequence.js';
-import { checkSubject, codeOf, invalid, named, subscriptionLost, violation } from '../failures.js';
+import { ask, bigintOf, checked, encodeInstant, optionalBigint } from '../core/method.js';
+import { checkNumber } from '../core/options.js';
+import { persist } from '../core/requests.js';
+import type { Follow } from '../core/session.js';
+import { checkOptions } from '../core/unknown.js';
 import { streamFetchWaitMsMax, streamReadItemsMax } from '../gen/bounds.js';
 import type { OperationName } from '../gen/names.js';
 import {
@@ -15,11 +18,8 @@ import {
   streamLocate,
   writeStreamConditions,
 } from '../gen/stream.js';
-import { ask, bigintOf, checked, encodeInstant, optionalBigint } from '../method.js';
-import { checkNumber } from '../options.js';
-import type { Follow } from '../session.js';
+import type { Attachment } from '../transfer/attachment.js';
 import { attachmentOf, bodyOf, type Files } from '../transfer/bodies.js';
-import { checkOptions } from '../unknown.js';
 import { Removals } from './removals.js';
 
 /** A record that was read. */

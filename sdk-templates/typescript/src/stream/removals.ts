@@ -1,5 +1,5 @@
+import { quote } from '../base/logging.js';
 import type { Client } from '../client.js';
-import { quote } from '../log.js';
 
 const reportEveryMs = 1000;
 

@@ -1,10 +1,10 @@
+import { type Clock, Deferred, orAbort, platformClock, sleep } from '../base/clock.js';
+import { encodeRecord, splitRecords } from '../base/codec.js';
 import { randomHex } from '../client.js';
-import { type Clock, Deferred, orAbort, platformClock, sleep } from '../clock.js';
-import { encodeRecord, splitRecords } from '../codec.js';
+import type { Dial, Receiver, Transport } from '../core/transport.js';
 import { frameRecvMax, heartbeatMs, recordsPerFrameMax, sessionIdleMs } from '../gen/bounds.js';
 import { scheme, specFingerprint } from '../gen/defaults.js';
 import { Capability, cancel, clientHello, connect, correlate, ping, pong, serverHello } from '../gen/session.js';
-import type { Dial, Receiver, Transport } from '../transport.js';
 import { Calls } from './calls.js';
 import { Leases, record, type Session } from './leases.js';
 import { Notices } from './notices.js';

@@ -1,4 +1,5 @@
-import { coded } from '../failures.js';
+import { coded } from '../base/failures.js';
+import { parseRoute, parseSelector } from '../base/pattern.js';
 import type { ErrorCode } from '../gen/errors.js';
 import { rpcRoutes } from '../gen/routes.js';
 import {
@@ -12,7 +13,6 @@ import {
   rpcSubscribeWorker,
   rpcUnsubscribeWorker,
 } from '../gen/rpc.js';
-import { parseRoute, parseSelector } from '../pattern.js';
 import { half } from '../rpc/calls.js';
 import { Call, type Registration, record, type Session } from './leases.js';
 

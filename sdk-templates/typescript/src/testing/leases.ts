@@ -1,6 +1,8 @@
-import type { Clock } from '../clock.js';
-import { concat, encodeRecord, textBytes, Writer } from '../codec.js';
-import { coded, numberOf } from '../failures.js';
+import type { Clock } from '../base/clock.js';
+import { concat, encodeRecord, textBytes, Writer } from '../base/codec.js';
+import { coded, numberOf } from '../base/failures.js';
+import type { Message, Operation } from '../base/operation.js';
+import { type Pattern, parseRoute, parseSelector } from '../base/pattern.js';
 import { errorMessageMax, leaseListPageBytesMax, leaseListPageDefault, leaseListPageMax } from '../gen/bounds.js';
 import type { ErrorCode } from '../gen/errors.js';
 import {
@@ -27,9 +29,7 @@ import {
 import { domainNumbers } from '../gen/registry.js';
 import { leaseRoutes } from '../gen/routes.js';
 import { CancelOutcome, cancelled, codedStatus, correlated, subEnded } from '../gen/session.js';
-import { compareRoutes } from '../inventory.js';
-import type { Message, Operation } from '../operation.js';
-import { type Pattern, parseRoute, parseSelector } from '../pattern.js';
+import { compareRoutes } from '../lease/inventory.js';
 
 /** A connected client, as far as leases are concerned. */
 export interface Session {

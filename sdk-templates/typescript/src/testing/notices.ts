@@ -1,8 +1,8 @@
-import { numberOf } from '../failures.js';
+import { numberOf } from '../base/failures.js';
+import { parseRoute, parseSelector } from '../base/pattern.js';
 import { noticeFeed, noticeNotify, noticePublish, noticeSubscribe, noticeUnsubscribe } from '../gen/notice.js';
 import { noticeRoutes } from '../gen/routes.js';
 import { subEnded } from '../gen/session.js';
-import { parseRoute, parseSelector } from '../pattern.js';
 import { Call, type Registration, record, type Session } from './leases.js';
 
 /** The notices of a broker, by the rules of docs/protocol/notice.md. */

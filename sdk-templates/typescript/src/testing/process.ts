@@ -1,5 +1,5 @@
+import { checkOptions } from '../core/unknown.js';
 import { scheme } from '../gen/defaults.js';
-import { checkOptions } from '../unknown.js';
 
 const binaryVariable = 'FITZ_BROKER_BINARY';
 const startTimeoutMs = 60_000;

@@ -1,15 +1,15 @@
 // Large bodies: which ones travel as files, and fetching those that a reply names.
 
-import { type Attachment, checkAttachment } from '../attachment.js';
+import type { FitzError } from '../base/error.js';
+import { invalid, ownRefusal } from '../base/failures.js';
+import type { Operation } from '../base/operation.js';
 import type { Client } from '../client.js';
-import type { FitzError } from '../error.js';
-import { invalid, ownRefusal } from '../failures.js';
+import { ask } from '../core/method.js';
 import { attachmentListBytes } from '../gen/bounds.js';
 import { Capability } from '../gen/session.js';
-import { ask } from '../method.js';
-import type { Operation } from '../operation.js';
-import { read } from './read.js';
-import { upload } from './write.js';
+import { type Attachment, checkAttachment } from './attachment.js';
+import { read } from './download.js';
+import { upload } from './upload.js';
 
 /** An entry of the list `files`, which has the same layout in every domain. */
 export interface WireFile extends Attachment {

@@ -1,10 +1,10 @@
-import { atMost, orAbort, sleep } from '../clock.js';
-import { FitzError } from '../error.js';
-import { changed, codeOf, isUnsent } from '../failures.js';
+import { atMost, orAbort, sleep } from '../base/clock.js';
+import { FitzError } from '../base/error.js';
+import { changed, codeOf, isUnsent } from '../base/failures.js';
+import type { Operation } from '../base/operation.js';
+import type { Follow, Session } from '../core/session.js';
 import { attachmentWindowMax } from '../gen/bounds.js';
 import { retryBackoff } from '../gen/defaults.js';
-import type { Operation } from '../operation.js';
-import type { Follow, Session } from '../session.js';
 import { atOnce, stalled, type Transfer } from './link.js';
 
 const windowMin = 2;

@@ -1,13 +1,13 @@
+import { atMost, Deferred, sleep, underBoth } from '../base/clock.js';
+import type { FitzError } from '../base/error.js';
+import { codeOf, failure, textOf } from '../base/failures.js';
 import type { Client } from '../client.js';
-import { atMost, Deferred, sleep, underBoth } from '../clock.js';
-import { insist } from '../durable/requests.js';
-import type { FitzError } from '../error.js';
-import { codeOf, failure, textOf } from '../failures.js';
+import { insist } from '../core/requests.js';
+import type { Follow, Session } from '../core/session.js';
 import { attachmentDrop, attachmentTicket } from '../gen/attachment.js';
 import { sdkTransferIdleMs } from '../gen/bounds.js';
 import { retryBackoff } from '../gen/defaults.js';
 import { Capability } from '../gen/session.js';
-import type { Follow, Session } from '../session.js';
 import { Slots } from './slots.js';
 
 /** One transfer while it runs. */

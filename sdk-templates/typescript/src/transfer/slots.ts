@@ -1,6 +1,6 @@
+import { failure } from '../base/failures.js';
+import { Places } from '../base/places.js';
 import type { Client } from '../client.js';
-import { failure } from '../failures.js';
-import { Places } from '../places.js';
 
 /**
  * Limits how many transfers of one kind run at a time (T-54). A wait fails only if the holders stand still: they may be

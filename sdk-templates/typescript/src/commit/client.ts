@@ -1,0 +1,164 @@
+import { invalid } from '../base/failures.js';
+import type { Client } from '../client.js';
+import { bigintOf, copyOf, optionalBigint } from '../core/method.js';
+import { checkOptions } from '../core/unknown.js';
+import { early } from '../durable/transaction.js';
+import type { CommitFence, CommitPartComplete } from '../gen/commit.js';
+import { encodeQueueEntry, type QueueEntry } from '../gen/queue_methods.js';
+import { ttlOf } from '../kv/ttl.js';
+import type { Lease } from '../lease/handle.js';
+import { newRecordOf, type StreamEntry } from '../stream/append.js';
+import { type Attachment, checkAttachment } from '../transfer/attachment.js';
+import { applyCommit, type Draft, type Part } from './apply.js';
+
+/** Options of a commit's `insert`. */
+export interface CommitInsertOptions {
+  /** How long the key lives, rounded up to milliseconds. The default, which zero also selects, is for ever. */
+  readonly ttlMs?: number | undefined;
+}
+
+/** Options of a commit's `delete`. */
+export interface CommitDeleteOptions {
+  /** The version that the key must have, or `0n` if it must be absent. By default there is no condition. */
+  readonly ifVersion?: bigint | undefined;
+}
+
+/** Options of a commit's `put`. */
+export interface CommitPutOptions {
+  /** How long the key lives, rounded up to milliseconds. The default, which zero also selects, is for ever. */
+  readonly ttlMs?: number | undefined;
+  /** The version that the key must have, or `0n` if it must be absent. By default there is no condition. */
+  readonly ifVersion?: bigint | undefined;
+}
+
+/** Options of a commit's `append`. */
+export interface CommitAppendOptions {
+  /** The offset that the record must get, counting the commit's earlier parts. By default there is no condition. */
+  readonly expectedOffset?: bigint | undefined;
+}
+
+/**
+ * Collects the parts of a commit, which `client.commit` or a queue message's `commit` then applies. It holds at most
+ * 256 parts (commit_parts_max) and 4 MiB, and each key once. Values and bodies above 32 KiB do not count for that
+ * size.
+ *
+ * Building sends nothing and never throws: an invalid part fails the commit with `config.invalid`. Keys, values and
+ * bodies are copied at once, a string as UTF-8. A commit can be applied more than once.
+ */
+export class Commit {
+  readonly #drafts: Draft[] = [];
+  #fence: (() => CommitFence) | undefined;
+
+  /** Sets the value of a key. The result is its new version. */
+  put(route: string, key: Uint8Array | string, value: Uint8Array | string, options: CommitPutOptions = {}): this {
+    checkOptions(options, ['ttlMs', 'ifVersion']);
+    return this.#add(route, () => ({
+      kind: 'put',
+      route,
+      key: copyOf(key, 'key'),
+      value: copyOf(value, 'value'),
+      ttl: ttlOf(options.ttlMs),
+      ifVersion: optionalBigint('ifVersion', options.ifVersion),
+    }));
+  }
+
+  /** Sets the value of a key that is absent, or fails the commit with `kv.key_exists`. The result is its version. */
+  insert(route: string, key: Uint8Array | string, value: Uint8Array | string, options: CommitInsertOptions = {}): this {
+    checkOptions(options, ['ttlMs']);
+    return this.#add(route, () => ({
+      kind: 'insert',
+      route,
+      key: copyOf(key, 'key'),
+      value: copyOf(value, 'value'),
+      ttl: ttlOf(options.ttlMs),
+    }));
+  }
+
+  /** Removes a key, if it is present. The result is 0. */
+  delete(route: string, key: Uint8Array | string, options: CommitDeleteOptions = {}): this {
+    checkOptions(options, ['ifVersion']);
+    return this.#add(route, () => ({
+      kind: 'remove',
+      route,
+      key: copyOf(key, 'key'),
+      ifVersion: optionalBigint('ifVersion', options.ifVersion),
+    }));
+  }
+
+  /** Requires a key to have a version, or to be absent for `0n`, without changing it. The result is that version. */
+  check(route: string, key: Uint8Array | string, version: bigint): this {
+    return this.#add(route, () => ({
+      kind: 'check',
+      route,
+      key: copyOf(key, 'key'),
+      version: bigintOf('version', version),
+    }));
+  }
+
+  /** Appends a record to a stream. The result is its offset. */
+  append(route: string, entry: StreamEntry, options: CommitAppendOptions = {}): this {
+    checkOptions(options, ['expectedOffset']);
+    return this.#add(route, () => ({
+      kind: 'append',
+      route,
+      ...newRecordOf(entry),
+      expectedOffset: optionalBigint('expectedOffset', options.expectedOffset),
+    }));
+  }
+
+  /** Sends a message to a queue. The result is its ID. */
+  send(route: string, entry: QueueEntry): this {
+    return this.#add(route, () => ({ kind: 'send', route, ...encodeQueueEntry(entry) }));
+  }
+
+  /** Gives a payload from `client.upload` to the part that was added last: a put, insert, append or send. */
+  attach(attachment: Attachment): this {
+    const last = this.#drafts.pop();
+    return this.#add(last?.route ?? '', () => {
+      const part = last?.part();
+      if (part === undefined || part.kind === 'remove' || part.kind === 'check' || part.attachment !== undefined) {
+        throw invalid('attach must follow a put, insert, append or send that has no attachment');
+      }
+      return { ...part, attachment: checkAttachment(attachment) };
+    });
+  }
+
+  /** Lets the commit succeed only while a lease is held. Otherwise it fails with `commit.fenced`. */
+  fence(lease: Lease): this {
+    this.#fence = () => ({
+      route: lease.route,
+      fencingToken: lease.fencingToken,
+      brokerLifetimeId: lease.brokerLifetime,
+    });
+    return this;
+  }
+
+  /** Is `fence` for a program that has the holder's `fencingToken` and `brokerLifetime`, but not its handle. */
+  fenceToken(route: string, fencingToken: bigint, brokerLifetime: string): this {
+    this.#fence = () => ({
+      route,
+      fencingToken: bigintOf('fencingToken', fencingToken),
+      brokerLifetimeId: brokerLifetime,
+    });
+    return this;
+  }
+
+  #add(route: string, make: () => Part): this {
+    this.#drafts.push({ route, part: early(make) });
+    return this;
+  }
+
+  /** How many parts it has. @internal */
+  get size(): number {
+    return this.#drafts.length;
+  }
+
+  /**
+   * Applies the parts, and after them the completion of a message. Client and message call this, so that only a program
+   * that builds a commit bundles its code. @internal
+   */
+  applyIn(client: Client, signal: AbortSignal | undefined, last?: CommitPartComplete): Promise<bigint[]> {
+    const drafts = last === undefined ? [...this.#drafts] : [...this.#drafts, { route: last.route, part: () => last }];
+    return applyCommit(client, drafts, this.#fence, signal);
+  }
+}

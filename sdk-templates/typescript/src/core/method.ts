@@ -1,0 +1,94 @@
+// What generated methods are made of: one request, and conversions between public and wire values.
+
+import { checkSubject, invalid, named } from '../base/failures.js';
+import type { Operation } from '../base/operation.js';
+import type { Client } from '../client.js';
+import type { OperationName } from '../gen/names.js';
+import { checkSeconds } from './options.js';
+import { bytesOf } from './window.js';
+
+/** Returns bytes that the program cannot change any more. */
+export function copyOf(content: Uint8Array | string, name: string): Uint8Array {
+  const bytes = bytesOf(content, name);
+  return bytes === content ? new Uint8Array(bytes) : bytes;
+}
+
+/** Reads the arguments of an operation that has not begun, and names that in an error. */
+export function checked<T>(operation: OperationName, route: string, read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    throw named(operation, route, error);
+  }
+}
+
+/** Carries out an operation of one request, in whatever session the client has. The request is made at once. */
+export function ask<Q, A>(
+  client: Client,
+  op: Operation<Q, A>,
+  route: string,
+  make: () => Q,
+  signal: AbortSignal | undefined,
+): Promise<A> {
+  return client.operation(op, route, () => client.exchange(op, make(), signal));
+}
+
+/** Returns undefined for zero, false and anything empty, which stand for an option that is not set. */
+export function unlessZero<T extends number | bigint | boolean | { readonly length: number }>(value: T): T | undefined {
+  const zero = typeof value === 'object' ? value?.length === 0 : [0, 0n, false, ''].includes(value);
+  return zero ? undefined : value;
+}
+
+/** Checks a version, offset or identity. A number is rejected, because it can have lost digits. */
+export function bigintOf(name: string, value: bigint): bigint {
+  if (typeof value === 'bigint' && BigInt.asUintN(64, value) === value) return value;
+  throw invalid(`${name} must be a bigint from 0 to 2^64 - 1`);
+}
+
+/** Is `bigintOf` for an option that may be unset. */
+export function optionalBigint(name: string, value: bigint | undefined): bigint | undefined {
+  return value === undefined ? undefined : bigintOf(name, value);
+}
+
+/** Checks a route or selector that the connection core does not check. */
+export function encodeRoute<G>(parse: (grammar: G, text: string) => unknown, grammar: G, text: string): string {
+  checkSubject({ check: () => void parse(grammar, text) }, text);
+  return text;
+}
+
+/** Returns a duration in whole seconds, without rounding. */
+export function encodeSeconds(name: string, ms: number, max: number): number {
+  checkSeconds(name, ms, 0, max);
+  return ms / 1000;
+}
+
+/** Returns a point in time as Unix milliseconds. */
+export function encodeInstant(name: string, date: Date): bigint {
+  if (date instanceof Date && date.getTime() >= 0) return BigInt(date.getTime());
+  throw invalid(`${name} must be a Date that is not before 1970, not ${date}`);
+}
+
+/** The last point in time that a Date can hold. */
+const lastDateMs = 8.64e15;
+
+export function decodeInstant(unixMs: bigint): Date {
+  return new Date(Math.min(Number(unixMs), lastDateMs));
+}
+
+export function encodeWord<W extends string, N extends number>(name: string, word: W, numbers: Record<W, N>): N {
+  if (Object.hasOwn(numbers, word)) return numbers[word];
+  throw invalid(`${name} must be one of ${Object.keys(numbers).join(', ')}, not ${word}`);
+}
+
+/** Returns the word of a number. The codec has rejected unknown ones. */
+export function decodeWord<W extends string>(number: number, numbers: Record<W, number>): W {
+  return (Object.keys(numbers) as W[]).find((word) => numbers[word] === number) as W;
+}
+
+/** Lists the entries of a plain object by key. A Map or Headers object would silently yield none, so it is rejected. */
+export function encodePairs(name: string, entries: Readonly<Record<string, string>>): [string, string][] {
+  const plain = typeof entries === 'object' && entries !== null && !(Symbol.iterator in entries);
+  const pairs = plain ? Object.entries(entries) : [];
+  if (plain && pairs.every(([, value]) => typeof value === 'string')) return pairs.sort(([a], [b]) => (a < b ? -1 : 1));
+  throw invalid(`${name} must be a plain object whose values are strings`);
+}

@@ -1,0 +1,59 @@
+import { orAbort } from '../base/clock.js';
+import { codeOf, isTransient, refused } from '../base/failures.js';
+import type { OneWay, Operation } from '../base/operation.js';
+import type { Client } from '../client.js';
+import { gapBackoff, retryBackoff } from '../gen/defaults.js';
+import { decodeRefusal } from '../gen/session.js';
+import type { Source } from './registration.js';
+import type { Follow, Session } from './session.js';
+import { type NoticeEvent, subscribe } from './subscription.js';
+
+/** Sends a request that frees something and that nothing waits for, again when the broker could not execute it. */
+export function insist<Q>(session: Session, op: OneWay<Q>, request: Q, attempt = 0): void {
+  const { client } = session;
+  const arrived = (reply: Uint8Array): void => {
+    const refusal = decodeRefusal(reply);
+    if (refusal === undefined || !isTransient(refused(op.type, op.domain, refusal))) return;
+    client.later(client.delay(retryBackoff, attempt), () => insist(session, op, request, attempt + 1));
+  };
+  session.post({ type: op.type, value: op.request.encode(request), arrived });
+}
+
+/** Returns what gives the success of a request that was given up to a function (W-58). */
+export function whenLate<Q, A>(op: Operation<Q, A>, undo: (success: A) => void): NonNullable<Follow['arrived']> {
+  return (reply, late) => {
+    try {
+      if (late) undo(op.reply.decode(reply));
+    } catch {
+      // A refusal leaves nothing to undo.
+    }
+  };
+}
+
+/** Repeats a read for as long as it fails for a reason that passes. A mistake of the broker does not (K-34, S-62). */
+export async function persist<T>(client: Client, signal: AbortSignal, read: () => Promise<T>): Promise<T> {
+  for (let attempt = 0; ; attempt++) {
+    try {
+      return await read();
+    } catch (error) {
+      if (!isTransient(error) || codeOf(error) === 'protocol.violation') throw error;
+    }
+    await client.pause(client.delay(gapBackoff, attempt), signal);
+  }
+}
+
+/** Subscribes, reads, and reads again after each hint or gap, until `read` returns false (K-34). */
+export async function readOnHints(
+  client: Client,
+  source: Source<NoticeEvent>,
+  selector: string,
+  signal: AbortSignal,
+  read: () => Promise<boolean>,
+): Promise<void> {
+  const hints = await subscribe(client, source, selector, { signal }, true);
+  try {
+    while (await read()) await orAbort(hints.next(), signal);
+  } finally {
+    await hints.close();
+  }
+}

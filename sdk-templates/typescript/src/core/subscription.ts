@@ -1,0 +1,208 @@
+import { type Overflow, Stream } from '../base/channel.js';
+import { onAbort, sleep } from '../base/clock.js';
+import { FitzError, type SubscriptionLostError } from '../base/error.js';
+import { checkSubject, isUnsent, subscriptionLost } from '../base/failures.js';
+import type { Message } from '../base/operation.js';
+import { type Grammar, parseRoute } from '../base/pattern.js';
+import type { Client } from '../client.js';
+import { gapBackoff, gapBackoffResetMs } from '../gen/defaults.js';
+import type { SubscriptionLostReason } from '../gen/names.js';
+import { bufferOf, type SubscribeOptions } from '../lease/client.js';
+import type { Source, Watcher } from './registration.js';
+import type { Session } from './session.js';
+
+/** What was published, a hint of KV or of a queue, or an occurrence of a schedule. */
+export interface Notice {
+  readonly kind: 'notice';
+  readonly route: string;
+  /** It belongs to the reader. Of an occurrence it is the payload, of a hint empty. */
+  readonly body: Uint8Array;
+  /** Only a hint of a queue has it. */
+  readonly backlog?: QueueBacklog;
+  /** The minute for which a schedule fired. Other notices, and occurrences from a 0.1.0 broker, have none. */
+  readonly due?: Date;
+}
+
+/** Counts the messages of a queue at one moment. */
+export interface QueueBacklog {
+  readonly ready: number;
+  readonly delayed: number;
+  readonly reserved: number;
+}
+
+/** The place where notices are or may be missing (N-14). */
+export interface NoticeGap {
+  readonly kind: 'gap';
+  readonly reason: SubscriptionLostReason;
+  /** How many, as far as known: what is published while there is no registration is not counted. */
+  readonly lost: number;
+}
+
+/** One item of a NoticeSubscription. */
+export type NoticeEvent = Notice | NoticeGap;
+
+/** Returns the decoder of a push that becomes a notice. Its route must be one of its domain. */
+export function notices<T extends { readonly subscriptionId: bigint; readonly concreteRoute: string }>(
+  push: Message<T>,
+  routes: Grammar,
+  content: (push: T) => Partial<Pick<Notice, 'body' | 'backlog' | 'due'>> = () => ({}),
+): Source<NoticeEvent>['decoders'] {
+  return {
+    [push.type](value) {
+      const fields = push.decode(value);
+      const route = fields.concreteRoute;
+      parseRoute(routes, route);
+      return [fields.subscriptionId, { kind: 'notice', route, body: empty, ...content(fields) }];
+    },
+  };
+}
+
+const empty = new Uint8Array();
+
+/** Opens a subscription. If it is merged, one unread item stands for all behind it: it only says when to read again. */
+export function subscribe(
+  client: Client,
+  source: Source<NoticeEvent>,
+  pattern: string,
+  options: SubscribeOptions,
+  merged = false,
+): Promise<NoticeSubscription> {
+  return client.operation(source.feed.subscribe, pattern, () => {
+    checkSubject(source.feed.subscribe, pattern);
+    return new NoticeSubscription(client, source, pattern, bufferOf(options), merged).start(options.signal);
+  });
+}
+
+/** Returns one gap for the oldest items. Only the count of an overflow is complete, so any other reason wins. */
+function gapFor(oldest: readonly NoticeEvent[]): NoticeGap {
+  let reason: SubscriptionLostReason = 'overflow';
+  let lost = 0;
+  for (const item of oldest) {
+    lost += item.kind === 'gap' ? item.lost : 1;
+    if (item.kind === 'gap' && reason === 'overflow') reason = item.reason;
+  }
+  return { kind: 'gap', reason, lost };
+}
+
+/**
+ * A stream of notices that is restored after a reconnect, and has gaps where notices are missing. The hints of KV and of
+ * queues and the occurrences of schedules come as notices, too.
+ */
+export class NoticeSubscription implements AsyncIterableIterator<NoticeEvent, undefined>, AsyncDisposable {
+  /** What was subscribed to. */
+  readonly pattern: string;
+  readonly #client: Client;
+  readonly #source: Source<NoticeEvent>;
+  readonly #merged: boolean;
+  readonly #items: Stream<NoticeEvent>;
+  readonly #life: AbortController = new AbortController();
+  #leave: (() => void) | undefined; // the latest registration
+  #since = 0; // when that was made
+  #attempts = 0; // to make it again
+
+  /** @internal */
+  constructor(client: Client, source: Source<NoticeEvent>, pattern: string, buffer: number, merged: boolean) {
+    this.pattern = pattern;
+    this.#client = client;
+    this.#source = source;
+    this.#merged = merged;
+    const keep: Overflow<NoticeEvent> = (unread, items) => unread.concat(items); // offer drops the oldest
+    this.#items = new Stream(buffer, keep, () => {
+      this.#life.abort();
+      this.#leave?.();
+    });
+  }
+
+  /** Makes the first registration. @internal */
+  async start(signal: AbortSignal | undefined): Promise<this> {
+    const { life } = this.#client;
+    for (;;) {
+      const session = await this.#client.ready(signal);
+      try {
+        await this.#register(session, signal);
+        break;
+      } catch (error) {
+        if (!isUnsent(error)) throw error;
+      }
+    }
+    const stop = onAbort(life, () => this.#items.end(subscriptionLost(this.pattern, 'client_closed', 0, life.reason)));
+    onAbort(this.#life.signal, stop);
+    return this;
+  }
+
+  /** Subscribes in one session. The gap comes in front of its notices. */
+  #register({ registrations }: Session, signal: AbortSignal | undefined, gap?: NoticeGap): Promise<void> {
+    const items = this.#items;
+    const add = (item: NoticeEvent): void => {
+      if (!this.#merged || items.unread === 0) items.offer(item, gapFor);
+    };
+    const watcher: Watcher<NoticeEvent> = {
+      source: this.#source,
+      began: () => {
+        this.#since = this.#client.clock.now();
+        if (gap !== undefined) add(gap);
+      },
+      // Others share the registration.
+      pushed: (item) => add(item.kind === 'gap' ? item : { ...item, body: item.body.slice() }),
+      ended: (lost) => void this.#restore(lost),
+      get unread() {
+        return items.unread;
+      },
+    };
+    this.#leave = () => registrations.unwatch(this.pattern, watcher);
+    return registrations.watch(this.pattern, watcher, signal);
+  }
+
+  /** Registers again, until that succeeds or is refused for good (N-15). */
+  async #restore({ reason, dropped: lost }: SubscriptionLostError): Promise<void> {
+    const client = this.#client;
+    const { signal } = this.#life;
+    if (client.clock.now() - this.#since >= gapBackoffResetMs) this.#attempts = 0;
+    while (!signal.aborted) {
+      const attempt = this.#attempts++;
+      try {
+        if (attempt > 0) await sleep(client.clock, client.delay(gapBackoff, attempt - 1), signal);
+        while (client.usable === undefined) {
+          await client.changed(signal);
+          signal.throwIfAborted();
+        }
+        return await this.#register(client.usable, signal, { kind: 'gap', reason, lost });
+      } catch (error) {
+        const final = error instanceof FitzError && error.fromBroker && error.retry === 'never';
+        if (final && error.class !== 'Unauthorized') this.#items.end(error); // permissions are granted later
+      }
+    }
+  }
+
+  /**
+   * Returns the next notice or gap, or waits for it. Behind the last one it rejects with a SubscriptionLostError when
+   * the client was closed, or with the refusal that keeps the subscription from coming back.
+   */
+  async next(): Promise<IteratorResult<NoticeEvent, undefined>> {
+    const result = await this.#items.next();
+    if (result.value?.kind === 'gap') {
+      const { reason, lost: count } = result.value;
+      const error = subscriptionLost(this.pattern, reason, count);
+      this.#client.event({ name: 'fitz.subscription.lost', route: this.pattern, count, error });
+    }
+    return result;
+  }
+
+  /** Closes the subscription, as leaving a loop does. */
+  return(): Promise<IteratorResult<NoticeEvent, undefined>> {
+    return this.#items.return();
+  }
+
+  /** Ends the subscription at once. */
+  async close(): Promise<void> {
+    await this.return();
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+}

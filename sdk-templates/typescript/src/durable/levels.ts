@@ -1,0 +1,50 @@
+// Acknowledgement levels, and the SYNC request that waits for one.
+
+import { failure } from '../base/failures.js';
+import type { Client } from '../client.js';
+import { encodeWord } from '../core/method.js';
+import { CommitLevel, commitSync } from '../gen/commit.js';
+import type { OperationName } from '../gen/names.js';
+
+/**
+ * How far a change has come.
+ *
+ * - `accepted`: the broker has applied it, and can still lose it in a crash.
+ * - `stored`: the broker has synced it to disk.
+ * - `replicated`: a majority of a cluster has synced it.
+ */
+export type Level = 'accepted' | 'stored' | 'replicated';
+
+/** SYNC under the name that errors and spans have for it. It changes nothing, so it may be retried. */
+const syncRequest: typeof commitSync = { ...commitSync, name: 'sync' satisfies OperationName, readOnly: true };
+
+/** Returns the number of a level. A higher level has a higher number. */
+export function levelOf(level: Level): CommitLevel {
+  return encodeWord('level', level, CommitLevel);
+}
+
+/** Counts a client's durable writes. A broker knows nothing of those that it answered in an earlier lifetime. */
+export class Writes {
+  /** How many have succeeded. */
+  count = 0;
+  #covered = 0; // by a sync
+  #doubtful = false;
+
+  /** Notes that the broker has restarted. */
+  lifetimeChanged(): void {
+    this.#doubtful ||= this.count > this.#covered;
+    this.#covered = this.count;
+  }
+
+  sync(client: Client, level: Level, signal: AbortSignal | undefined): Promise<void> {
+    return client.operation(syncRequest, '', async () => {
+      const { count } = this;
+      await client.exchange(syncRequest, { level: levelOf(level) }, signal);
+      if (level === 'accepted') return;
+      this.#covered = Math.max(this.#covered, count);
+      if (!this.#doubtful) return;
+      this.#doubtful = false;
+      throw failure('conn.lost', 'the broker has restarted since writes that no sync has covered');
+    });
+  }
+}

@@ -1,0 +1,55 @@
+// Passes the trace context of a sender on in the headers of its messages.
+
+import { FitzError } from '../base/error.js';
+import type { OperationInfo } from '../base/telemetry.js';
+import { type Client, callHook } from '../client.js';
+import { encodePairs } from '../core/method.js';
+
+interface Header {
+  readonly key: string;
+  readonly value: string;
+}
+
+/** A request that is one message, or that lists messages as its entries. */
+interface Messages {
+  readonly headers?: readonly Header[] | undefined;
+  readonly entries?: readonly Messages[];
+}
+
+/** Calls `send` with the headers of the hook `inject`, or without them if there are none or they do not fit. */
+export async function sendTraced<A>(
+  client: Client,
+  info: OperationInfo,
+  send: (added?: readonly Header[]) => Promise<A>,
+): Promise<A> {
+  const injected = injectedHeaders(client, info);
+  if (injected.length === 0) return send();
+  try {
+    return await send(injected);
+  } catch (error) {
+    // Nothing was sent: the headers do not fit, or the broker has none. Tracing must not make a send fail.
+    if (!(error instanceof FitzError) || error.outcome === 'unknown') throw error;
+    if (error.code !== 'config.invalid' && error.code !== 'conn.unsupported') throw error;
+    return send();
+  }
+}
+
+/** Returns the headers of the hook `inject`. */
+export function injectedHeaders(client: Client, info: OperationInfo): readonly Header[] {
+  return (client.hooks?.inject && callHook(() => headersFor(client, info))) ?? [];
+}
+
+function headersFor({ hooks }: Client, operation: OperationInfo): Header[] {
+  const headers: Record<string, string> = {};
+  hooks?.inject?.(headers, operation);
+  const pairs = encodePairs('the headers of the hook inject', headers);
+  return pairs.filter(([key]) => key !== '').map(([key, value]) => ({ key, value }));
+}
+
+/** Adds headers to every message of a request, unless the message has its own of that name. */
+export function withHeaders<Q extends Messages>(request: Q, injected: readonly Header[]): Q {
+  const { entries, headers: own = [] } = request;
+  if (entries !== undefined) return { ...request, entries: entries.map((entry) => withHeaders(entry, injected)) };
+  const added = injected.filter(({ key }) => !own.some((header) => header.key === key));
+  return { ...request, headers: [...own, ...added] };
+}

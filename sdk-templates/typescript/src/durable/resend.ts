@@ -1,0 +1,51 @@
+// Resends a request with an idempotency key after a lost session (Q-30).
+
+import { underBoth } from '../base/clock.js';
+import { FitzError } from '../base/error.js';
+import { changed, codeOf } from '../base/failures.js';
+import type { Operation } from '../base/operation.js';
+import type { Client } from '../client.js';
+import { queueKeyedResendMs } from '../gen/defaults.js';
+
+function isLost(error: unknown): boolean {
+  return codeOf(error) === 'conn.lost' || codeOf(error) === 'conn.goaway';
+}
+
+/** Is `client.exchange` for a request that the broker recognises as a duplicate, for as long as it surely does. */
+export async function exchangeKeyed<Q, A>(
+  client: Client,
+  op: Operation<Q, A>,
+  request: Q,
+  signal: AbortSignal | undefined,
+): Promise<A> {
+  const { clock, limits } = client;
+  const answerBy = clock.now() + limits.requestTimeoutMs;
+  let writeBy = answerBy;
+  let error: unknown;
+  const sent = (): void => {
+    writeBy = Math.min(writeBy, clock.now() + queueKeyedResendMs);
+  };
+  try {
+    return await client.exchange(op, request, signal, { sent });
+  } catch (first) {
+    if (!isLost(first)) throw first;
+    error = first;
+  }
+  while (isLost(error) && !signal?.aborted && clock.now() < writeBy) {
+    const late = new AbortController();
+    const abortAt = (at: number) => clock.setTimer(Math.max(at - clock.now(), 0), () => late.abort(error));
+    const [stopWriteTimer, stopAnswerTimer] = [abortAt(writeBy), abortAt(answerBy)];
+    try {
+      return await underBoth(late.signal, signal, (either) =>
+        client.exchange(op, request, either, { sent: stopWriteTimer }),
+      );
+    } catch (next) {
+      error = next;
+    } finally {
+      stopWriteTimer();
+      stopAnswerTimer();
+    }
+  }
+  signal?.throwIfAborted();
+  throw error instanceof FitzError ? changed(error, { outcome: 'unknown' }) : error;
+}

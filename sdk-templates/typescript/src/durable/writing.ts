@@ -1,0 +1,58 @@
+// Requests that wait in the broker for the other writers of their route (K-31).
+
+import { codeOf, isUnsent } from '../base/failures.js';
+import type { Operation } from '../base/operation.js';
+import type { Client } from '../client.js';
+import { encode, type Session } from '../core/session.js';
+import { writerWaitMsMax } from '../gen/bounds.js';
+import { contentionBackoff } from '../gen/defaults.js';
+import type { ErrorCode } from '../gen/errors.js';
+
+/** The errors of a broker that had no room for a request, and has executed none of it. */
+export const busy: readonly ErrorCode[] = ['kv.busy', 'stream.busy', 'commit.busy'];
+
+/** Returns how long a request waits for its route, in milliseconds. */
+export function waitOf({ limits }: Client): number {
+  return Math.min(Math.ceil(limits.requestTimeoutMs), writerWaitMsMax);
+}
+
+/**
+ * Runs `send` in whatever session there is, and retries it with backoff after the listed errors until the request
+ * timeout. `bytes` returns the size of the request, for the time that it is queued without a session.
+ */
+export async function retrying<T>(
+  client: Client,
+  codes: readonly ErrorCode[],
+  signal: AbortSignal | undefined,
+  bytes: () => number,
+  send: (session: Session) => Promise<T>,
+): Promise<T> {
+  const until = client.clock.now() + client.limits.requestTimeoutMs;
+  for (let attempt = 0; ; attempt++) {
+    const session = await client.ready(signal, bytes);
+    try {
+      return await send(session);
+    } catch (error) {
+      signal?.throwIfAborted();
+      if (isUnsent(error)) continue;
+      if (!codes.includes(codeOf(error) as ErrorCode) || client.clock.now() >= until) throw error;
+    }
+    await client.pause(client.delay(contentionBackoff, attempt), signal);
+  }
+}
+
+/** Sends a write that is complete in one request. It is never resent after it may have been applied. */
+export function writeOnce<Q extends { readonly wait: number }, A, T>(
+  client: Client,
+  op: Operation<Q, A>,
+  request: Q,
+  signal: AbortSignal | undefined,
+  resultOf: (reply: A) => T,
+): Promise<T> {
+  const bytes = (): number => encode(op, request).length;
+  return retrying(client, busy, signal, bytes, async (session) => {
+    const result = resultOf(await session.exchange(op, request, signal, { writerWaitMs: request.wait }));
+    client.writes.count++;
+    return result;
+  });
+}

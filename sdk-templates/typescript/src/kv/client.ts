@@ -1,0 +1,307 @@
+import { checkSubject, failure } from '../base/failures.js';
+import { Sequence } from '../base/sequence.js';
+import type { CallOptions, Client } from '../client.js';
+import { bigintOf, checked, copyOf, decodeInstant, optionalBigint } from '../core/method.js';
+import { insist, persist, readOnHints } from '../core/requests.js';
+import { type NoticeSubscription, notices, subscribe } from '../core/subscription.js';
+import { checkOptions, signalOf } from '../core/unknown.js';
+import { type Terms, transact, type WriteOptions } from '../durable/transaction.js';
+import { waitOf, writeOnce } from '../durable/writing.js';
+import { obsViewItemsMax } from '../gen/bounds.js';
+import {
+  type KvBeginReply,
+  type KvBeginRequest,
+  KvPersistence,
+  KvTxMode,
+  KvVerb,
+  type KvWriteRequest,
+  kvBegin,
+  kvBeginWait,
+  kvCommit,
+  kvFeed,
+  kvNotify,
+  kvRead,
+  kvRollback,
+  kvWrite,
+} from '../gen/kv.js';
+import { KvMethods } from '../gen/kv_methods.js';
+import type { OperationName } from '../gen/names.js';
+import { kvRoutes } from '../gen/routes.js';
+import type { SubscribeOptions } from '../lease/client.js';
+import { type Attachment, checkNoAttachment } from '../transfer/attachment.js';
+import { attachmentOf, bodyOf, whenStowed } from '../transfer/bodies.js';
+import { stowValue } from './entry.js';
+import { compare, type KvPair, KvTransaction, type Scan, type ScanOptions, scanOf } from './transaction.js';
+import { ttlOf } from './ttl.js';
+
+/** A key that has another value than before, or none any more. */
+export interface KvChange {
+  readonly key: Uint8Array;
+  /** Empty when the key is deleted. */
+  readonly value: Uint8Array;
+  readonly deleted: boolean;
+  /** The payload that was stored with the value, if any. */
+  readonly attachment?: Attachment | undefined;
+}
+
+/** The value of a key with its version. */
+export interface KvEntry {
+  readonly value: Uint8Array;
+  /** It changes with every write of the key and never repeats, also after a delete. It is never 0. */
+  readonly version: bigint;
+  /** When the key expires, by the broker's clock. It is undefined for a key without a time to live. */
+  readonly expiresAt: Date | undefined;
+  /** The payload that was stored with the value, if any. */
+  readonly attachment?: Attachment | undefined;
+}
+
+/** Options of `set`. */
+export interface SetOptions extends WriteOptions {
+  /** How long the key lives, rounded up to milliseconds. The default, which zero also selects, is for ever. */
+  readonly ttlMs?: number | undefined;
+  /** The version that the key must have, or `0n` if it must be absent. By default there is no condition. */
+  readonly ifVersion?: bigint | undefined;
+}
+
+/** What a WRITE does to its key. */
+type Change = Pick<KvWriteRequest, 'verb' | 'value' | 'ttl' | 'ifVersion'>;
+
+const removal: Change = { verb: KvVerb.remove, value: new Uint8Array() };
+
+/** READ under the name that errors and spans have for it. */
+const read: typeof kvRead = { ...kvRead, name: 'kv.get' satisfies OperationName };
+
+const hints = { feed: kvFeed, decoders: notices(kvNotify, kvRoutes) };
+
+/**
+ * Reads and changes keyspaces, one for each route such as `kv://acme/config/web`. Keys are any bytes, and are ordered
+ * by them. Keys and values are copied at once, a text as UTF-8. A value has at most `bodyMax` bytes.
+ */
+export class KvClient extends KvMethods {
+  readonly #client: Client;
+
+  /** @internal */
+  constructor(client: Client) {
+    super(client);
+    this.#client = client;
+  }
+
+  /** Runs fn in a read-only transaction, which sees the keyspace as it was at one moment, and settles as fn does. */
+  view<T>(route: string, fn: (tx: KvTransaction) => Promise<T> | T, options: CallOptions = {}): Promise<T> {
+    checkOptions(options, ['signal'], this.#client);
+    const request: KvBeginRequest = { route, mode: KvTxMode.readOnly };
+    return this.#transact({ name: 'kv.view', begin: kvBegin, request }, route, fn, options);
+  }
+
+  /**
+   * Runs fn in a read-write transaction, commits that unless fn throws, and returns what fn has returned. A route has
+   * one such transaction at a time: `update` waits for its turn, at most for the request timeout, and runs fn at most
+   * once.
+   *
+   * After an error with the outcome `unknown`, and after the reason of the signal, the transaction may have been
+   * committed. After any other it was not.
+   */
+  update<T>(route: string, fn: (tx: KvTransaction) => Promise<T> | T, options: WriteOptions = {}): Promise<T> {
+    checkOptions(options, ['buffered', 'attachment', 'signal'], this.#client);
+    const wait = waitOf(this.#client);
+    const opening = { name: 'kv.update', begin: kvBeginWait, request: { route, wait }, writerWaitMs: wait } as const;
+    return this.#transact(opening, route, fn, options);
+  }
+
+  #transact<Q, T>(
+    opening: Omit<Terms<Q, KvBeginReply>, 'rollback'>,
+    route: string,
+    fn: (tx: KvTransaction) => Promise<T> | T,
+    options: WriteOptions,
+  ): Promise<T> {
+    const { buffered, signal } = options;
+    const terms: Terms<Q, KvBeginReply> = {
+      ...opening,
+      rollback: (session, { tx }) => insist(session, kvRollback, { tx, route }),
+    };
+    const ext = { persistence: buffered ? KvPersistence.buffered : KvPersistence.sync };
+    return this.#client.operation({ name: terms.name, domain: kvBegin.domain }, route, () => {
+      checkNoAttachment(options);
+      return transact(this.#client, terms, signal, async (transaction, { tx }) => {
+        const result = await fn(new KvTransaction(transaction, tx));
+        if (terms.name === 'kv.view') await transaction.confirm();
+        else await transaction.commit(kvCommit, { tx, route, ext });
+        return result;
+      });
+    });
+  }
+
+  /** Returns the value of a key, or undefined when the key is absent or has expired. */
+  async get(route: string, key: Uint8Array | string, options: CallOptions = {}): Promise<Uint8Array | undefined> {
+    return (await this.getEntry(route, key, options))?.value;
+  }
+
+  /** Is `get` with the key's version and expiry. */
+  async getEntry(route: string, key: Uint8Array | string, options: CallOptions = {}): Promise<KvEntry | undefined> {
+    const signal = signalOf(options, this.#client);
+    const client = this.#client;
+    return await client.operation(read, route, async () => {
+      const { row, expiresAt, files } = await client.exchange(read, { route, key: copyOf(key, 'key') }, signal);
+      if (row === undefined) return undefined;
+      const value = await bodyOf(client, route, row.value, files, signal);
+      return { ...row, value, expiresAt: expiresAt ? decodeInstant(expiresAt) : undefined, ...attachmentOf(files) };
+    });
+  }
+
+  /**
+   * Sets the value of a key, and clears its time to live. Like every write, it waits for an open `update` of the route,
+   * at most for the request timeout.
+   *
+   * After an error with the outcome `unknown`, and after the reason of the signal, the write may have been applied.
+   */
+  async put(
+    route: string,
+    key: Uint8Array | string,
+    value: Uint8Array | string,
+    options: WriteOptions = {},
+  ): Promise<void> {
+    checkOptions(options, ['buffered', 'attachment', 'signal'], this.#client);
+    await this.#write('kv.put', route, key, options, () => ({ verb: KvVerb.put, value: copyOf(value, 'value') }));
+  }
+
+  /**
+   * Is `put` with a time to live or a condition, and returns the key's new version. It rejects with
+   * `kv.version_conflict` if the condition does not hold.
+   */
+  set(route: string, key: Uint8Array | string, value: Uint8Array | string, options: SetOptions = {}): Promise<bigint> {
+    checkOptions(options, ['ttlMs', 'ifVersion', 'buffered', 'attachment', 'signal'], this.#client);
+    return this.#write('kv.put', route, key, options, () => ({
+      verb: KvVerb.put,
+      value: copyOf(value, 'value'),
+      ttl: ttlOf(options.ttlMs),
+      ifVersion: optionalBigint('ifVersion', options.ifVersion),
+    }));
+  }
+
+  /** Is `put` for a key that is absent. Otherwise it rejects with `kv.key_exists`. */
+  async insert(
+    route: string,
+    key: Uint8Array | string,
+    value: Uint8Array | string,
+    options: WriteOptions = {},
+  ): Promise<void> {
+    checkOptions(options, ['buffered', 'attachment', 'signal'], this.#client);
+    await this.#write('kv.insert', route, key, options, () => ({ verb: KvVerb.insert, value: copyOf(value, 'value') }));
+  }
+
+  /** Removes a key, if it is present. */
+  async delete(route: string, key: Uint8Array | string, options: WriteOptions = {}): Promise<void> {
+    checkOptions(options, ['buffered', 'attachment', 'signal'], this.#client);
+    await this.#write('kv.delete', route, key, options, () => removal);
+  }
+
+  /** Removes a key if it has a version. Otherwise it rejects with `kv.version_conflict`. */
+  async deleteIf(route: string, key: Uint8Array | string, version: bigint, options: WriteOptions = {}): Promise<void> {
+    checkOptions(options, ['buffered', 'attachment', 'signal'], this.#client);
+    await this.#write('kv.delete', route, key, options, () => ({
+      ...removal,
+      ifVersion: bigintOf('version', version),
+    }));
+  }
+
+  /** Sends one WRITE, and returns the key's new version. */
+  #write(
+    name: OperationName,
+    route: string,
+    key: Uint8Array | string,
+    options: WriteOptions,
+    change: () => Change,
+  ): Promise<bigint> {
+    const client = this.#client;
+    const { buffered, attachment, signal } = options;
+    const op = { ...kvWrite, name };
+    return client.operation(op, route, () => {
+      const request = { route, key: copyOf(key, 'key'), sync: !buffered, wait: waitOf(client), ...change() };
+      if (request.verb === KvVerb.remove) checkNoAttachment(options);
+      return whenStowed(stowValue(client, op, request, attachment, signal), (stowed) =>
+        writeOnce(client, op, stowed, signal, (reply) => reply.version),
+      );
+    });
+  }
+
+  /**
+   * Is `scan` of a transaction in a `view` of its own: what others write meanwhile is not seen. The view lasts from the
+   * first read until the loop ends or is left, at most for kv_tx_age_ms.
+   */
+  scan(route: string, options: ScanOptions = {}): AsyncIterableIterator<KvPair> {
+    checkOptions(options, ['prefix', 'start', 'end', 'reverse', 'pageSize', 'signal'], this.#client);
+    return new Sequence(options.signal, (emit, signal) => {
+      const scan = checked('kv.view', route, () => scanOf(options));
+      return this.view(route, (tx) => tx.each(scan, emit), { signal });
+    });
+  }
+
+  /**
+   * Yields a hint with the route for every commit to a keyspace that matches a pattern such as `kv://acme/config/*`.
+   * The subscription is restored and has gaps, like one to notices.
+   */
+  watch(pattern: string, options: SubscribeOptions = {}): Promise<NoticeSubscription> {
+    checkOptions(options, ['buffer', 'signal'], this.#client);
+    return subscribe(this.#client, hints, pattern, options);
+  }
+
+  /**
+   * Yields the keys of a route that have a prefix: first all of them, then after a commit those that differ, in the
+   * order of keys. Commits that follow each other closely may come as one. It begins with the first read, goes on over
+   * reconnects and restarts, and ends only with an error or when it is left.
+   *
+   * It reads the whole prefix for every change and keeps it in memory, at most obs_view_items_max keys.
+   */
+  watchPrefix(
+    route: string,
+    prefix: Uint8Array | string,
+    options: CallOptions = {},
+  ): AsyncIterableIterator<KvChange[]> {
+    checkOptions(options, ['signal'], this.#client);
+    return new Sequence(options.signal, (emit, signal) => {
+      const scan = checked('kv.subscribe', route, () => {
+        checkSubject(kvBegin, route);
+        return scanOf({ prefix });
+      });
+      let before: readonly KvPair[] | undefined;
+      return readOnHints(this.#client, hints, route, signal, async () => {
+        const now = await persist(this.#client, signal, () => this.#load(route, scan, signal));
+        const changes = differences(before ?? [], now);
+        const same = before !== undefined && changes.length === 0;
+        before = now;
+        return same || emit(changes);
+      });
+    });
+  }
+
+  async #load(route: string, scan: Scan, signal: AbortSignal): Promise<KvPair[]> {
+    const pairs: KvPair[] = [];
+    const keep = async (pair: KvPair): Promise<boolean> => {
+      if (pairs.push(pair) > obsViewItemsMax) throw failure('obs.view_too_large', 'the prefix has too many keys');
+      return true;
+    };
+    await this.view(route, (tx) => tx.each(scan, keep), { signal });
+    return pairs;
+  }
+}
+
+function differs(a: KvPair, b: KvPair): boolean {
+  return a.attachment?.id !== b.attachment?.id || compare(a.value, b.value) !== 0;
+}
+
+/** Compares two lists in the order of keys. What it returns shares no memory with the later one. */
+function differences(before: readonly KvPair[], now: readonly KvPair[]): KvChange[] {
+  const changes: KvChange[] = [];
+  for (let i = 0, j = 0; i < before.length || j < now.length; ) {
+    const [old, pair] = [before[i], now[j]];
+    const order = old === undefined ? 1 : pair === undefined ? -1 : compare(old.key, pair.key);
+    if (old !== undefined && order < 0) {
+      changes.push({ key: old.key, value: new Uint8Array(), deleted: true });
+    } else if (pair !== undefined && (old === undefined || order > 0 || differs(old, pair))) {
+      changes.push({ ...pair, key: pair.key.slice(), value: pair.value.slice(), deleted: false });
+    }
+    if (order <= 0) i++;
+    if (order >= 0) j++;
+  }
+  return changes;
+}

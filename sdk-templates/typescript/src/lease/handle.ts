@@ -1,0 +1,294 @@
+import { Deferred, lookFirst, orAbort, underBoth } from '../base/clock.js';
+import { FitzError, type LeaseLostError } from '../base/error.js';
+import { failure, leaseLost } from '../base/failures.js';
+import type { CallOptions } from '../client.js';
+import { checkTtl } from '../core/options.js';
+import type { Session } from '../core/session.js';
+import { signalOf } from '../core/unknown.js';
+import {
+  lostMarginFraction,
+  lostMarginMaxMs,
+  lostMarginMinMs,
+  renewFraction,
+  renewJitter,
+  retryBackoff,
+} from '../gen/defaults.js';
+import { leaseRelease, leaseRenew } from '../gen/lease.js';
+import type { LeaseLostReason, LeaseState } from '../gen/names.js';
+import { type LeaseKey, lostBy, release, renew, type Terms } from './acquire.js';
+
+/** When a lease counts as expired that was granted or renewed by a request of that instant: earlier than the broker does (L-95). */
+export function expiry(sent: number, ttlMs: number): number {
+  return sent + ttlMs - marginMs(ttlMs);
+}
+
+/** How much earlier that is. */
+function marginMs(ttlMs: number): number {
+  return Math.min(Math.max(ttlMs / lostMarginFraction, lostMarginMinMs), lostMarginMaxMs);
+}
+
+/** Leases that are held by a handle that the program has lost sight of. */
+const unseen: FinalizationRegistry<Held> = new FinalizationRegistry((held) => {
+  held.unseen = true;
+});
+
+/** The reason of every signal whose lease was released. Each new one would capture a stack, which takes long. */
+const released: DOMException = /* @__PURE__ */ new DOMException('the lease was released', 'AbortError');
+
+/** A lease without its handle. */
+export class Held {
+  readonly session: Session;
+  readonly key: LeaseKey;
+  readonly life: AbortController = new AbortController();
+  /** The program has lost sight of the handle. */
+  unseen = false;
+  token: bigint;
+  state: LeaseState = 'held';
+  lost: LeaseLostError | undefined;
+  deadline = 0;
+
+  readonly #autoRenew: boolean;
+  #ttlMs = 0;
+  #failures = 0; // of renewals in a row
+  #turn: Promise<unknown> = Promise.resolve(); // the last RENEW: the deadline of the broker is that of the last one
+  #stopExpiry: () => void = () => {};
+  #stopRenewal: () => void = () => {};
+
+  constructor(session: Session, { key, ttlMs, autoRenew }: Terms, token: bigint, sent: number) {
+    this.session = session;
+    this.key = key;
+    this.token = token;
+    this.#autoRenew = autoRenew;
+    session.leases.add(this);
+    lookFirst(this.life.signal, () => this.look());
+    this.#renewed(sent, ttlMs);
+  }
+
+  /** Sets the times after a request of that instant has succeeded. */
+  #renewed(sent: number, ttlMs: number): void {
+    this.#ttlMs = ttlMs;
+    this.#failures = 0;
+    this.#expireAt(expiry(sent, ttlMs));
+    this.#renewAt(sent + this.session.client.spread(ttlMs / renewFraction, renewJitter)); // L-96
+  }
+
+  #expireAt(deadline: number): void {
+    this.deadline = deadline;
+    this.#stopExpiry();
+    this.#stopExpiry = this.#at(deadline, () => this.look());
+  }
+
+  #renewAt(instant: number): void {
+    this.#stopRenewal();
+    if (!this.#autoRenew) return;
+    this.#stopRenewal = this.#at(instant, () => {
+      const { client } = this.session;
+      if (this.unseen) {
+        // it is renewed without end
+        this.unseen = false;
+        client.event({ name: 'fitz.lease.leaked', route: this.key.route });
+      }
+      this.renew(undefined, this.life.signal).catch(() => {}); // it is tried again
+    });
+  }
+
+  #at(instant: number, fn: () => void): () => void {
+    const { clock } = this.session.client;
+    return clock.setTimer(Math.max(instant - clock.now(), 0), fn);
+  }
+
+  /**
+   * Ends a lease that is over although no timer has come yet (L-104): its deadline has passed, or the broker may have
+   * ended the session.
+   */
+  look(): void {
+    if (this.state !== 'held') return;
+    this.session.look();
+    if (this.session.client.clock.now() >= this.deadline) this.lose('expired');
+  }
+
+  /**
+   * Sends one RENEW and acts on its result. A failure does not lose the lease, the deadline does, unless the broker
+   * answers that it is gone (L-97). Without a ttl it uses that of the RENEW before it, which may still be under way.
+   */
+  async renew(ttlMs: number | undefined, signal: AbortSignal): Promise<void> {
+    const before = this.#turn;
+    const turn = new Deferred<void>();
+    this.#turn = turn.promise;
+    try {
+      await orAbort(before, signal);
+      await this.#renew(ttlMs ?? this.#ttlMs, signal);
+    } finally {
+      before.then(() => turn.resolve());
+    }
+  }
+
+  async #renew(ttlMs: number, signal: AbortSignal): Promise<void> {
+    const { client } = this.session;
+    const { route } = this.key;
+    signal.throwIfAborted();
+    const sent = client.clock.now();
+    const before = this.deadline;
+    this.#expireAt(Math.min(before, expiry(sent, ttlMs))); // a shorter ttl counts as soon as it is sent
+    try {
+      const token = await renew(this.session, this.key, this.token, ttlMs, signal);
+      if (this.#isOver) return; // a late answer changes nothing
+      this.token = token;
+      this.#renewed(sent, ttlMs);
+      client.event({ name: 'fitz.lease.renewed', route });
+    } catch (error) {
+      const reason = lostBy(error);
+      if (reason !== undefined) this.lose(reason, error);
+      if (!this.#isOver) {
+        if (error instanceof FitzError && error.outcome === 'rejected') this.#expireAt(before); // the broker has not changed it
+        this.#renewAt(client.clock.now() + client.delay(retryBackoff, this.#failures++));
+        client.event({ name: 'fitz.lease.renew_failed', route, error });
+      }
+      throw error;
+    }
+  }
+
+  get #isOver(): boolean {
+    return this.state !== 'held' || this.session.client.clock.now() >= this.deadline;
+  }
+
+  /** Ends the lease once. False: it had ended. After true the key is still to be left. */
+  #end(lost?: LeaseLostError): boolean {
+    if (this.state !== 'held') return false;
+    this.state = lost === undefined ? 'released' : 'lost';
+    this.lost = lost;
+    this.#stopExpiry();
+    this.#stopRenewal();
+    this.session.leases.delete(this);
+    unseen.unregister(this); // a listener of the signal may keep the handle, and the registry would keep the listener
+    this.life.abort(lost ?? released);
+    if (lost !== undefined) this.session.client.event({ name: 'fitz.lease.lost', route: this.key.route, error: lost });
+    return true;
+  }
+
+  /** Ends a lease that others may hold from now on. */
+  lose(reason: LeaseLostReason, cause?: unknown): void {
+    const { client } = this.session;
+    if (!this.#end(leaseLost(this.key.route, reason, cause))) return;
+    if (reason !== 'expired' || cause !== undefined) return client.lease.leave(this.key);
+    // The broker may count it as held for long: a renewal whose answer did not come has moved its deadline. The margin is
+    // the program's, to end its work before others begin.
+    client.later(marginMs(this.#ttlMs), () => void this.#free().catch(() => {}));
+  }
+
+  /** Releases the lease, also because the client is closed. Undefined: it had ended. */
+  release(closed?: unknown): Promise<void> | undefined {
+    const lost = closed === undefined ? undefined : leaseLost(this.key.route, 'client_closed', closed);
+    return this.#end(lost) ? this.#free() : undefined;
+  }
+
+  /** Releases a lease that is over here, and leaves its key after that, so that the broker hears of both in that order. */
+  async #free(): Promise<void> {
+    try {
+      await release(this.session, this.key, this.token);
+    } finally {
+      this.session.client.lease.leave(this.key);
+    }
+  }
+}
+
+/**
+ * A lease that is held. It comes only from an acquire (L-94) and renews itself until it is released or lost. Its members
+ * look at the clock before they answer (L-104).
+ */
+export class Lease implements AsyncDisposable {
+  readonly #held: Held;
+
+  /** @internal */
+  constructor(held: Held) {
+    this.#held = held;
+    unseen.register(this, held, held);
+  }
+
+  /** What is held. */
+  get route(): string {
+    return this.#held.key.route;
+  }
+
+  /** The logical owner. */
+  get ownerId(): string {
+    return this.#held.key.owner;
+  }
+
+  /**
+   * A number that grows with every grant of the route within one lifetime of the broker. A resource that refuses smaller
+   * ones than it has seen is safe from holders that do not know yet that they lost the lease.
+   */
+  get fencingToken(): bigint {
+    this.#held.look();
+    return this.#held.token;
+  }
+
+  /** Identity of the broker process that granted the lease. Fencing tokens are compared within one lifetime. */
+  get brokerLifetime(): string {
+    return this.#held.session.lifetime;
+  }
+
+  get state(): LeaseState {
+    this.#held.look();
+    return this.#held.state;
+  }
+
+  /** Time until the lease is lost unless it is renewed. */
+  get remainingMs(): number {
+    this.#held.look();
+    const { clock } = this.#held.session.client;
+    return this.#held.state === 'held' ? this.#held.deadline - clock.now() : 0;
+  }
+
+  /**
+   * Aborts when the lease ends: with a LeaseLostError as its reason, or with an AbortError when it was released. That is
+   * before the broker can give the lease to somebody else because the ttl is over or because it has heard nothing of the
+   * session for too long, and never waits for the network (L-95, L-96).
+   */
+  get signal(): AbortSignal {
+    this.#held.look();
+    return this.#held.life.signal;
+  }
+
+  /** How the lease was lost, undefined when it was not. */
+  get lost(): LeaseLostError | undefined {
+    this.#held.look();
+    return this.#held.lost;
+  }
+
+  /**
+   * Replaces the ttl, from now on and for the renewals that follow. It may shorten the lease. A failure does not end the
+   * lease unless the broker answers that it is gone.
+   */
+  extend(ttlMs: number, options: CallOptions = {}): Promise<void> {
+    const signal = signalOf(options, this.#held.session.client);
+    const { client } = this.#held.session;
+    return client.operation(leaseRenew, this.route, async () => {
+      checkTtl(ttlMs);
+      if (this.state === 'released') throw failure('handle.stale', 'the lease was released');
+      await underBoth(this.signal, signal, (working) => this.#held.renew(ttlMs, working)).catch((error: unknown) => {
+        throw this.lost ?? error;
+      });
+      if (this.lost !== undefined) throw this.lost;
+    });
+  }
+
+  /**
+   * Ends the lease. It has ended here at once, and the promise waits for the answer of the broker; when the signal aborts
+   * first, the release goes on. A lease that is released or lost already needs nothing (L-107).
+   */
+  release(options: CallOptions = {}): Promise<void> {
+    const signal = signalOf(options, this.#held.session.client);
+    return this.#held.session.client.operation(leaseRelease, this.route, async () => {
+      this.#held.look();
+      const released = this.#held.release();
+      released?.catch(() => {});
+      if (released !== undefined) await orAbort(released, signal);
+    });
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.release().catch(() => {}); // a failure is an event
+  }
+}

@@ -1,0 +1,79 @@
+import { Stream } from '../base/channel.js';
+import type { SubscriptionLostError } from '../base/error.js';
+import { subscriptionLost } from '../base/failures.js';
+import type { Client } from '../client.js';
+import type { Source, Watcher } from '../core/registration.js';
+import { type LeaseChange, leaseChanges } from './list.js';
+
+/**
+ * A raw subscription: it yields everything that happens, and ends with a SubscriptionLostError when something may have
+ * been missed. It is not restored (L-75).
+ */
+export class Subscription<T> implements AsyncIterableIterator<T, undefined>, AsyncDisposable {
+  /** What was subscribed to. */
+  readonly selector: string;
+  readonly #changes: Stream<T>;
+
+  /** @internal */
+  constructor(selector: string, changes: Stream<T>) {
+    this.selector = selector;
+    this.#changes = changes;
+  }
+
+  /** Returns the next change, or waits for it. Behind the last one it rejects with what ended the subscription. */
+  next(): Promise<IteratorResult<T, undefined>> {
+    return this.#changes.next();
+  }
+
+  /** Closes the subscription, as leaving a loop does. */
+  return(): Promise<IteratorResult<T, undefined>> {
+    return this.#changes.return();
+  }
+
+  /** Ends the subscription at once. */
+  async close(): Promise<void> {
+    await this.return();
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+}
+
+/** Hands the changes of a registration to a subscription. */
+export class LeaseWatcher implements Watcher<LeaseChange> {
+  readonly source: Source<LeaseChange> = leaseChanges;
+  readonly changes: Stream<LeaseChange>;
+  readonly #client: Client;
+
+  /** leave takes the watcher out of its registration, and reports whether it was in it. */
+  constructor(client: Client, selector: string, buffer: number, leave: (watcher: Watcher) => boolean) {
+    this.#client = client;
+    this.changes = new Stream<LeaseChange>(
+      buffer,
+      (unread) => {
+        if (leave(this)) this.ended(subscriptionLost(selector, 'overflow', 1));
+        return [...unread];
+      },
+      () => leave(this),
+    );
+  }
+
+  get unread(): number {
+    return this.changes.unread;
+  }
+
+  pushed(change: LeaseChange): void {
+    this.changes.offer(change);
+  }
+
+  ended(lost: SubscriptionLostError): void {
+    const { route = '', dropped } = lost;
+    this.#client.event({ name: 'fitz.subscription.lost', route, count: dropped, error: lost });
+    this.changes.end(lost);
+  }
+}

@@ -1,0 +1,174 @@
+import { checkSubject, invalid, isUnsent } from '../base/failures.js';
+import type { CallOptions, Client } from '../client.js';
+import { checked } from '../core/method.js';
+import { checkNumber, units } from '../core/options.js';
+import { type NoticeSubscription, notices, subscribe } from '../core/subscription.js';
+import { checkOptions } from '../core/unknown.js';
+import { queueBatchMax } from '../gen/bounds.js';
+import { queueFeed, queueNotify } from '../gen/queue.js';
+import { QueueMethods } from '../gen/queue_methods.js';
+import { queueRoutes } from '../gen/routes.js';
+import type { SubscribeOptions } from '../lease/client.js';
+import { consumeDefaults, QueueConsumer } from './consumer.js';
+import { fetchBodies } from './fetch.js';
+import type { QueueHandler } from './job.js';
+import { type QueueMessage, receiveDefaults, reservationOf, secondMs } from './message.js';
+import { Outbox, type OutboxOptions } from './outbox.js';
+import { longestWaitMs, queueReceive, take } from './receive.js';
+
+/** Options of `receive`. */
+export interface ReceiveOptions extends CallOptions {
+  /** At most so many messages, up to queue_batch_max; the default is one. */
+  readonly count?: number | undefined;
+  /** For the first message; the default is no wait. */
+  readonly waitMs?: number | undefined;
+  /** After which the messages are delivered again. */
+  readonly reservationMs?: number | undefined;
+  /** Also receives messages that have an attachment. By default they wait for a client that asks for them. */
+  readonly attachments?: boolean | undefined;
+}
+
+/** Options of a consumer. The signal gives up the first request, and means nothing once that has succeeded. */
+export interface ConsumeOptions extends CallOptions {
+  /** Handlers that run at a time, up to queue_batch_max. Further messages wait in the broker. */
+  readonly concurrency?: number | undefined;
+  /**
+   * How long a message is reserved, in whole seconds. It is renewed while the handler runs, so set it above the longest
+   * time for which a handler blocks the event loop. The default is 30 s. A longer one costs an fsync for each job, and
+   * the job of a killed worker waits that long.
+   */
+  readonly reservationMs?: number | undefined;
+  /**
+   * How many messages are fetched ahead of the free handlers, up to queue_batch_max. The default is 0. It speeds up
+   * short jobs. The messages are released when one of them has waited, or a handler has run, for a second.
+   */
+  readonly prefetch?: number | undefined;
+  /**
+   * The time limit of a handler, in whole milliseconds. At the limit its signal aborts, and the attempt fails unless
+   * the handler calls `complete`, or succeeds without taking the signal. The default, which zero also selects, is no
+   * limit.
+   */
+  readonly timeoutMs?: number | undefined;
+  /** Also handles messages that have an attachment. By default they wait for a consumer that asks for them. */
+  readonly attachments?: boolean | undefined;
+  /** Completes a message whenever its handler returns, even after its signal has aborted. By default it runs again. */
+  readonly completeOnReturn?: boolean | undefined;
+  /**
+   * Stops the consumer with `consumer.stuck` when every slot has a handler that has ignored its timeout, so that the
+   * process can exit and be restarted. By default that is logged once a minute.
+   */
+  readonly stopWhenStuck?: boolean | undefined;
+}
+
+const hints = {
+  feed: queueFeed,
+  decoders: notices(queueNotify, queueRoutes, ({ ready, delayed, inflight }) => ({
+    backlog: { ready: Number(ready), delayed: Number(delayed), reserved: Number(inflight) },
+  })),
+};
+
+/**
+ * Sends and receives messages that wait in the broker, in one queue for each route such as `queue://acme/jobs/mail`. A
+ * message is delivered at least once. Times of sending, waits and reservations are whole seconds, and never rounded.
+ */
+export class QueueClient extends QueueMethods {
+  readonly #client: Client;
+
+  /** @internal */
+  constructor(client: Client) {
+    super(client);
+    this.#client = client;
+  }
+
+  /**
+   * Reserves the oldest messages of the queues that match a selector. It returns none when the wait is over. The caller
+   * completes each message, and extends it when the work takes longer; `consume` does both.
+   */
+  receive(selector: string, options: ReceiveOptions = {}): Promise<QueueMessage[]> {
+    checkOptions(options, ['count', 'waitMs', 'reservationMs', 'attachments', 'signal'], this.#client);
+    return this.#client.operation(queueReceive, selector, async () => {
+      const { count = receiveDefaults.count, waitMs = receiveDefaults.waitMs } = options;
+      const { reservationMs = receiveDefaults.reservationMs, attachments = false, signal } = options;
+      checkNumber('count', count, 1, queueBatchMax);
+      units('waitMs', waitMs, secondMs);
+      checkSubject(queueReceive, selector);
+      reservationOf(reservationMs);
+      // A wait that is longer than one request can have takes several (Q-31).
+      for (let left = waitMs; ; ) {
+        const session = await this.#client.ready(signal);
+        try {
+          const wanted = { count, waitMs: Math.min(left, longestWaitMs), reservationMs };
+          const taken = await take(session, selector, { ...wanted, settles: false, attachments, signal });
+          const { messages } = taken;
+          if (messages.some(({ unfetched }) => unfetched)) {
+            return await fetchBodies(session, selector, taken, reservationMs, signal);
+          }
+          left -= longestWaitMs;
+          if (messages.length > 0 || left <= 0) return messages;
+        } catch (error) {
+          if (!isUnsent(error)) throw error;
+        }
+      }
+    });
+  }
+
+  /**
+   * Starts a consumer of the queues that match a selector such as `queue://acme/jobs/*`, and returns when the broker has
+   * answered its first request. A message can come more than once, with the same id.
+   */
+  consume(selector: string, handler: QueueHandler, options: ConsumeOptions = {}): Promise<QueueConsumer> {
+    checkOptions(
+      options,
+      [
+        'concurrency',
+        'reservationMs',
+        'prefetch',
+        'timeoutMs',
+        'attachments',
+        'completeOnReturn',
+        'stopWhenStuck',
+        'signal',
+      ],
+      this.#client,
+    );
+    const client = this.#client;
+    return client.operation(queueReceive, selector, () => {
+      const { concurrency = consumeDefaults.concurrency, reservationMs = consumeDefaults.reservationMs } = options;
+      const { prefetch = consumeDefaults.prefetch, timeoutMs = consumeDefaults.timeoutMs } = options;
+      checkNumber('concurrency', concurrency, 1, queueBatchMax);
+      checkNumber('prefetch', prefetch, 0, queueBatchMax);
+      checkNumber('timeoutMs', timeoutMs, 0, Number.MAX_SAFE_INTEGER);
+      if (typeof handler !== 'function') throw invalid('handler must be a function');
+      if (Object.prototype.toString.call(handler).endsWith('GeneratorFunction]')) {
+        throw invalid('handler must not be a generator function: its body would never run');
+      }
+      checkSubject(queueReceive, selector);
+      reservationOf(reservationMs);
+      const settings = {
+        concurrency,
+        reservationMs,
+        prefetch,
+        timeoutMs,
+        attachments: Boolean(options.attachments),
+        completeOnReturn: Boolean(options.completeOnReturn),
+        stopWhenStuck: Boolean(options.stopWhenStuck),
+      };
+      return new QueueConsumer(client, selector, handler, settings).start(options.signal);
+    });
+  }
+
+  /** Returns an outbox for a queue, for a producer that must not wait for the broker. Nothing is sent yet. */
+  outbox(route: string, options: OutboxOptions = {}): Outbox {
+    checkOptions(options, ['full', 'inDoubt', 'level', 'maxMessages', 'maxBytes'], this.#client);
+    return checked('queue.outbox', route, () => new Outbox(this.#client, route, options));
+  }
+
+  /**
+   * Yields a hint with route and backlog whenever a message becomes ready in a queue that matches a pattern. The
+   * subscription is restored and has gaps, like one to notices. A consumer does not need it.
+   */
+  subscribe(pattern: string, options: SubscribeOptions = {}): Promise<NoticeSubscription> {
+    checkOptions(options, ['buffer', 'signal'], this.#client);
+    return subscribe(this.#client, hints, pattern, options);
+  }
+}

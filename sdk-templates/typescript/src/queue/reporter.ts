@@ -1,0 +1,100 @@
+// How the failures of a consumer or an outbox become visible (Q-39).
+
+import { printable, quote } from '../base/logging.js';
+import type { FitzEvent } from '../base/telemetry.js';
+import type { Client } from '../client.js';
+import { queueLogIntervalMs } from '../gen/defaults.js';
+import type { QueueMessage } from './message.js';
+
+/** How many errors of a chain of causes are logged. A chain can be a cycle. */
+const causesMax = 4;
+
+const texts = {
+  'fitz.queue.handler_interrupted': 'queue handler was interrupted; its job is not completed',
+  'fitz.queue.stalled': 'queue consumer stalled; raising its reservation',
+  'fitz.queue.stuck': 'queue consumer is stuck: every handler is overdue',
+  'fitz.queue.consumer_failed': 'queue consumer stopped',
+  'fitz.queue.request_failed': 'queue request failed',
+  'fitz.outbox.resent': 'outbox resends messages that may already be stored',
+  'fitz.outbox.abandoned': 'outbox abandoned messages',
+} as const;
+
+type Warning = FitzEvent & { readonly name: keyof typeof texts; readonly route: string };
+
+/** Makes events for one consumer or outbox, or logs them at a limited rate if the program has no hook for events. */
+export class Reporter {
+  readonly #client: Client;
+  readonly #kinds: Map<Warning['name'], { readonly route: string; readonly nextAt: number; omitted: number }> =
+    new Map();
+
+  constructor(client: Client) {
+    this.#client = client;
+  }
+
+  report(warning: Warning, message?: QueueMessage): void {
+    const client = this.#client;
+    const { name, route } = warning;
+    client.event(warning);
+    // A loss is always logged: the process may exit before a hook runs.
+    if (name === 'fitz.outbox.abandoned') return log(warning, 0);
+    if (client.hooks?.event !== undefined) return;
+    const [now, kind] = [client.clock.now(), this.#kinds.get(name)];
+    if (kind !== undefined && now < kind.nextAt) {
+      kind.omitted++;
+      return;
+    }
+    this.#kinds.set(name, { route, nextAt: now + queueLogIntervalMs, omitted: 0 });
+    log(warning, kind?.omitted ?? 0, message);
+  }
+
+  /** Logs how many records were omitted since the last one of each kind. */
+  flush(): void {
+    for (const [name, { route, omitted }] of this.#kinds) if (omitted > 0) log({ name, route }, omitted);
+    this.#kinds.clear();
+  }
+}
+
+function log({ name, route, count, error }: Warning, omitted: number, message?: QueueMessage): void {
+  const fields = [`route=${quote(route)}`];
+  if (message !== undefined) fields.push(`id=${message.id} attempt=${message.attempt}`);
+  if (count !== undefined) fields.push(`count=${count}`);
+  if (error !== undefined) fields.push(`error=${quote(reasonOf(error))}`);
+  if (omitted > 0) fields.push(`omitted=${omitted}`);
+  console.warn(`fitz: ${texts[name]}: ${fields.join(' ')}`);
+}
+
+/** Makes an event of a handler's failure, or logs it if the program has no hook for events. */
+export function reportHandler(client: Client, { route, id, attempt }: QueueMessage, error: unknown): void {
+  if (client.hooks?.event !== undefined) return client.event({ name: 'fitz.queue.handler_failed', route, error });
+  const lines = [`fitz: queue handler failed: route=${quote(route)} id=${id} attempt=${attempt} ${describe(error)}`];
+  let cause = error;
+  for (let depth = 1; depth < causesMax && cause instanceof Error && cause.cause !== undefined; depth++) {
+    cause = cause.cause;
+    lines.push(`  caused by ${describe(cause)}`);
+  }
+  console.error(lines.join('\n'));
+}
+
+/** Returns the text of whatever a handler threw: an error's message, after its name if that says more than "Error". */
+export function reasonOf(error: unknown): string {
+  try {
+    if (!(error instanceof Error)) return String(error);
+    return error.name === 'Error' && error.message ? String(error.message) : String(error);
+  } catch {
+    return 'the handler threw a value that cannot be converted to a string';
+  }
+}
+
+/** Returns an error on one line, and below it the frames of its stack, indented. */
+function describe(error: unknown): string {
+  const frames = error instanceof Error ? framesOf(error) : [];
+  return [`error=${quote(reasonOf(error))}`, ...frames.map((frame) => `    ${printable(frame.trim())}`)].join('\n');
+}
+
+/** Returns the lines of a stack without the message that V8 puts in front of them. */
+function framesOf({ stack, message }: Error): string[] {
+  if (typeof stack !== 'string') return [];
+  const head = typeof message === 'string' ? stack.indexOf(`${message}\n`) : -1;
+  const frames = head < 0 ? stack : stack.slice(head + message.length);
+  return frames.split('\n').filter((line) => line.trim() !== '');
+}

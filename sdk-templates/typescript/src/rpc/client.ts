@@ -1,0 +1,124 @@
+import { underBoth } from '../base/clock.js';
+import { concat } from '../base/codec.js';
+import { checkSubject, invalid } from '../base/failures.js';
+import type { CallOptions as Abortable, Client } from '../client.js';
+import { checkNumber } from '../core/options.js';
+import { checkOptions } from '../core/unknown.js';
+import { rpcWorkerCreditMax } from '../gen/bounds.js';
+import { rpcConcurrency } from '../gen/defaults.js';
+import { rpcCall } from '../gen/rpc.js';
+import { RpcMethods } from '../gen/rpc_methods.js';
+import type { AttachmentSource } from '../transfer/attachment.js';
+import { Joined, Streamed } from './answer.js';
+import { Call } from './caller.js';
+import type { RpcHandler } from './invocation.js';
+import { RpcWorker, rpcServe } from './worker.js';
+
+/** Options of a call of a worker. */
+export interface CallOptions extends Abortable {
+  /**
+   * Limits the whole call, and is the budget of its handler. Without it `call` has the request timeout, and a `stream`
+   * lasts while frames keep coming. So does a call with `upload` or `download`, while frames or blocks do. The broker
+   * allows at most its rpc_deadline_ms.
+   */
+  readonly timeoutMs?: number | undefined;
+  /**
+   * A payload of any size that the handler reads as its request's `attachment`, while it is being sent. Only a worker
+   * with the option `attachments` gets such a call.
+   */
+  readonly upload?: AttachmentSource | undefined;
+  /**
+   * Receives what the handler passes to its request's `upload`, and is not closed. After an error it may hold only a
+   * part. Without this option, a call whose handler sends an attachment fails.
+   */
+  readonly download?: WritableStream<Uint8Array> | undefined;
+}
+
+/** Options of a worker. The signal gives up the registration, and means nothing once that has succeeded. */
+export interface ServeOptions extends Abortable {
+  /** Handlers that run at a time. Further calls wait in the broker. */
+  readonly concurrency?: number | undefined;
+  /** Also takes calls that have an attachment. By default they go to other workers, or fail. */
+  readonly attachments?: boolean | undefined;
+}
+
+/** @internal */
+export const serveDefaults: { readonly concurrency: number } = { concurrency: rpcConcurrency };
+
+/** Calls workers and serves calls. A call goes to one worker, at most once. */
+export class RpcClient extends RpcMethods {
+  readonly #client: Client;
+  readonly #served: Set<string> = new Set();
+
+  /** @internal */
+  constructor(client: Client) {
+    super(client);
+    this.#client = client;
+  }
+
+  /**
+   * Returns the answer of one worker of the route, all its frames joined. The body is copied at once, a text as UTF-8.
+   * The signal cancels the call.
+   *
+   * It rejects with `rpc.route_not_registered` when there is no worker, and with `rpc.backend_error` when the handler
+   * has failed. The `outcome` of its error says whether a worker may have run it. The client resends a call only if a
+   * draining broker has rejected it.
+   */
+  async call(route: string, body: Uint8Array | string, options: CallOptions = {}): Promise<Uint8Array> {
+    checkOptions(options, ['timeoutMs', 'upload', 'download', 'signal'], this.#client);
+    const client = this.#client;
+    const { signal, upload, download } = options;
+    const unlimited = upload !== undefined || download !== undefined;
+    const { timeoutMs = unlimited ? Infinity : client.limits.requestTimeoutMs } = options;
+    const answer = new Joined();
+    const call = new Call(client, route, { timeoutMs, signal, upload, download }, answer);
+    await client.operation(rpcCall, route, () => call.run(body));
+    return concat(answer.frames);
+  }
+
+  /**
+   * Is `call` with the frames as they come; an error comes once and last. The call is made, and its body copied, with
+   * the first read. Leaving the loop cancels it.
+   *
+   * Nothing slows the worker down. A loop that falls far behind fails with `request.overload`, and the broker fails
+   * a call whose connection is too slow for the frames (P-19).
+   */
+  stream(route: string, body: Uint8Array | string, options: CallOptions = {}): AsyncIterableIterator<Uint8Array> {
+    checkOptions(options, ['timeoutMs', 'upload', 'download', 'signal'], this.#client);
+    const client = this.#client;
+    const { timeoutMs = Infinity, signal, upload, download } = options;
+    const left = new AbortController();
+    const run = (either: AbortSignal) =>
+      new Call(client, route, { timeoutMs, signal: either, upload, download }, answer).run(body);
+    const start = (): void => {
+      const end = (error: unknown): void => answer.end(error);
+      client.operation(rpcCall, route, () => underBoth(left.signal, signal, run)).then(end, end);
+    };
+    const answer: Streamed = new Streamed(
+      Infinity,
+      () => [],
+      () => left.abort(),
+      start,
+    );
+    answer.signal = signal;
+    return answer;
+  }
+
+  /**
+   * Registers a handler for the routes that match a pattern such as `rpc://acme/images/**`, and returns when the broker
+   * has confirmed that. Calls are spread evenly over all workers that match, whatever their patterns.
+   */
+  serve(pattern: string, handler: RpcHandler, options: ServeOptions = {}): Promise<RpcWorker> {
+    checkOptions(options, ['concurrency', 'attachments', 'signal'], this.#client);
+    return this.#client.operation(rpcServe, pattern, () => {
+      const { concurrency = serveDefaults.concurrency, signal } = options;
+      checkSubject(rpcServe, pattern);
+      checkNumber('concurrency', concurrency, 1, rpcWorkerCreditMax);
+      if (typeof handler !== 'function') throw invalid('handler must be a function');
+      if (this.#served.has(pattern)) throw invalid('the client already serves this pattern');
+      this.#served.add(pattern);
+      const worker = new RpcWorker(this.#client, pattern, handler, concurrency, Boolean(options.attachments));
+      return worker.start(signal, () => this.#served.delete(pattern));
+    });
+  }
+}

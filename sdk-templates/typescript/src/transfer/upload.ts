@@ -1,0 +1,91 @@
+// Writes files and pipes.
+
+import { orAbort, sleep } from '../base/clock.js';
+import { FitzError } from '../base/error.js';
+import { changed } from '../base/failures.js';
+import type { Client } from '../client.js';
+import { whenLate } from '../core/requests.js';
+import type { Session } from '../core/session.js';
+import { type AttachmentCreateReply, attachmentCreate, attachmentWrite } from '../gen/attachment.js';
+import { attachmentBlockBytes } from '../gen/bounds.js';
+import { contentionBackoff } from '../gen/defaults.js';
+import type { Attachment, AttachmentSource } from './attachment.js';
+import { Blocks } from './content.js';
+import { Flow, isResumable, partOf } from './flow.js';
+import { atOnce, linkOf, stalled, type Transfer } from './link.js';
+
+/** A file or pipe that waits for its blocks. */
+export interface Created extends AttachmentCreateReply {
+  readonly session: Session;
+  readonly pipe: boolean;
+}
+
+/** Sends CREATE, again after a transient error until the request timeout. */
+export async function create(transfer: Transfer, pipe: boolean): Promise<Created> {
+  const { link, route, signal } = transfer;
+  const { client } = link;
+  const until = client.clock.now() + client.limits.requestTimeoutMs;
+  const more = { ...atOnce, arrived: whenLate(attachmentCreate, ({ id }) => link.drop(id)) };
+  for (let attempt = 0; ; attempt++) {
+    const session = await link.session(signal);
+    try {
+      const created = await session.exchange(partOf(transfer, attachmentCreate), { route, pipe }, signal, more);
+      return { ...created, session, pipe };
+    } catch (error) {
+      signal.throwIfAborted();
+      if (!isResumable(error)) throw error instanceof FitzError ? changed(error, { outcome: 'rejected' }) : error;
+      if (client.clock.now() >= until) throw stalled(error);
+    }
+    await sleep(client.clock, client.delay(contentionBackoff, attempt), signal);
+  }
+}
+
+/** Writes all blocks, and returns their size when the broker has answered the last one. */
+export async function fill(transfer: Transfer, { session, key, pipe }: Created, blocks: Blocks): Promise<bigint> {
+  const flow = new Flow(transfer, session, attachmentWrite, pipe);
+  try {
+    for (let block = 0; ; block++) {
+      const data = await orAbort(blocks.current, transfer.signal);
+      while (flow.full || flow.ready) await flow.next();
+      flow.send({ key, block, crc: session.client.platform.crc32(data, block), data });
+      if (data.length < attachmentBlockBytes) {
+        while (flow.size > 0) await flow.next();
+        return BigInt(block * attachmentBlockBytes + data.length);
+      }
+      blocks.advance();
+    }
+  } finally {
+    flow.end();
+  }
+}
+
+/** Stores a source as a file. */
+export function upload(
+  client: Client,
+  route: string,
+  source: AttachmentSource,
+  signal: AbortSignal | undefined,
+  isBody: boolean,
+): Promise<Attachment> {
+  return linkOf(client).run('attachment.upload', route, signal, async (transfer) => {
+    const { link } = transfer;
+    const blocks = new Blocks(source);
+    try {
+      await orAbort(blocks.current, transfer.signal); // a source that has nothing yet holds no slot
+      await link.takeSlot(transfer, 'upload', isBody);
+      return await store(transfer, blocks);
+    } finally {
+      blocks.close();
+    }
+  });
+}
+
+async function store(transfer: Transfer, blocks: Blocks): Promise<Attachment> {
+  const file = await create(transfer, false);
+  try {
+    return { id: file.id, size: await fill(transfer, file, blocks) };
+  } catch (error) {
+    transfer.link.drop(file.id);
+    throw error;
+  }
+}
