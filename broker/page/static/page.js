@@ -141,6 +141,7 @@ var leaseListPageBytesMax = 6e4;
 var obsViewItemsMax = 1e5;
 var obsChangeBuffer = 256;
 var noticeBodyMax = 65519;
+var writerWaitMsMax = 3e5;
 var attachmentBlockBytes = 61440;
 var attachmentWindowMax = 64;
 var ticketBytesMax = 256;
@@ -2250,10 +2251,10 @@ var Registrations = class {
   }
   /** Sends UNSUBSCRIBE, again after a delay when the broker could not execute it. */
   #unsubscribe(feed, selector, id, attempt) {
-    const { type, domain: domain2, request } = feed.unsubscribe;
+    const op = feed.unsubscribe;
     const arrived = (reply) => {
       const refusal = decodeRefusal(reply);
-      if (refusal === void 0 || !isTransient(refused(type, domain2, refusal))) return;
+      if (refusal === void 0 || !isTransient(refused(op.type, op.domain, refusal))) return;
       const { client } = this.#session;
       client.later(client.delay(retryBackoff, attempt), () => {
         const wanted2 = this.#bySelector.get(key(feed, selector));
@@ -2261,7 +2262,7 @@ var Registrations = class {
         else wanted2.id ||= id;
       });
     };
-    this.#session.post({ type, value: request.encode(feed.end(selector, id)), arrived });
+    this.#session.post({ op, value: op.request.encode(feed.end(selector, id)), arrived });
   }
   /** Hands a push to the watchers of its registration. One of a registration that has ended is ignored. */
   pushed(type, value) {
@@ -2461,15 +2462,20 @@ var Window = class {
     counts.told = counts.sent;
     if (publish) counts.published = counts.sent;
   }
-  /** Counts a request that was sent. Returns what to call when the broker has shown that it has it. */
+  /** Counts a large request that was sent. */
   chargeRequest(session, bytes) {
-    const counts = this.#count(session, bytes);
-    const { sent } = counts;
-    return () => {
-      if (sent <= counts.received) return;
-      counts.received = sent;
-      this.wake();
-    };
+    this.#count(session, bytes);
+  }
+  /** Returns how many bytes of a session were counted so far. */
+  sentIn(session) {
+    return this.#counts?.session === session ? this.#counts.sent : 0;
+  }
+  /** Notes that the broker has shown that it has so many of them. */
+  received(session, bytes) {
+    const counts = this.#counts;
+    if (counts?.session !== session || bytes <= counts.received) return;
+    counts.received = bytes;
+    this.wake();
   }
   #count(session, bytes) {
     const counts = this.#of(session);
@@ -2556,8 +2562,8 @@ var Window = class {
       barrier.resolve();
       this.wake();
     };
-    const { type, request } = noticeUnsubscribe;
-    session.post({ type, value: request.encode({ subscriptionId: 0n }), arrived });
+    const op = noticeUnsubscribe;
+    session.post({ op, value: op.request.encode({ subscriptionId: 0n }), barrier: true, arrived });
     return barrier.promise;
   }
   /** Waits until all is confirmed up to where a mark is now, or the session has ended. */
@@ -2593,8 +2599,8 @@ var Call = class {
   /** Moves the timeout to so long after the request was made. */
   extend = () => {
   };
-  /** Tells the byte window that the broker has received a large request. */
-  confirm;
+  /** How many bytes the byte window had counted when it was sent. */
+  bytesSent = 0;
   label = 0;
   // 0: it waits to be sent
   sent = 0;
@@ -2641,8 +2647,8 @@ var Session = class {
   #pending = /* @__PURE__ */ new Map();
   // by label, until the last reply
   #lane = new Lane();
-  #keeping = new Lane();
-  // of what keeps and frees leases, which waits for no other request (W-57)
+  #priority = new Lane();
+  // its requests wait for no other one (W-57)
   #held = /* @__PURE__ */ new Set();
   // they have a slot, and wait in order for the byte window (N-12)
   #givenUp = 0;
@@ -2724,9 +2730,8 @@ var Session = class {
       const stopSignal = onAbort(signal, () => this.#giveUp(call, signal?.reason));
       try {
         if (request.labelled !== void 0) return this.#send(call);
-        const { type, value } = request;
-        const keeps = request.keeps || type === leaseRenew.type || type === leaseRelease.type;
-        const lane = keeps ? this.#keeping : this.#lane;
+        const { op, value } = request;
+        const lane = op.priority || request.priority ? this.#priority : this.#lane;
         call.lane = lane;
         if (this.over !== void 0 || lane.inFlight < limits2.inFlight) return this.#admit(call, lane);
         if (lane === this.#lane) {
@@ -2780,9 +2785,9 @@ var Session = class {
     return call.request.value.length <= sdkSmallRequestBytes || windowOf(this.client).hasRoom(this);
   }
   #send(call) {
-    const { type, value } = call.request;
+    const { op, value, waitMs } = call.request;
     const label = ++this.#labels;
-    const message2 = concat([record(correlate, { id: BigInt(label) }), encodeRecord(type, value)]);
+    const message2 = concat([record(correlate, { id: BigInt(label) }), encodeRecord(op.type, value)]);
     const obstacle = this.#obstacle(message2);
     if (obstacle !== void 0) {
       this.#vacate(call);
@@ -2795,9 +2800,10 @@ var Session = class {
     call.request.sent?.();
     this.#write(message2);
     if (call.lane === this.#lane && value.length > sdkSmallRequestBytes) {
-      call.confirm = windowOf(this.client).chargeRequest(this, message2.length);
+      windowOf(this.client).chargeRequest(this, message2.length);
     }
-    if (call.request.parked) this.#vacate(call);
+    call.bytesSent = this.client.window?.sentIn(this) ?? 0;
+    if (op.waitsForData && waitMs) this.#vacate(call);
   }
   /** Leaves a request to its last reply, if it was sent. */
   #giveUp(call, reason) {
@@ -2816,7 +2822,8 @@ var Session = class {
     if (call.lane === this.#lane && this.#givenUp > this.client.limits.inFlight) this.settle();
     else this.#vacate(call);
     call.settle(reason);
-    if (call.request.queued !== void 0 || call.request.writerWaitMs !== void 0) {
+    const { op, queued } = call.request;
+    if (op.waitsForWriter || op.waitsForData || queued !== void 0) {
       this.#write(record(cancel, { correlationId: BigInt(call.label) }));
     }
     if (this.#givenUp > sdkCancelledMax) this.end(failure("conn.lost", "too many cancelled requests await a reply"));
@@ -2841,14 +2848,17 @@ var Session = class {
   /** Frees the slot of a write that waits for another writer, which may need that slot to finish. */
   #parked(label) {
     const call = this.#pending.get(label);
-    const waitMs = call?.request.writerWaitMs;
-    if (call?.lane === void 0 || call.late || waitMs === void 0) return;
+    if (call?.lane === void 0 || call.late || !call.request.op.waitsForWriter) return;
     const { lane } = call;
     call.lane = void 0;
     call.parked = true;
-    call.extend(waitMs + this.client.limits.requestTimeoutMs);
-    call.confirm?.();
+    call.extend(waitOf(this.client) + this.client.limits.requestTimeoutMs);
+    this.#confirm(call);
     this.#free(lane);
+  }
+  /** Makes room in the byte window for all that was written up to a request that the broker has answered (N-12). */
+  #confirm({ request, bytesSent }) {
+    if (!request.op.mayOvertake && !request.barrier) this.client.window?.received(this, bytesSent);
   }
   #replied(label, type, value) {
     const call = this.#pending.get(label);
@@ -2857,9 +2867,9 @@ var Session = class {
       return;
     }
     const { request } = call;
-    if (request.type !== type) throw violation("a reply to another request");
+    if (request.op.type !== type) throw violation("a reply to another request");
     this.#answered = Math.max(this.#answered, call.sent);
-    call.confirm?.();
+    this.#confirm(call);
     this.#vacate(call);
     if (request.queued?.(value)) {
       if (call.waiting) throw violation("a third reply");
@@ -2875,8 +2885,8 @@ var Session = class {
     if (!call.late) call.settle(void 0, value);
   }
   /**
-   * Fulfilled as soon as no transaction is open and no call waits for an answer, renewals, acquires in line and parked
-   * TAKEs and FETCHes left out.
+   * Fulfilled as soon as no domain is busy and no request waits for its reply. Requests that do not delay a drain, long
+   * polls and requests that the broker has queued are left out.
    */
   quiet() {
     this.#quiet ??= new Deferred();
@@ -2888,7 +2898,7 @@ var Session = class {
   settle() {
     if (this.#quiet === void 0 || this.calls?.busy || this.transactions > 0 || this.#held.size > 0) return;
     for (const call of this.#pending.values())
-      if (call.parked || call.lane !== void 0 && !call.late && call.request.type !== leaseRenew.type) return;
+      if (call.parked || call.lane !== void 0 && !call.late && call.request.op.delaysDrain !== false) return;
     this.#quiet.resolve();
     this.#quiet = void 0;
   }
@@ -2901,7 +2911,7 @@ var Session = class {
       if (op.needs !== void 0) this.require(op.needs(request));
       const encoded = encode(op, request);
       const again = this.client.isFull(encoded.length) ? () => encode(op, request) : void 0;
-      const value = await this.call({ type: op.type, value: encoded, encode: again, ...more }, signal);
+      const value = await this.call({ op, value: encoded, encode: again, ...more }, signal);
       const refusal = decodeRefusal(value);
       if (refusal !== void 0) throw refused(op.type, op.domain, refusal);
       try {
@@ -3084,11 +3094,11 @@ var Session = class {
     for (const lease of [...this.leases]) lease.lose(why, reason);
     this.registrations.end(code === "conn.closed" ? "client_closed" : "disconnected", reason);
     const pending = [...this.#pending.values()];
-    const line = [...this.#held, ...this.#lane.line, ...this.#keeping.line];
+    const line = [...this.#held, ...this.#lane.line, ...this.#priority.line];
     this.#held.clear();
     this.#pending.clear();
     this.#lane.line.clear();
-    this.#keeping.line.clear();
+    this.#priority.line.clear();
     this.#givenUp = 0;
     const unknown = reason instanceof FitzError ? changed(reason, { outcome: "unknown" }) : reason;
     this.calls?.end(unknown);
@@ -3134,6 +3144,9 @@ function decode(message2, value, what) {
 }
 function record(message2, value) {
   return encodeRecord(message2.type, message2.encode(value));
+}
+function waitOf({ limits: limits2 }) {
+  return Math.min(Math.ceil(limits2.requestTimeoutMs), writerWaitMsMax);
 }
 
 // ../../generated/typescript/src/base/logging.ts
@@ -4844,7 +4857,7 @@ function insist(session, op, request, attempt = 0) {
     if (refusal === void 0 || !isTransient(refused(op.type, op.domain, refusal))) return;
     client.later(client.delay(retryBackoff, attempt), () => insist(session, op, request, attempt + 1));
   };
-  session.post({ type: op.type, value: op.request.encode(request), arrived });
+  session.post({ op, value: op.request.encode(request), arrived });
 }
 function whenLate(op, undo) {
   return (reply, late) => {

@@ -7,9 +7,9 @@ import { FitzError } from '../base/error.js';
 import { changed, invalid, refused, textOf, violation } from '../base/failures.js';
 import { parseRoute } from '../base/pattern.js';
 import type { Client } from '../client.js';
-import { encode } from '../core/session.js';
+import { encode, waitOf } from '../core/session.js';
 import { sendTraced, withHeaders } from '../durable/propagation.js';
-import { waitOf, writeOnce } from '../durable/writing.js';
+import { writeOnce } from '../durable/writing.js';
 import { commitPartsMax, queueBodyMax, recordValueMax } from '../gen/bounds.js';
 import {
   type CommitApplyRequest,

@@ -137,10 +137,10 @@ export class Registrations {
 
   /** Sends UNSUBSCRIBE, again after a delay when the broker could not execute it. */
   #unsubscribe(feed: AnyFeed, selector: string, id: bigint, attempt: number): void {
-    const { type, domain, request } = feed.unsubscribe;
+    const op = feed.unsubscribe;
     const arrived = (reply: Uint8Array): void => {
       const refusal = decodeRefusal(reply);
-      if (refusal === undefined || !isTransient(refused(type, domain, refusal))) return;
+      if (refusal === undefined || !isTransient(refused(op.type, op.domain, refusal))) return;
       const { client } = this.#session;
       client.later(client.delay(retryBackoff, attempt), () => {
         const wanted = this.#bySelector.get(key(feed, selector));
@@ -148,7 +148,7 @@ export class Registrations {
         else wanted.id ||= id; // its SUBSCRIBE may be refused
       });
     };
-    this.#session.post({ type, value: request.encode(feed.end(selector, id)), arrived });
+    this.#session.post({ op, value: op.request.encode(feed.end(selector, id)), arrived });
   }
 
   /** Hands a push to the watchers of its registration. One of a registration that has ended is ignored. */

@@ -21,7 +21,7 @@ interface Counts {
   published: number;
   /** What was sent before the last answered barrier. */
   confirmed: number;
-  /** What has surely arrived, by a barrier or by the reply to a large request. Only the rest takes room. */
+  /** What has surely arrived, by a barrier or by the reply to a later request. Only the rest takes room. */
   received: number;
   /** Fulfilled when the barrier under way is answered, or the session has ended. */
   barrier?: Deferred<void> | undefined;
@@ -71,15 +71,22 @@ export class Window {
     if (publish) counts.published = counts.sent;
   }
 
-  /** Counts a request that was sent. Returns what to call when the broker has shown that it has it. */
-  chargeRequest(session: Session, bytes: number): () => void {
-    const counts = this.#count(session, bytes);
-    const { sent } = counts;
-    return () => {
-      if (sent <= counts.received) return;
-      counts.received = sent;
-      this.wake();
-    };
+  /** Counts a large request that was sent. */
+  chargeRequest(session: Session, bytes: number): void {
+    this.#count(session, bytes);
+  }
+
+  /** Returns how many bytes of a session were counted so far. */
+  sentIn(session: Session): number {
+    return this.#counts?.session === session ? this.#counts.sent : 0;
+  }
+
+  /** Notes that the broker has shown that it has so many of them. */
+  received(session: Session, bytes: number): void {
+    const counts = this.#counts;
+    if (counts?.session !== session || bytes <= counts.received) return;
+    counts.received = bytes;
+    this.wake();
   }
 
   #count(session: Session, bytes: number): Counts {
@@ -174,8 +181,8 @@ export class Window {
       barrier.resolve();
       this.wake();
     };
-    const { type, request } = noticeUnsubscribe;
-    session.post({ type, value: request.encode({ subscriptionId: 0n }), arrived });
+    const op = noticeUnsubscribe;
+    session.post({ op, value: op.request.encode({ subscriptionId: 0n }), barrier: true, arrived });
     return barrier.promise;
   }
 

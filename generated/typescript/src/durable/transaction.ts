@@ -31,8 +31,6 @@ export interface Terms<Q, Begun> {
   readonly name: OperationName;
   readonly begin: Operation<Q, Begun>;
   readonly request: Q;
-  /** How long the request waits for other writers, if it does. */
-  readonly writerWaitMs?: number;
   readonly rollback: (session: Session, begun: Begun) => void;
 }
 
@@ -59,7 +57,7 @@ export async function transact<Q, Begun, T>(
 /** Begins a transaction. One that is granted after the caller has left is rolled back. */
 function open<Q, Begun>(
   client: Client,
-  { name, begin, request, writerWaitMs, rollback }: Terms<Q, Begun>,
+  { name, begin, request, rollback }: Terms<Q, Begun>,
   signal: AbortSignal | undefined,
 ): Promise<{ transaction: Transaction; begun: Begun }> {
   const { length } = encode(begin, request);
@@ -67,7 +65,7 @@ function open<Q, Begun>(
     const transaction = new Transaction(session, name, begin.subject(request), signal);
     const arrived = whenLate(begin, (begun) => rollback(session, begun));
     try {
-      return { transaction, begun: await transaction.read(begin, () => request, undefined, { arrived, writerWaitMs }) };
+      return { transaction, begun: await transaction.read(begin, () => request, undefined, { arrived }) };
     } catch (error) {
       transaction.end();
       throw error;

@@ -367,7 +367,7 @@ export class Outbox {
 
   /** A closing client queues no ordinary request, so its flush goes with those that free reservations. */
   get #lane(): Follow {
-    return { keeps: this.#client.closed !== undefined };
+    return { priority: this.#client.closed !== undefined };
   }
 
   /** Returns false if the batch was too large for the queue, and has been halved. */

@@ -47,8 +47,7 @@ export async function take(session: Session, selector: string, taking: Taking): 
   const wait = BigInt(waitMs / secondMs);
   const request = { selector, reservation: reservationOf(reservationMs), batch: count, wait, settles, attachments };
   const arrived = whenLate(queueTake, (reply) => releaseUnseen(session, selector, reply.deliveries));
-  // There is no second reply, but it is cancelled like a request that has one.
-  const more = { waitMs, parked: waitMs > 0, queued: () => false, arrived, labelled };
+  const more = { waitMs, arrived, labelled };
   const { waited, deliveries, files } = await session.exchange(queueReceive, request, signal, more);
   checkDeliveries(session, selector, count, deliveries);
   const messages: QueueMessage[] = [];
@@ -86,7 +85,7 @@ async function readBody(
   signal: AbortSignal | undefined,
 ): Promise<QueueReadBodyReply | undefined> {
   try {
-    return await session.exchange(queueReadBody, { route, messageId }, signal, { keeps: true });
+    return await session.exchange(queueReadBody, { route, messageId }, signal, { priority: true });
   } catch (error) {
     if (codeOf(error) === 'queue.message_not_found') return undefined;
     throw error;

@@ -98,7 +98,7 @@ export class Keeper {
     const { route, id: messageId, delivery } = this.#message;
     const request = { route, messageId, token: delivery.token, reservation: reservationOf(this.#reservationMs) };
     try {
-      const send = () => session.exchange(queueKeep, request, undefined, { keeps: true });
+      const send = () => session.exchange(queueKeep, request);
       const grantedMs = Number((await client.operation(queueKeep, route, send)).granted);
       this.kept = true;
       this.#failures = 0;

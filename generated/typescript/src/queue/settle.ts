@@ -81,7 +81,7 @@ export function sendSettle(
 ): Promise<QueueSettleReply> {
   const tokens = settlements.filter((one) => one.unconfirmed).map(({ token }) => token);
   const unconfirmed = tokens.length > 0 && session.hello.capabilities & Capability.workers ? tokens : undefined;
-  return session.exchange(queueSettle, { route, settlements, unconfirmed }, signal, { keeps: true, sent });
+  return session.exchange(queueSettle, { route, settlements, unconfirmed }, signal, { sent });
 }
 
 /** Releases deliveries that nobody has seen, and does not wait. */

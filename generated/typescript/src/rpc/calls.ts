@@ -104,8 +104,8 @@ export class Calls {
         this.enlisted.delete(label);
         enlistment.withdrawn?.resolve();
       };
-      const { type, request } = rpcUnsubscribeWorker;
-      this.session.post({ type, value: request.encode({ pattern: enlistment.worker.pattern }), arrived });
+      const op = rpcUnsubscribeWorker;
+      this.session.post({ op, value: op.request.encode({ pattern: enlistment.worker.pattern }), arrived });
     }
     return enlistment?.withdrawn?.promise;
   }

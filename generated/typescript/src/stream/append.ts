@@ -7,10 +7,10 @@ import { checkSubject, invalid, ownRefusal } from '../base/failures.js';
 import type { Client } from '../client.js';
 import { copyOf } from '../core/method.js';
 import { insist } from '../core/requests.js';
-import { encode, type Session } from '../core/session.js';
+import { encode, type Session, waitOf } from '../core/session.js';
 import { checkOptions } from '../core/unknown.js';
 import { type Terms, transact, type WriteOptions } from '../durable/transaction.js';
-import { waitOf, writeOnce } from '../durable/writing.js';
+import { writeOnce } from '../durable/writing.js';
 import { recordValueMax, streamAppendRecordsMax, streamRecordBytesMax } from '../gen/bounds.js';
 import {
   type StreamAppendBatchRequest,
@@ -151,7 +151,6 @@ function appendInSession(
     name: 'stream.append',
     begin: streamBeginWait,
     request: { route, wait },
-    writerWaitMs: wait,
     rollback: (session, { appendSession }) => insist(session, streamRollback, { appendSession }),
   };
   return transact(client, terms, signal, async (transaction, { appendSession, nextOffset: first }) => {

@@ -7,12 +7,10 @@ export interface Named {
   readonly domain: string;
 }
 
-/** A request that a success does not answer, and what is known of it before it is sent. */
-export interface OneWay<Request> extends Named {
+/** How a session treats the requests of an operation. */
+export interface Traits {
   /** Of its records. */
   readonly type: number;
-  /** It changes nothing, so that it may be sent again. */
-  readonly readOnly: boolean;
   /** It has a window of its own, so that it waits behind no other request (W-57). */
   readonly priority?: boolean;
   /** The broker may answer it ahead of earlier requests, so its reply confirms none of them (W-85). */
@@ -23,6 +21,12 @@ export interface OneWay<Request> extends Named {
   readonly waitsForData?: boolean;
   /** Unless it is false, a client that drains or leaves a session waits for the reply (W-67). */
   readonly delaysDrain?: boolean;
+}
+
+/** A request that a success does not answer, and what is known of it before it is sent. */
+export interface OneWay<Request> extends Named, Traits {
+  /** It changes nothing, so that it may be sent again. */
+  readonly readOnly: boolean;
   /** Returns the route or selector of a request, empty when it has none. */
   readonly subject: (request: Request) => string;
   /** Checks a route or selector. Throws RouteError. */

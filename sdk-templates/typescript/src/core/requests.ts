@@ -16,7 +16,7 @@ export function insist<Q>(session: Session, op: OneWay<Q>, request: Q, attempt =
     if (refusal === undefined || !isTransient(refused(op.type, op.domain, refusal))) return;
     client.later(client.delay(retryBackoff, attempt), () => insist(session, op, request, attempt + 1));
   };
-  session.post({ type: op.type, value: op.request.encode(request), arrived });
+  session.post({ op, value: op.request.encode(request), arrived });
 }
 
 /** Returns what gives the success of a request that was given up to a function (W-58). */

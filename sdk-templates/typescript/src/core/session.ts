@@ -2,7 +2,7 @@ import { Deferred, onAbort } from '../base/clock.js';
 import { type Codec, concat, encodeRecord, splitRecords } from '../base/codec.js';
 import { FitzError } from '../base/error.js';
 import { changed, codeOf, failure, hide, invalid, named, overloaded, refused, violation } from '../base/failures.js';
-import type { Message, OneWay, Operation } from '../base/operation.js';
+import type { Message, OneWay, Operation, Traits } from '../base/operation.js';
 import type { Client } from '../client.js';
 import {
   heartbeatMs,
@@ -13,10 +13,10 @@ import {
   sdkPeerTimeoutMs,
   sdkPublishWindowBytes,
   sdkSmallRequestBytes,
+  writerWaitMsMax,
 } from '../gen/bounds.js';
 import { scheme, specFingerprint, specVersion } from '../gen/defaults.js';
 import { refusals } from '../gen/errors.js';
-import { leaseRelease, leaseRenew } from '../gen/lease.js';
 import type { LeaseLostReason, OperationName } from '../gen/names.js';
 import { recordClass } from '../gen/registry.js';
 import {
@@ -67,17 +67,15 @@ export interface Follow {
   readonly labelled?: ((label: number) => void) | undefined;
   /** Called when the request has left the line of those that wait to be sent. */
   readonly sent?: () => void;
-  /** Once it is sent it does not count as in flight (W-57). */
-  readonly parked?: boolean;
-  /** It keeps or frees a reservation, and so goes with the requests that do that for leases (W-57). */
-  readonly keeps?: boolean;
-  /** How long the broker may hold the last reply back, besides the request timeout. It may be infinite. */
-  readonly waitMs?: number;
+  /** It goes with the operations that have priority, although its own has none (W-57). */
+  readonly priority?: boolean;
+  /** Its `arrived` makes the room in the byte window (N-10). */
+  readonly barrier?: boolean;
   /**
-   * How long a write may wait for its route. After PARKED its reply may take that much longer, and it does not count as
-   * in flight (W-57). A request with it is cancelled when it is given up.
+   * How long the broker may hold the last reply back, besides the request timeout. It may be infinite. A request that
+   * waits for data with it does not count as in flight once it is sent (W-57).
    */
-  readonly writerWaitMs?: number | undefined;
+  readonly waitMs?: number;
   /** Whether another reply follows this one. A request with it is cancelled when it is given up. */
   readonly queued?: (reply: Uint8Array) => boolean;
   /** Takes the last reply before anything that came later is looked at. Late means that the request was given up. */
@@ -85,8 +83,8 @@ export interface Follow {
 }
 
 /** A request of a session. */
-interface Request extends Follow {
-  readonly type: number;
+export interface Request extends Follow {
+  readonly op: Traits;
   value: Uint8Array;
   /** Makes the value again, so that a request need not keep it while it waits beyond the limits of the queue. */
   readonly encode?: (() => Uint8Array) | undefined;
@@ -106,8 +104,8 @@ class Call {
   leave: () => void = () => {};
   /** Moves the timeout to so long after the request was made. */
   extend: (ms: number) => void = () => {};
-  /** Tells the byte window that the broker has received a large request. */
-  confirm: (() => void) | undefined;
+  /** How many bytes the byte window had counted when it was sent. */
+  bytesSent = 0;
   label = 0; // 0: it waits to be sent
   sent = 0;
   /** Where it counts as in flight. */
@@ -157,7 +155,7 @@ export class Session implements Receiver {
   #labels = 0;
   readonly #pending: Map<number, Call> = new Map(); // by label, until the last reply
   readonly #lane: Lane = new Lane();
-  readonly #keeping: Lane = new Lane(); // of what keeps and frees leases, which waits for no other request (W-57)
+  readonly #priority: Lane = new Lane(); // its requests wait for no other one (W-57)
   readonly #held: Set<Call> = new Set(); // they have a slot, and wait in order for the byte window (N-12)
   #givenUp = 0;
   #quiet: Deferred<void> | undefined;
@@ -239,9 +237,8 @@ export class Session implements Receiver {
       const stopSignal = onAbort(signal, () => this.#giveUp(call, signal?.reason));
       try {
         if (request.labelled !== undefined) return this.#send(call);
-        const { type, value } = request;
-        const keeps = request.keeps || type === leaseRenew.type || type === leaseRelease.type;
-        const lane = keeps ? this.#keeping : this.#lane;
+        const { op, value } = request;
+        const lane = op.priority || request.priority ? this.#priority : this.#lane;
         call.lane = lane;
         if (this.over !== undefined || lane.inFlight < limits.inFlight) return this.#admit(call, lane);
         // The queue is bounded but for the requests that keep and free something: they are no more than what is held.
@@ -301,9 +298,9 @@ export class Session implements Receiver {
   }
 
   #send(call: Call): void {
-    const { type, value } = call.request;
+    const { op, value, waitMs } = call.request;
     const label = ++this.#labels;
-    const message = concat([record(correlate, { id: BigInt(label) }), encodeRecord(type, value)]);
+    const message = concat([record(correlate, { id: BigInt(label) }), encodeRecord(op.type, value)]);
     const obstacle = this.#obstacle(message);
     if (obstacle !== undefined) {
       this.#vacate(call);
@@ -316,9 +313,10 @@ export class Session implements Receiver {
     call.request.sent?.();
     this.#write(message);
     if (call.lane === this.#lane && value.length > sdkSmallRequestBytes) {
-      call.confirm = windowOf(this.client).chargeRequest(this, message.length);
+      windowOf(this.client).chargeRequest(this, message.length);
     }
-    if (call.request.parked) this.#vacate(call);
+    call.bytesSent = this.client.window?.sentIn(this) ?? 0;
+    if (op.waitsForData && waitMs) this.#vacate(call);
   }
 
   /** Leaves a request to its last reply, if it was sent. */
@@ -339,7 +337,8 @@ export class Session implements Receiver {
     if (call.lane === this.#lane && this.#givenUp > this.client.limits.inFlight) this.settle();
     else this.#vacate(call);
     call.settle(reason);
-    if (call.request.queued !== undefined || call.request.writerWaitMs !== undefined) {
+    const { op, queued } = call.request;
+    if (op.waitsForWriter || op.waitsForData || queued !== undefined) {
       this.#write(record(cancel, { correlationId: BigInt(call.label) }));
     }
     if (this.#givenUp > sdkCancelledMax) this.end(failure('conn.lost', 'too many cancelled requests await a reply'));
@@ -367,14 +366,18 @@ export class Session implements Receiver {
   /** Frees the slot of a write that waits for another writer, which may need that slot to finish. */
   #parked(label: number): void {
     const call = this.#pending.get(label);
-    const waitMs = call?.request.writerWaitMs;
-    if (call?.lane === undefined || call.late || waitMs === undefined) return;
+    if (call?.lane === undefined || call.late || !call.request.op.waitsForWriter) return;
     const { lane } = call;
     call.lane = undefined;
     call.parked = true;
-    call.extend(waitMs + this.client.limits.requestTimeoutMs);
-    call.confirm?.();
+    call.extend(waitOf(this.client) + this.client.limits.requestTimeoutMs);
+    this.#confirm(call);
     this.#free(lane);
+  }
+
+  /** Makes room in the byte window for all that was written up to a request that the broker has answered (N-12). */
+  #confirm({ request, bytesSent }: Call): void {
+    if (!request.op.mayOvertake && !request.barrier) this.client.window?.received(this, bytesSent);
   }
 
   #replied(label: number, type: number, value: Uint8Array): void {
@@ -384,9 +387,9 @@ export class Session implements Receiver {
       return;
     }
     const { request } = call;
-    if (request.type !== type) throw violation('a reply to another request');
+    if (request.op.type !== type) throw violation('a reply to another request');
     this.#answered = Math.max(this.#answered, call.sent);
-    call.confirm?.();
+    this.#confirm(call);
     this.#vacate(call);
     if (request.queued?.(value)) {
       if (call.waiting) throw violation('a third reply');
@@ -403,8 +406,8 @@ export class Session implements Receiver {
   }
 
   /**
-   * Fulfilled as soon as no transaction is open and no call waits for an answer, renewals, acquires in line and parked
-   * TAKEs and FETCHes left out.
+   * Fulfilled as soon as no domain is busy and no request waits for its reply. Requests that do not delay a drain, long
+   * polls and requests that the broker has queued are left out.
    */
   quiet(): Promise<void> {
     this.#quiet ??= new Deferred();
@@ -417,7 +420,7 @@ export class Session implements Receiver {
   settle(): void {
     if (this.#quiet === undefined || this.calls?.busy || this.transactions > 0 || this.#held.size > 0) return;
     for (const call of this.#pending.values())
-      if (call.parked || (call.lane !== undefined && !call.late && call.request.type !== leaseRenew.type)) return;
+      if (call.parked || (call.lane !== undefined && !call.late && call.request.op.delaysDrain !== false)) return;
     this.#quiet.resolve();
     this.#quiet = undefined;
   }
@@ -432,7 +435,7 @@ export class Session implements Receiver {
       const encoded = encode(op, request);
       // Other calls do not refer to their request: keeping the entries of every batch alive is costly.
       const again = this.client.isFull(encoded.length) ? () => encode(op, request) : undefined;
-      const value = await this.call({ type: op.type, value: encoded, encode: again, ...more }, signal);
+      const value = await this.call({ op, value: encoded, encode: again, ...more }, signal);
       const refusal = decodeRefusal(value);
       if (refusal !== undefined) throw refused(op.type, op.domain, refusal);
       try {
@@ -635,11 +638,11 @@ export class Session implements Receiver {
     for (const lease of [...this.leases]) lease.lose(why, reason);
     this.registrations.end(code === 'conn.closed' ? 'client_closed' : 'disconnected', reason);
     const pending = [...this.#pending.values()];
-    const line = [...this.#held, ...this.#lane.line, ...this.#keeping.line];
+    const line = [...this.#held, ...this.#lane.line, ...this.#priority.line];
     this.#held.clear();
     this.#pending.clear();
     this.#lane.line.clear();
-    this.#keeping.line.clear();
+    this.#priority.line.clear();
     this.#givenUp = 0;
     const unknown = reason instanceof FitzError ? changed(reason, { outcome: 'unknown' }) : reason;
     this.calls?.end(unknown);
@@ -691,4 +694,9 @@ export function decode<T>(message: Codec<T>, value: Uint8Array, what: string): T
 
 export function record<T>(message: Message<T>, value: T): Uint8Array {
   return encodeRecord(message.type, message.encode(value));
+}
+
+/** Returns how long a request waits for its route, in milliseconds. */
+export function waitOf({ limits }: Client): number {
+  return Math.min(Math.ceil(limits.requestTimeoutMs), writerWaitMsMax);
 }

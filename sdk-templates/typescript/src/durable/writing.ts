@@ -4,17 +4,11 @@ import { codeOf, isUnsent } from '../base/failures.js';
 import type { Operation } from '../base/operation.js';
 import type { Client } from '../client.js';
 import { encode, type Session } from '../core/session.js';
-import { writerWaitMsMax } from '../gen/bounds.js';
 import { contentionBackoff } from '../gen/defaults.js';
 import type { ErrorCode } from '../gen/errors.js';
 
 /** The errors of a broker that had no room for a request, and has executed none of it. */
 export const busy: readonly ErrorCode[] = ['kv.busy', 'stream.busy', 'commit.busy'];
-
-/** Returns how long a request waits for its route, in milliseconds. */
-export function waitOf({ limits }: Client): number {
-  return Math.min(Math.ceil(limits.requestTimeoutMs), writerWaitMsMax);
-}
 
 /**
  * Runs `send` in whatever session there is, and retries it with backoff after the listed errors until the request
@@ -42,7 +36,7 @@ export async function retrying<T>(
 }
 
 /** Sends a write that is complete in one request. It is never resent after it may have been applied. */
-export function writeOnce<Q extends { readonly wait: number }, A, T>(
+export function writeOnce<Q, A, T>(
   client: Client,
   op: Operation<Q, A>,
   request: Q,
@@ -51,7 +45,7 @@ export function writeOnce<Q extends { readonly wait: number }, A, T>(
 ): Promise<T> {
   const bytes = (): number => encode(op, request).length;
   return retrying(client, busy, signal, bytes, async (session) => {
-    const result = resultOf(await session.exchange(op, request, signal, { writerWaitMs: request.wait }));
+    const result = resultOf(await session.exchange(op, request, signal));
     client.writes.count++;
     return result;
   });

@@ -3,10 +3,11 @@ import { Sequence } from '../base/sequence.js';
 import type { CallOptions, Client } from '../client.js';
 import { bigintOf, checked, copyOf, decodeInstant, optionalBigint } from '../core/method.js';
 import { insist, persist, readOnHints } from '../core/requests.js';
+import { waitOf } from '../core/session.js';
 import { type NoticeSubscription, notices, subscribe } from '../core/subscription.js';
 import { checkOptions, signalOf } from '../core/unknown.js';
 import { type Terms, transact, type WriteOptions } from '../durable/transaction.js';
-import { waitOf, writeOnce } from '../durable/writing.js';
+import { writeOnce } from '../durable/writing.js';
 import { obsViewItemsMax } from '../gen/bounds.js';
 import {
   type KvBeginReply,
@@ -104,7 +105,7 @@ export class KvClient extends KvMethods {
   update<T>(route: string, fn: (tx: KvTransaction) => Promise<T> | T, options: WriteOptions = {}): Promise<T> {
     checkOptions(options, ['buffered', 'attachment', 'signal'], this.#client);
     const wait = waitOf(this.#client);
-    const opening = { name: 'kv.update', begin: kvBeginWait, request: { route, wait }, writerWaitMs: wait } as const;
+    const opening = { name: 'kv.update', begin: kvBeginWait, request: { route, wait } } as const;
     return this.#transact(opening, route, fn, options);
   }
 

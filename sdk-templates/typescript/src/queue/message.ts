@@ -134,7 +134,7 @@ export class QueueMessage {
     if (this.#handling !== undefined) throw named('queue.extend', this.route, invalid(consumed));
     await this.#session.client.operation(queueExtend, this.route, () => {
       const request = { ...this.#key, reservation: reservationOf(reservationMs) };
-      return this.#session.exchange(queueExtend, request, signal, { keeps: true });
+      return this.#session.exchange(queueExtend, request, signal);
     });
   }
 
@@ -148,7 +148,7 @@ export class QueueMessage {
       return await this.#settle(signal, () => settlementOf(this.#delivery, QueueOutcome.complete));
     }
     await this.#session.client.operation(queueComplete, this.route, () =>
-      this.#session.exchange(queueComplete, this.#key, signal, { keeps: true }),
+      this.#session.exchange(queueComplete, this.#key, signal),
     );
     this.#settled = true;
   }

@@ -124,8 +124,8 @@ function filterOf({ types = [], exceptTypes = [], typePrefix = '' }: ReadOptions
 /** FETCH under the name that errors and spans have for it. */
 const fetchPage: typeof streamFetch = { ...streamFetch, name: 'stream.read' satisfies OperationName };
 
-/** How a follower's FETCH is sent. There is no second reply, but it is cancelled like a request that has one. */
-const waiting: Follow = { waitMs: streamFetchWaitMsMax, parked: true, queued: () => false };
+/** How a follower's FETCH is sent. */
+const waiting: Follow = { waitMs: streamFetchWaitMsMax };
 
 /** What all FETCH requests of one loop share. */
 type Query = Omit<StreamFetchRequest, 'position' | 'until' | 'dataId' | 'knownEnd'>;
