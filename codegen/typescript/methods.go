@@ -22,21 +22,21 @@ func (f *file) methods(d *descriptor.Domain) error {
 	for _, m := range d.Methods() {
 		f.options(m)
 	}
-	client := f.useType("../client.js", "Client")
+	engine := f.useType("../core/engine.js", "Engine")
 	f.P("")
 	f.doc("", "The generated methods of the "+d.Name+" client.")
 	f.P("export class %sMethods {", source.Pascal(d.Name))
 	if len(d.Methods()) == 0 {
 		f.P("  /** @internal */")
-		f.P("  constructor(_: %s) {}", client)
+		f.P("  constructor(_: %s) {}", engine)
 		f.P("}")
 		return nil
 	}
-	f.P("  readonly #client: %s;", client)
+	f.P("  readonly #engine: %s;", engine)
 	f.P("")
 	f.P("  /** @internal */")
-	f.P("  constructor(client: %s) {", client)
-	f.P("    this.#client = client;")
+	f.P("  constructor(engine: %s) {", engine)
+	f.P("    this.#engine = engine;")
 	f.P("  }")
 	for _, m := range d.Methods() {
 		f.method(m)
@@ -51,7 +51,7 @@ func (f *file) options(m *descriptor.Method) {
 	}
 	f.P("")
 	f.doc("", m.OptionsDoc())
-	f.P("export interface %s extends %s {", source.Pascal(m.OptionsName), f.useType("../client.js", "CallOptions"))
+	f.P("export interface %s extends %s {", source.Pascal(m.OptionsName), f.useType("../core/options.js", "CallOptions"))
 	for _, v := range m.Options {
 		f.doc("  ", v.Documentation())
 		f.P("  readonly %s?: %s | undefined;", publicName(v), f.publicType(v, asInput))
@@ -84,7 +84,7 @@ func (f *file) method(m *descriptor.Method) {
 		doc = append(doc, parameterName(v)+": "+v.Documentation())
 	}
 	if m.OptionsName == "" {
-		parameters += "options: " + f.useType("../client.js", "CallOptions") + " = {}"
+		parameters += "options: " + f.useType("../core/options.js", "CallOptions") + " = {}"
 	} else {
 		parameters += "options: " + source.Pascal(m.OptionsName) + " = {}"
 	}
@@ -109,7 +109,7 @@ func (f *file) method(m *descriptor.Method) {
 	if m.Attaches() {
 		options += ", options.attachment"
 	}
-	ask := fmt.Sprintf("await %s(this.#client, %s, %s, request, %s)", f.asker(m), operation, subject, options)
+	ask := fmt.Sprintf("await %s(this.#engine, %s, %s, request, %s)", f.asker(m), operation, subject, options)
 	switch {
 	case m.Result != nil:
 		f.P("    return decode%s(%s);", source.Pascal(m.Result.Name), ask)
@@ -140,7 +140,7 @@ func (f *file) request(m *descriptor.Method) {
 		known = append(known, quoted("attachment"))
 	}
 	known = append(known, quoted("signal"))
-	f.P("    %s(options, [%s], this.#client);", f.use("../core/unknown.js", "checkOptions"), strings.Join(known, ", "))
+	f.P("    %s(options, [%s], this.#engine);", f.use("../core/unknown.js", "checkOptions"), strings.Join(known, ", "))
 	typ, operation := f.useType(module(m.Domain), typeName(m.Request)), quoted(m.Text())
 	if m.Spread {
 		f.P("    const request = (): %s => %s;", typ, f.encode(m.Arguments[0], parameterName(m.Arguments[0]), operation))
@@ -174,7 +174,7 @@ func (f *file) pages(pager *descriptor.Pager, operation, subject string) {
 	if pager.More != nil {
 		more = "r." + source.Camel(pager.More.Name)
 	}
-	f.P("    return %s(this.#client, %s, %s, request, options.signal, {", f.use("../core/pages.js", "paged"), operation, subject)
+	f.P("    return %s(this.#engine, %s, %s, request, options.signal, {", f.use("../core/pages.js", "paged"), operation, subject)
 	f.P("      items: (r) => %s,", f.decodeField(pager.Items))
 	f.P("      more: (r) => %s,", more)
 	f.P("      next: (r) => %s,", next)

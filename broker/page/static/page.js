@@ -60,22 +60,22 @@ async function underBoth(a, b, fn) {
   if (b === void 0) return fn(a);
   const both = new AbortController();
   lookFirst(both.signal, () => void a.aborted);
-  const leave = [a, b].map((signal) => onAbort(signal, () => both.abort(signal.reason)));
+  const leave2 = [a, b].map((signal) => onAbort(signal, () => both.abort(signal.reason)));
   try {
     return await fn(both.signal);
   } finally {
-    for (const stop of leave) stop();
+    for (const stop of leave2) stop();
   }
 }
 function sleep(clock, ms, signal) {
   return new Promise((resolve, reject) => {
-    let leave = () => {
+    let leave2 = () => {
     };
     const stop = clock.setTimer(ms, () => {
-      leave();
+      leave2();
       resolve();
     });
-    leave = onAbort(signal, () => {
+    leave2 = onAbort(signal, () => {
       stop();
       reject(signal?.reason);
     });
@@ -84,8 +84,8 @@ function sleep(clock, ms, signal) {
 function orAbort(promise, signal) {
   if (signal === void 0) return promise;
   return new Promise((resolve, reject) => {
-    const leave = onAbort(signal, () => reject(signal.reason));
-    promise.then(resolve, reject).finally(leave);
+    const leave2 = onAbort(signal, () => reject(signal.reason));
+    promise.then(resolve, reject).finally(leave2);
   });
 }
 async function atMost(clock, ms, happened, signal) {
@@ -146,7 +146,6 @@ var attachmentBlockBytes = 61440;
 var attachmentWindowMax = 64;
 var ticketBytesMax = 256;
 var sdkTransferIdleMs = 3e4;
-var rpcResponseBodyMax = 65506;
 
 // ../../generated/typescript/src/base/error.ts
 var FitzError = class extends Error {
@@ -844,6 +843,2213 @@ function message(type, write, read2, open = false) {
   return { type, ...codec(write, read2, open) };
 }
 
+// ../../generated/typescript/src/gen/session.ts
+var CancelOutcome = {
+  /** It was waiting and is no more; its reply is an error. */
+  cancelled: 0,
+  /** Its last reply was enqueued before. */
+  alreadyCompleted: 1,
+  /** Nothing is known of it. */
+  unknown: 2
+};
+var Capability = {
+  /** CORRELATE and CORRELATED. */
+  correlation: 1,
+  /** SESSION_METADATA is accepted. */
+  sessionMetadata: 2,
+  /** Trailing start_exclusive on KV SCAN. */
+  kvScanExclusive: 4,
+  /** RPC cancellation and the RPC extensions. */
+  rpcCancellation: 8,
+  /** Lifetime, heartbeat, GOAWAY, SUB_ENDED and CANCEL. */
+  lifecycle: 65536,
+  /** Changes of the held set come with their lease and a revision. */
+  liveInventory: 131072,
+  /** Attachments and large bodies, which travel in blocks. */
+  transfer: 262144,
+  /** Queue messages with options and history, stored reservations and outcomes. */
+  jobs: 524288,
+  /** Schedules with a queue, and occurrences with their due time. */
+  scheduleJobs: 1048576,
+  /** A cancelled RPC handler that runs on keeps its credit and does not cost its session. */
+  slowHandlers: 2097152,
+  /**
+   * KV and stream operations in one request, with versions, expiry and waiting; heartbeats and renewals overtake bulk
+   * data.
+   */
+  oneRequest: 4194304,
+  /** One commit across keyspaces, streams and queues. */
+  commits: 8388608,
+  /** SYNC, and queue messages that are answered once they are accepted. */
+  levels: 16777216,
+  /**
+   * Unconfirmed retries, reservations as long as requested, key lifetimes, and batches and commits that exceed one
+   * record.
+   */
+  workers: 33554432,
+  /** TICKET, with which a second session gets the authority of the main one. */
+  tickets: 67108864
+};
+function decodeRefusal(value) {
+  return readRefusal(value, [[1, true], [1, false], [2, true]], errorMessageMax);
+}
+function writeLifecycleHello(w, v) {
+  w.uuid(v.brokerLifetimeId);
+  w.field("session_incarnation", "").u64(w.nonZero(v.sessionIncarnation));
+  w.field("max_frame_bytes", "").u32(v.maxFrameBytes);
+  w.field("heartbeat_ms", "").u32(v.heartbeatMs);
+  w.field("spec_fingerprint", "").u64(v.specFingerprint);
+}
+function readLifecycleHello(r) {
+  const brokerLifetimeId = r.uuid();
+  const sessionIncarnation = r.nonZero(r.u64());
+  const maxFrameBytes = r.u32();
+  const heartbeatMs2 = r.u32();
+  const specFingerprint2 = r.u64();
+  return { brokerLifetimeId, sessionIncarnation, maxFrameBytes, heartbeatMs: heartbeatMs2, specFingerprint: specFingerprint2 };
+}
+function writeConnect(w, v) {
+  w.field("token", "token_bytes_max").text(v.token, tokenBytesMax, true);
+}
+function readConnect(r) {
+  const token = r.text(tokenBytesMax, true);
+  return { token };
+}
+function writeCorrelate(w, v) {
+  w.field("id", "").u64(w.nonZero(v.id));
+}
+function readCorrelate(r) {
+  const id = r.nonZero(r.u64());
+  return { id };
+}
+function writeCorrelated(w, v) {
+  w.field("id", "").u64(w.nonZero(v.id));
+}
+function readCorrelated(r) {
+  const id = r.nonZero(r.u64());
+  return { id };
+}
+function writeServerHello(w, v) {
+  w.field("version", "").u16(v.version);
+  w.field("capabilities", "").u32(v.capabilities);
+  if (w.announced((v.capabilities & Capability.lifecycle) !== 0, v.lifecycle)) {
+    w.field("lifecycle", "hello_ext_max").part(2, helloExtMax, writeLifecycleHello, v.lifecycle);
+  }
+}
+function readServerHello(r) {
+  const version = r.u16();
+  const capabilities = r.u32();
+  const lifecycle = (capabilities & Capability.lifecycle) !== 0 ? r.part(r.u16(), helloExtMax, readLifecycleHello, true) : void 0;
+  return { version, capabilities, lifecycle };
+}
+function writeSessionMetadata(w, v) {
+  w.field("service_name", "service_name_max").text(v.serviceName, serviceNameMax);
+}
+function readSessionMetadata(r) {
+  const serviceName = r.text(serviceNameMax);
+  return { serviceName };
+}
+function writeClientHello(w, v) {
+  w.field("capabilities", "").u32(v.capabilities);
+  w.field("sdk_name", "sdk_name_max").text(v.sdkName, sdkNameMax);
+  w.field("sdk_version", "sdk_version_max").text(v.sdkVersion, sdkVersionMax);
+  w.field("spec_fingerprint", "").u64(v.specFingerprint);
+}
+function readClientHello(r) {
+  const capabilities = r.u32();
+  const sdkName = r.text(sdkNameMax);
+  const sdkVersion = r.text(sdkVersionMax);
+  const specFingerprint2 = r.u64();
+  return { capabilities, sdkName, sdkVersion, specFingerprint: specFingerprint2 };
+}
+function writePing(w, v) {
+  w.field("nonce", "").u64(v.nonce);
+}
+function readPing(r) {
+  const nonce = r.u64();
+  return { nonce };
+}
+function writePong(w, v) {
+  w.field("nonce", "").u64(v.nonce);
+}
+function readPong(r) {
+  const nonce = r.u64();
+  return { nonce };
+}
+function writeGoaway(w, v) {
+  w.field("grace_ms", "").u32(v.graceMs);
+  w.field("code", "").u32(v.code);
+  w.field("reason", "reason_text_max").text(cutText(v.reason, reasonTextMax), reasonTextMax);
+}
+function readGoaway(r) {
+  const graceMs = r.u32();
+  const code = r.u32();
+  const reason = r.text(reasonTextMax);
+  return { graceMs, code, reason };
+}
+function writeSubEnded(w, v) {
+  w.field("domain", "").u8(v.domain);
+  w.field("subscription_id", "").u64(v.subscriptionId);
+  w.field("code", "").u32(v.code);
+  w.field("dropped", "").u64(v.dropped);
+  w.field("reason", "reason_text_max").text(cutText(v.reason, reasonTextMax), reasonTextMax);
+}
+function readSubEnded(r) {
+  const domain2 = r.u8();
+  const subscriptionId = r.u64();
+  const code = r.u32();
+  const dropped = r.u64();
+  const reason = r.text(reasonTextMax);
+  return { domain: domain2, subscriptionId, code, dropped, reason };
+}
+function writeCancel(w, v) {
+  w.field("correlation_id", "").u64(v.correlationId);
+}
+function readCancel(r) {
+  const correlationId = r.u64();
+  return { correlationId };
+}
+function writeCancelled(w, v) {
+  w.field("correlation_id", "").u64(v.correlationId);
+  w.field("outcome", "").u8(w.known(v.outcome, CancelOutcome));
+}
+function readCancelled(r) {
+  const correlationId = r.u64();
+  const outcome = r.known(r.u8(), CancelOutcome);
+  return { correlationId, outcome };
+}
+function writeParked(w, v) {
+  w.field("correlation_id", "").u64(v.correlationId);
+}
+function readParked(r) {
+  const correlationId = r.u64();
+  return { correlationId };
+}
+var connect = /* @__PURE__ */ message(1, writeConnect, readConnect);
+var correlate = /* @__PURE__ */ message(2, writeCorrelate, readCorrelate);
+var correlated = /* @__PURE__ */ message(3, writeCorrelated, readCorrelated);
+var serverHello = /* @__PURE__ */ message(4, writeServerHello, readServerHello, true);
+var sessionMetadata = /* @__PURE__ */ message(5, writeSessionMetadata, readSessionMetadata);
+var clientHello = /* @__PURE__ */ message(240, writeClientHello, readClientHello, true);
+var ping = /* @__PURE__ */ message(241, writePing, readPing);
+var pong = /* @__PURE__ */ message(242, writePong, readPong);
+var goaway = /* @__PURE__ */ message(243, writeGoaway, readGoaway, true);
+var subEnded = /* @__PURE__ */ message(244, writeSubEnded, readSubEnded, true);
+var cancel = /* @__PURE__ */ message(245, writeCancel, readCancel);
+var cancelled = /* @__PURE__ */ message(246, writeCancelled, readCancelled);
+var parked = /* @__PURE__ */ message(247, writeParked, readParked);
+
+// ../../generated/typescript/src/base/failures.ts
+function failure(code, text, cause, outcome) {
+  const { type: Type, ...meaning } = conditions[code];
+  return new Type({ ...meaning, outcome: outcome ?? meaning.outcome, text, cause });
+}
+function invalid(problem) {
+  return failure("config.invalid", textOf(problem), problem instanceof Error ? problem : void 0);
+}
+function overloaded() {
+  return failure("request.overload", "too many requests are queued to be sent");
+}
+function checkSubject({ check: check2 }, subject) {
+  try {
+    check2(subject);
+  } catch (error) {
+    throw invalid(error);
+  }
+}
+function violation(what, cause) {
+  return failure("protocol.violation", cause === void 0 ? what : `${what}: ${textOf(cause)}`, cause);
+}
+function leaseLost(route, reason, cause) {
+  const { retry: retry2, outcome } = conditions["lease.lost"];
+  return new LeaseLostError({ code: "lease.lost", retry: retry2, outcome, route, reason, text: reason, cause });
+}
+function subscriptionLost(selector, reason, dropped, cause) {
+  const { retry: retry2, outcome } = conditions["sub.lost"];
+  const text = dropped > 0 ? `${reason}, ${dropped} dropped` : reason;
+  return new SubscriptionLostError({ code: "sub.lost", retry: retry2, outcome, route: selector, reason, dropped, text, cause });
+}
+function refused(op, { code: number, message: text }, fromBroker = true) {
+  if (number === void 0) {
+    const domain2 = op?.domain ?? "";
+    const Type2 = domainErrors[domain2] ?? ServerError;
+    return new Type2({ code: domain2, retry: "never", outcome: "rejected", text, fromBroker });
+  }
+  const known = refusals[number];
+  if (known === void 0) {
+    const code = `code ${number}`;
+    return new ServerError({ code, number, retry: "never", outcome: "unknown", text, fromBroker });
+  }
+  let Type = known.type;
+  if (op?.name === "lease.subscribe" && known.code === "lease.bad_request") {
+    Type = SubscriptionLimitError;
+  } else if (Type === SubscriptionLostError) {
+    Type = ServerError;
+  }
+  return new Type({ ...known, number, text, fromBroker });
+}
+function ownRefusal(code, message2, cause) {
+  return changed(refused(void 0, { code: numberOf(code), message: message2 }, false), { cause });
+}
+function numberOf(code) {
+  return Number(Object.entries(refusals).find(([, meaning]) => meaning.code === code)?.[0]);
+}
+function named(operation, route, error) {
+  if (!(error instanceof FitzError) || error.operation !== void 0) return error;
+  return changed(error, { operation, route });
+}
+function changed(error, details) {
+  const Type = error.constructor;
+  return new Type({ ...error, cause: error.cause, ...details });
+}
+function withUnknownOutcome(reason) {
+  return reason instanceof FitzError ? changed(reason, { outcome: "unknown" }) : reason;
+}
+function isTransient(error) {
+  if (!(error instanceof FitzError)) return false;
+  return error.retry === "backoff" || error.retry === "immediate" || error.retry === "reconnect" || error.code === "request.timeout";
+}
+function isUnsent(error) {
+  return codeOf(error) === "handle.stale";
+}
+function codeOf(error) {
+  return error instanceof FitzError ? error.code : void 0;
+}
+var tokenForm = /ey[\w-]{6,}\.[\w-]+\.[\w-]*/g;
+var shortToken = 4;
+function hide(problem, token) {
+  let text = textOf(problem);
+  if (token.length > shortToken) text = text.replaceAll(token, "...");
+  return text.replace(tokenForm, "...");
+}
+function textOf(problem) {
+  if (!(problem instanceof Error)) return String(problem);
+  const code = problem.code;
+  return problem.message || code || problem.name;
+}
+
+// ../../generated/typescript/src/commit/check.ts
+function checkCommit(commit) {
+  if (typeof commit?.applyIn === "function") return commit;
+  throw named("commit", "", invalid("commit must be a Commit"));
+}
+
+// ../../generated/typescript/src/base/channel.ts
+var Stream = class {
+  /** When it has aborted, the reader gets its reason in place of the items that are left. */
+  signal;
+  #max;
+  #overflow;
+  #closed;
+  #start;
+  #items = [];
+  #first = 0;
+  // index of the next item
+  #readers = [];
+  #end;
+  #stopGrace;
+  // while there may be more items than room
+  /** start is called before the first item is read, closed when nothing more comes. */
+  constructor(max, overflow, closed, start) {
+    this.#max = max;
+    this.#overflow = overflow;
+    this.#closed = closed;
+    this.#start = start;
+  }
+  /** How many items were not read. */
+  get unread() {
+    return this.#items.length - this.#first;
+  }
+  /** Takes items that were made together. They may be more than a call can have arguments. */
+  put(items) {
+    if (this.#end !== void 0) return;
+    while (items.length > 0 && this.#readers.length > 0) {
+      this.#readers.shift()?.resolve({ value: items[0], done: false });
+      items = items.slice(1);
+    }
+    if (this.unread + items.length <= this.#max) for (const item of items) this.#items.push(item);
+    else this.#replace(this.#overflow(this.#items.slice(this.#first), items));
+  }
+  /**
+   * Takes an item from the network. One read can bring thousands, and no reader runs in between: what has no room
+   * overflows only when it is still unread in the next turn of the event loop. With fold, the oldest then give way to
+   * one item that is made of them.
+   */
+  offer(item, fold) {
+    if (this.#end !== void 0 || this.unread < this.#max) return this.put([item]);
+    this.#items.push(item);
+    this.#stopGrace ??= nextTurn(() => {
+      this.#stopGrace = void 0;
+      if (fold === void 0) return this.put(this.#items.splice(this.#first + this.#max));
+      if (this.unread <= this.#max) return;
+      const last = this.#items.length - this.#max - 1;
+      this.#items.fill(fold(this.#items.slice(this.#first, last + 1)), this.#first, last + 1);
+      this.#advance(last);
+    });
+  }
+  #advance(first) {
+    this.#first = first;
+    if (first * 2 > this.#items.length) this.#replace(this.#items.slice(first));
+  }
+  #replace(items) {
+    this.#items = items;
+    this.#first = 0;
+  }
+  /** Ends the stream behind the last item, with an error unless it was closed. */
+  end(error) {
+    if (this.#end !== void 0) return;
+    this.#end = error === void 0 ? {} : { error };
+    this.#stopGrace?.();
+    this.#closed();
+    for (const reader of this.#readers.splice(0)) this.#finish(reader);
+  }
+  #finish(reader) {
+    if (this.#end !== void 0 && "error" in this.#end) {
+      reader.reject(this.#end.error);
+      this.#end = {};
+    } else {
+      reader.resolve({ value: void 0, done: true });
+    }
+  }
+  next() {
+    const start = this.#start;
+    this.#start = void 0;
+    start?.(this);
+    if (this.unread > 0 && this.signal?.aborted) {
+      void this.return();
+      this.#end = { error: this.signal.reason };
+    }
+    if (this.unread > 0) {
+      const value = this.#items[this.#first];
+      this.#advance(this.#first + 1);
+      return Promise.resolve({ value, done: false });
+    }
+    const reader = new Deferred();
+    if (this.#end !== void 0) this.#finish(reader);
+    else this.#readers.push(reader);
+    return reader.promise;
+  }
+  /** Ends the stream at once. */
+  return() {
+    this.#start = void 0;
+    this.#replace([]);
+    this.end();
+    return Promise.resolve({ value: void 0, done: true });
+  }
+  [Symbol.asyncIterator]() {
+    return this;
+  }
+};
+function listen(listeners, max, overflow, begin, signal) {
+  let stop = () => {
+  };
+  const closed = () => {
+    listeners.delete(stream);
+    stop();
+  };
+  const stream = new Stream(max, overflow, closed, () => {
+    listeners.add(stream);
+    stop = onAbort(signal, () => stream.end(signal?.reason));
+    begin(stream);
+  });
+  stream.signal = signal;
+  return stream;
+}
+function follow(readers, max, current, over, signal) {
+  return listen(
+    readers,
+    max,
+    (unread, items) => {
+      const [oldest2, next2, ...rest] = [...unread, ...items];
+      return [{ ...next2, missed: (oldest2.missed ?? 0) + 1 }, ...rest];
+    },
+    (stream) => {
+      stream.put([current()]);
+      if (over()) stream.end();
+    },
+    signal
+  );
+}
+
+// ../../generated/typescript/src/base/telemetry.ts
+function callHook(hook) {
+  try {
+    return hook();
+  } catch (error) {
+    queueMicrotask(() => {
+      throw error;
+    });
+    return void 0;
+  }
+}
+
+// ../../generated/typescript/src/gen/defaults.ts
+var specVersion = "0.3.0";
+var specFingerprint = 0x24d4ca61289d9a08n;
+var scheme = "fitz";
+var tcpPort = 4191;
+var defaultUrl = "fitz://localhost:4191";
+var webSocketPort = 4190;
+var webSocketPath = "/ws";
+var connectTimeoutMs = 1e4;
+var requestTimeoutMs = 1e4;
+var maxFrame = 1048576;
+var inFlight = 256;
+var queue = 1024;
+var subscriptionBuffer = 1024;
+var bodyMax = 16777216;
+var transfers = 16;
+var acquireWaitMs = 3e4;
+var releaseTimeoutMs = 5e3;
+var renewFraction = 3;
+var renewJitter = 0.1;
+var lostMarginFraction = 10;
+var lostMarginMinMs = 250;
+var lostMarginMaxMs = 5e3;
+var reconnectBackoff = { firstMs: 250, capMs: 5e3, factor: 2 };
+var reconnectBackoffResetMs = 3e4;
+var retryBackoff = { firstMs: 100, capMs: 1e3, factor: 2 };
+var retryAttempts = 3;
+var reconcileMinMs = 5e3;
+var reconcileMaxMs = 6e4;
+var reconcileJitter = 0.2;
+var tokenBackoff = { firstMs: 1e3, capMs: 3e4, factor: 2 };
+var gapBackoff = { firstMs: 250, capMs: 5e3, factor: 2 };
+var gapBackoffResetMs = 6e4;
+var contentionBackoff = { firstMs: 2, capMs: 100, factor: 2 };
+var observerPage = 500;
+
+// ../../generated/typescript/src/core/address.ts
+var schemes = {
+  [`${scheme}:`]: [false, false],
+  "tcp:": [false, false],
+  [`${scheme}s:`]: [false, true],
+  "tls:": [false, true],
+  "ws:": [true, false],
+  "wss:": [true, true]
+};
+function endpointOf(target) {
+  const host = target.ip ?? target.host;
+  return target.socket ?? `${host.includes(":") ? `[${host}]` : host}:${target.port}`;
+}
+function parseAddresses(text) {
+  if (typeof text !== "string") throw invalid("address: the first argument is the url, the second is the options");
+  const list = text.split(/, *(?=[a-z]+:\/\/)/i).map(parsePinned);
+  if (list.every(({ tls }) => tls === list[0]?.tls)) return list;
+  throw invalid("address: a list must not mix addresses with and without TLS");
+}
+function parsePinned(text) {
+  const [, front, key2, rest] = /^([a-z]+:\/\/)(sha256(?::[^@/]*)?)@(.*)/is.exec(text) ?? [];
+  if (key2 === void 0) return parseAddress(text);
+  const pin = key2.toLowerCase();
+  if (!/^sha256:[0-9a-f]{64}$/.test(pin)) throw invalid("address: a pinned key is sha256: and 64 hex digits");
+  const address2 = parseAddress(`${front}${rest}`);
+  if (!address2.tls) throw invalid("address: a pinned key needs TLS");
+  return { ...address2, pin };
+}
+function parseSocket({ host, pathname, search, hash }) {
+  let socket = "";
+  try {
+    socket = decodeURIComponent(pathname);
+  } catch {
+    throw invalid("address: not a URL");
+  }
+  if (host || search || hash || !/^\/[^\0]+$/.test(socket)) {
+    throw invalid("address: a Unix socket is unix:///absolute/path");
+  }
+  return { webSocket: false, tls: false, host: "", port: 0, url: "", socket };
+}
+function parseAddress(text) {
+  if (/^[a-z]+:\/\/[^/?#]*,/i.test(text)) throw invalid("address: each address of a list needs its scheme");
+  let url;
+  try {
+    url = new URL(text);
+  } catch {
+    throw invalid("address: not a URL");
+  }
+  if (url.protocol === "unix:") return parseSocket(url);
+  const kind = schemes[url.protocol];
+  if (kind === void 0) {
+    throw invalid(`address: the scheme must be ${scheme}, tcp, ws or unix, or with TLS ${scheme}s, tls or wss`);
+  }
+  const [webSocket, tls] = kind;
+  const plain = url.pathname === "" || url.pathname === "/";
+  if (url.username || url.password || url.search || url.hash || !webSocket && !plain) {
+    throw invalid("address: only scheme, host, port and the path of a WebSocket are allowed");
+  }
+  if (!url.hostname) throw invalid("address: no host");
+  const given = /:(\d+)$/.exec(text.split("/", 3)[2] ?? "")?.[1];
+  const port = given === void 0 ? webSocket ? webSocketPort : tcpPort : Number(given);
+  if (port < 1 || port > 65535) throw invalid("address: the port must be 1 to 65535");
+  const path = plain ? webSocketPath : url.pathname;
+  const host = url.hostname.replace(/^\[(.*)\]$/, "$1");
+  return { webSocket, tls, host, port, url: `${url.protocol}//${url.hostname}:${port}${path}` };
+}
+
+// ../../generated/typescript/src/core/dial.ts
+var headStartMs = 500;
+var racersMax = 16;
+function race({ addresses, previous, clock, enter }, signal) {
+  const first = previous === void 0 ? 0 : previous.member + (previous.ip === void 0 ? 1 : 0);
+  const members = addresses.map((address2, member) => ({ ...address2, member }));
+  const waiting = [...members.slice(first), ...members.slice(0, first)];
+  const started = [];
+  const running = /* @__PURE__ */ new Set();
+  let stopTimer = () => {
+  };
+  const cancel3 = (racer, reason) => {
+    running.delete(racer);
+    racer.error = reason;
+    racer.stop.abort(reason);
+  };
+  const expand = (name, ips) => {
+    const places = [...new Set(ips)].map((ip) => ({ ...name, ip }));
+    const next2 = places.findIndex(({ member, ip }) => member === previous?.member && ip === previous.ip) + 1;
+    waiting.unshift(...places.slice(next2));
+    waiting.push(...places.slice(0, next2));
+  };
+  return new Promise((resolve, reject) => {
+    const end = (reason = new Error("another address has answered")) => {
+      stopTimer();
+      stopSignal();
+      for (const racer of running) cancel3(racer, reason);
+    };
+    const startNext = () => {
+      stopTimer();
+      const place = waiting.shift();
+      if (place === void 0) {
+        if (running.size > 0) return;
+        end();
+        return reject(failureOf(started));
+      }
+      if (running.size === racersMax) cancel3([...running][0], new Error("no answer"));
+      const racer = { place, stop: new AbortController() };
+      started.push(racer);
+      running.add(racer);
+      if (waiting.length > 0) stopTimer = clock.setTimer(headStartMs, startNext);
+      enter(place, racer.stop.signal).then(
+        (result) => {
+          if (!running.delete(racer)) return;
+          if (Array.isArray(result)) {
+            expand(place, result);
+            return startNext();
+          }
+          end();
+          resolve([result, place]);
+        },
+        (error) => {
+          if (!running.delete(racer)) return;
+          racer.error = error;
+          if (codeOf(error) !== "auth.rejected" && codeOf(error) !== "config.invalid") return startNext();
+          end();
+          reject(error);
+        }
+      );
+    };
+    if (signal.aborted) return reject(signal.reason);
+    const stopSignal = onAbort(signal, () => {
+      end(signal.reason);
+      reject(failureOf(started));
+    });
+    startNext();
+  });
+}
+function failureOf(started) {
+  const failed = started.filter(({ error }) => error !== void 0);
+  const errors = failed.map(({ error }) => error);
+  if (errors.length === 1) return errors[0];
+  const texts = failed.map(
+    ({ place, error }) => `${endpointOf(place)}: ${error instanceof FitzError ? error.text : textOf(error)}`
+  );
+  return errors.find((error) => codeOf(error) === "conn.unsupported") ?? new AggregateError(errors, texts.join("; "));
+}
+
+// ../../generated/typescript/src/core/options.ts
+var limits = {
+  connectTimeoutMs,
+  requestTimeoutMs,
+  closeTimeoutMs: sdkCloseTimeoutMs,
+  inFlight,
+  queue,
+  queueBytes: sdkQueueBytesMax,
+  maxFrame,
+  statusEvents: sdkStatusEvents,
+  bodyMax,
+  transfers
+};
+var connectOptions = [
+  ...Object.keys(limits),
+  ...["token", "ownerId", "serviceName", "waitForBroker", "signal", "hooks", "dial", "clock", "random"]
+];
+function limitsOf(options) {
+  const all = { ...limits };
+  for (const name of Object.keys(limits)) {
+    all[name] = checkNumber(name, options[name] ?? limits[name], 1, Number.MAX_SAFE_INTEGER);
+  }
+  return all;
+}
+function checkNumber(name, value, min, max) {
+  if (Number.isInteger(value) && value >= min && value <= max) return value;
+  throw invalid(`${name} must be a whole number from ${min} to ${max}, not ${value}`);
+}
+function checkToken(token) {
+  const fits = typeof token === "string" && new TextEncoder().encode(token).length <= tokenBytesMax;
+  if (fits && token.isWellFormed()) return token;
+  throw invalid(`a token must be a string of at most ${tokenBytesMax} bytes of UTF-8`);
+}
+var sessionPrefix = "session:";
+function checkOwner(id) {
+  const bytes = new TextEncoder().encode(id).length;
+  if (bytes > 0 && bytes <= leaseOwnerBytesMax && id.isWellFormed() && !id.startsWith(sessionPrefix)) return id;
+  throw invalid(`ownerId must have 1 to ${leaseOwnerBytesMax} bytes of UTF-8 and not begin with "${sessionPrefix}"`);
+}
+function checkServiceName(name) {
+  if (typeof name === "string" && textBytes(name) <= serviceNameMax && !/[\p{Cc}\p{Cs}]|^\s+$/u.test(name)) return name;
+  throw invalid(`serviceName must have 1 to ${serviceNameMax} bytes of UTF-8 and no control characters`);
+}
+function checkTtl(ttlMs) {
+  checkSeconds("ttlMs", ttlMs, 1, leaseTtlSecsMax);
+}
+function checkSeconds(name, ms, min, max) {
+  if (Number.isInteger(ms) && ms % 1e3 === 0 && ms >= min * 1e3 && ms <= max * 1e3) return;
+  if (ms === void 0) throw invalid(`${name} is missing`);
+  throw invalid(`${name} must be whole seconds from ${min} s to ${max} s, not ${ms} ms`);
+}
+var bufferMax = 1 << 16;
+var subscribeDefaults = { buffer: subscriptionBuffer };
+function bufferOf({ buffer }) {
+  return checkNumber("buffer", buffer ?? subscribeDefaults.buffer, 1, bufferMax);
+}
+
+// ../../generated/typescript/src/gen/registry.ts
+var classes = {
+  1: "control",
+  2: "control",
+  3: "control",
+  4: "control",
+  5: "control",
+  100: "request",
+  101: "request",
+  102: "request",
+  103: "request",
+  104: "request",
+  105: "request",
+  106: "request",
+  107: "request",
+  108: "request",
+  109: "request",
+  110: "request",
+  111: "push",
+  112: "request",
+  113: "request",
+  114: "request",
+  200: "request",
+  202: "request",
+  203: "request",
+  204: "request",
+  207: "request",
+  208: "request",
+  209: "push",
+  210: "request",
+  211: "request",
+  212: "request",
+  213: "request",
+  214: "request",
+  215: "request",
+  216: "request",
+  217: "request",
+  240: "control",
+  241: "control",
+  242: "control",
+  243: "control",
+  244: "push",
+  245: "control",
+  246: "control",
+  247: "control",
+  300: "request",
+  301: "request",
+  302: "push",
+  303: "reply",
+  304: "control",
+  305: "control",
+  400: "request",
+  401: "request",
+  402: "request",
+  403: "request",
+  407: "request",
+  408: "request",
+  409: "push",
+  410: "request",
+  480: "push",
+  500: "request",
+  501: "request",
+  502: "request",
+  503: "request",
+  504: "push",
+  580: "push",
+  600: "request",
+  601: "request",
+  602: "request",
+  603: "request",
+  604: "request",
+  605: "request",
+  606: "request",
+  607: "request",
+  608: "request",
+  609: "push",
+  610: "request",
+  611: "request",
+  612: "request",
+  613: "request",
+  614: "request",
+  700: "request",
+  701: "request",
+  702: "request",
+  703: "request",
+  704: "request",
+  705: "push",
+  706: "request",
+  707: "request",
+  708: "request",
+  709: "request",
+  710: "push",
+  800: "request",
+  801: "request",
+  950: "request",
+  951: "request",
+  952: "request",
+  953: "request",
+  954: "request"
+};
+function recordClass(type) {
+  return classes[type];
+}
+
+// ../../generated/typescript/src/core/registration.ts
+var Registration = class {
+  feed;
+  selector;
+  /** Of the broker; 0 before the first SUBSCRIBE has succeeded, and after the broker has ended it. */
+  id = 0n;
+  /** Those whose SUBSCRIBE has succeeded have the value true. */
+  watchers = /* @__PURE__ */ new Map();
+  /** The broker has ended it, and it is not being made anew. */
+  over = false;
+  constructor(feed, selector) {
+    this.feed = feed;
+    this.selector = selector;
+  }
+};
+function key({ domain: domain2 }, name) {
+  return `${domain2} ${name}`;
+}
+var Registrations = class {
+  #session;
+  #bySelector = /* @__PURE__ */ new Map();
+  #byId = /* @__PURE__ */ new Map();
+  #sources = /* @__PURE__ */ new Map();
+  // by the type of their pushes
+  constructor(session) {
+    this.#session = session;
+  }
+  /** How many the broker knows, and how many changes readers have left unread. */
+  get counts() {
+    let buffered = 0;
+    for (const { watchers } of this.#bySelector.values()) {
+      for (const watcher of watchers.keys()) buffered += watcher.unread ?? 0;
+    }
+    return { registrations: this.#byId.size, buffered };
+  }
+  /**
+   * Sends SUBSCRIBE, and is fulfilled when it has succeeded: from then on every change reaches the watcher, or the
+   * registration ends (LI-07). Requests are executed in the order in which they are sent, so that what the broker has in
+   * the end is decided by the last SUBSCRIBE or UNSUBSCRIBE of a selector.
+   */
+  async watch(selector, watcher, signal) {
+    const { feed, decoders } = watcher.source;
+    checkSubject(feed.subscribe, selector);
+    for (const type of Object.keys(decoders)) this.#sources.set(Number(type), watcher.source);
+    const registration = this.#bySelector.get(key(feed, selector)) ?? new Registration(feed, selector);
+    registration.watchers.set(watcher, false);
+    registration.over = false;
+    this.#bySelector.set(key(feed, selector), registration);
+    const arrived = (reply, late) => this.#answered(selector, watcher, reply, late);
+    try {
+      await this.#session.exchange(feed.subscribe, feed.begin(selector), signal, { arrived });
+    } catch (error) {
+      this.unwatch(selector, watcher);
+      throw error;
+    }
+  }
+  /** Notes the id under which pushes come from now on, also when the watcher that has asked is gone. */
+  #answered(selector, watcher, reply, late) {
+    const { feed } = watcher.source;
+    let id;
+    try {
+      id = feed.id(feed.subscribe.reply.decode(reply));
+    } catch {
+      return;
+    }
+    const registration = this.#bySelector.get(key(feed, selector));
+    if (registration === void 0) {
+      if (feed.byId) this.#unsubscribe(feed, selector, id, 0);
+      return;
+    }
+    this.#byId.delete(key(feed, registration.id));
+    this.#byId.set(key(feed, id), registration);
+    registration.id = id;
+    if (late || !registration.watchers.has(watcher)) return;
+    registration.watchers.set(watcher, true);
+    watcher.began?.();
+  }
+  /**
+   * Takes a watcher out of its registration. When it was the last one, the registration is ended, also when its own
+   * SUBSCRIBE was refused: that of another one, which was given up, may have succeeded. False: the watcher has left
+   * before.
+   */
+  unwatch(selector, watcher) {
+    const { feed } = watcher.source;
+    const registration = this.#bySelector.get(key(feed, selector));
+    if (!registration?.watchers.delete(watcher)) return false;
+    if (registration.watchers.size === 0) {
+      const { id, over } = registration;
+      this.#bySelector.delete(key(feed, selector));
+      this.#byId.delete(key(feed, id));
+      if (!over && (id !== 0n || !feed.byId)) this.#unsubscribe(feed, selector, id, 0);
+    }
+    return true;
+  }
+  /** Sends UNSUBSCRIBE, again after a delay when the broker could not execute it. */
+  #unsubscribe(feed, selector, id, attempt) {
+    const op = feed.unsubscribe;
+    const arrived = (reply) => {
+      const refusal = decodeRefusal(reply);
+      if (refusal === void 0 || !isTransient(refused(op, refusal))) return;
+      const { engine } = this.#session;
+      engine.later(engine.delay(retryBackoff, attempt), () => {
+        const wanted2 = this.#bySelector.get(key(feed, selector));
+        if (wanted2 === void 0) this.#unsubscribe(feed, selector, id, attempt + 1);
+        else wanted2.id ||= id;
+      });
+    };
+    this.#session.post({ op, value: op.request.encode(feed.end(selector, id)), arrived });
+  }
+  /** Hands a push to the watchers of its registration. One of a registration that has ended is ignored. */
+  pushed(type, value) {
+    const source2 = this.#sources.get(type);
+    const decode2 = source2?.decoders[type];
+    if (source2 === void 0 || decode2 === void 0) {
+      this.#session.engine.counts.unknownRecords++;
+      return;
+    }
+    let id;
+    let item;
+    try {
+      [id, item] = decode2(value);
+    } catch (error) {
+      const id2 = idOf(value);
+      for (const hit of [...this.#byId.values()]) {
+        if (hit.feed.domain !== source2.feed.domain || id2 !== void 0 && hit.id !== id2) continue;
+        this.#end(hit, subscriptionLost(hit.selector, "decode_error", 0, violation("a push", error)));
+      }
+      return;
+    }
+    const registration = this.#byId.get(key(source2.feed, id));
+    for (const [watcher, active] of [...registration?.watchers ?? []]) if (active) watcher.pushed(item);
+  }
+  /** Acts on SUB_ENDED: the broker has removed a registration already (W-68). */
+  ended({ domain: domain2, subscriptionId, code, reason, dropped }) {
+    const name = key({ domain: domain2 }, subscriptionId);
+    const registration = this.#byId.get(name);
+    if (registration === void 0) return;
+    this.#byId.delete(name);
+    registration.id = 0n;
+    registration.over = ![...registration.watchers.values()].includes(false);
+    const cause = refused(void 0, { code, message: reason });
+    this.#end(registration, subscriptionLost(registration.selector, "subscription_ended", Number(dropped), cause));
+  }
+  /** Ends the watchers whose SUBSCRIBE has succeeded. The reply of the others makes the registration anew. */
+  #end({ selector, watchers }, lost) {
+    const left = [...watchers].filter(([watcher, active]) => active && this.unwatch(selector, watcher));
+    for (const [watcher] of left) watcher.ended(lost);
+  }
+  /** Ends everything together with the session. */
+  end(reason, cause) {
+    const all = [...this.#bySelector.values()];
+    this.#bySelector.clear();
+    this.#byId.clear();
+    for (const { selector, watchers } of all) {
+      for (const [watcher, active] of watchers) if (active) watcher.ended(subscriptionLost(selector, reason, 0, cause));
+    }
+  }
+};
+function idOf(push) {
+  try {
+    return new Reader(push).u64();
+  } catch {
+    return void 0;
+  }
+}
+
+// ../../generated/typescript/src/core/window.ts
+var turnMessages = 256;
+var turnMs = 5;
+function windowOf(engine) {
+  engine.window ??= new Window(engine);
+  return engine.window;
+}
+var Window = class {
+  /** Sessions that have ended with unconfirmed publishes. */
+  losses = 0;
+  #engine;
+  #line = /* @__PURE__ */ new Set();
+  #counts;
+  #turn;
+  constructor(engine) {
+    this.#engine = engine;
+    onAbort(engine.life, () => this.#endTurn());
+  }
+  /** Returns the session for what is new, if there is one with room. Throws when the client is closed. */
+  vacant() {
+    const { closed, usable } = this.#engine;
+    if (closed !== void 0) throw closed;
+    return usable !== void 0 && this.hasRoom(usable) && !usable.endIfSilent() ? usable : void 0;
+  }
+  hasRoom(session) {
+    const counts = this.#of(session);
+    if (counts.sent - counts.received < sdkPublishWindowBytes) return true;
+    void this.#barrier(counts);
+    return false;
+  }
+  /** Sends a message and counts it, with or without room. */
+  charge(session, message2, publish = false) {
+    session.tell(message2);
+    const counts = this.#count(session, message2.length);
+    counts.told = counts.sent;
+    if (publish) counts.published = counts.sent;
+  }
+  /** Counts a large request that was sent. */
+  chargeRequest(session, bytes) {
+    this.#count(session, bytes);
+  }
+  /** Returns how many bytes of a session were counted so far. */
+  sentIn(session) {
+    return this.#counts?.session === session ? this.#counts.sent : 0;
+  }
+  /** Notes that the broker has shown that it has so many of them. */
+  received(session, bytes) {
+    const counts = this.#counts;
+    if (counts?.session !== session || bytes <= counts.received) return;
+    counts.received = bytes;
+    this.wake();
+  }
+  #count(session, bytes) {
+    const counts = this.#of(session);
+    counts.sent += bytes + sdkPublishOverhead;
+    if (counts.sent - counts.received >= sdkPublishWindowBytes / 2) void this.#barrier(counts);
+    return counts;
+  }
+  /** Repeats an attempt at every `wake` until it returns true. Returns what withdraws it. */
+  join(attempt) {
+    this.#line.add(attempt);
+    return () => void this.#line.delete(attempt);
+  }
+  /**
+   * Repeats an attempt to send until it returns true or throws. Nothing new overtakes it, because it is made as soon as
+   * there is a session or room.
+   */
+  async wait(bytes, attempt, signal, mostMs = Infinity) {
+    const engine = this.#engine;
+    const excess = engine.isFull(bytes);
+    const leave2 = engine.enqueue(bytes);
+    const sent = new Deferred();
+    const withdraw = this.join(() => {
+      try {
+        if (!attempt()) return false;
+        sent.resolve();
+      } catch (error) {
+        sent.reject(error);
+      }
+      return true;
+    });
+    const giveUp = (reason) => {
+      withdraw();
+      sent.reject(reason);
+    };
+    const stopSignal = onAbort(signal, () => giveUp(signal?.reason));
+    const stopTimer = engine.clock.setTimer(Math.min(mostMs, engine.limits.requestTimeoutMs), () => {
+      const why = engine.usable === void 0 ? "no session" : "earlier messages are not confirmed";
+      giveUp(excess ? overloaded() : failure("request.timeout", why, void 0, "rejected"));
+    });
+    try {
+      await sent.promise;
+    } finally {
+      stopTimer();
+      stopSignal();
+      leave2();
+    }
+  }
+  /** Makes all attempts: a frame for a session that is being left must not stay behind what waits for the next. */
+  wake() {
+    for (const attempt of this.#line) if (attempt()) this.#line.delete(attempt);
+  }
+  /** A loop that awaits only fulfilled promises would keep renewals and reading from running. */
+  pace() {
+    const now = this.#engine.clock.now();
+    this.#turn ??= { began: now, over: new Deferred(), stop: nextTurn(() => this.#endTurn()), count: 0 };
+    const turn = this.#turn;
+    return ++turn.count >= turnMessages || now - turn.began >= turnMs ? turn.over.promise : void 0;
+  }
+  #endTurn() {
+    this.#turn?.stop();
+    this.#turn?.over.resolve();
+    this.#turn = void 0;
+  }
+  #of(session) {
+    if (this.#counts?.session === session) return this.#counts;
+    const counts = { session, sent: 0, told: 0, published: 0, confirmed: 0, received: 0 };
+    void session.ended.promise.then(() => {
+      if (counts.confirmed < counts.published) this.losses++;
+      counts.barrier?.resolve();
+    });
+    this.#counts = counts;
+    return counts;
+  }
+  /** Waits for the barrier that is under way, or sends one (N-10). Any reply will do. */
+  #barrier(counts) {
+    if (counts.barrier !== void 0) return counts.barrier.promise;
+    const { session, sent } = counts;
+    const barrier = new Deferred();
+    counts.barrier = barrier;
+    const arrived = () => {
+      counts.confirmed = sent;
+      counts.received = Math.max(counts.received, sent);
+      counts.barrier = void 0;
+      barrier.resolve();
+      this.wake();
+    };
+    session.post({ ...this.#engine.wiring.barrier, barrier: true, arrived });
+    return barrier.promise;
+  }
+  /** Waits until all is confirmed up to where a mark is now, or the session has ended. */
+  async confirm(mark) {
+    const counts = this.#counts;
+    if (counts === void 0) return;
+    const sent = counts[mark];
+    while (counts.confirmed < sent && counts.session.over === void 0) await this.#barrier(counts);
+  }
+};
+var encoder2 = new TextEncoder();
+function bytesOf(body, name = "body") {
+  if (ArrayBuffer.isView(body) && body.length === body.byteLength) return body;
+  if (typeof body === "string" && body.isWellFormed()) return encoder2.encode(body);
+  const hint = typeof body === "object" ? ", not an object: encode it first, for example with JSON.stringify" : "";
+  throw invalid(`${name} must be a Uint8Array, or a string${hint || " without unpaired surrogates"}`);
+}
+
+// ../../generated/typescript/src/core/session.ts
+var wanted = [Capability.correlation, Capability.lifecycle, Capability.liveInventory];
+var optional = Capability.scheduleJobs | Capability.slowHandlers | Capability.oneRequest | Capability.commits | Capability.transfer | Capability.levels | Capability.workers | Capability.tickets;
+var silence = sdkPeerTimeoutMs / heartbeatMs;
+var Lane = class {
+  inFlight = 0;
+  line = /* @__PURE__ */ new Set();
+};
+var Call = class {
+  request;
+  settle;
+  /** Leaves the queue of what waits to be sent. */
+  leave = () => {
+  };
+  /** Moves the timeout to so long after the request was made. */
+  extend = () => {
+  };
+  /** How many bytes the byte window had counted when it was sent. */
+  bytesSent = 0;
+  label = 0;
+  // 0: it waits to be sent
+  sent = 0;
+  /** Where it counts as in flight. */
+  lane;
+  /** A first reply has announced another one. */
+  waiting = false;
+  /** It waits in the broker for another writer. */
+  parked = false;
+  late = false;
+  /** It waits beyond the limits of the queue (W-57). */
+  excess = false;
+  constructor(request, settle) {
+    this.request = request;
+    this.settle = settle;
+  }
+};
+var Session = class {
+  engine;
+  registrations = new Registrations(this);
+  /** Fulfilled when the session has ended, with the reason. */
+  ended = new Deferred();
+  /** Fulfilled when the broker has announced the end of the session. */
+  leaving = new Deferred();
+  /** Why the session has ended. */
+  over;
+  hello;
+  /** Whether new work may be fetched in the session. It is false once the client drains or leaves it. */
+  taking = true;
+  /** The code of the broker's GOAWAY, or 0 before one has arrived. */
+  goaway = 0;
+  #token;
+  #second;
+  // it carries the blocks of transfers
+  #counts;
+  #transport;
+  #greeted = new Deferred();
+  // until the hello has come
+  #out = [];
+  #labels = 0;
+  #pending = /* @__PURE__ */ new Map();
+  // by label, until the last reply
+  #lane = new Lane();
+  #priority = new Lane();
+  // its requests wait for no other one (W-57)
+  #held = /* @__PURE__ */ new Set();
+  // they have a slot, and wait in order for the byte window (N-12)
+  #givenUp = 0;
+  #quiet;
+  #heartbeat = 0;
+  // 0: no silence ends the session
+  #answered;
+  // when the latest message was sent that the broker has surely received
+  #pinged = 0;
+  #nonce = 0n;
+  #stopKeeping = () => {
+  };
+  #disconnected = new Deferred();
+  constructor(engine, token, second) {
+    this.engine = engine;
+    this.#second = second;
+    this.#counts = second ? { ...engine.counts } : engine.counts;
+    this.#token = token;
+    this.#answered = engine.clock.now();
+    this.#greeted?.promise.catch(() => {
+    });
+  }
+  get hasToken() {
+    return this.#token !== "";
+  }
+  /** Identity of the broker process. */
+  get lifetime() {
+    return this.hello.lifecycle?.brokerLifetimeId ?? "";
+  }
+  /**
+   * Sends the first message, which holds CONNECT and directly behind it CLIENT_HELLO, and waits for the answer (W-31).
+   */
+  async greet(transport) {
+    this.#transport = transport;
+    const greeted = this.#greeted;
+    if (this.over !== void 0) throw this.over;
+    const capabilities = wanted.reduce((all, one) => all | one) | optional;
+    transport.send([
+      concat([
+        record(connect, { token: this.#token }),
+        record(clientHello, {
+          capabilities,
+          sdkName: `${scheme}/typescript`,
+          sdkVersion: specVersion,
+          specFingerprint
+        })
+      ])
+    ]);
+    await greeted.promise;
+    const { serviceName } = this.engine;
+    if (serviceName && this.hello.capabilities & Capability.sessionMetadata) {
+      this.#write(record(sessionMetadata, { serviceName }));
+    }
+  }
+  // Requests.
+  /** Sends a request and returns the value of its last reply, a refusal included. */
+  call(request, signal) {
+    return new Promise((resolve, reject) => {
+      if (signal?.aborted) return reject(signal.reason);
+      const { clock, limits: limits2 } = this.engine;
+      const call = new Call(request, (error, reply) => {
+        stopTimer();
+        stopSignal();
+        if (reply === void 0) reject(error);
+        else resolve(reply);
+      });
+      const madeAt = clock.now();
+      if (madeAt >= this.#silentAt) this.look();
+      const timeOut = () => this.#giveUp(call, call.excess ? overloaded() : failure("request.timeout", "no reply in time"));
+      const timeoutMs = (request.waitMs ?? 0) + limits2.requestTimeoutMs;
+      let stopTimer = timeoutMs === Infinity ? () => {
+      } : clock.setTimer(timeoutMs, timeOut);
+      call.extend = (ms) => {
+        stopTimer();
+        stopTimer = clock.setTimer(Math.max(madeAt + ms - clock.now(), 0), timeOut);
+      };
+      const stopSignal = onAbort(signal, () => this.#giveUp(call, signal?.reason));
+      try {
+        if (request.labelled !== void 0) return this.#send(call);
+        const { op, value } = request;
+        const lane = op.priority || request.priority ? this.#priority : this.#lane;
+        call.lane = lane;
+        if (this.over !== void 0 || lane.inFlight < limits2.inFlight) return this.#admit(call, lane);
+        if (lane === this.#lane) {
+          call.excess = this.engine.isFull(value.length);
+          call.leave = this.engine.enqueue(value.length);
+          if (call.excess && request.encode) request.value = new Uint8Array();
+        }
+        lane.line.add(call);
+      } catch (error) {
+        call.settle(error);
+      }
+    });
+  }
+  /** Sends a request, or puts one in line without waiting for its answer. */
+  post(request) {
+    if (this.over === void 0) this.#send(new Call(request, () => {
+    }));
+  }
+  /** Sends a record without a label, which a success does not answer (W-53). */
+  tell(message2) {
+    const obstacle = this.#obstacle(message2);
+    if (obstacle !== void 0) throw obstacle;
+    this.#write(message2);
+  }
+  /** Returns why a transport message cannot be sent. */
+  #obstacle(message2) {
+    if (this.over !== void 0) return failure("handle.stale", "the session has ended");
+    const max = this.hello.lifecycle?.maxFrameBytes ?? 0;
+    if (max === 0 || message2.length <= max) return void 0;
+    const text = `request: ${message2.length} bytes, but at most ${max} bytes fit (the broker's frame_recv_max)`;
+    return failure("config.invalid", text);
+  }
+  /** Gives a request a slot of its lane, and sends it as soon as the byte window allows. */
+  #admit(call, lane) {
+    if (lane.line.delete(call)) call.leave();
+    if (call.excess && call.request.encode) call.request.value = call.request.encode();
+    call.excess = false;
+    lane.inFlight++;
+    if (this.over !== void 0 || lane !== this.#lane || this.#mayGo(call)) return this.#send(call);
+    this.#held.add(call);
+    call.leave = windowOf(this.engine).join(() => {
+      if (!this.#mayGo(call) || this.endIfSilent()) return false;
+      this.#held.delete(call);
+      this.#send(call);
+      return true;
+    });
+  }
+  /** Reports whether a request overtakes none that is held, and is small or finds room in the byte window. */
+  #mayGo(call) {
+    if (this.#held.size > 0 && this.#held.values().next().value !== call) return false;
+    return call.request.value.length <= sdkSmallRequestBytes || windowOf(this.engine).hasRoom(this);
+  }
+  #send(call) {
+    const { op, value, waitMs } = call.request;
+    const label = ++this.#labels;
+    const message2 = concat([record(correlate, { id: BigInt(label) }), encodeRecord(op.type, value)]);
+    const obstacle = this.#obstacle(message2);
+    if (obstacle !== void 0) {
+      this.#vacate(call);
+      return call.settle(obstacle);
+    }
+    call.label = label;
+    call.sent = this.engine.clock.now();
+    this.#pending.set(label, call);
+    call.request.labelled?.(label);
+    call.request.sent?.();
+    this.#write(message2);
+    if (call.lane === this.#lane && value.length > sdkSmallRequestBytes) {
+      windowOf(this.engine).chargeRequest(this, message2.length);
+    }
+    call.bytesSent = this.engine.window?.sentIn(this) ?? 0;
+    if (op.waitsForData && waitMs) this.#vacate(call);
+  }
+  /** Leaves a request to its last reply, if it was sent. */
+  #giveUp(call, reason) {
+    if (call.label === 0) {
+      if (call.lane?.line.delete(call)) call.leave();
+      if (this.#held.delete(call)) {
+        call.leave();
+        this.#vacate(call);
+        windowOf(this.engine).wake();
+      }
+      const late = reason instanceof FitzError;
+      return call.settle(late ? changed(reason, { outcome: "rejected" }) : reason);
+    }
+    call.late = true;
+    this.#givenUp++;
+    if (call.lane === this.#lane && this.#givenUp > this.engine.limits.inFlight) this.settle();
+    else this.#vacate(call);
+    call.settle(reason);
+    const { op, queued } = call.request;
+    if (op.waitsForWriter || op.waitsForData || queued !== void 0) {
+      this.#write(record(cancel, { correlationId: BigInt(call.label) }));
+    }
+    if (this.#givenUp > sdkCancelledMax) this.end(failure("conn.lost", "too many cancelled requests await a reply"));
+  }
+  /** Lets another request in flight. */
+  #vacate(call) {
+    const { lane } = call;
+    if (lane === void 0 && !call.parked) return;
+    call.lane = void 0;
+    call.parked = false;
+    if (lane !== void 0) this.#free(lane);
+    this.settle();
+  }
+  /** Hands a slot to the next request of its lane. */
+  #free(lane) {
+    lane.inFlight--;
+    for (const next2 of lane.line) {
+      if (lane.inFlight >= this.engine.limits.inFlight || this.endIfSilent()) break;
+      this.#admit(next2, lane);
+    }
+  }
+  /** Frees the slot of a write that waits for another writer, which may need that slot to finish. */
+  #parked(label) {
+    const call = this.#pending.get(label);
+    if (call?.lane === void 0 || call.late || !call.request.op.waitsForWriter) return;
+    const { lane } = call;
+    call.lane = void 0;
+    call.parked = true;
+    call.extend(waitOf(this.engine) + this.engine.limits.requestTimeoutMs);
+    this.#confirm(call);
+    this.#free(lane);
+  }
+  /** Makes room in the byte window for all that was written up to a request that the broker has answered (N-12). */
+  #confirm({ request, bytesSent }) {
+    if (!request.op.mayOvertake && !request.barrier) this.engine.window?.received(this, bytesSent);
+  }
+  #replied(label, type, value) {
+    const call = this.#pending.get(label);
+    if (call === void 0) {
+      this.#counts.lateReplies++;
+      return;
+    }
+    const { request } = call;
+    if (request.op.type !== type) throw violation("a reply to another request");
+    this.#answered = Math.max(this.#answered, call.sent);
+    this.#confirm(call);
+    this.#vacate(call);
+    if (request.queued?.(value)) {
+      if (call.waiting) throw violation("a third reply");
+      call.waiting = true;
+      return;
+    }
+    this.#pending.delete(label);
+    if (call.late) {
+      this.#givenUp--;
+      this.#counts.lateReplies++;
+    }
+    request.arrived?.(value, call.late);
+    if (!call.late) call.settle(void 0, value);
+  }
+  /**
+   * Fulfilled as soon as no domain is busy and no request waits for its reply. Requests that do not delay a drain, long
+   * polls and requests that the broker has queued are left out.
+   */
+  quiet() {
+    this.#quiet ??= new Deferred();
+    const { promise } = this.#quiet;
+    this.settle();
+    return promise;
+  }
+  /** Looks whether the session has become quiet. */
+  settle() {
+    if (this.#quiet === void 0 || this.#held.size > 0) return;
+    for (const service of this.engine.services.values()) if (service.busy?.(this)) return;
+    for (const call of this.#pending.values())
+      if (call.parked || call.lane !== void 0 && !call.late && call.request.op.delaysDrain !== false) return;
+    this.#quiet.resolve();
+    this.#quiet = void 0;
+  }
+  /**
+   * Carries out an operation in this session and no other. A reply that is neither a success nor a refusal ends the
+   * session.
+   */
+  async exchange(op, request, signal, more = {}) {
+    try {
+      if (op.needs !== void 0) this.require(op.needs(request));
+      const encoded = encode(op, request);
+      const again = this.engine.isFull(encoded.length) ? () => encode(op, request) : void 0;
+      const value = await this.call({ op, value: encoded, encode: again, ...more }, signal);
+      const refusal = decodeRefusal(value);
+      if (refusal !== void 0) throw refused(op, refusal);
+      try {
+        return op.reply.decode(value);
+      } catch (error) {
+        const mistake = violation("a reply", error);
+        this.end(mistake);
+        throw mistake;
+      }
+    } catch (error) {
+      throw named(op.name, op.subject(request), error);
+    }
+  }
+  /** Throws unless the broker has these capabilities. */
+  require(capabilities) {
+    const lacking = capabilities & ~this.hello.capabilities;
+    const missing = lacking === 0 ? void 0 : Object.entries(Capability).find(([, bit]) => (lacking & bit) !== 0);
+    if (missing === void 0) return;
+    const name = missing[0].replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+    throw failure("conn.unsupported", `the broker lacks the capability ${name}`);
+  }
+  // Reading and writing.
+  received(message2) {
+    try {
+      let records3 = splitRecords(message2, recordsPerFrameMax);
+      if (this.#greeted !== void 0) {
+        this.#greet(records3[0]?.type, records3[0]?.value ?? message2);
+        records3 = records3.slice(1);
+        this.#greeted.resolve();
+        this.#greeted = void 0;
+      }
+      let label = 0;
+      for (const { type, value } of records3) {
+        if (label === 0 && type === correlated.type) {
+          label = Number(decode(correlated, value, "a label").id);
+          continue;
+        }
+        this.#handle(label, type, value);
+        label = 0;
+      }
+      if (label !== 0) throw violation("a correlation ID without a record");
+    } catch (error) {
+      this.end(error instanceof FitzError ? error : violation("a transport message", error));
+    }
+  }
+  /** Reads the first record of the broker: a hello, or the reason why there is none (W-34). */
+  #greet(type, value) {
+    if (type === goaway.type) {
+      const { code, reason } = decode(goaway, value, "goaway");
+      const cause = refused(void 0, { code, message: hide(reason, this.#token) });
+      throw changed(failure("auth.rejected", cause.text, cause), { retry: cause.retry });
+    }
+    if (type !== serverHello.type) throw violation("the first record is neither a hello nor a rejection");
+    this.hello = decode(serverHello, value, "hello");
+    const { capabilities, lifecycle } = this.hello;
+    for (const [name, bit] of Object.entries(Capability)) {
+      if (wanted.includes(bit) && (capabilities & bit) === 0) {
+        throw failure("conn.unsupported", `the broker lacks ${name}, which this SDK needs`);
+      }
+    }
+    this.#heartbeat = lifecycle?.heartbeatMs ?? 0;
+    this.#keep();
+  }
+  #handle(label, type, value) {
+    const kind = recordClass(type);
+    if (kind === void 0) {
+      this.#counts.unknownRecords++;
+      return;
+    }
+    if (label !== 0) return this.#replied(label, type, value);
+    switch (type) {
+      case ping.type: {
+        const { nonce } = decode(ping, value, "ping");
+        this.checkBacklog("pings");
+        return this.#write(record(pong, { nonce }));
+      }
+      case pong.type:
+        if (decode(pong, value, "pong").nonce === this.#nonce) {
+          this.#answered = Math.max(this.#answered, this.#pinged);
+        }
+        return;
+      case parked.type:
+        return this.#parked(Number(decode(parked, value, "parked").correlationId));
+      case cancelled.type:
+        return;
+      case goaway.type: {
+        const announced = decode(goaway, value, "goaway");
+        this.goaway = announced.code;
+        return this.leaving.resolve(announced);
+      }
+      case subEnded.type:
+        return this.registrations.ended(decode(subEnded, value, "the end of a registration"));
+    }
+    if (this.engine.receivers.get(type)?.received?.(this, type, value)) return;
+    if (kind === "push") return this.registrations.pushed(type, value);
+    throw violation("a record that only a client may send, or an uncorrelated reply");
+  }
+  /** A peer that asks and never reads is left. A full window and the results of all handlers are no sign of that. */
+  checkBacklog(what) {
+    let most = Math.max(this.engine.limits.queueBytes, 2 * sdkPublishWindowBytes);
+    for (const service of this.engine.services.values()) most += service.unsentMax?.() ?? 0;
+    if (this.#second) most += this.#pending.size * recordValueMax;
+    if ((this.#transport?.unsent ?? 0) > most) throw violation(`${what} whose answers are not read`);
+  }
+  /** Hands a message to the transport, together with all others of this turn. */
+  #write(message2) {
+    if (this.#out.push(message2) > 1) return;
+    queueMicrotask(() => {
+      const messages = this.#out;
+      this.#out = [];
+      if (this.over === void 0) this.#transport?.send(messages);
+    });
+  }
+  // The end.
+  /** Ends a session in which nothing was answered for so long that the broker may have ended it (W-66). */
+  look() {
+    if (this.silent) this.#endSilent();
+  }
+  /** Is `look` for a sender that may run while a reply is handled: the session ends only afterwards. */
+  endIfSilent() {
+    const { silent } = this;
+    if (silent) queueMicrotask(() => this.#endSilent());
+    return silent;
+  }
+  #endSilent() {
+    this.end(failure("conn.lost", "the broker does not answer"));
+  }
+  /** Whether GOAWAY has arrived. */
+  get warned() {
+    return this.goaway !== 0;
+  }
+  /** Whether the session is past its peer timeout, so that no request may be written to it. */
+  get silent() {
+    return this.#heartbeat > 0 && this.engine.clock.now() >= this.#silentAt;
+  }
+  get #silentAt() {
+    return this.#answered + silence * this.#heartbeat;
+  }
+  /** Sends PING when nothing of the last heartbeat was answered, and comes back when the next one is due. */
+  #keep() {
+    this.look();
+    if (this.#heartbeat === 0 || this.over !== void 0) return;
+    const now = this.engine.clock.now();
+    let due = Math.max(this.#answered, this.#pinged) + this.#heartbeat;
+    if (now >= due) {
+      this.#pinged = now;
+      due = now + this.#heartbeat;
+      this.#write(record(ping, { nonce: ++this.#nonce }));
+    }
+    this.#stopKeeping = this.engine.clock.setTimer(Math.min(due, this.#silentAt) - now, () => this.#keep());
+  }
+  closed(cause) {
+    if (cause instanceof FitzError) this.end(cause);
+    else this.end(failure("conn.lost", hide(cause ?? "the connection has ended", this.#token), cause));
+    this.#disconnected.resolve();
+  }
+  /** Ends the session and everything that belongs to it at once. */
+  end(reason) {
+    if (this.#finish(reason)) this.#transport?.close();
+  }
+  /** Ends the session in order, so that the broker knows at once. Fulfilled when the connection has ended. */
+  async leave(reason) {
+    const { clock, limits: limits2 } = this.engine;
+    if (this.#finish(reason)) this.#transport?.leave();
+    const stop = clock.setTimer(limits2.closeTimeoutMs / 4, () => this.#transport?.close());
+    await this.#disconnected.promise;
+    stop();
+  }
+  #finish(reason) {
+    if (this.over !== void 0) return false;
+    this.over = reason;
+    this.#stopKeeping();
+    this.#greeted?.reject(reason);
+    if (!this.#second) for (const service of this.engine.services.values()) service.ended?.(this, reason);
+    this.registrations.end(codeOf(reason) === "conn.closed" ? "client_closed" : "disconnected", reason);
+    const pending = [...this.#pending.values()];
+    const line = [...this.#held, ...this.#lane.line, ...this.#priority.line];
+    this.#held.clear();
+    this.#pending.clear();
+    this.#lane.line.clear();
+    this.#priority.line.clear();
+    this.#givenUp = 0;
+    const unknown = withUnknownOutcome(reason);
+    this.settle();
+    for (const call of pending) if (!call.late) call.settle(unknown);
+    for (const call of line) {
+      call.leave();
+      call.settle(failure("handle.stale", "the session has ended"));
+    }
+    this.ended.resolve(reason);
+    return true;
+  }
+  /** How many requests wait for the byte window. */
+  get held() {
+    return this.#held.size;
+  }
+  /** What the session is at work on. */
+  get work() {
+    return { pending: this.#pending.size, givenUp: this.#givenUp, ...this.registrations.counts };
+  }
+};
+function encode(op, request) {
+  try {
+    op.check(op.subject(request));
+    return op.request.encode(request);
+  } catch (error) {
+    throw invalid(error);
+  }
+}
+function decode(message2, value, what) {
+  try {
+    return message2.decode(value);
+  } catch (error) {
+    throw violation(what, error);
+  }
+}
+function record(message2, value) {
+  return encodeRecord(message2.type, message2.encode(value));
+}
+function waitOf({ limits: limits2 }) {
+  return Math.min(Math.ceil(limits2.requestTimeoutMs), writerWaitMsMax);
+}
+
+// ../../generated/typescript/src/core/engine.ts
+var failoverSessionMs = 1e3;
+var Engine = class {
+  platform;
+  options;
+  wiring;
+  clock;
+  limits;
+  serviceName;
+  hooks;
+  /** The addresses in errors and telemetry. */
+  server;
+  counts = { unknownRecords: 0, lateReplies: 0 };
+  /** By their IDs, in the order in which they were started. */
+  services = /* @__PURE__ */ new Map();
+  /** The services that take records, by the type of the record. */
+  receivers = /* @__PURE__ */ new Map();
+  /** Made by the first domain that needs it. */
+  window;
+  /** The one call of `close`. From then on no new session is used. */
+  closing;
+  #addresses;
+  #random;
+  #life = new AbortController();
+  #readers = /* @__PURE__ */ new Set();
+  #waiting = /* @__PURE__ */ new Set();
+  // for a session
+  #status = { state: "connecting", sessions: 0 };
+  #current;
+  // for new calls
+  #latest;
+  // also while it takes no new calls
+  #reached;
+  // of the latest session
+  #closed;
+  // why no new call begins any more
+  #running;
+  #queued = 0;
+  // requests that wait to be sent
+  #queuedBytes = 0;
+  #asking;
+  // while the source of tokens runs
+  #token = "";
+  // the last one
+  #again = false;
+  // it is sent once more
+  #refusals = 0;
+  // of tokens in a row
+  constructor(platform2, url, options, wiring) {
+    this.platform = platform2;
+    this.wiring = wiring;
+    this.options = options;
+    this.hooks = options.hooks;
+    this.#addresses = parseAddresses(url || platform2.url || defaultUrl);
+    this.server = this.#addresses.map(endpointOf).join();
+    this.clock = options.clock ?? platform2.clock;
+    this.limits = limitsOf(options);
+    this.#random = options.random ?? Math.random;
+    this.serviceName = checkServiceName(options.serviceName ?? "");
+  }
+  /** Returns a service, and starts it on first use. */
+  service(Type) {
+    let service = this.services.get(Type.id);
+    if (service === void 0) {
+      service = new Type(this);
+      this.services.set(Type.id, service);
+      for (const type of service.types ?? []) this.receivers.set(type, service);
+    }
+    return service;
+  }
+  /** Returns a service if it was started. The caller needs only its type, so that no bundle has an unused domain. */
+  started(id) {
+    return this.services.get(id);
+  }
+  /** Opens the first session. */
+  async start() {
+    const { signal, waitForBroker } = this.options;
+    const stop = onAbort(signal, () => this.#life.abort(signal?.reason));
+    try {
+      let session;
+      try {
+        session = await this.#dial();
+      } catch (error) {
+        if (!waitForBroker || codeOf(error) === "config.invalid") throw error;
+        session = await this.#redial(error, 0);
+      }
+      if (this.life.aborted) {
+        session.end(this.life.reason);
+        throw this.life.reason;
+      }
+      this.#open(session);
+      this.#running = this.#run(session);
+    } catch (error) {
+      this.#life.abort(error);
+      throw named("connect", this.server, error);
+    } finally {
+      stop();
+    }
+  }
+  /** Keeps a session until the client is closed. */
+  async #run(session) {
+    let previous = session.lifetime;
+    for (let failures = 0; !this.life.aborted; failures++) {
+      const opened = this.clock.now();
+      const reason = await this.#stay(session);
+      this.retire(session);
+      if (this.life.aborted) return;
+      this.setStatus({ state: "reconnecting", reason });
+      await session.leave(reason);
+      this.event({ name: "fitz.connection_lost", error: reason });
+      const enoughMs = session.lifetime === previous ? reconnectBackoffResetMs : failoverSessionMs;
+      if (this.clock.now() - opened >= enoughMs) failures = 0;
+      previous = session.lifetime;
+      try {
+        session = await this.#redial(reason, failures);
+      } catch {
+        return;
+      }
+      if (this.closing !== void 0) return session.leave(this.#closed);
+      this.#open(session);
+    }
+  }
+  /** Waits until a session has ended or is to be left, and returns why. */
+  async #stay(session) {
+    const announced = await Promise.race([session.leaving.promise, session.ended.promise.then(() => void 0)]);
+    if (session.over !== void 0) return session.over;
+    const { graceMs, reason: text } = announced;
+    const reason = failure("conn.goaway", `the broker is shutting down: ${hide(text, this.#token)}`);
+    await this.wiring.leave(this, session, graceMs, reason);
+    return session.over ?? reason;
+  }
+  /** Makes a session the current one. */
+  #open(session) {
+    const restarted = session.lifetime !== this.#latest?.lifetime;
+    this.#current = this.#latest = session;
+    const sessions = this.#status.sessions + 1;
+    this.setStatus({ state: "ready", sessions, brokerLifetime: session.lifetime });
+    this.event({ name: "fitz.connected", count: sessions });
+    for (const service of this.services.values()) service.opened?.(session, restarted);
+    this.#wake();
+  }
+  /** Lets calls that wait for a session look again. */
+  #wake() {
+    for (const waiting of this.#waiting) waiting.resolve();
+    this.#waiting.clear();
+    this.window?.wake();
+  }
+  /** Opens a session after a failure, however many attempts it takes. */
+  async #redial(reason, failures) {
+    for (; ; failures++) {
+      const refused2 = codeOf(reason) === "auth.rejected";
+      const delay = refused2 ? this.delay(tokenBackoff, this.#refusals - 1) : this.delay(reconnectBackoff, failures);
+      await sleep(this.clock, delay, this.life);
+      try {
+        return await this.#dial();
+      } catch (error) {
+        if (this.life.aborted) throw error;
+        reason = error;
+        this.event({ name: "fitz.connect_failed", error, count: failures + 1 });
+        this.setStatus({ state: this.#status.state, reason });
+      }
+    }
+  }
+  /** Returns the delay before an attempt, counted from 0. Half of it is random. */
+  delay({ firstMs, capMs, factor }, attempt) {
+    const delay = Math.min(firstMs * factor ** attempt, capMs);
+    return (delay + this.#random() * delay) / 2;
+  }
+  /** Returns a time with a relative spread. */
+  spread(ms, jitter) {
+    return ms * (1 + jitter * (2 * this.#random() - 1));
+  }
+  /** Opens the session that carries transfers. Without a ticket it asks the token source. */
+  dialSecond(tickets) {
+    return this.#dial(tickets);
+  }
+  /** Opens a session, within the connect timeout. */
+  async #dial(tickets) {
+    const second = tickets !== void 0;
+    const life = this.life;
+    const attempt = new AbortController();
+    const stopTimer = this.clock.setTimer(
+      this.limits.connectTimeoutMs,
+      () => attempt.abort(new Error("no session within the connect timeout: is this the port of a broker for this scheme?"))
+    );
+    const stopSignal = onAbort(life, () => attempt.abort(life.reason));
+    try {
+      const session = await this.#attempt(attempt.signal, second, tickets);
+      if (!second) this.#refused(void 0);
+      return session;
+    } catch (error) {
+      if (!second) this.#refused(error);
+      if (life.aborted) throw life.reason;
+      switch (codeOf(error)) {
+        case "config.invalid":
+        case "auth.rejected":
+        case "conn.unsupported":
+        case "conn.refused":
+          throw error;
+      }
+      throw failure("conn.refused", hide(error, this.#token), error);
+    } finally {
+      stopTimer();
+      stopSignal();
+    }
+  }
+  /** Counts refusals of tokens. One that the broker may accept later is sent once more. */
+  #refused(error) {
+    const refused2 = error instanceof FitzError && error.code === "auth.rejected";
+    this.#refusals = refused2 ? this.#refusals + 1 : 0;
+    this.#again = refused2 && !this.#again && error.retry === "backoff";
+  }
+  async #attempt(signal, second, tickets) {
+    const addresses = second ? this.#nearestFirst : this.#addresses;
+    if (this.options.dial === void 0) addresses.forEach(this.platform.check);
+    else if (addresses.some(({ pin }) => pin)) throw invalid("address: the option dial cannot check a pinned key");
+    const ticket = tickets && await tickets(this.#latest, signal);
+    if (ticket === void 0 && (second || !this.#again)) this.#token = await this.#askToken(signal);
+    const enter = this.#enter.bind(this, second, ticket ?? this.#token);
+    const course = { addresses, previous: second ? void 0 : this.#reached, clock: this.clock, enter };
+    const [session, reached] = await race(course, signal);
+    if (!second) this.#reached = reached;
+    return session;
+  }
+  /** The target of the latest session, then the other addresses. A name stays, because it may have further targets. */
+  get #nearestFirst() {
+    const reached = this.#reached;
+    return [reached, ...this.#addresses.filter((_, member) => member !== reached.member || reached.ip !== void 0)];
+  }
+  /** Resolves the name of a target, or opens a session at it. */
+  async #enter(second, token, target, signal) {
+    const { dial = this.platform.dial } = this.options;
+    const ips = dial === this.platform.dial && target.ip === void 0 && this.platform.lookup?.(target.host);
+    if (ips) return ips;
+    const session = new Session(this, token, second);
+    onAbort(signal, () => session.end(signal.reason));
+    const transport = await dial(target, session, { maxFrame: this.limits.maxFrame, signal });
+    try {
+      await session.greet(transport);
+      return session;
+    } catch (error) {
+      transport.close();
+      if (codeOf(error) !== "conn.lost") throw error;
+      const causes = "a listener with TLS, no broker behind a proxy, another service at this port, or a broker older than this SDK";
+      throw failure("conn.refused", `${causes}: ${error.text}`, error);
+    }
+  }
+  /**
+   * Asks the source for the token of the next session. A source that does not answer in time is left alone, and not asked
+   * again before it has answered.
+   */
+  async #askToken(signal) {
+    const { token = "" } = this.options;
+    if (typeof token !== "function") return checkToken(token);
+    try {
+      while (this.#asking !== void 0) await orAbort(this.#asking, signal).catch(() => signal.throwIfAborted());
+      const asking = (async () => checkToken(await token({ signal })))();
+      this.#asking = asking;
+      const over = () => {
+        this.#asking = void 0;
+      };
+      asking.then(over, over);
+      return await orAbort(asking, signal);
+    } catch (error) {
+      if (signal.aborted) throw failure("conn.refused", "token source: it timed out");
+      throw failure("conn.refused", `token source: ${hide(error, this.#token)}`);
+    }
+  }
+  // Calls.
+  /** Reports whether the broker of the latest session has a capability. */
+  offers(capability) {
+    return ((this.#latest?.hello.capabilities ?? 0) & capability) !== 0;
+  }
+  /** Throws unless the broker of the latest session has a capability. */
+  require(capability) {
+    this.#latest?.require(capability);
+  }
+  /** The largest transport message that the broker of the latest session takes. */
+  get frameBytesMax() {
+    return this.#latest?.hello.lifecycle?.maxFrameBytes || Infinity;
+  }
+  /** Aborts when the client is closed. */
+  get life() {
+    return this.#life.signal;
+  }
+  /** Why no new call begins any more. */
+  get closed() {
+    return this.#closed;
+  }
+  /** The latest session, also after its end. */
+  get latest() {
+    return this.#latest;
+  }
+  /** How many requests wait for a session, a slot or room. */
+  get queued() {
+    return this.#queued;
+  }
+  /** The session for new calls. */
+  get usable() {
+    return this.#current?.over === void 0 ? this.#current : void 0;
+  }
+  /** The session that has not ended, also while it takes no new calls. */
+  get live() {
+    return this.#latest?.over === void 0 ? this.#latest : void 0;
+  }
+  /** Returns the session for new calls, or waits for one, at most for the request timeout behind that wait. */
+  async ready(signal, bytes = () => 0, waitMs = 0) {
+    signal?.throwIfAborted();
+    if (this.#closed === void 0 && this.usable !== void 0) return this.usable;
+    const leave2 = this.enqueue(bytes());
+    const late = new AbortController();
+    const stopTimer = this.clock.setTimer(waitMs + this.limits.requestTimeoutMs, () => late.abort());
+    const stopSignal = onAbort(signal, () => late.abort());
+    try {
+      for (; ; ) {
+        if (this.#closed !== void 0) throw this.#closed;
+        if (this.usable !== void 0) return this.usable;
+        if (signal?.aborted) throw signal.reason;
+        if (late.signal.aborted) throw failure("request.timeout", "no session", void 0, "rejected");
+        await this.changed(late.signal);
+      }
+    } finally {
+      stopTimer();
+      stopSignal();
+      leave2();
+    }
+  }
+  /** Waits until there may be another session, or until the signal aborts. */
+  async changed(signal) {
+    const turn = new Deferred();
+    this.#waiting.add(turn);
+    const stop = onAbort(signal, () => turn.resolve());
+    await turn.promise;
+    this.#waiting.delete(turn);
+    stop();
+  }
+  /** Reports whether one more request that waits to be sent exceeds the limits. */
+  isFull(bytes) {
+    return this.#queued >= this.limits.queue || this.#queuedBytes + bytes > this.limits.queueBytes;
+  }
+  /** Counts a request that waits to be sent. A connected client lets it wait beyond the default limits. */
+  enqueue(bytes) {
+    if (this.#closed !== void 0) throw this.#closed;
+    const strict = this.usable === void 0 || (this.options.queue ?? this.options.queueBytes) !== void 0;
+    if (strict && this.isFull(bytes)) throw overloaded();
+    this.#queued++;
+    this.#queuedBytes += bytes;
+    return () => {
+      this.#queued--;
+      this.#queuedBytes -= bytes;
+    };
+  }
+  /**
+   * Carries out an operation in whatever session there is. One that changes nothing is tried again when it fails for a
+   * reason that passes (errors.md section 2).
+   */
+  async exchange(op, request, signal, more) {
+    for (let attempt = 1; ; ) {
+      try {
+        const session = await this.ready(signal, () => encode(op, request).length);
+        return await session.exchange(op, request, signal, more);
+      } catch (error) {
+        signal?.throwIfAborted();
+        if (isUnsent(error)) continue;
+        const again = error instanceof FitzError && (error.retry === "backoff" || error.retry === "reconnect");
+        if (!again || !op.readOnly || attempt >= retryAttempts) throw error;
+      }
+      await this.pause(this.delay(retryBackoff, attempt - 1), signal);
+      attempt++;
+    }
+  }
+  /** Calls the hook around an operation, and names the operation in its error. */
+  async operation(op, route, run) {
+    const name = op.name;
+    const info = { name, domain: op.domain, route, server: this.server };
+    const done = callHook(() => this.hooks?.begin?.(info));
+    let error;
+    try {
+      return await run(info);
+    } catch (problem) {
+      error = named(name, route, problem);
+      throw error;
+    } finally {
+      callHook(() => typeof done === "function" && done(error));
+    }
+  }
+  /** Calls the hook for something that has happened, when what caused it is done. */
+  event(event) {
+    const { hooks } = this;
+    if (hooks?.event !== void 0) queueMicrotask(() => hooks.event?.(event));
+  }
+  /** Waits for so long, unless the signal aborts or the client is closed. */
+  pause(ms, signal) {
+    return underBoth(this.life, signal, (either) => sleep(this.clock, ms, either));
+  }
+  /** Calls fn after a delay, unless the client has been closed. */
+  later(ms, fn) {
+    sleep(this.clock, ms, this.life).then(fn, () => {
+    });
+  }
+  // State and end.
+  /** The current state. */
+  get status() {
+    return this.#status;
+  }
+  /** Changes the state, unless the client is closed. */
+  setStatus(now) {
+    if (this.#status.state === "closed") return;
+    this.#status = { sessions: this.#status.sessions, ...now };
+    for (const reader of this.#readers) reader.put([this.#status]);
+    if (now.state === "closed") for (const reader of this.#readers) reader.end();
+  }
+  /** Yields the current state and then every change. */
+  statusChanges(signal) {
+    return follow(
+      this.#readers,
+      this.limits.statusEvents,
+      () => this.#status,
+      () => this.#status.state === "closed",
+      signal
+    );
+  }
+  /** Lets new calls wait for the next session. */
+  retire(session) {
+    if (this.#current === session) this.#current = void 0;
+  }
+  /** Lets no new call begin, and returns why. */
+  refuse() {
+    this.#closed ??= failure("conn.closed", "the client was closed");
+    this.#wake();
+    return this.#closed;
+  }
+  /** Aborts `life`. Fulfilled when the engine has stopped connecting, which needs the end of its session. */
+  stop(reason) {
+    this.#life.abort(reason);
+    return this.#running;
+  }
+};
+
+// ../../generated/typescript/src/base/logging.ts
+function quote(text) {
+  return printable(JSON.stringify(text));
+}
+function printable(text) {
+  return text.replace(/[\p{Cc}\p{Zl}\p{Zp}]/gu, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`);
+}
+
+// ../../generated/typescript/src/core/unknown.ts
+var warningsMax = 256;
+var warned = /* @__PURE__ */ new Set();
+function checkOptions(options, known, engine) {
+  const names3 = known;
+  for (const name in options) {
+    if (names3.includes(name) || options[name] === void 0) continue;
+    const id = `${name} ${names3}`;
+    if (warned.has(id) || warned.size === warningsMax || (options.constructor ?? Object).name !== "Object") continue;
+    warned.add(id);
+    const [nearest] = [...names3].sort((a, b) => likeness(name, b) - likeness(name, a));
+    const text = `unknown option ${quote(name)} is ignored; did you mean "${nearest}"?`;
+    console.warn(`fitz: ${text}`);
+    engine?.event({ name: "fitz.unknown_option", error: new Error(text) });
+  }
+}
+function signalOf(options, engine) {
+  checkOptions(options, ["signal"], engine);
+  return options.signal;
+}
+function likeness(name, known) {
+  const [a, b] = [` ${name}`.toLowerCase(), ` ${known}`.toLowerCase()];
+  return [...b].filter((_, i) => i > 0 && a.includes(b.slice(i - 1, i + 1))).length / (a.length + b.length);
+}
+
+// ../../generated/typescript/src/core/method.ts
+function checked(operation, route, read2) {
+  try {
+    return read2();
+  } catch (error) {
+    throw named(operation, route, error);
+  }
+}
+function ask(engine, op, route, make, signal) {
+  return engine.operation(op, route, () => engine.exchange(op, make(), signal));
+}
+function encodeWord(name, word, numbers2) {
+  if (Object.hasOwn(numbers2, word)) return numbers2[word];
+  throw invalid(`${name} must be one of ${Object.keys(numbers2).join(", ")}, not ${word}`);
+}
+
+// ../../generated/typescript/src/gen/commit.ts
+var CommitLevel = {
+  /** The broker has applied it and can still lose it in a crash. */
+  accepted: 0,
+  /** It is flushed to disk. */
+  stored: 1,
+  /** A majority of a cluster has flushed it. */
+  replicated: 2
+};
+function writeCommitSyncRequest(w, v) {
+  w.field("level", "").u8(w.known(v.level, CommitLevel));
+}
+function readCommitSyncRequest(r) {
+  const level = r.known(r.u8(), CommitLevel);
+  return { level };
+}
+function writeCommitSyncReply(w) {
+  w.u8(0);
+}
+function readCommitSyncReply(r) {
+  r.constant(r.u8(), 0);
+  return {};
+}
+var commitSync = {
+  name: "commit.sync",
+  domain: "commit",
+  type: 801,
+  readOnly: false,
+  subject: () => "",
+  check: () => {
+  },
+  needs: () => Capability.levels,
+  request: /* @__PURE__ */ codec(writeCommitSyncRequest, readCommitSyncRequest),
+  reply: /* @__PURE__ */ codec(writeCommitSyncReply, readCommitSyncReply)
+};
+
+// ../../generated/typescript/src/durable/levels.ts
+var syncRequest = { ...commitSync, name: "sync", readOnly: true };
+function levelOf(level) {
+  return encodeWord("level", level, CommitLevel);
+}
+var Writes = class {
+  static id = "writes";
+  /** How many have succeeded. */
+  count = 0;
+  #covered = 0;
+  // by a sync
+  #doubtful = false;
+  opened(_session, restarted) {
+    if (!restarted) return;
+    this.#doubtful ||= this.count > this.#covered;
+    this.#covered = this.count;
+  }
+  sync(engine, level, signal) {
+    return engine.operation(syncRequest, "", async () => {
+      const { count: count2 } = this;
+      await engine.exchange(syncRequest, { level: levelOf(level) }, signal);
+      if (level === "accepted") return;
+      this.#covered = Math.max(this.#covered, count2);
+      if (!this.#doubtful) return;
+      this.#doubtful = false;
+      throw failure("conn.lost", "the broker has restarted since writes that no sync has covered");
+    });
+  }
+};
+
 // ../../generated/typescript/src/base/pattern.ts
 var RouteError = class extends Error {
 };
@@ -1058,6 +3264,110 @@ var grammars = {
   stream: streamRoutes,
   schedule: scheduleRoutes
 };
+
+// ../../generated/typescript/src/gen/notice.ts
+function writeNoticePublishRequest(w, v) {
+  w.field("route", "route_bytes_max").text(v.route, routeBytesMax);
+  w.field("body", "notice_body_max is 65519, shared with route").bytes(v.body, noticeBodyMax - textBytes(v.route));
+}
+function readNoticePublishRequest(r) {
+  const route = r.route(routeBytesMax);
+  const body = r.bytes(noticeBodyMax - textBytes(route));
+  return { route, body };
+}
+function writeNoticeSubscribeRequest(w, v) {
+  w.field("pattern", "route_bytes_max").text(v.pattern, routeBytesMax);
+}
+function readNoticeSubscribeRequest(r) {
+  const pattern = r.route(routeBytesMax);
+  return { pattern };
+}
+function writeNoticeSubscribeReply(w, v) {
+  w.u8(0);
+  w.u8(1);
+  w.field("subscription_id", "").u64(w.nonZero(v.subscriptionId));
+}
+function readNoticeSubscribeReply(r) {
+  r.constant(r.u8(), 0);
+  r.constant(r.u8(), 1);
+  const subscriptionId = r.nonZero(r.u64());
+  return { subscriptionId };
+}
+function writeNoticeUnsubscribeRequest(w, v) {
+  w.field("subscription_id", "").u64(v.subscriptionId);
+}
+function readNoticeUnsubscribeRequest(r) {
+  const subscriptionId = r.u64();
+  return { subscriptionId };
+}
+function writeNoticeUnsubscribeReply(w) {
+  w.u8(0);
+}
+function readNoticeUnsubscribeReply(r) {
+  r.constant(r.u8(), 0);
+  return {};
+}
+function writeNoticeNotify(w, v) {
+  w.field("subscription_id", "").u64(v.subscriptionId);
+  w.field("concrete_route", "route_bytes_max").text(v.concreteRoute, routeBytesMax);
+  w.field("body", "record_value_max").bytes(v.body, recordValueMax);
+}
+function readNoticeNotify(r) {
+  const subscriptionId = r.u64();
+  const concreteRoute = r.route(routeBytesMax);
+  const body = r.bytes(recordValueMax);
+  return { subscriptionId, concreteRoute, body };
+}
+function writeNoticeLost(w, v) {
+  w.field("subscription_id", "").u64(v.subscriptionId);
+  w.field("count", "").u64(v.count);
+}
+function readNoticeLost(r) {
+  const subscriptionId = r.u64();
+  const count2 = r.u64();
+  return { subscriptionId, count: count2 };
+}
+var noticePublish = {
+  name: "notice.publish",
+  domain: "notice",
+  type: 500,
+  readOnly: false,
+  subject: (request) => request.route,
+  check: (text) => void parseRoute(noticeRoutes, text),
+  request: /* @__PURE__ */ codec(writeNoticePublishRequest, readNoticePublishRequest)
+};
+var noticeSubscribe = {
+  name: "notice.subscribe",
+  domain: "notice",
+  type: 501,
+  readOnly: false,
+  subject: (request) => request.pattern,
+  check: (text) => void parseSelector(noticeRoutes, text),
+  request: /* @__PURE__ */ codec(writeNoticeSubscribeRequest, readNoticeSubscribeRequest),
+  reply: /* @__PURE__ */ codec(writeNoticeSubscribeReply, readNoticeSubscribeReply)
+};
+var noticeUnsubscribe = {
+  name: "notice.unsubscribe",
+  domain: "notice",
+  type: 502,
+  readOnly: false,
+  subject: () => "",
+  check: () => {
+  },
+  request: /* @__PURE__ */ codec(writeNoticeUnsubscribeRequest, readNoticeUnsubscribeRequest),
+  reply: /* @__PURE__ */ codec(writeNoticeUnsubscribeReply, readNoticeUnsubscribeReply)
+};
+var noticeFeed = {
+  domain: 5,
+  subscribe: noticeSubscribe,
+  unsubscribe: noticeUnsubscribe,
+  byId: true,
+  begin: (selector) => ({ pattern: selector }),
+  end: (_, id) => ({ subscriptionId: id }),
+  id: (reply) => reply.subscriptionId
+};
+var noticeNotify = /* @__PURE__ */ message(504, writeNoticeNotify, readNoticeNotify);
+var noticeLost = /* @__PURE__ */ message(580, writeNoticeLost, readNoticeLost);
 
 // ../../generated/typescript/src/gen/lease.ts
 var LeaseGrantKind = {
@@ -1386,407 +3696,41 @@ var leaseFeed = {
 };
 var leaseChanged = /* @__PURE__ */ message(480, writeLeaseChanged, readLeaseChanged);
 
-// ../../generated/typescript/src/gen/session.ts
-var CancelOutcome = {
-  /** It was waiting and is no more; its reply is an error. */
-  cancelled: 0,
-  /** Its last reply was enqueued before. */
-  alreadyCompleted: 1,
-  /** Nothing is known of it. */
-  unknown: 2
-};
-var Capability = {
-  /** CORRELATE and CORRELATED. */
-  correlation: 1,
-  /** SESSION_METADATA is accepted. */
-  sessionMetadata: 2,
-  /** Trailing start_exclusive on KV SCAN. */
-  kvScanExclusive: 4,
-  /** RPC cancellation and the RPC extensions. */
-  rpcCancellation: 8,
-  /** Lifetime, heartbeat, GOAWAY, SUB_ENDED and CANCEL. */
-  lifecycle: 65536,
-  /** Changes of the held set come with their lease and a revision. */
-  liveInventory: 131072,
-  /** Attachments and large bodies, which travel in blocks. */
-  transfer: 262144,
-  /** Queue messages with options and history, stored reservations and outcomes. */
-  jobs: 524288,
-  /** Schedules with a queue, and occurrences with their due time. */
-  scheduleJobs: 1048576,
-  /** A cancelled RPC handler that runs on keeps its credit and does not cost its session. */
-  slowHandlers: 2097152,
-  /**
-   * KV and stream operations in one request, with versions, expiry and waiting; heartbeats and renewals overtake bulk
-   * data.
-   */
-  oneRequest: 4194304,
-  /** One commit across keyspaces, streams and queues. */
-  commits: 8388608,
-  /** SYNC, and queue messages that are answered once they are accepted. */
-  levels: 16777216,
-  /**
-   * Unconfirmed retries, reservations as long as requested, key lifetimes, and batches and commits that exceed one
-   * record.
-   */
-  workers: 33554432,
-  /** TICKET, with which a second session gets the authority of the main one. */
-  tickets: 67108864
-};
-function decodeRefusal(value) {
-  return readRefusal(value, [[1, true], [1, false], [2, true]], errorMessageMax);
+// ../../generated/typescript/src/gen/lease_methods.ts
+function decodeLeaseInfo(r) {
+  return {
+    held: r.held,
+    ownerId: r.ownerId,
+    ttlRemainingMs: r.ttlRemaining === void 0 ? void 0 : Number(r.ttlRemaining) * 1e3,
+    pendingWaiters: r.pendingWaiters
+  };
 }
-function writeLifecycleHello(w, v) {
-  w.uuid(v.brokerLifetimeId);
-  w.field("session_incarnation", "").u64(w.nonZero(v.sessionIncarnation));
-  w.field("max_frame_bytes", "").u32(v.maxFrameBytes);
-  w.field("heartbeat_ms", "").u32(v.heartbeatMs);
-  w.field("spec_fingerprint", "").u64(v.specFingerprint);
-}
-function readLifecycleHello(r) {
-  const brokerLifetimeId = r.uuid();
-  const sessionIncarnation = r.nonZero(r.u64());
-  const maxFrameBytes = r.u32();
-  const heartbeatMs2 = r.u32();
-  const specFingerprint2 = r.u64();
-  return { brokerLifetimeId, sessionIncarnation, maxFrameBytes, heartbeatMs: heartbeatMs2, specFingerprint: specFingerprint2 };
-}
-function writeConnect(w, v) {
-  w.field("token", "token_bytes_max").text(v.token, tokenBytesMax, true);
-}
-function readConnect(r) {
-  const token = r.text(tokenBytesMax, true);
-  return { token };
-}
-function writeCorrelate(w, v) {
-  w.field("id", "").u64(w.nonZero(v.id));
-}
-function readCorrelate(r) {
-  const id = r.nonZero(r.u64());
-  return { id };
-}
-function writeCorrelated(w, v) {
-  w.field("id", "").u64(w.nonZero(v.id));
-}
-function readCorrelated(r) {
-  const id = r.nonZero(r.u64());
-  return { id };
-}
-function writeServerHello(w, v) {
-  w.field("version", "").u16(v.version);
-  w.field("capabilities", "").u32(v.capabilities);
-  if (w.announced((v.capabilities & Capability.lifecycle) !== 0, v.lifecycle)) {
-    w.field("lifecycle", "hello_ext_max").part(2, helloExtMax, writeLifecycleHello, v.lifecycle);
-  }
-}
-function readServerHello(r) {
-  const version = r.u16();
-  const capabilities = r.u32();
-  const lifecycle = (capabilities & Capability.lifecycle) !== 0 ? r.part(r.u16(), helloExtMax, readLifecycleHello, true) : void 0;
-  return { version, capabilities, lifecycle };
-}
-function writeSessionMetadata(w, v) {
-  w.field("service_name", "service_name_max").text(v.serviceName, serviceNameMax);
-}
-function readSessionMetadata(r) {
-  const serviceName = r.text(serviceNameMax);
-  return { serviceName };
-}
-function writeClientHello(w, v) {
-  w.field("capabilities", "").u32(v.capabilities);
-  w.field("sdk_name", "sdk_name_max").text(v.sdkName, sdkNameMax);
-  w.field("sdk_version", "sdk_version_max").text(v.sdkVersion, sdkVersionMax);
-  w.field("spec_fingerprint", "").u64(v.specFingerprint);
-}
-function readClientHello(r) {
-  const capabilities = r.u32();
-  const sdkName = r.text(sdkNameMax);
-  const sdkVersion = r.text(sdkVersionMax);
-  const specFingerprint2 = r.u64();
-  return { capabilities, sdkName, sdkVersion, specFingerprint: specFingerprint2 };
-}
-function writePing(w, v) {
-  w.field("nonce", "").u64(v.nonce);
-}
-function readPing(r) {
-  const nonce = r.u64();
-  return { nonce };
-}
-function writePong(w, v) {
-  w.field("nonce", "").u64(v.nonce);
-}
-function readPong(r) {
-  const nonce = r.u64();
-  return { nonce };
-}
-function writeGoaway(w, v) {
-  w.field("grace_ms", "").u32(v.graceMs);
-  w.field("code", "").u32(v.code);
-  w.field("reason", "reason_text_max").text(cutText(v.reason, reasonTextMax), reasonTextMax);
-}
-function readGoaway(r) {
-  const graceMs = r.u32();
-  const code = r.u32();
-  const reason = r.text(reasonTextMax);
-  return { graceMs, code, reason };
-}
-function writeSubEnded(w, v) {
-  w.field("domain", "").u8(v.domain);
-  w.field("subscription_id", "").u64(v.subscriptionId);
-  w.field("code", "").u32(v.code);
-  w.field("dropped", "").u64(v.dropped);
-  w.field("reason", "reason_text_max").text(cutText(v.reason, reasonTextMax), reasonTextMax);
-}
-function readSubEnded(r) {
-  const domain2 = r.u8();
-  const subscriptionId = r.u64();
-  const code = r.u32();
-  const dropped = r.u64();
-  const reason = r.text(reasonTextMax);
-  return { domain: domain2, subscriptionId, code, dropped, reason };
-}
-function writeCancel(w, v) {
-  w.field("correlation_id", "").u64(v.correlationId);
-}
-function readCancel(r) {
-  const correlationId = r.u64();
-  return { correlationId };
-}
-function writeCancelled(w, v) {
-  w.field("correlation_id", "").u64(v.correlationId);
-  w.field("outcome", "").u8(w.known(v.outcome, CancelOutcome));
-}
-function readCancelled(r) {
-  const correlationId = r.u64();
-  const outcome = r.known(r.u8(), CancelOutcome);
-  return { correlationId, outcome };
-}
-function writeParked(w, v) {
-  w.field("correlation_id", "").u64(v.correlationId);
-}
-function readParked(r) {
-  const correlationId = r.u64();
-  return { correlationId };
-}
-var connect = /* @__PURE__ */ message(1, writeConnect, readConnect);
-var correlate = /* @__PURE__ */ message(2, writeCorrelate, readCorrelate);
-var correlated = /* @__PURE__ */ message(3, writeCorrelated, readCorrelated);
-var serverHello = /* @__PURE__ */ message(4, writeServerHello, readServerHello, true);
-var sessionMetadata = /* @__PURE__ */ message(5, writeSessionMetadata, readSessionMetadata);
-var clientHello = /* @__PURE__ */ message(240, writeClientHello, readClientHello, true);
-var ping = /* @__PURE__ */ message(241, writePing, readPing);
-var pong = /* @__PURE__ */ message(242, writePong, readPong);
-var goaway = /* @__PURE__ */ message(243, writeGoaway, readGoaway, true);
-var subEnded = /* @__PURE__ */ message(244, writeSubEnded, readSubEnded, true);
-var cancel = /* @__PURE__ */ message(245, writeCancel, readCancel);
-var cancelled = /* @__PURE__ */ message(246, writeCancelled, readCancelled);
-var parked = /* @__PURE__ */ message(247, writeParked, readParked);
-
-// ../../generated/typescript/src/base/failures.ts
-function failure(code, text, cause, outcome) {
-  const { type: Type, ...meaning } = conditions[code];
-  return new Type({ ...meaning, outcome: outcome ?? meaning.outcome, text, cause });
-}
-function invalid(problem) {
-  return failure("config.invalid", textOf(problem), problem instanceof Error ? problem : void 0);
-}
-function overloaded() {
-  return failure("request.overload", "too many requests are queued to be sent");
-}
-function checkSubject({ check: check2 }, subject) {
-  try {
-    check2(subject);
-  } catch (error) {
-    throw invalid(error);
-  }
-}
-function violation(what, cause) {
-  return failure("protocol.violation", cause === void 0 ? what : `${what}: ${textOf(cause)}`, cause);
-}
-function leaseLost(route, reason, cause) {
-  const { retry: retry2, outcome } = conditions["lease.lost"];
-  return new LeaseLostError({ code: "lease.lost", retry: retry2, outcome, route, reason, text: reason, cause });
-}
-function subscriptionLost(selector, reason, dropped, cause) {
-  const { retry: retry2, outcome } = conditions["sub.lost"];
-  const text = dropped > 0 ? `${reason}, ${dropped} dropped` : reason;
-  return new SubscriptionLostError({ code: "sub.lost", retry: retry2, outcome, route: selector, reason, dropped, text, cause });
-}
-function refused(type, domain2, { code: number, message: text }, fromBroker = true) {
-  if (number === void 0) {
-    const Type2 = domainErrors[domain2] ?? ServerError;
-    return new Type2({ code: domain2, retry: "never", outcome: "rejected", text, fromBroker });
-  }
-  const known = refusals[number];
-  if (known === void 0) {
-    const code = `code ${number}`;
-    return new ServerError({ code, number, retry: "never", outcome: "unknown", text, fromBroker });
-  }
-  let Type = known.type;
-  if (type === leaseSubscribe.type && known.code === "lease.bad_request") {
-    Type = SubscriptionLimitError;
-  } else if (Type === SubscriptionLostError) {
-    Type = ServerError;
-  }
-  return new Type({ ...known, number, text, fromBroker });
-}
-function ownRefusal(code, message2, cause) {
-  return changed(refused(0, "", { code: numberOf(code), message: message2 }, false), { cause });
-}
-function numberOf(code) {
-  return Number(Object.entries(refusals).find(([, meaning]) => meaning.code === code)?.[0]);
-}
-function named(operation, route, error) {
-  if (!(error instanceof FitzError) || error.operation !== void 0) return error;
-  return changed(error, { operation, route });
-}
-function changed(error, details) {
-  const Type = error.constructor;
-  return new Type({ ...error, cause: error.cause, ...details });
-}
-function isTransient(error) {
-  if (!(error instanceof FitzError)) return false;
-  return error.retry === "backoff" || error.retry === "immediate" || error.retry === "reconnect" || error.code === "request.timeout";
-}
-function isUnsent(error) {
-  return codeOf(error) === "handle.stale";
-}
-function codeOf(error) {
-  return error instanceof FitzError ? error.code : void 0;
-}
-var tokenForm = /ey[\w-]{6,}\.[\w-]+\.[\w-]*/g;
-var shortToken = 4;
-function hide(problem, token) {
-  let text = textOf(problem);
-  if (token.length > shortToken) text = text.replaceAll(token, "...");
-  return text.replace(tokenForm, "...");
-}
-function textOf(problem) {
-  if (!(problem instanceof Error)) return String(problem);
-  const code = problem.code;
-  return problem.message || code || problem.name;
-}
-
-// ../../generated/typescript/src/base/channel.ts
-var Stream = class {
-  /** When it has aborted, the reader gets its reason in place of the items that are left. */
-  signal;
-  #max;
-  #overflow;
-  #closed;
-  #start;
-  #items = [];
-  #first = 0;
-  // index of the next item
-  #readers = [];
-  #end;
-  #stopGrace;
-  // while there may be more items than room
-  /** start is called before the first item is read, closed when nothing more comes. */
-  constructor(max, overflow, closed, start) {
-    this.#max = max;
-    this.#overflow = overflow;
-    this.#closed = closed;
-    this.#start = start;
-  }
-  /** How many items were not read. */
-  get unread() {
-    return this.#items.length - this.#first;
-  }
-  /** Takes items that were made together. They may be more than a call can have arguments. */
-  put(items) {
-    if (this.#end !== void 0) return;
-    while (items.length > 0 && this.#readers.length > 0) {
-      this.#readers.shift()?.resolve({ value: items[0], done: false });
-      items = items.slice(1);
-    }
-    if (this.unread + items.length <= this.#max) for (const item of items) this.#items.push(item);
-    else this.#replace(this.#overflow(this.#items.slice(this.#first), items));
+var LeaseMethods = class {
+  #engine;
+  /** @internal */
+  constructor(engine) {
+    this.#engine = engine;
   }
   /**
-   * Takes an item from the network. One read can bring thousands, and no reader runs in between: what has no room
-   * overflows only when it is still unread in the next turn of the event loop. With fold, the oldest then give way to
-   * one item that is made of them.
+   * Returns who holds a route and how many owners wait for it. The holder can change right after the reply.
+   * The broker may reject it with lease.queue_full, lease.bad_request, lease.unauthorized.
+   * route: The route asked for.
    */
-  offer(item, fold) {
-    if (this.#end !== void 0 || this.unread < this.#max) return this.put([item]);
-    this.#items.push(item);
-    this.#stopGrace ??= nextTurn(() => {
-      this.#stopGrace = void 0;
-      if (fold === void 0) return this.put(this.#items.splice(this.#first + this.#max));
-      if (this.unread <= this.#max) return;
-      const last = this.#items.length - this.#max - 1;
-      this.#items.fill(fold(this.#items.slice(this.#first, last + 1)), this.#first, last + 1);
-      this.#advance(last);
+  async query(route, options = {}) {
+    checkOptions(options, ["signal"], this.#engine);
+    const request = () => ({
+      route
     });
-  }
-  #advance(first) {
-    this.#first = first;
-    if (first * 2 > this.#items.length) this.#replace(this.#items.slice(first));
-  }
-  #replace(items) {
-    this.#items = items;
-    this.#first = 0;
-  }
-  /** Ends the stream behind the last item, with an error unless it was closed. */
-  end(error) {
-    if (this.#end !== void 0) return;
-    this.#end = error === void 0 ? {} : { error };
-    this.#stopGrace?.();
-    this.#closed();
-    for (const reader of this.#readers.splice(0)) this.#finish(reader);
-  }
-  #finish(reader) {
-    if (this.#end !== void 0 && "error" in this.#end) {
-      reader.reject(this.#end.error);
-      this.#end = {};
-    } else {
-      reader.resolve({ value: void 0, done: true });
-    }
-  }
-  next() {
-    const start = this.#start;
-    this.#start = void 0;
-    start?.(this);
-    if (this.unread > 0 && this.signal?.aborted) {
-      void this.return();
-      this.#end = { error: this.signal.reason };
-    }
-    if (this.unread > 0) {
-      const value = this.#items[this.#first];
-      this.#advance(this.#first + 1);
-      return Promise.resolve({ value, done: false });
-    }
-    const reader = new Deferred();
-    if (this.#end !== void 0) this.#finish(reader);
-    else this.#readers.push(reader);
-    return reader.promise;
-  }
-  /** Ends the stream at once. */
-  return() {
-    this.#start = void 0;
-    this.#replace([]);
-    this.end();
-    return Promise.resolve({ value: void 0, done: true });
-  }
-  [Symbol.asyncIterator]() {
-    return this;
+    return decodeLeaseInfo(await ask(this.#engine, leaseQuery, route, request, options.signal));
   }
 };
-function listen(listeners, max, overflow, begin, signal) {
-  let stop = () => {
-  };
-  const closed = () => {
-    listeners.delete(stream);
-    stop();
-  };
-  const stream = new Stream(max, overflow, closed, () => {
-    listeners.add(stream);
-    stop = onAbort(signal, () => stream.end(signal?.reason));
-    begin(stream);
-  });
-  stream.signal = signal;
-  return stream;
+
+// ../../generated/typescript/src/base/expiry.ts
+function expiry(sent, ttlMs) {
+  return sent + ttlMs - marginMs(ttlMs);
+}
+function marginMs(ttlMs) {
+  return Math.min(Math.max(ttlMs / lostMarginFraction, lostMarginMinMs), lostMarginMaxMs);
 }
 
 // ../../generated/typescript/src/base/places.ts
@@ -1818,1487 +3762,98 @@ var Places = class {
   }
 };
 
-// ../../generated/typescript/src/gen/defaults.ts
-var specVersion = "0.3.0";
-var specFingerprint = 0x24d4ca61289d9a08n;
-var scheme = "fitz";
-var tcpPort = 4191;
-var defaultUrl = "fitz://localhost:4191";
-var webSocketPort = 4190;
-var webSocketPath = "/ws";
-var connectTimeoutMs = 1e4;
-var requestTimeoutMs = 1e4;
-var maxFrame = 1048576;
-var inFlight = 256;
-var queue = 1024;
-var subscriptionBuffer = 1024;
-var bodyMax = 16777216;
-var transfers = 16;
-var acquireWaitMs = 3e4;
-var releaseTimeoutMs = 5e3;
-var renewFraction = 3;
-var renewJitter = 0.1;
-var lostMarginFraction = 10;
-var lostMarginMinMs = 250;
-var lostMarginMaxMs = 5e3;
-var reconnectBackoff = { firstMs: 250, capMs: 5e3, factor: 2 };
-var reconnectBackoffResetMs = 3e4;
-var retryBackoff = { firstMs: 100, capMs: 1e3, factor: 2 };
-var retryAttempts = 3;
-var reconcileMinMs = 5e3;
-var reconcileMaxMs = 6e4;
-var reconcileJitter = 0.2;
-var tokenBackoff = { firstMs: 1e3, capMs: 3e4, factor: 2 };
-var gapBackoff = { firstMs: 250, capMs: 5e3, factor: 2 };
-var gapBackoffResetMs = 6e4;
-var contentionBackoff = { firstMs: 2, capMs: 100, factor: 2 };
-var observerPage = 500;
-
-// ../../generated/typescript/src/core/address.ts
-var schemes = {
-  [`${scheme}:`]: [false, false],
-  "tcp:": [false, false],
-  [`${scheme}s:`]: [false, true],
-  "tls:": [false, true],
-  "ws:": [true, false],
-  "wss:": [true, true]
-};
-function endpointOf(target) {
-  const host = target.ip ?? target.host;
-  return target.socket ?? `${host.includes(":") ? `[${host}]` : host}:${target.port}`;
-}
-function parseAddresses(text) {
-  if (typeof text !== "string") throw invalid("address: the first argument is the url, the second is the options");
-  const list = text.split(/, *(?=[a-z]+:\/\/)/i).map(parsePinned);
-  if (list.every(({ tls }) => tls === list[0]?.tls)) return list;
-  throw invalid("address: a list must not mix addresses with and without TLS");
-}
-function parsePinned(text) {
-  const [, front, key2, rest] = /^([a-z]+:\/\/)(sha256(?::[^@/]*)?)@(.*)/is.exec(text) ?? [];
-  if (key2 === void 0) return parseAddress(text);
-  const pin = key2.toLowerCase();
-  if (!/^sha256:[0-9a-f]{64}$/.test(pin)) throw invalid("address: a pinned key is sha256: and 64 hex digits");
-  const address2 = parseAddress(`${front}${rest}`);
-  if (!address2.tls) throw invalid("address: a pinned key needs TLS");
-  return { ...address2, pin };
-}
-function parseSocket({ host, pathname, search, hash }) {
-  let socket = "";
-  try {
-    socket = decodeURIComponent(pathname);
-  } catch {
-    throw invalid("address: not a URL");
-  }
-  if (host || search || hash || !/^\/[^\0]+$/.test(socket)) {
-    throw invalid("address: a Unix socket is unix:///absolute/path");
-  }
-  return { webSocket: false, tls: false, host: "", port: 0, url: "", socket };
-}
-function parseAddress(text) {
-  if (/^[a-z]+:\/\/[^/?#]*,/i.test(text)) throw invalid("address: each address of a list needs its scheme");
-  let url;
-  try {
-    url = new URL(text);
-  } catch {
-    throw invalid("address: not a URL");
-  }
-  if (url.protocol === "unix:") return parseSocket(url);
-  const kind = schemes[url.protocol];
-  if (kind === void 0) {
-    throw invalid(`address: the scheme must be ${scheme}, tcp, ws or unix, or with TLS ${scheme}s, tls or wss`);
-  }
-  const [webSocket, tls] = kind;
-  const plain = url.pathname === "" || url.pathname === "/";
-  if (url.username || url.password || url.search || url.hash || !webSocket && !plain) {
-    throw invalid("address: only scheme, host, port and the path of a WebSocket are allowed");
-  }
-  if (!url.hostname) throw invalid("address: no host");
-  const given = /:(\d+)$/.exec(text.split("/", 3)[2] ?? "")?.[1];
-  const port = given === void 0 ? webSocket ? webSocketPort : tcpPort : Number(given);
-  if (port < 1 || port > 65535) throw invalid("address: the port must be 1 to 65535");
-  const path = plain ? webSocketPath : url.pathname;
-  const host = url.hostname.replace(/^\[(.*)\]$/, "$1");
-  return { webSocket, tls, host, port, url: `${url.protocol}//${url.hostname}:${port}${path}` };
+// ../../generated/typescript/src/base/random.ts
+function randomHex(bytes) {
+  const random = crypto.getRandomValues(new Uint8Array(bytes));
+  return Array.from(random, (byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
-// ../../generated/typescript/src/core/dial.ts
-var headStartMs = 500;
-var racersMax = 16;
-function race({ addresses, previous, clock, enter }, signal) {
-  const first = previous === void 0 ? 0 : previous.member + (previous.ip === void 0 ? 1 : 0);
-  const members = addresses.map((address2, member) => ({ ...address2, member }));
-  const waiting = [...members.slice(first), ...members.slice(0, first)];
-  const started = [];
-  const running = /* @__PURE__ */ new Set();
-  let stopTimer = () => {
-  };
-  const cancel3 = (racer, reason) => {
-    running.delete(racer);
-    racer.error = reason;
-    racer.stop.abort(reason);
-  };
-  const expand = (name, ips) => {
-    const places = [...new Set(ips)].map((ip) => ({ ...name, ip }));
-    const next2 = places.findIndex(({ member, ip }) => member === previous?.member && ip === previous.ip) + 1;
-    waiting.unshift(...places.slice(next2));
-    waiting.push(...places.slice(0, next2));
-  };
-  return new Promise((resolve, reject) => {
-    const end = (reason = new Error("another address has answered")) => {
-      stopTimer();
-      stopSignal();
-      for (const racer of running) cancel3(racer, reason);
-    };
-    const startNext = () => {
-      stopTimer();
-      const place = waiting.shift();
-      if (place === void 0) {
-        if (running.size > 0) return;
-        end();
-        return reject(failureOf(started));
-      }
-      if (running.size === racersMax) cancel3([...running][0], new Error("no answer"));
-      const racer = { place, stop: new AbortController() };
-      started.push(racer);
-      running.add(racer);
-      if (waiting.length > 0) stopTimer = clock.setTimer(headStartMs, startNext);
-      enter(place, racer.stop.signal).then(
-        (result) => {
-          if (!running.delete(racer)) return;
-          if (Array.isArray(result)) {
-            expand(place, result);
-            return startNext();
-          }
-          end();
-          resolve([result, place]);
-        },
-        (error) => {
-          if (!running.delete(racer)) return;
-          racer.error = error;
-          if (codeOf(error) !== "auth.rejected" && codeOf(error) !== "config.invalid") return startNext();
-          end();
-          reject(error);
-        }
-      );
-    };
-    if (signal.aborted) return reject(signal.reason);
-    const stopSignal = onAbort(signal, () => {
-      end(signal.reason);
-      reject(failureOf(started));
-    });
-    startNext();
-  });
-}
-function failureOf(started) {
-  const failed = started.filter(({ error }) => error !== void 0);
-  const errors = failed.map(({ error }) => error);
-  if (errors.length === 1) return errors[0];
-  const texts = failed.map(
-    ({ place, error }) => `${endpointOf(place)}: ${error instanceof FitzError ? error.text : textOf(error)}`
-  );
-  return errors.find((error) => codeOf(error) === "conn.unsupported") ?? new AggregateError(errors, texts.join("; "));
-}
-
-// ../../generated/typescript/src/core/options.ts
-var limits = {
-  connectTimeoutMs,
-  requestTimeoutMs,
-  closeTimeoutMs: sdkCloseTimeoutMs,
-  inFlight,
-  queue,
-  queueBytes: sdkQueueBytesMax,
-  maxFrame,
-  statusEvents: sdkStatusEvents,
-  bodyMax,
-  transfers
-};
-var connectOptions = [
-  ...Object.keys(limits),
-  ...["token", "ownerId", "serviceName", "waitForBroker", "signal", "hooks", "dial", "clock", "random"]
-];
-function limitsOf(options) {
-  const all = { ...limits };
-  for (const name of Object.keys(limits)) {
-    all[name] = checkNumber(name, options[name] ?? limits[name], 1, Number.MAX_SAFE_INTEGER);
+// ../../generated/typescript/src/lease/keys.ts
+var Keys = class {
+  #engine;
+  /** Who waits for a key that is held or asked for, first in first out. */
+  #lines = /* @__PURE__ */ new Map();
+  constructor(engine) {
+    this.#engine = engine;
   }
-  return all;
-}
-function checkNumber(name, value, min, max) {
-  if (Number.isInteger(value) && value >= min && value <= max) return value;
-  throw invalid(`${name} must be a whole number from ${min} to ${max}, not ${value}`);
-}
-function checkToken(token) {
-  const fits = typeof token === "string" && new TextEncoder().encode(token).length <= tokenBytesMax;
-  if (fits && token.isWellFormed()) return token;
-  throw invalid(`a token must be a string of at most ${tokenBytesMax} bytes of UTF-8`);
-}
-var sessionPrefix = "session:";
-function checkOwner(id) {
-  const bytes = new TextEncoder().encode(id).length;
-  if (bytes > 0 && bytes <= leaseOwnerBytesMax && id.isWellFormed() && !id.startsWith(sessionPrefix)) return id;
-  throw invalid(`ownerId must have 1 to ${leaseOwnerBytesMax} bytes of UTF-8 and not begin with "${sessionPrefix}"`);
-}
-function checkServiceName(name) {
-  if (typeof name === "string" && textBytes(name) <= serviceNameMax && !/[\p{Cc}\p{Cs}]|^\s+$/u.test(name)) return name;
-  throw invalid(`serviceName must have 1 to ${serviceNameMax} bytes of UTF-8 and no control characters`);
-}
-function checkTtl(ttlMs) {
-  checkSeconds("ttlMs", ttlMs, 1, leaseTtlSecsMax);
-}
-function checkSeconds(name, ms, min, max) {
-  if (Number.isInteger(ms) && ms % 1e3 === 0 && ms >= min * 1e3 && ms <= max * 1e3) return;
-  if (ms === void 0) throw invalid(`${name} is missing`);
-  throw invalid(`${name} must be whole seconds from ${min} s to ${max} s, not ${ms} ms`);
-}
-
-// ../../generated/typescript/src/gen/registry.ts
-var classes = {
-  1: "control",
-  2: "control",
-  3: "control",
-  4: "control",
-  5: "control",
-  100: "request",
-  101: "request",
-  102: "request",
-  103: "request",
-  104: "request",
-  105: "request",
-  106: "request",
-  107: "request",
-  108: "request",
-  109: "request",
-  110: "request",
-  111: "push",
-  112: "request",
-  113: "request",
-  114: "request",
-  200: "request",
-  202: "request",
-  203: "request",
-  204: "request",
-  207: "request",
-  208: "request",
-  209: "push",
-  210: "request",
-  211: "request",
-  212: "request",
-  213: "request",
-  214: "request",
-  215: "request",
-  216: "request",
-  217: "request",
-  240: "control",
-  241: "control",
-  242: "control",
-  243: "control",
-  244: "push",
-  245: "control",
-  246: "control",
-  247: "control",
-  300: "request",
-  301: "request",
-  302: "push",
-  303: "reply",
-  304: "control",
-  305: "control",
-  400: "request",
-  401: "request",
-  402: "request",
-  403: "request",
-  407: "request",
-  408: "request",
-  409: "push",
-  410: "request",
-  480: "push",
-  500: "request",
-  501: "request",
-  502: "request",
-  503: "request",
-  504: "push",
-  580: "push",
-  600: "request",
-  601: "request",
-  602: "request",
-  603: "request",
-  604: "request",
-  605: "request",
-  606: "request",
-  607: "request",
-  608: "request",
-  609: "push",
-  610: "request",
-  611: "request",
-  612: "request",
-  613: "request",
-  614: "request",
-  700: "request",
-  701: "request",
-  702: "request",
-  703: "request",
-  704: "request",
-  705: "push",
-  706: "request",
-  707: "request",
-  708: "request",
-  709: "request",
-  710: "push",
-  800: "request",
-  801: "request",
-  950: "request",
-  951: "request",
-  952: "request",
-  953: "request",
-  954: "request"
-};
-function recordClass(type) {
-  return classes[type];
-}
-
-// ../../generated/typescript/src/core/registration.ts
-var Registration = class {
-  feed;
-  selector;
-  /** Of the broker; 0 before the first SUBSCRIBE has succeeded, and after the broker has ended it. */
-  id = 0n;
-  /** Those whose SUBSCRIBE has succeeded have the value true. */
-  watchers = /* @__PURE__ */ new Map();
-  /** The broker has ended it, and it is not being made anew. */
-  over = false;
-  constructor(feed, selector) {
-    this.feed = feed;
-    this.selector = selector;
-  }
-};
-function key({ domain: domain2 }, name) {
-  return `${domain2} ${name}`;
-}
-var Registrations = class {
-  #session;
-  #bySelector = /* @__PURE__ */ new Map();
-  #byId = /* @__PURE__ */ new Map();
-  #sources = /* @__PURE__ */ new Map();
-  // by the type of their pushes
-  constructor(session) {
-    this.#session = session;
-  }
-  /** How many the broker knows, and how many changes readers have left unread. */
-  get counts() {
-    let buffered = 0;
-    for (const { watchers } of this.#bySelector.values()) {
-      for (const watcher of watchers.keys()) buffered += watcher.unread ?? 0;
-    }
-    return { registrations: this.#byId.size, buffered };
-  }
-  /**
-   * Sends SUBSCRIBE, and is fulfilled when it has succeeded: from then on every change reaches the watcher, or the
-   * registration ends (LI-07). Requests are executed in the order in which they are sent, so that what the broker has in
-   * the end is decided by the last SUBSCRIBE or UNSUBSCRIBE of a selector.
-   */
-  async watch(selector, watcher, signal) {
-    const { feed, decoders } = watcher.source;
-    checkSubject(feed.subscribe, selector);
-    for (const type of Object.keys(decoders)) this.#sources.set(Number(type), watcher.source);
-    const registration = this.#bySelector.get(key(feed, selector)) ?? new Registration(feed, selector);
-    registration.watchers.set(watcher, false);
-    registration.over = false;
-    this.#bySelector.set(key(feed, selector), registration);
-    const arrived = (reply, late) => this.#answered(selector, watcher, reply, late);
-    try {
-      await this.#session.exchange(feed.subscribe, feed.begin(selector), signal, { arrived });
-    } catch (error) {
-      this.unwatch(selector, watcher);
-      throw error;
-    }
-  }
-  /** Notes the id under which pushes come from now on, also when the watcher that has asked is gone. */
-  #answered(selector, watcher, reply, late) {
-    const { feed } = watcher.source;
-    let id;
-    try {
-      id = feed.id(feed.subscribe.reply.decode(reply));
-    } catch {
+  /** Takes a key, or waits until it is free in this client. */
+  async enter(key2, waitMs, signal) {
+    signal?.throwIfAborted();
+    const engine = this.#engine;
+    const id = idOf2(key2);
+    const line = this.#lines.get(id);
+    if (line === void 0) {
+      this.#lines.set(id, []);
       return;
     }
-    const registration = this.#bySelector.get(key(feed, selector));
-    if (registration === void 0) {
-      if (feed.byId) this.#unsubscribe(feed, selector, id, 0);
-      return;
-    }
-    this.#byId.delete(key(feed, registration.id));
-    this.#byId.set(key(feed, id), registration);
-    registration.id = id;
-    if (late || !registration.watchers.has(watcher)) return;
-    registration.watchers.set(watcher, true);
-    watcher.began?.();
-  }
-  /**
-   * Takes a watcher out of its registration. When it was the last one, the registration is ended, also when its own
-   * SUBSCRIBE was refused: that of another one, which was given up, may have succeeded. False: the watcher has left
-   * before.
-   */
-  unwatch(selector, watcher) {
-    const { feed } = watcher.source;
-    const registration = this.#bySelector.get(key(feed, selector));
-    if (!registration?.watchers.delete(watcher)) return false;
-    if (registration.watchers.size === 0) {
-      const { id, over } = registration;
-      this.#bySelector.delete(key(feed, selector));
-      this.#byId.delete(key(feed, id));
-      if (!over && (id !== 0n || !feed.byId)) this.#unsubscribe(feed, selector, id, 0);
-    }
-    return true;
-  }
-  /** Sends UNSUBSCRIBE, again after a delay when the broker could not execute it. */
-  #unsubscribe(feed, selector, id, attempt) {
-    const op = feed.unsubscribe;
-    const arrived = (reply) => {
-      const refusal = decodeRefusal(reply);
-      if (refusal === void 0 || !isTransient(refused(op.type, op.domain, refusal))) return;
-      const { client } = this.#session;
-      client.later(client.delay(retryBackoff, attempt), () => {
-        const wanted2 = this.#bySelector.get(key(feed, selector));
-        if (wanted2 === void 0) this.#unsubscribe(feed, selector, id, attempt + 1);
-        else wanted2.id ||= id;
-      });
-    };
-    this.#session.post({ op, value: op.request.encode(feed.end(selector, id)), arrived });
-  }
-  /** Hands a push to the watchers of its registration. One of a registration that has ended is ignored. */
-  pushed(type, value) {
-    const source2 = this.#sources.get(type);
-    const decode2 = source2?.decoders[type];
-    if (source2 === void 0 || decode2 === void 0) {
-      this.#session.client.counts.unknownRecords++;
-      return;
-    }
-    let id;
-    let item;
-    try {
-      [id, item] = decode2(value);
-    } catch (error) {
-      const id2 = idOf(value);
-      for (const hit of [...this.#byId.values()]) {
-        if (hit.feed.domain !== source2.feed.domain || id2 !== void 0 && hit.id !== id2) continue;
-        this.#end(hit, subscriptionLost(hit.selector, "decode_error", 0, violation("a push", error)));
-      }
-      return;
-    }
-    const registration = this.#byId.get(key(source2.feed, id));
-    for (const [watcher, active] of [...registration?.watchers ?? []]) if (active) watcher.pushed(item);
-  }
-  /** Acts on SUB_ENDED: the broker has removed a registration already (W-68). */
-  ended({ domain: domain2, subscriptionId, code, reason, dropped }) {
-    const name = key({ domain: domain2 }, subscriptionId);
-    const registration = this.#byId.get(name);
-    if (registration === void 0) return;
-    this.#byId.delete(name);
-    registration.id = 0n;
-    registration.over = ![...registration.watchers.values()].includes(false);
-    const cause = refused(subEnded.type, registration.feed.subscribe.domain, { code, message: reason });
-    this.#end(registration, subscriptionLost(registration.selector, "subscription_ended", Number(dropped), cause));
-  }
-  /** Ends the watchers whose SUBSCRIBE has succeeded. The reply of the others makes the registration anew. */
-  #end({ selector, watchers }, lost) {
-    const left = [...watchers].filter(([watcher, active]) => active && this.unwatch(selector, watcher));
-    for (const [watcher] of left) watcher.ended(lost);
-  }
-  /** Ends everything together with the session. */
-  end(reason, cause) {
-    const all = [...this.#bySelector.values()];
-    this.#bySelector.clear();
-    this.#byId.clear();
-    for (const { selector, watchers } of all) {
-      for (const [watcher, active] of watchers) if (active) watcher.ended(subscriptionLost(selector, reason, 0, cause));
-    }
-  }
-};
-function idOf(push) {
-  try {
-    return new Reader(push).u64();
-  } catch {
-    return void 0;
-  }
-}
-
-// ../../generated/typescript/src/gen/notice.ts
-function writeNoticePublishRequest(w, v) {
-  w.field("route", "route_bytes_max").text(v.route, routeBytesMax);
-  w.field("body", "notice_body_max is 65519, shared with route").bytes(v.body, noticeBodyMax - textBytes(v.route));
-}
-function readNoticePublishRequest(r) {
-  const route = r.route(routeBytesMax);
-  const body = r.bytes(noticeBodyMax - textBytes(route));
-  return { route, body };
-}
-function writeNoticeSubscribeRequest(w, v) {
-  w.field("pattern", "route_bytes_max").text(v.pattern, routeBytesMax);
-}
-function readNoticeSubscribeRequest(r) {
-  const pattern = r.route(routeBytesMax);
-  return { pattern };
-}
-function writeNoticeSubscribeReply(w, v) {
-  w.u8(0);
-  w.u8(1);
-  w.field("subscription_id", "").u64(w.nonZero(v.subscriptionId));
-}
-function readNoticeSubscribeReply(r) {
-  r.constant(r.u8(), 0);
-  r.constant(r.u8(), 1);
-  const subscriptionId = r.nonZero(r.u64());
-  return { subscriptionId };
-}
-function writeNoticeUnsubscribeRequest(w, v) {
-  w.field("subscription_id", "").u64(v.subscriptionId);
-}
-function readNoticeUnsubscribeRequest(r) {
-  const subscriptionId = r.u64();
-  return { subscriptionId };
-}
-function writeNoticeUnsubscribeReply(w) {
-  w.u8(0);
-}
-function readNoticeUnsubscribeReply(r) {
-  r.constant(r.u8(), 0);
-  return {};
-}
-function writeNoticeNotify(w, v) {
-  w.field("subscription_id", "").u64(v.subscriptionId);
-  w.field("concrete_route", "route_bytes_max").text(v.concreteRoute, routeBytesMax);
-  w.field("body", "record_value_max").bytes(v.body, recordValueMax);
-}
-function readNoticeNotify(r) {
-  const subscriptionId = r.u64();
-  const concreteRoute = r.route(routeBytesMax);
-  const body = r.bytes(recordValueMax);
-  return { subscriptionId, concreteRoute, body };
-}
-function writeNoticeLost(w, v) {
-  w.field("subscription_id", "").u64(v.subscriptionId);
-  w.field("count", "").u64(v.count);
-}
-function readNoticeLost(r) {
-  const subscriptionId = r.u64();
-  const count2 = r.u64();
-  return { subscriptionId, count: count2 };
-}
-var noticePublish = {
-  name: "notice.publish",
-  domain: "notice",
-  type: 500,
-  readOnly: false,
-  subject: (request) => request.route,
-  check: (text) => void parseRoute(noticeRoutes, text),
-  request: /* @__PURE__ */ codec(writeNoticePublishRequest, readNoticePublishRequest)
-};
-var noticeSubscribe = {
-  name: "notice.subscribe",
-  domain: "notice",
-  type: 501,
-  readOnly: false,
-  subject: (request) => request.pattern,
-  check: (text) => void parseSelector(noticeRoutes, text),
-  request: /* @__PURE__ */ codec(writeNoticeSubscribeRequest, readNoticeSubscribeRequest),
-  reply: /* @__PURE__ */ codec(writeNoticeSubscribeReply, readNoticeSubscribeReply)
-};
-var noticeUnsubscribe = {
-  name: "notice.unsubscribe",
-  domain: "notice",
-  type: 502,
-  readOnly: false,
-  subject: () => "",
-  check: () => {
-  },
-  request: /* @__PURE__ */ codec(writeNoticeUnsubscribeRequest, readNoticeUnsubscribeRequest),
-  reply: /* @__PURE__ */ codec(writeNoticeUnsubscribeReply, readNoticeUnsubscribeReply)
-};
-var noticeFeed = {
-  domain: 5,
-  subscribe: noticeSubscribe,
-  unsubscribe: noticeUnsubscribe,
-  byId: true,
-  begin: (selector) => ({ pattern: selector }),
-  end: (_, id) => ({ subscriptionId: id }),
-  id: (reply) => reply.subscriptionId
-};
-var noticeNotify = /* @__PURE__ */ message(504, writeNoticeNotify, readNoticeNotify);
-var noticeLost = /* @__PURE__ */ message(580, writeNoticeLost, readNoticeLost);
-
-// ../../generated/typescript/src/core/window.ts
-var turnMessages = 256;
-var turnMs = 5;
-function windowOf(client) {
-  client.window ??= new Window(client);
-  return client.window;
-}
-var Window = class {
-  /** Sessions that have ended with unconfirmed publishes. */
-  losses = 0;
-  #client;
-  #line = /* @__PURE__ */ new Set();
-  #counts;
-  #turn;
-  constructor(client) {
-    this.#client = client;
-    onAbort(client.life, () => this.#endTurn());
-  }
-  /** Returns the session for what is new, if there is one with room. Throws when the client is closed. */
-  vacant() {
-    const { closed, usable } = this.#client;
-    if (closed !== void 0) throw closed;
-    return usable !== void 0 && this.hasRoom(usable) && !usable.endIfSilent() ? usable : void 0;
-  }
-  hasRoom(session) {
-    const counts = this.#of(session);
-    if (counts.sent - counts.received < sdkPublishWindowBytes) return true;
-    void this.#barrier(counts);
-    return false;
-  }
-  /** Sends a message and counts it, with or without room. */
-  charge(session, message2, publish = false) {
-    session.tell(message2);
-    const counts = this.#count(session, message2.length);
-    counts.told = counts.sent;
-    if (publish) counts.published = counts.sent;
-  }
-  /** Counts a large request that was sent. */
-  chargeRequest(session, bytes) {
-    this.#count(session, bytes);
-  }
-  /** Returns how many bytes of a session were counted so far. */
-  sentIn(session) {
-    return this.#counts?.session === session ? this.#counts.sent : 0;
-  }
-  /** Notes that the broker has shown that it has so many of them. */
-  received(session, bytes) {
-    const counts = this.#counts;
-    if (counts?.session !== session || bytes <= counts.received) return;
-    counts.received = bytes;
-    this.wake();
-  }
-  #count(session, bytes) {
-    const counts = this.#of(session);
-    counts.sent += bytes + sdkPublishOverhead;
-    if (counts.sent - counts.received >= sdkPublishWindowBytes / 2) void this.#barrier(counts);
-    return counts;
-  }
-  /** Repeats an attempt at every `wake` until it returns true. Returns what withdraws it. */
-  join(attempt) {
-    this.#line.add(attempt);
-    return () => void this.#line.delete(attempt);
-  }
-  /**
-   * Repeats an attempt to send until it returns true or throws. Nothing new overtakes it, because it is made as soon as
-   * there is a session or room.
-   */
-  async wait(bytes, attempt, signal, mostMs = Infinity) {
-    const client = this.#client;
-    const excess = client.isFull(bytes);
-    const leave = client.enqueue(bytes);
-    const sent = new Deferred();
-    const withdraw = this.join(() => {
-      try {
-        if (!attempt()) return false;
-        sent.resolve();
-      } catch (error) {
-        sent.reject(error);
-      }
-      return true;
-    });
+    if (waitMs === 0) throw ownRefusal2("lease.held", "this client holds the lease itself, or waits for it");
+    if (line.length >= engine.limits.queue) throw failure("request.overload", "too many waiters for this lease");
+    const turn = new Deferred();
+    line.push(turn);
     const giveUp = (reason) => {
-      withdraw();
-      sent.reject(reason);
+      const place = line.indexOf(turn);
+      if (place < 0) return;
+      line.splice(place, 1);
+      turn.reject(reason);
     };
+    const stopTimer = engine.clock.setTimer(
+      waitMs,
+      () => giveUp(ownRefusal2("lease.timeout", "this client still holds the lease itself"))
+    );
     const stopSignal = onAbort(signal, () => giveUp(signal?.reason));
-    const stopTimer = client.clock.setTimer(Math.min(mostMs, client.limits.requestTimeoutMs), () => {
-      const why = client.usable === void 0 ? "no session" : "earlier messages are not confirmed";
-      giveUp(excess ? overloaded() : failure("request.timeout", why, void 0, "rejected"));
-    });
+    const stopClosed = onAbort(engine.life, () => giveUp(engine.life.reason));
     try {
-      await sent.promise;
+      await turn.promise;
     } finally {
       stopTimer();
       stopSignal();
-      leave();
+      stopClosed();
     }
   }
-  /** Makes all attempts: a frame for a session that is being left must not stay behind what waits for the next. */
-  wake() {
-    for (const attempt of this.#line) if (attempt()) this.#line.delete(attempt);
-  }
-  /** A loop that awaits only fulfilled promises would keep renewals and reading from running. */
-  pace() {
-    const now = this.#client.clock.now();
-    this.#turn ??= { began: now, over: new Deferred(), stop: nextTurn(() => this.#endTurn()), count: 0 };
-    const turn = this.#turn;
-    return ++turn.count >= turnMessages || now - turn.began >= turnMs ? turn.over.promise : void 0;
-  }
-  #endTurn() {
-    this.#turn?.stop();
-    this.#turn?.over.resolve();
-    this.#turn = void 0;
-  }
-  #of(session) {
-    if (this.#counts?.session === session) return this.#counts;
-    const counts = { session, sent: 0, told: 0, published: 0, confirmed: 0, received: 0 };
-    void session.ended.promise.then(() => {
-      if (counts.confirmed < counts.published) this.losses++;
-      counts.barrier?.resolve();
-    });
-    this.#counts = counts;
-    return counts;
-  }
-  /** Waits for the barrier that is under way, or sends one (N-10). Any reply will do. */
-  #barrier(counts) {
-    if (counts.barrier !== void 0) return counts.barrier.promise;
-    const { session, sent } = counts;
-    const barrier = new Deferred();
-    counts.barrier = barrier;
-    const arrived = () => {
-      counts.confirmed = sent;
-      counts.received = Math.max(counts.received, sent);
-      counts.barrier = void 0;
-      barrier.resolve();
-      this.wake();
-    };
-    const op = noticeUnsubscribe;
-    session.post({ op, value: op.request.encode({ subscriptionId: 0n }), barrier: true, arrived });
-    return barrier.promise;
-  }
-  /** Waits until all is confirmed up to where a mark is now, or the session has ended. */
-  async confirm(mark) {
-    const counts = this.#counts;
-    if (counts === void 0) return;
-    const sent = counts[mark];
-    while (counts.confirmed < sent && counts.session.over === void 0) await this.#barrier(counts);
+  /** Gives a key to the next in its line. */
+  leave(key2) {
+    const line = this.#lines.get(idOf2(key2));
+    const next2 = line?.shift();
+    if (next2 === void 0) this.#lines.delete(idOf2(key2));
+    else next2.resolve();
   }
 };
-var encoder2 = new TextEncoder();
-function bytesOf(body, name = "body") {
-  if (ArrayBuffer.isView(body) && body.length === body.byteLength) return body;
-  if (typeof body === "string" && body.isWellFormed()) return encoder2.encode(body);
-  const hint = typeof body === "object" ? ", not an object: encode it first, for example with JSON.stringify" : "";
-  throw invalid(`${name} must be a Uint8Array, or a string${hint || " without unpaired surrogates"}`);
+function idOf2({ route, owner }) {
+  return `${route}
+${owner}`;
 }
 
-// ../../generated/typescript/src/core/session.ts
-var wanted = [Capability.correlation, Capability.lifecycle, Capability.liveInventory];
-var optional = Capability.scheduleJobs | Capability.slowHandlers | Capability.oneRequest | Capability.commits | Capability.transfer | Capability.levels | Capability.workers | Capability.tickets;
-var silence = sdkPeerTimeoutMs / heartbeatMs;
-var Lane = class {
-  inFlight = 0;
-  line = /* @__PURE__ */ new Set();
-};
-var Call = class {
-  request;
-  settle;
-  /** Leaves the queue of what waits to be sent. */
-  leave = () => {
-  };
-  /** Moves the timeout to so long after the request was made. */
-  extend = () => {
-  };
-  /** How many bytes the byte window had counted when it was sent. */
-  bytesSent = 0;
-  label = 0;
-  // 0: it waits to be sent
-  sent = 0;
-  /** Where it counts as in flight. */
-  lane;
-  /** A first reply has announced another one. */
-  waiting = false;
-  /** It waits in the broker for another writer. */
-  parked = false;
-  late = false;
-  /** It waits beyond the limits of the queue (W-57). */
-  excess = false;
-  constructor(request, settle) {
-    this.request = request;
-    this.settle = settle;
-  }
-};
-var Session = class {
-  client;
-  registrations = new Registrations(this);
-  leases = /* @__PURE__ */ new Set();
-  /** Fulfilled when the session has ended, with the reason. */
-  ended = new Deferred();
-  /** Fulfilled when the broker has announced the end of the session. */
-  leaving = new Deferred();
-  /** Why the session has ended. */
-  over;
-  hello;
-  /** Made by the first call or worker. */
-  calls;
-  /** How many are open. */
-  transactions = 0;
-  /** Whether consumers may take messages in the session. */
-  taking = true;
-  #token;
-  #second;
-  // it carries the blocks of transfers
-  #counts;
-  #transport;
-  #greeted = new Deferred();
-  // until the hello has come
-  #out = [];
-  #labels = 0;
-  #pending = /* @__PURE__ */ new Map();
-  // by label, until the last reply
-  #lane = new Lane();
-  #priority = new Lane();
-  // its requests wait for no other one (W-57)
-  #held = /* @__PURE__ */ new Set();
-  // they have a slot, and wait in order for the byte window (N-12)
-  #givenUp = 0;
-  #quiet;
-  #heartbeat = 0;
-  // 0: no silence ends the session
-  #answered;
-  // when the latest message was sent that the broker has surely received
-  #pinged = 0;
-  #nonce = 0n;
-  #stopKeeping = () => {
-  };
-  #goaway = 0;
-  // the code of it
-  #disconnected = new Deferred();
-  constructor(client, token, second) {
-    this.client = client;
-    this.#second = second;
-    this.#counts = second ? { ...client.counts } : client.counts;
-    this.#token = token;
-    this.#answered = client.clock.now();
-    this.#greeted?.promise.catch(() => {
+// ../../generated/typescript/src/lease/service.ts
+var LeaseService = class {
+  static id = "lease";
+  /** The owner of a lease whose acquire names none (L-10). */
+  owner;
+  keys;
+  held = /* @__PURE__ */ new Set();
+  observers = /* @__PURE__ */ new Set();
+  /** Limits how many observers list at a time (OB-29). */
+  listings = new Places(sdkListParallelMax);
+  /** How many acquires are in flight or queued. */
+  acquiring = 0;
+  constructor(engine) {
+    const { options, platform: platform2 } = engine;
+    this.owner = checkOwner(options.ownerId ?? `${platform2.host}-${randomHex(8)}`);
+    this.keys = new Keys(engine);
+    const stopLooking = platform2.page?.onAwake(() => {
+      for (const lease of this.held) lease.look();
     });
+    if (stopLooking !== void 0) onAbort(engine.life, stopLooking);
   }
-  get hasToken() {
-    return this.#token !== "";
-  }
-  /** Identity of the broker process. */
-  get lifetime() {
-    return this.hello.lifecycle?.brokerLifetimeId ?? "";
-  }
-  /**
-   * Sends the first message, which holds CONNECT and directly behind it CLIENT_HELLO, and waits for the answer (W-31).
-   */
-  async greet(transport) {
-    this.#transport = transport;
-    const greeted = this.#greeted;
-    if (this.over !== void 0) throw this.over;
-    const capabilities = wanted.reduce((all, one) => all | one) | optional;
-    transport.send([
-      concat([
-        record(connect, { token: this.#token }),
-        record(clientHello, {
-          capabilities,
-          sdkName: `${scheme}/typescript`,
-          sdkVersion: specVersion,
-          specFingerprint
-        })
-      ])
-    ]);
-    await greeted.promise;
-    const { serviceName } = this.client;
-    if (serviceName && this.hello.capabilities & Capability.sessionMetadata) {
-      this.#write(record(sessionMetadata, { serviceName }));
-    }
-  }
-  // Requests.
-  /** Sends a request and returns the value of its last reply, a refusal included. */
-  call(request, signal) {
-    return new Promise((resolve, reject) => {
-      if (signal?.aborted) return reject(signal.reason);
-      const { clock, limits: limits2 } = this.client;
-      const call = new Call(request, (error, reply) => {
-        stopTimer();
-        stopSignal();
-        if (reply === void 0) reject(error);
-        else resolve(reply);
-      });
-      const madeAt = clock.now();
-      if (madeAt >= this.#silentAt) this.look();
-      const timeOut = () => this.#giveUp(call, call.excess ? overloaded() : failure("request.timeout", "no reply in time"));
-      const timeoutMs = (request.waitMs ?? 0) + limits2.requestTimeoutMs;
-      let stopTimer = timeoutMs === Infinity ? () => {
-      } : clock.setTimer(timeoutMs, timeOut);
-      call.extend = (ms) => {
-        stopTimer();
-        stopTimer = clock.setTimer(Math.max(madeAt + ms - clock.now(), 0), timeOut);
-      };
-      const stopSignal = onAbort(signal, () => this.#giveUp(call, signal?.reason));
-      try {
-        if (request.labelled !== void 0) return this.#send(call);
-        const { op, value } = request;
-        const lane = op.priority || request.priority ? this.#priority : this.#lane;
-        call.lane = lane;
-        if (this.over !== void 0 || lane.inFlight < limits2.inFlight) return this.#admit(call, lane);
-        if (lane === this.#lane) {
-          call.excess = this.client.isFull(value.length);
-          call.leave = this.client.enqueue(value.length);
-          if (call.excess && request.encode) request.value = new Uint8Array();
-        }
-        lane.line.add(call);
-      } catch (error) {
-        call.settle(error);
-      }
-    });
-  }
-  /** Sends a request, or puts one in line without waiting for its answer. */
-  post(request) {
-    if (this.over === void 0) this.#send(new Call(request, () => {
-    }));
-  }
-  /** Sends a record without a label, which a success does not answer (W-53). */
-  tell(message2) {
-    const obstacle = this.#obstacle(message2);
-    if (obstacle !== void 0) throw obstacle;
-    this.#write(message2);
-  }
-  /** Returns why a transport message cannot be sent. */
-  #obstacle(message2) {
-    if (this.over !== void 0) return failure("handle.stale", "the session has ended");
-    const max = this.hello.lifecycle?.maxFrameBytes ?? 0;
-    if (max === 0 || message2.length <= max) return void 0;
-    const text = `request: ${message2.length} bytes, but at most ${max} bytes fit (the broker's frame_recv_max)`;
-    return failure("config.invalid", text);
-  }
-  /** Gives a request a slot of its lane, and sends it as soon as the byte window allows. */
-  #admit(call, lane) {
-    if (lane.line.delete(call)) call.leave();
-    if (call.excess && call.request.encode) call.request.value = call.request.encode();
-    call.excess = false;
-    lane.inFlight++;
-    if (this.over !== void 0 || lane !== this.#lane || this.#mayGo(call)) return this.#send(call);
-    this.#held.add(call);
-    call.leave = windowOf(this.client).join(() => {
-      if (!this.#mayGo(call) || this.endIfSilent()) return false;
-      this.#held.delete(call);
-      this.#send(call);
-      return true;
-    });
-  }
-  /** Reports whether a request overtakes none that is held, and is small or finds room in the byte window. */
-  #mayGo(call) {
-    if (this.#held.size > 0 && this.#held.values().next().value !== call) return false;
-    return call.request.value.length <= sdkSmallRequestBytes || windowOf(this.client).hasRoom(this);
-  }
-  #send(call) {
-    const { op, value, waitMs } = call.request;
-    const label = ++this.#labels;
-    const message2 = concat([record(correlate, { id: BigInt(label) }), encodeRecord(op.type, value)]);
-    const obstacle = this.#obstacle(message2);
-    if (obstacle !== void 0) {
-      this.#vacate(call);
-      return call.settle(obstacle);
-    }
-    call.label = label;
-    call.sent = this.client.clock.now();
-    this.#pending.set(label, call);
-    call.request.labelled?.(label);
-    call.request.sent?.();
-    this.#write(message2);
-    if (call.lane === this.#lane && value.length > sdkSmallRequestBytes) {
-      windowOf(this.client).chargeRequest(this, message2.length);
-    }
-    call.bytesSent = this.client.window?.sentIn(this) ?? 0;
-    if (op.waitsForData && waitMs) this.#vacate(call);
-  }
-  /** Leaves a request to its last reply, if it was sent. */
-  #giveUp(call, reason) {
-    if (call.label === 0) {
-      if (call.lane?.line.delete(call)) call.leave();
-      if (this.#held.delete(call)) {
-        call.leave();
-        this.#vacate(call);
-        windowOf(this.client).wake();
-      }
-      const late = reason instanceof FitzError;
-      return call.settle(late ? changed(reason, { outcome: "rejected" }) : reason);
-    }
-    call.late = true;
-    this.#givenUp++;
-    if (call.lane === this.#lane && this.#givenUp > this.client.limits.inFlight) this.settle();
-    else this.#vacate(call);
-    call.settle(reason);
-    const { op, queued } = call.request;
-    if (op.waitsForWriter || op.waitsForData || queued !== void 0) {
-      this.#write(record(cancel, { correlationId: BigInt(call.label) }));
-    }
-    if (this.#givenUp > sdkCancelledMax) this.end(failure("conn.lost", "too many cancelled requests await a reply"));
-  }
-  /** Lets another request in flight. */
-  #vacate(call) {
-    const { lane } = call;
-    if (lane === void 0 && !call.parked) return;
-    call.lane = void 0;
-    call.parked = false;
-    if (lane !== void 0) this.#free(lane);
-    this.settle();
-  }
-  /** Hands a slot to the next request of its lane. */
-  #free(lane) {
-    lane.inFlight--;
-    for (const next2 of lane.line) {
-      if (lane.inFlight >= this.client.limits.inFlight || this.endIfSilent()) break;
-      this.#admit(next2, lane);
-    }
-  }
-  /** Frees the slot of a write that waits for another writer, which may need that slot to finish. */
-  #parked(label) {
-    const call = this.#pending.get(label);
-    if (call?.lane === void 0 || call.late || !call.request.op.waitsForWriter) return;
-    const { lane } = call;
-    call.lane = void 0;
-    call.parked = true;
-    call.extend(waitOf(this.client) + this.client.limits.requestTimeoutMs);
-    this.#confirm(call);
-    this.#free(lane);
-  }
-  /** Makes room in the byte window for all that was written up to a request that the broker has answered (N-12). */
-  #confirm({ request, bytesSent }) {
-    if (!request.op.mayOvertake && !request.barrier) this.client.window?.received(this, bytesSent);
-  }
-  #replied(label, type, value) {
-    const call = this.#pending.get(label);
-    if (call === void 0) {
-      this.#counts.lateReplies++;
-      return;
-    }
-    const { request } = call;
-    if (request.op.type !== type) throw violation("a reply to another request");
-    this.#answered = Math.max(this.#answered, call.sent);
-    this.#confirm(call);
-    this.#vacate(call);
-    if (request.queued?.(value)) {
-      if (call.waiting) throw violation("a third reply");
-      call.waiting = true;
-      return;
-    }
-    this.#pending.delete(label);
-    if (call.late) {
-      this.#givenUp--;
-      this.#counts.lateReplies++;
-    }
-    request.arrived?.(value, call.late);
-    if (!call.late) call.settle(void 0, value);
-  }
-  /**
-   * Fulfilled as soon as no domain is busy and no request waits for its reply. Requests that do not delay a drain, long
-   * polls and requests that the broker has queued are left out.
-   */
-  quiet() {
-    this.#quiet ??= new Deferred();
-    const { promise } = this.#quiet;
-    this.settle();
-    return promise;
-  }
-  /** Looks whether the session has become quiet. */
-  settle() {
-    if (this.#quiet === void 0 || this.calls?.busy || this.transactions > 0 || this.#held.size > 0) return;
-    for (const call of this.#pending.values())
-      if (call.parked || call.lane !== void 0 && !call.late && call.request.op.delaysDrain !== false) return;
-    this.#quiet.resolve();
-    this.#quiet = void 0;
-  }
-  /**
-   * Carries out an operation in this session and no other. A reply that is neither a success nor a refusal ends the
-   * session.
-   */
-  async exchange(op, request, signal, more = {}) {
-    try {
-      if (op.needs !== void 0) this.require(op.needs(request));
-      const encoded = encode(op, request);
-      const again = this.client.isFull(encoded.length) ? () => encode(op, request) : void 0;
-      const value = await this.call({ op, value: encoded, encode: again, ...more }, signal);
-      const refusal = decodeRefusal(value);
-      if (refusal !== void 0) throw refused(op.type, op.domain, refusal);
-      try {
-        return op.reply.decode(value);
-      } catch (error) {
-        const mistake = violation("a reply", error);
-        this.end(mistake);
-        throw mistake;
-      }
-    } catch (error) {
-      throw named(op.name, op.subject(request), error);
-    }
-  }
-  /** Throws unless the broker has these capabilities. */
-  require(capabilities) {
-    const lacking = capabilities & ~this.hello.capabilities;
-    const missing = lacking === 0 ? void 0 : Object.entries(Capability).find(([, bit]) => (lacking & bit) !== 0);
-    if (missing === void 0) return;
-    const name = missing[0].replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
-    throw failure("conn.unsupported", `the broker lacks the capability ${name}`);
-  }
-  // Reading and writing.
-  received(message2) {
-    try {
-      let records3 = splitRecords(message2, recordsPerFrameMax);
-      if (this.#greeted !== void 0) {
-        this.#greet(records3[0]?.type, records3[0]?.value ?? message2);
-        records3 = records3.slice(1);
-        this.#greeted.resolve();
-        this.#greeted = void 0;
-      }
-      let label = 0;
-      for (const { type, value } of records3) {
-        if (label === 0 && type === correlated.type) {
-          label = Number(decode(correlated, value, "a label").id);
-          continue;
-        }
-        this.#handle(label, type, value);
-        label = 0;
-      }
-      if (label !== 0) throw violation("a correlation ID without a record");
-    } catch (error) {
-      this.end(error instanceof FitzError ? error : violation("a transport message", error));
-    }
-  }
-  /** Reads the first record of the broker: a hello, or the reason why there is none (W-34). */
-  #greet(type, value) {
-    if (type === goaway.type) {
-      const { code, reason } = decode(goaway, value, "goaway");
-      const cause = refused(type, "", { code, message: hide(reason, this.#token) });
-      throw changed(failure("auth.rejected", cause.text, cause), { retry: cause.retry });
-    }
-    if (type !== serverHello.type) throw violation("the first record is neither a hello nor a rejection");
-    this.hello = decode(serverHello, value, "hello");
-    const { capabilities, lifecycle } = this.hello;
-    for (const [name, bit] of Object.entries(Capability)) {
-      if (wanted.includes(bit) && (capabilities & bit) === 0) {
-        throw failure("conn.unsupported", `the broker lacks ${name}, which this SDK needs`);
-      }
-    }
-    this.#heartbeat = lifecycle?.heartbeatMs ?? 0;
-    this.#keep();
-  }
-  #handle(label, type, value) {
-    const kind = recordClass(type);
-    if (kind === void 0) {
-      this.#counts.unknownRecords++;
-      return;
-    }
-    if (label !== 0) return this.#replied(label, type, value);
-    switch (type) {
-      case ping.type: {
-        const { nonce } = decode(ping, value, "ping");
-        this.checkBacklog("pings");
-        return this.#write(record(pong, { nonce }));
-      }
-      case pong.type:
-        if (decode(pong, value, "pong").nonce === this.#nonce) {
-          this.#answered = Math.max(this.#answered, this.#pinged);
-        }
-        return;
-      case parked.type:
-        return this.#parked(Number(decode(parked, value, "parked").correlationId));
-      case cancelled.type:
-        return;
-      case goaway.type: {
-        const announced = decode(goaway, value, "goaway");
-        this.#goaway = announced.code;
-        return this.leaving.resolve(announced);
-      }
-      case subEnded.type:
-        return this.registrations.ended(decode(subEnded, value, "the end of a registration"));
-    }
-    if (this.calls?.received(type, value)) return;
-    if (kind === "push") return this.registrations.pushed(type, value);
-    const sender = this.client.senders.get(type);
-    if (sender === void 0) throw violation("a record that only a client may send, or an uncorrelated reply");
-    sender.refused(value);
-  }
-  /** A peer that asks and never reads is left. A full window and the results of all handlers are no sign of that. */
-  checkBacklog(what) {
-    let most = Math.max(this.client.limits.queueBytes, 2 * sdkPublishWindowBytes);
-    for (const { concurrency } of this.client.workers) most += concurrency * rpcResponseBodyMax;
-    if (this.#second) most += this.#pending.size * recordValueMax;
-    if ((this.#transport?.unsent ?? 0) > most) throw violation(`${what} whose answers are not read`);
-  }
-  /** Hands a message to the transport, together with all others of this turn. */
-  #write(message2) {
-    if (this.#out.push(message2) > 1) return;
-    queueMicrotask(() => {
-      const messages = this.#out;
-      this.#out = [];
-      if (this.over === void 0) this.#transport?.send(messages);
-    });
-  }
-  // The end.
-  /** Ends a session in which nothing was answered for so long that the broker may have ended it (W-66). */
-  look() {
-    if (this.silent) this.#endSilent();
-  }
-  /** Is `look` for a sender that may run while a reply is handled: the session ends only afterwards. */
-  endIfSilent() {
-    const { silent } = this;
-    if (silent) queueMicrotask(() => this.#endSilent());
-    return silent;
-  }
-  #endSilent() {
-    this.end(failure("conn.lost", "the broker does not answer"));
-  }
-  /** Whether GOAWAY has arrived. */
-  get warned() {
-    return this.#goaway !== 0;
-  }
-  /** Whether the session is past its peer timeout, so that no request may be written to it. */
-  get silent() {
-    return this.#heartbeat > 0 && this.client.clock.now() >= this.#silentAt;
-  }
-  get #silentAt() {
-    return this.#answered + silence * this.#heartbeat;
-  }
-  /** Sends PING when nothing of the last heartbeat was answered, and comes back when the next one is due. */
-  #keep() {
-    this.look();
-    if (this.#heartbeat === 0 || this.over !== void 0) return;
-    const now = this.client.clock.now();
-    let due = Math.max(this.#answered, this.#pinged) + this.#heartbeat;
-    if (now >= due) {
-      this.#pinged = now;
-      due = now + this.#heartbeat;
-      this.#write(record(ping, { nonce: ++this.#nonce }));
-    }
-    this.#stopKeeping = this.client.clock.setTimer(Math.min(due, this.#silentAt) - now, () => this.#keep());
-  }
-  closed(cause) {
-    if (cause instanceof FitzError) this.end(cause);
-    else this.end(failure("conn.lost", hide(cause ?? "the connection has ended", this.#token), cause));
-    this.#disconnected.resolve();
-  }
-  /** Ends the session and everything that belongs to it at once. */
-  end(reason) {
-    if (this.#finish(reason)) this.#transport?.close();
-  }
-  /** Ends the session in order, so that the broker knows at once. Fulfilled when the connection has ended. */
-  async leave(reason) {
-    const { clock, limits: limits2 } = this.client;
-    if (this.#finish(reason)) this.#transport?.leave();
-    const stop = clock.setTimer(limits2.closeTimeoutMs / 4, () => this.#transport?.close());
-    await this.#disconnected.promise;
-    stop();
-  }
-  #finish(reason) {
-    if (this.over !== void 0) return false;
-    this.over = reason;
-    this.#stopKeeping();
-    this.#greeted?.reject(reason);
-    const code = codeOf(reason);
+  /** Loses the leases of a session (W-35). */
+  ended(session, reason) {
     let why = "disconnected";
-    if (code === "conn.closed") why = "client_closed";
-    else if (refusals[this.#goaway]?.code === "goaway.shutdown") why = "broker_restarted";
-    for (const lease of [...this.leases]) lease.lose(why, reason);
-    this.registrations.end(code === "conn.closed" ? "client_closed" : "disconnected", reason);
-    const pending = [...this.#pending.values()];
-    const line = [...this.#held, ...this.#lane.line, ...this.#priority.line];
-    this.#held.clear();
-    this.#pending.clear();
-    this.#lane.line.clear();
-    this.#priority.line.clear();
-    this.#givenUp = 0;
-    const unknown = reason instanceof FitzError ? changed(reason, { outcome: "unknown" }) : reason;
-    this.calls?.end(unknown);
-    if (!this.#second) for (const worker of this.client.workers) worker.sessionChanged?.();
-    this.settle();
-    for (const call of pending) if (!call.late) call.settle(unknown);
-    for (const call of line) {
-      call.leave();
-      call.settle(failure("handle.stale", "the session has ended"));
-    }
-    this.ended.resolve(reason);
-    return true;
-  }
-  /** How many requests wait for the byte window. */
-  get held() {
-    return this.#held.size;
-  }
-  /** What the session is at work on. */
-  get work() {
-    const { registrations, buffered } = this.registrations.counts;
-    return {
-      pending: this.#pending.size + (this.calls?.outgoing.size ?? 0),
-      givenUp: this.#givenUp,
-      registrations: registrations + (this.calls?.enlisted.size ?? 0),
-      buffered
-    };
-  }
-};
-function encode(op, request) {
-  try {
-    op.check(op.subject(request));
-    return op.request.encode(request);
-  } catch (error) {
-    throw invalid(error);
-  }
-}
-function decode(message2, value, what) {
-  try {
-    return message2.decode(value);
-  } catch (error) {
-    throw violation(what, error);
-  }
-}
-function record(message2, value) {
-  return encodeRecord(message2.type, message2.encode(value));
-}
-function waitOf({ limits: limits2 }) {
-  return Math.min(Math.ceil(limits2.requestTimeoutMs), writerWaitMsMax);
-}
-
-// ../../generated/typescript/src/base/logging.ts
-function quote(text) {
-  return printable(JSON.stringify(text));
-}
-function printable(text) {
-  return text.replace(/[\p{Cc}\p{Zl}\p{Zp}]/gu, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`);
-}
-
-// ../../generated/typescript/src/core/unknown.ts
-var warningsMax = 256;
-var warned = /* @__PURE__ */ new Set();
-function checkOptions(options, known, client) {
-  const names3 = known;
-  for (const name in options) {
-    if (names3.includes(name) || options[name] === void 0) continue;
-    const id = `${name} ${names3}`;
-    if (warned.has(id) || warned.size === warningsMax || (options.constructor ?? Object).name !== "Object") continue;
-    warned.add(id);
-    const [nearest] = [...names3].sort((a, b) => likeness(name, b) - likeness(name, a));
-    const text = `unknown option ${quote(name)} is ignored; did you mean "${nearest}"?`;
-    console.warn(`fitz: ${text}`);
-    client?.event({ name: "fitz.unknown_option", error: new Error(text) });
-  }
-}
-function signalOf(options, client) {
-  checkOptions(options, ["signal"], client);
-  return options.signal;
-}
-function likeness(name, known) {
-  const [a, b] = [` ${name}`.toLowerCase(), ` ${known}`.toLowerCase()];
-  return [...b].filter((_, i) => i > 0 && a.includes(b.slice(i - 1, i + 1))).length / (a.length + b.length);
-}
-
-// ../../generated/typescript/src/core/method.ts
-function checked(operation, route, read2) {
-  try {
-    return read2();
-  } catch (error) {
-    throw named(operation, route, error);
-  }
-}
-function ask(client, op, route, make, signal) {
-  return client.operation(op, route, () => client.exchange(op, make(), signal));
-}
-function encodeWord(name, word, numbers2) {
-  if (Object.hasOwn(numbers2, word)) return numbers2[word];
-  throw invalid(`${name} must be one of ${Object.keys(numbers2).join(", ")}, not ${word}`);
-}
-
-// ../../generated/typescript/src/gen/commit.ts
-var CommitLevel = {
-  /** The broker has applied it and can still lose it in a crash. */
-  accepted: 0,
-  /** It is flushed to disk. */
-  stored: 1,
-  /** A majority of a cluster has flushed it. */
-  replicated: 2
-};
-function writeCommitSyncRequest(w, v) {
-  w.field("level", "").u8(w.known(v.level, CommitLevel));
-}
-function readCommitSyncRequest(r) {
-  const level = r.known(r.u8(), CommitLevel);
-  return { level };
-}
-function writeCommitSyncReply(w) {
-  w.u8(0);
-}
-function readCommitSyncReply(r) {
-  r.constant(r.u8(), 0);
-  return {};
-}
-var commitSync = {
-  name: "commit.sync",
-  domain: "commit",
-  type: 801,
-  readOnly: false,
-  subject: () => "",
-  check: () => {
-  },
-  needs: () => Capability.levels,
-  request: /* @__PURE__ */ codec(writeCommitSyncRequest, readCommitSyncRequest),
-  reply: /* @__PURE__ */ codec(writeCommitSyncReply, readCommitSyncReply)
-};
-
-// ../../generated/typescript/src/durable/levels.ts
-var syncRequest = { ...commitSync, name: "sync", readOnly: true };
-function levelOf(level) {
-  return encodeWord("level", level, CommitLevel);
-}
-var Writes = class {
-  /** How many have succeeded. */
-  count = 0;
-  #covered = 0;
-  // by a sync
-  #doubtful = false;
-  /** Notes that the broker has restarted. */
-  lifetimeChanged() {
-    this.#doubtful ||= this.count > this.#covered;
-    this.#covered = this.count;
-  }
-  sync(client, level, signal) {
-    return client.operation(syncRequest, "", async () => {
-      const { count: count2 } = this;
-      await client.exchange(syncRequest, { level: levelOf(level) }, signal);
-      if (level === "accepted") return;
-      this.#covered = Math.max(this.#covered, count2);
-      if (!this.#doubtful) return;
-      this.#doubtful = false;
-      throw failure("conn.lost", "the broker has restarted since writes that no sync has covered");
-    });
-  }
-};
-
-// ../../generated/typescript/src/gen/lease_methods.ts
-function decodeLeaseInfo(r) {
-  return {
-    held: r.held,
-    ownerId: r.ownerId,
-    ttlRemainingMs: r.ttlRemaining === void 0 ? void 0 : Number(r.ttlRemaining) * 1e3,
-    pendingWaiters: r.pendingWaiters
-  };
-}
-var LeaseMethods = class {
-  #client;
-  /** @internal */
-  constructor(client) {
-    this.#client = client;
-  }
-  /**
-   * Returns who holds a route and how many owners wait for it. The holder can change right after the reply.
-   * The broker may reject it with lease.queue_full, lease.bad_request, lease.unauthorized.
-   * route: The route asked for.
-   */
-  async query(route, options = {}) {
-    checkOptions(options, ["signal"], this.#client);
-    const request = () => ({
-      route
-    });
-    return decodeLeaseInfo(await ask(this.#client, leaseQuery, route, request, options.signal));
+    if (codeOf(reason) === "conn.closed") why = "client_closed";
+    else if (refusals[session.goaway]?.code === "goaway.shutdown") why = "broker_restarted";
+    for (const lease of [...this.held]) if (lease.session === session) lease.lose(why, reason);
   }
 };
 
 // ../../generated/typescript/src/lease/handle.ts
-function expiry(sent, ttlMs) {
-  return sent + ttlMs - marginMs(ttlMs);
-}
-function marginMs(ttlMs) {
-  return Math.min(Math.max(ttlMs / lostMarginFraction, lostMarginMinMs), lostMarginMaxMs);
-}
 var unseen = new FinalizationRegistry((held) => {
   held.unseen = true;
 });
@@ -3313,6 +3868,7 @@ var Held = class {
   state = "held";
   lost;
   deadline = 0;
+  #leases;
   #autoRenew;
   #ttlMs = 0;
   #failures = 0;
@@ -3328,7 +3884,8 @@ var Held = class {
     this.key = key2;
     this.token = token;
     this.#autoRenew = autoRenew;
-    session.leases.add(this);
+    this.#leases = session.engine.service(LeaseService);
+    this.#leases.held.add(this);
     lookFirst(this.life.signal, () => this.look());
     this.#renewed(sent, ttlMs);
   }
@@ -3337,7 +3894,7 @@ var Held = class {
     this.#ttlMs = ttlMs;
     this.#failures = 0;
     this.#expireAt(expiry(sent, ttlMs));
-    this.#renewAt(sent + this.session.client.spread(ttlMs / renewFraction, renewJitter));
+    this.#renewAt(sent + this.session.engine.spread(ttlMs / renewFraction, renewJitter));
   }
   #expireAt(deadline) {
     this.deadline = deadline;
@@ -3348,17 +3905,17 @@ var Held = class {
     this.#stopRenewal();
     if (!this.#autoRenew) return;
     this.#stopRenewal = this.#at(instant2, () => {
-      const { client } = this.session;
+      const { engine } = this.session;
       if (this.unseen) {
         this.unseen = false;
-        client.event({ name: "fitz.lease.leaked", route: this.key.route });
+        engine.event({ name: "fitz.lease.leaked", route: this.key.route });
       }
       this.renew(void 0, this.life.signal).catch(() => {
       });
     });
   }
   #at(instant2, fn) {
-    const { clock } = this.session.client;
+    const { clock } = this.session.engine;
     return clock.setTimer(Math.max(instant2 - clock.now(), 0), fn);
   }
   /**
@@ -3368,7 +3925,7 @@ var Held = class {
   look() {
     if (this.state !== "held") return;
     this.session.look();
-    if (this.session.client.clock.now() >= this.deadline) this.lose("expired");
+    if (this.session.engine.clock.now() >= this.deadline) this.lose("expired");
   }
   /**
    * Sends one RENEW and acts on its result. A failure does not lose the lease, the deadline does, unless the broker
@@ -3386,10 +3943,10 @@ var Held = class {
     }
   }
   async #renew(ttlMs, signal) {
-    const { client } = this.session;
+    const { engine } = this.session;
     const { route } = this.key;
     signal.throwIfAborted();
-    const sent = client.clock.now();
+    const sent = engine.clock.now();
     const before = this.deadline;
     this.#expireAt(Math.min(before, expiry(sent, ttlMs)));
     try {
@@ -3397,20 +3954,20 @@ var Held = class {
       if (this.#isOver) return;
       this.token = token;
       this.#renewed(sent, ttlMs);
-      client.event({ name: "fitz.lease.renewed", route });
+      engine.event({ name: "fitz.lease.renewed", route });
     } catch (error) {
       const reason = lostBy(error);
       if (reason !== void 0) this.lose(reason, error);
       if (!this.#isOver) {
         if (error instanceof FitzError && error.outcome === "rejected") this.#expireAt(before);
-        this.#renewAt(client.clock.now() + client.delay(retryBackoff, this.#failures++));
-        client.event({ name: "fitz.lease.renew_failed", route, error });
+        this.#renewAt(engine.clock.now() + engine.delay(retryBackoff, this.#failures++));
+        engine.event({ name: "fitz.lease.renew_failed", route, error });
       }
       throw error;
     }
   }
   get #isOver() {
-    return this.state !== "held" || this.session.client.clock.now() >= this.deadline;
+    return this.state !== "held" || this.session.engine.clock.now() >= this.deadline;
   }
   /** Ends the lease once. False: it had ended. After true the key is still to be left. */
   #end(lost) {
@@ -3419,18 +3976,18 @@ var Held = class {
     this.lost = lost;
     this.#stopExpiry();
     this.#stopRenewal();
-    this.session.leases.delete(this);
+    this.#leases.held.delete(this);
     unseen.unregister(this);
     this.life.abort(lost ?? released);
-    if (lost !== void 0) this.session.client.event({ name: "fitz.lease.lost", route: this.key.route, error: lost });
+    if (lost !== void 0) this.session.engine.event({ name: "fitz.lease.lost", route: this.key.route, error: lost });
     return true;
   }
   /** Ends a lease that others may hold from now on. */
   lose(reason, cause) {
-    const { client } = this.session;
+    const { engine } = this.session;
     if (!this.#end(leaseLost(this.key.route, reason, cause))) return;
-    if (reason !== "expired" || cause !== void 0) return client.lease.leave(this.key);
-    client.later(marginMs(this.#ttlMs), () => void this.#free().catch(() => {
+    if (reason !== "expired" || cause !== void 0) return this.#leases.keys.leave(this.key);
+    engine.later(marginMs(this.#ttlMs), () => void this.#free().catch(() => {
     }));
   }
   /** Releases the lease, also because the client is closed. Undefined: it had ended. */
@@ -3443,7 +4000,7 @@ var Held = class {
     try {
       await release(this.session, this.key, this.token);
     } finally {
-      this.session.client.lease.leave(this.key);
+      this.#leases.keys.leave(this.key);
     }
   }
 };
@@ -3481,7 +4038,7 @@ var Lease = class {
   /** Time until the lease is lost unless it is renewed. */
   get remainingMs() {
     this.#held.look();
-    const { clock } = this.#held.session.client;
+    const { clock } = this.#held.session.engine;
     return this.#held.state === "held" ? this.#held.deadline - clock.now() : 0;
   }
   /**
@@ -3503,9 +4060,9 @@ var Lease = class {
    * lease unless the broker answers that it is gone.
    */
   extend(ttlMs, options = {}) {
-    const signal = signalOf(options, this.#held.session.client);
-    const { client } = this.#held.session;
-    return client.operation(leaseRenew, this.route, async () => {
+    const signal = signalOf(options, this.#held.session.engine);
+    const { engine } = this.#held.session;
+    return engine.operation(leaseRenew, this.route, async () => {
       checkTtl(ttlMs);
       if (this.state === "released") throw failure("handle.stale", "the lease was released");
       await underBoth(this.signal, signal, (working) => this.#held.renew(ttlMs, working)).catch((error) => {
@@ -3519,8 +4076,8 @@ var Lease = class {
    * first, the release goes on. A lease that is released or lost already needs nothing (L-107).
    */
   release(options = {}) {
-    const signal = signalOf(options, this.#held.session.client);
-    return this.#held.session.client.operation(leaseRelease, this.route, async () => {
+    const signal = signalOf(options, this.#held.session.engine);
+    return this.#held.session.engine.operation(leaseRelease, this.route, async () => {
       this.#held.look();
       const released2 = this.#held.release();
       released2?.catch(() => {
@@ -3535,12 +4092,12 @@ var Lease = class {
 };
 
 // ../../generated/typescript/src/lease/acquire.ts
-async function grant(client, terms) {
+async function grant(engine, terms) {
   const { key: key2, ttlMs, waitMs, began, signal } = terms;
-  const { clock } = client;
+  const { clock } = engine;
   let leftMs = waitMs;
   for (let useless = 0; ; ) {
-    const session = await client.ready(signal, void 0, Math.max(waitMs - (clock.now() - began), 0));
+    const session = await engine.ready(signal, void 0, Math.max(waitMs - (clock.now() - began), 0));
     leftMs = Math.max(Math.min(leftMs, waitMs - Math.floor((clock.now() - began) / 1e3) * 1e3), 0);
     const turnMs2 = Math.min(leftMs, leaseWaitSecsMax * 1e3);
     let sent = clock.now();
@@ -3583,7 +4140,7 @@ async function grant(client, terms) {
     if (problem !== void 0 && !askAgain) throw problem;
     if (useless > 0) {
       if (leftMs === 0) throw leaseLost(key2.route, "expired", problem);
-      await sleep(clock, client.delay(retryBackoff, useless - 1), signal);
+      await sleep(clock, engine.delay(retryBackoff, useless - 1), signal);
     }
     useless++;
   }
@@ -3601,7 +4158,7 @@ function ask2(session, terms, waitMs, inLine) {
   const arrived = (value, late) => {
     const unwanted = late ? grantOf(value) : void 0;
     if (unwanted === void 0) return;
-    session.client.event({ name: "fitz.lease.late_grant", route });
+    session.engine.event({ name: "fitz.lease.late_grant", route });
     void release(session, key2, unwanted.fencingToken).catch(() => {
     });
   };
@@ -3619,10 +4176,10 @@ async function renew(session, { route, owner: ownerId }, fencingToken, ttlMs, si
   return (await session.exchange(leaseRenew, request, signal)).fencingToken;
 }
 async function release(session, key2, fencingToken) {
-  const { client } = session;
+  const { engine } = session;
   const { route, owner: ownerId } = key2;
   const late = new AbortController();
-  const stop = client.clock.setTimer(releaseTimeoutMs, () => {
+  const stop = engine.clock.setTimer(releaseTimeoutMs, () => {
     late.abort(failure("request.timeout", "the release was not confirmed in time"));
   });
   try {
@@ -3630,7 +4187,7 @@ async function release(session, key2, fencingToken) {
   } catch (problem) {
     const error = named("lease.release", route, problem);
     if (lostBy(error) === void 0 && !isUnsent(error)) {
-      client.event({ name: "fitz.lease.release_failed", route, error });
+      engine.event({ name: "fitz.lease.release_failed", route, error });
     }
     throw error;
   } finally {
@@ -3650,7 +4207,7 @@ function lostBy(error) {
 }
 function ownRefusal2(code, text) {
   const [number] = Object.entries(refusals).find(([, meaning]) => meaning.code === code) ?? [];
-  return refused(leaseAcquire.type, "lease", { code: Number(number), message: text }, false);
+  return refused(leaseAcquire, { code: Number(number), message: text }, false);
 }
 
 // ../../generated/typescript/src/lease/list.ts
@@ -3690,7 +4247,7 @@ var Pager = class {
     for await (const page of this.#pages()) yield* page.items;
   }
 };
-async function* leasePages(client, via, selector, { pageSize, cursor: start, signal }) {
+async function* leasePages(engine, via, selector, { pageSize, cursor: start, signal }) {
   let limit = 0;
   try {
     if (pageSize !== void 0) limit = checkNumber("pageSize", pageSize, 1, leaseListPageMax);
@@ -3698,7 +4255,7 @@ async function* leasePages(client, via, selector, { pageSize, cursor: start, sig
     throw named("lease.list", selector, error);
   }
   for (let after = start; ; ) {
-    const page = await client.operation(leaseList, selector, async () => {
+    const page = await engine.operation(leaseList, selector, async () => {
       const request = { selector, limit, ...after === void 0 ? {} : { cursor: after } };
       const { items, next: next2, live } = await via.exchange(leaseList, request, signal);
       if (next2 !== void 0) checkCursor(after, next2);
@@ -3876,7 +4433,7 @@ function complete(options) {
 }
 var InventoryObserver = class {
   selector;
-  #client;
+  #engine;
   #options;
   #life = new AbortController();
   // its reason is why the observer has ended
@@ -3918,17 +4475,17 @@ var InventoryObserver = class {
   // number of the listing that made the view
   #syncedAt = 0;
   /** @internal */
-  constructor(client, selector, options) {
-    this.#client = client;
+  constructor(engine, selector, options) {
+    this.#engine = engine;
     try {
       this.#options = complete(options);
       checkSubject(leaseList, selector);
       this.selector = Selector.parse(selector);
-      client.enqueue(0)();
+      engine.enqueue(0)();
     } catch (error) {
       throw named("lease.observe", selector, error);
     }
-    client.observers.add(this);
+    engine.service(LeaseService).observers.add(this);
     this.#life.signal.addEventListener("abort", () => this.#finish(this.#life.signal.reason), { once: true });
     void this.#run();
   }
@@ -3937,18 +4494,18 @@ var InventoryObserver = class {
    * until a minute has passed without a gap (OB-43).
    */
   async #run() {
-    const { clock } = this.#client;
+    const { clock } = this.#engine;
     const life = this.#life.signal;
     try {
       for (let attempt = 0; ; attempt++) {
-        while (this.#client.usable === void 0) {
-          await this.#client.changed(life);
+        while (this.#engine.usable === void 0) {
+          await this.#engine.changed(life);
           life.throwIfAborted();
         }
         const began = clock.now();
-        await this.#follow(this.#client.usable);
+        await this.#follow(this.#engine.usable);
         if (clock.now() - began >= gapBackoffResetMs) attempt = 0;
-        if (attempt > 0) await sleep(clock, this.#client.delay(gapBackoff, attempt - 1), life);
+        if (attempt > 0) await sleep(clock, this.#engine.delay(gapBackoff, attempt - 1), life);
         life.throwIfAborted();
       }
     } catch {
@@ -3956,7 +4513,7 @@ var InventoryObserver = class {
   }
   /** Keeps the view in one session until the next gap. */
   async #follow(session) {
-    const client = this.#client;
+    const engine = this.#engine;
     const selector = this.selector.text;
     const gap = new AbortController();
     const stop = onAbort(this.#life.signal, () => gap.abort(this.#life.signal.reason));
@@ -3976,14 +4533,14 @@ var InventoryObserver = class {
         this.#wanted = new Deferred();
         try {
           await this.#list(session, gap.signal);
-          waitMs = client.spread(this.#options.intervalMs, this.#options.jitter);
+          waitMs = engine.spread(this.#options.intervalMs, this.#options.jitter);
           failures = 0;
         } catch (error) {
           gap.signal.throwIfAborted();
           this.#fail(error);
-          waitMs = client.delay(gapBackoff, failures++);
+          waitMs = engine.delay(gapBackoff, failures++);
         }
-        await atMost(client.clock, waitMs, this.#wanted.promise, gap.signal);
+        await atMost(engine.clock, waitMs, this.#wanted.promise, gap.signal);
       }
     } catch (error) {
       if (!gap.signal.aborted) this.#fail(error);
@@ -4005,7 +4562,7 @@ var InventoryObserver = class {
   #fail(error) {
     if (this.#over) return;
     this.#now = { ...this.#now, lastError: error };
-    const overdue = this.#client.clock.now() - this.#syncedAt >= 3 * this.#options.intervalMs;
+    const overdue = this.#engine.clock.now() - this.#syncedAt >= 3 * this.#options.intervalMs;
     this.#move(this.#live && overdue ? "no_recent_pass" : this.#now.reason);
     const refused2 = error instanceof FitzError && error.fromBroker && !isTransient(error);
     if (refused2 && this.#version === 0 || codeOf(error) === "obs.view_too_large" || error instanceof SubscriptionLimitError) {
@@ -4020,11 +4577,11 @@ var InventoryObserver = class {
     this.#move(this.#now.reason);
     const found = [];
     let revision = 0;
-    const { listings } = this.#client;
+    const { listings } = this.#engine.service(LeaseService);
     await listings.enter(signal);
     try {
-      for await (const page of leasePages(this.#client, session, this.selector.text, { pageSize, signal })) {
-        const seen = this.#client.clock.now();
+      for await (const page of leasePages(this.#engine, session, this.selector.text, { pageSize, signal })) {
+        const seen = this.#engine.clock.now();
         for (const entry of page.items) found.push({ entry, seen });
         if (found.length > maxItems) throw tooLarge();
         revision = page.revision;
@@ -4072,7 +4629,7 @@ var InventoryObserver = class {
     this.#changed = void 0;
     this.#live = true;
     this.#listed = number;
-    this.#syncedAt = this.#client.clock.now();
+    this.#syncedAt = this.#engine.clock.now();
     const { passes: before } = this.#now;
     this.#now = {
       ...this.#now,
@@ -4090,7 +4647,7 @@ var InventoryObserver = class {
   /** Applies a change when it is read. */
   #push(watcher, { route, revision, held }) {
     if (this.#source !== watcher) return;
-    const item = held && { entry: held, seen: this.#client.clock.now() };
+    const item = held && { entry: held, seen: this.#engine.clock.now() };
     const { notifications } = this.#now;
     this.#now = { ...this.#now, notifications: notifications + 1 };
     this.#drift.delete(route);
@@ -4137,7 +4694,7 @@ var InventoryObserver = class {
     if (before.state === state && before.reason === reason) return;
     if (before.reason === void 0 && reason !== void 0 && !this.#over) this.#put([{ kind: "stale", reason }]);
     for (const reader of this.#readers) reader.put([this.#now]);
-    this.#client.event({ name: "fitz.observer.state", route: this.selector.text, error: this.#now.lastError });
+    this.#engine.event({ name: "fitz.observer.state", route: this.selector.text, error: this.#now.lastError });
   }
   /** Notes why the observer has ended. */
   #finish(reason) {
@@ -4151,15 +4708,15 @@ var InventoryObserver = class {
     for (const reader of this.#readers) reader.end();
     for (const loop of this.#loops) loop.end(closed ? void 0 : reason);
     for (const waiting of this.#waiting) waiting.resolve();
-    this.#client.observers.delete(this);
+    this.#engine.service(LeaseService).observers.delete(this);
   }
   #wall() {
-    return this.#client.clock.wall?.() ?? /* @__PURE__ */ new Date();
+    return this.#engine.clock.wall?.() ?? /* @__PURE__ */ new Date();
   }
   // Changes.
   /** Makes the difference of one route. */
   #change(before, after) {
-    const now = this.#client.clock.now();
+    const now = this.#engine.clock.now();
     if (before === void 0) return { kind: "added", after: after.entry };
     if (after === void 0) return { kind: "removed", before: aged(before, now) };
     return { kind: "changed", before: aged(before, now), after: after.entry };
@@ -4174,7 +4731,7 @@ var InventoryObserver = class {
    * closed, and rejects when the observer has ended by itself.
    */
   changes(options = {}) {
-    const signal = signalOf(options, this.#client);
+    const signal = signalOf(options, this.#engine);
     return listen(
       this.#loops,
       this.#options.changeBuffer,
@@ -4193,13 +4750,13 @@ var InventoryObserver = class {
   // The view.
   /** The current inventory, undefined when there is none yet. */
   snapshot() {
-    this.#client.usable?.look();
+    this.#engine.usable?.look();
     return this.#version === 0 ? void 0 : this.#inventory();
   }
   #inventory() {
     this.#shared = true;
     const { brokerLifetime = "", reason } = this.#now;
-    return new Inventory(this.#view, this.#client.clock.now(), {
+    return new Inventory(this.#view, this.#engine.clock.now(), {
       version: this.#version,
       brokerLifetime,
       takenAt: this.#wall(),
@@ -4208,15 +4765,15 @@ var InventoryObserver = class {
   }
   /** The current status. */
   get status() {
-    this.#client.usable?.look();
+    this.#engine.usable?.look();
     return this.#now;
   }
   /** Yields the current status and then every change of state and reason, until the observer has ended. */
   statusChanges(options = {}) {
-    const signal = signalOf(options, this.#client);
+    const signal = signalOf(options, this.#engine);
     return follow(
       this.#readers,
-      this.#client.limits.statusEvents,
+      this.#engine.limits.statusEvents,
       () => this.#now,
       () => this.#over,
       signal
@@ -4227,12 +4784,12 @@ var InventoryObserver = class {
    * aborts, the observer goes on.
    */
   ready(options = {}) {
-    const signal = signalOf(options, this.#client);
+    const signal = signalOf(options, this.#engine);
     return this.#await(1, signal);
   }
   /** Asks for a complete listing, and waits until it has become the inventory. */
   refresh(options = {}) {
-    const signal = signalOf(options, this.#client);
+    const signal = signalOf(options, this.#engine);
     const next2 = this.#begun + 1;
     this.#wanted.resolve();
     return this.#await(next2, signal);
@@ -4291,17 +4848,17 @@ var Subscription = class {
 var LeaseWatcher = class {
   source = leaseChanges;
   changes;
-  #client;
+  #engine;
   /** leave takes the watcher out of its registration, and reports whether it was in it. */
-  constructor(client, selector, buffer, leave) {
-    this.#client = client;
+  constructor(engine, selector, buffer, leave2) {
+    this.#engine = engine;
     this.changes = new Stream(
       buffer,
       (unread) => {
-        if (leave(this)) this.ended(subscriptionLost(selector, "overflow", 1));
+        if (leave2(this)) this.ended(subscriptionLost(selector, "overflow", 1));
         return [...unread];
       },
-      () => leave(this)
+      () => leave2(this)
     );
   }
   get unread() {
@@ -4312,28 +4869,19 @@ var LeaseWatcher = class {
   }
   ended(lost) {
     const { route = "", dropped } = lost;
-    this.#client.event({ name: "fitz.subscription.lost", route, count: dropped, error: lost });
+    this.#engine.event({ name: "fitz.subscription.lost", route, count: dropped, error: lost });
     this.changes.end(lost);
   }
 };
 
 // ../../generated/typescript/src/lease/client.ts
-var bufferMax = 1 << 16;
 var acquireDefaults = { waitMs: acquireWaitMs, autoRenew: true };
-var subscribeDefaults = { buffer: subscriptionBuffer };
-function bufferOf({ buffer }) {
-  return checkNumber("buffer", buffer ?? subscribeDefaults.buffer, 1, bufferMax);
-}
 var LeaseClient = class extends LeaseMethods {
-  /** Acquires that are under way or wait in a line. @internal */
-  acquiring = 0;
-  #client;
-  /** Who waits for a key that is held or asked for, first in first out. */
-  #lines = /* @__PURE__ */ new Map();
+  #engine;
   /** @internal */
-  constructor(client) {
-    super(client);
-    this.#client = client;
+  constructor(engine) {
+    super(engine);
+    this.#engine = engine;
   }
   /**
    * Takes the lease of a concrete route, and waits in line while another owner holds it. When the signal aborts, no lease
@@ -4344,12 +4892,12 @@ var LeaseClient = class extends LeaseMethods {
    * (L-101).
    */
   acquire(route, options) {
-    checkOptions(options, ["waitMs", "ttlMs", "ownerId", "autoRenew", "allowThrottledRenewal", "signal"], this.#client);
+    checkOptions(options, ["waitMs", "ttlMs", "ownerId", "autoRenew", "allowThrottledRenewal", "signal"], this.#engine);
     return this.#acquire(route, options?.waitMs ?? acquireDefaults.waitMs, options);
   }
   /** Takes the lease unless it is held, by another owner or by this client. */
   async tryAcquire(route, options) {
-    checkOptions(options, ["ttlMs", "ownerId", "autoRenew", "allowThrottledRenewal", "signal"], this.#client);
+    checkOptions(options, ["ttlMs", "ownerId", "autoRenew", "allowThrottledRenewal", "signal"], this.#engine);
     try {
       return await this.#acquire(route, 0, options);
     } catch (error) {
@@ -4380,8 +4928,8 @@ var LeaseClient = class extends LeaseMethods {
   }
   /** Lists the leases that match a selector. Nothing is sent before the first loop. */
   list(selector, options = {}) {
-    checkOptions(options, ["pageSize", "cursor", "signal"], this.#client);
-    return new Pager(() => leasePages(this.#client, this.#client, String(selector), options));
+    checkOptions(options, ["pageSize", "cursor", "signal"], this.#engine);
+    return new Pager(() => leasePages(this.#engine, this.#engine, String(selector), options));
   }
   /**
    * Yields every change of the leases that match a selector.
@@ -4391,15 +4939,15 @@ var LeaseClient = class extends LeaseMethods {
    * does both.
    */
   subscribe(selector, options = {}) {
-    checkOptions(options, ["buffer", "signal"], this.#client);
-    const client = this.#client;
+    checkOptions(options, ["buffer", "signal"], this.#engine);
+    const engine = this.#engine;
     const { signal } = options;
-    return client.operation(leaseSubscribe, selector, async () => {
+    return engine.operation(leaseSubscribe, selector, async () => {
       const buffer = bufferOf(options);
       for (; ; ) {
-        const session = await client.ready(signal);
+        const session = await engine.ready(signal);
         const { registrations } = session;
-        const watcher = new LeaseWatcher(client, selector, buffer, (self) => registrations.unwatch(selector, self));
+        const watcher = new LeaseWatcher(engine, selector, buffer, (self) => registrations.unwatch(selector, self));
         try {
           await registrations.watch(selector, watcher, signal);
           return new Subscription(selector, watcher.changes);
@@ -4426,83 +4974,128 @@ var LeaseClient = class extends LeaseMethods {
         "includeRenewals",
         "maxItems"
       ],
-      this.#client
+      this.#engine
     );
-    return new InventoryObserver(this.#client, selector, options);
+    return new InventoryObserver(this.#engine, selector, options);
   }
   async #acquire(route, waitMs, options) {
-    const client = this.#client;
-    return client.operation(leaseAcquire, route, async () => {
+    const engine = this.#engine;
+    return engine.operation(leaseAcquire, route, async () => {
       const { ttlMs, signal, ownerId, autoRenew = acquireDefaults.autoRenew } = options ?? {};
-      const key2 = { route, owner: ownerId === void 0 ? client.owner : checkOwner(ownerId) };
+      const leases = engine.service(LeaseService);
+      const key2 = { route, owner: ownerId === void 0 ? leases.owner : checkOwner(ownerId) };
       checkSubject(leaseAcquire, route);
       checkTtl(ttlMs);
       checkSeconds("waitMs", waitMs, 0, Number.MAX_SAFE_INTEGER);
-      const safeTtlMs = (client.platform.page?.timersMs ?? 0) * renewFraction;
+      const safeTtlMs = (engine.platform.page?.timersMs ?? 0) * renewFraction;
       if (autoRenew && ttlMs < safeTtlMs && !options.allowThrottledRenewal) {
         const limit = `a page in the background may renew a lease of less than ${safeTtlMs / 1e3} s too late`;
         throw invalid(`${limit}: hold it in a Worker, or set allowThrottledRenewal`);
       }
-      this.acquiring++;
+      leases.acquiring++;
       try {
-        const began = client.clock.now();
-        await this.#enter(key2, waitMs, signal);
+        const began = engine.clock.now();
+        await leases.keys.enter(key2, waitMs, signal);
         try {
-          return await grant(client, { key: key2, ttlMs, waitMs, began, autoRenew, signal });
+          return await grant(engine, { key: key2, ttlMs, waitMs, began, autoRenew, signal });
         } catch (error) {
-          this.leave(key2);
+          leases.keys.leave(key2);
           throw error;
         }
       } finally {
-        this.acquiring--;
+        leases.acquiring--;
       }
     });
   }
-  /** Takes a key, or waits until it is free in this client. */
-  async #enter(key2, waitMs, signal) {
-    signal?.throwIfAborted();
-    const client = this.#client;
-    const id = idOf2(key2);
-    const line = this.#lines.get(id);
-    if (line === void 0) {
-      this.#lines.set(id, []);
-      return;
-    }
-    if (waitMs === 0) throw ownRefusal2("lease.held", "this client holds the lease itself, or waits for it");
-    if (line.length >= client.limits.queue) throw failure("request.overload", "too many waiters for this lease");
-    const turn = new Deferred();
-    line.push(turn);
-    const giveUp = (reason) => {
-      const place = line.indexOf(turn);
-      if (place < 0) return;
-      line.splice(place, 1);
-      turn.reject(reason);
-    };
-    const stopTimer = client.clock.setTimer(
-      waitMs,
-      () => giveUp(ownRefusal2("lease.timeout", "this client still holds the lease itself"))
-    );
-    const stopSignal = onAbort(signal, () => giveUp(signal?.reason));
-    const stopClosed = onAbort(client.life, () => giveUp(client.life.reason));
-    try {
-      await turn.promise;
-    } finally {
-      stopTimer();
-      stopSignal();
-      stopClosed();
-    }
-  }
-  /** Gives a key to the next in its line. @internal */
-  leave(key2) {
-    const line = this.#lines.get(idOf2(key2));
-    const next2 = line?.shift();
-    if (next2 === void 0) this.#lines.delete(idOf2(key2));
-    else next2.resolve();
-  }
 };
-function idOf2({ route, owner }) {
-  return `${route}
-${owner}`;
+
+// ../../generated/typescript/src/shutdown.ts
+async function leave(engine, session, graceMs, reason) {
+  engine.setStatus({ state: "draining", reason });
+  const end = engine.clock.now() + graceMs;
+  session.taking = false;
+  const retired = workersOf(engine).map((worker) => worker.retire());
+  if (retired.length > 0) await until(session, graceMs, Promise.all(retired));
+  engine.retire(session);
+  if (session.over === void 0) {
+    await until(session, Math.max(end - engine.clock.now(), 0), Promise.all([session.quiet(), confirm(engine)]));
+  }
+}
+async function drain(engine, signal) {
+  if (engine.latest !== void 0) engine.latest.taking = false;
+  const drained = workersOf(engine).map((worker) => worker.drain());
+  if (drained.length > 0) {
+    await underBoth(engine.life, signal, (either) => orAbort(Promise.all(drained), either)).catch(() => {
+    });
+  }
+  const queues2 = queuesOf(engine);
+  if (queues2?.outboxes.size) {
+    const closed = failure("conn.closed", "the client was closed");
+    await orAbort(queues2.drainOutboxes(closed), signal).catch(() => queues2.closeOutboxes(closed));
+  }
+  void refuse(engine);
+  engine.setStatus({ state: "draining" });
+  const session = engine.live;
+  if (session !== void 0) {
+    await orAbort(Promise.race([session.quiet(), session.ended.promise]), signal).catch(() => {
+    });
+  }
+  if (engine.offers(Capability.transfer)) await orAbort(transfersEnded(engine), signal).catch(() => {
+  });
+  await orAbort(close(engine), signal);
+}
+function close(engine) {
+  engine.closing ??= closeOnce(engine);
+  return engine.closing;
+}
+async function closeOnce(engine) {
+  const released2 = refuse(engine);
+  const closed = engine.closed;
+  const session = engine.latest;
+  const most = engine.limits.closeTimeoutMs / 2;
+  if (session !== void 0) {
+    const confirmed = Promise.all([released2, confirm(engine)]);
+    const flushed = until(session, most * 1.5, queuesOf(engine)?.drainOutboxes(closed));
+    await Promise.all([releaseLeases(session, most, closed), until(session, most, confirmed), flushed]);
+  }
+  queuesOf(engine)?.closeOutboxes(closed);
+  const stopped = engine.stop(closed);
+  await Promise.all([session?.leave(closed), linkOf(engine)?.close()]);
+  await stopped;
+  engine.setStatus({ state: "closed", reason: closed });
+}
+function refuse(engine) {
+  engine.refuse();
+  return Promise.all([...engine.service(LeaseService).observers, ...workersOf(engine)].map((open) => open.close()));
+}
+async function confirm(engine) {
+  await engine.window?.confirm("told");
+}
+async function releaseLeases(session, most, closed) {
+  const { engine } = session;
+  const leases = [...engine.service(LeaseService).held];
+  const left = Math.max(0, ...leases.map((lease) => lease.deadline - engine.clock.now()));
+  const released2 = leases.map((lease) => lease.release(closed)?.catch(() => {
+  }));
+  if (leases.length > 0) await until(session, Math.min(most, left), Promise.all(released2));
+}
+async function transfersEnded(engine) {
+  do {
+    await linkOf(engine)?.idle;
+    await new Promise(nextTurn);
+  } while (linkOf(engine)?.idle !== void 0);
+}
+function until(session, ms, happened) {
+  return atMost(session.engine.clock, ms, Promise.race([session.ended.promise, happened]));
+}
+function workersOf(engine) {
+  return [...engine.started("rpc")?.workers ?? [], ...queuesOf(engine)?.consumers ?? []];
+}
+function queuesOf(engine) {
+  return engine.started("queue");
+}
+function linkOf(engine) {
+  return engine.started("transfer");
 }
 
 // ../../generated/typescript/src/base/sequence.ts
@@ -4721,10 +5314,10 @@ function notices(push, routes, content = () => ({})) {
   };
 }
 var empty = new Uint8Array();
-function subscribe(client, source2, pattern, options, merged = false) {
-  return client.operation(source2.feed.subscribe, pattern, () => {
+function subscribe(engine, source2, pattern, options, merged = false) {
+  return engine.operation(source2.feed.subscribe, pattern, () => {
     checkSubject(source2.feed.subscribe, pattern);
-    return new NoticeSubscription(client, source2, pattern, bufferOf(options), merged).start(options.signal);
+    return new NoticeSubscription(engine, source2, pattern, bufferOf(options), merged).start(options.signal);
   });
 }
 function gapFor(oldest2) {
@@ -4739,7 +5332,7 @@ function gapFor(oldest2) {
 var NoticeSubscription = class {
   /** What was subscribed to. */
   pattern;
-  #client;
+  #engine;
   #source;
   #merged;
   #items;
@@ -4751,9 +5344,9 @@ var NoticeSubscription = class {
   #attempts = 0;
   // to make it again
   /** @internal */
-  constructor(client, source2, pattern, buffer, merged) {
+  constructor(engine, source2, pattern, buffer, merged) {
     this.pattern = pattern;
-    this.#client = client;
+    this.#engine = engine;
     this.#source = source2;
     this.#merged = merged;
     const keep = (unread, items) => unread.concat(items);
@@ -4764,9 +5357,9 @@ var NoticeSubscription = class {
   }
   /** Makes the first registration. @internal */
   async start(signal) {
-    const { life } = this.#client;
+    const { life } = this.#engine;
     for (; ; ) {
-      const session = await this.#client.ready(signal);
+      const session = await this.#engine.ready(signal);
       try {
         await this.#register(session, signal);
         break;
@@ -4787,7 +5380,7 @@ var NoticeSubscription = class {
     const watcher = {
       source: this.#source,
       began: () => {
-        this.#since = this.#client.clock.now();
+        this.#since = this.#engine.clock.now();
         if (gap !== void 0) add(gap);
       },
       // Others share the registration.
@@ -4802,18 +5395,18 @@ var NoticeSubscription = class {
   }
   /** Registers again, until that succeeds or is refused for good (N-15). */
   async #restore({ reason, dropped: lost }) {
-    const client = this.#client;
+    const engine = this.#engine;
     const { signal } = this.#life;
-    if (client.clock.now() - this.#since >= gapBackoffResetMs) this.#attempts = 0;
+    if (engine.clock.now() - this.#since >= gapBackoffResetMs) this.#attempts = 0;
     while (!signal.aborted) {
       const attempt = this.#attempts++;
       try {
-        if (attempt > 0) await sleep(client.clock, client.delay(gapBackoff, attempt - 1), signal);
-        while (client.usable === void 0) {
-          await client.changed(signal);
+        if (attempt > 0) await sleep(engine.clock, engine.delay(gapBackoff, attempt - 1), signal);
+        while (engine.usable === void 0) {
+          await engine.changed(signal);
           signal.throwIfAborted();
         }
-        return await this.#register(client.usable, signal, { kind: "gap", reason, lost });
+        return await this.#register(engine.usable, signal, { kind: "gap", reason, lost });
       } catch (error) {
         const final = error instanceof FitzError && error.fromBroker && error.retry === "never";
         if (final && error.class !== "Unauthorized") this.#items.end(error);
@@ -4829,7 +5422,7 @@ var NoticeSubscription = class {
     if (result.value?.kind === "gap") {
       const { reason, lost: count2 } = result.value;
       const error = subscriptionLost(this.pattern, reason, count2);
-      this.#client.event({ name: "fitz.subscription.lost", route: this.pattern, count: count2, error });
+      this.#engine.event({ name: "fitz.subscription.lost", route: this.pattern, count: count2, error });
     }
     return result;
   }
@@ -4851,11 +5444,11 @@ var NoticeSubscription = class {
 
 // ../../generated/typescript/src/core/requests.ts
 function insist(session, op, request, attempt = 0) {
-  const { client } = session;
+  const { engine } = session;
   const arrived = (reply) => {
     const refusal = decodeRefusal(reply);
-    if (refusal === void 0 || !isTransient(refused(op.type, op.domain, refusal))) return;
-    client.later(client.delay(retryBackoff, attempt), () => insist(session, op, request, attempt + 1));
+    if (refusal === void 0 || !isTransient(refused(op, refusal))) return;
+    engine.later(engine.delay(retryBackoff, attempt), () => insist(session, op, request, attempt + 1));
   };
   session.post({ op, value: op.request.encode(request), arrived });
 }
@@ -4870,18 +5463,18 @@ function whenLate(op, undo) {
 
 // ../../generated/typescript/src/transfer/slots.ts
 var Slots = class extends Places {
-  #client;
+  #engine;
   #movedAt = -Infinity;
-  constructor(client) {
-    super(client.limits.transfers);
-    this.#client = client;
+  constructor(engine) {
+    super(engine.limits.transfers);
+    this.#engine = engine;
   }
   /** Restarts the timeout of every wait. */
   noteProgress() {
-    this.#movedAt = this.#client.clock.now();
+    this.#movedAt = this.#engine.clock.now();
   }
   limitWait(fail) {
-    const { clock, limits: limits2 } = this.#client;
+    const { clock, limits: limits2 } = this.#engine;
     const look = () => {
       const leftMs = this.#movedAt + limits2.requestTimeoutMs - clock.now();
       const limit = `all ${limits2.transfers} slots (sdk_attachments_max, the option transfers)`;
@@ -4900,17 +5493,14 @@ var Slots = class extends Places {
 // ../../generated/typescript/src/transfer/link.ts
 var atOnce = { labelled: () => {
 } };
-function linkOf(client) {
-  client.link ??= new Link(client);
-  return client.link;
-}
 function stalled(cause) {
   if (codeOf(cause) === "attachment.busy") return cause;
   const why = cause === void 0 ? "" : `: ${textOf(cause)}`;
   return failure("request.timeout", `the transfer makes no progress${why}`, cause, "rejected");
 }
 var Link = class {
-  client;
+  static id = "transfer";
+  engine;
   /** How many transfers are moving blocks. */
   flows = 0;
   // Separate limits, so that no transfer waits for its own other end, and no large body for an attachment.
@@ -4926,19 +5516,19 @@ var Link = class {
   #leaving;
   #stopTimer = () => {
   };
-  constructor(client) {
-    this.client = client;
+  constructor(engine) {
+    this.engine = engine;
   }
   /** Runs a transfer as an operation, and keeps the session open meanwhile. */
   run(name, route, signal, body) {
-    const { client } = this;
-    return client.operation({ name, domain: attachmentDrop.domain }, route, async () => {
-      client.require(Capability.transfer);
+    const { engine } = this;
+    return engine.operation({ name, domain: attachmentDrop.domain }, route, async () => {
+      engine.require(Capability.transfer);
       this.#running++;
       this.#stopTimer();
       let transfer;
       try {
-        return await underBoth(client.life, signal, (either) => {
+        return await underBoth(engine.life, signal, (either) => {
           transfer = { link: this, name, route, signal: either };
           return body(transfer);
         });
@@ -4952,7 +5542,7 @@ var Link = class {
   /** Waits for a slot, which the transfer keeps until it ends. */
   async takeSlot(transfer, kind, isBody) {
     const key2 = kind + isBody;
-    this.#slots[key2] ??= new Slots(this.client);
+    this.#slots[key2] ??= new Slots(this.engine);
     await this.#slots[key2].enter(transfer.signal);
     transfer.slots = this.#slots[key2];
   }
@@ -4966,18 +5556,18 @@ var Link = class {
   }
   /** Returns the session, or dials until the request timeout. */
   async session(signal) {
-    const { client } = this;
-    const { clock } = client;
-    const until = clock.now() + client.limits.requestTimeoutMs;
+    const { engine } = this;
+    const { clock } = engine;
+    const until2 = clock.now() + engine.limits.requestTimeoutMs;
     let cause;
     for (let attempt = 0; ; attempt++) {
       signal.throwIfAborted();
       if (this.#live !== void 0) return this.#live;
-      if (attempt > 1) await sleep(clock, client.delay(retryBackoff, attempt - 2), signal);
-      if (clock.now() >= until) throw stalled(cause);
+      if (attempt > 1) await sleep(clock, engine.delay(retryBackoff, attempt - 2), signal);
+      if (clock.now() >= until2) throw stalled(cause);
       try {
         if (this.#live === void 0) this.#dialing ??= this.#dial();
-        if (this.#dialing !== void 0) await atMost(clock, until - clock.now(), this.#dialing, signal);
+        if (this.#dialing !== void 0) await atMost(clock, until2 - clock.now(), this.#dialing, signal);
       } catch (error) {
         if (signal.aborted || codeOf(error) !== "conn.refused") throw error;
         cause = error;
@@ -4987,8 +5577,8 @@ var Link = class {
   async #dial() {
     this.#issuer = void 0;
     try {
-      const session = await this.client.dialSecond(this.#ticket.bind(this));
-      if (this.client.life.aborted) return session.end(this.client.life.reason);
+      const session = await this.engine.dialSecond(this.#ticket.bind(this));
+      if (this.engine.life.aborted) return session.end(this.engine.life.reason);
       this.#session = session;
       this.#goingAway = false;
       void session.leaving.promise.then(() => {
@@ -5005,22 +5595,24 @@ var Link = class {
   }
   /** Asks the main session for its ticket, unless the broker has none or needs none (T-53). */
   async #ticket(main, signal) {
-    if (!main.hasToken || !this.client.offers(Capability.tickets)) return void 0;
+    if (!main.hasToken || !this.engine.offers(Capability.tickets)) return void 0;
     if (main.over !== void 0) throw failure("conn.refused", "no main session");
     this.#issuer = main;
     return (await main.exchange(attachmentTicket, {}, signal, atOnce)).ticket;
   }
   /** Ends the session with its ticket, which the broker may notice only later. It outlasts a GOAWAY (T-52). */
-  mainEnded(main) {
-    if (main === this.#issuer && !main.warned) this.#live?.end(failure("conn.lost", "the main session has ended"));
+  ended(main) {
+    if (main !== this.#issuer || main.warned || this.engine.life.aborted) return;
+    this.#live?.end(failure("conn.lost", "the main session has ended"));
   }
   /** Cancels a pipe or an unfinished upload, and does not wait. Without a session the broker's idle limit does that. */
   drop(id) {
     if (this.#live !== void 0) insist(this.#live, attachmentDrop, { id });
   }
   /** Ends a session with an earlier broker process, which may be frozen or unreachable. */
-  lifetimeChanged(lifetime) {
-    if (this.#live?.lifetime !== lifetime) this.#live?.end(failure("conn.lost", "the broker has restarted"));
+  opened({ lifetime }, restarted) {
+    if (restarted && this.#live?.lifetime !== lifetime)
+      this.#live?.end(failure("conn.lost", "the broker has restarted"));
   }
   /** Plans the end of a session that no transfer uses. */
   #rest() {
@@ -5030,7 +5622,7 @@ var Link = class {
     this.#stopTimer();
     if (this.#live === void 0) return;
     if (this.#goingAway) this.#leave();
-    else this.#stopTimer = this.client.clock.setTimer(sdkTransferIdleMs, () => this.#leave());
+    else this.#stopTimer = this.engine.clock.setTimer(sdkTransferIdleMs, () => this.#leave());
   }
   #leave() {
     this.#leaving = this.#live?.leave(failure("conn.closed", "the client was closed")) ?? this.#leaving;
@@ -5085,7 +5677,7 @@ var Flow = class {
     return this.size > 0 && (this.#sent[0]?.result !== void 0 || this.#session.over !== void 0);
   }
   send(request) {
-    const { clock } = this.#session.client;
+    const { clock } = this.#session.engine;
     const sentAt = clock.now();
     const sent = {
       request,
@@ -5106,9 +5698,9 @@ var Flow = class {
   /** Returns the reply to the oldest request. */
   async next() {
     const { link: link2, signal, slots } = this.#transfer;
-    const { client } = link2;
-    const { clock, limits: limits2 } = client;
-    const until = clock.now() + limits2.requestTimeoutMs;
+    const { engine } = link2;
+    const { clock, limits: limits2 } = engine;
+    const until2 = clock.now() + limits2.requestTimeoutMs;
     for (let attempt = 0; ; attempt++) {
       const oldest2 = this.#sent[0];
       if (oldest2.result === void 0) {
@@ -5126,8 +5718,8 @@ var Flow = class {
       const error = isUnsent(result.error) ? this.#session.over : result.error;
       if (this.#pipe) throw error;
       if (!isResumable(error)) throw error instanceof FitzError ? changed(error, { outcome: "rejected" }) : error;
-      if (clock.now() >= until) throw stalled(error);
-      if (attempt > 0) await sleep(clock, client.delay(retryBackoff, attempt - 1), signal);
+      if (clock.now() >= until2) throw stalled(error);
+      if (attempt > 0) await sleep(clock, engine.delay(retryBackoff, attempt - 1), signal);
       this.#session = await link2.session(signal);
       for (const { request } of this.#sent.splice(0)) this.send(request);
     }
@@ -5144,7 +5736,7 @@ async function copy(transfer, { id, size: size2 }, pipe, emit) {
     for (let block = 0, asked = 0; !whole; block++) {
       for (; !flow2.full && asked * attachmentBlockBytes <= total; asked++) flow2.send({ id, block: asked });
       const { crc, data } = await flow2.next();
-      if (crc !== link2.client.platform.crc32(data, block)) {
+      if (crc !== link2.engine.platform.crc32(data, block)) {
         throw ownRefusal("attachment.corrupt", `block ${block} does not match its checksum`);
       }
       if (size2 > 0 && data.length !== Math.min(total - block * attachmentBlockBytes, attachmentBlockBytes)) {
@@ -5158,19 +5750,19 @@ async function copy(transfer, { id, size: size2 }, pipe, emit) {
     if (pipe && !whole) link2.drop(id);
   }
 }
-function read(client, route, payload, signal, emit, isBody = false, pipe = payload.size === 0n) {
-  return linkOf(client).run("attachment.download", route, signal, async (transfer) => {
+function read(engine, route, payload, signal, emit, isBody = false, pipe = payload.size === 0n) {
+  return engine.service(Link).run("attachment.download", route, signal, async (transfer) => {
     if (!pipe) await transfer.link.takeSlot(transfer, "download", isBody);
     await copy(transfer, payload, pipe, emit);
   });
 }
-function download(client, attachment, signal) {
+function download(engine, attachment, signal) {
   const blocks = new Sequence(signal, (emit, either) => {
     const payload = checked("attachment.download", "", () => {
-      if (client.closed !== void 0) throw client.closed;
+      if (engine.closed !== void 0) throw engine.closed;
       return checkAttachment(attachment);
     });
-    return read(client, "", payload, either, emit);
+    return read(engine, "", payload, either, emit);
   });
   return new ReadableStream(
     {
@@ -5257,8 +5849,8 @@ var Blocks = class {
 // ../../generated/typescript/src/transfer/upload.ts
 async function create(transfer, pipe) {
   const { link: link2, route, signal } = transfer;
-  const { client } = link2;
-  const until = client.clock.now() + client.limits.requestTimeoutMs;
+  const { engine } = link2;
+  const until2 = engine.clock.now() + engine.limits.requestTimeoutMs;
   const more = { ...atOnce, arrived: whenLate(attachmentCreate, ({ id }) => link2.drop(id)) };
   for (let attempt = 0; ; attempt++) {
     const session = await link2.session(signal);
@@ -5268,9 +5860,9 @@ async function create(transfer, pipe) {
     } catch (error) {
       signal.throwIfAborted();
       if (!isResumable(error)) throw error instanceof FitzError ? changed(error, { outcome: "rejected" }) : error;
-      if (client.clock.now() >= until) throw stalled(error);
+      if (engine.clock.now() >= until2) throw stalled(error);
     }
-    await sleep(client.clock, client.delay(contentionBackoff, attempt), signal);
+    await sleep(engine.clock, engine.delay(contentionBackoff, attempt), signal);
   }
 }
 async function fill(transfer, { session, key: key2, pipe }, blocks) {
@@ -5279,7 +5871,7 @@ async function fill(transfer, { session, key: key2, pipe }, blocks) {
     for (let block = 0; ; block++) {
       const data = await orAbort(blocks.current, transfer.signal);
       while (flow2.full || flow2.ready) await flow2.next();
-      flow2.send({ key: key2, block, crc: session.client.platform.crc32(data, block), data });
+      flow2.send({ key: key2, block, crc: session.engine.platform.crc32(data, block), data });
       if (data.length < attachmentBlockBytes) {
         while (flow2.size > 0) await flow2.next();
         return BigInt(block * attachmentBlockBytes + data.length);
@@ -5290,8 +5882,8 @@ async function fill(transfer, { session, key: key2, pipe }, blocks) {
     flow2.end();
   }
 }
-function upload(client, route, source2, signal, isBody) {
-  return linkOf(client).run("attachment.upload", route, signal, async (transfer) => {
+function upload(engine, route, source2, signal, isBody) {
+  return engine.service(Link).run("attachment.upload", route, signal, async (transfer) => {
     const { link: link2 } = transfer;
     const blocks = new Blocks(source2);
     try {
@@ -5314,324 +5906,22 @@ async function store(transfer, blocks) {
 }
 
 // ../../generated/typescript/src/client.ts
-var failoverSessionMs = 1e3;
 var Client = class {
   /** The operations on leases. */
   lease;
   /** @internal */
-  clock;
-  /** @internal */
-  limits;
-  /** @internal */
-  owner;
-  /** @internal */
-  serviceName;
-  /** @internal */
-  hooks;
-  /** @internal */
-  platform;
-  /** The addresses in errors and telemetry. @internal */
-  server;
-  /** @internal */
-  counts = {
-    unknownRecords: 0,
-    lateReplies: 0
-  };
-  /** Of observers (OB-29). @internal */
-  listings = new Places(sdkListParallelMax);
-  /** @internal */
-  observers = /* @__PURE__ */ new Set();
-  /** Until their last handler has ended. @internal */
-  workers = /* @__PURE__ */ new Set();
-  /** Aborts with the first error that stops a consumer. @internal */
-  consumerFailed = new AbortController();
-  /** Made by the first domain that needs it. @internal */
-  window;
-  /** Made by the first transfer. @internal */
-  link;
-  /** @internal */
-  writes = new Writes();
-  /** @internal */
-  outboxes = /* @__PURE__ */ new Set();
-  /** @internal */
-  outboxLosses = {
-    unknown: 0,
-    unsent: 0,
-    dropped: 0
-  };
-  /** Why outboxes take no more messages. @internal */
-  finishing;
-  /** By the type of their requests. @internal */
-  senders = /* @__PURE__ */ new Map();
+  engine;
   /** The operations of domains that are imports of their own, by name. @internal */
   domains = /* @__PURE__ */ new Map();
-  #options;
-  #addresses;
-  #random;
-  #life = new AbortController();
-  #readers = /* @__PURE__ */ new Set();
-  #waiting = /* @__PURE__ */ new Set();
-  // for a session
-  #status = { state: "connecting", sessions: 0 };
-  #current;
-  // for new calls
-  #latest;
-  // also while it takes no new calls
-  #reached;
-  // of the latest session
-  #closed;
-  // why no new call begins any more
-  #closing;
-  #running;
-  #queued = 0;
-  // requests that wait to be sent
-  #queuedBytes = 0;
-  #asking;
-  // while the source of tokens runs
-  #token = "";
-  // the last one
-  #again = false;
-  // it is sent once more
-  #refusals = 0;
-  // of tokens in a row
+  #runUntilSignal;
   /** Clients are made by `connect`. @internal */
-  constructor(platform2, url, options) {
-    this.platform = platform2;
-    this.#options = options;
-    this.hooks = options.hooks;
-    this.#addresses = parseAddresses(url || platform2.url || defaultUrl);
-    this.server = this.#addresses.map(endpointOf).join();
-    this.clock = options.clock ?? platform2.clock;
-    this.limits = limitsOf(options);
-    this.#random = options.random ?? Math.random;
-    this.owner = checkOwner(options.ownerId ?? `${platform2.host}-${randomHex(8)}`);
-    this.serviceName = checkServiceName(options.serviceName ?? "");
-    this.lease = new LeaseClient(this);
+  constructor(platform2, url, options, runUntilSignal) {
+    const barrier = { op: noticeUnsubscribe, value: noticeUnsubscribe.request.encode({ subscriptionId: 0n }) };
+    this.engine = new Engine(platform2, url, options, { leave, barrier });
+    this.engine.service(LeaseService);
+    this.lease = new LeaseClient(this.engine);
+    this.#runUntilSignal = runUntilSignal;
   }
-  /** Opens the first session. @internal */
-  async start() {
-    const { signal, waitForBroker } = this.#options;
-    const stop = onAbort(signal, () => this.#life.abort(signal?.reason));
-    try {
-      let session;
-      try {
-        session = await this.#dial();
-      } catch (error) {
-        if (!waitForBroker || codeOf(error) === "config.invalid") throw error;
-        session = await this.#redial(error, 0);
-      }
-      if (this.life.aborted) {
-        session.end(this.life.reason);
-        throw this.life.reason;
-      }
-      this.#open(session);
-      this.#running = this.#run(session);
-      const stopLooking = this.platform.page?.onAwake(() => {
-        for (const lease of this.#latest?.leases ?? []) lease.look();
-      });
-      this.life.addEventListener("abort", () => stopLooking?.(), { once: true });
-      return this;
-    } catch (error) {
-      this.#life.abort(error);
-      throw named("connect", this.server, error);
-    } finally {
-      stop();
-    }
-  }
-  /** Keeps a session until the client is closed. */
-  async #run(session) {
-    let previous = session.lifetime;
-    for (let failures = 0; !this.life.aborted; failures++) {
-      const opened = this.clock.now();
-      const reason = await this.#stay(session);
-      if (this.#current === session) this.#current = void 0;
-      if (this.life.aborted) return;
-      this.#setStatus({ state: "reconnecting", reason });
-      this.link?.mainEnded(session);
-      await session.leave(reason);
-      this.event({ name: "fitz.connection_lost", error: reason });
-      const enoughMs = session.lifetime === previous ? reconnectBackoffResetMs : failoverSessionMs;
-      if (this.clock.now() - opened >= enoughMs) failures = 0;
-      previous = session.lifetime;
-      try {
-        session = await this.#redial(reason, failures);
-      } catch {
-        return;
-      }
-      if (this.#closing !== void 0) return session.leave(this.#closed);
-      this.#open(session);
-    }
-  }
-  /** Waits until a session has ended or is to be left, and returns why. */
-  async #stay(session) {
-    const announced = await Promise.race([session.leaving.promise, session.ended.promise.then(() => void 0)]);
-    return session.over ?? this.#depart(session, announced);
-  }
-  /** Finishes what is running in a session that the broker will close, within its grace period (W-67). */
-  async #depart(session, { graceMs, reason: text }) {
-    const reason = failure("conn.goaway", `the broker is shutting down: ${hide(text, this.#token)}`);
-    this.#setStatus({ state: "draining", reason });
-    const end = this.clock.now() + graceMs;
-    session.taking = false;
-    if (this.workers.size > 0) {
-      await this.#until(session, graceMs, Promise.all([...this.workers].map((worker) => worker.retire())));
-    }
-    if (this.#current === session) this.#current = void 0;
-    if (session.over === void 0) {
-      await this.#until(session, Math.max(end - this.clock.now(), 0), Promise.all([session.quiet(), this.#confirm()]));
-    }
-    return session.over ?? reason;
-  }
-  /** Has the broker confirm what it does not answer, before a session is left (N-12). */
-  async #confirm() {
-    await this.window?.confirm("told");
-  }
-  /** Waits until something has happened, at most for so long and as long as the session lives. */
-  #until(session, ms, happened) {
-    const { promise } = session.ended;
-    return atMost(this.clock, ms, happened === void 0 ? promise : Promise.race([promise, happened]));
-  }
-  /** Makes a session the current one. */
-  #open(session) {
-    if (session.lifetime !== this.#latest?.lifetime) {
-      this.writes.lifetimeChanged();
-      this.link?.lifetimeChanged(session.lifetime);
-    }
-    this.#current = this.#latest = session;
-    const sessions = this.#status.sessions + 1;
-    this.#setStatus({ state: "ready", sessions, brokerLifetime: session.lifetime });
-    this.event({ name: "fitz.connected", count: sessions });
-    for (const worker of this.workers) worker.sessionChanged?.();
-    this.#wake();
-  }
-  /** Lets calls that wait for a session look again. */
-  #wake() {
-    for (const waiting of this.#waiting) waiting.resolve();
-    this.#waiting.clear();
-    this.window?.wake();
-  }
-  /** Opens a session after a failure, however many attempts it takes. */
-  async #redial(reason, failures) {
-    for (; ; failures++) {
-      const refused2 = codeOf(reason) === "auth.rejected";
-      const delay = refused2 ? this.delay(tokenBackoff, this.#refusals - 1) : this.delay(reconnectBackoff, failures);
-      await sleep(this.clock, delay, this.life);
-      try {
-        return await this.#dial();
-      } catch (error) {
-        if (this.life.aborted) throw error;
-        reason = error;
-        this.event({ name: "fitz.connect_failed", error, count: failures + 1 });
-        this.#setStatus({ state: this.#status.state, reason });
-      }
-    }
-  }
-  /** Returns the delay before an attempt, counted from 0. Half of it is random. @internal */
-  delay({ firstMs, capMs, factor }, attempt) {
-    const delay = Math.min(firstMs * factor ** attempt, capMs);
-    return (delay + this.#random() * delay) / 2;
-  }
-  /** Returns a time with a relative spread. @internal */
-  spread(ms, jitter) {
-    return ms * (1 + jitter * (2 * this.#random() - 1));
-  }
-  /** Opens the session that carries transfers. Without a ticket it asks the token source. @internal */
-  dialSecond(tickets) {
-    return this.#dial(tickets);
-  }
-  /** Opens a session, within the connect timeout. */
-  async #dial(tickets) {
-    const second = tickets !== void 0;
-    const life = this.life;
-    const attempt = new AbortController();
-    const stopTimer = this.clock.setTimer(
-      this.limits.connectTimeoutMs,
-      () => attempt.abort(new Error("no session within the connect timeout: is this the port of a broker for this scheme?"))
-    );
-    const stopSignal = onAbort(life, () => attempt.abort(life.reason));
-    try {
-      const session = await this.#attempt(attempt.signal, second, tickets);
-      if (!second) this.#refused(void 0);
-      return session;
-    } catch (error) {
-      if (!second) this.#refused(error);
-      if (life.aborted) throw life.reason;
-      switch (codeOf(error)) {
-        case "config.invalid":
-        case "auth.rejected":
-        case "conn.unsupported":
-        case "conn.refused":
-          throw error;
-      }
-      throw failure("conn.refused", hide(error, this.#token), error);
-    } finally {
-      stopTimer();
-      stopSignal();
-    }
-  }
-  /** Counts refusals of tokens. One that the broker may accept later is sent once more. */
-  #refused(error) {
-    const refused2 = error instanceof FitzError && error.code === "auth.rejected";
-    this.#refusals = refused2 ? this.#refusals + 1 : 0;
-    this.#again = refused2 && !this.#again && error.retry === "backoff";
-  }
-  async #attempt(signal, second, tickets) {
-    const addresses = second ? this.#nearestFirst : this.#addresses;
-    if (this.#options.dial === void 0) addresses.forEach(this.platform.check);
-    else if (addresses.some(({ pin }) => pin)) throw invalid("address: the option dial cannot check a pinned key");
-    const ticket = tickets && await tickets(this.#latest, signal);
-    if (ticket === void 0 && (second || !this.#again)) this.#token = await this.#askToken(signal);
-    const enter = this.#enter.bind(this, second, ticket ?? this.#token);
-    const course = { addresses, previous: second ? void 0 : this.#reached, clock: this.clock, enter };
-    const [session, reached] = await race(course, signal);
-    if (!second) this.#reached = reached;
-    return session;
-  }
-  /** The target of the latest session, then the other addresses. A name stays, because it may have further targets. */
-  get #nearestFirst() {
-    const reached = this.#reached;
-    return [reached, ...this.#addresses.filter((_, member) => member !== reached.member || reached.ip !== void 0)];
-  }
-  /** Resolves the name of a target, or opens a session at it. */
-  async #enter(second, token, target, signal) {
-    const { dial = this.platform.dial } = this.#options;
-    const ips = dial === this.platform.dial && target.ip === void 0 && this.platform.lookup?.(target.host);
-    if (ips) return ips;
-    const session = new Session(this, token, second);
-    onAbort(signal, () => session.end(signal.reason));
-    const transport = await dial(target, session, { maxFrame: this.limits.maxFrame, signal });
-    try {
-      await session.greet(transport);
-      return session;
-    } catch (error) {
-      transport.close();
-      if (codeOf(error) !== "conn.lost") throw error;
-      const causes = "a listener with TLS, no broker behind a proxy, another service at this port, or a broker older than this SDK";
-      throw failure("conn.refused", `${causes}: ${error.text}`, error);
-    }
-  }
-  /**
-   * Asks the source for the token of the next session. A source that does not answer in time is left alone, and not asked
-   * again before it has answered.
-   */
-  async #askToken(signal) {
-    const { token = "" } = this.#options;
-    if (typeof token !== "function") return checkToken(token);
-    try {
-      while (this.#asking !== void 0) await orAbort(this.#asking, signal).catch(() => signal.throwIfAborted());
-      const asking = (async () => checkToken(await token({ signal })))();
-      this.#asking = asking;
-      const over = () => {
-        this.#asking = void 0;
-      };
-      asking.then(over, over);
-      return await orAbort(asking, signal);
-    } catch (error) {
-      if (signal.aborted) throw failure("conn.refused", "token source: it timed out");
-      throw failure("conn.refused", `token source: ${hide(error, this.#token)}`);
-    }
-  }
-  // Calls.
   /**
    * Applies all parts of a commit or none, and returns after the fsync with one result for each part: a version, an
    * offset or a message ID. It waits for other writers of its keyspaces and streams, at most for the request timeout.
@@ -5640,8 +5930,8 @@ var Client = class {
    * the outcome `unknown`, and after the reason of the signal, the commit may have been applied.
    */
   async commit(commit, options = {}) {
-    const signal = signalOf(options, this);
-    return await checkCommit(commit).applyIn(this, signal);
+    const signal = signalOf(options, this.engine);
+    return await checkCommit(commit).applyIn(this.engine, signal);
   }
   /**
    * Stores a payload of any size for a route of a queue, keyspace or stream, and returns it as an attachment. Send that
@@ -5651,9 +5941,9 @@ var Client = class {
    * `attachment.not_found` if the broker restarts.
    */
   async upload(route, source2, options = {}) {
-    const signal = signalOf(options, this);
-    if (this.#closed !== void 0) throw named("attachment.upload", route, this.#closed);
-    return await upload(this, route, source2, signal, false);
+    const signal = signalOf(options, this.engine);
+    if (this.engine.closed !== void 0) throw named("attachment.upload", route, this.engine.closed);
+    return await upload(this.engine, route, source2, signal, false);
   }
   /**
    * Returns the content of an attachment. The transfer starts with the first read, is never far ahead of the reader, and
@@ -5662,8 +5952,8 @@ var Client = class {
    * Read it to the end or cancel it. The attachment of a call can be read once, and does not resume.
    */
   download(attachment, options = {}) {
-    const signal = signalOf(options, this);
-    return download(this, attachment, signal);
+    const signal = signalOf(options, this.engine);
+    return download(this.engine, attachment, signal);
   }
   /**
    * Waits until every write that has succeeded so far, including buffered ones, has reached a level. It rejects with
@@ -5671,173 +5961,41 @@ var Client = class {
    * sync has covered, it rejects once with `conn.lost` and the outcome `unknown`.
    */
   sync(level, options = {}) {
-    const signal = signalOf(options, this);
-    return this.writes.sync(this, level, signal);
+    const signal = signalOf(options, this.engine);
+    return this.engine.service(Writes).sync(this.engine, level, signal);
   }
-  /** Reports whether the broker of the latest session has a capability. @internal */
-  offers(capability) {
-    return ((this.#latest?.hello.capabilities ?? 0) & capability) !== 0;
-  }
-  /** Throws unless the broker of the latest session has a capability. @internal */
-  require(capability) {
-    this.#latest?.require(capability);
-  }
-  /** The largest transport message that the broker of the latest session takes. @internal */
-  get frameBytesMax() {
-    return this.#latest?.hello.lifecycle?.maxFrameBytes || Infinity;
-  }
-  /** Aborts when the client is closed. @internal */
-  get life() {
-    return this.#life.signal;
-  }
-  /** Why no new call begins any more. @internal */
-  get closed() {
-    return this.#closed;
-  }
-  /** The session for new calls. @internal */
-  get usable() {
-    return this.#current?.over === void 0 ? this.#current : void 0;
-  }
-  /** The session that has not ended, also while it takes no new calls. @internal */
-  get live() {
-    return this.#latest?.over === void 0 ? this.#latest : void 0;
-  }
-  /**
-   * Returns the session for new calls, or waits for one, at most for the request timeout behind that wait. @internal
-   */
-  async ready(signal, bytes = () => 0, waitMs = 0) {
-    signal?.throwIfAborted();
-    if (this.#closed === void 0 && this.usable !== void 0) return this.usable;
-    const leave = this.enqueue(bytes());
-    const late = new AbortController();
-    const stopTimer = this.clock.setTimer(waitMs + this.limits.requestTimeoutMs, () => late.abort());
-    const stopSignal = onAbort(signal, () => late.abort());
-    try {
-      for (; ; ) {
-        if (this.#closed !== void 0) throw this.#closed;
-        if (this.usable !== void 0) return this.usable;
-        if (signal?.aborted) throw signal.reason;
-        if (late.signal.aborted) throw failure("request.timeout", "no session", void 0, "rejected");
-        await this.changed(late.signal);
-      }
-    } finally {
-      stopTimer();
-      stopSignal();
-      leave();
-    }
-  }
-  /** Waits until there may be another session, or until the signal aborts. @internal */
-  async changed(signal) {
-    const turn = new Deferred();
-    this.#waiting.add(turn);
-    const stop = onAbort(signal, () => turn.resolve());
-    await turn.promise;
-    this.#waiting.delete(turn);
-    stop();
-  }
-  /** Reports whether one more request that waits to be sent exceeds the limits. @internal */
-  isFull(bytes) {
-    return this.#queued >= this.limits.queue || this.#queuedBytes + bytes > this.limits.queueBytes;
-  }
-  /** Counts a request that waits to be sent. A connected client lets it wait beyond the default limits. @internal */
-  enqueue(bytes) {
-    if (this.#closed !== void 0) throw this.#closed;
-    const strict = this.usable === void 0 || (this.#options.queue ?? this.#options.queueBytes) !== void 0;
-    if (strict && this.isFull(bytes)) throw overloaded();
-    this.#queued++;
-    this.#queuedBytes += bytes;
-    return () => {
-      this.#queued--;
-      this.#queuedBytes -= bytes;
-    };
-  }
-  /**
-   * Carries out an operation in whatever session there is. One that changes nothing is tried again when it fails for a
-   * reason that passes (errors.md section 2). @internal
-   */
-  async exchange(op, request, signal, more) {
-    for (let attempt = 1; ; ) {
-      try {
-        const session = await this.ready(signal, () => encode(op, request).length);
-        return await session.exchange(op, request, signal, more);
-      } catch (error) {
-        signal?.throwIfAborted();
-        if (isUnsent(error)) continue;
-        const again = error instanceof FitzError && (error.retry === "backoff" || error.retry === "reconnect");
-        if (!again || !op.readOnly || attempt >= retryAttempts) throw error;
-      }
-      await this.pause(this.delay(retryBackoff, attempt - 1), signal);
-      attempt++;
-    }
-  }
-  /** Calls the hook around an operation, and names the operation in its error. @internal */
-  async operation(op, route, run) {
-    const name = op.name;
-    const info = { name, domain: op.domain, route, server: this.server };
-    const done = callHook(() => this.hooks?.begin?.(info));
-    let error;
-    try {
-      return await run(info);
-    } catch (problem) {
-      error = named(name, route, problem);
-      throw error;
-    } finally {
-      callHook(() => typeof done === "function" && done(error));
-    }
-  }
-  /** Calls the hook for something that has happened, when what caused it is done. @internal */
-  event(event) {
-    const { hooks } = this;
-    if (hooks?.event !== void 0) queueMicrotask(() => hooks.event?.(event));
-  }
-  /** Waits for so long, unless the signal aborts or the client is closed. @internal */
-  pause(ms, signal) {
-    return underBoth(this.life, signal, (either) => sleep(this.clock, ms, either));
-  }
-  /** Calls fn after a delay, unless the client has been closed. @internal */
-  later(ms, fn) {
-    sleep(this.clock, ms, this.life).then(fn, () => {
-    });
-  }
-  // State and end.
   /** The current state. */
   get status() {
-    return this.#status;
-  }
-  #setStatus(now) {
-    if (this.#status.state === "closed") return;
-    this.#status = { sessions: this.#status.sessions, ...now };
-    for (const reader of this.#readers) reader.put([this.#status]);
-    if (now.state === "closed") for (const reader of this.#readers) reader.end();
+    return this.engine.status;
   }
   /**
    * Yields the current state and then every change, until the client is closed. A reader that falls behind misses the
    * oldest changes and sees how many.
    */
   statusChanges(options = {}) {
-    const signal = signalOf(options, this);
-    return follow(
-      this.#readers,
-      this.limits.statusEvents,
-      () => this.#status,
-      () => this.#status.state === "closed",
-      signal
-    );
+    return this.engine.statusChanges(signalOf(options, this.engine));
   }
   /** What the client is at work on. */
   stats() {
-    const session = this.#latest;
-    const idle = { pending: 0, givenUp: 0, registrations: 0, buffered: 0 };
+    const { engine } = this;
+    const session = engine.live;
+    const { pending = 0, givenUp = 0, registrations = 0, buffered = 0 } = session?.work ?? {};
+    const calls = session && engine.started("rpc")?.calls.get(session);
+    const { held, acquiring } = engine.service(LeaseService);
+    const { unknown = 0, unsent = 0, dropped = 0 } = engine.started("queue")?.outboxLosses ?? {};
     return {
-      ...session === void 0 || session.over !== void 0 ? idle : session.work,
-      queued: this.#queued + (session?.held ?? 0),
-      leases: session?.leases.size ?? 0,
-      acquiring: this.lease.acquiring,
-      sessions: this.#status.sessions,
-      ...this.counts,
-      outboxUnknown: this.outboxLosses.unknown,
-      outboxUnsent: this.outboxLosses.unsent,
-      outboxDropped: this.outboxLosses.dropped
+      pending: pending + (calls?.outgoing.size ?? 0),
+      givenUp,
+      registrations: registrations + (calls?.enlisted.size ?? 0),
+      buffered,
+      queued: engine.queued + (session?.held ?? 0),
+      leases: held.size,
+      acquiring,
+      sessions: engine.status.sessions,
+      ...engine.counts,
+      outboxUnknown: unknown,
+      outboxUnsent: unsent,
+      outboxDropped: dropped
     };
   }
   /**
@@ -5846,22 +6004,8 @@ var Client = class {
    * `config.invalid`.
    */
   async runUntilSignal() {
-    if (this.platform.runUntilSignal === void 0) throw invalid("a browser has no signals: call drain");
-    await this.platform.runUntilSignal(this);
-  }
-  /** Abandons the messages that outboxes still hold. @internal */
-  closeOutboxes(reason) {
-    for (const outbox of this.outboxes) outbox.close(reason);
-  }
-  #drainOutboxes(reason) {
-    return Promise.all([...this.outboxes].map((outbox) => outbox.drain(reason)));
-  }
-  /** Lets nothing new begin, and closes the observers and workers. */
-  #refuse() {
-    this.#closed ??= failure("conn.closed", "the client was closed");
-    this.finishing = this.#closed;
-    this.#wake();
-    return Promise.all([...this.observers, ...this.workers].map((open) => open.close()));
+    if (this.#runUntilSignal === void 0) throw invalid("a browser has no signals: call drain");
+    await this.#runUntilSignal(this.engine);
   }
   /**
    * Closes the client in order: its workers and consumers are drained, and then its outboxes; then nothing new begins,
@@ -5870,35 +6014,7 @@ var Client = class {
    * given up.
    */
   async drain(options = {}) {
-    const signal = signalOf(options, this);
-    if (this.#latest !== void 0) this.#latest.taking = false;
-    if (this.workers.size > 0) {
-      const drained = Promise.all([...this.workers].map((worker) => worker.drain()));
-      await underBoth(this.life, signal, (either) => orAbort(drained, either)).catch(() => {
-      });
-    }
-    const closed = failure("conn.closed", "the client was closed");
-    this.finishing ??= closed;
-    if (this.outboxes.size > 0) {
-      await orAbort(this.#drainOutboxes(closed), signal).catch(() => this.closeOutboxes(closed));
-    }
-    void this.#refuse();
-    this.#setStatus({ state: "draining" });
-    const session = this.live;
-    if (session !== void 0) {
-      await orAbort(Promise.race([session.quiet(), session.ended.promise]), signal).catch(() => {
-      });
-    }
-    if (this.offers(Capability.transfer)) await orAbort(this.#transfersEnded(), signal).catch(() => {
-    });
-    await orAbort(this.close(), signal);
-  }
-  /** Waits until no transfer runs. A reply or a transfer may lead to another one, which starts in the same turn. */
-  async #transfersEnded() {
-    do {
-      await this.link?.idle;
-      await new Promise(nextTurn);
-    } while (this.link?.idle !== void 0);
+    await drain(this.engine, signalOf(options, this.engine));
   }
   /**
    * Releases the client's leases and its consumers' messages, flushes its outboxes if it is connected, and ends its
@@ -5906,76 +6022,12 @@ var Client = class {
    * called again; calls that are running fail with `conn.closed`.
    */
   close() {
-    this.#closing ??= this.#close();
-    return this.#closing;
-  }
-  async #close() {
-    const released2 = this.#refuse();
-    const closed = this.#closed;
-    const session = this.#latest;
-    const most = this.limits.closeTimeoutMs / 2;
-    if (session !== void 0) {
-      const confirmed = Promise.all([released2, this.#confirm()]);
-      const flushed = this.#until(session, most * 1.5, this.#drainOutboxes(closed));
-      await Promise.all([this.#release(session, most), this.#until(session, most, confirmed), flushed]);
-    }
-    this.closeOutboxes(closed);
-    this.#life.abort(closed);
-    await Promise.all([session?.leave(closed), this.link?.close()]);
-    await this.#running;
-    this.#setStatus({ state: "closed", reason: closed });
-  }
-  /** Releases what a session holds. It waits at most for that time, and no longer than the leases would last. */
-  async #release(session, most) {
-    const leases = [...session.leases];
-    const left = Math.max(0, ...leases.map((lease) => lease.deadline - this.clock.now()));
-    const released2 = leases.map((lease) => lease.release(this.#closed)?.catch(() => {
-    }));
-    if (leases.length > 0)
-      await this.#until(
-        session,
-        Math.min(most, left),
-        Promise.all(released2).then(() => {
-        })
-      );
+    return close(this.engine);
   }
   [Symbol.asyncDispose]() {
     return this.close();
   }
 };
-function checkCommit(commit) {
-  if (typeof commit?.applyIn === "function") return commit;
-  throw named("commit", "", invalid("commit must be a Commit"));
-}
-function callHook(hook) {
-  try {
-    return hook();
-  } catch (error) {
-    queueMicrotask(() => {
-      throw error;
-    });
-    return void 0;
-  }
-}
-function randomHex(bytes) {
-  const random = crypto.getRandomValues(new Uint8Array(bytes));
-  return Array.from(random, (byte) => byte.toString(16).padStart(2, "0")).join("");
-}
-function follow(readers, max, current, over, signal) {
-  return listen(
-    readers,
-    max,
-    (unread, items) => {
-      const [oldest2, next2, ...rest] = [...unread, ...items];
-      return [{ ...next2, missed: (oldest2.missed ?? 0) + 1 }, ...rest];
-    },
-    (stream) => {
-      stream.put([current()]);
-      if (over()) stream.end();
-    },
-    signal
-  );
-}
 
 // ../../generated/typescript/src/core/websocket.ts
 var normalClosure = 1e3;
@@ -5989,7 +6041,7 @@ async function openWebSocket(socket, receiver, { maxFrame: maxFrame2, signal }) 
     over = true;
     receiver.closed(cause);
   };
-  const close = () => {
+  const close2 = () => {
     if (socket.terminate !== void 0) return socket.terminate();
     socket.close();
     queueMicrotask(closed);
@@ -6007,7 +6059,7 @@ async function openWebSocket(socket, receiver, { maxFrame: maxFrame2, signal }) 
   };
   const stop = onAbort(signal, () => {
     open.reject(signal.reason);
-    close();
+    close2();
   });
   over = true;
   await open.promise.finally(stop);
@@ -6016,7 +6068,7 @@ async function openWebSocket(socket, receiver, { maxFrame: maxFrame2, signal }) 
     if (over) return;
     if (data instanceof ArrayBuffer && data.byteLength <= maxFrame2) return receiver.received(new Uint8Array(data));
     cause = violation(data instanceof ArrayBuffer ? frameTooLarge : "a text message");
-    close();
+    close2();
   };
   return {
     get unsent() {
@@ -6026,7 +6078,7 @@ async function openWebSocket(socket, receiver, { maxFrame: maxFrame2, signal }) 
       for (const message2 of messages) socket.send(message2);
     },
     leave: () => socket.close(normalClosure),
-    close
+    close: close2
   };
 }
 
@@ -6049,8 +6101,9 @@ function crc32(data, initial) {
 // ../../generated/typescript/src/browser.ts
 async function connect2(url, options = {}) {
   const client = new Client(platform, url, options);
-  checkOptions(options, connectOptions, client);
-  return client.start();
+  checkOptions(options, connectOptions, client.engine);
+  await client.engine.start();
+  return client;
 }
 var platform = {
   dial: async (address2, receiver, options) => openWebSocket(new WebSocket(address2.url), receiver, options),
@@ -6184,10 +6237,10 @@ var toastMs = 5e3;
 var toastTimer;
 function toast(message2, stays = false) {
   const shown = find2("#toast");
-  const close = () => shown.replaceChildren();
+  const close2 = () => shown.replaceChildren();
   clearTimeout(toastTimer);
-  shown.replaceChildren(message2, stays ? button("Close", close) : "");
-  if (!stays) toastTimer = setTimeout(close, toastMs);
+  shown.replaceChildren(message2, stays ? button("Close", close2) : "");
+  if (!stays) toastTimer = setTimeout(close2, toastMs);
 }
 async function copy2(text) {
   try {
@@ -7639,7 +7692,7 @@ var ConnectorsView = class extends View {
 };
 
 // src/confirm.ts
-function confirm({ title, text, verb, destroys }) {
+function confirm2({ title, text, verb, destroys }) {
   const dialog = find2("#confirm");
   const [no, yes] = [find2("[value=no]", dialog), find2("[value=yes]", dialog)];
   setText(find2("h2", dialog), title);
@@ -7981,7 +8034,7 @@ var JobsView = class extends ContentView {
       const family = await this.family(signal);
       const text = `${printable2(route)}, family ${printable2(family)}. ${effect}`;
       const question = { title: `${verb} ${what}?`, text, verb: `${verb} ${what}`, destroys };
-      if (!await confirm(question)) return;
+      if (!await confirm2(question)) return;
       const changed2 = await this.connection.change(path, { ...query, family, route });
       toast(changed2.count > 0 ? `${done} ${counted(changed2.count, "job")}.` : "Nothing was changed: no job qualified.");
     } catch (error) {
@@ -8314,17 +8367,18 @@ var NoticeMethods = class {
 
 // ../../generated/typescript/src/notice/publisher.ts
 var Publisher = class {
-  #client;
+  static id = "notice";
+  types = [noticePublish.type];
+  #engine;
   #window;
   #line = /* @__PURE__ */ new Set();
   #refusals = [];
   // since the last flush
   #reported = 0;
   // losses of the window, by a flush
-  constructor(client) {
-    this.#client = client;
-    client.senders.set(noticePublish.type, this);
-    this.#window = windowOf(client);
+  constructor(engine) {
+    this.#engine = engine;
+    this.#window = windowOf(engine);
   }
   /** Sends a PUBLISH behind all that wait. */
   async publish(message2, signal) {
@@ -8343,7 +8397,7 @@ var Publisher = class {
   /** Waits for the publishes that have begun, those in line included, and takes the refusals (N-13). */
   async flush(signal) {
     signal?.throwIfAborted();
-    const { closed, clock, limits: limits2 } = this.#client;
+    const { closed, clock, limits: limits2 } = this.#engine;
     if (closed !== void 0) throw closed;
     const reported = this.#reported;
     let done = false;
@@ -8358,16 +8412,17 @@ var Publisher = class {
     throw failure("conn.lost", "the session ended before the broker confirmed all notices");
   }
   /** Counts the error frame of a PUBLISH (N-11, N-13). */
-  refused(value) {
+  received(_session, _type, value) {
     const refusal = decodeRefusal(value);
     if (refusal === void 0) throw violation("the refusal of a notice");
-    const { code, text } = refused(noticePublish.type, noticePublish.domain, refusal);
+    const { code, text } = refused(noticePublish, refusal);
     const at = text.indexOf(`: ${noticeRoutes.scheme}://`);
     const route = at < 0 ? "" : text.slice(at + ": ".length);
     const all = this.#refusals;
     const entry = all.find((other) => other.route === route && other.code === code) ?? all[sdkRefusalsMax];
     if (entry !== void 0) entry.count++;
     else all.push({ route: all.length < sdkRefusalsMax ? route : "", code, count: 1 });
+    return true;
   }
 };
 
@@ -8392,13 +8447,13 @@ function encodeNotice(route, body) {
   }
 }
 var NoticeClient = class extends NoticeMethods {
-  #client;
+  #engine;
   #publisher;
   /** @internal */
-  constructor(client) {
-    super(client);
-    this.#client = client;
-    this.#publisher = new Publisher(client);
+  constructor(engine) {
+    super(engine);
+    this.#engine = engine;
+    this.#publisher = engine.service(Publisher);
   }
   /**
    * Hands a notice to the session. It does not wait for the broker, unless that is far behind; `flush` reports whether
@@ -8406,8 +8461,8 @@ var NoticeClient = class extends NoticeMethods {
    * of a call which rejects was not sent.
    */
   publish(route, body, options = {}) {
-    checkOptions(options, ["signal"], this.#client);
-    return this.#client.operation(noticePublish, route, () => {
+    checkOptions(options, ["signal"], this.#engine);
+    return this.#engine.operation(noticePublish, route, () => {
       const value = encodeNotice(route, bytesOf(body));
       return this.#publisher.publish(encodeRecord(noticePublish.type, value), options.signal);
     });
@@ -8417,9 +8472,9 @@ var NoticeClient = class extends NoticeMethods {
    * the last flush. It rejects once with `conn.lost` when a session has ended before that was known.
    */
   flush(options = {}) {
-    checkOptions(options, ["signal"], this.#client);
+    checkOptions(options, ["signal"], this.#engine);
     const name = "notice.flush";
-    return this.#client.operation({ name, domain }, "", () => this.#publisher.flush(options.signal));
+    return this.#engine.operation({ name, domain }, "", () => this.#publisher.flush(options.signal));
   }
   /**
    * Yields the notices whose routes match a pattern such as `notice://acme/builds/**`, from now on.
@@ -8428,14 +8483,14 @@ var NoticeClient = class extends NoticeMethods {
    * itself. Both leave a gap. What the broker drops for a slow connection is a gap too.
    */
   subscribe(pattern, options = {}) {
-    checkOptions(options, ["buffer", "signal"], this.#client);
-    return subscribe(this.#client, source, pattern, options);
+    checkOptions(options, ["buffer", "signal"], this.#engine);
+    return subscribe(this.#engine, source, pattern, options);
   }
 };
 
 // ../../generated/typescript/src/notice.ts
 function notice(client) {
-  if (!client.domains.has("notice")) client.domains.set("notice", new NoticeClient(client));
+  if (!client.domains.has("notice")) client.domains.set("notice", new NoticeClient(client.engine));
   return client.domains.get("notice");
 }
 

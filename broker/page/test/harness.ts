@@ -176,13 +176,13 @@ export async function holdMany(clients: readonly Client[], count: number): Promi
 }
 
 export async function enqueue(client: Client, route: string): Promise<void> {
-  await client.exchange(queueEnqueue, { route, body: new Uint8Array(1) });
+  await client.engine.exchange(queueEnqueue, { route, body: new Uint8Array(1) });
 }
 
 export async function append(client: Client, route: string, offset: number): Promise<void> {
-  const { appendSession } = await client.exchange(streamBegin, { route });
-  await client.exchange(streamAppend, { appendSession, expectedOffset: BigInt(offset), body: new Uint8Array(100) });
-  await client.exchange(streamCommit, { appendSession, sync: true });
+  const { appendSession } = await client.engine.exchange(streamBegin, { route });
+  await client.engine.exchange(streamAppend, { appendSession, expectedOffset: BigInt(offset), body: new Uint8Array(100) });
+  await client.engine.exchange(streamCommit, { appendSession, sync: true });
 }
 
 /** Returns the cells of some columns for each row that a grid has elements for. */

@@ -5,11 +5,12 @@ import { hostname, uptime } from 'node:os';
 import * as zlib from 'node:zlib';
 import { onListening, platformClock } from './base/clock.js';
 import { invalid } from './base/failures.js';
-import { Client, type Platform } from './client.js';
+import { Client } from './client.js';
 import { readTextFile } from './core/node_file.js';
 import { checkSocket, nodeLookup, type TlsOptions } from './core/node_socket.js';
 import { nodeDial } from './core/node_transport.js';
 import { type ConnectOptions, connectOptions } from './core/options.js';
+import type { Platform } from './core/platform.js';
 import { checkOptions } from './core/unknown.js';
 import { tokenBytesMax } from './gen/bounds.js';
 import { tokenFileEnv, urlEnv } from './gen/defaults.js';
@@ -58,13 +59,13 @@ export async function connect(url?: string, options: NodeConnectOptions = {}): P
     crc32: zlib.crc32 ?? crc32, // Node 21 and early versions of 22 lack it
     host: `${hostname()}-${process.pid}`,
     url: process.env[urlEnv],
-    runUntilSignal,
   };
-  const client = new Client(platform, url, token === undefined ? rest : { ...rest, token });
-  checkOptions(options, [...connectOptions, 'tokenFile', 'tls'], client);
-  if (tls !== undefined) checkOptions(tls, ['caFile', 'serverName', 'certFile', 'keyFile', 'options'], client);
-  reportAtExit(client);
-  return client.start();
+  const client = new Client(platform, url, token === undefined ? rest : { ...rest, token }, runUntilSignal);
+  checkOptions(options, [...connectOptions, 'tokenFile', 'tls'], client.engine);
+  if (tls !== undefined) checkOptions(tls, ['caFile', 'serverName', 'certFile', 'keyFile', 'options'], client.engine);
+  reportAtExit(client.engine);
+  await client.engine.start();
+  return client;
 }
 
 /**

@@ -16,6 +16,6 @@ export type { NoticeClient };
 
 /** Returns the operations on notices of a client, the same ones in every call. */
 export function notice(client: Client): NoticeClient {
-  if (!client.domains.has('notice')) client.domains.set('notice', new NoticeClient(client));
+  if (!client.domains.has('notice')) client.domains.set('notice', new NoticeClient(client.engine));
   return client.domains.get('notice') as NoticeClient;
 }

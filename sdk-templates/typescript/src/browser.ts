@@ -1,7 +1,8 @@
 import { platformClock } from './base/clock.js';
 import { invalid } from './base/failures.js';
-import { Client, type Platform } from './client.js';
+import { Client } from './client.js';
 import { type ConnectOptions, connectOptions } from './core/options.js';
+import type { Platform } from './core/platform.js';
 import { checkOptions } from './core/unknown.js';
 import { openWebSocket, type Socket } from './core/websocket.js';
 import { crc32 } from './transfer/crc.js';
@@ -18,8 +19,9 @@ export * from './exports.js';
  */
 export async function connect(url: string, options: ConnectOptions = {}): Promise<Client> {
   const client = new Client(platform, url, options);
-  checkOptions(options, connectOptions, client);
-  return client.start();
+  checkOptions(options, connectOptions, client.engine);
+  await client.engine.start();
+  return client;
 }
 
 const platform = {

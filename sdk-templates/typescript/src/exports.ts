@@ -3,9 +3,10 @@
 export type { Clock } from './base/clock.js';
 export { FitzError, LeaseLostError, SubscriptionLostError } from './base/error.js';
 export type { FitzEvent, Hooks, OperationInfo } from './base/telemetry.js';
-export type { CallOptions, Client, ClientStats, ConnStatus } from './client.js';
+export type { Client, ClientStats } from './client.js';
 export type { Address } from './core/address.js';
-export type { ConnectOptions, TokenSource } from './core/options.js';
+export type { CallOptions, ConnectOptions, SubscribeOptions, TokenSource } from './core/options.js';
+export type { ConnStatus } from './core/status.js';
 export type { Dial, DialOptions, Receiver, Transport } from './core/transport.js';
 export type { Level } from './durable/levels.js';
 export * from './gen/errors.js';
@@ -22,7 +23,7 @@ export type {
   SubscriptionLostReason,
 } from './gen/names.js';
 export { Attribute, Metric, telemetrySystem } from './gen/telemetry.js';
-export type { AcquireOptions, LeaseClient, SubscribeOptions, TryAcquireOptions } from './lease/client.js';
+export type { AcquireOptions, LeaseClient, TryAcquireOptions } from './lease/client.js';
 export type { Lease } from './lease/handle.js';
 export type { Inventory } from './lease/inventory.js';
 export type { Cursor, LeaseChange, LeaseEntry, ListOptions, Page, Pager } from './lease/list.js';

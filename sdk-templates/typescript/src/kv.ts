@@ -15,5 +15,5 @@ export type { KvClient };
 
 /** Returns the operations on keys and values of a client. */
 export function kv(client: Client): KvClient {
-  return new KvClient(client);
+  return new KvClient(client.engine);
 }

@@ -18,5 +18,5 @@ export type { QueueClient };
 
 /** Returns the operations on queues of a client. */
 export function queue(client: Client): QueueClient {
-  return new QueueClient(client);
+  return new QueueClient(client.engine);
 }

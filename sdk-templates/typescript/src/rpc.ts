@@ -15,6 +15,6 @@ export type { RpcClient };
 
 /** Returns the operations on calls of a client, the same ones every time. */
 export function rpc(client: Client): RpcClient {
-  if (!client.domains.has('rpc')) client.domains.set('rpc', new RpcClient(client));
+  if (!client.domains.has('rpc')) client.domains.set('rpc', new RpcClient(client.engine));
   return client.domains.get('rpc') as RpcClient;
 }

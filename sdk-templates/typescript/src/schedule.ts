@@ -12,5 +12,5 @@ export type { ScheduleClient };
 
 /** Returns the operations on schedules of a client. */
 export function schedule(client: Client): ScheduleClient {
-  return new ScheduleClient(client);
+  return new ScheduleClient(client.engine);
 }

@@ -2,7 +2,10 @@
 
 import { Deferred, onAbort } from './base/clock.js';
 import { failure } from './base/failures.js';
-import type { Client } from './client.js';
+import type { Engine } from './core/engine.js';
+import { QueueService } from './queue/service.js';
+import type { RpcService } from './rpc/service.js';
+import { close, drain } from './shutdown.js';
 
 const signals = ['SIGTERM', 'SIGINT'] as const;
 
@@ -10,23 +13,23 @@ const signals = ['SIGTERM', 'SIGINT'] as const;
 const slowDrainMs = 5000;
 
 /** Drains a client after a signal or a consumer's failure, and closes it after a second signal (Q-35). */
-export async function runUntilSignal(client: Client): Promise<void> {
-  const failed = client.consumerFailed.signal;
+export async function runUntilSignal(engine: Engine): Promise<void> {
+  const failed = engine.service(QueueService).consumerFailed.signal;
   const stopping = new Deferred<void>();
   let signalled = false;
   const onSignal = (): void => {
-    if (signalled) void client.close();
+    if (signalled) void close(engine);
     signalled = true;
     stopping.resolve();
   };
-  const stops = [failed, client.life].map((signal) => onAbort(signal, () => stopping.resolve()));
+  const stops = [failed, engine.life].map((signal) => onAbort(signal, () => stopping.resolve()));
   for (const name of signals) process.on(name, onSignal);
   try {
     await stopping.promise;
-    stops.push(client.clock.setTimer(slowDrainMs, () => logSlowDrain(client)));
-    await client.drain();
+    stops.push(engine.clock.setTimer(slowDrainMs, () => logSlowDrain(engine)));
+    await drain(engine, undefined);
     failed.throwIfAborted();
-    if (!signalled) throw client.closed;
+    if (!signalled) throw engine.closed;
   } finally {
     for (const name of signals) process.off(name, onSignal);
     for (const stop of stops) stop();
@@ -34,25 +37,28 @@ export async function runUntilSignal(client: Client): Promise<void> {
 }
 
 /** Logs the unfinished work, because a supervisor may soon kill the process. */
-function logSlowDrain({ workers, outboxes, status }: Client): void {
+function logSlowDrain(engine: Engine): void {
+  const { consumers, outboxes } = engine.service(QueueService);
+  const busy = consumers.size + (engine.started<typeof RpcService>('rpc')?.workers.size ?? 0);
   const held = [...outboxes].reduce((sum, outbox) => sum + outbox.size(), 0);
-  const left = `busy consumers: ${workers.size}, outbox messages: ${held}, connection: ${status.state}`;
+  const left = `busy consumers: ${busy}, outbox messages: ${held}, connection: ${engine.status.state}`;
   console.warn(`fitz: still draining (${left}); a second signal closes`);
 }
 
 /** They share one listener, because Node warns of more than ten. */
-const open = new Set<Client>();
+const open = new Set<Engine>();
 
 function onExit(): void {
-  for (const client of open) client.closeOutboxes(failure('conn.closed', 'the process is exiting'));
+  const exiting = failure('conn.closed', 'the process is exiting');
+  for (const engine of open) engine.service(QueueService).closeOutboxes(exiting);
 }
 
 /** Logs what a client's outboxes hold at `process.exit` or an uncaught exception, when nothing can be sent any more. */
-export function reportAtExit(client: Client): void {
+export function reportAtExit(engine: Engine): void {
   if (open.size === 0) process.on('exit', onExit);
-  open.add(client);
-  onAbort(client.life, () => {
-    open.delete(client);
+  open.add(engine);
+  onAbort(engine.life, () => {
+    open.delete(engine);
     if (open.size === 0) process.off('exit', onExit);
   });
 }

@@ -16,5 +16,5 @@ export type { StreamClient };
 
 /** Returns the operations on streams of a client. */
 export function stream(client: Client): StreamClient {
-  return new StreamClient(client);
+  return new StreamClient(client.engine);
 }

@@ -142,3 +142,34 @@ export function listen<T>(
   stream.signal = signal;
   return stream;
 }
+
+/** What a reader of a status needs to know of it. */
+interface Missable {
+  readonly missed?: number;
+}
+
+/**
+ * Yields the current status and then every change. A reader that falls behind misses the oldest changes and sees how
+ * many.
+ */
+export function follow<T extends Missable>(
+  readers: Set<Stream<T>>,
+  max: number,
+  current: () => T,
+  over: () => boolean,
+  signal: AbortSignal | undefined,
+): AsyncIterableIterator<T> {
+  return listen(
+    readers,
+    max,
+    (unread, items) => {
+      const [oldest, next, ...rest] = [...unread, ...items] as [T, T, ...T[]];
+      return [{ ...next, missed: (oldest.missed ?? 0) + 1 }, ...rest];
+    },
+    (stream) => {
+      stream.put([current()]);
+      if (over()) stream.end();
+    },
+    signal,
+  );
+}

@@ -6,7 +6,7 @@ import { textBytes, Writer } from '../base/codec.js';
 import { FitzError } from '../base/error.js';
 import { changed, invalid, refused, textOf, violation } from '../base/failures.js';
 import { parseRoute } from '../base/pattern.js';
-import type { Client } from '../client.js';
+import type { Engine } from '../core/engine.js';
 import { encode, waitOf } from '../core/session.js';
 import { sendTraced, withHeaders } from '../durable/propagation.js';
 import { writeOnce } from '../durable/writing.js';
@@ -54,26 +54,26 @@ const requestBytes = 9;
 
 /** Sends one COMMIT, and returns one result for each part. */
 export function applyCommit(
-  client: Client,
+  engine: Engine,
   drafts: readonly Draft[],
   fence: (() => CommitFence) | undefined,
   signal: AbortSignal | undefined,
 ): Promise<bigint[]> {
-  return client.operation(op, '', (info) => {
+  return engine.operation(op, '', (info) => {
     const parts = partsOf(drafts);
     const plain = !parts.some((part) => mayNeedFiles(bodyIn(part), part.attachment));
-    if (plain) checkSizes(client, drafts, parts);
-    const made = { parts, fence: fence && fenceOf(fence), wait: waitOf(client) };
+    if (plain) checkSizes(engine, drafts, parts);
+    const made = { parts, fence: fence && fenceOf(fence), wait: waitOf(engine) };
     return whenStowed(
-      plain ? made : stow(client, cargoOf(client, drafts, made), signal),
+      plain ? made : stow(engine, cargoOf(engine, drafts, made), signal),
       (request: CommitApplyRequest) => {
         const send = (sent: readonly CommitPart[]): Promise<bigint[]> =>
-          sendBulk(client, bulkOf(drafts), { ...request, parts: sent }, signal, (whole) =>
-            writeOnce(client, op, whole, signal, ({ verdict }) => resultsOf(drafts, verdict)),
+          sendBulk(engine, bulkOf(drafts), { ...request, parts: sent }, signal, (whole) =>
+            writeOnce(engine, op, whole, signal, ({ verdict }) => resultsOf(drafts, verdict)),
           );
         const inline = request.parts;
-        if (client.hooks?.inject === undefined || !inline.some(({ kind }) => kind === 'send')) return send(inline);
-        return sendTraced(client, info, (added) =>
+        if (engine.hooks?.inject === undefined || !inline.some(({ kind }) => kind === 'send')) return send(inline);
+        return sendTraced(engine, info, (added) =>
           send(inline.map((part) => (added !== undefined && part.kind === 'send' ? withHeaders(part, added) : part))),
         );
       },
@@ -104,11 +104,11 @@ function partsOf(drafts: readonly Draft[]): Part[] {
   });
 }
 
-function checkSizes(client: Client, drafts: readonly Draft[], parts: readonly CommitPart[]): void {
+function checkSizes(engine: Engine, drafts: readonly Draft[], parts: readonly CommitPart[]): void {
   const w = new Writer();
   eachPart(drafts, (_, index) => writeCommitPart(w, parts[index] as CommitPart));
   const bytes = requestBytes + w.finish().length;
-  if (bytes <= recordValueMax || client.offers(Capability.workers)) return;
+  if (bytes <= recordValueMax || engine.offers(Capability.workers)) return;
   throw invalid(`a commit must fit one record of ${recordValueMax} bytes (record_value_max), but takes ${bytes}`);
 }
 
@@ -133,7 +133,7 @@ function bulkOf(drafts: readonly Draft[]): Bulk<CommitApplyRequest> {
   };
 }
 
-function cargoOf(client: Client, drafts: readonly Draft[], request: CommitApplyRequest): Cargo<CommitApplyRequest> {
+function cargoOf(engine: Engine, drafts: readonly Draft[], request: CommitApplyRequest): Cargo<CommitApplyRequest> {
   return {
     items: request.parts.map(itemOf),
     build: (bodies, files) => {
@@ -142,8 +142,8 @@ function cargoOf(client: Client, drafts: readonly Draft[], request: CommitApplyR
     },
     check: (built) => encode(op, built),
     checkBulk(built): void {
-      checkSizes(client, drafts, built.parts);
-      pack(client, bulkOf(drafts), built);
+      checkSizes(engine, drafts, built.parts);
+      pack(engine, bulkOf(drafts), built);
     },
     blame: (error, index) => ofPart(error, index, drafts[index] as Draft),
   };
@@ -168,7 +168,7 @@ function resultsOf(drafts: readonly Draft[], verdict: CommitVerdict): bigint[] {
   }
   const draft = drafts[verdict.part];
   if (draft === undefined) throw violation('the rejection of a part that the commit does not have');
-  throw ofPart(refused(op.type, op.domain, verdict), verdict.part, draft);
+  throw ofPart(refused(op, verdict), verdict.part, draft);
 }
 
 /** Returns an error that names its part. */

@@ -4,8 +4,8 @@
 
 import { checkSubject, invalid, named } from '../base/failures.js';
 import type { Operation } from '../base/operation.js';
-import type { Client } from '../client.js';
 import type { OperationName } from '../gen/names.js';
+import type { Engine } from './engine.js';
 import { checkSeconds } from './options.js';
 import { bytesOf } from './window.js';
 
@@ -26,13 +26,13 @@ export function checked<T>(operation: OperationName, route: string, read: () => 
 
 /** Carries out an operation of one request, in whatever session the client has. The request is made at once. */
 export function ask<Q, A>(
-  client: Client,
+  engine: Engine,
   op: Operation<Q, A>,
   route: string,
   make: () => Q,
   signal: AbortSignal | undefined,
 ): Promise<A> {
-  return client.operation(op, route, () => client.exchange(op, make(), signal));
+  return engine.operation(op, route, () => engine.exchange(op, make(), signal));
 }
 
 /** Returns undefined for zero, false and anything empty, which stand for an option that is not set. */

@@ -6,10 +6,10 @@ import { FitzError, type SubscriptionLostError } from '../base/error.js';
 import { checkSubject, isUnsent, subscriptionLost } from '../base/failures.js';
 import type { Message } from '../base/operation.js';
 import { type Grammar, parseRoute } from '../base/pattern.js';
-import type { Client } from '../client.js';
 import { gapBackoff, gapBackoffResetMs } from '../gen/defaults.js';
 import type { SubscriptionLostReason } from '../gen/names.js';
-import { bufferOf, type SubscribeOptions } from '../lease/client.js';
+import type { Engine } from './engine.js';
+import { bufferOf, type SubscribeOptions } from './options.js';
 import type { Source, Watcher } from './registration.js';
 import type { Session } from './session.js';
 
@@ -63,15 +63,15 @@ const empty = new Uint8Array();
 
 /** Opens a subscription. If it is merged, one unread item stands for all behind it: it only says when to read again. */
 export function subscribe(
-  client: Client,
+  engine: Engine,
   source: Source<NoticeEvent>,
   pattern: string,
   options: SubscribeOptions,
   merged = false,
 ): Promise<NoticeSubscription> {
-  return client.operation(source.feed.subscribe, pattern, () => {
+  return engine.operation(source.feed.subscribe, pattern, () => {
     checkSubject(source.feed.subscribe, pattern);
-    return new NoticeSubscription(client, source, pattern, bufferOf(options), merged).start(options.signal);
+    return new NoticeSubscription(engine, source, pattern, bufferOf(options), merged).start(options.signal);
   });
 }
 
@@ -93,7 +93,7 @@ function gapFor(oldest: readonly NoticeEvent[]): NoticeGap {
 export class NoticeSubscription implements AsyncIterableIterator<NoticeEvent, undefined>, AsyncDisposable {
   /** What was subscribed to. */
   readonly pattern: string;
-  readonly #client: Client;
+  readonly #engine: Engine;
   readonly #source: Source<NoticeEvent>;
   readonly #merged: boolean;
   readonly #items: Stream<NoticeEvent>;
@@ -103,9 +103,9 @@ export class NoticeSubscription implements AsyncIterableIterator<NoticeEvent, un
   #attempts = 0; // to make it again
 
   /** @internal */
-  constructor(client: Client, source: Source<NoticeEvent>, pattern: string, buffer: number, merged: boolean) {
+  constructor(engine: Engine, source: Source<NoticeEvent>, pattern: string, buffer: number, merged: boolean) {
     this.pattern = pattern;
-    this.#client = client;
+    this.#engine = engine;
     this.#source = source;
     this.#merged = merged;
     const keep: Overflow<NoticeEvent> = (unread, items) => unread.concat(items); // offer drops the oldest
@@ -117,9 +117,9 @@ export class NoticeSubscription implements AsyncIterableIterator<NoticeEvent, un
 
   /** Makes the first registration. @internal */
   async start(signal: AbortSignal | undefined): Promise<this> {
-    const { life } = this.#client;
+    const { life } = this.#engine;
     for (;;) {
-      const session = await this.#client.ready(signal);
+      const session = await this.#engine.ready(signal);
       try {
         await this.#register(session, signal);
         break;
@@ -141,7 +141,7 @@ export class NoticeSubscription implements AsyncIterableIterator<NoticeEvent, un
     const watcher: Watcher<NoticeEvent> = {
       source: this.#source,
       began: () => {
-        this.#since = this.#client.clock.now();
+        this.#since = this.#engine.clock.now();
         if (gap !== undefined) add(gap);
       },
       // Others share the registration.
@@ -157,18 +157,18 @@ export class NoticeSubscription implements AsyncIterableIterator<NoticeEvent, un
 
   /** Registers again, until that succeeds or is refused for good (N-15). */
   async #restore({ reason, dropped: lost }: SubscriptionLostError): Promise<void> {
-    const client = this.#client;
+    const engine = this.#engine;
     const { signal } = this.#life;
-    if (client.clock.now() - this.#since >= gapBackoffResetMs) this.#attempts = 0;
+    if (engine.clock.now() - this.#since >= gapBackoffResetMs) this.#attempts = 0;
     while (!signal.aborted) {
       const attempt = this.#attempts++;
       try {
-        if (attempt > 0) await sleep(client.clock, client.delay(gapBackoff, attempt - 1), signal);
-        while (client.usable === undefined) {
-          await client.changed(signal);
+        if (attempt > 0) await sleep(engine.clock, engine.delay(gapBackoff, attempt - 1), signal);
+        while (engine.usable === undefined) {
+          await engine.changed(signal);
           signal.throwIfAborted();
         }
-        return await this.#register(client.usable, signal, { kind: 'gap', reason, lost });
+        return await this.#register(engine.usable, signal, { kind: 'gap', reason, lost });
       } catch (error) {
         const final = error instanceof FitzError && error.fromBroker && error.retry === 'never';
         if (final && error.class !== 'Unauthorized') this.#items.end(error); // permissions are granted later
@@ -185,7 +185,7 @@ export class NoticeSubscription implements AsyncIterableIterator<NoticeEvent, un
     if (result.value?.kind === 'gap') {
       const { reason, lost: count } = result.value;
       const error = subscriptionLost(this.pattern, reason, count);
-      this.#client.event({ name: 'fitz.subscription.lost', route: this.pattern, count, error });
+      this.#engine.event({ name: 'fitz.subscription.lost', route: this.pattern, count, error });
     }
     return result;
   }

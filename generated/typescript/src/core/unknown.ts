@@ -3,7 +3,8 @@
 // Warns of options that JavaScript would ignore in silence, such as `delay` for `delayMs`.
 
 import { quote } from '../base/logging.js';
-import type { CallOptions, Client } from '../client.js';
+import type { Engine } from './engine.js';
+import type { CallOptions } from './options.js';
 
 /** How many different warnings a process logs. Data that is passed as options could have any number of names. */
 const warningsMax = 256;
@@ -17,7 +18,7 @@ const warned = new Set<string>();
 export function checkOptions<T extends object, K extends keyof T & string>(
   options: T,
   known: readonly K[] & (keyof T extends NoInfer<K> ? unknown : never),
-  client?: Client,
+  engine?: Engine,
 ): void {
   const names: readonly string[] = known;
   for (const name in options) {
@@ -28,13 +29,13 @@ export function checkOptions<T extends object, K extends keyof T & string>(
     const [nearest] = [...names].sort((a, b) => likeness(name, b) - likeness(name, a));
     const text = `unknown option ${quote(name)} is ignored; did you mean "${nearest}"?`;
     console.warn(`fitz: ${text}`);
-    client?.event({ name: 'fitz.unknown_option', error: new Error(text) });
+    engine?.event({ name: 'fitz.unknown_option', error: new Error(text) });
   }
 }
 
 /** Checks the options of a call that has only a signal, and returns that. */
-export function signalOf(options: CallOptions, client: Client): AbortSignal | undefined {
-  checkOptions(options, ['signal'], client);
+export function signalOf(options: CallOptions, engine: Engine): AbortSignal | undefined {
+  checkOptions(options, ['signal'], engine);
   return options.signal;
 }
 

@@ -2,9 +2,8 @@
 
 import { Deferred, nextTurn, onAbort } from '../base/clock.js';
 import { failure, invalid, overloaded } from '../base/failures.js';
-import type { Client } from '../client.js';
 import { sdkPublishOverhead, sdkPublishWindowBytes } from '../gen/bounds.js';
-import { noticeUnsubscribe } from '../gen/notice.js';
+import type { Engine } from './engine.js';
 import type { Session } from './session.js';
 
 /** After so many messages or so long in one turn of the event loop, a sender lets timers and the network run. */
@@ -28,30 +27,30 @@ interface Counts {
 }
 
 /** Returns the one window of a client. */
-export function windowOf(client: Client): Window {
-  client.window ??= new Window(client);
-  return client.window;
+export function windowOf(engine: Engine): Window {
+  engine.window ??= new Window(engine);
+  return engine.window;
 }
 
 /** Bounds the publishes, calls, frames and large requests of a client that the broker has not confirmed (N-12). */
 export class Window {
   /** Sessions that have ended with unconfirmed publishes. */
   losses = 0;
-  readonly #client: Client;
+  readonly #engine: Engine;
   readonly #line: Set<() => boolean> = new Set();
   #counts: Counts | undefined;
   #turn:
     | { readonly began: number; readonly over: Deferred<void>; readonly stop: () => void; count: number }
     | undefined;
 
-  constructor(client: Client) {
-    this.#client = client;
-    onAbort(client.life, () => this.#endTurn());
+  constructor(engine: Engine) {
+    this.#engine = engine;
+    onAbort(engine.life, () => this.#endTurn());
   }
 
   /** Returns the session for what is new, if there is one with room. Throws when the client is closed. */
   vacant(): Session | undefined {
-    const { closed, usable } = this.#client;
+    const { closed, usable } = this.#engine;
     if (closed !== undefined) throw closed;
     return usable !== undefined && this.hasRoom(usable) && !usable.endIfSilent() ? usable : undefined;
   }
@@ -107,9 +106,9 @@ export class Window {
    * there is a session or room.
    */
   async wait(bytes: number, attempt: () => boolean, signal?: AbortSignal, mostMs: number = Infinity): Promise<void> {
-    const client = this.#client;
-    const excess = client.isFull(bytes);
-    const leave = client.enqueue(bytes);
+    const engine = this.#engine;
+    const excess = engine.isFull(bytes);
+    const leave = engine.enqueue(bytes);
     const sent = new Deferred<void>();
     const withdraw = this.join(() => {
       try {
@@ -125,8 +124,8 @@ export class Window {
       sent.reject(reason);
     };
     const stopSignal = onAbort(signal, () => giveUp(signal?.reason));
-    const stopTimer = client.clock.setTimer(Math.min(mostMs, client.limits.requestTimeoutMs), () => {
-      const why = client.usable === undefined ? 'no session' : 'earlier messages are not confirmed';
+    const stopTimer = engine.clock.setTimer(Math.min(mostMs, engine.limits.requestTimeoutMs), () => {
+      const why = engine.usable === undefined ? 'no session' : 'earlier messages are not confirmed';
       giveUp(excess ? overloaded() : failure('request.timeout', why, undefined, 'rejected'));
     });
     try {
@@ -145,7 +144,7 @@ export class Window {
 
   /** A loop that awaits only fulfilled promises would keep renewals and reading from running. */
   pace(): Promise<void> | undefined {
-    const now = this.#client.clock.now();
+    const now = this.#engine.clock.now();
     this.#turn ??= { began: now, over: new Deferred(), stop: nextTurn(() => this.#endTurn()), count: 0 };
     const turn = this.#turn;
     return ++turn.count >= turnMessages || now - turn.began >= turnMs ? turn.over.promise : undefined;
@@ -181,8 +180,7 @@ export class Window {
       barrier.resolve();
       this.wake();
     };
-    const op = noticeUnsubscribe;
-    session.post({ op, value: op.request.encode({ subscriptionId: 0n }), barrier: true, arrived });
+    session.post({ ...this.#engine.wiring.barrier, barrier: true, arrived });
     return barrier.promise;
   }
 

@@ -3,8 +3,8 @@
 // Passes the trace context of a sender on in the headers of its messages.
 
 import { FitzError } from '../base/error.js';
-import type { OperationInfo } from '../base/telemetry.js';
-import { type Client, callHook } from '../client.js';
+import { callHook, type OperationInfo } from '../base/telemetry.js';
+import type { Engine } from '../core/engine.js';
 import { encodePairs } from '../core/method.js';
 
 interface Header {
@@ -20,11 +20,11 @@ interface Messages {
 
 /** Calls `send` with the headers of the hook `inject`, or without them if there are none or they do not fit. */
 export async function sendTraced<A>(
-  client: Client,
+  engine: Engine,
   info: OperationInfo,
   send: (added?: readonly Header[]) => Promise<A>,
 ): Promise<A> {
-  const injected = injectedHeaders(client, info);
+  const injected = injectedHeaders(engine, info);
   if (injected.length === 0) return send();
   try {
     return await send(injected);
@@ -37,11 +37,11 @@ export async function sendTraced<A>(
 }
 
 /** Returns the headers of the hook `inject`. */
-export function injectedHeaders(client: Client, info: OperationInfo): readonly Header[] {
-  return (client.hooks?.inject && callHook(() => headersFor(client, info))) ?? [];
+export function injectedHeaders(engine: Engine, info: OperationInfo): readonly Header[] {
+  return (engine.hooks?.inject && callHook(() => headersFor(engine, info))) ?? [];
 }
 
-function headersFor({ hooks }: Client, operation: OperationInfo): Header[] {
+function headersFor({ hooks }: Engine, operation: OperationInfo): Header[] {
   const headers: Record<string, string> = {};
   hooks?.inject?.(headers, operation);
   const pairs = encodePairs('the headers of the hook inject', headers);

@@ -5,13 +5,14 @@
 import { textBytes } from '../base/codec.js';
 import { invalid } from '../base/failures.js';
 import type { Operation } from '../base/operation.js';
-import type { Client } from '../client.js';
+import type { Engine } from '../core/engine.js';
 import { encode } from '../core/session.js';
 import { queueBatchMax, queueBodyMax } from '../gen/bounds.js';
 import { type QueueEnqueueBatchRequest, type QueueEnqueueRequest, queueEnqueueBatch } from '../gen/queue.js';
 import type { Attachment } from '../transfer/attachment.js';
 import { type Cargo, mayNeedFiles, stow, whenStowed } from '../transfer/bodies.js';
 import { type Bulk, pack, sendBulk } from '../transfer/packing.js';
+import { Writes } from './levels.js';
 import { sendTraced, withHeaders } from './propagation.js';
 import { exchangeKeyed } from './resend.js';
 
@@ -57,27 +58,27 @@ function bulkOf<Q extends Sending, A>(op: Operation<Q, A>): Bulk<Q> {
 
 /** Is `ask` for a request that stores messages. */
 export function askSending<Q extends Sending, A>(
-  client: Client,
+  engine: Engine,
   op: Operation<Q, A>,
   route: string,
   make: () => Q,
   signal: AbortSignal | undefined,
   attachment?: Attachment,
 ): Promise<A> {
-  return client.operation(op, route, async (info) => {
+  return engine.operation(op, route, async (info) => {
     const made = make();
     const plain = !messagesOf(made).some(({ body }) => mayNeedFiles(body, attachment));
     const bulk = messagesOf(made).length > 1 ? bulkOf(op) : undefined;
-    const checks = bulk && { checkBulk: (built: Q) => pack(client, bulk, built) };
+    const checks = bulk && { checkBulk: (built: Q) => pack(engine, bulk, built) };
     const exchange = (request: Q): Promise<A> =>
-      request.key === undefined ? client.exchange(op, request, signal) : exchangeKeyed(client, op, request, signal);
-    const send = bulk === undefined ? exchange : (request: Q) => sendBulk(client, bulk, request, signal, exchange);
-    const stowed = plain ? made : stow(client, { ...cargoOf(op, made, attachment), ...checks }, signal);
+      request.key === undefined ? engine.exchange(op, request, signal) : exchangeKeyed(engine, op, request, signal);
+    const send = bulk === undefined ? exchange : (request: Q) => sendBulk(engine, bulk, request, signal, exchange);
+    const stowed = plain ? made : stow(engine, { ...cargoOf(op, made, attachment), ...checks }, signal);
     const reply = await whenStowed(stowed, (request) => {
-      if (client.hooks?.inject === undefined) return send(request);
-      return sendTraced(client, info, (added) => send(added === undefined ? request : withHeaders(request, added)));
+      if (engine.hooks?.inject === undefined) return send(request);
+      return sendTraced(engine, info, (added) => send(added === undefined ? request : withHeaders(request, added)));
     });
-    client.writes.count++;
+    engine.service(Writes).count++;
     return reply;
   });
 }

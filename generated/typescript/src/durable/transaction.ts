@@ -4,12 +4,15 @@ import { Deferred, onAbort, orAbort, underBoth } from '../base/clock.js';
 import { FitzError } from '../base/error.js';
 import { changed, codeOf, failure, isUnsent } from '../base/failures.js';
 import type { Operation } from '../base/operation.js';
-import type { CallOptions, Client } from '../client.js';
+import type { Engine } from '../core/engine.js';
+import type { CallOptions } from '../core/options.js';
 import { whenLate } from '../core/requests.js';
+import type { Service } from '../core/service.js';
 import { encode, type Follow, type Session } from '../core/session.js';
 import type { ErrorCode } from '../gen/errors.js';
 import type { OperationName } from '../gen/names.js';
 import type { Attachment } from '../transfer/attachment.js';
+import { Writes } from './levels.js';
 import { busy, retrying } from './writing.js';
 
 /** How a commit is stored. By default its success follows the flush, and no crash takes it back. */
@@ -39,12 +42,12 @@ const repeatable: readonly ErrorCode[] = [...busy, 'conn.lost', 'conn.goaway'];
 
 /** Runs a function in a transaction, which is rolled back unless the function commits it (K-30, S-60). */
 export async function transact<Q, Begun, T>(
-  client: Client,
+  engine: Engine,
   terms: Terms<Q, Begun>,
   signal: AbortSignal | undefined,
   body: (transaction: Transaction, begun: Begun) => Promise<T>,
 ): Promise<T> {
-  const { transaction, begun } = await open(client, terms, signal);
+  const { transaction, begun } = await open(engine, terms, signal);
   try {
     return await body(transaction, begun);
   } finally {
@@ -56,7 +59,7 @@ export async function transact<Q, Begun, T>(
 
 /** Begins a transaction. One that is granted after the caller has left is rolled back. */
 function open<Q, Begun>(
-  client: Client,
+  engine: Engine,
   { name, begin, request, rollback }: Terms<Q, Begun>,
   signal: AbortSignal | undefined,
 ): Promise<{ transaction: Transaction; begun: Begun }> {
@@ -71,7 +74,22 @@ function open<Q, Begun>(
       throw error;
     }
   };
-  return retrying(client, repeatable, signal, () => length, send);
+  return retrying(engine, repeatable, signal, () => length, send);
+}
+
+/** Counts the open transactions of each session. A transaction's function can outlast its session. */
+class Transactions implements Service {
+  static readonly id = 'transactions';
+
+  readonly #open: WeakMap<Session, number> = new WeakMap();
+
+  count(session: Session, change: 1 | -1): void {
+    this.#open.set(session, (this.#open.get(session) ?? 0) + change);
+  }
+
+  busy(session: Session): boolean {
+    return (this.#open.get(session) ?? 0) > 0;
+  }
 }
 
 /**
@@ -96,7 +114,7 @@ export class Transaction {
     this.route = route;
     this.#signal = signal;
     this.#stopSignal = onAbort(signal, () => this.#life.abort(signal?.reason));
-    session.transactions++;
+    session.engine.service(Transactions).count(session, 1);
   }
 
   /** Sends a request that changes nothing, when every write before it has succeeded. */
@@ -108,7 +126,7 @@ export class Transaction {
   /** Sends a write without waiting for its reply. Unconfirmed writes take at most half of the requests in flight. */
   write<Q, A>(op: Operation<Q, A>, make: () => Q, signal?: AbortSignal, prepare?: Prepare<Q>): Promise<void> {
     const made = early(make);
-    const unconfirmed = Math.max(Math.floor(this.session.client.limits.inFlight / 2) - 1, 0);
+    const unconfirmed = Math.max(Math.floor(this.session.engine.limits.inFlight / 2) - 1, 0);
     return this.#writing(signal, unconfirmed, undefined, async (either) => {
       const request = await this.#prepared(made, prepare, either);
       const sent = new Deferred<void>();
@@ -160,7 +178,7 @@ export class Transaction {
       try {
         await this.session.exchange(op, request, signal);
         this.committed = true;
-        this.session.client.writes.count++;
+        this.session.engine.service(Writes).count++;
       } catch (error) {
         signal.throwIfAborted();
         throw isUnsent(error) ? this.rejected(error) : this.#own(error);
@@ -173,7 +191,7 @@ export class Transaction {
     this.#ended = true;
     this.#stopSignal();
     this.#life.abort(this.#stale('the transaction has ended'));
-    this.session.transactions--;
+    this.session.engine.service(Transactions).count(this.session, -1);
     this.session.settle();
   }
 

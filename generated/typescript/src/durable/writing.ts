@@ -4,10 +4,11 @@
 
 import { codeOf, isUnsent } from '../base/failures.js';
 import type { Operation } from '../base/operation.js';
-import type { Client } from '../client.js';
+import type { Engine } from '../core/engine.js';
 import { encode, type Session } from '../core/session.js';
 import { contentionBackoff } from '../gen/defaults.js';
 import type { ErrorCode } from '../gen/errors.js';
+import { Writes } from './levels.js';
 
 /** The errors of a broker that had no room for a request, and has executed none of it. */
 export const busy: readonly ErrorCode[] = ['kv.busy', 'stream.busy', 'commit.busy'];
@@ -17,38 +18,38 @@ export const busy: readonly ErrorCode[] = ['kv.busy', 'stream.busy', 'commit.bus
  * timeout. `bytes` returns the size of the request, for the time that it is queued without a session.
  */
 export async function retrying<T>(
-  client: Client,
+  engine: Engine,
   codes: readonly ErrorCode[],
   signal: AbortSignal | undefined,
   bytes: () => number,
   send: (session: Session) => Promise<T>,
 ): Promise<T> {
-  const until = client.clock.now() + client.limits.requestTimeoutMs;
+  const until = engine.clock.now() + engine.limits.requestTimeoutMs;
   for (let attempt = 0; ; attempt++) {
-    const session = await client.ready(signal, bytes);
+    const session = await engine.ready(signal, bytes);
     try {
       return await send(session);
     } catch (error) {
       signal?.throwIfAborted();
       if (isUnsent(error)) continue;
-      if (!codes.includes(codeOf(error) as ErrorCode) || client.clock.now() >= until) throw error;
+      if (!codes.includes(codeOf(error) as ErrorCode) || engine.clock.now() >= until) throw error;
     }
-    await client.pause(client.delay(contentionBackoff, attempt), signal);
+    await engine.pause(engine.delay(contentionBackoff, attempt), signal);
   }
 }
 
 /** Sends a write that is complete in one request. It is never resent after it may have been applied. */
 export function writeOnce<Q, A, T>(
-  client: Client,
+  engine: Engine,
   op: Operation<Q, A>,
   request: Q,
   signal: AbortSignal | undefined,
   resultOf: (reply: A) => T,
 ): Promise<T> {
   const bytes = (): number => encode(op, request).length;
-  return retrying(client, busy, signal, bytes, async (session) => {
+  return retrying(engine, busy, signal, bytes, async (session) => {
     const result = resultOf(await session.exchange(op, request, signal));
-    client.writes.count++;
+    engine.service(Writes).count++;
     return result;
   });
 }

@@ -2,15 +2,16 @@
 
 import { orAbort, sleep } from '../base/clock.js';
 import { FitzError } from '../base/error.js';
+import { expiry } from '../base/expiry.js';
 import { codeOf, failure, isUnsent, leaseLost, named, refused } from '../base/failures.js';
-import type { Client } from '../client.js';
+import type { Engine } from '../core/engine.js';
 import type { Session } from '../core/session.js';
 import { leaseWaitSecsMax } from '../gen/bounds.js';
 import { releaseTimeoutMs, retryBackoff } from '../gen/defaults.js';
 import { refusals } from '../gen/errors.js';
 import { type LeaseAcquireReply, LeaseGrantKind, leaseAcquire, leaseRelease, leaseRenew } from '../gen/lease.js';
 import type { LeaseLostReason } from '../gen/names.js';
-import { expiry, Held, Lease } from './handle.js';
+import { Held, Lease } from './handle.js';
 
 /** A route and the owner that holds it, which it does once in a client (L-99). */
 export interface LeaseKey {
@@ -33,12 +34,12 @@ export interface Terms {
  * Asks until there is a lease or a refusal. A wait that is longer than one request may ask for is served by asking again,
  * which means to join the tail of the line (L-101).
  */
-export async function grant(client: Client, terms: Terms): Promise<Lease> {
+export async function grant(engine: Engine, terms: Terms): Promise<Lease> {
   const { key, ttlMs, waitMs, began, signal } = terms;
-  const { clock } = client;
+  const { clock } = engine;
   let leftMs = waitMs; // in whole seconds
   for (let useless = 0; ; ) {
-    const session = await client.ready(signal, undefined, Math.max(waitMs - (clock.now() - began), 0)); // L-101
+    const session = await engine.ready(signal, undefined, Math.max(waitMs - (clock.now() - began), 0)); // L-101
     leftMs = Math.max(Math.min(leftMs, waitMs - Math.floor((clock.now() - began) / 1000) * 1000), 0);
     const turnMs = Math.min(leftMs, leaseWaitSecsMax * 1000);
     let sent = clock.now();
@@ -87,7 +88,7 @@ export async function grant(client: Client, terms: Terms): Promise<Lease> {
     if (problem !== undefined && !askAgain) throw problem;
     if (useless > 0) {
       if (leftMs === 0) throw leaseLost(key.route, 'expired', problem);
-      await sleep(clock, client.delay(retryBackoff, useless - 1), signal);
+      await sleep(clock, engine.delay(retryBackoff, useless - 1), signal);
     }
     useless++;
   }
@@ -107,7 +108,7 @@ function ask(session: Session, terms: Terms, waitMs: number, inLine: () => void)
   const arrived = (value: Uint8Array, late: boolean): void => {
     const unwanted = late ? grantOf(value) : undefined;
     if (unwanted === undefined) return;
-    session.client.event({ name: 'fitz.lease.late_grant', route });
+    session.engine.event({ name: 'fitz.lease.late_grant', route });
     void release(session, key, unwanted.fencingToken).catch(() => {}); // L-73
   };
   return session.exchange(leaseAcquire, request, signal, { waitMs, queued, arrived });
@@ -136,10 +137,10 @@ export async function renew(
 
 /** Sends RELEASE. What it does not free ends with the ttl or the session. */
 export async function release(session: Session, key: LeaseKey, fencingToken: bigint): Promise<void> {
-  const { client } = session;
+  const { engine } = session;
   const { route, owner: ownerId } = key;
   const late = new AbortController();
-  const stop = client.clock.setTimer(releaseTimeoutMs, () => {
+  const stop = engine.clock.setTimer(releaseTimeoutMs, () => {
     late.abort(failure('request.timeout', 'the release was not confirmed in time'));
   });
   try {
@@ -147,7 +148,7 @@ export async function release(session: Session, key: LeaseKey, fencingToken: big
   } catch (problem) {
     const error = named('lease.release', route, problem);
     if (lostBy(error) === undefined && !isUnsent(error)) {
-      client.event({ name: 'fitz.lease.release_failed', route, error });
+      engine.event({ name: 'fitz.lease.release_failed', route, error });
     }
     throw error;
   } finally {
@@ -171,5 +172,5 @@ export function lostBy(error: unknown): LeaseLostReason | undefined {
 /** Makes a refusal that the client knows without asking (L-99). */
 export function ownRefusal(code: 'lease.held' | 'lease.timeout', text: string): FitzError {
   const [number] = Object.entries(refusals).find(([, meaning]) => meaning.code === code) ?? [];
-  return refused(leaseAcquire.type, 'lease', { code: Number(number), message: text }, false);
+  return refused(leaseAcquire, { code: Number(number), message: text }, false);
 }

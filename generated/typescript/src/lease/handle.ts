@@ -2,32 +2,16 @@
 
 import { Deferred, lookFirst, orAbort, underBoth } from '../base/clock.js';
 import { FitzError, type LeaseLostError } from '../base/error.js';
+import { expiry, marginMs } from '../base/expiry.js';
 import { failure, leaseLost } from '../base/failures.js';
-import type { CallOptions } from '../client.js';
-import { checkTtl } from '../core/options.js';
+import { type CallOptions, checkTtl } from '../core/options.js';
 import type { Session } from '../core/session.js';
 import { signalOf } from '../core/unknown.js';
-import {
-  lostMarginFraction,
-  lostMarginMaxMs,
-  lostMarginMinMs,
-  renewFraction,
-  renewJitter,
-  retryBackoff,
-} from '../gen/defaults.js';
+import { renewFraction, renewJitter, retryBackoff } from '../gen/defaults.js';
 import { leaseRelease, leaseRenew } from '../gen/lease.js';
 import type { LeaseLostReason, LeaseState } from '../gen/names.js';
 import { type LeaseKey, lostBy, release, renew, type Terms } from './acquire.js';
-
-/** When a lease counts as expired that was granted or renewed by a request of that instant: earlier than the broker does (L-95). */
-export function expiry(sent: number, ttlMs: number): number {
-  return sent + ttlMs - marginMs(ttlMs);
-}
-
-/** How much earlier that is. */
-function marginMs(ttlMs: number): number {
-  return Math.min(Math.max(ttlMs / lostMarginFraction, lostMarginMinMs), lostMarginMaxMs);
-}
+import { LeaseService } from './service.js';
 
 /** Leases that are held by a handle that the program has lost sight of. */
 const unseen: FinalizationRegistry<Held> = new FinalizationRegistry((held) => {
@@ -49,6 +33,7 @@ export class Held {
   lost: LeaseLostError | undefined;
   deadline = 0;
 
+  readonly #leases: LeaseService;
   readonly #autoRenew: boolean;
   #ttlMs = 0;
   #failures = 0; // of renewals in a row
@@ -61,7 +46,8 @@ export class Held {
     this.key = key;
     this.token = token;
     this.#autoRenew = autoRenew;
-    session.leases.add(this);
+    this.#leases = session.engine.service(LeaseService);
+    this.#leases.held.add(this);
     lookFirst(this.life.signal, () => this.look());
     this.#renewed(sent, ttlMs);
   }
@@ -71,7 +57,7 @@ export class Held {
     this.#ttlMs = ttlMs;
     this.#failures = 0;
     this.#expireAt(expiry(sent, ttlMs));
-    this.#renewAt(sent + this.session.client.spread(ttlMs / renewFraction, renewJitter)); // L-96
+    this.#renewAt(sent + this.session.engine.spread(ttlMs / renewFraction, renewJitter)); // L-96
   }
 
   #expireAt(deadline: number): void {
@@ -84,18 +70,18 @@ export class Held {
     this.#stopRenewal();
     if (!this.#autoRenew) return;
     this.#stopRenewal = this.#at(instant, () => {
-      const { client } = this.session;
+      const { engine } = this.session;
       if (this.unseen) {
         // it is renewed without end
         this.unseen = false;
-        client.event({ name: 'fitz.lease.leaked', route: this.key.route });
+        engine.event({ name: 'fitz.lease.leaked', route: this.key.route });
       }
       this.renew(undefined, this.life.signal).catch(() => {}); // it is tried again
     });
   }
 
   #at(instant: number, fn: () => void): () => void {
-    const { clock } = this.session.client;
+    const { clock } = this.session.engine;
     return clock.setTimer(Math.max(instant - clock.now(), 0), fn);
   }
 
@@ -106,7 +92,7 @@ export class Held {
   look(): void {
     if (this.state !== 'held') return;
     this.session.look();
-    if (this.session.client.clock.now() >= this.deadline) this.lose('expired');
+    if (this.session.engine.clock.now() >= this.deadline) this.lose('expired');
   }
 
   /**
@@ -126,10 +112,10 @@ export class Held {
   }
 
   async #renew(ttlMs: number, signal: AbortSignal): Promise<void> {
-    const { client } = this.session;
+    const { engine } = this.session;
     const { route } = this.key;
     signal.throwIfAborted();
-    const sent = client.clock.now();
+    const sent = engine.clock.now();
     const before = this.deadline;
     this.#expireAt(Math.min(before, expiry(sent, ttlMs))); // a shorter ttl counts as soon as it is sent
     try {
@@ -137,21 +123,21 @@ export class Held {
       if (this.#isOver) return; // a late answer changes nothing
       this.token = token;
       this.#renewed(sent, ttlMs);
-      client.event({ name: 'fitz.lease.renewed', route });
+      engine.event({ name: 'fitz.lease.renewed', route });
     } catch (error) {
       const reason = lostBy(error);
       if (reason !== undefined) this.lose(reason, error);
       if (!this.#isOver) {
         if (error instanceof FitzError && error.outcome === 'rejected') this.#expireAt(before); // the broker has not changed it
-        this.#renewAt(client.clock.now() + client.delay(retryBackoff, this.#failures++));
-        client.event({ name: 'fitz.lease.renew_failed', route, error });
+        this.#renewAt(engine.clock.now() + engine.delay(retryBackoff, this.#failures++));
+        engine.event({ name: 'fitz.lease.renew_failed', route, error });
       }
       throw error;
     }
   }
 
   get #isOver(): boolean {
-    return this.state !== 'held' || this.session.client.clock.now() >= this.deadline;
+    return this.state !== 'held' || this.session.engine.clock.now() >= this.deadline;
   }
 
   /** Ends the lease once. False: it had ended. After true the key is still to be left. */
@@ -161,21 +147,21 @@ export class Held {
     this.lost = lost;
     this.#stopExpiry();
     this.#stopRenewal();
-    this.session.leases.delete(this);
+    this.#leases.held.delete(this);
     unseen.unregister(this); // a listener of the signal may keep the handle, and the registry would keep the listener
     this.life.abort(lost ?? released);
-    if (lost !== undefined) this.session.client.event({ name: 'fitz.lease.lost', route: this.key.route, error: lost });
+    if (lost !== undefined) this.session.engine.event({ name: 'fitz.lease.lost', route: this.key.route, error: lost });
     return true;
   }
 
   /** Ends a lease that others may hold from now on. */
   lose(reason: LeaseLostReason, cause?: unknown): void {
-    const { client } = this.session;
+    const { engine } = this.session;
     if (!this.#end(leaseLost(this.key.route, reason, cause))) return;
-    if (reason !== 'expired' || cause !== undefined) return client.lease.leave(this.key);
+    if (reason !== 'expired' || cause !== undefined) return this.#leases.keys.leave(this.key);
     // The broker may count it as held for long: a renewal whose answer did not come has moved its deadline. The margin is
     // the program's, to end its work before others begin.
-    client.later(marginMs(this.#ttlMs), () => void this.#free().catch(() => {}));
+    engine.later(marginMs(this.#ttlMs), () => void this.#free().catch(() => {}));
   }
 
   /** Releases the lease, also because the client is closed. Undefined: it had ended. */
@@ -189,7 +175,7 @@ export class Held {
     try {
       await release(this.session, this.key, this.token);
     } finally {
-      this.session.client.lease.leave(this.key);
+      this.#leases.keys.leave(this.key);
     }
   }
 }
@@ -239,7 +225,7 @@ export class Lease implements AsyncDisposable {
   /** Time until the lease is lost unless it is renewed. */
   get remainingMs(): number {
     this.#held.look();
-    const { clock } = this.#held.session.client;
+    const { clock } = this.#held.session.engine;
     return this.#held.state === 'held' ? this.#held.deadline - clock.now() : 0;
   }
 
@@ -264,9 +250,9 @@ export class Lease implements AsyncDisposable {
    * lease unless the broker answers that it is gone.
    */
   extend(ttlMs: number, options: CallOptions = {}): Promise<void> {
-    const signal = signalOf(options, this.#held.session.client);
-    const { client } = this.#held.session;
-    return client.operation(leaseRenew, this.route, async () => {
+    const signal = signalOf(options, this.#held.session.engine);
+    const { engine } = this.#held.session;
+    return engine.operation(leaseRenew, this.route, async () => {
       checkTtl(ttlMs);
       if (this.state === 'released') throw failure('handle.stale', 'the lease was released');
       await underBoth(this.signal, signal, (working) => this.#held.renew(ttlMs, working)).catch((error: unknown) => {
@@ -281,8 +267,8 @@ export class Lease implements AsyncDisposable {
    * first, the release goes on. A lease that is released or lost already needs nothing (L-107).
    */
   release(options: CallOptions = {}): Promise<void> {
-    const signal = signalOf(options, this.#held.session.client);
-    return this.#held.session.client.operation(leaseRelease, this.route, async () => {
+    const signal = signalOf(options, this.#held.session.engine);
+    return this.#held.session.engine.operation(leaseRelease, this.route, async () => {
       this.#held.look();
       const released = this.#held.release();
       released?.catch(() => {});

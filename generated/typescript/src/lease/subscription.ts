@@ -3,7 +3,7 @@
 import { Stream } from '../base/channel.js';
 import type { SubscriptionLostError } from '../base/error.js';
 import { subscriptionLost } from '../base/failures.js';
-import type { Client } from '../client.js';
+import type { Engine } from '../core/engine.js';
 import type { Source, Watcher } from '../core/registration.js';
 import { type LeaseChange, leaseChanges } from './list.js';
 
@@ -50,11 +50,11 @@ export class Subscription<T> implements AsyncIterableIterator<T, undefined>, Asy
 export class LeaseWatcher implements Watcher<LeaseChange> {
   readonly source: Source<LeaseChange> = leaseChanges;
   readonly changes: Stream<LeaseChange>;
-  readonly #client: Client;
+  readonly #engine: Engine;
 
   /** leave takes the watcher out of its registration, and reports whether it was in it. */
-  constructor(client: Client, selector: string, buffer: number, leave: (watcher: Watcher) => boolean) {
-    this.#client = client;
+  constructor(engine: Engine, selector: string, buffer: number, leave: (watcher: Watcher) => boolean) {
+    this.#engine = engine;
     this.changes = new Stream<LeaseChange>(
       buffer,
       (unread) => {
@@ -75,7 +75,7 @@ export class LeaseWatcher implements Watcher<LeaseChange> {
 
   ended(lost: SubscriptionLostError): void {
     const { route = '', dropped } = lost;
-    this.#client.event({ name: 'fitz.subscription.lost', route, count: dropped, error: lost });
+    this.#engine.event({ name: 'fitz.subscription.lost', route, count: dropped, error: lost });
     this.changes.end(lost);
   }
 }

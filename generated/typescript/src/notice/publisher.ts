@@ -2,7 +2,9 @@
 
 import { atMost } from '../base/clock.js';
 import { failure, refused, violation } from '../base/failures.js';
-import type { Client, Sender } from '../client.js';
+import type { Engine } from '../core/engine.js';
+import type { Service } from '../core/service.js';
+import type { Session } from '../core/session.js';
 import { type Window, windowOf } from '../core/window.js';
 import { sdkRefusalsMax } from '../gen/bounds.js';
 import type { ErrorCode } from '../gen/errors.js';
@@ -19,17 +21,19 @@ export interface NoticeRefusal {
 }
 
 /** The publishes of one client. */
-export class Publisher implements Sender {
-  readonly #client: Client;
+export class Publisher implements Service {
+  static readonly id = 'notice';
+
+  readonly types: readonly number[] = [noticePublish.type];
+  readonly #engine: Engine;
   readonly #window: Window;
   readonly #line: Set<Promise<void>> = new Set();
   readonly #refusals: { route: string; code: ErrorCode; count: number }[] = []; // since the last flush
   #reported = 0; // losses of the window, by a flush
 
-  constructor(client: Client) {
-    this.#client = client;
-    client.senders.set(noticePublish.type, this);
-    this.#window = windowOf(client);
+  constructor(engine: Engine) {
+    this.#engine = engine;
+    this.#window = windowOf(engine);
   }
 
   /** Sends a PUBLISH behind all that wait. */
@@ -50,7 +54,7 @@ export class Publisher implements Sender {
   /** Waits for the publishes that have begun, those in line included, and takes the refusals (N-13). */
   async flush(signal: AbortSignal | undefined): Promise<NoticeRefusal[]> {
     signal?.throwIfAborted();
-    const { closed, clock, limits } = this.#client;
+    const { closed, clock, limits } = this.#engine;
     if (closed !== undefined) throw closed;
     const reported = this.#reported;
     let done = false;
@@ -66,15 +70,16 @@ export class Publisher implements Sender {
   }
 
   /** Counts the error frame of a PUBLISH (N-11, N-13). */
-  refused(value: Uint8Array): void {
+  received(_session: Session, _type: number, value: Uint8Array): boolean {
     const refusal = decodeRefusal(value);
     if (refusal === undefined) throw violation('the refusal of a notice');
-    const { code, text } = refused(noticePublish.type, noticePublish.domain, refusal);
+    const { code, text } = refused(noticePublish, refusal);
     const at = text.indexOf(`: ${noticeRoutes.scheme}://`);
     const route = at < 0 ? '' : text.slice(at + ': '.length);
     const all = this.#refusals;
     const entry = all.find((other) => other.route === route && other.code === code) ?? all[sdkRefusalsMax];
     if (entry !== undefined) entry.count++;
     else all.push({ route: all.length < sdkRefusalsMax ? route : '', code, count: 1 });
+    return true;
   }
 }

@@ -2,7 +2,8 @@
 
 import { Deferred, nextTurn, onAbort, orAbort } from '../base/clock.js';
 import { codeOf, failure, isTransient, isUnsent, named } from '../base/failures.js';
-import type { CallOptions, Client, Serving } from '../client.js';
+import type { Engine } from '../core/engine.js';
+import type { CallOptions } from '../core/options.js';
 import { record, type Session } from '../core/session.js';
 import { signalOf } from '../core/unknown.js';
 import { sdkQueueUnsettledMax } from '../gen/bounds.js';
@@ -14,6 +15,7 @@ import { Settler } from './outcomes.js';
 import { longestWaitMs, queueReceive, take } from './receive.js';
 import { Reporter } from './reporter.js';
 import { ReservationTime } from './reservation.js';
+import { QueueService, type Serving } from './service.js';
 import { Slots } from './slots.js';
 
 /** The fields of ConsumeOptions, each with a value. */
@@ -39,7 +41,7 @@ export const consumeDefaults: Settings = {
 
 /** Hands the messages of a selector to a handler, in every session of its client, until it is drained or closed. */
 export class QueueConsumer implements AsyncDisposable {
-  readonly #client: Client;
+  readonly #engine: Engine;
   readonly #selector: string;
   readonly #settings: Settings;
   readonly #settler: Settler;
@@ -60,16 +62,16 @@ export class QueueConsumer implements AsyncDisposable {
   #stuck = false; // it has stopped for that, and waits for no handler
 
   /** @internal */
-  constructor(client: Client, selector: string, handler: QueueHandler, settings: Settings) {
+  constructor(engine: Engine, selector: string, handler: QueueHandler, settings: Settings) {
     const { concurrency, reservationMs, prefetch, timeoutMs, completeOnReturn } = settings;
     const advance = (): void => this.#advance();
-    const reporter = new Reporter(client);
+    const reporter = new Reporter(engine);
     const reservation = new ReservationTime(reservationMs, reporter);
-    const settler = new Settler(client, reporter, () => this.#changed());
-    const alarm = new Alarm(client.clock, () => this.#ring());
+    const settler = new Settler(engine, reporter, () => this.#changed());
+    const alarm = new Alarm(engine.clock, () => this.#ring());
     const terms = { handler, signalled: seesSignal(handler), completeOnReturn, reservation, timeoutMs };
-    const shop = { client, ...terms, settler, reporter, alarm, overdue: new Set<Job>() };
-    this.#client = client;
+    const shop = { engine, ...terms, settler, reporter, alarm, overdue: new Set<Job>() };
+    this.#engine = engine;
     this.#selector = selector;
     this.#settings = settings;
     this.#settler = settler;
@@ -96,12 +98,11 @@ export class QueueConsumer implements AsyncDisposable {
     return this;
   }
 
-  /** Makes the consumer one of the client's workers, for as long as it can hold a message. */
+  /** Makes the consumer one of the client's consumers, for as long as it can hold a message. */
   #enlist(): void {
-    const client = this.#client;
+    const engine = this.#engine;
     const stop = (): void => this.#stop(failure('conn.closed', 'the client was closed'));
     const serving: Serving = {
-      concurrency: 0, // handlers have no results
       sessionChanged: () => this.#sessionChanged(),
       retire: () => this.#retire(),
       drain: () => {
@@ -113,18 +114,19 @@ export class QueueConsumer implements AsyncDisposable {
         return this.#releaseAll();
       },
     };
-    client.workers.add(serving);
-    const stopSignal = onAbort(client.life, () => this.#changed());
+    const { consumers } = engine.service(QueueService);
+    consumers.add(serving);
+    const stopSignal = onAbort(engine.life, () => this.#changed());
     // A handler that is stuck does not outlast the client.
     const finished = (): boolean =>
-      client.life.aborted || ((this.#slots.running.size === 0 || this.#stuck) && this.#settled);
+      engine.life.aborted || ((this.#slots.running.size === 0 || this.#stuck) && this.#settled);
     this.#ended = this.#stopped.promise.then(() => this.#until(finished));
     void this.#ended.then(async () => {
       this.#alarm.close();
       this.#reporter.flush();
-      await this.#until(() => client.life.aborted || this.#idle);
+      await this.#until(() => engine.life.aborted || this.#idle);
       stopSignal();
-      client.workers.delete(serving);
+      consumers.delete(serving);
     });
   }
 
@@ -132,7 +134,7 @@ export class QueueConsumer implements AsyncDisposable {
 
   async #takeFirst(signal: AbortSignal | undefined): Promise<void> {
     for (let answered = false; !answered && this.#state === 'starting'; ) {
-      const session = await this.#client.ready(signal);
+      const session = await this.#engine.ready(signal);
       if (this.#state !== 'starting') break;
       try {
         await orAbort(this.#take(session, 0), signal);
@@ -146,14 +148,14 @@ export class QueueConsumer implements AsyncDisposable {
 
   /** Sends the next TAKE, if there is room for its messages. */
   #ask(): void {
-    const client = this.#client;
-    const session = client.usable;
+    const engine = this.#engine;
+    const session = engine.usable;
     if (this.#state !== 'running' || this.#request !== undefined || !session?.taking) return;
     if (this.#settler.unsettled >= sdkQueueUnsettledMax || this.#slots.wanted === 0) return;
-    if (this.#failures > 0 && client.clock.now() < this.#askAt) return this.#alarm.set(this.#askAt);
+    if (this.#failures > 0 && engine.clock.now() < this.#askAt) return this.#alarm.set(this.#askAt);
     this.#settler.flush();
     if (this.#settler.behind) return;
-    void client.operation(queueReceive, this.#selector, () => this.#take(session, longestWaitMs)).catch(() => {});
+    void engine.operation(queueReceive, this.#selector, () => this.#take(session, longestWaitMs)).catch(() => {});
   }
 
   /** Sends one TAKE, and buffers its messages. */
@@ -168,7 +170,7 @@ export class QueueConsumer implements AsyncDisposable {
       const [reservationMs, { attachments }] = [this.#reservation.ms, this.#settings];
       const taking = { count, waitMs, reservationMs, settles: true, attachments, labelled };
       const { messages, reservedAt } = await take(session, this.#selector, taking);
-      const arrivedAt = this.#client.clock.now();
+      const arrivedAt = this.#engine.clock.now();
       for (const message of messages)
         this.#slots.put({ session, message, reservedMs: reservationMs, reservedAt, arrivedAt });
       if (session.over !== undefined) this.#slots.dropLost();
@@ -185,13 +187,13 @@ export class QueueConsumer implements AsyncDisposable {
 
   #takeFailed(session: Session, error: unknown): void {
     if (isUnsent(error)) return;
-    const client = this.#client;
+    const engine = this.#engine;
     const code = codeOf(error);
     const fixable = code === 'queue.unauthorized' || code === 'queue.bad_request'; // by an operator
     if (!isTransient(error) && !fixable) return this.#fail(error);
     this.#reporter.report({ name: 'fitz.queue.request_failed', route: this.#selector, error });
     if (session.over !== undefined) return; // reconnecting has its own backoff
-    this.#askAt = client.clock.now() + client.delay(gapBackoff, this.#failures);
+    this.#askAt = engine.clock.now() + engine.delay(gapBackoff, this.#failures);
     this.#failures++;
   }
 
@@ -225,7 +227,7 @@ export class QueueConsumer implements AsyncDisposable {
   }
 
   #ring(): void {
-    const now = this.#client.clock.now();
+    const now = this.#engine.clock.now();
     for (const job of this.#slots.running) job.look(now);
     if (this.#slots.stuck && !this.#stuck) this.#reportStuck(now);
     this.#advance();
@@ -245,7 +247,7 @@ export class QueueConsumer implements AsyncDisposable {
   }
 
   #sessionChanged(): void {
-    const now = this.#client.clock.now();
+    const now = this.#engine.clock.now();
     this.#slots.dropLost();
     for (const job of this.#slots.running) job.sessionChanged(now);
     this.#changed();
@@ -276,7 +278,7 @@ export class QueueConsumer implements AsyncDisposable {
 
   /** Prepares for the end of a session that the broker has announced, so that the handlers can run on. */
   async #retire(): Promise<void> {
-    const session = this.#client.live;
+    const session = this.#engine.live;
     this.#withdraw();
     await Promise.all([...this.#slots.running].map((job) => job.keep()));
     await this.#until(() => this.#idle || session?.over !== undefined);
@@ -288,7 +290,7 @@ export class QueueConsumer implements AsyncDisposable {
     this.#stop();
     this.#error = error;
     this.#reporter.report({ name: 'fitz.queue.consumer_failed', route: this.#selector, error });
-    this.#client.consumerFailed.abort(error);
+    this.#engine.service(QueueService).consumerFailed.abort(error);
   }
 
   #stop(error?: unknown): void {
@@ -315,7 +317,7 @@ export class QueueConsumer implements AsyncDisposable {
    * has; a closed client waits for no handler.
    */
   async wait(options: CallOptions = {}): Promise<void> {
-    const signal = signalOf(options, this.#client);
+    const signal = signalOf(options, this.#engine);
     await orAbort(this.#ended, signal);
     if (this.#error !== undefined) throw named('queue.receive', this.#selector, this.#error);
   }

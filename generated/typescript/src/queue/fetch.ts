@@ -19,7 +19,7 @@ export async function fetchBodies(
   reservationMs: number,
   signal: AbortSignal | undefined,
 ): Promise<QueueMessage[]> {
-  const { clock } = session.client;
+  const { clock } = session.engine;
   const kept = new Set(messages);
   const release = (unseen: readonly QueueMessage[]): void => {
     const deliveries = unseen.map(({ delivery }) => delivery);

@@ -4,9 +4,9 @@ import { atMost, Deferred, orAbort, sleep } from '../base/clock.js';
 import { FitzError } from '../base/error.js';
 import { changed, codeOf, failure, invalid, isTransient, isUnsent, named, ownRefusal } from '../base/failures.js';
 import type { OperationInfo } from '../base/telemetry.js';
-import type { CallOptions, Client, Outgoing } from '../client.js';
+import type { Engine } from '../core/engine.js';
 import { bigintOf } from '../core/method.js';
-import { checkNumber } from '../core/options.js';
+import { type CallOptions, checkNumber } from '../core/options.js';
 import type { Follow, Session } from '../core/session.js';
 import { signalOf } from '../core/unknown.js';
 import { windowOf } from '../core/window.js';
@@ -21,6 +21,7 @@ import { Capability } from '../gen/session.js';
 import { stow } from '../transfer/bodies.js';
 import { type Batch, Batches, type Held, outboxRequest } from './outbox_batches.js';
 import { Reporter } from './reporter.js';
+import { type Outgoing, QueueService } from './service.js';
 
 /** What `put` does when an outbox is full: wait for room, reject with `request.overload`, or discard the new message. */
 export type OutboxFull = 'block' | 'fail' | 'drop';
@@ -98,7 +99,8 @@ function isTooLarge({ request, doubtfulSince }: Batch, { code, text }: FitzError
  * Closing the client flushes it within the close timeout, and `drain` waits for longer.
  */
 export class Outbox {
-  readonly #client: Client;
+  readonly #engine: Engine;
+  readonly #queues: QueueService;
   readonly #route: string;
   readonly #full: OutboxFull;
   readonly #inDoubt: OutboxInDoubt;
@@ -119,14 +121,15 @@ export class Outbox {
   #lost: { readonly first: number; readonly last: number } | undefined; // spans the unknown ones, while it ran
 
   /** @internal */
-  constructor(client: Client, route: string, options: OutboxOptions) {
+  constructor(engine: Engine, route: string, options: OutboxOptions) {
     const { full = outboxDefaults.full, level = outboxDefaults.level, inDoubt = outboxDefaults.inDoubt } = options;
     const { maxMessages = outboxDefaults.maxMessages, maxBytes = outboxDefaults.maxBytes } = options;
     if (!['block', 'fail', 'drop'].includes(full)) throw invalid(`full must be one of block, fail, drop, not ${full}`);
     if (!['resend', 'drop'].includes(inDoubt)) throw invalid(`inDoubt must be one of resend, drop, not ${inDoubt}`);
-    this.#client = client;
+    this.#engine = engine;
+    this.#queues = engine.service(QueueService);
     this.#inDoubt = inDoubt;
-    this.#reporter = new Reporter(client);
+    this.#reporter = new Reporter(engine);
     this.#route = route;
     this.#full = full;
     this.#level = levelOf(level);
@@ -145,33 +148,33 @@ export class Outbox {
 
   /** Is `put` for a message with options. */
   putEntry(entry: QueueEntry, options: CallOptions = {}): Promise<bigint> {
-    const signal = signalOf(options, this.#client);
-    const client = this.#client;
-    return client.operation(outboxRequest, this.#route, async (info) => {
+    const signal = signalOf(options, this.#engine);
+    const engine = this.#engine;
+    return engine.operation(outboxRequest, this.#route, async (info) => {
       signal?.throwIfAborted();
       this.#checkOpen();
-      client.require(Capability.levels);
+      engine.require(Capability.levels);
       const message = this.#measure(encodeQueueEntry(entry), info);
       const number = this.#hasRoom(message) ? this.#add(message) : await this.#overflow(message, signal);
-      await windowOf(client).pace();
+      await windowOf(engine).pace();
       return BigInt(number);
     });
   }
 
   /** Measures a message with the headers of the hook `inject`, or without them if they do not fit. */
   #measure(entry: Held['entry'], info: OperationInfo): Held {
-    const client = this.#client;
-    const injected = injectedHeaders(client, info);
+    const engine = this.#engine;
+    const injected = injectedHeaders(engine, info);
     try {
-      if (injected.length > 0) return this.#batches.measure(client, withHeaders(entry, injected));
+      if (injected.length > 0) return this.#batches.measure(engine, withHeaders(entry, injected));
     } catch (error) {
       if (codeOf(error) !== 'config.invalid') throw error;
     }
-    return this.#batches.measure(client, entry);
+    return this.#batches.measure(engine, entry);
   }
 
   #checkOpen(): void {
-    const reason = this.#sealed ?? this.#client.finishing;
+    const reason = this.#sealed ?? this.#engine.closed ?? this.#queues.finishing;
     if (reason !== undefined) throw reason;
   }
 
@@ -211,8 +214,8 @@ export class Outbox {
    * ended first.
    */
   wait(number: bigint, level: Level, options: CallOptions = {}): Promise<void> {
-    const signal = signalOf(options, this.#client);
-    return this.#client.operation(outboxRequest, this.#route, async () => {
+    const signal = signalOf(options, this.#engine);
+    return this.#engine.operation(outboxRequest, this.#route, async () => {
       const n = Number(bigintOf('number', number));
       if (levelOf(level) > this.#level) throw invalid(`the level ${level} is above that of the outbox`);
       if (n > this.#batches.newest) throw invalid(`the outbox has no message ${n}`);
@@ -238,7 +241,7 @@ export class Outbox {
     const drained = failure('handle.stale', 'the outbox was drained');
     const empty = this.#seal(drained);
     if (timeoutMs === undefined) await empty;
-    else if (timeoutMs > 0) await atMost(this.#client.clock, timeoutMs, empty);
+    else if (timeoutMs > 0) await atMost(this.#engine.clock, timeoutMs, empty);
     this.#end(drained);
     return { ...this.#counts };
   }
@@ -277,7 +280,7 @@ export class Outbox {
 
   #lose(how: 'unknown' | 'unsent' | 'dropped', count: number): void {
     this.#counts[how] += count;
-    this.#client.outboxLosses[how] += count;
+    this.#queues.outboxLosses[how] += count;
   }
 
   #report(
@@ -306,7 +309,7 @@ export class Outbox {
 
   /** Runs rounds for as long as the outbox holds messages. */
   async #sendAll(): Promise<void> {
-    const client = this.#client;
+    const engine = this.#engine;
     const { signal } = this.#life;
     const outgoing: Outgoing = {
       size: () => this.#batches.size,
@@ -314,7 +317,7 @@ export class Outbox {
       close: (reason) => this.#end(reason),
     };
     this.#sending = true;
-    client.outboxes.add(outgoing);
+    this.#queues.outboxes.add(outgoing);
     await undefined; // so that the puts of one turn share a request
     for (let failures = 0; this.#batches.size > 0; ) {
       const { gone } = this.#batches;
@@ -328,23 +331,23 @@ export class Outbox {
         if (this.#batches.gone > gone) failures = 0;
         if (!gap && !isPassing(error)) this.#fail(error);
         else if (failures > 0) this.#report('fitz.queue.request_failed', this.#batches.size, error);
-        await sleep(client.clock, client.delay(retryBackoff, failures), signal).catch(() => {});
+        await sleep(engine.clock, engine.delay(retryBackoff, failures), signal).catch(() => {});
         failures++;
       }
     }
-    client.outboxes.delete(outgoing);
+    this.#queues.outboxes.delete(outgoing);
     this.#sending = false;
   }
 
   /** Sends the messages that are held, then one SYNC, in one session. */
   async #round(signal: AbortSignal): Promise<void> {
-    const [client, batches] = [this.#client, this.#batches];
-    while (client.usable === undefined) {
-      await client.changed(signal);
+    const [engine, batches] = [this.#engine, this.#batches];
+    while (engine.usable === undefined) {
+      await engine.changed(signal);
       signal.throwIfAborted();
     }
-    const session = client.usable;
-    if (client.clock.now() > this.#rekeyAt && batches.doubtful === batches.gone) {
+    const session = engine.usable;
+    if (engine.clock.now() > this.#rekeyAt && batches.doubtful === batches.gone) {
       this.#rekeyAt = Infinity;
       batches.rekey();
     }
@@ -367,14 +370,14 @@ export class Outbox {
 
   /** A closing client queues no ordinary request, so its flush goes with those that free reservations. */
   get #lane(): Follow {
-    return { priority: this.#client.closed !== undefined };
+    return { priority: this.#engine.closed !== undefined };
   }
 
   /** Returns false if the batch was too large for the queue, and has been halved. */
   async #send(session: Session, batch: Batch, signal: AbortSignal): Promise<boolean> {
-    const { clock } = this.#client;
+    const { clock } = this.#engine;
     const { request, doubtfulSince, large } = batch;
-    const stowed = large ? await stow(this.#client, cargoOf(outboxRequest, request), signal) : request;
+    const stowed = large ? await stow(this.#engine, cargoOf(outboxRequest, request), signal) : request;
     signal.throwIfAborted();
     if (request.sequence === 0n && clock.now() - (doubtfulSince ?? Infinity) > resendMs) {
       throw ownRefusal('queue.sequence_gap', 'the broker may have forgotten the key');
@@ -407,7 +410,7 @@ export class Outbox {
     signal.throwIfAborted();
     this.#counts[level === CommitLevel.accepted ? 'accepted' : 'stored'] += this.#batches.forget(upTo);
     this.#reached = upTo;
-    this.#rekeyAt = this.#client.clock.now() + keyIdleMs;
+    this.#rekeyAt = this.#engine.clock.now() + keyIdleMs;
     this.#changed();
   }
 
@@ -432,7 +435,7 @@ export class Outbox {
 
   #fail(error: unknown): void {
     const [route, count] = [this.#route, this.#batches.size];
-    this.#client.event({ name: 'fitz.queue.request_failed', route, error, count });
+    this.#engine.event({ name: 'fitz.queue.request_failed', route, error, count });
     this.#end(named('queue.outbox', route, error));
   }
 }

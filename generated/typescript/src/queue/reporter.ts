@@ -4,7 +4,7 @@
 
 import { printable, quote } from '../base/logging.js';
 import type { FitzEvent } from '../base/telemetry.js';
-import type { Client } from '../client.js';
+import type { Engine } from '../core/engine.js';
 import { queueLogIntervalMs } from '../gen/defaults.js';
 import type { QueueMessage } from './message.js';
 
@@ -25,22 +25,22 @@ type Warning = FitzEvent & { readonly name: keyof typeof texts; readonly route: 
 
 /** Makes events for one consumer or outbox, or logs them at a limited rate if the program has no hook for events. */
 export class Reporter {
-  readonly #client: Client;
+  readonly #engine: Engine;
   readonly #kinds: Map<Warning['name'], { readonly route: string; readonly nextAt: number; omitted: number }> =
     new Map();
 
-  constructor(client: Client) {
-    this.#client = client;
+  constructor(engine: Engine) {
+    this.#engine = engine;
   }
 
   report(warning: Warning, message?: QueueMessage): void {
-    const client = this.#client;
+    const engine = this.#engine;
     const { name, route } = warning;
-    client.event(warning);
+    engine.event(warning);
     // A loss is always logged: the process may exit before a hook runs.
     if (name === 'fitz.outbox.abandoned') return log(warning, 0);
-    if (client.hooks?.event !== undefined) return;
-    const [now, kind] = [client.clock.now(), this.#kinds.get(name)];
+    if (engine.hooks?.event !== undefined) return;
+    const [now, kind] = [engine.clock.now(), this.#kinds.get(name)];
     if (kind !== undefined && now < kind.nextAt) {
       kind.omitted++;
       return;
@@ -66,8 +66,8 @@ function log({ name, route, count, error }: Warning, omitted: number, message?: 
 }
 
 /** Makes an event of a handler's failure, or logs it if the program has no hook for events. */
-export function reportHandler(client: Client, { route, id, attempt }: QueueMessage, error: unknown): void {
-  if (client.hooks?.event !== undefined) return client.event({ name: 'fitz.queue.handler_failed', route, error });
+export function reportHandler(engine: Engine, { route, id, attempt }: QueueMessage, error: unknown): void {
+  if (engine.hooks?.event !== undefined) return engine.event({ name: 'fitz.queue.handler_failed', route, error });
   const lines = [`fitz: queue handler failed: route=${quote(route)} id=${id} attempt=${attempt} ${describe(error)}`];
   let cause = error;
   for (let depth = 1; depth < causesMax && cause instanceof Error && cause.cause !== undefined; depth++) {

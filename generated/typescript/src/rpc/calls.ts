@@ -18,6 +18,7 @@ import {
 import { Capability } from '../gen/session.js';
 import type { Files } from '../transfer/bodies.js';
 import { failureIn, Invocation } from './invocation.js';
+import { RpcService } from './service.js';
 import type { RpcWorker } from './worker.js';
 
 /** A call of this client. */
@@ -49,8 +50,13 @@ export function callsOf(session: Session): Calls {
   if ((session.hello.capabilities & Capability.rpcCancellation) === 0) {
     throw failure('conn.unsupported', 'the broker does not support RPC cancellation');
   }
-  session.calls ??= new Calls(session);
-  return session.calls;
+  const service = session.engine.service(RpcService);
+  let calls = service.calls.get(session);
+  if (calls === undefined) {
+    calls = new Calls(session);
+    service.calls.set(session, calls);
+  }
+  return calls;
 }
 
 /** Returns the error of a call whose frames are not read (P-42). */
@@ -110,22 +116,21 @@ export class Calls {
     return enlistment?.withdrawn?.promise;
   }
 
-  /** Takes a record without a label. False: it is of another domain. */
-  received(type: number, value: Uint8Array): boolean {
+  /** Takes a record of one of the service's types. */
+  received(type: number, value: Uint8Array): void {
     if (type === rpcResponse.type) this.#responded(decode(rpcResponse, value, 'a frame of an answer'));
     else if (type === rpcInvoke.type) this.#invoked(decode(rpcInvoke, value, 'a call'));
-    else if (type === rpcLifecycle.type) {
+    else {
       const { kind, callId } = decode(rpcLifecycle, value, 'a signal of a call').signal;
       if (kind === 'stop') this.invocations.get(callId)?.cancel();
-    } else return false;
-    return true;
+    }
   }
 
   #responded({ callId, sequence, last, body, files }: RpcResponse): void {
     const call = this.outgoing.get(callId);
     if (call === undefined) return; // it was cancelled
     const refusal = last ? failureIn(body) : undefined;
-    if (refusal !== undefined) return this.#failed(callId, call, refused(rpcCall.type, rpcCall.domain, refusal));
+    if (refusal !== undefined) return this.#failed(callId, call, refused(rpcCall, refusal));
     if (sequence !== call.sequence++) throw violation('a response frame is out of sequence');
     const empty = last && body.length === 0 && files === undefined;
     if (!empty && !call.take(body, files)) this.cancel(callId, overloaded());

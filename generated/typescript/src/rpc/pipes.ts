@@ -2,10 +2,10 @@
 
 // The sending end of the pipes that a call or a frame names.
 
-import type { Client } from '../client.js';
+import type { Engine } from '../core/engine.js';
 import { aboveBodyMax, noId, type WireFile } from '../transfer/bodies.js';
 import { Blocks } from '../transfer/content.js';
-import { linkOf, type Transfer } from '../transfer/link.js';
+import { Link, type Transfer } from '../transfer/link.js';
 import { type Created, create, fill } from '../transfer/upload.js';
 
 /** The reason for stopping the pipes of a call that has ended. It is no failure of theirs. */
@@ -19,8 +19,8 @@ export interface Payload {
 }
 
 /** Copies a large body. */
-export function bodyPayload(client: Client, body: Uint8Array): Payload {
-  const error = aboveBodyMax(client, body);
+export function bodyPayload(engine: Engine, body: Uint8Array): Payload {
+  const error = aboveBodyMax(engine, body);
   if (error !== undefined) throw error;
   const file = { index: 0, isBody: true, id: noId, size: BigInt(body.length) };
   return { file, blocks: new Blocks(new Uint8Array(body)) };
@@ -42,8 +42,8 @@ export interface Piping {
 }
 
 /** Creates a pipe for each payload, announces them, and returns when the other end has read all. */
-export async function sendPipes(client: Client, piping: Piping): Promise<void> {
-  const link = linkOf(client);
+export async function sendPipes(engine: Engine, piping: Piping): Promise<void> {
+  const link = engine.service(Link);
   try {
     await link.run('attachment.upload', piping.route, piping.signal, async (transfer) => {
       const isBody = piping.payloads.every(({ file }) => file.isBody);

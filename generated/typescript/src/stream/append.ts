@@ -4,7 +4,7 @@
 
 import { textBytes } from '../base/codec.js';
 import { checkSubject, invalid, ownRefusal } from '../base/failures.js';
-import type { Client } from '../client.js';
+import type { Engine } from '../core/engine.js';
 import { copyOf } from '../core/method.js';
 import { insist } from '../core/requests.js';
 import { encode, type Session, waitOf } from '../core/session.js';
@@ -96,36 +96,36 @@ function appendOf(
 
 /** Stores records in one commit, and returns the offset of the first. */
 export function append(
-  client: Client,
+  engine: Engine,
   route: string,
   entries: readonly StreamEntry[],
   options: WriteOptions,
   expectedOffset?: bigint,
 ): Promise<bigint> {
   const { buffered, attachment, signal } = options;
-  return client.operation(streamAppend, route, () => {
-    const request = { route, records: entries.map(newRecordOf), expectedOffset, sync: !buffered, wait: waitOf(client) };
+  return engine.operation(streamAppend, route, () => {
+    const request = { route, records: entries.map(newRecordOf), expectedOffset, sync: !buffered, wait: waitOf(engine) };
     checkSubject(streamAppendBatch, route);
     if (entries.length !== 1) checkNoAttachment(options);
     const plain = !request.records.some(({ body }) => mayNeedFiles(body, attachment));
-    return whenStowed(plain ? request : stow(client, cargoOf(request, attachment), signal), (stowed) =>
-      send(client, stowed, signal),
+    return whenStowed(plain ? request : stow(engine, cargoOf(request, attachment), signal), (stowed) =>
+      send(engine, stowed, signal),
     );
   });
 }
 
 async function send(
-  client: Client,
+  engine: Engine,
   request: StreamAppendBatchRequest,
   signal: AbortSignal | undefined,
 ): Promise<bigint> {
   const bytes = sizeOf(request);
-  const session = client.usable ?? (await client.ready(signal, () => Math.min(bytes, recordValueMax)));
+  const session = engine.usable ?? (await engine.ready(signal, () => Math.min(bytes, recordValueMax)));
   if (request.records.length > streamAppendRecordsMax || bytes > roomOf(session)) {
-    return appendInSession(client, request, signal);
+    return appendInSession(engine, request, signal);
   }
   const op = { ...streamAppendBatch, name: streamAppend.name };
-  return writeOnce(client, op, request, signal, (reply) => reply.firstOffset);
+  return writeOnce(engine, op, request, signal, (reply) => reply.firstOffset);
 }
 
 function sizeOf({ route, records, files }: StreamAppendBatchRequest): number {
@@ -142,7 +142,7 @@ function roomOf({ hello }: Session): number {
 }
 
 function appendInSession(
-  client: Client,
+  engine: Engine,
   batch: StreamAppendBatchRequest,
   signal: AbortSignal | undefined,
 ): Promise<bigint> {
@@ -153,7 +153,7 @@ function appendInSession(
     request: { route, wait },
     rollback: (session, { appendSession }) => insist(session, streamRollback, { appendSession }),
   };
-  return transact(client, terms, signal, async (transaction, { appendSession, nextOffset: first }) => {
+  return transact(engine, terms, signal, async (transaction, { appendSession, nextOffset: first }) => {
     if (expectedOffset !== undefined && expectedOffset !== first) {
       throw ownRefusal('stream.concurrency_conflict', `the next offset is ${first}, not ${expectedOffset}`);
     }

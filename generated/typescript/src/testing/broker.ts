@@ -2,7 +2,7 @@
 
 import { type Clock, Deferred, orAbort, platformClock, sleep } from '../base/clock.js';
 import { encodeRecord, splitRecords } from '../base/codec.js';
-import { randomHex } from '../client.js';
+import { randomHex } from '../base/random.js';
 import type { Dial, Receiver, Transport } from '../core/transport.js';
 import { frameRecvMax, heartbeatMs, recordsPerFrameMax, sessionIdleMs } from '../gen/bounds.js';
 import { scheme, specFingerprint } from '../gen/defaults.js';

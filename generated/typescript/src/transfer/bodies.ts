@@ -5,7 +5,7 @@
 import type { FitzError } from '../base/error.js';
 import { invalid, ownRefusal } from '../base/failures.js';
 import type { Operation } from '../base/operation.js';
-import type { Client } from '../client.js';
+import type { Engine } from '../core/engine.js';
 import { ask } from '../core/method.js';
 import { attachmentListBytes } from '../gen/bounds.js';
 import { Capability } from '../gen/session.js';
@@ -60,8 +60,8 @@ export function mayNeedFiles(body: Uint8Array, attachment: Attachment | undefine
 }
 
 /** Returns the error of a body that is too large to be held in memory, if it is. */
-export function aboveBodyMax(client: Client, { length }: Uint8Array): FitzError | undefined {
-  const { bodyMax } = client.limits;
+export function aboveBodyMax(engine: Engine, { length }: Uint8Array): FitzError | undefined {
+  const { bodyMax } = engine.limits;
   if (length <= bodyMax) return undefined;
   return invalid(`a body has at most ${bodyMax} bytes (body_max), not ${length}: send it as an attachment`);
 }
@@ -79,16 +79,16 @@ function assemble<Q>({ items, build }: Cargo<Q>, ids: ReadonlyMap<number, string
 }
 
 /** Checks a request, and returns the items whose bodies do not fit it, each with an ID that is still to be replaced. */
-export function plan<Q>(client: Client, cargo: Cargo<Q>): Map<number, string> {
+export function plan<Q>(engine: Engine, cargo: Cargo<Q>): Map<number, string> {
   const { items, check, checkBulk = check, separate, blame } = cargo;
-  if (items.some(({ attachment }) => attachment !== undefined)) client.require(Capability.transfer);
+  if (items.some(({ attachment }) => attachment !== undefined)) engine.require(Capability.transfer);
   const large = [...items.entries()]
-    .filter(([, { body }]) => body.length > smallBodyBytes && client.offers(Capability.transfer))
+    .filter(([, { body }]) => body.length > smallBodyBytes && engine.offers(Capability.transfer))
     .sort(([, a], [, b]) => b.body.length - a.body.length);
   const smallest = large.at(-1)?.[0];
   const moved = new Map<number, string>();
   const move = (index: number): void => {
-    const error = aboveBodyMax(client, (items[index] as Item).body);
+    const error = aboveBodyMax(engine, (items[index] as Item).body);
     if (error !== undefined) throw blame?.(error, index) ?? error;
     moved.set(index, noId);
   };
@@ -109,13 +109,13 @@ export function plan<Q>(client: Client, cargo: Cargo<Q>): Map<number, string> {
  * Returns a request after uploading the bodies that do not fit it. If all fit, it is no promise, so that the request
  * keeps its order among the calls of the program.
  */
-export function stow<Q>(client: Client, cargo: Cargo<Q>, signal: AbortSignal | undefined): Q | Promise<Q> {
-  const moved = plan(client, cargo);
+export function stow<Q>(engine: Engine, cargo: Cargo<Q>, signal: AbortSignal | undefined): Q | Promise<Q> {
+  const moved = plan(engine, cargo);
   if (moved.size === 0) return assemble(cargo, moved);
   return (async () => {
     for (const index of moved.keys()) {
       const { route, body } = cargo.items[index] as Item;
-      moved.set(index, (await upload(client, route, body, signal, true)).id);
+      moved.set(index, (await upload(engine, route, body, signal, true)).id);
     }
     return assemble(cargo, moved);
   })();
@@ -139,13 +139,13 @@ export function attachmentOf(files: Files, index = 0): { readonly attachment: At
 
 /** Reads a large body into memory. `heldBytes` were read before, and count for the same limit. */
 export async function fetchBody(
-  client: Client,
+  engine: Engine,
   route: string,
   file: WireFile,
   signal: AbortSignal | undefined,
   { pipe = false, heldBytes = 0 }: { readonly pipe?: boolean; readonly heldBytes?: number } = {},
 ): Promise<Uint8Array> {
-  const [size, { bodyMax }] = [Number(file.size), client.limits];
+  const [size, { bodyMax }] = [Number(file.size), engine.limits];
   if (size === 0) throw ownRefusal('attachment.corrupt', 'a large body has no size');
   if (heldBytes + size > bodyMax) {
     throw ownRefusal('attachment.too_large', `the body has ${heldBytes + size} bytes, above ${bodyMax} (body_max)`);
@@ -158,13 +158,13 @@ export async function fetchBody(
     at += block.length;
     return true;
   };
-  await read(client, route, file, signal, keep, true, pipe);
+  await read(engine, route, file, signal, keep, true, pipe);
   return body as Uint8Array;
 }
 
 /** Returns the body of an item of a reply: the file that `files` names for it, or else its inline bytes. */
 export function bodyOf(
-  client: Client,
+  engine: Engine,
   route: string,
   inline: Uint8Array,
   files: Files,
@@ -172,17 +172,17 @@ export function bodyOf(
   index = 0,
 ): Uint8Array | Promise<Uint8Array> {
   const file = bodyFileOf(files, index);
-  return file === undefined ? inline : fetchBody(client, route, file, signal);
+  return file === undefined ? inline : fetchBody(engine, route, file, signal);
 }
 
 /** Is `ask` for a reply with one body, which may be large. */
 export async function askBody<Q, A extends { readonly body: Uint8Array; readonly files?: Files }>(
-  client: Client,
+  engine: Engine,
   op: Operation<Q, A>,
   route: string,
   make: () => Q,
   signal: AbortSignal | undefined,
 ): Promise<A> {
-  const reply = await ask(client, op, route, make, signal);
-  return { ...reply, body: await bodyOf(client, route, reply.body, reply.files, signal) };
+  const reply = await ask(engine, op, route, make, signal);
+  return { ...reply, body: await bodyOf(engine, route, reply.body, reply.files, signal) };
 }

@@ -3,8 +3,9 @@
 import { atMost, Deferred, sleep, underBoth } from '../base/clock.js';
 import type { FitzError } from '../base/error.js';
 import { codeOf, failure, textOf } from '../base/failures.js';
-import type { Client } from '../client.js';
+import type { Engine } from '../core/engine.js';
 import { insist } from '../core/requests.js';
+import type { Service } from '../core/service.js';
 import type { Follow, Session } from '../core/session.js';
 import { attachmentDrop, attachmentTicket } from '../gen/attachment.js';
 import { sdkTransferIdleMs } from '../gen/bounds.js';
@@ -26,12 +27,6 @@ export interface Transfer {
 /** Sends a request at once, past the limits of ordinary requests. */
 export const atOnce: Follow = { labelled: () => {} };
 
-/** Returns the one link of a client. */
-export function linkOf(client: Client): Link {
-  client.link ??= new Link(client);
-  return client.link;
-}
-
 /** Returns the error of a transfer that has made no progress for the request timeout. */
 export function stalled(cause?: unknown): unknown {
   if (codeOf(cause) === 'attachment.busy') return cause;
@@ -40,8 +35,10 @@ export function stalled(cause?: unknown): unknown {
 }
 
 /** Keeps the second session of a client, which carries only blocks, so that they delay no other request. */
-export class Link {
-  readonly client: Client;
+export class Link implements Service {
+  static readonly id = 'transfer';
+
+  readonly engine: Engine;
   /** How many transfers are moving blocks. */
   flows = 0;
   // Separate limits, so that no transfer waits for its own other end, and no large body for an attachment.
@@ -55,8 +52,8 @@ export class Link {
   #leaving: Promise<void> | undefined;
   #stopTimer: () => void = () => {};
 
-  constructor(client: Client) {
-    this.client = client;
+  constructor(engine: Engine) {
+    this.engine = engine;
   }
 
   /** Runs a transfer as an operation, and keeps the session open meanwhile. */
@@ -66,14 +63,14 @@ export class Link {
     signal: AbortSignal | undefined,
     body: (transfer: Transfer) => Promise<T>,
   ): Promise<T> {
-    const { client } = this;
-    return client.operation({ name, domain: attachmentDrop.domain }, route, async () => {
-      client.require(Capability.transfer);
+    const { engine } = this;
+    return engine.operation({ name, domain: attachmentDrop.domain }, route, async () => {
+      engine.require(Capability.transfer);
       this.#running++;
       this.#stopTimer();
       let transfer: Transfer | undefined;
       try {
-        return await underBoth(client.life, signal, (either) => {
+        return await underBoth(engine.life, signal, (either) => {
           transfer = { link: this, name, route, signal: either };
           return body(transfer);
         });
@@ -88,7 +85,7 @@ export class Link {
   /** Waits for a slot, which the transfer keeps until it ends. */
   async takeSlot(transfer: Transfer, kind: 'upload' | 'download' | 'call', isBody: boolean): Promise<void> {
     const key = kind + isBody;
-    this.#slots[key] ??= new Slots(this.client);
+    this.#slots[key] ??= new Slots(this.engine);
     await this.#slots[key].enter(transfer.signal);
     transfer.slots = this.#slots[key];
   }
@@ -105,14 +102,14 @@ export class Link {
 
   /** Returns the session, or dials until the request timeout. */
   async session(signal: AbortSignal): Promise<Session> {
-    const { client } = this;
-    const { clock } = client;
-    const until = clock.now() + client.limits.requestTimeoutMs;
+    const { engine } = this;
+    const { clock } = engine;
+    const until = clock.now() + engine.limits.requestTimeoutMs;
     let cause: unknown;
     for (let attempt = 0; ; attempt++) {
       signal.throwIfAborted();
       if (this.#live !== undefined) return this.#live;
-      if (attempt > 1) await sleep(clock, client.delay(retryBackoff, attempt - 2), signal);
+      if (attempt > 1) await sleep(clock, engine.delay(retryBackoff, attempt - 2), signal);
       if (clock.now() >= until) throw stalled(cause);
       try {
         if (this.#live === undefined) this.#dialing ??= this.#dial();
@@ -127,8 +124,8 @@ export class Link {
   async #dial(): Promise<void> {
     this.#issuer = undefined;
     try {
-      const session = await this.client.dialSecond(this.#ticket.bind(this));
-      if (this.client.life.aborted) return session.end(this.client.life.reason);
+      const session = await this.engine.dialSecond(this.#ticket.bind(this));
+      if (this.engine.life.aborted) return session.end(this.engine.life.reason);
       this.#session = session;
       this.#goingAway = false;
       void session.leaving.promise.then(() => {
@@ -146,15 +143,16 @@ export class Link {
 
   /** Asks the main session for its ticket, unless the broker has none or needs none (T-53). */
   async #ticket(main: Session, signal: AbortSignal): Promise<string | undefined> {
-    if (!main.hasToken || !this.client.offers(Capability.tickets)) return undefined;
+    if (!main.hasToken || !this.engine.offers(Capability.tickets)) return undefined;
     if (main.over !== undefined) throw failure('conn.refused', 'no main session');
     this.#issuer = main;
     return (await main.exchange(attachmentTicket, {}, signal, atOnce)).ticket;
   }
 
   /** Ends the session with its ticket, which the broker may notice only later. It outlasts a GOAWAY (T-52). */
-  mainEnded(main: Session): void {
-    if (main === this.#issuer && !main.warned) this.#live?.end(failure('conn.lost', 'the main session has ended'));
+  ended(main: Session): void {
+    if (main !== this.#issuer || main.warned || this.engine.life.aborted) return; // `close` leaves in order
+    this.#live?.end(failure('conn.lost', 'the main session has ended'));
   }
 
   /** Cancels a pipe or an unfinished upload, and does not wait. Without a session the broker's idle limit does that. */
@@ -163,8 +161,9 @@ export class Link {
   }
 
   /** Ends a session with an earlier broker process, which may be frozen or unreachable. */
-  lifetimeChanged(lifetime: string): void {
-    if (this.#live?.lifetime !== lifetime) this.#live?.end(failure('conn.lost', 'the broker has restarted'));
+  opened({ lifetime }: Session, restarted: boolean): void {
+    if (restarted && this.#live?.lifetime !== lifetime)
+      this.#live?.end(failure('conn.lost', 'the broker has restarted'));
   }
 
   /** Plans the end of a session that no transfer uses. */
@@ -175,7 +174,7 @@ export class Link {
     this.#stopTimer();
     if (this.#live === undefined) return;
     if (this.#goingAway) this.#leave();
-    else this.#stopTimer = this.client.clock.setTimer(sdkTransferIdleMs, () => this.#leave());
+    else this.#stopTimer = this.engine.clock.setTimer(sdkTransferIdleMs, () => this.#leave());
   }
 
   #leave(): void {

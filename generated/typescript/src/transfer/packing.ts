@@ -6,7 +6,7 @@ import { concat, Writer } from '../base/codec.js';
 import { FitzError } from '../base/error.js';
 import { invalid } from '../base/failures.js';
 import type { OneWay } from '../base/operation.js';
-import type { Client } from '../client.js';
+import type { Engine } from '../core/engine.js';
 import { encode } from '../core/session.js';
 import { batchUploadBytesMax } from '../gen/bounds.js';
 import { Capability } from '../gen/session.js';
@@ -25,12 +25,12 @@ export interface Bulk<Q> {
 }
 
 /** Checks a request, and returns the content of its upload, or undefined if it fits one record. */
-export function pack<Q>(client: Client, { op, values, naming }: Bulk<Q>, request: Q): Uint8Array | undefined {
+export function pack<Q>(engine: Engine, { op, values, naming }: Bulk<Q>, request: Q): Uint8Array | undefined {
   try {
     encode(op, request);
     return undefined;
   } catch (error) {
-    if (!client.offers(Capability.workers)) throw error;
+    if (!engine.offers(Capability.workers)) throw error;
   }
   encode(op, naming(request, noId));
   const file = concat(values(request).flatMap((value) => [lengthOf(value), value]));
@@ -48,7 +48,7 @@ function lengthOf({ length }: Uint8Array): Uint8Array {
 
 /** Sends a request, after uploading its items if it turns out not to fit. The usual one is thus encoded only once. */
 export async function sendBulk<Q, A>(
-  client: Client,
+  engine: Engine,
   bulk: Bulk<Q>,
   request: Q,
   signal: AbortSignal | undefined,
@@ -57,9 +57,9 @@ export async function sendBulk<Q, A>(
   try {
     return await send(request);
   } catch (error) {
-    const file = error instanceof FitzError && error.code === 'config.invalid' && pack(client, bulk, request);
+    const file = error instanceof FitzError && error.code === 'config.invalid' && pack(engine, bulk, request);
     if (!file) throw error;
-    const { id } = await upload(client, bulk.route(request), file, signal, true);
+    const { id } = await upload(engine, bulk.route(request), file, signal, true);
     return await send(bulk.naming(request, id));
   }
 }

@@ -8,12 +8,11 @@ import {
   ServerError,
   SubscriptionLimitError,
 } from '../gen/errors.js';
-import { leaseSubscribe } from '../gen/lease.js';
 import type { LeaseLostReason, OperationName, SubscriptionLostReason } from '../gen/names.js';
 import { codedStatus, type Refusal } from '../gen/session.js';
 import { cutText, Writer } from './codec.js';
 import { type ErrorDetails, FitzError, LeaseLostError, SubscriptionLostError } from './error.js';
-import type { OneWay } from './operation.js';
+import type { Named, OneWay } from './operation.js';
 
 /** Conditions that the SDK finds by itself. */
 export type Condition = keyof typeof conditions;
@@ -65,13 +64,9 @@ export function subscriptionLost(
 }
 
 /** Makes the error of a refusal. Its code is never guessed from its text (E-02, E-04, E-05). */
-export function refused(
-  type: number,
-  domain: string,
-  { code: number, message: text }: Refusal,
-  fromBroker = true,
-): FitzError {
+export function refused(op: Named | undefined, { code: number, message: text }: Refusal, fromBroker = true): FitzError {
   if (number === undefined) {
+    const domain = op?.domain ?? '';
     const Type = domainErrors[domain] ?? ServerError;
     return new Type({ code: domain as ErrorCode, retry: 'never', outcome: 'rejected', text, fromBroker });
   }
@@ -81,7 +76,7 @@ export function refused(
     return new ServerError({ code, number, retry: 'never', outcome: 'unknown', text, fromBroker });
   }
   let Type = known.type;
-  if (type === leaseSubscribe.type && known.code === 'lease.bad_request') {
+  if (op?.name === ('lease.subscribe' satisfies OperationName) && known.code === 'lease.bad_request') {
     Type = SubscriptionLimitError; // of SUBSCRIBE, and of nothing else, a registration cap is reached (errors.md section 3)
   } else if (Type === SubscriptionLostError) {
     Type = ServerError; // it is the cause of one
@@ -91,7 +86,7 @@ export function refused(
 
 /** Makes an error with one of the broker's codes, for what the client has found by itself. */
 export function ownRefusal(code: ErrorCode, message: string, cause?: unknown): FitzError {
-  return changed(refused(0, '', { code: numberOf(code), message }, false), { cause });
+  return changed(refused(undefined, { code: numberOf(code), message }, false), { cause });
 }
 
 /** The number of a code that the broker refuses with. */
@@ -118,6 +113,11 @@ export function named(operation: OperationName, route: string, error: unknown): 
 export function changed<E extends FitzError>(error: E, details: Partial<ErrorDetails>): E {
   const Type = error.constructor as new (all: ErrorDetails) => E;
   return new Type({ ...error, cause: error.cause, ...details });
+}
+
+/** Returns the end of a session as the error of a request that was sent in it. */
+export function withUnknownOutcome(reason: unknown): unknown {
+  return reason instanceof FitzError ? changed(reason, { outcome: 'unknown' }) : reason;
 }
 
 /** Whether what failed with an error may succeed later without a change of the application. */

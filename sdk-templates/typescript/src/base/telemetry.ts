@@ -44,3 +44,15 @@ export interface Hooks {
    */
   extract?(headers: Readonly<Record<string, string>>): ((handler: () => unknown) => unknown) | undefined;
 }
+
+/** Calls a hook. What it throws is reported like an exception that nobody catches, and changes no result. */
+export function callHook<T>(hook: () => T): T | undefined {
+  try {
+    return hook();
+  } catch (error) {
+    queueMicrotask(() => {
+      throw error;
+    });
+    return undefined;
+  }
+}

@@ -1,5 +1,5 @@
 import { invalid } from '../base/failures.js';
-import type { Client } from '../client.js';
+import type { Engine } from '../core/engine.js';
 import { bigintOf, copyOf, optionalBigint } from '../core/method.js';
 import { checkOptions } from '../core/unknown.js';
 import { early } from '../durable/transaction.js';
@@ -157,8 +157,8 @@ export class Commit {
    * Applies the parts, and after them the completion of a message. Client and message call this, so that only a program
    * that builds a commit bundles its code. @internal
    */
-  applyIn(client: Client, signal: AbortSignal | undefined, last?: CommitPartComplete): Promise<bigint[]> {
+  applyIn(engine: Engine, signal: AbortSignal | undefined, last?: CommitPartComplete): Promise<bigint[]> {
     const drafts = last === undefined ? [...this.#drafts] : [...this.#drafts, { route: last.route, part: () => last }];
-    return applyCommit(client, drafts, this.#fence, signal);
+    return applyCommit(engine, drafts, this.#fence, signal);
   }
 }

@@ -11,8 +11,23 @@ import {
   serviceNameMax,
   tokenBytesMax,
 } from '../gen/bounds.js';
-import { bodyMax, connectTimeoutMs, inFlight, maxFrame, queue, requestTimeoutMs, transfers } from '../gen/defaults.js';
+import {
+  bodyMax,
+  connectTimeoutMs,
+  inFlight,
+  maxFrame,
+  queue,
+  requestTimeoutMs,
+  subscriptionBuffer,
+  transfers,
+} from '../gen/defaults.js';
 import type { Dial } from './transport.js';
+
+/** Options of every call. */
+export interface CallOptions {
+  /** Gives up the call, which then rejects with the reason of the signal. */
+  readonly signal?: AbortSignal | undefined;
+}
 
 /** Returns the token of the next session. The signal aborts after the connect timeout. */
 export type TokenSource = (options: { readonly signal: AbortSignal }) => string | Promise<string>;
@@ -160,4 +175,23 @@ export function checkSeconds(name: string, ms: number, min: number, max: number)
 export function units(name: string, ms: number, unitMs: number): number {
   if (Number.isSafeInteger(ms) && ms >= 0 && ms % unitMs === 0) return ms / unitMs;
   throw invalid(`${name} must be a multiple of ${unitMs}, at least 0, not ${ms}`);
+}
+
+/** How to subscribe. */
+export interface SubscribeOptions extends CallOptions {
+  /**
+   * Items that are kept for the reader beyond the turn of the event loop in which they arrive. One more ends a
+   * subscription of leases, and drops the oldest notice.
+   */
+  readonly buffer?: number;
+}
+
+/** Largest buffer of a subscription. */
+const bufferMax = 1 << 16;
+
+export const subscribeDefaults = { buffer: subscriptionBuffer as number };
+
+/** Returns the buffer of a subscription. */
+export function bufferOf({ buffer }: SubscribeOptions): number {
+  return checkNumber('buffer', buffer ?? subscribeDefaults.buffer, 1, bufferMax);
 }

@@ -1,8 +1,8 @@
 import { named, violation } from '../base/failures.js';
 import type { Operation } from '../base/operation.js';
 import { Sequence } from '../base/sequence.js';
-import type { Client } from '../client.js';
 import type { OperationName } from '../gen/names.js';
+import type { Engine } from './engine.js';
 import { ask, checked } from './method.js';
 
 /** How the replies of a paged operation are read. */
@@ -16,7 +16,7 @@ interface Paging<Q, A, T> {
 
 /** Yields the items of a listing, and requests each page when the reader reaches it. */
 export function paged<Q, A, T>(
-  client: Client,
+  engine: Engine,
   op: Operation<Q, A>,
   route: string,
   first: () => Q,
@@ -26,7 +26,7 @@ export function paged<Q, A, T>(
   const name = op.name as OperationName;
   return new Sequence(signal, async (emit, either) => {
     for (let request = checked(name, route, first); ; ) {
-      const reply = await ask(client, op, route, () => request, either);
+      const reply = await ask(engine, op, route, () => request, either);
       for (const item of items(reply)) if (!(await emit(item))) return;
       if (!more(reply)) return;
       const following = next(reply);

@@ -4,7 +4,7 @@ import { checkSubject, isTransient, refused, subscriptionLost, violation } from 
 import type { Feed } from '../base/operation.js';
 import { retryBackoff } from '../gen/defaults.js';
 import type { SubscriptionLostReason } from '../gen/names.js';
-import { decodeRefusal, type SubEnded, subEnded } from '../gen/session.js';
+import { decodeRefusal, type SubEnded } from '../gen/session.js';
 import type { Session } from './session.js';
 
 // biome-ignore lint/suspicious/noExplicitAny: a request goes from a feed to its own operation and is not looked at
@@ -138,9 +138,9 @@ export class Registrations {
     const op = feed.unsubscribe;
     const arrived = (reply: Uint8Array): void => {
       const refusal = decodeRefusal(reply);
-      if (refusal === undefined || !isTransient(refused(op.type, op.domain, refusal))) return;
-      const { client } = this.#session;
-      client.later(client.delay(retryBackoff, attempt), () => {
+      if (refusal === undefined || !isTransient(refused(op, refusal))) return;
+      const { engine } = this.#session;
+      engine.later(engine.delay(retryBackoff, attempt), () => {
         const wanted = this.#bySelector.get(key(feed, selector));
         if (wanted === undefined) this.#unsubscribe(feed, selector, id, attempt + 1);
         else wanted.id ||= id; // its SUBSCRIBE may be refused
@@ -154,7 +154,7 @@ export class Registrations {
     const source = this.#sources.get(type);
     const decode = source?.decoders[type];
     if (source === undefined || decode === undefined) {
-      this.#session.client.counts.unknownRecords++;
+      this.#session.engine.counts.unknownRecords++;
       return;
     }
     let id: bigint;
@@ -181,7 +181,7 @@ export class Registrations {
     this.#byId.delete(name);
     registration.id = 0n;
     registration.over = ![...registration.watchers.values()].includes(false);
-    const cause = refused(subEnded.type, registration.feed.subscribe.domain, { code, message: reason });
+    const cause = refused(undefined, { code, message: reason });
     this.#end(registration, subscriptionLost(registration.selector, 'subscription_ended', Number(dropped), cause));
   }
 

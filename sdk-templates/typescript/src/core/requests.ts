@@ -1,20 +1,20 @@
 import { orAbort } from '../base/clock.js';
 import { codeOf, isTransient, refused } from '../base/failures.js';
 import type { OneWay, Operation } from '../base/operation.js';
-import type { Client } from '../client.js';
 import { gapBackoff, retryBackoff } from '../gen/defaults.js';
 import { decodeRefusal } from '../gen/session.js';
+import type { Engine } from './engine.js';
 import type { Source } from './registration.js';
 import type { Follow, Session } from './session.js';
 import { type NoticeEvent, subscribe } from './subscription.js';
 
 /** Sends a request that frees something and that nothing waits for, again when the broker could not execute it. */
 export function insist<Q>(session: Session, op: OneWay<Q>, request: Q, attempt = 0): void {
-  const { client } = session;
+  const { engine } = session;
   const arrived = (reply: Uint8Array): void => {
     const refusal = decodeRefusal(reply);
-    if (refusal === undefined || !isTransient(refused(op.type, op.domain, refusal))) return;
-    client.later(client.delay(retryBackoff, attempt), () => insist(session, op, request, attempt + 1));
+    if (refusal === undefined || !isTransient(refused(op, refusal))) return;
+    engine.later(engine.delay(retryBackoff, attempt), () => insist(session, op, request, attempt + 1));
   };
   session.post({ op, value: op.request.encode(request), arrived });
 }
@@ -31,26 +31,26 @@ export function whenLate<Q, A>(op: Operation<Q, A>, undo: (success: A) => void):
 }
 
 /** Repeats a read for as long as it fails for a reason that passes. A mistake of the broker does not (K-34, S-62). */
-export async function persist<T>(client: Client, signal: AbortSignal, read: () => Promise<T>): Promise<T> {
+export async function persist<T>(engine: Engine, signal: AbortSignal, read: () => Promise<T>): Promise<T> {
   for (let attempt = 0; ; attempt++) {
     try {
       return await read();
     } catch (error) {
       if (!isTransient(error) || codeOf(error) === 'protocol.violation') throw error;
     }
-    await client.pause(client.delay(gapBackoff, attempt), signal);
+    await engine.pause(engine.delay(gapBackoff, attempt), signal);
   }
 }
 
 /** Subscribes, reads, and reads again after each hint or gap, until `read` returns false (K-34). */
 export async function readOnHints(
-  client: Client,
+  engine: Engine,
   source: Source<NoticeEvent>,
   selector: string,
   signal: AbortSignal,
   read: () => Promise<boolean>,
 ): Promise<void> {
-  const hints = await subscribe(client, source, selector, { signal }, true);
+  const hints = await subscribe(engine, source, selector, { signal }, true);
   try {
     while (await read()) await orAbort(hints.next(), signal);
   } finally {

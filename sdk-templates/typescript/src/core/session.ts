@@ -1,14 +1,23 @@
 import { Deferred, onAbort } from '../base/clock.js';
 import { type Codec, concat, encodeRecord, splitRecords } from '../base/codec.js';
 import { FitzError } from '../base/error.js';
-import { changed, codeOf, failure, hide, invalid, named, overloaded, refused, violation } from '../base/failures.js';
+import {
+  changed,
+  codeOf,
+  failure,
+  hide,
+  invalid,
+  named,
+  overloaded,
+  refused,
+  violation,
+  withUnknownOutcome,
+} from '../base/failures.js';
 import type { Message, OneWay, Operation, Traits } from '../base/operation.js';
-import type { Client } from '../client.js';
 import {
   heartbeatMs,
   recordsPerFrameMax,
   recordValueMax,
-  rpcResponseBodyMax,
   sdkCancelledMax,
   sdkPeerTimeoutMs,
   sdkPublishWindowBytes,
@@ -16,8 +25,7 @@ import {
   writerWaitMsMax,
 } from '../gen/bounds.js';
 import { scheme, specFingerprint, specVersion } from '../gen/defaults.js';
-import { refusals } from '../gen/errors.js';
-import type { LeaseLostReason, OperationName } from '../gen/names.js';
+import type { OperationName } from '../gen/names.js';
 import { recordClass } from '../gen/registry.js';
 import {
   Capability,
@@ -38,8 +46,7 @@ import {
   sessionMetadata,
   subEnded,
 } from '../gen/session.js';
-import type { Held } from '../lease/handle.js';
-import type { Calls } from '../rpc/calls.js';
+import type { Engine } from './engine.js';
 import { Registrations } from './registration.js';
 import type { Receiver, Transport } from './transport.js';
 import { windowOf } from './window.js';
@@ -125,13 +132,12 @@ class Call {
 }
 
 /**
- * One negotiated session with a broker. Its requests, registrations and leases end with it (W-35). It ends once and is
- * never opened again.
+ * One negotiated session with a broker. Its requests and registrations end with it (W-35). It ends once and is never
+ * opened again.
  */
 export class Session implements Receiver {
-  readonly client: Client;
+  readonly engine: Engine;
   readonly registrations: Registrations = new Registrations(this);
-  readonly leases: Set<Held> = new Set();
   /** Fulfilled when the session has ended, with the reason. */
   readonly ended: Deferred<unknown> = new Deferred();
   /** Fulfilled when the broker has announced the end of the session. */
@@ -139,16 +145,14 @@ export class Session implements Receiver {
   /** Why the session has ended. */
   over: unknown;
   hello!: ServerHello;
-  /** Made by the first call or worker. */
-  calls: Calls | undefined;
-  /** How many are open. */
-  transactions = 0;
-  /** Whether consumers may take messages in the session. */
+  /** Whether new work may be fetched in the session. It is false once the client drains or leaves it. */
   taking = true;
+  /** The code of the broker's GOAWAY, or 0 before one has arrived. */
+  goaway = 0;
 
   readonly #token: string;
   readonly #second: boolean; // it carries the blocks of transfers
-  readonly #counts: Client['counts'];
+  readonly #counts: Engine['counts'];
   #transport: Transport | undefined;
   #greeted: Deferred<void> | undefined = new Deferred(); // until the hello has come
   #out: Uint8Array[] = [];
@@ -164,15 +168,14 @@ export class Session implements Receiver {
   #pinged = 0;
   #nonce = 0n;
   #stopKeeping: () => void = () => {};
-  #goaway = 0; // the code of it
   readonly #disconnected: Deferred<void> = new Deferred();
 
-  constructor(client: Client, token: string, second: boolean) {
-    this.client = client;
+  constructor(engine: Engine, token: string, second: boolean) {
+    this.engine = engine;
     this.#second = second;
-    this.#counts = second ? { ...client.counts } : client.counts;
+    this.#counts = second ? { ...engine.counts } : engine.counts;
     this.#token = token;
-    this.#answered = client.clock.now();
+    this.#answered = engine.clock.now();
     this.#greeted?.promise.catch(() => {}); // greet may come later than the end
   }
 
@@ -205,7 +208,7 @@ export class Session implements Receiver {
       ]),
     ]);
     await greeted.promise;
-    const { serviceName } = this.client;
+    const { serviceName } = this.engine;
     if (serviceName && this.hello.capabilities & Capability.sessionMetadata) {
       this.#write(record(sessionMetadata, { serviceName }));
     }
@@ -217,7 +220,7 @@ export class Session implements Receiver {
   call(request: Request, signal?: AbortSignal): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
       if (signal?.aborted) return reject(signal.reason);
-      const { clock, limits } = this.client;
+      const { clock, limits } = this.engine;
       const call = new Call(request, (error, reply) => {
         stopTimer();
         stopSignal();
@@ -243,8 +246,8 @@ export class Session implements Receiver {
         if (this.over !== undefined || lane.inFlight < limits.inFlight) return this.#admit(call, lane);
         // The queue is bounded but for the requests that keep and free something: they are no more than what is held.
         if (lane === this.#lane) {
-          call.excess = this.client.isFull(value.length);
-          call.leave = this.client.enqueue(value.length);
+          call.excess = this.engine.isFull(value.length);
+          call.leave = this.engine.enqueue(value.length);
           if (call.excess && request.encode) request.value = new Uint8Array();
         }
         lane.line.add(call);
@@ -283,7 +286,7 @@ export class Session implements Receiver {
     lane.inFlight++;
     if (this.over !== undefined || lane !== this.#lane || this.#mayGo(call)) return this.#send(call);
     this.#held.add(call);
-    call.leave = windowOf(this.client).join(() => {
+    call.leave = windowOf(this.engine).join(() => {
       if (!this.#mayGo(call) || this.endIfSilent()) return false;
       this.#held.delete(call);
       this.#send(call);
@@ -294,7 +297,7 @@ export class Session implements Receiver {
   /** Reports whether a request overtakes none that is held, and is small or finds room in the byte window. */
   #mayGo(call: Call): boolean {
     if (this.#held.size > 0 && this.#held.values().next().value !== call) return false;
-    return call.request.value.length <= sdkSmallRequestBytes || windowOf(this.client).hasRoom(this);
+    return call.request.value.length <= sdkSmallRequestBytes || windowOf(this.engine).hasRoom(this);
   }
 
   #send(call: Call): void {
@@ -307,15 +310,15 @@ export class Session implements Receiver {
       return call.settle(obstacle);
     }
     call.label = label;
-    call.sent = this.client.clock.now();
+    call.sent = this.engine.clock.now();
     this.#pending.set(label, call);
     call.request.labelled?.(label);
     call.request.sent?.();
     this.#write(message);
     if (call.lane === this.#lane && value.length > sdkSmallRequestBytes) {
-      windowOf(this.client).chargeRequest(this, message.length);
+      windowOf(this.engine).chargeRequest(this, message.length);
     }
-    call.bytesSent = this.client.window?.sentIn(this) ?? 0;
+    call.bytesSent = this.engine.window?.sentIn(this) ?? 0;
     if (op.waitsForData && waitMs) this.#vacate(call);
   }
 
@@ -326,7 +329,7 @@ export class Session implements Receiver {
       if (this.#held.delete(call)) {
         call.leave();
         this.#vacate(call);
-        windowOf(this.client).wake(); // small requests may have waited behind it
+        windowOf(this.engine).wake(); // small requests may have waited behind it
       }
       const late = reason instanceof FitzError;
       return call.settle(late ? changed(reason, { outcome: 'rejected' }) : reason);
@@ -334,7 +337,7 @@ export class Session implements Receiver {
     call.late = true;
     this.#givenUp++;
     // Beyond one window of abandoned requests the slot stays taken, or their replies could pile up without limit.
-    if (call.lane === this.#lane && this.#givenUp > this.client.limits.inFlight) this.settle();
+    if (call.lane === this.#lane && this.#givenUp > this.engine.limits.inFlight) this.settle();
     else this.#vacate(call);
     call.settle(reason);
     const { op, queued } = call.request;
@@ -358,7 +361,7 @@ export class Session implements Receiver {
   #free(lane: Lane): void {
     lane.inFlight--;
     for (const next of lane.line) {
-      if (lane.inFlight >= this.client.limits.inFlight || this.endIfSilent()) break;
+      if (lane.inFlight >= this.engine.limits.inFlight || this.endIfSilent()) break;
       this.#admit(next, lane);
     }
   }
@@ -370,14 +373,14 @@ export class Session implements Receiver {
     const { lane } = call;
     call.lane = undefined;
     call.parked = true;
-    call.extend(waitOf(this.client) + this.client.limits.requestTimeoutMs);
+    call.extend(waitOf(this.engine) + this.engine.limits.requestTimeoutMs);
     this.#confirm(call);
     this.#free(lane);
   }
 
   /** Makes room in the byte window for all that was written up to a request that the broker has answered (N-12). */
   #confirm({ request, bytesSent }: Call): void {
-    if (!request.op.mayOvertake && !request.barrier) this.client.window?.received(this, bytesSent);
+    if (!request.op.mayOvertake && !request.barrier) this.engine.window?.received(this, bytesSent);
   }
 
   #replied(label: number, type: number, value: Uint8Array): void {
@@ -418,7 +421,8 @@ export class Session implements Receiver {
 
   /** Looks whether the session has become quiet. */
   settle(): void {
-    if (this.#quiet === undefined || this.calls?.busy || this.transactions > 0 || this.#held.size > 0) return;
+    if (this.#quiet === undefined || this.#held.size > 0) return;
+    for (const service of this.engine.services.values()) if (service.busy?.(this)) return;
     for (const call of this.#pending.values())
       if (call.parked || (call.lane !== undefined && !call.late && call.request.op.delaysDrain !== false)) return;
     this.#quiet.resolve();
@@ -434,10 +438,10 @@ export class Session implements Receiver {
       if (op.needs !== undefined) this.require(op.needs(request));
       const encoded = encode(op, request);
       // Other calls do not refer to their request: keeping the entries of every batch alive is costly.
-      const again = this.client.isFull(encoded.length) ? () => encode(op, request) : undefined;
+      const again = this.engine.isFull(encoded.length) ? () => encode(op, request) : undefined;
       const value = await this.call({ op, value: encoded, encode: again, ...more }, signal);
       const refusal = decodeRefusal(value);
-      if (refusal !== undefined) throw refused(op.type, op.domain, refusal);
+      if (refusal !== undefined) throw refused(op, refusal);
       try {
         return op.reply.decode(value);
       } catch (error) {
@@ -489,7 +493,7 @@ export class Session implements Receiver {
   #greet(type: number | undefined, value: Uint8Array): void {
     if (type === goaway.type) {
       const { code, reason } = decode(goaway, value, 'goaway');
-      const cause = refused(type, '', { code, message: hide(reason, this.#token) });
+      const cause = refused(undefined, { code, message: hide(reason, this.#token) });
       throw changed(failure('auth.rejected', cause.text, cause), { retry: cause.retry });
     }
     if (type !== serverHello.type) throw violation('the first record is neither a hello nor a rejection');
@@ -529,23 +533,21 @@ export class Session implements Receiver {
         return;
       case goaway.type: {
         const announced = decode(goaway, value, 'goaway');
-        this.#goaway = announced.code;
+        this.goaway = announced.code;
         return this.leaving.resolve(announced);
       }
       case subEnded.type:
         return this.registrations.ended(decode(subEnded, value, 'the end of a registration'));
     }
-    if (this.calls?.received(type, value)) return;
+    if (this.engine.receivers.get(type)?.received?.(this, type, value)) return;
     if (kind === 'push') return this.registrations.pushed(type, value);
-    const sender = this.client.senders.get(type);
-    if (sender === undefined) throw violation('a record that only a client may send, or an uncorrelated reply');
-    sender.refused(value);
+    throw violation('a record that only a client may send, or an uncorrelated reply');
   }
 
   /** A peer that asks and never reads is left. A full window and the results of all handlers are no sign of that. */
   checkBacklog(what: string): void {
-    let most = Math.max(this.client.limits.queueBytes, 2 * sdkPublishWindowBytes);
-    for (const { concurrency } of this.client.workers) most += concurrency * rpcResponseBodyMax;
+    let most = Math.max(this.engine.limits.queueBytes, 2 * sdkPublishWindowBytes);
+    for (const service of this.engine.services.values()) most += service.unsentMax?.() ?? 0;
     if (this.#second) most += this.#pending.size * recordValueMax;
     if ((this.#transport?.unsent ?? 0) > most) throw violation(`${what} whose answers are not read`);
   }
@@ -580,12 +582,12 @@ export class Session implements Receiver {
 
   /** Whether GOAWAY has arrived. */
   get warned(): boolean {
-    return this.#goaway !== 0;
+    return this.goaway !== 0;
   }
 
   /** Whether the session is past its peer timeout, so that no request may be written to it. */
   get silent(): boolean {
-    return this.#heartbeat > 0 && this.client.clock.now() >= this.#silentAt;
+    return this.#heartbeat > 0 && this.engine.clock.now() >= this.#silentAt;
   }
 
   get #silentAt(): number {
@@ -596,14 +598,14 @@ export class Session implements Receiver {
   #keep(): void {
     this.look();
     if (this.#heartbeat === 0 || this.over !== undefined) return;
-    const now = this.client.clock.now();
+    const now = this.engine.clock.now();
     let due = Math.max(this.#answered, this.#pinged) + this.#heartbeat;
     if (now >= due) {
       this.#pinged = now;
       due = now + this.#heartbeat;
       this.#write(record(ping, { nonce: ++this.#nonce }));
     }
-    this.#stopKeeping = this.client.clock.setTimer(Math.min(due, this.#silentAt) - now, () => this.#keep());
+    this.#stopKeeping = this.engine.clock.setTimer(Math.min(due, this.#silentAt) - now, () => this.#keep());
   }
 
   closed(cause?: unknown): void {
@@ -619,7 +621,7 @@ export class Session implements Receiver {
 
   /** Ends the session in order, so that the broker knows at once. Fulfilled when the connection has ended. */
   async leave(reason: unknown): Promise<void> {
-    const { clock, limits } = this.client;
+    const { clock, limits } = this.engine;
     if (this.#finish(reason)) this.#transport?.leave();
     const stop = clock.setTimer(limits.closeTimeoutMs / 4, () => this.#transport?.close());
     await this.#disconnected.promise;
@@ -631,12 +633,8 @@ export class Session implements Receiver {
     this.over = reason;
     this.#stopKeeping();
     this.#greeted?.reject(reason);
-    const code = codeOf(reason);
-    let why: LeaseLostReason = 'disconnected';
-    if (code === 'conn.closed') why = 'client_closed';
-    else if (refusals[this.#goaway]?.code === 'goaway.shutdown') why = 'broker_restarted';
-    for (const lease of [...this.leases]) lease.lose(why, reason);
-    this.registrations.end(code === 'conn.closed' ? 'client_closed' : 'disconnected', reason);
+    if (!this.#second) for (const service of this.engine.services.values()) service.ended?.(this, reason);
+    this.registrations.end(codeOf(reason) === 'conn.closed' ? 'client_closed' : 'disconnected', reason);
     const pending = [...this.#pending.values()];
     const line = [...this.#held, ...this.#lane.line, ...this.#priority.line];
     this.#held.clear();
@@ -644,9 +642,7 @@ export class Session implements Receiver {
     this.#lane.line.clear();
     this.#priority.line.clear();
     this.#givenUp = 0;
-    const unknown = reason instanceof FitzError ? changed(reason, { outcome: 'unknown' }) : reason;
-    this.calls?.end(unknown);
-    if (!this.#second) for (const worker of this.client.workers) worker.sessionChanged?.();
+    const unknown = withUnknownOutcome(reason);
     this.settle();
     for (const call of pending) if (!call.late) call.settle(unknown);
     for (const call of line) {
@@ -664,13 +660,7 @@ export class Session implements Receiver {
 
   /** What the session is at work on. */
   get work(): { pending: number; givenUp: number; registrations: number; buffered: number } {
-    const { registrations, buffered } = this.registrations.counts;
-    return {
-      pending: this.#pending.size + (this.calls?.outgoing.size ?? 0),
-      givenUp: this.#givenUp,
-      registrations: registrations + (this.calls?.enlisted.size ?? 0),
-      buffered,
-    };
+    return { pending: this.#pending.size, givenUp: this.#givenUp, ...this.registrations.counts };
   }
 }
 
@@ -697,6 +687,6 @@ export function record<T>(message: Message<T>, value: T): Uint8Array {
 }
 
 /** Returns how long a request waits for its route, in milliseconds. */
-export function waitOf({ limits }: Client): number {
+export function waitOf({ limits }: Engine): number {
   return Math.min(Math.ceil(limits.requestTimeoutMs), writerWaitMsMax);
 }

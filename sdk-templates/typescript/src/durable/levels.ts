@@ -1,8 +1,10 @@
 // Acknowledgement levels, and the SYNC request that waits for one.
 
 import { failure } from '../base/failures.js';
-import type { Client } from '../client.js';
+import type { Engine } from '../core/engine.js';
 import { encodeWord } from '../core/method.js';
+import type { Service } from '../core/service.js';
+import type { Session } from '../core/session.js';
 import { CommitLevel, commitSync } from '../gen/commit.js';
 import type { OperationName } from '../gen/names.js';
 
@@ -24,22 +26,24 @@ export function levelOf(level: Level): CommitLevel {
 }
 
 /** Counts a client's durable writes. A broker knows nothing of those that it answered in an earlier lifetime. */
-export class Writes {
+export class Writes implements Service {
+  static readonly id = 'writes';
+
   /** How many have succeeded. */
   count = 0;
   #covered = 0; // by a sync
   #doubtful = false;
 
-  /** Notes that the broker has restarted. */
-  lifetimeChanged(): void {
+  opened(_session: Session, restarted: boolean): void {
+    if (!restarted) return;
     this.#doubtful ||= this.count > this.#covered;
     this.#covered = this.count;
   }
 
-  sync(client: Client, level: Level, signal: AbortSignal | undefined): Promise<void> {
-    return client.operation(syncRequest, '', async () => {
+  sync(engine: Engine, level: Level, signal: AbortSignal | undefined): Promise<void> {
+    return engine.operation(syncRequest, '', async () => {
       const { count } = this;
-      await client.exchange(syncRequest, { level: levelOf(level) }, signal);
+      await engine.exchange(syncRequest, { level: levelOf(level) }, signal);
       if (level === 'accepted') return;
       this.#covered = Math.max(this.#covered, count);
       if (!this.#doubtful) return;

@@ -4,7 +4,7 @@ import { underBoth } from '../base/clock.js';
 import { FitzError } from '../base/error.js';
 import { changed, codeOf } from '../base/failures.js';
 import type { Operation } from '../base/operation.js';
-import type { Client } from '../client.js';
+import type { Engine } from '../core/engine.js';
 import { queueKeyedResendMs } from '../gen/defaults.js';
 
 function isLost(error: unknown): boolean {
@@ -13,12 +13,12 @@ function isLost(error: unknown): boolean {
 
 /** Is `client.exchange` for a request that the broker recognises as a duplicate, for as long as it surely does. */
 export async function exchangeKeyed<Q, A>(
-  client: Client,
+  engine: Engine,
   op: Operation<Q, A>,
   request: Q,
   signal: AbortSignal | undefined,
 ): Promise<A> {
-  const { clock, limits } = client;
+  const { clock, limits } = engine;
   const answerBy = clock.now() + limits.requestTimeoutMs;
   let writeBy = answerBy;
   let error: unknown;
@@ -26,7 +26,7 @@ export async function exchangeKeyed<Q, A>(
     writeBy = Math.min(writeBy, clock.now() + queueKeyedResendMs);
   };
   try {
-    return await client.exchange(op, request, signal, { sent });
+    return await engine.exchange(op, request, signal, { sent });
   } catch (first) {
     if (!isLost(first)) throw first;
     error = first;
@@ -37,7 +37,7 @@ export async function exchangeKeyed<Q, A>(
     const [stopWriteTimer, stopAnswerTimer] = [abortAt(writeBy), abortAt(answerBy)];
     try {
       return await underBoth(late.signal, signal, (either) =>
-        client.exchange(op, request, either, { sent: stopWriteTimer }),
+        engine.exchange(op, request, either, { sent: stopWriteTimer }),
       );
     } catch (next) {
       error = next;

@@ -1,7 +1,8 @@
 import { checkSubject, failure } from '../base/failures.js';
 import { Sequence } from '../base/sequence.js';
-import type { CallOptions, Client } from '../client.js';
+import type { Engine } from '../core/engine.js';
 import { bigintOf, checked, copyOf, decodeInstant, optionalBigint } from '../core/method.js';
+import type { CallOptions, SubscribeOptions } from '../core/options.js';
 import { insist, persist, readOnHints } from '../core/requests.js';
 import { waitOf } from '../core/session.js';
 import { type NoticeSubscription, notices, subscribe } from '../core/subscription.js';
@@ -28,7 +29,6 @@ import {
 import { KvMethods } from '../gen/kv_methods.js';
 import type { OperationName } from '../gen/names.js';
 import { kvRoutes } from '../gen/routes.js';
-import type { SubscribeOptions } from '../lease/client.js';
 import { type Attachment, checkNoAttachment } from '../transfer/attachment.js';
 import { attachmentOf, bodyOf, whenStowed } from '../transfer/bodies.js';
 import { stowValue } from './entry.js';
@@ -79,17 +79,17 @@ const hints = { feed: kvFeed, decoders: notices(kvNotify, kvRoutes) };
  * by them. Keys and values are copied at once, a text as UTF-8. A value has at most `bodyMax` bytes.
  */
 export class KvClient extends KvMethods {
-  readonly #client: Client;
+  readonly #engine: Engine;
 
   /** @internal */
-  constructor(client: Client) {
-    super(client);
-    this.#client = client;
+  constructor(engine: Engine) {
+    super(engine);
+    this.#engine = engine;
   }
 
   /** Runs fn in a read-only transaction, which sees the keyspace as it was at one moment, and settles as fn does. */
   view<T>(route: string, fn: (tx: KvTransaction) => Promise<T> | T, options: CallOptions = {}): Promise<T> {
-    checkOptions(options, ['signal'], this.#client);
+    checkOptions(options, ['signal'], this.#engine);
     const request: KvBeginRequest = { route, mode: KvTxMode.readOnly };
     return this.#transact({ name: 'kv.view', begin: kvBegin, request }, route, fn, options);
   }
@@ -103,8 +103,8 @@ export class KvClient extends KvMethods {
    * committed. After any other it was not.
    */
   update<T>(route: string, fn: (tx: KvTransaction) => Promise<T> | T, options: WriteOptions = {}): Promise<T> {
-    checkOptions(options, ['buffered', 'attachment', 'signal'], this.#client);
-    const wait = waitOf(this.#client);
+    checkOptions(options, ['buffered', 'attachment', 'signal'], this.#engine);
+    const wait = waitOf(this.#engine);
     const opening = { name: 'kv.update', begin: kvBeginWait, request: { route, wait } } as const;
     return this.#transact(opening, route, fn, options);
   }
@@ -121,9 +121,9 @@ export class KvClient extends KvMethods {
       rollback: (session, { tx }) => insist(session, kvRollback, { tx, route }),
     };
     const ext = { persistence: buffered ? KvPersistence.buffered : KvPersistence.sync };
-    return this.#client.operation({ name: terms.name, domain: kvBegin.domain }, route, () => {
+    return this.#engine.operation({ name: terms.name, domain: kvBegin.domain }, route, () => {
       checkNoAttachment(options);
-      return transact(this.#client, terms, signal, async (transaction, { tx }) => {
+      return transact(this.#engine, terms, signal, async (transaction, { tx }) => {
         const result = await fn(new KvTransaction(transaction, tx));
         if (terms.name === 'kv.view') await transaction.confirm();
         else await transaction.commit(kvCommit, { tx, route, ext });
@@ -139,12 +139,12 @@ export class KvClient extends KvMethods {
 
   /** Is `get` with the key's version and expiry. */
   async getEntry(route: string, key: Uint8Array | string, options: CallOptions = {}): Promise<KvEntry | undefined> {
-    const signal = signalOf(options, this.#client);
-    const client = this.#client;
-    return await client.operation(read, route, async () => {
-      const { row, expiresAt, files } = await client.exchange(read, { route, key: copyOf(key, 'key') }, signal);
+    const signal = signalOf(options, this.#engine);
+    const engine = this.#engine;
+    return await engine.operation(read, route, async () => {
+      const { row, expiresAt, files } = await engine.exchange(read, { route, key: copyOf(key, 'key') }, signal);
       if (row === undefined) return undefined;
-      const value = await bodyOf(client, route, row.value, files, signal);
+      const value = await bodyOf(engine, route, row.value, files, signal);
       return { ...row, value, expiresAt: expiresAt ? decodeInstant(expiresAt) : undefined, ...attachmentOf(files) };
     });
   }
@@ -161,7 +161,7 @@ export class KvClient extends KvMethods {
     value: Uint8Array | string,
     options: WriteOptions = {},
   ): Promise<void> {
-    checkOptions(options, ['buffered', 'attachment', 'signal'], this.#client);
+    checkOptions(options, ['buffered', 'attachment', 'signal'], this.#engine);
     await this.#write('kv.put', route, key, options, () => ({ verb: KvVerb.put, value: copyOf(value, 'value') }));
   }
 
@@ -170,7 +170,7 @@ export class KvClient extends KvMethods {
    * `kv.version_conflict` if the condition does not hold.
    */
   set(route: string, key: Uint8Array | string, value: Uint8Array | string, options: SetOptions = {}): Promise<bigint> {
-    checkOptions(options, ['ttlMs', 'ifVersion', 'buffered', 'attachment', 'signal'], this.#client);
+    checkOptions(options, ['ttlMs', 'ifVersion', 'buffered', 'attachment', 'signal'], this.#engine);
     return this.#write('kv.put', route, key, options, () => ({
       verb: KvVerb.put,
       value: copyOf(value, 'value'),
@@ -186,19 +186,19 @@ export class KvClient extends KvMethods {
     value: Uint8Array | string,
     options: WriteOptions = {},
   ): Promise<void> {
-    checkOptions(options, ['buffered', 'attachment', 'signal'], this.#client);
+    checkOptions(options, ['buffered', 'attachment', 'signal'], this.#engine);
     await this.#write('kv.insert', route, key, options, () => ({ verb: KvVerb.insert, value: copyOf(value, 'value') }));
   }
 
   /** Removes a key, if it is present. */
   async delete(route: string, key: Uint8Array | string, options: WriteOptions = {}): Promise<void> {
-    checkOptions(options, ['buffered', 'attachment', 'signal'], this.#client);
+    checkOptions(options, ['buffered', 'attachment', 'signal'], this.#engine);
     await this.#write('kv.delete', route, key, options, () => removal);
   }
 
   /** Removes a key if it has a version. Otherwise it rejects with `kv.version_conflict`. */
   async deleteIf(route: string, key: Uint8Array | string, version: bigint, options: WriteOptions = {}): Promise<void> {
-    checkOptions(options, ['buffered', 'attachment', 'signal'], this.#client);
+    checkOptions(options, ['buffered', 'attachment', 'signal'], this.#engine);
     await this.#write('kv.delete', route, key, options, () => ({
       ...removal,
       ifVersion: bigintOf('version', version),
@@ -213,14 +213,14 @@ export class KvClient extends KvMethods {
     options: WriteOptions,
     change: () => Change,
   ): Promise<bigint> {
-    const client = this.#client;
+    const engine = this.#engine;
     const { buffered, attachment, signal } = options;
     const op = { ...kvWrite, name };
-    return client.operation(op, route, () => {
-      const request = { route, key: copyOf(key, 'key'), sync: !buffered, wait: waitOf(client), ...change() };
+    return engine.operation(op, route, () => {
+      const request = { route, key: copyOf(key, 'key'), sync: !buffered, wait: waitOf(engine), ...change() };
       if (request.verb === KvVerb.remove) checkNoAttachment(options);
-      return whenStowed(stowValue(client, op, request, attachment, signal), (stowed) =>
-        writeOnce(client, op, stowed, signal, (reply) => reply.version),
+      return whenStowed(stowValue(engine, op, request, attachment, signal), (stowed) =>
+        writeOnce(engine, op, stowed, signal, (reply) => reply.version),
       );
     });
   }
@@ -230,7 +230,7 @@ export class KvClient extends KvMethods {
    * first read until the loop ends or is left, at most for kv_tx_age_ms.
    */
   scan(route: string, options: ScanOptions = {}): AsyncIterableIterator<KvPair> {
-    checkOptions(options, ['prefix', 'start', 'end', 'reverse', 'pageSize', 'signal'], this.#client);
+    checkOptions(options, ['prefix', 'start', 'end', 'reverse', 'pageSize', 'signal'], this.#engine);
     return new Sequence(options.signal, (emit, signal) => {
       const scan = checked('kv.view', route, () => scanOf(options));
       return this.view(route, (tx) => tx.each(scan, emit), { signal });
@@ -242,8 +242,8 @@ export class KvClient extends KvMethods {
    * The subscription is restored and has gaps, like one to notices.
    */
   watch(pattern: string, options: SubscribeOptions = {}): Promise<NoticeSubscription> {
-    checkOptions(options, ['buffer', 'signal'], this.#client);
-    return subscribe(this.#client, hints, pattern, options);
+    checkOptions(options, ['buffer', 'signal'], this.#engine);
+    return subscribe(this.#engine, hints, pattern, options);
   }
 
   /**
@@ -258,15 +258,15 @@ export class KvClient extends KvMethods {
     prefix: Uint8Array | string,
     options: CallOptions = {},
   ): AsyncIterableIterator<KvChange[]> {
-    checkOptions(options, ['signal'], this.#client);
+    checkOptions(options, ['signal'], this.#engine);
     return new Sequence(options.signal, (emit, signal) => {
       const scan = checked('kv.subscribe', route, () => {
         checkSubject(kvBegin, route);
         return scanOf({ prefix });
       });
       let before: readonly KvPair[] | undefined;
-      return readOnHints(this.#client, hints, route, signal, async () => {
-        const now = await persist(this.#client, signal, () => this.#load(route, scan, signal));
+      return readOnHints(this.#engine, hints, route, signal, async () => {
+        const now = await persist(this.#engine, signal, () => this.#load(route, scan, signal));
         const changes = differences(before ?? [], now);
         const same = before !== undefined && changes.length === 0;
         before = now;

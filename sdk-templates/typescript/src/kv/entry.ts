@@ -2,7 +2,7 @@
 
 import { textBytes } from '../base/codec.js';
 import type { OneWay } from '../base/operation.js';
-import type { Client } from '../client.js';
+import type { Engine } from '../core/engine.js';
 import { encode } from '../core/session.js';
 import { kvValueBytesMax } from '../gen/bounds.js';
 import type { Attachment } from '../transfer/attachment.js';
@@ -20,7 +20,7 @@ export function itemOf({ route, key, value }: Pair, attachment: Attachment | und
 
 /** Is `stow` for a request that writes one key. */
 export function stowValue<Q extends Pair>(
-  client: Client,
+  engine: Engine,
   op: OneWay<Q>,
   request: Q,
   attachment: Attachment | undefined,
@@ -28,7 +28,7 @@ export function stowValue<Q extends Pair>(
 ): Q | Promise<Q> {
   if (!mayNeedFiles(request.value, attachment)) return request;
   return stow<Q>(
-    client,
+    engine,
     {
       items: [itemOf(request, attachment)],
       build: ([value], files) => ({ ...request, value, files }),

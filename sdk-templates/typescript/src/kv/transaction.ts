@@ -1,8 +1,7 @@
 import { failure, violation } from '../base/failures.js';
 import { type Emit, Sequence } from '../base/sequence.js';
-import type { CallOptions } from '../client.js';
 import { checked, copyOf } from '../core/method.js';
-import { checkNumber } from '../core/options.js';
+import { type CallOptions, checkNumber } from '../core/options.js';
 import { checkOptions, signalOf } from '../core/unknown.js';
 import type { Prepare, Transaction } from '../durable/transaction.js';
 import { kvScanPageMax } from '../gen/bounds.js';
@@ -99,7 +98,7 @@ export class KvTransaction {
   }
 
   #stowing(attachment?: Attachment): Prepare<KvPutRequest> {
-    return (request, signal) => stowValue(this.#transaction.session.client, kvPut, request, attachment, signal);
+    return (request, signal) => stowValue(this.#transaction.session.engine, kvPut, request, attachment, signal);
   }
 
   /** Returns a value of a reply, and fetches it if it is large. */
@@ -107,26 +106,26 @@ export class KvTransaction {
     const file = bodyFileOf(files, index);
     if (file === undefined) return inline;
     const { session, route } = this.#transaction;
-    return await this.#transaction.during(signal, (either) => fetchBody(session.client, route, file, either));
+    return await this.#transaction.during(signal, (either) => fetchBody(session.engine, route, file, either));
   }
 
   /** Returns the value of a key, or undefined when the key is absent. */
   async get(key: Uint8Array | string, options: CallOptions = {}): Promise<Uint8Array | undefined> {
-    const signal = signalOf(options, this.#transaction.session.client);
+    const signal = signalOf(options, this.#transaction.session.engine);
     const { value, files } = await this.#transaction.read(kvGet, () => this.#key(key), signal);
     return value && (await this.#value(value, files, 0, signal));
   }
 
   /** Returns the attachment of a key, or undefined when the key is absent or has none. It fetches no large value. */
   async attachment(key: Uint8Array | string, options: CallOptions = {}): Promise<Attachment | undefined> {
-    const signal = signalOf(options, this.#transaction.session.client);
+    const signal = signalOf(options, this.#transaction.session.engine);
     const { files } = await this.#transaction.read(kvGet, () => this.#key(key), signal);
     return attachmentOf(files)?.attachment;
   }
 
   /** Sets the value of a key. */
   async put(key: Uint8Array | string, value: Uint8Array | string, options: CallOptions = {}): Promise<void> {
-    const signal = signalOf(options, this.#transaction.session.client);
+    const signal = signalOf(options, this.#transaction.session.engine);
     await this.#transaction.write(kvPut, () => this.#pair(key, value), signal, this.#stowing());
   }
 
@@ -137,7 +136,7 @@ export class KvTransaction {
     attachment: Attachment,
     options: CallOptions = {},
   ): Promise<void> {
-    const signal = signalOf(options, this.#transaction.session.client);
+    const signal = signalOf(options, this.#transaction.session.engine);
     const pair = () => {
       checkAttachment(attachment);
       return this.#pair(key, value);
@@ -147,19 +146,19 @@ export class KvTransaction {
 
   /** Sets the value of a key that is absent. Otherwise it rejects with `kv.key_exists`, and the transaction goes on. */
   async insert(key: Uint8Array | string, value: Uint8Array | string, options: CallOptions = {}): Promise<void> {
-    const signal = signalOf(options, this.#transaction.session.client);
+    const signal = signalOf(options, this.#transaction.session.engine);
     await this.#transaction.tryWrite(kvInsert, () => this.#pair(key, value), 'kv.key_exists', signal, this.#stowing());
   }
 
   /** Removes a key, if it is present. */
   async delete(key: Uint8Array | string, options: CallOptions = {}): Promise<void> {
-    const signal = signalOf(options, this.#transaction.session.client);
+    const signal = signalOf(options, this.#transaction.session.engine);
     await this.#transaction.write(kvDelete, () => this.#key(key), signal);
   }
 
   /** Removes the keys from `start` on and below `end`. The broker refuses a start that is not below the end. */
   async deleteRange(start: Uint8Array | string, end: Uint8Array | string, options: CallOptions = {}): Promise<void> {
-    const signal = signalOf(options, this.#transaction.session.client);
+    const signal = signalOf(options, this.#transaction.session.engine);
     const range = () => ({ ...this.#id, start: copyOf(start, 'start'), end: copyOf(end, 'end') });
     await this.#transaction.write(kvDeleteRange, range, signal);
   }
@@ -169,7 +168,7 @@ export class KvTransaction {
     checkOptions(
       options,
       ['prefix', 'start', 'end', 'reverse', 'pageSize', 'signal'],
-      this.#transaction.session.client,
+      this.#transaction.session.engine,
     );
     const { name, route } = this.#transaction;
     return new Sequence(options.signal, (emit, signal) => {

@@ -1,15 +1,23 @@
-import { Deferred, onAbort, underBoth } from '../base/clock.js';
-import { checkSubject, codeOf, failure, invalid, isUnsent } from '../base/failures.js';
-import type { CallOptions, Client } from '../client.js';
-import { checkNumber, checkOwner, checkSeconds, checkTtl } from '../core/options.js';
+import { underBoth } from '../base/clock.js';
+import { checkSubject, codeOf, invalid, isUnsent } from '../base/failures.js';
+import type { Engine } from '../core/engine.js';
+import {
+  bufferOf,
+  type CallOptions,
+  checkOwner,
+  checkSeconds,
+  checkTtl,
+  type SubscribeOptions,
+} from '../core/options.js';
 import { checkOptions } from '../core/unknown.js';
-import { acquireWaitMs, renewFraction, subscriptionBuffer } from '../gen/defaults.js';
+import { acquireWaitMs, renewFraction } from '../gen/defaults.js';
 import { leaseAcquire, leaseSubscribe } from '../gen/lease.js';
 import { LeaseMethods } from '../gen/lease_methods.js';
-import { grant, type LeaseKey, ownRefusal } from './acquire.js';
+import { grant } from './acquire.js';
 import type { Lease } from './handle.js';
 import { type LeaseChange, type LeaseEntry, type ListOptions, leasePages, Pager } from './list.js';
 import { InventoryObserver, type ObserveOptions } from './observer.js';
+import { LeaseService } from './service.js';
 import { LeaseWatcher, Subscription } from './subscription.js';
 
 /** How to take a lease without waiting for it. */
@@ -30,39 +38,15 @@ export interface AcquireOptions extends TryAcquireOptions {
   readonly waitMs?: number;
 }
 
-/** How to subscribe. */
-export interface SubscribeOptions extends CallOptions {
-  /**
-   * Items that are kept for the reader beyond the turn of the event loop in which they arrive. One more ends a
-   * subscription of leases, and drops the oldest notice.
-   */
-  readonly buffer?: number;
-}
-
-/** Largest buffer of a subscription. */
-const bufferMax = 1 << 16;
-
 export const acquireDefaults = { waitMs: acquireWaitMs as number, autoRenew: true };
-export const subscribeDefaults = { buffer: subscriptionBuffer as number };
-
-/** Returns the buffer of a subscription. */
-export function bufferOf({ buffer }: SubscribeOptions): number {
-  return checkNumber('buffer', buffer ?? subscribeDefaults.buffer, 1, bufferMax);
-}
-
 /** The operations on leases of one client. */
 export class LeaseClient extends LeaseMethods {
-  /** Acquires that are under way or wait in a line. @internal */
-  acquiring = 0;
-
-  readonly #client: Client;
-  /** Who waits for a key that is held or asked for, first in first out. */
-  readonly #lines: Map<string, Deferred<void>[]> = new Map();
+  readonly #engine: Engine;
 
   /** @internal */
-  constructor(client: Client) {
-    super(client);
-    this.#client = client;
+  constructor(engine: Engine) {
+    super(engine);
+    this.#engine = engine;
   }
 
   /**
@@ -74,13 +58,13 @@ export class LeaseClient extends LeaseMethods {
    * (L-101).
    */
   acquire(route: string, options: AcquireOptions): Promise<Lease> {
-    checkOptions(options, ['waitMs', 'ttlMs', 'ownerId', 'autoRenew', 'allowThrottledRenewal', 'signal'], this.#client);
+    checkOptions(options, ['waitMs', 'ttlMs', 'ownerId', 'autoRenew', 'allowThrottledRenewal', 'signal'], this.#engine);
     return this.#acquire(route, options?.waitMs ?? acquireDefaults.waitMs, options);
   }
 
   /** Takes the lease unless it is held, by another owner or by this client. */
   async tryAcquire(route: string, options: TryAcquireOptions): Promise<Lease | undefined> {
-    checkOptions(options, ['ttlMs', 'ownerId', 'autoRenew', 'allowThrottledRenewal', 'signal'], this.#client);
+    checkOptions(options, ['ttlMs', 'ownerId', 'autoRenew', 'allowThrottledRenewal', 'signal'], this.#engine);
     try {
       return await this.#acquire(route, 0, options);
     } catch (error) {
@@ -116,8 +100,8 @@ export class LeaseClient extends LeaseMethods {
 
   /** Lists the leases that match a selector. Nothing is sent before the first loop. */
   list(selector: string, options: ListOptions = {}): Pager<LeaseEntry> {
-    checkOptions(options, ['pageSize', 'cursor', 'signal'], this.#client);
-    return new Pager(() => leasePages(this.#client, this.#client, String(selector), options));
+    checkOptions(options, ['pageSize', 'cursor', 'signal'], this.#engine);
+    return new Pager(() => leasePages(this.#engine, this.#engine, String(selector), options));
   }
 
   /**
@@ -128,15 +112,15 @@ export class LeaseClient extends LeaseMethods {
    * does both.
    */
   subscribe(selector: string, options: SubscribeOptions = {}): Promise<Subscription<LeaseChange>> {
-    checkOptions(options, ['buffer', 'signal'], this.#client);
-    const client = this.#client;
+    checkOptions(options, ['buffer', 'signal'], this.#engine);
+    const engine = this.#engine;
     const { signal } = options;
-    return client.operation(leaseSubscribe, selector, async () => {
+    return engine.operation(leaseSubscribe, selector, async () => {
       const buffer = bufferOf(options);
       for (;;) {
-        const session = await client.ready(signal);
+        const session = await engine.ready(signal);
         const { registrations } = session;
-        const watcher = new LeaseWatcher(client, selector, buffer, (self) => registrations.unwatch(selector, self));
+        const watcher = new LeaseWatcher(engine, selector, buffer, (self) => registrations.unwatch(selector, self));
         try {
           await registrations.watch(selector, watcher, signal);
           return new Subscription(selector, watcher.changes);
@@ -164,84 +148,39 @@ export class LeaseClient extends LeaseMethods {
         'includeRenewals',
         'maxItems',
       ],
-      this.#client,
+      this.#engine,
     );
-    return new InventoryObserver(this.#client, selector, options);
+    return new InventoryObserver(this.#engine, selector, options);
   }
 
   async #acquire(route: string, waitMs: number, options: AcquireOptions): Promise<Lease> {
-    const client = this.#client;
-    return client.operation(leaseAcquire, route, async () => {
+    const engine = this.#engine;
+    return engine.operation(leaseAcquire, route, async () => {
       // JavaScript may leave them out.
       const { ttlMs, signal, ownerId, autoRenew = acquireDefaults.autoRenew } = options ?? {};
-      const key = { route, owner: ownerId === undefined ? client.owner : checkOwner(ownerId) };
+      const leases = engine.service(LeaseService);
+      const key = { route, owner: ownerId === undefined ? leases.owner : checkOwner(ownerId) };
       checkSubject(leaseAcquire, route);
       checkTtl(ttlMs);
       checkSeconds('waitMs', waitMs, 0, Number.MAX_SAFE_INTEGER);
-      const safeTtlMs = (client.platform.page?.timersMs ?? 0) * renewFraction;
+      const safeTtlMs = (engine.platform.page?.timersMs ?? 0) * renewFraction;
       if (autoRenew && ttlMs < safeTtlMs && !options.allowThrottledRenewal) {
         const limit = `a page in the background may renew a lease of less than ${safeTtlMs / 1000} s too late`;
         throw invalid(`${limit}: hold it in a Worker, or set allowThrottledRenewal`);
       }
-      this.acquiring++;
+      leases.acquiring++;
       try {
-        const began = client.clock.now();
-        await this.#enter(key, waitMs, signal);
+        const began = engine.clock.now();
+        await leases.keys.enter(key, waitMs, signal);
         try {
-          return await grant(client, { key, ttlMs, waitMs, began, autoRenew, signal });
+          return await grant(engine, { key, ttlMs, waitMs, began, autoRenew, signal });
         } catch (error) {
-          this.leave(key);
+          leases.keys.leave(key);
           throw error;
         }
       } finally {
-        this.acquiring--;
+        leases.acquiring--;
       }
     });
   }
-
-  /** Takes a key, or waits until it is free in this client. */
-  async #enter(key: LeaseKey, waitMs: number, signal: AbortSignal | undefined): Promise<void> {
-    signal?.throwIfAborted();
-    const client = this.#client;
-    const id = idOf(key);
-    const line = this.#lines.get(id);
-    if (line === undefined) {
-      this.#lines.set(id, []);
-      return;
-    }
-    if (waitMs === 0) throw ownRefusal('lease.held', 'this client holds the lease itself, or waits for it');
-    if (line.length >= client.limits.queue) throw failure('request.overload', 'too many waiters for this lease');
-    const turn = new Deferred<void>();
-    line.push(turn);
-    const giveUp = (reason: unknown): void => {
-      const place = line.indexOf(turn);
-      if (place < 0) return;
-      line.splice(place, 1);
-      turn.reject(reason);
-    };
-    const stopTimer = client.clock.setTimer(waitMs, () =>
-      giveUp(ownRefusal('lease.timeout', 'this client still holds the lease itself')),
-    );
-    const stopSignal = onAbort(signal, () => giveUp(signal?.reason));
-    const stopClosed = onAbort(client.life, () => giveUp(client.life.reason));
-    try {
-      await turn.promise;
-    } finally {
-      stopTimer();
-      stopSignal();
-      stopClosed();
-    }
-  }
-
-  /** Gives a key to the next in its line. @internal */
-  leave(key: LeaseKey): void {
-    const line = this.#lines.get(idOf(key));
-    const next = line?.shift();
-    if (next === undefined) this.#lines.delete(idOf(key));
-    else next.resolve();
-  }
-}
-
-function idOf({ route, owner }: LeaseKey): string {
-  return `${route}\n${owner}`; // no route has a control character
 }

@@ -1,7 +1,7 @@
 import { named, violation } from '../base/failures.js';
 import { parseRoute } from '../base/pattern.js';
-import type { CallOptions, Client } from '../client.js';
-import { checkNumber } from '../core/options.js';
+import type { Engine } from '../core/engine.js';
+import { type CallOptions, checkNumber } from '../core/options.js';
 import type { Source } from '../core/registration.js';
 import type { Session } from '../core/session.js';
 import { leaseListPageMax, leaseTtlSecsMax } from '../gen/bounds.js';
@@ -106,8 +106,8 @@ interface LeasePage extends Page<LeaseEntry> {
 
 /** Lists page by page, in one session or in whatever sessions a client has. */
 export async function* leasePages(
-  client: Client,
-  via: Client | Session,
+  engine: Engine,
+  via: Engine | Session,
   selector: string,
   { pageSize, cursor: start, signal }: ListOptions,
 ): AsyncGenerator<LeasePage, undefined> {
@@ -118,7 +118,7 @@ export async function* leasePages(
     throw named('lease.list', selector, error);
   }
   for (let after = start; ; ) {
-    const page = await client.operation(leaseList, selector, async () => {
+    const page = await engine.operation(leaseList, selector, async () => {
       const request = { selector, limit, ...(after === undefined ? {} : { cursor: after }) };
       const { items, next, live } = await via.exchange(leaseList, request, signal);
       if (next !== undefined) checkCursor(after, next);

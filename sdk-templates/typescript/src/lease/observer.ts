@@ -1,9 +1,9 @@
-import { listen, type Stream } from '../base/channel.js';
+import { follow, listen, type Stream } from '../base/channel.js';
 import { atMost, Deferred, onAbort, orAbort, sleep } from '../base/clock.js';
 import { FitzError, type SubscriptionLostError } from '../base/error.js';
 import { checkSubject, codeOf, failure, invalid, isTransient, named } from '../base/failures.js';
-import { type CallOptions, type Client, follow } from '../client.js';
-import { checkNumber } from '../core/options.js';
+import type { Engine } from '../core/engine.js';
+import { type CallOptions, checkNumber } from '../core/options.js';
 import type { Watcher } from '../core/registration.js';
 import type { Session } from '../core/session.js';
 import { signalOf } from '../core/unknown.js';
@@ -22,6 +22,7 @@ import type { ObserverState, StaleReason } from '../gen/names.js';
 import { aged, differences, find, Inventory, type Item, sameHolding, sorted } from './inventory.js';
 import { type LeaseChange, type LeaseEntry, leaseChanges, leasePages } from './list.js';
 import { Selector } from './selector.js';
+import { LeaseService } from './service.js';
 
 /** How to observe. */
 export interface ObserveOptions {
@@ -128,7 +129,7 @@ interface Pushed {
  */
 export class InventoryObserver implements AsyncDisposable {
   readonly selector: Selector;
-  readonly #client: Client;
+  readonly #engine: Engine;
   readonly #options: ReturnType<typeof complete>;
   readonly #life: AbortController = new AbortController(); // its reason is why the observer has ended
   readonly #readers: Set<Stream<ObserverStatus>> = new Set();
@@ -161,17 +162,17 @@ export class InventoryObserver implements AsyncDisposable {
   #syncedAt = 0;
 
   /** @internal */
-  constructor(client: Client, selector: string, options: ObserveOptions) {
-    this.#client = client;
+  constructor(engine: Engine, selector: string, options: ObserveOptions) {
+    this.#engine = engine;
     try {
       this.#options = complete(options);
       checkSubject(leaseList, selector); // of leases, and of no other domain
       this.selector = Selector.parse(selector);
-      client.enqueue(0)(); // a client that was closed takes no observer
+      engine.enqueue(0)(); // a client that was closed takes no observer
     } catch (error) {
       throw named('lease.observe', selector, error);
     }
-    client.observers.add(this);
+    engine.service(LeaseService).observers.add(this);
     this.#life.signal.addEventListener('abort', () => this.#finish(this.#life.signal.reason), { once: true });
     void this.#run();
   }
@@ -181,18 +182,18 @@ export class InventoryObserver implements AsyncDisposable {
    * until a minute has passed without a gap (OB-43).
    */
   async #run(): Promise<void> {
-    const { clock } = this.#client;
+    const { clock } = this.#engine;
     const life = this.#life.signal;
     try {
       for (let attempt = 0; ; attempt++) {
-        while (this.#client.usable === undefined) {
-          await this.#client.changed(life);
+        while (this.#engine.usable === undefined) {
+          await this.#engine.changed(life);
           life.throwIfAborted();
         }
         const began = clock.now();
-        await this.#follow(this.#client.usable);
+        await this.#follow(this.#engine.usable);
         if (clock.now() - began >= gapBackoffResetMs) attempt = 0;
-        if (attempt > 0) await sleep(clock, this.#client.delay(gapBackoff, attempt - 1), life);
+        if (attempt > 0) await sleep(clock, this.#engine.delay(gapBackoff, attempt - 1), life);
         life.throwIfAborted();
       }
     } catch {
@@ -202,7 +203,7 @@ export class InventoryObserver implements AsyncDisposable {
 
   /** Keeps the view in one session until the next gap. */
   async #follow(session: Session): Promise<void> {
-    const client = this.#client;
+    const engine = this.#engine;
     const selector = this.selector.text;
     const gap = new AbortController();
     const stop = onAbort(this.#life.signal, () => gap.abort(this.#life.signal.reason));
@@ -222,14 +223,14 @@ export class InventoryObserver implements AsyncDisposable {
         this.#wanted = new Deferred();
         try {
           await this.#list(session, gap.signal); // OB-41
-          waitMs = client.spread(this.#options.intervalMs, this.#options.jitter);
+          waitMs = engine.spread(this.#options.intervalMs, this.#options.jitter);
           failures = 0;
         } catch (error) {
           gap.signal.throwIfAborted();
           this.#fail(error);
-          waitMs = client.delay(gapBackoff, failures++);
+          waitMs = engine.delay(gapBackoff, failures++);
         }
-        await atMost(client.clock, waitMs, this.#wanted.promise, gap.signal);
+        await atMost(engine.clock, waitMs, this.#wanted.promise, gap.signal);
       }
     } catch (error) {
       if (!gap.signal.aborted) this.#fail(error);
@@ -253,7 +254,7 @@ export class InventoryObserver implements AsyncDisposable {
   #fail(error: unknown): void {
     if (this.#over) return;
     this.#now = { ...this.#now, lastError: error };
-    const overdue = this.#client.clock.now() - this.#syncedAt >= 3 * this.#options.intervalMs; // OB-36
+    const overdue = this.#engine.clock.now() - this.#syncedAt >= 3 * this.#options.intervalMs; // OB-36
     this.#move(this.#live && overdue ? 'no_recent_pass' : this.#now.reason);
     const refused = error instanceof FitzError && error.fromBroker && !isTransient(error);
     if (
@@ -273,11 +274,11 @@ export class InventoryObserver implements AsyncDisposable {
     this.#move(this.#now.reason);
     const found: Item[] = [];
     let revision = 0;
-    const { listings } = this.#client;
+    const { listings } = this.#engine.service(LeaseService);
     await listings.enter(signal);
     try {
-      for await (const page of leasePages(this.#client, session, this.selector.text, { pageSize, signal })) {
-        const seen = this.#client.clock.now();
+      for await (const page of leasePages(this.#engine, session, this.selector.text, { pageSize, signal })) {
+        const seen = this.#engine.clock.now();
         for (const entry of page.items) found.push({ entry, seen });
         if (found.length > maxItems) throw tooLarge();
         revision = page.revision;
@@ -326,7 +327,7 @@ export class InventoryObserver implements AsyncDisposable {
     this.#changed = undefined;
     this.#live = true;
     this.#listed = number;
-    this.#syncedAt = this.#client.clock.now();
+    this.#syncedAt = this.#engine.clock.now();
     const { passes: before } = this.#now;
     this.#now = {
       ...this.#now,
@@ -345,7 +346,7 @@ export class InventoryObserver implements AsyncDisposable {
   /** Applies a change when it is read. */
   #push(watcher: Watcher, { route, revision, held }: LeaseChange): void {
     if (this.#source !== watcher) return;
-    const item = held && { entry: held, seen: this.#client.clock.now() };
+    const item = held && { entry: held, seen: this.#engine.clock.now() };
     const { notifications } = this.#now;
     this.#now = { ...this.#now, notifications: notifications + 1 };
     this.#drift.delete(route);
@@ -394,7 +395,7 @@ export class InventoryObserver implements AsyncDisposable {
     if (before.state === state && before.reason === reason) return;
     if (before.reason === undefined && reason !== undefined && !this.#over) this.#put([{ kind: 'stale', reason }]);
     for (const reader of this.#readers) reader.put([this.#now]);
-    this.#client.event({ name: 'fitz.observer.state', route: this.selector.text, error: this.#now.lastError });
+    this.#engine.event({ name: 'fitz.observer.state', route: this.selector.text, error: this.#now.lastError });
   }
 
   /** Notes why the observer has ended. */
@@ -409,18 +410,18 @@ export class InventoryObserver implements AsyncDisposable {
     for (const reader of this.#readers) reader.end();
     for (const loop of this.#loops) loop.end(closed ? undefined : reason);
     for (const waiting of this.#waiting) waiting.resolve();
-    this.#client.observers.delete(this);
+    this.#engine.service(LeaseService).observers.delete(this);
   }
 
   #wall(): Date {
-    return this.#client.clock.wall?.() ?? new Date();
+    return this.#engine.clock.wall?.() ?? new Date();
   }
 
   // Changes.
 
   /** Makes the difference of one route. */
   #change(before: Item | undefined, after: Item | undefined): InventoryChange {
-    const now = this.#client.clock.now();
+    const now = this.#engine.clock.now();
     if (before === undefined) return { kind: 'added', after: (after as Item).entry };
     if (after === undefined) return { kind: 'removed', before: aged(before, now) };
     return { kind: 'changed', before: aged(before, now), after: after.entry };
@@ -437,7 +438,7 @@ export class InventoryObserver implements AsyncDisposable {
    * closed, and rejects when the observer has ended by itself.
    */
   changes(options: CallOptions = {}): AsyncIterableIterator<InventoryChange> {
-    const signal = signalOf(options, this.#client);
+    const signal = signalOf(options, this.#engine);
     return listen(
       this.#loops,
       this.#options.changeBuffer,
@@ -458,14 +459,14 @@ export class InventoryObserver implements AsyncDisposable {
 
   /** The current inventory, undefined when there is none yet. */
   snapshot(): Inventory | undefined {
-    this.#client.usable?.look(); // a timer may be late (L-104)
+    this.#engine.usable?.look(); // a timer may be late (L-104)
     return this.#version === 0 ? undefined : this.#inventory();
   }
 
   #inventory(): Inventory {
     this.#shared = true;
     const { brokerLifetime = '', reason } = this.#now;
-    return new Inventory(this.#view, this.#client.clock.now(), {
+    return new Inventory(this.#view, this.#engine.clock.now(), {
       version: this.#version,
       brokerLifetime,
       takenAt: this.#wall(),
@@ -475,16 +476,16 @@ export class InventoryObserver implements AsyncDisposable {
 
   /** The current status. */
   get status(): ObserverStatus {
-    this.#client.usable?.look();
+    this.#engine.usable?.look();
     return this.#now;
   }
 
   /** Yields the current status and then every change of state and reason, until the observer has ended. */
   statusChanges(options: CallOptions = {}): AsyncIterableIterator<ObserverStatus> {
-    const signal = signalOf(options, this.#client);
+    const signal = signalOf(options, this.#engine);
     return follow(
       this.#readers,
-      this.#client.limits.statusEvents,
+      this.#engine.limits.statusEvents,
       () => this.#now,
       () => this.#over,
       signal,
@@ -496,13 +497,13 @@ export class InventoryObserver implements AsyncDisposable {
    * aborts, the observer goes on.
    */
   ready(options: CallOptions = {}): Promise<void> {
-    const signal = signalOf(options, this.#client);
+    const signal = signalOf(options, this.#engine);
     return this.#await(1, signal);
   }
 
   /** Asks for a complete listing, and waits until it has become the inventory. */
   refresh(options: CallOptions = {}): Promise<void> {
-    const signal = signalOf(options, this.#client);
+    const signal = signalOf(options, this.#engine);
     const next = this.#begun + 1;
     this.#wanted.resolve();
     return this.#await(next, signal);

@@ -1,6 +1,7 @@
 import { encodeRecord, textBytes } from '../base/codec.js';
 import { invalid, textOf } from '../base/failures.js';
-import type { CallOptions, Client } from '../client.js';
+import type { Engine } from '../core/engine.js';
+import type { CallOptions, SubscribeOptions } from '../core/options.js';
 import type { Source } from '../core/registration.js';
 import { encode } from '../core/session.js';
 import { type NoticeEvent, type NoticeSubscription, notices, subscribe } from '../core/subscription.js';
@@ -11,7 +12,6 @@ import type { OperationName } from '../gen/names.js';
 import { noticeFeed, noticeLost, noticeNotify, noticePublish } from '../gen/notice.js';
 import { NoticeMethods } from '../gen/notice_methods.js';
 import { noticeRoutes } from '../gen/routes.js';
-import type { SubscribeOptions } from '../lease/client.js';
 import { type NoticeRefusal, Publisher } from './publisher.js';
 
 const { domain } = noticePublish;
@@ -39,14 +39,14 @@ function encodeNotice(route: string, body: Uint8Array): Uint8Array {
 
 /** Publishes and subscribes. Notices are live: delivered at most once, and never stored. */
 export class NoticeClient extends NoticeMethods {
-  readonly #client: Client;
+  readonly #engine: Engine;
   readonly #publisher: Publisher;
 
   /** @internal */
-  constructor(client: Client) {
-    super(client);
-    this.#client = client;
-    this.#publisher = new Publisher(client);
+  constructor(engine: Engine) {
+    super(engine);
+    this.#engine = engine;
+    this.#publisher = engine.service(Publisher);
   }
 
   /**
@@ -55,8 +55,8 @@ export class NoticeClient extends NoticeMethods {
    * of a call which rejects was not sent.
    */
   publish(route: string, body: Uint8Array | string, options: CallOptions = {}): Promise<void> {
-    checkOptions(options, ['signal'], this.#client);
-    return this.#client.operation(noticePublish, route, () => {
+    checkOptions(options, ['signal'], this.#engine);
+    return this.#engine.operation(noticePublish, route, () => {
       const value = encodeNotice(route, bytesOf(body));
       return this.#publisher.publish(encodeRecord(noticePublish.type, value), options.signal);
     });
@@ -67,9 +67,9 @@ export class NoticeClient extends NoticeMethods {
    * the last flush. It rejects once with `conn.lost` when a session has ended before that was known.
    */
   flush(options: CallOptions = {}): Promise<NoticeRefusal[]> {
-    checkOptions(options, ['signal'], this.#client);
+    checkOptions(options, ['signal'], this.#engine);
     const name: OperationName = 'notice.flush';
-    return this.#client.operation({ name, domain }, '', () => this.#publisher.flush(options.signal));
+    return this.#engine.operation({ name, domain }, '', () => this.#publisher.flush(options.signal));
   }
 
   /**
@@ -79,7 +79,7 @@ export class NoticeClient extends NoticeMethods {
    * itself. Both leave a gap. What the broker drops for a slow connection is a gap too.
    */
   subscribe(pattern: string, options: SubscribeOptions = {}): Promise<NoticeSubscription> {
-    checkOptions(options, ['buffer', 'signal'], this.#client);
-    return subscribe(this.#client, source, pattern, options);
+    checkOptions(options, ['buffer', 'signal'], this.#engine);
+    return subscribe(this.#engine, source, pattern, options);
   }
 }

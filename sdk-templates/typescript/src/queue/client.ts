@@ -1,14 +1,13 @@
 import { checkSubject, invalid, isUnsent } from '../base/failures.js';
-import type { CallOptions, Client } from '../client.js';
+import type { Engine } from '../core/engine.js';
 import { checked } from '../core/method.js';
-import { checkNumber, units } from '../core/options.js';
+import { type CallOptions, checkNumber, type SubscribeOptions, units } from '../core/options.js';
 import { type NoticeSubscription, notices, subscribe } from '../core/subscription.js';
 import { checkOptions } from '../core/unknown.js';
 import { queueBatchMax } from '../gen/bounds.js';
 import { queueFeed, queueNotify } from '../gen/queue.js';
 import { QueueMethods } from '../gen/queue_methods.js';
 import { queueRoutes } from '../gen/routes.js';
-import type { SubscribeOptions } from '../lease/client.js';
 import { consumeDefaults, QueueConsumer } from './consumer.js';
 import { fetchBodies } from './fetch.js';
 import type { QueueHandler } from './job.js';
@@ -72,12 +71,12 @@ const hints = {
  * message is delivered at least once. Times of sending, waits and reservations are whole seconds, and never rounded.
  */
 export class QueueClient extends QueueMethods {
-  readonly #client: Client;
+  readonly #engine: Engine;
 
   /** @internal */
-  constructor(client: Client) {
-    super(client);
-    this.#client = client;
+  constructor(engine: Engine) {
+    super(engine);
+    this.#engine = engine;
   }
 
   /**
@@ -85,8 +84,8 @@ export class QueueClient extends QueueMethods {
    * completes each message, and extends it when the work takes longer; `consume` does both.
    */
   receive(selector: string, options: ReceiveOptions = {}): Promise<QueueMessage[]> {
-    checkOptions(options, ['count', 'waitMs', 'reservationMs', 'attachments', 'signal'], this.#client);
-    return this.#client.operation(queueReceive, selector, async () => {
+    checkOptions(options, ['count', 'waitMs', 'reservationMs', 'attachments', 'signal'], this.#engine);
+    return this.#engine.operation(queueReceive, selector, async () => {
       const { count = receiveDefaults.count, waitMs = receiveDefaults.waitMs } = options;
       const { reservationMs = receiveDefaults.reservationMs, attachments = false, signal } = options;
       checkNumber('count', count, 1, queueBatchMax);
@@ -95,7 +94,7 @@ export class QueueClient extends QueueMethods {
       reservationOf(reservationMs);
       // A wait that is longer than one request can have takes several (Q-31).
       for (let left = waitMs; ; ) {
-        const session = await this.#client.ready(signal);
+        const session = await this.#engine.ready(signal);
         try {
           const wanted = { count, waitMs: Math.min(left, longestWaitMs), reservationMs };
           const taken = await take(session, selector, { ...wanted, settles: false, attachments, signal });
@@ -129,10 +128,10 @@ export class QueueClient extends QueueMethods {
         'stopWhenStuck',
         'signal',
       ],
-      this.#client,
+      this.#engine,
     );
-    const client = this.#client;
-    return client.operation(queueReceive, selector, () => {
+    const engine = this.#engine;
+    return engine.operation(queueReceive, selector, () => {
       const { concurrency = consumeDefaults.concurrency, reservationMs = consumeDefaults.reservationMs } = options;
       const { prefetch = consumeDefaults.prefetch, timeoutMs = consumeDefaults.timeoutMs } = options;
       checkNumber('concurrency', concurrency, 1, queueBatchMax);
@@ -153,14 +152,14 @@ export class QueueClient extends QueueMethods {
         completeOnReturn: Boolean(options.completeOnReturn),
         stopWhenStuck: Boolean(options.stopWhenStuck),
       };
-      return new QueueConsumer(client, selector, handler, settings).start(options.signal);
+      return new QueueConsumer(engine, selector, handler, settings).start(options.signal);
     });
   }
 
   /** Returns an outbox for a queue, for a producer that must not wait for the broker. Nothing is sent yet. */
   outbox(route: string, options: OutboxOptions = {}): Outbox {
-    checkOptions(options, ['full', 'inDoubt', 'level', 'maxMessages', 'maxBytes'], this.#client);
-    return checked('queue.outbox', route, () => new Outbox(this.#client, route, options));
+    checkOptions(options, ['full', 'inDoubt', 'level', 'maxMessages', 'maxBytes'], this.#engine);
+    return checked('queue.outbox', route, () => new Outbox(this.#engine, route, options));
   }
 
   /**
@@ -168,7 +167,7 @@ export class QueueClient extends QueueMethods {
    * subscription is restored and has gaps, like one to notices. A consumer does not need it.
    */
   subscribe(pattern: string, options: SubscribeOptions = {}): Promise<NoticeSubscription> {
-    checkOptions(options, ['buffer', 'signal'], this.#client);
-    return subscribe(this.#client, hints, pattern, options);
+    checkOptions(options, ['buffer', 'signal'], this.#engine);
+    return subscribe(this.#engine, hints, pattern, options);
   }
 }

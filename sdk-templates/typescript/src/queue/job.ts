@@ -1,6 +1,7 @@
 import { Deferred, lookFirst } from '../base/clock.js';
 import { failure } from '../base/failures.js';
-import { type Client, callHook } from '../client.js';
+import { callHook } from '../base/telemetry.js';
+import type { Engine } from '../core/engine.js';
 import type { Session } from '../core/session.js';
 import { queueKeepAfterMs, queueTimeoutGraceMs } from '../gen/defaults.js';
 import { QueueOutcome, type QueueSettlement } from '../gen/queue.js';
@@ -26,7 +27,7 @@ export type QueueHandler = (message: QueueMessage, signal: AbortSignal) => Promi
 
 /** What the jobs of one consumer share. */
 export interface Workshop {
-  readonly client: Client;
+  readonly engine: Engine;
   readonly handler: QueueHandler;
   /** Whether the handler can see its second argument. */
   readonly signalled: boolean;
@@ -90,7 +91,7 @@ export class Job implements Handling {
 
   /** Runs the handler, and hands its outcome to the settler. It never rejects. */
   async run(): Promise<void> {
-    const { client, timeoutMs } = this.#shop;
+    const { engine, timeoutMs } = this.#shop;
     const now = this.#keeper.keepsFirst ? await this.#keepFirst() : this.startedAt;
     if (timeoutMs > 0) this.#limitAt = now + timeoutMs;
     this.look(now);
@@ -101,10 +102,10 @@ export class Job implements Handling {
     try {
       await this.#call();
       if (this.#commit !== undefined) await this.#commit; // a completion that overtook it would make it fail
-      this.#detectStall(client.clock.now());
+      this.#detectStall(engine.clock.now());
       this.#returned();
     } catch (error) {
-      this.#detectStall(client.clock.now());
+      this.#detectStall(engine.clock.now());
       this.#threw(error);
     }
     this.#end();
@@ -115,7 +116,7 @@ export class Job implements Handling {
     this.#starting = new Deferred();
     this.look(this.startedAt);
     await this.#starting.promise;
-    return this.#shop.client.clock.now();
+    return this.#shop.engine.clock.now();
   }
 
   /** Completes the message, unless the handler may have returned only because it was cancelled. */
@@ -166,12 +167,12 @@ export class Job implements Handling {
   }
 
   #call(): unknown {
-    const { client } = this.#shop;
+    const { engine } = this.#shop;
     const message = this.message;
     const handler = message.unfetched ? this.#fetchAndCall.bind(this) : this.#shop.handler;
     const signal = this.#life?.signal as AbortSignal; // undefined only where the handler cannot see it
-    if (signal !== undefined) lookFirst(signal, () => this.#expire(client.clock.now()));
-    const { hooks } = client;
+    if (signal !== undefined) lookFirst(signal, () => this.#expire(engine.clock.now()));
+    const { hooks } = engine;
     const within = hooks?.extract && callHook(() => hooks.extract?.(message.headers));
     return typeof within === 'function' ? within(() => handler(message, signal)) : handler(message, signal);
   }
@@ -214,7 +215,7 @@ export class Job implements Handling {
   /** Sends a KEEP at once, and waits for its answer. */
   async keep(): Promise<void> {
     await this.#keeper.renew();
-    this.look(this.#shop.client.clock.now());
+    this.look(this.#shop.engine.clock.now());
   }
 
   /** Acts on the end of a session, or the start of one. */
@@ -312,7 +313,7 @@ export class Job implements Handling {
 
   #fail(error: unknown, reason: string): void {
     if (this.#settledBy === undefined) this.#send(QueueOutcome.retry, reason);
-    reportHandler(this.#shop.client, this.message, error);
+    reportHandler(this.#shop.engine, this.message, error);
   }
 
   #send(outcome: QueueOutcome, reason = '', unconfirmed = false): void {

@@ -1,10 +1,10 @@
 import { orAbort } from '../base/clock.js';
 import { FitzError } from '../base/error.js';
 import { codeOf, invalid, named } from '../base/failures.js';
-import { type CallOptions, checkCommit } from '../client.js';
+import { checkCommit } from '../commit/check.js';
 import type { Commit } from '../commit/client.js';
 import { decodeInstant } from '../core/method.js';
-import { checkSeconds } from '../core/options.js';
+import { type CallOptions, checkSeconds } from '../core/options.js';
 import type { Session } from '../core/session.js';
 import { checkOptions, signalOf } from '../core/unknown.js';
 import { queueReservationSecsMax, queueRetryDelayMsMax } from '../gen/bounds.js';
@@ -115,7 +115,7 @@ export class QueueMessage {
 
   /** @internal */
   async fetchBody(signal: AbortSignal | undefined): Promise<void> {
-    const body = await fetchBody(this.#session.client, this.route, this.#bodyFile as WireFile, signal);
+    const body = await fetchBody(this.#session.engine, this.route, this.#bodyFile as WireFile, signal);
     Object.assign(this, { body });
     this.#bodyFile = undefined;
   }
@@ -130,9 +130,9 @@ export class QueueMessage {
    * and forgotten is delivered again after that time. In a later session it rejects with `handle.stale`.
    */
   async extend(reservationMs: number, options: CallOptions = {}): Promise<void> {
-    const signal = signalOf(options, this.#session.client);
+    const signal = signalOf(options, this.#session.engine);
     if (this.#handling !== undefined) throw named('queue.extend', this.route, invalid(consumed));
-    await this.#session.client.operation(queueExtend, this.route, () => {
+    await this.#session.engine.operation(queueExtend, this.route, () => {
       const request = { ...this.#key, reservation: reservationOf(reservationMs) };
       return this.#session.exchange(queueExtend, request, signal);
     });
@@ -143,11 +143,11 @@ export class QueueMessage {
    * finished. For a message of `receive`, it rejects with `handle.stale` in a later session.
    */
   async complete(options: CallOptions = {}): Promise<void> {
-    const signal = signalOf(options, this.#session.client);
+    const signal = signalOf(options, this.#session.engine);
     if (this.#handling !== undefined) {
       return await this.#settle(signal, () => settlementOf(this.#delivery, QueueOutcome.complete));
     }
-    await this.#session.client.operation(queueComplete, this.route, () =>
+    await this.#session.engine.operation(queueComplete, this.route, () =>
       this.#session.exchange(queueComplete, this.#key, signal),
     );
     this.#settled = true;
@@ -158,7 +158,7 @@ export class QueueMessage {
    * dead letter if it has no attempts left. A reason is cut to 1,024 bytes (queue_reason_bytes_max).
    */
   retry(reason: string, options: RetryOptions = {}): Promise<void> {
-    checkOptions(options, ['delayMs', 'signal'], this.#session.client);
+    checkOptions(options, ['delayMs', 'signal'], this.#session.engine);
     const { delayMs = 0, signal } = options;
     return this.#settle(signal, () =>
       settlementOf(this.#delivery, QueueOutcome.retry, reason, delayOf(delayMs) || undefined),
@@ -167,13 +167,13 @@ export class QueueMessage {
 
   /** Makes the message a dead letter with this reason, however many attempts it has left. */
   reject(reason: string, options: CallOptions = {}): Promise<void> {
-    const signal = signalOf(options, this.#session.client);
+    const signal = signalOf(options, this.#session.engine);
     return this.#settle(signal, () => settlementOf(this.#delivery, QueueOutcome.reject, reason));
   }
 
   /** Has the message redelivered after a delay, rounded up to milliseconds, without using an attempt. */
   snooze(delayMs: number, options: CallOptions = {}): Promise<void> {
-    const signal = signalOf(options, this.#session.client);
+    const signal = signalOf(options, this.#session.engine);
     return this.#settle(signal, () => settlementOf(this.#delivery, QueueOutcome.snooze, '', delayOf(delayMs)));
   }
 
@@ -186,12 +186,12 @@ export class QueueMessage {
    * delivery has no outcome yet, and the commit can be tried again.
    */
   async commit(commit: Commit, options: CallOptions = {}): Promise<bigint[]> {
-    const signal = signalOf(options, this.#session.client);
+    const signal = signalOf(options, this.#session.engine);
     const { size } = checkCommit(commit);
     const last = { kind: 'complete', route: this.route, messageId: this.id, sentAt: this.#delivery.sentAt } as const;
     const apply = async (settled: () => void): Promise<bigint[]> => {
       try {
-        const results = await commit.applyIn(this.#session.client, signal, last);
+        const results = await commit.applyIn(this.#session.engine, signal, last);
         settled();
         return results.slice(0, size);
       } catch (error) {
@@ -237,7 +237,7 @@ export class QueueMessage {
     if (this.#settled || this.#committing) throw reservationEnded();
     this.#settled = true;
     try {
-      await this.#session.client.operation(queueSettle, this.route, async () => {
+      await this.#session.engine.operation(queueSettle, this.route, async () => {
         const { stale } = await sendSettle(this.#session, this.route, [settlement], signal);
         if (stale.length > 0) throw reservationEnded();
       });

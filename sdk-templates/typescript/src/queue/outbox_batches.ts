@@ -2,7 +2,8 @@
 
 import { textBytes } from '../base/codec.js';
 import { invalid } from '../base/failures.js';
-import { type Client, randomHex } from '../client.js';
+import { randomHex } from '../base/random.js';
+import type { Engine } from '../core/engine.js';
 import { encode, type Session } from '../core/session.js';
 import { cargoOf } from '../durable/sending.js';
 import { queueBatchMax, recordValueMax } from '../gen/bounds.js';
@@ -81,14 +82,14 @@ export class Batches {
   }
 
   /** Measures a message, and checks it as the broker would, whose rejection would end the outbox. */
-  measure(client: Client, entry: QueueEntry): Held {
+  measure(engine: Engine, entry: QueueEntry): Held {
     const { body, headers = [], delay = 0n, expiresAfter = Infinity } = entry;
     if (expiresAfter <= delay) throw invalid('expiresAfterMs must be longer than delayMs');
     if (headers.some(({ key }) => key === '')) throw invalid('the name of a header must not be empty');
     const request = this.#request([entry]);
-    const large = mayNeedFiles(body, undefined) && plan(client, cargoOf(outboxRequest, request)).size > 0;
+    const large = mayNeedFiles(body, undefined) && plan(engine, cargoOf(outboxRequest, request)).size > 0;
     const wireBytes = large ? Infinity : encode(outboxRequest, request).length - this.#emptyBytes;
-    if (!large && wireBytes > client.frameBytesMax - envelopeBytes - this.#emptyBytes) {
+    if (!large && wireBytes > engine.frameBytesMax - envelopeBytes - this.#emptyBytes) {
       throw invalid(`a message of ${wireBytes} bytes does not fit the broker's frame_recv_max`);
     }
     return {

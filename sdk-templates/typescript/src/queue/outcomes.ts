@@ -1,6 +1,6 @@
 import { Deferred, nextTurn, onAbort, sleep } from '../base/clock.js';
 import { failure, isTransient, isUnsent, named } from '../base/failures.js';
-import type { Client } from '../client.js';
+import type { Engine } from '../core/engine.js';
 import type { Session } from '../core/session.js';
 import { retryBackoff } from '../gen/defaults.js';
 import { type QueueSettlement, queueSettle } from '../gen/queue.js';
@@ -21,7 +21,7 @@ interface Batch {
 export class Settler {
   /** Outcomes that are not answered. */
   unsettled = 0;
-  readonly #client: Client;
+  readonly #engine: Engine;
   readonly #reporter: Reporter;
   readonly #changed: () => void;
   readonly #ready: Map<string, QueueSettlement[]> = new Map(); // by queue
@@ -33,8 +33,8 @@ export class Settler {
   #cancelFlush: (() => void) | undefined;
 
   /** `changed` is called when `unsettled` has fallen or `behind` may have become false. */
-  constructor(client: Client, reporter: Reporter, changed: () => void) {
-    this.#client = client;
+  constructor(engine: Engine, reporter: Reporter, changed: () => void) {
+    this.#engine = engine;
     this.#reporter = reporter;
     this.#changed = changed;
   }
@@ -67,7 +67,7 @@ export class Settler {
     this.#cancelFlush = undefined;
     const ready = [...this.#ready];
     this.#ready.clear();
-    const madeAt = this.#client.clock.now();
+    const madeAt = this.#engine.clock.now();
     for (const [route, all] of ready) {
       for (const settlements of batchesOf(this.#session as Session, route, all)) {
         void this.#deliver({ route, settlements, madeAt });
@@ -78,7 +78,7 @@ export class Settler {
   /** Limits every SETTLE, from now on, to the request timeout. */
   stop(): void {
     if (this.#stopping.signal.aborted) return;
-    this.#stoppedAt = this.#client.clock.now();
+    this.#stoppedAt = this.#engine.clock.now();
     this.#stopping.abort();
   }
 
@@ -112,8 +112,8 @@ export class Settler {
 
   /** Makes one attempt, and returns the stale IDs. */
   async #send(batch: Batch, signal: AbortSignal | undefined): Promise<readonly bigint[]> {
-    const client = this.#client;
-    const session = client.live;
+    const engine = this.#engine;
+    const session = engine.live;
     this.#unwritten.add(batch);
     if (session === undefined) throw failure('handle.stale', 'the session has ended');
     const sent = (): void => {
@@ -121,22 +121,22 @@ export class Settler {
       this.#changed();
     };
     const send = () => sendSettle(session, batch.route, batch.settlements, signal, sent);
-    return (await client.operation(queueSettle, batch.route, send)).stale;
+    return (await engine.operation(queueSettle, batch.route, send)).stale;
   }
 
   /** Repeats a SETTLE that has failed. IDs that an earlier attempt may have settled do not count as stale. */
   async #resend(batch: Batch, first: unknown): Promise<readonly bigint[]> {
-    const client = this.#client;
+    const engine = this.#engine;
     const { signal, end } = this.#patience(batch);
     try {
       for (let error = first, failures = 0; ; ) {
         if (!isUnsent(error)) {
           if (!isTransient(error)) throw error;
           failures++;
-          if (client.live !== undefined) await sleep(client.clock, client.delay(retryBackoff, failures - 1), signal);
+          if (engine.live !== undefined) await sleep(engine.clock, engine.delay(retryBackoff, failures - 1), signal);
         }
         this.#unwritten.add(batch);
-        while (client.live === undefined && !signal.aborted) await client.changed(signal);
+        while (engine.live === undefined && !signal.aborted) await engine.changed(signal);
         signal.throwIfAborted();
         try {
           const stale = await this.#send(batch, signal);
@@ -152,7 +152,7 @@ export class Settler {
 
   /** Returns a signal that aborts when a SETTLE is to be given up, and what frees it. */
   #patience({ madeAt }: Batch): { signal: AbortSignal; end: () => void } {
-    const { clock, life, limits } = this.#client;
+    const { clock, life, limits } = this.#engine;
     const patience = new AbortController();
     const late = (): void => patience.abort(failure('request.timeout', 'the outcomes were not delivered in time'));
     let stopTimer = (): void => {};

@@ -41,7 +41,7 @@ export async function take(session: Session, selector: string, taking: Taking): 
   const { count, waitMs, reservationMs, settles, signal, labelled } = taking;
   const attachments = taking.attachments || undefined;
   if (attachments) session.require(Capability.transfer);
-  const sentAt = session.client.clock.now();
+  const sentAt = session.engine.clock.now();
   const wait = BigInt(waitMs / secondMs);
   const request = { selector, reservation: reservationOf(reservationMs), batch: count, wait, settles, attachments };
   const arrived = whenLate(queueTake, (reply) => releaseUnseen(session, selector, reply.deliveries));

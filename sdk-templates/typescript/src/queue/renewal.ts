@@ -1,9 +1,9 @@
+import { expiry } from '../base/expiry.js';
 import { isTransient, isUnsent } from '../base/failures.js';
 import type { Session } from '../core/session.js';
 import { queueResumeMs } from '../gen/bounds.js';
 import { queueKeepAfterMs, queueRenewMaxMs, renewFraction, retryBackoff } from '../gen/defaults.js';
 import { queueKeep } from '../gen/queue.js';
-import { expiry } from '../lease/handle.js';
 import { type QueueMessage, reservationOf } from './message.js';
 import type { Reporter } from './reporter.js';
 
@@ -80,24 +80,24 @@ export class Keeper {
   sessionChanged(): void {
     if (this.#session.over === undefined) return;
     if (!this.kept) this.deadline = past;
-    else if (!this.#stopped) this.dueAt = this.#session.client.live === undefined ? never : past;
+    else if (!this.#stopped) this.dueAt = this.#session.engine.live === undefined ? never : past;
   }
 
   /** Sends a KEEP, also while another is unanswered, and returns when it has succeeded or failed. */
   async renew(): Promise<void> {
-    const { client } = this.#session;
-    const session = client.live;
+    const { engine } = this.#session;
+    const session = engine.live;
     this.dueAt = never;
     if (this.#stopped || session === undefined) return;
     this.#session = session;
     this.#sent++;
     const number = this.#sent;
-    const sentAt = client.clock.now();
+    const sentAt = engine.clock.now();
     const { route, id: messageId, delivery } = this.#message;
     const request = { route, messageId, token: delivery.token, reservation: reservationOf(this.#reservationMs) };
     try {
       const send = () => session.exchange(queueKeep, request);
-      const grantedMs = Number((await client.operation(queueKeep, route, send)).granted);
+      const grantedMs = Number((await engine.operation(queueKeep, route, send)).granted);
       this.kept = true;
       this.#failures = 0;
       this.deadline = expiry(sentAt, grantedMs);
@@ -108,7 +108,7 @@ export class Keeper {
       // If the commit fails, the next KEEP is rejected too.
       if (!this.committing) this.#reporter.report({ name: 'fitz.queue.request_failed', route, error }, this.#message);
       if (!this.committing && !isTransient(error)) this.deadline = past;
-      this.#schedule(number, client.clock.now() + client.delay(retryBackoff, this.#failures));
+      this.#schedule(number, engine.clock.now() + engine.delay(retryBackoff, this.#failures));
       this.#failures++;
     }
   }

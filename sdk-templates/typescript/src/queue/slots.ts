@@ -1,7 +1,7 @@
+import { expiry } from '../base/expiry.js';
 import { queueBatchMax } from '../gen/bounds.js';
 import { queueKeepAfterMs } from '../gen/defaults.js';
 import { QueueOutcome } from '../gen/queue.js';
-import { expiry } from '../lease/handle.js';
 import { Job, type Workshop } from './job.js';
 import type { Reserved } from './renewal.js';
 import { reportHandler } from './reporter.js';
@@ -29,7 +29,7 @@ export class Slots {
   get wanted(): number {
     const buffered = this.#buffer.length;
     if (buffered * 2 > this.#prefetch) return 0;
-    const ahead = this.#prefetch > 0 && this.#shop.client.clock.now() < this.#slowAt ? this.#prefetch : 0;
+    const ahead = this.#prefetch > 0 && this.#shop.engine.clock.now() < this.#slowAt ? this.#prefetch : 0;
     return Math.min(Math.max(this.#concurrency - this.running.size + ahead - buffered, 0), queueBatchMax);
   }
 
@@ -46,9 +46,9 @@ export class Slots {
 
   /** Starts handlers in the free slots, and releases the buffer if its messages would wait too long. */
   fill(): void {
-    const { client, alarm } = this.#shop;
+    const { engine, alarm } = this.#shop;
     for (let next = this.#buffer[0]; next !== undefined; next = this.#buffer[0]) {
-      const now = client.clock.now();
+      const now = engine.clock.now();
       const full = this.running.size === this.#concurrency;
       const releaseAt = Math.min(next.arrivedAt + queueKeepAfterMs, full ? this.#slowAt : Number.POSITIVE_INFINITY);
       if (now >= releaseAt) return this.releaseBuffer();
@@ -74,10 +74,10 @@ export class Slots {
   }
 
   #retryUnstarted({ session, message }: Reserved): void {
-    const { client, settler } = this.#shop;
+    const { engine, settler } = this.#shop;
     const error = new Error('earlier runs of this job have not returned');
     settler.add(session, message.route, settlementOf(message.delivery, QueueOutcome.retry, error.message));
-    reportHandler(client, message, error);
+    reportHandler(engine, message, error);
   }
 
   releaseBuffer(): void {

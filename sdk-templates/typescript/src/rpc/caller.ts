@@ -2,7 +2,7 @@ import { Deferred, onAbort, orAbort, underBoth } from '../base/clock.js';
 import { encodeRecord, textBytes } from '../base/codec.js';
 import { FitzError } from '../base/error.js';
 import { changed, failure, invalid, violation } from '../base/failures.js';
-import type { Client } from '../client.js';
+import type { Engine } from '../core/engine.js';
 import { encode, type Session } from '../core/session.js';
 import { bytesOf, windowOf } from '../core/window.js';
 import {
@@ -40,7 +40,7 @@ function isUnread(error: unknown): boolean {
 export class Call implements Outgoing {
   sequence = 0n;
   readonly ended: Deferred<unknown> = new Deferred();
-  readonly #client: Client;
+  readonly #engine: Engine;
   readonly #route: string;
   readonly #terms: Terms;
   readonly #answer: Answer;
@@ -53,12 +53,12 @@ export class Call implements Outgoing {
   #backlog: Promise<void> | undefined; // frames that wait for a transfer; it never rejects
   #backlogBytes = 0;
 
-  constructor(client: Client, route: string, terms: Terms, answer: Answer) {
-    this.#client = client;
+  constructor(engine: Engine, route: string, terms: Terms, answer: Answer) {
+    this.#engine = engine;
     this.#route = route;
     this.#terms = terms;
     this.#answer = answer;
-    this.#dueAt = client.clock.now() + terms.timeoutMs;
+    this.#dueAt = engine.clock.now() + terms.timeoutMs;
   }
 
   async run(content: Uint8Array | string): Promise<void> {
@@ -67,7 +67,7 @@ export class Call implements Outgoing {
     if (!(timeoutMs > 0)) throw invalid(`timeoutMs must be above 0, not ${timeoutMs}`);
     if (download !== undefined && download?.locked !== false)
       throw invalid('download must be an unlocked WritableStream');
-    if (upload !== undefined || download !== undefined) this.#client.require(Capability.transfer);
+    if (upload !== undefined || download !== undefined) this.#engine.require(Capability.transfer);
     const body = bytesOf(content);
     const large = this.#isLarge(body);
     if (large || upload !== undefined) this.#sendWithPipes(body, large);
@@ -79,7 +79,7 @@ export class Call implements Outgoing {
       const outcome = this.#calls === undefined ? 'rejected' : 'unknown';
       this.#fail(failure('request.timeout', 'no reply in time', undefined, outcome), true);
     };
-    const stopTimer = timeoutMs === Infinity ? undefined : this.#client.clock.setTimer(this.#leftMs, overdue);
+    const stopTimer = timeoutMs === Infinity ? undefined : this.#engine.clock.setTimer(this.#leftMs, overdue);
     const stopSignal = onAbort(signal, () => this.#fail(signal?.reason, signal?.reason?.name === 'TimeoutError'));
     const error = await this.ended.promise;
     // Frames that precede a worker's failure are still delivered.
@@ -92,7 +92,7 @@ export class Call implements Outgoing {
   }
 
   get #leftMs(): number {
-    return Math.max(this.#dueAt - this.#client.clock.now(), 0);
+    return Math.max(this.#dueAt - this.#engine.clock.now(), 0);
   }
 
   get #signal(): AbortSignal {
@@ -117,7 +117,7 @@ export class Call implements Outgoing {
   // Sending.
 
   #isLarge({ length }: Uint8Array): boolean {
-    if (length <= smallBodyBytes || !this.#client.offers(Capability.transfer)) return false;
+    if (length <= smallBodyBytes || !this.#engine.offers(Capability.transfer)) return false;
     const { upload, download } = this.#terms;
     const tail = upload === undefined && download === undefined ? 0 : attachmentListBytes;
     return length > rpcRequestBodyMax - textBytes(this.#route) - tail;
@@ -133,7 +133,7 @@ export class Call implements Outgoing {
 
   async #send(body: Uint8Array, files: Files, signal: AbortSignal | undefined): Promise<void> {
     signal?.throwIfAborted();
-    const window = windowOf(this.#client);
+    const window = windowOf(this.#engine);
     const { length } = this.#message(body, files);
     const attempt = (): boolean => {
       const session = window.vacant();
@@ -160,16 +160,16 @@ export class Call implements Outgoing {
 
   /** Sends the call and writes its pipes in the background, until the call ends. */
   #sendWithPipes(body: Uint8Array, large: boolean): void {
-    const [client, route, { upload }] = [this.#client, this.#route, this.#terms];
+    const [engine, route, { upload }] = [this.#engine, this.#route, this.#terms];
     const inline = large ? noBytes : new Uint8Array(body);
     this.#message(inline, undefined); // an invalid call creates no pipe
-    if (client.closed !== undefined) throw client.closed;
-    const payloads: Payload[] = large ? [bodyPayload(client, body)] : [];
+    if (engine.closed !== undefined) throw engine.closed;
+    const payloads: Payload[] = large ? [bodyPayload(engine, body)] : [];
     if (upload !== undefined) payloads.push(attachmentPayload(new Blocks(upload)));
     const ended = new AbortController();
     void this.ended.promise.then(() => ended.abort(callEnded));
     const announce = (files: Files, signal: AbortSignal): Promise<void> => this.#send(inline, files, signal);
-    const write = (signal: AbortSignal) => sendPipes(client, { route, payloads, signal, calling: true, announce });
+    const write = (signal: AbortSignal) => sendPipes(engine, { route, payloads, signal, calling: true, announce });
     underBoth(ended.signal, this.#signal, write).catch((error: unknown) => {
       if (!ended.signal.aborted && !isUnread(error)) this.#transferFailed(error);
     });
@@ -197,15 +197,15 @@ export class Call implements Outgoing {
 
   /** Fetches the large body of a frame and copies its attachment, then hands the body over. */
   async #deliver(inline: Uint8Array, files: Files, signal: AbortSignal): Promise<void> {
-    const [client, route, answer] = [this.#client, this.#route, this.#answer];
+    const [engine, route, answer] = [this.#engine, this.#route, this.#answer];
     const file = bodyFileOf(files);
     const attached = attachmentOf(files);
     if (attached !== undefined && this.#terms.download === undefined) {
       throw violation('an attachment that the call did not ask for');
     }
     const heldBytes = file === undefined ? 0 : await orAbort(answer.makeRoom(), signal);
-    const large = file && (await fetchBody(client, route, file, signal, { pipe: true, heldBytes }));
-    if (attached !== undefined) await read(client, route, attached.attachment, signal, (block) => this.#write(block));
+    const large = file && (await fetchBody(engine, route, file, signal, { pipe: true, heldBytes }));
+    if (attached !== undefined) await read(engine, route, attached.attachment, signal, (block) => this.#write(block));
     if (large !== undefined) answer.takeLarge(large);
     else if ((attached === undefined || inline.length > 0) && !answer.take(inline)) throw overloaded();
   }

@@ -1,8 +1,8 @@
 import { underBoth } from '../base/clock.js';
 import { concat } from '../base/codec.js';
 import { checkSubject, invalid } from '../base/failures.js';
-import type { CallOptions as Abortable, Client } from '../client.js';
-import { checkNumber } from '../core/options.js';
+import type { Engine } from '../core/engine.js';
+import { type CallOptions as Abortable, checkNumber } from '../core/options.js';
 import { checkOptions } from '../core/unknown.js';
 import { rpcWorkerCreditMax } from '../gen/bounds.js';
 import { rpcConcurrency } from '../gen/defaults.js';
@@ -47,13 +47,13 @@ export const serveDefaults: { readonly concurrency: number } = { concurrency: rp
 
 /** Calls workers and serves calls. A call goes to one worker, at most once. */
 export class RpcClient extends RpcMethods {
-  readonly #client: Client;
+  readonly #engine: Engine;
   readonly #served: Set<string> = new Set();
 
   /** @internal */
-  constructor(client: Client) {
-    super(client);
-    this.#client = client;
+  constructor(engine: Engine) {
+    super(engine);
+    this.#engine = engine;
   }
 
   /**
@@ -65,14 +65,14 @@ export class RpcClient extends RpcMethods {
    * draining broker has rejected it.
    */
   async call(route: string, body: Uint8Array | string, options: CallOptions = {}): Promise<Uint8Array> {
-    checkOptions(options, ['timeoutMs', 'upload', 'download', 'signal'], this.#client);
-    const client = this.#client;
+    checkOptions(options, ['timeoutMs', 'upload', 'download', 'signal'], this.#engine);
+    const engine = this.#engine;
     const { signal, upload, download } = options;
     const unlimited = upload !== undefined || download !== undefined;
-    const { timeoutMs = unlimited ? Infinity : client.limits.requestTimeoutMs } = options;
+    const { timeoutMs = unlimited ? Infinity : engine.limits.requestTimeoutMs } = options;
     const answer = new Joined();
-    const call = new Call(client, route, { timeoutMs, signal, upload, download }, answer);
-    await client.operation(rpcCall, route, () => call.run(body));
+    const call = new Call(engine, route, { timeoutMs, signal, upload, download }, answer);
+    await engine.operation(rpcCall, route, () => call.run(body));
     return concat(answer.frames);
   }
 
@@ -84,15 +84,15 @@ export class RpcClient extends RpcMethods {
    * a call whose connection is too slow for the frames (P-19).
    */
   stream(route: string, body: Uint8Array | string, options: CallOptions = {}): AsyncIterableIterator<Uint8Array> {
-    checkOptions(options, ['timeoutMs', 'upload', 'download', 'signal'], this.#client);
-    const client = this.#client;
+    checkOptions(options, ['timeoutMs', 'upload', 'download', 'signal'], this.#engine);
+    const engine = this.#engine;
     const { timeoutMs = Infinity, signal, upload, download } = options;
     const left = new AbortController();
     const run = (either: AbortSignal) =>
-      new Call(client, route, { timeoutMs, signal: either, upload, download }, answer).run(body);
+      new Call(engine, route, { timeoutMs, signal: either, upload, download }, answer).run(body);
     const start = (): void => {
       const end = (error: unknown): void => answer.end(error);
-      client.operation(rpcCall, route, () => underBoth(left.signal, signal, run)).then(end, end);
+      engine.operation(rpcCall, route, () => underBoth(left.signal, signal, run)).then(end, end);
     };
     const answer: Streamed = new Streamed(
       Infinity,
@@ -109,15 +109,15 @@ export class RpcClient extends RpcMethods {
    * has confirmed that. Calls are spread evenly over all workers that match, whatever their patterns.
    */
   serve(pattern: string, handler: RpcHandler, options: ServeOptions = {}): Promise<RpcWorker> {
-    checkOptions(options, ['concurrency', 'attachments', 'signal'], this.#client);
-    return this.#client.operation(rpcServe, pattern, () => {
+    checkOptions(options, ['concurrency', 'attachments', 'signal'], this.#engine);
+    return this.#engine.operation(rpcServe, pattern, () => {
       const { concurrency = serveDefaults.concurrency, signal } = options;
       checkSubject(rpcServe, pattern);
       checkNumber('concurrency', concurrency, 1, rpcWorkerCreditMax);
       if (typeof handler !== 'function') throw invalid('handler must be a function');
       if (this.#served.has(pattern)) throw invalid('the client already serves this pattern');
       this.#served.add(pattern);
-      const worker = new RpcWorker(this.#client, pattern, handler, concurrency, Boolean(options.attachments));
+      const worker = new RpcWorker(this.#engine, pattern, handler, concurrency, Boolean(options.attachments));
       return worker.start(signal, () => this.#served.delete(pattern));
     });
   }

@@ -61,7 +61,7 @@ export class Invocation {
   constructor(calls: Calls, invoke: RpcInvoke) {
     this.#calls = calls;
     this.#invoke = invoke;
-    this.#window = windowOf(calls.session.client);
+    this.#window = windowOf(calls.session.engine);
   }
 
   cancel(): void {
@@ -71,7 +71,7 @@ export class Invocation {
   /** Runs a handler, frees its place and ends the call, however the handler ends (P-45). */
   async run(handler: RpcHandler, free: () => void): Promise<void> {
     const { route, ext, files } = this.#invoke;
-    const { client } = this.#calls.session;
+    const { engine } = this.#calls.session;
     const { signal } = this.#life;
     try {
       await undefined; // no handler runs in the middle of a transport message
@@ -79,7 +79,7 @@ export class Invocation {
       const file = bodyFileOf(files);
       const request: RpcRequest = {
         route,
-        body: file === undefined ? this.#invoke.body : await fetchBody(client, route, file, signal, { pipe: true }),
+        body: file === undefined ? this.#invoke.body : await fetchBody(engine, route, file, signal, { pipe: true }),
         budgetMs: ext && Math.max(ext.budget, 1),
         ...attachmentOf(files),
         send: this.#send.bind(this),
@@ -88,7 +88,7 @@ export class Invocation {
       let result = this.#bodyOf((await handler(request, signal)) ?? '');
       if (result.length > rpcResponseBodyMax) {
         // Not as the last frame, so that the handler's slot and a drain last until the caller has read it.
-        await this.#sendPipe(bodyPayload(client, result));
+        await this.#sendPipe(bodyPayload(engine, result));
         result = noBytes;
       }
       signal.throwIfAborted();
@@ -97,7 +97,7 @@ export class Invocation {
       this.#finish(ambiguous ? new Uint8Array() : undefined);
     } catch (error) {
       if (signal.aborted) return this.fail('rpc.worker_not_found', 'the handler was cancelled');
-      client.event({ name: 'fitz.rpc.handler_failed', route, error });
+      engine.event({ name: 'fitz.rpc.handler_failed', route, error });
       this.fail('rpc.backend_error', describe(error));
     } finally {
       free(); // before the session writes, which it does in a later microtask
@@ -107,7 +107,7 @@ export class Invocation {
   /** Checks the body of a frame. Only a broker with transfers takes a large one. */
   #bodyOf(content: Uint8Array | string): Uint8Array {
     const body = bytesOf(content);
-    if (body.length <= rpcResponseBodyMax || this.#calls.session.client.offers(Capability.transfer)) return body;
+    if (body.length <= rpcResponseBodyMax || this.#calls.session.engine.offers(Capability.transfer)) return body;
     throw invalid(`a frame has at most ${rpcResponseBodyMax} bytes, not ${body.length}`);
   }
 
@@ -115,7 +115,7 @@ export class Invocation {
     try {
       const body = this.#bodyOf(content);
       if (body.length <= rpcResponseBodyMax) await this.#sendFrame(body, undefined);
-      else await this.#sendPipe(bodyPayload(this.#calls.session.client, body));
+      else await this.#sendPipe(bodyPayload(this.#calls.session.engine, body));
     } catch (error) {
       throw named('rpc.send', this.#invoke.route, error);
     }
@@ -130,7 +130,7 @@ export class Invocation {
   }
 
   #sendPipe(payload: Payload): Promise<void> {
-    return sendPipes(this.#calls.session.client, {
+    return sendPipes(this.#calls.session.engine, {
       route: this.#invoke.route,
       payloads: [payload],
       signal: this.#life.signal,

@@ -1,6 +1,7 @@
 import { atMost, onAbort, orAbort, sleep, underBoth } from '../base/clock.js';
 import { failure, isUnsent } from '../base/failures.js';
-import type { CallOptions, Client } from '../client.js';
+import type { Engine } from '../core/engine.js';
+import type { CallOptions } from '../core/options.js';
 import type { Session } from '../core/session.js';
 import { signalOf } from '../core/unknown.js';
 import { rpcCancelGraceMs } from '../gen/bounds.js';
@@ -10,6 +11,7 @@ import { rpcSubscribeWorker } from '../gen/rpc.js';
 import { Capability } from '../gen/session.js';
 import { callsOf, half } from './calls.js';
 import type { Invocation, RpcHandler } from './invocation.js';
+import { RpcService } from './service.js';
 
 export const rpcServe: typeof rpcSubscribeWorker = { ...rpcSubscribeWorker, name: 'rpc.serve' satisfies OperationName };
 
@@ -18,7 +20,7 @@ export class RpcWorker implements AsyncDisposable {
   /** What is served. */
   readonly pattern: string;
   /** @internal */ readonly concurrency: number;
-  readonly #client: Client;
+  readonly #engine: Engine;
   readonly #handler: RpcHandler;
   readonly #attachments: boolean;
   readonly #serving: AbortController = new AbortController();
@@ -27,10 +29,10 @@ export class RpcWorker implements AsyncDisposable {
   #closed = false;
 
   /** @internal */
-  constructor(client: Client, pattern: string, handler: RpcHandler, concurrency: number, attachments: boolean) {
+  constructor(engine: Engine, pattern: string, handler: RpcHandler, concurrency: number, attachments: boolean) {
     this.pattern = pattern;
     this.concurrency = concurrency;
-    this.#client = client;
+    this.#engine = engine;
     this.#handler = handler;
     this.#attachments = attachments;
   }
@@ -38,11 +40,11 @@ export class RpcWorker implements AsyncDisposable {
   /** Registers for the first time (P-44). left is called when the pattern can be served again. @internal */
   async start(signal: AbortSignal | undefined, left: () => void): Promise<this> {
     onAbort(this.#serving.signal, left);
-    this.#client.workers.add(this);
+    this.#engine.service(RpcService).workers.add(this);
     for (;;) {
       try {
         await underBoth(this.#serving.signal, signal, async (either) => {
-          const session = await this.#client.ready(either);
+          const session = await this.#engine.ready(either);
           await this.#register(session, either);
           void this.#keep(session);
         });
@@ -74,21 +76,21 @@ export class RpcWorker implements AsyncDisposable {
 
   /** Registers in every new session (P-46). */
   async #keep(first: Session): Promise<void> {
-    const client = this.#client;
+    const engine = this.#engine;
     const { signal } = this.#serving;
     for (let session = first, failures = 0; ; ) {
       try {
-        if (failures > 0) await sleep(client.clock, client.delay(gapBackoff, failures - 1), signal);
-        while (client.usable === undefined || client.usable === session) {
-          await client.changed(signal);
+        if (failures > 0) await sleep(engine.clock, engine.delay(gapBackoff, failures - 1), signal);
+        while (engine.usable === undefined || engine.usable === session) {
+          await engine.changed(signal);
           signal.throwIfAborted();
         }
         if (this.#running.size > 0) {
-          await atMost(client.clock, rpcCancelGraceMs, Promise.all(this.#running.values()), signal);
+          await atMost(engine.clock, rpcCancelGraceMs, Promise.all(this.#running.values()), signal);
           this.#running.clear(); // a handler that is stuck must not end the worker
           continue;
         }
-        const next = client.usable;
+        const next = engine.usable;
         await this.#register(next, signal);
         session = next;
         failures = 0;
@@ -96,7 +98,7 @@ export class RpcWorker implements AsyncDisposable {
         if (signal.aborted) return;
         void this.#withdraw?.(); // a 300 without an answer may have succeeded
         failures++;
-        client.event({ name: 'fitz.rpc.restore_failed', route: this.pattern, error });
+        engine.event({ name: 'fitz.rpc.restore_failed', route: this.pattern, error });
       }
     }
   }
@@ -114,8 +116,8 @@ export class RpcWorker implements AsyncDisposable {
    * the handlers go on until `close`.
    */
   drain(options: CallOptions = {}): Promise<void> {
-    const signal = signalOf(options, this.#client);
-    const confirmed = this.#drain().then(() => this.#client.window?.confirm('told')); // the process may end now
+    const signal = signalOf(options, this.#engine);
+    const confirmed = this.#drain().then(() => this.#engine.window?.confirm('told')); // the process may end now
     return orAbort(confirmed, signal);
   }
 
@@ -128,7 +130,7 @@ export class RpcWorker implements AsyncDisposable {
   async #drain(): Promise<void> {
     this.#serving.abort(failure('conn.closed', 'the client was closed')); // nothing else ends a serve that is under way
     await this.retire();
-    this.#client.workers.delete(this);
+    this.#engine.service(RpcService).workers.delete(this);
   }
 
   /**

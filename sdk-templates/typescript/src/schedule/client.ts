@@ -1,11 +1,11 @@
-import type { Client } from '../client.js';
+import type { Engine } from '../core/engine.js';
 import { decodeInstant } from '../core/method.js';
+import type { SubscribeOptions } from '../core/options.js';
 import { type NoticeSubscription, notices, subscribe } from '../core/subscription.js';
 import { checkOptions } from '../core/unknown.js';
 import { scheduleRoutes } from '../gen/routes.js';
 import { scheduleDue, scheduleFeed, scheduleNotify } from '../gen/schedule.js';
 import { ScheduleMethods } from '../gen/schedule_methods.js';
-import type { SubscribeOptions } from '../lease/client.js';
 
 const occurrences = {
   feed: scheduleFeed,
@@ -17,12 +17,12 @@ const occurrences = {
 
 /** Keeps cron definitions in the broker and receives their occurrences. Definitions are durable; an occurrence is live. */
 export class ScheduleClient extends ScheduleMethods {
-  readonly #client: Client;
+  readonly #engine: Engine;
 
   /** @internal */
-  constructor(client: Client) {
-    super(client);
-    this.#client = client;
+  constructor(engine: Engine) {
+    super(engine);
+    this.#engine = engine;
   }
 
   /**
@@ -30,7 +30,7 @@ export class ScheduleClient extends ScheduleMethods {
    * subscription is restored and has gaps, like one to notices; an occurrence in a gap does not come again.
    */
   subscribe(selector: string, options: SubscribeOptions = {}): Promise<NoticeSubscription> {
-    checkOptions(options, ['buffer', 'signal'], this.#client);
-    return subscribe(this.#client, occurrences, selector, options);
+    checkOptions(options, ['buffer', 'signal'], this.#engine);
+    return subscribe(this.#engine, occurrences, selector, options);
   }
 }

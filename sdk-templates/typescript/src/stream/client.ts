@@ -1,7 +1,8 @@
 import { invalid, named } from '../base/failures.js';
 import type { Operation } from '../base/operation.js';
-import type { CallOptions, Client } from '../client.js';
+import type { Engine } from '../core/engine.js';
 import { ask, checked } from '../core/method.js';
+import type { CallOptions } from '../core/options.js';
 import { checkOptions, signalOf } from '../core/unknown.js';
 import type { WriteOptions } from '../durable/transaction.js';
 import { streamBegin, streamGetMetadata, streamLast } from '../gen/stream.js';
@@ -28,12 +29,12 @@ export interface StreamInfo {
 
 /** Appends to logs and reads them. There is one log for each route such as `stream://acme/orders/17`. */
 export class StreamClient extends StreamMethods {
-  readonly #client: Client;
+  readonly #engine: Engine;
 
   /** @internal */
-  constructor(client: Client) {
-    super(client);
-    this.#client = client;
+  constructor(engine: Engine) {
+    super(engine);
+    this.#engine = engine;
   }
 
   /**
@@ -44,16 +45,16 @@ export class StreamClient extends StreamMethods {
    * After any other they were not.
    */
   append(route: string, entries: readonly StreamEntry[], options: WriteOptions = {}): Promise<bigint> {
-    checkOptions(options, ['buffered', 'attachment', 'signal'], this.#client);
-    return append(this.#client, route, entries, options);
+    checkOptions(options, ['buffered', 'attachment', 'signal'], this.#engine);
+    return append(this.#engine, route, entries, options);
   }
 
   /** Returns a writer that expects an offset to be the next one of a log: 0 for a new log. Nothing is sent. */
   writer(route: string, offset: bigint, options: Pick<WriteOptions, 'buffered'> = {}): StreamWriter {
-    checkOptions(options, ['buffered'], this.#client);
+    checkOptions(options, ['buffered'], this.#engine);
     checked('stream.append', route, () => checkNoAttachment(options as WriteOptions));
     if (typeof offset !== 'bigint') throw named('stream.append', route, invalid('offset must be a bigint'));
-    return new StreamWriter(this.#client, route, offset, options.buffered);
+    return new StreamWriter(this.#engine, route, offset, options.buffered);
   }
 
   /**
@@ -62,7 +63,7 @@ export class StreamClient extends StreamMethods {
    * option that cannot be.
    */
   read(selector: string, options: ReadOptions = {}): StreamReader {
-    return new StreamReader(this.#client, selector, options, false);
+    return new StreamReader(this.#engine, selector, options, false);
   }
 
   /**
@@ -71,19 +72,19 @@ export class StreamClient extends StreamMethods {
    * replaced, that error is `stream.log_replaced`.
    */
   follow(selector: string, options: ReadOptions = {}): StreamReader {
-    return new StreamReader(this.#client, selector, options, true);
+    return new StreamReader(this.#engine, selector, options, true);
   }
 
   /** Returns the latest record of a log, or undefined when there is none. */
   async last(route: string, options: CallOptions = {}): Promise<StreamRecord | undefined> {
-    const signal = signalOf(options, this.#client);
+    const signal = signalOf(options, this.#engine);
     const { entry, files } = await this.#describe(streamLast, route, signal);
-    return entry && (await withFiles(this.#client, recordOf(route, route, entry), files, 0, signal));
+    return entry && (await withFiles(this.#engine, recordOf(route, route, entry), files, 0, signal));
   }
 
   /** Describes a log. */
   async info(route: string, options: CallOptions = {}): Promise<StreamInfo> {
-    const signal = signalOf(options, this.#client);
+    const signal = signalOf(options, this.#engine);
     const { metadata } = await this.#describe(streamGetMetadata, route, signal);
     const next = (metadata?.last ?? -1n) + 1n;
     return {
@@ -99,20 +100,20 @@ export class StreamClient extends StreamMethods {
 
   /** Asks for something about one log. The wire would also take a pattern, and answer nothing. */
   #describe<A>(op: Operation<{ route: string }, A>, route: string, signal: AbortSignal | undefined): Promise<A> {
-    return ask(this.#client, { ...op, check: streamBegin.check }, route, () => ({ route }), signal);
+    return ask(this.#engine, { ...op, check: streamBegin.check }, route, () => ({ route }), signal);
   }
 }
 
 /** Appends to a log only at the offset that it expects. */
 export class StreamWriter {
-  readonly #client: Client;
+  readonly #engine: Engine;
   readonly #route: string;
   readonly #buffered: boolean | undefined;
   #offset: bigint;
 
   /** @internal */
-  constructor(client: Client, route: string, offset: bigint, buffered: boolean | undefined) {
-    this.#client = client;
+  constructor(engine: Engine, route: string, offset: bigint, buffered: boolean | undefined) {
+    this.#engine = engine;
     this.#route = route;
     this.#offset = offset;
     this.#buffered = buffered;
@@ -129,9 +130,9 @@ export class StreamWriter {
    * twice: for the only writer of a log, unless it is buffered, the conflict then means that they were stored.
    */
   async append(entries: readonly StreamEntry[], options: CallOptions = {}): Promise<bigint> {
-    const signal = signalOf(options, this.#client);
+    const signal = signalOf(options, this.#engine);
     const count = BigInt(entries.length);
-    const first = await append(this.#client, this.#route, entries, { buffered: this.#buffered, signal }, this.#offset);
+    const first = await append(this.#engine, this.#route, entries, { buffered: this.#buffered, signal }, this.#offset);
     if (this.#offset === first) this.#offset += count;
     return first;
   }

@@ -1,9 +1,9 @@
 import { codec } from '../base/codec.js';
 import { checkSubject, codeOf, invalid, named, subscriptionLost, violation } from '../base/failures.js';
 import { type Emit, Sequence } from '../base/sequence.js';
-import type { CallOptions, Client } from '../client.js';
+import type { Engine } from '../core/engine.js';
 import { ask, bigintOf, checked, encodeInstant, optionalBigint } from '../core/method.js';
-import { checkNumber } from '../core/options.js';
+import { type CallOptions, checkNumber } from '../core/options.js';
 import { persist } from '../core/requests.js';
 import type { Follow } from '../core/session.js';
 import { checkOptions } from '../core/unknown.js';
@@ -98,13 +98,13 @@ export function recordOf(selector: string, route: string, entry: StreamGlobalEnt
 
 /** Returns a record with the large body and the attachment that its reply names for it. */
 export async function withFiles(
-  client: Client,
+  engine: Engine,
   record: StreamRecord,
   files: Files,
   index: number,
   signal: AbortSignal | undefined,
 ): Promise<StreamRecord> {
-  const body = await bodyOf(client, record.route, record.body, files, signal, index);
+  const body = await bodyOf(engine, record.route, record.body, files, signal, index);
   return { ...record, body, ...attachmentOf(files, index) };
 }
 
@@ -142,7 +142,7 @@ interface Page {
 
 /** Reads the logs of a selector in one order. A loop over it begins at its position; it runs one loop at a time. */
 export class StreamReader implements AsyncIterable<StreamRecord> {
-  readonly #client: Client;
+  readonly #engine: Engine;
   readonly #selector: string;
   readonly #options: ReadOptions;
   readonly #follow: boolean;
@@ -153,7 +153,7 @@ export class StreamReader implements AsyncIterable<StreamRecord> {
   #knownEnd: bigint;
 
   /** @internal */
-  constructor(client: Client, selector: string, options: ReadOptions, follow: boolean) {
+  constructor(engine: Engine, selector: string, options: ReadOptions, follow: boolean) {
     checkOptions(
       options,
       [
@@ -168,13 +168,13 @@ export class StreamReader implements AsyncIterable<StreamRecord> {
         'pageSize',
         'signal',
       ],
-      client,
+      engine,
     );
-    this.#client = client;
+    this.#engine = engine;
     this.#selector = selector;
     this.#options = { ...options };
     this.#follow = follow;
-    this.#removals = new Removals(client, selector);
+    this.#removals = new Removals(engine, selector);
     this.#position = options.from ?? 0n;
     this.#located = !options.fromEnd && options.since === undefined;
     this.#dataId = options.dataId || undefined;
@@ -198,7 +198,7 @@ export class StreamReader implements AsyncIterable<StreamRecord> {
     const selector = this.#selector;
     return new Sequence(this.#options.signal, async (emit, signal) => {
       const query = checked('stream.read', selector, () => this.#query());
-      const subscribed = this.#follow && this.#client.closed === undefined;
+      const subscribed = this.#follow && this.#engine.closed === undefined;
       try {
         if (!this.#located) await this.#attempt(signal, () => this.#locate(signal));
         await this.#read(query, emit, signal);
@@ -230,7 +230,7 @@ export class StreamReader implements AsyncIterable<StreamRecord> {
 
   /** Makes a request. A follower retries it after every transient error (S-62). */
   #attempt<T>(signal: AbortSignal, request: () => Promise<T>): Promise<T> {
-    return this.#follow ? persist(this.#client, signal, request) : request();
+    return this.#follow ? persist(this.#engine, signal, request) : request();
   }
 
   /** Asks for the position of the end, or of a time (S-63). */
@@ -238,7 +238,7 @@ export class StreamReader implements AsyncIterable<StreamRecord> {
     const selector = this.#selector;
     const { since } = this.#options;
     const request = () => ({ selector, since: since && encodeInstant('since', since) });
-    const { position, dataId } = await ask(this.#client, streamLocate, selector, request, signal);
+    const { position, dataId } = await ask(this.#engine, streamLocate, selector, request, signal);
     this.#position = position;
     this.#dataId ??= dataId;
     this.#located = true;
@@ -268,7 +268,7 @@ export class StreamReader implements AsyncIterable<StreamRecord> {
   async #complete({ records, files }: Page, index: number, signal: AbortSignal): Promise<StreamRecord | undefined> {
     const record = records[index] as StreamRecord;
     try {
-      return await this.#attempt(signal, () => withFiles(this.#client, record, files, index, signal));
+      return await this.#attempt(signal, () => withFiles(this.#engine, record, files, index, signal));
     } catch (error) {
       if (index > 0 && codeOf(error) === 'attachment.not_found') return undefined;
       throw named('stream.read', this.#selector, error);
@@ -277,10 +277,10 @@ export class StreamReader implements AsyncIterable<StreamRecord> {
 
   /** Reads the page at the position, and checks that it leads on. */
   async #fetch(query: Query, until: bigint | undefined, signal: AbortSignal): Promise<Page> {
-    const [client, selector, position] = [this.#client, this.#selector, this.#position];
+    const [engine, selector, position] = [this.#engine, this.#selector, this.#position];
     const request = { ...query, position, until, dataId: this.#dataId, knownEnd: this.#knownEnd };
     const more = this.#follow ? waiting : undefined;
-    const reply = await client.operation(fetchPage, selector, () => client.exchange(fetchPage, request, signal, more));
+    const reply = await engine.operation(fetchPage, selector, () => engine.exchange(fetchPage, request, signal, more));
     const { next } = reply;
     const end = until !== undefined && until < reply.end ? until : reply.end;
     const records = reply.records.map((record) => recordOf(selector, record.concreteRoute, record));

@@ -1,25 +1,25 @@
 import { quote } from '../base/logging.js';
-import type { Client } from '../client.js';
+import type { Engine } from '../core/engine.js';
 
 const reportEveryMs = 1000;
 
 /** Reports the removed records that one reader has passed, at most once a second (S-65). */
 export class Removals {
-  readonly #client: Client;
+  readonly #engine: Engine;
   readonly #selector: string;
   #count = 0; // not reported yet
   #nextAt: number = Number.NEGATIVE_INFINITY;
   #stopTimer: (() => void) | undefined;
 
-  constructor(client: Client, selector: string) {
-    this.#client = client;
+  constructor(engine: Engine, selector: string) {
+    this.#engine = engine;
     this.#selector = selector;
   }
 
   add(count: number): void {
     if (count === 0) return;
     this.#count += count;
-    const { clock } = this.#client;
+    const { clock } = this.#engine;
     const leftMs = this.#nextAt - clock.now();
     if (leftMs <= 0) this.flush();
     else this.#stopTimer ??= clock.setTimer(leftMs, () => this.flush());
@@ -27,13 +27,13 @@ export class Removals {
 
   /** Reports the rest at once: as an event, or in the log if the program has no hook for events. */
   flush(): void {
-    const [client, route, count] = [this.#client, this.#selector, this.#count];
+    const [engine, route, count] = [this.#engine, this.#selector, this.#count];
     this.#stopTimer?.();
     this.#stopTimer = undefined;
     if (count === 0) return;
     this.#count = 0;
-    this.#nextAt = client.clock.now() + reportEveryMs;
-    if (client.hooks?.event !== undefined) client.event({ name: 'fitz.stream.records_removed', route, count });
+    this.#nextAt = engine.clock.now() + reportEveryMs;
+    if (engine.hooks?.event !== undefined) engine.event({ name: 'fitz.stream.records_removed', route, count });
     else console.warn(`fitz: stream records were removed before they were read: route=${quote(route)} count=${count}`);
   }
 }

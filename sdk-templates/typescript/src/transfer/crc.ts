@@ -1,6 +1,3 @@
-/** Returns the CRC-32 of IEEE, continued from an initial value. */
-export type Crc32 = (data: Uint8Array, initial: number) => number;
-
 const polynomial = 0xedb88320;
 
 let table: Int32Array | undefined;

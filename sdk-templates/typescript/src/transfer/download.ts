@@ -3,13 +3,13 @@
 import { orAbort } from '../base/clock.js';
 import { ownRefusal } from '../base/failures.js';
 import { type Emit, Sequence } from '../base/sequence.js';
-import type { Client } from '../client.js';
+import type { Engine } from '../core/engine.js';
 import { checked } from '../core/method.js';
 import { attachmentRead } from '../gen/attachment.js';
 import { attachmentBlockBytes } from '../gen/bounds.js';
 import { type Attachment, checkAttachment } from './attachment.js';
 import { Flow } from './flow.js';
-import { linkOf, type Transfer } from './link.js';
+import { Link, type Transfer } from './link.js';
 
 /** Emits the blocks of a payload, each after its checksum was checked. A size of 0 is unknown. */
 async function copy(transfer: Transfer, { id, size }: Attachment, pipe: boolean, emit: Emit<Uint8Array>) {
@@ -21,7 +21,7 @@ async function copy(transfer: Transfer, { id, size }: Attachment, pipe: boolean,
     for (let block = 0, asked = 0; !whole; block++) {
       for (; !flow.full && asked * attachmentBlockBytes <= total; asked++) flow.send({ id, block: asked });
       const { crc, data } = await flow.next();
-      if (crc !== link.client.platform.crc32(data, block)) {
+      if (crc !== link.engine.platform.crc32(data, block)) {
         throw ownRefusal('attachment.corrupt', `block ${block} does not match its checksum`);
       }
       if (size > 0 && data.length !== Math.min(total - block * attachmentBlockBytes, attachmentBlockBytes)) {
@@ -38,7 +38,7 @@ async function copy(transfer: Transfer, { id, size }: Attachment, pipe: boolean,
 
 /** Reads a payload. One without a size may be a pipe, and is read as one. */
 export function read(
-  client: Client,
+  engine: Engine,
   route: string,
   payload: Attachment,
   signal: AbortSignal | undefined,
@@ -46,7 +46,7 @@ export function read(
   isBody = false,
   pipe: boolean = payload.size === 0n,
 ): Promise<void> {
-  return linkOf(client).run('attachment.download', route, signal, async (transfer) => {
+  return engine.service(Link).run('attachment.download', route, signal, async (transfer) => {
     if (!pipe) await transfer.link.takeSlot(transfer, 'download', isBody);
     await copy(transfer, payload, pipe, emit);
   });
@@ -54,16 +54,16 @@ export function read(
 
 /** Returns a stream that starts its transfer with the first read. */
 export function download(
-  client: Client,
+  engine: Engine,
   attachment: Attachment,
   signal: AbortSignal | undefined,
 ): ReadableStream<Uint8Array> {
   const blocks = new Sequence<Uint8Array>(signal, (emit, either) => {
     const payload = checked('attachment.download', '', () => {
-      if (client.closed !== undefined) throw client.closed;
+      if (engine.closed !== undefined) throw engine.closed;
       return checkAttachment(attachment);
     });
-    return read(client, '', payload, either, emit);
+    return read(engine, '', payload, either, emit);
   });
   return new ReadableStream<Uint8Array>(
     {

@@ -75,7 +75,7 @@ export class Flow<Q, A> {
   }
 
   send(request: Q): void {
-    const { clock } = this.#session.client;
+    const { clock } = this.#session.engine;
     const sentAt = clock.now();
     const sent: Sent<Q, A> = {
       request,
@@ -97,8 +97,8 @@ export class Flow<Q, A> {
   /** Returns the reply to the oldest request. */
   async next(): Promise<A> {
     const { link, signal, slots } = this.#transfer;
-    const { client } = link;
-    const { clock, limits } = client;
+    const { engine } = link;
+    const { clock, limits } = engine;
     const until = clock.now() + limits.requestTimeoutMs;
     for (let attempt = 0; ; attempt++) {
       const oldest = this.#sent[0] as Sent<Q, A>;
@@ -118,7 +118,7 @@ export class Flow<Q, A> {
       if (this.#pipe) throw error;
       if (!isResumable(error)) throw error instanceof FitzError ? changed(error, { outcome: 'rejected' }) : error;
       if (clock.now() >= until) throw stalled(error);
-      if (attempt > 0) await sleep(clock, client.delay(retryBackoff, attempt - 1), signal);
+      if (attempt > 0) await sleep(clock, engine.delay(retryBackoff, attempt - 1), signal);
       this.#session = await link.session(signal);
       for (const { request } of this.#sent.splice(0)) this.send(request);
     }

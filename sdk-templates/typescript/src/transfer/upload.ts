@@ -3,7 +3,7 @@
 import { orAbort, sleep } from '../base/clock.js';
 import { FitzError } from '../base/error.js';
 import { changed } from '../base/failures.js';
-import type { Client } from '../client.js';
+import type { Engine } from '../core/engine.js';
 import { whenLate } from '../core/requests.js';
 import type { Session } from '../core/session.js';
 import { type AttachmentCreateReply, attachmentCreate, attachmentWrite } from '../gen/attachment.js';
@@ -12,7 +12,7 @@ import { contentionBackoff } from '../gen/defaults.js';
 import type { Attachment, AttachmentSource } from './attachment.js';
 import { Blocks } from './content.js';
 import { Flow, isResumable, partOf } from './flow.js';
-import { atOnce, linkOf, stalled, type Transfer } from './link.js';
+import { atOnce, Link, stalled, type Transfer } from './link.js';
 
 /** A file or pipe that waits for its blocks. */
 export interface Created extends AttachmentCreateReply {
@@ -23,8 +23,8 @@ export interface Created extends AttachmentCreateReply {
 /** Sends CREATE, again after a transient error until the request timeout. */
 export async function create(transfer: Transfer, pipe: boolean): Promise<Created> {
   const { link, route, signal } = transfer;
-  const { client } = link;
-  const until = client.clock.now() + client.limits.requestTimeoutMs;
+  const { engine } = link;
+  const until = engine.clock.now() + engine.limits.requestTimeoutMs;
   const more = { ...atOnce, arrived: whenLate(attachmentCreate, ({ id }) => link.drop(id)) };
   for (let attempt = 0; ; attempt++) {
     const session = await link.session(signal);
@@ -34,9 +34,9 @@ export async function create(transfer: Transfer, pipe: boolean): Promise<Created
     } catch (error) {
       signal.throwIfAborted();
       if (!isResumable(error)) throw error instanceof FitzError ? changed(error, { outcome: 'rejected' }) : error;
-      if (client.clock.now() >= until) throw stalled(error);
+      if (engine.clock.now() >= until) throw stalled(error);
     }
-    await sleep(client.clock, client.delay(contentionBackoff, attempt), signal);
+    await sleep(engine.clock, engine.delay(contentionBackoff, attempt), signal);
   }
 }
 
@@ -47,7 +47,7 @@ export async function fill(transfer: Transfer, { session, key, pipe }: Created, 
     for (let block = 0; ; block++) {
       const data = await orAbort(blocks.current, transfer.signal);
       while (flow.full || flow.ready) await flow.next();
-      flow.send({ key, block, crc: session.client.platform.crc32(data, block), data });
+      flow.send({ key, block, crc: session.engine.platform.crc32(data, block), data });
       if (data.length < attachmentBlockBytes) {
         while (flow.size > 0) await flow.next();
         return BigInt(block * attachmentBlockBytes + data.length);
@@ -61,13 +61,13 @@ export async function fill(transfer: Transfer, { session, key, pipe }: Created, 
 
 /** Stores a source as a file. */
 export function upload(
-  client: Client,
+  engine: Engine,
   route: string,
   source: AttachmentSource,
   signal: AbortSignal | undefined,
   isBody: boolean,
 ): Promise<Attachment> {
-  return linkOf(client).run('attachment.upload', route, signal, async (transfer) => {
+  return engine.service(Link).run('attachment.upload', route, signal, async (transfer) => {
     const { link } = transfer;
     const blocks = new Blocks(source);
     try {

@@ -1,0 +1,28 @@
+import type { Clock } from '../base/clock.js';
+import type { Target } from './address.js';
+import type { Dial } from './transport.js';
+
+/** Returns the CRC-32 of IEEE, continued from an initial value. */
+export type Crc32 = (data: Uint8Array, initial: number) => number;
+
+/** What a client takes from the platform that it runs on. */
+export interface Platform {
+  readonly dial: Dial;
+  /** Throws for an address that `dial` cannot reach. */
+  readonly check: (target: Target) => void;
+  /** Returns the IP addresses of a name, or undefined if `dial` is to take the host as it is. */
+  readonly lookup?: (host: string) => Promise<string[]> | undefined;
+  readonly clock: Clock;
+  readonly crc32: Crc32;
+  /** Part of the owner id that a client has when it is given none (L-10). */
+  readonly host: string;
+  /** Address from the environment. */
+  readonly url?: string | undefined;
+  /** What differs in a page, whose timers come late while it is in the background. */
+  readonly page?: {
+    /** How long two calls of timers can be apart. */
+    readonly timersMs: number;
+    /** Calls a function whenever the page is seen again. Returns what ends that. */
+    readonly onAwake: (fn: () => void) => () => void;
+  };
+}

@@ -1,0 +1,59 @@
+import type { FitzError } from '../base/error.js';
+import type { Service } from '../core/service.js';
+
+/** A consumer that can hold a message. */
+export interface Serving {
+  /** Called when a session has ended, and when one was opened. */
+  sessionChanged(): void;
+  /** Takes no more work in this session, and waits for what must be finished in it. */
+  retire(): Promise<unknown>;
+  drain(): Promise<void>;
+  /** Cancels the handlers. A closing client keeps its session until this has returned. */
+  close(): Promise<void>;
+}
+
+/** An outbox that holds messages. */
+export interface Outgoing {
+  /** Returns how many messages it holds. */
+  size(): number;
+  /** Takes no more messages, and waits until it is empty. */
+  drain(reason: FitzError): Promise<void>;
+  /** Gives up its messages. */
+  close(reason: FitzError): void;
+}
+
+/** The consumers and outboxes of one client. */
+export class QueueService implements Service {
+  static readonly id = 'queue';
+
+  readonly consumers: Set<Serving> = new Set();
+  /** Aborts with the first error that stops a consumer. */
+  readonly consumerFailed: AbortController = new AbortController();
+  readonly outboxes: Set<Outgoing> = new Set();
+  readonly outboxLosses: Record<'unknown' | 'unsent' | 'dropped', number> = { unknown: 0, unsent: 0, dropped: 0 };
+  /** Why outboxes take no more messages. */
+  finishing: FitzError | undefined;
+
+  opened(): void {
+    this.#sessionChanged();
+  }
+
+  ended(): void {
+    this.#sessionChanged();
+  }
+
+  #sessionChanged(): void {
+    for (const consumer of this.consumers) consumer.sessionChanged();
+  }
+
+  /** Lets no outbox take another message, and waits until all are empty. */
+  drainOutboxes(reason: FitzError): Promise<unknown> {
+    this.finishing ??= reason;
+    return Promise.all([...this.outboxes].map((outbox) => outbox.drain(reason)));
+  }
+
+  /** Abandons the messages that outboxes still hold. */
+  closeOutboxes(reason: FitzError): void {
+    for (const outbox of this.outboxes) outbox.close(reason);
+  }
+}
