@@ -129,8 +129,22 @@ func (f *file) errors() error {
 	f.P("  readonly retry: Retry;")
 	f.P("  readonly outcome: Outcome;")
 	f.P("}")
+	// Every bundle has both tables, so a row omits the usual retry class and outcome.
+	const usualRetry, usualOutcome = "never", "rejected"
+	f.P("")
+	f.P("/* @__NO_SIDE_EFFECTS__ */")
+	f.P("function meaning(code: ErrorCode, type: typeof FitzError, retry: Retry = %s, outcome: Outcome = %s): Meaning {",
+		quoted(usualRetry), quoted(usualOutcome))
+	f.P("  return { code, type, retry, outcome };")
+	f.P("}")
 	row := func(key, code, class, retry, outcome string) {
-		f.P("  %s: { code: %s, type: %s, retry: %s, outcome: %s },", key, quoted(code), className(class), quoted(retry), quoted(outcome))
+		arguments := []string{quoted(code), className(class)}
+		if outcome != usualOutcome {
+			arguments = append(arguments, quoted(retry), quoted(outcome))
+		} else if retry != usualRetry {
+			arguments = append(arguments, quoted(retry))
+		}
+		f.P("  %s: meaning(%s),", key, strings.Join(arguments, ", "))
 	}
 	f.P("")
 	f.P("/** Codes of refusals by their number on the wire. */")

@@ -273,6 +273,9 @@ func naming(field *descriptor.Field) string {
 	if field.Bytes != nil {
 		return fmt.Sprintf("w.field(%s, %s, %s)", quoted(field.Name), quoted(field.LimitText()), quoted(field.BytesLimitText()))
 	}
+	if field.LimitText() == "" {
+		return fmt.Sprintf("w.field(%s)", quoted(field.Name))
+	}
 	return fmt.Sprintf("w.field(%s, %s)", quoted(field.Name), quoted(field.LimitText()))
 }
 

@@ -179,15 +179,26 @@ func (f *file) registry() error {
 			classes[r.Message.Number] = r.Message.Class // of two messages with one number that which a client gets
 		}
 	}
-	numbers := slices.Sorted(maps.Keys(classes))
 	f.P("")
 	f.P("export type RecordClass = %s;", union(slices.Collect(maps.Values(classes))))
 	f.P("")
-	f.P("const classes: Readonly<Record<number, RecordClass>> = {")
-	for _, n := range numbers {
-		f.P("  %d: %s,", n, quoted(classes[n]))
+	numbers := map[string][]string{} // by class, because lists make a smaller bundle than a row for each type
+	for _, n := range slices.Sorted(maps.Keys(classes)) {
+		numbers[classes[n]] = append(numbers[classes[n]], strconv.Itoa(n))
 	}
-	f.P("};")
+	f.P("const classes: Record<number, RecordClass> = {};")
+	f.P("")
+	f.P("function classify(name: RecordClass, types: readonly number[]): void {")
+	f.P("  for (const type of types) classes[type] = name;")
+	f.P("}")
+	for _, class := range slices.Sorted(maps.Keys(numbers)) {
+		f.P("")
+		f.P("classify(%s, [", quoted(class))
+		for _, line := range source.Wrap(len("  "), strings.Join(numbers[class], ", ")+",") {
+			f.P("  %s", line)
+		}
+		f.P("]);")
+	}
 	f.P("")
 	f.P("/** Returns the class of a type of records, undefined for an unknown or reserved one. */")
 	f.P("export function recordClass(type: number): RecordClass | undefined {")

@@ -336,136 +336,140 @@ var LeaseTimeoutError = class extends LeaseError {
 var LeaseQueueFullError = class extends LeaseError {
   static class = "LeaseQueueFull";
 };
+// @__NO_SIDE_EFFECTS__
+function meaning(code, type, retry2 = "never", outcome = "rejected") {
+  return { code, type, retry: retry2, outcome };
+}
 var refusals = {
-  1001: { code: "kv.transaction_not_found", type: KvError, retry: "never", outcome: "rejected" },
-  1002: { code: "kv.invalid_mode", type: KvError, retry: "never", outcome: "rejected" },
-  1003: { code: "kv.key_not_found", type: KvError, retry: "never", outcome: "rejected" },
-  1004: { code: "kv.isolation_conflict", type: KvError, retry: "backoff", outcome: "rejected" },
-  1005: { code: "kv.write_in_readonly", type: KvError, retry: "never", outcome: "rejected" },
-  1006: { code: "kv.key_exists", type: KvError, retry: "never", outcome: "rejected" },
-  1007: { code: "kv.invalid_route", type: KvError, retry: "never", outcome: "rejected" },
-  1008: { code: "kv.realm_mismatch", type: KvError, retry: "never", outcome: "rejected" },
-  1009: { code: "kv.backend_error", type: KvError, retry: "never", outcome: "unknown" },
-  1010: { code: "kv.transaction_aborted", type: KvError, retry: "never", outcome: "rejected" },
-  1011: { code: "kv.unauthorized", type: UnauthorizedError, retry: "never", outcome: "rejected" },
-  1012: { code: "kv.invalid_subscription_pattern", type: SelectorInvalidError, retry: "never", outcome: "rejected" },
-  1013: { code: "kv.subscription_limit", type: SubscriptionLimitError, retry: "never", outcome: "rejected" },
-  1014: { code: "kv.busy", type: BrokerUnavailableError, retry: "backoff", outcome: "rejected" },
-  1015: { code: "kv.version_conflict", type: KvVersionConflictError, retry: "never", outcome: "rejected" },
-  2001: { code: "stream.concurrency_conflict", type: StreamError, retry: "never", outcome: "rejected" },
-  2002: { code: "stream.session_already_active", type: StreamError, retry: "never", outcome: "rejected" },
-  2003: { code: "stream.session_not_found", type: StreamError, retry: "never", outcome: "rejected" },
-  2004: { code: "stream.invalid_read_bound", type: StreamError, retry: "never", outcome: "rejected" },
-  2005: { code: "stream.resource_not_found", type: StreamError, retry: "never", outcome: "rejected" },
-  2006: { code: "stream.filter_unsupported_version", type: StreamError, retry: "never", outcome: "rejected" },
-  2007: { code: "stream.filter_invalid_payload", type: StreamError, retry: "never", outcome: "rejected" },
-  2009: { code: "stream.unauthorized", type: UnauthorizedError, retry: "never", outcome: "rejected" },
-  2010: { code: "stream.invalid_selector", type: SelectorInvalidError, retry: "never", outcome: "rejected" },
-  2011: { code: "stream.subscription_limit", type: SubscriptionLimitError, retry: "never", outcome: "rejected" },
-  2012: { code: "stream.backend_error", type: StreamError, retry: "never", outcome: "unknown" },
-  2013: { code: "stream.record_too_large", type: StreamError, retry: "never", outcome: "rejected" },
-  2014: { code: "stream.busy", type: BrokerUnavailableError, retry: "backoff", outcome: "rejected" },
-  2015: { code: "stream.log_replaced", type: StreamError, retry: "never", outcome: "rejected" },
-  2016: { code: "stream.records_removed", type: StreamError, retry: "never", outcome: "rejected" },
-  3001: { code: "notice.invalid_route", type: NoticeError, retry: "never", outcome: "rejected" },
-  3002: { code: "notice.invalid_pattern", type: SelectorInvalidError, retry: "never", outcome: "rejected" },
-  3003: { code: "notice.subscription_limit", type: SubscriptionLimitError, retry: "never", outcome: "rejected" },
-  3004: { code: "notice.transport_closed", type: NoticeError, retry: "reconnect", outcome: "rejected" },
-  3005: { code: "notice.backend_error", type: NoticeError, retry: "never", outcome: "unknown" },
-  3006: { code: "notice.busy", type: BrokerUnavailableError, retry: "backoff", outcome: "rejected" },
-  3009: { code: "notice.unauthorized", type: UnauthorizedError, retry: "never", outcome: "rejected" },
-  4001: { code: "queue.invalid_token", type: QueueError, retry: "never", outcome: "rejected" },
-  4002: { code: "queue.inflight_expired", type: QueueError, retry: "never", outcome: "rejected" },
-  4003: { code: "queue.message_not_found", type: QueueError, retry: "never", outcome: "rejected" },
-  4004: { code: "queue.not_found", type: QueueError, retry: "never", outcome: "rejected" },
-  4005: { code: "queue.full", type: BrokerUnavailableError, retry: "backoff", outcome: "rejected" },
-  4006: { code: "queue.bad_request", type: QueueError, retry: "never", outcome: "rejected" },
-  4007: { code: "queue.backend_error", type: QueueError, retry: "never", outcome: "unknown" },
-  4009: { code: "queue.unauthorized", type: UnauthorizedError, retry: "never", outcome: "rejected" },
-  4010: { code: "queue.invalid_subscription_pattern", type: SelectorInvalidError, retry: "never", outcome: "rejected" },
-  4011: { code: "queue.subscription_limit", type: SubscriptionLimitError, retry: "never", outcome: "rejected" },
-  4012: { code: "queue.sequence_gap", type: QueueError, retry: "never", outcome: "rejected" },
-  4013: { code: "queue.message_not_waiting", type: QueueError, retry: "never", outcome: "rejected" },
-  5001: { code: "lease.held", type: LeaseHeldError, retry: "backoff", outcome: "rejected" },
-  5002: { code: "lease.invalid_fence", type: LeaseFencedError, retry: "never", outcome: "rejected" },
-  5003: { code: "lease.expired", type: LeaseExpiredError, retry: "never", outcome: "rejected" },
-  5004: { code: "lease.not_found", type: LeaseNotFoundError, retry: "never", outcome: "rejected" },
-  5005: { code: "lease.invalid_token", type: LeaseFencedError, retry: "never", outcome: "rejected" },
-  5006: { code: "lease.timeout", type: LeaseTimeoutError, retry: "backoff", outcome: "rejected" },
-  5007: { code: "lease.queue_full", type: LeaseQueueFullError, retry: "backoff", outcome: "rejected" },
-  5008: { code: "lease.bad_request", type: LeaseBadRequestError, retry: "never", outcome: "rejected" },
-  5009: { code: "lease.unauthorized", type: UnauthorizedError, retry: "never", outcome: "rejected" },
-  5010: { code: "lease.invalid_subscription_route", type: SelectorInvalidError, retry: "never", outcome: "rejected" },
-  5011: { code: "lease.invalid_list_cursor", type: CursorInvalidError, retry: "immediate", outcome: "rejected" },
-  5012: { code: "lease.invalid_list_pattern", type: SelectorInvalidError, retry: "never", outcome: "rejected" },
-  6001: { code: "rpc.timeout", type: RpcError, retry: "backoff", outcome: "unknown" },
-  6002: { code: "rpc.worker_not_found", type: RpcError, retry: "backoff", outcome: "unknown" },
-  6003: { code: "rpc.backpressure", type: BrokerUnavailableError, retry: "backoff", outcome: "rejected" },
-  6004: { code: "rpc.route_not_registered", type: RpcError, retry: "backoff", outcome: "rejected" },
-  6005: { code: "rpc.correlation_not_found", type: RpcError, retry: "never", outcome: "rejected" },
-  6006: { code: "rpc.invalid_sequence", type: RpcError, retry: "never", outcome: "unknown" },
-  6007: { code: "rpc.duplicate_correlation", type: RpcError, retry: "never", outcome: "rejected" },
-  6008: { code: "rpc.wrong_worker", type: RpcError, retry: "never", outcome: "rejected" },
-  6009: { code: "rpc.unauthorized", type: UnauthorizedError, retry: "never", outcome: "rejected" },
-  6010: { code: "rpc.backend_error", type: RpcError, retry: "never", outcome: "unknown" },
-  6011: { code: "rpc.invalid_route", type: RpcError, retry: "never", outcome: "rejected" },
-  6012: { code: "rpc.invalid_subscription_pattern", type: SelectorInvalidError, retry: "never", outcome: "rejected" },
-  6013: { code: "rpc.subscription_limit", type: SubscriptionLimitError, retry: "never", outcome: "rejected" },
-  7001: { code: "schedule.not_found", type: ScheduleError, retry: "never", outcome: "rejected" },
-  7002: { code: "schedule.invalid_cron", type: ScheduleError, retry: "never", outcome: "rejected" },
-  7003: { code: "schedule.limit", type: ScheduleError, retry: "never", outcome: "rejected" },
-  7004: { code: "schedule.parse_error", type: ScheduleError, retry: "never", outcome: "rejected" },
-  7005: { code: "schedule.invalid_target", type: ScheduleError, retry: "never", outcome: "rejected" },
-  7006: { code: "schedule.invalid_subscription_pattern", type: SelectorInvalidError, retry: "never", outcome: "rejected" },
-  7007: { code: "schedule.subscription_limit", type: SubscriptionLimitError, retry: "never", outcome: "rejected" },
-  7008: { code: "schedule.invalid_delivery_mode", type: ScheduleError, retry: "never", outcome: "rejected" },
-  7009: { code: "schedule.unauthorized", type: UnauthorizedError, retry: "never", outcome: "rejected" },
-  7010: { code: "schedule.backend_error", type: BrokerUnavailableError, retry: "backoff", outcome: "rejected" },
-  7011: { code: "schedule.timeout", type: ScheduleError, retry: "never", outcome: "unknown" },
-  8001: { code: "commit.bad_request", type: CommitError, retry: "never", outcome: "rejected" },
-  8002: { code: "commit.busy", type: BrokerUnavailableError, retry: "backoff", outcome: "rejected" },
-  8003: { code: "commit.backend_error", type: CommitError, retry: "never", outcome: "unknown" },
-  8004: { code: "commit.fenced", type: LeaseFencedError, retry: "never", outcome: "rejected" },
-  8005: { code: "commit.level_unreachable", type: LevelUnreachableError, retry: "never", outcome: "rejected" },
-  8009: { code: "commit.unauthorized", type: UnauthorizedError, retry: "never", outcome: "rejected" },
-  9001: { code: "request.cancelled", type: RequestCancelledError, retry: "never", outcome: "rejected" },
-  9002: { code: "storage.corrupt", type: StorageCorruptError, retry: "never", outcome: "rejected" },
-  9101: { code: "sub.slow_consumer", type: SubscriptionLostError, retry: "immediate", outcome: "" },
-  9102: { code: "sub.broker_error", type: SubscriptionLostError, retry: "backoff", outcome: "" },
-  9201: { code: "goaway.shutdown", type: ConnectionDrainingError, retry: "reconnect", outcome: "" },
-  9202: { code: "goaway.drain", type: ConnectionDrainingError, retry: "reconnect", outcome: "" },
-  9203: { code: "token.not_accepted", type: AuthError, retry: "reauth", outcome: "rejected" },
-  9204: { code: "token.expired", type: AuthError, retry: "reauth", outcome: "rejected" },
-  9205: { code: "token.not_yet_valid", type: AuthError, retry: "backoff", outcome: "rejected" },
-  9206: { code: "token.key_unknown", type: AuthError, retry: "backoff", outcome: "rejected" },
-  9207: { code: "token.family_unknown", type: AuthError, retry: "reauth", outcome: "rejected" },
-  10001: { code: "attachment.bad_request", type: AttachmentError, retry: "never", outcome: "rejected" },
-  10002: { code: "attachment.busy", type: BrokerUnavailableError, retry: "backoff", outcome: "rejected" },
-  10003: { code: "attachment.not_found", type: AttachmentError, retry: "never", outcome: "rejected" },
-  10004: { code: "attachment.corrupt", type: AttachmentError, retry: "never", outcome: "rejected" },
-  10005: { code: "attachment.too_large", type: AttachmentError, retry: "never", outcome: "rejected" },
-  10006: { code: "attachment.full", type: AttachmentError, retry: "backoff", outcome: "rejected" },
-  10007: { code: "attachment.aborted", type: AttachmentError, retry: "never", outcome: "rejected" },
-  10008: { code: "attachment.backend_error", type: AttachmentError, retry: "never", outcome: "rejected" },
-  10009: { code: "attachment.unauthorized", type: UnauthorizedError, retry: "never", outcome: "rejected" },
-  10010: { code: "attachment.unsupported", type: AttachmentError, retry: "never", outcome: "rejected" }
+  1001: /* @__PURE__ */ meaning("kv.transaction_not_found", KvError),
+  1002: /* @__PURE__ */ meaning("kv.invalid_mode", KvError),
+  1003: /* @__PURE__ */ meaning("kv.key_not_found", KvError),
+  1004: /* @__PURE__ */ meaning("kv.isolation_conflict", KvError, "backoff"),
+  1005: /* @__PURE__ */ meaning("kv.write_in_readonly", KvError),
+  1006: /* @__PURE__ */ meaning("kv.key_exists", KvError),
+  1007: /* @__PURE__ */ meaning("kv.invalid_route", KvError),
+  1008: /* @__PURE__ */ meaning("kv.realm_mismatch", KvError),
+  1009: /* @__PURE__ */ meaning("kv.backend_error", KvError, "never", "unknown"),
+  1010: /* @__PURE__ */ meaning("kv.transaction_aborted", KvError),
+  1011: /* @__PURE__ */ meaning("kv.unauthorized", UnauthorizedError),
+  1012: /* @__PURE__ */ meaning("kv.invalid_subscription_pattern", SelectorInvalidError),
+  1013: /* @__PURE__ */ meaning("kv.subscription_limit", SubscriptionLimitError),
+  1014: /* @__PURE__ */ meaning("kv.busy", BrokerUnavailableError, "backoff"),
+  1015: /* @__PURE__ */ meaning("kv.version_conflict", KvVersionConflictError),
+  2001: /* @__PURE__ */ meaning("stream.concurrency_conflict", StreamError),
+  2002: /* @__PURE__ */ meaning("stream.session_already_active", StreamError),
+  2003: /* @__PURE__ */ meaning("stream.session_not_found", StreamError),
+  2004: /* @__PURE__ */ meaning("stream.invalid_read_bound", StreamError),
+  2005: /* @__PURE__ */ meaning("stream.resource_not_found", StreamError),
+  2006: /* @__PURE__ */ meaning("stream.filter_unsupported_version", StreamError),
+  2007: /* @__PURE__ */ meaning("stream.filter_invalid_payload", StreamError),
+  2009: /* @__PURE__ */ meaning("stream.unauthorized", UnauthorizedError),
+  2010: /* @__PURE__ */ meaning("stream.invalid_selector", SelectorInvalidError),
+  2011: /* @__PURE__ */ meaning("stream.subscription_limit", SubscriptionLimitError),
+  2012: /* @__PURE__ */ meaning("stream.backend_error", StreamError, "never", "unknown"),
+  2013: /* @__PURE__ */ meaning("stream.record_too_large", StreamError),
+  2014: /* @__PURE__ */ meaning("stream.busy", BrokerUnavailableError, "backoff"),
+  2015: /* @__PURE__ */ meaning("stream.log_replaced", StreamError),
+  2016: /* @__PURE__ */ meaning("stream.records_removed", StreamError),
+  3001: /* @__PURE__ */ meaning("notice.invalid_route", NoticeError),
+  3002: /* @__PURE__ */ meaning("notice.invalid_pattern", SelectorInvalidError),
+  3003: /* @__PURE__ */ meaning("notice.subscription_limit", SubscriptionLimitError),
+  3004: /* @__PURE__ */ meaning("notice.transport_closed", NoticeError, "reconnect"),
+  3005: /* @__PURE__ */ meaning("notice.backend_error", NoticeError, "never", "unknown"),
+  3006: /* @__PURE__ */ meaning("notice.busy", BrokerUnavailableError, "backoff"),
+  3009: /* @__PURE__ */ meaning("notice.unauthorized", UnauthorizedError),
+  4001: /* @__PURE__ */ meaning("queue.invalid_token", QueueError),
+  4002: /* @__PURE__ */ meaning("queue.inflight_expired", QueueError),
+  4003: /* @__PURE__ */ meaning("queue.message_not_found", QueueError),
+  4004: /* @__PURE__ */ meaning("queue.not_found", QueueError),
+  4005: /* @__PURE__ */ meaning("queue.full", BrokerUnavailableError, "backoff"),
+  4006: /* @__PURE__ */ meaning("queue.bad_request", QueueError),
+  4007: /* @__PURE__ */ meaning("queue.backend_error", QueueError, "never", "unknown"),
+  4009: /* @__PURE__ */ meaning("queue.unauthorized", UnauthorizedError),
+  4010: /* @__PURE__ */ meaning("queue.invalid_subscription_pattern", SelectorInvalidError),
+  4011: /* @__PURE__ */ meaning("queue.subscription_limit", SubscriptionLimitError),
+  4012: /* @__PURE__ */ meaning("queue.sequence_gap", QueueError),
+  4013: /* @__PURE__ */ meaning("queue.message_not_waiting", QueueError),
+  5001: /* @__PURE__ */ meaning("lease.held", LeaseHeldError, "backoff"),
+  5002: /* @__PURE__ */ meaning("lease.invalid_fence", LeaseFencedError),
+  5003: /* @__PURE__ */ meaning("lease.expired", LeaseExpiredError),
+  5004: /* @__PURE__ */ meaning("lease.not_found", LeaseNotFoundError),
+  5005: /* @__PURE__ */ meaning("lease.invalid_token", LeaseFencedError),
+  5006: /* @__PURE__ */ meaning("lease.timeout", LeaseTimeoutError, "backoff"),
+  5007: /* @__PURE__ */ meaning("lease.queue_full", LeaseQueueFullError, "backoff"),
+  5008: /* @__PURE__ */ meaning("lease.bad_request", LeaseBadRequestError),
+  5009: /* @__PURE__ */ meaning("lease.unauthorized", UnauthorizedError),
+  5010: /* @__PURE__ */ meaning("lease.invalid_subscription_route", SelectorInvalidError),
+  5011: /* @__PURE__ */ meaning("lease.invalid_list_cursor", CursorInvalidError, "immediate"),
+  5012: /* @__PURE__ */ meaning("lease.invalid_list_pattern", SelectorInvalidError),
+  6001: /* @__PURE__ */ meaning("rpc.timeout", RpcError, "backoff", "unknown"),
+  6002: /* @__PURE__ */ meaning("rpc.worker_not_found", RpcError, "backoff", "unknown"),
+  6003: /* @__PURE__ */ meaning("rpc.backpressure", BrokerUnavailableError, "backoff"),
+  6004: /* @__PURE__ */ meaning("rpc.route_not_registered", RpcError, "backoff"),
+  6005: /* @__PURE__ */ meaning("rpc.correlation_not_found", RpcError),
+  6006: /* @__PURE__ */ meaning("rpc.invalid_sequence", RpcError, "never", "unknown"),
+  6007: /* @__PURE__ */ meaning("rpc.duplicate_correlation", RpcError),
+  6008: /* @__PURE__ */ meaning("rpc.wrong_worker", RpcError),
+  6009: /* @__PURE__ */ meaning("rpc.unauthorized", UnauthorizedError),
+  6010: /* @__PURE__ */ meaning("rpc.backend_error", RpcError, "never", "unknown"),
+  6011: /* @__PURE__ */ meaning("rpc.invalid_route", RpcError),
+  6012: /* @__PURE__ */ meaning("rpc.invalid_subscription_pattern", SelectorInvalidError),
+  6013: /* @__PURE__ */ meaning("rpc.subscription_limit", SubscriptionLimitError),
+  7001: /* @__PURE__ */ meaning("schedule.not_found", ScheduleError),
+  7002: /* @__PURE__ */ meaning("schedule.invalid_cron", ScheduleError),
+  7003: /* @__PURE__ */ meaning("schedule.limit", ScheduleError),
+  7004: /* @__PURE__ */ meaning("schedule.parse_error", ScheduleError),
+  7005: /* @__PURE__ */ meaning("schedule.invalid_target", ScheduleError),
+  7006: /* @__PURE__ */ meaning("schedule.invalid_subscription_pattern", SelectorInvalidError),
+  7007: /* @__PURE__ */ meaning("schedule.subscription_limit", SubscriptionLimitError),
+  7008: /* @__PURE__ */ meaning("schedule.invalid_delivery_mode", ScheduleError),
+  7009: /* @__PURE__ */ meaning("schedule.unauthorized", UnauthorizedError),
+  7010: /* @__PURE__ */ meaning("schedule.backend_error", BrokerUnavailableError, "backoff"),
+  7011: /* @__PURE__ */ meaning("schedule.timeout", ScheduleError, "never", "unknown"),
+  8001: /* @__PURE__ */ meaning("commit.bad_request", CommitError),
+  8002: /* @__PURE__ */ meaning("commit.busy", BrokerUnavailableError, "backoff"),
+  8003: /* @__PURE__ */ meaning("commit.backend_error", CommitError, "never", "unknown"),
+  8004: /* @__PURE__ */ meaning("commit.fenced", LeaseFencedError),
+  8005: /* @__PURE__ */ meaning("commit.level_unreachable", LevelUnreachableError),
+  8009: /* @__PURE__ */ meaning("commit.unauthorized", UnauthorizedError),
+  9001: /* @__PURE__ */ meaning("request.cancelled", RequestCancelledError),
+  9002: /* @__PURE__ */ meaning("storage.corrupt", StorageCorruptError),
+  9101: /* @__PURE__ */ meaning("sub.slow_consumer", SubscriptionLostError, "immediate", ""),
+  9102: /* @__PURE__ */ meaning("sub.broker_error", SubscriptionLostError, "backoff", ""),
+  9201: /* @__PURE__ */ meaning("goaway.shutdown", ConnectionDrainingError, "reconnect", ""),
+  9202: /* @__PURE__ */ meaning("goaway.drain", ConnectionDrainingError, "reconnect", ""),
+  9203: /* @__PURE__ */ meaning("token.not_accepted", AuthError, "reauth"),
+  9204: /* @__PURE__ */ meaning("token.expired", AuthError, "reauth"),
+  9205: /* @__PURE__ */ meaning("token.not_yet_valid", AuthError, "backoff"),
+  9206: /* @__PURE__ */ meaning("token.key_unknown", AuthError, "backoff"),
+  9207: /* @__PURE__ */ meaning("token.family_unknown", AuthError, "reauth"),
+  10001: /* @__PURE__ */ meaning("attachment.bad_request", AttachmentError),
+  10002: /* @__PURE__ */ meaning("attachment.busy", BrokerUnavailableError, "backoff"),
+  10003: /* @__PURE__ */ meaning("attachment.not_found", AttachmentError),
+  10004: /* @__PURE__ */ meaning("attachment.corrupt", AttachmentError),
+  10005: /* @__PURE__ */ meaning("attachment.too_large", AttachmentError),
+  10006: /* @__PURE__ */ meaning("attachment.full", AttachmentError, "backoff"),
+  10007: /* @__PURE__ */ meaning("attachment.aborted", AttachmentError),
+  10008: /* @__PURE__ */ meaning("attachment.backend_error", AttachmentError),
+  10009: /* @__PURE__ */ meaning("attachment.unauthorized", UnauthorizedError),
+  10010: /* @__PURE__ */ meaning("attachment.unsupported", AttachmentError)
 };
 var conditions = {
-  "config.invalid": { code: "config.invalid", type: ConfigError, retry: "never", outcome: "rejected" },
-  "conn.lost": { code: "conn.lost", type: ConnectionLostError, retry: "reconnect", outcome: "unknown" },
-  "conn.refused": { code: "conn.refused", type: ConnectionRefusedError, retry: "reconnect", outcome: "rejected" },
-  "conn.unsupported": { code: "conn.unsupported", type: ConnectionRefusedError, retry: "reconnect", outcome: "rejected" },
-  "conn.goaway": { code: "conn.goaway", type: ConnectionDrainingError, retry: "reconnect", outcome: "rejected" },
-  "conn.closed": { code: "conn.closed", type: ConnectionClosedError, retry: "never", outcome: "rejected" },
-  "auth.rejected": { code: "auth.rejected", type: AuthError, retry: "reauth", outcome: "rejected" },
-  "request.timeout": { code: "request.timeout", type: TimeoutError, retry: "never", outcome: "unknown" },
-  "request.overload": { code: "request.overload", type: OverloadedError, retry: "backoff", outcome: "rejected" },
-  "protocol.violation": { code: "protocol.violation", type: ProtocolError, retry: "reconnect", outcome: "unknown" },
-  "handle.stale": { code: "handle.stale", type: StaleHandleError, retry: "never", outcome: "rejected" },
-  "sub.lost": { code: "sub.lost", type: SubscriptionLostError, retry: "immediate", outcome: "" },
-  "lease.lost": { code: "lease.lost", type: LeaseLostError, retry: "never", outcome: "" },
-  "obs.view_too_large": { code: "obs.view_too_large", type: InventoryTooLargeError, retry: "never", outcome: "" },
-  "consumer.stuck": { code: "consumer.stuck", type: OverloadedError, retry: "never", outcome: "" }
+  "config.invalid": /* @__PURE__ */ meaning("config.invalid", ConfigError),
+  "conn.lost": /* @__PURE__ */ meaning("conn.lost", ConnectionLostError, "reconnect", "unknown"),
+  "conn.refused": /* @__PURE__ */ meaning("conn.refused", ConnectionRefusedError, "reconnect"),
+  "conn.unsupported": /* @__PURE__ */ meaning("conn.unsupported", ConnectionRefusedError, "reconnect"),
+  "conn.goaway": /* @__PURE__ */ meaning("conn.goaway", ConnectionDrainingError, "reconnect"),
+  "conn.closed": /* @__PURE__ */ meaning("conn.closed", ConnectionClosedError),
+  "auth.rejected": /* @__PURE__ */ meaning("auth.rejected", AuthError, "reauth"),
+  "request.timeout": /* @__PURE__ */ meaning("request.timeout", TimeoutError, "never", "unknown"),
+  "request.overload": /* @__PURE__ */ meaning("request.overload", OverloadedError, "backoff"),
+  "protocol.violation": /* @__PURE__ */ meaning("protocol.violation", ProtocolError, "reconnect", "unknown"),
+  "handle.stale": /* @__PURE__ */ meaning("handle.stale", StaleHandleError),
+  "sub.lost": /* @__PURE__ */ meaning("sub.lost", SubscriptionLostError, "immediate", ""),
+  "lease.lost": /* @__PURE__ */ meaning("lease.lost", LeaseLostError, "never", ""),
+  "obs.view_too_large": /* @__PURE__ */ meaning("obs.view_too_large", InventoryTooLargeError, "never", ""),
+  "consumer.stuck": /* @__PURE__ */ meaning("consumer.stuck", OverloadedError, "never", "")
 };
 var domainErrors = {
   kv: KvError,
@@ -681,7 +685,7 @@ var Writer = class _Writer extends Checks {
     throw new CodecError(problem, this.#size);
   }
   /** Sets how errors name the field that is written next, its limit, and the limit of a list's size in bytes. */
-  field(name, limit, bytesLimit = "") {
+  field(name, limit = "", bytesLimit = "") {
     this.#field = name;
     this.#limit = limit;
     this.#bytesLimit = bytesLimit;
@@ -895,10 +899,10 @@ function decodeRefusal(value) {
 }
 function writeLifecycleHello(w, v) {
   w.uuid(v.brokerLifetimeId);
-  w.field("session_incarnation", "").u64(w.nonZero(v.sessionIncarnation));
-  w.field("max_frame_bytes", "").u32(v.maxFrameBytes);
-  w.field("heartbeat_ms", "").u32(v.heartbeatMs);
-  w.field("spec_fingerprint", "").u64(v.specFingerprint);
+  w.field("session_incarnation").u64(w.nonZero(v.sessionIncarnation));
+  w.field("max_frame_bytes").u32(v.maxFrameBytes);
+  w.field("heartbeat_ms").u32(v.heartbeatMs);
+  w.field("spec_fingerprint").u64(v.specFingerprint);
 }
 function readLifecycleHello(r) {
   const brokerLifetimeId = r.uuid();
@@ -916,22 +920,22 @@ function readConnect(r) {
   return { token };
 }
 function writeCorrelate(w, v) {
-  w.field("id", "").u64(w.nonZero(v.id));
+  w.field("id").u64(w.nonZero(v.id));
 }
 function readCorrelate(r) {
   const id = r.nonZero(r.u64());
   return { id };
 }
 function writeCorrelated(w, v) {
-  w.field("id", "").u64(w.nonZero(v.id));
+  w.field("id").u64(w.nonZero(v.id));
 }
 function readCorrelated(r) {
   const id = r.nonZero(r.u64());
   return { id };
 }
 function writeServerHello(w, v) {
-  w.field("version", "").u16(v.version);
-  w.field("capabilities", "").u32(v.capabilities);
+  w.field("version").u16(v.version);
+  w.field("capabilities").u32(v.capabilities);
   if (w.announced((v.capabilities & Capability.lifecycle) !== 0, v.lifecycle)) {
     w.field("lifecycle", "hello_ext_max").part(2, helloExtMax, writeLifecycleHello, v.lifecycle);
   }
@@ -950,10 +954,10 @@ function readSessionMetadata(r) {
   return { serviceName };
 }
 function writeClientHello(w, v) {
-  w.field("capabilities", "").u32(v.capabilities);
+  w.field("capabilities").u32(v.capabilities);
   w.field("sdk_name", "sdk_name_max").text(v.sdkName, sdkNameMax);
   w.field("sdk_version", "sdk_version_max").text(v.sdkVersion, sdkVersionMax);
-  w.field("spec_fingerprint", "").u64(v.specFingerprint);
+  w.field("spec_fingerprint").u64(v.specFingerprint);
 }
 function readClientHello(r) {
   const capabilities = r.u32();
@@ -963,22 +967,22 @@ function readClientHello(r) {
   return { capabilities, sdkName, sdkVersion, specFingerprint: specFingerprint2 };
 }
 function writePing(w, v) {
-  w.field("nonce", "").u64(v.nonce);
+  w.field("nonce").u64(v.nonce);
 }
 function readPing(r) {
   const nonce = r.u64();
   return { nonce };
 }
 function writePong(w, v) {
-  w.field("nonce", "").u64(v.nonce);
+  w.field("nonce").u64(v.nonce);
 }
 function readPong(r) {
   const nonce = r.u64();
   return { nonce };
 }
 function writeGoaway(w, v) {
-  w.field("grace_ms", "").u32(v.graceMs);
-  w.field("code", "").u32(v.code);
+  w.field("grace_ms").u32(v.graceMs);
+  w.field("code").u32(v.code);
   w.field("reason", "reason_text_max").text(cutText(v.reason, reasonTextMax), reasonTextMax);
 }
 function readGoaway(r) {
@@ -988,10 +992,10 @@ function readGoaway(r) {
   return { graceMs, code, reason };
 }
 function writeSubEnded(w, v) {
-  w.field("domain", "").u8(v.domain);
-  w.field("subscription_id", "").u64(v.subscriptionId);
-  w.field("code", "").u32(v.code);
-  w.field("dropped", "").u64(v.dropped);
+  w.field("domain").u8(v.domain);
+  w.field("subscription_id").u64(v.subscriptionId);
+  w.field("code").u32(v.code);
+  w.field("dropped").u64(v.dropped);
   w.field("reason", "reason_text_max").text(cutText(v.reason, reasonTextMax), reasonTextMax);
 }
 function readSubEnded(r) {
@@ -1003,15 +1007,15 @@ function readSubEnded(r) {
   return { domain: domain2, subscriptionId, code, dropped, reason };
 }
 function writeCancel(w, v) {
-  w.field("correlation_id", "").u64(v.correlationId);
+  w.field("correlation_id").u64(v.correlationId);
 }
 function readCancel(r) {
   const correlationId = r.u64();
   return { correlationId };
 }
 function writeCancelled(w, v) {
-  w.field("correlation_id", "").u64(v.correlationId);
-  w.field("outcome", "").u8(w.known(v.outcome, CancelOutcome));
+  w.field("correlation_id").u64(v.correlationId);
+  w.field("outcome").u8(w.known(v.outcome, CancelOutcome));
 }
 function readCancelled(r) {
   const correlationId = r.u64();
@@ -1019,7 +1023,7 @@ function readCancelled(r) {
   return { correlationId, outcome };
 }
 function writeParked(w, v) {
-  w.field("correlation_id", "").u64(v.correlationId);
+  w.field("correlation_id").u64(v.correlationId);
 }
 function readParked(r) {
   const correlationId = r.u64();
@@ -1041,8 +1045,8 @@ var parked = /* @__PURE__ */ message(247, writeParked, readParked);
 
 // ../../generated/typescript/src/base/failures.ts
 function failure(code, text, cause, outcome) {
-  const { type: Type, ...meaning } = conditions[code];
-  return new Type({ ...meaning, outcome: outcome ?? meaning.outcome, text, cause });
+  const { type: Type, ...meaning2 } = conditions[code];
+  return new Type({ ...meaning2, outcome: outcome ?? meaning2.outcome, text, cause });
 }
 function invalid(problem) {
   return failure("config.invalid", textOf(problem), problem instanceof Error ? problem : void 0);
@@ -1092,7 +1096,7 @@ function ownRefusal(code, message2, cause) {
   return changed(refused(void 0, { code: numberOf(code), message: message2 }, false), { cause });
 }
 function numberOf(code) {
-  return Number(Object.entries(refusals).find(([, meaning]) => meaning.code === code)?.[0]);
+  return Number(Object.entries(refusals).find(([, meaning2]) => meaning2.code === code)?.[0]);
 }
 function named(operation, route, error) {
   if (!(error instanceof FitzError) || error.operation !== void 0) return error;
@@ -1522,105 +1526,115 @@ function bufferOf({ buffer }) {
 }
 
 // ../../generated/typescript/src/gen/registry.ts
-var classes = {
-  1: "control",
-  2: "control",
-  3: "control",
-  4: "control",
-  5: "control",
-  100: "request",
-  101: "request",
-  102: "request",
-  103: "request",
-  104: "request",
-  105: "request",
-  106: "request",
-  107: "request",
-  108: "request",
-  109: "request",
-  110: "request",
-  111: "push",
-  112: "request",
-  113: "request",
-  114: "request",
-  200: "request",
-  202: "request",
-  203: "request",
-  204: "request",
-  207: "request",
-  208: "request",
-  209: "push",
-  210: "request",
-  211: "request",
-  212: "request",
-  213: "request",
-  214: "request",
-  215: "request",
-  216: "request",
-  217: "request",
-  240: "control",
-  241: "control",
-  242: "control",
-  243: "control",
-  244: "push",
-  245: "control",
-  246: "control",
-  247: "control",
-  300: "request",
-  301: "request",
-  302: "push",
-  303: "reply",
-  304: "control",
-  305: "control",
-  400: "request",
-  401: "request",
-  402: "request",
-  403: "request",
-  407: "request",
-  408: "request",
-  409: "push",
-  410: "request",
-  480: "push",
-  500: "request",
-  501: "request",
-  502: "request",
-  503: "request",
-  504: "push",
-  580: "push",
-  600: "request",
-  601: "request",
-  602: "request",
-  603: "request",
-  604: "request",
-  605: "request",
-  606: "request",
-  607: "request",
-  608: "request",
-  609: "push",
-  610: "request",
-  611: "request",
-  612: "request",
-  613: "request",
-  614: "request",
-  700: "request",
-  701: "request",
-  702: "request",
-  703: "request",
-  704: "request",
-  705: "push",
-  706: "request",
-  707: "request",
-  708: "request",
-  709: "request",
-  710: "push",
-  800: "request",
-  801: "request",
-  950: "request",
-  951: "request",
-  952: "request",
-  953: "request",
-  954: "request"
-};
+var classes = {};
+function classify(name, types) {
+  for (const type of types) classes[type] = name;
+}
+classify("control", [
+  1,
+  2,
+  3,
+  4,
+  5,
+  240,
+  241,
+  242,
+  243,
+  245,
+  246,
+  247,
+  304,
+  305
+]);
+classify("push", [
+  111,
+  209,
+  244,
+  302,
+  409,
+  480,
+  504,
+  580,
+  609,
+  705,
+  710
+]);
+classify("reply", [
+  303
+]);
+classify("request", [
+  100,
+  101,
+  102,
+  103,
+  104,
+  105,
+  106,
+  107,
+  108,
+  109,
+  110,
+  112,
+  113,
+  114,
+  200,
+  202,
+  203,
+  204,
+  207,
+  208,
+  210,
+  211,
+  212,
+  213,
+  214,
+  215,
+  216,
+  217,
+  300,
+  301,
+  400,
+  401,
+  402,
+  403,
+  407,
+  408,
+  410,
+  500,
+  501,
+  502,
+  503,
+  600,
+  601,
+  602,
+  603,
+  604,
+  605,
+  606,
+  607,
+  608,
+  610,
+  611,
+  612,
+  613,
+  614,
+  700,
+  701,
+  702,
+  703,
+  704,
+  706,
+  707,
+  708,
+  709,
+  800,
+  801,
+  950,
+  951,
+  952,
+  953,
+  954
+]);
 function recordClass(type) {
   return classes[type];
 }
@@ -2994,7 +3008,7 @@ var CommitLevel = {
   replicated: 2
 };
 function writeCommitSyncRequest(w, v) {
-  w.field("level", "").u8(w.known(v.level, CommitLevel));
+  w.field("level").u8(w.known(v.level, CommitLevel));
 }
 function readCommitSyncRequest(r) {
   const level = r.known(r.u8(), CommitLevel);
@@ -3285,7 +3299,7 @@ function readNoticeSubscribeRequest(r) {
 function writeNoticeSubscribeReply(w, v) {
   w.u8(0);
   w.u8(1);
-  w.field("subscription_id", "").u64(w.nonZero(v.subscriptionId));
+  w.field("subscription_id").u64(w.nonZero(v.subscriptionId));
 }
 function readNoticeSubscribeReply(r) {
   r.constant(r.u8(), 0);
@@ -3294,7 +3308,7 @@ function readNoticeSubscribeReply(r) {
   return { subscriptionId };
 }
 function writeNoticeUnsubscribeRequest(w, v) {
-  w.field("subscription_id", "").u64(v.subscriptionId);
+  w.field("subscription_id").u64(v.subscriptionId);
 }
 function readNoticeUnsubscribeRequest(r) {
   const subscriptionId = r.u64();
@@ -3308,7 +3322,7 @@ function readNoticeUnsubscribeReply(r) {
   return {};
 }
 function writeNoticeNotify(w, v) {
-  w.field("subscription_id", "").u64(v.subscriptionId);
+  w.field("subscription_id").u64(v.subscriptionId);
   w.field("concrete_route", "route_bytes_max").text(v.concreteRoute, routeBytesMax);
   w.field("body", "record_value_max").bytes(v.body, recordValueMax);
 }
@@ -3319,8 +3333,8 @@ function readNoticeNotify(r) {
   return { subscriptionId, concreteRoute, body };
 }
 function writeNoticeLost(w, v) {
-  w.field("subscription_id", "").u64(v.subscriptionId);
-  w.field("count", "").u64(v.count);
+  w.field("subscription_id").u64(v.subscriptionId);
+  w.field("count").u64(v.count);
 }
 function readNoticeLost(r) {
   const subscriptionId = r.u64();
@@ -3383,10 +3397,10 @@ var LeaseGrantKind = {
 function writeLeaseItem(w, v) {
   w.field("route", "route_bytes_max").text(v.route, routeBytesMax);
   w.field("owner_id", "lease_owner_recv_bytes_max").text(v.ownerId, leaseOwnerRecvBytesMax);
-  w.field("holder_incarnation", "").u64(v.holderIncarnation);
+  w.field("holder_incarnation").u64(v.holderIncarnation);
   w.field("acquired_at", "lease_acquired_at_bytes_max").text(v.acquiredAt, leaseAcquiredAtBytesMax);
-  w.field("expires_in", "").u64(v.expiresIn);
-  w.field("renewals", "").u32(v.renewals);
+  w.field("expires_in").u64(v.expiresIn);
+  w.field("renewals").u32(v.renewals);
 }
 function readLeaseItem(r) {
   const route = r.route(routeBytesMax);
@@ -3398,8 +3412,8 @@ function readLeaseItem(r) {
   return { route, ownerId, holderIncarnation, acquiredAt, expiresIn, renewals };
 }
 function writeLeaseCursor(w, v) {
-  w.field("snapshot_id", "").u64(v.snapshotId);
-  w.field("offset", "").u32(v.offset);
+  w.field("snapshot_id").u64(v.snapshotId);
+  w.field("offset").u32(v.offset);
 }
 function readLeaseCursor(r) {
   const snapshotId = r.u64();
@@ -3407,7 +3421,7 @@ function readLeaseCursor(r) {
   return { snapshotId, offset };
 }
 function writeLeaseLivePage(w, v) {
-  w.field("revision", "").u64(v.revision);
+  w.field("revision").u64(v.revision);
 }
 function readLeaseLivePage(r) {
   const revision = r.u64();
@@ -3463,8 +3477,8 @@ function readLeaseAcquireRequest(r) {
 }
 function writeLeaseAcquireReply(w, v) {
   w.u8(0);
-  w.field("kind", "").u8(w.known(v.kind, LeaseGrantKind));
-  w.field("fencing_token", "").u64(v.fencingToken);
+  w.field("kind").u8(w.known(v.kind, LeaseGrantKind));
+  w.field("fencing_token").u64(v.fencingToken);
 }
 function readLeaseAcquireReply(r) {
   r.constant(r.u8(), 0);
@@ -3475,7 +3489,7 @@ function readLeaseAcquireReply(r) {
 function writeLeaseRenewRequest(w, v) {
   w.field("route", "route_bytes_max").text(v.route, routeBytesMax);
   w.field("owner_id", "lease_owner_bytes_max").text(v.ownerId, leaseOwnerBytesMax);
-  w.field("fencing_token", "").u64(v.fencingToken);
+  w.field("fencing_token").u64(v.fencingToken);
   w.field("ttl", "lease_ttl_secs_max").u64(w.range(v.ttl, 1, leaseTtlSecsMax));
 }
 function readLeaseRenewRequest(r) {
@@ -3487,7 +3501,7 @@ function readLeaseRenewRequest(r) {
 }
 function writeLeaseRenewReply(w, v) {
   w.u8(0);
-  w.field("fencing_token", "").u64(v.fencingToken);
+  w.field("fencing_token").u64(v.fencingToken);
 }
 function readLeaseRenewReply(r) {
   r.constant(r.u8(), 0);
@@ -3497,7 +3511,7 @@ function readLeaseRenewReply(r) {
 function writeLeaseReleaseRequest(w, v) {
   w.field("route", "route_bytes_max").text(v.route, routeBytesMax);
   w.field("owner_id", "lease_owner_bytes_max").text(v.ownerId, leaseOwnerBytesMax);
-  w.field("fencing_token", "").u64(v.fencingToken);
+  w.field("fencing_token").u64(v.fencingToken);
 }
 function readLeaseReleaseRequest(r) {
   const route = r.route(routeBytesMax);
@@ -3526,9 +3540,9 @@ function writeLeaseQueryReply(w, v) {
     w.field("owner_id", "lease_owner_recv_bytes_max").text(v.ownerId, leaseOwnerRecvBytesMax);
   }
   if (w.announced(v.held, v.ttlRemaining)) {
-    w.field("ttl_remaining", "").u64(v.ttlRemaining);
+    w.field("ttl_remaining").u64(v.ttlRemaining);
   }
-  w.field("pending_waiters", "").u32(v.pendingWaiters);
+  w.field("pending_waiters").u32(v.pendingWaiters);
 }
 function readLeaseQueryReply(r) {
   r.constant(r.u8(), 0);
@@ -3547,7 +3561,7 @@ function readLeaseSubscribeRequest(r) {
 }
 function writeLeaseSubscribeReply(w, v) {
   w.u8(0);
-  w.field("subscription_id", "").u64(v.subscriptionId);
+  w.field("subscription_id").u64(v.subscriptionId);
 }
 function readLeaseSubscribeReply(r) {
   r.constant(r.u8(), 0);
@@ -3601,8 +3615,8 @@ function readLeaseListReply(r) {
   return { items, next: next2, live };
 }
 function writeLeaseChanged(w, v) {
-  w.field("subscription_id", "").u64(v.subscriptionId);
-  w.field("revision", "").u64(v.revision);
+  w.field("subscription_id").u64(v.subscriptionId);
+  w.field("revision").u64(v.revision);
   writeLeaseChange(w, v.change);
 }
 function readLeaseChanged(r) {
@@ -3786,7 +3800,7 @@ var Keys = class {
       this.#lines.set(id, []);
       return;
     }
-    if (waitMs === 0) throw ownRefusal2("lease.held", "this client holds the lease itself, or waits for it");
+    if (waitMs === 0) throw ownRefusal("lease.held", "this client holds the lease itself, or waits for it");
     if (line.length >= engine.limits.queue) throw failure("request.overload", "too many waiters for this lease");
     const turn = new Deferred();
     line.push(turn);
@@ -3798,7 +3812,7 @@ var Keys = class {
     };
     const stopTimer = engine.clock.setTimer(
       waitMs,
-      () => giveUp(ownRefusal2("lease.timeout", "this client still holds the lease itself"))
+      () => giveUp(ownRefusal("lease.timeout", "this client still holds the lease itself"))
     );
     const stopSignal = onAbort(signal, () => giveUp(signal?.reason));
     const stopClosed = onAbort(engine.life, () => giveUp(engine.life.reason));
@@ -4116,7 +4130,7 @@ async function grant(engine, terms) {
         leftMs -= turnMs2;
         continue;
       }
-      if (code === "lease.held" && waitMs > 0) throw ownRefusal2("lease.timeout", "the wait timed out");
+      if (code === "lease.held" && waitMs > 0) throw ownRefusal("lease.timeout", "the wait timed out");
       throw error;
     }
     let token = reply.fencingToken;
@@ -4204,10 +4218,6 @@ function lostBy(error) {
       return "expired";
   }
   return void 0;
-}
-function ownRefusal2(code, text) {
-  const [number] = Object.entries(refusals).find(([, meaning]) => meaning.code === code) ?? [];
-  return refused(leaseAcquire, { code: Number(number), message: text }, false);
 }
 
 // ../../generated/typescript/src/lease/list.ts
@@ -5167,8 +5177,8 @@ function readAttachmentCreateReply(r) {
 }
 function writeAttachmentWriteRequest(w, v) {
   w.uuid(v.key);
-  w.field("block", "").u32(v.block);
-  w.field("crc", "").u32(v.crc);
+  w.field("block").u32(v.block);
+  w.field("crc").u32(v.crc);
   w.field("data", "attachment_block_bytes").bytes(v.data, attachmentBlockBytes);
 }
 function readAttachmentWriteRequest(r) {
@@ -5187,7 +5197,7 @@ function readAttachmentWriteReply(r) {
 }
 function writeAttachmentReadRequest(w, v) {
   w.uuid(v.id);
-  w.field("block", "").u32(v.block);
+  w.field("block").u32(v.block);
 }
 function readAttachmentReadRequest(r) {
   const id = r.uuid();
@@ -5196,7 +5206,7 @@ function readAttachmentReadRequest(r) {
 }
 function writeAttachmentReadReply(w, v) {
   w.u8(0);
-  w.field("crc", "").u32(v.crc);
+  w.field("crc").u32(v.crc);
   w.field("data", "attachment_block_bytes").bytes(v.data, attachmentBlockBytes);
 }
 function readAttachmentReadReply(r) {

@@ -252,7 +252,7 @@ export class Writer extends Checks {
   }
 
   /** Sets how errors name the field that is written next, its limit, and the limit of a list's size in bytes. */
-  field(name: string, limit: string, bytesLimit = ''): this {
+  field(name: string, limit = '', bytesLimit = ''): this {
     this.#field = name;
     this.#limit = limit;
     this.#bytesLimit = bytesLimit;

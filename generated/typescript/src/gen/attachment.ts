@@ -68,8 +68,8 @@ export interface AttachmentWriteRequest {
 
 function writeAttachmentWriteRequest(w: Writer, v: AttachmentWriteRequest): void {
   w.uuid(v.key);
-  w.field('block', '').u32(v.block);
-  w.field('crc', '').u32(v.crc);
+  w.field('block').u32(v.block);
+  w.field('crc').u32(v.crc);
   w.field('data', 'attachment_block_bytes').bytes(v.data, attachmentBlockBytes);
 }
 
@@ -110,7 +110,7 @@ export interface AttachmentReadRequest {
 
 function writeAttachmentReadRequest(w: Writer, v: AttachmentReadRequest): void {
   w.uuid(v.id);
-  w.field('block', '').u32(v.block);
+  w.field('block').u32(v.block);
 }
 
 function readAttachmentReadRequest(r: Reader): AttachmentReadRequest {
@@ -132,7 +132,7 @@ export interface AttachmentReadReply {
 
 function writeAttachmentReadReply(w: Writer, v: AttachmentReadReply): void {
   w.u8(0);
-  w.field('crc', '').u32(v.crc);
+  w.field('crc').u32(v.crc);
   w.field('data', 'attachment_block_bytes').bytes(v.data, attachmentBlockBytes);
 }
 

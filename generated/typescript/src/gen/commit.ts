@@ -39,7 +39,7 @@ export interface CommitFence {
 
 export function writeCommitFence(w: Writer, v: CommitFence): void {
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
-  w.field('fencing_token', '').u64(v.fencingToken);
+  w.field('fencing_token').u64(v.fencingToken);
   w.uuid(v.brokerLifetimeId);
 }
 
@@ -82,10 +82,10 @@ export interface CommitFile {
 }
 
 export function writeCommitFile(w: Writer, v: CommitFile): void {
-  w.field('index', '').u32(v.index);
+  w.field('index').u32(v.index);
   w.bool(v.isBody);
   w.uuid(v.id);
-  w.field('size', '').u64(v.size);
+  w.field('size').u64(v.size);
 }
 
 export function readCommitFile(r: Reader): CommitFile {
@@ -116,10 +116,10 @@ export function writeCommitPartPut(w: Writer, v: CommitPartPut): void {
   w.field('key', 'record_value_max').bytes(v.key, recordValueMax);
   w.field('value', 'record_value_max').bytes(v.value, recordValueMax);
   if (w.flag(v.ttl)) {
-    w.field('ttl', '').u64(w.range(v.ttl, 1, Infinity));
+    w.field('ttl').u64(w.range(v.ttl, 1, Infinity));
   }
   if (w.flag(v.ifVersion)) {
-    w.field('if_version', '').u64(v.ifVersion);
+    w.field('if_version').u64(v.ifVersion);
   }
 }
 
@@ -150,7 +150,7 @@ export function writeCommitPartInsert(w: Writer, v: CommitPartInsert): void {
   w.field('key', 'record_value_max').bytes(v.key, recordValueMax);
   w.field('value', 'record_value_max').bytes(v.value, recordValueMax);
   if (w.flag(v.ttl)) {
-    w.field('ttl', '').u64(w.range(v.ttl, 1, Infinity));
+    w.field('ttl').u64(w.range(v.ttl, 1, Infinity));
   }
 }
 
@@ -177,7 +177,7 @@ export function writeCommitPartRemove(w: Writer, v: CommitPartRemove): void {
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('key', 'record_value_max').bytes(v.key, recordValueMax);
   if (w.flag(v.ifVersion)) {
-    w.field('if_version', '').u64(v.ifVersion);
+    w.field('if_version').u64(v.ifVersion);
   }
 }
 
@@ -202,7 +202,7 @@ export interface CommitPartCheck {
 export function writeCommitPartCheck(w: Writer, v: CommitPartCheck): void {
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('key', 'record_value_max').bytes(v.key, recordValueMax);
-  w.field('version', '').u64(v.version);
+  w.field('version').u64(v.version);
 }
 
 export function readCommitPartCheck(r: Reader): CommitPartCheck {
@@ -233,7 +233,7 @@ export function writeCommitPartAppend(w: Writer, v: CommitPartAppend): void {
   w.field('metadata', 'record_value_max').bytes(v.metadata, recordValueMax);
   w.field('discriminator', 'stream_discriminator_bytes_max').text(v.discriminator, streamDiscriminatorBytesMax);
   if (w.flag(v.expectedOffset)) {
-    w.field('expected_offset', '').u64(v.expectedOffset);
+    w.field('expected_offset').u64(v.expectedOffset);
   }
 }
 
@@ -267,7 +267,7 @@ export function writeCommitPartSend(w: Writer, v: CommitPartSend): void {
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('body', 'record_value_max').bytes(v.body, recordValueMax);
   if (w.flag(v.delay)) {
-    w.field('delay', '').u64(v.delay);
+    w.field('delay').u64(v.delay);
   }
   if (w.flag(v.headers)) {
     w.field('headers', 'queue_headers_max', 'queue_headers_bytes_max');
@@ -275,10 +275,10 @@ export function writeCommitPartSend(w: Writer, v: CommitPartSend): void {
     w.list(v.headers, queueHeadersMax, queueHeadersBytesMax, writeCommitHeader);
   }
   if (w.flag(v.maxAttempts)) {
-    w.field('max_attempts', '').u32(w.range(v.maxAttempts, 1, Infinity));
+    w.field('max_attempts').u32(w.range(v.maxAttempts, 1, Infinity));
   }
   if (w.flag(v.expiresAfter)) {
-    w.field('expires_after', '').u64(w.range(v.expiresAfter, 1, Infinity));
+    w.field('expires_after').u64(w.range(v.expiresAfter, 1, Infinity));
   }
 }
 
@@ -305,8 +305,8 @@ export interface CommitPartComplete {
 
 export function writeCommitPartComplete(w: Writer, v: CommitPartComplete): void {
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
-  w.field('message_id', '').u64(v.messageId);
-  w.field('sent_at', '').u64(v.sentAt);
+  w.field('message_id').u64(v.messageId);
+  w.field('sent_at').u64(v.sentAt);
 }
 
 export function readCommitPartComplete(r: Reader): CommitPartComplete {
@@ -395,8 +395,8 @@ export interface CommitVerdictRejected {
 }
 
 export function writeCommitVerdictRejected(w: Writer, v: CommitVerdictRejected): void {
-  w.field('part', '').u32(v.part);
-  w.field('code', '').u32(v.code);
+  w.field('part').u32(v.part);
+  w.field('code').u32(v.code);
   w.field('message', 'error_message_max').text(cutText(v.message, errorMessageMax), errorMessageMax);
 }
 
@@ -512,7 +512,7 @@ export interface CommitSyncRequest {
 }
 
 function writeCommitSyncRequest(w: Writer, v: CommitSyncRequest): void {
-  w.field('level', '').u8(w.known(v.level, CommitLevel));
+  w.field('level').u8(w.known(v.level, CommitLevel));
 }
 
 function readCommitSyncRequest(r: Reader): CommitSyncRequest {

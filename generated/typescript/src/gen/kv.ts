@@ -54,7 +54,7 @@ export interface KvRow {
 }
 
 export function writeKvRow(w: Writer, v: KvRow): void {
-  w.field('version', '').u64(w.nonZero(v.version));
+  w.field('version').u64(w.nonZero(v.version));
   w.field('value', 'record_value_max').bytes(v.value, recordValueMax);
 }
 
@@ -90,7 +90,7 @@ export interface KvCommitExt {
 }
 
 export function writeKvCommitExt(w: Writer, v: KvCommitExt): void {
-  w.field('persistence', '').u8(w.known(v.persistence, KvPersistence));
+  w.field('persistence').u8(w.known(v.persistence, KvPersistence));
 }
 
 export function readKvCommitExt(r: Reader): KvCommitExt {
@@ -111,10 +111,10 @@ export interface KvFile {
 }
 
 export function writeKvFile(w: Writer, v: KvFile): void {
-  w.field('index', '').u32(v.index);
+  w.field('index').u32(v.index);
   w.bool(v.isBody);
   w.uuid(v.id);
-  w.field('size', '').u64(v.size);
+  w.field('size').u64(v.size);
 }
 
 export function readKvFile(r: Reader): KvFile {
@@ -140,9 +140,9 @@ export interface KvBeginRequest {
 
 function writeKvBeginRequest(w: Writer, v: KvBeginRequest): void {
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
-  w.field('mode', '').u8(w.known(v.mode, KvTxMode));
+  w.field('mode').u8(w.known(v.mode, KvTxMode));
   if (v.persistence !== undefined) {
-    w.field('persistence', '').u8(w.known(v.persistence, KvPersistence));
+    w.field('persistence').u8(w.known(v.persistence, KvPersistence));
   }
 }
 
@@ -164,7 +164,7 @@ export interface KvBeginReply {
 
 function writeKvBeginReply(w: Writer, v: KvBeginReply): void {
   w.u8(0);
-  w.field('tx', '').u64(v.tx);
+  w.field('tx').u64(v.tx);
 }
 
 function readKvBeginReply(r: Reader): KvBeginReply {
@@ -187,7 +187,7 @@ export interface KvCommitRequest {
 }
 
 function writeKvCommitRequest(w: Writer, v: KvCommitRequest): void {
-  w.field('tx', '').u64(v.tx);
+  w.field('tx').u64(v.tx);
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   if (v.ext !== undefined) {
     writeKvCommitExt(w, v.ext);
@@ -229,7 +229,7 @@ export interface KvRollbackRequest {
 }
 
 function writeKvRollbackRequest(w: Writer, v: KvRollbackRequest): void {
-  w.field('tx', '').u64(v.tx);
+  w.field('tx').u64(v.tx);
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
 }
 
@@ -269,7 +269,7 @@ export interface KvGetRequest {
 }
 
 function writeKvGetRequest(w: Writer, v: KvGetRequest): void {
-  w.field('tx', '').u64(v.tx);
+  w.field('tx').u64(v.tx);
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('key', 'kv_key_bytes_max').bytes(v.key, kvKeyBytesMax);
 }
@@ -331,7 +331,7 @@ export interface KvPutRequest {
 }
 
 function writeKvPutRequest(w: Writer, v: KvPutRequest): void {
-  w.field('tx', '').u64(v.tx);
+  w.field('tx').u64(v.tx);
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('key', 'kv_key_bytes_max').bytes(v.key, kvKeyBytesMax);
   w.field('value', 'kv_value_bytes_max is 65515, shared with route and key').bytes(v.value, kvValueBytesMax - textBytes(v.route) - v.key.length);
@@ -387,7 +387,7 @@ export interface KvInsertRequest {
 }
 
 function writeKvInsertRequest(w: Writer, v: KvInsertRequest): void {
-  w.field('tx', '').u64(v.tx);
+  w.field('tx').u64(v.tx);
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('key', 'kv_key_bytes_max').bytes(v.key, kvKeyBytesMax);
   w.field('value', 'kv_value_bytes_max is 65515, shared with route and key').bytes(v.value, kvValueBytesMax - textBytes(v.route) - v.key.length);
@@ -439,7 +439,7 @@ export interface KvDeleteRequest {
 }
 
 function writeKvDeleteRequest(w: Writer, v: KvDeleteRequest): void {
-  w.field('tx', '').u64(v.tx);
+  w.field('tx').u64(v.tx);
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('key', 'kv_key_bytes_max').bytes(v.key, kvKeyBytesMax);
 }
@@ -483,7 +483,7 @@ export interface KvDeleteRangeRequest {
 }
 
 function writeKvDeleteRangeRequest(w: Writer, v: KvDeleteRangeRequest): void {
-  w.field('tx', '').u64(v.tx);
+  w.field('tx').u64(v.tx);
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('start', 'kv_key_bytes_max').bytes(v.start, kvKeyBytesMax);
   w.field('end', 'kv_key_bytes_max').bytes(v.end, kvKeyBytesMax);
@@ -535,7 +535,7 @@ export interface KvScanRequest {
 }
 
 function writeKvScanRequest(w: Writer, v: KvScanRequest): void {
-  w.field('tx', '').u64(v.tx);
+  w.field('tx').u64(v.tx);
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   if (w.flag(v.start)) {
     w.field('start', 'kv_key_bytes_max').bytes(v.start, kvKeyBytesMax);
@@ -544,7 +544,7 @@ function writeKvScanRequest(w: Writer, v: KvScanRequest): void {
     w.field('end', 'kv_key_bytes_max').bytes(v.end, kvKeyBytesMax);
   }
   if (w.flag(v.limit)) {
-    w.field('limit', '').u32(v.limit);
+    w.field('limit').u32(v.limit);
   }
   w.bool(v.reverse);
   if (v.startExclusive !== undefined) {
@@ -628,7 +628,7 @@ export interface KvSubscribeReply {
 
 function writeKvSubscribeReply(w: Writer, v: KvSubscribeReply): void {
   w.u8(0);
-  w.field('subscription_id', '').u64(w.nonZero(v.subscriptionId));
+  w.field('subscription_id').u64(w.nonZero(v.subscriptionId));
 }
 
 function readKvSubscribeReply(r: Reader): KvSubscribeReply {
@@ -713,7 +713,7 @@ function writeKvReadReply(w: Writer, v: KvReadReply): void {
   }
   if (v.expiresAt !== undefined || v.files !== undefined) {
     if (w.announced(true, v.expiresAt)) {
-      w.field('expires_at', '').u64(v.expiresAt);
+      w.field('expires_at').u64(v.expiresAt);
     }
   }
   if (v.files !== undefined) {
@@ -762,14 +762,14 @@ function writeKvWriteRequest(w: Writer, v: KvWriteRequest): void {
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('key', 'kv_key_bytes_max').bytes(v.key, kvKeyBytesMax);
   w.field('value', 'record_value_max').bytes(v.value, recordValueMax);
-  w.field('verb', '').u8(w.known(v.verb, KvVerb));
+  w.field('verb').u8(w.known(v.verb, KvVerb));
   w.bool(v.sync);
   w.field('wait', 'writer_wait_ms_max').u32(v.wait);
   if (w.flag(v.ttl)) {
     w.field('ttl', 'kv_ttl_ms_max').u64(w.range(v.ttl, 1, kvTtlMsMax));
   }
   if (w.flag(v.ifVersion)) {
-    w.field('if_version', '').u64(v.ifVersion);
+    w.field('if_version').u64(v.ifVersion);
   }
   if (v.files !== undefined) {
     if (w.flag(v.files)) {
@@ -804,7 +804,7 @@ export interface KvWriteReply {
 
 function writeKvWriteReply(w: Writer, v: KvWriteReply): void {
   w.u8(0);
-  w.field('version', '').u64(v.version);
+  w.field('version').u64(v.version);
 }
 
 function readKvWriteReply(r: Reader): KvWriteReply {
@@ -846,7 +846,7 @@ export interface KvBeginWaitReply {
 
 function writeKvBeginWaitReply(w: Writer, v: KvBeginWaitReply): void {
   w.u8(0);
-  w.field('tx', '').u64(v.tx);
+  w.field('tx').u64(v.tx);
 }
 
 function readKvBeginWaitReply(r: Reader): KvBeginWaitReply {
@@ -869,9 +869,9 @@ export interface KvNotify {
 }
 
 function writeKvNotify(w: Writer, v: KvNotify): void {
-  w.field('subscription_id', '').u64(v.subscriptionId);
+  w.field('subscription_id').u64(v.subscriptionId);
   w.field('concrete_route', 'route_bytes_max').text(v.concreteRoute, routeBytesMax);
-  w.field('mutation_count', '').u64(v.mutationCount);
+  w.field('mutation_count').u64(v.mutationCount);
 }
 
 function readKvNotify(r: Reader): KvNotify {

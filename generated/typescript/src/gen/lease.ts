@@ -50,10 +50,10 @@ export interface LeaseItem {
 export function writeLeaseItem(w: Writer, v: LeaseItem): void {
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('owner_id', 'lease_owner_recv_bytes_max').text(v.ownerId, leaseOwnerRecvBytesMax);
-  w.field('holder_incarnation', '').u64(v.holderIncarnation);
+  w.field('holder_incarnation').u64(v.holderIncarnation);
   w.field('acquired_at', 'lease_acquired_at_bytes_max').text(v.acquiredAt, leaseAcquiredAtBytesMax);
-  w.field('expires_in', '').u64(v.expiresIn);
-  w.field('renewals', '').u32(v.renewals);
+  w.field('expires_in').u64(v.expiresIn);
+  w.field('renewals').u32(v.renewals);
 }
 
 export function readLeaseItem(r: Reader): LeaseItem {
@@ -78,8 +78,8 @@ export interface LeaseCursor {
 }
 
 export function writeLeaseCursor(w: Writer, v: LeaseCursor): void {
-  w.field('snapshot_id', '').u64(v.snapshotId);
-  w.field('offset', '').u32(v.offset);
+  w.field('snapshot_id').u64(v.snapshotId);
+  w.field('offset').u32(v.offset);
 }
 
 export function readLeaseCursor(r: Reader): LeaseCursor {
@@ -98,7 +98,7 @@ export interface LeaseLivePage {
 }
 
 export function writeLeaseLivePage(w: Writer, v: LeaseLivePage): void {
-  w.field('revision', '').u64(v.revision);
+  w.field('revision').u64(v.revision);
 }
 
 export function readLeaseLivePage(r: Reader): LeaseLivePage {
@@ -210,8 +210,8 @@ export interface LeaseAcquireReply {
 
 function writeLeaseAcquireReply(w: Writer, v: LeaseAcquireReply): void {
   w.u8(0);
-  w.field('kind', '').u8(w.known(v.kind, LeaseGrantKind));
-  w.field('fencing_token', '').u64(v.fencingToken);
+  w.field('kind').u8(w.known(v.kind, LeaseGrantKind));
+  w.field('fencing_token').u64(v.fencingToken);
 }
 
 function readLeaseAcquireReply(r: Reader): LeaseAcquireReply {
@@ -239,7 +239,7 @@ export interface LeaseRenewRequest {
 function writeLeaseRenewRequest(w: Writer, v: LeaseRenewRequest): void {
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('owner_id', 'lease_owner_bytes_max').text(v.ownerId, leaseOwnerBytesMax);
-  w.field('fencing_token', '').u64(v.fencingToken);
+  w.field('fencing_token').u64(v.fencingToken);
   w.field('ttl', 'lease_ttl_secs_max').u64(w.range(v.ttl, 1, leaseTtlSecsMax));
 }
 
@@ -262,7 +262,7 @@ export interface LeaseRenewReply {
 
 function writeLeaseRenewReply(w: Writer, v: LeaseRenewReply): void {
   w.u8(0);
-  w.field('fencing_token', '').u64(v.fencingToken);
+  w.field('fencing_token').u64(v.fencingToken);
 }
 
 function readLeaseRenewReply(r: Reader): LeaseRenewReply {
@@ -287,7 +287,7 @@ export interface LeaseReleaseRequest {
 function writeLeaseReleaseRequest(w: Writer, v: LeaseReleaseRequest): void {
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('owner_id', 'lease_owner_bytes_max').text(v.ownerId, leaseOwnerBytesMax);
-  w.field('fencing_token', '').u64(v.fencingToken);
+  w.field('fencing_token').u64(v.fencingToken);
 }
 
 function readLeaseReleaseRequest(r: Reader): LeaseReleaseRequest {
@@ -353,9 +353,9 @@ function writeLeaseQueryReply(w: Writer, v: LeaseQueryReply): void {
     w.field('owner_id', 'lease_owner_recv_bytes_max').text(v.ownerId, leaseOwnerRecvBytesMax);
   }
   if (w.announced(v.held, v.ttlRemaining)) {
-    w.field('ttl_remaining', '').u64(v.ttlRemaining);
+    w.field('ttl_remaining').u64(v.ttlRemaining);
   }
-  w.field('pending_waiters', '').u32(v.pendingWaiters);
+  w.field('pending_waiters').u32(v.pendingWaiters);
 }
 
 function readLeaseQueryReply(r: Reader): LeaseQueryReply {
@@ -396,7 +396,7 @@ export interface LeaseSubscribeReply {
 
 function writeLeaseSubscribeReply(w: Writer, v: LeaseSubscribeReply): void {
   w.u8(0);
-  w.field('subscription_id', '').u64(v.subscriptionId);
+  w.field('subscription_id').u64(v.subscriptionId);
 }
 
 function readLeaseSubscribeReply(r: Reader): LeaseSubscribeReply {
@@ -513,7 +513,7 @@ export interface LeaseNotify {
 }
 
 function writeLeaseNotify(w: Writer, v: LeaseNotify): void {
-  w.field('subscription_id', '').u64(v.subscriptionId);
+  w.field('subscription_id').u64(v.subscriptionId);
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.u32(0);
 }
@@ -539,8 +539,8 @@ export interface LeaseChanged {
 }
 
 function writeLeaseChanged(w: Writer, v: LeaseChanged): void {
-  w.field('subscription_id', '').u64(v.subscriptionId);
-  w.field('revision', '').u64(v.revision);
+  w.field('subscription_id').u64(v.subscriptionId);
+  w.field('revision').u64(v.revision);
   writeLeaseChange(w, v.change);
 }
 

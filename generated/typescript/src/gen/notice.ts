@@ -58,7 +58,7 @@ export interface NoticeSubscribeReply {
 function writeNoticeSubscribeReply(w: Writer, v: NoticeSubscribeReply): void {
   w.u8(0);
   w.u8(1);
-  w.field('subscription_id', '').u64(w.nonZero(v.subscriptionId));
+  w.field('subscription_id').u64(w.nonZero(v.subscriptionId));
 }
 
 function readNoticeSubscribeReply(r: Reader): NoticeSubscribeReply {
@@ -78,7 +78,7 @@ export interface NoticeUnsubscribeRequest {
 }
 
 function writeNoticeUnsubscribeRequest(w: Writer, v: NoticeUnsubscribeRequest): void {
-  w.field('subscription_id', '').u64(v.subscriptionId);
+  w.field('subscription_id').u64(v.subscriptionId);
 }
 
 function readNoticeUnsubscribeRequest(r: Reader): NoticeUnsubscribeRequest {
@@ -146,7 +146,7 @@ export interface NoticeNotify {
 }
 
 function writeNoticeNotify(w: Writer, v: NoticeNotify): void {
-  w.field('subscription_id', '').u64(v.subscriptionId);
+  w.field('subscription_id').u64(v.subscriptionId);
   w.field('concrete_route', 'route_bytes_max').text(v.concreteRoute, routeBytesMax);
   w.field('body', 'record_value_max').bytes(v.body, recordValueMax);
 }
@@ -170,8 +170,8 @@ export interface NoticeLost {
 }
 
 function writeNoticeLost(w: Writer, v: NoticeLost): void {
-  w.field('subscription_id', '').u64(v.subscriptionId);
-  w.field('count', '').u64(v.count);
+  w.field('subscription_id').u64(v.subscriptionId);
+  w.field('count').u64(v.count);
 }
 
 function readNoticeLost(r: Reader): NoticeLost {

@@ -62,8 +62,8 @@ export interface QueueReservedMessage {
 }
 
 export function writeQueueReservedMessage(w: Writer, v: QueueReservedMessage): void {
-  w.field('message_id', '').u64(v.messageId);
-  w.field('token', '').u64(v.token);
+  w.field('message_id').u64(v.messageId);
+  w.field('token').u64(v.token);
   w.field('body', 'record_value_max').bytes(v.body, recordValueMax);
 }
 
@@ -88,8 +88,8 @@ export interface QueueRoutedMessage {
 
 export function writeQueueRoutedMessage(w: Writer, v: QueueRoutedMessage): void {
   w.field('concrete_route', 'route_bytes_max').text(v.concreteRoute, routeBytesMax);
-  w.field('message_id', '').u64(v.messageId);
-  w.field('token', '').u64(v.token);
+  w.field('message_id').u64(v.messageId);
+  w.field('token').u64(v.token);
   w.field('body', 'record_value_max').bytes(v.body, recordValueMax);
 }
 
@@ -157,7 +157,7 @@ export function writeQueueEntry(w: Writer, v: QueueEntry): void {
     w.list(v.headers, queueHeadersMax, queueHeadersBytesMax, writeQueueHeader);
   }
   if (w.flag(v.maxAttempts)) {
-    w.field('max_attempts', '').u32(w.range(v.maxAttempts, 1, Infinity));
+    w.field('max_attempts').u32(w.range(v.maxAttempts, 1, Infinity));
   }
   if (w.flag(v.expiresAfter)) {
     w.field('expires_after', 'queue_delay_secs_max').u64(w.range(v.expiresAfter, 1, queueDelaySecsMax));
@@ -200,10 +200,10 @@ export function writeQueueDelivery(w: Writer, v: QueueDelivery): void {
   if (w.flag(v.concreteRoute)) {
     w.field('concrete_route', 'route_bytes_max').text(v.concreteRoute, routeBytesMax);
   }
-  w.field('message_id', '').u64(v.messageId);
-  w.field('token', '').u64(v.token);
-  w.field('attempt', '').u32(w.range(v.attempt, 1, Infinity));
-  w.field('sent_at', '').u64(v.sentAt);
+  w.field('message_id').u64(v.messageId);
+  w.field('token').u64(v.token);
+  w.field('attempt').u32(w.range(v.attempt, 1, Infinity));
+  w.field('sent_at').u64(v.sentAt);
   if (w.flag(v.headers)) {
     w.field('headers', 'queue_headers_max', 'queue_headers_bytes_max');
     w.u32(v.headers.length);
@@ -246,10 +246,10 @@ export interface QueueSettlement {
 }
 
 export function writeQueueSettlement(w: Writer, v: QueueSettlement): void {
-  w.field('message_id', '').u64(v.messageId);
-  w.field('token', '').u64(v.token);
-  w.field('sent_at', '').u64(v.sentAt);
-  w.field('outcome', '').u8(w.known(v.outcome, QueueOutcome));
+  w.field('message_id').u64(v.messageId);
+  w.field('token').u64(v.token);
+  w.field('sent_at').u64(v.sentAt);
+  w.field('outcome').u8(w.known(v.outcome, QueueOutcome));
   if (w.flag(v.delay)) {
     w.field('delay', 'queue_retry_delay_ms_max').u64(w.range(v.delay, 0, queueRetryDelayMsMax));
   }
@@ -297,18 +297,18 @@ export interface QueueMessageInfo {
 }
 
 export function writeQueueMessageInfo(w: Writer, v: QueueMessageInfo): void {
-  w.field('id', '').u64(v.id);
-  w.field('state', '').u8(w.known(v.state, QueueMessageState));
-  w.field('attempts', '').u32(v.attempts);
-  w.field('sent_at', '').u64(v.sentAt);
+  w.field('id').u64(v.id);
+  w.field('state').u8(w.known(v.state, QueueMessageState));
+  w.field('attempts').u32(v.attempts);
+  w.field('sent_at').u64(v.sentAt);
   if (w.flag(v.readyAt)) {
-    w.field('ready_at', '').u64(v.readyAt);
+    w.field('ready_at').u64(v.readyAt);
   }
   w.field('headers', 'queue_headers_max', 'queue_headers_bytes_max');
   w.u32(v.headers.length);
   w.list(v.headers, queueHeadersMax, queueHeadersBytesMax, writeQueueHeader);
   w.field('last_error', 'queue_reason_bytes_max').text(v.lastError, queueReasonBytesMax);
-  w.field('size', '').u32(v.size);
+  w.field('size').u32(v.size);
   if (w.flag(v.body)) {
     w.field('body', 'record_value_max').bytes(v.body, recordValueMax);
   }
@@ -340,10 +340,10 @@ export interface QueueFile {
 }
 
 export function writeQueueFile(w: Writer, v: QueueFile): void {
-  w.field('index', '').u32(v.index);
+  w.field('index').u32(v.index);
   w.bool(v.isBody);
   w.uuid(v.id);
-  w.field('size', '').u64(v.size);
+  w.field('size').u64(v.size);
 }
 
 export function readQueueFile(r: Reader): QueueFile {
@@ -424,7 +424,7 @@ function writeQueueEnqueueRequest(w: Writer, v: QueueEnqueueRequest): void {
   }
   if (v.maxAttempts !== undefined || v.expiresAfter !== undefined || v.key !== undefined || v.sequence !== undefined || v.buffered !== undefined || v.files !== undefined || v.keyLifetime !== undefined) {
     if (w.flag(v.maxAttempts)) {
-      w.field('max_attempts', '').u32(w.range(v.maxAttempts, 1, Infinity));
+      w.field('max_attempts').u32(w.range(v.maxAttempts, 1, Infinity));
     }
   }
   if (v.expiresAfter !== undefined || v.key !== undefined || v.sequence !== undefined || v.buffered !== undefined || v.files !== undefined || v.keyLifetime !== undefined) {
@@ -439,7 +439,7 @@ function writeQueueEnqueueRequest(w: Writer, v: QueueEnqueueRequest): void {
   }
   if (v.sequence !== undefined || v.buffered !== undefined || v.files !== undefined || v.keyLifetime !== undefined) {
     if (w.flag(v.sequence)) {
-      w.field('sequence', '').u64(v.sequence);
+      w.field('sequence').u64(v.sequence);
     }
   }
   if (v.buffered !== undefined || v.files !== undefined || v.keyLifetime !== undefined) {
@@ -487,7 +487,7 @@ export interface QueueEnqueueReply {
 
 function writeQueueEnqueueReply(w: Writer, v: QueueEnqueueReply): void {
   w.u8(0);
-  w.field('message_id', '').u64(v.messageId);
+  w.field('message_id').u64(v.messageId);
 }
 
 function readQueueEnqueueReply(r: Reader): QueueEnqueueReply {
@@ -625,8 +625,8 @@ export interface QueueExtendRequest {
 
 function writeQueueExtendRequest(w: Writer, v: QueueExtendRequest): void {
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
-  w.field('message_id', '').u64(v.messageId);
-  w.field('token', '').u64(v.token);
+  w.field('message_id').u64(v.messageId);
+  w.field('token').u64(v.token);
   w.field('reservation', 'queue_reservation_secs_max').u64(w.range(v.reservation, 1, queueReservationSecsMax));
 }
 
@@ -669,8 +669,8 @@ export interface QueueCompleteRequest {
 
 function writeQueueCompleteRequest(w: Writer, v: QueueCompleteRequest): void {
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
-  w.field('message_id', '').u64(v.messageId);
-  w.field('token', '').u64(v.token);
+  w.field('message_id').u64(v.messageId);
+  w.field('token').u64(v.token);
 }
 
 function readQueueCompleteRequest(r: Reader): QueueCompleteRequest {
@@ -726,7 +726,7 @@ export interface QueueSubscribeReply {
 function writeQueueSubscribeReply(w: Writer, v: QueueSubscribeReply): void {
   w.u8(0);
   w.u8(1);
-  w.field('subscription_id', '').u64(w.nonZero(v.subscriptionId));
+  w.field('subscription_id').u64(w.nonZero(v.subscriptionId));
 }
 
 function readQueueSubscribeReply(r: Reader): QueueSubscribeReply {
@@ -814,7 +814,7 @@ function writeQueueEnqueueBatchRequest(w: Writer, v: QueueEnqueueBatchRequest): 
     w.field('key', 'queue_key_bytes_max').text(v.key, queueKeyBytesMax);
   }
   if (w.flag(v.sequence)) {
-    w.field('sequence', '').u64(v.sequence);
+    w.field('sequence').u64(v.sequence);
   }
   if (v.buffered !== undefined || v.files !== undefined || v.upload !== undefined || v.keyLifetime !== undefined) {
     if (w.flag(v.buffered)) {
@@ -865,7 +865,7 @@ export interface QueueEnqueueBatchReply {
 
 function writeQueueEnqueueBatchReply(w: Writer, v: QueueEnqueueBatchReply): void {
   w.u8(0);
-  w.field('first_id', '').u64(v.firstId);
+  w.field('first_id').u64(v.firstId);
   w.bool(v.duplicate);
 }
 
@@ -936,7 +936,7 @@ export interface QueueTakeReply {
 
 function writeQueueTakeReply(w: Writer, v: QueueTakeReply): void {
   w.u8(0);
-  w.field('waited', '').u64(v.waited);
+  w.field('waited').u64(v.waited);
   w.field('deliveries', 'queue_batch_max', 'reply_value_max');
   w.u32(v.deliveries.length);
   w.list(v.deliveries, queueBatchMax, replyValueMax, writeQueueDelivery);
@@ -974,8 +974,8 @@ export interface QueueKeepRequest {
 
 function writeQueueKeepRequest(w: Writer, v: QueueKeepRequest): void {
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
-  w.field('message_id', '').u64(v.messageId);
-  w.field('token', '').u64(v.token);
+  w.field('message_id').u64(v.messageId);
+  w.field('token').u64(v.token);
   w.field('reservation', 'queue_reservation_secs_max').u64(w.range(v.reservation, 1, queueReservationSecsMax));
 }
 
@@ -1001,7 +1001,7 @@ export interface QueueKeepReply {
 
 function writeQueueKeepReply(w: Writer, v: QueueKeepReply): void {
   w.u8(0);
-  w.field('granted', '').u64(w.range(v.granted, 1, Infinity));
+  w.field('granted').u64(w.range(v.granted, 1, Infinity));
 }
 
 function readQueueKeepReply(r: Reader): QueueKeepReply {
@@ -1035,7 +1035,7 @@ function writeQueueSettleRequest(w: Writer, v: QueueSettleRequest): void {
     if (w.flag(v.unconfirmed)) {
       w.field('unconfirmed', 'queue_batch_max');
       w.u32(v.unconfirmed.length);
-      w.list(v.unconfirmed, queueBatchMax, recordValueMax, (w, v) => w.field('unconfirmed', '').u64(v));
+      w.list(v.unconfirmed, queueBatchMax, recordValueMax, (w, v) => w.field('unconfirmed').u64(v));
     }
   }
 }
@@ -1063,7 +1063,7 @@ function writeQueueSettleReply(w: Writer, v: QueueSettleReply): void {
   w.u8(0);
   w.field('stale', 'queue_batch_max');
   w.u32(v.stale.length);
-  w.list(v.stale, queueBatchMax, recordValueMax, (w, v) => w.field('stale', '').u64(v));
+  w.list(v.stale, queueBatchMax, recordValueMax, (w, v) => w.field('stale').u64(v));
 }
 
 function readQueueSettleReply(r: Reader): QueueSettleReply {
@@ -1090,10 +1090,10 @@ export interface QueuePeekRequest {
 function writeQueuePeekRequest(w: Writer, v: QueuePeekRequest): void {
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   if (w.flag(v.after)) {
-    w.field('after', '').u64(v.after);
+    w.field('after').u64(v.after);
   }
   if (w.flag(v.state)) {
-    w.field('state', '').u8(w.known(v.state, QueueMessageState));
+    w.field('state').u8(w.known(v.state, QueueMessageState));
   }
   if (w.flag(v.pageSize)) {
     w.field('page_size', 'queue_batch_max').u32(w.range(v.pageSize, 1, queueBatchMax));
@@ -1125,7 +1125,7 @@ export interface QueuePeekReply {
 function writeQueuePeekReply(w: Writer, v: QueuePeekReply): void {
   w.u8(0);
   if (w.flag(v.next)) {
-    w.field('next', '').u64(v.next);
+    w.field('next').u64(v.next);
   }
   w.field('messages', 'queue_batch_max', 'reply_value_max');
   w.u32(v.messages.length);
@@ -1152,7 +1152,7 @@ export interface QueueRemoveRequest {
 
 function writeQueueRemoveRequest(w: Writer, v: QueueRemoveRequest): void {
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
-  w.field('message_id', '').u64(v.messageId);
+  w.field('message_id').u64(v.messageId);
 }
 
 function readQueueRemoveRequest(r: Reader): QueueRemoveRequest {
@@ -1190,7 +1190,7 @@ export interface QueueReadBodyRequest {
 
 function writeQueueReadBodyRequest(w: Writer, v: QueueReadBodyRequest): void {
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
-  w.field('message_id', '').u64(v.messageId);
+  w.field('message_id').u64(v.messageId);
 }
 
 function readQueueReadBodyRequest(r: Reader): QueueReadBodyRequest {
@@ -1262,8 +1262,8 @@ export interface QueueKeyLimitsReply {
 
 function writeQueueKeyLimitsReply(w: Writer, v: QueueKeyLimitsReply): void {
   w.u8(0);
-  w.field('window', '').u64(v.window);
-  w.field('longest_lifetime', '').u64(v.longestLifetime);
+  w.field('window').u64(v.window);
+  w.field('longest_lifetime').u64(v.longestLifetime);
 }
 
 function readQueueKeyLimitsReply(r: Reader): QueueKeyLimitsReply {
@@ -1291,11 +1291,11 @@ export interface QueueNotify {
 }
 
 function writeQueueNotify(w: Writer, v: QueueNotify): void {
-  w.field('subscription_id', '').u64(v.subscriptionId);
+  w.field('subscription_id').u64(v.subscriptionId);
   w.field('concrete_route', 'route_bytes_max').text(v.concreteRoute, routeBytesMax);
-  w.field('ready', '').u64(v.ready);
-  w.field('delayed', '').u64(v.delayed);
-  w.field('inflight', '').u64(v.inflight);
+  w.field('ready').u64(v.ready);
+  w.field('delayed').u64(v.delayed);
+  w.field('inflight').u64(v.inflight);
 }
 
 function readQueueNotify(r: Reader): QueueNotify {

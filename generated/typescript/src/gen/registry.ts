@@ -2,105 +2,30 @@
 
 export type RecordClass = 'control' | 'push' | 'reply' | 'request';
 
-const classes: Readonly<Record<number, RecordClass>> = {
-  1: 'control',
-  2: 'control',
-  3: 'control',
-  4: 'control',
-  5: 'control',
-  100: 'request',
-  101: 'request',
-  102: 'request',
-  103: 'request',
-  104: 'request',
-  105: 'request',
-  106: 'request',
-  107: 'request',
-  108: 'request',
-  109: 'request',
-  110: 'request',
-  111: 'push',
-  112: 'request',
-  113: 'request',
-  114: 'request',
-  200: 'request',
-  202: 'request',
-  203: 'request',
-  204: 'request',
-  207: 'request',
-  208: 'request',
-  209: 'push',
-  210: 'request',
-  211: 'request',
-  212: 'request',
-  213: 'request',
-  214: 'request',
-  215: 'request',
-  216: 'request',
-  217: 'request',
-  240: 'control',
-  241: 'control',
-  242: 'control',
-  243: 'control',
-  244: 'push',
-  245: 'control',
-  246: 'control',
-  247: 'control',
-  300: 'request',
-  301: 'request',
-  302: 'push',
-  303: 'reply',
-  304: 'control',
-  305: 'control',
-  400: 'request',
-  401: 'request',
-  402: 'request',
-  403: 'request',
-  407: 'request',
-  408: 'request',
-  409: 'push',
-  410: 'request',
-  480: 'push',
-  500: 'request',
-  501: 'request',
-  502: 'request',
-  503: 'request',
-  504: 'push',
-  580: 'push',
-  600: 'request',
-  601: 'request',
-  602: 'request',
-  603: 'request',
-  604: 'request',
-  605: 'request',
-  606: 'request',
-  607: 'request',
-  608: 'request',
-  609: 'push',
-  610: 'request',
-  611: 'request',
-  612: 'request',
-  613: 'request',
-  614: 'request',
-  700: 'request',
-  701: 'request',
-  702: 'request',
-  703: 'request',
-  704: 'request',
-  705: 'push',
-  706: 'request',
-  707: 'request',
-  708: 'request',
-  709: 'request',
-  710: 'push',
-  800: 'request',
-  801: 'request',
-  950: 'request',
-  951: 'request',
-  952: 'request',
-  953: 'request',
-  954: 'request',
-};
+const classes: Record<number, RecordClass> = {};
+
+function classify(name: RecordClass, types: readonly number[]): void {
+  for (const type of types) classes[type] = name;
+}
+
+classify('control', [
+  1, 2, 3, 4, 5, 240, 241, 242, 243, 245, 246, 247, 304, 305,
+]);
+
+classify('push', [
+  111, 209, 244, 302, 409, 480, 504, 580, 609, 705, 710,
+]);
+
+classify('reply', [
+  303,
+]);
+
+classify('request', [
+  100, 101, 102, 103, 104, 105, 106, 107, 108, 109, 110, 112, 113, 114, 200, 202, 203, 204, 207, 208, 210, 211, 212,
+  213, 214, 215, 216, 217, 300, 301, 400, 401, 402, 403, 407, 408, 410, 500, 501, 502, 503, 600, 601, 602, 603, 604,
+  605, 606, 607, 608, 610, 611, 612, 613, 614, 700, 701, 702, 703, 704, 706, 707, 708, 709, 800, 801, 950, 951, 952,
+  953, 954,
+]);
 
 /** Returns the class of a type of records, undefined for an unknown or reserved one. */
 export function recordClass(type: number): RecordClass | undefined {

@@ -102,10 +102,10 @@ export interface RpcFile {
 }
 
 export function writeRpcFile(w: Writer, v: RpcFile): void {
-  w.field('index', '').u32(v.index);
+  w.field('index').u32(v.index);
   w.bool(v.isBody);
   w.uuid(v.id);
-  w.field('size', '').u64(v.size);
+  w.field('size').u64(v.size);
 }
 
 export function readRpcFile(r: Reader): RpcFile {
@@ -127,7 +127,7 @@ export interface RpcNoteGiveUp {
 
 export function writeRpcNoteGiveUp(w: Writer, v: RpcNoteGiveUp): void {
   w.uuid(v.callId);
-  w.field('reason', '').u8(w.known(v.reason, RpcCallerReason));
+  w.field('reason').u8(w.known(v.reason, RpcCallerReason));
 }
 
 export function readRpcNoteGiveUp(r: Reader): RpcNoteGiveUp {
@@ -187,7 +187,7 @@ export interface RpcSignalStop {
 
 export function writeRpcSignalStop(w: Writer, v: RpcSignalStop): void {
   w.uuid(v.callId);
-  w.field('reason', '').u8(w.known(v.reason, RpcStopReason));
+  w.field('reason').u8(w.known(v.reason, RpcStopReason));
 }
 
 export function readRpcSignalStop(r: Reader): RpcSignalStop {
@@ -207,7 +207,7 @@ export interface RpcSignalOutcome {
 
 export function writeRpcSignalOutcome(w: Writer, v: RpcSignalOutcome): void {
   w.uuid(v.callId);
-  w.field('status', '').u8(w.known(v.status, RpcCancelStatus));
+  w.field('status').u8(w.known(v.status, RpcCancelStatus));
 }
 
 export function readRpcSignalOutcome(r: Reader): RpcSignalOutcome {
@@ -447,7 +447,7 @@ export interface RpcResponse {
 
 function writeRpcResponse(w: Writer, v: RpcResponse): void {
   w.uuid(v.callId);
-  w.field('sequence', '').u64(v.sequence);
+  w.field('sequence').u64(v.sequence);
   w.bool(v.last);
   w.field('body', 'rpc_response_body_max').bytes(v.body, rpcResponseBodyMax);
   if (v.files !== undefined) {

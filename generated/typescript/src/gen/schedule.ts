@@ -54,7 +54,7 @@ export interface ScheduleEntry {
 export function writeScheduleEntry(w: Writer, v: ScheduleEntry): void {
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('cron', 'schedule_cron_bytes_max').text(v.cron, scheduleCronBytesMax);
-  w.field('mode', '').u8(w.known(v.mode, ScheduleDeliveryMode));
+  w.field('mode').u8(w.known(v.mode, ScheduleDeliveryMode));
   w.field('payload', 'schedule_entry_bytes_max').bytes(v.payload, scheduleEntryBytesMax);
 }
 
@@ -100,10 +100,10 @@ export function writeScheduleInfo(w: Writer, v: ScheduleInfo): void {
     w.field('queue', 'route_bytes_max').text(v.queue, routeBytesMax);
   }
   if (w.flag(v.missed)) {
-    w.field('missed', '').u8(w.known(v.missed, ScheduleMissedPolicy));
+    w.field('missed').u8(w.known(v.missed, ScheduleMissedPolicy));
   }
-  w.field('misses', '').u64(v.misses);
-  w.field('next_at', '').u64(v.nextAt);
+  w.field('misses').u64(v.misses);
+  w.field('next_at').u64(v.nextAt);
 }
 
 export function readScheduleInfo(r: Reader): ScheduleInfo {
@@ -137,7 +137,7 @@ export interface ScheduleCreateRequest {
 function writeScheduleCreateRequest(w: Writer, v: ScheduleCreateRequest): void {
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('cron', 'schedule_cron_bytes_max').text(v.cron, scheduleCronBytesMax);
-  w.field('mode', '').u8(w.known(v.mode, ScheduleDeliveryMode));
+  w.field('mode').u8(w.known(v.mode, ScheduleDeliveryMode));
   w.field('payload', 'schedule_entry_bytes_max').bytes(v.payload, scheduleEntryBytesMax);
 }
 
@@ -213,7 +213,7 @@ export interface ScheduleListRequest {
 function writeScheduleListRequest(w: Writer, v: ScheduleListRequest): void {
   if (v.offset !== undefined || v.limit !== undefined) {
     if (w.flag(v.offset)) {
-      w.field('offset', '').u64(v.offset);
+      w.field('offset').u64(v.offset);
     }
   }
   if (v.limit !== undefined) {
@@ -242,7 +242,7 @@ export interface ScheduleListReply {
 
 function writeScheduleListReply(w: Writer, v: ScheduleListReply): void {
   w.u8(0);
-  w.field('total', '').u64(v.total);
+  w.field('total').u64(v.total);
   w.field('entries', 'schedule_list_page_max', 'reply_value_max');
   w.list(v.entries, scheduleListPageMax, replyValueMax, writeScheduleEntry, true);
 }
@@ -284,7 +284,7 @@ export interface ScheduleSubscribeReply {
 function writeScheduleSubscribeReply(w: Writer, v: ScheduleSubscribeReply): void {
   w.u8(0);
   w.u8(1);
-  w.field('subscription_id', '').u64(w.nonZero(v.subscriptionId));
+  w.field('subscription_id').u64(w.nonZero(v.subscriptionId));
 }
 
 function readScheduleSubscribeReply(r: Reader): ScheduleSubscribeReply {
@@ -461,7 +461,7 @@ function writeScheduleDefineRequest(w: Writer, v: ScheduleDefineRequest): void {
     w.field('queue', 'route_bytes_max').text(v.queue, routeBytesMax);
   }
   if (w.flag(v.missed)) {
-    w.field('missed', '').u8(w.known(v.missed, ScheduleMissedPolicy));
+    w.field('missed').u8(w.known(v.missed, ScheduleMissedPolicy));
   }
   if (w.flag(v.timeZone)) {
     w.field('time_zone', 'schedule_cron_bytes_max').text(v.timeZone, scheduleCronBytesMax);
@@ -498,7 +498,7 @@ export interface ScheduleDefineReply {
 
 function writeScheduleDefineReply(w: Writer, v: ScheduleDefineReply): void {
   w.u8(0);
-  w.field('next_at', '').u64(v.nextAt);
+  w.field('next_at').u64(v.nextAt);
   w.field('warning', 'schedule_cron_bytes_max').text(v.warning, scheduleCronBytesMax);
 }
 
@@ -571,7 +571,7 @@ export interface ScheduleNotify {
 }
 
 function writeScheduleNotify(w: Writer, v: ScheduleNotify): void {
-  w.field('subscription_id', '').u64(v.subscriptionId);
+  w.field('subscription_id').u64(v.subscriptionId);
   w.field('concrete_route', 'route_bytes_max').text(v.concreteRoute, routeBytesMax);
   w.field('payload', 'record_value_max').bytes(v.payload, recordValueMax);
 }
@@ -599,9 +599,9 @@ export interface ScheduleDue {
 }
 
 function writeScheduleDue(w: Writer, v: ScheduleDue): void {
-  w.field('subscription_id', '').u64(v.subscriptionId);
+  w.field('subscription_id').u64(v.subscriptionId);
   w.field('concrete_route', 'route_bytes_max').text(v.concreteRoute, routeBytesMax);
-  w.field('due_at', '').u64(v.dueAt);
+  w.field('due_at').u64(v.dueAt);
   w.field('payload', 'record_value_max').bytes(v.payload, recordValueMax);
 }
 

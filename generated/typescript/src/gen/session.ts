@@ -89,10 +89,10 @@ export interface LifecycleHello {
 
 export function writeLifecycleHello(w: Writer, v: LifecycleHello): void {
   w.uuid(v.brokerLifetimeId);
-  w.field('session_incarnation', '').u64(w.nonZero(v.sessionIncarnation));
-  w.field('max_frame_bytes', '').u32(v.maxFrameBytes);
-  w.field('heartbeat_ms', '').u32(v.heartbeatMs);
-  w.field('spec_fingerprint', '').u64(v.specFingerprint);
+  w.field('session_incarnation').u64(w.nonZero(v.sessionIncarnation));
+  w.field('max_frame_bytes').u32(v.maxFrameBytes);
+  w.field('heartbeat_ms').u32(v.heartbeatMs);
+  w.field('spec_fingerprint').u64(v.specFingerprint);
 }
 
 export function readLifecycleHello(r: Reader): LifecycleHello {
@@ -132,7 +132,7 @@ export interface Correlate {
 }
 
 function writeCorrelate(w: Writer, v: Correlate): void {
-  w.field('id', '').u64(w.nonZero(v.id));
+  w.field('id').u64(w.nonZero(v.id));
 }
 
 function readCorrelate(r: Reader): Correlate {
@@ -150,7 +150,7 @@ export interface Correlated {
 }
 
 function writeCorrelated(w: Writer, v: Correlated): void {
-  w.field('id', '').u64(w.nonZero(v.id));
+  w.field('id').u64(w.nonZero(v.id));
 }
 
 function readCorrelated(r: Reader): Correlated {
@@ -172,8 +172,8 @@ export interface ServerHello {
 }
 
 function writeServerHello(w: Writer, v: ServerHello): void {
-  w.field('version', '').u16(v.version);
-  w.field('capabilities', '').u32(v.capabilities);
+  w.field('version').u16(v.version);
+  w.field('capabilities').u32(v.capabilities);
   if (w.announced((v.capabilities & Capability.lifecycle) !== 0, v.lifecycle)) {
     w.field('lifecycle', 'hello_ext_max').part(2, helloExtMax, writeLifecycleHello, v.lifecycle);
   }
@@ -220,10 +220,10 @@ export interface ClientHello {
 }
 
 function writeClientHello(w: Writer, v: ClientHello): void {
-  w.field('capabilities', '').u32(v.capabilities);
+  w.field('capabilities').u32(v.capabilities);
   w.field('sdk_name', 'sdk_name_max').text(v.sdkName, sdkNameMax);
   w.field('sdk_version', 'sdk_version_max').text(v.sdkVersion, sdkVersionMax);
-  w.field('spec_fingerprint', '').u64(v.specFingerprint);
+  w.field('spec_fingerprint').u64(v.specFingerprint);
 }
 
 function readClientHello(r: Reader): ClientHello {
@@ -244,7 +244,7 @@ export interface Ping {
 }
 
 function writePing(w: Writer, v: Ping): void {
-  w.field('nonce', '').u64(v.nonce);
+  w.field('nonce').u64(v.nonce);
 }
 
 function readPing(r: Reader): Ping {
@@ -262,7 +262,7 @@ export interface Pong {
 }
 
 function writePong(w: Writer, v: Pong): void {
-  w.field('nonce', '').u64(v.nonce);
+  w.field('nonce').u64(v.nonce);
 }
 
 function readPong(r: Reader): Pong {
@@ -284,8 +284,8 @@ export interface Goaway {
 }
 
 function writeGoaway(w: Writer, v: Goaway): void {
-  w.field('grace_ms', '').u32(v.graceMs);
-  w.field('code', '').u32(v.code);
+  w.field('grace_ms').u32(v.graceMs);
+  w.field('code').u32(v.code);
   w.field('reason', 'reason_text_max').text(cutText(v.reason, reasonTextMax), reasonTextMax);
 }
 
@@ -314,10 +314,10 @@ export interface SubEnded {
 }
 
 function writeSubEnded(w: Writer, v: SubEnded): void {
-  w.field('domain', '').u8(v.domain);
-  w.field('subscription_id', '').u64(v.subscriptionId);
-  w.field('code', '').u32(v.code);
-  w.field('dropped', '').u64(v.dropped);
+  w.field('domain').u8(v.domain);
+  w.field('subscription_id').u64(v.subscriptionId);
+  w.field('code').u32(v.code);
+  w.field('dropped').u64(v.dropped);
   w.field('reason', 'reason_text_max').text(cutText(v.reason, reasonTextMax), reasonTextMax);
 }
 
@@ -340,7 +340,7 @@ export interface Cancel {
 }
 
 function writeCancel(w: Writer, v: Cancel): void {
-  w.field('correlation_id', '').u64(v.correlationId);
+  w.field('correlation_id').u64(v.correlationId);
 }
 
 function readCancel(r: Reader): Cancel {
@@ -360,8 +360,8 @@ export interface Cancelled {
 }
 
 function writeCancelled(w: Writer, v: Cancelled): void {
-  w.field('correlation_id', '').u64(v.correlationId);
-  w.field('outcome', '').u8(w.known(v.outcome, CancelOutcome));
+  w.field('correlation_id').u64(v.correlationId);
+  w.field('outcome').u8(w.known(v.outcome, CancelOutcome));
 }
 
 function readCancelled(r: Reader): Cancelled {
@@ -380,7 +380,7 @@ export interface Parked {
 }
 
 function writeParked(w: Writer, v: Parked): void {
-  w.field('correlation_id', '').u64(v.correlationId);
+  w.field('correlation_id').u64(v.correlationId);
 }
 
 function readParked(r: Reader): Parked {

@@ -50,18 +50,18 @@ export interface StreamEntry {
 }
 
 export function writeStreamEntry(w: Writer, v: StreamEntry): void {
-  w.field('resource_offset', '').u64(v.resourceOffset);
+  w.field('resource_offset').u64(v.resourceOffset);
   if (w.flag(v.areaOffset)) {
-    w.field('area_offset', '').u64(v.areaOffset);
+    w.field('area_offset').u64(v.areaOffset);
   }
   if (w.flag(v.realmOffset)) {
-    w.field('realm_offset', '').u64(v.realmOffset);
+    w.field('realm_offset').u64(v.realmOffset);
   }
   w.field('body', 'record_value_max').bytes(v.body, recordValueMax);
   if (w.flag(v.metadata)) {
     w.field('metadata', 'record_value_max').bytes(v.metadata, recordValueMax);
   }
-  w.field('created_at', '').u64(v.createdAt);
+  w.field('created_at').u64(v.createdAt);
 }
 
 export function readStreamEntry(r: Reader): StreamEntry {
@@ -111,12 +111,12 @@ export function writeStreamPage(w: Writer, v: StreamPage): void {
   w.field('items', 'stream_read_items_max', 'record_value_max');
   w.u32(v.items.length);
   w.list(v.items, streamReadItemsMax, recordValueMax, writeStreamPageItem);
-  w.field('last_resource', '').u64(v.lastResource);
+  w.field('last_resource').u64(v.lastResource);
   if (w.flag(v.lastArea)) {
-    w.field('last_area', '').u64(v.lastArea);
+    w.field('last_area').u64(v.lastArea);
   }
   if (w.flag(v.lastRealm)) {
-    w.field('last_realm', '').u64(v.lastRealm);
+    w.field('last_realm').u64(v.lastRealm);
   }
   w.bool(v.hasMore);
 }
@@ -149,21 +149,21 @@ export interface StreamGlobalEntry {
 }
 
 export function writeStreamGlobalEntry(w: Writer, v: StreamGlobalEntry): void {
-  w.field('resource_offset', '').u64(v.resourceOffset);
+  w.field('resource_offset').u64(v.resourceOffset);
   if (w.flag(v.areaOffset)) {
-    w.field('area_offset', '').u64(v.areaOffset);
+    w.field('area_offset').u64(v.areaOffset);
   }
   if (w.flag(v.realmOffset)) {
-    w.field('realm_offset', '').u64(v.realmOffset);
+    w.field('realm_offset').u64(v.realmOffset);
   }
   if (w.flag(v.globalOffset)) {
-    w.field('global_offset', '').u64(v.globalOffset);
+    w.field('global_offset').u64(v.globalOffset);
   }
   w.field('body', 'record_value_max').bytes(v.body, recordValueMax);
   if (w.flag(v.metadata)) {
     w.field('metadata', 'record_value_max').bytes(v.metadata, recordValueMax);
   }
-  w.field('created_at', '').u64(v.createdAt);
+  w.field('created_at').u64(v.createdAt);
 }
 
 export function readStreamGlobalEntry(r: Reader): StreamGlobalEntry {
@@ -220,22 +220,22 @@ export function writeStreamGlobalPage(w: Writer, v: StreamGlobalPage): void {
   w.field('items', 'stream_read_items_max', 'record_value_max');
   w.u32(v.items.length);
   w.list(v.items, streamReadItemsMax, recordValueMax, writeStreamGlobalPageItem);
-  w.field('last_resource', '').u64(v.lastResource);
+  w.field('last_resource').u64(v.lastResource);
   if (w.flag(v.lastArea)) {
-    w.field('last_area', '').u64(v.lastArea);
+    w.field('last_area').u64(v.lastArea);
   }
   if (w.flag(v.lastRealm)) {
-    w.field('last_realm', '').u64(v.lastRealm);
+    w.field('last_realm').u64(v.lastRealm);
   }
   if (w.flag(v.lastGlobal)) {
-    w.field('last_global', '').u64(v.lastGlobal);
+    w.field('last_global').u64(v.lastGlobal);
   }
   w.bool(v.hasMore);
   if (w.flag(v.fingerprint)) {
-    w.field('fingerprint', '').u64(v.fingerprint);
+    w.field('fingerprint').u64(v.fingerprint);
   }
   if (w.flag(v.watermark)) {
-    w.field('watermark', '').u64(v.watermark);
+    w.field('watermark').u64(v.watermark);
   }
 }
 
@@ -273,19 +273,19 @@ export interface StreamMetadata {
 
 export function writeStreamMetadata(w: Writer, v: StreamMetadata): void {
   if (w.flag(v.first)) {
-    w.field('first', '').u64(v.first);
+    w.field('first').u64(v.first);
   }
   if (w.flag(v.last)) {
-    w.field('last', '').u64(v.last);
+    w.field('last').u64(v.last);
   }
-  w.field('record_count', '').u64(v.recordCount);
-  w.field('max_batch_events', '').u64(v.maxBatchEvents);
-  w.field('max_batch_bytes', '').u64(v.maxBatchBytes);
+  w.field('record_count').u64(v.recordCount);
+  w.field('max_batch_events').u64(v.maxBatchEvents);
+  w.field('max_batch_bytes').u64(v.maxBatchBytes);
   if (w.flag(v.ttlSeconds)) {
-    w.field('ttl_seconds', '').u64(v.ttlSeconds);
+    w.field('ttl_seconds').u64(v.ttlSeconds);
   }
-  w.field('area_watermark', '').u64(v.areaWatermark);
-  w.field('realm_watermark', '').u64(v.realmWatermark);
+  w.field('area_watermark').u64(v.areaWatermark);
+  w.field('realm_watermark').u64(v.realmWatermark);
 }
 
 export function readStreamMetadata(r: Reader): StreamMetadata {
@@ -381,13 +381,13 @@ export interface StreamFetchedRecord {
 
 export function writeStreamFetchedRecord(w: Writer, v: StreamFetchedRecord): void {
   w.field('concrete_route', 'route_bytes_max').text(v.concreteRoute, routeBytesMax);
-  w.field('resource_offset', '').u64(v.resourceOffset);
-  w.field('area_offset', '').u64(v.areaOffset);
-  w.field('realm_offset', '').u64(v.realmOffset);
+  w.field('resource_offset').u64(v.resourceOffset);
+  w.field('area_offset').u64(v.areaOffset);
+  w.field('realm_offset').u64(v.realmOffset);
   if (w.flag(v.globalOffset)) {
-    w.field('global_offset', '').u64(v.globalOffset);
+    w.field('global_offset').u64(v.globalOffset);
   }
-  w.field('created_at', '').u64(v.createdAt);
+  w.field('created_at').u64(v.createdAt);
   w.field('body', 'record_value_max').bytes(v.body, recordValueMax);
   w.field('metadata', 'record_value_max').bytes(v.metadata, recordValueMax);
 }
@@ -417,10 +417,10 @@ export interface StreamFile {
 }
 
 export function writeStreamFile(w: Writer, v: StreamFile): void {
-  w.field('index', '').u32(v.index);
+  w.field('index').u32(v.index);
   w.bool(v.isBody);
   w.uuid(v.id);
-  w.field('size', '').u64(v.size);
+  w.field('size').u64(v.size);
 }
 
 export function readStreamFile(r: Reader): StreamFile {
@@ -457,8 +457,8 @@ export interface StreamItemContentSkipped {
 }
 
 export function writeStreamItemContentSkipped(w: Writer, v: StreamItemContentSkipped): void {
-  w.field('offset', '').u64(v.offset);
-  w.field('reason', '').u8(v.reason);
+  w.field('offset').u64(v.offset);
+  w.field('reason').u8(v.reason);
 }
 
 export function readStreamItemContentSkipped(r: Reader): StreamItemContentSkipped {
@@ -479,9 +479,9 @@ export interface StreamItemContentSkippedRange {
 }
 
 export function writeStreamItemContentSkippedRange(w: Writer, v: StreamItemContentSkippedRange): void {
-  w.field('first', '').u64(v.first);
-  w.field('last', '').u64(v.last);
-  w.field('reason', '').u8(v.reason);
+  w.field('first').u64(v.first);
+  w.field('last').u64(v.last);
+  w.field('reason').u8(v.reason);
 }
 
 export function readStreamItemContentSkippedRange(r: Reader): StreamItemContentSkippedRange {
@@ -546,8 +546,8 @@ export interface StreamGlobalItemContentSkipped {
 }
 
 export function writeStreamGlobalItemContentSkipped(w: Writer, v: StreamGlobalItemContentSkipped): void {
-  w.field('offset', '').u64(v.offset);
-  w.field('reason', '').u8(v.reason);
+  w.field('offset').u64(v.offset);
+  w.field('reason').u8(v.reason);
 }
 
 export function readStreamGlobalItemContentSkipped(r: Reader): StreamGlobalItemContentSkipped {
@@ -568,9 +568,9 @@ export interface StreamGlobalItemContentSkippedRange {
 }
 
 export function writeStreamGlobalItemContentSkippedRange(w: Writer, v: StreamGlobalItemContentSkippedRange): void {
-  w.field('first', '').u64(v.first);
-  w.field('last', '').u64(v.last);
-  w.field('reason', '').u8(v.reason);
+  w.field('first').u64(v.first);
+  w.field('last').u64(v.last);
+  w.field('reason').u8(v.reason);
 }
 
 export function readStreamGlobalItemContentSkippedRange(r: Reader): StreamGlobalItemContentSkippedRange {
@@ -746,7 +746,7 @@ export interface StreamBeginReply {
 
 function writeStreamBeginReply(w: Writer, v: StreamBeginReply): void {
   w.u8(0);
-  w.field('append_session', '').u64(v.appendSession);
+  w.field('append_session').u64(v.appendSession);
   w.field('data', 'reply_value_max').bytes(v.data, replyValueMax);
 }
 
@@ -777,8 +777,8 @@ export interface StreamAppendRequest {
 }
 
 function writeStreamAppendRequest(w: Writer, v: StreamAppendRequest): void {
-  w.field('append_session', '').u64(v.appendSession);
-  w.field('expected_offset', '').u64(v.expectedOffset);
+  w.field('append_session').u64(v.appendSession);
+  w.field('expected_offset').u64(v.expectedOffset);
   w.field('body', 'record_value_max').bytes(v.body, recordValueMax);
   if (w.flag(v.metadata)) {
     w.field('metadata', 'record_value_max').bytes(v.metadata, recordValueMax);
@@ -817,7 +817,7 @@ export interface StreamAppendReply {
 function writeStreamAppendReply(w: Writer, v: StreamAppendReply): void {
   w.u8(0);
   w.u32(8);
-  w.field('assigned_offset', '').u64(v.assignedOffset);
+  w.field('assigned_offset').u64(v.assignedOffset);
 }
 
 function readStreamAppendReply(r: Reader): StreamAppendReply {
@@ -839,7 +839,7 @@ export interface StreamCommitRequest {
 }
 
 function writeStreamCommitRequest(w: Writer, v: StreamCommitRequest): void {
-  w.field('append_session', '').u64(v.appendSession);
+  w.field('append_session').u64(v.appendSession);
   w.bool(v.sync);
 }
 
@@ -879,7 +879,7 @@ export interface StreamRollbackRequest {
 }
 
 function writeStreamRollbackRequest(w: Writer, v: StreamRollbackRequest): void {
-  w.field('append_session', '').u64(v.appendSession);
+  w.field('append_session').u64(v.appendSession);
 }
 
 function readStreamRollbackRequest(r: Reader): StreamRollbackRequest {
@@ -926,22 +926,22 @@ export interface StreamReadRequest {
 
 function writeStreamReadRequest(w: Writer, v: StreamReadRequest): void {
   w.field('selector', 'route_bytes_max').text(v.selector, routeBytesMax);
-  w.field('from_offset', '').u64(v.fromOffset);
+  w.field('from_offset').u64(v.fromOffset);
   w.field('limit', 'stream_read_items_max').u64(v.limit);
   if (w.flag(v.maxBytes)) {
-    w.field('max_bytes', '').u64(v.maxBytes);
+    w.field('max_bytes').u64(v.maxBytes);
   }
   if (w.flag(v.filter)) {
     w.field('filter', 'stream_filter_bytes_max').bytes(v.filter, streamFilterBytesMax);
   }
   if (v.fingerprint !== undefined || v.watermark !== undefined) {
     if (w.flag(v.fingerprint)) {
-      w.field('fingerprint', '').u64(v.fingerprint);
+      w.field('fingerprint').u64(v.fingerprint);
     }
   }
   if (v.watermark !== undefined) {
     if (w.flag(v.watermark)) {
-      w.field('watermark', '').u64(v.watermark);
+      w.field('watermark').u64(v.watermark);
     }
   }
 }
@@ -1012,22 +1012,22 @@ export interface StreamReadGlobalRequest {
 
 function writeStreamReadGlobalRequest(w: Writer, v: StreamReadGlobalRequest): void {
   w.field('selector', 'route_bytes_max').text(v.selector, routeBytesMax);
-  w.field('from_offset', '').u64(v.fromOffset);
+  w.field('from_offset').u64(v.fromOffset);
   w.field('limit', 'stream_read_items_max').u64(v.limit);
   if (w.flag(v.maxBytes)) {
-    w.field('max_bytes', '').u64(v.maxBytes);
+    w.field('max_bytes').u64(v.maxBytes);
   }
   if (w.flag(v.filter)) {
     w.field('filter', 'stream_filter_bytes_max').bytes(v.filter, streamFilterBytesMax);
   }
   if (v.fingerprint !== undefined || v.watermark !== undefined) {
     if (w.flag(v.fingerprint)) {
-      w.field('fingerprint', '').u64(v.fingerprint);
+      w.field('fingerprint').u64(v.fingerprint);
     }
   }
   if (v.watermark !== undefined) {
     if (w.flag(v.watermark)) {
-      w.field('watermark', '').u64(v.watermark);
+      w.field('watermark').u64(v.watermark);
     }
   }
 }
@@ -1197,7 +1197,7 @@ export interface StreamSubscribeReply {
 function writeStreamSubscribeReply(w: Writer, v: StreamSubscribeReply): void {
   w.u8(0);
   w.u8(1);
-  w.field('subscription_id', '').u64(w.nonZero(v.subscriptionId));
+  w.field('subscription_id').u64(w.nonZero(v.subscriptionId));
 }
 
 function readStreamSubscribeReply(r: Reader): StreamSubscribeReply {
@@ -1270,7 +1270,7 @@ function writeStreamAppendBatchRequest(w: Writer, v: StreamAppendBatchRequest): 
   w.u32(v.records.length);
   w.list(v.records, streamAppendRecordsMax, recordValueMax, writeStreamNewRecord);
   if (w.flag(v.expectedOffset)) {
-    w.field('expected_offset', '').u64(v.expectedOffset);
+    w.field('expected_offset').u64(v.expectedOffset);
   }
   w.bool(v.sync);
   w.field('wait', 'writer_wait_ms_max').u32(v.wait);
@@ -1304,7 +1304,7 @@ export interface StreamAppendBatchReply {
 
 function writeStreamAppendBatchReply(w: Writer, v: StreamAppendBatchReply): void {
   w.u8(0);
-  w.field('first_offset', '').u64(v.firstOffset);
+  w.field('first_offset').u64(v.firstOffset);
 }
 
 function readStreamAppendBatchReply(r: Reader): StreamAppendBatchReply {
@@ -1340,9 +1340,9 @@ export interface StreamFetchRequest {
 
 function writeStreamFetchRequest(w: Writer, v: StreamFetchRequest): void {
   w.field('selector', 'route_bytes_max').text(v.selector, routeBytesMax);
-  w.field('position', '').u64(v.position);
+  w.field('position').u64(v.position);
   if (w.flag(v.until)) {
-    w.field('until', '').u64(v.until);
+    w.field('until').u64(v.until);
   }
   w.field('limit', 'stream_read_items_max').u32(w.range(v.limit, 1, Infinity));
   if (w.flag(v.filter)) {
@@ -1350,9 +1350,9 @@ function writeStreamFetchRequest(w: Writer, v: StreamFetchRequest): void {
   }
   w.field('wait', 'stream_fetch_wait_ms_max').u32(v.wait);
   if (w.flag(v.dataId)) {
-    w.field('data_id', '').u64(v.dataId);
+    w.field('data_id').u64(v.dataId);
   }
-  w.field('known_end', '').u64(v.knownEnd);
+  w.field('known_end').u64(v.knownEnd);
   w.bool(v.failOnRemoved);
 }
 
@@ -1390,10 +1390,10 @@ export interface StreamFetchReply {
 
 function writeStreamFetchReply(w: Writer, v: StreamFetchReply): void {
   w.u8(0);
-  w.field('data_id', '').u64(w.nonZero(v.dataId));
-  w.field('next', '').u64(v.next);
-  w.field('end', '').u64(v.end);
-  w.field('removed', '').u64(v.removed);
+  w.field('data_id').u64(w.nonZero(v.dataId));
+  w.field('next').u64(v.next);
+  w.field('end').u64(v.end);
+  w.field('removed').u64(v.removed);
   w.field('records', 'stream_read_items_max', 'reply_value_max');
   w.u32(v.records.length);
   w.list(v.records, streamReadItemsMax, replyValueMax, writeStreamFetchedRecord);
@@ -1486,8 +1486,8 @@ export interface StreamBeginWaitReply {
 
 function writeStreamBeginWaitReply(w: Writer, v: StreamBeginWaitReply): void {
   w.u8(0);
-  w.field('append_session', '').u64(v.appendSession);
-  w.field('next_offset', '').u64(v.nextOffset);
+  w.field('append_session').u64(v.appendSession);
+  w.field('next_offset').u64(v.nextOffset);
 }
 
 function readStreamBeginWaitReply(r: Reader): StreamBeginWaitReply {
@@ -1511,7 +1511,7 @@ export interface StreamLocateRequest {
 function writeStreamLocateRequest(w: Writer, v: StreamLocateRequest): void {
   w.field('selector', 'route_bytes_max').text(v.selector, routeBytesMax);
   if (w.flag(v.since)) {
-    w.field('since', '').u64(v.since);
+    w.field('since').u64(v.since);
   }
 }
 
@@ -1534,8 +1534,8 @@ export interface StreamLocateReply {
 
 function writeStreamLocateReply(w: Writer, v: StreamLocateReply): void {
   w.u8(0);
-  w.field('position', '').u64(v.position);
-  w.field('data_id', '').u64(w.nonZero(v.dataId));
+  w.field('position').u64(v.position);
+  w.field('data_id').u64(w.nonZero(v.dataId));
 }
 
 function readStreamLocateReply(r: Reader): StreamLocateReply {
@@ -1559,7 +1559,7 @@ export interface StreamNotify {
 }
 
 function writeStreamNotify(w: Writer, v: StreamNotify): void {
-  w.field('subscription_id', '').u64(v.subscriptionId);
+  w.field('subscription_id').u64(v.subscriptionId);
   w.field('concrete_route', 'route_bytes_max').text(v.concreteRoute, routeBytesMax);
   w.field('json', 'stream_notify_bytes_max').text(v.json, streamNotifyBytesMax);
 }

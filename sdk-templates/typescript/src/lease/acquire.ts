@@ -1,12 +1,11 @@
 import { orAbort, sleep } from '../base/clock.js';
 import { FitzError } from '../base/error.js';
 import { expiry } from '../base/expiry.js';
-import { codeOf, failure, isUnsent, leaseLost, named, refused } from '../base/failures.js';
+import { codeOf, failure, isUnsent, leaseLost, named, ownRefusal } from '../base/failures.js';
 import type { Engine } from '../core/engine.js';
 import type { Session } from '../core/session.js';
 import { leaseWaitSecsMax } from '../gen/bounds.js';
 import { releaseTimeoutMs, retryBackoff } from '../gen/defaults.js';
-import { refusals } from '../gen/errors.js';
 import { type LeaseAcquireReply, LeaseGrantKind, leaseAcquire, leaseRelease, leaseRenew } from '../gen/lease.js';
 import type { LeaseLostReason } from '../gen/names.js';
 import { Held, Lease } from './handle.js';
@@ -165,10 +164,4 @@ export function lostBy(error: unknown): LeaseLostReason | undefined {
       return 'expired';
   }
   return undefined;
-}
-
-/** Makes a refusal that the client knows without asking (L-99). */
-export function ownRefusal(code: 'lease.held' | 'lease.timeout', text: string): FitzError {
-  const [number] = Object.entries(refusals).find(([, meaning]) => meaning.code === code) ?? [];
-  return refused(leaseAcquire, { code: Number(number), message: text }, false);
 }

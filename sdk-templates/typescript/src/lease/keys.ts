@@ -1,7 +1,7 @@
 import { Deferred, onAbort } from '../base/clock.js';
-import { failure } from '../base/failures.js';
+import { failure, ownRefusal } from '../base/failures.js';
 import type { Engine } from '../core/engine.js';
-import { type LeaseKey, ownRefusal } from './acquire.js';
+import type { LeaseKey } from './acquire.js';
 
 /** Lets a client hold or ask for each key once at a time (L-99). */
 export class Keys {
