@@ -1139,7 +1139,7 @@ function checkCommit(commit) {
 }
 
 // ../../generated/typescript/src/base/channel.ts
-var Stream = class {
+var Channel = class {
   /** When it has aborted, the reader gets its reason in place of the items that are left. */
   signal;
   #max;
@@ -1199,7 +1199,7 @@ var Stream = class {
     this.#items = items;
     this.#first = 0;
   }
-  /** Ends the stream behind the last item, with an error unless it was closed. */
+  /** Ends the channel behind the last item, with an error unless it was closed. */
   end(error) {
     if (this.#end !== void 0) return;
     this.#end = error === void 0 ? {} : { error };
@@ -1233,7 +1233,7 @@ var Stream = class {
     else this.#readers.push(reader);
     return reader.promise;
   }
-  /** Ends the stream at once. */
+  /** Ends the channel at once. */
   return() {
     this.#start = void 0;
     this.#replace([]);
@@ -1248,16 +1248,16 @@ function listen(listeners, max, overflow, begin, signal) {
   let stop = () => {
   };
   const closed = () => {
-    listeners.delete(stream);
+    listeners.delete(channel);
     stop();
   };
-  const stream = new Stream(max, overflow, closed, () => {
-    listeners.add(stream);
-    stop = onAbort(signal, () => stream.end(signal?.reason));
-    begin(stream);
+  const channel = new Channel(max, overflow, closed, () => {
+    listeners.add(channel);
+    stop = onAbort(signal, () => channel.end(signal?.reason));
+    begin(channel);
   });
-  stream.signal = signal;
-  return stream;
+  channel.signal = signal;
+  return channel;
 }
 function follow(readers, max, current, over, signal) {
   return listen(
@@ -1267,9 +1267,9 @@ function follow(readers, max, current, over, signal) {
       const [oldest2, next2, ...rest] = [...unread, ...items];
       return [{ ...next2, missed: (oldest2.missed ?? 0) + 1 }, ...rest];
     },
-    (stream) => {
-      stream.put([current()]);
-      if (over()) stream.end();
+    (channel) => {
+      channel.put([current()]);
+      if (over()) channel.end();
     },
     signal
   );
@@ -4862,7 +4862,7 @@ var LeaseWatcher = class {
   /** leave takes the watcher out of its registration, and reports whether it was in it. */
   constructor(engine, selector, buffer, leave2) {
     this.#engine = engine;
-    this.changes = new Stream(
+    this.changes = new Channel(
       buffer,
       (unread) => {
         if (leave2(this)) this.ended(subscriptionLost(selector, "overflow", 1));
@@ -5109,7 +5109,7 @@ function linkOf(engine) {
 }
 
 // ../../generated/typescript/src/base/sequence.ts
-var Sequence = class extends Stream {
+var Sequence = class extends Channel {
   #left = new AbortController();
   #asked = 0;
   // reads without an item
@@ -5360,7 +5360,7 @@ var NoticeSubscription = class {
     this.#source = source2;
     this.#merged = merged;
     const keep = (unread, items) => unread.concat(items);
-    this.#items = new Stream(buffer, keep, () => {
+    this.#items = new Channel(buffer, keep, () => {
       this.#life.abort();
       this.#leave?.();
     });
@@ -5805,7 +5805,7 @@ function chunksOf(source2) {
   }
   throw invalid("source must be an unlocked ReadableStream, an async iterable, a Blob or a Uint8Array");
 }
-var Blocks = class {
+var Content = class {
   /** The block that is being read. Reading starts at once, because Node crashes on a stream's unobserved error. */
   current;
   #chunks;
@@ -5895,7 +5895,7 @@ async function fill(transfer, { session, key: key2, pipe }, blocks) {
 function upload(engine, route, source2, signal, isBody) {
   return engine.service(Link).run("attachment.upload", route, signal, async (transfer) => {
     const { link: link2 } = transfer;
-    const blocks = new Blocks(source2);
+    const blocks = new Content(source2);
     try {
       await orAbort(blocks.current, transfer.signal);
       await link2.takeSlot(transfer, "upload", isBody);

@@ -2,17 +2,17 @@
 
 import { Deferred, nextTurn, onAbort } from './clock.js';
 
-/** Returns what a Stream has for its reader when there is no room for further items. */
+/** Returns what a Channel has for its reader when there is no room for further items. */
 export type Overflow<T> = (unread: readonly T[], items: readonly T[]) => T[];
 
 /** Items for one reader, which gets them in order and waits for those to come. It ends behind its last item. */
-export class Stream<T> implements AsyncIterableIterator<T, undefined> {
+export class Channel<T> implements AsyncIterableIterator<T, undefined> {
   /** When it has aborted, the reader gets its reason in place of the items that are left. */
   signal: AbortSignal | undefined;
   readonly #max: number;
   readonly #overflow: Overflow<T>;
   readonly #closed: () => void;
-  #start: ((stream: Stream<T>) => void) | undefined;
+  #start: ((channel: Channel<T>) => void) | undefined;
   #items: T[] = [];
   #first = 0; // index of the next item
   #readers: Deferred<IteratorResult<T, undefined>>[] = [];
@@ -20,7 +20,7 @@ export class Stream<T> implements AsyncIterableIterator<T, undefined> {
   #stopGrace: (() => void) | undefined; // while there may be more items than room
 
   /** start is called before the first item is read, closed when nothing more comes. */
-  constructor(max: number, overflow: Overflow<T>, closed: () => void, start?: (stream: Stream<T>) => void) {
+  constructor(max: number, overflow: Overflow<T>, closed: () => void, start?: (channel: Channel<T>) => void) {
     this.#max = max;
     this.#overflow = overflow;
     this.#closed = closed;
@@ -71,7 +71,7 @@ export class Stream<T> implements AsyncIterableIterator<T, undefined> {
     this.#first = 0;
   }
 
-  /** Ends the stream behind the last item, with an error unless it was closed. */
+  /** Ends the channel behind the last item, with an error unless it was closed. */
   end(error?: unknown): void {
     if (this.#end !== undefined) return;
     this.#end = error === undefined ? {} : { error };
@@ -108,7 +108,7 @@ export class Stream<T> implements AsyncIterableIterator<T, undefined> {
     return reader.promise;
   }
 
-  /** Ends the stream at once. */
+  /** Ends the channel at once. */
   return(): Promise<IteratorResult<T, undefined>> {
     this.#start = undefined;
     this.#replace([]);
@@ -121,26 +121,26 @@ export class Stream<T> implements AsyncIterableIterator<T, undefined> {
   }
 }
 
-/** Makes a stream that is one of the listeners from its first read until it is closed or the signal aborts. */
+/** Makes a channel that is one of the listeners from its first read until it is closed or the signal aborts. */
 export function listen<T>(
-  listeners: Set<Stream<T>>,
+  listeners: Set<Channel<T>>,
   max: number,
   overflow: Overflow<T>,
-  begin: (stream: Stream<T>) => void,
+  begin: (channel: Channel<T>) => void,
   signal: AbortSignal | undefined,
-): Stream<T> {
+): Channel<T> {
   let stop = (): void => {};
   const closed = (): void => {
-    listeners.delete(stream);
+    listeners.delete(channel);
     stop();
   };
-  const stream = new Stream(max, overflow, closed, () => {
-    listeners.add(stream);
-    stop = onAbort(signal, () => stream.end(signal?.reason));
-    begin(stream);
+  const channel = new Channel(max, overflow, closed, () => {
+    listeners.add(channel);
+    stop = onAbort(signal, () => channel.end(signal?.reason));
+    begin(channel);
   });
-  stream.signal = signal;
-  return stream;
+  channel.signal = signal;
+  return channel;
 }
 
 /** What a reader of a status needs to know of it. */
@@ -153,7 +153,7 @@ interface Missable {
  * many.
  */
 export function follow<T extends Missable>(
-  readers: Set<Stream<T>>,
+  readers: Set<Channel<T>>,
   max: number,
   current: () => T,
   over: () => boolean,
@@ -166,9 +166,9 @@ export function follow<T extends Missable>(
       const [oldest, next, ...rest] = [...unread, ...items] as [T, T, ...T[]];
       return [{ ...next, missed: (oldest.missed ?? 0) + 1 }, ...rest];
     },
-    (stream) => {
-      stream.put([current()]);
-      if (over()) stream.end();
+    (channel) => {
+      channel.put([current()]);
+      if (over()) channel.end();
     },
     signal,
   );

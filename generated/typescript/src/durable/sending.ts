@@ -10,7 +10,7 @@ import { encode } from '../core/session.js';
 import { queueBatchMax, queueBodyMax } from '../gen/bounds.js';
 import { type QueueEnqueueBatchRequest, type QueueEnqueueRequest, queueEnqueueBatch } from '../gen/queue.js';
 import type { Attachment } from '../transfer/attachment.js';
-import { type Cargo, mayNeedFiles, stow, whenStowed } from '../transfer/bodies.js';
+import { type Draft, mayNeedFiles, uploadLargeBodies, whenUploaded } from '../transfer/bodies.js';
 import { type Bulk, pack, sendBulk } from '../transfer/packing.js';
 import { Writes } from './levels.js';
 import { sendTraced, withHeaders } from './propagation.js';
@@ -23,7 +23,7 @@ function messagesOf(request: Sending): readonly { readonly body: Uint8Array }[] 
 }
 
 /** Describes a request that sends one message or several. */
-export function cargoOf<Q extends Sending, A>(op: Operation<Q, A>, request: Q, attachment?: Attachment): Cargo<Q> {
+export function draftOf<Q extends Sending, A>(op: Operation<Q, A>, request: Q, attachment?: Attachment): Draft<Q> {
   const { route } = request;
   const messages = messagesOf(request);
   const inlineMax = queueBodyMax - textBytes(route);
@@ -73,8 +73,8 @@ export function askSending<Q extends Sending, A>(
     const exchange = (request: Q): Promise<A> =>
       request.key === undefined ? engine.exchange(op, request, signal) : exchangeKeyed(engine, op, request, signal);
     const send = bulk === undefined ? exchange : (request: Q) => sendBulk(engine, bulk, request, signal, exchange);
-    const stowed = plain ? made : stow(engine, { ...cargoOf(op, made, attachment), ...checks }, signal);
-    const reply = await whenStowed(stowed, (request) => {
+    const uploaded = plain ? made : uploadLargeBodies(engine, { ...draftOf(op, made, attachment), ...checks }, signal);
+    const reply = await whenUploaded(uploaded, (request) => {
       if (engine.hooks?.inject === undefined) return send(request);
       return sendTraced(engine, info, (added) => send(added === undefined ? request : withHeaders(request, added)));
     });

@@ -32,8 +32,8 @@ import { KvMethods } from '../gen/kv_methods.js';
 import type { OperationName } from '../gen/names.js';
 import { kvRoutes } from '../gen/routes.js';
 import { type Attachment, checkNoAttachment } from '../transfer/attachment.js';
-import { attachmentOf, bodyOf, whenStowed } from '../transfer/bodies.js';
-import { stowValue } from './entry.js';
+import { attachmentOf, bodyOf, whenUploaded } from '../transfer/bodies.js';
+import { uploadLargeValue } from './entry.js';
 import { compare, type KvPair, KvTransaction, type Scan, type ScanOptions, scanOf } from './transaction.js';
 import { ttlOf } from './ttl.js';
 
@@ -221,8 +221,8 @@ export class KvClient extends KvMethods {
     return engine.operation(op, route, () => {
       const request = { route, key: copyOf(key, 'key'), sync: !buffered, wait: waitOf(engine), ...change() };
       if (request.verb === KvVerb.remove) checkNoAttachment(options);
-      return whenStowed(stowValue(engine, op, request, attachment, signal), (stowed) =>
-        writeOnce(engine, op, stowed, signal, (reply) => reply.version),
+      return whenUploaded(uploadLargeValue(engine, op, request, attachment, signal), (uploaded) =>
+        writeOnce(engine, op, uploaded, signal, (reply) => reply.version),
       );
     });
   }

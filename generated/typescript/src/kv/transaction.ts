@@ -20,7 +20,7 @@ import {
 import { Capability } from '../gen/session.js';
 import { type Attachment, checkAttachment } from '../transfer/attachment.js';
 import { attachmentOf, bodyFileOf, type Files, fetchBody } from '../transfer/bodies.js';
-import { stowValue } from './entry.js';
+import { uploadLargeValue } from './entry.js';
 
 /** A key with its value. */
 export interface KvPair {
@@ -100,7 +100,7 @@ export class KvTransaction {
   }
 
   #stowing(attachment?: Attachment): Prepare<KvPutRequest> {
-    return (request, signal) => stowValue(this.#transaction.session.engine, kvPut, request, attachment, signal);
+    return (request, signal) => uploadLargeValue(this.#transaction.session.engine, kvPut, request, attachment, signal);
   }
 
   /** Returns a value of a reply, and fetches it if it is large. */

@@ -12,14 +12,14 @@ import { signalOf } from '../core/unknown.js';
 import { windowOf } from '../core/window.js';
 import { type Level, levelOf } from '../durable/levels.js';
 import { injectedHeaders, withHeaders } from '../durable/propagation.js';
-import { cargoOf } from '../durable/sending.js';
+import { draftOf } from '../durable/sending.js';
 import { queueKeyMs } from '../gen/bounds.js';
 import { CommitLevel, commitSync } from '../gen/commit.js';
 import { outboxBytes, outboxMessages, retryBackoff } from '../gen/defaults.js';
 import { encodeQueueEntry, type QueueEntry } from '../gen/queue_methods.js';
 import { Capability } from '../gen/session.js';
-import { stow } from '../transfer/bodies.js';
-import { type Batch, Batches, type Held, outboxRequest } from './outbox_batches.js';
+import { uploadLargeBodies } from '../transfer/bodies.js';
+import { type Batch, type Held, OutboxBatches, outboxRequest } from './outbox_batches.js';
 import { Reporter } from './reporter.js';
 import { type Outgoing, QueueService } from './service.js';
 
@@ -108,7 +108,7 @@ export class Outbox {
   readonly #level: CommitLevel;
   readonly #maxMessages: number;
   readonly #maxBytes: number;
-  readonly #batches: Batches;
+  readonly #batches: OutboxBatches;
   readonly #counts = { stored: 0, accepted: 0, unknown: 0, unsent: 0, dropped: 0, resent: 0 };
   readonly #life: AbortController = new AbortController(); // its reason is why the outbox has ended
   readonly #waiting: Set<() => void> = new Set(); // they look whether their condition holds
@@ -135,7 +135,7 @@ export class Outbox {
     this.#level = levelOf(level);
     this.#maxMessages = checkNumber('maxMessages', maxMessages, 1, Number.MAX_SAFE_INTEGER);
     this.#maxBytes = checkNumber('maxBytes', maxBytes, 1, Number.MAX_SAFE_INTEGER);
-    this.#batches = new Batches(route);
+    this.#batches = new OutboxBatches(route);
   }
 
   /**
@@ -377,14 +377,14 @@ export class Outbox {
   async #send(session: Session, batch: Batch, signal: AbortSignal): Promise<boolean> {
     const { clock } = this.#engine;
     const { request, doubtfulSince, large } = batch;
-    const stowed = large ? await stow(this.#engine, cargoOf(outboxRequest, request), signal) : request;
+    const uploaded = large ? await uploadLargeBodies(this.#engine, draftOf(outboxRequest, request), signal) : request;
     signal.throwIfAborted();
     if (request.sequence === 0n && clock.now() - (doubtfulSince ?? Infinity) > resendMs) {
       throw ownRefusal('queue.sequence_gap', 'the broker may have forgotten the key');
     }
     batch.doubtfulSince ??= clock.now();
     try {
-      await session.exchange(outboxRequest, stowed, signal, this.#lane);
+      await session.exchange(outboxRequest, uploaded, signal, this.#lane);
     } catch (error) {
       if (signal.aborted || !(error instanceof FitzError) || error.outcome !== 'rejected') throw error;
       batch.doubtfulSince = doubtfulSince;

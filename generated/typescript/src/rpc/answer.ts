@@ -2,7 +2,7 @@
 
 // Where the frames of an answer go: into one result, or to a loop.
 
-import { Stream } from '../base/channel.js';
+import { Channel } from '../base/channel.js';
 import { Deferred } from '../base/clock.js';
 import { sdkAnswerBytesMax, sdkFrameOverhead } from '../gen/bounds.js';
 
@@ -38,7 +38,7 @@ export class Joined implements Answer {
 }
 
 /** Frames that are bounded by their bytes, not by their number (P-42). At most one large body is unread. */
-export class Streamed extends Stream<Uint8Array> implements Answer {
+export class Streamed extends Channel<Uint8Array> implements Answer {
   #bytes = 0;
   #large: Uint8Array | undefined;
   #caughtUp: Deferred<void> | undefined;

@@ -25,7 +25,7 @@ import {
   streamRollback,
 } from '../gen/stream.js';
 import { type Attachment, checkNoAttachment } from '../transfer/attachment.js';
-import { type Cargo, type Item, mayNeedFiles, stow, whenStowed } from '../transfer/bodies.js';
+import { type Draft, type Item, mayNeedFiles, uploadLargeBodies, whenUploaded } from '../transfer/bodies.js';
 
 /** A record that is to be appended. It is copied at once, a text as UTF-8. */
 export interface StreamEntry {
@@ -61,7 +61,7 @@ export function itemOf(route: string, { body, metadata }: StreamNewRecord, attac
   return { route, body, inlineMax: streamRecordBytesMax - textBytes(route) - metadata.length, attachment };
 }
 
-function cargoOf(request: StreamAppendBatchRequest, attachment: Attachment | undefined): Cargo<typeof request> {
+function draftOf(request: StreamAppendBatchRequest, attachment: Attachment | undefined): Draft<typeof request> {
   return {
     items: request.records.map((record) => itemOf(request.route, record, attachment)),
     build: (bodies, files) => {
@@ -108,8 +108,8 @@ export function append(
     checkSubject(streamAppendBatch, route);
     if (entries.length !== 1) checkNoAttachment(options);
     const plain = !request.records.some(({ body }) => mayNeedFiles(body, attachment));
-    return whenStowed(plain ? request : stow(engine, cargoOf(request, attachment), signal), (stowed) =>
-      send(engine, stowed, signal),
+    return whenUploaded(plain ? request : uploadLargeBodies(engine, draftOf(request, attachment), signal), (uploaded) =>
+      send(engine, uploaded, signal),
     );
   });
 }

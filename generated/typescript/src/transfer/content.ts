@@ -38,7 +38,7 @@ function chunksOf(source: AttachmentSource): Chunks {
 }
 
 /** The blocks of a source. Only its real end makes a short block, so a payload that was cut never looks complete. */
-export class Blocks {
+export class Content {
   /** The block that is being read. Reading starts at once, because Node crashes on a stream's unobserved error. */
   current: Promise<Uint8Array>;
   readonly #chunks: Chunks;

@@ -12,7 +12,7 @@ import { type AttachmentCreateReply, attachmentCreate, attachmentWrite } from '.
 import { attachmentBlockBytes } from '../gen/bounds.js';
 import { contentionBackoff } from '../gen/defaults.js';
 import type { Attachment, AttachmentSource } from './attachment.js';
-import { Blocks } from './content.js';
+import { Content } from './content.js';
 import { Flow, isResumable, partOf } from './flow.js';
 import { atOnce, Link, stalled, type Transfer } from './link.js';
 
@@ -43,7 +43,7 @@ export async function create(transfer: Transfer, pipe: boolean): Promise<Created
 }
 
 /** Writes all blocks, and returns their size when the broker has answered the last one. */
-export async function fill(transfer: Transfer, { session, key, pipe }: Created, blocks: Blocks): Promise<bigint> {
+export async function fill(transfer: Transfer, { session, key, pipe }: Created, blocks: Content): Promise<bigint> {
   const flow = new Flow(transfer, session, attachmentWrite, pipe);
   try {
     for (let block = 0; ; block++) {
@@ -71,7 +71,7 @@ export function upload(
 ): Promise<Attachment> {
   return engine.service(Link).run('attachment.upload', route, signal, async (transfer) => {
     const { link } = transfer;
-    const blocks = new Blocks(source);
+    const blocks = new Content(source);
     try {
       await orAbort(blocks.current, transfer.signal); // a source that has nothing yet holds no slot
       await link.takeSlot(transfer, 'upload', isBody);
@@ -82,7 +82,7 @@ export function upload(
   });
 }
 
-async function store(transfer: Transfer, blocks: Blocks): Promise<Attachment> {
+async function store(transfer: Transfer, blocks: Content): Promise<Attachment> {
   const file = await create(transfer, false);
   try {
     return { id: file.id, size: await fill(transfer, file, blocks) };

@@ -1,4 +1,4 @@
-import { Stream } from './channel.js';
+import { Channel } from './channel.js';
 import { Deferred, orAbort, underBoth } from './clock.js';
 
 /** Hands an item to the reader, and waits until that asks for the next one. False: it has left. */
@@ -8,7 +8,7 @@ export type Emit<T> = (item: T) => Promise<boolean>;
  * What a function emits, which begins with the first read and is never ahead of the reader. Unlike a generator it ends
  * at once, and frees what it holds, when it is left during a read or when the signal aborts between two reads.
  */
-export class Sequence<T> extends Stream<T> {
+export class Sequence<T> extends Channel<T> {
   readonly #left: AbortController = new AbortController();
   #asked = 0; // reads without an item
   #resume: Deferred<boolean> | undefined; // while the function waits for a read

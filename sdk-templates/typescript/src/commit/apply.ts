@@ -23,13 +23,13 @@ import { Capability } from '../gen/session.js';
 import { itemOf as valueItem } from '../kv/entry.js';
 import { itemOf as recordItem } from '../stream/append.js';
 import type { Attachment } from '../transfer/attachment.js';
-import { type Cargo, type Item, mayNeedFiles, noBytes, stow, whenStowed } from '../transfer/bodies.js';
+import { type Draft, type Item, mayNeedFiles, noBytes, uploadLargeBodies, whenUploaded } from '../transfer/bodies.js';
 import { type Bulk, pack, sendBulk } from '../transfer/packing.js';
 
 export type Part = CommitPart & { readonly attachment?: Attachment };
 
 /** A part as it was added. `part` throws what was wrong with its arguments. */
-export interface Draft {
+export interface PartDraft {
   readonly route: string;
   readonly part: () => Part;
 }
@@ -53,7 +53,7 @@ const requestBytes = 9;
 /** Sends one COMMIT, and returns one result for each part. */
 export function applyCommit(
   engine: Engine,
-  drafts: readonly Draft[],
+  drafts: readonly PartDraft[],
   fence: (() => CommitFence) | undefined,
   signal: AbortSignal | undefined,
 ): Promise<bigint[]> {
@@ -62,8 +62,8 @@ export function applyCommit(
     const plain = !parts.some((part) => mayNeedFiles(bodyIn(part), part.attachment));
     if (plain) checkSizes(engine, drafts, parts);
     const made = { parts, fence: fence && fenceOf(fence), wait: waitOf(engine) };
-    return whenStowed(
-      plain ? made : stow(engine, cargoOf(engine, drafts, made), signal),
+    return whenUploaded(
+      plain ? made : uploadLargeBodies(engine, draftOf(engine, drafts, made), signal),
       (request: CommitApplyRequest) => {
         const send = (sent: readonly CommitPart[]): Promise<bigint[]> =>
           sendBulk(engine, bulkOf(drafts), { ...request, parts: sent }, signal, (whole) =>
@@ -80,7 +80,7 @@ export function applyCommit(
 }
 
 /** Calls a function for each part, and names the part in its error. */
-function eachPart<T>(drafts: readonly Draft[], fn: (draft: Draft, index: number) => T): T[] {
+function eachPart<T>(drafts: readonly PartDraft[], fn: (draft: PartDraft, index: number) => T): T[] {
   return drafts.map((draft, index) => {
     try {
       return fn(draft, index);
@@ -90,7 +90,7 @@ function eachPart<T>(drafts: readonly Draft[], fn: (draft: Draft, index: number)
   });
 }
 
-function partsOf(drafts: readonly Draft[]): Part[] {
+function partsOf(drafts: readonly PartDraft[]): Part[] {
   if (drafts.length === 0) throw invalid('a commit needs at least one part');
   if (drafts.length > commitPartsMax) {
     throw invalid(`a commit has at most ${commitPartsMax} parts (commit_parts_max), not ${drafts.length}`);
@@ -102,7 +102,7 @@ function partsOf(drafts: readonly Draft[]): Part[] {
   });
 }
 
-function checkSizes(engine: Engine, drafts: readonly Draft[], parts: readonly CommitPart[]): void {
+function checkSizes(engine: Engine, drafts: readonly PartDraft[], parts: readonly CommitPart[]): void {
   const w = new Writer();
   eachPart(drafts, (_, index) => writeCommitPart(w, parts[index] as CommitPart));
   const bytes = requestBytes + w.finish().length;
@@ -121,7 +121,7 @@ function itemOf(part: Part): Item {
   return { route, body: bodyIn(part), inlineMax: queueBodyMax - textBytes(route), attachment };
 }
 
-function bulkOf(drafts: readonly Draft[]): Bulk<CommitApplyRequest> {
+function bulkOf(drafts: readonly PartDraft[]): Bulk<CommitApplyRequest> {
   return {
     op,
     // An upload needs write access, which a check does not prove.
@@ -131,7 +131,7 @@ function bulkOf(drafts: readonly Draft[]): Bulk<CommitApplyRequest> {
   };
 }
 
-function cargoOf(engine: Engine, drafts: readonly Draft[], request: CommitApplyRequest): Cargo<CommitApplyRequest> {
+function draftOf(engine: Engine, drafts: readonly PartDraft[], request: CommitApplyRequest): Draft<CommitApplyRequest> {
   return {
     items: request.parts.map(itemOf),
     build: (bodies, files) => {
@@ -143,7 +143,7 @@ function cargoOf(engine: Engine, drafts: readonly Draft[], request: CommitApplyR
       checkSizes(engine, drafts, built.parts);
       pack(engine, bulkOf(drafts), built);
     },
-    blame: (error, index) => ofPart(error, index, drafts[index] as Draft),
+    blame: (error, index) => ofPart(error, index, drafts[index] as PartDraft),
   };
 }
 
@@ -159,7 +159,7 @@ function fenceOf(make: () => CommitFence): CommitFence {
   }
 }
 
-function resultsOf(drafts: readonly Draft[], verdict: CommitVerdict): bigint[] {
+function resultsOf(drafts: readonly PartDraft[], verdict: CommitVerdict): bigint[] {
   if (verdict.kind === 'committed') {
     if (verdict.results.length === drafts.length) return [...verdict.results];
     throw violation('a commit without one result for each part');
@@ -170,6 +170,6 @@ function resultsOf(drafts: readonly Draft[], verdict: CommitVerdict): bigint[] {
 }
 
 /** Returns an error that names its part. */
-function ofPart(error: FitzError, part: number, { route }: Draft): FitzError {
+function ofPart(error: FitzError, part: number, { route }: PartDraft): FitzError {
   return changed(error, { operation: op.name, route, part, text: `part ${part}: ${error.text}` });
 }

@@ -9,7 +9,7 @@ import { ttlOf } from '../kv/ttl.js';
 import type { Lease } from '../lease/handle.js';
 import { newRecordOf, type StreamEntry } from '../stream/append.js';
 import { type Attachment, checkAttachment } from '../transfer/attachment.js';
-import { applyCommit, type Draft, type Part } from './apply.js';
+import { applyCommit, type Part, type PartDraft } from './apply.js';
 
 /** Options of a commit's `insert`. */
 export interface CommitInsertOptions {
@@ -46,7 +46,7 @@ export interface CommitAppendOptions {
  * bodies are copied at once, a string as UTF-8. A commit can be applied more than once.
  */
 export class Commit {
-  readonly #drafts: Draft[] = [];
+  readonly #drafts: PartDraft[] = [];
   #fence: (() => CommitFence) | undefined;
 
   /** Sets the value of a key. The result is its new version. */

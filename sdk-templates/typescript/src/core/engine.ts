@@ -1,4 +1,4 @@
-import { follow, type Stream } from '../base/channel.js';
+import { type Channel, follow } from '../base/channel.js';
 import { type Clock, Deferred, onAbort, orAbort, sleep, underBoth } from '../base/clock.js';
 import { FitzError } from '../base/error.js';
 import { codeOf, failure, hide, invalid, isUnsent, named, overloaded } from '../base/failures.js';
@@ -67,7 +67,7 @@ export class Engine {
   readonly #addresses: readonly Target[];
   readonly #random: () => number;
   readonly #life: AbortController = new AbortController();
-  readonly #readers: Set<Stream<ConnStatus>> = new Set();
+  readonly #readers: Set<Channel<ConnStatus>> = new Set();
   readonly #waiting: Set<Deferred<void>> = new Set(); // for a session
   #status: ConnStatus = { state: 'connecting', sessions: 0 };
   #current: Session | undefined; // for new calls

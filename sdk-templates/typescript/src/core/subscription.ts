@@ -1,4 +1,4 @@
-import { type Overflow, Stream } from '../base/channel.js';
+import { Channel, type Overflow } from '../base/channel.js';
 import { onAbort, sleep } from '../base/clock.js';
 import { FitzError, type SubscriptionLostError } from '../base/error.js';
 import { checkSubject, isUnsent, subscriptionLost } from '../base/failures.js';
@@ -94,7 +94,7 @@ export class NoticeSubscription implements AsyncIterableIterator<NoticeEvent, un
   readonly #engine: Engine;
   readonly #source: Source<NoticeEvent>;
   readonly #merged: boolean;
-  readonly #items: Stream<NoticeEvent>;
+  readonly #items: Channel<NoticeEvent>;
   readonly #life: AbortController = new AbortController();
   #leave: (() => void) | undefined; // the latest registration
   #since = 0; // when that was made
@@ -107,7 +107,7 @@ export class NoticeSubscription implements AsyncIterableIterator<NoticeEvent, un
     this.#source = source;
     this.#merged = merged;
     const keep: Overflow<NoticeEvent> = (unread, items) => unread.concat(items); // offer drops the oldest
-    this.#items = new Stream(buffer, keep, () => {
+    this.#items = new Channel(buffer, keep, () => {
       this.#life.abort();
       this.#leave?.();
     });

@@ -6,7 +6,7 @@ import type { Engine } from '../core/engine.js';
 import { encode } from '../core/session.js';
 import { kvValueBytesMax } from '../gen/bounds.js';
 import type { Attachment } from '../transfer/attachment.js';
-import { type Item, mayNeedFiles, stow } from '../transfer/bodies.js';
+import { type Item, mayNeedFiles, uploadLargeBodies } from '../transfer/bodies.js';
 
 interface Pair {
   readonly route: string;
@@ -18,8 +18,8 @@ export function itemOf({ route, key, value }: Pair, attachment: Attachment | und
   return { route, body: value, inlineMax: kvValueBytesMax - textBytes(route) - key.length, attachment };
 }
 
-/** Is `stow` for a request that writes one key. */
-export function stowValue<Q extends Pair>(
+/** Is `uploadLargeBodies` for a request that writes one key. */
+export function uploadLargeValue<Q extends Pair>(
   engine: Engine,
   op: OneWay<Q>,
   request: Q,
@@ -27,7 +27,7 @@ export function stowValue<Q extends Pair>(
   signal: AbortSignal | undefined,
 ): Q | Promise<Q> {
   if (!mayNeedFiles(request.value, attachment)) return request;
-  return stow<Q>(
+  return uploadLargeBodies<Q>(
     engine,
     {
       items: [itemOf(request, attachment)],

@@ -1,4 +1,4 @@
-import { follow, listen, type Stream } from '../base/channel.js';
+import { type Channel, follow, listen } from '../base/channel.js';
 import { atMost, Deferred, onAbort, orAbort, sleep } from '../base/clock.js';
 import { FitzError, type SubscriptionLostError } from '../base/error.js';
 import { checkSubject, codeOf, failure, invalid, isTransient, named } from '../base/failures.js';
@@ -132,8 +132,8 @@ export class InventoryObserver implements AsyncDisposable {
   readonly #engine: Engine;
   readonly #options: ReturnType<typeof complete>;
   readonly #life: AbortController = new AbortController(); // its reason is why the observer has ended
-  readonly #readers: Set<Stream<ObserverStatus>> = new Set();
-  readonly #loops: Set<Stream<InventoryChange>> = new Set();
+  readonly #readers: Set<Channel<ObserverStatus>> = new Set();
+  readonly #loops: Set<Channel<InventoryChange>> = new Set();
   #wanted = new Deferred<void>(); // resolved when a listing is wanted
   readonly #waiting: Set<Deferred<void>> = new Set(); // for a listing to become the view, or for the end
   #now: ObserverStatus = {

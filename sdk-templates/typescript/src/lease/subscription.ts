@@ -1,4 +1,4 @@
-import { Stream } from '../base/channel.js';
+import { Channel } from '../base/channel.js';
 import type { SubscriptionLostError } from '../base/error.js';
 import { subscriptionLost } from '../base/failures.js';
 import type { Engine } from '../core/engine.js';
@@ -12,10 +12,10 @@ import { type LeaseChange, leaseChanges } from './list.js';
 export class Subscription<T> implements AsyncIterableIterator<T, undefined>, AsyncDisposable {
   /** What was subscribed to. */
   readonly selector: string;
-  readonly #changes: Stream<T>;
+  readonly #changes: Channel<T>;
 
   /** @internal */
-  constructor(selector: string, changes: Stream<T>) {
+  constructor(selector: string, changes: Channel<T>) {
     this.selector = selector;
     this.#changes = changes;
   }
@@ -47,13 +47,13 @@ export class Subscription<T> implements AsyncIterableIterator<T, undefined>, Asy
 /** Hands the changes of a registration to a subscription. */
 export class LeaseWatcher implements Watcher<LeaseChange> {
   readonly source: Source<LeaseChange> = leaseChanges;
-  readonly changes: Stream<LeaseChange>;
+  readonly changes: Channel<LeaseChange>;
   readonly #engine: Engine;
 
   /** leave takes the watcher out of its registration, and reports whether it was in it. */
   constructor(engine: Engine, selector: string, buffer: number, leave: (watcher: Watcher) => boolean) {
     this.#engine = engine;
-    this.changes = new Stream<LeaseChange>(
+    this.changes = new Channel<LeaseChange>(
       buffer,
       (unread) => {
         if (leave(this)) this.ended(subscriptionLost(selector, 'overflow', 1));

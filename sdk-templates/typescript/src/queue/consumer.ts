@@ -9,7 +9,7 @@ import { gapBackoff, queueConcurrency, queueReservationMs, queueStuckLogInterval
 import { cancel } from '../gen/session.js';
 import { Alarm } from './alarm.js';
 import { type Job, type QueueHandler, seesSignal } from './job.js';
-import { Settler } from './outcomes.js';
+import { Outcomes } from './outcomes.js';
 import { longestWaitMs, queueReceive, take } from './receive.js';
 import { Reporter } from './reporter.js';
 import { ReservationTime } from './reservation.js';
@@ -42,7 +42,7 @@ export class QueueConsumer implements AsyncDisposable {
   readonly #engine: Engine;
   readonly #selector: string;
   readonly #settings: Settings;
-  readonly #settler: Settler;
+  readonly #outcomes: Outcomes;
   readonly #reporter: Reporter;
   readonly #reservation: ReservationTime;
   readonly #alarm: Alarm;
@@ -65,14 +65,14 @@ export class QueueConsumer implements AsyncDisposable {
     const advance = (): void => this.#advance();
     const reporter = new Reporter(engine);
     const reservation = new ReservationTime(reservationMs, reporter);
-    const settler = new Settler(engine, reporter, () => this.#changed());
+    const outcomes = new Outcomes(engine, reporter, () => this.#changed());
     const alarm = new Alarm(engine.clock, () => this.#ring());
     const terms = { handler, signalled: seesSignal(handler), completeOnReturn, reservation, timeoutMs };
-    const shop = { engine, ...terms, settler, reporter, alarm, overdue: new Set<Job>() };
+    const shop = { engine, ...terms, outcomes, reporter, alarm, overdue: new Set<Job>() };
     this.#engine = engine;
     this.#selector = selector;
     this.#settings = settings;
-    this.#settler = settler;
+    this.#outcomes = outcomes;
     this.#reporter = reporter;
     this.#reservation = reservation;
     this.#alarm = alarm;
@@ -149,10 +149,10 @@ export class QueueConsumer implements AsyncDisposable {
     const engine = this.#engine;
     const session = engine.usable;
     if (this.#state !== 'running' || this.#request !== undefined || !session?.taking) return;
-    if (this.#settler.unsettled >= sdkQueueUnsettledMax || this.#slots.wanted === 0) return;
+    if (this.#outcomes.unsettled >= sdkQueueUnsettledMax || this.#slots.wanted === 0) return;
     if (this.#failures > 0 && engine.clock.now() < this.#askAt) return this.#alarm.set(this.#askAt);
-    this.#settler.flush();
-    if (this.#settler.behind) return;
+    this.#outcomes.flush();
+    if (this.#outcomes.behind) return;
     void engine.operation(queueReceive, this.#selector, () => this.#take(session, longestWaitMs)).catch(() => {});
   }
 
@@ -264,7 +264,7 @@ export class QueueConsumer implements AsyncDisposable {
   }
 
   get #settled(): boolean {
-    return this.#settler.unsettled === 0;
+    return this.#outcomes.unsettled === 0;
   }
 
   /** Whether no TAKE and no SETTLE is unanswered. */
@@ -296,7 +296,7 @@ export class QueueConsumer implements AsyncDisposable {
     this.#state = 'stopped';
     this.#error = error;
     this.#withdraw();
-    this.#settler.stop();
+    this.#outcomes.stop();
     this.#stopped.resolve();
   }
 
@@ -305,7 +305,7 @@ export class QueueConsumer implements AsyncDisposable {
     await this.close();
     if (this.#slots.running.size > 0) await new Promise<void>(nextTurn); // for handlers that end with their signal
     for (const job of this.#slots.running) job.release();
-    this.#settler.flush();
+    this.#outcomes.flush();
     await this.#until(() => this.#idle);
   }
 

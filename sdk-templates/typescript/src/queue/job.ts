@@ -7,8 +7,8 @@ import { queueKeepAfterMs, queueTimeoutGraceMs } from '../gen/defaults.js';
 import { QueueOutcome, type QueueSettlement } from '../gen/queue.js';
 import type { Alarm } from './alarm.js';
 import type { Handling, QueueMessage } from './message.js';
-import type { Settler } from './outcomes.js';
-import { Keeper, never, type Reserved, timerSlackMs } from './renewal.js';
+import type { Outcomes } from './outcomes.js';
+import { never, Renewal, type Reserved, timerSlackMs } from './renewal.js';
 import { type Reporter, reasonOf, reportHandler } from './reporter.js';
 import type { ReservationTime } from './reservation.js';
 import { reservationEnded, type Settlement, settlementOf, unfetchedSettlement } from './settle.js';
@@ -35,7 +35,7 @@ export interface Workshop {
   readonly reservation: ReservationTime;
   /** Zero means no limit. */
   readonly timeoutMs: number;
-  readonly settler: Settler;
+  readonly outcomes: Outcomes;
   readonly reporter: Reporter;
   /** The jobs whose handlers still run after their timeout and its grace. */
   readonly overdue: Set<Job>;
@@ -63,7 +63,7 @@ export class Job implements Handling {
   readonly message: QueueMessage;
   readonly #shop: Workshop;
   readonly #session: Session;
-  readonly #keeper: Keeper;
+  readonly #renewal: Renewal;
   readonly #life: AbortController | undefined;
   #state: 'running' | 'cancelled' | 'timed out' | 'overdue' | 'ended' = 'running';
   #limitAt: number = never; // the timeout, then the end of its grace
@@ -84,7 +84,7 @@ export class Job implements Handling {
     this.#lookedAt = now;
     this.#shop = shop;
     this.#session = session;
-    this.#keeper = new Keeper(reserved, shop.reservation.ms, shop.reporter, now);
+    this.#renewal = new Renewal(reserved, shop.reservation.ms, shop.reporter, now);
     this.#life = shop.signalled || message.unfetched ? new AbortController() : undefined;
     message.handOver(this);
   }
@@ -92,7 +92,7 @@ export class Job implements Handling {
   /** Runs the handler, and hands its outcome to the settler. It never rejects. */
   async run(): Promise<void> {
     const { engine, timeoutMs } = this.#shop;
-    const now = this.#keeper.keepsFirst ? await this.#keepFirst() : this.startedAt;
+    const now = this.#renewal.keepsFirst ? await this.#keepFirst() : this.startedAt;
     if (timeoutMs > 0) this.#limitAt = now + timeoutMs;
     this.look(now);
     if (this.#state !== 'running') {
@@ -160,7 +160,7 @@ export class Job implements Handling {
 
   #end(): void {
     this.#state = 'ended';
-    this.#keeper.stop();
+    this.#renewal.stop();
     if (this.#life === undefined) return;
     handlerEnded ??= new DOMException('the handler has ended', 'AbortError');
     this.#life.abort(handlerEnded);
@@ -191,13 +191,13 @@ export class Job implements Handling {
   look(now: number): void {
     if (this.#state === 'ended') return;
     this.#expire(now);
-    const keeper = this.#keeper;
-    if (now >= keeper.dueAt) void this.keep();
-    if (keeper.kept) this.#starting?.resolve();
+    const renewal = this.#renewal;
+    if (now >= renewal.dueAt) void this.keep();
+    if (renewal.kept) this.#starting?.resolve();
     // While no KEEP is due, because one is unanswered, a timer must still reveal a stall.
-    const dueAt = keeper.dueAt === never && this.#renewing ? now + queueKeepAfterMs : keeper.dueAt;
+    const dueAt = renewal.dueAt === never && this.#renewing ? now + queueKeepAfterMs : renewal.dueAt;
     this.#lookedAt = now;
-    this.#wakeAt = Math.min(dueAt, this.#limitAt, this.#expired ? never : keeper.deadline);
+    this.#wakeAt = Math.min(dueAt, this.#limitAt, this.#expired ? never : renewal.deadline);
     this.#shop.alarm.set(this.#wakeAt);
   }
 
@@ -208,20 +208,20 @@ export class Job implements Handling {
   /** Notes if the event loop has been blocked for so long that the reservation is lost. */
   #detectStall(now: number): void {
     const lateMs = now - this.#wakeAt;
-    if (lateMs < timerSlackMs || !this.#renewing || !this.#keeper.isStall(now, lateMs)) return;
+    if (lateMs < timerSlackMs || !this.#renewing || !this.#renewal.isStall(now, lateMs)) return;
     this.#stall ??= this.#shop.reservation.stalled(this.message, this.#lookedAt, now);
   }
 
   /** Sends a KEEP at once, and waits for its answer. */
   async keep(): Promise<void> {
-    await this.#keeper.renew();
+    await this.#renewal.renew();
     this.look(this.#shop.engine.clock.now());
   }
 
   /** Acts on the end of a session, or the start of one. */
   sessionChanged(now: number): void {
     this.#detectStall(now);
-    this.#keeper.sessionChanged();
+    this.#renewal.sessionChanged();
     this.look(now);
   }
 
@@ -239,18 +239,18 @@ export class Job implements Handling {
   async settle(settlement: QueueSettlement): Promise<void> {
     this.#checkUnsettled(settlement.outcome === QueueOutcome.complete);
     // A reply names stale messages by ID, so the consumer's earlier outcome must not share this SETTLE.
-    if (this.#settledBy !== undefined) this.#shop.settler.flush();
+    if (this.#settledBy !== undefined) this.#shop.outcomes.flush();
     this.#settleByHandler();
-    await this.#shop.settler.settle(this.#session, this.message.route, settlement);
+    await this.#shop.outcomes.settle(this.#session, this.message.route, settlement);
   }
 
   async commit<T>(apply: (settled: () => void) => Promise<T>): Promise<T> {
     this.#checkUnsettled(true);
     const ended = (): void => {
       this.#commit = undefined;
-      this.#keeper.committing = false;
+      this.#renewal.committing = false;
     };
-    this.#keeper.committing = true;
+    this.#renewal.committing = true;
     const result = apply(() => this.#settleByHandler());
     this.#commit = result.then(ended, ended);
     return await result;
@@ -265,7 +265,7 @@ export class Job implements Handling {
   #settleByHandler(): void {
     this.#settledBy = 'handler';
     this.#expired = true; // the rest of the handler needs no reservation
-    this.#keeper.stop();
+    this.#renewal.stop();
   }
 
   /** Cancels the handler if its time limit or its reservation is over. */
@@ -285,7 +285,7 @@ export class Job implements Handling {
         this.#failByTimeout();
       }
     }
-    if (!this.#expired && (now >= this.#keeper.deadline || this.#stall !== undefined)) {
+    if (!this.#expired && (now >= this.#renewal.deadline || this.#stall !== undefined)) {
       this.#expired = true;
       this.#cancel(this.#stall ?? 'the reservation may have ended');
       if (this.#closed) this.release();
@@ -293,7 +293,7 @@ export class Job implements Handling {
   }
 
   #cancel(why: string): void {
-    this.#keeper.stop();
+    this.#renewal.stop();
     if (this.#state !== 'running') return;
     this.#state = 'cancelled';
     this.#limitAt += queueTimeoutGraceMs; // it can still become overdue
@@ -323,7 +323,7 @@ export class Job implements Handling {
 
   #deliver(settlement: Settlement): void {
     this.#settledBy = 'consumer';
-    this.#keeper.stop();
-    this.#shop.settler.add(this.#session, this.message.route, settlement);
+    this.#renewal.stop();
+    this.#shop.outcomes.add(this.#session, this.message.route, settlement);
   }
 }

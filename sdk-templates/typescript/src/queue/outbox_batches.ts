@@ -5,7 +5,7 @@ import { invalid } from '../base/failures.js';
 import { randomHex } from '../base/random.js';
 import type { Engine } from '../core/engine.js';
 import { encode, type Session } from '../core/session.js';
-import { cargoOf } from '../durable/sending.js';
+import { draftOf } from '../durable/sending.js';
 import { queueBatchMax, recordValueMax } from '../gen/bounds.js';
 import type { OperationName } from '../gen/names.js';
 import { type QueueEnqueueBatchRequest, type QueueEntry, queueEnqueueBatch } from '../gen/queue.js';
@@ -43,7 +43,7 @@ export interface Batch {
 }
 
 /** Holds messages in order. They are numbered from 1, and leave only at the front. */
-export class Batches {
+export class OutboxBatches {
   /** The batches of the oldest messages. Those that are doubtful come first. */
   readonly formed: Batch[] = [];
   /** The number of the latest message that has left. */
@@ -87,7 +87,7 @@ export class Batches {
     if (expiresAfter <= delay) throw invalid('expiresAfterMs must be longer than delayMs');
     if (headers.some(({ key }) => key === '')) throw invalid('the name of a header must not be empty');
     const request = this.#request([entry]);
-    const large = mayNeedFiles(body, undefined) && plan(engine, cargoOf(outboxRequest, request)).size > 0;
+    const large = mayNeedFiles(body, undefined) && plan(engine, draftOf(outboxRequest, request)).size > 0;
     const wireBytes = large ? Infinity : encode(outboxRequest, request).length - this.#emptyBytes;
     if (!large && wireBytes > engine.frameBytesMax - envelopeBytes - this.#emptyBytes) {
       throw invalid(`a message of ${wireBytes} bytes does not fit the broker's frame_recv_max`);

@@ -18,7 +18,7 @@ interface Batch {
  * Delivers the outcomes of one consumer. Those that are ready together share a SETTLE, which is sent again after a
  * transient error, in whatever session there is then (Q-37).
  */
-export class Settler {
+export class Outcomes {
   /** Outcomes that are not answered. */
   unsettled = 0;
   readonly #engine: Engine;

@@ -31,7 +31,7 @@ export interface Reserved {
  * Keeps the reservation of one running handler (Q-33). It has no timer: its owner calls `renew` at `dueAt`, and reads
  * both instants again afterwards.
  */
-export class Keeper {
+export class Renewal {
   /** From when on the reservation cannot be relied on. */
   deadline: number;
   /** When the next KEEP is due. */

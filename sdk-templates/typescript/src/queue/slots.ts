@@ -74,9 +74,9 @@ export class Slots {
   }
 
   #retryUnstarted({ session, message }: Reserved): void {
-    const { engine, settler } = this.#shop;
+    const { engine, outcomes } = this.#shop;
     const error = new Error('earlier runs of this job have not returned');
-    settler.add(session, message.route, settlementOf(message.delivery, QueueOutcome.retry, error.message));
+    outcomes.add(session, message.route, settlementOf(message.delivery, QueueOutcome.retry, error.message));
     reportHandler(engine, message, error);
   }
 
@@ -99,6 +99,6 @@ export class Slots {
   }
 
   #release({ session, message }: Reserved): void {
-    this.#shop.settler.add(session, message.route, settlementOf(message.delivery, QueueOutcome.release));
+    this.#shop.outcomes.add(session, message.route, settlementOf(message.delivery, QueueOutcome.release));
   }
 }

@@ -16,7 +16,7 @@ import { rpcCall } from '../gen/rpc.js';
 import { Capability } from '../gen/session.js';
 import type { AttachmentSource } from '../transfer/attachment.js';
 import { attachmentOf, bodyFileOf, type Files, fetchBody, noBytes, noId, smallBodyBytes } from '../transfer/bodies.js';
-import { aborted, Blocks } from '../transfer/content.js';
+import { aborted, Content } from '../transfer/content.js';
 import { read } from '../transfer/download.js';
 import type { Answer } from './answer.js';
 import { type Calls, callsOf, type Outgoing, overloaded } from './calls.js';
@@ -165,7 +165,7 @@ export class Call implements Outgoing {
     this.#message(inline, undefined); // an invalid call creates no pipe
     if (engine.closed !== undefined) throw engine.closed;
     const payloads: Payload[] = large ? [bodyPayload(engine, body)] : [];
-    if (upload !== undefined) payloads.push(attachmentPayload(new Blocks(upload)));
+    if (upload !== undefined) payloads.push(attachmentPayload(new Content(upload)));
     const ended = new AbortController();
     void this.ended.promise.then(() => ended.abort(callEnded));
     const announce = (files: Files, signal: AbortSignal): Promise<void> => this.#send(inline, files, signal);

@@ -7,7 +7,7 @@ import { type RpcInvoke, rpcCall, rpcCancel, rpcResponse } from '../gen/rpc.js';
 import { Capability, codedStatus, decodeRefusal, type Refusal } from '../gen/session.js';
 import type { Attachment, AttachmentSource } from '../transfer/attachment.js';
 import { attachmentOf, bodyFileOf, type Files, fetchBody, noBytes } from '../transfer/bodies.js';
-import { Blocks } from '../transfer/content.js';
+import { Content } from '../transfer/content.js';
 import type { Calls } from './calls.js';
 import { attachmentPayload, bodyPayload, type Payload, sendPipes } from './pipes.js';
 
@@ -123,7 +123,7 @@ export class Invocation {
 
   async #upload(source: AttachmentSource): Promise<void> {
     try {
-      await this.#sendPipe(attachmentPayload(new Blocks(source)));
+      await this.#sendPipe(attachmentPayload(new Content(source)));
     } catch (error) {
       throw named('attachment.upload', this.#invoke.route, error);
     }

@@ -2,7 +2,7 @@
 
 import type { Engine } from '../core/engine.js';
 import { aboveBodyMax, noId, type WireFile } from '../transfer/bodies.js';
-import { Blocks } from '../transfer/content.js';
+import { Content } from '../transfer/content.js';
 import { Link, type Transfer } from '../transfer/link.js';
 import { type Created, create, fill } from '../transfer/upload.js';
 
@@ -13,7 +13,7 @@ export const callEnded: unique symbol = Symbol('the call has ended');
 export interface Payload {
   /** Its entry in the list `files`, still without an ID. */
   readonly file: WireFile;
-  readonly blocks: Blocks;
+  readonly blocks: Content;
 }
 
 /** Copies a large body. */
@@ -21,10 +21,10 @@ export function bodyPayload(engine: Engine, body: Uint8Array): Payload {
   const error = aboveBodyMax(engine, body);
   if (error !== undefined) throw error;
   const file = { index: 0, isBody: true, id: noId, size: BigInt(body.length) };
-  return { file, blocks: new Blocks(new Uint8Array(body)) };
+  return { file, blocks: new Content(new Uint8Array(body)) };
 }
 
-export function attachmentPayload(blocks: Blocks): Payload {
+export function attachmentPayload(blocks: Content): Payload {
   return { file: { index: 0, isBody: false, id: noId, size: 0n }, blocks };
 }
 

@@ -38,7 +38,7 @@ export interface Item {
 }
 
 /** A request with items. */
-export interface Cargo<Q> {
+export interface Draft<Q> {
   readonly items: readonly Item[];
   /** Returns the request with these inline bodies, one for each item. */
   readonly build: (bodies: readonly Uint8Array[], files: Files) => Q;
@@ -65,7 +65,7 @@ export function aboveBodyMax(engine: Engine, { length }: Uint8Array): FitzError 
 }
 
 /** Returns the request in which the bodies of some items are replaced by files. */
-function assemble<Q>({ items, build }: Cargo<Q>, ids: ReadonlyMap<number, string>): Q {
+function assemble<Q>({ items, build }: Draft<Q>, ids: ReadonlyMap<number, string>): Q {
   const files: WireFile[] = [];
   const bodies = items.map(({ body, attachment }, index) => {
     const id = ids.get(index);
@@ -77,8 +77,8 @@ function assemble<Q>({ items, build }: Cargo<Q>, ids: ReadonlyMap<number, string
 }
 
 /** Checks a request, and returns the items whose bodies do not fit it, each with an ID that is still to be replaced. */
-export function plan<Q>(engine: Engine, cargo: Cargo<Q>): Map<number, string> {
-  const { items, check, checkBulk = check, separate, blame } = cargo;
+export function plan<Q>(engine: Engine, draft: Draft<Q>): Map<number, string> {
+  const { items, check, checkBulk = check, separate, blame } = draft;
   if (items.some(({ attachment }) => attachment !== undefined)) engine.require(Capability.transfer);
   const large = [...items.entries()]
     .filter(([, { body }]) => body.length > smallBodyBytes && engine.offers(Capability.transfer))
@@ -95,10 +95,10 @@ export function plan<Q>(engine: Engine, cargo: Cargo<Q>): Map<number, string> {
     if (overLimit || (!separate && index !== smallest)) move(index);
   }
   try {
-    check(assemble(cargo, moved));
+    check(assemble(draft, moved));
   } catch {
     if (smallest !== undefined) move(smallest);
-    checkBulk(assemble(cargo, moved));
+    checkBulk(assemble(draft, moved));
   }
   return moved;
 }
@@ -107,20 +107,20 @@ export function plan<Q>(engine: Engine, cargo: Cargo<Q>): Map<number, string> {
  * Returns a request after uploading the bodies that do not fit it. If all fit, it is no promise, so that the request
  * keeps its order among the calls of the program.
  */
-export function stow<Q>(engine: Engine, cargo: Cargo<Q>, signal: AbortSignal | undefined): Q | Promise<Q> {
-  const moved = plan(engine, cargo);
-  if (moved.size === 0) return assemble(cargo, moved);
+export function uploadLargeBodies<Q>(engine: Engine, draft: Draft<Q>, signal: AbortSignal | undefined): Q | Promise<Q> {
+  const moved = plan(engine, draft);
+  if (moved.size === 0) return assemble(draft, moved);
   return (async () => {
     for (const index of moved.keys()) {
-      const { route, body } = cargo.items[index] as Item;
+      const { route, body } = draft.items[index] as Item;
       moved.set(index, (await upload(engine, route, body, signal, true)).id);
     }
-    return assemble(cargo, moved);
+    return assemble(draft, moved);
   })();
 }
 
-/** Sends the result of `stow` as soon as there is one. */
-export function whenStowed<Q, T>(request: Q | Promise<Q>, send: (request: Q) => Promise<T>): Promise<T> {
+/** Sends the result of `uploadLargeBodies` as soon as there is one. */
+export function whenUploaded<Q, T>(request: Q | Promise<Q>, send: (request: Q) => Promise<T>): Promise<T> {
   return request instanceof Promise ? request.then(send) : send(request);
 }
 
