@@ -1,4 +1,4 @@
-import { Failure } from './driver.js';
+import { Failure } from './failure.js';
 
 const text = '';
 const number = 0;

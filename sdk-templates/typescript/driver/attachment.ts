@@ -1,6 +1,7 @@
 import type { Attachment } from '@fitzwire/client';
 import { type Arguments, bodyOf, hex } from './arguments.js';
-import { type Call, type Commands, Failure, type Result } from './driver.js';
+import type { Call, Commands, Result } from './call.js';
+import { Failure } from './failure.js';
 
 /** What an upload reads. */
 export interface Source {

@@ -1,7 +1,8 @@
 import { Commit } from '@fitzwire/client/commit';
 import { type Arguments, argumentsOf, big, bodyOf, given, unhex } from './arguments.js';
 import { attachmentOf } from './attachment.js';
-import { type Commands, Failure } from './driver.js';
+import type { Commands } from './call.js';
+import { Failure } from './failure.js';
 import { messageOf } from './queue.js';
 import { entryOf } from './stream.js';
 

@@ -1,7 +1,7 @@
 import { type KvChange, type KvPair, type KvTransaction, kv } from '@fitzwire/client/kv';
 import { big, bodyOf, hex, unhex } from './arguments.js';
 import { attached, attachmentOf } from './attachment.js';
-import type { Call, Commands, Result } from './driver.js';
+import type { Call, Commands, Result } from './call.js';
 import { gather, readAtOnce, subscribeToNotices } from './streams.js';
 
 export const kvCommands: Commands = {

@@ -1,7 +1,7 @@
 import type { Level } from '@fitzwire/client';
 import { type OutboxFull, type OutboxInDoubt, queue } from '@fitzwire/client/queue';
 import { bodyOf } from './arguments.js';
-import type { Commands } from './driver.js';
+import type { Commands } from './call.js';
 
 export const outboxCommands: Commands = {
   'client.sync': (call) => call.handle('client').sync(call.args.level as Level, call),

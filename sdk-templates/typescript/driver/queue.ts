@@ -1,7 +1,8 @@
 import { type QueueHandler, type QueueMessage, queue } from '@fitzwire/client/queue';
 import { type Arguments, bodyOf, hex } from './arguments.js';
 import { attached, attachmentOf } from './attachment.js';
-import { type Call, type Commands, Failure, type Result } from './driver.js';
+import type { Call, Commands, Result } from './call.js';
+import { Failure } from './failure.js';
 import { subscribeToNotices } from './streams.js';
 
 export const queueCommands: Commands = {

@@ -1,7 +1,8 @@
 import { type RpcClient, type RpcHandler, type RpcRequest, rpc } from '@fitzwire/client/rpc';
 import { type Arguments, bodyOf, hex } from './arguments.js';
 import { attached, type Sink, sourceOf } from './attachment.js';
-import { type Call, Failure } from './driver.js';
+import type { Call } from './call.js';
+import { Failure } from './failure.js';
 
 /** A handler that does what the runner asks for. */
 export interface Handler {

@@ -1,6 +1,6 @@
 import { type ScheduleEntry, schedule } from '@fitzwire/client/schedule';
 import { type Arguments, argumentsOf, bodyOf, hex } from './arguments.js';
-import type { Commands } from './driver.js';
+import type { Commands } from './call.js';
 import { gather, subscribeToNotices } from './streams.js';
 
 export const scheduleCommands: Commands = {

@@ -1,7 +1,7 @@
 import { type StreamEntry, type StreamRecord, stream } from '@fitzwire/client/stream';
 import { type Arguments, argumentsOf, big, bodyOf, hex, unhex } from './arguments.js';
 import { attached, attachmentOf } from './attachment.js';
-import type { Commands, Result } from './driver.js';
+import type { Commands, Result } from './call.js';
 import { readAtOnce } from './streams.js';
 
 export const streamCommands: Commands = {

@@ -1,7 +1,8 @@
 import type { Cursor, LeaseClient, SubscribeOptions } from '@fitzwire/client';
 import type { NoticeEvent } from '@fitzwire/client/notice';
 import { given, hex } from './arguments.js';
-import { type Call, describe, type Result } from './driver.js';
+import type { Call, Result } from './call.js';
+import { describe } from './failure.js';
 
 /** A listing that is read page by page. */
 export interface Listing {

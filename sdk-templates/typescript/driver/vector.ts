@@ -1,5 +1,6 @@
 import { CodecError, decodeRefusal, encodeRecord, messages, splitRecords } from '@fitzwire/client/testing';
-import { type Call, Failure, type Result } from './driver.js';
+import type { Call, Result } from './call.js';
+import { Failure } from './failure.js';
 
 /** Reads a record that a client gets (dir down) or sends (up), and writes again what it has read. */
 export function readVector({ args: { bytes = '', dir } }: Call): Result {
