@@ -89,8 +89,10 @@ test('a request that waits for the byte window can be cancelled or time out, and
   assert(!sent.includes('kv.read'));
   cancel.abort();
   await Promise.all([cancelled, get]);
+  // The reply to the read has made room for one more window (N-12).
+  unanswered.push(...Array.from({ length: perWindow }, () => late('unknown')));
   await clock.until(Promise.all([...unanswered, late('rejected')]));
-  assert.equal(sent.filter((name) => name === 'kv.write').length, perWindow);
+  assert.equal(sent.filter((name) => name === 'kv.write').length, 2 * perWindow);
   assert.equal(client.stats().queued, 0);
 });
 
