@@ -88,6 +88,17 @@ var Table = []Language{
 		API: []string{"node", "api/main.js"},
 
 		Lint: [][]string{{"npx", "biome", "check", "--config-path=biome.json", ".", "../../tools/peers/jobs/client.ts"}},
+		Imports: ImportRule{
+			Check: []string{"node_modules/.bin/biome", "lint", "--config-path=$sdk/biome.json", "--only=style/noRestrictedImports", "$sdk/src"},
+			Reads: []string{"src", "biome.json"},
+			Violations: []Violation{
+				{"src/core/engine.ts", "import '../lease/handle.js';"},
+				{"src/core/session.ts", "import type { LeaseItem } from '../gen/lease.js';"},
+				{"src/base/failures.ts", "import type { Session } from '../core/session.js';"},
+				{"src/kv/transaction.ts", "export type { StreamEntry } from '../stream/append.js';"},
+				{"src/queue/consumer.ts", "import type { Client } from '../client.js';"},
+			},
+		},
 		TestFiles: TestFiles{
 			regexp.MustCompile(`node:test`), ".test.ts",
 			[]string{"node", "--test", "--test-timeout=600000", "dist/test/$name.js"},
