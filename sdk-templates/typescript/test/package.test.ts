@@ -127,6 +127,11 @@ test('the package, installed into an empty folder, does what its README and its 
     }
   });
 
+  await t.test('only a bundle that imports queues has their service', () => {
+    const mark = 'consumerFailed';
+    assert(bundle('@fitzwire/client/queue').includes(mark) && !bundle('@fitzwire/client').includes(mark));
+  });
+
   await t.test('only a bundle that imports commits has their code', () => {
     const without = bundle(...['', '/kv', '/queue', '/stream'].map((entry) => `@fitzwire/client${entry}`));
     assert(bundle('@fitzwire/client/commit').includes('commit_parts_max') && !without.includes('commit_parts_max'));
