@@ -129,35 +129,13 @@ func (f *file) errors() error {
 	f.P("  readonly retry: Retry;")
 	f.P("  readonly outcome: Outcome;")
 	f.P("}")
-	// Every bundle has both tables, so a row omits the usual retry class and outcome.
-	const usualRetry, usualOutcome = "never", "rejected"
-	f.P("")
-	f.P("/* @__NO_SIDE_EFFECTS__ */")
-	f.P("function meaning(code: ErrorCode, type: typeof FitzError, retry: Retry = %s, outcome: Outcome = %s): Meaning {",
-		quoted(usualRetry), quoted(usualOutcome))
-	f.P("  return { code, type, retry, outcome };")
-	f.P("}")
-	row := func(key, code, class, retry, outcome string) {
-		arguments := []string{quoted(code), className(class)}
-		if outcome != usualOutcome {
-			arguments = append(arguments, quoted(retry), quoted(outcome))
-		} else if retry != usualRetry {
-			arguments = append(arguments, quoted(retry))
-		}
-		f.P("  %s: meaning(%s),", key, strings.Join(arguments, ", "))
-	}
-	f.P("")
-	f.P("/** Codes of refusals by their number on the wire. */")
-	f.P("export const refusals: Readonly<Record<number, Meaning>> = {")
-	for _, e := range f.Errors {
-		row(number(float64(e.Code)), descriptor.Dotted(e.Name), e.Class, e.Retry, e.Outcome)
-	}
-	f.P("};")
+	f.meaningFunctions()
+	f.refusalTable()
 	f.P("")
 	f.P("/** What the SDK finds by itself. */")
 	f.P("export const conditions: Readonly<Record<ConditionCode, Meaning>> = {")
 	for _, l := range f.Local {
-		row(quoted(l.Name), l.Name, l.Class, l.Retry, l.Outcome)
+		f.P("  %s: %s,", quoted(l.Name), meaning(l.Name, l.Class, l.Retry, l.Outcome))
 	}
 	f.P("};")
 	f.P("")
@@ -170,6 +148,52 @@ func (f *file) errors() error {
 	}
 	f.P("};")
 	return nil
+}
+
+// Every bundle has the tables of errors, so their rows omit these values, and consecutive numbers.
+const usualRetry, usualOutcome = "never", "rejected"
+
+// meaningFunctions writes the functions that build the tables of errors.
+func (f *file) meaningFunctions() {
+	f.P("")
+	f.P("/* @__NO_SIDE_EFFECTS__ */")
+	f.P("function meaning(code: ErrorCode, type: typeof FitzError, retry: Retry = %s, outcome: Outcome = %s): Meaning {",
+		quoted(usualRetry), quoted(usualOutcome))
+	f.P("  return { code, type, retry, outcome };")
+	f.P("}")
+	f.P("")
+	f.P("/* @__NO_SIDE_EFFECTS__ */")
+	f.P("function numbered(runs: Record<number, Meaning[]>): Record<number, Meaning> {")
+	f.P("  return Object.fromEntries(Object.entries(runs).flatMap(([first, run]) => run.map((one, i) => [+first + i, one])));")
+	f.P("}")
+}
+
+// meaning returns the expression for one row of a table of errors.
+func meaning(code, class, retry, outcome string) string {
+	arguments := []string{quoted(code), className(class)}
+	if outcome != usualOutcome {
+		arguments = append(arguments, quoted(retry), quoted(outcome))
+	} else if retry != usualRetry {
+		arguments = append(arguments, quoted(retry))
+	}
+	return "meaning(" + strings.Join(arguments, ", ") + ")"
+}
+
+// refusalTable writes the broker's codes as runs of consecutive numbers.
+func (f *file) refusalTable() {
+	f.P("")
+	f.P("/** Codes of refusals by their number on the wire. */")
+	f.P("export const refusals: Readonly<Record<number, Meaning>> = numbered({")
+	for i, e := range f.Errors {
+		if i == 0 || f.Errors[i-1].Code != e.Code-1 {
+			f.P("  %d: [", e.Code)
+		}
+		f.P("    %s, // %d", meaning(descriptor.Dotted(e.Name), e.Class, e.Retry, e.Outcome), e.Code)
+		if i == len(f.Errors)-1 || f.Errors[i+1].Code != e.Code+1 {
+			f.P("  ],")
+		}
+	}
+	f.P("});")
 }
 
 // errorClasses writes the classes in their tree.

@@ -340,120 +340,268 @@ var LeaseQueueFullError = class extends LeaseError {
 function meaning(code, type, retry2 = "never", outcome = "rejected") {
   return { code, type, retry: retry2, outcome };
 }
-var refusals = {
-  1001: /* @__PURE__ */ meaning("kv.transaction_not_found", KvError),
-  1002: /* @__PURE__ */ meaning("kv.invalid_mode", KvError),
-  1003: /* @__PURE__ */ meaning("kv.key_not_found", KvError),
-  1004: /* @__PURE__ */ meaning("kv.isolation_conflict", KvError, "backoff"),
-  1005: /* @__PURE__ */ meaning("kv.write_in_readonly", KvError),
-  1006: /* @__PURE__ */ meaning("kv.key_exists", KvError),
-  1007: /* @__PURE__ */ meaning("kv.invalid_route", KvError),
-  1008: /* @__PURE__ */ meaning("kv.realm_mismatch", KvError),
-  1009: /* @__PURE__ */ meaning("kv.backend_error", KvError, "never", "unknown"),
-  1010: /* @__PURE__ */ meaning("kv.transaction_aborted", KvError),
-  1011: /* @__PURE__ */ meaning("kv.unauthorized", UnauthorizedError),
-  1012: /* @__PURE__ */ meaning("kv.invalid_subscription_pattern", SelectorInvalidError),
-  1013: /* @__PURE__ */ meaning("kv.subscription_limit", SubscriptionLimitError),
-  1014: /* @__PURE__ */ meaning("kv.busy", BrokerUnavailableError, "backoff"),
-  1015: /* @__PURE__ */ meaning("kv.version_conflict", KvVersionConflictError),
-  2001: /* @__PURE__ */ meaning("stream.concurrency_conflict", StreamError),
-  2002: /* @__PURE__ */ meaning("stream.session_already_active", StreamError),
-  2003: /* @__PURE__ */ meaning("stream.session_not_found", StreamError),
-  2004: /* @__PURE__ */ meaning("stream.invalid_read_bound", StreamError),
-  2005: /* @__PURE__ */ meaning("stream.resource_not_found", StreamError),
-  2006: /* @__PURE__ */ meaning("stream.filter_unsupported_version", StreamError),
-  2007: /* @__PURE__ */ meaning("stream.filter_invalid_payload", StreamError),
-  2009: /* @__PURE__ */ meaning("stream.unauthorized", UnauthorizedError),
-  2010: /* @__PURE__ */ meaning("stream.invalid_selector", SelectorInvalidError),
-  2011: /* @__PURE__ */ meaning("stream.subscription_limit", SubscriptionLimitError),
-  2012: /* @__PURE__ */ meaning("stream.backend_error", StreamError, "never", "unknown"),
-  2013: /* @__PURE__ */ meaning("stream.record_too_large", StreamError),
-  2014: /* @__PURE__ */ meaning("stream.busy", BrokerUnavailableError, "backoff"),
-  2015: /* @__PURE__ */ meaning("stream.log_replaced", StreamError),
-  2016: /* @__PURE__ */ meaning("stream.records_removed", StreamError),
-  3001: /* @__PURE__ */ meaning("notice.invalid_route", NoticeError),
-  3002: /* @__PURE__ */ meaning("notice.invalid_pattern", SelectorInvalidError),
-  3003: /* @__PURE__ */ meaning("notice.subscription_limit", SubscriptionLimitError),
-  3004: /* @__PURE__ */ meaning("notice.transport_closed", NoticeError, "reconnect"),
-  3005: /* @__PURE__ */ meaning("notice.backend_error", NoticeError, "never", "unknown"),
-  3006: /* @__PURE__ */ meaning("notice.busy", BrokerUnavailableError, "backoff"),
-  3009: /* @__PURE__ */ meaning("notice.unauthorized", UnauthorizedError),
-  4001: /* @__PURE__ */ meaning("queue.invalid_token", QueueError),
-  4002: /* @__PURE__ */ meaning("queue.inflight_expired", QueueError),
-  4003: /* @__PURE__ */ meaning("queue.message_not_found", QueueError),
-  4004: /* @__PURE__ */ meaning("queue.not_found", QueueError),
-  4005: /* @__PURE__ */ meaning("queue.full", BrokerUnavailableError, "backoff"),
-  4006: /* @__PURE__ */ meaning("queue.bad_request", QueueError),
-  4007: /* @__PURE__ */ meaning("queue.backend_error", QueueError, "never", "unknown"),
-  4009: /* @__PURE__ */ meaning("queue.unauthorized", UnauthorizedError),
-  4010: /* @__PURE__ */ meaning("queue.invalid_subscription_pattern", SelectorInvalidError),
-  4011: /* @__PURE__ */ meaning("queue.subscription_limit", SubscriptionLimitError),
-  4012: /* @__PURE__ */ meaning("queue.sequence_gap", QueueError),
-  4013: /* @__PURE__ */ meaning("queue.message_not_waiting", QueueError),
-  5001: /* @__PURE__ */ meaning("lease.held", LeaseHeldError, "backoff"),
-  5002: /* @__PURE__ */ meaning("lease.invalid_fence", LeaseFencedError),
-  5003: /* @__PURE__ */ meaning("lease.expired", LeaseExpiredError),
-  5004: /* @__PURE__ */ meaning("lease.not_found", LeaseNotFoundError),
-  5005: /* @__PURE__ */ meaning("lease.invalid_token", LeaseFencedError),
-  5006: /* @__PURE__ */ meaning("lease.timeout", LeaseTimeoutError, "backoff"),
-  5007: /* @__PURE__ */ meaning("lease.queue_full", LeaseQueueFullError, "backoff"),
-  5008: /* @__PURE__ */ meaning("lease.bad_request", LeaseBadRequestError),
-  5009: /* @__PURE__ */ meaning("lease.unauthorized", UnauthorizedError),
-  5010: /* @__PURE__ */ meaning("lease.invalid_subscription_route", SelectorInvalidError),
-  5011: /* @__PURE__ */ meaning("lease.invalid_list_cursor", CursorInvalidError, "immediate"),
-  5012: /* @__PURE__ */ meaning("lease.invalid_list_pattern", SelectorInvalidError),
-  6001: /* @__PURE__ */ meaning("rpc.timeout", RpcError, "backoff", "unknown"),
-  6002: /* @__PURE__ */ meaning("rpc.worker_not_found", RpcError, "backoff", "unknown"),
-  6003: /* @__PURE__ */ meaning("rpc.backpressure", BrokerUnavailableError, "backoff"),
-  6004: /* @__PURE__ */ meaning("rpc.route_not_registered", RpcError, "backoff"),
-  6005: /* @__PURE__ */ meaning("rpc.correlation_not_found", RpcError),
-  6006: /* @__PURE__ */ meaning("rpc.invalid_sequence", RpcError, "never", "unknown"),
-  6007: /* @__PURE__ */ meaning("rpc.duplicate_correlation", RpcError),
-  6008: /* @__PURE__ */ meaning("rpc.wrong_worker", RpcError),
-  6009: /* @__PURE__ */ meaning("rpc.unauthorized", UnauthorizedError),
-  6010: /* @__PURE__ */ meaning("rpc.backend_error", RpcError, "never", "unknown"),
-  6011: /* @__PURE__ */ meaning("rpc.invalid_route", RpcError),
-  6012: /* @__PURE__ */ meaning("rpc.invalid_subscription_pattern", SelectorInvalidError),
-  6013: /* @__PURE__ */ meaning("rpc.subscription_limit", SubscriptionLimitError),
-  7001: /* @__PURE__ */ meaning("schedule.not_found", ScheduleError),
-  7002: /* @__PURE__ */ meaning("schedule.invalid_cron", ScheduleError),
-  7003: /* @__PURE__ */ meaning("schedule.limit", ScheduleError),
-  7004: /* @__PURE__ */ meaning("schedule.parse_error", ScheduleError),
-  7005: /* @__PURE__ */ meaning("schedule.invalid_target", ScheduleError),
-  7006: /* @__PURE__ */ meaning("schedule.invalid_subscription_pattern", SelectorInvalidError),
-  7007: /* @__PURE__ */ meaning("schedule.subscription_limit", SubscriptionLimitError),
-  7008: /* @__PURE__ */ meaning("schedule.invalid_delivery_mode", ScheduleError),
-  7009: /* @__PURE__ */ meaning("schedule.unauthorized", UnauthorizedError),
-  7010: /* @__PURE__ */ meaning("schedule.backend_error", BrokerUnavailableError, "backoff"),
-  7011: /* @__PURE__ */ meaning("schedule.timeout", ScheduleError, "never", "unknown"),
-  8001: /* @__PURE__ */ meaning("commit.bad_request", CommitError),
-  8002: /* @__PURE__ */ meaning("commit.busy", BrokerUnavailableError, "backoff"),
-  8003: /* @__PURE__ */ meaning("commit.backend_error", CommitError, "never", "unknown"),
-  8004: /* @__PURE__ */ meaning("commit.fenced", LeaseFencedError),
-  8005: /* @__PURE__ */ meaning("commit.level_unreachable", LevelUnreachableError),
-  8009: /* @__PURE__ */ meaning("commit.unauthorized", UnauthorizedError),
-  9001: /* @__PURE__ */ meaning("request.cancelled", RequestCancelledError),
-  9002: /* @__PURE__ */ meaning("storage.corrupt", StorageCorruptError),
-  9101: /* @__PURE__ */ meaning("sub.slow_consumer", SubscriptionLostError, "immediate", ""),
-  9102: /* @__PURE__ */ meaning("sub.broker_error", SubscriptionLostError, "backoff", ""),
-  9201: /* @__PURE__ */ meaning("goaway.shutdown", ConnectionDrainingError, "reconnect", ""),
-  9202: /* @__PURE__ */ meaning("goaway.drain", ConnectionDrainingError, "reconnect", ""),
-  9203: /* @__PURE__ */ meaning("token.not_accepted", AuthError, "reauth"),
-  9204: /* @__PURE__ */ meaning("token.expired", AuthError, "reauth"),
-  9205: /* @__PURE__ */ meaning("token.not_yet_valid", AuthError, "backoff"),
-  9206: /* @__PURE__ */ meaning("token.key_unknown", AuthError, "backoff"),
-  9207: /* @__PURE__ */ meaning("token.family_unknown", AuthError, "reauth"),
-  10001: /* @__PURE__ */ meaning("attachment.bad_request", AttachmentError),
-  10002: /* @__PURE__ */ meaning("attachment.busy", BrokerUnavailableError, "backoff"),
-  10003: /* @__PURE__ */ meaning("attachment.not_found", AttachmentError),
-  10004: /* @__PURE__ */ meaning("attachment.corrupt", AttachmentError),
-  10005: /* @__PURE__ */ meaning("attachment.too_large", AttachmentError),
-  10006: /* @__PURE__ */ meaning("attachment.full", AttachmentError, "backoff"),
-  10007: /* @__PURE__ */ meaning("attachment.aborted", AttachmentError),
-  10008: /* @__PURE__ */ meaning("attachment.backend_error", AttachmentError),
-  10009: /* @__PURE__ */ meaning("attachment.unauthorized", UnauthorizedError),
-  10010: /* @__PURE__ */ meaning("attachment.unsupported", AttachmentError)
-};
+// @__NO_SIDE_EFFECTS__
+function numbered(runs) {
+  return Object.fromEntries(Object.entries(runs).flatMap(([first, run]) => run.map((one, i) => [+first + i, one])));
+}
+var refusals = /* @__PURE__ */ numbered({
+  1001: [
+    /* @__PURE__ */ meaning("kv.transaction_not_found", KvError),
+    // 1001
+    /* @__PURE__ */ meaning("kv.invalid_mode", KvError),
+    // 1002
+    /* @__PURE__ */ meaning("kv.key_not_found", KvError),
+    // 1003
+    /* @__PURE__ */ meaning("kv.isolation_conflict", KvError, "backoff"),
+    // 1004
+    /* @__PURE__ */ meaning("kv.write_in_readonly", KvError),
+    // 1005
+    /* @__PURE__ */ meaning("kv.key_exists", KvError),
+    // 1006
+    /* @__PURE__ */ meaning("kv.invalid_route", KvError),
+    // 1007
+    /* @__PURE__ */ meaning("kv.realm_mismatch", KvError),
+    // 1008
+    /* @__PURE__ */ meaning("kv.backend_error", KvError, "never", "unknown"),
+    // 1009
+    /* @__PURE__ */ meaning("kv.transaction_aborted", KvError),
+    // 1010
+    /* @__PURE__ */ meaning("kv.unauthorized", UnauthorizedError),
+    // 1011
+    /* @__PURE__ */ meaning("kv.invalid_subscription_pattern", SelectorInvalidError),
+    // 1012
+    /* @__PURE__ */ meaning("kv.subscription_limit", SubscriptionLimitError),
+    // 1013
+    /* @__PURE__ */ meaning("kv.busy", BrokerUnavailableError, "backoff"),
+    // 1014
+    /* @__PURE__ */ meaning("kv.version_conflict", KvVersionConflictError)
+    // 1015
+  ],
+  2001: [
+    /* @__PURE__ */ meaning("stream.concurrency_conflict", StreamError),
+    // 2001
+    /* @__PURE__ */ meaning("stream.session_already_active", StreamError),
+    // 2002
+    /* @__PURE__ */ meaning("stream.session_not_found", StreamError),
+    // 2003
+    /* @__PURE__ */ meaning("stream.invalid_read_bound", StreamError),
+    // 2004
+    /* @__PURE__ */ meaning("stream.resource_not_found", StreamError),
+    // 2005
+    /* @__PURE__ */ meaning("stream.filter_unsupported_version", StreamError),
+    // 2006
+    /* @__PURE__ */ meaning("stream.filter_invalid_payload", StreamError)
+    // 2007
+  ],
+  2009: [
+    /* @__PURE__ */ meaning("stream.unauthorized", UnauthorizedError),
+    // 2009
+    /* @__PURE__ */ meaning("stream.invalid_selector", SelectorInvalidError),
+    // 2010
+    /* @__PURE__ */ meaning("stream.subscription_limit", SubscriptionLimitError),
+    // 2011
+    /* @__PURE__ */ meaning("stream.backend_error", StreamError, "never", "unknown"),
+    // 2012
+    /* @__PURE__ */ meaning("stream.record_too_large", StreamError),
+    // 2013
+    /* @__PURE__ */ meaning("stream.busy", BrokerUnavailableError, "backoff"),
+    // 2014
+    /* @__PURE__ */ meaning("stream.log_replaced", StreamError),
+    // 2015
+    /* @__PURE__ */ meaning("stream.records_removed", StreamError)
+    // 2016
+  ],
+  3001: [
+    /* @__PURE__ */ meaning("notice.invalid_route", NoticeError),
+    // 3001
+    /* @__PURE__ */ meaning("notice.invalid_pattern", SelectorInvalidError),
+    // 3002
+    /* @__PURE__ */ meaning("notice.subscription_limit", SubscriptionLimitError),
+    // 3003
+    /* @__PURE__ */ meaning("notice.transport_closed", NoticeError, "reconnect"),
+    // 3004
+    /* @__PURE__ */ meaning("notice.backend_error", NoticeError, "never", "unknown"),
+    // 3005
+    /* @__PURE__ */ meaning("notice.busy", BrokerUnavailableError, "backoff")
+    // 3006
+  ],
+  3009: [
+    /* @__PURE__ */ meaning("notice.unauthorized", UnauthorizedError)
+    // 3009
+  ],
+  4001: [
+    /* @__PURE__ */ meaning("queue.invalid_token", QueueError),
+    // 4001
+    /* @__PURE__ */ meaning("queue.inflight_expired", QueueError),
+    // 4002
+    /* @__PURE__ */ meaning("queue.message_not_found", QueueError),
+    // 4003
+    /* @__PURE__ */ meaning("queue.not_found", QueueError),
+    // 4004
+    /* @__PURE__ */ meaning("queue.full", BrokerUnavailableError, "backoff"),
+    // 4005
+    /* @__PURE__ */ meaning("queue.bad_request", QueueError),
+    // 4006
+    /* @__PURE__ */ meaning("queue.backend_error", QueueError, "never", "unknown")
+    // 4007
+  ],
+  4009: [
+    /* @__PURE__ */ meaning("queue.unauthorized", UnauthorizedError),
+    // 4009
+    /* @__PURE__ */ meaning("queue.invalid_subscription_pattern", SelectorInvalidError),
+    // 4010
+    /* @__PURE__ */ meaning("queue.subscription_limit", SubscriptionLimitError),
+    // 4011
+    /* @__PURE__ */ meaning("queue.sequence_gap", QueueError),
+    // 4012
+    /* @__PURE__ */ meaning("queue.message_not_waiting", QueueError)
+    // 4013
+  ],
+  5001: [
+    /* @__PURE__ */ meaning("lease.held", LeaseHeldError, "backoff"),
+    // 5001
+    /* @__PURE__ */ meaning("lease.invalid_fence", LeaseFencedError),
+    // 5002
+    /* @__PURE__ */ meaning("lease.expired", LeaseExpiredError),
+    // 5003
+    /* @__PURE__ */ meaning("lease.not_found", LeaseNotFoundError),
+    // 5004
+    /* @__PURE__ */ meaning("lease.invalid_token", LeaseFencedError),
+    // 5005
+    /* @__PURE__ */ meaning("lease.timeout", LeaseTimeoutError, "backoff"),
+    // 5006
+    /* @__PURE__ */ meaning("lease.queue_full", LeaseQueueFullError, "backoff"),
+    // 5007
+    /* @__PURE__ */ meaning("lease.bad_request", LeaseBadRequestError),
+    // 5008
+    /* @__PURE__ */ meaning("lease.unauthorized", UnauthorizedError),
+    // 5009
+    /* @__PURE__ */ meaning("lease.invalid_subscription_route", SelectorInvalidError),
+    // 5010
+    /* @__PURE__ */ meaning("lease.invalid_list_cursor", CursorInvalidError, "immediate"),
+    // 5011
+    /* @__PURE__ */ meaning("lease.invalid_list_pattern", SelectorInvalidError)
+    // 5012
+  ],
+  6001: [
+    /* @__PURE__ */ meaning("rpc.timeout", RpcError, "backoff", "unknown"),
+    // 6001
+    /* @__PURE__ */ meaning("rpc.worker_not_found", RpcError, "backoff", "unknown"),
+    // 6002
+    /* @__PURE__ */ meaning("rpc.backpressure", BrokerUnavailableError, "backoff"),
+    // 6003
+    /* @__PURE__ */ meaning("rpc.route_not_registered", RpcError, "backoff"),
+    // 6004
+    /* @__PURE__ */ meaning("rpc.correlation_not_found", RpcError),
+    // 6005
+    /* @__PURE__ */ meaning("rpc.invalid_sequence", RpcError, "never", "unknown"),
+    // 6006
+    /* @__PURE__ */ meaning("rpc.duplicate_correlation", RpcError),
+    // 6007
+    /* @__PURE__ */ meaning("rpc.wrong_worker", RpcError),
+    // 6008
+    /* @__PURE__ */ meaning("rpc.unauthorized", UnauthorizedError),
+    // 6009
+    /* @__PURE__ */ meaning("rpc.backend_error", RpcError, "never", "unknown"),
+    // 6010
+    /* @__PURE__ */ meaning("rpc.invalid_route", RpcError),
+    // 6011
+    /* @__PURE__ */ meaning("rpc.invalid_subscription_pattern", SelectorInvalidError),
+    // 6012
+    /* @__PURE__ */ meaning("rpc.subscription_limit", SubscriptionLimitError)
+    // 6013
+  ],
+  7001: [
+    /* @__PURE__ */ meaning("schedule.not_found", ScheduleError),
+    // 7001
+    /* @__PURE__ */ meaning("schedule.invalid_cron", ScheduleError),
+    // 7002
+    /* @__PURE__ */ meaning("schedule.limit", ScheduleError),
+    // 7003
+    /* @__PURE__ */ meaning("schedule.parse_error", ScheduleError),
+    // 7004
+    /* @__PURE__ */ meaning("schedule.invalid_target", ScheduleError),
+    // 7005
+    /* @__PURE__ */ meaning("schedule.invalid_subscription_pattern", SelectorInvalidError),
+    // 7006
+    /* @__PURE__ */ meaning("schedule.subscription_limit", SubscriptionLimitError),
+    // 7007
+    /* @__PURE__ */ meaning("schedule.invalid_delivery_mode", ScheduleError),
+    // 7008
+    /* @__PURE__ */ meaning("schedule.unauthorized", UnauthorizedError),
+    // 7009
+    /* @__PURE__ */ meaning("schedule.backend_error", BrokerUnavailableError, "backoff"),
+    // 7010
+    /* @__PURE__ */ meaning("schedule.timeout", ScheduleError, "never", "unknown")
+    // 7011
+  ],
+  8001: [
+    /* @__PURE__ */ meaning("commit.bad_request", CommitError),
+    // 8001
+    /* @__PURE__ */ meaning("commit.busy", BrokerUnavailableError, "backoff"),
+    // 8002
+    /* @__PURE__ */ meaning("commit.backend_error", CommitError, "never", "unknown"),
+    // 8003
+    /* @__PURE__ */ meaning("commit.fenced", LeaseFencedError),
+    // 8004
+    /* @__PURE__ */ meaning("commit.level_unreachable", LevelUnreachableError)
+    // 8005
+  ],
+  8009: [
+    /* @__PURE__ */ meaning("commit.unauthorized", UnauthorizedError)
+    // 8009
+  ],
+  9001: [
+    /* @__PURE__ */ meaning("request.cancelled", RequestCancelledError),
+    // 9001
+    /* @__PURE__ */ meaning("storage.corrupt", StorageCorruptError)
+    // 9002
+  ],
+  9101: [
+    /* @__PURE__ */ meaning("sub.slow_consumer", SubscriptionLostError, "immediate", ""),
+    // 9101
+    /* @__PURE__ */ meaning("sub.broker_error", SubscriptionLostError, "backoff", "")
+    // 9102
+  ],
+  9201: [
+    /* @__PURE__ */ meaning("goaway.shutdown", ConnectionDrainingError, "reconnect", ""),
+    // 9201
+    /* @__PURE__ */ meaning("goaway.drain", ConnectionDrainingError, "reconnect", ""),
+    // 9202
+    /* @__PURE__ */ meaning("token.not_accepted", AuthError, "reauth"),
+    // 9203
+    /* @__PURE__ */ meaning("token.expired", AuthError, "reauth"),
+    // 9204
+    /* @__PURE__ */ meaning("token.not_yet_valid", AuthError, "backoff"),
+    // 9205
+    /* @__PURE__ */ meaning("token.key_unknown", AuthError, "backoff"),
+    // 9206
+    /* @__PURE__ */ meaning("token.family_unknown", AuthError, "reauth")
+    // 9207
+  ],
+  10001: [
+    /* @__PURE__ */ meaning("attachment.bad_request", AttachmentError),
+    // 10001
+    /* @__PURE__ */ meaning("attachment.busy", BrokerUnavailableError, "backoff"),
+    // 10002
+    /* @__PURE__ */ meaning("attachment.not_found", AttachmentError),
+    // 10003
+    /* @__PURE__ */ meaning("attachment.corrupt", AttachmentError),
+    // 10004
+    /* @__PURE__ */ meaning("attachment.too_large", AttachmentError),
+    // 10005
+    /* @__PURE__ */ meaning("attachment.full", AttachmentError, "backoff"),
+    // 10006
+    /* @__PURE__ */ meaning("attachment.aborted", AttachmentError),
+    // 10007
+    /* @__PURE__ */ meaning("attachment.backend_error", AttachmentError),
+    // 10008
+    /* @__PURE__ */ meaning("attachment.unauthorized", UnauthorizedError),
+    // 10009
+    /* @__PURE__ */ meaning("attachment.unsupported", AttachmentError)
+    // 10010
+  ]
+});
 var conditions = {
   "config.invalid": /* @__PURE__ */ meaning("config.invalid", ConfigError),
   "conn.lost": /* @__PURE__ */ meaning("conn.lost", ConnectionLostError, "reconnect", "unknown"),

@@ -390,121 +390,158 @@ function meaning(code: ErrorCode, type: typeof FitzError, retry: Retry = 'never'
   return { code, type, retry, outcome };
 }
 
+/* @__NO_SIDE_EFFECTS__ */
+function numbered(runs: Record<number, Meaning[]>): Record<number, Meaning> {
+  return Object.fromEntries(Object.entries(runs).flatMap(([first, run]) => run.map((one, i) => [+first + i, one])));
+}
+
 /** Codes of refusals by their number on the wire. */
-export const refusals: Readonly<Record<number, Meaning>> = {
-  1001: meaning('kv.transaction_not_found', KvError),
-  1002: meaning('kv.invalid_mode', KvError),
-  1003: meaning('kv.key_not_found', KvError),
-  1004: meaning('kv.isolation_conflict', KvError, 'backoff'),
-  1005: meaning('kv.write_in_readonly', KvError),
-  1006: meaning('kv.key_exists', KvError),
-  1007: meaning('kv.invalid_route', KvError),
-  1008: meaning('kv.realm_mismatch', KvError),
-  1009: meaning('kv.backend_error', KvError, 'never', 'unknown'),
-  1010: meaning('kv.transaction_aborted', KvError),
-  1011: meaning('kv.unauthorized', UnauthorizedError),
-  1012: meaning('kv.invalid_subscription_pattern', SelectorInvalidError),
-  1013: meaning('kv.subscription_limit', SubscriptionLimitError),
-  1014: meaning('kv.busy', BrokerUnavailableError, 'backoff'),
-  1015: meaning('kv.version_conflict', KvVersionConflictError),
-  2001: meaning('stream.concurrency_conflict', StreamError),
-  2002: meaning('stream.session_already_active', StreamError),
-  2003: meaning('stream.session_not_found', StreamError),
-  2004: meaning('stream.invalid_read_bound', StreamError),
-  2005: meaning('stream.resource_not_found', StreamError),
-  2006: meaning('stream.filter_unsupported_version', StreamError),
-  2007: meaning('stream.filter_invalid_payload', StreamError),
-  2009: meaning('stream.unauthorized', UnauthorizedError),
-  2010: meaning('stream.invalid_selector', SelectorInvalidError),
-  2011: meaning('stream.subscription_limit', SubscriptionLimitError),
-  2012: meaning('stream.backend_error', StreamError, 'never', 'unknown'),
-  2013: meaning('stream.record_too_large', StreamError),
-  2014: meaning('stream.busy', BrokerUnavailableError, 'backoff'),
-  2015: meaning('stream.log_replaced', StreamError),
-  2016: meaning('stream.records_removed', StreamError),
-  3001: meaning('notice.invalid_route', NoticeError),
-  3002: meaning('notice.invalid_pattern', SelectorInvalidError),
-  3003: meaning('notice.subscription_limit', SubscriptionLimitError),
-  3004: meaning('notice.transport_closed', NoticeError, 'reconnect'),
-  3005: meaning('notice.backend_error', NoticeError, 'never', 'unknown'),
-  3006: meaning('notice.busy', BrokerUnavailableError, 'backoff'),
-  3009: meaning('notice.unauthorized', UnauthorizedError),
-  4001: meaning('queue.invalid_token', QueueError),
-  4002: meaning('queue.inflight_expired', QueueError),
-  4003: meaning('queue.message_not_found', QueueError),
-  4004: meaning('queue.not_found', QueueError),
-  4005: meaning('queue.full', BrokerUnavailableError, 'backoff'),
-  4006: meaning('queue.bad_request', QueueError),
-  4007: meaning('queue.backend_error', QueueError, 'never', 'unknown'),
-  4009: meaning('queue.unauthorized', UnauthorizedError),
-  4010: meaning('queue.invalid_subscription_pattern', SelectorInvalidError),
-  4011: meaning('queue.subscription_limit', SubscriptionLimitError),
-  4012: meaning('queue.sequence_gap', QueueError),
-  4013: meaning('queue.message_not_waiting', QueueError),
-  5001: meaning('lease.held', LeaseHeldError, 'backoff'),
-  5002: meaning('lease.invalid_fence', LeaseFencedError),
-  5003: meaning('lease.expired', LeaseExpiredError),
-  5004: meaning('lease.not_found', LeaseNotFoundError),
-  5005: meaning('lease.invalid_token', LeaseFencedError),
-  5006: meaning('lease.timeout', LeaseTimeoutError, 'backoff'),
-  5007: meaning('lease.queue_full', LeaseQueueFullError, 'backoff'),
-  5008: meaning('lease.bad_request', LeaseBadRequestError),
-  5009: meaning('lease.unauthorized', UnauthorizedError),
-  5010: meaning('lease.invalid_subscription_route', SelectorInvalidError),
-  5011: meaning('lease.invalid_list_cursor', CursorInvalidError, 'immediate'),
-  5012: meaning('lease.invalid_list_pattern', SelectorInvalidError),
-  6001: meaning('rpc.timeout', RpcError, 'backoff', 'unknown'),
-  6002: meaning('rpc.worker_not_found', RpcError, 'backoff', 'unknown'),
-  6003: meaning('rpc.backpressure', BrokerUnavailableError, 'backoff'),
-  6004: meaning('rpc.route_not_registered', RpcError, 'backoff'),
-  6005: meaning('rpc.correlation_not_found', RpcError),
-  6006: meaning('rpc.invalid_sequence', RpcError, 'never', 'unknown'),
-  6007: meaning('rpc.duplicate_correlation', RpcError),
-  6008: meaning('rpc.wrong_worker', RpcError),
-  6009: meaning('rpc.unauthorized', UnauthorizedError),
-  6010: meaning('rpc.backend_error', RpcError, 'never', 'unknown'),
-  6011: meaning('rpc.invalid_route', RpcError),
-  6012: meaning('rpc.invalid_subscription_pattern', SelectorInvalidError),
-  6013: meaning('rpc.subscription_limit', SubscriptionLimitError),
-  7001: meaning('schedule.not_found', ScheduleError),
-  7002: meaning('schedule.invalid_cron', ScheduleError),
-  7003: meaning('schedule.limit', ScheduleError),
-  7004: meaning('schedule.parse_error', ScheduleError),
-  7005: meaning('schedule.invalid_target', ScheduleError),
-  7006: meaning('schedule.invalid_subscription_pattern', SelectorInvalidError),
-  7007: meaning('schedule.subscription_limit', SubscriptionLimitError),
-  7008: meaning('schedule.invalid_delivery_mode', ScheduleError),
-  7009: meaning('schedule.unauthorized', UnauthorizedError),
-  7010: meaning('schedule.backend_error', BrokerUnavailableError, 'backoff'),
-  7011: meaning('schedule.timeout', ScheduleError, 'never', 'unknown'),
-  8001: meaning('commit.bad_request', CommitError),
-  8002: meaning('commit.busy', BrokerUnavailableError, 'backoff'),
-  8003: meaning('commit.backend_error', CommitError, 'never', 'unknown'),
-  8004: meaning('commit.fenced', LeaseFencedError),
-  8005: meaning('commit.level_unreachable', LevelUnreachableError),
-  8009: meaning('commit.unauthorized', UnauthorizedError),
-  9001: meaning('request.cancelled', RequestCancelledError),
-  9002: meaning('storage.corrupt', StorageCorruptError),
-  9101: meaning('sub.slow_consumer', SubscriptionLostError, 'immediate', ''),
-  9102: meaning('sub.broker_error', SubscriptionLostError, 'backoff', ''),
-  9201: meaning('goaway.shutdown', ConnectionDrainingError, 'reconnect', ''),
-  9202: meaning('goaway.drain', ConnectionDrainingError, 'reconnect', ''),
-  9203: meaning('token.not_accepted', AuthError, 'reauth'),
-  9204: meaning('token.expired', AuthError, 'reauth'),
-  9205: meaning('token.not_yet_valid', AuthError, 'backoff'),
-  9206: meaning('token.key_unknown', AuthError, 'backoff'),
-  9207: meaning('token.family_unknown', AuthError, 'reauth'),
-  10001: meaning('attachment.bad_request', AttachmentError),
-  10002: meaning('attachment.busy', BrokerUnavailableError, 'backoff'),
-  10003: meaning('attachment.not_found', AttachmentError),
-  10004: meaning('attachment.corrupt', AttachmentError),
-  10005: meaning('attachment.too_large', AttachmentError),
-  10006: meaning('attachment.full', AttachmentError, 'backoff'),
-  10007: meaning('attachment.aborted', AttachmentError),
-  10008: meaning('attachment.backend_error', AttachmentError),
-  10009: meaning('attachment.unauthorized', UnauthorizedError),
-  10010: meaning('attachment.unsupported', AttachmentError),
-};
+export const refusals: Readonly<Record<number, Meaning>> = numbered({
+  1001: [
+    meaning('kv.transaction_not_found', KvError), // 1001
+    meaning('kv.invalid_mode', KvError), // 1002
+    meaning('kv.key_not_found', KvError), // 1003
+    meaning('kv.isolation_conflict', KvError, 'backoff'), // 1004
+    meaning('kv.write_in_readonly', KvError), // 1005
+    meaning('kv.key_exists', KvError), // 1006
+    meaning('kv.invalid_route', KvError), // 1007
+    meaning('kv.realm_mismatch', KvError), // 1008
+    meaning('kv.backend_error', KvError, 'never', 'unknown'), // 1009
+    meaning('kv.transaction_aborted', KvError), // 1010
+    meaning('kv.unauthorized', UnauthorizedError), // 1011
+    meaning('kv.invalid_subscription_pattern', SelectorInvalidError), // 1012
+    meaning('kv.subscription_limit', SubscriptionLimitError), // 1013
+    meaning('kv.busy', BrokerUnavailableError, 'backoff'), // 1014
+    meaning('kv.version_conflict', KvVersionConflictError), // 1015
+  ],
+  2001: [
+    meaning('stream.concurrency_conflict', StreamError), // 2001
+    meaning('stream.session_already_active', StreamError), // 2002
+    meaning('stream.session_not_found', StreamError), // 2003
+    meaning('stream.invalid_read_bound', StreamError), // 2004
+    meaning('stream.resource_not_found', StreamError), // 2005
+    meaning('stream.filter_unsupported_version', StreamError), // 2006
+    meaning('stream.filter_invalid_payload', StreamError), // 2007
+  ],
+  2009: [
+    meaning('stream.unauthorized', UnauthorizedError), // 2009
+    meaning('stream.invalid_selector', SelectorInvalidError), // 2010
+    meaning('stream.subscription_limit', SubscriptionLimitError), // 2011
+    meaning('stream.backend_error', StreamError, 'never', 'unknown'), // 2012
+    meaning('stream.record_too_large', StreamError), // 2013
+    meaning('stream.busy', BrokerUnavailableError, 'backoff'), // 2014
+    meaning('stream.log_replaced', StreamError), // 2015
+    meaning('stream.records_removed', StreamError), // 2016
+  ],
+  3001: [
+    meaning('notice.invalid_route', NoticeError), // 3001
+    meaning('notice.invalid_pattern', SelectorInvalidError), // 3002
+    meaning('notice.subscription_limit', SubscriptionLimitError), // 3003
+    meaning('notice.transport_closed', NoticeError, 'reconnect'), // 3004
+    meaning('notice.backend_error', NoticeError, 'never', 'unknown'), // 3005
+    meaning('notice.busy', BrokerUnavailableError, 'backoff'), // 3006
+  ],
+  3009: [
+    meaning('notice.unauthorized', UnauthorizedError), // 3009
+  ],
+  4001: [
+    meaning('queue.invalid_token', QueueError), // 4001
+    meaning('queue.inflight_expired', QueueError), // 4002
+    meaning('queue.message_not_found', QueueError), // 4003
+    meaning('queue.not_found', QueueError), // 4004
+    meaning('queue.full', BrokerUnavailableError, 'backoff'), // 4005
+    meaning('queue.bad_request', QueueError), // 4006
+    meaning('queue.backend_error', QueueError, 'never', 'unknown'), // 4007
+  ],
+  4009: [
+    meaning('queue.unauthorized', UnauthorizedError), // 4009
+    meaning('queue.invalid_subscription_pattern', SelectorInvalidError), // 4010
+    meaning('queue.subscription_limit', SubscriptionLimitError), // 4011
+    meaning('queue.sequence_gap', QueueError), // 4012
+    meaning('queue.message_not_waiting', QueueError), // 4013
+  ],
+  5001: [
+    meaning('lease.held', LeaseHeldError, 'backoff'), // 5001
+    meaning('lease.invalid_fence', LeaseFencedError), // 5002
+    meaning('lease.expired', LeaseExpiredError), // 5003
+    meaning('lease.not_found', LeaseNotFoundError), // 5004
+    meaning('lease.invalid_token', LeaseFencedError), // 5005
+    meaning('lease.timeout', LeaseTimeoutError, 'backoff'), // 5006
+    meaning('lease.queue_full', LeaseQueueFullError, 'backoff'), // 5007
+    meaning('lease.bad_request', LeaseBadRequestError), // 5008
+    meaning('lease.unauthorized', UnauthorizedError), // 5009
+    meaning('lease.invalid_subscription_route', SelectorInvalidError), // 5010
+    meaning('lease.invalid_list_cursor', CursorInvalidError, 'immediate'), // 5011
+    meaning('lease.invalid_list_pattern', SelectorInvalidError), // 5012
+  ],
+  6001: [
+    meaning('rpc.timeout', RpcError, 'backoff', 'unknown'), // 6001
+    meaning('rpc.worker_not_found', RpcError, 'backoff', 'unknown'), // 6002
+    meaning('rpc.backpressure', BrokerUnavailableError, 'backoff'), // 6003
+    meaning('rpc.route_not_registered', RpcError, 'backoff'), // 6004
+    meaning('rpc.correlation_not_found', RpcError), // 6005
+    meaning('rpc.invalid_sequence', RpcError, 'never', 'unknown'), // 6006
+    meaning('rpc.duplicate_correlation', RpcError), // 6007
+    meaning('rpc.wrong_worker', RpcError), // 6008
+    meaning('rpc.unauthorized', UnauthorizedError), // 6009
+    meaning('rpc.backend_error', RpcError, 'never', 'unknown'), // 6010
+    meaning('rpc.invalid_route', RpcError), // 6011
+    meaning('rpc.invalid_subscription_pattern', SelectorInvalidError), // 6012
+    meaning('rpc.subscription_limit', SubscriptionLimitError), // 6013
+  ],
+  7001: [
+    meaning('schedule.not_found', ScheduleError), // 7001
+    meaning('schedule.invalid_cron', ScheduleError), // 7002
+    meaning('schedule.limit', ScheduleError), // 7003
+    meaning('schedule.parse_error', ScheduleError), // 7004
+    meaning('schedule.invalid_target', ScheduleError), // 7005
+    meaning('schedule.invalid_subscription_pattern', SelectorInvalidError), // 7006
+    meaning('schedule.subscription_limit', SubscriptionLimitError), // 7007
+    meaning('schedule.invalid_delivery_mode', ScheduleError), // 7008
+    meaning('schedule.unauthorized', UnauthorizedError), // 7009
+    meaning('schedule.backend_error', BrokerUnavailableError, 'backoff'), // 7010
+    meaning('schedule.timeout', ScheduleError, 'never', 'unknown'), // 7011
+  ],
+  8001: [
+    meaning('commit.bad_request', CommitError), // 8001
+    meaning('commit.busy', BrokerUnavailableError, 'backoff'), // 8002
+    meaning('commit.backend_error', CommitError, 'never', 'unknown'), // 8003
+    meaning('commit.fenced', LeaseFencedError), // 8004
+    meaning('commit.level_unreachable', LevelUnreachableError), // 8005
+  ],
+  8009: [
+    meaning('commit.unauthorized', UnauthorizedError), // 8009
+  ],
+  9001: [
+    meaning('request.cancelled', RequestCancelledError), // 9001
+    meaning('storage.corrupt', StorageCorruptError), // 9002
+  ],
+  9101: [
+    meaning('sub.slow_consumer', SubscriptionLostError, 'immediate', ''), // 9101
+    meaning('sub.broker_error', SubscriptionLostError, 'backoff', ''), // 9102
+  ],
+  9201: [
+    meaning('goaway.shutdown', ConnectionDrainingError, 'reconnect', ''), // 9201
+    meaning('goaway.drain', ConnectionDrainingError, 'reconnect', ''), // 9202
+    meaning('token.not_accepted', AuthError, 'reauth'), // 9203
+    meaning('token.expired', AuthError, 'reauth'), // 9204
+    meaning('token.not_yet_valid', AuthError, 'backoff'), // 9205
+    meaning('token.key_unknown', AuthError, 'backoff'), // 9206
+    meaning('token.family_unknown', AuthError, 'reauth'), // 9207
+  ],
+  10001: [
+    meaning('attachment.bad_request', AttachmentError), // 10001
+    meaning('attachment.busy', BrokerUnavailableError, 'backoff'), // 10002
+    meaning('attachment.not_found', AttachmentError), // 10003
+    meaning('attachment.corrupt', AttachmentError), // 10004
+    meaning('attachment.too_large', AttachmentError), // 10005
+    meaning('attachment.full', AttachmentError, 'backoff'), // 10006
+    meaning('attachment.aborted', AttachmentError), // 10007
+    meaning('attachment.backend_error', AttachmentError), // 10008
+    meaning('attachment.unauthorized', UnauthorizedError), // 10009
+    meaning('attachment.unsupported', AttachmentError), // 10010
+  ],
+});
 
 /** What the SDK finds by itself. */
 export const conditions: Readonly<Record<ConditionCode, Meaning>> = {
