@@ -181,7 +181,8 @@ export async function enqueue(client: Client, route: string): Promise<void> {
 
 export async function append(client: Client, route: string, offset: number): Promise<void> {
   const { appendSession } = await client.engine.exchange(streamBegin, { route });
-  await client.engine.exchange(streamAppend, { appendSession, expectedOffset: BigInt(offset), body: new Uint8Array(100) });
+  const body = new Uint8Array(100);
+  await client.engine.exchange(streamAppend, { appendSession, expectedOffset: BigInt(offset), body });
   await client.engine.exchange(streamCommit, { appendSession, sync: true });
 }
 
