@@ -10,7 +10,7 @@ import (
 
 // calls writes the function by which the driver calls the generated methods.
 func (f *file) calls() error {
-	f.use("error", "Error")
+	f.use("base::error", "Error")
 	f.use("testing", "NamedValue")
 	f.P("")
 	f.comment("", source.CallComment)
@@ -21,7 +21,7 @@ func (f *file) calls() error {
 		f.call(m)
 		f.P("        }")
 	}
-	f.P(`        _ => Err(%s(format!("there is no method {name}"))),`, f.use("error", "invalid"))
+	f.P(`        _ => Err(%s(format!("there is no method {name}"))),`, f.use("base::error", "invalid"))
 	f.P("    }")
 	f.P("}")
 	for _, t := range f.PublicTypes() {
@@ -113,11 +113,11 @@ func parse(v *descriptor.Value, x string) string {
 	case descriptor.Duration:
 		return durationType + "::from_millis(" + x + ".parse()?)"
 	case descriptor.Instant:
-		return "crate::method::decode_instant(" + x + ".parse()?)"
+		return "crate::core::method::decode_instant(" + x + ".parse()?)"
 	case descriptor.Word, descriptor.Struct:
 		return fmt.Sprintf("parse_%s(%s)?", v.Type.Name, x)
 	case descriptor.Sequence:
-		return fmt.Sprintf("crate::method::encode_items(%s.items()?, |one| Ok(%s))?", x, parse(v.Elem, "one"))
+		return fmt.Sprintf("crate::core::method::encode_items(%s.items()?, |one| Ok(%s))?", x, parse(v.Elem, "one"))
 	case descriptor.Map:
 		return x + ".entries()?"
 	}

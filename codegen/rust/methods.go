@@ -11,7 +11,7 @@ import (
 
 // methods writes the generated methods of all clients, and their public types.
 func (f *file) methods() error {
-	f.use("error", "Error")
+	f.use("base::error", "Error")
 	for _, t := range f.PublicTypes() {
 		f.declare(t)
 	}
@@ -120,7 +120,7 @@ func (f *file) method(m *descriptor.Method) {
 		f.P("        %s.map(decode_%s)", ask, m.Result.Name)
 	case m.Returns != nil && slices.ContainsFunc(m.Reply.Fields, (*descriptor.Field).NamesFiles):
 		f.P("        let r = %s?;", ask)
-		f.P("        let files = crate::payload::Files::of(r.files.as_ref(), 0);")
+		f.P("        let files = crate::transfer::bodies::Files::of(r.files.as_ref(), 0);")
 		f.P("        self.0.core().body(%s.as_ref(), %s, files).await", local(m.Subject().Name), f.decodeField(m.Returns))
 	case m.Returns != nil:
 		f.P("        let r = %s?;", ask)
@@ -143,7 +143,7 @@ func (f *file) request(m *descriptor.Method) {
 	if m.Subject() != nil && !m.Spread {
 		subject = local(m.Subject().Name) + ".as_ref()"
 	}
-	f.P("        let request = crate::method::checked(%s, %s, || {", operation, subject)
+	f.P("        let request = crate::core::method::checked(%s, %s, || {", operation, subject)
 	if m.Spread {
 		f.P("            let one = %s;", f.encode(m.Arguments[0], local(m.Arguments[0].Name), operation))
 	}
@@ -162,7 +162,7 @@ func (f *file) request(m *descriptor.Method) {
 		f.P("                %s: %s,", local(v.Name), f.encodeField(v, "options."+local(v.Name), operation))
 	}
 	if m.Attaches() {
-		f.P("                files: crate::payload::attached(options.attachment),")
+		f.P("                files: crate::transfer::bodies::attached(options.attachment),")
 	} else if slices.ContainsFunc(m.Request.Fields, (*descriptor.Field).NamesFiles) {
 		f.P("                files: None,")
 	}
@@ -197,7 +197,7 @@ func (f *file) pages(pager *descriptor.Pager) {
 	if pager.More != nil {
 		more = "r." + local(pager.More.Name)
 	}
-	f.P("        crate::method::paged(&self.0, request, |request| &mut request.%s, |r| crate::method::Page {",
+	f.P("        crate::core::method::paged(&self.0, request, |request| &mut request.%s, |r| crate::core::method::Page {",
 		local(pager.Cursor.Name))
 	f.P("            more: %s,", more)
 	f.P("            next: %s,", next)

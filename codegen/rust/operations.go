@@ -12,7 +12,7 @@ func (f *file) operation(op *descriptor.Operation) {
 	subject, grammar, parse := `""`, "", ""
 	for _, field := range op.Request.Fields {
 		if field.Kind == descriptor.Route {
-			subject, parse = "&self."+local(field.Name), f.use("pattern", "parse_"+field.Type)
+			subject, parse = "&self."+local(field.Name), f.use("base::pattern", "parse_"+field.Type)
 			if field.Optional() {
 				subject = "self." + local(field.Name) + `.as_deref().unwrap_or("")`
 			}
@@ -21,13 +21,13 @@ func (f *file) operation(op *descriptor.Operation) {
 		}
 	}
 	f.P("")
-	f.P("impl %s for %s {", f.use("operation", "Request"), typeName(op.Request))
+	f.P("impl %s for %s {", f.use("base::operation", "Request"), typeName(op.Request))
 	f.P("    const TYPE: u16 = %d;", op.Number)
 	f.P("    const NAME: &str = %s;", quoted(op.Text()))
 	f.P("    const DOMAIN: &str = %s;", quoted(op.Domain.Name))
 	f.P("    const READ_ONLY: bool = %t;", op.ReadOnly)
 	if traits := op.Traits(); len(traits) > 0 {
-		f.P("    const TRAITS: %s = Traits {", f.use("operation", "Traits"))
+		f.P("    const TRAITS: %s = Traits {", f.use("base::operation", "Traits"))
 		for _, trait := range traits {
 			f.P("        %s: %t,", trait.Name, trait.Value)
 		}
@@ -40,10 +40,10 @@ func (f *file) operation(op *descriptor.Operation) {
 	f.P("    }")
 	f.P("")
 	if grammar != "" {
-		f.P("    fn check(subject: &str) -> Result<(), %s> {", f.use("pattern", "RouteError"))
+		f.P("    fn check(subject: &str) -> Result<(), %s> {", f.use("base::pattern", "RouteError"))
 		f.P("        %s(&%s, subject).map(drop)", parse, grammar)
 	} else {
-		f.P("    fn check(_: &str) -> Result<(), %s> {", f.use("pattern", "RouteError"))
+		f.P("    fn check(_: &str) -> Result<(), %s> {", f.use("base::pattern", "RouteError"))
 		f.P("        Ok(())")
 	}
 	f.P("    }")
@@ -51,7 +51,7 @@ func (f *file) operation(op *descriptor.Operation) {
 	f.P("}")
 	if op.Reply != nil {
 		f.P("")
-		f.P("impl %s for %s {", f.use("operation", "Operation"), typeName(op.Request))
+		f.P("impl %s for %s {", f.use("base::operation", "Operation"), typeName(op.Request))
 		f.P("    type Reply = %s;", typeName(op.Reply))
 		f.P("}")
 	}
@@ -65,8 +65,8 @@ func (f *file) feed(feed *descriptor.Feed) {
 	}
 	begin, end := feed.Subscribe, feed.Unsubscribe
 	f.P("")
-	f.P("impl %s for %s {", f.use("operation", "Subscribe"), typeName(begin.Request))
-	f.P("    const FEED: &%s = &Feed {", f.use("operation", "Feed"))
+	f.P("impl %s for %s {", f.use("base::operation", "Subscribe"), typeName(begin.Request))
+	f.P("    const FEED: &%s = &Feed {", f.use("base::operation", "Feed"))
 	f.P("        domain: %d,", begin.Domain.Number)
 	f.P("        name: %s,", quoted(begin.Domain.Name))
 	f.P("        id: |v| %s::decode(v).map(|r| r.%s),", typeName(begin.Reply), local(feed.ID.Name))
@@ -109,7 +109,7 @@ func (f *file) refusals() {
 	}
 	f.P("")
 	f.P("/// Reads a refusal in any of its forms (E-02). None when the value is none.")
-	f.P("pub fn decode_refusal(value: &[u8]) -> Option<%s> {", f.use("codec", "Refusal"))
-	f.P("    %s(value, &[%s], %s)", f.use("codec", "read_refusal"), strings.Join(forms, ", "), f.bound(f.Envelopes[0].Find("message").Bound))
+	f.P("pub fn decode_refusal(value: &[u8]) -> Option<%s> {", f.use("base::codec", "Refusal"))
+	f.P("    %s(value, &[%s], %s)", f.use("base::codec", "read_refusal"), strings.Join(forms, ", "), f.bound(f.Envelopes[0].Find("message").Bound))
 	f.P("}")
 }

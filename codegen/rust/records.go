@@ -12,10 +12,10 @@ import (
 
 // domain writes the enumerations, records, messages and operations of a domain.
 func (f *file) domain(d *descriptor.Domain) error {
-	f.use("codec", "CodecError")
-	f.use("codec", "Reader")
-	f.use("codec", "Record")
-	f.use("codec", "Writer")
+	f.use("base::codec", "CodecError")
+	f.use("base::codec", "Reader")
+	f.use("base::codec", "Record")
+	f.use("base::codec", "Writer")
 	for _, e := range d.Enums {
 		f.enum(e)
 	}
@@ -31,7 +31,7 @@ func (f *file) domain(d *descriptor.Domain) error {
 		}
 		if r.Message != nil {
 			f.P("")
-			f.P("impl %s for %s {", f.use("operation", "Message"), typeName(r))
+			f.P("impl %s for %s {", f.use("base::operation", "Message"), typeName(r))
 			f.P("    const TYPE: u16 = %d;", r.Message.Number)
 			f.P("}")
 		}
@@ -66,7 +66,7 @@ func (f *file) enum(e *descriptor.Enum) {
 	}
 	f.P("}")
 	f.P("")
-	f.P("impl %s for %s {", f.use("codec", "Closed"), name)
+	f.P("impl %s for %s {", f.use("base::codec", "Closed"), name)
 	f.P("    type Number = u%d;", e.Bits)
 	f.P("")
 	f.P("    fn known(number: u%d) -> Option<Self> {", e.Bits)
@@ -266,7 +266,7 @@ func (f *file) writingUnnamed(field *descriptor.Field, value string) string {
 		return fmt.Sprintf("w.%s(%s)", method, strings.Join(append([]string{copied}, arguments...), ", "))
 	case descriptor.Text, descriptor.Route:
 		if field.Above == "cut" {
-			shared = fmt.Sprintf("%s(%s, %s)", f.use("codec", "cut_text"), shared, most)
+			shared = fmt.Sprintf("%s(%s, %s)", f.use("base::codec", "cut_text"), shared, most)
 		}
 		return fmt.Sprintf("w.text(%s, %s, %t)", shared, most, rest)
 	case descriptor.Blob:
@@ -345,7 +345,7 @@ func (f *file) reading(field *descriptor.Field) string {
 
 // ends is how the end of a list is found.
 func (f *file) ends(field *descriptor.Field) string {
-	ends := f.use("codec", "Ends")
+	ends := f.use("base::codec", "Ends")
 	switch field.Form {
 	case "flagged":
 		return ends + "::Flags"

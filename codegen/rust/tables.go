@@ -82,7 +82,7 @@ func (f *file) setting(d *descriptor.Default) {
 	time := func(value float64) string { return fmt.Sprintf("Duration::from_millis(%d)", int64(value*factor)) }
 	switch number := strconv.FormatFloat(d.Value, 'f', -1, 64); {
 	case d.First != 0:
-		f.P("pub const %s: %s = %[2]s { first: %s, cap: %s, factor: %g };%s", name, f.use("operation", "Backoff"), time(d.First), time(d.Cap), d.Factor, remark)
+		f.P("pub const %s: %s = %[2]s { first: %s, cap: %s, factor: %g };%s", name, f.use("base::operation", "Backoff"), time(d.First), time(d.Cap), d.Factor, remark)
 	case factor != 0:
 		f.P("pub const %s: Duration = %s;%s", name, time(d.Value), remark)
 	case strings.Contains(number, "."):
@@ -108,7 +108,7 @@ func (f *file) routes() error {
 		}
 		return "&[" + strings.Join(out, ", ") + "]"
 	}
-	f.use("pattern", "Grammar")
+	f.use("base::pattern", "Grammar")
 	var all []string
 	for _, s := range f.Routes.Schemes {
 		all = append(all, "&"+constant(s.Name))
@@ -182,7 +182,7 @@ func (f *file) names() error {
 // words writes an enumeration of texts.
 func (f *file) words(name, doc string, texts []string) {
 	f.P("")
-	f.P("%s! {", f.use("operation", "words"))
+	f.P("%s! {", f.use("base::operation", "words"))
 	f.P("    /// %s", doc)
 	f.P("    %s {", name)
 	for _, text := range texts {
@@ -230,7 +230,7 @@ func (f *file) errors() error {
 	f.P("}")
 	f.P("")
 	f.P("/// Every code and condition. Conditions have the number 0.")
-	f.P("pub static MEANINGS: &[%s] = &[", f.use("error", "Meaning"))
+	f.P("pub static MEANINGS: &[%s] = &[", f.use("base::error", "Meaning"))
 	row := func(number uint32, code, class, retry, outcome string) {
 		if outcome = "Some(Outcome::" + source.Pascal(outcome) + ")"; strings.HasSuffix(outcome, "::)") {
 			outcome = "None"
@@ -272,10 +272,10 @@ func (f *file) registry() error {
 	f.P("}")
 	f.P("")
 	f.P("/// Every record that travels.")
-	f.P("pub static RECORDS: &[%s] = &[", f.use("operation", "RecordCodec"))
+	f.P("pub static RECORDS: &[%s] = &[", f.use("base::operation", "RecordCodec"))
 	row := func(r *descriptor.Record, number int, up bool, form string) {
 		f.P("    RecordCodec { name: %s, kind: %d, to_broker: %t, form: %s::%s, copy: %s::<%s> },", quoted(r.Domain.Name+"."+r.Name), number, up,
-			f.use("operation", "Form"), source.Pascal(form), f.use("operation", "copy"), f.of(r.Domain, typeName(r)))
+			f.use("base::operation", "Form"), source.Pascal(form), f.use("base::operation", "copy"), f.of(r.Domain, typeName(r)))
 	}
 	for r := range f.All() {
 		switch {

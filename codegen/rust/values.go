@@ -59,7 +59,7 @@ func setterParameter(v *descriptor.Value) (typ, owned string) {
 		}
 		return "impl IntoIterator<Item = " + valueType(v.Elem) + ">", "Vec::from_iter(" + name + ")"
 	case descriptor.Map:
-		return "impl IntoIterator<Item = (impl Into<String>, impl Into<String>)>", "crate::method::map_of(" + name + ")"
+		return "impl IntoIterator<Item = (impl Into<String>, impl Into<String>)>", "crate::core::method::map_of(" + name + ")"
 	}
 	return valueType(v), name
 }
@@ -182,7 +182,7 @@ func (f *file) encoder(t *descriptor.Type) {
 		parameters += ", operation: &'static str"
 	}
 	if subject := t.Subject(); subject != nil {
-		open, end = fmt.Sprintf("crate::method::checked(operation, &v.%s.clone(), || Ok(", local(subject.Name)), "))"
+		open, end = fmt.Sprintf("crate::core::method::checked(operation, &v.%s.clone(), || Ok(", local(subject.Name)), "))"
 	}
 	f.P("")
 	f.P("pub(crate) fn encode_%s(%s) -> Result<%s, Error> {", t.Name, parameters, wire(t.Record))
@@ -200,7 +200,7 @@ func (f *file) encodeField(v *descriptor.Value, x, operation string) string {
 	case !v.Optional():
 		return f.encode(v, x, operation)
 	case !v.Nullable:
-		return "crate::method::unless_zero(" + f.encode(v, x, operation) + ")"
+		return "crate::core::method::unless_zero(" + f.encode(v, x, operation) + ")"
 	}
 	if present := f.encode(v, "one", operation); present != "one" {
 		return fmt.Sprintf("match %s { Some(one) => Some(%s), None => None }", x, present)
@@ -217,15 +217,15 @@ func (f *file) encode(v *descriptor.Value, x, operation string) string {
 		return fmt.Sprintf("if %s { %s::%s } else { %[2]s::%[4]s }", x, wireEnum(v.Enum), source.Pascal(on.Name), source.Pascal(off.Name))
 	case descriptor.String:
 		if v.Kind == descriptor.Route && !v.IsSubject() {
-			return fmt.Sprintf("crate::method::encode_%s(&super::routes::%s, %s)?", v.Field.Type, constant(v.Owner.Domain.Scheme), x)
+			return fmt.Sprintf("crate::core::method::encode_%s(&super::routes::%s, %s)?", v.Field.Type, constant(v.Owner.Domain.Scheme), x)
 		}
 	case descriptor.Duration:
 		if v.Unit == "s" && v.Bits == 64 && v.Max != nil && v.Above != "clamp" {
-			return fmt.Sprintf("crate::method::encode_seconds(%s, %s, %s)?", name, x, f.limit(v.Max))
+			return fmt.Sprintf("crate::core::method::encode_seconds(%s, %s, %s)?", name, x, f.limit(v.Max))
 		}
-		return fmt.Sprintf("crate::options::units::<u%d>(%s, %s, %d)?", v.Bits, name, x, v.Milliseconds())
+		return fmt.Sprintf("crate::core::options::units::<u%d>(%s, %s, %d)?", v.Bits, name, x, v.Milliseconds())
 	case descriptor.Instant:
-		return fmt.Sprintf("crate::method::encode_instant(%s, %s)?", name, x)
+		return fmt.Sprintf("crate::core::method::encode_instant(%s, %s)?", name, x)
 	case descriptor.Word:
 		return fmt.Sprintf("encode_%s(%s)", v.Type.Name, x)
 	case descriptor.Struct:
@@ -235,7 +235,7 @@ func (f *file) encode(v *descriptor.Value, x, operation string) string {
 		return fmt.Sprintf("encode_%s(%s)?", v.Type.Name, x)
 	case descriptor.Sequence:
 		if item := f.encode(v.Elem, "one", operation); item != "one" {
-			return fmt.Sprintf("crate::method::encode_items(%s, |one| Ok(%s))?", x, item)
+			return fmt.Sprintf("crate::core::method::encode_items(%s, |one| Ok(%s))?", x, item)
 		}
 	case descriptor.Map:
 		pair, key, value := v.Pair()
@@ -267,9 +267,9 @@ func (f *file) decode(v *descriptor.Value, x string) string {
 		_, on := v.Choices()
 		return fmt.Sprintf("%s == %s::%s", x, wireEnum(v.Enum), source.Pascal(on.Name))
 	case descriptor.Duration:
-		return fmt.Sprintf("crate::options::time(%s, %d)", x, v.Milliseconds())
+		return fmt.Sprintf("crate::core::options::time(%s, %d)", x, v.Milliseconds())
 	case descriptor.Instant:
-		return "crate::method::decode_instant(" + x + ")"
+		return "crate::core::method::decode_instant(" + x + ")"
 	case descriptor.Word, descriptor.Struct:
 		return fmt.Sprintf("decode_%s(%s)", v.Type.Name, x)
 	case descriptor.Sequence:
@@ -278,7 +278,7 @@ func (f *file) decode(v *descriptor.Value, x string) string {
 		}
 	case descriptor.Map:
 		_, key, value := v.Pair()
-		return fmt.Sprintf("crate::method::map_of(%s.into_iter().map(|one| (one.%s, one.%s)))", x, local(key.Name), local(value.Name))
+		return fmt.Sprintf("crate::core::method::map_of(%s.into_iter().map(|one| (one.%s, one.%s)))", x, local(key.Name), local(value.Name))
 	}
 	return x
 }

@@ -12,10 +12,15 @@ use tokio::runtime::Handle;
 use tokio::sync::{Semaphore, oneshot, watch};
 use tracing::{Instrument, Span};
 
-use crate::acquire::Key;
-use crate::call::RpcClient;
-use crate::clock::{Clock, Finally, Once, random};
-use crate::error::{Error, failure, hide, invalid};
+use crate::base::channel::{Missable, Readers, Updates};
+use crate::base::clock::{Clock, Finally, Once, random};
+use crate::base::error::{Error, failure, hide, invalid};
+use crate::base::operation::{Backoff, Operation};
+use crate::core::backpressure::overloaded;
+use crate::core::dial::{Credential, Failures, Targets};
+use crate::core::options::ConnectOptions;
+use crate::core::session::{Follow, Purpose, Session};
+use crate::durable::levels::Coverage;
 use crate::generated::attachment::AttachmentTicketRequest;
 use crate::generated::bounds::{RECORD_VALUE_MAX, SDK_LIST_PARALLEL_MAX};
 use crate::generated::defaults::{
@@ -25,22 +30,18 @@ use crate::generated::defaults::{
 use crate::generated::errors::{Code, Outcome, Retry};
 use crate::generated::names::{ConnState, TELEMETRY_SYSTEM, attribute, event as name, operation};
 use crate::generated::session::Goaway;
-use crate::kv::KvClient;
-use crate::lease::LeaseClient;
-use crate::level::Coverage;
-use crate::observer::Observed;
-use crate::operation::{Backoff, Operation};
-use crate::options::ConnectOptions;
-use crate::outbox::Outboxes;
-use crate::publish::{NoticeClient, Report};
-use crate::queue::QueueClient;
-use crate::schedule::ScheduleClient;
-use crate::session::{Follow, Purpose, Session, overloaded};
-use crate::stream::StreamClient;
-use crate::targets::{Credential, Failures, Targets};
-use crate::transfer::Transfers;
-use crate::updates::{Missable, Readers, Updates};
-use crate::worker::Worker;
+use crate::kv::client::KvClient;
+use crate::lease::acquire::Key;
+use crate::lease::client::LeaseClient;
+use crate::lease::observer::Observed;
+use crate::notice::publisher::{NoticeClient, Report};
+use crate::queue::client::QueueClient;
+use crate::queue::outbox::Outboxes;
+use crate::rpc::client::RpcClient;
+use crate::rpc::worker::Worker;
+use crate::schedule::client::ScheduleClient;
+use crate::stream::client::StreamClient;
+use crate::transfer::link::Transfers;
 
 /// How long a session with a new broker lifetime must last to reset the reconnect backoff. A broker that crashes sooner
 /// is dialled with growing delays.

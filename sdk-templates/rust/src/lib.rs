@@ -1,88 +1,60 @@
 #![cfg_attr(any(doc, doctest), doc = include_str!("../README.md"))]
 #![cfg_attr(not(any(doc, doctest)), doc = "Client of the Fitz broker.")]
 
-mod acquire;
-mod address;
-mod attachment;
-mod call;
+mod base;
 mod client;
-mod clock;
-#[allow(dead_code, reason = "it reads and writes all that a specification can have")]
-mod codec;
 mod commit;
-mod consumer;
-mod error;
-mod file;
+mod core;
+mod durable;
 #[allow(clippy::pedantic, dead_code, reason = "the specification decides what is in it")]
 #[rustfmt::skip]
 mod generated;
-mod handle;
-mod inventory;
 mod kv;
 mod lease;
-mod level;
-mod list;
-mod log;
-#[allow(dead_code, reason = "the specification decides which conversions the generated methods need")]
-mod method;
 mod notice;
-mod observer;
-mod operation;
-mod options;
-mod outbox;
-mod pattern;
-mod payload;
-mod publish;
 mod queue;
-mod reader;
-mod registration;
+mod rpc;
 mod schedule;
-mod selector;
-mod session;
-mod signal;
+mod signals;
 mod stream;
-mod targets;
 #[cfg(feature = "test-util")]
 pub mod testing;
-#[cfg(feature = "rustls")]
-mod tls;
-mod transaction;
 mod transfer;
-mod transport;
-mod updates;
-mod worker;
-mod writer;
 
-pub use attachment::Attachment;
-pub use call::{CallOptions, RpcClient};
-pub use client::{Client, ClientStats, ConnStatus};
-pub use commit::{Commit, CommitAppendOptions, CommitDeleteOptions, CommitInsertOptions, CommitPutOptions};
-pub use consumer::{ConsumeOptions, QueueConsumer, QueueHandler};
-pub use error::Error;
-pub use generated::errors::{Class, Code, Outcome, Retry};
-pub use generated::methods::*;
-pub use generated::names::{
+pub use crate::base::channel::Updates;
+pub use crate::base::error::Error;
+pub use crate::client::{Client, ClientStats, ConnStatus};
+pub use crate::commit::client::{
+    Commit, CommitAppendOptions, CommitDeleteOptions, CommitInsertOptions, CommitPutOptions,
+};
+pub use crate::core::options::ConnectOptions;
+pub use crate::core::subscription::{Notice, NoticeEvent, NoticeGap, NoticeSubscription};
+pub use crate::durable::levels::Level;
+pub use crate::durable::transaction::WriteOptions;
+pub use crate::generated::errors::{Class, Code, Outcome, Retry};
+pub use crate::generated::methods::*;
+pub use crate::generated::names::{
     ConnState, LeaseLostReason, LeaseState, ObserverState, StaleReason, SubscriptionLostReason,
 };
-pub use handle::Lease;
-pub use inventory::Inventory;
-pub use kv::{KvChange, KvClient, KvEntry, KvPair, KvTransaction, ScanOptions, SetOptions};
-pub use lease::{AcquireOptions, LeaseClient, SubscribeOptions};
-pub use level::Level;
-pub use list::{Cursor, HolderIncarnation, LeaseChange, LeaseEntry, ListOptions, Page, Pager};
-pub use notice::{Notice, NoticeEvent, NoticeGap, NoticeSubscription};
-pub use observer::{InventoryChange, InventoryObserver, ObserveOptions, ObserverStatus};
-pub use options::ConnectOptions;
-pub use outbox::{Outbox, OutboxCounts, OutboxFull, OutboxInDoubt, OutboxOptions};
-pub use publish::{NoticeClient, NoticeRefusal};
-pub use queue::{QueueBacklog, QueueClient, QueueMessage, ReceiveOptions, RetryOptions};
-pub use reader::{ReadOptions, StreamReader, StreamRecord};
-pub use schedule::ScheduleClient;
-pub use selector::Selector;
-pub use stream::{StreamClient, StreamEntry, StreamInfo, StreamWriter};
-pub use transaction::WriteOptions;
-pub use updates::Updates;
-pub use worker::{RpcHandler, RpcRequest, RpcWorker, ServeOptions};
+pub use crate::kv::client::{KvChange, KvClient, KvPair, KvTransaction, ScanOptions};
+pub use crate::kv::entry::{KvEntry, SetOptions};
+pub use crate::lease::client::{AcquireOptions, LeaseClient, SubscribeOptions};
+pub use crate::lease::handle::Lease;
+pub use crate::lease::inventory::Inventory;
+pub use crate::lease::list::{Cursor, HolderIncarnation, LeaseChange, LeaseEntry, ListOptions, Page, Pager};
+pub use crate::lease::observer::{InventoryChange, InventoryObserver, ObserveOptions, ObserverStatus};
+pub use crate::lease::selector::Selector;
+pub use crate::notice::publisher::{NoticeClient, NoticeRefusal};
+pub use crate::queue::client::{QueueBacklog, QueueClient, ReceiveOptions};
+pub use crate::queue::consumer::{ConsumeOptions, QueueConsumer, QueueHandler};
+pub use crate::queue::message::{QueueMessage, RetryOptions};
+pub use crate::queue::outbox::{Outbox, OutboxCounts, OutboxFull, OutboxInDoubt, OutboxOptions};
+pub use crate::rpc::client::{CallOptions, RpcClient};
+pub use crate::rpc::worker::{RpcHandler, RpcRequest, RpcWorker, ServeOptions};
+pub use crate::schedule::client::ScheduleClient;
+pub use crate::stream::client::{StreamClient, StreamEntry, StreamInfo, StreamWriter};
+pub use crate::stream::reader::{ReadOptions, StreamReader, StreamRecord};
+pub use crate::transfer::attachment::Attachment;
 
 /// Opens a client with the default options: [`ConnectOptions::connect`].
 ///

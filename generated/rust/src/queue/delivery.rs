@@ -5,10 +5,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::QueueClient;
+use super::client::QueueClient;
 use super::message::{Holder, QueueMessage, Reservation, SETTLE_BYTES, SETTLEMENT_BYTES, Verdict};
-use crate::attachment::Attachment;
-use crate::error::{Error, violation};
+use crate::base::error::{Error, violation};
+use crate::base::operation::Request;
+use crate::core::method::decode_instant;
+use crate::core::session::Session;
 use crate::generated::bounds::SDK_BODY_HELD_BYTES_MAX;
 use crate::generated::defaults::RENEW_FRACTION;
 use crate::generated::errors::Code;
@@ -16,11 +18,9 @@ use crate::generated::names::operation;
 use crate::generated::queue::{
     QueueDelivery, QueueExtendRequest, QueueReadBodyRequest, QueueSettleRequest, QueueTakeReply, QueueTakeRequest,
 };
-use crate::method::decode_instant;
-use crate::operation::Request;
-use crate::payload::Files;
-use crate::session::Session;
-use crate::transfer::Medium;
+use crate::transfer::attachment::Attachment;
+use crate::transfer::bodies::Files;
+use crate::transfer::link::Medium;
 
 /// A reserved message that the program has not seen yet.
 pub(crate) struct Delivery {

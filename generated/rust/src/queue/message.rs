@@ -8,13 +8,15 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, SystemTime};
 
-use super::{QueueClient, check_reservation};
-use crate::attachment::Attachment;
-use crate::clock::Finally;
-use crate::codec::cut_text;
-use crate::commit::Commit;
-use crate::consumer::Job;
-use crate::error::{Error, failure, invalid};
+use super::client::{QueueClient, check_reservation};
+use super::job::Job;
+use crate::base::clock::Finally;
+use crate::base::codec::cut_text;
+use crate::base::error::{Error, failure, invalid};
+use crate::commit::client::Commit;
+use crate::core::method::{checked, unless_zero, whole_millis};
+use crate::core::options::{check_range, options};
+use crate::core::session::Session;
 use crate::generated::bounds::{QUEUE_REASON_BYTES_MAX, QUEUE_RETRY_DELAY_MS_MAX};
 use crate::generated::commit::CommitPartComplete;
 use crate::generated::defaults::QUEUE_FETCH_PAUSE;
@@ -23,9 +25,7 @@ use crate::generated::names::operation;
 use crate::generated::queue::{
     QueueCompleteRequest, QueueDelivery, QueueExtendRequest, QueueOutcome, QueueSettleRequest, QueueSettlement,
 };
-use crate::method::{checked, unless_zero, whole_millis};
-use crate::options::{check_range, options};
-use crate::session::Session;
+use crate::transfer::attachment::Attachment;
 
 /// A message that this client has reserved. Unless it gets an outcome, it is redelivered when its reservation ends.
 /// Dropping it does nothing.

@@ -5,13 +5,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::base::error::{Error, invalid};
 use crate::client::Core;
-use crate::error::{Error, invalid};
+use crate::core::session::{Follow, Pending};
 use crate::generated::defaults::QUEUE_KEYED_RESEND;
 use crate::generated::errors::{Code, Outcome};
 use crate::generated::queue::{QueueEnqueueBatchRequest, QueueEnqueueRequest};
-use crate::payload::{Packable, Prepared};
-use crate::session::{Follow, Pending};
+use crate::transfer::packing::{Packable, Prepared};
 
 /// The request of `send` or `send_many`.
 pub(crate) trait Enqueue: Packable {

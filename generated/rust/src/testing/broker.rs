@@ -7,18 +7,18 @@ use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream};
 use tokio::sync::{Notify, mpsc, watch};
 
+use super::ManualClock;
 use super::calls::Calls;
 use super::leases::{Leases, Peer};
 use super::notices::Notices;
-use crate::clock::{Clock, Once, random};
-use crate::codec::{CodecError, Record, push_record, split_records};
+use crate::base::clock::{Clock, Once, random};
+use crate::base::codec::{CodecError, Record, push_record, split_records};
+use crate::base::operation::Message;
 use crate::generated::bounds::{FRAME_RECV_MAX, HEARTBEAT_MS, RECORDS_PER_FRAME_MAX, SESSION_IDLE_MS};
 use crate::generated::defaults::SPEC_FINGERPRINT;
 use crate::generated::session::{
     Cancel, ClientHello, Connect, Correlate, LifecycleHello, Ping, Pong, ServerHello, capability,
 };
-use crate::operation::Message;
-use crate::testing::ManualClock;
 
 /// A broker in memory for tests of programs. It serves leases, notices and calls as the real one does, but knows no
 /// tokens, bounds or deadlines of calls, and has the faults of a network at call. KV, queues, streams and schedules

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::str::FromStr;
 
-use crate::error::{Error, invalid};
+use crate::base::error::{Error, invalid};
 use crate::generated::calls::call_named;
 
 /// An argument or result of [`call_named`]: JSON in which every number and bool is a string.

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
-use crate::clock::random;
+use crate::base::clock::random;
 use crate::generated::defaults::SCHEME;
 
 const BINARY_VARIABLE: &str = "FITZ_BROKER_BINARY";

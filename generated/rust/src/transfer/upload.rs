@@ -8,18 +8,19 @@ use std::time::Duration;
 
 use tokio::io::{AsyncRead, AsyncReadExt};
 
-use super::window::Window;
-use super::{BLOCK, Cargo, Medium, Slot, Transfer, aborted, checksum, is_resent};
-use crate::attachment::Attachment;
+use super::attachment::Attachment;
+use super::flow::Window;
+use super::link::{BLOCK, Medium, Transfer, aborted, checksum, is_resent};
+use super::slots::{Cargo, Slot};
+use crate::base::error::Error;
 use crate::client::Core;
-use crate::error::Error;
+use crate::core::session::Session;
 use crate::generated::attachment::{
     AttachmentCreateReply, AttachmentCreateRequest, AttachmentDropRequest, AttachmentWriteRequest,
 };
 use crate::generated::defaults::CONTENTION_BACKOFF;
 use crate::generated::errors::Outcome;
 use crate::generated::names::operation;
-use crate::session::Session;
 
 /// Cuts a stream into blocks.
 struct Source<S> {

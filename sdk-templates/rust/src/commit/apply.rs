@@ -2,16 +2,16 @@
 
 use std::sync::Arc;
 
-use super::{Commit, check_part, part_route};
+use super::client::{Commit, check_part, part_route};
+use crate::base::codec::Refusal;
+use crate::base::error::{Error, invalid, refused, violation};
+use crate::base::operation::Request;
 use crate::client::{Client, Core};
-use crate::codec::Refusal;
-use crate::error::{Error, invalid, refused, violation};
+use crate::core::session::Session;
 use crate::generated::bounds::COMMIT_PARTS_MAX;
 use crate::generated::commit::{CommitApplyRequest, CommitPart, CommitPartComplete, CommitVerdict};
 use crate::generated::names::operation;
-use crate::operation::Request;
-use crate::payload::{Bodies, SMALL_BODY};
-use crate::session::Session;
+use crate::transfer::bodies::{Bodies, SMALL_BODY};
 
 impl Client {
     /// Applies all parts of a commit or none, and returns once that is durable, with one result for each part. While a

@@ -2,16 +2,16 @@ use std::sync::Arc;
 
 use super::leases::{Call, Peer};
 use super::notices::BAD_ROUTE;
-use crate::codec::{CodecError, Record};
-use crate::error::coded;
+use crate::base::codec::{CodecError, Record};
+use crate::base::error::coded;
+use crate::base::operation::{Message, Request};
+use crate::base::pattern::{Pattern, parse_route, parse_selector};
 use crate::generated::errors::Code;
 use crate::generated::routes;
 use crate::generated::rpc::{
     RpcCallRequest, RpcCancel, RpcInvoke, RpcLifecycle, RpcNote, RpcResponse, RpcSignal, RpcSignalStop, RpcStopReason,
     RpcSubscribeWorkerReply, RpcSubscribeWorkerRequest, RpcUnsubscribeWorkerReply, RpcUnsubscribeWorkerRequest,
 };
-use crate::operation::{Message, Request};
-use crate::pattern::{Pattern, parse_route, parse_selector};
 
 struct Worker {
     peer: Arc<Peer>,

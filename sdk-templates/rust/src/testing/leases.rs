@@ -2,8 +2,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use crate::codec::{CodecError, Record, push_record};
-use crate::error::{coded, number_of};
+use crate::base::codec::{CodecError, Record, push_record};
+use crate::base::error::{coded, number_of};
+use crate::base::operation::{Message, Request};
+use crate::base::pattern::{Pattern, parse_route, parse_selector};
 use crate::generated::bounds::{LEASE_LIST_PAGE_DEFAULT, LEASE_LIST_PAGE_MAX};
 use crate::generated::errors::Code;
 use crate::generated::lease::{
@@ -15,9 +17,7 @@ use crate::generated::lease::{
 use crate::generated::registry::domain;
 use crate::generated::routes;
 use crate::generated::session::{CancelOutcome, Cancelled, Correlated, SubEnded};
-use crate::inventory::compare_routes;
-use crate::operation::{Message, Request};
-use crate::pattern::{Pattern, parse_route, parse_selector};
+use crate::lease::inventory::compare_routes;
 
 /// A connected client.
 pub(super) struct Peer {

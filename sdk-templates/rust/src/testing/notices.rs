@@ -1,8 +1,10 @@
 use std::sync::Arc;
 
 use super::leases::{Call, Peer};
-use crate::codec::{CodecError, Record};
-use crate::error::number_of;
+use crate::base::codec::{CodecError, Record};
+use crate::base::error::number_of;
+use crate::base::operation::Request;
+use crate::base::pattern::{Pattern, parse_route, parse_selector};
 use crate::generated::errors::Code;
 use crate::generated::notice::{
     NoticeNotify, NoticePublishRequest, NoticeSubscribeReply, NoticeSubscribeRequest, NoticeUnsubscribeReply,
@@ -11,8 +13,6 @@ use crate::generated::notice::{
 use crate::generated::registry::domain;
 use crate::generated::routes;
 use crate::generated::session::SubEnded;
-use crate::operation::Request;
-use crate::pattern::{Pattern, parse_route, parse_selector};
 
 pub(super) const BAD_ROUTE: CodecError = CodecError { problem: "bad route", offset: 0 };
 

@@ -4,11 +4,12 @@ use std::sync::Arc;
 
 use tokio::io::{AsyncWrite, AsyncWriteExt};
 
-use super::window::Window;
-use super::{BLOCK, Cargo, Medium, Transfer, aborted, checksum};
-use crate::attachment::Attachment;
+use super::attachment::Attachment;
+use super::flow::Window;
+use super::link::{BLOCK, Medium, Transfer, aborted, checksum};
+use super::slots::Cargo;
+use crate::base::error::{Error, failure};
 use crate::client::{Core, closed};
-use crate::error::{Error, failure};
 use crate::generated::attachment::{AttachmentReadReply, AttachmentReadRequest};
 use crate::generated::bounds::ATTACHMENT_BLOCK_BYTES;
 use crate::generated::errors::Code;

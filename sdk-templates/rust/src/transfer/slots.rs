@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
+use crate::base::error::{Error, failure};
 use crate::client::{Core, closed, lock};
-use crate::error::{Error, failure};
 use crate::generated::errors::Code;
 
 /// What a transfer carries.

@@ -27,7 +27,7 @@ mod transfers;
 
 /// The route grammar has no public API, so its tests compile its source.
 #[allow(dead_code, reason = "the tests use a part of it")]
-#[path = "../../src/pattern.rs"]
+#[path = "../../src/base/pattern.rs"]
 mod pattern;
 
 #[allow(clippy::pedantic, dead_code, reason = "the specification decides what is in it")]

@@ -1,0 +1,160 @@
+//! The warnings of consumers and outboxes. They go to the `tracing` subscriber, or to standard error if there is none
+//!
+
+use std::collections::BTreeMap;
+use std::fmt::Display;
+use std::io::Write;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Mutex;
+use std::time::Duration;
+
+use tracing::subscriber::NoSubscriber;
+
+use super::clock::Clock;
+use crate::client::{Core, lock};
+use crate::generated::defaults::QUEUE_LOG_INTERVAL;
+use crate::generated::names::event as name;
+
+/// The target of the client's other events.
+const TARGET: &str = "fitzwire::client";
+
+fn has_no_subscriber() -> bool {
+    tracing::dispatcher::get_default(tracing::Dispatch::is::<NoSubscriber>)
+}
+
+/// Logs a warning that is no telemetry event.
+pub(crate) fn warn(message: &str) {
+    if has_no_subscriber() {
+        let _ = writeln!(std::io::stderr(), "{message}");
+    } else {
+        let _ = catch_unwind(|| tracing::warn!(target: TARGET, "{message}"));
+    }
+}
+
+/// An event's name and its log message.
+#[derive(Clone, Copy)]
+pub(crate) struct Kind(&'static str, Option<&'static str>);
+
+pub(crate) const HANDLER_FAILED: Kind = Kind(name::QUEUE_HANDLER_FAILED, None);
+pub(crate) const INTERRUPTED: Kind =
+    Kind(name::QUEUE_HANDLER_INTERRUPTED, Some("queue handler was interrupted; its job is not completed"));
+pub(crate) const STALLED: Kind = Kind(name::QUEUE_STALLED, Some("queue consumer stalled; raising its reservation"));
+pub(crate) const STUCK: Kind = Kind(name::QUEUE_STUCK, Some("queue consumer is stuck: every handler is overdue"));
+pub(crate) const CONSUMER_FAILED: Kind = Kind(name::QUEUE_CONSUMER_FAILED, Some("queue consumer stopped"));
+pub(crate) const REQUEST_FAILED: Kind = Kind(name::QUEUE_REQUEST_FAILED, Some("queue request failed"));
+pub(crate) const RESENT: Kind = Kind(name::OUTBOX_RESENT, Some("outbox resends messages that may already be stored"));
+pub(crate) const ABANDONED: Kind = Kind(name::OUTBOX_ABANDONED, Some("outbox abandoned messages"));
+
+/// One log record.
+#[must_use]
+pub(crate) struct Warning<'a> {
+    kind: Kind,
+    route: &'a str,
+    count: u64,
+    /// The message's id and attempt.
+    job: Option<(u64, u32)>,
+    error: Option<String>,
+}
+
+impl Kind {
+    pub fn of(self, route: &str) -> Warning<'_> {
+        Warning { kind: self, route, count: 0, job: None, error: None }
+    }
+}
+
+impl Warning<'_> {
+    pub fn count(self, count: u64) -> Self {
+        Self { count, ..self }
+    }
+
+    pub fn job(self, id: u64, attempt: u32) -> Self {
+        Self { job: Some((id, attempt)), ..self }
+    }
+
+    /// Adds an error, with escapes for everything that could start another log line.
+    pub fn error(self, error: impl Display) -> Self {
+        let mut line = String::new();
+        for c in error.to_string().chars() {
+            if c.is_control() || matches!(c, '\u{2028}' | '\u{2029}') {
+                line.extend(c.escape_default());
+            } else {
+                line.push(c);
+            }
+        }
+        Self { error: Some(line), ..self }
+    }
+
+    fn line(&self, suppressed: u64) -> String {
+        let Kind(event, message) = self.kind;
+        let fields = [
+            Some(event.to_owned()),
+            message.map(|message| format!("{message:?}")),
+            Some(format!("route={:?}", self.route)),
+            self.job.map(|(id, attempt)| format!("id={id} attempt={attempt}")),
+            (self.count > 0).then(|| format!("count={}", self.count)),
+            (suppressed > 0).then(|| format!("suppressed={suppressed}")),
+            self.error.as_ref().map(|error| format!("error={error}")),
+        ];
+        fields.into_iter().flatten().collect::<Vec<_>>().join(" ") + "\n"
+    }
+}
+
+/// The log of one consumer or outbox.
+pub(crate) struct Log {
+    clock: Clock,
+    /// The owner id, which tells the clients of a process apart.
+    owner: String,
+    /// For each event: when it may be a warning again, and how often it was suppressed since the last one.
+    recent: Mutex<BTreeMap<&'static str, (Duration, u64)>>,
+}
+
+impl Log {
+    pub fn new(core: &Core) -> Self {
+        Self { clock: core.clock().clone(), owner: core.owner.clone(), recent: Mutex::default() }
+    }
+
+    /// Logs a warning without a rate limit.
+    pub fn always(&self, warning: Warning<'_>) {
+        self.write(&warning, Some(0));
+    }
+
+    /// Logs at most one warning of a kind per `queue_log_interval`. The others are debug events, and the next warning
+    /// has their number.
+    pub fn limited(&self, warning: Warning<'_>) {
+        let now = self.clock.now();
+        let mut recent = lock(&self.recent);
+        let (next, suppressed) = recent.entry(warning.kind.0).or_default();
+        let warns = if now < *next {
+            *suppressed += 1;
+            None
+        } else {
+            *next = now + QUEUE_LOG_INTERVAL;
+            Some(std::mem::take(suppressed))
+        };
+        drop(recent);
+        self.write(&warning, warns);
+    }
+
+    /// Writes a warning that follows so many suppressed ones, or with None a debug event.
+    fn write(&self, warning: &Warning<'_>, warns: Option<u64>) {
+        if has_no_subscriber() {
+            if let Some(suppressed) = warns {
+                // A closed standard error must not fail a job.
+                let _ = std::io::stderr().write_all(warning.line(suppressed).as_bytes());
+            }
+            return;
+        }
+        let Warning { kind: Kind(event, message), route, count, job, ref error } = *warning;
+        let (message, error) = (message.map(tracing::field::display), error.as_ref().map(tracing::field::display));
+        let ((id, attempt), owner) = (job.unzip(), self.owner.as_str());
+        let suppressed = warns.filter(|&count| count > 0);
+        // A subscriber that panics must not end a task of the client.
+        let _ = catch_unwind(AssertUnwindSafe(|| {
+            if warns.is_some() {
+                tracing::warn!(target: TARGET, message, event, owner, route, count, id, attempt, suppressed, error);
+            } else {
+                tracing::debug!(target: TARGET, message, event, owner, route, count, id, attempt, error);
+            }
+        }));
+    }
+}

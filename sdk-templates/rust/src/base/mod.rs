@@ -1,0 +1,11 @@
+//! Time, bytes, errors and telemetry. Nothing here knows a connection or a domain.
+
+pub(crate) mod channel;
+pub(crate) mod clock;
+#[allow(dead_code, reason = "it reads and writes all that a specification can have")]
+pub(crate) mod codec;
+pub(crate) mod error;
+pub(crate) mod file;
+pub(crate) mod logging;
+pub(crate) mod operation;
+pub(crate) mod pattern;

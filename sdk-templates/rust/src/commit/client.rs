@@ -1,0 +1,260 @@
+//! Builds a commit across domains.
+
+use std::time::Duration;
+
+use crate::base::codec::Record;
+use crate::base::error::{Error, invalid};
+use crate::base::pattern::Grammar;
+use crate::core::method::{encode_route, encode_seconds, unless_zero};
+use crate::core::options::options;
+use crate::generated::bounds::QUEUE_DELAY_SECS_MAX;
+use crate::generated::commit::{
+    CommitFence, CommitFile, CommitHeader, CommitPart, CommitPartAppend, CommitPartCheck, CommitPartInsert,
+    CommitPartPut, CommitPartRemove, CommitPartSend,
+};
+use crate::generated::methods::QueueEntry;
+use crate::generated::routes;
+use crate::kv::entry::{check_sizes, encode_ttl};
+use crate::lease::handle::Lease;
+use crate::stream::client::StreamEntry;
+use crate::transfer::attachment::Attachment;
+use crate::transfer::bodies::{File, Files, Item, SMALL_BODY};
+
+/// Changes to keyspaces, streams and queues that take effect together or not at all. Apply it with
+/// [`Client::commit`](crate::Client::commit) or [`QueueMessage::commit`](crate::QueueMessage::commit).
+///
+/// Building sends nothing and cannot fail: an invalid part is `config.invalid` when the commit is applied. A commit has
+/// at most 256 parts (`commit_parts_max`) and 4 MiB, not counting bodies and values above 32 KiB, and names each key
+/// at most once.
+#[derive(Clone, Debug, Default)]
+pub struct Commit {
+    pub(super) parts: Vec<Result<CommitPart, Error>>,
+    pub(super) fence: Option<Result<CommitFence, Error>>,
+    pub(super) attachments: Option<Vec<CommitFile>>,
+}
+
+/// The options of [`Commit::put`].
+#[derive(Clone, Copy, Debug, Default)]
+pub struct CommitPutOptions {
+    ttl: Duration,
+    if_version: Option<u64>,
+}
+
+options!(CommitPutOptions {
+    /// How long the key lives, as in [`SetOptions::ttl`](crate::SetOptions::ttl). The default is no expiry.
+    ttl: Duration,
+    /// The version that the key must have, or 0 if it must be absent. The default is no condition.
+    if_version: impl Into<Option<u64>>,
+});
+
+/// The options of [`Commit::insert`].
+#[derive(Clone, Copy, Debug, Default)]
+pub struct CommitInsertOptions {
+    ttl: Duration,
+}
+
+options!(CommitInsertOptions {
+    /// How long the key lives, as in [`SetOptions::ttl`](crate::SetOptions::ttl). The default is no expiry.
+    ttl: Duration,
+});
+
+/// The options of [`Commit::delete`].
+#[derive(Clone, Copy, Debug, Default)]
+pub struct CommitDeleteOptions {
+    if_version: Option<u64>,
+}
+
+options!(CommitDeleteOptions {
+    /// The version that the key must have, or 0 if it must be absent. The default is no condition.
+    if_version: impl Into<Option<u64>>,
+});
+
+/// The options of [`Commit::append`].
+#[derive(Clone, Copy, Debug, Default)]
+pub struct CommitAppendOptions {
+    expected_offset: Option<u64>,
+}
+
+options!(CommitAppendOptions {
+    /// The offset that the record must get, counting earlier parts. The default is any offset.
+    expected_offset: impl Into<Option<u64>>,
+});
+
+impl Commit {
+    /// Returns a commit without parts.
+    #[must_use]
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Sets the value of a key. The part's result is the key's new version.
+    #[must_use]
+    pub fn put(
+        self,
+        route: impl AsRef<str>,
+        key: impl AsRef<[u8]>,
+        value: impl AsRef<[u8]>,
+        options: CommitPutOptions,
+    ) -> Self {
+        let (key, value) = (key.as_ref().to_vec(), value.as_ref().to_vec());
+        self.with_part(&routes::KV, route.as_ref(), |route| {
+            let ttl = encode_ttl(options.ttl)?;
+            Ok(CommitPart::Put(CommitPartPut { route, key, value, ttl, if_version: options.if_version }))
+        })
+    }
+
+    /// Sets the value of a key that must be absent. The part's result is the key's version.
+    #[must_use]
+    pub fn insert(
+        self,
+        route: impl AsRef<str>,
+        key: impl AsRef<[u8]>,
+        value: impl AsRef<[u8]>,
+        options: CommitInsertOptions,
+    ) -> Self {
+        let (key, value) = (key.as_ref().to_vec(), value.as_ref().to_vec());
+        self.with_part(&routes::KV, route.as_ref(), |route| {
+            Ok(CommitPart::Insert(CommitPartInsert { route, key, value, ttl: encode_ttl(options.ttl)? }))
+        })
+    }
+
+    /// Removes a key, if it is present. The part's result is 0.
+    #[must_use]
+    pub fn delete(self, route: impl AsRef<str>, key: impl AsRef<[u8]>, options: CommitDeleteOptions) -> Self {
+        let key = key.as_ref().to_vec();
+        self.with_part(&routes::KV, route.as_ref(), |route| {
+            Ok(CommitPart::Remove(CommitPartRemove { route, key, if_version: options.if_version }))
+        })
+    }
+
+    /// Requires that a key has a version, or with 0 that it is absent. The part's result is that version.
+    #[must_use]
+    pub fn check(self, route: impl AsRef<str>, key: impl AsRef<[u8]>, version: u64) -> Self {
+        let key = key.as_ref().to_vec();
+        self.with_part(&routes::KV, route.as_ref(), |route| {
+            Ok(CommitPart::Check(CommitPartCheck { route, key, version }))
+        })
+    }
+
+    /// Appends a record to a stream. The part's result is the record's offset.
+    #[must_use]
+    pub fn append(self, route: impl AsRef<str>, entry: StreamEntry, options: CommitAppendOptions) -> Self {
+        self.with_part(&routes::STREAM, route.as_ref(), |route| {
+            Ok(CommitPart::Append(CommitPartAppend {
+                route,
+                body: entry.body,
+                metadata: entry.metadata,
+                discriminator: entry.r#type,
+                expected_offset: options.expected_offset,
+            }))
+        })
+    }
+
+    /// Sends a message to a queue. The part's result is the message's ID.
+    #[must_use]
+    pub fn send(self, route: impl AsRef<str>, entry: QueueEntry) -> Self {
+        self.with_part(&routes::QUEUE, route.as_ref(), |route| {
+            let headers = entry.headers.into_iter().map(|(key, value)| CommitHeader { key, value });
+            Ok(CommitPart::Send(CommitPartSend {
+                route,
+                body: entry.body,
+                delay: unless_zero(encode_seconds("delay", entry.delay, QUEUE_DELAY_SECS_MAX)?),
+                headers: unless_zero(headers.collect()),
+                max_attempts: unless_zero(entry.max_attempts),
+                expires_after: unless_zero(encode_seconds("expires_after", entry.expires_after, QUEUE_DELAY_SECS_MAX)?),
+            }))
+        })
+    }
+
+    /// Gives an attachment to the part that was added last, which must be a put, insert, append or send.
+    #[must_use]
+    pub fn attach(mut self, attachment: Attachment) -> Self {
+        let Some(index) = self.parts.len().checked_sub(1) else {
+            self.parts.push(Err(invalid("an attachment needs a part before it").of_part(0, "")));
+            return self;
+        };
+        let Ok(part) = &mut self.parts[index] else { return self };
+        if part_body(part).is_some() && Files::of(self.attachments.as_ref(), index).attachment.is_none() {
+            self.attachments.get_or_insert_default().push(File::new(index, false, attachment));
+        } else {
+            let error = invalid("only a put, insert, append or send takes an attachment, and only one");
+            self.parts[index] = Err(error.of_part(index, part_route(part)));
+        }
+        self
+    }
+
+    /// Commits only while this grant of a lease is held, and otherwise fails with `commit.fenced`. A commit has one
+    /// fence, so a later call replaces it.
+    #[must_use]
+    pub fn fence(self, lease: &Lease) -> Self {
+        self.fence_token(lease.route(), lease.fencing_token(), lease.broker_lifetime())
+    }
+
+    /// As [`fence`](Self::fence), for a program that has only the [`Lease::fencing_token`] and
+    /// [`Lease::broker_lifetime`] of the grant.
+    #[must_use]
+    pub fn fence_token(mut self, route: impl AsRef<str>, fencing_token: u64, broker_lifetime: impl AsRef<str>) -> Self {
+        let fence = encode_route(&routes::LEASE, route.as_ref().to_owned()).and_then(|route| {
+            Ok(CommitFence { route, fencing_token, broker_lifetime_id: encode_lifetime(broker_lifetime.as_ref())? })
+        });
+        self.fence = Some(fence.map_err(|error| invalid(format!("fence: {}", error.text()))));
+        self
+    }
+
+    /// Adds a part, or the reason why it is invalid.
+    fn with_part(
+        mut self,
+        grammar: &'static Grammar,
+        route: &str,
+        build: impl FnOnce(String) -> Result<CommitPart, Error>,
+    ) -> Self {
+        let part = encode_route(grammar, route.to_owned()).and_then(build);
+        // Whether a large body is valid depends on the broker, so its part is checked when the commit is applied.
+        let part = part.and_then(|mut part| {
+            let is_large = part_body(&mut part).is_some_and(|item| item.body.len() > SMALL_BODY);
+            if is_large { Ok(part) } else { check_part(&part).map(|()| part) }
+        });
+        let index = self.parts.len();
+        self.parts.push(part.map_err(|error| error.of_part(index, route)));
+        self
+    }
+}
+
+pub(super) fn check_part(part: &CommitPart) -> Result<(), Error> {
+    match part {
+        CommitPart::Put(part) => check_sizes(&part.route, &part.key, &part.value)?,
+        CommitPart::Insert(part) => check_sizes(&part.route, &part.key, &part.value)?,
+        CommitPart::Remove(part) => check_sizes(&part.route, &part.key, &[])?,
+        CommitPart::Check(part) => check_sizes(&part.route, &part.key, &[])?,
+        CommitPart::Append(_) | CommitPart::Send(_) | CommitPart::Complete(_) => {}
+    }
+    part.encode().map(drop).map_err(invalid)
+}
+
+pub(crate) fn part_body(part: &mut CommitPart) -> Option<Item<'_>> {
+    match part {
+        CommitPart::Put(part) => Some(Item::value(&part.route, &part.key, &mut part.value)),
+        CommitPart::Insert(part) => Some(Item::value(&part.route, &part.key, &mut part.value)),
+        CommitPart::Append(part) => Some(Item::record(&part.route, &part.metadata, &mut part.body)),
+        CommitPart::Send(part) => Some(Item::message(&part.route, &mut part.body)),
+        CommitPart::Remove(_) | CommitPart::Check(_) | CommitPart::Complete(_) => None,
+    }
+}
+
+pub(crate) fn part_route(part: &CommitPart) -> &str {
+    match part {
+        CommitPart::Put(part) => &part.route,
+        CommitPart::Insert(part) => &part.route,
+        CommitPart::Remove(part) => &part.route,
+        CommitPart::Check(part) => &part.route,
+        CommitPart::Append(part) => &part.route,
+        CommitPart::Send(part) => &part.route,
+        CommitPart::Complete(part) => &part.route,
+    }
+}
+
+fn encode_lifetime(text: &str) -> Result<[u8; 16], Error> {
+    let is_hex = text.len() == 32 && text.bytes().all(|digit| digit.is_ascii_hexdigit());
+    let number = u128::from_str_radix(text, 16).ok().filter(|_| is_hex);
+    number.map(u128::to_be_bytes).ok_or_else(|| invalid("broker_lifetime must be 32 hexadecimal digits"))
+}

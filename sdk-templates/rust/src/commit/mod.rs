@@ -1,0 +1,4 @@
+//! Commits across domains.
+
+pub(crate) mod apply;
+pub(crate) mod client;

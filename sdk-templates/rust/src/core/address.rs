@@ -1,0 +1,144 @@
+use crate::base::error::{Error, invalid};
+use crate::generated::defaults::{SCHEME, TCP_PORT, WEBSOCKET_PATH, WEBSOCKET_PORT};
+
+/// Begins a pinned key.
+pub(crate) const PIN_PREFIX: &str = "sha256:";
+const PIN_DIGITS: usize = 64;
+/// The longest path of a Unix socket, in bytes.
+const SOCKET_PATH_MAX: usize = if cfg!(any(target_os = "linux", target_os = "android", windows)) { 107 } else { 103 };
+
+/// Where a broker is reached.
+#[derive(Default)]
+pub(crate) struct Address {
+    pub websocket: bool,
+    pub tls: bool,
+    pub unix: bool,
+    /// The SHA-256 of the broker's public key, in lower-case hex.
+    #[cfg_attr(not(feature = "rustls"), allow(dead_code, reason = "only TLS has one"))]
+    pub pin: Option<String>,
+    /// Without the brackets of an IPv6 address. For a Unix socket, its path.
+    pub host: String,
+    pub port: u16,
+    #[cfg_attr(not(feature = "ws"), allow(dead_code, reason = "only a WebSocket has one"))]
+    pub path: String,
+}
+
+impl Address {
+    /// Reads one or more addresses. A comma separates two only if a scheme follows it. An address cannot have a
+    /// query, so a URL inside one is an error, and never a further member.
+    pub fn parse_list(text: &str) -> Result<Vec<Self>, Error> {
+        let (mut list, mut start) = (Vec::new(), 0);
+        for (comma, _) in text.match_indices(',') {
+            let rest = text[comma + 1..].trim_start_matches(' ');
+            let after_scheme = rest.trim_start_matches(|c: char| c.is_ascii_alphabetic());
+            if after_scheme.len() < rest.len() && after_scheme.starts_with("://") {
+                list.push(Self::parse(&text[start..comma])?);
+                start = text.len() - rest.len();
+            }
+        }
+        list.push(Self::parse(&text[start..])?);
+        if list.iter().any(|address| address.tls != list[0].tls) {
+            return Err(invalid("address: a list must not mix addresses with and without TLS"));
+        }
+        Ok(list)
+    }
+
+    /// Reads an address. Nothing of a bad one is in the error, because people put secrets into addresses.
+    fn parse(text: &str) -> Result<Self, Error> {
+        let (scheme, rest) = text.split_once("://").ok_or_else(|| invalid("address: not a URL"))?;
+        let scheme = scheme.to_ascii_lowercase();
+        let (websocket, tls) = match scheme.as_str() {
+            SCHEME | "tcp" | "unix" => (false, false),
+            "tls" => (false, true),
+            secured if secured.strip_suffix('s') == Some(SCHEME) => (false, true),
+            "ws" => (true, false),
+            "wss" => (true, true),
+            _ => {
+                let schemes = format!("{SCHEME}, tcp, ws or unix, or with TLS {SCHEME}s, tls or wss");
+                return Err(invalid(format!("address: the scheme must be {schemes}")));
+            }
+        };
+        let (pin, rest) = split_pin(rest)?;
+        if pin.is_some() && !tls {
+            return Err(invalid("address: a pinned key needs TLS"));
+        }
+        if scheme == "unix" {
+            return Ok(Self { unix: true, host: socket_path(rest)?, ..Self::default() });
+        }
+        let (authority, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
+        if authority.contains(',') {
+            return Err(invalid("address: each address of a list needs its scheme"));
+        }
+        let strange = |c: char| "@?#\\".contains(c) || c.is_whitespace() || c.is_control();
+        if rest.contains(strange) || (!websocket && path.len() > 1) {
+            return Err(invalid("address: only scheme, host, port and the path of a WebSocket are allowed"));
+        }
+        let bracketed = authority.strip_prefix('[').and_then(|inner| inner.split_once(']'));
+        let (host, port) = match bracketed {
+            Some((host, port)) => (host, port),
+            None => authority.split_at(authority.find(':').unwrap_or(authority.len())),
+        };
+        if host.is_empty() {
+            return Err(invalid("address: no host"));
+        }
+        let port = match port.strip_prefix(':') {
+            Some(digits) => digits.parse().ok().filter(|&port| port != 0),
+            None if port.is_empty() => Some(if websocket { WEBSOCKET_PORT } else { TCP_PORT }),
+            None => None,
+        };
+        Ok(Self {
+            websocket,
+            tls,
+            unix: false,
+            pin,
+            host: host.to_owned(),
+            port: port.ok_or_else(|| invalid("address: the port must be 1 to 65535"))?,
+            path: if path.len() > 1 { path } else { WEBSOCKET_PATH }.to_owned(),
+        })
+    }
+
+    /// Host and port, or the path of a Unix socket.
+    pub fn server(&self) -> String {
+        let Self { host, port, .. } = self;
+        if self.unix {
+            return host.clone();
+        }
+        if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
+    }
+}
+
+/// Separates a pinned key from the rest of an address without its scheme.
+fn split_pin(text: &str) -> Result<(Option<String>, &str), Error> {
+    let prefixed = text.split_at_checked(PIN_PREFIX.len()).filter(|(start, _)| start.eq_ignore_ascii_case(PIN_PREFIX));
+    let pinned = prefixed.and_then(|(_, rest)| rest.split_once('@'));
+    let Some((hash, rest)) = pinned.filter(|(hash, _)| !hash.contains('/')) else { return Ok((None, text)) };
+    if hash.len() != PIN_DIGITS || !hash.bytes().all(|digit| digit.is_ascii_hexdigit()) {
+        return Err(invalid(format!("address: a pinned key is {PIN_PREFIX} and {PIN_DIGITS} hex digits")));
+    }
+    Ok((Some(hash.to_ascii_lowercase()), rest))
+}
+
+/// Reads what follows `unix://`.
+fn socket_path(text: &str) -> Result<String, Error> {
+    let absolute = text.len() > 1 && text.starts_with('/') && !text.contains(['?', '#']);
+    let path = percent_decoded(text).filter(|path| absolute && !path.contains('\0'));
+    let path = path.ok_or_else(|| invalid("address: a Unix socket is unix:///absolute/path"))?;
+    match path.len() {
+        0..=SOCKET_PATH_MAX => Ok(path),
+        bytes => {
+            Err(invalid(format!("address: the socket path has {bytes} bytes, and the limit is {SOCKET_PATH_MAX}")))
+        }
+    }
+}
+
+/// Replaces each `%XX` with its byte. None: an escape is malformed, or the result is not UTF-8.
+fn percent_decoded(text: &str) -> Option<String> {
+    let mut pieces = text.split('%');
+    let mut bytes = Vec::from(pieces.next()?);
+    for piece in pieces {
+        let (digits, rest) = piece.split_at_checked(2).filter(|_| !piece.starts_with('+'))?;
+        bytes.push(u8::from_str_radix(digits, 16).ok()?);
+        bytes.extend(rest.bytes());
+    }
+    String::from_utf8(bytes).ok()
+}

@@ -1,0 +1,186 @@
+use std::any::Any;
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use super::session::Session;
+use crate::base::error::{Error, refused, subscription_lost, violation};
+use crate::base::operation::{Feed, Message};
+use crate::generated::names::SubscriptionLostReason;
+use crate::generated::session::SubEnded;
+
+/// One user of a registration.
+pub(crate) trait Watcher: Send + Sync {
+    /// Takes note that its SUBSCRIBE has succeeded, before the first item.
+    fn began(&self) {}
+    /// Takes what the decoder of its domain has made of a push. False: the watcher wants no more.
+    fn pushed(&self, item: &dyn Any) -> bool;
+    /// Takes note that changes may have been missed. Nothing follows.
+    fn ended(&self, lost: Error);
+    /// Changes that are kept for a reader.
+    fn unread(&self) -> usize {
+        0
+    }
+    /// Whether its reader should run before more is pushed.
+    fn needs_turn(&self) -> bool {
+        false
+    }
+}
+
+/// Something to do without the lock of the session, because it calls what others have written.
+pub(crate) type Then = Vec<Box<dyn FnOnce() + Send>>;
+
+struct Active {
+    watcher: Arc<dyn Watcher>,
+    /// Its SUBSCRIBE has succeeded.
+    active: bool,
+}
+
+/// What the broker sends for one selector. All watchers of the selector in a session share it (OB-18).
+struct Registration {
+    feed: &'static Feed,
+    /// Of the broker; None before the first SUBSCRIBE has succeeded, and after the broker has ended it.
+    id: Option<u64>,
+    watchers: BTreeMap<u64, Active>,
+    /// The broker has ended it, and it is not being made anew.
+    over: bool,
+}
+
+/// A registration that nobody watches, and for which UNSUBSCRIBE is to be sent.
+pub(crate) struct Unused {
+    pub feed: &'static Feed,
+    pub selector: String,
+    pub id: Option<u64>,
+}
+
+/// The registrations of a session. The watchers of a selector have numbers.
+#[derive(Default)]
+pub(crate) struct Registrations {
+    by_selector: HashMap<String, Registration>, // its scheme tells the domains apart
+    by_id: HashMap<(u8, u64), String>,          // every domain counts its own (W-92)
+}
+
+impl Registrations {
+    /// How many the broker knows, and how many changes readers have left unread.
+    pub fn counts(&self) -> (usize, usize) {
+        let watchers = self.by_selector.values().flat_map(|registration| registration.watchers.values());
+        (self.by_id.len(), watchers.map(|one| one.watcher.unread()).sum())
+    }
+
+    /// Leaves what the broker could not end to those who want its selector again, whose SUBSCRIBE may be refused.
+    /// False: there are none.
+    pub fn adopt(&mut self, unused: &Unused) -> bool {
+        let Some(registration) = self.by_selector.get_mut(&unused.selector) else { return false };
+        registration.id = registration.id.or(unused.id);
+        true
+    }
+
+    pub fn add(&mut self, feed: &'static Feed, selector: &str, number: u64, watcher: Arc<dyn Watcher>) {
+        let new = Registration { feed, id: None, watchers: BTreeMap::new(), over: false };
+        let registration = self.by_selector.entry(selector.to_owned()).or_insert(new);
+        registration.over = false;
+        registration.watchers.insert(number, Active { watcher, active: false });
+    }
+
+    /// Notes the id under which the pushes of a selector come from now on. False: nobody wants them.
+    pub fn identify(&mut self, selector: &str, id: u64) -> bool {
+        let Some(registration) = self.by_selector.get_mut(selector) else { return false };
+        if let Some(old) = registration.id.replace(id) {
+            self.by_id.remove(&(registration.feed.domain, old));
+        }
+        self.by_id.insert((registration.feed.domain, id), selector.to_owned());
+        true
+    }
+
+    /// Lets pushes reach a watcher whose SUBSCRIBE has succeeded.
+    pub fn activate(&mut self, selector: &str, number: u64) -> Option<Then> {
+        let one = self.by_selector.get_mut(selector)?.watchers.get_mut(&number)?;
+        one.active = true;
+        let watcher = Arc::clone(&one.watcher);
+        Some(vec![Box::new(move || watcher.began())])
+    }
+
+    /// Takes a watcher out of its registration, which is unused behind the last one, also when its own SUBSCRIBE was
+    /// refused: that of another one, which was given up, may have succeeded.
+    pub fn remove(&mut self, selector: &str, number: u64) -> Option<Unused> {
+        let registration = self.by_selector.get_mut(selector)?;
+        if registration.watchers.remove(&number).is_none() || !registration.watchers.is_empty() {
+            return None;
+        }
+        let (selector, Registration { feed, id, over, .. }) = self.by_selector.remove_entry(selector)?;
+        if let Some(id) = id {
+            self.by_id.remove(&(feed.domain, id));
+        }
+        (!over && (id.is_some() || !feed.by_id)).then_some(Unused { feed, selector, id })
+    }
+
+    /// Hands an item to the watchers of its registration. One of a registration that has ended is ignored.
+    pub fn pushed(&self, domain: u8, id: u64, item: impl Any + Send, session: &Arc<Session>) -> Then {
+        let Some(selector) = self.by_id.get(&(domain, id)) else { return Vec::new() };
+        let active = self.by_selector[selector].watchers.iter().filter(|(_, one)| one.active);
+        let watchers: Vec<_> = active.map(|(&number, one)| (number, Arc::clone(&one.watcher))).collect();
+        let (selector, session) = (selector.clone(), Arc::clone(session));
+        vec![Box::new(move || {
+            for (number, watcher) in watchers {
+                if !watcher.pushed(&item) {
+                    session.unwatch(&selector, number);
+                } else if watcher.needs_turn() {
+                    session.turn_needed.store(true, Ordering::Relaxed);
+                }
+            }
+        })]
+    }
+
+    /// Ends the registration whose push could not be read, or all of the domain when none is named.
+    pub fn missed(&mut self, domain: u8, id: Option<u64>, problem: &str) -> (Then, Vec<Unused>) {
+        let cause = violation(format!("a push: {problem}"));
+        let hit = self.by_id.iter().filter(|(key, _)| key.0 == domain && id.is_none_or(|id| id == key.1));
+        let selectors: Vec<String> = hit.map(|(_, selector)| selector.clone()).collect();
+        let mut then = Vec::new();
+        let mut unused = Vec::new();
+        for selector in selectors {
+            let lost = subscription_lost(&selector, SubscriptionLostReason::DecodeError, 0, Some(cause.clone()));
+            let (ended, last) = self.end(&selector, &lost);
+            then.extend(ended);
+            unused.extend(last);
+        }
+        (then, unused)
+    }
+
+    /// Acts on `SUB_ENDED`: the broker has removed a registration already (W-68).
+    pub fn ended(&mut self, ended: SubEnded) -> Then {
+        let Some(selector) = self.by_id.remove(&(ended.domain, ended.subscription_id)) else { return Vec::new() };
+        let registration = self.by_selector.get_mut(&selector).expect("its id was known");
+        registration.id = None;
+        registration.over = registration.watchers.values().all(|one| one.active);
+        let refusal = crate::base::codec::Refusal { code: Some(ended.code), message: ended.reason };
+        let cause = refused(SubEnded::TYPE, registration.feed.name, refusal);
+        let reason = SubscriptionLostReason::SubscriptionEnded;
+        let lost = subscription_lost(&selector, reason, ended.dropped, Some(cause));
+        self.end(&selector, &lost).0
+    }
+
+    /// Ends the watchers whose SUBSCRIBE has succeeded. The reply of the others makes the registration anew.
+    fn end(&mut self, selector: &str, lost: &Error) -> (Then, Option<Unused>) {
+        let registration = &self.by_selector[selector];
+        let active = registration.watchers.iter().filter(|(_, one)| one.active);
+        let watchers: Vec<_> = active.map(|(&number, one)| (number, Arc::clone(&one.watcher))).collect();
+        let mut last = None;
+        let mut then: Then = Vec::new();
+        for (number, watcher) in watchers {
+            last = self.remove(selector, number);
+            let lost = lost.clone();
+            then.push(Box::new(move || watcher.ended(lost)));
+        }
+        (then, last)
+    }
+
+    /// Ends everything together with the session.
+    pub fn end_all(self, reason: SubscriptionLostReason, cause: &Error) {
+        for (selector, registration) in self.by_selector {
+            for one in registration.watchers.into_values().filter(|one| one.active) {
+                one.watcher.ended(subscription_lost(&selector, reason, 0, Some(cause.clone())));
+            }
+        }
+    }
+}

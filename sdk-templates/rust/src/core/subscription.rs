@@ -1,0 +1,304 @@
+use std::any::Any;
+use std::future::poll_fn;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll, ready};
+use std::time::{Duration, SystemTime};
+
+use futures_core::Stream;
+use tokio::sync::oneshot;
+
+use super::method::decode_instant;
+use super::registration::Watcher;
+use super::session::{Session, Watching};
+use crate::base::channel::{Queue, Updates};
+use crate::base::clock::Once;
+use crate::base::error::{Error, invalid, subscription_lost, violation};
+use crate::base::operation::Subscribe;
+use crate::base::pattern::{Grammar, parse_route};
+use crate::client::{Core, Open, event};
+use crate::generated::defaults::{GAP_BACKOFF, GAP_BACKOFF_RESET};
+use crate::generated::errors::{Class, Retry};
+use crate::generated::kv::KvNotify;
+use crate::generated::names::{SubscriptionLostReason as Reason, event as name};
+use crate::generated::notice::{NoticeLost, NoticeNotify, NoticeSubscribeRequest};
+use crate::generated::queue::QueueNotify;
+use crate::generated::routes;
+use crate::generated::schedule::{ScheduleDue, ScheduleNotify};
+use crate::generated::stream::StreamNotify;
+use crate::lease::client::SubscribeOptions;
+use crate::notice::publisher::NoticeClient;
+use crate::queue::client::QueueBacklog;
+
+/// What was published on a route, an occurrence of a schedule, or a hint of KV or of a queue.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Notice {
+    /// Where it was published.
+    pub route: String,
+    /// Its content, unchanged, or the payload of a schedule. That of a hint is empty.
+    pub body: Vec<u8>,
+    /// Of the hint of a queue.
+    pub backlog: Option<QueueBacklog>,
+    /// The minute for which a schedule fired. Other notices, and occurrences from a 0.1.0 broker, have none.
+    pub due: Option<SystemTime>,
+}
+
+/// Notices that a subscription has missed (N-14).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct NoticeGap {
+    /// Why they were missed.
+    pub reason: Reason,
+    /// How many, as far as known: what is published while there is no registration is not counted.
+    pub lost: u64,
+}
+
+impl NoticeGap {
+    /// Adds an item that is dropped. Only the count of an overflow is complete, so that any other reason wins.
+    fn join(self, item: NoticeEvent) -> Self {
+        let other = if let NoticeEvent::Gap(gap) = item { gap } else { Self { lost: 1, ..self } };
+        let reason = if self.reason == Reason::Overflow { other.reason } else { self.reason };
+        Self { reason, lost: self.lost.saturating_add(other.lost) }
+    }
+}
+
+/// One item of a [`NoticeSubscription`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum NoticeEvent {
+    /// A notice has arrived.
+    Notice(Notice),
+    /// Notices are or may be missing at this place.
+    Gap(NoticeGap),
+}
+
+impl NoticeEvent {
+    fn routed(grammar: &Grammar, route: String, body: Vec<u8>, backlog: Option<QueueBacklog>) -> Result<Self, Error> {
+        parse_route(grammar, &route).map_err(violation)?;
+        Ok(Self::Notice(Notice { route, body, backlog, due: None }))
+    }
+
+    pub(crate) fn read(push: NoticeNotify) -> Result<Self, Error> {
+        Self::routed(&routes::NOTICE, push.concrete_route, push.body, None)
+    }
+
+    pub(crate) fn kv_hint(push: KvNotify) -> Result<Self, Error> {
+        Self::routed(&routes::KV, push.concrete_route, Vec::new(), None)
+    }
+
+    pub(crate) fn queue_hint(push: QueueNotify) -> Result<Self, Error> {
+        let backlog = QueueBacklog { ready: push.ready, delayed: push.delayed, reserved: push.inflight };
+        Self::routed(&routes::QUEUE, push.concrete_route, Vec::new(), Some(backlog))
+    }
+
+    pub(crate) fn stream_hint(push: StreamNotify) -> Result<Self, Error> {
+        Self::routed(&routes::STREAM, push.concrete_route, Vec::new(), None)
+    }
+
+    pub(crate) fn occurrence(push: ScheduleNotify) -> Result<Self, Error> {
+        Self::routed(&routes::SCHEDULE, push.concrete_route, push.payload, None)
+    }
+
+    pub(crate) fn due(push: ScheduleDue) -> Result<Self, Error> {
+        parse_route(&routes::SCHEDULE, &push.concrete_route).map_err(violation)?;
+        let due = Some(decode_instant(push.due_at));
+        Ok(Self::Notice(Notice { route: push.concrete_route, body: push.payload, backlog: None, due }))
+    }
+
+    /// What the broker has dropped (N-16).
+    pub(crate) fn lost(message: &NoticeLost) -> Self {
+        Self::Gap(NoticeGap { reason: Reason::Overflow, lost: message.count })
+    }
+}
+
+/// A stream of notices and gaps that comes back by itself after a reconnect. Dropping it ends it. Otherwise its last
+/// item is an error: `sub.lost` when the client was closed, or the refusal that keeps it from coming back.
+pub struct NoticeSubscription {
+    pattern: String,
+    items: Updates<Result<NoticeEvent, Error>>,
+}
+
+impl NoticeSubscription {
+    /// The text that was subscribed to.
+    #[must_use]
+    pub fn pattern(&self) -> &str {
+        &self.pattern
+    }
+
+    /// Returns the next item, or waits for it; None behind the last one. A call that is given up takes nothing.
+    pub async fn next(&mut self) -> Option<Result<NoticeEvent, Error>> {
+        poll_fn(|context| Pin::new(&mut *self).poll_next(context)).await
+    }
+}
+
+impl Stream for NoticeSubscription {
+    type Item = Result<NoticeEvent, Error>;
+
+    fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
+        let item = ready!(Pin::new(&mut self.items).poll_next(context));
+        if let Some(Ok(NoticeEvent::Gap(gap))) = &item {
+            // Not earlier, because a gap grows until it is read.
+            let lost = subscription_lost(&self.pattern, gap.reason, gap.lost, None);
+            event(name::SUBSCRIPTION_LOST, &self.pattern, gap.lost, Some(&lost));
+        }
+        Poll::Ready(item)
+    }
+}
+
+impl NoticeClient {
+    /// Returns the notices whose routes match a pattern such as `notice://acme/builds/**`, from now on.
+    ///
+    /// When the reader is too slow the oldest notices are dropped. After a reconnect the subscription comes back by
+    /// itself. Both leave a gap. What the broker drops for a slow connection is a gap too.
+    ///
+    /// # Errors
+    ///
+    /// `config.invalid` for a bad pattern or option, or what the request has failed with.
+    pub async fn subscribe(
+        &self,
+        pattern: impl AsRef<str>,
+        options: SubscribeOptions,
+    ) -> Result<NoticeSubscription, Error> {
+        subscribe(&self.0, NoticeSubscribeRequest { pattern: pattern.as_ref().to_owned() }, Some(options)).await
+    }
+}
+
+/// Subscribes in any domain whose pushes are notices. Without options they are merged: one that is unread stands for
+/// all behind it, because the reader only wants to know when to read again.
+pub(crate) async fn subscribe<R: Subscribe + Send + Sync + 'static>(
+    client: &Arc<Open>,
+    request: R,
+    options: Option<SubscribeOptions>,
+) -> Result<NoticeSubscription, Error> {
+    let (pattern, core, merged) = (request.subject().to_owned(), client.core(), options.is_none());
+    let run = async {
+        let buffer = options.unwrap_or_default().checked_buffer()?;
+        R::check(&pattern).map_err(invalid)?;
+        let inbox = Arc::new(Inbox { request, buffer, merged, items: Queue::new(buffer) });
+        let first = loop {
+            match inbox.register(&core.ready(0, Duration::ZERO).await?, None).await {
+                Err(error) if error.is_unsent() => {}
+                result => break result?,
+            }
+        };
+        let (reader, dropped) = oneshot::channel();
+        let items = Updates::new(&inbox.items, Some(Box::new((reader, Arc::clone(client)))));
+        inbox.start(core, first, dropped);
+        Ok(NoticeSubscription { pattern: pattern.clone(), items })
+    };
+    core.operation(R::NAME, &pattern, Box::pin(run)).await // keeps futures of callers small
+}
+
+/// The part of a subscription that outlasts its registrations.
+struct Inbox<R> {
+    request: R,
+    buffer: usize,
+    merged: bool,
+    items: Queue<Result<NoticeEvent, Error>>,
+}
+
+type Registered<R> = (Watching, Arc<Source<R>>);
+
+impl<R: Subscribe + Send + Sync + 'static> Inbox<R> {
+    /// Subscribes in one session. The gap, if any, comes in front of its notices.
+    async fn register(
+        self: &Arc<Self>,
+        session: &Arc<Session>,
+        gap: Option<NoticeGap>,
+    ) -> Result<Registered<R>, Error> {
+        let source = Arc::new(Source { inbox: Arc::clone(self), gap, lost: Once::new() });
+        Ok((session.watch(&self.request, source.clone()).await?, source))
+    }
+
+    /// Keeps the subscription until its reader is dropped or the client ends, also with its runtime.
+    fn start(self: Arc<Self>, core: &Arc<Core>, first: Registered<R>, dropped: oneshot::Receiver<()>) {
+        let (inbox, client, ending) = (Arc::clone(&self), Arc::clone(core), Arc::clone(core));
+        let running = core.tasks.subscribe();
+        let task = async move {
+            let _running = running;
+            tokio::select! {
+                biased;
+                _ = dropped => {}
+                _ = client.ended.wait() => {}
+                refusal = inbox.keep(&client, first) => inbox.items.end(Some(Err(refusal))),
+            }
+        };
+        core.spawn(task, move || {
+            let lost = subscription_lost(self.request.subject(), Reason::ClientClosed, 0, ending.ended.get());
+            self.items.end(Some(Err(lost)));
+        });
+    }
+
+    /// Registers again whenever the registration ends, until that is refused for good (N-15).
+    async fn keep(self: &Arc<Self>, core: &Core, mut registered: Registered<R>) -> Error {
+        let mut attempts = 0_u32;
+        loop {
+            let since = core.clock().now();
+            let lost = registered.1.lost.wait().await;
+            drop(registered);
+            let gap = lost.subscription_lost().map(|reason| NoticeGap { reason, lost: lost.dropped() });
+            if core.clock().now().saturating_sub(since) >= GAP_BACKOFF_RESET {
+                attempts = 0;
+            }
+            registered = loop {
+                if attempts > 0 {
+                    core.clock().sleep(core.delay(GAP_BACKOFF, attempts - 1)).await;
+                }
+                attempts = attempts.saturating_add(1);
+                match self.register(&core.next_session().await, gap).await {
+                    Ok(registered) => break registered,
+                    Err(error) if error.is(Class::Unauthorized) => {} // permissions are granted later
+                    Err(error) if error.from_broker() && error.retry() == Retry::Never => return error,
+                    Err(_) => {}
+                }
+            };
+        }
+    }
+
+    /// Keeps an item for the reader. One gap in front of a full buffer stands for all that was dropped.
+    fn add(&self, item: NoticeEvent) {
+        if self.merged && self.items.unread() > 0 {
+            return;
+        }
+        self.items.put(vec![Ok(item)], |unread, items| {
+            unread.extend(items);
+            let dropped = unread.drain(..unread.len() - self.buffer).flatten();
+            let gap = dropped.fold(NoticeGap { reason: Reason::Overflow, lost: 0 }, NoticeGap::join);
+            unread.push_front(Ok(NoticeEvent::Gap(gap)));
+        });
+    }
+}
+
+/// Hands the notices of one registration to a subscription.
+struct Source<R> {
+    inbox: Arc<Inbox<R>>,
+    gap: Option<NoticeGap>,
+    lost: Once<Error>,
+}
+
+impl<R: Subscribe + Send + Sync + 'static> Watcher for Source<R> {
+    fn began(&self) {
+        if let Some(gap) = self.gap {
+            self.inbox.add(NoticeEvent::Gap(gap));
+        }
+    }
+
+    fn pushed(&self, item: &dyn Any) -> bool {
+        let event: &NoticeEvent = item.downcast_ref().expect("the domain decides the type");
+        self.inbox.add(event.clone());
+        true
+    }
+
+    fn ended(&self, lost: Error) {
+        self.lost.set(lost);
+    }
+
+    fn unread(&self) -> usize {
+        self.inbox.items.unread()
+    }
+
+    fn needs_turn(&self) -> bool {
+        self.inbox.items.needs_turn()
+    }
+}

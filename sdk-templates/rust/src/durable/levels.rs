@@ -1,0 +1,114 @@
+//! Acknowledgement levels, and the wait for one.
+
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use crate::base::error::{Error, failure};
+use crate::base::operation::{Request, words};
+use crate::client::{Client, lock};
+use crate::generated::commit::{CommitApplyRequest, CommitLevel, CommitSyncRequest};
+use crate::generated::defaults::{RETRY_ATTEMPTS, RETRY_BACKOFF};
+use crate::generated::errors::{Code, Outcome, Retry};
+use crate::generated::kv::{KvCommitRequest, KvWriteRequest};
+use crate::generated::names::operation;
+use crate::generated::queue::{QueueEnqueueBatchRequest, QueueEnqueueRequest};
+use crate::generated::stream::{StreamAppendBatchRequest, StreamCommitRequest};
+
+words! {
+    /// How far a write has come. `Accepted`: the broker has applied it, and can still lose it in a crash. `Stored`: it
+    /// is synced to disk. `Replicated`: a majority of a cluster has stored it.
+    Level {
+        Accepted = "accepted",
+        Stored = "stored",
+        Replicated = "replicated",
+    }
+}
+
+impl Level {
+    pub(crate) fn request(self) -> CommitSyncRequest {
+        let level = match self {
+            Self::Accepted => CommitLevel::Accepted,
+            Self::Stored => CommitLevel::Stored,
+            Self::Replicated => CommitLevel::Replicated,
+        };
+        CommitSyncRequest { level }
+    }
+
+    pub(crate) fn is_above(self, other: Self) -> bool {
+        self as u8 > other as u8
+    }
+}
+
+/// Whether the success of a request is a write that a sync covers.
+pub(crate) fn is_durable_write(kind: u16) -> bool {
+    let queue = [QueueEnqueueRequest::TYPE, QueueEnqueueBatchRequest::TYPE];
+    let kv = [KvCommitRequest::TYPE, KvWriteRequest::TYPE];
+    let stream = [StreamCommitRequest::TYPE, StreamAppendBatchRequest::TYPE];
+    queue.contains(&kind) || kv.contains(&kind) || stream.contains(&kind) || kind == CommitApplyRequest::TYPE
+}
+
+/// Counts the writes of a client, because a broker cannot vouch for those that an earlier lifetime has answered.
+#[derive(Default)]
+pub(crate) struct Coverage {
+    written: AtomicU64,
+    synced: Mutex<Synced>,
+}
+
+#[derive(Default)]
+struct Synced {
+    /// How many of the writes a sync has covered, or will report as lost.
+    covered: u64,
+    /// A broker lifetime has ended with writes that no sync covered.
+    lost: bool,
+}
+
+impl Coverage {
+    pub fn count_write(&self) {
+        self.written.fetch_add(1, Ordering::Relaxed);
+    }
+
+    pub fn lifetime_ended(&self) {
+        let (mut synced, written) = (lock(&self.synced), self.written.load(Ordering::Relaxed));
+        synced.lost |= synced.covered < written;
+        synced.covered = written;
+    }
+
+    /// Notes that a sync has covered so many writes. It fails, once, if earlier ones may be lost.
+    fn cover(&self, written: u64) -> Result<(), Error> {
+        let mut synced = lock(&self.synced);
+        synced.covered = synced.covered.max(written);
+        if std::mem::take(&mut synced.lost) {
+            let text = "the broker has restarted, and writes that no sync had covered may be lost";
+            return Err(failure(Code::ConnLost, text).but(Outcome::Unknown));
+        }
+        Ok(())
+    }
+}
+
+impl Client {
+    /// Returns when every write that has succeeded on this client, buffered ones included, has reached a level. Use
+    /// [`Outbox::wait`](crate::Outbox::wait) for the messages of an outbox.
+    ///
+    /// # Errors
+    ///
+    /// `commit.level_unreachable` for `Stored` with memory storage and for `Replicated` without a cluster. `conn.lost`
+    /// with the outcome unknown, once, if the broker has restarted since a write that no sync covered.
+    pub async fn sync(&self, level: Level) -> Result<(), Error> {
+        let core = self.core();
+        let run = async {
+            let written = core.coverage.written.load(Ordering::Relaxed);
+            let mut attempt = 1;
+            // SYNC changes nothing, so it is retried like a read.
+            while let Err(error) = core.exchange_as(operation::SYNC, &level.request(), Duration::ZERO).await {
+                if attempt == RETRY_ATTEMPTS || !matches!(error.retry(), Retry::Backoff | Retry::Reconnect) {
+                    return Err(error);
+                }
+                core.clock().sleep(core.delay(RETRY_BACKOFF, attempt - 1)).await;
+                attempt += 1;
+            }
+            if level == Level::Accepted { Ok(()) } else { core.coverage.cover(written) }
+        };
+        core.operation(operation::SYNC, "", Box::pin(run)).await
+    }
+}

@@ -1,0 +1,405 @@
+use std::any::Any;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use tracing::Instrument;
+
+use crate::base::channel::{Output, Updates};
+use crate::base::error::{Error, failure, invalid, violation};
+use crate::base::operation::Request;
+use crate::client::{Open, closed, mark_failed};
+use crate::core::options::{check_range, options};
+use crate::core::subscription::{NoticeSubscription, subscribe};
+use crate::durable::transaction::{Scope, Transaction, WriteOptions};
+use crate::generated::bounds::{KV_SCAN_PAGE_MAX, OBS_VIEW_ITEMS_MAX};
+use crate::generated::errors::Code;
+use crate::generated::kv::{
+    KvBeginRequest, KvBeginWaitRequest, KvCommitExt, KvCommitRequest, KvDeleteRangeRequest, KvDeleteRequest,
+    KvGetReply, KvGetRequest, KvInsertRequest, KvPersistence, KvPutRequest, KvRollbackRequest, KvScanRequest,
+    KvSubscribeRequest, KvTxMode,
+};
+use crate::generated::names::operation;
+use crate::generated::session::capability;
+use crate::lease::client::SubscribeOptions;
+use crate::transfer::attachment::Attachment;
+use crate::transfer::bodies::{Files, attached};
+
+/// Reads and changes keyspaces, one for each route such as `kv://acme/config/web`. Keys and values are bytes or text,
+/// and keys are ordered by their bytes.
+#[derive(Clone)]
+pub struct KvClient(pub(crate) Arc<Open>);
+
+/// A key with its value.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct KvPair {
+    /// Any bytes.
+    pub key: Vec<u8>,
+    /// Any bytes.
+    pub value: Vec<u8>,
+    /// The attachment that it was written with.
+    pub attachment: Option<Attachment>,
+}
+
+/// A key that has another value or attachment than before, or none any more.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct KvChange {
+    /// What has changed.
+    pub key: Vec<u8>,
+    /// Its value now. None: it was deleted.
+    pub value: Option<Vec<u8>>,
+    /// Its attachment now.
+    pub attachment: Option<Attachment>,
+}
+
+impl KvChange {
+    /// Whether the key is absent now.
+    #[must_use]
+    pub fn is_deleted(&self) -> bool {
+        self.value.is_none()
+    }
+}
+
+/// Which keys a scan yields: those with the prefix and start <= key < end. The default is all, in ascending order.
+#[derive(Clone, Debug, Default)]
+pub struct ScanOptions {
+    prefix: Vec<u8>,
+    start: Vec<u8>,
+    end: Vec<u8>,
+    reverse: bool,
+    page_size: Option<u32>,
+}
+
+options!(ScanOptions {
+    /// What every key begins with.
+    prefix: impl Into<Vec<u8>>,
+    /// The lowest key.
+    start: impl Into<Vec<u8>>,
+    /// The key above the highest one. Empty is no limit.
+    end: impl Into<Vec<u8>>,
+    /// Yields the same keys in descending order.
+    reverse: bool,
+    /// At most so many pairs are asked for at a time; the default is what fits a reply.
+    page_size: impl Into<Option<u32>>,
+});
+
+impl ScanOptions {
+    /// Returns the keys as low <= key < high.
+    fn limits(self) -> (Vec<u8>, Option<Vec<u8>>) {
+        let last = self.prefix.iter().rposition(|&byte| byte < u8::MAX);
+        let behind = last.map(|at| [&self.prefix[..at], &[self.prefix[at] + 1]].concat());
+        let end = Some(self.end).filter(|end| !end.is_empty());
+        (self.start.max(self.prefix), behind.into_iter().chain(end).min())
+    }
+}
+
+impl KvClient {
+    /// Does work in a read-only transaction, which sees the keyspace as it was at one moment.
+    ///
+    /// # Errors
+    ///
+    /// What a request or the work has failed with.
+    pub async fn view<T, E: From<Error> + 'static, F: Future<Output = Result<T, E>>>(
+        &self,
+        route: impl AsRef<str>,
+        work: impl FnOnce(KvTransaction) -> F,
+    ) -> Result<T, E> {
+        self.transact(route.as_ref(), None, work).await
+    }
+
+    /// Does work in a read-write transaction, and commits it unless the work fails, panics or is dropped. A route has
+    /// one such transaction at a time: this waits for its turn, at most for the request timeout.
+    ///
+    /// # Errors
+    ///
+    /// What a request or the work has failed with. After an error with the [outcome](Error::outcome) unknown the
+    /// transaction may have been committed, as when this is dropped behind the end of the work. After any other it
+    /// was not.
+    pub async fn update<T, E: From<Error> + 'static, F: Future<Output = Result<T, E>>>(
+        &self,
+        route: impl AsRef<str>,
+        options: WriteOptions,
+        work: impl FnOnce(KvTransaction) -> F,
+    ) -> Result<T, E> {
+        self.transact(route.as_ref(), Some(options), work).await
+    }
+
+    /// Runs an update, or without options a view (K-30).
+    async fn transact<T, E: From<Error> + 'static, F: Future<Output = Result<T, E>>>(
+        &self,
+        route: &str,
+        options: Option<WriteOptions>,
+        work: impl FnOnce(KvTransaction) -> F,
+    ) -> Result<T, E> {
+        let name = if options.is_some() { operation::KV_UPDATE } else { operation::KV_VIEW };
+        let (core, named) = (self.0.core(), |error: Error| error.named(name, route));
+        let run = async {
+            options.map_or(Ok(()), WriteOptions::check_unattached).map_err(named)?;
+            let (scope, tx) = self.begin(route, options.is_some()).await.map_err(named)?;
+            let (transaction, route) = (Arc::clone(&scope.transaction), route.to_owned());
+            let result = work(KvTransaction { transaction, tx, name, route: route.clone() }).await?;
+            if let Some(WriteOptions { buffered, .. }) = options {
+                let persistence = if buffered { KvPersistence::Buffered } else { KvPersistence::Sync };
+                let commit = KvCommitRequest { tx, route, ext: Some(KvCommitExt { persistence }) };
+                scope.commit(&commit).await.map_err(named)?;
+            } else {
+                scope.transaction.flush().await.map_err(named)?; // for the refusal of a write
+            }
+            Ok(result)
+        };
+        let span = core.span(name, route);
+        let result = Box::pin(run).instrument(span.clone()).await; // keeps futures of callers small
+        result.inspect_err(|error: &E| mark_failed(&span, (error as &dyn Any).downcast_ref()))
+    }
+
+    /// Opens a transaction and returns its ID. A writer waits in the broker for its turn.
+    async fn begin(&self, route: &str, writes: bool) -> Result<(Scope<KvRollbackRequest>, u64), Error> {
+        let (core, route, kept) = (self.0.core(), route.to_owned(), route.to_owned());
+        let rollback = move |tx| KvRollbackRequest { tx, route: kept.clone() };
+        if writes {
+            let request = KvBeginWaitRequest { route, wait: core.writer_wait() };
+            let (scope, reply) = Scope::begin(core, &request, move |reply| rollback(reply.tx)).await?;
+            Ok((scope, reply.tx))
+        } else {
+            let request = KvBeginRequest { route, mode: KvTxMode::ReadOnly, persistence: None };
+            let (scope, reply) = Scope::begin(core, &request, move |reply| rollback(reply.tx)).await?;
+            Ok((scope, reply.tx))
+        }
+    }
+
+    /// [`KvTransaction::scan`] in a view of its own: what others write meanwhile is not seen. The view lasts from the
+    /// first read until the stream ends or is dropped, at most for `kv_tx_age_ms`; a client that drains waits for it.
+    #[must_use]
+    pub fn scan(&self, route: impl AsRef<str>, options: ScanOptions) -> Updates<Result<KvPair, Error>> {
+        let (kv, route) = (self.clone(), route.as_ref().to_owned());
+        Updates::lazy(|out| async move { kv.view(route, |tx| tx.pages(options, out)).await })
+    }
+
+    /// Returns a hint with the route for every commit to a keyspace that matches a pattern such as
+    /// `kv://acme/config/*`. The subscription comes back by itself and has gaps, like one to notices.
+    ///
+    /// # Errors
+    ///
+    /// `config.invalid` for a bad pattern or option, or what the request has failed with.
+    pub async fn watch(
+        &self,
+        pattern: impl AsRef<str>,
+        options: SubscribeOptions,
+    ) -> Result<NoticeSubscription, Error> {
+        subscribe(&self.0, KvSubscribeRequest { pattern: pattern.as_ref().to_owned() }, Some(options)).await
+    }
+
+    /// Yields the keys of a route that have a prefix: first all of them, then after a commit those that differ, in the
+    /// order of keys. Commits that follow each other closely may come as one. Nothing is sent before the first read. It
+    /// goes on over reconnects and restarts, and ends only with an error.
+    ///
+    /// It reads the whole prefix for every change and keeps it in memory, at most `obs_view_items_max` keys.
+    #[must_use]
+    pub fn watch_prefix(
+        &self,
+        route: impl AsRef<str>,
+        prefix: impl AsRef<[u8]>,
+    ) -> Updates<Result<Vec<KvChange>, Error>> {
+        let (kv, route) = (self.clone(), route.as_ref().to_owned());
+        let options = ScanOptions::default().prefix(prefix.as_ref());
+        Updates::lazy(|out| async move {
+            KvBeginRequest::check(&route).map_err(|error| invalid(error).named(operation::KV_SUBSCRIBE, &route))?;
+            let mut hints = subscribe(&kv.0, KvSubscribeRequest { pattern: route.clone() }, None).await?;
+            let load = || kv.load(&route, &options);
+            let mut before = kv.0.core().persist(load).await?;
+            out.give(changed(&Values::new(), &before)).await;
+            while let Some(hint) = hints.next().await {
+                hint?;
+                let now = kv.0.core().persist(load).await?;
+                let changes = changed(&before, &now);
+                before = now;
+                if !changes.is_empty() {
+                    out.give(changes).await;
+                }
+            }
+            Ok(())
+        })
+    }
+
+    /// Reads all keys of a watched prefix (K-34).
+    async fn load(&self, route: &str, options: &ScanOptions) -> Result<Values, Error> {
+        let mut pairs = self.scan(route, options.clone());
+        let load = async move {
+            let mut values = Values::new();
+            while let Some(KvPair { key, value, attachment }) = pairs.next().await.transpose()? {
+                if values.len() as u64 == OBS_VIEW_ITEMS_MAX {
+                    return Err(failure(Code::ObsViewTooLarge, "the prefix has too many keys"));
+                }
+                values.insert(key, (value, attachment));
+            }
+            Ok(values)
+        };
+        // A read that is given up must not leave a view open, for which a client that drains would wait.
+        let loaded = self.0.core().apart(load).await.ok_or_else(closed).and_then(|result| result);
+        loaded.map_err(|error| error.named(operation::KV_VIEW, route))
+    }
+}
+
+type Values = BTreeMap<Vec<u8>, (Vec<u8>, Option<Attachment>)>;
+
+fn changed(before: &Values, now: &Values) -> Vec<KvChange> {
+    let written = now.iter().filter(|(key, value)| before.get(*key) != Some(value)).map(|(key, _)| key);
+    let keys = written.chain(before.keys().filter(|key| !now.contains_key(*key)));
+    let change = |key: &Vec<u8>| {
+        let (value, attachment) = now.get(key).cloned().unzip();
+        KvChange { key: key.clone(), value, attachment: attachment.flatten() }
+    };
+    let mut changes: Vec<_> = keys.map(change).collect();
+    changes.sort_by(|a, b| a.key.cmp(&b.key));
+    changes
+}
+
+/// A transaction while its work runs; later every operation fails with `handle.stale`. A clone is the same transaction,
+/// and its operations run one after the other.
+///
+/// [`put`](Self::put), [`delete`](Self::delete) and [`delete_range`](Self::delete_range) return when the request is
+/// sent, so that many of them cost one round trip. When a write fails or is dropped, the operations behind it and the
+/// transaction fail, and nothing is committed (K-32).
+#[derive(Clone)]
+pub struct KvTransaction {
+    transaction: Arc<Transaction>,
+    tx: u64,
+    name: &'static str, // of the operation
+    route: String,
+}
+
+impl KvTransaction {
+    fn named<T>(&self, result: Result<T, Error>) -> Result<T, Error> {
+        result.map_err(|error| error.named(self.name, &self.route))
+    }
+
+    /// Returns the value of a key, None when it is absent.
+    ///
+    /// # Errors
+    ///
+    /// What the request or an earlier write has failed with.
+    pub async fn get(&self, key: impl AsRef<[u8]>) -> Result<Option<Vec<u8>>, Error> {
+        let KvGetReply { value, files } = self.read(key.as_ref()).await?;
+        let Some(inline) = value else { return Ok(None) };
+        self.transaction.session.core.body(&self.route, inline, Files::of(files.as_ref(), 0)).await.map(Some)
+    }
+
+    /// Returns the attachment of a key, None when it has none or is absent. A large value is not fetched.
+    ///
+    /// # Errors
+    ///
+    /// As [`get`](Self::get).
+    pub async fn attachment(&self, key: impl AsRef<[u8]>) -> Result<Option<Attachment>, Error> {
+        Ok(Files::of(self.read(key.as_ref()).await?.files.as_ref(), 0).attachment)
+    }
+
+    async fn read(&self, key: &[u8]) -> Result<KvGetReply, Error> {
+        let get = KvGetRequest { tx: self.tx, route: self.route.clone(), key: key.to_vec() };
+        self.named(self.transaction.read(&get).await)
+    }
+
+    /// Sets the value of a key.
+    ///
+    /// # Errors
+    ///
+    /// `config.invalid` for a key or value that is too large, or what an earlier write has failed with.
+    pub async fn put(&self, key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) -> Result<(), Error> {
+        self.write(key.as_ref().to_vec(), value.as_ref().to_vec(), None).await
+    }
+
+    /// As [`put`](Self::put), with an attachment.
+    ///
+    /// # Errors
+    ///
+    /// As [`put`](Self::put).
+    pub async fn put_attachment(
+        &self,
+        key: impl AsRef<[u8]>,
+        value: impl AsRef<[u8]>,
+        attachment: Attachment,
+    ) -> Result<(), Error> {
+        self.write(key.as_ref().to_vec(), value.as_ref().to_vec(), Some(attachment)).await
+    }
+
+    async fn write(&self, key: Vec<u8>, value: Vec<u8>, attachment: Option<Attachment>) -> Result<(), Error> {
+        let put = KvPutRequest { tx: self.tx, route: self.route.clone(), key, value, files: attached(attachment) };
+        self.named(self.transaction.put(put).await)
+    }
+
+    /// Sets the value of a key that is absent.
+    ///
+    /// # Errors
+    ///
+    /// `kv.key_exists`, after which the transaction goes on; or what the request or an earlier write has failed with.
+    pub async fn insert(&self, key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) -> Result<(), Error> {
+        let (key, value) = (key.as_ref().to_vec(), value.as_ref().to_vec());
+        let insert = KvInsertRequest { tx: self.tx, route: self.route.clone(), key, value, files: None };
+        self.named(self.transaction.insert(insert).await)
+    }
+
+    /// Removes a key, if it is present.
+    ///
+    /// # Errors
+    ///
+    /// As [`put`](Self::put).
+    pub async fn delete(&self, key: impl AsRef<[u8]>) -> Result<(), Error> {
+        let delete = KvDeleteRequest { tx: self.tx, route: self.route.clone(), key: key.as_ref().to_vec() };
+        self.named(self.transaction.write(&delete).await)
+    }
+
+    /// Removes the keys with start <= key < end. The broker refuses a start that is not below the end.
+    ///
+    /// # Errors
+    ///
+    /// As [`put`](Self::put).
+    pub async fn delete_range(&self, start: impl AsRef<[u8]>, end: impl AsRef<[u8]>) -> Result<(), Error> {
+        let (start, end) = (start.as_ref().to_vec(), end.as_ref().to_vec());
+        let delete = KvDeleteRangeRequest { tx: self.tx, route: self.route.clone(), start, end };
+        self.named(self.transaction.write(&delete).await)
+    }
+
+    /// Yields pairs, and asks for them page by page as they are read. An error comes once and last.
+    #[must_use]
+    pub fn scan(&self, options: ScanOptions) -> Updates<Result<KvPair, Error>> {
+        Updates::lazy(|out| self.clone().pages(options, out))
+    }
+
+    async fn pages(self, options: ScanOptions, out: Output<KvPair>) -> Result<(), Error> {
+        self.named(self.read_pages(options, &out).await)
+    }
+
+    /// K-33.
+    async fn read_pages(&self, options: ScanOptions, out: &Output<KvPair>) -> Result<(), Error> {
+        let (session, reverse, limit) = (&self.transaction.session, options.reverse, options.page_size);
+        check_range("page_size", limit.map_or(1, u64::from), 1, KV_SCAN_PAGE_MAX)?;
+        if !session.can(capability::KV_SCAN_EXCLUSIVE) {
+            return Err(failure(Code::ConnUnsupported, "the broker cannot resume a scan after a key"));
+        }
+        let (low, high) = options.limits();
+        // In reverse there is no end, which would leave out low itself.
+        let (start, end) = if reverse { (high, None) } else { (Some(low.clone()).filter(|low| !low.is_empty()), high) };
+        let (tx, route, start_exclusive) = (self.tx, self.route.clone(), Some(reverse && start.is_some()));
+        let mut request = KvScanRequest { tx, route, start, end, limit, reverse, start_exclusive };
+        loop {
+            // A read that is given up must not keep the other operations of the transaction waiting.
+            let (transaction, asked) = (Arc::clone(&self.transaction), request.clone());
+            let page = session.core.apart(async move { transaction.read(&asked).await }).await.ok_or_else(closed)??;
+            (request.start, request.start_exclusive) = (page.pairs.last().map(|pair| pair.key.clone()), Some(true));
+            for (index, pair) in page.pairs.into_iter().enumerate() {
+                if pair.key < low {
+                    return Ok(());
+                }
+                let files = Files::of(page.files.as_ref(), index);
+                let value = session.core.body(&self.route, pair.value, files).await?;
+                out.give(KvPair { key: pair.key, value, attachment: files.attachment }).await;
+            }
+            if !page.has_more {
+                return Ok(());
+            }
+            if request.start.is_none() {
+                return Err(violation("an empty page that is not the last"));
+            }
+        }
+    }
+}

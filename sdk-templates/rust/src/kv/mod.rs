@@ -1,0 +1,4 @@
+//! Keys and values.
+
+pub(crate) mod client;
+pub(crate) mod entry;

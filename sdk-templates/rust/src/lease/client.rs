@@ -1,0 +1,237 @@
+use std::any::Any;
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::acquire::{Key, Terms, Turn, grant};
+use super::handle::Lease;
+use super::list::{LeaseChange, ListOptions, Listing, Pager};
+use super::observer::{InventoryObserver, ObserveOptions};
+use crate::base::channel::{Queue, Updates};
+use crate::base::error::{Error, invalid, subscription_lost};
+use crate::base::operation::Request;
+use crate::client::{Open, event};
+use crate::core::options::{check_owner, check_range, check_seconds, check_ttl, options};
+use crate::core::registration::Watcher;
+use crate::generated::defaults::{ACQUIRE_WAIT, SUBSCRIPTION_BUFFER};
+use crate::generated::errors::Code;
+use crate::generated::lease::{LeaseAcquireRequest, LeaseSubscribeRequest};
+use crate::generated::names::{SubscriptionLostReason, event as name, operation};
+
+/// How to subscribe.
+#[derive(Clone, Debug)]
+pub struct SubscribeOptions {
+    buffer: usize,
+}
+
+impl Default for SubscribeOptions {
+    fn default() -> Self {
+        Self { buffer: SUBSCRIPTION_BUFFER as usize }
+    }
+}
+
+impl SubscribeOptions {
+    pub(crate) fn checked_buffer(&self) -> Result<usize, Error> {
+        check_range("buffer", self.buffer, 1, BUFFER_MAX)
+    }
+}
+
+options!(SubscribeOptions {
+    /// Items that are kept for the reader. More end a subscription of leases; one of notices drops the oldest.
+    buffer: usize,
+});
+
+/// How to take a lease.
+#[derive(Clone, Debug)]
+pub struct AcquireOptions {
+    ttl: Duration,
+    wait: Duration,
+    owner_id: Option<String>,
+    auto_renew: bool,
+    finish_work: bool,
+}
+
+impl AcquireOptions {
+    /// Life of the lease when it is not renewed, in whole seconds.
+    #[must_use]
+    pub fn ttl(ttl: Duration) -> Self {
+        Self { ttl, wait: ACQUIRE_WAIT, owner_id: None, auto_renew: true, finish_work: false }
+    }
+
+    /// Logical owner; the default is that of the client.
+    #[must_use]
+    pub fn owner_id(mut self, id: impl Into<String>) -> Self {
+        self.owner_id = Some(id.into());
+        self
+    }
+}
+
+options!(AcquireOptions {
+    /// How long to wait in line while another owner holds, in whole seconds.
+    wait: Duration,
+    /// False: the lease ends with its ttl unless it is extended.
+    auto_renew: bool,
+    /// Of [`run`](LeaseClient::run): lets the work end by itself when the lease is lost, instead of dropping it.
+    finish_work: bool,
+});
+
+/// Largest buffer of a subscription.
+const BUFFER_MAX: usize = 1 << 16;
+
+/// The operations on leases of one client. Every call can be given up by dropping it; a lease that was about to be
+/// granted is released then.
+#[derive(Clone)]
+pub struct LeaseClient(pub(crate) Arc<Open>);
+
+impl LeaseClient {
+    /// Takes the lease of a concrete route, and waits in line while another owner holds it.
+    ///
+    /// Within one client a route can be held once by an owner. A second acquire of it waits until the first lease is
+    /// released or lost (L-99). A wait of more than 30 s is served by asking again, and every new request joins the
+    /// tail of the line (L-101).
+    ///
+    /// # Errors
+    ///
+    /// `lease.timeout` when the wait is over, or what a request has failed with.
+    pub async fn acquire(&self, route: impl AsRef<str>, options: AcquireOptions) -> Result<Lease, Error> {
+        let AcquireOptions { ttl, wait, owner_id, auto_renew, .. } = options;
+        let (route, core) = (route.as_ref(), self.0.core());
+        core.operation(operation::LEASE_ACQUIRE, route, async {
+            let owner = owner_id.unwrap_or_else(|| core.owner.clone());
+            check_owner(&owner)?;
+            LeaseAcquireRequest::check(route).map_err(invalid)?;
+            check_ttl(ttl)?;
+            check_seconds("wait", wait, 0, u64::MAX)?;
+            let key = Key { route: route.to_owned(), owner };
+            let _acquiring = Arc::clone(&core.acquiring);
+            let began = core.clock().now();
+            let turn = Turn::take(core, &key, wait).await?;
+            let held = grant(core, Terms { key, ttl, wait, began, auto_renew }, turn).await?;
+            Ok(Lease::new(held, self.0.clone()))
+        })
+        .await
+    }
+
+    /// Takes the lease unless it is held, by another owner or by this client. A lease that was dropped counts as held
+    /// until the broker has answered its release; [`Lease::release`] waits for that.
+    ///
+    /// # Errors
+    ///
+    /// What the request has failed with.
+    pub async fn try_acquire(&self, route: impl AsRef<str>, options: AcquireOptions) -> Result<Option<Lease>, Error> {
+        match self.acquire(route, options.wait(Duration::ZERO)).await {
+            Err(error) if error.code() == Code::LeaseHeld => Ok(None),
+            result => result.map(Some),
+        }
+    }
+
+    /// Takes the lease, does the work, and releases the lease when that has ended (L-105). The work is dropped when the
+    /// lease is lost.
+    ///
+    /// # Errors
+    ///
+    /// What the acquire or the work has failed with, else the loss of the lease (L-106).
+    pub async fn run<T, E: From<Error>, F: Future<Output = Result<T, E>>>(
+        &self,
+        route: impl AsRef<str>,
+        options: AcquireOptions,
+        work: impl FnOnce(Lease) -> F,
+    ) -> Result<T, E> {
+        let finish_work = options.finish_work;
+        let Scope(lease) = &Scope(self.acquire(route, options).await?);
+        let lost = async { if finish_work { None } else { lease.ended().await } };
+        let result = tokio::select! {
+            biased;
+            Some(lost) = lost => Err(lost.into()), // first, so that the work never resumes without the lease
+            result = async { work(lease.clone()).await } => result,
+        };
+        let result = match (result, lease.lost()) {
+            (Ok(_), Some(lost)) => Err(lost.into()),
+            (result, _) => result,
+        };
+        let _ = lease.release().await; // a failure is an event
+        result
+    }
+
+    /// Lists the leases that match a selector. Nothing is sent before the first item is read.
+    #[must_use]
+    pub fn list(&self, selector: impl AsRef<str>, options: ListOptions) -> Pager {
+        Pager::new(Listing::new(self.0.core(), None, selector.as_ref(), options), self.0.clone())
+    }
+
+    /// Returns every change of the leases that match a selector.
+    ///
+    /// The subscription ends with an error when a change may have been missed: on a disconnect, when the broker ends
+    /// it, when the reader is too slow. It is not restored (L-75); subscribe and list again, or use an observer, which
+    /// does both.
+    ///
+    /// # Errors
+    ///
+    /// What the request has failed with.
+    pub async fn subscribe(
+        &self,
+        selector: impl AsRef<str>,
+        options: SubscribeOptions,
+    ) -> Result<Updates<Result<LeaseChange, Error>>, Error> {
+        let (selector, core) = (selector.as_ref(), self.0.core());
+        core.operation(operation::LEASE_SUBSCRIBE, selector, async {
+            let changes = Queue::new(options.checked_buffer()?);
+            LeaseSubscribeRequest::check(selector).map_err(invalid)?;
+            let request = LeaseSubscribeRequest { selector: selector.to_owned() };
+            loop {
+                let source = Arc::new(Source { selector: selector.to_owned(), changes: changes.clone() });
+                match core.ready(0, Duration::ZERO).await?.watch(&request, source).await {
+                    Ok(watching) => return Ok(Updates::new(&changes, Some(Box::new((watching, self.0.clone()))))),
+                    Err(error) if error.is_unsent() => {}
+                    Err(error) => return Err(error),
+                }
+            }
+        })
+        .await
+    }
+
+    /// Starts an observer, which lives until it is closed or dropped. It waits for nothing: a selector that the broker
+    /// refuses is reported by [`ready`](InventoryObserver::ready).
+    ///
+    /// # Errors
+    ///
+    /// `config.invalid` for a bad selector or option.
+    pub fn observe(&self, selector: impl AsRef<str>, options: ObserveOptions) -> Result<InventoryObserver, Error> {
+        InventoryObserver::start(&self.0, selector.as_ref(), options)
+    }
+}
+
+/// Ends a lease with the scope that it was taken for, also when the program has kept a clone.
+struct Scope(Lease);
+
+impl Drop for Scope {
+    fn drop(&mut self) {
+        self.0.end();
+    }
+}
+
+/// Hands the changes of a registration to a subscription.
+struct Source {
+    selector: String,
+    changes: Queue<Result<LeaseChange, Error>>,
+}
+
+impl Watcher for Source {
+    fn pushed(&self, item: &dyn Any) -> bool {
+        let change: &LeaseChange = item.downcast_ref().expect("the domain decides the type");
+        let mut overflow = false;
+        self.changes.put(vec![Ok(change.clone())], |_, _| overflow = true);
+        if overflow {
+            self.ended(subscription_lost(&self.selector, SubscriptionLostReason::Overflow, 1, None));
+        }
+        !overflow
+    }
+
+    fn ended(&self, lost: Error) {
+        self.changes.end(Some(Err(lost.clone())));
+        event(name::SUBSCRIPTION_LOST, &self.selector, lost.dropped(), Some(&lost));
+    }
+
+    fn unread(&self) -> usize {
+        self.changes.unread()
+    }
+}

@@ -1,0 +1,404 @@
+use std::future::{pending, poll_fn};
+use std::pin::pin;
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::task::Poll;
+use std::time::Duration;
+
+use tokio::sync::{Notify, mpsc, oneshot};
+
+use super::acquire::{Key, Terms, Turn, lost_by, release, renew};
+use crate::base::clock::Once;
+use crate::base::error::{Error, failure, lease_lost};
+use crate::client::{Open, event};
+use crate::core::options::check_ttl;
+use crate::core::session::Session;
+use crate::generated::defaults::{
+    LOST_MARGIN_FRACTION, LOST_MARGIN_MAX, LOST_MARGIN_MIN, RENEW_FRACTION, RENEW_JITTER, RETRY_BACKOFF,
+};
+use crate::generated::errors::{Code, Outcome};
+use crate::generated::names::{LeaseLostReason, LeaseState, event as name, operation};
+
+/// When a lease counts as expired that was granted or renewed by a request of that instant: earlier than the broker
+/// does (L-95).
+pub(crate) fn expiry(sent: Duration, ttl: Duration) -> Duration {
+    sent + ttl.saturating_sub(margin(ttl))
+}
+
+/// How much earlier that is.
+fn margin(ttl: Duration) -> Duration {
+    (ttl / LOST_MARGIN_FRACTION).clamp(LOST_MARGIN_MIN, LOST_MARGIN_MAX)
+}
+
+struct Times {
+    token: u64,
+    ttl: Duration,
+    deadline: Duration,
+    renewal: Duration,
+    failures: u32, // of renewals in a row
+}
+
+/// How a lease has ended.
+#[derive(Clone)]
+struct End {
+    lost: Option<Error>, // None: it was released
+    /// After how long RELEASE is sent, if it is.
+    release: Option<Duration>,
+}
+
+/// A lease without its handle. A task keeps it, so that nothing of it waits for the program.
+pub(crate) struct Held {
+    session: Arc<Session>,
+    key: Key,
+    auto_renew: bool,
+    times: Mutex<Times>,
+    /// The times have changed.
+    moved: Notify,
+    end: Once<End>,
+    freed: Once<Result<(), Error>>,
+}
+
+/// A RENEW that the program asks for.
+struct Extension {
+    ttl: Duration,
+    done: oneshot::Sender<Result<(), Error>>,
+}
+
+impl Held {
+    /// Begins to keep a lease that a request of that instant was granted. The turn ends behind it.
+    pub fn keep(session: &Arc<Session>, terms: &Terms, turn: Turn, token: u64, sent: Duration) -> (Arc<Self>, Extend) {
+        let ttl = terms.ttl;
+        let times = Times { token, ttl, deadline: Duration::ZERO, renewal: Duration::ZERO, failures: 0 };
+        let held = Arc::new(Self {
+            session: Arc::clone(session),
+            key: terms.key.clone(),
+            auto_renew: terms.auto_renew,
+            times: Mutex::new(times),
+            moved: Notify::new(),
+            end: Once::new(),
+            freed: Once::new(),
+        });
+        held.renewed(sent, ttl, token);
+        if !session.hold(&held) {
+            let reason = session.ended.get();
+            held.lose(LeaseLostReason::Disconnected, reason);
+        }
+        let (extend, extensions) = mpsc::channel(1);
+        let ending = Arc::clone(&held); // without a runtime there is no session, and nothing to free
+        session.core.spawn(Arc::clone(&held).run(extensions, turn), move || _ = ending.freed.set(Ok(())));
+        (held, Extend(extend))
+    }
+
+    fn times(&self) -> MutexGuard<'_, Times> {
+        self.times.lock().expect("nobody panics with the lock")
+    }
+
+    fn now(&self) -> Duration {
+        self.session.core.clock().now()
+    }
+
+    /// Sets the times after a request of that instant has succeeded.
+    fn renewed(&self, sent: Duration, ttl: Duration, token: u64) {
+        let renewal = sent + self.session.core.spread(ttl / RENEW_FRACTION, RENEW_JITTER); // L-96
+        *self.times() = Times { token, ttl, deadline: expiry(sent, ttl), renewal, failures: 0 };
+        self.moved.notify_waiters();
+    }
+
+    /// Renews the lease until it ends, and then gives it back.
+    async fn run(self: Arc<Self>, mut extensions: mpsc::Receiver<Extension>, turn: Turn) {
+        let end = tokio::select! {
+            biased;
+            end = self.ended() => end,
+            () = self.renew_on(&mut extensions) => self.end.wait().await,
+        };
+        drop(extensions); // who waits for one sees that the lease has ended
+        if end.lost.is_some() {
+            event(name::LEASE_LOST, &self.key.route, 0, end.lost.as_ref().map(|lost| lost as _)); // here it delays no other loss (L-96)
+        }
+        let core = &self.session.core;
+        let result = match end.release {
+            None => Ok(()),
+            Some(delay) => {
+                tokio::select! {
+                    () = core.clock().sleep(delay) => {}
+                    _ = core.ended.wait() => {}
+                }
+                let token = self.times().token;
+                release(&self.session, &self.key, token).await
+            }
+        };
+        self.session.drop_lease(&self);
+        drop(turn); // behind the release, so that the broker hears of both in that order
+        self.freed.set(result);
+    }
+
+    /// Waits until the lease has ended. Each waiter has its own timer and reads the clock whenever it is polled, so
+    /// that it depends on no other task (L-96, L-104).
+    async fn ended(&self) -> End {
+        let mut timed = pin!(async {
+            loop {
+                let moved = self.moved.notified();
+                let deadline = self.deadline().min(self.session.deadline());
+                let has_timers = tokio::runtime::Handle::try_current().is_ok();
+                tokio::select! {
+                    biased;
+                    end = self.end.wait() => return end,
+                    () = self.session.core.clock().sleep_until(deadline), if has_timers => self.look(),
+                    () = moved => {}
+                }
+            }
+        });
+        poll_fn(|context| {
+            self.look();
+            self.end.get().map_or_else(|| timed.as_mut().poll(context), Poll::Ready)
+        })
+        .await
+    }
+
+    /// Sends one RENEW after the other until the lease has ended: the deadline of the broker is that of the last one.
+    async fn renew_on(&self, extensions: &mut mpsc::Receiver<Extension>) {
+        while !self.end.happened() {
+            let renewal = self.times().renewal;
+            let due = async {
+                if self.auto_renew { self.session.core.clock().sleep_until(renewal).await } else { pending().await }
+            };
+            tokio::select! {
+                Some(Extension { ttl, done }) = extensions.recv() => {
+                    if !done.is_closed() {
+                        let _ = done.send(self.renew(ttl).await);
+                    }
+                }
+                () = due => {
+                    let ttl = self.times().ttl;
+                    let _ = self.renew(ttl).await; // it is tried again
+                }
+            }
+        }
+    }
+
+    /// Sends RENEW and acts on its result. A failure does not lose the lease, the deadline does, unless the broker
+    /// answers that it is gone (L-97).
+    async fn renew(&self, ttl: Duration) -> Result<(), Error> {
+        let sent = self.now();
+        let (token, before) = {
+            let mut times = self.times();
+            let before = times.deadline;
+            times.deadline = before.min(expiry(sent, ttl)); // a shorter ttl counts as soon as it is sent
+            (times.token, before)
+        };
+        self.moved.notify_waiters();
+        let result = renew(&self.session, &self.key, token, ttl).await;
+        self.look();
+        if self.end.happened() {
+            return result.map(drop); // a late answer changes nothing
+        }
+        match result {
+            Ok(token) => {
+                self.renewed(sent, ttl, token);
+                event(name::LEASE_RENEWED, &self.key.route, 0, None);
+                Ok(())
+            }
+            Err(error) => {
+                if let Some(reason) = lost_by(&error) {
+                    self.lose(reason, Some(error.clone()));
+                    return Err(error);
+                }
+                {
+                    let mut times = self.times();
+                    if error.outcome() == Some(Outcome::Rejected) {
+                        times.deadline = before; // the broker has not changed it
+                    }
+                    times.renewal = self.now() + self.session.core.delay(RETRY_BACKOFF, times.failures);
+                    times.failures += 1;
+                }
+                self.moved.notify_waiters();
+                event(name::LEASE_RENEW_FAILED, &self.key.route, 0, Some(&error));
+                Err(error)
+            }
+        }
+    }
+
+    /// Ends a lease that is over although no timer has come yet (L-104): its deadline has passed, or the broker may
+    /// have ended the session.
+    fn look(&self) {
+        if self.end.happened() {
+            return;
+        }
+        self.session.look();
+        let deadline = self.times().deadline;
+        if self.now() >= deadline {
+            self.lose(LeaseLostReason::Expired, None);
+        }
+    }
+
+    /// Ends a lease that others may hold from now on.
+    pub fn lose(&self, reason: LeaseLostReason, cause: Option<Error>) {
+        // The broker may count an expired one as held for long: a renewal whose answer did not come has moved its
+        // deadline. The margin is the program's, to end its work before others begin.
+        let expired = reason == LeaseLostReason::Expired && cause.is_none();
+        let release = expired.then(|| margin(self.times().ttl));
+        self.end.set(End { lost: Some(lease_lost(&self.key.route, reason, cause)), release });
+    }
+
+    /// Releases the lease, because the client is closed when there is a reason.
+    pub fn release(&self, closed: Option<Error>) {
+        let lost = closed.map(|reason| lease_lost(&self.key.route, LeaseLostReason::ClientClosed, Some(reason)));
+        self.end.set(End { lost, release: Some(Duration::ZERO) });
+    }
+
+    /// Waits until the broker has answered the release, or will not.
+    pub fn freed(&self) -> impl Future<Output = Result<(), Error>> + use<> {
+        self.freed.wait()
+    }
+
+    pub fn is_over(&self) -> bool {
+        self.end.happened()
+    }
+
+    pub fn deadline(&self) -> Duration {
+        self.times().deadline
+    }
+}
+
+/// What a handle asks the task of its lease with.
+pub(crate) struct Extend(mpsc::Sender<Extension>);
+
+/// A lease that is held. It comes only from an acquire (L-94) and renews itself until it is released or lost. Its
+/// methods look at the clock before they answer (L-104). A clone is the same lease; dropping the last one releases it.
+#[derive(Clone)]
+pub struct Lease(Arc<Owner>);
+
+/// What all clones of a lease share.
+struct Owner {
+    held: Arc<Held>,
+    extend: Extend,
+    _client: Arc<Open>, // it lives as long as its leases
+}
+
+impl Drop for Owner {
+    fn drop(&mut self) {
+        self.held.release(None);
+    }
+}
+
+impl Lease {
+    pub(crate) fn new((held, extend): (Arc<Held>, Extend), client: Arc<Open>) -> Self {
+        Self(Arc::new(Owner { held, extend, _client: client }))
+    }
+
+    /// Begins to release the lease.
+    pub(crate) fn end(&self) {
+        self.0.held.release(None);
+    }
+
+    /// What is held.
+    #[must_use]
+    pub fn route(&self) -> &str {
+        &self.0.held.key.route
+    }
+
+    /// The logical owner.
+    #[must_use]
+    pub fn owner_id(&self) -> &str {
+        &self.0.held.key.owner
+    }
+
+    /// A number that grows with every grant of the route within one lifetime of the broker. A resource that refuses
+    /// smaller ones than it has seen is safe from holders that do not know yet that they lost the lease.
+    #[must_use]
+    pub fn fencing_token(&self) -> u64 {
+        self.0.held.times().token
+    }
+
+    /// Identity of the broker process that granted the lease. Fencing tokens are compared within one lifetime.
+    #[must_use]
+    pub fn broker_lifetime(&self) -> &str {
+        &self.0.held.session.lifetime
+    }
+
+    /// Whether the lease is held, was released or is lost.
+    #[must_use]
+    pub fn state(&self) -> LeaseState {
+        self.0.held.look();
+        match self.0.held.end.get() {
+            None => LeaseState::Held,
+            Some(End { lost: None, .. }) => LeaseState::Released,
+            Some(_) => LeaseState::Lost,
+        }
+    }
+
+    /// Time until the lease is lost unless it is renewed.
+    #[must_use]
+    pub fn remaining(&self) -> Duration {
+        if self.state() == LeaseState::Held {
+            self.0.held.deadline().saturating_sub(self.0.held.now())
+        } else {
+            Duration::ZERO
+        }
+    }
+
+    /// How the lease was lost, None when it was not.
+    #[must_use]
+    pub fn lost(&self) -> Option<Error> {
+        self.0.held.look();
+        self.0.held.end.get().and_then(|end| end.lost)
+    }
+
+    /// Waits until the lease has ended, and returns how it was lost, None when it was released. A loss comes before the
+    /// broker can give the lease to somebody else because the ttl is over or because it has heard nothing of the
+    /// session for too long, and never waits for the network (L-95, L-96). Any number can wait, also in tasks that do
+    /// not have the handle.
+    pub fn ended(&self) -> impl Future<Output = Option<Error>> + Send + use<> {
+        let held = Arc::clone(&self.0.held);
+        async move { held.ended().await.lost }
+    }
+
+    /// Replaces the ttl, from now on and for the renewals that follow. It may shorten the lease. A failure does not end
+    /// the lease unless the broker answers that it is gone. When the call is given up, a request that was sent goes on.
+    ///
+    /// # Errors
+    ///
+    /// `lease.lost` when the lease has ended, else what the request has failed with.
+    pub async fn extend(&self, ttl: Duration) -> Result<(), Error> {
+        self.0
+            .held
+            .session
+            .core
+            .operation(operation::LEASE_EXTEND, self.route(), async {
+                check_ttl(ttl)?;
+                let (done, result) = oneshot::channel();
+                self.0.held.look();
+                let asked = self.0.extend.0.send(Extension { ttl, done }).await.is_ok();
+                let result = if asked { result.await.ok() } else { None };
+                match (self.lost(), result) {
+                    (Some(lost), _) => Err(lost),
+                    (None, Some(result)) => result,
+                    (None, None) => Err(failure(Code::HandleStale, "the lease was released")),
+                }
+            })
+            .await
+    }
+
+    /// Ends the lease. It has ended here at once, and the call waits for the answer of the broker; when it is given up,
+    /// the release goes on. A lease that is released or lost already needs nothing (L-107).
+    ///
+    /// # Errors
+    ///
+    /// What the request has failed with. The broker frees the lease at the latest when its ttl is over.
+    pub async fn release(&self) -> Result<(), Error> {
+        self.0.held.look();
+        if self.0.held.end.happened() {
+            return Ok(());
+        }
+        self.0.held.release(None);
+        self.0.held.session.core.operation(operation::LEASE_RELEASE, self.route(), self.0.held.freed()).await
+    }
+}
+
+impl std::fmt::Debug for Lease {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Lease")
+            .field("route", &self.route())
+            .field("owner_id", &self.owner_id())
+            .finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,9 @@
+//! Leases, their listings and their observers.
+
+pub(crate) mod acquire;
+pub(crate) mod client;
+pub(crate) mod handle;
+pub(crate) mod inventory;
+pub(crate) mod list;
+pub(crate) mod observer;
+pub(crate) mod selector;

@@ -1,0 +1,3 @@
+//! Notices.
+
+pub(crate) mod publisher;

@@ -1,0 +1,226 @@
+use std::pin::Pin;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::sync::mpsc;
+
+use super::client::{QueueClient, check_terms};
+use super::delivery::take;
+use super::message::QueueMessage;
+use super::outcomes::Outcome;
+use super::receive::Taker;
+use super::watchdog::Stalls;
+use crate::base::clock::Once;
+use crate::base::error::Error;
+use crate::base::logging::Log;
+use crate::client::closed;
+use crate::core::options::{Failure, check_range, options};
+use crate::core::session::Work;
+use crate::generated::bounds::QUEUE_BATCH_MAX;
+use crate::generated::defaults::{QUEUE_CONCURRENCY, QUEUE_RESERVATION};
+use crate::generated::names::operation;
+use crate::generated::queue::QueueTakeRequest;
+
+/// Handles one message, in a task of its own: any function like `|message| async move { Ok(()) }`.
+///
+/// Success completes the message. An error or a panic is logged and uses an attempt: the broker redelivers the message
+/// after a backoff, with the error's message as its `last_error`. To choose another outcome, call
+/// [`retry`](QueueMessage::retry), [`reject`](QueueMessage::reject) or [`snooze`](QueueMessage::snooze).
+///
+/// A handler that has run for a second survives lost connections and broker restarts. Its future is dropped when its
+/// reservation may end, when the connection is lost earlier than that, at the consumer's timeout, and when the consumer
+/// is closed. That is logged, and never completes the message.
+///
+/// A handler cannot be dropped while it blocks its thread. If it blocks the whole runtime for so long that reservations
+/// are lost, the handlers that do not complete use an attempt, and the consumer raises its reservation to twice that
+/// time, up to an hour.
+pub trait QueueHandler<F>: Fn(QueueMessage) -> F + Send + Sync + 'static {}
+
+impl<F, H: Fn(QueueMessage) -> F + Send + Sync + 'static> QueueHandler<F> for H {}
+
+/// The options of a consumer.
+#[derive(Clone, Debug)]
+pub struct ConsumeOptions {
+    pub(super) concurrency: u32,
+    pub(super) reservation: Duration,
+    pub(super) prefetch: u32,
+    pub(super) timeout: Duration,
+    attachments: bool,
+    pub(super) stop_when_stuck: bool,
+}
+
+impl Default for ConsumeOptions {
+    fn default() -> Self {
+        Self {
+            concurrency: QUEUE_CONCURRENCY,
+            reservation: QUEUE_RESERVATION,
+            prefetch: 0,
+            timeout: Duration::ZERO,
+            attachments: false,
+            stop_when_stuck: false,
+        }
+    }
+}
+
+options!(ConsumeOptions {
+    /// Handlers that run at a time, up to `queue_batch_max`; further messages wait in the broker.
+    concurrency: u32,
+    /// Time for which a message is reserved, again and again while its handler runs. The default is 30 s. Above that, a
+    /// handler starts only once the broker has stored the reservation, and a killed worker's message waits that long.
+    reservation: Duration,
+    /// How many messages may wait in the consumer for a free slot, up to `queue_batch_max`. It speeds up short jobs.
+    /// The messages are released when one has waited, or a handler has run, for a second. The default is 0.
+    prefetch: u32,
+    /// The time limit of a handler. At the limit its future is dropped, and the attempt counts as failed. The default,
+    /// zero, sets no limit.
+    timeout: Duration,
+    /// Also takes messages that have an [attachment](QueueMessage::attachment). By default they wait for a consumer
+    /// that asks for them.
+    attachments: bool,
+    /// Stops the consumer with `consumer.stuck` when every slot holds a handler that still blocks its thread 5 s after
+    /// its timeout. By default that is logged each minute. A tokio runtime waits for such threads when it shuts down,
+    /// so follow the error with [`std::process::exit`].
+    stop_when_stuck: bool,
+});
+
+/// Hands the messages of a selector to a handler, in every session of its client, until it is drained or closed.
+/// Dropping it closes it.
+#[must_use = "a consumer is closed when it is dropped"]
+pub struct QueueConsumer(Arc<Consumer>);
+
+impl QueueConsumer {
+    /// Returns when the consumer and its handlers have ended.
+    ///
+    /// # Errors
+    ///
+    /// None after a drain or a close. Else `conn.closed` when the client was closed, or the refusal that has ended it.
+    /// `consumer.stuck` with [`stop_when_stuck`](ConsumeOptions::stop_when_stuck), while the handlers still block.
+    pub async fn wait(&self) -> Result<(), Error> {
+        let result = self.0.done.wait().await.and(self.0.stopped.wait().await);
+        result.map_err(|error| error.named(operation::QUEUE_RECEIVE, &self.0.selector))
+    }
+
+    /// Stops taking messages, releases prefetched ones, and returns when the handlers have returned and the broker has
+    /// their outcomes. If this call is dropped, the handlers continue until the consumer is closed.
+    ///
+    /// # Errors
+    ///
+    /// As [`wait`](Self::wait).
+    pub async fn drain(&self) -> Result<(), Error> {
+        self.0.stopped.set(Ok(()));
+        self.wait().await
+    }
+
+    /// Ends the consumer at once: its handlers are dropped, and their messages are released without using an
+    /// attempt. It can be called again, and does not wait for the handlers.
+    pub fn close(&self) {
+        self.0.stopped.set(Ok(()));
+        self.0.closed.set(());
+    }
+}
+
+impl Drop for QueueConsumer {
+    fn drop(&mut self) {
+        self.close();
+    }
+}
+
+impl QueueClient {
+    /// Starts a consumer of the queues that match a selector such as `queue://acme/jobs/*`, and returns when the broker
+    /// has answered its first request. A message can come more than once, with the same id.
+    ///
+    /// # Errors
+    ///
+    /// As [`receive`](Self::receive).
+    pub async fn consume<F>(
+        &self,
+        selector: impl AsRef<str>,
+        handler: impl QueueHandler<F>,
+        options: ConsumeOptions,
+    ) -> Result<QueueConsumer, Error>
+    where
+        F: Future<Output = Result<(), Box<dyn std::error::Error + Send + Sync>>> + Send + 'static,
+    {
+        let (core, (sender, events)) = (self.0.core(), mpsc::unbounded_channel());
+        let consumer = Arc::new(Consumer {
+            selector: selector.as_ref().to_owned(),
+            options,
+            events: sender,
+            log: Log::new(core),
+            stalls: Stalls::default(),
+            stopped: Once::new(),
+            closed: Once::new(),
+            done: Once::new(),
+        });
+        let first = async {
+            let ConsumeOptions { concurrency, reservation, prefetch, .. } = consumer.options;
+            check_terms(&consumer.selector, concurrency, reservation)?;
+            check_range("prefetch", prefetch.into(), 0, QUEUE_BATCH_MAX)?;
+            let request = consumer.request((concurrency + prefetch) as usize, 0);
+            loop {
+                let session = core.ready(0, Duration::ZERO).await?;
+                let busy = session.busy(Work::Delivery);
+                match take(&session, &request).await {
+                    Err(error) if error.is_unsent() => {}
+                    taken => return Ok::<_, Error>((busy, taken?)),
+                }
+            }
+        };
+        let (busy, first) = first.await.map_err(|error| error.named(operation::QUEUE_RECEIVE, &consumer.selector))?;
+        let handler: Arc<Handler> = Arc::new(move |message| Box::pin(handler(message)));
+        let taker = Taker::new((Arc::clone(&consumer), events), self, handler, busy, first);
+        let ending = Arc::clone(&consumer);
+        core.spawn(taker.run(), move || {
+            ending.stopped.set(Err(closed()));
+            ending.done.set(Ok(()));
+        });
+        Ok(QueueConsumer(consumer))
+    }
+}
+
+pub(super) type Handler =
+    dyn Fn(QueueMessage) -> Pin<Box<dyn Future<Output = Result<(), Failure>> + Send>> + Send + Sync;
+
+/// What a job tells the task of its consumer. A job sends at most four, so the channel needs no limit.
+pub(super) enum Event {
+    Outcome(Outcome),
+    /// The handler of the job with this number has returned, so its slot is free.
+    Returned(u64),
+    /// The handler of the job with this number still runs after its timeout and the grace period.
+    Overdue(u64),
+}
+
+/// What the handle, the task and the jobs of a consumer share.
+pub(super) struct Consumer {
+    pub(super) selector: String,
+    pub(super) options: ConsumeOptions,
+    pub(super) events: mpsc::UnboundedSender<Event>,
+    pub(super) log: Log,
+    pub(super) stalls: Stalls,
+    /// Happens when it takes nothing more, with the reason.
+    pub(super) stopped: Once<Result<(), Error>>,
+    /// Happens when its handlers are cancelled.
+    pub(super) closed: Once<()>,
+    /// Happens when it has stopped, its last handler has ended, and no outcome is unanswered. It is an error if
+    /// the handlers are stuck instead.
+    pub(super) done: Once<Result<(), Error>>,
+}
+
+impl Consumer {
+    /// Returns when a handler that starts at an instant times out.
+    pub(super) fn times_out(&self, start: Duration) -> Duration {
+        if self.options.timeout.is_zero() { Duration::MAX } else { start.saturating_add(self.options.timeout) }
+    }
+
+    /// Returns a TAKE for as many of the wanted messages as one can ask for.
+    pub(super) fn request(&self, wanted: usize, wait: u64) -> QueueTakeRequest {
+        QueueTakeRequest {
+            selector: self.selector.clone(),
+            reservation: self.reservation().as_secs(),
+            batch: u32::try_from(QUEUE_BATCH_MAX.min(wanted as u64)).unwrap_or(u32::MAX),
+            wait,
+            settles: true,
+            attachments: self.options.attachments.then_some(true),
+        }
+    }
+}

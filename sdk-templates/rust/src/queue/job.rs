@@ -1,0 +1,408 @@
+//! One delivery in the hands of a handler: when the handler is cancelled, and which outcome the message gets.
+
+use std::fmt::Display;
+use std::future::poll_fn;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
+use std::task::{Poll, Waker};
+use std::time::Duration;
+
+use tokio::sync::{Notify, oneshot};
+use tracing::Instrument;
+
+use super::consumer::{Consumer, Event, Handler};
+use super::delivery::Delivery;
+use super::message::{QueueMessage, Reservation, Verdict, already_settled, reservation_ended};
+use super::outcomes::{Answer, Outcome};
+use super::reporter::Failed;
+use super::watchdog::Stall;
+use crate::base::clock::{Finally, caught_panic};
+use crate::base::error::Error;
+use crate::base::logging::{HANDLER_FAILED, INTERRUPTED, REQUEST_FAILED};
+use crate::client::{Core, closed, lock};
+use crate::generated::defaults::{QUEUE_KEEP_AFTER, RENEW_FRACTION};
+use crate::generated::names::operation;
+use crate::lease::handle::expiry;
+use crate::transfer::attachment::Attachment;
+use crate::transfer::link::Medium;
+
+/// How late a timer may be on a busy machine without counting as a stall.
+const TIMER_SLACK: Duration = Duration::from_millis(500);
+
+pub(super) const CLOSED: &str = "the consumer or its client was closed";
+const LOST: &str = "the reservation may have ended";
+
+/// How far a job is with its outcome.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Stage {
+    Open,
+    /// The message was retried or released because the handler was cancelled. A later success still completes it.
+    Abandoned,
+    Settled,
+}
+
+/// Why a handler is cancelled.
+enum Cancellation {
+    TimedOut,
+    Stalled(Stall),
+    /// The consumer or client has closed, or the reservation may have ended.
+    Interrupted(&'static str),
+}
+
+struct State {
+    stage: Stage,
+    /// When the reservation counts as expired.
+    deadline: Duration,
+    /// When the handler times out. That is never, while it waits for the first KEEP.
+    times_out: Duration,
+    /// When the job's timers last ran, and when they must run again.
+    pulse: (Duration, Duration),
+    stall: Option<Stall>,
+    /// A KEEP has succeeded, so the reservation outlasts its session.
+    kept: bool,
+    /// A commit that completes the message is in flight.
+    committing: bool,
+    /// The large body that has yet to be fetched. Until then the job has not run.
+    unfetched: Option<Attachment>,
+    returned: bool,
+    handler: Option<Waker>,
+}
+
+/// A running handler. It has no timer: whoever sees a cause to cancel it calls [`wake`](Self::wake).
+pub(crate) struct Job {
+    pub(super) consumer: Arc<Consumer>,
+    pub reservation: Arc<Reservation>,
+    /// Counts the jobs of the consumer in the order of their start.
+    pub(super) number: u64,
+    pub(super) started: Duration,
+    pub(super) first_keep: Duration,
+    /// The handler starts only after the first KEEP has succeeded.
+    keeps_first: bool,
+    /// When the job needs a keeper, for its first KEEP or its timeout.
+    pub(super) keeper_due: Duration,
+    attempt: u32,
+    state: Mutex<State>,
+    changed: Notify,
+}
+
+impl Job {
+    pub(super) fn new(consumer: &Arc<Consumer>, delivery: &Delivery, number: u64, now: Duration) -> Self {
+        let deadline = expiry(delivery.reserved_at, delivery.reserved_for);
+        let keeps_first = consumer.keeps_first();
+        let renewal = (now + QUEUE_KEEP_AFTER).min(delivery.reserved_at + delivery.reserved_for / RENEW_FRACTION);
+        let (first_keep, times_out) =
+            if keeps_first { (now, Duration::MAX) } else { (renewal, consumer.times_out(now)) };
+        Self {
+            consumer: Arc::clone(consumer),
+            reservation: Arc::clone(&delivery.reservation),
+            number,
+            started: now,
+            first_keep,
+            keeps_first,
+            keeper_due: first_keep.min(times_out),
+            attempt: delivery.attempt(),
+            state: Mutex::new(State {
+                stage: Stage::Open,
+                deadline,
+                times_out,
+                pulse: (now, first_keep.max(now)),
+                stall: None,
+                kept: false,
+                committing: false,
+                unfetched: delivery.large_body(),
+                returned: false,
+                handler: None,
+            }),
+            changed: Notify::new(),
+        }
+    }
+
+    pub(super) fn core(&self) -> &Arc<Core> {
+        &self.reservation.session.core
+    }
+
+    /// Runs the handler until it returns or is cancelled, and hands the outcome to the consumer.
+    pub(super) async fn run(&self, handler: &Handler, mut message: QueueMessage) {
+        let span = self.core().extract(&message.headers);
+        let mut began = false;
+        let handle = async {
+            if self.keeps_first {
+                Box::pin(self.may_start()).await;
+            }
+            began = true;
+            // A large body is fetched in the handler's slot, so renewals and the timeout apply to it.
+            let unfetched = lock(&self.state).unfetched;
+            if let Some(body) = unfetched {
+                message.body = Box::pin(self.fetch(body)).await?;
+            }
+            handler(message).await
+        };
+        let handled = tokio::select! {
+            biased;
+            () = self.cancelled() => None, // first, so that the handler never resumes without its reservation
+            handled = caught_panic(handle).instrument(span.clone()) => Some(handled),
+        };
+        self.detect_stall();
+        let failed = match handled {
+            Some(Ok(Ok(()))) => {
+                self.conclude(Verdict::COMPLETE, &[Stage::Open, Stage::Abandoned], Stage::Settled, None);
+                return;
+            }
+            Some(Ok(Err(error))) => Some(Failed::error(&*error)),
+            Some(Err(panic)) => Some(Failed::panic(&*panic)),
+            None => None,
+        };
+        if !began {
+            self.conclude(Verdict::RELEASE, &[Stage::Open], Stage::Settled, None);
+            return;
+        }
+        let _entered = span.enter();
+        match (self.cancellation(), failed) {
+            (Some(Cancellation::TimedOut), _) => self.fail(&self.timed_out(), Stage::Abandoned),
+            (Some(Cancellation::Stalled(stall)), _) => self.fail(&Failed::new(stall.to_string()), Stage::Abandoned),
+            (Some(Cancellation::Interrupted(cause)), _) => self.interrupt(cause),
+            (None, Some(failed)) => self.fail(&failed, Stage::Settled),
+            (None, None) => self.interrupt(LOST),
+        }
+    }
+
+    /// Fetches the large body. A failure settles the message, unless the job is cancelled anyway.
+    async fn fetch(&self, body: Attachment) -> Result<Vec<u8>, Error> {
+        let fetched = self.core().fetch(&self.reservation.route, body, Medium::File).await;
+        match &fetched {
+            Ok(_) => lock(&self.state).unfetched = None,
+            Err(error) if self.cancellation().is_none() => self.fail_fetch(Verdict::unfetched(error), error),
+            Err(_) => {}
+        }
+        fetched
+    }
+
+    /// Settles a job that has not run for lack of its body and logs why, unless the message has an outcome (T-46).
+    fn fail_fetch(&self, verdict: Verdict, error: impl Display) {
+        if self.conclude(verdict, &[Stage::Open], Stage::Settled, None) {
+            let Reservation { route, id, .. } = &*self.reservation;
+            let error = format!("the body was not fetched: {error}");
+            self.consumer.log.limited(REQUEST_FAILED.of(route).job(*id, self.attempt).error(error));
+        }
+    }
+
+    /// Logs a failure, and retries the message unless the handler has chosen another outcome or has not started.
+    fn fail(&self, failed: &Failed, to: Stage) {
+        if lock(&self.state).unfetched.is_some() {
+            self.fail_fetch(Verdict::postpone(), failed.chain());
+        } else if self.conclude(Verdict::retry(&failed.reason), &[Stage::Open], to, None)
+            || self.stage() == Stage::Settled
+        {
+            let Reservation { route, id, .. } = &*self.reservation;
+            self.consumer.log.always(HANDLER_FAILED.of(route).job(*id, self.attempt).error(failed.chain()));
+        }
+    }
+
+    /// Releases the message of a cancelled handler and logs that, unless the message has an outcome.
+    pub(super) fn interrupt(&self, cause: &str) {
+        if self.conclude(Verdict::RELEASE, &[Stage::Open], Stage::Abandoned, None) {
+            let Reservation { route, id, .. } = &*self.reservation;
+            self.consumer.log.limited(INTERRUPTED.of(route).job(*id, self.attempt).error(cause));
+        }
+    }
+
+    /// Frees the slot, however the handler's task has ended. A message that has no outcome yet is released.
+    pub(super) fn finish(&self) {
+        self.interrupt("the handler's task has ended");
+        lock(&self.state).returned = true;
+        self.changed.notify_waiters();
+        let _ = self.consumer.events.send(Event::Returned(self.number));
+    }
+
+    /// Sends an outcome that the handler has chosen, and returns when it is durable.
+    pub async fn settle(&self, verdict: Verdict) -> Result<(), Error> {
+        self.detect_stall();
+        let (answer, answered) = oneshot::channel();
+        let committing = lock(&self.state).committing;
+        if committing || !self.conclude(verdict, &[Stage::Open], Stage::Settled, Some(answer)) {
+            return Err(already_settled());
+        }
+        answered.await.unwrap_or_else(|_| Err(closed()))
+    }
+
+    /// Completes the message, also after its handler was cancelled, and returns when that is durable.
+    pub async fn complete(&self) -> Result<(), Error> {
+        match self.settle(Verdict::COMPLETE).await {
+            Err(_) if self.stage() == Stage::Abandoned && self.begin_commit() => {}
+            result => return result,
+        }
+        // The consumer may have ended, so this goes directly to the client, like a commit.
+        let settled = AtomicBool::new(false);
+        let _end = Finally(|| self.end_commit(settled.load(Ordering::Relaxed)));
+        let request = self.reservation.request(Verdict::COMPLETE);
+        let reply = Box::pin(self.core().ask_as(operation::QUEUE_SETTLE, &request, Duration::ZERO)).await?;
+        settled.store(true, Ordering::Relaxed);
+        if reply.stale.is_empty() { Ok(()) } else { Err(reservation_ended()) }
+    }
+
+    /// Notes that a commit is in flight. False: the message has an outcome, or another commit is in flight.
+    pub fn begin_commit(&self) -> bool {
+        self.detect_stall();
+        let mut state = lock(&self.state);
+        state.stage != Stage::Settled && !std::mem::replace(&mut state.committing, true)
+    }
+
+    /// Notes the end of a commit. One that has settled the message leaves nothing for the consumer to send.
+    pub fn end_commit(&self, settled: bool) {
+        {
+            let mut state = lock(&self.state);
+            state.committing = false;
+            if settled {
+                state.stage = Stage::Settled;
+            }
+        }
+        self.changed.notify_waiters();
+        self.wake(); // the reservation may have ended meanwhile
+    }
+
+    /// Retries the message of a handler that blocks beyond its timeout, and tells the consumer.
+    pub(super) fn mark_overdue(&self) {
+        if self.stage() == Stage::Open {
+            self.fail(&self.timed_out(), Stage::Abandoned);
+        }
+        let _ = self.consumer.events.send(Event::Overdue(self.number));
+    }
+
+    fn timed_out(&self) -> Failed {
+        Failed::new(format!("handler timed out after {:?}", self.consumer.options.timeout))
+    }
+
+    /// Hands an outcome to the consumer if the job is at one of some stages, and reports whether it was.
+    fn conclude(&self, verdict: Verdict, from: &[Stage], to: Stage, answer: Option<Answer>) -> bool {
+        let mut state = lock(&self.state);
+        if !from.contains(&state.stage) {
+            return false;
+        }
+        state.stage = to;
+        // With the lock, so that the consumer finds the outcome of every job that it sees is not open.
+        let _ = self.consumer.events.send(Event::Outcome(Outcome::new(&self.reservation, verdict, answer)));
+        drop(state);
+        self.changed.notify_waiters();
+        true
+    }
+
+    fn stage(&self) -> Stage {
+        lock(&self.state).stage
+    }
+
+    /// Returns the cause to cancel the handler, if there is one. It needs no reservation once it has chosen an outcome,
+    /// or while it commits.
+    fn cancellation(&self) -> Option<Cancellation> {
+        let now = self.core().clock().now();
+        let State { stage, deadline, times_out, stall, kept, committing, .. } = *lock(&self.state);
+        let reserved = stage == Stage::Open && !committing;
+        if let Some(stall) = stall.filter(|_| reserved) {
+            Some(Cancellation::Stalled(stall))
+        } else if now >= times_out {
+            Some(Cancellation::TimedOut)
+        } else if self.consumer.closed.happened() || self.core().closed.happened() {
+            Some(Cancellation::Interrupted(CLOSED))
+        } else {
+            let lost = reserved && (now >= deadline || !kept && self.reservation.session.is_over());
+            lost.then_some(Cancellation::Interrupted(LOST))
+        }
+    }
+
+    /// Checks whether the job's timers are so late that its reservation has ended meanwhile. During a broker outage
+    /// they run on time, so that is no stall.
+    fn detect_stall(&self) {
+        let now = self.core().clock().now();
+        let State { stage, deadline, pulse: (from, due), kept, .. } = *lock(&self.state);
+        if stage != Stage::Open || now < due.saturating_add(TIMER_SLACK) {
+            return;
+        }
+        let ends = if kept { deadline } else { deadline.min(self.reservation.session.times_out()) };
+        if due < ends && ends <= now {
+            let stall = *lock(&self.state).stall.get_or_insert(Stall { from, to: now });
+            self.consumer.accommodate(stall);
+            self.wake();
+        }
+    }
+
+    /// Notes that the job's timers run, and returns when they must run again.
+    pub(super) fn pulse(&self, interval: Duration) -> Duration {
+        self.detect_stall();
+        let now = self.core().clock().now();
+        lock(&self.state).pulse = (now, now + interval);
+        now + interval
+    }
+
+    async fn cancelled(&self) {
+        poll_fn(|context| {
+            lock(&self.state).handler = Some(context.waker().clone());
+            if self.cancellation().is_some() { Poll::Ready(()) } else { Poll::Pending }
+        })
+        .await;
+    }
+
+    /// Makes the handler's task check whether it is cancelled.
+    pub(super) fn wake(&self) {
+        let waker = lock(&self.state).handler.take();
+        if let Some(waker) = waker {
+            waker.wake();
+        }
+    }
+
+    pub(super) fn deadline(&self) -> Duration {
+        lock(&self.state).deadline
+    }
+
+    pub(super) fn is_kept(&self) -> bool {
+        lock(&self.state).kept
+    }
+
+    /// Records a successful KEEP.
+    pub(super) fn kept_until(&self, deadline: Duration) {
+        let mut state = lock(&self.state);
+        if self.keeps_first && !state.kept {
+            state.times_out = self.consumer.times_out(self.core().clock().now());
+        }
+        state.kept = true;
+        state.deadline = deadline;
+        drop(state);
+        self.changed.notify_waiters();
+    }
+
+    /// Cancels the handler, because its reservation may have ended.
+    pub(super) fn lose(&self) {
+        self.detect_stall();
+        lock(&self.state).deadline = Duration::ZERO;
+        self.wake();
+    }
+
+    /// Waits until the handler may start, and returns when it times out.
+    pub(super) async fn may_start(&self) -> Duration {
+        self.until(|state| state.kept || !self.keeps_first).await;
+        lock(&self.state).times_out
+    }
+
+    /// Waits until the message has an outcome.
+    pub(super) async fn concluded(&self) {
+        self.until(|state| state.stage != Stage::Open).await;
+    }
+
+    /// Waits until the message has no outcome and no commit in flight. After an outcome it never returns.
+    pub(super) async fn undecided(&self) {
+        self.until(|state| state.stage == Stage::Open && !state.committing).await;
+    }
+
+    /// Waits until the handler's task has ended.
+    pub(super) async fn returned(&self) {
+        self.until(|state| state.returned).await;
+    }
+
+    async fn until(&self, reached: impl Fn(&State) -> bool) {
+        loop {
+            let changed = self.changed.notified();
+            if reached(&lock(&self.state)) {
+                return;
+            }
+            changed.await;
+        }
+    }
+}

@@ -1,0 +1,92 @@
+//! Runs a client until the process is asked to stop.
+
+use std::io;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+#[cfg(unix)]
+use tokio::signal::unix::{Signal, SignalKind, signal};
+#[cfg(windows)]
+use tokio::signal::windows::{CtrlC, CtrlShutdown, ctrl_c, ctrl_shutdown};
+
+use crate::base::error::{Error, invalid};
+use crate::base::logging;
+use crate::client::Client;
+
+/// When a drain is logged as slow: before a supervisor would usually kill the process.
+const SLOW_DRAIN: Duration = Duration::from_secs(5);
+
+#[cfg(unix)]
+struct Signals(Signal, Signal);
+#[cfg(windows)]
+struct Signals(CtrlShutdown, CtrlC);
+
+impl Signals {
+    #[cfg(unix)]
+    fn catch() -> io::Result<Self> {
+        Ok(Self(signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?))
+    }
+
+    #[cfg(windows)]
+    fn catch() -> io::Result<Self> {
+        Ok(Self(ctrl_shutdown()?, ctrl_c()?))
+    }
+
+    async fn next(&mut self) {
+        tokio::select! {
+            _ = self.0.recv() => {}
+            _ = self.1.recv() => {}
+        }
+    }
+}
+
+impl Client {
+    /// Waits for SIGTERM or Ctrl-C, and then [drains](Self::drain) the client. A second signal closes it at once.
+    /// Keep the handles of consumers and workers meanwhile, because dropping one closes it.
+    ///
+    /// Call it last in `main`: tokio never uninstalls a signal handler, so the two signals do not terminate the process
+    /// afterwards.
+    ///
+    /// # Errors
+    ///
+    /// If a consumer of this client has stopped with an error, it drains the rest and returns that error.
+    /// `conn.closed` if something else closes the client, and `config.invalid` if the signals cannot be caught.
+    pub async fn run_until_signal(&self) -> Result<(), Error> {
+        let core = self.core();
+        let mut signals = Signals::catch().map_err(|error| invalid("cannot catch signals").because_io(error))?;
+        let result = tokio::select! {
+            biased;
+            () = signals.next() => Ok(()),
+            error = core.consumer_failed.wait() => Err(error),
+            error = core.closed.wait() => Err(error),
+        };
+        let second_signal = async {
+            if result.is_err() {
+                signals.next().await; // the first one
+            }
+            signals.next().await;
+        };
+        tokio::select! {
+            biased;
+            () = self.report_slow_drain() => {}
+            () = self.drain() => {}
+            () = second_signal => {}
+            _ = core.ended.wait() => {} // a closed client does not wait for handlers that block
+        }
+        self.close().await;
+        core.consumer_failed.get().map_or(result, Err)
+    }
+
+    /// Logs once what a slow drain is waiting for. It never returns.
+    async fn report_slow_drain(&self) {
+        let core = self.core();
+        core.clock().sleep(SLOW_DRAIN).await;
+        logging::warn(&format!(
+            "still draining (busy consumers: {}, outboxes with messages: {}, connection: {}); a second signal closes",
+            core.consumers.receiver_count(),
+            core.outboxes.sending.load(Ordering::Relaxed),
+            self.status().state,
+        ));
+        std::future::pending::<()>().await;
+    }
+}

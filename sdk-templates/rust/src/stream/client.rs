@@ -1,0 +1,234 @@
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::reader::StreamRecord;
+use crate::base::error::{Error, failure, invalid};
+use crate::base::operation::{Operation, Request};
+use crate::client::Open;
+use crate::durable::transaction::{Scope, WriteOptions};
+use crate::generated::bounds::STREAM_APPEND_RECORDS_MAX;
+use crate::generated::errors::Code;
+use crate::generated::names::operation;
+use crate::generated::stream::{
+    StreamAppendBatchRequest, StreamAppendRequest, StreamBeginWaitReply, StreamBeginWaitRequest, StreamCommitRequest,
+    StreamGetMetadataRequest, StreamLastRequest, StreamNewRecord, StreamRollbackRequest,
+};
+use crate::transfer::bodies::{Files, attached};
+
+/// Appends to logs and reads them. There is one log for each route such as `stream://acme/orders/17`.
+#[derive(Clone)]
+pub struct StreamClient(pub(crate) Arc<Open>);
+
+/// A record that is to be appended.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct StreamEntry {
+    /// Any bytes.
+    pub body: Vec<u8>,
+    /// Any bytes, which are returned beside the body.
+    pub metadata: Vec<u8>,
+    /// What the filter of a read looks at. It is not returned with the record.
+    pub r#type: String,
+}
+
+impl StreamEntry {
+    fn into_record(self) -> StreamNewRecord {
+        StreamNewRecord { body: self.body, metadata: self.metadata, discriminator: self.r#type }
+    }
+}
+
+/// The encoded size of an `APPEND_BATCH` without its route, records and expected offset: two lengths, two flags and
+/// the wait.
+const BATCH_BYTES: usize = 3 * size_of::<u32>() + 2 * size_of::<u8>();
+/// The encoded size of a record without its contents: three lengths.
+const RECORD_BYTES: usize = 3 * size_of::<u32>();
+
+/// The encoded size of a list `files` without its entries, and that of an entry.
+const FILES_BYTES: usize = size_of::<u8>() + size_of::<u32>();
+const FILE_BYTES: usize = size_of::<u32>() + size_of::<u8>() + size_of::<u128>() + size_of::<u64>();
+
+/// Whether records can be appended in one request of at most so many bytes.
+fn fits_batch(batch: &StreamAppendBatchRequest, max: usize) -> bool {
+    let size = |one: &StreamNewRecord| RECORD_BYTES + one.body.len() + one.metadata.len() + one.discriminator.len();
+    let fixed = BATCH_BYTES + batch.route.len() + batch.expected_offset.map_or(0, |_| size_of::<u64>());
+    let files = batch.files.as_ref().map_or(0, |files| FILES_BYTES + files.len() * FILE_BYTES);
+    batch.records.len() as u64 <= STREAM_APPEND_RECORDS_MAX
+        && fixed + files + batch.records.iter().map(size).sum::<usize>() <= max
+}
+
+/// What the broker knows of a log. Of one that was never written every field is 0.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct StreamInfo {
+    /// The records with first <= offset < next are kept.
+    pub first: u64,
+    /// The offset of the next record.
+    pub next: u64,
+    /// The next offset of its area.
+    pub area_next: u64,
+    /// The next offset of its realm.
+    pub realm_next: u64,
+    /// At which the broker removes records, if it does.
+    pub max_age: Option<Duration>,
+    /// Of one append.
+    pub max_batch_records: u64,
+    /// Of one append.
+    pub max_batch_bytes: u64,
+}
+
+impl StreamClient {
+    /// Stores records at the end of a log, all or none, and returns the offset of the first; without records the next
+    /// offset. While the log has an open append session, which only large appends need, this waits for its turn, at
+    /// most for the request timeout.
+    ///
+    /// # Errors
+    ///
+    /// What a request has failed with. After an error with the [outcome](Error::outcome) unknown the records may have
+    /// been stored, as when this is dropped. After any other they were not.
+    pub async fn append(
+        &self,
+        route: impl AsRef<str>,
+        options: WriteOptions,
+        entries: &[StreamEntry],
+    ) -> Result<u64, Error> {
+        self.append_at(route.as_ref(), None, options, entries).await
+    }
+
+    /// Appends in one request if the records fit, and otherwise in an append session (S-60).
+    async fn append_at(
+        &self,
+        route: &str,
+        expected: Option<u64>,
+        options: WriteOptions,
+        entries: &[StreamEntry],
+    ) -> Result<u64, Error> {
+        let core = self.0.core();
+        let run = async {
+            StreamAppendBatchRequest::check(route).map_err(invalid)?;
+            if expected.is_some() || entries.len() != 1 {
+                options.check_unattached()?;
+            }
+            let mut request = StreamAppendBatchRequest {
+                route: route.to_owned(),
+                records: entries.iter().cloned().map(StreamEntry::into_record).collect(),
+                expected_offset: expected,
+                sync: !options.buffered,
+                wait: core.writer_wait(),
+                files: attached(options.attachment),
+            };
+            core.make_fit(&mut request).await?;
+            let whole = &request;
+            let batch = core.until_accepted(route, |session| async move {
+                if !fits_batch(whole, session.value_max()) {
+                    return Ok(None);
+                }
+                session.write_once(whole).await.map(Some)
+            });
+            match batch.await? {
+                Some(reply) => Ok(reply.first_offset),
+                None => Box::pin(self.append_in_session(request)).await,
+            }
+        };
+        core.operation(operation::STREAM_APPEND, route, Box::pin(run)).await // keeps futures of callers small
+    }
+
+    async fn append_in_session(&self, batch: StreamAppendBatchRequest) -> Result<u64, Error> {
+        let StreamAppendBatchRequest { route, records, expected_offset: expected, sync, wait, files } = batch;
+        let (core, begin) = (self.0.core(), StreamBeginWaitRequest { route, wait });
+        let rollback = |reply: &StreamBeginWaitReply| StreamRollbackRequest { append_session: reply.append_session };
+        let (scope, reply) = Scope::begin(core, &begin, rollback).await?;
+        let (append_session, first) = (reply.append_session, reply.next_offset);
+        if let Some(expected) = expected.filter(|&expected| expected != first) {
+            let text = format!("the next offset is {first}, not {expected}");
+            return Err(failure(Code::StreamConcurrencyConflict, text));
+        }
+        for (index, record) in records.into_iter().enumerate() {
+            let append = StreamAppendRequest {
+                append_session,
+                expected_offset: first.wrapping_add(index as u64),
+                body: record.body,
+                metadata: Some(record.metadata).filter(|metadata| !metadata.is_empty()),
+                discriminator: Some(record.discriminator).filter(|text| !text.is_empty()),
+                files: Files::of(files.as_ref(), index).list(),
+            };
+            scope.transaction.write(&append).await?;
+        }
+        scope.commit(&StreamCommitRequest { append_session, sync }).await?;
+        Ok(first)
+    }
+
+    /// Returns a writer that expects an offset to be the next one of a log: 0 for a new log. Nothing is sent.
+    #[must_use]
+    pub fn writer(&self, route: impl AsRef<str>, offset: u64, options: WriteOptions) -> StreamWriter {
+        StreamWriter { streams: self.clone(), route: route.as_ref().to_owned(), offset, options }
+    }
+
+    /// Returns the latest record of a log, if there is one.
+    ///
+    /// # Errors
+    ///
+    /// What the request has failed with.
+    pub async fn last(&self, route: impl AsRef<str>) -> Result<Option<StreamRecord>, Error> {
+        let request = StreamLastRequest { route: route.as_ref().to_owned() };
+        let reply = self.describe(&request).await?;
+        let Some(mut entry) = reply.entry else { return Ok(None) };
+        let files = Files::of(reply.files.as_ref(), 0);
+        entry.body = self.0.core().body(&request.route, entry.body, files).await?;
+        Ok(Some(StreamRecord::latest(request.route, entry, files.attachment)))
+    }
+
+    /// Describes a log.
+    ///
+    /// # Errors
+    ///
+    /// What the request has failed with.
+    pub async fn info(&self, route: impl AsRef<str>) -> Result<StreamInfo, Error> {
+        let reply = self.describe(&StreamGetMetadataRequest { route: route.as_ref().to_owned() }).await?;
+        let Some(log) = reply.metadata else { return Ok(StreamInfo::default()) };
+        let next = log.last.map_or(0, |last| last.saturating_add(1));
+        Ok(StreamInfo {
+            first: log.first.unwrap_or(next),
+            next,
+            area_next: log.area_watermark,
+            realm_next: log.realm_watermark,
+            max_age: log.ttl_seconds.map(Duration::from_secs),
+            max_batch_records: log.max_batch_events,
+            max_batch_bytes: log.max_batch_bytes,
+        })
+    }
+
+    /// Asks for something about one log. The wire would also take a pattern, and answer nothing.
+    async fn describe<R: Operation>(&self, request: &R) -> Result<R::Reply, Error> {
+        let route = request.subject();
+        StreamAppendBatchRequest::check(route).map_err(|error| invalid(error).named(R::NAME, route))?;
+        self.0.core().ask(request).await
+    }
+}
+
+/// Appends to a log only at the offset that it expects.
+pub struct StreamWriter {
+    streams: StreamClient,
+    route: String,
+    offset: u64,
+    options: WriteOptions,
+}
+
+impl StreamWriter {
+    /// [`StreamClient::append`] at the offset of the writer, which only a success moves. So records whose outcome is
+    /// unknown can be appended again without being stored twice: for the only writer of a log, with sync, a conflict
+    /// then means that they were stored the first time.
+    ///
+    /// # Errors
+    ///
+    /// `stream.concurrency_conflict` unless the log is where the writer expects it, or as [`StreamClient::append`].
+    pub async fn append(&mut self, entries: &[StreamEntry]) -> Result<u64, Error> {
+        let first = self.streams.append_at(&self.route, Some(self.offset), self.options, entries).await?;
+        self.offset = first.saturating_add(entries.len() as u64);
+        Ok(first)
+    }
+
+    /// The offset that the writer expects to be the next one.
+    #[must_use]
+    pub fn offset(&self) -> u64 {
+        self.offset
+    }
+}

@@ -1,0 +1,202 @@
+use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::task::{Context, Poll};
+use std::time::SystemTime;
+
+use futures_core::Stream;
+
+use super::client::StreamClient;
+use crate::base::channel::Updates;
+use crate::base::codec::Record;
+use crate::base::error::{Error, invalid};
+use crate::core::method::{decode_instant, unless_zero};
+use crate::core::options::options;
+use crate::generated::names::operation;
+use crate::generated::stream::{
+    StreamChoice, StreamCondition, StreamConditionAnyOf, StreamConditionDifferent, StreamConditionStartsWith,
+    StreamConditions, StreamEntry,
+};
+use crate::transfer::attachment::Attachment;
+
+/// A record that was read.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct StreamRecord {
+    /// Of its log.
+    pub route: String,
+    /// In its log.
+    pub offset: u64,
+    /// Among the logs of its area.
+    pub area_offset: u64,
+    /// Among the logs of its realm.
+    pub realm_offset: u64,
+    /// Among all logs. None unless the realm of the selector is a wildcard.
+    pub global_offset: Option<u64>,
+    /// From which a read of the same selector goes on behind this record.
+    pub position: u64,
+    /// What was appended, unchanged.
+    pub body: Vec<u8>,
+    /// Empty when there is none.
+    pub metadata: Vec<u8>,
+    /// Time of day of the broker at the commit.
+    pub created_at: SystemTime,
+    /// The attachment that it was appended with.
+    pub attachment: Option<Attachment>,
+}
+
+impl StreamRecord {
+    /// Returns the latest record of a log.
+    pub(crate) fn latest(route: String, entry: StreamEntry, attachment: Option<Attachment>) -> Self {
+        Self {
+            route,
+            offset: entry.resource_offset,
+            area_offset: entry.area_offset.unwrap_or_default(),
+            realm_offset: entry.realm_offset.unwrap_or_default(),
+            global_offset: None,
+            position: entry.resource_offset.wrapping_add(1),
+            body: entry.body,
+            metadata: entry.metadata.unwrap_or_default(),
+            created_at: decode_instant(entry.created_at),
+            attachment,
+        }
+    }
+}
+
+/// Which records to read. The default is all. Every condition on the type must hold.
+#[derive(Clone, Debug, Default)]
+pub struct ReadOptions {
+    pub(super) from: u64,
+    pub(super) from_end: bool,
+    pub(super) since: Option<SystemTime>,
+    pub(super) data_id: Option<u64>,
+    pub(super) fail_on_removed: bool,
+    types: Vec<String>,
+    except_types: Vec<String>,
+    type_prefix: String,
+    pub(super) page_size: Option<u32>,
+}
+
+options!(ReadOptions {
+    /// A position of the same selector; for one log, the offset of the first record.
+    from: u64,
+    /// Starts after the last record that exists when the reader is first read. It excludes `from` and `since`.
+    from_end: bool,
+    /// Starts at the first record that was stored at or after this time, which is truncated to milliseconds. It
+    /// excludes `from` and `from_end`.
+    since: impl Into<Option<SystemTime>>,
+    /// The [`StreamReader::data_id`] that was stored with `from`. The reader fails with `stream.log_replaced` if the
+    /// broker's data has been restored or replaced since. The default, None or 0, accepts the data that it finds first.
+    data_id: impl Into<Option<u64>>,
+    /// Fails with `stream.records_removed` at records that were removed before they were read. By default the reader
+    /// logs a warning and continues.
+    fail_on_removed: bool,
+    /// The type begins with this.
+    type_prefix: impl Into<String>,
+    /// At most so many items are asked for at a time; the default is `stream_read_items_max`.
+    page_size: impl Into<Option<u32>>,
+});
+
+impl ReadOptions {
+    /// The type is one of these, unless there are none.
+    #[must_use]
+    pub fn types(mut self, types: impl IntoIterator<Item: Into<String>>) -> Self {
+        self.types = types.into_iter().map(Into::into).collect();
+        self
+    }
+
+    /// The type is none of these.
+    #[must_use]
+    pub fn except_types(mut self, types: impl IntoIterator<Item: Into<String>>) -> Self {
+        self.except_types = types.into_iter().map(Into::into).collect();
+        self
+    }
+
+    /// Returns the conditions as the broker takes them, if there are any.
+    pub(super) fn filter(self) -> Result<Option<Vec<u8>>, Error> {
+        let mut clauses = Vec::new();
+        if !self.types.is_empty() {
+            let choices = self.types.into_iter().map(|text| StreamChoice { text }).collect();
+            clauses.push(StreamCondition::AnyOf(StreamConditionAnyOf { choices }));
+        }
+        for text in self.except_types {
+            clauses.push(StreamCondition::Different(StreamConditionDifferent { text }));
+        }
+        if !self.type_prefix.is_empty() {
+            clauses.push(StreamCondition::StartsWith(StreamConditionStartsWith { text: self.type_prefix }));
+        }
+        (!clauses.is_empty()).then(|| StreamConditions { clauses }.encode().map_err(invalid)).transpose()
+    }
+}
+
+/// A stream of the records of a selector in one order, which asks for them page by page as they are read. An error
+/// comes once and last, also `config.invalid` for a bad selector or option. Dropping it ends it.
+pub struct StreamReader {
+    records: Updates<Result<StreamRecord, Error>>,
+    progress: Arc<Progress>,
+}
+
+/// Where a reader is.
+pub(super) struct Progress {
+    pub(super) position: AtomicU64,
+    /// 0 until it is known.
+    pub(super) data_id: AtomicU64,
+}
+
+impl StreamReader {
+    /// Returns the next record, or waits for it; None behind the last one. A call that is given up takes nothing.
+    pub async fn next(&mut self) -> Option<Result<StreamRecord, Error>> {
+        self.records.next().await
+    }
+
+    /// Where the reader goes on: behind the last record that it has returned, and behind what it has passed over since.
+    /// It stays valid as [`ReadOptions::from`] of the same selector while the broker has the same
+    /// [`data_id`](Self::data_id).
+    #[must_use]
+    pub fn position(&self) -> u64 {
+        self.progress.position.load(Ordering::Relaxed)
+    }
+
+    /// The identity of the data that the position belongs to, or None until the broker has told it. A restore changes
+    /// it. Store it with the position, and pass it to [`ReadOptions::data_id`].
+    #[must_use]
+    pub fn data_id(&self) -> Option<u64> {
+        unless_zero(self.progress.data_id.load(Ordering::Relaxed))
+    }
+}
+
+impl Stream for StreamReader {
+    type Item = Result<StreamRecord, Error>;
+
+    fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
+        Pin::new(&mut self.records).poll_next(context)
+    }
+}
+
+impl StreamClient {
+    /// Returns a reader that ends behind the last record of the logs that match a selector such as
+    /// `stream://acme/orders/*`. Nothing is sent before it is read.
+    #[must_use]
+    pub fn read(&self, selector: impl AsRef<str>, options: ReadOptions) -> StreamReader {
+        self.reader(selector.as_ref().to_owned(), options, false)
+    }
+
+    /// As [`read`](Self::read), with a reader that waits for further records. It misses and repeats none, also over
+    /// reconnects and restarts of the broker, and ends only with an error, such as `stream.log_replaced` after a
+    /// restore.
+    #[must_use]
+    pub fn follow(&self, selector: impl AsRef<str>, options: ReadOptions) -> StreamReader {
+        self.reader(selector.as_ref().to_owned(), options, true)
+    }
+
+    fn reader(&self, selector: String, options: ReadOptions, follow: bool) -> StreamReader {
+        let data_id = options.data_id.unwrap_or_default();
+        let progress = Arc::new(Progress { position: options.from.into(), data_id: data_id.into() });
+        let (client, moved) = (Arc::clone(&self.0), Arc::clone(&progress));
+        let records = Updates::lazy(|out| async move {
+            let read = super::reading::run(client.core(), &selector, options, follow, &moved, &out).await;
+            read.map_err(|error| error.named(operation::STREAM_READ, &selector))
+        });
+        StreamReader { records, progress }
+    }
+}

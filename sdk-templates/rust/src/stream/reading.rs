@@ -1,0 +1,190 @@
+//! Fetches the pages of one reader (S-61, S-62).
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use super::reader::{Progress, ReadOptions, StreamRecord};
+use super::removals::Removals;
+use crate::base::channel::Output;
+use crate::base::error::{Error, invalid, subscription_lost, violation};
+use crate::base::operation::Operation;
+use crate::base::pattern::parse_selector;
+use crate::client::Core;
+use crate::core::method::{decode_instant, encode_instant, unless_zero};
+use crate::core::options::check_range;
+use crate::generated::bounds::{STREAM_FETCH_WAIT_MS_MAX, STREAM_READ_ITEMS_MAX};
+use crate::generated::errors::Code;
+use crate::generated::names::{SubscriptionLostReason, operation};
+use crate::generated::routes;
+use crate::generated::stream::{StreamFetchReply, StreamFetchRequest, StreamFetchedRecord, StreamLocateRequest};
+use crate::transfer::attachment::Attachment;
+use crate::transfer::bodies::Files;
+use crate::transfer::link::Medium;
+
+/// Hands the records of a selector to a reader, until the last one or, if it follows, until an error.
+pub(super) async fn run(
+    core: &Arc<Core>,
+    selector: &str,
+    options: ReadOptions,
+    follow: bool,
+    progress: &Progress,
+    out: &Output<StreamRecord>,
+) -> Result<(), Error> {
+    let mut reading = Reading::new(core, selector, options, follow)?;
+    core.refused()?;
+    reading.run(progress, out).await.map_err(|error| {
+        // A follower ends with its client as a subscription does.
+        if follow && error.code() == Code::ConnClosed {
+            return subscription_lost(selector, SubscriptionLostReason::ClientClosed, 0, Some(error));
+        }
+        error
+    })
+}
+
+/// The offsets by which a selector is read.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Axis {
+    Global,
+    Realm,
+    Area,
+    Resource,
+}
+
+impl Axis {
+    /// Returns the position after a record, or None if the record has no usable offset on this axis.
+    fn after(self, record: &StreamFetchedRecord) -> Option<u64> {
+        let offset = match self {
+            Self::Global => record.global_offset?,
+            Self::Realm => record.realm_offset,
+            Self::Area => record.area_offset,
+            Self::Resource => record.resource_offset,
+        };
+        offset.checked_add(1)
+    }
+}
+
+struct Reading<'a> {
+    core: &'a Arc<Core>,
+    follow: bool,
+    axis: Axis,
+    /// Finds the first position, unless the options give it.
+    locate: Option<StreamLocateRequest>,
+    /// The request for the next page.
+    fetch: StreamFetchRequest,
+}
+
+impl<'a> Reading<'a> {
+    fn new(core: &'a Arc<Core>, selector: &str, options: ReadOptions, follow: bool) -> Result<Self, Error> {
+        let axis = match parse_selector(&routes::STREAM, selector).map_err(invalid)?.prefix() {
+            0 => Axis::Global,
+            1 => Axis::Realm,
+            2 => Axis::Area,
+            _ => Axis::Resource,
+        };
+        if u8::from(options.from > 0) + u8::from(options.from_end) + u8::from(options.since.is_some()) > 1 {
+            return Err(invalid("only one of from, from_end and since can be set"));
+        }
+        let since = options.since.map(|since| encode_instant("since", since)).transpose()?;
+        let locate =
+            (options.from_end || since.is_some()).then(|| StreamLocateRequest { selector: selector.to_owned(), since });
+        let limit = options.page_size.map_or(STREAM_READ_ITEMS_MAX, u64::from);
+        let limit = check_range("page_size", limit, 1, STREAM_READ_ITEMS_MAX)?;
+        let wait = if follow { STREAM_FETCH_WAIT_MS_MAX } else { 0 };
+        let data_id = options.data_id.and_then(unless_zero);
+        let fetch = StreamFetchRequest {
+            selector: selector.to_owned(),
+            position: options.from,
+            until: None,
+            limit: u32::try_from(limit).unwrap_or(u32::MAX),
+            wait: u32::try_from(wait).unwrap_or(u32::MAX),
+            data_id,
+            known_end: data_id.map_or(0, |_| options.from),
+            fail_on_removed: options.fail_on_removed,
+            filter: options.filter()?,
+        };
+        Ok(Self { core, follow, axis, locate, fetch })
+    }
+
+    async fn run(&mut self, progress: &Progress, out: &Output<StreamRecord>) -> Result<(), Error> {
+        if let Some(locate) = &self.locate {
+            let start = self.ask(locate, Duration::ZERO).await?;
+            self.fetch.position = start.position;
+            progress.position.store(start.position, Ordering::Relaxed);
+            self.identify(start.data_id, progress);
+        }
+        let mut removals = Removals::new(self.core, &self.fetch.selector);
+        'pages: loop {
+            let page = self.ask(&self.fetch, Duration::from_millis(self.fetch.wait.into())).await?;
+            let more = page.next < page.end.min(self.fetch.until.unwrap_or(u64::MAX));
+            let positions = self.positions(&page, more).ok_or_else(|| violation("the page cursor does not advance"))?;
+            self.identify(page.data_id, progress);
+            removals.add(page.removed);
+            for (index, (mut record, position)) in page.records.into_iter().zip(positions).enumerate() {
+                let files = Files::of(page.files.as_ref(), index);
+                if let Some(body) = files.body {
+                    record.body = match Box::pin(self.fetch_body(&record.concrete_route, body)).await {
+                        // Retention has removed it while the program was busy with the earlier records.
+                        Err(error) if error.code() == Code::AttachmentNotFound && index > 0 => continue 'pages,
+                        fetched => fetched?,
+                    };
+                }
+                self.fetch.position = position;
+                progress.position.store(position, Ordering::Relaxed);
+                out.give(public(record, position, files.attachment)).await;
+            }
+            progress.position.store(page.next, Ordering::Relaxed);
+            if !more && !self.follow {
+                return Ok(());
+            }
+            self.fetch.position = page.next;
+            self.fetch.known_end = self.fetch.known_end.max(page.end);
+            if self.axis == Axis::Global && !self.follow {
+                self.fetch.until.get_or_insert(page.end);
+            }
+        }
+    }
+
+    /// Sends a request. A follower retries it for as long as the error is transient.
+    async fn ask<R: Operation>(&self, request: &R, wait: Duration) -> Result<R::Reply, Error> {
+        let ask = || self.core.ask_as(operation::STREAM_READ, request, wait);
+        if self.follow { self.core.persist(ask).await } else { ask().await }
+    }
+
+    /// Fetches a large body. A follower retries for as long as the error is transient.
+    async fn fetch_body(&self, route: &str, body: Attachment) -> Result<Vec<u8>, Error> {
+        let fetch = || self.core.fetch(route, body, Medium::File);
+        if self.follow { self.core.persist(fetch).await } else { fetch().await }
+    }
+
+    /// Adopts the identity of the broker's data, unless the reader has one. The broker compares it in every FETCH.
+    fn identify(&mut self, data_id: u64, progress: &Progress) {
+        progress.data_id.store(*self.fetch.data_id.get_or_insert(data_id), Ordering::Relaxed);
+    }
+
+    /// Returns the position after each record, or None if the page goes backwards or has more without advancing.
+    fn positions(&self, page: &StreamFetchReply, more: bool) -> Option<Vec<u64>> {
+        let mut at = self.fetch.position;
+        let mut positions = Vec::with_capacity(page.records.len());
+        for record in &page.records {
+            at = self.axis.after(record).filter(|&after| after > at)?;
+            positions.push(at);
+        }
+        (page.next >= at && (page.next > self.fetch.position || !more)).then_some(positions)
+    }
+}
+
+fn public(record: StreamFetchedRecord, position: u64, attachment: Option<Attachment>) -> StreamRecord {
+    StreamRecord {
+        route: record.concrete_route,
+        offset: record.resource_offset,
+        area_offset: record.area_offset,
+        realm_offset: record.realm_offset,
+        global_offset: record.global_offset,
+        position,
+        body: record.body,
+        metadata: record.metadata,
+        created_at: decode_instant(record.created_at),
+        attachment,
+    }
+}
