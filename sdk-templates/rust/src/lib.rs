@@ -15,6 +15,7 @@ mod notice;
 mod queue;
 mod rpc;
 mod schedule;
+mod shutdown;
 mod signals;
 mod stream;
 #[cfg(feature = "test-util")]
@@ -23,12 +24,15 @@ mod transfer;
 
 pub use crate::base::channel::Updates;
 pub use crate::base::error::Error;
-pub use crate::client::{Client, ClientStats, ConnStatus};
+pub use crate::client::{Client, ClientStats};
 pub use crate::commit::client::{
     Commit, CommitAppendOptions, CommitDeleteOptions, CommitInsertOptions, CommitPutOptions,
 };
 pub use crate::core::options::ConnectOptions;
-pub use crate::core::subscription::{Notice, NoticeEvent, NoticeGap, NoticeSubscription};
+pub use crate::core::status::ConnStatus;
+pub use crate::core::subscription::{
+    Notice, NoticeEvent, NoticeGap, NoticeSubscription, QueueBacklog, SubscribeOptions,
+};
 pub use crate::durable::levels::Level;
 pub use crate::durable::transaction::WriteOptions;
 pub use crate::generated::errors::{Class, Code, Outcome, Retry};
@@ -38,14 +42,15 @@ pub use crate::generated::names::{
 };
 pub use crate::kv::client::{KvChange, KvClient, KvPair, KvTransaction, ScanOptions};
 pub use crate::kv::entry::{KvEntry, SetOptions};
-pub use crate::lease::client::{AcquireOptions, LeaseClient, SubscribeOptions};
+pub use crate::lease::client::{AcquireOptions, LeaseClient};
 pub use crate::lease::handle::Lease;
 pub use crate::lease::inventory::Inventory;
 pub use crate::lease::list::{Cursor, HolderIncarnation, LeaseChange, LeaseEntry, ListOptions, Page, Pager};
 pub use crate::lease::observer::{InventoryChange, InventoryObserver, ObserveOptions, ObserverStatus};
 pub use crate::lease::selector::Selector;
-pub use crate::notice::publisher::{NoticeClient, NoticeRefusal};
-pub use crate::queue::client::{QueueBacklog, QueueClient, ReceiveOptions};
+pub use crate::notice::client::NoticeClient;
+pub use crate::notice::publisher::NoticeRefusal;
+pub use crate::queue::client::{QueueClient, ReceiveOptions};
 pub use crate::queue::consumer::{ConsumeOptions, QueueConsumer, QueueHandler};
 pub use crate::queue::message::{QueueMessage, RetryOptions};
 pub use crate::queue::outbox::{Outbox, OutboxCounts, OutboxFull, OutboxInDoubt, OutboxOptions};

@@ -12,6 +12,8 @@ use tokio::signal::windows::{CtrlC, CtrlShutdown, ctrl_c, ctrl_shutdown};
 use crate::base::error::{Error, invalid};
 use crate::base::logging;
 use crate::client::Client;
+use crate::queue::outbox::Outboxes;
+use crate::queue::service::Consumers;
 
 /// When a drain is logged as slow: before a supervisor would usually kill the process.
 const SLOW_DRAIN: Duration = Duration::from_secs(5);
@@ -57,7 +59,7 @@ impl Client {
         let result = tokio::select! {
             biased;
             () = signals.next() => Ok(()),
-            error = core.consumer_failed.wait() => Err(error),
+            error = core.state::<Consumers>().failed.wait() => Err(error),
             error = core.closed.wait() => Err(error),
         };
         let second_signal = async {
@@ -74,7 +76,7 @@ impl Client {
             _ = core.ended.wait() => {} // a closed client does not wait for handlers that block
         }
         self.close().await;
-        core.consumer_failed.get().map_or(result, Err)
+        core.state::<Consumers>().failed.get().map_or(result, Err)
     }
 
     /// Logs once what a slow drain is waiting for. It never returns.
@@ -83,8 +85,8 @@ impl Client {
         core.clock().sleep(SLOW_DRAIN).await;
         logging::warn(&format!(
             "still draining (busy consumers: {}, outboxes with messages: {}, connection: {}); a second signal closes",
-            core.consumers.receiver_count(),
-            core.outboxes.sending.load(Ordering::Relaxed),
+            core.state::<Consumers>().running.receiver_count(),
+            core.state::<Outboxes>().sending.load(Ordering::Relaxed),
             self.status().state,
         ));
         std::future::pending::<()>().await;

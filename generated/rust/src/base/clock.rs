@@ -11,7 +11,7 @@ use std::time::{Duration, SystemTime};
 use tokio::sync::watch;
 
 #[cfg(feature = "test-util")]
-use crate::testing::ManualClock;
+use super::manual_clock::ManualClock;
 
 /// The source of every time that a client measures. An instant is the time since some fixed one, which no step of the
 /// time of day changes.

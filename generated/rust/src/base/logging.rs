@@ -13,12 +13,10 @@ use std::time::Duration;
 use tracing::subscriber::NoSubscriber;
 
 use super::clock::Clock;
-use crate::client::{Core, lock};
+use super::mutex::lock;
+use super::telemetry::TARGET;
 use crate::generated::defaults::QUEUE_LOG_INTERVAL;
 use crate::generated::names::event as name;
-
-/// The target of the client's other events.
-const TARGET: &str = "fitzwire::client";
 
 fn has_no_subscriber() -> bool {
     tracing::dispatcher::get_default(tracing::Dispatch::is::<NoSubscriber>)
@@ -111,8 +109,8 @@ pub(crate) struct Log {
 }
 
 impl Log {
-    pub fn new(core: &Core) -> Self {
-        Self { clock: core.clock().clone(), owner: core.owner.clone(), recent: Mutex::default() }
+    pub fn new(clock: &Clock, owner: &str) -> Self {
+        Self { clock: clock.clone(), owner: owner.to_owned(), recent: Mutex::default() }
     }
 
     /// Logs a warning without a rate limit.

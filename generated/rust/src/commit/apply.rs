@@ -4,32 +4,18 @@
 
 use std::sync::Arc;
 
-use super::client::{Commit, check_part, part_route};
-use crate::base::codec::Refusal;
+use super::client::{Commit, check_part, part_body, part_route};
+use crate::base::codec::{EncodeError, Refusal};
 use crate::base::error::{Error, invalid, refused, violation};
 use crate::base::operation::Request;
-use crate::client::{Client, Core};
+use crate::core::engine::Core;
 use crate::core::session::Session;
+use crate::durable::sending::prepare;
+use crate::durable::writing::{until_accepted, write_once, writer_wait};
 use crate::generated::bounds::COMMIT_PARTS_MAX;
-use crate::generated::commit::{CommitApplyRequest, CommitPart, CommitPartComplete, CommitVerdict};
-use crate::generated::names::operation;
-use crate::transfer::bodies::{Bodies, SMALL_BODY};
-
-impl Client {
-    /// Applies all parts of a commit or none, and returns once that is durable, with one result for each part. While a
-    /// keyspace or stream has another writer, this waits for its turn, at most for the request timeout.
-    ///
-    /// # Errors
-    ///
-    /// A rejected part gives the error of its own request, such as `kv.version_conflict`, with [`Error::part`].
-    /// `commit.fenced` if the fence's lease is not held, and `config.invalid` for a commit that is invalid, empty or
-    /// too large. After an error with the [outcome](Error::outcome) unknown the commit may have been applied, as when
-    /// this is dropped. After any other it was not.
-    pub async fn commit(&self, commit: &Commit) -> Result<Vec<u64>, Error> {
-        let core = self.core();
-        core.operation(operation::COMMIT, "", Box::pin(commit.apply(core, None))).await
-    }
-}
+use crate::generated::commit::{CommitApplyRequest, CommitFile, CommitPart, CommitPartComplete, CommitVerdict};
+use crate::transfer::bodies::{Bodies, Item, SMALL_BODY, move_out};
+use crate::transfer::packing::{Packable, Packed};
 
 impl Commit {
     /// Sends the commit, with the completion of a message as a further part, and returns the results of its own parts.
@@ -48,22 +34,22 @@ impl Commit {
             )));
         }
         let (fence, files) = (self.fence.clone().transpose()?, self.attachments.clone());
-        let mut request = CommitApplyRequest { parts, fence, wait: core.writer_wait(), files, upload: None };
-        let large = core.move_out(&mut request)?;
+        let mut request = CommitApplyRequest { parts, fence, wait: writer_wait(core), files, upload: None };
+        let large = move_out(core, &mut request)?;
         for index in 0..request.parts.len() {
             let was_large = large.iter().any(|body| body.index == index);
             if was_large || request.item(index).is_some_and(|item| item.body.len() > SMALL_BODY) {
                 check_part(&request.parts[index]).map_err(|error| request.blame(index, error))?;
             }
         }
-        let prepared = &core.prepare(request, large).await?;
+        let prepared = &prepare(core, request, large).await?;
         let parts = &self.parts.iter().flatten().chain(&complete).collect::<Vec<_>>();
         let attempt = |session: Arc<Session>| async move {
             session.require(prepared.needs())?;
-            let verdict = session.write_once(&prepared.request).await?.verdict;
+            let verdict = write_once(&session, &prepared.request).await?.verdict;
             results(&session, parts, verdict)
         };
-        let mut results = core.until_accepted("", attempt).await?;
+        let mut results = until_accepted(core, "", attempt).await?;
         results.truncate(self.parts.len());
         Ok(results)
     }
@@ -90,5 +76,42 @@ fn results(session: &Session, parts: &[&CommitPart], verdict: CommitVerdict) -> 
             session.end(&error);
             Err(error)
         }
+    }
+}
+
+impl Bodies for CommitApplyRequest {
+    type File = CommitFile;
+
+    fn files(&mut self) -> &mut Option<Vec<CommitFile>> {
+        &mut self.files
+    }
+
+    fn count(&self) -> usize {
+        self.parts.len()
+    }
+
+    fn item(&mut self, index: usize) -> Option<Item<'_>> {
+        part_body(&mut self.parts[index])
+    }
+
+    fn blame(&self, index: usize, error: Error) -> Error {
+        error.of_part(index, part_route(&self.parts[index]))
+    }
+}
+
+impl Packable for CommitApplyRequest {
+    fn pack(&mut self) -> Option<Result<Packed, Error>> {
+        let written = self.parts.iter().find(|part| !matches!(part, CommitPart::Check(_)));
+        let route = part_route(written.or(self.parts.first())?).to_owned();
+        let alone = |part| Self { parts: vec![part], fence: None, wait: 0, files: None, upload: None };
+        Some(Packed::new(&route, self.parts.drain(..).map(alone)))
+    }
+
+    fn set_upload(&mut self, id: [u8; 16]) {
+        self.upload = Some(id);
+    }
+
+    fn unfit(error: EncodeError) -> Error {
+        invalid(format!("the commit does not fit one record: {error}"))
     }
 }

@@ -7,10 +7,11 @@ use std::time::Duration;
 
 use tokio::task::coop::unconstrained;
 
-use super::session::{Follow, Pending, Session, State, lane};
+use super::engine::{Core, Place};
+use super::session::{Session, State};
+use super::session_requests::{Follow, Pending};
 use crate::base::error::{Error, failure};
 use crate::base::operation::Request;
-use crate::client::{Core, Place};
 use crate::generated::errors::Code;
 
 pub(crate) fn overloaded() -> Error {
@@ -22,11 +23,11 @@ impl Session {
     /// only then, and the wait is a part of its request timeout.
     pub async fn submit<R: Request>(self: &Arc<Self>, request: &R, follow: Follow) -> Result<Pending, Error> {
         let core = &self.core;
-        let exempt = !core.options.backpressure || lane(R::TYPE) != 0 || follow.is_urgent();
+        let exempt = !core.options.backpressure || R::TRAITS.priority || follow.is_urgent();
         if exempt || self.queue_line.available_permits() > 0 && core.queue_has_room() {
             return self.start(request, follow);
         }
-        let has_room = |state: &State| state.lanes[0].in_flight < core.options.in_flight || core.queue_has_room();
+        let has_room = |state: &mut State| state.lanes[0].in_flight < core.options.in_flight || core.queue_has_room();
         let room = async {
             let turn = self.queue_line.acquire().await;
             self.until(has_room).await;

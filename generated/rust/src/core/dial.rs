@@ -15,10 +15,11 @@ use std::task::Poll;
 use std::time::Duration;
 
 use super::address::Address;
+use super::engine::Core;
 use super::session::{Purpose, Session};
 use super::transport::Dialer;
 use crate::base::error::{Error, failure};
-use crate::client::{Core, lock};
+use crate::base::mutex::lock;
 use crate::generated::errors::Code;
 
 /// How long a target runs before the next one starts as well.

@@ -7,11 +7,11 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
+use tracing::Span;
+
 use crate::base::clock::{Clock, caught};
 use crate::base::error::{Error, invalid};
 use crate::base::file::read_text_file;
-use crate::client::Client;
-use crate::durable::propagation::{Extract, Inject};
 use crate::generated::{bounds, defaults};
 
 /// Adds methods that set an option.
@@ -31,6 +31,14 @@ pub(crate) use options;
 
 pub(crate) type Failure = Box<dyn std::error::Error + Send + Sync>;
 type Asked = Pin<Box<dyn Future<Output = Result<String, Failure>> + Send>>;
+pub(crate) type Headers = BTreeMap<String, String>;
+pub(crate) type Inject = Arc<dyn Fn() -> Headers + Send + Sync>;
+pub(crate) type Extract = Arc<dyn Fn(&Headers) -> Span + Send + Sync>;
+
+/// Opens a connection to a broker in memory. None: it is refused.
+#[cfg(feature = "test-util")]
+pub(crate) type InMemory =
+    Arc<dyn Fn() -> Pin<Box<dyn Future<Output = Option<tokio::io::DuplexStream>> + Send>> + Send + Sync>;
 
 /// Where the token of a session comes from.
 #[derive(Clone)]
@@ -93,7 +101,7 @@ pub struct ConnectOptions {
     pub(crate) inject: Option<Inject>,
     pub(crate) extract: Option<Extract>,
     #[cfg(feature = "test-util")]
-    pub(crate) broker: Option<(crate::testing::TestBroker, bool)>,
+    pub(crate) broker: Option<InMemory>,
     pub(crate) clock: Clock,
     pub(crate) random: Arc<dyn Fn() -> f64 + Send + Sync>,
 }
@@ -275,19 +283,10 @@ impl ConnectOptions {
         self
     }
 
-    /// Connects to a broker in memory, whatever the address. Direct: no fault and no latency reaches the client, which
-    /// may for example compete or look on.
-    #[cfg(feature = "test-util")]
-    #[must_use]
-    pub fn broker(mut self, broker: &crate::testing::TestBroker, direct: bool) -> Self {
-        self.broker = Some((broker.clone(), direct));
-        self
-    }
-
     /// Clock of everything that the client measures.
     #[cfg(feature = "test-util")]
     #[must_use]
-    pub fn clock(mut self, clock: &crate::testing::ManualClock) -> Self {
+    pub fn clock(mut self, clock: &crate::base::manual_clock::ManualClock) -> Self {
         self.clock = Clock::Manual(clock.clone());
         self
     }
@@ -298,25 +297,6 @@ impl ConnectOptions {
     pub fn random(mut self, random: impl Fn() -> f64 + Send + Sync + 'static) -> Self {
         self.random = Arc::new(random);
         self
-    }
-
-    /// Opens a client, which stays connected until it is closed. The address is `fitz://host:port` or `tcp://host:port`
-    /// for TCP, `ws://host:port/path` for WebSocket, and with TLS `fitzs://`, `tls://` or `wss://`; a port that is left
-    /// out is that of the default listener. An empty address stands for the environment variable `FITZ_URL`, else for a
-    /// broker on this machine.
-    ///
-    /// `unix:///path` is a Unix socket. `fitzs://sha256:HEX@host:port` pins the broker's key, in place of a CA. The
-    /// nodes of a cluster are several addresses separated by commas. Every IP address of every name is tried.
-    ///
-    /// One attempt is made, so that a mistake shows at once; [`wait_for_broker`](Self::wait_for_broker) makes more.
-    /// Afterwards the client connects again without end.
-    ///
-    /// # Errors
-    ///
-    /// `config.invalid` for a bad address, option or file, `auth.rejected` when the broker refuses the token, and
-    /// `conn.refused` when there is no session.
-    pub async fn connect(self, address: impl AsRef<str>) -> Result<Client, Error> {
-        Client::open(address.as_ref(), self).await
     }
 
     /// Whether the client connects to a test broker in memory.

@@ -4,17 +4,17 @@
 
 use std::collections::BTreeSet;
 
-use super::session::{Follow, Session, State, stale};
+use super::engine::Place;
+use super::session::{Session, State, stale};
+use super::session_requests::{Follow, Kind};
 use crate::base::codec::Record;
-use crate::base::error::Error;
+use crate::base::error::{Error, invalid};
 use crate::base::operation::Request;
-use crate::client::Place;
 use crate::generated::bounds::{SDK_PUBLISH_OVERHEAD, SDK_PUBLISH_WINDOW_BYTES};
-use crate::generated::notice::NoticeUnsubscribeRequest;
 
 /// Positions in the bytes of publishes, calls, answers and large requests that a session has sent.
 #[derive(Clone, Copy, Default)]
-pub(super) struct Window {
+pub(crate) struct Window {
     pub sent: u64,
     /// The broker has received this much, as the reply to a later request shows.
     received: u64,
@@ -22,8 +22,6 @@ pub(super) struct Window {
     confirmed: u64,
     /// The end of the last message that has no reply of its own.
     uncorrelated: u64,
-    /// The end of the last publish.
-    published: u64,
     /// A barrier is in flight.
     asking: bool,
     /// Requests have taken the room that a publish, call or answer was waiting for, so that one goes next regardless.
@@ -38,12 +36,25 @@ impl Window {
         self.sent - self.received
     }
 
-    pub fn has_unconfirmed_publishes(self) -> bool {
-        self.confirmed < self.published
+    /// Whether the broker has executed everything up to a position.
+    pub fn is_confirmed(self, position: u64) -> bool {
+        self.confirmed >= position
     }
 
     fn is_full(self) -> bool {
         self.outstanding() >= SDK_PUBLISH_WINDOW_BYTES
+    }
+}
+
+/// A request without any effect, whose reply confirms what was sent before it (N-10).
+pub(crate) struct Barrier {
+    kind: Kind,
+    value: Vec<u8>,
+}
+
+impl Barrier {
+    pub fn new<R: Request>(request: &R) -> Result<Self, Error> {
+        Ok(Self { kind: Kind::of::<R>(), value: request.encode().map_err(invalid)? })
     }
 }
 
@@ -92,17 +103,6 @@ impl Session {
         state.window.asking = false;
         self.send_deferred(state);
         self.fewer.notify_waiters();
-    }
-
-    /// Takes a PUBLISH and sends it, as soon as the window has room.
-    pub async fn publish(&self, message: &mut Vec<u8>, place: &mut Option<Place>) -> Result<(), Error> {
-        self.check_length(message)?;
-        self.with_room(message.len(), place, |state| {
-            self.charge(state, std::mem::take(message));
-            state.window.published = state.window.sent;
-            Ok(())
-        })
-        .await
     }
 
     /// Calls `send` when the window has room, behind those that wait. Waiting takes a place in the queue.
@@ -156,26 +156,20 @@ impl Session {
 
     /// Sends a barrier, unless one is under way.
     fn barrier(&self, state: &mut State) {
-        if !state.window.asking
-            && let Ok(value) = (NoticeUnsubscribeRequest { subscription_id: 0 }).encode()
-        {
-            state.window.asking = self.begin(state, NoticeUnsubscribeRequest::TYPE, &value, Follow::Barrier).is_ok();
+        if !state.window.asking {
+            let Barrier { kind, value } = &self.core.barrier;
+            state.window.asking = self.begin(state, *kind, value, Follow::Barrier).is_ok();
         }
     }
 
-    /// Waits until all that was published so far is confirmed. False: the session has ended before.
-    pub async fn confirm(&self) -> bool {
-        let published = self.lock().window.published;
-        self.confirm_up_to(published).await
-    }
-
-    async fn confirm_up_to(&self, sent: u64) -> bool {
+    /// Waits until everything up to a position is confirmed. False: the session has ended before.
+    pub async fn confirm_up_to(&self, sent: u64) -> bool {
         loop {
             let fewer = self.fewer.notified();
             {
                 let state = &mut *self.lock();
-                if state.window.confirmed >= sent || state.over.is_some() {
-                    return state.window.confirmed >= sent;
+                if state.window.is_confirmed(sent) || state.over.is_some() {
+                    return state.window.is_confirmed(sent);
                 }
                 self.barrier(state);
             }

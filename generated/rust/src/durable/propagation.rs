@@ -2,19 +2,14 @@
 
 //! Carries trace context from a sender to a handler, in the headers of a message.
 
-use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::Arc;
 
 use tracing::Span;
 
-use crate::client::Core;
+use crate::core::engine::Core;
+use crate::core::options::Headers;
 use crate::generated::commit::{CommitApplyRequest, CommitHeader, CommitPart};
 use crate::generated::queue::{QueueEnqueueBatchRequest, QueueEnqueueRequest, QueueHeader};
-
-type Headers = BTreeMap<String, String>;
-pub(crate) type Inject = Arc<dyn Fn() -> Headers + Send + Sync>;
-pub(crate) type Extract = Arc<dyn Fn(&Headers) -> Span + Send + Sync>;
 
 /// A request that can send messages.
 pub(crate) trait Carrier: Clone {
@@ -63,22 +58,20 @@ impl Carrier for CommitApplyRequest {
     }
 }
 
-impl Core {
-    /// Returns a copy of a request with the headers of the `inject` hook, if there are any.
-    pub fn inject<R: Carrier>(&self, request: &R) -> Option<R> {
-        let hook = self.options.inject.as_ref().filter(|_| request.has_messages())?;
-        let mut added = catch_unwind(AssertUnwindSafe(|| hook())).ok()?;
-        added.remove(""); // the broker would reject the message
-        let mut traced = (!added.is_empty()).then(|| request.clone())?;
-        for (key, value) in &added {
-            traced.add_header(key, value);
-        }
-        Some(traced)
+/// Returns a copy of a request with the headers of the `inject` hook, if there are any.
+pub(crate) fn inject<R: Carrier>(core: &Core, request: &R) -> Option<R> {
+    let hook = core.options.inject.as_ref().filter(|_| request.has_messages())?;
+    let mut added = catch_unwind(AssertUnwindSafe(|| hook())).ok()?;
+    added.remove(""); // the broker would reject the message
+    let mut traced = (!added.is_empty()).then(|| request.clone())?;
+    for (key, value) in &added {
+        traced.add_header(key, value);
     }
+    Some(traced)
+}
 
-    /// Returns the span in which the handler of a message with these headers runs.
-    pub fn extract(&self, headers: &Headers) -> Span {
-        let span = self.options.extract.as_ref().and_then(|hook| catch_unwind(AssertUnwindSafe(|| hook(headers))).ok());
-        span.unwrap_or_else(Span::none)
-    }
+/// Returns the span in which the handler of a message with these headers runs.
+pub(crate) fn extract(core: &Core, headers: &Headers) -> Span {
+    let span = core.options.extract.as_ref().and_then(|hook| catch_unwind(AssertUnwindSafe(|| hook(headers))).ok());
+    span.unwrap_or_else(Span::none)
 }

@@ -10,15 +10,17 @@ use std::time::Duration;
 
 use tokio::sync::Mutex;
 
+use super::writing::until_accepted;
 use crate::base::clock::Once;
 use crate::base::error::{Error, failure, invalid};
 use crate::base::operation::{Operation, Request};
-use crate::client::Core;
+use crate::core::engine::Core;
 use crate::core::options::options;
-use crate::core::session::{Busy, Follow, Pending, Session, Work};
+use crate::core::session::{Busy, Session, Work};
+use crate::core::session_requests::{Follow, Pending};
 use crate::generated::errors::{Code, Outcome};
 use crate::transfer::attachment::Attachment;
-use crate::transfer::bodies::Bodies;
+use crate::transfer::bodies::{Bodies, upload_large_bodies};
 
 /// How a commit is stored. The default is sync: the success follows the flush, and no crash takes the commit back.
 #[derive(Clone, Copy, Debug, Default)]
@@ -76,9 +78,9 @@ impl<B: Request> Scope<B> {
     ) -> Result<(Self, R::Reply), Error> {
         R::check(request.subject()).map_err(invalid)?;
         let rollback = &rollback;
-        core.until_accepted(request.subject(), |session| async move {
+        until_accepted(core, request.subject(), |session| async move {
             session.require(request.needs())?;
-            let (busy, undo) = (session.busy(Work::Transaction), rollback.clone());
+            let (busy, undo) = (session.busy(Work::Running), rollback.clone());
             let begun = session.obtain(request, Duration::ZERO, move |session, late| session.insist(&undo(&late)));
             let reply = begun.await.map_err(|error| rejected(&session, error))?;
             let (writes, ended) = Default::default();
@@ -138,7 +140,7 @@ impl Transaction {
     /// As write, after uploading a large value.
     pub async fn put<R: Operation + Bodies + 'static>(&self, mut request: R) -> Result<(), Error> {
         let start = async {
-            self.session.core.make_fit(&mut request).await?;
+            upload_large_bodies(&self.session.core, &mut request).await?;
             self.session.submit(&request, Follow::Plain).await
         };
         self.write_when_ready::<R>(start).await
@@ -162,7 +164,7 @@ impl Transaction {
     /// As put, for a request whose reply is waited for.
     pub async fn insert<R: Operation + Bodies>(&self, mut request: R) -> Result<(), Error> {
         let send = async {
-            self.session.core.make_fit(&mut request).await?;
+            upload_large_bodies(&self.session.core, &mut request).await?;
             self.exchange(&request).await
         };
         self.change(0, send, |_, _| {}).await

@@ -527,7 +527,7 @@ impl crate::QueueClient {
                 files: crate::transfer::bodies::attached(options.attachment),
             })
         });
-        let r = self.0.core().ask_traced(request?).await?;
+        let r = crate::queue::send::ask_traced(self.0.core(), request?).await?;
         Ok(r.message_id)
     }
 }
@@ -604,7 +604,7 @@ impl crate::QueueClient {
                 upload: None,
             })
         });
-        self.0.core().ask_traced(request?).await.map(decode_queue_receipt)
+        crate::queue::send::ask_traced(self.0.core(), request?).await.map(decode_queue_receipt)
     }
 }
 
@@ -721,7 +721,7 @@ impl crate::QueueClient {
         });
         let r = self.0.core().ask(&request?).await?;
         let files = crate::transfer::bodies::Files::of(r.files.as_ref(), 0);
-        self.0.core().body(route.as_ref(), r.body, files).await
+        crate::transfer::bodies::whole_body(self.0.core(), route.as_ref(), r.body, files).await
     }
 }
 

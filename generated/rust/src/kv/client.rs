@@ -7,24 +7,29 @@ use std::sync::Arc;
 use tracing::Instrument;
 
 use crate::base::channel::{Output, Updates};
-use crate::base::error::{Error, failure, invalid, violation};
-use crate::base::operation::Request;
-use crate::client::{Open, closed, mark_failed};
+use crate::base::error::{Error, closed, failure, invalid, violation};
+use crate::base::operation::{Message, Request};
+use crate::base::telemetry::mark_failed;
+use crate::core::engine::Open;
 use crate::core::options::{check_range, options};
-use crate::core::subscription::{NoticeSubscription, subscribe};
+use crate::core::service::{Service, Then};
+use crate::core::session::{Session, State};
+use crate::core::subscription::{Notice, NoticeEvent, NoticeSubscription, SubscribeOptions, subscribe};
 use crate::durable::transaction::{Scope, Transaction, WriteOptions};
+use crate::durable::writing::writer_wait;
 use crate::generated::bounds::{KV_SCAN_PAGE_MAX, OBS_VIEW_ITEMS_MAX};
 use crate::generated::errors::Code;
 use crate::generated::kv::{
     KvBeginRequest, KvBeginWaitRequest, KvCommitExt, KvCommitRequest, KvDeleteRangeRequest, KvDeleteRequest,
-    KvGetReply, KvGetRequest, KvInsertRequest, KvPersistence, KvPutRequest, KvRollbackRequest, KvScanRequest,
+    KvGetReply, KvGetRequest, KvInsertRequest, KvNotify, KvPersistence, KvPutRequest, KvRollbackRequest, KvScanRequest,
     KvSubscribeRequest, KvTxMode,
 };
 use crate::generated::names::operation;
+use crate::generated::registry::domain;
+use crate::generated::routes;
 use crate::generated::session::capability;
-use crate::lease::client::SubscribeOptions;
 use crate::transfer::attachment::Attachment;
-use crate::transfer::bodies::{Files, attached};
+use crate::transfer::bodies::{Files, attached, whole_body};
 
 /// Reads and changes keyspaces, one for each route such as `kv://acme/config/web`. Keys and values are bytes or text,
 /// and keys are ordered by their bytes.
@@ -160,7 +165,7 @@ impl KvClient {
         let (core, route, kept) = (self.0.core(), route.to_owned(), route.to_owned());
         let rollback = move |tx| KvRollbackRequest { tx, route: kept.clone() };
         if writes {
-            let request = KvBeginWaitRequest { route, wait: core.writer_wait() };
+            let request = KvBeginWaitRequest { route, wait: writer_wait(core) };
             let (scope, reply) = Scope::begin(core, &request, move |reply| rollback(reply.tx)).await?;
             Ok((scope, reply.tx))
         } else {
@@ -284,7 +289,7 @@ impl KvTransaction {
     pub async fn get(&self, key: impl AsRef<[u8]>) -> Result<Option<Vec<u8>>, Error> {
         let KvGetReply { value, files } = self.read(key.as_ref()).await?;
         let Some(inline) = value else { return Ok(None) };
-        self.transaction.session.core.body(&self.route, inline, Files::of(files.as_ref(), 0)).await.map(Some)
+        whole_body(&self.transaction.session.core, &self.route, inline, Files::of(files.as_ref(), 0)).await.map(Some)
     }
 
     /// Returns the attachment of a key, None when it has none or is absent. A large value is not fetched.
@@ -393,7 +398,7 @@ impl KvTransaction {
                     return Ok(());
                 }
                 let files = Files::of(page.files.as_ref(), index);
-                let value = session.core.body(&self.route, pair.value, files).await?;
+                let value = whole_body(&session.core, &self.route, pair.value, files).await?;
                 out.give(KvPair { key: pair.key, value, attachment: files.attachment }).await;
             }
             if !page.has_more {
@@ -403,5 +408,20 @@ impl KvTransaction {
                 return Err(violation("an empty page that is not the last"));
             }
         }
+    }
+}
+
+/// Hands the hints of keyspaces to their subscriptions.
+pub(crate) struct KvHints;
+
+impl Service for KvHints {
+    fn pushes(&self) -> &'static [u16] {
+        &[KvNotify::TYPE]
+    }
+
+    fn received(&self, session: &Arc<Session>, state: &mut State, _: u16, value: &[u8]) -> Result<Then, Error> {
+        Ok(session.pushed(state, domain::KV, value, |push: KvNotify| {
+            Notice::routed(&routes::KV, push.concrete_route, Vec::new()).map(NoticeEvent::Notice)
+        }))
     }
 }

@@ -8,39 +8,19 @@ use super::acquire::{Key, Terms, Turn, grant};
 use super::handle::Lease;
 use super::list::{LeaseChange, ListOptions, Listing, Pager};
 use super::observer::{InventoryObserver, ObserveOptions};
+use super::service::Leases;
 use crate::base::channel::{Queue, Updates};
 use crate::base::error::{Error, invalid, subscription_lost};
 use crate::base::operation::Request;
-use crate::client::{Open, event};
-use crate::core::options::{check_owner, check_range, check_seconds, check_ttl, options};
+use crate::base::telemetry::event;
+use crate::core::engine::Open;
+use crate::core::options::{check_owner, check_seconds, check_ttl, options};
 use crate::core::registration::Watcher;
-use crate::generated::defaults::{ACQUIRE_WAIT, SUBSCRIPTION_BUFFER};
+use crate::core::subscription::SubscribeOptions;
+use crate::generated::defaults::ACQUIRE_WAIT;
 use crate::generated::errors::Code;
 use crate::generated::lease::{LeaseAcquireRequest, LeaseSubscribeRequest};
 use crate::generated::names::{SubscriptionLostReason, event as name, operation};
-
-/// How to subscribe.
-#[derive(Clone, Debug)]
-pub struct SubscribeOptions {
-    buffer: usize,
-}
-
-impl Default for SubscribeOptions {
-    fn default() -> Self {
-        Self { buffer: SUBSCRIPTION_BUFFER as usize }
-    }
-}
-
-impl SubscribeOptions {
-    pub(crate) fn checked_buffer(&self) -> Result<usize, Error> {
-        check_range("buffer", self.buffer, 1, BUFFER_MAX)
-    }
-}
-
-options!(SubscribeOptions {
-    /// Items that are kept for the reader. More end a subscription of leases; one of notices drops the oldest.
-    buffer: usize,
-});
 
 /// How to take a lease.
 #[derive(Clone, Debug)]
@@ -76,9 +56,6 @@ options!(AcquireOptions {
     finish_work: bool,
 });
 
-/// Largest buffer of a subscription.
-const BUFFER_MAX: usize = 1 << 16;
-
 /// The operations on leases of one client. Every call can be given up by dropping it; a lease that was about to be
 /// granted is released then.
 #[derive(Clone)]
@@ -104,7 +81,7 @@ impl LeaseClient {
             check_ttl(ttl)?;
             check_seconds("wait", wait, 0, u64::MAX)?;
             let key = Key { route: route.to_owned(), owner };
-            let _acquiring = Arc::clone(&core.acquiring);
+            let _acquiring = Arc::clone(&core.state::<Leases>().acquiring);
             let began = core.clock().now();
             let turn = Turn::take(core, &key, wait).await?;
             let held = grant(core, Terms { key, ttl, wait, began, auto_renew }, turn).await?;

@@ -8,4 +8,6 @@ pub(crate) mod handle;
 pub(crate) mod inventory;
 pub(crate) mod list;
 pub(crate) mod observer;
+pub(crate) mod release;
 pub(crate) mod selector;
+pub(crate) mod service;

@@ -10,11 +10,13 @@ use tokio::sync::watch;
 use super::inventory::{Inventory, Item, Items, differences, find, sort};
 use super::list::{LeaseChange, LeaseEntry, ListOptions, Listing};
 use super::selector::Selector;
+use super::service::add_observer;
 use crate::base::channel::{Missable, Queue, Readers, Updates};
 use crate::base::clock::Once;
 use crate::base::error::{Error, failure, invalid};
 use crate::base::operation::Request;
-use crate::client::{Core, Open, event};
+use crate::base::telemetry::event;
+use crate::core::engine::{Core, Open};
 use crate::core::options::{check_range, options};
 use crate::core::registration::Watcher;
 use crate::core::session::Session;
@@ -262,7 +264,7 @@ impl InventoryObserver {
             listed: watch::Sender::new(0),
             over: Once::new(),
         });
-        core.add_observer(&observed).map_err(named)?;
+        add_observer(core, &observed).map_err(named)?;
         let ending = Arc::clone(&observed);
         let finally = move || ending.end(failure(Code::ConnLost, "the task of the observer has ended"));
         core.spawn(Arc::clone(&observed).run(), finally);

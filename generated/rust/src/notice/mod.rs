@@ -2,4 +2,5 @@
 
 //! Notices.
 
+pub(crate) mod client;
 pub(crate) mod publisher;

@@ -2,25 +2,26 @@
 
 use std::future::poll_fn;
 use std::pin::pin;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::task::Poll;
 
 use tokio::task::coop::consume_budget;
 
+use super::client::NoticeClient;
 use crate::base::codec::{Record, push_record};
 use crate::base::error::{Error, failure, invalid, refused, violation};
+use crate::base::mutex::lock;
 use crate::base::operation::Request;
-use crate::client::{Open, lock};
+use crate::core::engine::Place;
+use crate::core::service::{Service, Then};
+use crate::core::session::{Session, State};
+use crate::core::window::Barrier;
 use crate::generated::bounds::SDK_REFUSALS_MAX;
 use crate::generated::errors::Code;
 use crate::generated::names::operation;
-use crate::generated::notice::NoticePublishRequest;
+use crate::generated::notice::{NoticePublishRequest, NoticeUnsubscribeRequest};
 use crate::generated::routes;
 use crate::generated::session::decode_refusal;
-
-/// Publishes and subscribes. Notices are live: delivered at most once, and never stored.
-#[derive(Clone)]
-pub struct NoticeClient(pub(crate) Arc<Open>);
 
 /// Publishes that the broker has refused.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -34,12 +35,45 @@ pub struct NoticeRefusal {
     pub count: u64,
 }
 
+/// What the publishes of a client share.
+#[derive(Default)]
+pub(crate) struct Publisher {
+    /// The line of publishes, which is served in order.
+    line: tokio::sync::Mutex<()>,
+    report: Mutex<Report>,
+}
+
+/// The end of a session's last publish, as a position in its window.
+#[derive(Default)]
+struct Published(u64);
+
+impl Service for Publisher {
+    fn pushes(&self) -> &'static [u16] {
+        &[NoticePublishRequest::TYPE]
+    }
+
+    fn received(&self, _: &Arc<Session>, _: &mut State, _: u16, value: &[u8]) -> Result<Then, Error> {
+        lock(&self.report).refused(value).map(|()| Vec::new())
+    }
+
+    fn ended(&self, _: &Session, state: &mut State, _: &Error) -> Then {
+        let Published(position) = state.locals.take();
+        lock(&self.report).unsure |= !state.window.is_confirmed(position); // before a flush can see the end
+        Vec::new()
+    }
+}
+
+/// Returns the request with which a session confirms its window: the end of a subscription that never exists (N-10).
+pub(crate) fn barrier() -> Result<Barrier, Error> {
+    Barrier::new(&NoticeUnsubscribeRequest { subscription_id: 0 })
+}
+
 /// What the next flush reports.
 #[derive(Default)]
-pub(crate) struct Report {
+struct Report {
     refusals: Vec<NoticeRefusal>,
     /// A session has ended with unconfirmed publishes.
-    pub unsure: bool,
+    unsure: bool,
 }
 
 impl Report {
@@ -86,21 +120,21 @@ impl NoticeClient {
     /// Sends a PUBLISH behind those that wait, as soon as a session has room for it (N-12).
     async fn send(&self, mut message: Vec<u8>) -> Result<(), Error> {
         let core = self.0.core();
-        let mut place = None;
-        let _turn = if let Ok(turn) = core.publishing.try_lock() {
+        let (line, mut place) = (&core.state::<Publisher>().line, None);
+        let _turn = if let Ok(turn) = line.try_lock() {
             turn
         } else {
             place = match core.session() {
                 Some(_) => core.enqueue_connected(message.len())?,
                 None => Some(core.enqueue(message.len())?),
             };
-            core.wait_for_turn(place.as_ref(), core.clock().now(), core.publishing.lock()).await?
+            core.wait_for_turn(place.as_ref(), core.clock().now(), line.lock()).await?
         };
         consume_budget().await; // a loop that never has to wait would keep other tasks from running
         loop {
             core.refused()?;
             if let Some(session) = core.session() {
-                match session.publish(&mut message, &mut place).await {
+                match write(&session, &mut message, &mut place).await {
                     Err(error) if error.is_unsent() => continue,
                     result => return result,
                 }
@@ -122,13 +156,12 @@ impl NoticeClient {
         let core = self.0.core();
         core.operation(operation::NOTICE_FLUSH, "", async {
             core.refused()?;
-            let latest = lock(&core.latest).clone();
-            let confirmed = match latest.filter(|session| !session.is_over()) {
-                Some(session) => core.clock().at_most(core.options.request_timeout, session.confirm()).await,
+            let confirmed = match core.latest().filter(|session| !session.is_over()) {
+                Some(session) => core.clock().at_most(core.options.request_timeout, confirm(&session)).await,
                 None => Some(true), // the report knows how it ended
             };
             let confirmed = confirmed.ok_or_else(|| failure(Code::RequestTimeout, "no reply in time"))?;
-            let mut report = lock(&core.report);
+            let mut report = lock(&core.state::<Publisher>().report);
             if std::mem::take(&mut report.unsure) || !confirmed {
                 return Err(failure(Code::ConnLost, "the session ended before the broker confirmed all notices"));
             }
@@ -145,4 +178,22 @@ fn encode(request: NoticePublishRequest) -> Result<Vec<u8>, Error> {
     let too_large = |error| invalid(format!("{error}; store the payload in KV and publish its key"));
     push_record(&mut message, NoticePublishRequest::TYPE, &request.encode().map_err(too_large)?);
     Ok(message)
+}
+
+/// Takes a PUBLISH and sends it, as soon as the window has room.
+async fn write(session: &Session, message: &mut Vec<u8>, place: &mut Option<Place>) -> Result<(), Error> {
+    session.check_length(message)?;
+    session
+        .with_room(message.len(), place, |state| {
+            session.charge(state, std::mem::take(message));
+            state.locals.get::<Published>().0 = state.window.sent;
+            Ok(())
+        })
+        .await
+}
+
+/// Waits until all that was published so far is confirmed. False: the session has ended before.
+async fn confirm(session: &Session) -> bool {
+    let published = session.lock().locals.get::<Published>().0;
+    session.confirm_up_to(published).await
 }

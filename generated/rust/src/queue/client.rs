@@ -7,15 +7,14 @@ use super::delivery::{Delivery, take};
 use super::message::{Holder, QueueMessage};
 use crate::base::error::{Error, invalid};
 use crate::base::operation::Request;
-use crate::client::Open;
+use crate::core::engine::Open;
 use crate::core::options::{check_range, check_seconds, options};
-use crate::core::subscription::{NoticeSubscription, subscribe};
+use crate::core::subscription::{NoticeSubscription, SubscribeOptions, subscribe};
 use crate::durable::propagation::Carrier;
 use crate::generated::bounds::{QUEUE_BATCH_MAX, QUEUE_RESERVATION_SECS_MAX, QUEUE_WAIT_SECS_MAX};
 use crate::generated::defaults::QUEUE_RESERVATION;
 use crate::generated::names::operation;
 use crate::generated::queue::{QueueSubscribeRequest, QueueTakeRequest};
-use crate::lease::client::SubscribeOptions;
 
 /// Sends and receives messages that wait in the broker, in one queue for each route such as `queue://acme/jobs/mail`.
 /// A message is delivered at least once. Reservations, waits and the times of sending are whole seconds, and are never
@@ -49,18 +48,6 @@ options!(ReceiveOptions {
     /// that asks for them.
     attachments: bool,
 });
-
-/// The messages of a queue at one moment.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct QueueBacklog {
-    /// Those that can be received.
-    pub ready: u64,
-    /// Those whose delay is not over.
-    pub delayed: u64,
-    /// Those that were received, and are not completed.
-    pub reserved: u64,
-}
 
 impl QueueClient {
     /// Reserves the oldest messages of the queues that match a selector; none when the wait is over. The caller

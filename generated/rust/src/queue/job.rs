@@ -19,13 +19,16 @@ use super::outcomes::{Answer, Outcome};
 use super::reporter::Failed;
 use super::watchdog::Stall;
 use crate::base::clock::{Finally, caught_panic};
-use crate::base::error::Error;
+use crate::base::error::{Error, closed};
+use crate::base::expiry::expiry;
 use crate::base::logging::{HANDLER_FAILED, INTERRUPTED, REQUEST_FAILED};
-use crate::client::{Core, closed, lock};
+use crate::base::mutex::lock;
+use crate::core::engine::Core;
+use crate::durable::propagation::extract;
 use crate::generated::defaults::{QUEUE_KEEP_AFTER, RENEW_FRACTION};
 use crate::generated::names::operation;
-use crate::lease::handle::expiry;
 use crate::transfer::attachment::Attachment;
+use crate::transfer::download::fetch_body;
 use crate::transfer::link::Medium;
 
 /// How late a timer may be on a busy machine without counting as a stall.
@@ -125,7 +128,7 @@ impl Job {
 
     /// Runs the handler until it returns or is cancelled, and hands the outcome to the consumer.
     pub(super) async fn run(&self, handler: &Handler, mut message: QueueMessage) {
-        let span = self.core().extract(&message.headers);
+        let span = extract(self.core(), &message.headers);
         let mut began = false;
         let handle = async {
             if self.keeps_first {
@@ -170,7 +173,7 @@ impl Job {
 
     /// Fetches the large body. A failure settles the message, unless the job is cancelled anyway.
     async fn fetch(&self, body: Attachment) -> Result<Vec<u8>, Error> {
-        let fetched = self.core().fetch(&self.reservation.route, body, Medium::File).await;
+        let fetched = fetch_body(self.core(), &self.reservation.route, body, Medium::File).await;
         match &fetched {
             Ok(_) => lock(&self.state).unfetched = None,
             Err(error) if self.cancellation().is_none() => self.fail_fetch(Verdict::unfetched(error), error),

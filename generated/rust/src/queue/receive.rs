@@ -17,16 +17,17 @@ use super::job::{CLOSED, Job};
 use super::message::{Holder, Reservation, Verdict};
 use super::outcomes::{Outcome, Settler};
 use super::renewal::Running;
+use super::service::Consumers;
 use crate::base::clock::Alarm;
 use crate::base::error::{Error, failure};
+use crate::base::expiry::expiry;
 use crate::base::logging::{CONSUMER_FAILED, HANDLER_FAILED, REQUEST_FAILED, STUCK};
-use crate::client::Core;
+use crate::core::engine::Core;
 use crate::core::session::{Busy, Session, Work};
 use crate::generated::bounds::{QUEUE_WAIT_SECS_MAX, SDK_QUEUE_UNSETTLED_MAX};
 use crate::generated::defaults::{GAP_BACKOFF, QUEUE_KEEP_AFTER, QUEUE_STUCK_LOG_INTERVAL};
 use crate::generated::errors::Code;
 use crate::generated::names::operation;
-use crate::lease::handle::expiry;
 
 type Taken = Result<Vec<Delivery>, Error>;
 
@@ -81,7 +82,7 @@ impl Taker {
             session: Some(Arc::clone(busy.session())),
             leaving: false,
             busy: Some(busy),
-            awaited: Some(core.consumers.subscribe()),
+            awaited: Some(core.state::<Consumers>().running.subscribe()),
             take: None,
             failures: 0,
             take_after: Duration::ZERO,
@@ -137,7 +138,7 @@ impl Taker {
             self.client_closed_at.get_or_insert(now);
         }
         let closed = consumer.closed.happened();
-        if consumer.stopped.happened() || core.draining.happened() {
+        if consumer.stopped.happened() || core.state::<Consumers>().draining.happened() {
             self.stopped_at.get_or_insert(now);
         }
         if self.leaving {
@@ -150,7 +151,7 @@ impl Taker {
             tokio::select! {
                 biased;
                 _ = consumer.stopped.wait(), if !stopped => {}
-                () = core.draining.wait(), if !stopped => {}
+                () = core.state::<Consumers>().draining.wait(), if !stopped => {}
                 () = consumer.closed.wait(), if !closed => {}
                 _ = core.closed.wait(), if !client_closed => {}
                 _ = core.ended.wait(), if !client_ended => {}
@@ -165,7 +166,7 @@ impl Taker {
         if self.session.as_ref().is_none_or(|session| session.is_over()) {
             self.buffer.clear();
             self.session = self.core.session();
-            self.busy = self.session.as_ref().map(|session| session.busy(Work::Delivery));
+            self.busy = self.session.as_ref().map(|session| session.busy(Work::Handover));
             if self.session.is_some() {
                 self.settler.resend();
             }
@@ -250,7 +251,7 @@ impl Taker {
         let error = error.named(operation::QUEUE_RECEIVE, &self.consumer.selector);
         self.consumer.log.always(CONSUMER_FAILED.of(&self.consumer.selector).error(&error));
         self.consumer.stopped.set(Err(error.clone()));
-        self.core.consumer_failed.set(error);
+        self.core.state::<Consumers>().failed.set(error);
         self.stopped_at.get_or_insert(now);
     }
 

@@ -11,13 +11,13 @@ use std::time::Duration;
 
 use super::job::Job;
 use super::message::Reservation;
+use crate::base::expiry::expiry;
 use crate::base::logging::REQUEST_FAILED;
 use crate::base::operation::Request;
 use crate::core::session::{Busy, Session, Work};
 use crate::generated::defaults::{QUEUE_RENEW_MAX, QUEUE_TIMEOUT_GRACE, RENEW_FRACTION, RETRY_BACKOFF};
 use crate::generated::names::operation;
 use crate::generated::queue::QueueKeepRequest;
-use crate::lease::handle::expiry;
 
 /// The jobs whose handlers have not returned.
 #[derive(Default)]
@@ -132,7 +132,7 @@ struct Keeper {
 impl Keeper {
     fn new(job: &Job) -> Self {
         let session = Arc::clone(&job.reservation.session);
-        Self { busy: Some(session.busy(Work::Delivery)), session, due: job.first_keep }
+        Self { busy: Some(session.busy(Work::Handover)), session, due: job.first_keep }
     }
 
     /// Renews the reservation, and returns when it may have ended.
@@ -163,7 +163,7 @@ impl Keeper {
                         return false;
                     }
                     self.session = core.next_session().await;
-                    self.busy = Some(self.session.busy(Work::Delivery));
+                    self.busy = Some(self.session.busy(Work::Handover));
                 }
                 _ = self.session.leaving.wait(), if !leaving => {}
                 () = core.clock().sleep_until(self.due) => {}

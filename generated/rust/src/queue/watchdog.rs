@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use super::consumer::Consumer;
 use crate::base::logging::STALLED;
-use crate::client::lock;
+use crate::base::mutex::lock;
 use crate::generated::bounds::QUEUE_RESUME_MS;
 use crate::generated::defaults::{QUEUE_RAISED_RESERVATION_MAX, QUEUE_STALL_FACTOR};
 

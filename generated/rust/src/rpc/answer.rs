@@ -7,10 +7,11 @@ use std::sync::Arc;
 use super::client::{Call, Sink, late};
 use crate::base::channel::Updates;
 use crate::base::error::{Error, failure, violation};
-use crate::client::Core;
+use crate::core::engine::Core;
 use crate::generated::errors::{Code, Outcome};
 use crate::transfer::bodies::Files;
-use crate::transfer::link::Medium;
+use crate::transfer::download::{download_to, fetch_body};
+use crate::transfer::link::{Medium, discard};
 use crate::transfer::slots::Cargo;
 
 /// A frame of an answer as it has arrived.
@@ -29,7 +30,7 @@ impl Drop for Pipes {
     fn drop(&mut self) {
         let attachment = self.files.attachment.filter(|&attachment| Medium::of(attachment) == Medium::Pipe);
         for pipe in self.files.body.into_iter().chain(attachment) {
-            self.core.discard(pipe);
+            discard(&self.core, pipe);
         }
     }
 }
@@ -68,12 +69,12 @@ impl Answer {
             if *joined && self.fetched > most as u64 {
                 return Err(failure(Code::AttachmentTooLarge, format!("the answer exceeds body_max, {most} bytes")));
             }
-            body = core.fetch(route, large, Medium::Pipe).await?;
+            body = fetch_body(core, route, large, Medium::Pipe).await?;
             files.body = None;
         }
         if let Some(attachment) = files.attachment {
             let sink = self.sink.as_mut().ok_or_else(|| violation("an attachment that was not asked for"))?;
-            core.download(route, attachment, Medium::of(attachment), Cargo::Attachment, sink).await?;
+            download_to(core, route, attachment, Medium::of(attachment), Cargo::Attachment, sink).await?;
             files.attachment = None;
         }
         Ok(body)

@@ -3,10 +3,15 @@
 use std::sync::Arc;
 
 use crate::base::error::Error;
-use crate::client::Open;
-use crate::core::subscription::{NoticeSubscription, subscribe};
-use crate::generated::schedule::ScheduleSubscribeRequest;
-use crate::lease::client::SubscribeOptions;
+use crate::base::operation::Message;
+use crate::core::engine::Open;
+use crate::core::method::decode_instant;
+use crate::core::service::{Service, Then};
+use crate::core::session::{Session, State};
+use crate::core::subscription::{Notice, NoticeEvent, NoticeSubscription, SubscribeOptions, subscribe};
+use crate::generated::registry::domain;
+use crate::generated::routes;
+use crate::generated::schedule::{ScheduleDue, ScheduleNotify, ScheduleSubscribeRequest};
 
 /// Keeps cron definitions in the broker and receives their occurrences. Definitions are durable; an occurrence is live,
 /// like a notice.
@@ -27,5 +32,29 @@ impl ScheduleClient {
         options: SubscribeOptions,
     ) -> Result<NoticeSubscription, Error> {
         subscribe(&self.0, ScheduleSubscribeRequest { selector: selector.as_ref().to_owned() }, Some(options)).await
+    }
+}
+
+/// Hands the occurrences of schedules to their subscriptions.
+pub(crate) struct Occurrences;
+
+impl Service for Occurrences {
+    fn pushes(&self) -> &'static [u16] {
+        &[ScheduleNotify::TYPE, ScheduleDue::TYPE]
+    }
+
+    fn received(&self, session: &Arc<Session>, state: &mut State, kind: u16, value: &[u8]) -> Result<Then, Error> {
+        let occurrence = |route, payload, due| {
+            Ok(NoticeEvent::Notice(Notice { due, ..Notice::routed(&routes::SCHEDULE, route, payload)? }))
+        };
+        Ok(if kind == ScheduleDue::TYPE {
+            session.pushed(state, domain::SCHEDULE, value, |push: ScheduleDue| {
+                occurrence(push.concrete_route, push.payload, Some(decode_instant(push.due_at)))
+            })
+        } else {
+            session.pushed(state, domain::SCHEDULE, value, |push: ScheduleNotify| {
+                occurrence(push.concrete_route, push.payload, None)
+            })
+        })
     }
 }

@@ -5,17 +5,23 @@ use std::time::Duration;
 
 use super::reader::StreamRecord;
 use crate::base::error::{Error, failure, invalid};
-use crate::base::operation::{Operation, Request};
-use crate::client::Open;
+use crate::base::operation::{Message, Operation, Request};
+use crate::core::engine::Open;
+use crate::core::service::{Service, Then};
+use crate::core::session::{Session, State};
+use crate::core::subscription::{Notice, NoticeEvent};
 use crate::durable::transaction::{Scope, WriteOptions};
+use crate::durable::writing::{until_accepted, write_once, writer_wait};
 use crate::generated::bounds::STREAM_APPEND_RECORDS_MAX;
 use crate::generated::errors::Code;
 use crate::generated::names::operation;
+use crate::generated::registry::domain;
+use crate::generated::routes;
 use crate::generated::stream::{
     StreamAppendBatchRequest, StreamAppendRequest, StreamBeginWaitReply, StreamBeginWaitRequest, StreamCommitRequest,
-    StreamGetMetadataRequest, StreamLastRequest, StreamNewRecord, StreamRollbackRequest,
+    StreamGetMetadataRequest, StreamLastRequest, StreamNewRecord, StreamNotify, StreamRollbackRequest,
 };
-use crate::transfer::bodies::{Files, attached};
+use crate::transfer::bodies::{Files, attached, upload_large_bodies, whole_body};
 
 /// Appends to logs and reads them. There is one log for each route such as `stream://acme/orders/17`.
 #[derive(Clone)]
@@ -114,16 +120,16 @@ impl StreamClient {
                 records: entries.iter().cloned().map(StreamEntry::into_record).collect(),
                 expected_offset: expected,
                 sync: !options.buffered,
-                wait: core.writer_wait(),
+                wait: writer_wait(core),
                 files: attached(options.attachment),
             };
-            core.make_fit(&mut request).await?;
+            upload_large_bodies(core, &mut request).await?;
             let whole = &request;
-            let batch = core.until_accepted(route, |session| async move {
+            let batch = until_accepted(core, route, |session| async move {
                 if !fits_batch(whole, session.value_max()) {
                     return Ok(None);
                 }
-                session.write_once(whole).await.map(Some)
+                write_once(&session, whole).await.map(Some)
             });
             match batch.await? {
                 Some(reply) => Ok(reply.first_offset),
@@ -174,7 +180,7 @@ impl StreamClient {
         let reply = self.describe(&request).await?;
         let Some(mut entry) = reply.entry else { return Ok(None) };
         let files = Files::of(reply.files.as_ref(), 0);
-        entry.body = self.0.core().body(&request.route, entry.body, files).await?;
+        entry.body = whole_body(self.0.core(), &request.route, entry.body, files).await?;
         Ok(Some(StreamRecord::latest(request.route, entry, files.attachment)))
     }
 
@@ -232,5 +238,20 @@ impl StreamWriter {
     #[must_use]
     pub fn offset(&self) -> u64 {
         self.offset
+    }
+}
+
+/// Hands the hints of streams to their subscriptions.
+pub(crate) struct StreamHints;
+
+impl Service for StreamHints {
+    fn pushes(&self) -> &'static [u16] {
+        &[StreamNotify::TYPE]
+    }
+
+    fn received(&self, session: &Arc<Session>, state: &mut State, _: u16, value: &[u8]) -> Result<Then, Error> {
+        Ok(session.pushed(state, domain::STREAM, value, |push: StreamNotify| {
+            Notice::routed(&routes::STREAM, push.concrete_route, Vec::new()).map(NoticeEvent::Notice)
+        }))
     }
 }

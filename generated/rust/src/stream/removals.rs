@@ -10,7 +10,9 @@ use std::time::Duration;
 use tokio::task::AbortHandle;
 use tracing::subscriber::NoSubscriber;
 
-use crate::client::{Core, lock};
+use crate::base::mutex::lock;
+use crate::base::telemetry::TARGET;
+use crate::core::engine::Core;
 use crate::generated::names::event as name;
 
 /// The least time between two warnings of a reader.
@@ -92,7 +94,7 @@ impl Tally {
             let _ = std::io::stderr().write_all(line.as_bytes()); // a closed standard error must not fail the reader
             return;
         }
-        // The target is that of the client's other events. A subscriber that panics must not end the reader.
-        let _ = catch_unwind(AssertUnwindSafe(|| tracing::warn!(target: "fitzwire::client", event, route, count)));
+        // A subscriber that panics must not end the reader.
+        let _ = catch_unwind(AssertUnwindSafe(|| tracing::warn!(target: TARGET, event, route, count)));
     }
 }

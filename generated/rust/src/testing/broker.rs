@@ -14,6 +14,7 @@ use super::notices::Notices;
 use crate::base::clock::{Clock, Once, random};
 use crate::base::codec::{CodecError, Record, push_record, split_records};
 use crate::base::operation::Message;
+use crate::core::options::ConnectOptions;
 use crate::generated::bounds::{FRAME_RECV_MAX, HEARTBEAT_MS, RECORDS_PER_FRAME_MAX, SESSION_IDLE_MS};
 use crate::generated::defaults::SPEC_FINGERPRINT;
 use crate::generated::session::{
@@ -305,5 +306,19 @@ impl Broker {
         }
         self.moved.notify_one();
         Ok(())
+    }
+}
+
+impl ConnectOptions {
+    /// Connects to a broker in memory, whatever the address. Direct: no fault and no latency reaches the client, which
+    /// may for example compete or look on.
+    #[must_use]
+    pub fn broker(mut self, broker: &TestBroker, direct: bool) -> Self {
+        let broker = broker.clone();
+        self.broker = Some(Arc::new(move || {
+            let broker = broker.clone();
+            Box::pin(async move { broker.open(direct).await })
+        }));
+        self
     }
 }

@@ -68,7 +68,7 @@ impl NamedValue {
 /// # Errors
 ///
 /// `config.invalid` for any other method, or the error of the query.
-pub async fn call_method(client: &crate::Client, name: &str, v: &[&str]) -> Result<Vec<Option<String>>, Error> {
+pub async fn call_method(client: &crate::client::Client, name: &str, v: &[&str]) -> Result<Vec<Option<String>>, Error> {
     let ("lease.query", [route]) = (name, v) else {
         return Err(invalid(format!("there is no method {name} with {} arguments", v.len())));
     };

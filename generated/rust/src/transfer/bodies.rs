@@ -6,16 +6,14 @@ use std::cmp::Reverse;
 use std::sync::Arc;
 
 use super::attachment::Attachment;
+use super::download::fetch_body;
 use super::link::Medium;
-use super::packing::Packable;
 use super::slots::Cargo;
+use super::upload::upload_file;
 use crate::base::codec::Record;
-use crate::base::error::{Error, failure, invalid};
-use crate::client::{Core, lock};
-use crate::core::session::Session;
+use crate::base::error::{Error, invalid};
+use crate::core::engine::Core;
 use crate::generated::bounds::{ATTACHMENT_LIST_BYTES, RECORD_VALUE_MAX};
-use crate::generated::errors::Code;
-use crate::generated::session::capability;
 
 /// A body of at most this many bytes never becomes a file of its own.
 pub(crate) const SMALL_BODY: usize = 32 << 10;
@@ -95,84 +93,70 @@ pub(crate) struct LargeBody {
     pub bytes: Vec<u8>,
 }
 
-impl Session {
-    /// Fails with `conn.unsupported` unless the broker has attachments.
-    pub fn require_transfer(&self) -> Result<(), Error> {
-        if self.can(capability::TRANSFER) {
-            return Ok(());
-        }
-        Err(failure(Code::ConnUnsupported, "the broker lacks the capability transfer"))
+/// Checks that a body may travel in blocks.
+pub(crate) fn check_body(core: &Core, size: usize) -> Result<(), Error> {
+    let most = core.options.body_max;
+    if size <= most {
+        return Ok(());
     }
+    Err(invalid(format!("the body has {size} bytes, and body_max is {most}: send it as an attachment")))
 }
 
-impl Core {
-    /// As [`Session::require_transfer`] for the latest session, without waiting for one.
-    pub fn require_transfer(&self) -> Result<(), Error> {
-        let latest = lock(&self.latest).clone();
-        latest.map_or_else(|| self.refused(), |session| session.require_transfer())
+/// Moves out the bodies that keep a request from fitting. If the broker has no attachments it moves none, and
+/// encoding the request reports the limit.
+pub(crate) fn move_out<R: Bodies>(core: &Core, request: &mut R) -> Result<Vec<LargeBody>, Error> {
+    if request.files().is_some() {
+        core.require_transfer()?;
     }
-
-    /// Checks that a body may travel in blocks.
-    pub fn check_body(&self, size: usize) -> Result<(), Error> {
-        let most = self.options.body_max;
-        if size <= most {
-            return Ok(());
-        }
-        Err(invalid(format!("the body has {size} bytes, and body_max is {most}: send it as an attachment")))
+    let mut movable: Vec<(usize, usize)> = (0..request.count())
+        .filter_map(|index| Some((index, request.item(index)?.body.len())).filter(|&(_, size)| size > SMALL_BODY))
+        .collect();
+    if movable.is_empty() || core.require_transfer().is_err() {
+        return Ok(Vec::new());
     }
-
-    /// Moves out the bodies that keep a request from fitting. If the broker has no attachments it moves none, and
-    /// encoding the request reports the limit.
-    pub fn move_out<R: Bodies>(&self, request: &mut R) -> Result<Vec<LargeBody>, Error> {
-        if request.files().is_some() {
-            self.require_transfer()?;
+    movable.sort_by_key(|&(_, size)| Reverse(size));
+    let mut inline: u64 = movable.iter().map(|&(_, size)| size as u64).sum();
+    let mut moved = Vec::new();
+    for (index, size) in movable {
+        let crowded = R::ONE_RECORD && inline > RECORD_VALUE_MAX; // saves encoding a huge request again and again
+        if crowded || is_over_limit(request, index) || R::ONE_RECORD && request.encode().is_err() {
+            check_body(core, size).map_err(|error| request.blame(index, error))?;
+            moved.extend(take_body(request, index));
+            inline -= size as u64;
         }
-        let mut movable: Vec<(usize, usize)> = (0..request.count())
-            .filter_map(|index| Some((index, request.item(index)?.body.len())).filter(|&(_, size)| size > SMALL_BODY))
-            .collect();
-        if movable.is_empty() || self.require_transfer().is_err() {
-            return Ok(Vec::new());
-        }
-        movable.sort_by_key(|&(_, size)| Reverse(size));
-        let mut inline: u64 = movable.iter().map(|&(_, size)| size as u64).sum();
-        let mut moved = Vec::new();
-        for (index, size) in movable {
-            let crowded = R::ONE_RECORD && inline > RECORD_VALUE_MAX; // saves encoding a huge request again and again
-            if crowded || is_over_limit(request, index) || R::ONE_RECORD && request.encode().is_err() {
-                self.check_body(size).map_err(|error| request.blame(index, error))?;
-                moved.extend(take_body(request, index));
-                inline -= size as u64;
-            }
-        }
-        Ok(moved)
     }
+    Ok(moved)
+}
 
-    /// Uploads the bodies that were moved out of a request, unless the rest of it is invalid, and enters their IDs.
-    pub async fn store<R: Bodies>(self: &Arc<Self>, request: &mut R, bodies: &[LargeBody]) -> Result<(), Error> {
-        if !bodies.is_empty() {
-            request.check_fit()?;
-        }
-        for LargeBody { index, route, bytes } in bodies {
-            let stored = Box::pin(self.upload(route, Cargo::Body, bytes.as_slice())).await?;
-            for file in request.files().iter_mut().flatten().filter(|file| file.place() == (*index, true)) {
-                *file = File::new(*index, true, stored);
-            }
-        }
-        Ok(())
+/// Uploads the bodies that were moved out of a request, unless the rest of it is invalid, and enters their IDs.
+pub(crate) async fn store_bodies<R: Bodies>(
+    core: &Arc<Core>,
+    request: &mut R,
+    bodies: &[LargeBody],
+) -> Result<(), Error> {
+    if !bodies.is_empty() {
+        request.check_fit()?;
     }
-
-    /// Makes a request fit, by uploading its large bodies.
-    pub async fn make_fit<R: Bodies>(self: &Arc<Self>, request: &mut R) -> Result<(), Error> {
-        let bodies = self.move_out(request)?;
-        self.store(request, &bodies).await
-    }
-
-    /// Returns the body of an item in a reply, which is fetched if it is not inline.
-    pub async fn body(self: &Arc<Self>, route: &str, inline: Vec<u8>, files: Files) -> Result<Vec<u8>, Error> {
-        match files.body {
-            Some(body) => Box::pin(self.fetch(route, body, Medium::File)).await,
-            None => Ok(inline),
+    for LargeBody { index, route, bytes } in bodies {
+        let stored = Box::pin(upload_file(core, route, Cargo::Body, bytes.as_slice())).await?;
+        for file in request.files().iter_mut().flatten().filter(|file| file.place() == (*index, true)) {
+            *file = File::new(*index, true, stored);
         }
+    }
+    Ok(())
+}
+
+/// Makes a request fit, by uploading its large bodies.
+pub(crate) async fn upload_large_bodies<R: Bodies>(core: &Arc<Core>, request: &mut R) -> Result<(), Error> {
+    let bodies = move_out(core, request)?;
+    store_bodies(core, request, &bodies).await
+}
+
+/// Returns the body of an item in a reply, which is fetched if it is not inline.
+pub(crate) async fn whole_body(core: &Arc<Core>, route: &str, inline: Vec<u8>, files: Files) -> Result<Vec<u8>, Error> {
+    match files.body {
+        Some(body) => Box::pin(fetch_body(core, route, body, Medium::File)).await,
+        None => Ok(inline),
     }
 }
 

@@ -6,12 +6,11 @@ use super::attachment::Attachment;
 use super::bodies::{Bodies, File, Item};
 use crate::base::codec::Record;
 use crate::base::error::{Error, invalid};
-use crate::commit::client::{part_body, part_route};
 use crate::generated::bounds::{
     ATTACHMENT_LIST_BYTES, KV_VALUE_BYTES_MAX, QUEUE_BODY_MAX, RECORD_VALUE_MAX, RPC_REQUEST_BODY_MAX,
     STREAM_RECORD_BYTES_MAX,
 };
-use crate::generated::commit::{CommitApplyRequest, CommitFile};
+use crate::generated::commit::CommitFile;
 use crate::generated::kv::{KvFile, KvInsertRequest, KvPutRequest, KvWriteRequest};
 use crate::generated::queue::{QueueEnqueueBatchRequest, QueueEnqueueRequest, QueueFile};
 use crate::generated::rpc::{RpcCallRequest, RpcFile};
@@ -126,25 +125,5 @@ impl Bodies for StreamAppendBatchRequest {
 
     fn check_fit(&self) -> Result<(), Error> {
         self.records.iter().try_for_each(|record| record.encode().map(drop).map_err(invalid))
-    }
-}
-
-impl Bodies for CommitApplyRequest {
-    type File = CommitFile;
-
-    fn files(&mut self) -> &mut Option<Vec<CommitFile>> {
-        &mut self.files
-    }
-
-    fn count(&self) -> usize {
-        self.parts.len()
-    }
-
-    fn item(&mut self, index: usize) -> Option<Item<'_>> {
-        part_body(&mut self.parts[index])
-    }
-
-    fn blame(&self, index: usize, error: Error) -> Error {
-        error.of_part(index, part_route(&self.parts[index]))
     }
 }

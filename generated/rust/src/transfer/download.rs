@@ -8,47 +8,50 @@ use tokio::io::{AsyncWrite, AsyncWriteExt};
 
 use super::attachment::Attachment;
 use super::flow::Window;
-use super::link::{BLOCK, Medium, Transfer, aborted, checksum};
+use super::link::{BLOCK, Medium, Transfer, Transfers, aborted, checksum, run_transfer};
 use super::slots::Cargo;
-use crate::base::error::{Error, failure};
-use crate::client::{Core, closed};
+use crate::base::error::{Error, closed, failure};
+use crate::core::engine::Core;
 use crate::generated::attachment::{AttachmentReadReply, AttachmentReadRequest};
 use crate::generated::bounds::ATTACHMENT_BLOCK_BYTES;
 use crate::generated::errors::Code;
 use crate::generated::names::operation;
 
-impl Core {
-    /// Copies a payload to a sink, and flushes the sink.
-    pub async fn download(
-        self: &Arc<Self>,
-        route: &str,
-        payload: Attachment,
-        medium: Medium,
-        cargo: Cargo,
-        sink: impl AsyncWrite + Unpin,
-    ) -> Result<(), Error> {
-        let run = copy(Transfer::begin(self), payload, medium, cargo, sink);
-        self.transfer(operation::ATTACHMENT_DOWNLOAD, route, Box::pin(run)).await
-    }
+/// Copies a payload to a sink, and flushes the sink.
+pub(crate) async fn download_to(
+    core: &Arc<Core>,
+    route: &str,
+    payload: Attachment,
+    medium: Medium,
+    cargo: Cargo,
+    sink: impl AsyncWrite + Unpin,
+) -> Result<(), Error> {
+    let run = copy(Transfer::begin(core), payload, medium, cargo, sink);
+    run_transfer(core, operation::ATTACHMENT_DOWNLOAD, route, Box::pin(run)).await
+}
 
-    /// Returns a large body, unless it exceeds `body_max`.
-    pub async fn fetch(self: &Arc<Self>, route: &str, body: Attachment, medium: Medium) -> Result<Vec<u8>, Error> {
-        let (size, most) = (body.size, self.options.body_max);
-        let Some(capacity) = usize::try_from(size).ok().filter(|&size| size <= most) else {
-            let error = failure(Code::AttachmentTooLarge, format!("the body has {size} bytes, and body_max is {most}"));
-            return Err(error.named(operation::ATTACHMENT_DOWNLOAD, route));
-        };
-        let (core, route) = (Arc::clone(self), route.to_owned());
-        let fetch = async move {
-            let mut bytes = Vec::with_capacity(capacity);
-            if size > 0 {
-                core.download(&route, body, medium, Cargo::Body, &mut bytes).await?;
-            }
-            Ok(bytes)
-        };
-        // In a task, because a reader that is not polled any more would keep its slot.
-        self.apart(Box::pin(fetch)).await.ok_or_else(closed)?
-    }
+/// Returns a large body, unless it exceeds `body_max`.
+pub(crate) async fn fetch_body(
+    core: &Arc<Core>,
+    route: &str,
+    body: Attachment,
+    medium: Medium,
+) -> Result<Vec<u8>, Error> {
+    let (size, most) = (body.size, core.options.body_max);
+    let Some(capacity) = usize::try_from(size).ok().filter(|&size| size <= most) else {
+        let error = failure(Code::AttachmentTooLarge, format!("the body has {size} bytes, and body_max is {most}"));
+        return Err(error.named(operation::ATTACHMENT_DOWNLOAD, route));
+    };
+    let (fetching, route) = (Arc::clone(core), route.to_owned());
+    let fetch = async move {
+        let mut bytes = Vec::with_capacity(capacity);
+        if size > 0 {
+            download_to(&fetching, &route, body, medium, Cargo::Body, &mut bytes).await?;
+        }
+        Ok(bytes)
+    };
+    // In a task, because a reader that is not polled any more would keep its slot.
+    core.apart(Box::pin(fetch)).await.ok_or_else(closed)?
 }
 
 async fn copy(
@@ -59,7 +62,9 @@ async fn copy(
     mut sink: impl AsyncWrite + Unpin,
 ) -> Result<(), Error> {
     match medium {
-        Medium::File => transfer.slot = Some(transfer.core.transfers.downloads.take(&transfer.core, cargo).await?),
+        Medium::File => {
+            transfer.slot = Some(transfer.core.state::<Transfers>().downloads.take(&transfer.core, cargo).await?);
+        }
         Medium::Pipe => transfer.unfinished = Some(payload.id),
     }
     let mut window = Window::new(&transfer, medium, transfer.session(transfer.deadline()).await?);

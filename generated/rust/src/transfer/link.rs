@@ -12,9 +12,12 @@ use tokio::sync::Notify;
 
 use super::attachment::Attachment;
 use super::slots::{Slot, Slots};
-use crate::base::error::{Error, failure};
-use crate::client::{Core, closed, lock};
-use crate::core::session::Session;
+use super::ticket::dial_for_transfers;
+use crate::base::error::{Error, closed, failure};
+use crate::base::mutex::lock;
+use crate::core::engine::Core;
+use crate::core::service::{Service, Then};
+use crate::core::session::{self, Session};
 use crate::generated::attachment::AttachmentDropRequest;
 use crate::generated::bounds::{ATTACHMENT_BLOCK_BYTES, SDK_TRANSFER_IDLE_MS};
 use crate::generated::defaults::RETRY_BACKOFF;
@@ -79,14 +82,6 @@ impl Transfers {
         session.filter(|session| !session.is_over())
     }
 
-    /// Ends the session after the loss of the main one. The broker may notice that loss much later, and would then
-    /// abort the pipes of the next main session (T-52).
-    pub fn ticket_ended(&self) {
-        if let Some(session) = self.session() {
-            session.end(&failure(Code::ConnLost, "the main session was lost"));
-        }
-    }
-
     /// Waits until no transfer runs.
     pub async fn finished(&self) {
         loop {
@@ -104,6 +99,30 @@ impl Transfers {
     }
 }
 
+/// Whether a session is a main one that issues tickets.
+#[derive(Default)]
+struct IssuesTickets(bool);
+
+impl Service for Transfers {
+    fn opened(&self, session: &Session, _: bool) {
+        session.lock().locals.get::<IssuesTickets>().0 = session.issues_tickets;
+    }
+
+    /// Ends the second session after the loss of the main one. The broker may notice that loss much later, and would
+    /// then abort the pipes of the next main session (T-52).
+    fn ended(&self, main: &Session, state: &mut session::State, _: &Error) -> Then {
+        if !state.locals.get::<IssuesTickets>().0 || main.leaving.happened() || main.core.closing.happened() {
+            return Vec::new();
+        }
+        let core = Arc::clone(&main.core);
+        vec![Box::new(move || {
+            if let Some(session) = core.state::<Self>().session() {
+                session.end(&failure(Code::ConnLost, "the main session was lost"));
+            }
+        })]
+    }
+}
+
 /// A running transfer, which keeps the session open. Dropping it cancels its payload unless that is finished.
 pub(super) struct Transfer {
     pub(super) core: Arc<Core>,
@@ -114,7 +133,7 @@ pub(super) struct Transfer {
 
 impl Transfer {
     pub(super) fn begin(core: &Arc<Core>) -> Self {
-        lock(&core.transfers.state).running += 1;
+        lock(&core.state::<Transfers>().state).running += 1;
         Self { core: Arc::clone(core), unfinished: None, slot: None }
     }
 
@@ -126,7 +145,7 @@ impl Transfer {
     /// Returns the session for blocks, and dials until an instant if there is none.
     pub(super) async fn session(&self, until: Duration) -> Result<Arc<Session>, Error> {
         let core = &self.core;
-        if let Some(session) = core.transfers.session() {
+        if let Some(session) = core.state::<Transfers>().session() {
             return Ok(session);
         }
         let mut cause = None;
@@ -155,7 +174,7 @@ impl Transfer {
 
 impl Drop for Transfer {
     fn drop(&mut self) {
-        let transfers = &self.core.transfers;
+        let transfers = self.core.state::<Transfers>();
         if let Some(id) = self.unfinished
             && let Some(session) = transfers.session()
         {
@@ -172,25 +191,25 @@ impl Drop for Transfer {
 
 /// Makes one attempt to open the session, unless another transfer has opened it meanwhile.
 async fn connect(core: Arc<Core>) -> Result<Arc<Session>, Error> {
-    let _turn = core.transfers.dialling.lock().await;
-    if let Some(session) = core.transfers.session() {
+    let _turn = core.state::<Transfers>().dialling.lock().await;
+    if let Some(session) = core.state::<Transfers>().session() {
         return Ok(session);
     }
-    let session = core.dial_for_transfers().await?;
-    lock(&core.transfers.state).session = Some(Arc::clone(&session));
+    let session = dial_for_transfers(&core).await?;
+    lock(&core.state::<Transfers>().state).session = Some(Arc::clone(&session));
     let (kept, ending, running) = (Arc::clone(&session), Arc::clone(&session), core.tasks.subscribe());
     let task = async move {
         let _running = running;
         keep(&kept).await;
         kept.leave(&closed()).await;
     };
-    core.spawn(task, move || ending.core.transfers.forget(&ending));
+    core.spawn(task, move || ending.core.state::<Transfers>().forget(&ending));
     Ok(session)
 }
 
 /// Returns when the session or the client has ended, or no transfer needs the session any more.
 async fn keep(session: &Arc<Session>) {
-    let (core, transfers) = (&session.core, &session.core.transfers);
+    let (core, transfers) = (&session.core, session.core.state::<Transfers>());
     loop {
         let (idle, leaving) = (transfers.idle.notified(), session.leaving.happened());
         let expires = {
@@ -213,36 +232,25 @@ async fn keep(session: &Arc<Session>) {
     }
 }
 
-impl Core {
-    /// Makes a transfer an operation, which fails when the client is closed.
-    pub(super) async fn transfer<T>(
-        &self,
-        name: &'static str,
-        route: &str,
-        run: impl Future<Output = Result<T, Error>>,
-    ) -> Result<T, Error> {
-        self.operation(name, route, self.while_open(run)).await
-    }
+/// Makes a transfer an operation, which fails when the client is closed.
+pub(super) async fn run_transfer<T>(
+    core: &Core,
+    name: &'static str,
+    route: &str,
+    run: impl Future<Output = Result<T, Error>>,
+) -> Result<T, Error> {
+    core.operation(name, route, core.while_open(run)).await
+}
 
-    /// Waits for a result, unless the client is closed first. A client that drains lets it finish.
-    pub async fn while_open<T>(&self, run: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
-        tokio::select! {
-            biased;
-            reason = self.ended.wait() => Err(reason),
-            result = run => result,
-        }
-    }
-
-    /// Cancels a pipe that will not be read, so that its writer need not wait for the idle limit.
-    pub fn discard(self: &Arc<Self>, pipe: Attachment) {
-        let mut transfer = Transfer::begin(self);
-        transfer.unfinished = Some(pipe.id);
-        let task = async move {
-            let _ = transfer.core.while_open(transfer.session(transfer.deadline())).await;
-            drop(transfer);
-        };
-        self.spawn(task, || {});
-    }
+/// Cancels a pipe that will not be read, so that its writer need not wait for the idle limit.
+pub(crate) fn discard(core: &Arc<Core>, pipe: Attachment) {
+    let mut transfer = Transfer::begin(core);
+    transfer.unfinished = Some(pipe.id);
+    let task = async move {
+        let _ = transfer.core.while_open(transfer.session(transfer.deadline())).await;
+        drop(transfer);
+    };
+    core.spawn(task, || {});
 }
 
 /// Whether a request can be repeated in the next session, or after a delay.

@@ -3,11 +3,11 @@ use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 
 use super::codec::{Refusal, cut_text};
-use super::operation::Request;
+use super::operation::RecordCodec;
 use crate::generated::bounds::ERROR_MESSAGE_MAX;
 use crate::generated::errors::{Class, Code, MEANINGS, Outcome, Retry, domain_class};
-use crate::generated::lease::LeaseSubscribeRequest;
-use crate::generated::names::{LeaseLostReason, SubscriptionLostReason};
+use crate::generated::names::{LeaseLostReason, SubscriptionLostReason, operation};
+use crate::generated::registry::RECORDS;
 use crate::generated::session::CODED_STATUS;
 
 /// What a code or condition means.
@@ -222,6 +222,10 @@ pub(crate) fn failure(code: Code, text: impl Display) -> Error {
     Error::new(*meaning, text.to_string())
 }
 
+pub(crate) fn closed() -> Error {
+    failure(Code::ConnClosed, "the client was closed")
+}
+
 /// Makes `config.invalid` of what is wrong with an argument.
 pub(crate) fn invalid(problem: impl Display) -> Error {
     failure(Code::ConfigInvalid, problem)
@@ -267,7 +271,8 @@ pub(crate) fn refused(kind: u16, domain: &str, refusal: Refusal) -> Error {
         retry: Retry::Never,
         outcome: Some(if code.is_none() { Outcome::Rejected } else { Outcome::Unknown }),
     });
-    if kind == LeaseSubscribeRequest::TYPE && meaning.code == Code::LeaseBadRequest {
+    let subscribes = |record: &RecordCodec| record.kind == kind && record.name == operation::LEASE_SUBSCRIBE;
+    if meaning.code == Code::LeaseBadRequest && RECORDS.iter().any(subscribes) {
         // Of SUBSCRIBE, and of nothing else, it means that a registration cap is reached (errors.md section 3).
         meaning.class = Class::SubscriptionLimit;
     } else if meaning.class == Class::SubscriptionLost {

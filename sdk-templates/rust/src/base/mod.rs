@@ -5,7 +5,12 @@ pub(crate) mod clock;
 #[allow(dead_code, reason = "it reads and writes all that a specification can have")]
 pub(crate) mod codec;
 pub(crate) mod error;
+pub(crate) mod expiry;
 pub(crate) mod file;
 pub(crate) mod logging;
+#[cfg(feature = "test-util")]
+pub(crate) mod manual_clock;
+pub(crate) mod mutex;
 pub(crate) mod operation;
 pub(crate) mod pattern;
+pub(crate) mod telemetry;

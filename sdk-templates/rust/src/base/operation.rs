@@ -36,6 +36,7 @@ pub(crate) trait Request: Record {
 
 /// How a session treats a request.
 #[derive(Clone, Copy, Debug)]
+#[allow(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(crate) struct Traits {
     /// It has a window of its own, so that it waits behind no other request (W-57).
     pub priority: bool,

@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use super::engine::Open;
 use super::options::check_seconds;
 use crate::base::channel::Updates;
 use crate::base::error::{Error, invalid, violation};
 use crate::base::operation::Operation;
 use crate::base::pattern::{Grammar, parse_route, parse_selector};
-use crate::client::Open;
 
 /// Converts the arguments of an operation that has not begun, and names the operation in an error.
 pub(crate) fn checked<T>(

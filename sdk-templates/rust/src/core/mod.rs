@@ -3,11 +3,17 @@
 pub(crate) mod address;
 pub(crate) mod backpressure;
 pub(crate) mod dial;
+pub(crate) mod engine;
 #[allow(dead_code, reason = "the specification decides which conversions the generated methods need")]
 pub(crate) mod method;
 pub(crate) mod options;
 pub(crate) mod registration;
+pub(crate) mod service;
 pub(crate) mod session;
+pub(crate) mod session_heartbeat;
+pub(crate) mod session_io;
+pub(crate) mod session_requests;
+pub(crate) mod status;
 pub(crate) mod subscription;
 #[cfg(feature = "rustls")]
 pub(crate) mod tls;

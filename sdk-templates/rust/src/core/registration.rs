@@ -2,10 +2,14 @@ use std::any::Any;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
-use super::session::Session;
+use super::service::Then;
+use super::session::{Session, State, stale};
+use super::session_io::decode;
+use super::session_requests::{Follow, Kind};
 use crate::base::error::{Error, refused, subscription_lost, violation};
-use crate::base::operation::{Feed, Message};
+use crate::base::operation::{Feed, Message, Subscribe, Traits};
 use crate::generated::names::SubscriptionLostReason;
 use crate::generated::session::SubEnded;
 
@@ -26,9 +30,6 @@ pub(crate) trait Watcher: Send + Sync {
         false
     }
 }
-
-/// Something to do without the lock of the session, because it calls what others have written.
-pub(crate) type Then = Vec<Box<dyn FnOnce() + Send>>;
 
 struct Active {
     watcher: Arc<dyn Watcher>,
@@ -182,5 +183,86 @@ impl Registrations {
                 one.watcher.ended(subscription_lost(&selector, reason, 0, Some(cause.clone())));
             }
         }
+    }
+}
+
+impl Session {
+    /// Sends SUBSCRIBE, and returns when it has succeeded: from then on every change reaches the watcher, or the
+    /// registration ends (LI-07). Requests are executed in the order in which they are sent, so that what the broker
+    /// has in the end is decided by the last SUBSCRIBE or UNSUBSCRIBE of a selector.
+    pub async fn watch<R: Subscribe>(
+        self: &Arc<Self>,
+        request: &R,
+        watcher: Arc<dyn Watcher>,
+    ) -> Result<Watching, Error> {
+        let selector = request.subject();
+        let number = {
+            let mut state = self.lock();
+            if state.over.is_some() {
+                return Err(stale());
+            }
+            state.labels += 1;
+            let number = state.labels;
+            state.registrations.add(R::FEED, selector, number, watcher);
+            number
+        };
+        let watching = Watching { session: Arc::clone(self), selector: selector.to_owned(), number };
+        let follow = Follow::Watch(R::FEED, selector.to_owned(), number);
+        self.exchange_with(request, follow, Duration::ZERO).await?;
+        Ok(watching)
+    }
+
+    /// Takes a watcher out of its registration, which ends with the last one.
+    pub fn unwatch(&self, selector: &str, number: u64) {
+        let mut state = self.lock();
+        if let Some(unused) = state.registrations.remove(selector, number) {
+            self.unsubscribe(&mut state, unused, 0);
+        }
+    }
+
+    pub(super) fn unsubscribe(&self, state: &mut State, unused: Unused, attempt: u32) {
+        if let Ok(value) = (unused.feed.end)(&unused.selector, unused.id.unwrap_or_default()) {
+            // It ends with the session too.
+            let _ = self.begin(
+                state,
+                Kind { number: unused.feed.unsubscribe, traits: Traits::PLAIN },
+                &value,
+                Follow::Unwatch(unused, attempt),
+            );
+        }
+    }
+
+    /// Acts on a push of any domain. Each begins with the id of its registration.
+    pub(crate) fn pushed<M: Message, T: Any + Send>(
+        self: &Arc<Self>,
+        state: &mut State,
+        domain: u8,
+        value: &[u8],
+        read: impl FnOnce(M) -> Result<T, Error>,
+    ) -> Then {
+        let id = value.first_chunk().map(|bytes| u64::from_be_bytes(*bytes));
+        match decode(value).and_then(read) {
+            Ok(item) => state.registrations.pushed(domain, id.unwrap_or_default(), item, self),
+            Err(problem) => {
+                let (then, unused) = state.registrations.missed(domain, id, problem.text());
+                for one in unused {
+                    self.unsubscribe(state, one, 0);
+                }
+                then
+            }
+        }
+    }
+}
+
+/// A watcher in a registration. Dropping it takes the watcher out.
+pub(crate) struct Watching {
+    session: Arc<Session>,
+    selector: String,
+    number: u64,
+}
+
+impl Drop for Watching {
+    fn drop(&mut self) {
+        self.session.unwatch(&self.selector, self.number);
     }
 }

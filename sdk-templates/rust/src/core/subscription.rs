@@ -1,3 +1,5 @@
+//! Subscriptions that are restored after a reconnect, for every domain whose pushes are notices.
+
 use std::any::Any;
 use std::future::poll_fn;
 use std::pin::Pin;
@@ -8,27 +10,57 @@ use std::time::{Duration, SystemTime};
 use futures_core::Stream;
 use tokio::sync::oneshot;
 
-use super::method::decode_instant;
-use super::registration::Watcher;
-use super::session::{Session, Watching};
+use super::engine::{Core, Open};
+use super::options::{check_range, options};
+use super::registration::{Watcher, Watching};
+use super::session::Session;
 use crate::base::channel::{Queue, Updates};
 use crate::base::clock::Once;
 use crate::base::error::{Error, invalid, subscription_lost, violation};
 use crate::base::operation::Subscribe;
 use crate::base::pattern::{Grammar, parse_route};
-use crate::client::{Core, Open, event};
-use crate::generated::defaults::{GAP_BACKOFF, GAP_BACKOFF_RESET};
+use crate::base::telemetry::event;
+use crate::generated::defaults::{GAP_BACKOFF, GAP_BACKOFF_RESET, SUBSCRIPTION_BUFFER};
 use crate::generated::errors::{Class, Retry};
-use crate::generated::kv::KvNotify;
 use crate::generated::names::{SubscriptionLostReason as Reason, event as name};
-use crate::generated::notice::{NoticeLost, NoticeNotify, NoticeSubscribeRequest};
-use crate::generated::queue::QueueNotify;
-use crate::generated::routes;
-use crate::generated::schedule::{ScheduleDue, ScheduleNotify};
-use crate::generated::stream::StreamNotify;
-use crate::lease::client::SubscribeOptions;
-use crate::notice::publisher::NoticeClient;
-use crate::queue::client::QueueBacklog;
+
+/// Largest buffer of a subscription.
+const BUFFER_MAX: usize = 1 << 16;
+
+/// How to subscribe.
+#[derive(Clone, Debug)]
+pub struct SubscribeOptions {
+    buffer: usize,
+}
+
+impl Default for SubscribeOptions {
+    fn default() -> Self {
+        Self { buffer: SUBSCRIPTION_BUFFER as usize }
+    }
+}
+
+impl SubscribeOptions {
+    pub(crate) fn checked_buffer(&self) -> Result<usize, Error> {
+        check_range("buffer", self.buffer, 1, BUFFER_MAX)
+    }
+}
+
+options!(SubscribeOptions {
+    /// Items that are kept for the reader. More end a subscription of leases; one of notices drops the oldest.
+    buffer: usize,
+});
+
+/// The messages of a queue at one moment.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct QueueBacklog {
+    /// Those that can be received.
+    pub ready: u64,
+    /// Those whose delay is not over.
+    pub delayed: u64,
+    /// Those that were received, and are not completed.
+    pub reserved: u64,
+}
 
 /// What was published on a route, an occurrence of a schedule, or a hint of KV or of a queue.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -73,42 +105,11 @@ pub enum NoticeEvent {
     Gap(NoticeGap),
 }
 
-impl NoticeEvent {
-    fn routed(grammar: &Grammar, route: String, body: Vec<u8>, backlog: Option<QueueBacklog>) -> Result<Self, Error> {
+impl Notice {
+    /// Makes a notice of a push, whose route must be one of the domain.
+    pub(crate) fn routed(grammar: &Grammar, route: String, body: Vec<u8>) -> Result<Self, Error> {
         parse_route(grammar, &route).map_err(violation)?;
-        Ok(Self::Notice(Notice { route, body, backlog, due: None }))
-    }
-
-    pub(crate) fn read(push: NoticeNotify) -> Result<Self, Error> {
-        Self::routed(&routes::NOTICE, push.concrete_route, push.body, None)
-    }
-
-    pub(crate) fn kv_hint(push: KvNotify) -> Result<Self, Error> {
-        Self::routed(&routes::KV, push.concrete_route, Vec::new(), None)
-    }
-
-    pub(crate) fn queue_hint(push: QueueNotify) -> Result<Self, Error> {
-        let backlog = QueueBacklog { ready: push.ready, delayed: push.delayed, reserved: push.inflight };
-        Self::routed(&routes::QUEUE, push.concrete_route, Vec::new(), Some(backlog))
-    }
-
-    pub(crate) fn stream_hint(push: StreamNotify) -> Result<Self, Error> {
-        Self::routed(&routes::STREAM, push.concrete_route, Vec::new(), None)
-    }
-
-    pub(crate) fn occurrence(push: ScheduleNotify) -> Result<Self, Error> {
-        Self::routed(&routes::SCHEDULE, push.concrete_route, push.payload, None)
-    }
-
-    pub(crate) fn due(push: ScheduleDue) -> Result<Self, Error> {
-        parse_route(&routes::SCHEDULE, &push.concrete_route).map_err(violation)?;
-        let due = Some(decode_instant(push.due_at));
-        Ok(Self::Notice(Notice { route: push.concrete_route, body: push.payload, backlog: None, due }))
-    }
-
-    /// What the broker has dropped (N-16).
-    pub(crate) fn lost(message: &NoticeLost) -> Self {
-        Self::Gap(NoticeGap { reason: Reason::Overflow, lost: message.count })
+        Ok(Self { route, body, backlog: None, due: None })
     }
 }
 
@@ -143,24 +144,6 @@ impl Stream for NoticeSubscription {
             event(name::SUBSCRIPTION_LOST, &self.pattern, gap.lost, Some(&lost));
         }
         Poll::Ready(item)
-    }
-}
-
-impl NoticeClient {
-    /// Returns the notices whose routes match a pattern such as `notice://acme/builds/**`, from now on.
-    ///
-    /// When the reader is too slow the oldest notices are dropped. After a reconnect the subscription comes back by
-    /// itself. Both leave a gap. What the broker drops for a slow connection is a gap too.
-    ///
-    /// # Errors
-    ///
-    /// `config.invalid` for a bad pattern or option, or what the request has failed with.
-    pub async fn subscribe(
-        &self,
-        pattern: impl AsRef<str>,
-        options: SubscribeOptions,
-    ) -> Result<NoticeSubscription, Error> {
-        subscribe(&self.0, NoticeSubscribeRequest { pattern: pattern.as_ref().to_owned() }, Some(options)).await
     }
 }
 

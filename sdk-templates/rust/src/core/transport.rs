@@ -71,8 +71,8 @@ impl<'a> Dialer<'a> {
     /// Connects to one of the resolved IP addresses, or without one to the Unix socket.
     pub async fn dial(&self, ip: Option<SocketAddr>) -> Result<(Incoming, Outgoing), Error> {
         #[cfg(feature = "test-util")]
-        if let Some((broker, direct)) = &self.options.broker {
-            let stream = broker.open(*direct).await.ok_or_else(|| refused("the connection was refused"))?;
+        if let Some(open) = &self.options.broker {
+            let stream = open().await.ok_or_else(|| refused("the connection was refused"))?;
             return Ok(framed(Box::new(stream), self.options));
         }
         let io = match ip {

@@ -1,12 +1,15 @@
 //! Acknowledgement levels, and the wait for one.
 
-use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use crate::base::error::{Error, failure};
+use crate::base::mutex::lock;
 use crate::base::operation::{Request, words};
-use crate::client::{Client, lock};
+use crate::core::engine::Core;
+use crate::core::service::Service;
+use crate::core::session::Session;
 use crate::generated::commit::{CommitApplyRequest, CommitLevel, CommitSyncRequest};
 use crate::generated::defaults::{RETRY_ATTEMPTS, RETRY_BACKOFF};
 use crate::generated::errors::{Code, Outcome, Retry};
@@ -40,14 +43,6 @@ impl Level {
     }
 }
 
-/// Whether the success of a request is a write that a sync covers.
-pub(crate) fn is_durable_write(kind: u16) -> bool {
-    let queue = [QueueEnqueueRequest::TYPE, QueueEnqueueBatchRequest::TYPE];
-    let kv = [KvCommitRequest::TYPE, KvWriteRequest::TYPE];
-    let stream = [StreamCommitRequest::TYPE, StreamAppendBatchRequest::TYPE];
-    queue.contains(&kind) || kv.contains(&kind) || stream.contains(&kind) || kind == CommitApplyRequest::TYPE
-}
-
 /// Counts the writes of a client, because a broker cannot vouch for those that an earlier lifetime has answered.
 #[derive(Default)]
 pub(crate) struct Coverage {
@@ -63,17 +58,34 @@ struct Synced {
     lost: bool,
 }
 
-impl Coverage {
-    pub fn count_write(&self) {
+impl Service for Coverage {
+    /// The writes that a sync covers.
+    fn requests(&self) -> &'static [u16] {
+        &[
+            QueueEnqueueRequest::TYPE,
+            QueueEnqueueBatchRequest::TYPE,
+            KvCommitRequest::TYPE,
+            KvWriteRequest::TYPE,
+            StreamCommitRequest::TYPE,
+            StreamAppendBatchRequest::TYPE,
+            CommitApplyRequest::TYPE,
+        ]
+    }
+
+    fn succeeded(&self) {
         self.written.fetch_add(1, Ordering::Relaxed);
     }
 
-    pub fn lifetime_ended(&self) {
-        let (mut synced, written) = (lock(&self.synced), self.written.load(Ordering::Relaxed));
-        synced.lost |= synced.covered < written;
-        synced.covered = written;
+    fn opened(&self, _: &Session, restarted: bool) {
+        if restarted {
+            let (mut synced, written) = (lock(&self.synced), self.written.load(Ordering::Relaxed));
+            synced.lost |= synced.covered < written;
+            synced.covered = written;
+        }
     }
+}
 
+impl Coverage {
     /// Notes that a sync has covered so many writes. It fails, once, if earlier ones may be lost.
     fn cover(&self, written: u64) -> Result<(), Error> {
         let mut synced = lock(&self.synced);
@@ -86,29 +98,21 @@ impl Coverage {
     }
 }
 
-impl Client {
-    /// Returns when every write that has succeeded on this client, buffered ones included, has reached a level. Use
-    /// [`Outbox::wait`](crate::Outbox::wait) for the messages of an outbox.
-    ///
-    /// # Errors
-    ///
-    /// `commit.level_unreachable` for `Stored` with memory storage and for `Replicated` without a cluster. `conn.lost`
-    /// with the outcome unknown, once, if the broker has restarted since a write that no sync covered.
-    pub async fn sync(&self, level: Level) -> Result<(), Error> {
-        let core = self.core();
-        let run = async {
-            let written = core.coverage.written.load(Ordering::Relaxed);
-            let mut attempt = 1;
-            // SYNC changes nothing, so it is retried like a read.
-            while let Err(error) = core.exchange_as(operation::SYNC, &level.request(), Duration::ZERO).await {
-                if attempt == RETRY_ATTEMPTS || !matches!(error.retry(), Retry::Backoff | Retry::Reconnect) {
-                    return Err(error);
-                }
-                core.clock().sleep(core.delay(RETRY_BACKOFF, attempt - 1)).await;
-                attempt += 1;
+/// Waits until the writes of a client have reached a level.
+pub(crate) async fn sync(core: &Arc<Core>, level: Level) -> Result<(), Error> {
+    let coverage = core.state::<Coverage>();
+    let run = async {
+        let written = coverage.written.load(Ordering::Relaxed);
+        let mut attempt = 1;
+        // SYNC changes nothing, so it is retried like a read.
+        while let Err(error) = core.exchange_as(operation::SYNC, &level.request(), Duration::ZERO).await {
+            if attempt == RETRY_ATTEMPTS || !matches!(error.retry(), Retry::Backoff | Retry::Reconnect) {
+                return Err(error);
             }
-            if level == Level::Accepted { Ok(()) } else { core.coverage.cover(written) }
-        };
-        core.operation(operation::SYNC, "", Box::pin(run)).await
-    }
+            core.clock().sleep(core.delay(RETRY_BACKOFF, attempt - 1)).await;
+            attempt += 1;
+        }
+        if level == Level::Accepted { Ok(()) } else { coverage.cover(written) }
+    };
+    core.operation(operation::SYNC, "", Box::pin(run)).await
 }

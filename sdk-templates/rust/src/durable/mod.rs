@@ -2,5 +2,6 @@
 
 pub(crate) mod levels;
 pub(crate) mod propagation;
+pub(crate) mod sending;
 pub(crate) mod transaction;
 pub(crate) mod writing;

@@ -9,11 +9,12 @@ use crate::base::operation::Request;
 use crate::core::method::{checked, decode_instant, unless_zero, whole_millis};
 use crate::core::options::{check_range, options};
 use crate::durable::transaction::WriteOptions;
+use crate::durable::writing::{until_accepted, write_once, writer_wait};
 use crate::generated::bounds::{KV_KEY_BYTES_MAX, KV_TTL_MS_MAX, KV_VALUE_BYTES_MAX};
 use crate::generated::kv::{KvPutRequest, KvReadRequest, KvVerb, KvWriteRequest};
 use crate::generated::names::operation;
 use crate::transfer::attachment::Attachment;
-use crate::transfer::bodies::{Files, attached};
+use crate::transfer::bodies::{Files, attached, move_out, store_bodies, whole_body};
 
 /// A value with its version and expiry.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -91,7 +92,7 @@ impl KvClient {
         let expires_at = reply.expires_at.and_then(unless_zero).map(decode_instant);
         let Some(row) = reply.row else { return Ok(None) };
         let files = Files::of(reply.files.as_ref(), 0);
-        let value = self.0.core().body(&request.route, row.value, files).await?;
+        let value = whole_body(self.0.core(), &request.route, row.value, files).await?;
         Ok(Some(KvEntry { value, version: row.version, expires_at, attachment: files.attachment }))
     }
 
@@ -197,17 +198,18 @@ impl KvClient {
                 value: value.to_vec(),
                 verb,
                 sync: !options.buffered,
-                wait: core.writer_wait(),
+                wait: writer_wait(core),
                 ttl: encode_ttl(options.ttl)?,
                 if_version: options.if_version,
                 files: attached(options.attachment),
             };
-            let large = core.move_out(&mut request)?;
+            let large = move_out(core, &mut request)?;
             check_sizes(route, key, &request.value)?;
-            core.store(&mut request, &large).await?;
+            store_bodies(core, &mut request, &large).await?;
             drop(large);
             let request = &request;
-            let reply = core.until_accepted(route, |session| async move { session.write_once(request).await }).await?;
+            let reply =
+                until_accepted(core, route, |session| async move { write_once(&session, request).await }).await?;
             Ok(reply.version)
         };
         core.operation(name, route, Box::pin(run)).await // keeps futures of callers small

@@ -4,14 +4,22 @@ use std::time::Duration;
 
 use tokio::sync::OwnedMutexGuard;
 
-use super::handle::{Extend, Held, expiry};
+use super::handle::{Extend, Held};
+use super::service::Leases;
+use crate::base::codec::Record;
 use crate::base::error::{Error, failure, lease_lost};
-use crate::client::{Core, event};
-use crate::core::session::{Follow, Session};
+use crate::base::expiry::expiry;
+use crate::base::telemetry::event;
+use crate::core::engine::Core;
+use crate::core::service::Then;
+use crate::core::session::{Session, State};
+use crate::core::session_requests::{Follow, Stages};
 use crate::generated::bounds::LEASE_WAIT_SECS_MAX;
 use crate::generated::defaults::{RELEASE_TIMEOUT, RETRY_BACKOFF};
 use crate::generated::errors::{Code, Retry};
-use crate::generated::lease::{LeaseAcquireRequest, LeaseGrantKind, LeaseReleaseRequest, LeaseRenewRequest};
+use crate::generated::lease::{
+    LeaseAcquireReply, LeaseAcquireRequest, LeaseGrantKind, LeaseReleaseRequest, LeaseRenewRequest,
+};
 use crate::generated::names::{LeaseLostReason, event as name, operation};
 
 /// A route and the owner that holds it, which it does once in a client (L-99).
@@ -48,7 +56,7 @@ impl Turn {
     /// Takes a key, or waits until it is free in this client, first in first out.
     pub async fn take(core: &Arc<Core>, key: &Key, wait: Duration) -> Result<Self, Error> {
         let line = {
-            let mut lines = core.lines.lock().expect("nobody panics with the lock");
+            let mut lines = core.state::<Leases>().lines.lock().expect("nobody panics with the lock");
             let line = Arc::clone(lines.entry(key.clone()).or_default());
             // Beside this one the table has one, and who holds the key.
             if Arc::strong_count(&line) >= core.options.queue.saturating_add(3) {
@@ -74,11 +82,35 @@ impl Turn {
 
 impl Drop for Turn {
     fn drop(&mut self) {
-        let mut lines = self.core.lines.lock().expect("nobody panics with the lock");
+        let mut lines = self.core.state::<Leases>().lines.lock().expect("nobody panics with the lock");
         self.guard = None;
         if lines.get(&self.key).is_some_and(|line| Arc::strong_count(line) == 1) {
             lines.remove(&self.key);
         }
+    }
+}
+
+/// One ACQUIRE, whose first reply may say that it waits in line.
+struct Acquire {
+    key: Key,
+    in_line: AtomicBool,
+}
+
+impl Stages for Acquire {
+    fn announces(&self, value: &[u8]) -> bool {
+        let queued = LeaseAcquireReply::decode(value)
+            .is_ok_and(|reply| matches!(reply.kind, LeaseGrantKind::Queued | LeaseGrantKind::AlreadyQueued));
+        self.in_line.fetch_or(queued, Ordering::Relaxed);
+        queued
+    }
+
+    /// Releases what was granted to a caller that has given up (L-73).
+    fn unwanted(&self, session: &Session, state: &mut State, value: &[u8]) -> Then {
+        let Ok(LeaseAcquireReply { fencing_token, .. }) = Record::decode(value) else { return Vec::new() };
+        // Without a session there is no lease either.
+        session.post_locked(state, &self.key.release(fencing_token), Follow::Plain);
+        let route = self.key.route.clone();
+        vec![Box::new(move || event(name::LEASE_LATE_GRANT, &route, 0, None))]
     }
 }
 
@@ -109,16 +141,16 @@ pub(crate) async fn grant(core: &Arc<Core>, terms: Terms, turn: Turn) -> Result<
         left = left.min(wait.saturating_sub(Duration::from_secs(clock.now().saturating_sub(*began).as_secs())));
         let step = left.min(Duration::from_secs(LEASE_WAIT_SECS_MAX));
         let mut sent = clock.now();
-        let in_line = Arc::new(AtomicBool::new(false));
+        let acquire = Arc::new(Acquire { key: key.clone(), in_line: AtomicBool::new(false) });
         let request = LeaseAcquireRequest {
             route: key.route.clone(),
             owner_id: key.owner.clone(),
             ttl: ttl.as_secs(),
             wait: Some(u32::try_from(step.as_secs()).unwrap_or(u32::MAX)),
         };
-        let follow = Follow::Acquire(key.clone(), Arc::clone(&in_line));
+        let follow = Follow::Staged(acquire.clone());
         let reply = session.exchange_with(&request, follow, step).await;
-        let queued = in_line.load(Ordering::Relaxed);
+        let queued = acquire.in_line.load(Ordering::Relaxed);
         let reply = match reply {
             Ok(reply) => reply,
             Err(error) if error.is_unsent() => continue, // another session can have it

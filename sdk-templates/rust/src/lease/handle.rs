@@ -7,27 +7,17 @@ use std::time::Duration;
 use tokio::sync::{Notify, mpsc, oneshot};
 
 use super::acquire::{Key, Terms, Turn, lost_by, release, renew};
+use super::service::{drop_lease, hold};
 use crate::base::clock::Once;
 use crate::base::error::{Error, failure, lease_lost};
-use crate::client::{Open, event};
+use crate::base::expiry::{expiry, margin};
+use crate::base::telemetry::event;
+use crate::core::engine::Open;
 use crate::core::options::check_ttl;
 use crate::core::session::Session;
-use crate::generated::defaults::{
-    LOST_MARGIN_FRACTION, LOST_MARGIN_MAX, LOST_MARGIN_MIN, RENEW_FRACTION, RENEW_JITTER, RETRY_BACKOFF,
-};
+use crate::generated::defaults::{RENEW_FRACTION, RENEW_JITTER, RETRY_BACKOFF};
 use crate::generated::errors::{Code, Outcome};
 use crate::generated::names::{LeaseLostReason, LeaseState, event as name, operation};
-
-/// When a lease counts as expired that was granted or renewed by a request of that instant: earlier than the broker
-/// does (L-95).
-pub(crate) fn expiry(sent: Duration, ttl: Duration) -> Duration {
-    sent + ttl.saturating_sub(margin(ttl))
-}
-
-/// How much earlier that is.
-fn margin(ttl: Duration) -> Duration {
-    (ttl / LOST_MARGIN_FRACTION).clamp(LOST_MARGIN_MIN, LOST_MARGIN_MAX)
-}
 
 struct Times {
     token: u64,
@@ -78,7 +68,7 @@ impl Held {
             freed: Once::new(),
         });
         held.renewed(sent, ttl, token);
-        if !session.hold(&held) {
+        if !hold(session, &held) {
             let reason = session.ended.get();
             held.lose(LeaseLostReason::Disconnected, reason);
         }
@@ -126,7 +116,7 @@ impl Held {
                 release(&self.session, &self.key, token).await
             }
         };
-        self.session.drop_lease(&self);
+        drop_lease(&self.session, &self);
         drop(turn); // behind the release, so that the broker hears of both in that order
         self.freed.set(result);
     }

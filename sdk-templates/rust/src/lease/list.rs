@@ -8,9 +8,10 @@ use std::time::{Duration, SystemTime};
 use futures_core::Stream;
 use tokio::sync::OwnedSemaphorePermit;
 
+use super::service::Leases;
 use crate::base::error::{Error, violation};
 use crate::base::pattern::parse_route;
-use crate::client::{Core, Open};
+use crate::core::engine::{Core, Open};
 use crate::core::options::{check_range, options};
 use crate::core::session::Session;
 use crate::generated::bounds::{LEASE_LIST_PAGE_MAX, LEASE_TTL_SECS_MAX};
@@ -193,7 +194,7 @@ impl Listing {
             // The broker keeps few snapshots for a session. A program may list inside a loop over a listing, and would
             // wait for its own place (OB-29).
             if self.place.is_none() && self.session.is_some() {
-                self.place = Arc::clone(&core.listings).acquire_owned().await.ok();
+                self.place = Arc::clone(&core.state::<Leases>().listings).acquire_owned().await.ok();
             }
             let (selector, cursor) = (self.selector.clone(), self.after.clone());
             let request = LeaseListRequest { selector, cursor, limit };

@@ -1,3 +1,4 @@
 //! Notices.
 
+pub(crate) mod client;
 pub(crate) mod publisher;

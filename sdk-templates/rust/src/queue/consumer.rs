@@ -11,9 +11,8 @@ use super::outcomes::Outcome;
 use super::receive::Taker;
 use super::watchdog::Stalls;
 use crate::base::clock::Once;
-use crate::base::error::Error;
+use crate::base::error::{Error, closed};
 use crate::base::logging::Log;
-use crate::client::closed;
 use crate::core::options::{Failure, check_range, options};
 use crate::core::session::Work;
 use crate::generated::bounds::QUEUE_BATCH_MAX;
@@ -146,7 +145,7 @@ impl QueueClient {
             selector: selector.as_ref().to_owned(),
             options,
             events: sender,
-            log: Log::new(core),
+            log: Log::new(core.clock(), &core.owner),
             stalls: Stalls::default(),
             stopped: Once::new(),
             closed: Once::new(),
@@ -159,7 +158,7 @@ impl QueueClient {
             let request = consumer.request((concurrency + prefetch) as usize, 0);
             loop {
                 let session = core.ready(0, Duration::ZERO).await?;
-                let busy = session.busy(Work::Delivery);
+                let busy = session.busy(Work::Handover);
                 match take(&session, &request).await {
                     Err(error) if error.is_unsent() => {}
                     taken => return Ok::<_, Error>((busy, taken?)),

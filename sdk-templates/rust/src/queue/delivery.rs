@@ -18,6 +18,7 @@ use crate::generated::queue::{
 };
 use crate::transfer::attachment::Attachment;
 use crate::transfer::bodies::Files;
+use crate::transfer::download::fetch_body;
 use crate::transfer::link::Medium;
 
 /// A reserved message that the program has not seen yet.
@@ -192,7 +193,7 @@ impl Unseen<'_> {
             let (delivery, files) = &mut self.deliveries[index];
             let Some(body) = files.body.take() else { continue };
             let route = route(self.selector, delivery).to_owned();
-            match self.session.core.fetch(&route, body, Medium::File).await {
+            match fetch_body(&self.session.core, &route, body, Medium::File).await {
                 Ok(body) => delivery.body = Some(body),
                 Err(error) if error.code() == Code::ConnClosed => return Err(error),
                 Err(error) => {

@@ -13,4 +13,5 @@ pub(crate) mod receive;
 pub(crate) mod renewal;
 pub(crate) mod reporter;
 pub(crate) mod send;
+pub(crate) mod service;
 pub(crate) mod watchdog;

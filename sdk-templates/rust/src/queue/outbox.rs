@@ -13,17 +13,21 @@ use super::outbox_batches::{Ledger, Message};
 use crate::base::codec::Record;
 use crate::base::error::{Error, failure, invalid};
 use crate::base::logging::{ABANDONED, Log};
+use crate::base::mutex::lock;
 use crate::base::operation::{Request, words};
-use crate::client::{Core, Open, lock};
+use crate::core::engine::{Core, Open};
 use crate::core::method::checked;
 use crate::core::options::options;
+use crate::core::service::Service;
 use crate::durable::levels::Level;
+use crate::durable::propagation::inject;
 use crate::generated::defaults::{OUTBOX_BYTES, OUTBOX_MESSAGES};
 use crate::generated::errors::{Code, Outcome};
 use crate::generated::methods::{QueueEntry, encode_queue_entry};
 use crate::generated::names::operation;
 use crate::generated::queue::QueueEnqueueBatchRequest;
 use crate::generated::session::capability;
+use crate::transfer::bodies::move_out;
 
 words! {
     /// What [`Outbox::put`] does when the outbox is full. `Block` waits for room, `Fail` returns `request.overload`,
@@ -105,6 +109,8 @@ pub(crate) struct Outboxes {
     pub(super) emptied: Notify,
 }
 
+impl Service for Outboxes {}
+
 impl Outboxes {
     /// Waits until no outbox holds a message.
     pub async fn empty(&self) {
@@ -162,7 +168,7 @@ impl QueueClient {
                 options,
                 overhead: outbox_batches::request(route, 0, 0, Vec::new()).encode().map_err(invalid)?.len(),
                 ledger: Mutex::new(ledger),
-                log: Log::new(self.0.core()),
+                log: Log::new(self.0.core().clock(), &self.0.core().owner),
                 changed: Notify::new(),
             };
             Ok(Outbox { shared: Arc::new(shared), _client: Arc::clone(&self.0) })
@@ -243,8 +249,8 @@ impl Shared {
         }
         let body = entry.body.len();
         let mut alone = outbox_batches::request(&self.route, 0, 0, vec![encode_queue_entry(entry)?]);
-        let large = self.core.move_out(&mut alone)?;
-        if let Some(traced) = self.core.inject(&alone)
+        let large = move_out(&self.core, &mut alone)?;
+        if let Some(traced) = inject(&self.core, &alone)
             && traced.encode().is_ok_and(|value| self.core.can_send(value.len(), traced.needs()))
         {
             alone = traced;
@@ -252,8 +258,7 @@ impl Shared {
         let headers = alone.entries[0].headers.iter().flatten();
         let bytes = body + headers.map(|header| header.key.len() + header.value.len()).sum::<usize>();
         let size = alone.encode().map_err(invalid)?.len();
-        let latest = lock(&self.core.latest).clone();
-        if let Some(session) = latest {
+        if let Some(session) = self.core.latest() {
             session.require(capability::LEVELS | capability::JOBS)?;
             if size > session.value_max() {
                 return Err(invalid(format!("a message of {size} bytes does not fit the broker's frame_recv_max")));
@@ -278,7 +283,7 @@ impl Shared {
             OutboxFull::Fail => Some(Err(failure(Code::RequestOverload, "the outbox is full"))),
             OutboxFull::Drop => {
                 ledger.counts.dropped += 1;
-                self.core.outboxes.dropped.fetch_add(1, Ordering::Relaxed);
+                self.core.state::<Outboxes>().dropped.fetch_add(1, Ordering::Relaxed);
                 Some(Ok(0))
             }
         }
@@ -312,8 +317,8 @@ impl Shared {
 
     /// Reports messages that the ledger has abandoned.
     pub(super) fn abandoned(&self, unknown: u64, unsent: u64, cause: &Error) {
-        self.core.outboxes.unknown.fetch_add(unknown, Ordering::Relaxed);
-        self.core.outboxes.unsent.fetch_add(unsent, Ordering::Relaxed);
+        self.core.state::<Outboxes>().unknown.fetch_add(unknown, Ordering::Relaxed);
+        self.core.state::<Outboxes>().unsent.fetch_add(unsent, Ordering::Relaxed);
         if unknown + unsent > 0 {
             self.log.always(ABANDONED.of(&self.route).count(unknown + unsent).error(cause));
         }

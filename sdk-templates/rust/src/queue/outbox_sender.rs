@@ -5,25 +5,27 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use super::outbox::{OutboxInDoubt, Shared};
+use super::outbox::{OutboxInDoubt, Outboxes, Shared};
 use super::outbox_batches::Large;
-use crate::base::error::{Error, failure};
+use crate::base::error::{Error, closed, failure};
 use crate::base::logging::{REQUEST_FAILED, RESENT};
+use crate::base::mutex::lock;
 use crate::base::operation::{Operation, Request};
-use crate::client::{closed, lock};
-use crate::core::session::{Follow, Session};
+use crate::core::session::Session;
+use crate::core::session_requests::Follow;
 use crate::durable::levels::Level;
 use crate::generated::bounds::QUEUE_KEY_MS;
 use crate::generated::defaults::RETRY_BACKOFF;
 use crate::generated::errors::{Code, Outcome};
 use crate::generated::queue::QueueEnqueueBatchRequest;
+use crate::transfer::bodies::store_bodies;
 
 /// How long the broker surely remembers a key, allowing for the time that a request takes to reach it.
 const KEY_TRUSTED: Duration = Duration::from_millis(QUEUE_KEY_MS - 10_000);
 
 impl Shared {
     pub(super) fn start(self: &Arc<Self>) {
-        self.core.outboxes.sending.fetch_add(1, Ordering::Relaxed);
+        self.core.state::<Outboxes>().sending.fetch_add(1, Ordering::Relaxed);
         let (shared, ending, running) = (Arc::clone(self), Arc::clone(self), self.core.tasks.subscribe());
         let emptied = Arc::new(AtomicBool::new(false));
         let was_emptied = Arc::clone(&emptied);
@@ -40,8 +42,8 @@ impl Shared {
             if !was_emptied.load(Ordering::Relaxed) {
                 ending.end(closed());
             }
-            ending.core.outboxes.sending.fetch_sub(1, Ordering::Release);
-            ending.core.outboxes.emptied.notify_waiters();
+            ending.core.state::<Outboxes>().sending.fetch_sub(1, Ordering::Release);
+            ending.core.state::<Outboxes>().emptied.notify_waiters();
         });
     }
 
@@ -138,7 +140,7 @@ impl Shared {
         session.require(request.needs())?;
         if let Some((bodies, files)) = large {
             request.files = files;
-            self.core.store(&mut request, &bodies).await?;
+            store_bodies(&self.core, &mut request, &bodies).await?;
         }
         let now = self.core.clock().now();
         let before = {
@@ -163,7 +165,8 @@ impl Shared {
 }
 
 async fn exchange<R: Operation>(session: &Arc<Session>, request: &R) -> Result<R::Reply, Error> {
-    session.start(request, Follow::Outbox)?.reply::<R>(Duration::ZERO).await
+    // An outbox knows the level of its own messages, so the client's sync does not count them.
+    session.start(request, Follow::Background)?.reply::<R>(Duration::ZERO).await
 }
 
 fn is_transient(session: &Session, error: &Error) -> bool {

@@ -13,11 +13,12 @@ use super::message::{Reservation, SETTLE_BYTES, SETTLEMENT_BYTES, Verdict, reser
 use crate::base::error::{Error, failure};
 use crate::base::logging::{Log, REQUEST_FAILED};
 use crate::base::operation::Request;
-use crate::client::Core;
-use crate::core::session::{Follow, Session};
+use crate::core::engine::Core;
+use crate::core::session::Session;
+use crate::core::session_requests::Follow;
 use crate::generated::bounds::QUEUE_BATCH_MAX;
 use crate::generated::defaults::RETRY_BACKOFF;
-use crate::generated::errors::Code;
+use crate::generated::errors::{self, Code};
 use crate::generated::names::operation;
 use crate::generated::queue::{QueueSettleReply, QueueSettleRequest, QueueSettlement};
 
@@ -79,7 +80,8 @@ impl Batch {
 
     /// Writes the request before it returns, so that a later TAKE cannot overtake it.
     fn send(&mut self, session: &Arc<Session>) {
-        let started = session.require(self.request.needs()).and_then(|()| session.start(&self.request, Follow::Settle));
+        // Nothing holds a SETTLE back, so that the next TAKE cannot overtake it. The consumer limits them.
+        let started = session.require(self.request.needs()).and_then(|()| session.start(&self.request, Follow::Urgent));
         self.sends = self.sends.saturating_add(started.is_ok().into());
         let (core, route) = (Arc::clone(&session.core), self.request.route.clone());
         let reply = async { started?.reply::<QueueSettleRequest>(Duration::ZERO).await };
@@ -97,7 +99,7 @@ impl Batch {
 
     fn fail(&mut self, log: &Log, error: Error) {
         let error = error.named(operation::QUEUE_SETTLE, &self.request.route);
-        let error = if self.sends > 1 { error.but(crate::Outcome::Unknown) } else { error };
+        let error = if self.sends > 1 { error.but(errors::Outcome::Unknown) } else { error };
         log.limited(REQUEST_FAILED.of(&self.request.route).error(&error));
         for (_, answer) in self.answers.drain(..) {
             let _ = answer.send(Err(error.clone()));
@@ -106,7 +108,7 @@ impl Batch {
 
     /// Ends a batch that has no answer.
     fn give_up(&mut self, log: &Log, error: Error) {
-        self.fail(log, error.but(if self.sends == 0 { crate::Outcome::Rejected } else { crate::Outcome::Unknown }));
+        self.fail(log, error.but(if self.sends == 0 { errors::Outcome::Rejected } else { errors::Outcome::Unknown }));
     }
 }
 

@@ -4,15 +4,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::base::error::{Error, invalid};
-use crate::client::Core;
-use crate::core::session::{Follow, Pending};
+use crate::core::engine::Core;
+use crate::core::session_requests::{Follow, Pending};
+use crate::durable::propagation::Carrier;
+use crate::durable::sending::prepare;
 use crate::generated::defaults::QUEUE_KEYED_RESEND;
 use crate::generated::errors::{Code, Outcome};
 use crate::generated::queue::{QueueEnqueueBatchRequest, QueueEnqueueRequest};
+use crate::transfer::bodies::move_out;
 use crate::transfer::packing::{Packable, Prepared};
 
 /// The request of `send` or `send_many`.
-pub(crate) trait Enqueue: Packable {
+pub(crate) trait Enqueue: Packable + Carrier {
     fn has_key(&self) -> bool;
 }
 
@@ -32,67 +35,65 @@ fn is_lost(error: &Error) -> bool {
     matches!(error.code(), Code::ConnLost | Code::ConnGoaway)
 }
 
-impl Core {
-    /// As [`ask`](Self::ask), with the headers of the `inject` hook, and after uploading whatever exceeds a record.
-    pub async fn ask_traced<R: Enqueue>(self: &Arc<Self>, mut request: R) -> Result<R::Reply, Error> {
-        let route = request.subject().to_owned();
-        self.operation(R::NAME, &route, async {
-            R::check(&route).map_err(invalid)?;
-            let large = self.move_out(&mut request)?;
-            let prepared = self.prepare(request, large).await?;
-            let began = prepared.request.has_key().then(|| self.clock().now());
-            loop {
-                let pending = self.submit(&prepared).await?;
-                let keyed = began.map(|began| (began, self.clock().now()));
-                match (pending.reply::<R>(Duration::ZERO).await, keyed) {
-                    (Err(error), _) if error.is_unsent() => {}
-                    (Err(error), Some((began, written))) if is_lost(&error) => {
-                        let resent = Box::pin(self.resend(&prepared, began, written)).await;
-                        return resent.unwrap_or(Err(error)).map_err(|error| error.but(Outcome::Unknown));
-                    }
-                    (result, _) => return result,
-                }
-            }
-        })
-        .await
-    }
-
-    /// Starts a request in the current or the next session.
-    async fn submit<R: Enqueue>(self: &Arc<Self>, prepared: &Prepared<R>) -> Result<Pending, Error> {
+/// As [`Core::ask`], with the headers of the `inject` hook, and after uploading whatever exceeds a record.
+pub(crate) async fn ask_traced<R: Enqueue>(core: &Arc<Core>, mut request: R) -> Result<R::Reply, Error> {
+    let route = request.subject().to_owned();
+    core.operation(R::NAME, &route, async {
+        R::check(&route).map_err(invalid)?;
+        let large = move_out(core, &mut request)?;
+        let prepared = prepare(core, request, large).await?;
+        let began = prepared.request.has_key().then(|| core.clock().now());
         loop {
-            let session = self.ready(prepared.size, Duration::ZERO).await?;
-            session.require(prepared.needs())?;
-            match session.submit(&prepared.request, Follow::Plain).await {
-                Err(error) if error.is_unsent() => {}
-                result => return result,
+            let pending = submit(core, &prepared).await?;
+            let keyed = began.map(|began| (began, core.clock().now()));
+            match (pending.reply::<R>(Duration::ZERO).await, keyed) {
+                (Err(error), _) if error.is_unsent() => {}
+                (Err(error), Some((began, written))) if is_lost(&error) => {
+                    let resent = Box::pin(resend(core, &prepared, began, written)).await;
+                    return resent.unwrap_or(Err(error)).map_err(|error| error.but(Outcome::Unknown));
+                }
+                (result, _) => return result,
             }
         }
-    }
+    })
+    .await
+}
 
-    /// Resends a request that may be stored, for as long as the broker surely remembers its key. It was first written
-    /// no earlier than `written`. None: that time or the request timeout is over.
-    async fn resend<R: Enqueue>(
-        self: &Arc<Self>,
-        prepared: &Prepared<R>,
-        began: Duration,
-        written: Duration,
-    ) -> Option<Result<R::Reply, Error>> {
-        let (clock, times_out) = (self.clock(), began.saturating_add(self.options.request_timeout));
-        loop {
-            let write = async {
-                let pending = self.submit(prepared).await?;
-                pending.sent().await.map(|()| pending)
-            };
-            let pending = tokio::select! {
-                biased;
-                () = clock.sleep_until(times_out.min(written + QUEUE_KEYED_RESEND)) => return None,
-                pending = write => pending,
-            };
-            let reply = async { pending?.reply::<R>(Duration::ZERO).await };
-            match clock.at_most(times_out.saturating_sub(clock.now()), reply).await? {
-                Err(error) if error.is_unsent() || is_lost(&error) => {}
-                result => return Some(result),
-            }
+/// Starts a request in the current or the next session.
+async fn submit<R: Enqueue>(core: &Arc<Core>, prepared: &Prepared<R>) -> Result<Pending, Error> {
+    loop {
+        let session = core.ready(prepared.size, Duration::ZERO).await?;
+        session.require(prepared.needs())?;
+        match session.submit(&prepared.request, Follow::Plain).await {
+            Err(error) if error.is_unsent() => {}
+            result => return result,
+        }
+    }
+}
+
+/// Resends a request that may be stored, for as long as the broker surely remembers its key. It was first written
+/// no earlier than `written`. None: that time or the request timeout is over.
+async fn resend<R: Enqueue>(
+    core: &Arc<Core>,
+    prepared: &Prepared<R>,
+    began: Duration,
+    written: Duration,
+) -> Option<Result<R::Reply, Error>> {
+    let (clock, times_out) = (core.clock(), began.saturating_add(core.options.request_timeout));
+    loop {
+        let write = async {
+            let pending = submit(core, prepared).await?;
+            pending.sent().await.map(|()| pending)
+        };
+        let pending = tokio::select! {
+            biased;
+            () = clock.sleep_until(times_out.min(written + QUEUE_KEYED_RESEND)) => return None,
+            pending = write => pending,
+        };
+        let reply = async { pending?.reply::<R>(Duration::ZERO).await };
+        match clock.at_most(times_out.saturating_sub(clock.now()), reply).await? {
+            Err(error) if error.is_unsent() || is_lost(&error) => {}
+            result => return Some(result),
         }
     }
 }

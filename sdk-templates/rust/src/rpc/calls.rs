@@ -15,13 +15,15 @@ use crate::base::clock::Once;
 use crate::base::codec::{Record, push_record};
 use crate::base::error::{Error, coded, failure, invalid, violation};
 use crate::base::operation::Request;
-use crate::core::registration::Then;
-use crate::core::session::{Follow, Pending, Session, State, decode, push};
+use crate::core::service::Then;
+use crate::core::session::{Session, State};
+use crate::core::session_io::{decode, push};
+use crate::core::session_requests::{Follow, Pending};
 use crate::generated::bounds::{RPC_RESPONSE_BODY_MAX, RPC_RUNNING_MAX, SDK_ANSWER_BYTES_MAX, SDK_FRAME_OVERHEAD};
 use crate::generated::errors::{Code, Outcome};
 use crate::generated::rpc::{
     RpcCallRequest, RpcCallerReason, RpcCancel, RpcInvoke, RpcLifecycle, RpcNote, RpcNoteDone, RpcNoteGiveUp,
-    RpcResponse, RpcSignal, RpcSubscribeWorkerRequest, RpcUnsubscribeWorkerRequest,
+    RpcResponse, RpcSignal, RpcUnsubscribeWorkerRequest,
 };
 use crate::generated::session::capability;
 use crate::transfer::bodies::Files;
@@ -31,7 +33,7 @@ type Id = [u8; 16];
 pub(crate) type Frames = Queue<Result<Frame, Error>>;
 
 #[derive(Default)]
-pub(crate) struct Rpc {
+pub(super) struct Rpc {
     pub calls: HashMap<Id, Answer>,
     /// By the label of their 300, with which the ids of their calls begin (P-10), until the reply of their 301.
     pub workers: HashMap<u64, Enlistment>,
@@ -56,6 +58,17 @@ impl Rpc {
     }
 }
 
+fn rpc(state: &mut State) -> &mut Rpc {
+    state.locals.get()
+}
+
+/// Returns how many calls of a session are unanswered, and how many workers it has.
+pub(crate) fn counts(session: &Session) -> (usize, usize) {
+    let mut state = session.lock();
+    let Rpc { calls, workers, .. } = rpc(&mut state);
+    (calls.len(), workers.len())
+}
+
 /// How a call has ended in its session.
 pub(crate) enum End {
     Over(Result<(), Error>),
@@ -64,7 +77,7 @@ pub(crate) enum End {
 }
 
 /// What has arrived for a call of this client.
-pub(crate) struct Answer {
+pub(super) struct Answer {
     frames: Frames,
     /// The caller keeps all frames, so none counts as read.
     joined: bool,
@@ -102,15 +115,15 @@ pub(crate) struct Calling {
 impl Drop for Calling {
     fn drop(&mut self) {
         let state = &mut *self.session.lock();
-        if state.rpc.calls.remove(&self.id).is_some() {
-            self.session.note(state, RpcNote::GiveUp(RpcNoteGiveUp { call_id: self.id, reason: self.reason }));
+        if rpc(state).calls.remove(&self.id).is_some() {
+            note(&self.session, state, RpcNote::GiveUp(RpcNoteGiveUp { call_id: self.id, reason: self.reason }));
             self.session.fewer.notify_waiters();
         }
     }
 }
 
 /// The registration of a worker.
-pub(crate) struct Enlistment {
+pub(super) struct Enlistment {
     worker: Arc<Worker>,
     withdrawn: bool,
 }
@@ -133,7 +146,8 @@ impl Invocation {
         let ended = || failure(Code::HandleStale, "the call has ended");
         let mut place = None;
         let sent = self.session.with_room(message.len(), &mut place, |state| {
-            let (_, next) = state.rpc.handlers.get_mut(&self.id).filter(|_| !self.over.happened()).ok_or_else(ended)?;
+            let (_, next) =
+                rpc(state).handlers.get_mut(&self.id).filter(|_| !self.over.happened()).ok_or_else(ended)?;
             frame.sequence = *next;
             *next += 1;
             message.clear();
@@ -162,172 +176,173 @@ impl Invocation {
         self.over.set(());
         let state = &mut *self.session.lock();
         drop(place); // with the lock, or who drains could close the session ahead of the frames
-        if let Some((_, sequence)) = state.rpc.handlers.remove(&self.id) {
-            self.session.conclude(state, self.id, sequence, frames);
+        if let Some((_, sequence)) = rpc(state).handlers.remove(&self.id) {
+            conclude(&self.session, state, self.id, sequence, frames);
             self.session.fewer.notify_waiters();
         }
     }
 }
 
-impl Session {
-    fn check_rpc(&self) -> Result<(), Error> {
-        if !self.can(capability::RPC_CANCELLATION) {
-            return Err(failure(Code::ConnUnsupported, "the broker does not support RPC cancellation"));
-        }
-        Ok(())
+fn check_rpc(session: &Session) -> Result<(), Error> {
+    if !session.can(capability::RPC_CANCELLATION) {
+        return Err(failure(Code::ConnUnsupported, "the broker does not support RPC cancellation"));
     }
+    Ok(())
+}
 
-    fn note(&self, state: &mut State, note: RpcNote) {
-        let mut message = Vec::new();
-        let _ = push(&mut message, &RpcCancel { note }); // it has no bound
-        self.write_message(state, message);
-    }
+fn note(session: &Session, state: &mut State, note: RpcNote) {
+    let mut message = Vec::new();
+    let _ = push(&mut message, &RpcCancel { note }); // it has no bound
+    session.write_message(state, message);
+}
 
-    // Calls.
+// Calls.
 
-    /// Gives a call its id, and sends it as soon as the window has room (P-40).
-    pub async fn call(
-        self: &Arc<Self>,
-        request: &mut RpcCallRequest,
-        due: Option<Duration>,
-        frames: &Frames,
-        joined: bool,
-    ) -> Result<Calling, Error> {
-        self.check_rpc()?;
-        let number = self.called.fetch_add(1, Ordering::Relaxed) + 1;
-        let id = (u128::from(self.incarnation) << u64::BITS | u128::from(number)).to_be_bytes();
-        request.call_id = id;
-        let mut message = Vec::new();
-        push_record(&mut message, RpcCallRequest::TYPE, &request.encode().map_err(invalid)?);
-        self.check_length(&message)?;
-        self.with_room(message.len(), &mut None, |state| {
+/// Gives a call its id, and sends it as soon as the window has room (P-40).
+pub(crate) async fn call(
+    session: &Arc<Session>,
+    request: &mut RpcCallRequest,
+    due: Option<Duration>,
+    frames: &Frames,
+    joined: bool,
+) -> Result<Calling, Error> {
+    check_rpc(session)?;
+    let id = session.next_id();
+    request.call_id = id;
+    let mut message = Vec::new();
+    push_record(&mut message, RpcCallRequest::TYPE, &request.encode().map_err(invalid)?);
+    session.check_length(&message)?;
+    session
+        .with_room(message.len(), &mut None, |state| {
             // Room may come at the same moment as the deadline, or as the stream is dropped.
-            if frames.ended() || due.is_some_and(|due| self.core.clock().now() >= due) {
+            if frames.ended() || due.is_some_and(|due| session.core.clock().now() >= due) {
                 return Err(late().but(Outcome::Rejected));
             }
             let (end, ended) = oneshot::channel();
             let answer = Answer { frames: frames.clone(), joined, sequence: 0, sizes: VecDeque::new(), unread: 0, end };
-            state.rpc.calls.insert(id, answer);
-            self.charge(state, message);
-            Ok(Calling { session: Arc::clone(self), id, reason: RpcCallerReason::Requested, end: ended })
+            rpc(state).calls.insert(id, answer);
+            session.charge(state, message);
+            Ok(Calling { session: Arc::clone(session), id, reason: RpcCallerReason::Requested, end: ended })
         })
         .await
-    }
+}
 
-    /// Hands a 303 to its call.
-    pub(crate) fn responded(&self, state: &mut State, value: &[u8]) -> Result<(), Error> {
-        let RpcResponse { call_id, sequence, last, body, files } = decode(value)?;
-        let pipes =
-            files.map(|files| Box::new(Pipes { core: Arc::clone(&self.core), files: Files::of(Some(&files), 0) }));
-        let Some(answer) = state.rpc.calls.get_mut(&call_id) else { return Ok(()) }; // it was cancelled
-        let end = if last && let Some(error) = read_failure(&body) {
-            Err(error)
-        } else if sequence != answer.sequence {
-            return Err(violation("a response frame is out of sequence"));
-        } else if last && body.is_empty() && pipes.is_none() {
-            Ok(())
-        } else if !answer.add(Frame { body, pipes }) {
-            self.note(state, RpcNote::GiveUp(RpcNoteGiveUp { call_id, reason: RpcCallerReason::Requested }));
-            Err(failure(Code::RequestOverload, "too much of the response is unread").but(Outcome::Unknown))
-        } else if last {
-            Ok(())
-        } else {
-            self.turn_needed.fetch_or(answer.unread > SDK_ANSWER_BYTES_MAX / 2, Ordering::Relaxed);
-            return Ok(());
+/// Hands a 303 to its call.
+pub(super) fn responded(session: &Session, state: &mut State, value: &[u8]) -> Result<(), Error> {
+    let RpcResponse { call_id, sequence, last, body, files } = decode(value)?;
+    let pipes =
+        files.map(|files| Box::new(Pipes { core: Arc::clone(&session.core), files: Files::of(Some(&files), 0) }));
+    let Some(answer) = rpc(state).calls.get_mut(&call_id) else { return Ok(()) }; // it was cancelled
+    let end = if last && let Some(error) = read_failure(&body) {
+        Err(error)
+    } else if sequence != answer.sequence {
+        return Err(violation("a response frame is out of sequence"));
+    } else if last && body.is_empty() && pipes.is_none() {
+        Ok(())
+    } else if !answer.add(Frame { body, pipes }) {
+        note(session, state, RpcNote::GiveUp(RpcNoteGiveUp { call_id, reason: RpcCallerReason::Requested }));
+        Err(failure(Code::RequestOverload, "too much of the response is unread").but(Outcome::Unknown))
+    } else if last {
+        Ok(())
+    } else {
+        session.turn_needed.fetch_or(answer.unread > SDK_ANSWER_BYTES_MAX / 2, Ordering::Relaxed);
+        return Ok(());
+    };
+    if let Some(answer) = rpc(state).calls.remove(&call_id) {
+        let resendable = answer.sequence == 0 && session.leaving.happened();
+        let _ = answer.end.send(match end {
+            Err(error) if resendable && error.code() == Code::RpcBackpressure => End::TurnedAway(error),
+            end => End::Over(end),
+        });
+    }
+    session.fewer.notify_waiters();
+    Ok(())
+}
+
+// Workers.
+
+/// Sends the 300 of a worker.
+pub(crate) fn enlist(session: &Arc<Session>, worker: &Arc<Worker>) -> Result<Pending, Error> {
+    check_rpc(session)?;
+    if worker.request.attachments.is_some() {
+        session.require_transfer()?;
+    }
+    let state = &mut *session.lock();
+    let pending = session.start_locked(state, &worker.request)?; // urgent, so that its 301 cannot overtake it
+    rpc(state).workers.insert(pending.label, Enlistment { worker: Arc::clone(worker), withdrawn: false });
+    Ok(pending)
+}
+
+/// Sends the 301 of a registration, once. Calls may come until its reply.
+pub(crate) fn withdraw(session: &Session, label: u64) {
+    let state = &mut *session.lock();
+    if let Some(one) = rpc(state).workers.get_mut(&label)
+        && !std::mem::replace(&mut one.withdrawn, true)
+    {
+        let request = RpcUnsubscribeWorkerRequest { pattern: one.worker.request.pattern.clone() };
+        let unlist = move |state: &mut State| -> Then {
+            let worker = rpc(state).workers.remove(&label);
+            vec![Box::new(move || drop(worker))] // what its handler owns may need the lock
         };
-        if let Some(answer) = state.rpc.calls.remove(&call_id) {
-            let resendable = answer.sequence == 0 && self.leaving.happened();
-            let _ = answer.end.send(match end {
-                Err(error) if resendable && error.code() == Code::RpcBackpressure => End::TurnedAway(error),
-                end => End::Over(end),
-            });
-        }
-        self.fewer.notify_waiters();
-        Ok(())
+        // It is shorter than the 300, and a session that has workers has not ended.
+        session.post_locked(state, &request, Follow::Cleanup(Box::new(unlist)));
     }
+}
 
-    // Workers.
-
-    /// Sends the 300 of a worker.
-    pub fn enlist(self: &Arc<Self>, worker: &Arc<Worker>) -> Result<Pending, Error> {
-        self.check_rpc()?;
-        if worker.request.attachments.is_some() {
-            self.require_transfer()?;
-        }
-        let value = worker.request.encode().map_err(invalid)?;
-        let state = &mut *self.lock();
-        let (label, answer) = self.begin(state, RpcSubscribeWorkerRequest::TYPE, &value, Follow::Enlist)?;
-        state.rpc.workers.insert(label, Enlistment { worker: Arc::clone(worker), withdrawn: false });
-        Ok(Pending { session: Arc::clone(self), label, answer, key: None, undo: None, waited: Duration::ZERO })
+/// Lets a session that is being left get no more calls, and waits for its RPC handlers.
+pub(crate) async fn finish_serving(session: &Session) {
+    let labels: Vec<u64> = rpc(&mut session.lock()).workers.keys().copied().collect();
+    for label in labels {
+        withdraw(session, label);
     }
+    session.until(|state| !rpc(state).is_serving()).await;
+}
 
-    /// Sends the 301 of a registration, once. Calls may come until its reply.
-    pub fn withdraw(&self, label: u64) {
-        let state = &mut *self.lock();
-        if let Some(one) = state.rpc.workers.get_mut(&label)
-            && !std::mem::replace(&mut one.withdrawn, true)
-            && let Ok(value) = (RpcUnsubscribeWorkerRequest { pattern: one.worker.request.pattern.clone() }).encode()
-        {
-            // It is shorter than the 300, and a session that has workers has not ended.
-            let _ = self.begin(state, RpcUnsubscribeWorkerRequest::TYPE, &value, Follow::Withdraw(label));
-        }
-    }
+/// Waits until no call can come for a registration.
+pub(crate) async fn withdrawn(session: &Session, label: u64) {
+    session.until(|state| !rpc(state).workers.contains_key(&label)).await;
+}
 
-    /// Lets a session that is being left get no more calls, and waits for its RPC handlers.
-    pub async fn finish_serving(&self) {
-        let labels: Vec<u64> = self.lock().rpc.workers.keys().copied().collect();
-        for label in labels {
-            self.withdraw(label);
-        }
-        self.until(|state| !state.rpc.is_serving()).await;
+/// Starts the handler for a 302, or refuses the call (P-44).
+pub(super) fn invoked(session: &Arc<Session>, state: &mut State, value: &[u8]) -> Result<Then, Error> {
+    let call: RpcInvoke = decode(value)?;
+    let id = call.call_id;
+    if rpc(state).handlers.contains_key(&id) {
+        return Err(violation("a duplicate id of a running call"));
     }
+    if let Some(one) = id.first_chunk().and_then(|label| rpc(state).workers.get(&u64::from_be_bytes(*label)))
+        && let Some(place) = one.worker.take_place()
+    {
+        let worker = Arc::clone(&one.worker);
+        let invocation = Arc::new(Invocation { session: Arc::clone(session), id, over: Once::new() });
+        rpc(state).handlers.insert(id, (Arc::clone(&invocation), 0));
+        return Ok(vec![Box::new(move || worker.handle(call, invocation, place))]);
+    }
+    if state.unwritten() as u64 > RPC_RUNNING_MAX {
+        return Err(violation("calls whose refusals are not read"));
+    }
+    conclude(session, state, id, 0, vec![coded(Code::RpcBackpressure, "the worker is not accepting calls")]);
+    Ok(Vec::new())
+}
 
-    /// Waits until no call can come for a registration.
-    pub async fn withdrawn(&self, label: u64) {
-        self.until(|state| !state.rpc.workers.contains_key(&label)).await;
+/// Acts on a 305. What became of a cancellation is of no interest (P-41).
+pub(super) fn signalled(state: &mut State, value: &[u8]) -> Result<(), Error> {
+    if let RpcSignal::Stop(stop) = decode::<RpcLifecycle>(value)?.signal
+        && let Some((invocation, _)) = rpc(state).handlers.get(&stop.call_id)
+    {
+        invocation.over.set(());
     }
+    Ok(())
+}
 
-    /// Starts the handler for a 302, or refuses the call (P-44).
-    pub(crate) fn invoked(self: &Arc<Self>, state: &mut State, value: &[u8]) -> Result<Then, Error> {
-        let call: RpcInvoke = decode(value)?;
-        let id = call.call_id;
-        if state.rpc.handlers.contains_key(&id) {
-            return Err(violation("a duplicate id of a running call"));
-        }
-        if let Some(one) = id.first_chunk().and_then(|label| state.rpc.workers.get(&u64::from_be_bytes(*label)))
-            && let Some(place) = one.worker.take_place()
-        {
-            let worker = Arc::clone(&one.worker);
-            let invocation = Arc::new(Invocation { session: Arc::clone(self), id, over: Once::new() });
-            state.rpc.handlers.insert(id, (Arc::clone(&invocation), 0));
-            return Ok(vec![Box::new(move || worker.handle(call, invocation, place))]);
-        }
-        if state.out.len() as u64 > RPC_RUNNING_MAX {
-            return Err(violation("calls whose refusals are not read"));
-        }
-        self.conclude(state, id, 0, vec![coded(Code::RpcBackpressure, "the worker is not accepting calls")]);
-        Ok(Vec::new())
+/// Sends the last frames and 304 (P-38), without waiting for the window.
+fn conclude(session: &Session, state: &mut State, call_id: Id, first: u64, frames: Vec<Vec<u8>>) {
+    let end = first + frames.len() as u64;
+    for (sequence, body) in (first..).zip(frames) {
+        let mut message = Vec::new();
+        let frame = RpcResponse { call_id, sequence, last: sequence + 1 == end, body, files: None };
+        let _ = push(&mut message, &frame); // it fits
+        session.charge(state, message);
     }
-
-    /// Acts on a 305. What became of a cancellation is of no interest (P-41).
-    pub(crate) fn signalled(state: &State, value: &[u8]) -> Result<(), Error> {
-        if let RpcSignal::Stop(stop) = decode::<RpcLifecycle>(value)?.signal
-            && let Some((invocation, _)) = state.rpc.handlers.get(&stop.call_id)
-        {
-            invocation.over.set(());
-        }
-        Ok(())
-    }
-
-    /// Sends the last frames and 304 (P-38), without waiting for the window.
-    fn conclude(&self, state: &mut State, call_id: Id, first: u64, frames: Vec<Vec<u8>>) {
-        let end = first + frames.len() as u64;
-        for (sequence, body) in (first..).zip(frames) {
-            let mut message = Vec::new();
-            let frame = RpcResponse { call_id, sequence, last: sequence + 1 == end, body, files: None };
-            let _ = push(&mut message, &frame); // it fits
-            self.charge(state, message);
-        }
-        self.note(state, RpcNote::Done(RpcNoteDone { call_id }));
-    }
+    note(session, state, RpcNote::Done(RpcNoteDone { call_id }));
 }

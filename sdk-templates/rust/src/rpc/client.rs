@@ -9,19 +9,21 @@ use tokio::sync::oneshot;
 use tracing::Instrument;
 
 use super::answer::Answer;
-use super::calls::{Calling, End, Frames};
+use super::calls::{self, Calling, End, Frames};
 use crate::base::channel::Updates;
 use crate::base::codec::Record;
-use crate::base::error::{Error, failure, invalid, refused};
+use crate::base::error::{Error, closed, failure, invalid, refused};
+use crate::base::mutex::lock;
 use crate::base::operation::Request;
-use crate::client::{Core, Open, closed, lock};
+use crate::core::engine::{Core, Open};
 use crate::generated::bounds::RPC_BUDGET_MS_MAX;
 use crate::generated::errors::{Code, Outcome};
 use crate::generated::names::operation;
 use crate::generated::rpc::{RpcBudgetExt, RpcCallRequest, RpcCallerReason};
 use crate::generated::session::{CODED_STATUS, decode_refusal};
 use crate::transfer::attachment::Attachment;
-use crate::transfer::bodies::{Files, attached};
+use crate::transfer::bodies::{Files, attached, move_out};
+use crate::transfer::link::Transfers;
 use crate::transfer::slots::Cargo;
 use crate::transfer::upload::Upload;
 
@@ -252,13 +254,13 @@ impl Call {
             attachments: self.downloads.then_some(true),
             files: attached(source.as_ref().map(|_| Attachment { id: [0; 16], size: 0 })),
         };
-        let large = core.move_out(&mut request)?.pop();
+        let large = move_out(core, &mut request)?.pop();
         if request.files.is_none() {
             return Ok((request, None));
         }
         core.refused()?;
         let cargo = if source.is_some() { Cargo::Attachment } else { Cargo::Body };
-        let slot = core.while_open(core.transfers.calls.take(core, cargo)).await?;
+        let slot = core.while_open(core.state::<Transfers>().calls.take(core, cargo)).await?;
         let mut pipes = Outgoing { body: None, attachment: None };
         if let Some(large) = large {
             pipes.body = Some((Upload::pipe(core, &self.route, Some(Arc::clone(&slot))).await?, large.bytes));
@@ -278,7 +280,7 @@ impl Call {
         loop {
             let session = self.core.ready(bytes, Duration::ZERO).await?;
             request.ext = self.left().or(has_tail.then_some(Duration::MAX)).map(budget);
-            match session.call(request, self.due, &self.frames, self.joined).await {
+            match calls::call(&session, request, self.due, &self.frames, self.joined).await {
                 Err(error) if error.is_unsent() => {}
                 result => return result,
             }

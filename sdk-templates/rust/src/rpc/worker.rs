@@ -6,12 +6,15 @@ use tokio::io::AsyncRead;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 use tokio::task::coop::consume_budget;
 
-use super::calls::Invocation;
+use super::calls::{Invocation, enlist, withdraw, withdrawn};
 use super::client::{RpcClient, read_failure};
+use super::service::Workers;
 use crate::base::clock::Once;
-use crate::base::error::{Error, coded, failure, invalid};
+use crate::base::error::{Error, closed, coded, failure, invalid};
+use crate::base::mutex::lock;
 use crate::base::operation::Request;
-use crate::client::{Core, closed, event, lock};
+use crate::base::telemetry::event;
+use crate::core::engine::Core;
 use crate::core::session::Session;
 use crate::generated::bounds::{RPC_CANCEL_GRACE_MS, RPC_RESPONSE_BODY_MAX, RPC_WORKER_CREDIT_MAX};
 use crate::generated::defaults::{GAP_BACKOFF, RPC_CONCURRENCY};
@@ -19,7 +22,8 @@ use crate::generated::errors::Code;
 use crate::generated::names::{event as name, operation};
 use crate::generated::rpc::{RpcInvoke, RpcSubscribeWorkerRequest, RpcWorkerExt};
 use crate::transfer::attachment::Attachment;
-use crate::transfer::bodies::Files;
+use crate::transfer::bodies::{Files, check_body};
+use crate::transfer::download::fetch_body;
 use crate::transfer::link::Medium;
 use crate::transfer::upload::Upload;
 
@@ -87,7 +91,7 @@ async fn send_frame(invocation: &Invocation, route: &str, body: Vec<u8>) -> Resu
     if !is_large(invocation, &body) {
         return invocation.send(body, Files::default()).await;
     }
-    invocation.session.core.check_body(body.len())?;
+    check_body(&invocation.session.core, body.len())?;
     Box::pin(send_pipe(invocation, route, Some(body.len() as u64), body.as_slice())).await
 }
 
@@ -254,7 +258,7 @@ impl Worker {
     fn start(self: &Arc<Self>) -> Result<oneshot::Receiver<Result<(), Error>>, Error> {
         let running = self.core.tasks.subscribe();
         {
-            let mut workers = lock(&self.core.workers);
+            let mut workers = lock(&self.core.state::<Workers>().list);
             self.core.refused()?; // with the lock, or a close in another thread could miss the worker
             if workers.iter().any(|one| one.request.pattern == self.request.pattern && !one.stopped.happened()) {
                 return Err(invalid("the client already serves this pattern"));
@@ -271,12 +275,12 @@ impl Worker {
                 () = worker.keep(first) => {}
             }
             if let Some((session, label)) = worker.stop() {
-                session.withdrawn(label).await;
+                withdrawn(&session, label).await;
             }
             worker.idle().await;
         };
         self.core.spawn(task, move || {
-            lock(&ending.core.workers).retain(|one| !Arc::ptr_eq(one, &ending));
+            lock(&ending.core.state::<Workers>().list).retain(|one| !Arc::ptr_eq(one, &ending));
             ending.done.set(());
         });
         Ok(registered)
@@ -324,20 +328,20 @@ impl Worker {
             if self.stopped.happened() {
                 return Err(closed());
             }
-            let pending = session.enlist(self)?;
+            let pending = enlist(session, self)?;
             *latest = Some((Arc::clone(session), pending.label));
             pending
         };
         let label = pending.label;
         let reply = pending.reply::<RpcSubscribeWorkerRequest>(Duration::ZERO).await;
-        reply.map(drop).inspect_err(|_| session.withdraw(label))
+        reply.map(drop).inspect_err(|_| withdraw(session, label))
     }
 
     /// Lets no new call come, and returns the last registration.
     pub fn stop(&self) -> Option<(Arc<Session>, u64)> {
         let latest = lock(&self.latest);
         if let Some((session, label)) = &*latest {
-            session.withdraw(*label);
+            withdraw(session, *label);
         }
         self.stopped.set(());
         latest.clone()
@@ -387,7 +391,8 @@ impl Running {
     async fn handle(&self, mut request: RpcRequest, large: Option<Attachment>) -> Handled {
         let text = |error: Error| error.to_string();
         if let Some(body) = large {
-            request.body = Box::pin(self.worker.core.fetch(&self.route, body, Medium::Pipe)).await.map_err(text)?;
+            request.body =
+                Box::pin(fetch_body(&self.worker.core, &self.route, body, Medium::Pipe)).await.map_err(text)?;
         }
         let result = (self.worker.handler)(request).await?;
         if !is_large(&self.invocation, &result) {

@@ -10,7 +10,7 @@ use crate::base::channel::Output;
 use crate::base::error::{Error, invalid, subscription_lost, violation};
 use crate::base::operation::Operation;
 use crate::base::pattern::parse_selector;
-use crate::client::Core;
+use crate::core::engine::Core;
 use crate::core::method::{decode_instant, encode_instant, unless_zero};
 use crate::core::options::check_range;
 use crate::generated::bounds::{STREAM_FETCH_WAIT_MS_MAX, STREAM_READ_ITEMS_MAX};
@@ -20,6 +20,7 @@ use crate::generated::routes;
 use crate::generated::stream::{StreamFetchReply, StreamFetchRequest, StreamFetchedRecord, StreamLocateRequest};
 use crate::transfer::attachment::Attachment;
 use crate::transfer::bodies::Files;
+use crate::transfer::download::fetch_body;
 use crate::transfer::link::Medium;
 
 /// Hands the records of a selector to a reader, until the last one or, if it follows, until an error.
@@ -153,7 +154,7 @@ impl<'a> Reading<'a> {
 
     /// Fetches a large body. A follower retries for as long as the error is transient.
     async fn fetch_body(&self, route: &str, body: Attachment) -> Result<Vec<u8>, Error> {
-        let fetch = || self.core.fetch(route, body, Medium::File);
+        let fetch = || fetch_body(self.core, route, body, Medium::File);
         if self.follow { self.core.persist(fetch).await } else { fetch().await }
     }
 

@@ -6,10 +6,11 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use super::link::{Medium, Transfer, is_resent, late};
+use super::link::{Medium, Transfer, Transfers, is_resent, late};
 use crate::base::error::Error;
 use crate::base::operation::Operation;
-use crate::core::session::{Follow, Session};
+use crate::core::session::Session;
+use crate::core::session_requests::Follow;
 use crate::generated::bounds::ATTACHMENT_WINDOW_MAX;
 
 const SIZE_MIN: u64 = 2;
@@ -44,7 +45,7 @@ pub(super) struct Window<'a, R: Operation> {
 
 impl<'a, R: Operation<Reply: Send> + 'static> Window<'a, R> {
     pub fn new(transfer: &'a Transfer, medium: Medium, session: Arc<Session>) -> Self {
-        transfer.core.transfers.windows.fetch_add(1, Ordering::Relaxed);
+        transfer.core.state::<Transfers>().windows.fetch_add(1, Ordering::Relaxed);
         Self { transfer, medium, session: Some(session), blocks: VecDeque::new(), size: SIZE_MIN, stall: None }
     }
 
@@ -89,7 +90,7 @@ impl<'a, R: Operation<Reply: Send> + 'static> Window<'a, R> {
             slot.moved(core.clock().now());
         }
         let wanted = if core.clock().now().saturating_sub(sent) < SLOW_REPLY { self.size + 1 } else { self.size / 2 };
-        let share = SHARED_BLOCKS / core.transfers.windows.load(Ordering::Relaxed) as u64;
+        let share = SHARED_BLOCKS / core.state::<Transfers>().windows.load(Ordering::Relaxed) as u64;
         self.size = wanted.min(share).clamp(SIZE_MIN, ATTACHMENT_WINDOW_MAX);
     }
 
@@ -122,7 +123,7 @@ impl<'a, R: Operation<Reply: Send> + 'static> Window<'a, R> {
 
 impl<R: Operation> Drop for Window<'_, R> {
     fn drop(&mut self) {
-        self.transfer.core.transfers.windows.fetch_sub(1, Ordering::Relaxed);
+        self.transfer.core.state::<Transfers>().windows.fetch_sub(1, Ordering::Relaxed);
     }
 }
 

@@ -8,4 +8,5 @@ pub(crate) mod flow;
 pub(crate) mod link;
 pub(crate) mod packing;
 pub(crate) mod slots;
+pub(crate) mod ticket;
 pub(crate) mod upload;

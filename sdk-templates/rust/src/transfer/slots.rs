@@ -6,8 +6,9 @@ use std::time::Duration;
 
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-use crate::base::error::{Error, failure};
-use crate::client::{Core, closed, lock};
+use crate::base::error::{Error, closed, failure};
+use crate::base::mutex::lock;
+use crate::core::engine::Core;
 use crate::generated::errors::Code;
 
 /// What a transfer carries.

@@ -8,10 +8,10 @@ use tokio::io::{AsyncRead, AsyncReadExt};
 
 use super::attachment::Attachment;
 use super::flow::Window;
-use super::link::{BLOCK, Medium, Transfer, aborted, checksum, is_resent};
+use super::link::{BLOCK, Medium, Transfer, Transfers, aborted, checksum, is_resent, run_transfer};
 use super::slots::{Cargo, Slot};
 use crate::base::error::Error;
-use crate::client::Core;
+use crate::core::engine::Core;
 use crate::core::session::Session;
 use crate::generated::attachment::{
     AttachmentCreateReply, AttachmentCreateRequest, AttachmentDropRequest, AttachmentWriteRequest,
@@ -96,7 +96,9 @@ impl Upload {
     /// Writes a stream to the pipe, and returns when the reader has taken all of it.
     pub async fn pour(self, route: &str, reader: impl AsyncRead + Unpin) -> Result<(), Error> {
         let core = Arc::clone(&self.transfer.core);
-        core.transfer(operation::ATTACHMENT_UPLOAD, route, Box::pin(self.write(Source::new(reader)))).await.map(drop)
+        run_transfer(&core, operation::ATTACHMENT_UPLOAD, route, Box::pin(self.write(Source::new(reader))))
+            .await
+            .map(drop)
     }
 
     async fn write(mut self, mut source: Source<impl AsyncRead + Unpin>) -> Result<Attachment, Error> {
@@ -125,21 +127,19 @@ impl Upload {
     }
 }
 
-impl Core {
-    /// Stores a stream as a file. No message names it yet, so every failure has the outcome rejected.
-    pub async fn upload(
-        self: &Arc<Self>,
-        route: &str,
-        cargo: Cargo,
-        reader: impl AsyncRead + Unpin,
-    ) -> Result<Attachment, Error> {
-        let run = async {
-            let (mut transfer, mut source) = (Transfer::begin(self), Source::new(reader));
-            source.fill().await?; // before the slot, because the source may wait for another transfer
-            transfer.slot = Some(self.transfers.uploads.take(self, cargo).await?);
-            Upload::create(transfer, route, Medium::File).await?.write(source).await
-        };
-        let uploaded = self.transfer(operation::ATTACHMENT_UPLOAD, route, Box::pin(run)).await;
-        uploaded.map_err(|error| error.but(Outcome::Rejected))
-    }
+/// Stores a stream as a file. No message names it yet, so every failure has the outcome rejected.
+pub(crate) async fn upload_file(
+    core: &Arc<Core>,
+    route: &str,
+    cargo: Cargo,
+    reader: impl AsyncRead + Unpin,
+) -> Result<Attachment, Error> {
+    let run = async {
+        let (mut transfer, mut source) = (Transfer::begin(core), Source::new(reader));
+        source.fill().await?; // before the slot, because the source may wait for another transfer
+        transfer.slot = Some(core.state::<Transfers>().uploads.take(core, cargo).await?);
+        Upload::create(transfer, route, Medium::File).await?.write(source).await
+    };
+    let uploaded = run_transfer(core, operation::ATTACHMENT_UPLOAD, route, Box::pin(run)).await;
+    uploaded.map_err(|error| error.but(Outcome::Rejected))
 }

@@ -1,0 +1,60 @@
+//! What the consumers and subscriptions of queues share in a client.
+
+use std::sync::Arc;
+
+use tokio::sync::watch;
+
+use crate::base::clock::Once;
+use crate::base::error::Error;
+use crate::base::operation::{Message, Request};
+use crate::core::service::{Service, Then};
+use crate::core::session::{Session, State, Work};
+use crate::core::subscription::{Notice, NoticeEvent, QueueBacklog};
+use crate::generated::queue::{QueueNotify, QueueSettleRequest, QueueTakeRequest};
+use crate::generated::registry::domain;
+use crate::generated::routes;
+
+/// The consumers of a client.
+pub(crate) struct Consumers {
+    /// Every consumer has a receiver, for which drain and close wait.
+    pub running: watch::Sender<()>,
+    /// Happens when the first consumer stops with an error.
+    pub failed: Once<Error>,
+    /// Happens when the client begins to drain, so that its consumers stop.
+    pub draining: Once<()>,
+}
+
+impl Consumers {
+    pub fn new() -> Self {
+        Self { running: watch::Sender::new(()), failed: Once::new(), draining: Once::new() }
+    }
+}
+
+impl Service for Consumers {}
+
+/// Returns when the consumers are ready to leave the session, and every cancelled TAKE and SETTLE is answered.
+pub(crate) async fn settled(session: &Session) {
+    let waits = |(kind, cancelled): (u16, bool)| match kind {
+        QueueTakeRequest::TYPE => cancelled,
+        QueueSettleRequest::TYPE => !cancelled,
+        _ => false,
+    };
+    session.until(|state| !state.has(Work::Handover) && !state.requests().any(waits)).await;
+}
+
+/// Hands the hints of queues to their subscriptions.
+pub(crate) struct QueueHints;
+
+impl Service for QueueHints {
+    fn pushes(&self) -> &'static [u16] {
+        &[QueueNotify::TYPE]
+    }
+
+    fn received(&self, session: &Arc<Session>, state: &mut State, _: u16, value: &[u8]) -> Result<Then, Error> {
+        Ok(session.pushed(state, domain::QUEUE, value, |push: QueueNotify| {
+            let backlog = Some(QueueBacklog { ready: push.ready, delayed: push.delayed, reserved: push.inflight });
+            let hint = Notice::routed(&routes::QUEUE, push.concrete_route, Vec::new())?;
+            Ok(NoticeEvent::Notice(Notice { backlog, ..hint }))
+        }))
+    }
+}
