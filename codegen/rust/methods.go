@@ -111,9 +111,9 @@ func (f *file) method(m *descriptor.Method) {
 	}
 	f.P("    pub async fn %s(%s) -> Result<%s, Error> {", local(m.SDKName), parameters, resultType(m))
 	f.request(m)
-	ask := "self.0.core().ask(&request?).await"
+	ask := "self.0.engine().ask(&request?).await"
 	if sendsMessages(m) {
-		ask = "crate::queue::send::ask_traced(self.0.core(), request?).await"
+		ask = "crate::queue::send::ask_traced(self.0.engine(), request?).await"
 	}
 	switch {
 	case m.Result != nil:
@@ -121,7 +121,7 @@ func (f *file) method(m *descriptor.Method) {
 	case m.Returns != nil && slices.ContainsFunc(m.Reply.Fields, (*descriptor.Field).NamesFiles):
 		f.P("        let r = %s?;", ask)
 		f.P("        let files = crate::transfer::bodies::Files::of(r.files.as_ref(), 0);")
-		f.P("        crate::transfer::bodies::whole_body(self.0.core(), %s.as_ref(), %s, files).await", local(m.Subject().Name), f.decodeField(m.Returns))
+		f.P("        crate::transfer::bodies::whole_body(self.0.engine(), %s.as_ref(), %s, files).await", local(m.Subject().Name), f.decodeField(m.Returns))
 	case m.Returns != nil:
 		f.P("        let r = %s?;", ask)
 		f.P("        Ok(%s)", f.decodeField(m.Returns))

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use crate::base::clock::Finally;
 use crate::base::error::{Error, closed};
-use crate::core::engine::Core;
+use crate::core::engine::Engine;
 use crate::core::session::Session;
 use crate::generated::names::ConnState;
 use crate::lease::release::release_all;
@@ -18,8 +18,8 @@ use crate::rpc::service::Workers;
 use crate::transfer::link::Transfers;
 
 /// Starts the task that keeps a client connected, and then closes it.
-pub(crate) fn supervise(core: &Arc<Core>, first: Arc<Session>) {
-    let (running, ending) = (Arc::clone(core), Arc::clone(core));
+pub(crate) fn supervise(engine: &Arc<Engine>, first: Arc<Session>) {
+    let (running, ending) = (Arc::clone(engine), Arc::clone(engine));
     let task = async move {
         tokio::select! {
             biased;
@@ -28,79 +28,79 @@ pub(crate) fn supervise(core: &Arc<Core>, first: Arc<Session>) {
         }
         close(&running).await;
     };
-    core.spawn(task, move || ending.finish(refuse(&ending))); // also when the task ends with its runtime
+    engine.spawn(task, move || ending.finish(refuse(&ending))); // also when the task ends with its runtime
 }
 
 /// Finishes what is running in a session that the broker will close (W-67). Queue handlers are not waited for: their
 /// reservations are stored, and resume in the next session.
 async fn leave(session: Arc<Session>) {
     finish_serving(&session).await; // first, because handlers may need the session
-    session.core.retire_session();
+    session.engine.retire_session();
     session.quiet().await;
     settled(&session).await;
     session.shut_window().await;
 }
 
 /// Finishes what is running in a client, and closes it. If this is dropped, the client closes at once.
-pub(crate) async fn drain(core: &Core) {
-    let _close = Finally(|| _ = core.closing.set(()));
-    let consumers = core.state::<Consumers>();
+pub(crate) async fn drain(engine: &Engine) {
+    let _close = Finally(|| _ = engine.closing.set(()));
+    let consumers = engine.state::<Consumers>();
     consumers.draining.set(()); // consumers and workers first, because handlers may need the client
-    let workers = core.state::<Workers>().running();
+    let workers = engine.state::<Workers>().running();
     for worker in &workers {
         worker.stop();
     }
-    if let Some(session) = core.latest() {
+    if let Some(session) = engine.latest() {
         finish_serving(&session).await;
     }
     for worker in workers {
         worker.done.wait().await;
     }
     consumers.running.closed().await;
-    core.state::<Outboxes>().empty().await;
-    refuse(core);
-    core.set_status(ConnState::Draining, None);
-    if let Some(session) = core.latest() {
+    engine.state::<Outboxes>().empty().await;
+    refuse(engine);
+    engine.set_status(ConnState::Draining, None);
+    if let Some(session) = engine.latest() {
         tokio::select! {
             () = session.quiet() => {}
             _ = session.ended.wait() => {}
         }
     }
-    core.state::<Transfers>().finished().await;
-    request_close(core).await;
+    engine.state::<Transfers>().finished().await;
+    request_close(engine).await;
 }
 
 /// Has the client's task close the client, and waits for that.
-pub(crate) async fn request_close(core: &Core) {
-    refuse(core);
-    core.closing.set(());
-    core.gone.wait().await;
+pub(crate) async fn request_close(engine: &Engine) {
+    refuse(engine);
+    engine.closing.set(());
+    engine.gone.wait().await;
 }
 
 /// Releases what a client holds and ends its session, within the close timeout.
-async fn close(core: &Core) {
-    let (clock, timeout) = (core.clock(), core.options.close_timeout);
-    let closed = refuse(core);
-    let latest = core.latest();
+async fn close(engine: &Engine) {
+    let (clock, timeout) = (engine.clock(), engine.options.close_timeout);
+    let closed = refuse(engine);
+    let latest = engine.latest();
     if let Some(session) = &latest {
         let confirmed = clock.at_most(timeout / 2, session.shut_window());
         let settled = clock.at_most(timeout / 2, consumers_settled(session));
-        let flushed = clock.at_most(timeout / 2, outboxes_flushed(core));
+        let flushed = clock.at_most(timeout / 2, outboxes_flushed(engine));
         tokio::join!(release_all(session, &closed), confirmed, settled, flushed);
     }
-    core.ended.set(closed.clone());
+    engine.ended.set(closed.clone());
     if let Some(session) = &latest {
         session.leave(&closed).await;
     }
-    clock.at_most(timeout / 4, core.tasks.closed()).await; // a handler may block
+    clock.at_most(timeout / 4, engine.tasks.closed()).await; // a handler may block
 }
 
 /// Lets nothing new begin, and returns the reason.
-fn refuse(core: &Core) -> Error {
-    core.closed.set(closed());
-    let closed = core.closed.get().expect("it has happened");
-    core.state::<Leases>().end_observers(&closed);
-    for worker in core.state::<Workers>().running() {
+fn refuse(engine: &Engine) -> Error {
+    engine.closed.set(closed());
+    let closed = engine.closed.get().expect("it has happened");
+    engine.state::<Leases>().end_observers(&closed);
+    for worker in engine.state::<Workers>().running() {
         worker.close();
     }
     closed
@@ -109,16 +109,16 @@ fn refuse(core: &Core) -> Error {
 /// Waits until the consumers of a closing client have released their messages, or the session has ended.
 async fn consumers_settled(session: &Session) {
     tokio::select! {
-        () = session.core.state::<Consumers>().running.closed() => settled(session).await,
+        () = session.engine.state::<Consumers>().running.closed() => settled(session).await,
         _ = session.ended.wait() => {}
     }
 }
 
 /// Waits until the outboxes of a closing client are empty, or it has no session.
-async fn outboxes_flushed(core: &Core) {
-    let Some(session) = core.session() else { return };
+async fn outboxes_flushed(engine: &Engine) {
+    let Some(session) = engine.session() else { return };
     tokio::select! {
-        () = core.state::<Outboxes>().empty() => {}
+        () = engine.state::<Outboxes>().empty() => {}
         _ = session.ended.wait() => {}
     }
 }

@@ -56,13 +56,13 @@ impl Client {
     /// If a consumer of this client has stopped with an error, it drains the rest and returns that error.
     /// `conn.closed` if something else closes the client, and `config.invalid` if the signals cannot be caught.
     pub async fn run_until_signal(&self) -> Result<(), Error> {
-        let core = self.core();
+        let engine = self.engine();
         let mut signals = Signals::catch().map_err(|error| invalid("cannot catch signals").because_io(error))?;
         let result = tokio::select! {
             biased;
             () = signals.next() => Ok(()),
-            error = core.state::<Consumers>().failed.wait() => Err(error),
-            error = core.closed.wait() => Err(error),
+            error = engine.state::<Consumers>().failed.wait() => Err(error),
+            error = engine.closed.wait() => Err(error),
         };
         let second_signal = async {
             if result.is_err() {
@@ -75,20 +75,20 @@ impl Client {
             () = self.report_slow_drain() => {}
             () = self.drain() => {}
             () = second_signal => {}
-            _ = core.ended.wait() => {} // a closed client does not wait for handlers that block
+            _ = engine.ended.wait() => {} // a closed client does not wait for handlers that block
         }
         self.close().await;
-        core.state::<Consumers>().failed.get().map_or(result, Err)
+        engine.state::<Consumers>().failed.get().map_or(result, Err)
     }
 
     /// Logs once what a slow drain is waiting for. It never returns.
     async fn report_slow_drain(&self) {
-        let core = self.core();
-        core.clock().sleep(SLOW_DRAIN).await;
+        let engine = self.engine();
+        engine.clock().sleep(SLOW_DRAIN).await;
         logging::warn(&format!(
             "still draining (busy consumers: {}, outboxes with messages: {}, connection: {}); a second signal closes",
-            core.state::<Consumers>().running.receiver_count(),
-            core.state::<Outboxes>().sending.load(Ordering::Relaxed),
+            engine.state::<Consumers>().running.receiver_count(),
+            engine.state::<Outboxes>().sending.load(Ordering::Relaxed),
             self.status().state,
         ));
         std::future::pending::<()>().await;

@@ -10,7 +10,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use crate::base::channel::Updates;
 use crate::base::error::Error;
 use crate::commit::client::Commit;
-use crate::core::engine::{Core, Open};
+use crate::core::engine::{Engine, Open};
 use crate::core::method::checked;
 use crate::core::options::ConnectOptions;
 use crate::core::service::Service;
@@ -87,7 +87,7 @@ pub struct Client {
 
 impl fmt::Debug for Client {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Client({})", self.core().servers())
+        write!(f, "Client({})", self.engine().servers())
     }
 }
 
@@ -131,17 +131,17 @@ fn services(options: &ConnectOptions) -> Vec<Box<dyn Service>> {
 }
 
 impl Client {
-    pub(crate) fn core(&self) -> &Arc<Core> {
-        self.open.core()
+    pub(crate) fn engine(&self) -> &Arc<Engine> {
+        self.open.engine()
     }
 
     /// Opens the first session.
     async fn open(address: &str, options: ConnectOptions) -> Result<Self, Error> {
         let services = services(&options);
-        let core = barrier().and_then(|barrier| Core::new(address, options, services, barrier));
-        let core = core.map_err(|error| error.named(operation::CONNECT, ""))?;
-        shutdown::supervise(&core, core.connect().await?);
-        let open = Arc::new(Open(core));
+        let engine = barrier().and_then(|barrier| Engine::new(address, options, services, barrier));
+        let engine = engine.map_err(|error| error.named(operation::CONNECT, ""))?;
+        shutdown::supervise(&engine, engine.connect().await?);
+        let open = Arc::new(Open(engine));
         Ok(Self {
             lease: LeaseClient(Arc::clone(&open)),
             notice: NoticeClient(Arc::clone(&open)),
@@ -206,9 +206,9 @@ impl Client {
     /// restarts meanwhile; `attachment.too_large`, `attachment.full` or `attachment.unauthorized`; `conn.unsupported`
     /// if the broker has no attachments.
     pub async fn upload(&self, route: impl AsRef<str>, source: impl AsyncRead) -> Result<Attachment, Error> {
-        let (core, route) = (self.core(), route.as_ref());
-        checked(operation::ATTACHMENT_UPLOAD, route, || core.refused().and_then(|()| core.require_transfer()))?;
-        upload_file(core, route, Cargo::Attachment, pin!(source)).await
+        let (engine, route) = (self.engine(), route.as_ref());
+        checked(operation::ATTACHMENT_UPLOAD, route, || engine.refused().and_then(|()| engine.require_transfer()))?;
+        upload_file(engine, route, Cargo::Attachment, pin!(source)).await
     }
 
     /// Copies an attachment to a sink, and flushes the sink. Each block is checked before it is written. The download
@@ -219,9 +219,9 @@ impl Client {
     /// `attachment.aborted` if the sink fails, or a caller has cancelled its upload; `attachment.not_found` or
     /// `attachment.corrupt`. After an error the sink holds only a part of the payload.
     pub async fn download(&self, attachment: Attachment, sink: impl AsyncWrite) -> Result<(), Error> {
-        let core = self.core();
-        checked(operation::ATTACHMENT_DOWNLOAD, "", || core.refused().and_then(|()| core.require_transfer()))?;
-        download_to(core, "", attachment, Medium::of(attachment), Cargo::Attachment, pin!(sink)).await
+        let engine = self.engine();
+        checked(operation::ATTACHMENT_DOWNLOAD, "", || engine.refused().and_then(|()| engine.require_transfer()))?;
+        download_to(engine, "", attachment, Medium::of(attachment), Cargo::Attachment, pin!(sink)).await
     }
 
     /// Applies all parts of a commit or none, and returns once that is durable, with one result for each part. While a
@@ -234,8 +234,8 @@ impl Client {
     /// too large. After an error with the [outcome](Error::outcome) unknown the commit may have been applied, as when
     /// this is dropped. After any other it was not.
     pub async fn commit(&self, commit: &Commit) -> Result<Vec<u64>, Error> {
-        let core = self.core();
-        core.operation(operation::COMMIT, "", Box::pin(commit.apply(core, None))).await
+        let engine = self.engine();
+        engine.operation(operation::COMMIT, "", Box::pin(commit.apply(engine, None))).await
     }
 
     /// Returns when every write that has succeeded on this client, buffered ones included, has reached a level. Use
@@ -246,41 +246,41 @@ impl Client {
     /// `commit.level_unreachable` for `Stored` with memory storage and for `Replicated` without a cluster. `conn.lost`
     /// with the outcome unknown, once, if the broker has restarted since a write that no sync covered.
     pub async fn sync(&self, level: Level) -> Result<(), Error> {
-        levels::sync(self.core(), level).await
+        levels::sync(self.engine(), level).await
     }
 
     /// The current state.
     #[must_use]
     pub fn status(&self) -> ConnStatus {
-        self.core().status()
+        self.engine().status()
     }
 
     /// Returns the current state and then every change, until the client is closed. A reader that falls behind misses
     /// the oldest changes and sees how many.
     #[must_use]
     pub fn status_changes(&self) -> Updates<ConnStatus> {
-        self.core().status_changes()
+        self.engine().status_changes()
     }
 
     /// What the client is at work on.
     #[must_use]
     pub fn stats(&self) -> ClientStats {
-        let core = self.core();
-        let (session, outboxes) = (core.latest(), core.state::<Outboxes>());
+        let engine = self.engine();
+        let (session, outboxes) = (engine.latest(), engine.state::<Outboxes>());
         let (requests, given_up, subscriptions, buffered) = session.as_ref().map_or((0, 0, 0, 0), |one| one.work());
         let (calls, workers) = session.as_deref().map_or((0, 0), rpc::calls::counts);
         let leases = session.map_or(0, |session| held(&session).iter().filter(|lease| !lease.is_over()).count());
         ClientStats {
             pending: requests + calls,
             given_up,
-            queued: core.queued(),
+            queued: engine.queued(),
             leases,
-            acquiring: Arc::strong_count(&core.state::<Leases>().acquiring) - 1,
+            acquiring: Arc::strong_count(&engine.state::<Leases>().acquiring) - 1,
             registrations: subscriptions + workers,
             buffered,
-            sessions: core.status().sessions,
-            unknown_records: core.unknown_records.load(Ordering::Relaxed),
-            late_replies: core.late_replies.load(Ordering::Relaxed),
+            sessions: engine.status().sessions,
+            unknown_records: engine.unknown_records.load(Ordering::Relaxed),
+            late_replies: engine.late_replies.load(Ordering::Relaxed),
             outbox_unknown: outboxes.unknown.load(Ordering::Relaxed),
             outbox_unsent: outboxes.unsent.load(Ordering::Relaxed),
             outbox_dropped: outboxes.dropped.load(Ordering::Relaxed),
@@ -292,7 +292,7 @@ impl Client {
     /// acquire in line and no receive that waits. When the call is given up, the client closes without waiting any
     /// longer.
     pub async fn drain(&self) {
-        shutdown::drain(self.core()).await;
+        shutdown::drain(self.engine()).await;
     }
 
     /// Releases every lease of the client, ends its subscriptions, its workers, its consumers and its session, and
@@ -300,6 +300,6 @@ impl Client {
     /// are logged. It can be called again, and continues when the call is dropped; calls that are running fail with
     /// `conn.closed`.
     pub async fn close(&self) {
-        shutdown::request_close(self.core()).await;
+        shutdown::request_close(self.engine()).await;
     }
 }

@@ -8,7 +8,7 @@ use super::client::{Commit, check_part, part_body, part_route};
 use crate::base::codec::{EncodeError, Refusal};
 use crate::base::error::{Error, invalid, refused, violation};
 use crate::base::operation::Request;
-use crate::core::engine::Core;
+use crate::core::engine::Engine;
 use crate::core::session::Session;
 use crate::durable::sending::prepare;
 use crate::durable::writing::{until_accepted, write_once, writer_wait};
@@ -21,7 +21,7 @@ impl Commit {
     /// Sends the commit, with the completion of a message as a further part, and returns the results of its own parts.
     pub(crate) async fn apply(
         &self,
-        core: &Arc<Core>,
+        engine: &Arc<Engine>,
         complete: Option<CommitPartComplete>,
     ) -> Result<Vec<u64>, Error> {
         let mut parts = self.parts.iter().cloned().collect::<Result<Vec<_>, _>>()?;
@@ -34,22 +34,22 @@ impl Commit {
             )));
         }
         let (fence, files) = (self.fence.clone().transpose()?, self.attachments.clone());
-        let mut request = CommitApplyRequest { parts, fence, wait: writer_wait(core), files, upload: None };
-        let large = move_out(core, &mut request)?;
+        let mut request = CommitApplyRequest { parts, fence, wait: writer_wait(engine), files, upload: None };
+        let large = move_out(engine, &mut request)?;
         for index in 0..request.parts.len() {
             let was_large = large.iter().any(|body| body.index == index);
             if was_large || request.item(index).is_some_and(|item| item.body.len() > SMALL_BODY) {
                 check_part(&request.parts[index]).map_err(|error| request.blame(index, error))?;
             }
         }
-        let prepared = &prepare(core, request, large).await?;
+        let prepared = &prepare(engine, request, large).await?;
         let parts = &self.parts.iter().flatten().chain(&complete).collect::<Vec<_>>();
         let attempt = |session: Arc<Session>| async move {
             session.require(prepared.needs())?;
             let verdict = write_once(&session, &prepared.request).await?.verdict;
             results(&session, parts, verdict)
         };
-        let mut results = until_accepted(core, "", attempt).await?;
+        let mut results = until_accepted(engine, "", attempt).await?;
         results.truncate(self.parts.len());
         Ok(results)
     }

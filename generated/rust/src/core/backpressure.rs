@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use tokio::task::coop::unconstrained;
 
-use super::engine::{Core, Place};
+use super::engine::{Engine, Place};
 use super::session::{Session, State};
 use super::session_requests::{Follow, Pending};
 use crate::base::error::{Error, failure};
@@ -22,21 +22,22 @@ impl Session {
     /// As [`start`](Self::start), after waiting for room in the queue, behind earlier calls. The request is encoded
     /// only then, and the wait is a part of its request timeout.
     pub async fn submit<R: Request>(self: &Arc<Self>, request: &R, follow: Follow) -> Result<Pending, Error> {
-        let core = &self.core;
-        let exempt = !core.options.backpressure || R::TRAITS.priority || follow.is_urgent();
-        if exempt || self.queue_line.available_permits() > 0 && core.queue_has_room() {
+        let engine = &self.engine;
+        let exempt = !engine.options.backpressure || R::TRAITS.priority || follow.is_urgent();
+        if exempt || self.queue_line.available_permits() > 0 && engine.queue_has_room() {
             return self.start(request, follow);
         }
-        let has_room = |state: &mut State| state.lanes[0].in_flight < core.options.in_flight || core.queue_has_room();
+        let has_room =
+            |state: &mut State| state.lanes[0].in_flight < engine.options.in_flight || engine.queue_has_room();
         let room = async {
             let turn = self.queue_line.acquire().await;
             self.until(has_room).await;
             turn
         };
-        let since = core.clock().now();
-        let _turn = Box::pin(core.wait_for_turn(None, since, room)).await?;
-        let waited = core.clock().now().saturating_sub(since);
-        if waited >= core.options.request_timeout {
+        let since = engine.clock().now();
+        let _turn = Box::pin(engine.wait_for_turn(None, since, room)).await?;
+        let waited = engine.clock().now().saturating_sub(since);
+        if waited >= engine.options.request_timeout {
             return Err(overloaded()); // the room came from earlier requests that timed out at the same moment
         }
         let mut pending = self.start(request, follow)?;
@@ -45,7 +46,7 @@ impl Session {
     }
 }
 
-impl Core {
+impl Engine {
     /// Waits for a call's turn. One without a place in the queue fails with `request.overload` at its request timeout.
     pub async fn wait_for_turn<T>(
         &self,

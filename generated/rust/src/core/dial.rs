@@ -15,7 +15,7 @@ use std::task::Poll;
 use std::time::Duration;
 
 use super::address::Address;
-use super::engine::Core;
+use super::engine::Engine;
 use super::session::{Purpose, Session};
 use super::transport::Dialer;
 use crate::base::error::{Error, failure};
@@ -78,13 +78,13 @@ impl Targets {
     /// for transfers begins with that target instead, and does not count as the latest. A ticket goes to no other.
     pub async fn open(
         &self,
-        core: &Arc<Core>,
+        engine: &Arc<Engine>,
         purpose: Purpose,
         credential: Credential,
         token: &str,
         failures: &mut Failures,
     ) -> Result<Arc<Session>, Error> {
-        let dialers = self.addresses.iter().map(|address| Dialer::new(address, &core.options));
+        let dialers = self.addresses.iter().map(|address| Dialer::new(address, &engine.options));
         let dialers = dialers.collect::<Result<Vec<_>, _>>()?;
         let latest = *lock(&self.latest);
         let mut waiting = if credential == Credential::Ticket { VecDeque::new() } else { order(dialers.len(), latest) };
@@ -97,7 +97,7 @@ impl Targets {
                 if running.len() == RUNNING_MAX {
                     drop(running.remove(0));
                 }
-                running.push((target, Box::pin(advance(core, purpose, &dialers[target.member], target.ip, token))));
+                running.push((target, Box::pin(advance(engine, purpose, &dialers[target.member], target.ip, token))));
             }
             if running.is_empty() {
                 return Err(failures.error());
@@ -105,7 +105,7 @@ impl Targets {
             let (target, result) = tokio::select! {
                 biased;
                 finished = first(&mut running) => finished,
-                () = core.clock().sleep(STAGGER), if !waiting.is_empty() => continue,
+                () = engine.clock().sleep(STAGGER), if !waiting.is_empty() => continue,
             };
             match result {
                 Ok(Progress::Resolved(ips)) => expand(&mut waiting, target.member, &ips, latest),
@@ -144,7 +144,7 @@ fn expand(waiting: &mut VecDeque<Target>, member: usize, ips: &[SocketAddr], lat
 
 /// Resolves the name of a target, or opens a session if there is nothing to resolve.
 async fn advance(
-    core: &Arc<Core>,
+    engine: &Arc<Engine>,
     purpose: Purpose,
     dialer: &Dialer<'_>,
     ip: Option<SocketAddr>,
@@ -153,7 +153,7 @@ async fn advance(
     if ip.is_none() && dialer.has_name() {
         return dialer.resolve().await.map(Progress::Resolved);
     }
-    let opened = async { Session::open(core, purpose, dialer.dial(ip).await?, token).await };
+    let opened = async { Session::open(engine, purpose, dialer.dial(ip).await?, token).await };
     opened.await.map(Progress::Opened).map_err(|error| {
         if error.code() != Code::ConnLost {
             return error;

@@ -47,7 +47,7 @@ struct Tokens {
 }
 
 /// What all parts of a client share.
-pub(crate) struct Core {
+pub(crate) struct Engine {
     pub options: ConnectOptions,
     targets: Targets,
     pub owner: String,
@@ -77,19 +77,19 @@ pub(crate) struct Core {
 
 /// A place among the requests that wait to be sent.
 pub(crate) struct Place {
-    core: Arc<Core>,
+    engine: Arc<Engine>,
     bytes: usize,
 }
 
 impl Drop for Place {
     fn drop(&mut self) {
-        let mut queued = lock(&self.core.queued);
+        let mut queued = lock(&self.engine.queued);
         queued.0 -= 1;
         queued.1 -= self.bytes;
     }
 }
 
-impl Core {
+impl Engine {
     /// Makes an engine that has no session yet.
     pub fn new(
         address: &str,
@@ -430,7 +430,7 @@ impl Core {
         }
         queued.0 += 1;
         queued.1 += bytes;
-        Some(Place { core: Arc::clone(self), bytes })
+        Some(Place { engine: Arc::clone(self), bytes })
     }
 
     /// How many requests wait to be sent.
@@ -605,10 +605,10 @@ impl Core {
 }
 
 /// Closes the client when the last one who needs it is gone.
-pub(crate) struct Open(pub Arc<Core>);
+pub(crate) struct Open(pub Arc<Engine>);
 
 impl Open {
-    pub fn core(&self) -> &Arc<Core> {
+    pub fn engine(&self) -> &Arc<Engine> {
         &self.0
     }
 }

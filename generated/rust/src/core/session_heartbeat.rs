@@ -35,7 +35,7 @@ impl Session {
 
     /// Ends a session in which nothing was answered for too long.
     pub fn look(&self) {
-        if self.core.clock().now() >= self.deadline() {
+        if self.engine.clock().now() >= self.deadline() {
             self.end(&silent());
         }
     }
@@ -46,7 +46,7 @@ impl Session {
             return pending().await;
         }
         while !self.ended.happened() {
-            let now = self.core.clock().now();
+            let now = self.engine.clock().now();
             let next = {
                 let mut state = self.lock();
                 let silent_at = self.silent_at(&state);
@@ -64,7 +64,7 @@ impl Session {
                 }
                 due.min(silent_at)
             };
-            self.core.clock().sleep_until(next).await;
+            self.engine.clock().sleep_until(next).await;
         }
         pending().await
     }

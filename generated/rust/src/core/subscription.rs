@@ -12,7 +12,7 @@ use std::time::{Duration, SystemTime};
 use futures_core::Stream;
 use tokio::sync::oneshot;
 
-use super::engine::{Core, Open};
+use super::engine::{Engine, Open};
 use super::options::{check_range, options};
 use super::registration::{Watcher, Watching};
 use super::session::Session;
@@ -156,23 +156,23 @@ pub(crate) async fn subscribe<R: Subscribe + Send + Sync + 'static>(
     request: R,
     options: Option<SubscribeOptions>,
 ) -> Result<NoticeSubscription, Error> {
-    let (pattern, core, merged) = (request.subject().to_owned(), client.core(), options.is_none());
+    let (pattern, engine, merged) = (request.subject().to_owned(), client.engine(), options.is_none());
     let run = async {
         let buffer = options.unwrap_or_default().checked_buffer()?;
         R::check(&pattern).map_err(invalid)?;
         let inbox = Arc::new(Inbox { request, buffer, merged, items: Queue::new(buffer) });
         let first = loop {
-            match inbox.register(&core.ready(0, Duration::ZERO).await?, None).await {
+            match inbox.register(&engine.ready(0, Duration::ZERO).await?, None).await {
                 Err(error) if error.is_unsent() => {}
                 result => break result?,
             }
         };
         let (reader, dropped) = oneshot::channel();
         let items = Updates::new(&inbox.items, Some(Box::new((reader, Arc::clone(client)))));
-        inbox.start(core, first, dropped);
+        inbox.start(engine, first, dropped);
         Ok(NoticeSubscription { pattern: pattern.clone(), items })
     };
-    core.operation(R::NAME, &pattern, Box::pin(run)).await // keeps futures of callers small
+    engine.operation(R::NAME, &pattern, Box::pin(run)).await // keeps futures of callers small
 }
 
 /// The part of a subscription that outlasts its registrations.
@@ -197,9 +197,9 @@ impl<R: Subscribe + Send + Sync + 'static> Inbox<R> {
     }
 
     /// Keeps the subscription until its reader is dropped or the client ends, also with its runtime.
-    fn start(self: Arc<Self>, core: &Arc<Core>, first: Registered<R>, dropped: oneshot::Receiver<()>) {
-        let (inbox, client, ending) = (Arc::clone(&self), Arc::clone(core), Arc::clone(core));
-        let running = core.tasks.subscribe();
+    fn start(self: Arc<Self>, engine: &Arc<Engine>, first: Registered<R>, dropped: oneshot::Receiver<()>) {
+        let (inbox, client, ending) = (Arc::clone(&self), Arc::clone(engine), Arc::clone(engine));
+        let running = engine.tasks.subscribe();
         let task = async move {
             let _running = running;
             tokio::select! {
@@ -209,29 +209,29 @@ impl<R: Subscribe + Send + Sync + 'static> Inbox<R> {
                 refusal = inbox.keep(&client, first) => inbox.items.end(Some(Err(refusal))),
             }
         };
-        core.spawn(task, move || {
+        engine.spawn(task, move || {
             let lost = subscription_lost(self.request.subject(), Reason::ClientClosed, 0, ending.ended.get());
             self.items.end(Some(Err(lost)));
         });
     }
 
     /// Registers again whenever the registration ends, until that is refused for good (N-15).
-    async fn keep(self: &Arc<Self>, core: &Core, mut registered: Registered<R>) -> Error {
+    async fn keep(self: &Arc<Self>, engine: &Engine, mut registered: Registered<R>) -> Error {
         let mut attempts = 0_u32;
         loop {
-            let since = core.clock().now();
+            let since = engine.clock().now();
             let lost = registered.1.lost.wait().await;
             drop(registered);
             let gap = lost.subscription_lost().map(|reason| NoticeGap { reason, lost: lost.dropped() });
-            if core.clock().now().saturating_sub(since) >= GAP_BACKOFF_RESET {
+            if engine.clock().now().saturating_sub(since) >= GAP_BACKOFF_RESET {
                 attempts = 0;
             }
             registered = loop {
                 if attempts > 0 {
-                    core.clock().sleep(core.delay(GAP_BACKOFF, attempts - 1)).await;
+                    engine.clock().sleep(engine.delay(GAP_BACKOFF, attempts - 1)).await;
                 }
                 attempts = attempts.saturating_add(1);
-                match self.register(&core.next_session().await, gap).await {
+                match self.register(&engine.next_session().await, gap).await {
                     Ok(registered) => break registered,
                     Err(error) if error.is(Class::Unauthorized) => {} // permissions are granted later
                     Err(error) if error.from_broker() && error.retry() == Retry::Never => return error,

@@ -115,7 +115,7 @@ impl Session {
         let (mut turn, mut since) = (None, None);
         loop {
             self.look();
-            self.core.refused()?;
+            self.engine.refused()?;
             let fewer = self.fewer.notified();
             {
                 let state = &mut *self.lock();
@@ -130,12 +130,14 @@ impl Session {
                 }
             }
             if place.is_none() {
-                *place = self.core.enqueue_connected(bytes)?;
+                *place = self.engine.enqueue_connected(bytes)?;
             }
-            let since = *since.get_or_insert_with(|| self.core.clock().now());
+            let since = *since.get_or_insert_with(|| self.engine.clock().now());
             match turn {
-                None => turn = Some(self.core.wait_for_turn(place.as_ref(), since, self.window_line.acquire()).await?),
-                Some(_) => self.core.wait_for_turn(place.as_ref(), since, fewer).await?,
+                None => {
+                    turn = Some(self.engine.wait_for_turn(place.as_ref(), since, self.window_line.acquire()).await?)
+                }
+                Some(_) => self.engine.wait_for_turn(place.as_ref(), since, fewer).await?,
             }
         }
     }
@@ -157,7 +159,7 @@ impl Session {
     /// Sends a barrier, unless one is under way.
     fn barrier(&self, state: &mut State) {
         if !state.window.asking {
-            let Barrier { kind, value } = &self.core.barrier;
+            let Barrier { kind, value } = &self.engine.barrier;
             state.window.asking = self.begin(state, *kind, value, Follow::Barrier).is_ok();
         }
     }

@@ -9,7 +9,7 @@ use std::time::Duration;
 use crate::base::error::{Error, failure};
 use crate::base::mutex::lock;
 use crate::base::operation::{Request, words};
-use crate::core::engine::Core;
+use crate::core::engine::Engine;
 use crate::core::service::Service;
 use crate::core::session::Session;
 use crate::generated::commit::{CommitApplyRequest, CommitLevel, CommitSyncRequest};
@@ -101,20 +101,20 @@ impl Coverage {
 }
 
 /// Waits until the writes of a client have reached a level.
-pub(crate) async fn sync(core: &Arc<Core>, level: Level) -> Result<(), Error> {
-    let coverage = core.state::<Coverage>();
+pub(crate) async fn sync(engine: &Arc<Engine>, level: Level) -> Result<(), Error> {
+    let coverage = engine.state::<Coverage>();
     let run = async {
         let written = coverage.written.load(Ordering::Relaxed);
         let mut attempt = 1;
         // SYNC changes nothing, so it is retried like a read.
-        while let Err(error) = core.exchange_as(operation::SYNC, &level.request(), Duration::ZERO).await {
+        while let Err(error) = engine.exchange_as(operation::SYNC, &level.request(), Duration::ZERO).await {
             if attempt == RETRY_ATTEMPTS || !matches!(error.retry(), Retry::Backoff | Retry::Reconnect) {
                 return Err(error);
             }
-            core.clock().sleep(core.delay(RETRY_BACKOFF, attempt - 1)).await;
+            engine.clock().sleep(engine.delay(RETRY_BACKOFF, attempt - 1)).await;
             attempt += 1;
         }
         if level == Level::Accepted { Ok(()) } else { coverage.cover(written) }
     };
-    core.operation(operation::SYNC, "", Box::pin(run)).await
+    engine.operation(operation::SYNC, "", Box::pin(run)).await
 }

@@ -399,7 +399,7 @@ impl crate::LeaseClient {
                 route: route.as_ref().to_owned(),
             })
         });
-        self.0.core().ask(&request?).await.map(decode_lease_info)
+        self.0.engine().ask(&request?).await.map(decode_lease_info)
     }
 }
 
@@ -527,7 +527,7 @@ impl crate::QueueClient {
                 files: crate::transfer::bodies::attached(options.attachment),
             })
         });
-        let r = crate::queue::send::ask_traced(self.0.core(), request?).await?;
+        let r = crate::queue::send::ask_traced(self.0.engine(), request?).await?;
         Ok(r.message_id)
     }
 }
@@ -604,7 +604,7 @@ impl crate::QueueClient {
                 upload: None,
             })
         });
-        crate::queue::send::ask_traced(self.0.core(), request?).await.map(decode_queue_receipt)
+        crate::queue::send::ask_traced(self.0.engine(), request?).await.map(decode_queue_receipt)
     }
 }
 
@@ -689,7 +689,7 @@ impl crate::QueueClient {
                 message_id: message_id,
             })
         });
-        self.0.core().ask(&request?).await.map(drop)
+        self.0.engine().ask(&request?).await.map(drop)
     }
 }
 
@@ -719,9 +719,9 @@ impl crate::QueueClient {
                 message_id: message_id,
             })
         });
-        let r = self.0.core().ask(&request?).await?;
+        let r = self.0.engine().ask(&request?).await?;
         let files = crate::transfer::bodies::Files::of(r.files.as_ref(), 0);
-        crate::transfer::bodies::whole_body(self.0.core(), route.as_ref(), r.body, files).await
+        crate::transfer::bodies::whole_body(self.0.engine(), route.as_ref(), r.body, files).await
     }
 }
 
@@ -747,7 +747,7 @@ impl crate::QueueClient {
                 route: route.as_ref().to_owned(),
             })
         });
-        self.0.core().ask(&request?).await.map(decode_queue_key_limits)
+        self.0.engine().ask(&request?).await.map(decode_queue_key_limits)
     }
 }
 
@@ -775,7 +775,7 @@ impl crate::StreamClient {
                 route: route.as_ref().to_owned(),
             })
         });
-        self.0.core().ask(&request?).await.map(drop)
+        self.0.engine().ask(&request?).await.map(drop)
     }
 }
 
@@ -813,7 +813,7 @@ impl crate::StreamClient {
                 since: match options.since { Some(one) => Some(crate::core::method::encode_instant("since", one)?), None => None },
             })
         });
-        self.0.core().ask(&request?).await.map(decode_stream_location)
+        self.0.engine().ask(&request?).await.map(decode_stream_location)
     }
 }
 
@@ -838,7 +838,7 @@ impl crate::ScheduleClient {
                 payload: one.payload,
             })
         });
-        self.0.core().ask(&request?).await.map(drop)
+        self.0.engine().ask(&request?).await.map(drop)
     }
 }
 
@@ -857,7 +857,7 @@ impl crate::ScheduleClient {
                 route: route.as_ref().to_owned(),
             })
         });
-        self.0.core().ask(&request?).await.map(drop)
+        self.0.engine().ask(&request?).await.map(drop)
     }
 }
 
@@ -877,7 +877,7 @@ impl crate::ScheduleClient {
                 entries: crate::core::method::encode_items(Vec::from_iter(entries), |one| Ok(encode_schedule_entry(one, names::operation::SCHEDULE_CREATE_MANY)?))?,
             })
         });
-        self.0.core().ask(&request?).await.map(drop)
+        self.0.engine().ask(&request?).await.map(drop)
     }
 }
 
@@ -980,7 +980,7 @@ impl crate::ScheduleClient {
                 single: crate::core::method::unless_zero(options.single),
             })
         });
-        self.0.core().ask(&request?).await.map(decode_schedule_receipt)
+        self.0.engine().ask(&request?).await.map(decode_schedule_receipt)
     }
 }
 

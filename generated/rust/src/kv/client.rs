@@ -140,7 +140,7 @@ impl KvClient {
         work: impl FnOnce(KvTransaction) -> F,
     ) -> Result<T, E> {
         let name = if options.is_some() { operation::KV_UPDATE } else { operation::KV_VIEW };
-        let (core, named) = (self.0.core(), |error: Error| error.named(name, route));
+        let (engine, named) = (self.0.engine(), |error: Error| error.named(name, route));
         let run = async {
             options.map_or(Ok(()), WriteOptions::check_unattached).map_err(named)?;
             let (scope, tx) = self.begin(route, options.is_some()).await.map_err(named)?;
@@ -155,22 +155,22 @@ impl KvClient {
             }
             Ok(result)
         };
-        let span = core.span(name, route);
+        let span = engine.span(name, route);
         let result = Box::pin(run).instrument(span.clone()).await; // keeps futures of callers small
         result.inspect_err(|error: &E| mark_failed(&span, (error as &dyn Any).downcast_ref()))
     }
 
     /// Opens a transaction and returns its ID. A writer waits in the broker for its turn.
     async fn begin(&self, route: &str, writes: bool) -> Result<(Scope<KvRollbackRequest>, u64), Error> {
-        let (core, route, kept) = (self.0.core(), route.to_owned(), route.to_owned());
+        let (engine, route, kept) = (self.0.engine(), route.to_owned(), route.to_owned());
         let rollback = move |tx| KvRollbackRequest { tx, route: kept.clone() };
         if writes {
-            let request = KvBeginWaitRequest { route, wait: writer_wait(core) };
-            let (scope, reply) = Scope::begin(core, &request, move |reply| rollback(reply.tx)).await?;
+            let request = KvBeginWaitRequest { route, wait: writer_wait(engine) };
+            let (scope, reply) = Scope::begin(engine, &request, move |reply| rollback(reply.tx)).await?;
             Ok((scope, reply.tx))
         } else {
             let request = KvBeginRequest { route, mode: KvTxMode::ReadOnly, persistence: None };
-            let (scope, reply) = Scope::begin(core, &request, move |reply| rollback(reply.tx)).await?;
+            let (scope, reply) = Scope::begin(engine, &request, move |reply| rollback(reply.tx)).await?;
             Ok((scope, reply.tx))
         }
     }
@@ -214,11 +214,11 @@ impl KvClient {
             KvBeginRequest::check(&route).map_err(|error| invalid(error).named(operation::KV_SUBSCRIBE, &route))?;
             let mut hints = subscribe(&kv.0, KvSubscribeRequest { pattern: route.clone() }, None).await?;
             let load = || kv.load(&route, &options);
-            let mut before = kv.0.core().persist(load).await?;
+            let mut before = kv.0.engine().persist(load).await?;
             out.give(changed(&Values::new(), &before)).await;
             while let Some(hint) = hints.next().await {
                 hint?;
-                let now = kv.0.core().persist(load).await?;
+                let now = kv.0.engine().persist(load).await?;
                 let changes = changed(&before, &now);
                 before = now;
                 if !changes.is_empty() {
@@ -243,7 +243,7 @@ impl KvClient {
             Ok(values)
         };
         // A read that is given up must not leave a view open, for which a client that drains would wait.
-        let loaded = self.0.core().apart(load).await.ok_or_else(closed).and_then(|result| result);
+        let loaded = self.0.engine().apart(load).await.ok_or_else(closed).and_then(|result| result);
         loaded.map_err(|error| error.named(operation::KV_VIEW, route))
     }
 }
@@ -289,7 +289,7 @@ impl KvTransaction {
     pub async fn get(&self, key: impl AsRef<[u8]>) -> Result<Option<Vec<u8>>, Error> {
         let KvGetReply { value, files } = self.read(key.as_ref()).await?;
         let Some(inline) = value else { return Ok(None) };
-        whole_body(&self.transaction.session.core, &self.route, inline, Files::of(files.as_ref(), 0)).await.map(Some)
+        whole_body(&self.transaction.session.engine, &self.route, inline, Files::of(files.as_ref(), 0)).await.map(Some)
     }
 
     /// Returns the attachment of a key, None when it has none or is absent. A large value is not fetched.
@@ -391,14 +391,15 @@ impl KvTransaction {
         loop {
             // A read that is given up must not keep the other operations of the transaction waiting.
             let (transaction, asked) = (Arc::clone(&self.transaction), request.clone());
-            let page = session.core.apart(async move { transaction.read(&asked).await }).await.ok_or_else(closed)??;
+            let page =
+                session.engine.apart(async move { transaction.read(&asked).await }).await.ok_or_else(closed)??;
             (request.start, request.start_exclusive) = (page.pairs.last().map(|pair| pair.key.clone()), Some(true));
             for (index, pair) in page.pairs.into_iter().enumerate() {
                 if pair.key < low {
                     return Ok(());
                 }
                 let files = Files::of(page.files.as_ref(), index);
-                let value = whole_body(&session.core, &self.route, pair.value, files).await?;
+                let value = whole_body(&session.engine, &self.route, pair.value, files).await?;
                 out.give(KvPair { key: pair.key, value, attachment: files.attachment }).await;
             }
             if !page.has_more {

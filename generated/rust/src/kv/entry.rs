@@ -90,11 +90,11 @@ impl KvClient {
     /// As [`get`](Self::get).
     pub async fn get_entry(&self, route: impl AsRef<str>, key: impl AsRef<[u8]>) -> Result<Option<KvEntry>, Error> {
         let request = KvReadRequest { route: route.as_ref().to_owned(), key: key.as_ref().to_vec() };
-        let reply = Box::pin(self.0.core().ask_as(operation::KV_GET, &request, Duration::ZERO)).await?;
+        let reply = Box::pin(self.0.engine().ask_as(operation::KV_GET, &request, Duration::ZERO)).await?;
         let expires_at = reply.expires_at.and_then(unless_zero).map(decode_instant);
         let Some(row) = reply.row else { return Ok(None) };
         let files = Files::of(reply.files.as_ref(), 0);
-        let value = whole_body(self.0.core(), &request.route, row.value, files).await?;
+        let value = whole_body(self.0.engine(), &request.route, row.value, files).await?;
         Ok(Some(KvEntry { value, version: row.version, expires_at, attachment: files.attachment }))
     }
 
@@ -186,7 +186,7 @@ impl KvClient {
         value: &[u8],
         options: SetOptions,
     ) -> Result<u64, Error> {
-        let core = self.0.core();
+        let engine = self.0.engine();
         let name = match verb {
             KvVerb::Put => operation::KV_PUT,
             KvVerb::Insert => operation::KV_INSERT,
@@ -200,20 +200,20 @@ impl KvClient {
                 value: value.to_vec(),
                 verb,
                 sync: !options.buffered,
-                wait: writer_wait(core),
+                wait: writer_wait(engine),
                 ttl: encode_ttl(options.ttl)?,
                 if_version: options.if_version,
                 files: attached(options.attachment),
             };
-            let large = move_out(core, &mut request)?;
+            let large = move_out(engine, &mut request)?;
             check_sizes(route, key, &request.value)?;
-            store_bodies(core, &mut request, &large).await?;
+            store_bodies(engine, &mut request, &large).await?;
             drop(large);
             let request = &request;
             let reply =
-                until_accepted(core, route, |session| async move { write_once(&session, request).await }).await?;
+                until_accepted(engine, route, |session| async move { write_once(&session, request).await }).await?;
             Ok(reply.version)
         };
-        core.operation(name, route, Box::pin(run)).await // keeps futures of callers small
+        engine.operation(name, route, Box::pin(run)).await // keeps futures of callers small
     }
 }

@@ -73,21 +73,22 @@ impl LeaseClient {
     /// `lease.timeout` when the wait is over, or what a request has failed with.
     pub async fn acquire(&self, route: impl AsRef<str>, options: AcquireOptions) -> Result<Lease, Error> {
         let AcquireOptions { ttl, wait, owner_id, auto_renew, .. } = options;
-        let (route, core) = (route.as_ref(), self.0.core());
-        core.operation(operation::LEASE_ACQUIRE, route, async {
-            let owner = owner_id.unwrap_or_else(|| core.owner.clone());
-            check_owner(&owner)?;
-            LeaseAcquireRequest::check(route).map_err(invalid)?;
-            check_ttl(ttl)?;
-            check_seconds("wait", wait, 0, u64::MAX)?;
-            let key = Key { route: route.to_owned(), owner };
-            let _acquiring = Arc::clone(&core.state::<Leases>().acquiring);
-            let began = core.clock().now();
-            let turn = Turn::take(core, &key, wait).await?;
-            let held = grant(core, Terms { key, ttl, wait, began, auto_renew }, turn).await?;
-            Ok(Lease::new(held, self.0.clone()))
-        })
-        .await
+        let (route, engine) = (route.as_ref(), self.0.engine());
+        engine
+            .operation(operation::LEASE_ACQUIRE, route, async {
+                let owner = owner_id.unwrap_or_else(|| engine.owner.clone());
+                check_owner(&owner)?;
+                LeaseAcquireRequest::check(route).map_err(invalid)?;
+                check_ttl(ttl)?;
+                check_seconds("wait", wait, 0, u64::MAX)?;
+                let key = Key { route: route.to_owned(), owner };
+                let _acquiring = Arc::clone(&engine.state::<Leases>().acquiring);
+                let began = engine.clock().now();
+                let turn = Turn::take(engine, &key, wait).await?;
+                let held = grant(engine, Terms { key, ttl, wait, began, auto_renew }, turn).await?;
+                Ok(Lease::new(held, self.0.clone()))
+            })
+            .await
     }
 
     /// Takes the lease unless it is held, by another owner or by this client. A lease that was dropped counts as held
@@ -134,7 +135,7 @@ impl LeaseClient {
     /// Lists the leases that match a selector. Nothing is sent before the first item is read.
     #[must_use]
     pub fn list(&self, selector: impl AsRef<str>, options: ListOptions) -> Pager {
-        Pager::new(Listing::new(self.0.core(), None, selector.as_ref(), options), self.0.clone())
+        Pager::new(Listing::new(self.0.engine(), None, selector.as_ref(), options), self.0.clone())
     }
 
     /// Returns every change of the leases that match a selector.
@@ -151,21 +152,22 @@ impl LeaseClient {
         selector: impl AsRef<str>,
         options: SubscribeOptions,
     ) -> Result<Updates<Result<LeaseChange, Error>>, Error> {
-        let (selector, core) = (selector.as_ref(), self.0.core());
-        core.operation(operation::LEASE_SUBSCRIBE, selector, async {
-            let changes = Queue::new(options.checked_buffer()?);
-            LeaseSubscribeRequest::check(selector).map_err(invalid)?;
-            let request = LeaseSubscribeRequest { selector: selector.to_owned() };
-            loop {
-                let source = Arc::new(Source { selector: selector.to_owned(), changes: changes.clone() });
-                match core.ready(0, Duration::ZERO).await?.watch(&request, source).await {
-                    Ok(watching) => return Ok(Updates::new(&changes, Some(Box::new((watching, self.0.clone()))))),
-                    Err(error) if error.is_unsent() => {}
-                    Err(error) => return Err(error),
+        let (selector, engine) = (selector.as_ref(), self.0.engine());
+        engine
+            .operation(operation::LEASE_SUBSCRIBE, selector, async {
+                let changes = Queue::new(options.checked_buffer()?);
+                LeaseSubscribeRequest::check(selector).map_err(invalid)?;
+                let request = LeaseSubscribeRequest { selector: selector.to_owned() };
+                loop {
+                    let source = Arc::new(Source { selector: selector.to_owned(), changes: changes.clone() });
+                    match engine.ready(0, Duration::ZERO).await?.watch(&request, source).await {
+                        Ok(watching) => return Ok(Updates::new(&changes, Some(Box::new((watching, self.0.clone()))))),
+                        Err(error) if error.is_unsent() => {}
+                        Err(error) => return Err(error),
+                    }
                 }
-            }
-        })
-        .await
+            })
+            .await
     }
 
     /// Starts an observer, which lives until it is closed or dropped. It waits for nothing: a selector that the broker

@@ -76,7 +76,7 @@ impl Held {
         }
         let (extend, extensions) = mpsc::channel(1);
         let ending = Arc::clone(&held); // without a runtime there is no session, and nothing to free
-        session.core.spawn(Arc::clone(&held).run(extensions, turn), move || _ = ending.freed.set(Ok(())));
+        session.engine.spawn(Arc::clone(&held).run(extensions, turn), move || _ = ending.freed.set(Ok(())));
         (held, Extend(extend))
     }
 
@@ -85,12 +85,12 @@ impl Held {
     }
 
     fn now(&self) -> Duration {
-        self.session.core.clock().now()
+        self.session.engine.clock().now()
     }
 
     /// Sets the times after a request of that instant has succeeded.
     fn renewed(&self, sent: Duration, ttl: Duration, token: u64) {
-        let renewal = sent + self.session.core.spread(ttl / RENEW_FRACTION, RENEW_JITTER); // L-96
+        let renewal = sent + self.session.engine.spread(ttl / RENEW_FRACTION, RENEW_JITTER); // L-96
         *self.times() = Times { token, ttl, deadline: expiry(sent, ttl), renewal, failures: 0 };
         self.moved.notify_waiters();
     }
@@ -106,13 +106,13 @@ impl Held {
         if end.lost.is_some() {
             event(name::LEASE_LOST, &self.key.route, 0, end.lost.as_ref().map(|lost| lost as _)); // here it delays no other loss (L-96)
         }
-        let core = &self.session.core;
+        let engine = &self.session.engine;
         let result = match end.release {
             None => Ok(()),
             Some(delay) => {
                 tokio::select! {
-                    () = core.clock().sleep(delay) => {}
-                    _ = core.ended.wait() => {}
+                    () = engine.clock().sleep(delay) => {}
+                    _ = engine.ended.wait() => {}
                 }
                 let token = self.times().token;
                 release(&self.session, &self.key, token).await
@@ -134,7 +134,7 @@ impl Held {
                 tokio::select! {
                     biased;
                     end = self.end.wait() => return end,
-                    () = self.session.core.clock().sleep_until(deadline), if has_timers => self.look(),
+                    () = self.session.engine.clock().sleep_until(deadline), if has_timers => self.look(),
                     () = moved => {}
                 }
             }
@@ -151,7 +151,7 @@ impl Held {
         while !self.end.happened() {
             let renewal = self.times().renewal;
             let due = async {
-                if self.auto_renew { self.session.core.clock().sleep_until(renewal).await } else { pending().await }
+                if self.auto_renew { self.session.engine.clock().sleep_until(renewal).await } else { pending().await }
             };
             tokio::select! {
                 Some(Extension { ttl, done }) = extensions.recv() => {
@@ -199,7 +199,7 @@ impl Held {
                     if error.outcome() == Some(Outcome::Rejected) {
                         times.deadline = before; // the broker has not changed it
                     }
-                    times.renewal = self.now() + self.session.core.delay(RETRY_BACKOFF, times.failures);
+                    times.renewal = self.now() + self.session.engine.delay(RETRY_BACKOFF, times.failures);
                     times.failures += 1;
                 }
                 self.moved.notify_waiters();
@@ -354,7 +354,7 @@ impl Lease {
         self.0
             .held
             .session
-            .core
+            .engine
             .operation(operation::LEASE_EXTEND, self.route(), async {
                 check_ttl(ttl)?;
                 let (done, result) = oneshot::channel();
@@ -382,7 +382,7 @@ impl Lease {
             return Ok(());
         }
         self.0.held.release(None);
-        self.0.held.session.core.operation(operation::LEASE_RELEASE, self.route(), self.0.held.freed()).await
+        self.0.held.session.engine.operation(operation::LEASE_RELEASE, self.route(), self.0.held.freed()).await
     }
 }
 

@@ -13,7 +13,7 @@ use tokio::sync::OwnedSemaphorePermit;
 use super::service::Leases;
 use crate::base::error::{Error, violation};
 use crate::base::pattern::parse_route;
-use crate::core::engine::{Core, Open};
+use crate::core::engine::{Engine, Open};
 use crate::core::options::{check_range, options};
 use crate::core::session::Session;
 use crate::generated::bounds::{LEASE_LIST_PAGE_MAX, LEASE_TTL_SECS_MAX};
@@ -160,7 +160,7 @@ options!(ListOptions {
 
 /// A listing that is read page by page, in one session or in whatever sessions a client has.
 pub(crate) struct Listing {
-    core: Arc<Core>,
+    engine: Arc<Engine>,
     session: Option<Arc<Session>>,
     selector: String,
     page_size: Option<u32>,
@@ -170,9 +170,9 @@ pub(crate) struct Listing {
 }
 
 impl Listing {
-    pub fn new(core: &Arc<Core>, session: Option<Arc<Session>>, selector: &str, options: ListOptions) -> Self {
+    pub fn new(engine: &Arc<Engine>, session: Option<Arc<Session>>, selector: &str, options: ListOptions) -> Self {
         Self {
-            core: Arc::clone(core),
+            engine: Arc::clone(engine),
             session,
             selector: selector.to_owned(),
             page_size: options.page_size,
@@ -189,20 +189,20 @@ impl Listing {
             return Ok(None);
         }
         self.over = true; // unless this page has another one behind it
-        let core = Arc::clone(&self.core);
-        let page = core.operation(operation::LEASE_LIST, &self.selector, async {
+        let engine = Arc::clone(&self.engine);
+        let page = engine.operation(operation::LEASE_LIST, &self.selector, async {
             let most = u32::try_from(LEASE_LIST_PAGE_MAX).unwrap_or(u32::MAX);
             let limit = self.page_size.map_or(Ok(0), |size| check_range("page_size", size, 1, most))?;
             // The broker keeps few snapshots for a session. A program may list inside a loop over a listing, and would
             // wait for its own place (OB-29).
             if self.place.is_none() && self.session.is_some() {
-                self.place = Arc::clone(&core.state::<Leases>().listings).acquire_owned().await.ok();
+                self.place = Arc::clone(&engine.state::<Leases>().listings).acquire_owned().await.ok();
             }
             let (selector, cursor) = (self.selector.clone(), self.after.clone());
             let request = LeaseListRequest { selector, cursor, limit };
             let reply = match &self.session {
                 Some(session) => session.exchange(&request).await?,
-                None => core.exchange(&request).await?,
+                None => engine.exchange(&request).await?,
             };
             if let Some(next) = &reply.next {
                 check_cursor(self.after.as_ref(), next)?;

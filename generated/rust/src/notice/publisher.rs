@@ -104,45 +104,46 @@ impl NoticeClient {
     /// `config.invalid` for a bad route or a body that is too large; `request.timeout` or `request.overload` when it
     /// cannot wait for a session or for the broker; `conn.closed`.
     pub async fn publish(&self, route: impl AsRef<str>, body: impl AsRef<[u8]>) -> Result<(), Error> {
-        let (route, body, core) = (route.as_ref(), body.as_ref(), self.0.core());
-        core.operation(operation::NOTICE_PUBLISH, route, async {
-            let message = encode(NoticePublishRequest { route: route.to_owned(), body: body.to_vec() })?;
-            // It must get in line now, and select! polls nothing in a task that has used up its budget.
-            let mut send = pin!(self.send(message));
-            if let Poll::Ready(sent) = poll_fn(|context| Poll::Ready(send.as_mut().poll(context))).await {
-                return sent;
-            }
-            core.in_time(send).await
-        })
-        .await
+        let (route, body, engine) = (route.as_ref(), body.as_ref(), self.0.engine());
+        engine
+            .operation(operation::NOTICE_PUBLISH, route, async {
+                let message = encode(NoticePublishRequest { route: route.to_owned(), body: body.to_vec() })?;
+                // It must get in line now, and select! polls nothing in a task that has used up its budget.
+                let mut send = pin!(self.send(message));
+                if let Poll::Ready(sent) = poll_fn(|context| Poll::Ready(send.as_mut().poll(context))).await {
+                    return sent;
+                }
+                engine.in_time(send).await
+            })
+            .await
     }
 
     /// Sends a PUBLISH behind those that wait, as soon as a session has room for it (N-12).
     async fn send(&self, mut message: Vec<u8>) -> Result<(), Error> {
-        let core = self.0.core();
-        let (line, mut place) = (&core.state::<Publisher>().line, None);
+        let engine = self.0.engine();
+        let (line, mut place) = (&engine.state::<Publisher>().line, None);
         let _turn = if let Ok(turn) = line.try_lock() {
             turn
         } else {
-            place = match core.session() {
-                Some(_) => core.enqueue_connected(message.len())?,
-                None => Some(core.enqueue(message.len())?),
+            place = match engine.session() {
+                Some(_) => engine.enqueue_connected(message.len())?,
+                None => Some(engine.enqueue(message.len())?),
             };
-            core.wait_for_turn(place.as_ref(), core.clock().now(), line.lock()).await?
+            engine.wait_for_turn(place.as_ref(), engine.clock().now(), line.lock()).await?
         };
         consume_budget().await; // a loop that never has to wait would keep other tasks from running
         loop {
-            core.refused()?;
-            if let Some(session) = core.session() {
+            engine.refused()?;
+            if let Some(session) = engine.session() {
                 match write(&session, &mut message, &mut place).await {
                     Err(error) if error.is_unsent() => continue,
                     result => return result,
                 }
             }
             if place.is_none() {
-                place = Some(core.enqueue(message.len())?);
+                place = Some(engine.enqueue(message.len())?);
             }
-            core.next_session().await;
+            engine.next_session().await;
         }
     }
 
@@ -153,21 +154,22 @@ impl NoticeClient {
     ///
     /// `conn.lost`, once, when a session has ended before that was known; `request.timeout`; `conn.closed`.
     pub async fn flush(&self) -> Result<Vec<NoticeRefusal>, Error> {
-        let core = self.0.core();
-        core.operation(operation::NOTICE_FLUSH, "", async {
-            core.refused()?;
-            let confirmed = match core.latest().filter(|session| !session.is_over()) {
-                Some(session) => core.clock().at_most(core.options.request_timeout, confirm(&session)).await,
-                None => Some(true), // the report knows how it ended
-            };
-            let confirmed = confirmed.ok_or_else(|| failure(Code::RequestTimeout, "no reply in time"))?;
-            let mut report = lock(&core.state::<Publisher>().report);
-            if std::mem::take(&mut report.unsure) || !confirmed {
-                return Err(failure(Code::ConnLost, "the session ended before the broker confirmed all notices"));
-            }
-            Ok(std::mem::take(&mut report.refusals))
-        })
-        .await
+        let engine = self.0.engine();
+        engine
+            .operation(operation::NOTICE_FLUSH, "", async {
+                engine.refused()?;
+                let confirmed = match engine.latest().filter(|session| !session.is_over()) {
+                    Some(session) => engine.clock().at_most(engine.options.request_timeout, confirm(&session)).await,
+                    None => Some(true), // the report knows how it ended
+                };
+                let confirmed = confirmed.ok_or_else(|| failure(Code::RequestTimeout, "no reply in time"))?;
+                let mut report = lock(&engine.state::<Publisher>().report);
+                if std::mem::take(&mut report.unsure) || !confirmed {
+                    return Err(failure(Code::ConnLost, "the session ended before the broker confirmed all notices"));
+                }
+                Ok(std::mem::take(&mut report.refusals))
+            })
+            .await
     }
 }
 

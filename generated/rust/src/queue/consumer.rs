@@ -10,8 +10,8 @@ use super::client::{QueueClient, check_terms};
 use super::delivery::take;
 use super::message::QueueMessage;
 use super::outcomes::Outcome;
-use super::receive::Taker;
-use super::watchdog::Stalls;
+use super::receive::Receive;
+use super::watchdog::Watchdog;
 use crate::base::clock::Once;
 use crate::base::error::{Error, closed};
 use crate::base::logging::Log;
@@ -142,13 +142,13 @@ impl QueueClient {
     where
         F: Future<Output = Result<(), Box<dyn std::error::Error + Send + Sync>>> + Send + 'static,
     {
-        let (core, (sender, events)) = (self.0.core(), mpsc::unbounded_channel());
+        let (engine, (sender, events)) = (self.0.engine(), mpsc::unbounded_channel());
         let consumer = Arc::new(Consumer {
             selector: selector.as_ref().to_owned(),
             options,
             events: sender,
-            log: Log::new(core.clock(), &core.owner),
-            stalls: Stalls::default(),
+            log: Log::new(engine.clock(), &engine.owner),
+            watchdog: Watchdog::default(),
             stopped: Once::new(),
             closed: Once::new(),
             done: Once::new(),
@@ -159,7 +159,7 @@ impl QueueClient {
             check_range("prefetch", prefetch.into(), 0, QUEUE_BATCH_MAX)?;
             let request = consumer.request((concurrency + prefetch) as usize, 0);
             loop {
-                let session = core.ready(0, Duration::ZERO).await?;
+                let session = engine.ready(0, Duration::ZERO).await?;
                 let busy = session.busy(Work::Handover);
                 match take(&session, &request).await {
                     Err(error) if error.is_unsent() => {}
@@ -169,9 +169,9 @@ impl QueueClient {
         };
         let (busy, first) = first.await.map_err(|error| error.named(operation::QUEUE_RECEIVE, &consumer.selector))?;
         let handler: Arc<Handler> = Arc::new(move |message| Box::pin(handler(message)));
-        let taker = Taker::new((Arc::clone(&consumer), events), self, handler, busy, first);
+        let receive = Receive::new((Arc::clone(&consumer), events), self, handler, busy, first);
         let ending = Arc::clone(&consumer);
-        core.spawn(taker.run(), move || {
+        engine.spawn(receive.run(), move || {
             ending.stopped.set(Err(closed()));
             ending.done.set(Ok(()));
         });
@@ -197,7 +197,7 @@ pub(super) struct Consumer {
     pub(super) options: ConsumeOptions,
     pub(super) events: mpsc::UnboundedSender<Event>,
     pub(super) log: Log,
-    pub(super) stalls: Stalls,
+    pub(super) watchdog: Watchdog,
     /// Happens when it takes nothing more, with the reason.
     pub(super) stopped: Once<Result<(), Error>>,
     /// Happens when its handlers are cancelled.

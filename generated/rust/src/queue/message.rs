@@ -148,19 +148,19 @@ impl QueueMessage {
     /// `handle.stale` if this delivery already has an outcome; or as [`Client::commit`](crate::Client::commit).
     pub async fn commit(&self, commit: &Commit) -> Result<Vec<u64>, Error> {
         let reservation = self.holder.reservation();
-        let core = &reservation.session.core;
+        let engine = &reservation.session.engine;
         let run = async {
             if !self.holder.begin_commit() {
                 return Err(already_settled());
             }
             let settled = AtomicBool::new(false);
             let _end = Finally(|| self.holder.end_commit(settled.load(Ordering::Relaxed))); // also if this is dropped
-            let result = commit.apply(core, Some(reservation.completion())).await;
+            let result = commit.apply(engine, Some(reservation.completion())).await;
             let is_gone = |error: &Error| error.code() == Code::QueueMessageNotFound && commit.is_completion(error);
             settled.store(result.as_ref().err().is_none_or(is_gone), Ordering::Relaxed);
             result
         };
-        core.operation(operation::COMMIT, &self.route, Box::pin(run)).await
+        engine.operation(operation::COMMIT, &self.route, Box::pin(run)).await
     }
 
     /// Fails this attempt, and returns once that is durable. The broker redelivers the message after a delay, with the
@@ -306,12 +306,12 @@ impl Reservation {
             check_reservation(time)?;
             self.session.exchange(&QueueExtendRequest { route, message_id, token, reservation: time.as_secs() }).await
         };
-        self.session.core.operation(operation::QUEUE_EXTEND, &self.route, run).await.map(drop)
+        self.session.engine.operation(operation::QUEUE_EXTEND, &self.route, run).await.map(drop)
     }
 
     async fn complete(&self) -> Result<(), Error> {
         let request = QueueCompleteRequest { route: self.route.clone(), message_id: self.id, token: self.token };
-        self.session.core.operation(operation::QUEUE_COMPLETE, &self.route, self.session.exchange(&request)).await?;
+        self.session.engine.operation(operation::QUEUE_COMPLETE, &self.route, self.session.exchange(&request)).await?;
         self.settled.store(true, Ordering::Relaxed);
         Ok(())
     }
@@ -326,6 +326,6 @@ impl Reservation {
             let reply = reply.inspect_err(|_| self.settled.store(false, Ordering::Relaxed))?;
             if reply.stale.contains(&self.id) { Err(reservation_ended()) } else { Ok(()) }
         };
-        self.session.core.operation(operation::QUEUE_SETTLE, &self.route, run).await
+        self.session.engine.operation(operation::QUEUE_SETTLE, &self.route, run).await
     }
 }

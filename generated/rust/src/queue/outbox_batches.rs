@@ -40,7 +40,7 @@ pub(super) struct Batch {
 }
 
 #[derive(Default)]
-pub(super) struct Ledger {
+pub(super) struct OutboxBatches {
     /// The oldest of them are in batches.
     messages: VecDeque<Message>,
     pub batches: VecDeque<Batch>,
@@ -83,7 +83,7 @@ fn random_key() -> u128 {
     u128::from(random()) << u64::BITS | u128::from(random())
 }
 
-impl Ledger {
+impl OutboxBatches {
     pub fn new() -> Self {
         Self { key: random_key(), ..Self::default() }
     }

@@ -27,31 +27,31 @@ const KEY_TRUSTED: Duration = Duration::from_millis(QUEUE_KEY_MS - 10_000);
 
 impl Shared {
     pub(super) fn start(self: &Arc<Self>) {
-        self.core.state::<Outboxes>().sending.fetch_add(1, Ordering::Relaxed);
-        let (shared, ending, running) = (Arc::clone(self), Arc::clone(self), self.core.tasks.subscribe());
+        self.engine.state::<Outboxes>().sending.fetch_add(1, Ordering::Relaxed);
+        let (shared, ending, running) = (Arc::clone(self), Arc::clone(self), self.engine.tasks.subscribe());
         let emptied = Arc::new(AtomicBool::new(false));
         let was_emptied = Arc::clone(&emptied);
         let task = async move {
             tokio::select! {
                 biased;
-                _ = shared.core.ended.wait() => {} // a closing client flushes until then
+                _ = shared.engine.ended.wait() => {} // a closing client flushes until then
                 () = shared.until(|ledger| ledger.ended.as_ref().map(drop)) => {}
                 () = shared.send_all() => emptied.store(true, Ordering::Relaxed),
             }
         };
-        self.core.spawn(task, move || {
+        self.engine.spawn(task, move || {
             let _ = &running; // a closing client waits for the counts
             if !was_emptied.load(Ordering::Relaxed) {
                 ending.end(closed());
             }
-            ending.core.state::<Outboxes>().sending.fetch_sub(1, Ordering::Release);
-            ending.core.state::<Outboxes>().emptied.notify_waiters();
+            ending.engine.state::<Outboxes>().sending.fetch_sub(1, Ordering::Release);
+            ending.engine.state::<Outboxes>().emptied.notify_waiters();
         });
     }
 
     /// Runs rounds until no message is held.
     async fn send_all(&self) {
-        let (core, mut failures) = (&self.core, 0_u32);
+        let (engine, mut failures) = (&self.engine, 0_u32);
         loop {
             let released = {
                 let mut ledger = lock(&self.ledger);
@@ -61,7 +61,7 @@ impl Shared {
                 }
                 ledger.released()
             };
-            let session = core.next_session().await;
+            let session = engine.next_session().await;
             let Err(error) = self.round(&session).await else {
                 failures = 0;
                 continue;
@@ -80,7 +80,7 @@ impl Shared {
                 self.log.limited(REQUEST_FAILED.of(&self.route).error(error));
             }
             if !forgotten || failures > 0 {
-                core.clock().sleep(core.delay(RETRY_BACKOFF, failures)).await;
+                engine.clock().sleep(engine.delay(RETRY_BACKOFF, failures)).await;
             }
             failures = failures.saturating_add(1);
         }
@@ -101,7 +101,7 @@ impl Shared {
 
     /// Sends the messages that are held now, until the first error, and forgets those that then reach the level.
     async fn round(&self, session: &Arc<Session>) -> Result<(), Error> {
-        let clock = self.core.clock();
+        let clock = self.engine.clock();
         lock(&self.ledger).renew_idle_key(clock.now());
         let (level, up_to) = (self.options.level, lock(&self.ledger).numbered);
         let room = session.value_max().saturating_sub(self.overhead);
@@ -142,9 +142,9 @@ impl Shared {
         session.require(request.needs())?;
         if let Some((bodies, files)) = large {
             request.files = files;
-            store_bodies(&self.core, &mut request, &bodies).await?;
+            store_bodies(&self.engine, &mut request, &bodies).await?;
         }
-        let now = self.core.clock().now();
+        let now = self.engine.clock().now();
         let before = {
             let mut ledger = lock(&self.ledger);
             let batch = ledger.batches.get_mut(index).ok_or_else(closed)?; // a drain has ended the outbox

@@ -35,7 +35,7 @@ impl fmt::Display for Stall {
 
 /// What a consumer remembers of its stalls.
 #[derive(Default)]
-pub(super) struct Stalls {
+pub(super) struct Watchdog {
     /// The reservation that the longest one calls for, in seconds. It is 0 before the first.
     needed: AtomicU64,
     /// The end of the latest one. Every running job notices the same stall, which is logged once.
@@ -45,20 +45,20 @@ pub(super) struct Stalls {
 impl Consumer {
     /// The reservation time to ask for.
     pub(super) fn reservation(&self) -> Duration {
-        self.options.reservation.max(Duration::from_secs(self.stalls.needed.load(Ordering::Relaxed)))
+        self.options.reservation.max(Duration::from_secs(self.watchdog.needed.load(Ordering::Relaxed)))
     }
 
     /// Whether handlers wait for their first KEEP, because they may block at once and for longer than a session lasts.
     pub(super) fn keeps_first(&self) -> bool {
         self.options.reservation > Duration::from_millis(QUEUE_RESUME_MS)
-            || self.stalls.needed.load(Ordering::Relaxed) > 0
+            || self.watchdog.needed.load(Ordering::Relaxed) > 0
     }
 
     /// Raises the reservation so that it outlasts a stall, and logs the stall.
     pub(super) fn accommodate(&self, stall: Stall) {
         let needed = stall.seconds().saturating_mul(QUEUE_STALL_FACTOR.into());
-        self.stalls.needed.fetch_max(needed.min(QUEUE_RAISED_RESERVATION_MAX.as_secs()), Ordering::Relaxed);
-        let previous = std::mem::replace(&mut *lock(&self.stalls.ended), stall.to);
+        self.watchdog.needed.fetch_max(needed.min(QUEUE_RAISED_RESERVATION_MAX.as_secs()), Ordering::Relaxed);
+        let previous = std::mem::replace(&mut *lock(&self.watchdog.ended), stall.to);
         if previous <= stall.from {
             self.log.limited(STALLED.of(&self.selector).error(stall));
         }

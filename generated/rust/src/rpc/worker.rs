@@ -16,7 +16,7 @@ use crate::base::error::{Error, closed, coded, failure, invalid};
 use crate::base::mutex::lock;
 use crate::base::operation::Request;
 use crate::base::telemetry::event;
-use crate::core::engine::Core;
+use crate::core::engine::Engine;
 use crate::core::session::Session;
 use crate::generated::bounds::{RPC_CANCEL_GRACE_MS, RPC_RESPONSE_BODY_MAX, RPC_WORKER_CREDIT_MAX};
 use crate::generated::defaults::{GAP_BACKOFF, RPC_CONCURRENCY};
@@ -93,7 +93,7 @@ async fn send_frame(invocation: &Invocation, route: &str, body: Vec<u8>) -> Resu
     if !is_large(invocation, &body) {
         return invocation.send(body, Files::default()).await;
     }
-    check_body(&invocation.session.core, body.len())?;
+    check_body(&invocation.session.engine, body.len())?;
     Box::pin(send_pipe(invocation, route, Some(body.len() as u64), body.as_slice())).await
 }
 
@@ -106,7 +106,7 @@ async fn send_pipe(
 ) -> Result<(), Error> {
     invocation.session.require_transfer()?;
     let sent = async {
-        let pipe = Upload::pipe(&invocation.session.core, route, None).await?;
+        let pipe = Upload::pipe(&invocation.session.engine, route, None).await?;
         let files = match body_size {
             Some(size) => Files { body: Some(pipe.attachment(size)), attachment: None },
             None => Files { body: None, attachment: Some(pipe.attachment(0)) },
@@ -206,31 +206,38 @@ impl RpcClient {
         B: Into<Vec<u8>>,
         F: Future<Output = Result<B, Box<dyn std::error::Error + Send + Sync>>> + Send + 'static,
     {
-        let (pattern, core, max_concurrent) = (pattern.as_ref(), self.0.core(), options.concurrency);
-        core.operation(operation::RPC_SERVE, pattern, async {
-            RpcSubscribeWorkerRequest::check(pattern).map_err(invalid)?;
-            if !(1..=RPC_WORKER_CREDIT_MAX).contains(&max_concurrent.into()) {
-                return Err(invalid(format!("a worker needs a concurrency from 1 to {RPC_WORKER_CREDIT_MAX}")));
-            }
-            let (ext, attachments) = (Some(RpcWorkerExt { cancellation: true }), options.attachments.then_some(true));
-            let worker = Arc::new(Worker {
-                core: Arc::clone(core),
-                request: RpcSubscribeWorkerRequest { pattern: pattern.to_owned(), max_concurrent, ext, attachments },
-                handler: Box::new(move |request| {
-                    let result = handler(request);
-                    Box::pin(async { result.await.map(Into::into).map_err(|error| error.to_string()) })
-                }),
-                places: Mutex::new(Arc::new(Semaphore::new(max_concurrent as usize))),
-                latest: Mutex::default(),
-                stopped: Once::new(),
-                closed: Once::new(),
-                done: Once::new(),
-            });
-            let handle = RpcWorker { worker, _client: self.clone() };
-            handle.worker.start()?.await.map_err(|_| closed())??;
-            Ok(handle)
-        })
-        .await
+        let (pattern, engine, max_concurrent) = (pattern.as_ref(), self.0.engine(), options.concurrency);
+        engine
+            .operation(operation::RPC_SERVE, pattern, async {
+                RpcSubscribeWorkerRequest::check(pattern).map_err(invalid)?;
+                if !(1..=RPC_WORKER_CREDIT_MAX).contains(&max_concurrent.into()) {
+                    return Err(invalid(format!("a worker needs a concurrency from 1 to {RPC_WORKER_CREDIT_MAX}")));
+                }
+                let (ext, attachments) =
+                    (Some(RpcWorkerExt { cancellation: true }), options.attachments.then_some(true));
+                let worker = Arc::new(Worker {
+                    engine: Arc::clone(engine),
+                    request: RpcSubscribeWorkerRequest {
+                        pattern: pattern.to_owned(),
+                        max_concurrent,
+                        ext,
+                        attachments,
+                    },
+                    handler: Box::new(move |request| {
+                        let result = handler(request);
+                        Box::pin(async { result.await.map(Into::into).map_err(|error| error.to_string()) })
+                    }),
+                    places: Mutex::new(Arc::new(Semaphore::new(max_concurrent as usize))),
+                    latest: Mutex::default(),
+                    stopped: Once::new(),
+                    closed: Once::new(),
+                    done: Once::new(),
+                });
+                let handle = RpcWorker { worker, _client: self.clone() };
+                handle.worker.start()?.await.map_err(|_| closed())??;
+                Ok(handle)
+            })
+            .await
     }
 }
 
@@ -240,7 +247,7 @@ type Handling = Pin<Box<dyn Future<Output = Handled> + Send>>;
 
 /// The part of a worker that outlasts its registrations.
 pub(crate) struct Worker {
-    core: Arc<Core>,
+    engine: Arc<Engine>,
     pub request: RpcSubscribeWorkerRequest,
     handler: Box<dyn Fn(RpcRequest) -> Handling + Send + Sync>,
     /// For the handlers of the latest session.
@@ -258,10 +265,10 @@ pub(crate) struct Worker {
 impl Worker {
     /// Starts the task of the worker, and returns what waits for the first registration.
     fn start(self: &Arc<Self>) -> Result<oneshot::Receiver<Result<(), Error>>, Error> {
-        let running = self.core.tasks.subscribe();
+        let running = self.engine.tasks.subscribe();
         {
-            let mut workers = lock(&self.core.state::<Workers>().list);
-            self.core.refused()?; // with the lock, or a close in another thread could miss the worker
+            let mut workers = lock(&self.engine.state::<Workers>().list);
+            self.engine.refused()?; // with the lock, or a close in another thread could miss the worker
             if workers.iter().any(|one| one.request.pattern == self.request.pattern && !one.stopped.happened()) {
                 return Err(invalid("the client already serves this pattern"));
             }
@@ -281,8 +288,8 @@ impl Worker {
             }
             worker.idle().await;
         };
-        self.core.spawn(task, move || {
-            lock(&ending.core.state::<Workers>().list).retain(|one| !Arc::ptr_eq(one, &ending));
+        self.engine.spawn(task, move || {
+            lock(&ending.engine.state::<Workers>().list).retain(|one| !Arc::ptr_eq(one, &ending));
             ending.done.set(());
         });
         Ok(registered)
@@ -290,10 +297,10 @@ impl Worker {
 
     /// Registers, and if that succeeds again in every new session (P-44, P-46).
     async fn keep(self: &Arc<Self>, first: oneshot::Sender<Result<(), Error>>) {
-        let core = &self.core;
+        let engine = &self.engine;
         let result = loop {
             let attempt = async {
-                let session = core.ready(0, Duration::ZERO).await?;
+                let session = engine.ready(0, Duration::ZERO).await?;
                 self.register(&session).await.map(|()| session)
             };
             match attempt.await {
@@ -306,13 +313,13 @@ impl Worker {
         loop {
             session.ended.wait().await;
             // A handler that is stuck must not end the worker.
-            core.clock().at_most(Duration::from_millis(RPC_CANCEL_GRACE_MS), self.idle()).await;
+            engine.clock().at_most(Duration::from_millis(RPC_CANCEL_GRACE_MS), self.idle()).await;
             *lock(&self.places) = Arc::new(Semaphore::new(self.request.max_concurrent as usize));
             for attempt in 0.. {
-                session = core.next_session().await;
+                session = engine.next_session().await;
                 let Err(error) = self.register(&session).await else { break };
                 event(name::RPC_RESTORE_FAILED, &self.request.pattern, 0, Some(&error));
-                core.clock().at_most(core.delay(GAP_BACKOFF, attempt), session.ended.wait()).await;
+                engine.clock().at_most(engine.delay(GAP_BACKOFF, attempt), session.ended.wait()).await;
             }
         }
     }
@@ -366,7 +373,7 @@ impl Worker {
         let request =
             RpcRequest { route: route.clone(), body, budget, attachment, invocation: Arc::clone(&invocation) };
         let running = Running { worker: Arc::clone(self), invocation, route, place: Some(place), result: None };
-        self.core.runtime.spawn(running.run(request, large));
+        self.engine.runtime.spawn(running.run(request, large));
     }
 }
 
@@ -394,7 +401,7 @@ impl Running {
         let text = |error: Error| error.to_string();
         if let Some(body) = large {
             request.body =
-                Box::pin(fetch_body(&self.worker.core, &self.route, body, Medium::Pipe)).await.map_err(text)?;
+                Box::pin(fetch_body(&self.worker.engine, &self.route, body, Medium::Pipe)).await.map_err(text)?;
         }
         let result = (self.worker.handler)(request).await?;
         if !is_large(&self.invocation, &result) {
@@ -406,7 +413,7 @@ impl Running {
 
     fn last_frames(&mut self) -> Vec<Vec<u8>> {
         let cancelled =
-            self.invocation.over.happened() || self.worker.closed.happened() || self.worker.core.closed.happened();
+            self.invocation.over.happened() || self.worker.closed.happened() || self.worker.engine.closed.happened();
         let crash = || std::thread::panicking().then(|| Err("the handler crashed".to_owned()));
         let most = self.invocation.body_max();
         let problem = match self.result.take().or_else(crash).filter(|_| !cancelled) {

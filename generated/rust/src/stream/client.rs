@@ -109,7 +109,7 @@ impl StreamClient {
         options: WriteOptions,
         entries: &[StreamEntry],
     ) -> Result<u64, Error> {
-        let core = self.0.core();
+        let engine = self.0.engine();
         let run = async {
             StreamAppendBatchRequest::check(route).map_err(invalid)?;
             if expected.is_some() || entries.len() != 1 {
@@ -120,12 +120,12 @@ impl StreamClient {
                 records: entries.iter().cloned().map(StreamEntry::into_record).collect(),
                 expected_offset: expected,
                 sync: !options.buffered,
-                wait: writer_wait(core),
+                wait: writer_wait(engine),
                 files: attached(options.attachment),
             };
-            upload_large_bodies(core, &mut request).await?;
+            upload_large_bodies(engine, &mut request).await?;
             let whole = &request;
-            let batch = until_accepted(core, route, |session| async move {
+            let batch = until_accepted(engine, route, |session| async move {
                 if !fits_batch(whole, session.value_max()) {
                     return Ok(None);
                 }
@@ -136,14 +136,14 @@ impl StreamClient {
                 None => Box::pin(self.append_in_session(request)).await,
             }
         };
-        core.operation(operation::STREAM_APPEND, route, Box::pin(run)).await // keeps futures of callers small
+        engine.operation(operation::STREAM_APPEND, route, Box::pin(run)).await // keeps futures of callers small
     }
 
     async fn append_in_session(&self, batch: StreamAppendBatchRequest) -> Result<u64, Error> {
         let StreamAppendBatchRequest { route, records, expected_offset: expected, sync, wait, files } = batch;
-        let (core, begin) = (self.0.core(), StreamBeginWaitRequest { route, wait });
+        let (engine, begin) = (self.0.engine(), StreamBeginWaitRequest { route, wait });
         let rollback = |reply: &StreamBeginWaitReply| StreamRollbackRequest { append_session: reply.append_session };
-        let (scope, reply) = Scope::begin(core, &begin, rollback).await?;
+        let (scope, reply) = Scope::begin(engine, &begin, rollback).await?;
         let (append_session, first) = (reply.append_session, reply.next_offset);
         if let Some(expected) = expected.filter(|&expected| expected != first) {
             let text = format!("the next offset is {first}, not {expected}");
@@ -180,7 +180,7 @@ impl StreamClient {
         let reply = self.describe(&request).await?;
         let Some(mut entry) = reply.entry else { return Ok(None) };
         let files = Files::of(reply.files.as_ref(), 0);
-        entry.body = whole_body(self.0.core(), &request.route, entry.body, files).await?;
+        entry.body = whole_body(self.0.engine(), &request.route, entry.body, files).await?;
         Ok(Some(StreamRecord::latest(request.route, entry, files.attachment)))
     }
 
@@ -208,7 +208,7 @@ impl StreamClient {
     async fn describe<R: Operation>(&self, request: &R) -> Result<R::Reply, Error> {
         let route = request.subject();
         StreamAppendBatchRequest::check(route).map_err(|error| invalid(error).named(R::NAME, route))?;
-        self.0.core().ask(request).await
+        self.0.engine().ask(request).await
     }
 }
 

@@ -196,7 +196,7 @@ impl StreamClient {
         let progress = Arc::new(Progress { position: options.from.into(), data_id: data_id.into() });
         let (client, moved) = (Arc::clone(&self.0), Arc::clone(&progress));
         let records = Updates::lazy(|out| async move {
-            let read = super::reading::run(client.core(), &selector, options, follow, &moved, &out).await;
+            let read = super::reading::run(client.engine(), &selector, options, follow, &moved, &out).await;
             read.map_err(|error| error.named(operation::STREAM_READ, &selector))
         });
         StreamReader { records, progress }

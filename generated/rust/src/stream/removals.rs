@@ -12,7 +12,7 @@ use tracing::subscriber::NoSubscriber;
 
 use crate::base::mutex::lock;
 use crate::base::telemetry::TARGET;
-use crate::core::engine::Core;
+use crate::core::engine::Engine;
 use crate::generated::names::event as name;
 
 /// The least time between two warnings of a reader.
@@ -25,7 +25,7 @@ pub(super) struct Removals {
 }
 
 struct Tally {
-    core: Arc<Core>,
+    engine: Arc<Engine>,
     selector: String,
     state: Mutex<State>,
 }
@@ -38,8 +38,8 @@ struct State {
 }
 
 impl Removals {
-    pub fn new(core: &Arc<Core>, selector: &str) -> Self {
-        let tally = Tally { core: Arc::clone(core), selector: selector.to_owned(), state: Mutex::default() };
+    pub fn new(engine: &Arc<Engine>, selector: &str) -> Self {
+        let tally = Tally { engine: Arc::clone(engine), selector: selector.to_owned(), state: Mutex::default() };
         Self { tally: Arc::new(tally), timer: None }
     }
 
@@ -54,14 +54,14 @@ impl Removals {
         if timed {
             return;
         }
-        let core = &self.tally.core;
-        if core.clock().now() >= due {
+        let engine = &self.tally.engine;
+        if engine.clock().now() >= due {
             self.tally.report();
             return;
         }
         let tally = Arc::clone(&self.tally);
-        let timer = core.runtime.spawn(async move {
-            let _ = tally.core.pause(due.saturating_sub(tally.core.clock().now())).await; // a closed client is due too
+        let timer = engine.runtime.spawn(async move {
+            let _ = tally.engine.pause(due.saturating_sub(tally.engine.clock().now())).await; // a closed client is due too
             tally.report();
         });
         self.timer = Some(timer.abort_handle());
@@ -82,7 +82,7 @@ impl Tally {
     fn report(&self) {
         let count = {
             let mut state = lock(&self.state);
-            state.quiet_until = self.core.clock().now() + INTERVAL;
+            state.quiet_until = self.engine.clock().now() + INTERVAL;
             std::mem::take(&mut state.unreported)
         };
         if count == 0 {

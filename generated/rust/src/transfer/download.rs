@@ -7,11 +7,11 @@ use std::sync::Arc;
 use tokio::io::{AsyncWrite, AsyncWriteExt};
 
 use super::attachment::Attachment;
-use super::flow::Window;
+use super::flow::Flow;
 use super::link::{BLOCK, Medium, Transfer, Transfers, aborted, checksum, run_transfer};
 use super::slots::Cargo;
 use crate::base::error::{Error, closed, failure};
-use crate::core::engine::Core;
+use crate::core::engine::Engine;
 use crate::generated::attachment::{AttachmentReadReply, AttachmentReadRequest};
 use crate::generated::bounds::ATTACHMENT_BLOCK_BYTES;
 use crate::generated::errors::Code;
@@ -19,30 +19,30 @@ use crate::generated::names::operation;
 
 /// Copies a payload to a sink, and flushes the sink.
 pub(crate) async fn download_to(
-    core: &Arc<Core>,
+    engine: &Arc<Engine>,
     route: &str,
     payload: Attachment,
     medium: Medium,
     cargo: Cargo,
     sink: impl AsyncWrite + Unpin,
 ) -> Result<(), Error> {
-    let run = copy(Transfer::begin(core), payload, medium, cargo, sink);
-    run_transfer(core, operation::ATTACHMENT_DOWNLOAD, route, Box::pin(run)).await
+    let run = copy(Transfer::begin(engine), payload, medium, cargo, sink);
+    run_transfer(engine, operation::ATTACHMENT_DOWNLOAD, route, Box::pin(run)).await
 }
 
 /// Returns a large body, unless it exceeds `body_max`.
 pub(crate) async fn fetch_body(
-    core: &Arc<Core>,
+    engine: &Arc<Engine>,
     route: &str,
     body: Attachment,
     medium: Medium,
 ) -> Result<Vec<u8>, Error> {
-    let (size, most) = (body.size, core.options.body_max);
+    let (size, most) = (body.size, engine.options.body_max);
     let Some(capacity) = usize::try_from(size).ok().filter(|&size| size <= most) else {
         let error = failure(Code::AttachmentTooLarge, format!("the body has {size} bytes, and body_max is {most}"));
         return Err(error.named(operation::ATTACHMENT_DOWNLOAD, route));
     };
-    let (fetching, route) = (Arc::clone(core), route.to_owned());
+    let (fetching, route) = (Arc::clone(engine), route.to_owned());
     let fetch = async move {
         let mut bytes = Vec::with_capacity(capacity);
         if size > 0 {
@@ -51,7 +51,7 @@ pub(crate) async fn fetch_body(
         Ok(bytes)
     };
     // In a task, because a reader that is not polled any more would keep its slot.
-    core.apart(Box::pin(fetch)).await.ok_or_else(closed)?
+    engine.apart(Box::pin(fetch)).await.ok_or_else(closed)?
 }
 
 async fn copy(
@@ -63,11 +63,11 @@ async fn copy(
 ) -> Result<(), Error> {
     match medium {
         Medium::File => {
-            transfer.slot = Some(transfer.core.state::<Transfers>().downloads.take(&transfer.core, cargo).await?);
+            transfer.slot = Some(transfer.engine.state::<Transfers>().downloads.take(&transfer.engine, cargo).await?);
         }
         Medium::Pipe => transfer.unfinished = Some(payload.id),
     }
-    let mut window = Window::new(&transfer, medium, transfer.session(transfer.deadline()).await?);
+    let mut window = Flow::new(&transfer, medium, transfer.session(transfer.deadline()).await?);
     let last = if payload.size == 0 { u64::MAX } else { payload.size / ATTACHMENT_BLOCK_BYTES };
     let mut requests = (0..=u32::MAX).take_while(|&block| u64::from(block) <= last);
     for block in 0..=u32::MAX {

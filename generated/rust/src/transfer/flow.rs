@@ -35,7 +35,7 @@ struct Stall {
     retries: u32,
 }
 
-pub(super) struct Window<'a, R: Operation> {
+pub(super) struct Flow<'a, R: Operation> {
     transfer: &'a Transfer,
     medium: Medium,
     /// None while the transfer is interrupted.
@@ -45,9 +45,9 @@ pub(super) struct Window<'a, R: Operation> {
     stall: Option<Stall>,
 }
 
-impl<'a, R: Operation<Reply: Send> + 'static> Window<'a, R> {
+impl<'a, R: Operation<Reply: Send> + 'static> Flow<'a, R> {
     pub fn new(transfer: &'a Transfer, medium: Medium, session: Arc<Session>) -> Self {
-        transfer.core.state::<Transfers>().windows.fetch_add(1, Ordering::Relaxed);
+        transfer.engine.state::<Transfers>().windows.fetch_add(1, Ordering::Relaxed);
         Self { transfer, medium, session: Some(session), blocks: VecDeque::new(), size: SIZE_MIN, stall: None }
     }
 
@@ -85,14 +85,14 @@ impl<'a, R: Operation<Reply: Send> + 'static> Window<'a, R> {
 
     /// Forgets the oldest request, and adapts the window to the time that its reply took.
     fn advance(&mut self, sent: Duration) {
-        let core = &self.transfer.core;
+        let engine = &self.transfer.engine;
         self.blocks.pop_front();
         self.stall = None;
         if let Some(slot) = &self.transfer.slot {
-            slot.moved(core.clock().now());
+            slot.moved(engine.clock().now());
         }
-        let wanted = if core.clock().now().saturating_sub(sent) < SLOW_REPLY { self.size + 1 } else { self.size / 2 };
-        let share = SHARED_BLOCKS / core.state::<Transfers>().windows.load(Ordering::Relaxed) as u64;
+        let wanted = if engine.clock().now().saturating_sub(sent) < SLOW_REPLY { self.size + 1 } else { self.size / 2 };
+        let share = SHARED_BLOCKS / engine.state::<Transfers>().windows.load(Ordering::Relaxed) as u64;
         self.size = wanted.min(share).clamp(SIZE_MIN, ATTACHMENT_WINDOW_MAX);
     }
 
@@ -100,7 +100,7 @@ impl<'a, R: Operation<Reply: Send> + 'static> Window<'a, R> {
     fn interrupt(&mut self, cause: Error) -> Result<(), Error> {
         match &mut self.stall {
             None => self.stall = Some(Stall { until: self.transfer.deadline(), retries: 0 }),
-            Some(stall) if self.transfer.core.clock().now() < stall.until => stall.retries += 1,
+            Some(stall) if self.transfer.engine.clock().now() < stall.until => stall.retries += 1,
             Some(_) => return Err(late("the transfer makes no progress", Some(cause))),
         }
         self.session = None;
@@ -123,9 +123,9 @@ impl<'a, R: Operation<Reply: Send> + 'static> Window<'a, R> {
     }
 }
 
-impl<R: Operation> Drop for Window<'_, R> {
+impl<R: Operation> Drop for Flow<'_, R> {
     fn drop(&mut self) {
-        self.transfer.core.state::<Transfers>().windows.fetch_sub(1, Ordering::Relaxed);
+        self.transfer.engine.state::<Transfers>().windows.fetch_sub(1, Ordering::Relaxed);
     }
 }
 
@@ -142,5 +142,5 @@ fn start<R: Operation<Reply: Send> + 'static>(
             Medium::Pipe => pending?.reply_without_timeout::<R>().await,
         }
     };
-    (session.core.clock().now(), Box::pin(reply))
+    (session.engine.clock().now(), Box::pin(reply))
 }

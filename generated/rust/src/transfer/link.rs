@@ -15,7 +15,7 @@ use super::slots::{Slot, Slots};
 use super::ticket::dial_for_transfers;
 use crate::base::error::{Error, closed, failure};
 use crate::base::mutex::lock;
-use crate::core::engine::Core;
+use crate::core::engine::Engine;
 use crate::core::service::{Service, Then};
 use crate::core::session::{self, Session};
 use crate::generated::attachment::AttachmentDropRequest;
@@ -111,12 +111,12 @@ impl Service for Transfers {
     /// Ends the second session after the loss of the main one. The broker may notice that loss much later, and would
     /// then abort the pipes of the next main session (T-52).
     fn ended(&self, main: &Session, state: &mut session::State, _: &Error) -> Then {
-        if !state.locals.get::<IssuesTickets>().0 || main.leaving.happened() || main.core.closing.happened() {
+        if !state.locals.get::<IssuesTickets>().0 || main.leaving.happened() || main.engine.closing.happened() {
             return Vec::new();
         }
-        let core = Arc::clone(&main.core);
+        let engine = Arc::clone(&main.engine);
         vec![Box::new(move || {
-            if let Some(session) = core.state::<Self>().session() {
+            if let Some(session) = engine.state::<Self>().session() {
                 session.end(&failure(Code::ConnLost, "the main session was lost"));
             }
         })]
@@ -125,34 +125,34 @@ impl Service for Transfers {
 
 /// A running transfer, which keeps the session open. Dropping it cancels its payload unless that is finished.
 pub(super) struct Transfer {
-    pub(super) core: Arc<Core>,
+    pub(super) engine: Arc<Engine>,
     pub(super) unfinished: Option<[u8; 16]>,
     /// The pipes of a call share one. Other pipes need none.
     pub(super) slot: Option<Arc<Slot>>,
 }
 
 impl Transfer {
-    pub(super) fn begin(core: &Arc<Core>) -> Self {
-        lock(&core.state::<Transfers>().state).running += 1;
-        Self { core: Arc::clone(core), unfinished: None, slot: None }
+    pub(super) fn begin(engine: &Arc<Engine>) -> Self {
+        lock(&engine.state::<Transfers>().state).running += 1;
+        Self { engine: Arc::clone(engine), unfinished: None, slot: None }
     }
 
     /// Returns the instant at which something that begins now has timed out.
     pub(super) fn deadline(&self) -> Duration {
-        self.core.clock().now().saturating_add(self.core.options.request_timeout)
+        self.engine.clock().now().saturating_add(self.engine.options.request_timeout)
     }
 
     /// Returns the session for blocks, and dials until an instant if there is none.
     pub(super) async fn session(&self, until: Duration) -> Result<Arc<Session>, Error> {
-        let core = &self.core;
-        if let Some(session) = core.state::<Transfers>().session() {
+        let engine = &self.engine;
+        if let Some(session) = engine.state::<Transfers>().session() {
             return Ok(session);
         }
         let mut cause = None;
         let dial = async {
             for failures in 0.. {
                 // In a task, because a future that is not polled would keep all other transfers from dialling.
-                match core.apart(Box::pin(connect(Arc::clone(core)))).await.ok_or_else(closed)? {
+                match engine.apart(Box::pin(connect(Arc::clone(engine)))).await.ok_or_else(closed)? {
                     Err(error) if error.code() == Code::ConnRefused => cause = Some(error),
                     result => return result,
                 }
@@ -160,21 +160,21 @@ impl Transfer {
             }
             Err(closed())
         };
-        let session = core.clock().at_most(until.saturating_sub(core.clock().now()), dial).await;
+        let session = engine.clock().at_most(until.saturating_sub(engine.clock().now()), dial).await;
         session.unwrap_or_else(|| Err(late("no session for transfers", cause)))
     }
 
     /// Waits before a retry, counted from 0. The first is made at once.
     pub(super) async fn back_off(&self, retry: u32) {
         if let Some(attempt) = retry.checked_sub(1) {
-            self.core.clock().sleep(self.core.delay(RETRY_BACKOFF, attempt)).await;
+            self.engine.clock().sleep(self.engine.delay(RETRY_BACKOFF, attempt)).await;
         }
     }
 }
 
 impl Drop for Transfer {
     fn drop(&mut self) {
-        let transfers = self.core.state::<Transfers>();
+        let transfers = self.engine.state::<Transfers>();
         if let Some(id) = self.unfinished
             && let Some(session) = transfers.session()
         {
@@ -183,39 +183,39 @@ impl Drop for Transfer {
         let mut state = lock(&transfers.state);
         state.running -= 1;
         if state.running == 0 {
-            state.idle_since = self.core.clock().now();
+            state.idle_since = self.engine.clock().now();
             transfers.idle.notify_waiters();
         }
     }
 }
 
 /// Makes one attempt to open the session, unless another transfer has opened it meanwhile.
-async fn connect(core: Arc<Core>) -> Result<Arc<Session>, Error> {
-    let _turn = core.state::<Transfers>().dialling.lock().await;
-    if let Some(session) = core.state::<Transfers>().session() {
+async fn connect(engine: Arc<Engine>) -> Result<Arc<Session>, Error> {
+    let _turn = engine.state::<Transfers>().dialling.lock().await;
+    if let Some(session) = engine.state::<Transfers>().session() {
         return Ok(session);
     }
-    let session = dial_for_transfers(&core).await?;
-    lock(&core.state::<Transfers>().state).session = Some(Arc::clone(&session));
-    let (kept, ending, running) = (Arc::clone(&session), Arc::clone(&session), core.tasks.subscribe());
+    let session = dial_for_transfers(&engine).await?;
+    lock(&engine.state::<Transfers>().state).session = Some(Arc::clone(&session));
+    let (kept, ending, running) = (Arc::clone(&session), Arc::clone(&session), engine.tasks.subscribe());
     let task = async move {
         let _running = running;
         keep(&kept).await;
         kept.leave(&closed()).await;
     };
-    core.spawn(task, move || ending.core.state::<Transfers>().forget(&ending));
+    engine.spawn(task, move || ending.engine.state::<Transfers>().forget(&ending));
     Ok(session)
 }
 
 /// Returns when the session or the client has ended, or no transfer needs the session any more.
 async fn keep(session: &Arc<Session>) {
-    let (core, transfers) = (&session.core, session.core.state::<Transfers>());
+    let (engine, transfers) = (&session.engine, session.engine.state::<Transfers>());
     loop {
         let (idle, leaving) = (transfers.idle.notified(), session.leaving.happened());
         let expires = {
             let mut state = lock(&transfers.state);
             let expires = state.idle_since.saturating_add(Duration::from_millis(SDK_TRANSFER_IDLE_MS));
-            if state.running == 0 && (leaving || core.clock().now() >= expires) {
+            if state.running == 0 && (leaving || engine.clock().now() >= expires) {
                 state.session.take_if(|current| Arc::ptr_eq(current, session));
                 return;
             }
@@ -224,33 +224,33 @@ async fn keep(session: &Arc<Session>) {
         tokio::select! {
             biased;
             _ = session.ended.wait() => return,
-            _ = core.ended.wait() => return,
+            _ = engine.ended.wait() => return,
             _ = session.leaving.wait(), if !leaving => {}
             () = idle => {}
-            () = core.clock().sleep_until(expires.unwrap_or_default()), if expires.is_some() => {}
+            () = engine.clock().sleep_until(expires.unwrap_or_default()), if expires.is_some() => {}
         }
     }
 }
 
 /// Makes a transfer an operation, which fails when the client is closed.
 pub(super) async fn run_transfer<T>(
-    core: &Core,
+    engine: &Engine,
     name: &'static str,
     route: &str,
     run: impl Future<Output = Result<T, Error>>,
 ) -> Result<T, Error> {
-    core.operation(name, route, core.while_open(run)).await
+    engine.operation(name, route, engine.while_open(run)).await
 }
 
 /// Cancels a pipe that will not be read, so that its writer need not wait for the idle limit.
-pub(crate) fn discard(core: &Arc<Core>, pipe: Attachment) {
-    let mut transfer = Transfer::begin(core);
+pub(crate) fn discard(engine: &Arc<Engine>, pipe: Attachment) {
+    let mut transfer = Transfer::begin(engine);
     transfer.unfinished = Some(pipe.id);
     let task = async move {
-        let _ = transfer.core.while_open(transfer.session(transfer.deadline())).await;
+        let _ = transfer.engine.while_open(transfer.session(transfer.deadline())).await;
         drop(transfer);
     };
-    core.spawn(task, || {});
+    engine.spawn(task, || {});
 }
 
 /// Whether a request can be repeated in the next session, or after a delay.

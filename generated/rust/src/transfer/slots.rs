@@ -10,7 +10,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::base::error::{Error, closed, failure};
 use crate::base::mutex::lock;
-use crate::core::engine::Core;
+use crate::core::engine::Engine;
 use crate::generated::errors::Code;
 
 /// What a transfer carries.
@@ -48,12 +48,12 @@ impl Slots {
     }
 
     /// Waits for a slot in the order of arrival. It fails when no holder has moved for the request timeout.
-    pub async fn take(&self, core: &Core, cargo: Cargo) -> Result<Arc<Slot>, Error> {
+    pub async fn take(&self, engine: &Engine, cargo: Cargo) -> Result<Arc<Slot>, Error> {
         let pool = match cargo {
             Cargo::Body => &self.bodies,
             Cargo::Attachment => &self.attachments,
         };
-        let clock = core.clock();
+        let clock = engine.clock();
         let (mut since, mut free) = (clock.now(), pin!(Arc::clone(&pool.free).acquire_owned()));
         loop {
             tokio::select! {
@@ -63,11 +63,11 @@ impl Slots {
                     slot.moved(clock.now());
                     return Ok(Arc::new(slot));
                 }
-                () = clock.sleep_until(since.saturating_add(core.options.request_timeout)) => {}
+                () = clock.sleep_until(since.saturating_add(engine.options.request_timeout)) => {}
             }
             let moved = *lock(&pool.moved);
             if moved <= since {
-                return Err(stuck(core.options.transfers));
+                return Err(stuck(engine.options.transfers));
             }
             since = moved;
         }

@@ -9,11 +9,11 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt};
 
 use super::attachment::Attachment;
-use super::flow::Window;
+use super::flow::Flow;
 use super::link::{BLOCK, Medium, Transfer, Transfers, aborted, checksum, is_resent, run_transfer};
 use super::slots::{Cargo, Slot};
 use crate::base::error::Error;
-use crate::core::engine::Core;
+use crate::core::engine::Engine;
 use crate::core::session::Session;
 use crate::generated::attachment::{
     AttachmentCreateReply, AttachmentCreateRequest, AttachmentDropRequest, AttachmentWriteRequest,
@@ -60,10 +60,10 @@ pub(crate) struct Upload {
 
 impl Upload {
     /// Creates a pipe for a frame, or for a call with that call's slot.
-    pub async fn pipe(core: &Arc<Core>, route: &str, slot: Option<Arc<Slot>>) -> Result<Self, Error> {
-        let mut transfer = Transfer::begin(core);
+    pub async fn pipe(engine: &Arc<Engine>, route: &str, slot: Option<Arc<Slot>>) -> Result<Self, Error> {
+        let mut transfer = Transfer::begin(engine);
         transfer.slot = slot;
-        let created = core.while_open(Box::pin(Self::create(transfer, route, Medium::Pipe))).await;
+        let created = engine.while_open(Box::pin(Self::create(transfer, route, Medium::Pipe))).await;
         created.map_err(|error| error.but(Outcome::Rejected))
     }
 
@@ -72,7 +72,7 @@ impl Upload {
         let undo = |session: &Session, late: AttachmentCreateReply| {
             session.insist(&AttachmentDropRequest { id: late.id });
         };
-        let (core, until, mut failures) = (Arc::clone(&transfer.core), transfer.deadline(), 0_u32);
+        let (engine, until, mut failures) = (Arc::clone(&transfer.engine), transfer.deadline(), 0_u32);
         loop {
             let session = transfer.session(until).await?;
             match session.obtain(&request, Duration::ZERO, undo).await {
@@ -80,11 +80,11 @@ impl Upload {
                     transfer.unfinished = Some(created.id);
                     return Ok(Self { transfer, session, medium, created });
                 }
-                Err(error) if is_resent(&session, &error) && core.clock().now() < until => {}
+                Err(error) if is_resent(&session, &error) && engine.clock().now() < until => {}
                 Err(error) => return Err(session.reason().filter(|_| error.is_unsent()).unwrap_or(error)),
             }
             if failures > 0 || !session.is_over() {
-                core.clock().sleep(core.delay(CONTENTION_BACKOFF, failures)).await;
+                engine.clock().sleep(engine.delay(CONTENTION_BACKOFF, failures)).await;
             }
             failures = failures.saturating_add(1);
         }
@@ -97,14 +97,14 @@ impl Upload {
 
     /// Writes a stream to the pipe, and returns when the reader has taken all of it.
     pub async fn pour(self, route: &str, reader: impl AsyncRead + Unpin) -> Result<(), Error> {
-        let core = Arc::clone(&self.transfer.core);
-        run_transfer(&core, operation::ATTACHMENT_UPLOAD, route, Box::pin(self.write(Source::new(reader))))
+        let engine = Arc::clone(&self.transfer.engine);
+        run_transfer(&engine, operation::ATTACHMENT_UPLOAD, route, Box::pin(self.write(Source::new(reader))))
             .await
             .map(drop)
     }
 
     async fn write(mut self, mut source: Source<impl AsyncRead + Unpin>) -> Result<Attachment, Error> {
-        let mut window = Window::new(&self.transfer, self.medium, Arc::clone(&self.session));
+        let mut window = Flow::new(&self.transfer, self.medium, Arc::clone(&self.session));
         let (mut block, mut size, mut more) = (0_u32, 0, true);
         while more || !window.is_empty() {
             tokio::select! {
@@ -131,17 +131,17 @@ impl Upload {
 
 /// Stores a stream as a file. No message names it yet, so every failure has the outcome rejected.
 pub(crate) async fn upload_file(
-    core: &Arc<Core>,
+    engine: &Arc<Engine>,
     route: &str,
     cargo: Cargo,
     reader: impl AsyncRead + Unpin,
 ) -> Result<Attachment, Error> {
     let run = async {
-        let (mut transfer, mut source) = (Transfer::begin(core), Source::new(reader));
+        let (mut transfer, mut source) = (Transfer::begin(engine), Source::new(reader));
         source.fill().await?; // before the slot, because the source may wait for another transfer
-        transfer.slot = Some(core.state::<Transfers>().uploads.take(core, cargo).await?);
+        transfer.slot = Some(engine.state::<Transfers>().uploads.take(engine, cargo).await?);
         Upload::create(transfer, route, Medium::File).await?.write(source).await
     };
-    let uploaded = run_transfer(core, operation::ATTACHMENT_UPLOAD, route, Box::pin(run)).await;
+    let uploaded = run_transfer(engine, operation::ATTACHMENT_UPLOAD, route, Box::pin(run)).await;
     uploaded.map_err(|error| error.but(Outcome::Rejected))
 }

@@ -96,7 +96,7 @@ where
     Updates::lazy(|out| async move {
         let mut request = first?;
         loop {
-            let Page { more, next, items } = read(client.core().ask(&request).await?);
+            let Page { more, next, items } = read(client.engine().ask(&request).await?);
             for item in items {
                 out.give(item).await;
             }

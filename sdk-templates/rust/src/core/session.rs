@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use tokio::sync::{Notify, Semaphore};
 
-use super::engine::Core;
+use super::engine::Engine;
 use super::registration::{Registrations, Watcher};
 use super::service::Locals;
 use super::session_io::{Connection, decode, push, split};
@@ -111,7 +111,7 @@ impl State {
 /// One negotiated session with a broker. Its requests, registrations and leases end with it (W-35). It ends once and is
 /// never opened again.
 pub(crate) struct Session {
-    pub core: Arc<Core>,
+    pub engine: Arc<Engine>,
     pub(super) purpose: Purpose,
     /// A second session gets its authority from this one, by a ticket (T-53).
     pub issues_tickets: bool,
@@ -145,7 +145,7 @@ pub(crate) struct Session {
 impl Session {
     /// Greets a broker. The first message holds CONNECT and then `CLIENT_HELLO`, and its answer decides (W-31).
     pub async fn open(
-        core: &Arc<Core>,
+        engine: &Arc<Engine>,
         purpose: Purpose,
         connection: (Incoming, Outgoing),
         token: &str,
@@ -160,13 +160,13 @@ impl Session {
             spec_fingerprint: SPEC_FINGERPRINT,
         };
         push(&mut first, &hello)?;
-        let answered = core.clock().now();
+        let answered = engine.clock().now();
         outgoing.send(vec![first]).await?;
         let message = incoming.next().await?.ok_or_else(|| failure(Code::ConnLost, "the connection has ended"))?;
         let records = split(&message)?;
         let (capabilities, lifecycle) = greeted(records[0], token)?;
         let session = Arc::new(Self {
-            core: Arc::clone(core),
+            engine: Arc::clone(engine),
             purpose,
             issues_tickets: !token.is_empty() && capabilities & capability::TICKETS != 0,
             lifetime: lifecycle.broker_lifetime_id.iter().map(|byte| format!("{byte:02x}")).collect(),
@@ -186,13 +186,13 @@ impl Session {
             cut: Once::new(),
             disconnected: Once::new(),
         });
-        if let Some(name) = core.options.service_name.as_ref().filter(|_| session.can(capability::SESSION_METADATA)) {
+        if let Some(name) = engine.options.service_name.as_ref().filter(|_| session.can(capability::SESSION_METADATA)) {
             let mut message = Vec::new();
             push(&mut message, &SessionMetadata { service_name: name.clone() })?;
             session.write_message(&mut session.lock(), message);
         }
         session.take(&records[1..]).await?;
-        core.runtime.spawn(Connection { session: Arc::clone(&session), incoming, outgoing }.serve());
+        engine.runtime.spawn(Connection { session: Arc::clone(&session), incoming, outgoing }.serve());
         Ok(session)
     }
 
@@ -212,7 +212,7 @@ impl Session {
 
     /// Fails with `conn.unsupported` unless the broker has all the capabilities.
     pub fn require(&self, capabilities: u32) -> Result<(), Error> {
-        if self.core.options.is_in_memory() {
+        if self.engine.options.is_in_memory() {
             return Ok(()); // the in-memory broker rejects what it lacks, with an error that names the alternative
         }
         match capability::NAMES.iter().find(|(_, bit)| capabilities & !self.capabilities & bit != 0) {
@@ -283,8 +283,8 @@ impl Session {
     /// Ends the session in order, so that the broker knows at once, and returns when the connection has ended.
     pub async fn leave(&self, reason: &Error) {
         self.finish(reason);
-        let patience = self.core.options.close_timeout / 4;
-        if self.core.clock().at_most(patience, self.disconnected.wait()).await.is_none() {
+        let patience = self.engine.options.close_timeout / 4;
+        if self.engine.clock().at_most(patience, self.disconnected.wait()).await.is_none() {
             self.cut.set(());
             self.disconnected.wait().await;
         }
@@ -296,7 +296,7 @@ impl Session {
             if state.over.is_some() {
                 return false;
             }
-            let then: Vec<_> = self.core.services.iter().flat_map(|one| one.ended(self, state, reason)).collect();
+            let then: Vec<_> = self.engine.services.iter().flat_map(|one| one.ended(self, state, reason)).collect();
             let out = std::mem::take(&mut state.out);
             let State { unsent, answered, window, busy, .. } = *state;
             let over = State { over: Some(reason.clone()), out, unsent, answered, window, busy, ..State::default() };

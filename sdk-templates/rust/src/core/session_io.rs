@@ -115,13 +115,13 @@ impl Session {
     fn handle(self: &Arc<Self>, state: &mut State, label: u64, kind: u16, value: &[u8]) -> Result<Then, Error> {
         let mut known = RECORDS.iter().filter(|record| record.kind == kind).peekable();
         if known.peek().is_none() {
-            self.count(&self.core.unknown_records); // W-05
+            self.count(&self.engine.unknown_records); // W-05
             return Ok(Vec::new());
         }
         if label != 0 {
             return self.replied(state, label, kind, value);
         }
-        if let Some(service) = self.core.services.for_push(kind) {
+        if let Some(service) = self.engine.services.for_push(kind) {
             return service.received(self, state, kind, value);
         }
         match kind {
@@ -131,7 +131,7 @@ impl Session {
                     Purpose::Requests => state.window.outstanding(),
                     Purpose::Transfers => state.calls.len() as u64 * RECORD_VALUE_MAX,
                 };
-                if (state.unsent as u64).saturating_sub(limited) > self.core.options.queue_bytes as u64 {
+                if (state.unsent as u64).saturating_sub(limited) > self.engine.options.queue_bytes as u64 {
                     return Err(violation("pings whose answers are not read"));
                 }
                 let mut message = Vec::new();
@@ -150,7 +150,7 @@ impl Session {
             }
             SubEnded::TYPE => return Ok(state.registrations.ended(decode(value)?)),
             _ if known.any(|record| record.form == Form::Push) => {
-                self.count(&self.core.unknown_records);
+                self.count(&self.engine.unknown_records);
             }
             _ => return Err(violation("a record that only a client may send, or an uncorrelated reply")),
         }

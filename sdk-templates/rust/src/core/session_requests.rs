@@ -180,10 +180,10 @@ impl Session {
         self.check_length(&message)?;
         let at_once = self.purpose == Purpose::Transfers || follow.is_urgent();
         let lane = kind.lane();
-        let waits = !at_once && state.lanes[lane].in_flight >= self.core.options.in_flight;
+        let waits = !at_once && state.lanes[lane].in_flight >= self.engine.options.in_flight;
         // The queue is bounded but for the requests that keep and free something: they are no more than what is held.
         let queued = waits && lane == 0 && !matches!(follow, Follow::Background);
-        let place = if queued { self.core.enqueue_connected(value.len())? } else { None };
+        let place = if queued { self.engine.enqueue_connected(value.len())? } else { None };
         let (reply, answer) = oneshot::channel();
         let call = Call {
             kind,
@@ -239,7 +239,7 @@ impl Session {
 
     pub(super) fn send(&self, state: &mut State, label: u64) {
         let call = state.calls.get_mut(&label).expect("who waits has a call");
-        call.sent = Some(self.core.clock().now());
+        call.sent = Some(self.engine.clock().now());
         let message = std::mem::take(&mut call.message);
         if call.large {
             self.write_counted(state, message);
@@ -273,7 +273,7 @@ impl Session {
         let keeps = call.kind.lane() != 0;
         state.given_up += 1;
         // Beyond one window of abandoned requests the slot stays taken, or their replies could pile up without limit.
-        if keeps || state.given_up <= self.core.options.in_flight as u64 {
+        if keeps || state.given_up <= self.engine.options.in_flight as u64 {
             self.vacate(&mut state, label);
         }
         self.fewer.notify_waiters();
@@ -298,7 +298,7 @@ impl Session {
         }
         let lane = call.kind.lane();
         state.lanes[lane].in_flight -= 1;
-        while state.lanes[lane].in_flight < self.core.options.in_flight
+        while state.lanes[lane].in_flight < self.engine.options.in_flight
             && let Some(next) = state.lanes[lane].line.pop_first()
         {
             self.admit(state, next);
@@ -327,7 +327,7 @@ impl Session {
         value: &[u8],
     ) -> Result<Then, Error> {
         let Some(call) = state.calls.get_mut(&label).filter(|call| call.sent.is_some()) else {
-            self.count(&self.core.late_replies); // W-58
+            self.count(&self.engine.late_replies); // W-58
             return Ok(Vec::new());
         };
         if call.kind.number != kind {
@@ -347,7 +347,7 @@ impl Session {
         let Some(call) = state.calls.remove(&label) else { return Ok(Vec::new()) };
         if call.reply.is_none() {
             state.given_up -= 1;
-            self.count(&self.core.late_replies);
+            self.count(&self.engine.late_replies);
         }
         if !call.kind.traits.may_overtake {
             self.received(state, call.position);
@@ -355,7 +355,7 @@ impl Session {
         if call.follow.is_urgent() || call.parked {
             self.fewer.notify_waiters(); // it had no slot to vacate
         }
-        if let Some(service) = self.core.services.for_request(kind)
+        if let Some(service) = self.engine.services.for_request(kind)
             && !matches!(call.follow, Follow::Background)
             && decode_refusal(value).is_none()
         {
@@ -440,9 +440,9 @@ impl Session {
             return;
         }
         let session = Arc::clone(self);
-        self.core.runtime.spawn(async move {
-            let delay = session.core.delay(RETRY_BACKOFF, attempt);
-            if session.core.clock().at_most(delay, session.ended.wait()).await.is_none() {
+        self.engine.runtime.spawn(async move {
+            let delay = session.engine.delay(RETRY_BACKOFF, attempt);
+            if session.engine.clock().at_most(delay, session.ended.wait()).await.is_none() {
                 again(&session, &mut session.lock());
             }
         });
@@ -498,7 +498,8 @@ impl Session {
     pub async fn quiet(&self) {
         let waits =
             |call: &Call| call.reply.is_some() && (call.parked || call.in_flight && call.kind.traits.delays_drain);
-        let busy = |state: &mut State| state.has(Work::Running) || self.core.services.iter().any(|one| one.busy(state));
+        let busy =
+            |state: &mut State| state.has(Work::Running) || self.engine.services.iter().any(|one| one.busy(state));
         self.until(|state| !busy(state) && !state.calls.values().any(waits)).await;
     }
 }
@@ -517,9 +518,9 @@ pub(crate) struct Pending {
 impl Pending {
     /// Waits until the request has left its line, at most for the request timeout.
     pub async fn sent(&self) -> Result<(), Error> {
-        let core = &self.session.core;
+        let engine = &self.session.engine;
         let sent = self.session.until(|state| state.calls.get(&self.label).is_none_or(|call| call.sent.is_some()));
-        let sent = core.clock().at_most(core.options.request_timeout, sent).await;
+        let sent = engine.clock().at_most(engine.options.request_timeout, sent).await;
         sent.ok_or_else(|| failure(Code::RequestTimeout, "earlier requests are awaiting a reply"))
     }
 
@@ -532,7 +533,7 @@ impl Pending {
     /// Waits for the last reply, which the broker may hold back for so long.
     pub async fn reply<R: Operation>(mut self, wait: Duration) -> Result<R::Reply, Error> {
         let session = &self.session;
-        let (clock, timeout) = (session.core.clock(), session.core.options.request_timeout);
+        let (clock, timeout) = (session.engine.clock(), session.engine.options.request_timeout);
         let left = wait.saturating_add(timeout).saturating_sub(self.waited);
         let due = clock.now().saturating_add(wait).saturating_add(timeout);
         let mut answer = clock.at_most(left, &mut self.answer).await;

@@ -4,7 +4,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use tracing::Span;
 
-use crate::core::engine::Core;
+use crate::core::engine::Engine;
 use crate::core::options::Headers;
 use crate::generated::commit::{CommitApplyRequest, CommitHeader, CommitPart};
 use crate::generated::queue::{QueueEnqueueBatchRequest, QueueEnqueueRequest, QueueHeader};
@@ -57,8 +57,8 @@ impl Carrier for CommitApplyRequest {
 }
 
 /// Returns a copy of a request with the headers of the `inject` hook, if there are any.
-pub(crate) fn inject<R: Carrier>(core: &Core, request: &R) -> Option<R> {
-    let hook = core.options.inject.as_ref().filter(|_| request.has_messages())?;
+pub(crate) fn inject<R: Carrier>(engine: &Engine, request: &R) -> Option<R> {
+    let hook = engine.options.inject.as_ref().filter(|_| request.has_messages())?;
     let mut added = catch_unwind(AssertUnwindSafe(|| hook())).ok()?;
     added.remove(""); // the broker would reject the message
     let mut traced = (!added.is_empty()).then(|| request.clone())?;
@@ -69,7 +69,7 @@ pub(crate) fn inject<R: Carrier>(core: &Core, request: &R) -> Option<R> {
 }
 
 /// Returns the span in which the handler of a message with these headers runs.
-pub(crate) fn extract(core: &Core, headers: &Headers) -> Span {
-    let span = core.options.extract.as_ref().and_then(|hook| catch_unwind(AssertUnwindSafe(|| hook(headers))).ok());
+pub(crate) fn extract(engine: &Engine, headers: &Headers) -> Span {
+    let span = engine.options.extract.as_ref().and_then(|hook| catch_unwind(AssertUnwindSafe(|| hook(headers))).ok());
     span.unwrap_or_else(Span::none)
 }

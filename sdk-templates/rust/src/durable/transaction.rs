@@ -12,7 +12,7 @@ use super::writing::until_accepted;
 use crate::base::clock::Once;
 use crate::base::error::{Error, failure, invalid};
 use crate::base::operation::{Operation, Request};
-use crate::core::engine::Core;
+use crate::core::engine::Engine;
 use crate::core::options::options;
 use crate::core::session::{Busy, Session, Work};
 use crate::core::session_requests::{Follow, Pending};
@@ -70,13 +70,13 @@ pub(crate) struct Scope<B: Request> {
 impl<B: Request> Scope<B> {
     /// Opens a transaction. A request that is lost with its session has no effect, and is sent again (K-31).
     pub async fn begin<R: Operation>(
-        core: &Arc<Core>,
+        engine: &Arc<Engine>,
         request: &R,
         rollback: impl Fn(&R::Reply) -> B + Clone + Send + Sync + 'static,
     ) -> Result<(Self, R::Reply), Error> {
         R::check(request.subject()).map_err(invalid)?;
         let rollback = &rollback;
-        until_accepted(core, request.subject(), |session| async move {
+        until_accepted(engine, request.subject(), |session| async move {
             session.require(request.needs())?;
             let (busy, undo) = (session.busy(Work::Running), rollback.clone());
             let begun = session.obtain(request, Duration::ZERO, move |session, late| session.insist(&undo(&late)));
@@ -138,7 +138,7 @@ impl Transaction {
     /// As write, after uploading a large value.
     pub async fn put<R: Operation + Bodies + 'static>(&self, mut request: R) -> Result<(), Error> {
         let start = async {
-            upload_large_bodies(&self.session.core, &mut request).await?;
+            upload_large_bodies(&self.session.engine, &mut request).await?;
             self.session.submit(&request, Follow::Plain).await
         };
         self.write_when_ready::<R>(start).await
@@ -148,7 +148,7 @@ impl Transaction {
         &self,
         start: impl Future<Output = Result<Pending, Error>>,
     ) -> Result<(), Error> {
-        let most = (self.session.core.options.in_flight / 2).saturating_sub(1);
+        let most = (self.session.engine.options.in_flight / 2).saturating_sub(1);
         let send = async {
             let pending = start.await?;
             pending.sent().await.map(|()| pending)
@@ -162,7 +162,7 @@ impl Transaction {
     /// As put, for a request whose reply is waited for.
     pub async fn insert<R: Operation + Bodies>(&self, mut request: R) -> Result<(), Error> {
         let send = async {
-            upload_large_bodies(&self.session.core, &mut request).await?;
+            upload_large_bodies(&self.session.engine, &mut request).await?;
             self.exchange(&request).await
         };
         self.change(0, send, |_, _| {}).await

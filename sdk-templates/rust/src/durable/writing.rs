@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use crate::base::error::Error;
 use crate::base::operation::Operation;
-use crate::core::engine::Core;
+use crate::core::engine::Engine;
 use crate::core::method::whole_millis;
 use crate::core::session::Session;
 use crate::core::session_requests::Follow;
@@ -21,27 +21,27 @@ fn is_resent(error: &Error) -> bool {
 }
 
 /// How long a request waits for another writer, in milliseconds.
-pub(crate) fn writer_wait(core: &Core) -> u32 {
-    u32::try_from(whole_millis(core.options.request_timeout).min(WRITER_WAIT_MS_MAX)).unwrap_or(u32::MAX)
+pub(crate) fn writer_wait(engine: &Engine) -> u32 {
+    u32::try_from(whole_millis(engine.options.request_timeout).min(WRITER_WAIT_MS_MAX)).unwrap_or(u32::MAX)
 }
 
 /// Makes an attempt in the current session. It is repeated with a backoff until the request timeout while the
 /// broker is busy, or the session ends with the outcome `rejected`.
 pub(crate) async fn until_accepted<T, F: Future<Output = Result<T, Error>>>(
-    core: &Arc<Core>,
+    engine: &Arc<Engine>,
     route: &str,
     attempt: impl Fn(Arc<Session>) -> F,
 ) -> Result<T, Error> {
-    let until = core.clock().now().saturating_add(core.options.request_timeout);
+    let until = engine.clock().now().saturating_add(engine.options.request_timeout);
     let mut failures = 0_u32;
     loop {
-        let session = core.ready(route.len(), Duration::ZERO).await?;
+        let session = engine.ready(route.len(), Duration::ZERO).await?;
         match attempt(session).await {
             Err(error) if error.is_unsent() => continue,
-            Err(error) if is_resent(&error) && core.clock().now() < until => {}
+            Err(error) if is_resent(&error) && engine.clock().now() < until => {}
             result => return result,
         }
-        core.pause(core.delay(CONTENTION_BACKOFF, failures)).await?;
+        engine.pause(engine.delay(CONTENTION_BACKOFF, failures)).await?;
         failures = failures.saturating_add(1);
     }
 }

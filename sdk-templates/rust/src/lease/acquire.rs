@@ -10,7 +10,7 @@ use crate::base::codec::Record;
 use crate::base::error::{Error, failure, lease_lost};
 use crate::base::expiry::expiry;
 use crate::base::telemetry::event;
-use crate::core::engine::Core;
+use crate::core::engine::Engine;
 use crate::core::service::Then;
 use crate::core::session::{Session, State};
 use crate::core::session_requests::{Follow, Stages};
@@ -47,24 +47,24 @@ pub(crate) struct Terms {
 
 /// The right to hold a key or to ask for it, which one has in a client.
 pub(crate) struct Turn {
-    core: Arc<Core>,
+    engine: Arc<Engine>,
     key: Key,
     guard: Option<OwnedMutexGuard<()>>,
 }
 
 impl Turn {
     /// Takes a key, or waits until it is free in this client, first in first out.
-    pub async fn take(core: &Arc<Core>, key: &Key, wait: Duration) -> Result<Self, Error> {
+    pub async fn take(engine: &Arc<Engine>, key: &Key, wait: Duration) -> Result<Self, Error> {
         let line = {
-            let mut lines = core.state::<Leases>().lines.lock().expect("nobody panics with the lock");
+            let mut lines = engine.state::<Leases>().lines.lock().expect("nobody panics with the lock");
             let line = Arc::clone(lines.entry(key.clone()).or_default());
             // Beside this one the table has one, and who holds the key.
-            if Arc::strong_count(&line) >= core.options.queue.saturating_add(3) {
+            if Arc::strong_count(&line) >= engine.options.queue.saturating_add(3) {
                 return Err(failure(Code::RequestOverload, "too many waiters for this lease"));
             }
             line
         };
-        let mut turn = Self { core: Arc::clone(core), key: key.clone(), guard: None };
+        let mut turn = Self { engine: Arc::clone(engine), key: key.clone(), guard: None };
         turn.guard = Some(if wait.is_zero() {
             let held = |_| failure(Code::LeaseHeld, "this client holds the lease or waits for it");
             line.try_lock_owned().map_err(held)?
@@ -72,8 +72,8 @@ impl Turn {
             tokio::select! {
                 biased;
                 guard = line.lock_owned() => guard,
-                reason = core.ended.wait() => return Err(reason),
-                () = core.clock().sleep(wait) => return Err(failure(Code::LeaseTimeout, "the wait timed out")),
+                reason = engine.ended.wait() => return Err(reason),
+                () = engine.clock().sleep(wait) => return Err(failure(Code::LeaseTimeout, "the wait timed out")),
             }
         });
         Ok(turn)
@@ -82,7 +82,7 @@ impl Turn {
 
 impl Drop for Turn {
     fn drop(&mut self) {
-        let mut lines = self.core.state::<Leases>().lines.lock().expect("nobody panics with the lock");
+        let mut lines = self.engine.state::<Leases>().lines.lock().expect("nobody panics with the lock");
         self.guard = None;
         if lines.get(&self.key).is_some_and(|line| Arc::strong_count(line) == 1) {
             lines.remove(&self.key);
@@ -131,13 +131,13 @@ impl Drop for Granted<'_> {
 
 /// Asks until there is a lease or a refusal. A wait that is longer than one request may ask for is served by asking
 /// again, which means to join the tail of the line (L-101).
-pub(crate) async fn grant(core: &Arc<Core>, terms: Terms, turn: Turn) -> Result<(Arc<Held>, Extend), Error> {
+pub(crate) async fn grant(engine: &Arc<Engine>, terms: Terms, turn: Turn) -> Result<(Arc<Held>, Extend), Error> {
     let Terms { key, ttl, wait, began, .. } = &terms;
-    let clock = core.clock();
+    let clock = engine.clock();
     let mut left = *wait; // in whole seconds
     let mut useless = 0;
     loop {
-        let session = core.ready(0, wait.saturating_sub(clock.now().saturating_sub(*began))).await?; // L-101
+        let session = engine.ready(0, wait.saturating_sub(clock.now().saturating_sub(*began))).await?; // L-101
         left = left.min(wait.saturating_sub(Duration::from_secs(clock.now().saturating_sub(*began).as_secs())));
         let step = left.min(Duration::from_secs(LEASE_WAIT_SECS_MAX));
         let mut sent = clock.now();
@@ -197,7 +197,7 @@ pub(crate) async fn grant(core: &Arc<Core>, terms: Terms, turn: Turn) -> Result<
             if left.is_zero() {
                 return Err(lease_lost(&key.route, LeaseLostReason::Expired, problem));
             }
-            clock.sleep(core.delay(RETRY_BACKOFF, useless - 1)).await;
+            clock.sleep(engine.delay(RETRY_BACKOFF, useless - 1)).await;
         }
         useless += 1;
     }
@@ -223,7 +223,7 @@ pub(crate) async fn renew(session: &Arc<Session>, key: &Key, fencing_token: u64,
 pub(crate) async fn release(session: &Arc<Session>, key: &Key, token: u64) -> Result<(), Error> {
     let Ok(reply) = session.post(&key.release(token)) else { return Ok(()) };
     let late = || Err(failure(Code::RequestTimeout, "the release was not confirmed in time"));
-    let result = session.core.clock().at_most(RELEASE_TIMEOUT, reply).await.unwrap_or_else(late);
+    let result = session.engine.clock().at_most(RELEASE_TIMEOUT, reply).await.unwrap_or_else(late);
     let error = match result {
         Err(error) if !error.is_unsent() => error.named(operation::LEASE_RELEASE, &key.route),
         _ => return Ok(()),

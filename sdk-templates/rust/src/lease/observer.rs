@@ -14,7 +14,7 @@ use crate::base::clock::Once;
 use crate::base::error::{Error, failure, invalid};
 use crate::base::operation::Request;
 use crate::base::telemetry::event;
-use crate::core::engine::{Core, Open};
+use crate::core::engine::{Engine, Open};
 use crate::core::options::{check_range, options};
 use crate::core::registration::Watcher;
 use crate::core::session::Session;
@@ -194,7 +194,7 @@ impl View {
 
 /// What an observer knows, and what it is told.
 pub(crate) struct Observed {
-    core: Arc<Core>,
+    engine: Arc<Engine>,
     selector: Selector,
     options: ObserveOptions,
     view: Mutex<View>,
@@ -216,7 +216,7 @@ pub struct InventoryObserver {
 
 impl InventoryObserver {
     pub(crate) fn start(client: &Arc<Open>, selector: &str, options: ObserveOptions) -> Result<Self, Error> {
-        let core = client.core();
+        let engine = client.engine();
         let check = || {
             options.check()?;
             LeaseListRequest::check(selector).map_err(invalid)?; // of leases, and of no other domain
@@ -254,7 +254,7 @@ impl InventoryObserver {
             synced_at: Duration::ZERO,
         };
         let observed = Arc::new(Observed {
-            core: Arc::clone(core),
+            engine: Arc::clone(engine),
             selector,
             options,
             view: Mutex::new(view),
@@ -262,10 +262,10 @@ impl InventoryObserver {
             listed: watch::Sender::new(0),
             over: Once::new(),
         });
-        add_observer(core, &observed).map_err(named)?;
+        add_observer(engine, &observed).map_err(named)?;
         let ending = Arc::clone(&observed);
         let finally = move || ending.end(failure(Code::ConnLost, "the task of the observer has ended"));
-        core.spawn(Arc::clone(&observed).run(), finally);
+        engine.spawn(Arc::clone(&observed).run(), finally);
         Ok(Self { observed, _client: Arc::clone(client) })
     }
 
@@ -278,7 +278,7 @@ impl InventoryObserver {
     /// The current inventory, None when there is none yet.
     #[must_use]
     pub fn snapshot(&self) -> Option<Inventory> {
-        self.observed.core.look();
+        self.observed.engine.look();
         let view = self.observed.lock();
         (view.version > 0).then(|| self.observed.inventory(&view))
     }
@@ -286,7 +286,7 @@ impl InventoryObserver {
     /// The current status.
     #[must_use]
     pub fn status(&self) -> ObserverStatus {
-        self.observed.core.look();
+        self.observed.engine.look();
         self.observed.lock().now.clone()
     }
 
@@ -294,7 +294,7 @@ impl InventoryObserver {
     #[must_use]
     pub fn status_changes(&self) -> Updates<ObserverStatus> {
         let View { readers, now, .. } = &mut *self.observed.lock();
-        readers.follow(self.observed.core.options.status_events, now.clone(), self.observed.over.happened())
+        readers.follow(self.observed.engine.options.status_events, now.clone(), self.observed.over.happened())
     }
 
     /// Returns what changes, beginning with a reset to the current inventory as soon as there is one. Every reader gets
@@ -389,18 +389,18 @@ impl Observed {
     /// Follows one session after the other. The first recovery from a gap begins at once, the next ones after a growing
     /// delay, until a minute has passed without a gap (OB-43).
     async fn run(self: Arc<Self>) {
-        let clock = self.core.clock();
+        let clock = self.engine.clock();
         let follow = async {
             let mut attempt = 0;
             while !self.over.happened() {
-                let session = self.core.next_session().await;
+                let session = self.engine.next_session().await;
                 let began = clock.now();
                 self.follow(&session).await;
                 if clock.now().saturating_sub(began) >= GAP_BACKOFF_RESET {
                     attempt = 0;
                 }
                 if attempt > 0 {
-                    clock.sleep(self.core.delay(GAP_BACKOFF, attempt - 1)).await;
+                    clock.sleep(self.engine.delay(GAP_BACKOFF, attempt - 1)).await;
                 }
                 attempt += 1;
             }
@@ -425,18 +425,18 @@ impl Observed {
                 let wait = match self.list(session).await {
                     Ok(()) => {
                         failures = 0;
-                        self.core.spread(self.options.interval(), self.options.reconcile_jitter) // OB-41
+                        self.engine.spread(self.options.interval(), self.options.reconcile_jitter) // OB-41
                     }
                     Err(error) => {
                         if !gap.happened() {
                             self.fail(&error);
                         }
                         failures += 1;
-                        self.core.delay(GAP_BACKOFF, failures - 1)
+                        self.engine.delay(GAP_BACKOFF, failures - 1)
                     }
                 };
                 let begun = self.lock().begun;
-                self.core.clock().at_most(wait, self.wanted.subscribe().wait_for(|&wanted| wanted > begun)).await;
+                self.engine.clock().at_most(wait, self.wanted.subscribe().wait_for(|&wanted| wanted > begun)).await;
             }
         };
         tokio::select! {
@@ -469,7 +469,7 @@ impl Observed {
                 return false;
             }
             view.now.last_error = Some(error.clone());
-            let since = self.core.clock().now().saturating_sub(view.synced_at);
+            let since = self.engine.clock().now().saturating_sub(view.synced_at);
             let overdue = view.live && since >= 3 * self.options.interval(); // OB-36
             let reason = if overdue { Some(StaleReason::NoRecentPass) } else { view.now.reason };
             self.shift(view, reason);
@@ -491,11 +491,11 @@ impl Observed {
             view.begun
         });
         let options = ListOptions::default().page_size(self.options.page_size);
-        let mut pages = Listing::new(&self.core, Some(Arc::clone(session)), self.selector.as_str(), options);
+        let mut pages = Listing::new(&self.engine, Some(Arc::clone(session)), self.selector.as_str(), options);
         let mut found = Items::new();
         let mut revision = 0;
         while let Some((page, at)) = pages.next().await? {
-            let seen = self.core.clock().now();
+            let seen = self.engine.clock().now();
             found.extend(page.items.into_iter().map(|entry| Arc::new(Item { entry, seen })));
             if found.len() > self.options.max_items {
                 return Err(too_large());
@@ -551,10 +551,10 @@ impl Observed {
         view.revision = newest;
         view.changed = None;
         view.live = true;
-        view.synced_at = self.core.clock().now();
+        view.synced_at = self.engine.clock().now();
         view.now.synced = true;
         view.now.broker_lifetime = lifetime.into();
-        view.now.last_sync_at = Some(self.core.clock().wall());
+        view.now.last_sync_at = Some(self.engine.clock().wall());
         view.now.passes += 1;
         self.shift(view, None);
         if is_first || changes.len() > change_buffer {
@@ -573,7 +573,7 @@ impl Observed {
             return;
         }
         let LeaseChange { route, revision, held } = change;
-        let seen = self.core.clock().now();
+        let seen = self.engine.clock().now();
         let item = held.clone().map(|entry| Arc::new(Item { entry, seen }));
         view.now.notifications += 1;
         view.drift.remove(route);
@@ -672,7 +672,7 @@ impl Observed {
 
     /// Makes the difference of one route.
     fn change(&self, before: Option<&Arc<Item>>, after: Option<&Arc<Item>>) -> Option<InventoryChange> {
-        let before = before.map(|item| item.aged(self.core.clock().now()));
+        let before = before.map(|item| item.aged(self.engine.clock().now()));
         Some(match (before, after.map(|item| item.entry.clone())) {
             (Some(before), Some(after)) => InventoryChange::Changed { before, after },
             (Some(before), None) => InventoryChange::Removed(before),
@@ -697,10 +697,10 @@ impl Observed {
     fn inventory(&self, view: &View) -> Inventory {
         Inventory {
             items: Arc::clone(&view.items),
-            now: self.core.clock().now(),
+            now: self.engine.clock().now(),
             version: view.version,
             broker_lifetime: Arc::clone(&view.now.broker_lifetime),
-            taken_at: self.core.clock().wall(),
+            taken_at: self.engine.clock().wall(),
             stale: view.now.reason.is_some(),
         }
     }

@@ -12,7 +12,7 @@ use super::observer::Observed;
 use crate::base::error::Error;
 use crate::base::mutex::lock;
 use crate::base::operation::Message;
-use crate::core::engine::Core;
+use crate::core::engine::Engine;
 use crate::core::service::{Service, Then};
 use crate::core::session::{Session, State};
 use crate::generated::bounds::SDK_LIST_PARALLEL_MAX;
@@ -76,9 +76,9 @@ impl Service for Leases {
 }
 
 /// Adds an observer that ends with the client, unless that is closed.
-pub(super) fn add_observer(core: &Core, observer: &Arc<Observed>) -> Result<(), Error> {
-    let mut observers = lock(&core.state::<Leases>().observers);
-    core.refused()?; // with the lock, or a close in another thread could miss the observer
+pub(super) fn add_observer(engine: &Engine, observer: &Arc<Observed>) -> Result<(), Error> {
+    let mut observers = lock(&engine.state::<Leases>().observers);
+    engine.refused()?; // with the lock, or a close in another thread could miss the observer
     observers.retain(|one| one.strong_count() > 0);
     observers.push(Arc::downgrade(observer));
     Ok(())

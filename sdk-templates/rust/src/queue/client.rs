@@ -70,7 +70,7 @@ impl QueueClient {
             check_seconds("wait", options.wait, 0, u64::MAX)?;
             let mut left = options.wait.as_secs();
             loop {
-                let session = self.0.core().ready(0, Duration::ZERO).await?;
+                let session = self.0.engine().ready(0, Duration::ZERO).await?;
                 let request = QueueTakeRequest {
                     selector: selector.to_owned(),
                     reservation: options.reservation.as_secs(),

@@ -67,7 +67,7 @@ pub(crate) async fn take(session: &Arc<Session>, request: &QueueTakeRequest) -> 
         if request.attachments.is_some() {
             session.require_transfer()?;
         }
-        let clock = session.core.clock();
+        let clock = session.engine.clock();
         let (sent, selector) = (clock.now(), request.selector.clone());
         let undo = move |session: &Session, late: QueueTakeReply| release(session, &selector, &with_files(late));
         let reply = session.obtain(request, Duration::from_secs(request.wait), undo).await?;
@@ -91,7 +91,7 @@ pub(crate) async fn take(session: &Arc<Session>, request: &QueueTakeRequest) -> 
         Ok(std::mem::take(&mut unseen.deliveries).into_iter().map(delivery).collect())
     };
     // The box keeps the futures of callers small.
-    session.core.operation(operation::QUEUE_RECEIVE, &request.selector, Box::pin(run)).await
+    session.engine.operation(operation::QUEUE_RECEIVE, &request.selector, Box::pin(run)).await
 }
 
 fn with_files(reply: QueueTakeReply) -> Vec<(QueueDelivery, Files)> {
@@ -140,7 +140,7 @@ impl Unseen<'_> {
     async fn read_bodies(&mut self) -> Result<(), Error> {
         for (delivery, files) in self.deliveries.iter_mut().filter(|one| !has_body(one)) {
             let route = route(self.selector, delivery).to_owned();
-            let read = self.session.core.ask(&QueueReadBodyRequest { route, message_id: delivery.message_id }).await;
+            let read = self.session.engine.ask(&QueueReadBodyRequest { route, message_id: delivery.message_id }).await;
             // The read is retried across sessions, but the reservations end with theirs.
             self.session.reason().map_or(Ok(()), Err)?;
             match read {
@@ -173,7 +173,7 @@ impl Unseen<'_> {
         let extensions: Vec<_> = self.deliveries.iter().map(extension).collect();
         let extend = async {
             loop {
-                session.core.clock().sleep(Duration::from_secs(reservation) / RENEW_FRACTION).await;
+                session.engine.clock().sleep(Duration::from_secs(reservation) / RENEW_FRACTION).await;
                 for extension in &extensions {
                     drop(session.post(extension)); // the caller's own request finds out if it has failed
                 }
@@ -193,7 +193,7 @@ impl Unseen<'_> {
             let (delivery, files) = &mut self.deliveries[index];
             let Some(body) = files.body.take() else { continue };
             let route = route(self.selector, delivery).to_owned();
-            match fetch_body(&self.session.core, &route, body, Medium::File).await {
+            match fetch_body(&self.session.engine, &route, body, Medium::File).await {
                 Ok(body) => delivery.body = Some(body),
                 Err(error) if error.code() == Code::ConnClosed => return Err(error),
                 Err(error) => {

@@ -21,7 +21,7 @@ use crate::base::error::{Error, closed};
 use crate::base::expiry::expiry;
 use crate::base::logging::{HANDLER_FAILED, INTERRUPTED, REQUEST_FAILED};
 use crate::base::mutex::lock;
-use crate::core::engine::Core;
+use crate::core::engine::Engine;
 use crate::durable::propagation::extract;
 use crate::generated::defaults::{QUEUE_KEEP_AFTER, RENEW_FRACTION};
 use crate::generated::names::operation;
@@ -120,13 +120,13 @@ impl Job {
         }
     }
 
-    pub(super) fn core(&self) -> &Arc<Core> {
-        &self.reservation.session.core
+    pub(super) fn engine(&self) -> &Arc<Engine> {
+        &self.reservation.session.engine
     }
 
     /// Runs the handler until it returns or is cancelled, and hands the outcome to the consumer.
     pub(super) async fn run(&self, handler: &Handler, mut message: QueueMessage) {
-        let span = extract(self.core(), &message.headers);
+        let span = extract(self.engine(), &message.headers);
         let mut began = false;
         let handle = async {
             if self.keeps_first {
@@ -171,7 +171,7 @@ impl Job {
 
     /// Fetches the large body. A failure settles the message, unless the job is cancelled anyway.
     async fn fetch(&self, body: Attachment) -> Result<Vec<u8>, Error> {
-        let fetched = fetch_body(self.core(), &self.reservation.route, body, Medium::File).await;
+        let fetched = fetch_body(self.engine(), &self.reservation.route, body, Medium::File).await;
         match &fetched {
             Ok(_) => lock(&self.state).unfetched = None,
             Err(error) if self.cancellation().is_none() => self.fail_fetch(Verdict::unfetched(error), error),
@@ -238,7 +238,7 @@ impl Job {
         let settled = AtomicBool::new(false);
         let _end = Finally(|| self.end_commit(settled.load(Ordering::Relaxed)));
         let request = self.reservation.request(Verdict::COMPLETE);
-        let reply = Box::pin(self.core().ask_as(operation::QUEUE_SETTLE, &request, Duration::ZERO)).await?;
+        let reply = Box::pin(self.engine().ask_as(operation::QUEUE_SETTLE, &request, Duration::ZERO)).await?;
         settled.store(true, Ordering::Relaxed);
         if reply.stale.is_empty() { Ok(()) } else { Err(reservation_ended()) }
     }
@@ -296,14 +296,14 @@ impl Job {
     /// Returns the cause to cancel the handler, if there is one. It needs no reservation once it has chosen an outcome,
     /// or while it commits.
     fn cancellation(&self) -> Option<Cancellation> {
-        let now = self.core().clock().now();
+        let now = self.engine().clock().now();
         let State { stage, deadline, times_out, stall, kept, committing, .. } = *lock(&self.state);
         let reserved = stage == Stage::Open && !committing;
         if let Some(stall) = stall.filter(|_| reserved) {
             Some(Cancellation::Stalled(stall))
         } else if now >= times_out {
             Some(Cancellation::TimedOut)
-        } else if self.consumer.closed.happened() || self.core().closed.happened() {
+        } else if self.consumer.closed.happened() || self.engine().closed.happened() {
             Some(Cancellation::Interrupted(CLOSED))
         } else {
             let lost = reserved && (now >= deadline || !kept && self.reservation.session.is_over());
@@ -314,7 +314,7 @@ impl Job {
     /// Checks whether the job's timers are so late that its reservation has ended meanwhile. During a broker outage
     /// they run on time, so that is no stall.
     fn detect_stall(&self) {
-        let now = self.core().clock().now();
+        let now = self.engine().clock().now();
         let State { stage, deadline, pulse: (from, due), kept, .. } = *lock(&self.state);
         if stage != Stage::Open || now < due.saturating_add(TIMER_SLACK) {
             return;
@@ -330,7 +330,7 @@ impl Job {
     /// Notes that the job's timers run, and returns when they must run again.
     pub(super) fn pulse(&self, interval: Duration) -> Duration {
         self.detect_stall();
-        let now = self.core().clock().now();
+        let now = self.engine().clock().now();
         lock(&self.state).pulse = (now, now + interval);
         now + interval
     }
@@ -363,7 +363,7 @@ impl Job {
     pub(super) fn kept_until(&self, deadline: Duration) {
         let mut state = lock(&self.state);
         if self.keeps_first && !state.kept {
-            state.times_out = self.consumer.times_out(self.core().clock().now());
+            state.times_out = self.consumer.times_out(self.engine().clock().now());
         }
         state.kept = true;
         state.deadline = deadline;

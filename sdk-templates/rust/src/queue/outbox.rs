@@ -9,13 +9,13 @@ use tokio::task::coop::consume_budget;
 
 use super::client::QueueClient;
 use super::outbox_batches;
-use super::outbox_batches::{Ledger, Message};
+use super::outbox_batches::{Message, OutboxBatches};
 use crate::base::codec::Record;
 use crate::base::error::{Error, failure, invalid};
 use crate::base::logging::{ABANDONED, Log};
 use crate::base::mutex::lock;
 use crate::base::operation::{Request, words};
-use crate::core::engine::{Core, Open};
+use crate::core::engine::{Engine, Open};
 use crate::core::method::checked;
 use crate::core::options::options;
 use crate::core::service::Service;
@@ -137,12 +137,12 @@ pub struct Outbox {
 
 /// What the handles and the task of an outbox share.
 pub(super) struct Shared {
-    pub(super) core: Arc<Core>,
+    pub(super) engine: Arc<Engine>,
     pub(super) route: String,
     pub(super) options: OutboxOptions,
     /// The encoded size of a batch without its entries.
     pub(super) overhead: usize,
-    pub(super) ledger: Mutex<Ledger>,
+    pub(super) ledger: Mutex<OutboxBatches>,
     pub(super) log: Log,
     /// A message has reached a level, or the outbox drains or has ended.
     pub(super) changed: Notify,
@@ -161,14 +161,14 @@ impl QueueClient {
             if options.max_messages == 0 || options.max_bytes == 0 {
                 return Err(invalid("max_messages and max_bytes must not be 0"));
             }
-            let ledger = Ledger::new();
+            let ledger = OutboxBatches::new();
             let shared = Shared {
-                core: Arc::clone(self.0.core()),
+                engine: Arc::clone(self.0.engine()),
                 route: route.to_owned(),
                 options,
                 overhead: outbox_batches::request(route, 0, 0, Vec::new()).encode().map_err(invalid)?.len(),
                 ledger: Mutex::new(ledger),
-                log: Log::new(self.0.core().clock(), &self.0.core().owner),
+                log: Log::new(self.0.engine().clock(), &self.0.engine().owner),
                 changed: Notify::new(),
             };
             Ok(Outbox { shared: Arc::new(shared), _client: Arc::clone(&self.0) })
@@ -200,7 +200,7 @@ impl Outbox {
             let mut message = Some(shared.message(entry)?);
             shared.until(|ledger| shared.add(ledger, &mut message)).await
         };
-        shared.core.operation(operation::QUEUE_OUTBOX, &shared.route, run).await
+        shared.engine.operation(operation::QUEUE_OUTBOX, &shared.route, run).await
     }
 
     /// Returns when the message with a number has reached a level.
@@ -218,7 +218,7 @@ impl Outbox {
             }
             shared.until(|ledger| ledger.reached(number, level)).await
         };
-        shared.core.operation(operation::QUEUE_OUTBOX, &shared.route, run).await
+        shared.engine.operation(operation::QUEUE_OUTBOX, &shared.route, run).await
     }
 
     /// Rejects further puts, waits until every message has reached the outbox's level, and returns the counts since
@@ -229,7 +229,7 @@ impl Outbox {
         shared.changed.notify_waiters();
         let emptied = shared.until(|ledger| ledger.is_empty().then_some(()));
         match timeout {
-            Some(timeout) => _ = shared.core.clock().at_most(timeout, emptied).await,
+            Some(timeout) => _ = shared.engine.clock().at_most(timeout, emptied).await,
             None => emptied.await,
         }
         shared.end(drained());
@@ -240,7 +240,7 @@ impl Outbox {
 impl Shared {
     /// Checks an entry as the broker would, whose rejection would end the outbox.
     fn message(&self, entry: QueueEntry) -> Result<Message, Error> {
-        self.core.refused()?;
+        self.engine.refused()?;
         if !entry.expires_after.is_zero() && entry.expires_after <= entry.delay {
             return Err(invalid("expires_after must be longer than delay"));
         }
@@ -249,16 +249,16 @@ impl Shared {
         }
         let body = entry.body.len();
         let mut alone = outbox_batches::request(&self.route, 0, 0, vec![encode_queue_entry(entry)?]);
-        let large = move_out(&self.core, &mut alone)?;
-        if let Some(traced) = inject(&self.core, &alone)
-            && traced.encode().is_ok_and(|value| self.core.can_send(value.len(), traced.needs()))
+        let large = move_out(&self.engine, &mut alone)?;
+        if let Some(traced) = inject(&self.engine, &alone)
+            && traced.encode().is_ok_and(|value| self.engine.can_send(value.len(), traced.needs()))
         {
             alone = traced;
         }
         let headers = alone.entries[0].headers.iter().flatten();
         let bytes = body + headers.map(|header| header.key.len() + header.value.len()).sum::<usize>();
         let size = alone.encode().map_err(invalid)?.len();
-        if let Some(session) = self.core.latest() {
+        if let Some(session) = self.engine.latest() {
             session.require(capability::LEVELS | capability::JOBS)?;
             if size > session.value_max() {
                 return Err(invalid(format!("a message of {size} bytes does not fit the broker's frame_recv_max")));
@@ -269,9 +269,9 @@ impl Shared {
     }
 
     /// Adds a message and returns its number, or returns None if it has to wait for room.
-    fn add(self: &Arc<Self>, ledger: &mut Ledger, message: &mut Option<Message>) -> Option<Result<u64, Error>> {
+    fn add(self: &Arc<Self>, ledger: &mut OutboxBatches, message: &mut Option<Message>) -> Option<Result<u64, Error>> {
         if let Some(error) =
-            ledger.ended.clone().or_else(|| ledger.draining.then(drained)).or_else(|| self.core.closed.get())
+            ledger.ended.clone().or_else(|| ledger.draining.then(drained)).or_else(|| self.engine.closed.get())
         {
             return Some(Err(error.but(Outcome::Rejected)));
         }
@@ -283,14 +283,14 @@ impl Shared {
             OutboxFull::Fail => Some(Err(failure(Code::RequestOverload, "the outbox is full"))),
             OutboxFull::Drop => {
                 ledger.counts.dropped += 1;
-                self.core.state::<Outboxes>().dropped.fetch_add(1, Ordering::Relaxed);
+                self.engine.state::<Outboxes>().dropped.fetch_add(1, Ordering::Relaxed);
                 Some(Ok(0))
             }
         }
     }
 
     /// Waits until a look at the ledger has a result, and starts the task if that leaves messages without one.
-    pub(super) async fn until<T>(self: &Arc<Self>, mut look: impl FnMut(&mut Ledger) -> Option<T>) -> T {
+    pub(super) async fn until<T>(self: &Arc<Self>, mut look: impl FnMut(&mut OutboxBatches) -> Option<T>) -> T {
         loop {
             let changed = self.changed.notified();
             let (result, starts) = {
@@ -317,8 +317,8 @@ impl Shared {
 
     /// Reports messages that the ledger has abandoned.
     pub(super) fn abandoned(&self, unknown: u64, unsent: u64, cause: &Error) {
-        self.core.state::<Outboxes>().unknown.fetch_add(unknown, Ordering::Relaxed);
-        self.core.state::<Outboxes>().unsent.fetch_add(unsent, Ordering::Relaxed);
+        self.engine.state::<Outboxes>().unknown.fetch_add(unknown, Ordering::Relaxed);
+        self.engine.state::<Outboxes>().unsent.fetch_add(unsent, Ordering::Relaxed);
         if unknown + unsent > 0 {
             self.log.always(ABANDONED.of(&self.route).count(unknown + unsent).error(cause));
         }

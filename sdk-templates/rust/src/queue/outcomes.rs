@@ -13,7 +13,7 @@ use super::message::{Reservation, SETTLE_BYTES, SETTLEMENT_BYTES, Verdict, reser
 use crate::base::error::{Error, failure};
 use crate::base::logging::{Log, REQUEST_FAILED};
 use crate::base::operation::Request;
-use crate::core::engine::Core;
+use crate::core::engine::Engine;
 use crate::core::session::Session;
 use crate::core::session_requests::Follow;
 use crate::generated::bounds::QUEUE_BATCH_MAX;
@@ -83,9 +83,9 @@ impl Batch {
         // Nothing holds a SETTLE back, so that the next TAKE cannot overtake it. The consumer limits them.
         let started = session.require(self.request.needs()).and_then(|()| session.start(&self.request, Follow::Urgent));
         self.sends = self.sends.saturating_add(started.is_ok().into());
-        let (core, route) = (Arc::clone(&session.core), self.request.route.clone());
+        let (engine, route) = (Arc::clone(&session.engine), self.request.route.clone());
         let reply = async { started?.reply::<QueueSettleRequest>(Duration::ZERO).await };
-        let reply = async move { core.operation(operation::QUEUE_SETTLE, &route, reply).await };
+        let reply = async move { engine.operation(operation::QUEUE_SETTLE, &route, reply).await };
         self.progress = Progress::Sent(Arc::clone(session), Box::pin(reply));
     }
 
@@ -114,12 +114,12 @@ impl Batch {
 
 /// The outcomes that the broker has not answered. The consumer's task drives it.
 #[derive(Default)]
-pub(super) struct Settler {
+pub(super) struct Outcomes {
     ready: Vec<Outcome>,
     batches: Vec<Batch>,
 }
 
-impl Settler {
+impl Outcomes {
     pub fn add(&mut self, outcome: Outcome) {
         self.ready.push(outcome);
     }
@@ -184,7 +184,7 @@ impl Settler {
     }
 
     /// Waits until at least one request has ended, and acts on the results.
-    pub async fn answered(&mut self, core: &Core, log: &Log) {
+    pub async fn answered(&mut self, engine: &Engine, log: &Log) {
         poll_fn(|context| {
             let mut progress = Poll::Pending;
             self.batches.retain_mut(|batch| {
@@ -194,8 +194,8 @@ impl Settler {
                 match result {
                     Ok(reply) => batch.succeed(&reply.stale),
                     Err(error) if error.passes() || session.is_over() => {
-                        let delay = core.delay(RETRY_BACKOFF, batch.sends.saturating_sub(1));
-                        batch.progress = Progress::Due(core.clock().now() + delay);
+                        let delay = engine.delay(RETRY_BACKOFF, batch.sends.saturating_sub(1));
+                        batch.progress = Progress::Due(engine.clock().now() + delay);
                         return true;
                     }
                     Err(error) => batch.fail(log, error),

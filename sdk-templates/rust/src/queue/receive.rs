@@ -13,14 +13,14 @@ use super::consumer::{Consumer, Event, Handler};
 use super::delivery::{Delivery, take};
 use super::job::{CLOSED, Job};
 use super::message::{Holder, Reservation, Verdict};
-use super::outcomes::{Outcome, Settler};
+use super::outcomes::{Outcome, Outcomes};
 use super::renewal::Running;
 use super::service::Consumers;
 use crate::base::clock::Alarm;
 use crate::base::error::{Error, failure};
 use crate::base::expiry::expiry;
 use crate::base::logging::{CONSUMER_FAILED, HANDLER_FAILED, REQUEST_FAILED, STUCK};
-use crate::core::engine::Core;
+use crate::core::engine::Engine;
 use crate::core::session::{Busy, Session, Work};
 use crate::generated::bounds::{QUEUE_WAIT_SECS_MAX, SDK_QUEUE_UNSETTLED_MAX};
 use crate::generated::defaults::{GAP_BACKOFF, QUEUE_KEEP_AFTER, QUEUE_STUCK_LOG_INTERVAL};
@@ -29,10 +29,10 @@ use crate::generated::names::operation;
 
 type Taken = Result<Vec<Delivery>, Error>;
 
-pub(super) struct Taker {
+pub(super) struct Receive {
     consumer: Arc<Consumer>,
     queues: QueueClient,
-    core: Arc<Core>,
+    engine: Arc<Engine>,
     handler: Arc<Handler>,
     events: mpsc::UnboundedReceiver<Event>,
     session: Option<Arc<Session>>,
@@ -51,7 +51,7 @@ pub(super) struct Taker {
     buffer: VecDeque<(Delivery, Duration)>,
     running: Running,
     started: u64,
-    settler: Settler,
+    outcomes: Outcomes,
     /// While every slot is overdue: when that is logged next.
     stuck_log_at: Option<Duration>,
     /// The error with which `stop_when_stuck` has stopped the consumer.
@@ -61,7 +61,7 @@ pub(super) struct Taker {
     client_ended: Option<Error>,
 }
 
-impl Taker {
+impl Receive {
     /// Continues after the first TAKE, during which `busy` has held its session open.
     pub fn new(
         (consumer, events): (Arc<Consumer>, mpsc::UnboundedReceiver<Event>),
@@ -70,8 +70,8 @@ impl Taker {
         busy: Busy,
         first: Vec<Delivery>,
     ) -> Self {
-        let core = Arc::clone(queues.0.core());
-        let now = core.clock().now();
+        let engine = Arc::clone(queues.0.engine());
+        let now = engine.clock().now();
         Self {
             consumer,
             queues: queues.clone(),
@@ -80,39 +80,39 @@ impl Taker {
             session: Some(Arc::clone(busy.session())),
             leaving: false,
             busy: Some(busy),
-            awaited: Some(core.state::<Consumers>().running.subscribe()),
+            awaited: Some(engine.state::<Consumers>().running.subscribe()),
             take: None,
             failures: 0,
             take_after: Duration::ZERO,
             buffer: first.into_iter().map(|delivery| (delivery, now)).collect(),
             running: Running::default(),
             started: 0,
-            settler: Settler::default(),
+            outcomes: Outcomes::default(),
             stuck_log_at: None,
             stuck: None,
             stopped_at: None,
             client_closed_at: None,
             client_ended: None,
-            core,
+            engine,
         }
     }
 
     /// Runs until the consumer has stopped, its handlers have returned and their outcomes are answered or given up.
     pub async fn run(mut self) {
-        let _running = self.core.tasks.subscribe();
-        let mut alarm = Alarm::new(self.core.clock());
+        let _running = self.engine.tasks.subscribe();
+        let mut alarm = Alarm::new(self.engine.clock());
         loop {
             let mut changed = pin!(self.observe());
             loop {
                 alarm.ring_by(self.step());
-                if self.stopped_at.is_some() && self.running.jobs().len() == 0 && self.settler.unanswered() == 0 {
+                if self.stopped_at.is_some() && self.running.jobs().len() == 0 && self.outcomes.unanswered() == 0 {
                     return;
                 }
                 tokio::select! {
                     biased;
                     () = &mut changed => break,
                     taken = maybe(self.take.as_mut()) => self.taken(taken),
-                    () = self.settler.answered(&self.core, &self.consumer.log) => {}
+                    () = self.outcomes.answered(&self.engine, &self.consumer.log) => {}
                     Some(event) = self.events.recv() => {
                         self.note(event);
                         if self.running.jobs().len() > 1 {
@@ -127,16 +127,16 @@ impl Taker {
 
     /// Acts on the state of the consumer, the client and the session, and returns a future for its next change.
     fn observe(&mut self) -> impl Future<Output = ()> + use<> {
-        let (core, consumer) = (Arc::clone(&self.core), Arc::clone(&self.consumer));
-        let now = core.clock().now();
+        let (engine, consumer) = (Arc::clone(&self.engine), Arc::clone(&self.consumer));
+        let now = engine.clock().now();
         self.follow_session();
-        self.client_ended = core.ended.get();
-        if let Some(reason) = core.closed.get() {
+        self.client_ended = engine.ended.get();
+        if let Some(reason) = engine.closed.get() {
             consumer.stopped.set(Err(reason));
             self.client_closed_at.get_or_insert(now);
         }
         let closed = consumer.closed.happened();
-        if consumer.stopped.happened() || core.state::<Consumers>().draining.happened() {
+        if consumer.stopped.happened() || engine.state::<Consumers>().draining.happened() {
             self.stopped_at.get_or_insert(now);
         }
         if self.leaving {
@@ -149,13 +149,13 @@ impl Taker {
             tokio::select! {
                 biased;
                 _ = consumer.stopped.wait(), if !stopped => {}
-                () = core.state::<Consumers>().draining.wait(), if !stopped => {}
+                () = engine.state::<Consumers>().draining.wait(), if !stopped => {}
                 () = consumer.closed.wait(), if !closed => {}
-                _ = core.closed.wait(), if !client_closed => {}
-                _ = core.ended.wait(), if !client_ended => {}
+                _ = engine.closed.wait(), if !client_closed => {}
+                _ = engine.ended.wait(), if !client_ended => {}
                 _ = maybe(session.as_ref().map(|session| session.ended.wait())) => {}
                 _ = maybe(session.as_ref().map(|session| session.leaving.wait())), if !leaving => {}
-                _ = core.next_session(), if session.is_none() => {}
+                _ = engine.next_session(), if session.is_none() => {}
             }
         }
     }
@@ -163,10 +163,10 @@ impl Taker {
     fn follow_session(&mut self) {
         if self.session.as_ref().is_none_or(|session| session.is_over()) {
             self.buffer.clear();
-            self.session = self.core.session();
+            self.session = self.engine.session();
             self.busy = self.session.as_ref().map(|session| session.busy(Work::Handover));
             if self.session.is_some() {
-                self.settler.resend();
+                self.outcomes.resend();
             }
         }
         self.leaving = self.session.as_ref().is_some_and(|session| session.leaving.happened());
@@ -174,7 +174,7 @@ impl Taker {
 
     fn note(&mut self, event: Event) {
         match event {
-            Event::Outcome(outcome) => self.settler.add(outcome),
+            Event::Outcome(outcome) => self.outcomes.add(outcome),
             Event::Returned(number) => self.running.remove(number),
             Event::Overdue(number) => self.running.mark_overdue(number),
         }
@@ -182,9 +182,10 @@ impl Taker {
 
     /// Does everything that is due, and returns when more will be.
     fn step(&mut self) -> Option<Duration> {
-        let now = self.core.clock().now();
+        let now = self.engine.clock().now();
         // A closing client waits for half of its close timeout, in which the release must still reach the broker.
-        let abandon_at = self.client_closed_at.map(|closed| closed.saturating_add(self.core.options.close_timeout / 4));
+        let abandon_at =
+            self.client_closed_at.map(|closed| closed.saturating_add(self.engine.options.close_timeout / 4));
         let abandoned = abandon_at.is_some_and(|at| at <= now);
         if abandoned {
             self.running.jobs().for_each(|job| job.interrupt(CLOSED));
@@ -203,16 +204,16 @@ impl Taker {
             self.release_buffer();
         }
         self.running.start_keepers(now);
-        self.settler.flush(self.session.as_ref(), now);
+        self.outcomes.flush(self.session.as_ref(), now);
         if let Some(reason) = &self.client_ended {
-            self.settler.give_up(&self.consumer.log, reason);
+            self.outcomes.give_up(&self.consumer.log, reason);
         }
-        let timeout = self.core.options.request_timeout;
+        let timeout = self.engine.options.request_timeout;
         let gives_up =
-            self.stopped_at.and_then(|stopped| self.settler.expire(&self.consumer.log, stopped, timeout, now));
+            self.stopped_at.and_then(|stopped| self.outcomes.expire(&self.consumer.log, stopped, timeout, now));
         if taking {
             self.ask(now);
-        } else if self.settler.unanswered() == 0 && (self.leaving || abandoned || self.stuck.is_some()) {
+        } else if self.outcomes.unanswered() == 0 && (self.leaving || abandoned || self.stuck.is_some()) {
             self.busy = None;
             if abandoned || self.stuck.is_some() {
                 self.awaited = None;
@@ -221,7 +222,7 @@ impl Taker {
                 self.consumer.done.set(Err(error.clone())); // the task continues, so that late successes count
             }
         }
-        let dues = [self.running.next_due(), self.buffer_expires(), self.settler.next_due(now), gives_up];
+        let dues = [self.running.next_due(), self.buffer_expires(), self.outcomes.next_due(now), gives_up];
         dues.into_iter()
             .chain([abandon_at, self.stuck_log_at, Some(self.take_after)])
             .flatten()
@@ -249,7 +250,7 @@ impl Taker {
         let error = error.named(operation::QUEUE_RECEIVE, &self.consumer.selector);
         self.consumer.log.always(CONSUMER_FAILED.of(&self.consumer.selector).error(&error));
         self.consumer.stopped.set(Err(error.clone()));
-        self.core.state::<Consumers>().failed.set(error);
+        self.engine.state::<Consumers>().failed.set(error);
         self.stopped_at.get_or_insert(now);
     }
 
@@ -263,7 +264,7 @@ impl Taker {
         const REASON: &str = "earlier runs of this job have not returned";
         let Reservation { route, id, .. } = &*delivery.reservation;
         self.consumer.log.always(HANDLER_FAILED.of(route).job(*id, delivery.attempt()).error(REASON));
-        self.settler.add(Outcome::new(&delivery.reservation, Verdict::retry(REASON), None));
+        self.outcomes.add(Outcome::new(&delivery.reservation, Verdict::retry(REASON), None));
     }
 
     fn free_slots(&self) -> usize {
@@ -286,7 +287,7 @@ impl Taker {
             let job = Arc::new(Job::new(&self.consumer, &delivery, self.started, now));
             let message = delivery.into_message(Holder::Consumer(Arc::clone(&job)), &self.queues);
             let (handler, running, ending) = (Arc::clone(&self.handler), Arc::clone(&job), Arc::clone(&job));
-            self.core.spawn(async move { running.run(&*handler, message).await }, move || ending.finish());
+            self.engine.spawn(async move { running.run(&*handler, message).await }, move || ending.finish());
             self.running.add(job);
         }
     }
@@ -309,7 +310,7 @@ impl Taker {
     }
 
     fn release(&mut self, delivery: &Delivery) {
-        self.settler.add(Outcome::new(&delivery.reservation, Verdict::RELEASE, None));
+        self.outcomes.add(Outcome::new(&delivery.reservation, Verdict::RELEASE, None));
     }
 
     /// Starts a TAKE if none is in flight, and a slot is free or half of the buffer is used.
@@ -322,7 +323,7 @@ impl Taker {
         let wanted = (self.free_slots() + prefetch).saturating_sub(self.buffer.len());
         if wanted == 0
             || self.buffer.len() > prefetch / 2
-            || self.settler.unanswered() as u64 >= SDK_QUEUE_UNSETTLED_MAX
+            || self.outcomes.unanswered() as u64 >= SDK_QUEUE_UNSETTLED_MAX
         {
             return;
         }
@@ -331,7 +332,7 @@ impl Taker {
     }
 
     fn taken(&mut self, taken: Taken) {
-        let now = self.core.clock().now();
+        let now = self.engine.clock().now();
         self.take = None;
         match taken {
             Ok(deliveries) => {
@@ -342,7 +343,7 @@ impl Taker {
             Err(error) if error.is_unsent() => {}
             Err(error) if error.passes() || matches!(error.code(), Code::QueueUnauthorized | Code::QueueBadRequest) => {
                 self.consumer.log.limited(REQUEST_FAILED.of(&self.consumer.selector).error(error));
-                self.take_after = now + self.core.delay(GAP_BACKOFF, self.failures);
+                self.take_after = now + self.engine.delay(GAP_BACKOFF, self.failures);
                 self.failures = self.failures.saturating_add(1);
             }
             Err(error) if error.code() == Code::ConnClosed => {

@@ -71,13 +71,13 @@ impl Running {
             && let Some((_, number)) = self.young.pop_first()
         {
             let job = Arc::clone(&self.jobs[&number]);
-            let keeper = Keeper::new(&job);
-            job.core().runtime.clone().spawn(supervise(job, keeper));
+            let keeper = Renewal::new(&job);
+            job.engine().runtime.clone().spawn(supervise(job, keeper));
         }
     }
 }
 
-async fn supervise(job: Arc<Job>, keeper: Keeper) {
+async fn supervise(job: Arc<Job>, keeper: Renewal) {
     let renewals = async {
         tokio::select! {
             biased;
@@ -101,7 +101,7 @@ fn renewal_interval(reservation: Duration) -> Duration {
 async fn pulse(job: &Job) {
     let mut due = job.first_keep;
     loop {
-        job.core().clock().sleep_until(due).await;
+        job.engine().clock().sleep_until(due).await;
         due = job.pulse(renewal_interval(job.consumer.options.reservation));
     }
 }
@@ -112,7 +112,7 @@ async fn limit(job: &Job) {
     if times_out == Duration::MAX {
         return;
     }
-    let clock = job.core().clock();
+    let clock = job.engine().clock();
     clock.sleep_until(times_out).await;
     job.wake();
     // The grace counts from now: after a stall, the handler has had no chance to be dropped yet.
@@ -120,14 +120,14 @@ async fn limit(job: &Job) {
     job.mark_overdue();
 }
 
-struct Keeper {
+struct Renewal {
     session: Arc<Session>,
     /// Holds the session open after a GOAWAY, until a KEEP sent after it has succeeded.
     busy: Option<Busy>,
     due: Duration,
 }
 
-impl Keeper {
+impl Renewal {
     fn new(job: &Job) -> Self {
         let session = Arc::clone(&job.reservation.session);
         Self { busy: Some(session.busy(Work::Handover)), session, due: job.first_keep }
@@ -138,7 +138,7 @@ impl Keeper {
         loop {
             let renewed = tokio::select! {
                 biased;
-                () = job.core().clock().sleep_until(job.deadline()) => false,
+                () = job.engine().clock().sleep_until(job.deadline()) => false,
                 renewed = self.renew(job) => renewed,
             };
             if !renewed {
@@ -149,7 +149,7 @@ impl Keeper {
 
     /// Sends KEEP when it is due, until one succeeds. False: the reservation is lost.
     async fn renew(&mut self, job: &Job) -> bool {
-        let (core, held, reservation) = (job.core(), &job.reservation, job.consumer.reservation());
+        let (engine, held, reservation) = (job.engine(), &job.reservation, job.consumer.reservation());
         let (route, message_id, token) = (held.route.clone(), held.id, held.token);
         let request = QueueKeepRequest { route, message_id, token, reservation: reservation.as_secs() };
         let (mut failures, mut leaving) = (0_u32, self.busy.is_none());
@@ -160,19 +160,19 @@ impl Keeper {
                     if !job.is_kept() {
                         return false;
                     }
-                    self.session = core.next_session().await;
+                    self.session = engine.next_session().await;
                     self.busy = Some(self.session.busy(Work::Handover));
                 }
                 _ = self.session.leaving.wait(), if !leaving => {}
-                () = core.clock().sleep_until(self.due) => {}
+                () = engine.clock().sleep_until(self.due) => {}
             }
             leaving = self.session.leaving.happened();
-            let sent = core.clock().now();
+            let sent = engine.clock().now();
             let keep = async {
                 self.session.require(request.needs())?;
                 self.session.exchange(&request).await
             };
-            match core.operation(operation::QUEUE_KEEP, &held.route, keep).await {
+            match engine.operation(operation::QUEUE_KEEP, &held.route, keep).await {
                 Ok(reply) => {
                     let granted = Duration::from_millis(reply.granted);
                     job.kept_until(expiry(sent, granted));
@@ -191,7 +191,7 @@ impl Keeper {
                     if !error.passes() {
                         return false;
                     }
-                    self.due = core.clock().now() + core.delay(RETRY_BACKOFF, failures);
+                    self.due = engine.clock().now() + engine.delay(RETRY_BACKOFF, failures);
                     failures = failures.saturating_add(1);
                 }
             }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::base::error::{Error, invalid};
-use crate::core::engine::Core;
+use crate::core::engine::Engine;
 use crate::core::session_requests::{Follow, Pending};
 use crate::durable::propagation::Carrier;
 use crate::durable::sending::prepare;
@@ -35,34 +35,35 @@ fn is_lost(error: &Error) -> bool {
     matches!(error.code(), Code::ConnLost | Code::ConnGoaway)
 }
 
-/// As [`Core::ask`], with the headers of the `inject` hook, and after uploading whatever exceeds a record.
-pub(crate) async fn ask_traced<R: Enqueue>(core: &Arc<Core>, mut request: R) -> Result<R::Reply, Error> {
+/// As [`Engine::ask`], with the headers of the `inject` hook, and after uploading whatever exceeds a record.
+pub(crate) async fn ask_traced<R: Enqueue>(engine: &Arc<Engine>, mut request: R) -> Result<R::Reply, Error> {
     let route = request.subject().to_owned();
-    core.operation(R::NAME, &route, async {
-        R::check(&route).map_err(invalid)?;
-        let large = move_out(core, &mut request)?;
-        let prepared = prepare(core, request, large).await?;
-        let began = prepared.request.has_key().then(|| core.clock().now());
-        loop {
-            let pending = submit(core, &prepared).await?;
-            let keyed = began.map(|began| (began, core.clock().now()));
-            match (pending.reply::<R>(Duration::ZERO).await, keyed) {
-                (Err(error), _) if error.is_unsent() => {}
-                (Err(error), Some((began, written))) if is_lost(&error) => {
-                    let resent = Box::pin(resend(core, &prepared, began, written)).await;
-                    return resent.unwrap_or(Err(error)).map_err(|error| error.but(Outcome::Unknown));
+    engine
+        .operation(R::NAME, &route, async {
+            R::check(&route).map_err(invalid)?;
+            let large = move_out(engine, &mut request)?;
+            let prepared = prepare(engine, request, large).await?;
+            let began = prepared.request.has_key().then(|| engine.clock().now());
+            loop {
+                let pending = submit(engine, &prepared).await?;
+                let keyed = began.map(|began| (began, engine.clock().now()));
+                match (pending.reply::<R>(Duration::ZERO).await, keyed) {
+                    (Err(error), _) if error.is_unsent() => {}
+                    (Err(error), Some((began, written))) if is_lost(&error) => {
+                        let resent = Box::pin(resend(engine, &prepared, began, written)).await;
+                        return resent.unwrap_or(Err(error)).map_err(|error| error.but(Outcome::Unknown));
+                    }
+                    (result, _) => return result,
                 }
-                (result, _) => return result,
             }
-        }
-    })
-    .await
+        })
+        .await
 }
 
 /// Starts a request in the current or the next session.
-async fn submit<R: Enqueue>(core: &Arc<Core>, prepared: &Prepared<R>) -> Result<Pending, Error> {
+async fn submit<R: Enqueue>(engine: &Arc<Engine>, prepared: &Prepared<R>) -> Result<Pending, Error> {
     loop {
-        let session = core.ready(prepared.size, Duration::ZERO).await?;
+        let session = engine.ready(prepared.size, Duration::ZERO).await?;
         session.require(prepared.needs())?;
         match session.submit(&prepared.request, Follow::Plain).await {
             Err(error) if error.is_unsent() => {}
@@ -74,15 +75,15 @@ async fn submit<R: Enqueue>(core: &Arc<Core>, prepared: &Prepared<R>) -> Result<
 /// Resends a request that may be stored, for as long as the broker surely remembers its key. It was first written
 /// no earlier than `written`. None: that time or the request timeout is over.
 async fn resend<R: Enqueue>(
-    core: &Arc<Core>,
+    engine: &Arc<Engine>,
     prepared: &Prepared<R>,
     began: Duration,
     written: Duration,
 ) -> Option<Result<R::Reply, Error>> {
-    let (clock, times_out) = (core.clock(), began.saturating_add(core.options.request_timeout));
+    let (clock, times_out) = (engine.clock(), began.saturating_add(engine.options.request_timeout));
     loop {
         let write = async {
-            let pending = submit(core, prepared).await?;
+            let pending = submit(engine, prepared).await?;
             pending.sent().await.map(|()| pending)
         };
         let pending = tokio::select! {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::client::{Call, Sink, late};
 use crate::base::channel::Updates;
 use crate::base::error::{Error, failure, violation};
-use crate::core::engine::Core;
+use crate::core::engine::Engine;
 use crate::generated::errors::{Code, Outcome};
 use crate::transfer::bodies::Files;
 use crate::transfer::download::{download_to, fetch_body};
@@ -20,7 +20,7 @@ pub(crate) struct Frame {
 
 /// The payloads of a frame that are not read yet. Dropping them cancels their pipes.
 pub(crate) struct Pipes {
-    pub core: Arc<Core>,
+    pub engine: Arc<Engine>,
     pub files: Files,
 }
 
@@ -28,7 +28,7 @@ impl Drop for Pipes {
     fn drop(&mut self) {
         let attachment = self.files.attachment.filter(|&attachment| Medium::of(attachment) == Medium::Pipe);
         for pipe in self.files.body.into_iter().chain(attachment) {
-            discard(&self.core, pipe);
+            discard(&self.engine, pipe);
         }
     }
 }
@@ -60,19 +60,19 @@ impl Answer {
 
     /// Returns the body of a frame, after copying its attachment to the sink.
     async fn read(&mut self, mut body: Vec<u8>, files: &mut Files) -> Result<Vec<u8>, Error> {
-        let Call { core, route, joined, .. } = &*self.call;
+        let Call { engine, route, joined, .. } = &*self.call;
         if let Some(large) = files.body {
             self.fetched = self.fetched.saturating_add(large.size);
-            let most = core.options.body_max;
+            let most = engine.options.body_max;
             if *joined && self.fetched > most as u64 {
                 return Err(failure(Code::AttachmentTooLarge, format!("the answer exceeds body_max, {most} bytes")));
             }
-            body = fetch_body(core, route, large, Medium::Pipe).await?;
+            body = fetch_body(engine, route, large, Medium::Pipe).await?;
             files.body = None;
         }
         if let Some(attachment) = files.attachment {
             let sink = self.sink.as_mut().ok_or_else(|| violation("an attachment that was not asked for"))?;
-            download_to(core, route, attachment, Medium::of(attachment), Cargo::Attachment, sink).await?;
+            download_to(engine, route, attachment, Medium::of(attachment), Cargo::Attachment, sink).await?;
             files.attachment = None;
         }
         Ok(body)

@@ -158,7 +158,7 @@ impl Invocation {
         tokio::select! {
             biased;
             () = self.over.wait() => Err(ended()),
-            sent = self.session.core.in_time(sent) => sent,
+            sent = self.session.engine.in_time(sent) => sent,
         }
     }
 
@@ -215,7 +215,7 @@ pub(crate) async fn call(
     session
         .with_room(message.len(), &mut None, |state| {
             // Room may come at the same moment as the deadline, or as the stream is dropped.
-            if frames.ended() || due.is_some_and(|due| session.core.clock().now() >= due) {
+            if frames.ended() || due.is_some_and(|due| session.engine.clock().now() >= due) {
                 return Err(late().but(Outcome::Rejected));
             }
             let (end, ended) = oneshot::channel();
@@ -231,7 +231,7 @@ pub(crate) async fn call(
 pub(super) fn responded(session: &Session, state: &mut State, value: &[u8]) -> Result<(), Error> {
     let RpcResponse { call_id, sequence, last, body, files } = decode(value)?;
     let pipes =
-        files.map(|files| Box::new(Pipes { core: Arc::clone(&session.core), files: Files::of(Some(&files), 0) }));
+        files.map(|files| Box::new(Pipes { engine: Arc::clone(&session.engine), files: Files::of(Some(&files), 0) }));
     let Some(answer) = rpc(state).calls.get_mut(&call_id) else { return Ok(()) }; // it was cancelled
     let end = if last && let Some(error) = read_failure(&body) {
         Err(error)

@@ -15,7 +15,7 @@ use crate::base::codec::Record;
 use crate::base::error::{Error, closed, failure, invalid, refused};
 use crate::base::mutex::lock;
 use crate::base::operation::Request;
-use crate::core::engine::{Core, Open};
+use crate::core::engine::{Engine, Open};
 use crate::generated::bounds::RPC_BUDGET_MS_MAX;
 use crate::generated::errors::{Code, Outcome};
 use crate::generated::names::operation;
@@ -141,19 +141,19 @@ impl RpcClient {
 
     /// Starts a call in a task, so that it keeps no turn at the window and its timeout holds while nothing reads.
     fn start(&self, route: &str, body: Vec<u8>, options: CallOptions, joined: bool) -> Result<Answer, Error> {
-        let (core, named) = (self.0.core(), |error: Error| error.named(operation::RPC_CALL, route));
+        let (engine, named) = (self.0.engine(), |error: Error| error.named(operation::RPC_CALL, route));
         let source = options.upload.map(Lent::take).transpose().map_err(named)?;
         let sink = options.download.map(Lent::take).transpose().map_err(named)?;
-        let default = (joined && source.is_none() && sink.is_none()).then_some(core.options.request_timeout);
+        let default = (joined && source.is_none() && sink.is_none()).then_some(engine.options.request_timeout);
         let call = Arc::new(Call {
-            core: Arc::clone(core),
+            engine: Arc::clone(engine),
             route: route.to_owned(),
-            due: options.timeout.or(default).map(|timeout| core.clock().now().saturating_add(timeout)),
+            due: options.timeout.or(default).map(|timeout| engine.clock().now().saturating_add(timeout)),
             frames: Frames::new(usize::MAX), // the session bounds their bytes
             joined,
             downloads: sink.is_some(),
         });
-        let (frames, running) = (call.frames.clone(), core.tasks.subscribe());
+        let (frames, running) = (call.frames.clone(), engine.tasks.subscribe());
         let (reader, dropped) = oneshot::channel::<()>();
         let stream = Updates::new(&frames, Some(Box::new((reader, self.clone()))));
         let answer = Answer { call: Arc::clone(&call), frames: stream, sink, fetched: 0 };
@@ -165,7 +165,7 @@ impl RpcClient {
                 result = call.run(body, source) => call.frames.end(result.err().map(Err)),
             }
         };
-        core.spawn(task.in_current_span(), move || {
+        engine.spawn(task.in_current_span(), move || {
             if !frames.ended() {
                 frames.end(Some(Err(closed().but(Outcome::Unknown))));
             }
@@ -175,7 +175,7 @@ impl RpcClient {
 }
 
 pub(super) struct Call {
-    pub(super) core: Arc<Core>,
+    pub(super) engine: Arc<Engine>,
     pub(super) route: String,
     due: Option<Duration>,
     pub(super) frames: Frames,
@@ -198,7 +198,7 @@ impl Call {
             let unsent = || late().but(Outcome::Rejected);
             let sent = self.until_due(async {
                 let (mut request, pipes) = self.prepare(body, source).await?;
-                let calling = self.core.in_time(self.send(&mut request)).await?;
+                let calling = self.engine.in_time(self.send(&mut request)).await?;
                 Ok::<_, Error>((request, calling, pipes))
             });
             let (mut request, mut calling, mut pipes) = sent.await.ok_or_else(unsent)??;
@@ -211,12 +211,12 @@ impl Call {
                 let left = calling.session.ended.wait();
                 let resent = self.until_due(async {
                     left.await;
-                    self.core.in_time(self.send(&mut request)).await
+                    self.engine.in_time(self.send(&mut request)).await
                 });
                 calling = resent.await.ok_or_else(unsent)??;
             }
         };
-        self.core.operation(operation::RPC_CALL, &self.route, Box::pin(run)).await // keeps futures of callers small
+        self.engine.operation(operation::RPC_CALL, &self.route, Box::pin(run)).await // keeps futures of callers small
     }
 
     /// Writes the pipes of a call that was sent, until it ends or is due.
@@ -241,10 +241,10 @@ impl Call {
         body: Vec<u8>,
         source: Option<Source>,
     ) -> Result<(RpcCallRequest, Option<Outgoing>), Error> {
-        let core = &self.core;
+        let engine = &self.engine;
         RpcCallRequest::check(&self.route).map_err(invalid)?;
         if self.downloads {
-            core.require_transfer()?;
+            engine.require_transfer()?;
         }
         let mut request = RpcCallRequest {
             call_id: [0; 16],
@@ -254,19 +254,19 @@ impl Call {
             attachments: self.downloads.then_some(true),
             files: attached(source.as_ref().map(|_| Attachment { id: [0; 16], size: 0 })),
         };
-        let large = move_out(core, &mut request)?.pop();
+        let large = move_out(engine, &mut request)?.pop();
         if request.files.is_none() {
             return Ok((request, None));
         }
-        core.refused()?;
+        engine.refused()?;
         let cargo = if source.is_some() { Cargo::Attachment } else { Cargo::Body };
-        let slot = core.while_open(core.state::<Transfers>().calls.take(core, cargo)).await?;
+        let slot = engine.while_open(engine.state::<Transfers>().calls.take(engine, cargo)).await?;
         let mut pipes = Outgoing { body: None, attachment: None };
         if let Some(large) = large {
-            pipes.body = Some((Upload::pipe(core, &self.route, Some(Arc::clone(&slot))).await?, large.bytes));
+            pipes.body = Some((Upload::pipe(engine, &self.route, Some(Arc::clone(&slot))).await?, large.bytes));
         }
         if let Some(source) = source {
-            pipes.attachment = Some((Upload::pipe(core, &self.route, Some(slot)).await?, source));
+            pipes.attachment = Some((Upload::pipe(engine, &self.route, Some(slot)).await?, source));
         }
         let body = pipes.body.as_ref().map(|(pipe, bytes)| pipe.attachment(bytes.len() as u64));
         request.files =
@@ -278,7 +278,7 @@ impl Call {
         let bytes = request.encode().map_err(invalid)?.len();
         let has_tail = request.attachments.is_some() || request.files.is_some(); // which needs a budget before it
         loop {
-            let session = self.core.ready(bytes, Duration::ZERO).await?;
+            let session = self.engine.ready(bytes, Duration::ZERO).await?;
             request.ext = self.left().or(has_tail.then_some(Duration::MAX)).map(budget);
             match calls::call(&session, request, self.due, &self.frames, self.joined).await {
                 Err(error) if error.is_unsent() => {}
@@ -309,12 +309,12 @@ impl Call {
     }
 
     fn left(&self) -> Option<Duration> {
-        self.due.map(|due| due.saturating_sub(self.core.clock().now()))
+        self.due.map(|due| due.saturating_sub(self.engine.clock().now()))
     }
 
     pub(super) async fn until_due<T>(&self, result: impl Future<Output = T>) -> Option<T> {
         match self.left() {
-            Some(left) => self.core.clock().at_most(left, result).await,
+            Some(left) => self.engine.clock().at_most(left, result).await,
             None => Some(result.await),
         }
     }

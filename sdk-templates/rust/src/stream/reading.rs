@@ -10,7 +10,7 @@ use crate::base::channel::Output;
 use crate::base::error::{Error, invalid, subscription_lost, violation};
 use crate::base::operation::Operation;
 use crate::base::pattern::parse_selector;
-use crate::core::engine::Core;
+use crate::core::engine::Engine;
 use crate::core::method::{decode_instant, encode_instant, unless_zero};
 use crate::core::options::check_range;
 use crate::generated::bounds::{STREAM_FETCH_WAIT_MS_MAX, STREAM_READ_ITEMS_MAX};
@@ -25,15 +25,15 @@ use crate::transfer::link::Medium;
 
 /// Hands the records of a selector to a reader, until the last one or, if it follows, until an error.
 pub(super) async fn run(
-    core: &Arc<Core>,
+    engine: &Arc<Engine>,
     selector: &str,
     options: ReadOptions,
     follow: bool,
     progress: &Progress,
     out: &Output<StreamRecord>,
 ) -> Result<(), Error> {
-    let mut reading = Reading::new(core, selector, options, follow)?;
-    core.refused()?;
+    let mut reading = Reading::new(engine, selector, options, follow)?;
+    engine.refused()?;
     reading.run(progress, out).await.map_err(|error| {
         // A follower ends with its client as a subscription does.
         if follow && error.code() == Code::ConnClosed {
@@ -66,7 +66,7 @@ impl Axis {
 }
 
 struct Reading<'a> {
-    core: &'a Arc<Core>,
+    engine: &'a Arc<Engine>,
     follow: bool,
     axis: Axis,
     /// Finds the first position, unless the options give it.
@@ -76,7 +76,7 @@ struct Reading<'a> {
 }
 
 impl<'a> Reading<'a> {
-    fn new(core: &'a Arc<Core>, selector: &str, options: ReadOptions, follow: bool) -> Result<Self, Error> {
+    fn new(engine: &'a Arc<Engine>, selector: &str, options: ReadOptions, follow: bool) -> Result<Self, Error> {
         let axis = match parse_selector(&routes::STREAM, selector).map_err(invalid)?.prefix() {
             0 => Axis::Global,
             1 => Axis::Realm,
@@ -104,7 +104,7 @@ impl<'a> Reading<'a> {
             fail_on_removed: options.fail_on_removed,
             filter: options.filter()?,
         };
-        Ok(Self { core, follow, axis, locate, fetch })
+        Ok(Self { engine, follow, axis, locate, fetch })
     }
 
     async fn run(&mut self, progress: &Progress, out: &Output<StreamRecord>) -> Result<(), Error> {
@@ -114,7 +114,7 @@ impl<'a> Reading<'a> {
             progress.position.store(start.position, Ordering::Relaxed);
             self.identify(start.data_id, progress);
         }
-        let mut removals = Removals::new(self.core, &self.fetch.selector);
+        let mut removals = Removals::new(self.engine, &self.fetch.selector);
         'pages: loop {
             let page = self.ask(&self.fetch, Duration::from_millis(self.fetch.wait.into())).await?;
             let more = page.next < page.end.min(self.fetch.until.unwrap_or(u64::MAX));
@@ -148,14 +148,14 @@ impl<'a> Reading<'a> {
 
     /// Sends a request. A follower retries it for as long as the error is transient.
     async fn ask<R: Operation>(&self, request: &R, wait: Duration) -> Result<R::Reply, Error> {
-        let ask = || self.core.ask_as(operation::STREAM_READ, request, wait);
-        if self.follow { self.core.persist(ask).await } else { ask().await }
+        let ask = || self.engine.ask_as(operation::STREAM_READ, request, wait);
+        if self.follow { self.engine.persist(ask).await } else { ask().await }
     }
 
     /// Fetches a large body. A follower retries for as long as the error is transient.
     async fn fetch_body(&self, route: &str, body: Attachment) -> Result<Vec<u8>, Error> {
-        let fetch = || fetch_body(self.core, route, body, Medium::File);
-        if self.follow { self.core.persist(fetch).await } else { fetch().await }
+        let fetch = || fetch_body(self.engine, route, body, Medium::File);
+        if self.follow { self.engine.persist(fetch).await } else { fetch().await }
     }
 
     /// Adopts the identity of the broker's data, unless the reader has one. The broker compares it in every FETCH.

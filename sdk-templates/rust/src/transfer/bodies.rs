@@ -10,7 +10,7 @@ use super::slots::Cargo;
 use super::upload::upload_file;
 use crate::base::codec::Record;
 use crate::base::error::{Error, invalid};
-use crate::core::engine::Core;
+use crate::core::engine::Engine;
 use crate::generated::bounds::{ATTACHMENT_LIST_BYTES, RECORD_VALUE_MAX};
 
 /// A body of at most this many bytes never becomes a file of its own.
@@ -92,8 +92,8 @@ pub(crate) struct LargeBody {
 }
 
 /// Checks that a body may travel in blocks.
-pub(crate) fn check_body(core: &Core, size: usize) -> Result<(), Error> {
-    let most = core.options.body_max;
+pub(crate) fn check_body(engine: &Engine, size: usize) -> Result<(), Error> {
+    let most = engine.options.body_max;
     if size <= most {
         return Ok(());
     }
@@ -102,14 +102,14 @@ pub(crate) fn check_body(core: &Core, size: usize) -> Result<(), Error> {
 
 /// Moves out the bodies that keep a request from fitting. If the broker has no attachments it moves none, and
 /// encoding the request reports the limit.
-pub(crate) fn move_out<R: Bodies>(core: &Core, request: &mut R) -> Result<Vec<LargeBody>, Error> {
+pub(crate) fn move_out<R: Bodies>(engine: &Engine, request: &mut R) -> Result<Vec<LargeBody>, Error> {
     if request.files().is_some() {
-        core.require_transfer()?;
+        engine.require_transfer()?;
     }
     let mut movable: Vec<(usize, usize)> = (0..request.count())
         .filter_map(|index| Some((index, request.item(index)?.body.len())).filter(|&(_, size)| size > SMALL_BODY))
         .collect();
-    if movable.is_empty() || core.require_transfer().is_err() {
+    if movable.is_empty() || engine.require_transfer().is_err() {
         return Ok(Vec::new());
     }
     movable.sort_by_key(|&(_, size)| Reverse(size));
@@ -118,7 +118,7 @@ pub(crate) fn move_out<R: Bodies>(core: &Core, request: &mut R) -> Result<Vec<La
     for (index, size) in movable {
         let crowded = R::ONE_RECORD && inline > RECORD_VALUE_MAX; // saves encoding a huge request again and again
         if crowded || is_over_limit(request, index) || R::ONE_RECORD && request.encode().is_err() {
-            check_body(core, size).map_err(|error| request.blame(index, error))?;
+            check_body(engine, size).map_err(|error| request.blame(index, error))?;
             moved.extend(take_body(request, index));
             inline -= size as u64;
         }
@@ -128,7 +128,7 @@ pub(crate) fn move_out<R: Bodies>(core: &Core, request: &mut R) -> Result<Vec<La
 
 /// Uploads the bodies that were moved out of a request, unless the rest of it is invalid, and enters their IDs.
 pub(crate) async fn store_bodies<R: Bodies>(
-    core: &Arc<Core>,
+    engine: &Arc<Engine>,
     request: &mut R,
     bodies: &[LargeBody],
 ) -> Result<(), Error> {
@@ -136,7 +136,7 @@ pub(crate) async fn store_bodies<R: Bodies>(
         request.check_fit()?;
     }
     for LargeBody { index, route, bytes } in bodies {
-        let stored = Box::pin(upload_file(core, route, Cargo::Body, bytes.as_slice())).await?;
+        let stored = Box::pin(upload_file(engine, route, Cargo::Body, bytes.as_slice())).await?;
         for file in request.files().iter_mut().flatten().filter(|file| file.place() == (*index, true)) {
             *file = File::new(*index, true, stored);
         }
@@ -145,15 +145,20 @@ pub(crate) async fn store_bodies<R: Bodies>(
 }
 
 /// Makes a request fit, by uploading its large bodies.
-pub(crate) async fn upload_large_bodies<R: Bodies>(core: &Arc<Core>, request: &mut R) -> Result<(), Error> {
-    let bodies = move_out(core, request)?;
-    store_bodies(core, request, &bodies).await
+pub(crate) async fn upload_large_bodies<R: Bodies>(engine: &Arc<Engine>, request: &mut R) -> Result<(), Error> {
+    let bodies = move_out(engine, request)?;
+    store_bodies(engine, request, &bodies).await
 }
 
 /// Returns the body of an item in a reply, which is fetched if it is not inline.
-pub(crate) async fn whole_body(core: &Arc<Core>, route: &str, inline: Vec<u8>, files: Files) -> Result<Vec<u8>, Error> {
+pub(crate) async fn whole_body(
+    engine: &Arc<Engine>,
+    route: &str,
+    inline: Vec<u8>,
+    files: Files,
+) -> Result<Vec<u8>, Error> {
     match files.body {
-        Some(body) => Box::pin(fetch_body(core, route, body, Medium::File)).await,
+        Some(body) => Box::pin(fetch_body(engine, route, body, Medium::File)).await,
         None => Ok(inline),
     }
 }

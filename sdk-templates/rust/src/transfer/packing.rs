@@ -4,7 +4,7 @@ use super::bodies::Bodies;
 use crate::base::codec::{EncodeError, Record};
 use crate::base::error::{Error, invalid};
 use crate::base::operation::Operation;
-use crate::core::engine::Core;
+use crate::core::engine::Engine;
 use crate::generated::bounds::{BATCH_UPLOAD_BYTES_MAX, QUEUE_BATCH_MAX};
 use crate::generated::queue::{QueueEnqueueBatchRequest, QueueEnqueueRequest};
 use crate::generated::session::capability;
@@ -86,13 +86,13 @@ impl<R: Packable> Prepared<R> {
     }
 }
 
-pub(crate) fn fit<R: Packable>(core: &Core, mut request: R) -> Result<(Prepared<R>, Option<Packed>), Error> {
+pub(crate) fn fit<R: Packable>(engine: &Engine, mut request: R) -> Result<(Prepared<R>, Option<Packed>), Error> {
     let error = match request.encode() {
         Ok(value) => return Ok((Prepared { request, size: value.len(), has_upload: false }, None)),
         Err(error) => error,
     };
-    core.refused()?;
-    let uploads = core.latest().is_some_and(|session| session.can(capability::WORKERS));
+    engine.refused()?;
+    let uploads = engine.latest().is_some_and(|session| session.can(capability::WORKERS));
     let packed = if uploads { request.pack() } else { None };
     let packed = packed.ok_or_else(|| R::unfit(error))??;
     request.set_upload([0; 16]);

@@ -5,25 +5,25 @@ use std::time::Duration;
 
 use crate::base::error::{Error, failure};
 use crate::core::dial::Credential;
-use crate::core::engine::Core;
+use crate::core::engine::Engine;
 use crate::core::session::{Purpose, Session};
 use crate::core::session_requests::Follow;
 use crate::generated::attachment::AttachmentTicketRequest;
 use crate::generated::errors::Code;
 
 /// Opens the second session, which has no effect on the client's status.
-pub(crate) async fn dial_for_transfers(core: &Arc<Core>) -> Result<Arc<Session>, Error> {
-    let main = core.latest().filter(|main| main.issues_tickets);
+pub(crate) async fn dial_for_transfers(engine: &Arc<Engine>) -> Result<Arc<Session>, Error> {
+    let main = engine.latest().filter(|main| main.issues_tickets);
     let session = match main {
-        None => core.open_session(Purpose::Transfers, Credential::Token, core.ask_token()).await?,
-        Some(main) => dial_with_ticket(core, &main).await?,
+        None => engine.open_session(Purpose::Transfers, Credential::Token, engine.ask_token()).await?,
+        Some(main) => dial_with_ticket(engine, &main).await?,
     };
     session.require_transfer().inspect_err(|error| session.end(error))?;
     Ok(session)
 }
 
 /// Opens the second session with the authority of the main one, which may have outlived its JWT (T-53).
-async fn dial_with_ticket(core: &Arc<Core>, main: &Arc<Session>) -> Result<Arc<Session>, Error> {
+async fn dial_with_ticket(engine: &Arc<Engine>, main: &Arc<Session>) -> Result<Arc<Session>, Error> {
     let ticket = async {
         let reply = async {
             // Nothing holds a TICKET back: the requests in flight may wait for a transfer. There is one at a time.
@@ -35,7 +35,7 @@ async fn dial_with_ticket(core: &Arc<Core>, main: &Arc<Session>) -> Result<Arc<S
             .map(|reply| reply.ticket)
             .map_err(|error| failure(Code::ConnRefused, format!("no ticket from the main session: {}", error.text())))
     };
-    core.open_session(Purpose::Transfers, Credential::Ticket, ticket).await.map_err(|error| match error.code() {
+    engine.open_session(Purpose::Transfers, Credential::Ticket, ticket).await.map_err(|error| match error.code() {
         // Its session has ended, and the next one will have another.
         Code::AuthRejected => failure(Code::ConnRefused, format!("the ticket was rejected: {}", error.text())),
         _ => error,
