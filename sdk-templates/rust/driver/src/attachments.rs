@@ -10,8 +10,10 @@ use serde_json::{Value, json};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, ReadBuf};
 use tokio::sync::oneshot;
 
+use crate::call::Call;
 use crate::commands::{client, mistake, unsupported};
-use crate::driver::{Call, Failure, Handle, Outcome, lock};
+use crate::driver::{Handle, lock};
+use crate::failure::{Failure, Outcome};
 use crate::values::hex;
 
 type Reader = Pin<Box<dyn AsyncRead + Send>>;

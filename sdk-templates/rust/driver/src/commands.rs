@@ -8,7 +8,9 @@ use fitzwire::{
 };
 use serde_json::{Value, json};
 
-use crate::driver::{Call, Failure, Handle, Listing, Outcome, hello};
+use crate::call::Call;
+use crate::driver::{Handle, Listing, hello};
+use crate::failure::{Failure, Outcome};
 use crate::streams::{Ahead, Items};
 use crate::values::{
     describe_error, entry, hex, inventory_change, lease, lease_change, notice_event, notice_refusal, observer_state,

@@ -4,8 +4,10 @@ use fitzwire::{Commit, CommitAppendOptions, CommitDeleteOptions, CommitInsertOpt
 use serde_json::{Value, json};
 
 use crate::attachments::attachment;
+use crate::call::Call;
 use crate::commands::{client, mistake};
-use crate::driver::{Call, Failure, Handle, Outcome, lock};
+use crate::driver::{Handle, lock};
+use crate::failure::{Failure, Outcome};
 use crate::logs;
 
 pub async fn apply(call: &Call) -> Outcome {

@@ -1,21 +1,22 @@
 use std::collections::HashMap;
 use std::io::Write;
 use std::sync::{Arc, Mutex, MutexGuard};
-use std::time::Duration;
 
 use fitzwire::{
-    Client, Error, InventoryObserver, KvTransaction, Lease, LeaseClient, Outbox, QueueConsumer, QueueMessage,
-    RpcWorker, StreamWriter,
+    Client, InventoryObserver, KvTransaction, Lease, LeaseClient, Outbox, QueueConsumer, QueueMessage, RpcWorker,
+    StreamWriter,
 };
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 use tokio::sync::oneshot;
 
 use crate::attachments::Source;
+use crate::call::{Call, arguments};
 use crate::commands;
+use crate::failure::{Failure, Outcome};
 use crate::queues::Deliveries;
 use crate::streams::Ahead;
 use crate::time::Time;
-use crate::values::{describe, from_hex};
+use crate::values::describe;
 use crate::workers::Handlers;
 
 /// A listing that is read page by page.
@@ -46,31 +47,13 @@ pub enum Handle {
     Outbox(Outbox),
 }
 
-/// Why a command has failed.
-pub enum Failure {
-    Sdk(Error),
-    /// A mistake of the runner.
-    Mistake(String),
-    Unsupported(String),
-    /// An error that is none of the SDK.
-    Native(String),
-}
-
-impl From<Error> for Failure {
-    fn from(error: Error) -> Self {
-        Self::Sdk(error)
-    }
-}
-
-pub type Outcome = Result<Value, Failure>;
-
 #[derive(Default)]
-struct State {
-    handles: HashMap<String, Handle>,
+pub struct State {
+    pub handles: HashMap<String, Handle>,
     /// Those whose names were used again. Dropping them would release and close them.
-    nameless: Vec<Handle>,
+    pub nameless: Vec<Handle>,
     running: HashMap<u64, oneshot::Sender<()>>,
-    events: HashMap<String, u64>,
+    pub events: HashMap<String, u64>,
     /// How scoped forms end whose bodies run, by handle.
     bodies: HashMap<String, oneshot::Sender<Result<(), String>>>,
 }
@@ -84,17 +67,6 @@ pub struct Driver {
     pub positions: Mutex<HashMap<String, Value>>,
 }
 
-/// A command that runs.
-#[derive(Clone)]
-pub struct Call {
-    pub driver: Arc<Driver>,
-    pub args: Map<String, Value>,
-    /// Name of the handle that it makes.
-    pub name: String,
-    /// Name of the handle that it is done to.
-    pub of: String,
-}
-
 /// The arguments of all commands.
 const KNOWN: &str = " url mode route selector cursor_of dir bytes fail token_file ca_file server_name client_cert \
     client_key owner_id token tokens seed wait_for_broker manual_renew heed paused include_renewals id n in_flight \
@@ -105,83 +77,6 @@ const KNOWN: &str = " url mode route selector cursor_of dir bytes fail token_fil
     except_types type_prefix cron single prefetch reason if_version version from_end since_ms data_id fail_on_removed \
     parts lease fence body_max transfers attachment attachments source hold zeros download discard level full \
     max_messages max_bytes number complete_on_return stop_when_stuck naive jump in_doubt service_name headers events ";
-
-impl Call {
-    /// Returns a text, None when it is missing.
-    pub fn text(&self, name: &str) -> Option<String> {
-        self.args.get(name).and_then(|value| value.as_str().map(str::to_owned).or_else(|| Some(value.to_string())))
-    }
-
-    /// Returns a route, selector or another text, empty when it is missing.
-    pub fn word(&self, name: &str) -> String {
-        self.text(name).unwrap_or_default()
-    }
-
-    /// Returns bytes that are written as hex, empty when they are missing.
-    pub fn bytes(&self, name: &str) -> Result<Vec<u8>, Failure> {
-        from_hex(&self.word(name))
-    }
-
-    /// Returns the items of a list, none when it is missing.
-    pub fn list(&self, name: &str) -> impl Iterator<Item = &Value> {
-        self.args.get(name).and_then(Value::as_array).into_iter().flatten()
-    }
-
-    /// Returns the call with the arguments of a nested object.
-    pub fn nested(&self, object: &Value) -> Self {
-        Self { args: arguments(object), ..self.clone() }
-    }
-
-    /// Reads each of the entries, which have arguments of their own.
-    pub fn entries<T>(&self, read: fn(&Self) -> Result<T, Failure>) -> Result<Vec<T>, Failure> {
-        self.list("entries").map(|entry| read(&self.nested(entry))).collect()
-    }
-
-    pub fn flag(&self, name: &str) -> bool {
-        self.args.get(name) == Some(&Value::Bool(true))
-    }
-
-    /// Returns a number, which may be written as decimal text.
-    pub fn number<T: std::str::FromStr>(&self, name: &str) -> Result<Option<T>, Failure> {
-        let mistake = |_| Failure::Mistake(format!("{name} is no such number"));
-        // A negative number becomes the nearest that the type has.
-        let parse =
-            |text: String| text.parse().or_else(|error| if text.starts_with('-') { "0".parse() } else { Err(error) });
-        self.text(name).map(|text| parse(text).map_err(mistake)).transpose()
-    }
-
-    /// Returns a time in milliseconds. Rust has no negative one, so that it becomes another one that nothing allows.
-    pub fn ms(&self, name: &str) -> Result<Option<Duration>, Failure> {
-        let ms: Option<i64> = self.number(name)?;
-        Ok(ms.map(|ms| u64::try_from(ms).map_or(Duration::MAX, Duration::from_millis)))
-    }
-
-    pub fn handle(&self, name: &str) -> Result<Handle, Failure> {
-        let unknown = || Failure::Mistake(format!("there is no such handle: {name:?}"));
-        self.driver.lock().handles.get(name).cloned().ok_or_else(unknown)
-    }
-
-    pub fn keep(&self, handle: Handle) {
-        let mut state = self.driver.lock();
-        let before = state.handles.insert(self.name.clone(), handle);
-        state.nameless.extend(before);
-    }
-
-    /// Writes an event of the handle that it makes.
-    pub fn emit(&self, event: &str, fields: Value) {
-        let count = {
-            let mut state = self.driver.lock();
-            let count = state.events.entry(self.name.clone()).or_default();
-            *count += 1;
-            *count
-        };
-        let Value::Object(mut line) = fields else { return };
-        line.insert("ev".into(), event.into());
-        line.insert("of".into(), self.name.clone().into());
-        line.insert("n".into(), count.into());
-        Driver::write(&Value::Object(line));
-    }
-}
 
 impl Driver {
     pub fn new() -> Arc<Self> {
@@ -197,7 +92,7 @@ impl Driver {
         driver
     }
 
-    fn lock(&self) -> MutexGuard<'_, State> {
+    pub fn lock(&self) -> MutexGuard<'_, State> {
         lock(&self.state)
     }
 
@@ -298,13 +193,6 @@ impl Driver {
             })
             .await;
     }
-}
-
-/// Returns the keys of an object that are not null.
-fn arguments(object: &Value) -> Map<String, Value> {
-    let mut args = object.as_object().cloned().unwrap_or_default();
-    args.retain(|_, value| !value.is_null());
-    args
 }
 
 pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {

@@ -2,8 +2,10 @@ use fitzwire::{KvChange, KvClient, KvEntry, KvPair, KvTransaction, ScanOptions, 
 use serde_json::{Value, json};
 
 use crate::attachments::{attachment, with};
+use crate::call::Call;
 use crate::commands::{finish_body, keep_subscription, mistake, subscribe_options, unsupported};
-use crate::driver::{Call, Failure, Handle, Outcome};
+use crate::driver::Handle;
+use crate::failure::{Failure, Outcome};
 use crate::streams::gather;
 use crate::values::{hex, notice_event, since_epoch};
 

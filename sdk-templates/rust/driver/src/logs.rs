@@ -9,8 +9,10 @@ use fitzwire::{Error, ReadOptions, StreamEntry, StreamReader, StreamRecord};
 use serde_json::{Value, json};
 
 use crate::attachments::with;
+use crate::call::Call;
 use crate::commands::{client, keep_subscription, mistake, unsupported};
-use crate::driver::{Call, Failure, Handle, Outcome, lock};
+use crate::driver::{Handle, lock};
+use crate::failure::{Failure, Outcome};
 use crate::kv::write_options;
 use crate::streams::Items;
 use crate::values::{hex, since_epoch, whole_ms};

@@ -2,9 +2,11 @@
 //! public test kit only, acts and reports, and decides nothing.
 
 mod attachments;
+mod call;
 mod commands;
 mod commits;
 mod driver;
+mod failure;
 mod kv;
 mod logs;
 mod outboxes;

@@ -3,8 +3,10 @@
 use fitzwire::{Level, OutboxFull, OutboxInDoubt, OutboxOptions, QueueEntry};
 use serde_json::{Value, json};
 
+use crate::call::Call;
 use crate::commands::{client, mistake, set, unsupported};
-use crate::driver::{Call, Failure, Handle, Outcome};
+use crate::driver::Handle;
+use crate::failure::{Failure, Outcome};
 
 /// Returns the value that an argument names.
 fn choice<T: ToString, const N: usize>(call: &Call, name: &str, values: [T; N]) -> Result<Option<T>, Failure> {

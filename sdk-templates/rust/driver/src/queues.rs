@@ -6,8 +6,10 @@ use serde_json::{Value, json};
 use tokio::sync::oneshot;
 
 use crate::attachments::{attachment, with};
+use crate::call::Call;
 use crate::commands::{client, keep_subscription, mistake, set, subscribe_options, unsupported};
-use crate::driver::{Call, Failure, Handle, Outcome, lock};
+use crate::driver::{Handle, lock};
+use crate::failure::{Failure, Outcome};
 use crate::values::{hex, notice_event, since_epoch};
 
 type Handled = Result<(), Box<dyn std::error::Error + Send + Sync>>;

@@ -1,8 +1,9 @@
 use fitzwire::ScheduleEntry;
 use serde_json::{Value, json};
 
+use crate::call::Call;
 use crate::commands::{client, keep_subscription, subscribe_options, unsupported};
-use crate::driver::{Call, Failure, Outcome};
+use crate::failure::{Failure, Outcome};
 use crate::streams::gather;
 use crate::values::{hex, notice_event};
 

@@ -5,7 +5,7 @@ use fitzwire::{Error, NoticeEvent, NoticeSubscription, Updates};
 use serde_json::{Value, json};
 use tokio::sync::watch;
 
-use crate::driver::{Failure, Outcome};
+use crate::failure::{Failure, Outcome};
 
 /// What the streams of the SDK have in common.
 pub trait Items<T>: Send + 'static {

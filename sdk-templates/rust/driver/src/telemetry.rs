@@ -10,7 +10,8 @@ use tracing::field::Field;
 use tracing::{Event, Level, Subscriber};
 use tracing_subscriber::layer::{Context, Layer, SubscriberExt};
 
-use crate::driver::{Call, lock};
+use crate::call::Call;
+use crate::driver::lock;
 
 /// The commands that have asked for events, by their client's quoted owner id. A process has only one subscriber.
 static CLIENTS: Mutex<BTreeMap<String, Call>> = Mutex::new(BTreeMap::new());

@@ -7,7 +7,7 @@ use fitzwire::{
 };
 use serde_json::{Value, json};
 
-use crate::driver::{Failure, Outcome};
+use crate::failure::{Failure, Outcome};
 
 /// Writes an error as runners read it.
 pub fn describe(failure: &Failure) -> Value {

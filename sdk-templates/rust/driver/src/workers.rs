@@ -7,7 +7,8 @@ use serde_json::json;
 use tokio::sync::oneshot;
 
 use crate::attachments::with;
-use crate::driver::{Call, Failure};
+use crate::call::Call;
+use crate::failure::Failure;
 use crate::values::{hex, whole_ms};
 
 type Handled = Result<Vec<u8>, Box<dyn std::error::Error + Send + Sync>>;
