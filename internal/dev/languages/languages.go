@@ -162,6 +162,18 @@ var Table = []Language{
 			{"cargo", "fmt", "--all", "--check"},
 			{"cargo", "clippy", "--quiet", "--locked", "--workspace", "--all-features", "--all-targets", "--", "-D", "warnings"},
 		},
+		Imports: ImportRule{
+			Check: []string{"../../.task/rust/debug/fitz-imports-rust", "$sdk"},
+			Reads: []string{"src"},
+			Violations: []Violation{
+				{"src/core/engine.rs", "use crate::lease::service::Leases;"},
+				{"src/core/window.rs", "use crate::generated::{bounds, notice::NoticeUnsubscribeRequest};"},
+				{"src/kv/entry.rs", "use super::super::stream::client::StreamClient;"},
+				{"src/base/clock.rs", "fn f() { tokio::select! { () = crate::core::dial::first() => {} } }"},
+				{"src/transfer/upload.rs", "fn f(_: crate::Client) {}"},
+				{"src/rpc/calls.rs", "impl Session { pub fn serve(&self) {} }"},
+			},
+		},
 		TestFiles: TestFiles{
 			regexp.MustCompile(`#\[(tokio::)?test\b`), ".rs",
 			[]string{"cargo", "test", "--locked", "--all-features", "--tests", "--", "$name::"},
