@@ -2,5 +2,5 @@
 
 //! Commits across domains.
 
-pub(crate) mod apply;
+mod apply;
 pub(crate) mod client;

@@ -2,8 +2,8 @@
 
 //! The connection: sessions, requests and subscriptions. Nothing here knows a domain.
 
-pub(crate) mod address;
-pub(crate) mod backpressure;
+mod address;
+mod backpressure;
 pub(crate) mod dial;
 pub(crate) mod engine;
 #[allow(dead_code, reason = "the specification decides which conversions the generated methods need")]
@@ -12,12 +12,12 @@ pub(crate) mod options;
 pub(crate) mod registration;
 pub(crate) mod service;
 pub(crate) mod session;
-pub(crate) mod session_heartbeat;
+mod session_heartbeat;
 pub(crate) mod session_io;
 pub(crate) mod session_requests;
 pub(crate) mod status;
 pub(crate) mod subscription;
 #[cfg(feature = "rustls")]
-pub(crate) mod tls;
-pub(crate) mod transport;
+mod tls;
+mod transport;
 pub(crate) mod window;

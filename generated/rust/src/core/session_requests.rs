@@ -37,7 +37,7 @@ impl Kind {
     }
 
     /// Returns the lane of the request. What keeps and frees leases and reservations waits for no other request (W-57).
-    pub fn lane(self) -> usize {
+    pub(super) fn lane(self) -> usize {
         self.traits.priority.into()
     }
 }

@@ -17,13 +17,13 @@ pub(crate) struct Item {
 
 impl Item {
     /// Returns the lease with the time that is left at an instant.
-    pub fn aged(&self, now: Duration) -> LeaseEntry {
+    pub(super) fn aged(&self, now: Duration) -> LeaseEntry {
         let remaining = self.entry.remaining.saturating_sub(now.saturating_sub(self.seen));
         LeaseEntry { remaining, ..self.entry.clone() }
     }
 
     /// Whether two leases are one acquisition.
-    pub fn same_holding(&self, other: &Self) -> bool {
+    pub(super) fn same_holding(&self, other: &Self) -> bool {
         let (a, b) = (&self.entry, &other.entry);
         a.holder_incarnation == b.holder_incarnation && a.owner_id == b.owner_id && a.acquired_at == b.acquired_at
     }
@@ -33,7 +33,7 @@ impl Item {
 pub(crate) type Items = Vec<Arc<Item>>;
 
 /// Puts leases into segment order. Each route comes once.
-pub(crate) fn sort(items: &mut Items) -> Result<(), Error> {
+pub(super) fn sort(items: &mut Items) -> Result<(), Error> {
     items.sort_unstable_by(|a, b| compare_routes(&a.entry.route, &b.entry.route));
     if items.windows(2).any(|pair| pair[0].entry.route == pair[1].entry.route) {
         return Err(violation("a listing with a route twice"));
@@ -52,7 +52,7 @@ pub(crate) fn find(items: &Items, route: &str) -> Result<usize, usize> {
 }
 
 /// Returns the leases that two sets do not have in common, by route in segment order.
-pub(crate) fn differences<'a>(
+pub(super) fn differences<'a>(
     before: &'a Items,
     after: &'a Items,
 ) -> impl Iterator<Item = (Option<&'a Arc<Item>>, Option<&'a Arc<Item>>)> {
@@ -77,7 +77,7 @@ pub struct Inventory {
     pub(crate) now: Duration,
     pub(crate) version: u64,
     pub(crate) broker_lifetime: Arc<str>,
-    pub(crate) taken_at: SystemTime,
+    pub(super) taken_at: SystemTime,
     pub(crate) stale: bool,
 }
 

@@ -195,7 +195,7 @@ impl View {
 }
 
 /// What an observer knows, and what it is told.
-pub(crate) struct Observed {
+pub(super) struct Observed {
     engine: Arc<Engine>,
     selector: Selector,
     options: ObserveOptions,

@@ -246,14 +246,14 @@ impl Job {
     }
 
     /// Notes that a commit is in flight. False: the message has an outcome, or another commit is in flight.
-    pub fn begin_commit(&self) -> bool {
+    pub(super) fn begin_commit(&self) -> bool {
         self.detect_stall();
         let mut state = lock(&self.state);
         state.stage != Stage::Settled && !std::mem::replace(&mut state.committing, true)
     }
 
     /// Notes the end of a commit. One that has settled the message leaves nothing for the consumer to send.
-    pub fn end_commit(&self, settled: bool) {
+    pub(super) fn end_commit(&self, settled: bool) {
         {
             let mut state = lock(&self.state);
             state.committing = false;

@@ -53,7 +53,7 @@ pub struct QueueMessage {
 
 /// Who renews a message's reservation and sends its outcome.
 #[derive(Clone)]
-pub(crate) enum Holder {
+pub(super) enum Holder {
     Caller(Arc<Reservation>),
     Consumer(Arc<Job>),
 }
@@ -215,9 +215,9 @@ impl QueueMessage {
 }
 
 /// The encoded size of a SETTLE without its route and settlements: two lengths.
-pub(crate) const SETTLE_BYTES: usize = 2 * size_of::<u32>();
+pub(super) const SETTLE_BYTES: usize = 2 * size_of::<u32>();
 /// The largest encoded size of a settlement without the text of its reason.
-pub(crate) const SETTLEMENT_BYTES: usize = 4 * size_of::<u64>() + 3 * size_of::<u8>() + size_of::<u32>();
+pub(super) const SETTLEMENT_BYTES: usize = 4 * size_of::<u64>() + 3 * size_of::<u8>() + size_of::<u32>();
 
 /// An outcome with its delay and reason.
 pub(crate) struct Verdict {
@@ -227,8 +227,8 @@ pub(crate) struct Verdict {
 }
 
 impl Verdict {
-    pub const COMPLETE: Self = Self { outcome: QueueOutcome::Complete, delay: None, reason: None };
-    pub const RELEASE: Self = Self { outcome: QueueOutcome::Release, delay: None, reason: None };
+    pub(super) const COMPLETE: Self = Self { outcome: QueueOutcome::Complete, delay: None, reason: None };
+    pub(super) const RELEASE: Self = Self { outcome: QueueOutcome::Release, delay: None, reason: None };
 
     pub fn retry(reason: &str) -> Self {
         let reason = unless_zero(cut_text(reason, QUEUE_REASON_BYTES_MAX).to_owned());
@@ -236,12 +236,12 @@ impl Verdict {
     }
 
     /// Delays a job whose body could not be fetched, without using an attempt, so that other jobs pass it (T-46).
-    pub fn postpone() -> Self {
+    pub(super) fn postpone() -> Self {
         Self { outcome: QueueOutcome::Snooze, delay: Some(whole_millis(QUEUE_FETCH_PAUSE)), reason: None }
     }
 
     /// Returns the outcome after a failed fetch. No later fetch can repair a corrupt body, so that is a dead letter.
-    pub fn unfetched(error: &Error) -> Self {
+    pub(super) fn unfetched(error: &Error) -> Self {
         if error.code() != Code::AttachmentCorrupt {
             return Self::postpone();
         }
@@ -254,12 +254,12 @@ impl Verdict {
 }
 
 /// The error of an outcome that the broker has not applied.
-pub(crate) fn reservation_ended() -> Error {
+pub(super) fn reservation_ended() -> Error {
     failure(Code::HandleStale, "the reservation has ended")
 }
 
 /// The error of a second outcome.
-pub(crate) fn already_settled() -> Error {
+pub(super) fn already_settled() -> Error {
     failure(Code::HandleStale, "this delivery already has an outcome")
 }
 
@@ -287,7 +287,7 @@ impl Reservation {
         }
     }
 
-    pub fn settlement(&self, verdict: Verdict) -> QueueSettlement {
+    pub(super) fn settlement(&self, verdict: Verdict) -> QueueSettlement {
         verdict.of(self.id, self.token, self.sent_at)
     }
 

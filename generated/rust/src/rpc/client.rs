@@ -332,7 +332,7 @@ pub(crate) fn late() -> Error {
 }
 
 /// Returns the failure that the body of a last frame means, if any (P-11).
-pub(crate) fn read_failure(body: &[u8]) -> Option<Error> {
+pub(super) fn read_failure(body: &[u8]) -> Option<Error> {
     let refusal = decode_refusal(body).filter(|_| body[0] == CODED_STATUS)?;
     let error = refused(RpcCallRequest::TYPE, RpcCallRequest::DOMAIN, refusal);
     (error.code().as_str().split('.').next() == Some(RpcCallRequest::DOMAIN)).then_some(error)

@@ -2,7 +2,7 @@
 
 //! Calls and workers.
 
-pub(crate) mod answer;
+mod answer;
 pub(crate) mod calls;
 pub(crate) mod client;
 pub(crate) mod service;

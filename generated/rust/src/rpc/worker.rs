@@ -361,7 +361,7 @@ impl Worker {
         self.closed.set(());
     }
 
-    pub fn take_place(&self) -> Option<OwnedSemaphorePermit> {
+    pub(super) fn take_place(&self) -> Option<OwnedSemaphorePermit> {
         Arc::clone(&lock(&self.places)).try_acquire_owned().ok().filter(|_| !self.closed.happened())
     }
 

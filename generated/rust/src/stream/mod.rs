@@ -4,5 +4,5 @@
 
 pub(crate) mod client;
 pub(crate) mod reader;
-pub(crate) mod reading;
-pub(crate) mod removals;
+mod reading;
+mod removals;

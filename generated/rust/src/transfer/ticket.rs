@@ -14,7 +14,7 @@ use crate::generated::attachment::AttachmentTicketRequest;
 use crate::generated::errors::Code;
 
 /// Opens the second session, which has no effect on the client's status.
-pub(crate) async fn dial_for_transfers(engine: &Arc<Engine>) -> Result<Arc<Session>, Error> {
+pub(super) async fn dial_for_transfers(engine: &Arc<Engine>) -> Result<Arc<Session>, Error> {
     let main = engine.latest().filter(|main| main.issues_tickets);
     let session = match main {
         None => engine.open_session(Purpose::Transfers, Credential::Token, engine.ask_token()).await?,

@@ -231,7 +231,7 @@ pub(super) fn check_part(part: &CommitPart) -> Result<(), Error> {
     part.encode().map(drop).map_err(invalid)
 }
 
-pub(crate) fn part_body(part: &mut CommitPart) -> Option<Item<'_>> {
+pub(super) fn part_body(part: &mut CommitPart) -> Option<Item<'_>> {
     match part {
         CommitPart::Put(part) => Some(Item::value(&part.route, &part.key, &mut part.value)),
         CommitPart::Insert(part) => Some(Item::value(&part.route, &part.key, &mut part.value)),
@@ -241,7 +241,7 @@ pub(crate) fn part_body(part: &mut CommitPart) -> Option<Item<'_>> {
     }
 }
 
-pub(crate) fn part_route(part: &CommitPart) -> &str {
+pub(super) fn part_route(part: &CommitPart) -> &str {
     match part {
         CommitPart::Put(part) => &part.route,
         CommitPart::Insert(part) => &part.route,

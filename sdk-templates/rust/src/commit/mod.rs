@@ -1,4 +1,4 @@
 //! Commits across domains.
 
-pub(crate) mod apply;
+mod apply;
 pub(crate) mod client;

@@ -2,7 +2,7 @@ use crate::base::error::{Error, invalid};
 use crate::generated::defaults::{SCHEME, TCP_PORT, WEBSOCKET_PATH, WEBSOCKET_PORT};
 
 /// Begins a pinned key.
-pub(crate) const PIN_PREFIX: &str = "sha256:";
+pub(super) const PIN_PREFIX: &str = "sha256:";
 const PIN_DIGITS: usize = 64;
 /// The longest path of a Unix socket, in bytes.
 const SOCKET_PATH_MAX: usize = if cfg!(any(target_os = "linux", target_os = "android", windows)) { 107 } else { 103 };
@@ -10,14 +10,14 @@ const SOCKET_PATH_MAX: usize = if cfg!(any(target_os = "linux", target_os = "and
 /// Where a broker is reached.
 #[derive(Default)]
 pub(crate) struct Address {
-    pub websocket: bool,
-    pub tls: bool,
+    pub(super) websocket: bool,
+    pub(super) tls: bool,
     pub unix: bool,
     /// The SHA-256 of the broker's public key, in lower-case hex.
     #[cfg_attr(not(feature = "rustls"), allow(dead_code, reason = "only TLS has one"))]
     pub pin: Option<String>,
     /// Without the brackets of an IPv6 address. For a Unix socket, its path.
-    pub host: String,
+    pub(super) host: String,
     pub port: u16,
     #[cfg_attr(not(feature = "ws"), allow(dead_code, reason = "only a WebSocket has one"))]
     pub path: String,
@@ -26,7 +26,7 @@ pub(crate) struct Address {
 impl Address {
     /// Reads one or more addresses. A comma separates two only if a scheme follows it. An address cannot have a
     /// query, so a URL inside one is an error, and never a further member.
-    pub fn parse_list(text: &str) -> Result<Vec<Self>, Error> {
+    pub(super) fn parse_list(text: &str) -> Result<Vec<Self>, Error> {
         let (mut list, mut start) = (Vec::new(), 0);
         for (comma, _) in text.match_indices(',') {
             let rest = text[comma + 1..].trim_start_matches(' ');

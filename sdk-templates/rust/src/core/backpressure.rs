@@ -12,7 +12,7 @@ use crate::base::error::{Error, failure};
 use crate::base::operation::Request;
 use crate::generated::errors::Code;
 
-pub(crate) fn overloaded() -> Error {
+pub(super) fn overloaded() -> Error {
     failure(Code::RequestOverload, "too many requests are queued to be sent")
 }
 

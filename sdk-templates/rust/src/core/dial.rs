@@ -33,7 +33,7 @@ struct Target {
 }
 
 /// The addresses of a client, and the target of its latest session.
-pub(crate) struct Targets {
+pub(super) struct Targets {
     addresses: Vec<Address>,
     latest: Mutex<Option<Target>>,
 }
@@ -177,7 +177,7 @@ async fn first(running: &mut Vec<Running<'_>>) -> (Target, Result<Progress, Erro
 
 impl Failures {
     /// Returns `TARGET: cause` for each failure.
-    pub fn causes(&self) -> impl Iterator<Item = String> {
+    pub(super) fn causes(&self) -> impl Iterator<Item = String> {
         self.0.iter().map(|(name, error)| format!("{name}: {}", error.text()))
     }
 

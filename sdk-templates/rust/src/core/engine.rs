@@ -437,7 +437,7 @@ impl Engine {
     }
 
     /// Whether a request of any size would get a place.
-    pub fn queue_has_room(&self) -> bool {
+    pub(super) fn queue_has_room(&self) -> bool {
         let (count, bytes) = *lock(&self.queued);
         count < self.options.queue && bytes as u64 + RECORD_VALUE_MAX <= self.options.queue_bytes as u64
     }

@@ -49,14 +49,14 @@ struct Registration {
 
 /// A registration that nobody watches, and for which UNSUBSCRIBE is to be sent.
 pub(crate) struct Unused {
-    pub feed: &'static Feed,
+    pub(super) feed: &'static Feed,
     pub selector: String,
     pub id: Option<u64>,
 }
 
 /// The registrations of a session. The watchers of a selector have numbers.
 #[derive(Default)]
-pub(crate) struct Registrations {
+pub(super) struct Registrations {
     by_selector: HashMap<String, Registration>, // its scheme tells the domains apart
     by_id: HashMap<(u8, u64), String>,          // every domain counts its own (W-92)
 }
@@ -70,7 +70,7 @@ impl Registrations {
 
     /// Leaves what the broker could not end to those who want its selector again, whose SUBSCRIBE may be refused.
     /// False: there are none.
-    pub fn adopt(&mut self, unused: &Unused) -> bool {
+    pub(super) fn adopt(&mut self, unused: &Unused) -> bool {
         let Some(registration) = self.by_selector.get_mut(&unused.selector) else { return false };
         registration.id = registration.id.or(unused.id);
         true
@@ -94,7 +94,7 @@ impl Registrations {
     }
 
     /// Lets pushes reach a watcher whose SUBSCRIBE has succeeded.
-    pub fn activate(&mut self, selector: &str, number: u64) -> Option<Then> {
+    pub(super) fn activate(&mut self, selector: &str, number: u64) -> Option<Then> {
         let one = self.by_selector.get_mut(selector)?.watchers.get_mut(&number)?;
         one.active = true;
         let watcher = Arc::clone(&one.watcher);
@@ -177,7 +177,7 @@ impl Registrations {
     }
 
     /// Ends everything together with the session.
-    pub fn end_all(self, reason: SubscriptionLostReason, cause: &Error) {
+    pub(super) fn end_all(self, reason: SubscriptionLostReason, cause: &Error) {
         for (selector, registration) in self.by_selector {
             for one in registration.watchers.into_values().filter(|one| one.active) {
                 one.watcher.ended(subscription_lost(&selector, reason, 0, Some(cause.clone())));
@@ -213,7 +213,7 @@ impl Session {
     }
 
     /// Takes a watcher out of its registration, which ends with the last one.
-    pub fn unwatch(&self, selector: &str, number: u64) {
+    pub(super) fn unwatch(&self, selector: &str, number: u64) {
         let mut state = self.lock();
         if let Some(unused) = state.registrations.remove(selector, number) {
             self.unsubscribe(&mut state, unused, 0);

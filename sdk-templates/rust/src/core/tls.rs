@@ -20,7 +20,7 @@ use crate::base::file::read_text_file;
 use crate::generated::errors::Code;
 
 /// Secures connections to one address.
-pub(crate) struct Tls {
+pub(super) struct Tls {
     connector: TlsConnector,
     name: ServerName<'static>,
 }
@@ -50,7 +50,7 @@ impl Tls {
     }
 
     /// Performs the handshake. Nothing else is sent before the broker is verified.
-    pub async fn secure(&self, tcp: TcpStream) -> Result<TlsStream<TcpStream>, Error> {
+    pub(super) async fn secure(&self, tcp: TcpStream) -> Result<TlsStream<TcpStream>, Error> {
         self.connector.connect(self.name.clone(), tcp).await.map_err(|error: io::Error| {
             match error.get_ref().and_then(|cause| cause.downcast_ref::<rustls::Error>()) {
                 Some(rustls::Error::General(text)) => failure(Code::ConnRefused, text), // without "unexpected error"

@@ -35,7 +35,7 @@ pub(crate) enum Outgoing {
 const TOO_LARGE: &str = "a transport message that is empty or too large";
 
 /// Opens connections to one address, during one attempt to connect. TLS files are read when it is made.
-pub(crate) struct Dialer<'a> {
+pub(super) struct Dialer<'a> {
     address: &'a Address,
     options: &'a ConnectOptions,
     #[cfg(feature = "rustls")]
@@ -57,12 +57,12 @@ impl<'a> Dialer<'a> {
     }
 
     /// Whether the address must be resolved before it is dialled.
-    pub fn has_name(&self) -> bool {
+    pub(super) fn has_name(&self) -> bool {
         !self.address.unix && !self.options.is_in_memory()
     }
 
     /// Returns every IP address of the name, and at least one.
-    pub async fn resolve(&self) -> Result<Vec<SocketAddr>, Error> {
+    pub(super) async fn resolve(&self) -> Result<Vec<SocketAddr>, Error> {
         let found = lookup_host((self.address.host.as_str(), self.address.port)).await.map_err(refused)?;
         let ips: Vec<_> = found.collect();
         if ips.is_empty() { Err(refused("the name has no IP address")) } else { Ok(ips) }

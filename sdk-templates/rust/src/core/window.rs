@@ -30,7 +30,7 @@ pub(crate) struct Window {
 
 impl Window {
     /// The bytes that may still be on their way to the broker.
-    pub fn outstanding(self) -> u64 {
+    pub(super) fn outstanding(self) -> u64 {
         self.sent - self.received
     }
 

@@ -42,7 +42,7 @@ pub(crate) struct Terms {
     pub wait: Duration,
     /// When the wait began.
     pub began: Duration,
-    pub auto_renew: bool,
+    pub(super) auto_renew: bool,
 }
 
 /// The right to hold a key or to ask for it, which one has in a client.
@@ -235,7 +235,7 @@ pub(crate) async fn release(session: &Arc<Session>, key: &Key, token: u64) -> Re
 }
 
 /// Returns how a lease was lost when the broker has refused with an error, None when it was not (L-98).
-pub(crate) fn lost_by(error: &Error) -> Option<LeaseLostReason> {
+pub(super) fn lost_by(error: &Error) -> Option<LeaseLostReason> {
     match error.code() {
         Code::LeaseInvalidFence | Code::LeaseInvalidToken => Some(LeaseLostReason::Fenced),
         Code::LeaseExpired | Code::LeaseNotFound => Some(LeaseLostReason::Expired),

@@ -236,7 +236,7 @@ impl Held {
     }
 
     /// Waits until the broker has answered the release, or will not.
-    pub fn freed(&self) -> impl Future<Output = Result<(), Error>> + use<> {
+    pub(super) fn freed(&self) -> impl Future<Output = Result<(), Error>> + use<> {
         self.freed.wait()
     }
 

@@ -1,6 +1,6 @@
 //! Leases, their listings and their observers.
 
-pub(crate) mod acquire;
+mod acquire;
 pub(crate) mod client;
 pub(crate) mod handle;
 pub(crate) mod inventory;

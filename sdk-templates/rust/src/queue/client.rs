@@ -114,7 +114,7 @@ pub(super) fn check_reservation(reservation: Duration) -> Result<(), Error> {
 }
 
 /// Checks what `receive` and `consume` have in common.
-pub(crate) fn check_terms(selector: &str, count: u32, reservation: Duration) -> Result<(), Error> {
+pub(super) fn check_terms(selector: &str, count: u32, reservation: Duration) -> Result<(), Error> {
     QueueTakeRequest::check(selector).map_err(invalid)?;
     check_range("number of messages", count.into(), 1, QUEUE_BATCH_MAX)?;
     check_reservation(reservation)

@@ -25,9 +25,9 @@ use crate::transfer::link::Medium;
 pub(crate) struct Delivery {
     pub reservation: Arc<Reservation>,
     /// The reservation began no earlier than this instant.
-    pub reserved_at: Duration,
+    pub(super) reserved_at: Duration,
     /// The reservation time that its TAKE asked for.
-    pub reserved_for: Duration,
+    pub(super) reserved_for: Duration,
     details: QueueDelivery,
     files: Files,
 }
@@ -38,11 +38,11 @@ impl Delivery {
     }
 
     /// The body that has yet to be fetched, before a handler may see the message.
-    pub fn large_body(&self) -> Option<Attachment> {
+    pub(super) fn large_body(&self) -> Option<Attachment> {
         self.files.body
     }
 
-    pub fn into_message(self, holder: Holder, client: &QueueClient) -> QueueMessage {
+    pub(super) fn into_message(self, holder: Holder, client: &QueueClient) -> QueueMessage {
         let QueueDelivery { message_id, attempt, sent_at, headers, last_error, body, .. } = self.details;
         QueueMessage {
             id: message_id,

@@ -15,11 +15,11 @@ use crate::transfer::slots::Cargo;
 /// A frame of an answer as it has arrived.
 pub(crate) struct Frame {
     pub body: Vec<u8>,
-    pub pipes: Option<Box<Pipes>>,
+    pub(super) pipes: Option<Box<Pipes>>,
 }
 
 /// The payloads of a frame that are not read yet. Dropping them cancels their pipes.
-pub(crate) struct Pipes {
+pub(super) struct Pipes {
     pub engine: Arc<Engine>,
     pub files: Files,
 }

@@ -262,7 +262,7 @@ pub(super) fn responded(session: &Session, state: &mut State, value: &[u8]) -> R
 // Workers.
 
 /// Sends the 300 of a worker.
-pub(crate) fn enlist(session: &Arc<Session>, worker: &Arc<Worker>) -> Result<Pending, Error> {
+pub(super) fn enlist(session: &Arc<Session>, worker: &Arc<Worker>) -> Result<Pending, Error> {
     check_rpc(session)?;
     if worker.request.attachments.is_some() {
         session.require_transfer()?;
@@ -274,7 +274,7 @@ pub(crate) fn enlist(session: &Arc<Session>, worker: &Arc<Worker>) -> Result<Pen
 }
 
 /// Sends the 301 of a registration, once. Calls may come until its reply.
-pub(crate) fn withdraw(session: &Session, label: u64) {
+pub(super) fn withdraw(session: &Session, label: u64) {
     let state = &mut *session.lock();
     if let Some(one) = rpc(state).workers.get_mut(&label)
         && !std::mem::replace(&mut one.withdrawn, true)
@@ -299,7 +299,7 @@ pub(crate) async fn finish_serving(session: &Session) {
 }
 
 /// Waits until no call can come for a registration.
-pub(crate) async fn withdrawn(session: &Session, label: u64) {
+pub(super) async fn withdrawn(session: &Session, label: u64) {
     session.until(|state| !rpc(state).workers.contains_key(&label)).await;
 }
 

@@ -2,11 +2,11 @@
 
 pub(crate) mod attachment;
 pub(crate) mod bodies;
-pub(crate) mod content;
+mod content;
 pub(crate) mod download;
-pub(crate) mod flow;
+mod flow;
 pub(crate) mod link;
 pub(crate) mod packing;
 pub(crate) mod slots;
-pub(crate) mod ticket;
+mod ticket;
 pub(crate) mod upload;
