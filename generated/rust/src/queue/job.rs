@@ -83,8 +83,8 @@ pub(crate) struct Job {
     pub(super) first_keep: Duration,
     /// The handler starts only after the first KEEP has succeeded.
     keeps_first: bool,
-    /// When the job needs a keeper, for its first KEEP or its timeout.
-    pub(super) keeper_due: Duration,
+    /// When the job needs a renewal task, for its first KEEP or its timeout.
+    pub(super) renewal_due: Duration,
     attempt: u32,
     state: Mutex<State>,
     changed: Notify,
@@ -104,7 +104,7 @@ impl Job {
             started: now,
             first_keep,
             keeps_first,
-            keeper_due: first_keep.min(times_out),
+            renewal_due: first_keep.min(times_out),
             attempt: delivery.attempt(),
             state: Mutex::new(State {
                 stage: Stage::Open,

@@ -142,7 +142,7 @@ impl Receive {
             self.stopped_at.get_or_insert(now);
         }
         if self.leaving {
-            self.running.start_keepers(Duration::MAX); // each sends a KEEP at once
+            self.running.start_renewals(Duration::MAX); // each sends a KEEP at once
         }
         self.running.jobs().for_each(|job| job.wake());
         let (session, leaving, stopped) = (self.session.clone(), self.leaving, self.stopped_at.is_some());
@@ -205,7 +205,7 @@ impl Receive {
         if !taking || self.buffer_expires().is_some_and(|at| at <= now) {
             self.release_buffer();
         }
-        self.running.start_keepers(now);
+        self.running.start_renewals(now);
         self.outcomes.flush(self.session.as_ref(), now);
         if let Some(reason) = &self.client_ended {
             self.outcomes.give_up(&self.consumer.log, reason);

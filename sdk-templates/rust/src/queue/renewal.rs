@@ -1,6 +1,6 @@
 //! Renews the reservations of running handlers, and enforces their time limit.
 //!
-//! A job gets a keeper, which is a task, only when its first KEEP or its timeout is due. Until then it is an entry in a
+//! A job gets a renewal task only when its first KEEP or its timeout is due. Until then it is an entry in a
 //! sorted set, served by the consumer's one timer.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,14 +21,14 @@ use crate::generated::queue::QueueKeepRequest;
 #[derive(Default)]
 pub(super) struct Running {
     jobs: BTreeMap<u64, Arc<Job>>,
-    /// When each job without a keeper needs one, and its number.
+    /// When each job without a renewal task needs one, and its number.
     young: BTreeSet<(Duration, u64)>,
     /// The numbers of the jobs whose handlers still run after their timeout and the grace period.
     overdue: BTreeSet<u64>,
 }
 
 fn young(job: &Job) -> (Duration, u64) {
-    (job.keeper_due, job.number)
+    (job.renewal_due, job.number)
 }
 
 impl Running {
@@ -60,30 +60,30 @@ impl Running {
         self.jobs.values()
     }
 
-    /// When the next job needs a keeper.
+    /// When the next job needs a renewal task.
     pub fn next_due(&self) -> Option<Duration> {
         self.young.first().map(|&(due, _)| due)
     }
 
-    /// Starts the keepers that are due by an instant.
-    pub fn start_keepers(&mut self, by: Duration) {
+    /// Starts the renewal tasks that are due by an instant.
+    pub fn start_renewals(&mut self, by: Duration) {
         while self.next_due().is_some_and(|due| due <= by)
             && let Some((_, number)) = self.young.pop_first()
         {
             let job = Arc::clone(&self.jobs[&number]);
-            let keeper = Renewal::new(&job);
-            job.engine().runtime.clone().spawn(supervise(job, keeper));
+            let renewal = Renewal::new(&job);
+            job.engine().runtime.clone().spawn(supervise(job, renewal));
         }
     }
 }
 
-async fn supervise(job: Arc<Job>, keeper: Renewal) {
+async fn supervise(job: Arc<Job>, renewal: Renewal) {
     let renewals = async {
         tokio::select! {
             biased;
             () = job.concluded() => {}
             () = pulse(&job) => {}
-            () = keeper.run(&job) => job.lose(),
+            () = renewal.run(&job) => job.lose(),
         }
     };
     tokio::select! {
