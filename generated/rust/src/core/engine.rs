@@ -19,7 +19,7 @@ use super::session::{Purpose, Session};
 use super::session_requests::Follow;
 use super::status::ConnStatus;
 use super::window::Barrier;
-use crate::base::channel::{Missable, Readers, Updates};
+use crate::base::channel::{Readers, Updates};
 use crate::base::clock::{Clock, Finally, Once, random};
 use crate::base::error::{Error, failure, hide, invalid};
 use crate::base::mutex::lock;

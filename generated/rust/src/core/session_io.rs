@@ -6,13 +6,12 @@ use std::future::pending;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use super::registration::Watcher;
 use super::service::Then;
 use super::session::{Purpose, Session, State};
 use super::transport::{Incoming, Outgoing};
-use crate::base::codec::{CodecError, Record, push_record, split_records};
+use crate::base::codec::{CodecError, push_record, split_records};
 use crate::base::error::{Error, failure, invalid, violation};
-use crate::base::operation::{Form, Message, Request};
+use crate::base::operation::{Form, Message};
 use crate::generated::bounds::{RECORD_VALUE_MAX, RECORDS_PER_FRAME_MAX};
 use crate::generated::errors::Code;
 use crate::generated::registry::RECORDS;

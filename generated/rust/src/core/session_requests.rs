@@ -9,13 +9,13 @@ use std::time::Duration;
 use tokio::sync::oneshot;
 
 use super::engine::Place;
-use super::registration::{Unused, Watcher};
+use super::registration::Unused;
 use super::service::Then;
 use super::session::{Purpose, Session, State, Work, stale};
 use super::session_io::push;
 use crate::base::codec::{Record, push_record};
 use crate::base::error::{Error, failure, invalid, refused, violation};
-use crate::base::operation::{Feed, Message, Operation, Request, Traits};
+use crate::base::operation::{Feed, Operation, Request, Traits};
 use crate::generated::bounds::{RECORD_VALUE_MAX, SDK_CANCELLED_MAX, SDK_SMALL_REQUEST_BYTES};
 use crate::generated::defaults::RETRY_BACKOFF;
 use crate::generated::errors::{Code, Outcome};

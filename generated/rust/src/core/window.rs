@@ -7,7 +7,6 @@ use std::collections::BTreeSet;
 use super::engine::Place;
 use super::session::{Session, State, stale};
 use super::session_requests::{Follow, Kind};
-use crate::base::codec::Record;
 use crate::base::error::{Error, invalid};
 use crate::base::operation::Request;
 use crate::generated::bounds::{SDK_PUBLISH_OVERHEAD, SDK_PUBLISH_WINDOW_BYTES};
@@ -135,7 +134,7 @@ impl Session {
             let since = *since.get_or_insert_with(|| self.engine.clock().now());
             match turn {
                 None => {
-                    turn = Some(self.engine.wait_for_turn(place.as_ref(), since, self.window_line.acquire()).await?)
+                    turn = Some(self.engine.wait_for_turn(place.as_ref(), since, self.window_line.acquire()).await?);
                 }
                 Some(_) => self.engine.wait_for_turn(place.as_ref(), since, fewer).await?,
             }

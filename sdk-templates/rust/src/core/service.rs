@@ -1,6 +1,6 @@
 //! How the connection reports to the domains, which it does not know.
 //!
-//! A service is a domain's state for one client, which [`Engine::state`](super::engine::Engine::state) finds by its type.
+//! A service is a domain's state for one client, which `Engine::state` finds by its type.
 //! State that ends with a session is kept in that session's [`Locals`], under its lock. So a domain can send a record
 //! and note it in one critical section.
 

@@ -8,7 +8,7 @@ use std::time::Duration;
 use tokio::sync::{Notify, Semaphore};
 
 use super::engine::Engine;
-use super::registration::{Registrations, Watcher};
+use super::registration::Registrations;
 use super::service::Locals;
 use super::session_io::{Connection, decode, push, split};
 use super::session_requests::{Call, Lane};
@@ -17,7 +17,7 @@ use super::window::{Deferred, Window};
 use crate::base::clock::Once;
 use crate::base::codec::Refusal;
 use crate::base::error::{Error, failure, hide, refused, rejected, violation};
-use crate::base::operation::{Message, Request};
+use crate::base::operation::Message;
 use crate::generated::defaults::{SCHEME, SPEC_FINGERPRINT, SPEC_VERSION};
 use crate::generated::errors::{Code, MEANINGS, Outcome};
 use crate::generated::names::SubscriptionLostReason;

@@ -1,15 +1,11 @@
 //! Pings a quiet broker, and ends a session in which it is silent for too long.
 
-use std::any::Any;
 use std::future::pending;
 use std::time::Duration;
 
-use super::registration::Watcher;
 use super::session::{Session, State};
 use super::session_io::push;
-use crate::base::codec::Record;
 use crate::base::error::{Error, failure};
-use crate::base::operation::{Message, Operation, Request, Subscribe};
 use crate::generated::bounds::{HEARTBEAT_MS, SDK_PEER_TIMEOUT_MS};
 use crate::generated::errors::Code;
 use crate::generated::session::Ping;

@@ -8,7 +8,6 @@ use crate::base::operation::Request;
 use crate::core::engine::Open;
 use crate::core::options::{check_range, check_seconds, options};
 use crate::core::subscription::{NoticeSubscription, SubscribeOptions, subscribe};
-use crate::durable::propagation::Carrier;
 use crate::generated::bounds::{QUEUE_BATCH_MAX, QUEUE_RESERVATION_SECS_MAX, QUEUE_WAIT_SECS_MAX};
 use crate::generated::defaults::QUEUE_RESERVATION;
 use crate::generated::names::operation;

@@ -59,7 +59,8 @@ impl Removals {
         }
         let tally = Arc::clone(&self.tally);
         let timer = engine.runtime.spawn(async move {
-            let _ = tally.engine.pause(due.saturating_sub(tally.engine.clock().now())).await; // a closed client is due too
+            // A closed client is due too.
+            let _ = tally.engine.pause(due.saturating_sub(tally.engine.clock().now())).await;
             tally.report();
         });
         self.timer = Some(timer.abort_handle());

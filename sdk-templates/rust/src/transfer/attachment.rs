@@ -2,8 +2,6 @@
 
 use std::fmt;
 
-use tokio::io::{AsyncRead, AsyncWrite};
-
 use crate::base::error::{Error, invalid};
 
 /// Names a payload of any size that the broker holds. [`Client::upload`](crate::Client::upload) returns one, and a
