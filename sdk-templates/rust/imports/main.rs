@@ -150,7 +150,7 @@ impl File {
         }
         match tokens {
             [_, first, second, rest @ ..] if is_mark(first, ':') && is_mark(second, ':') => {
-                self.follow(line, path, rest)
+                self.follow(line, path, rest);
             }
             _ => {
                 let alias = tokens.get(2).filter(|_| is_word(tokens.get(1), "as")).map(ToString::to_string);

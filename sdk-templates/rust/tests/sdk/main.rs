@@ -27,8 +27,10 @@ mod transfers;
 
 /// The route grammar has no public API, so its tests compile its source.
 #[allow(dead_code, reason = "the tests use a part of it")]
-#[path = "../../src/base/pattern.rs"]
-mod pattern;
+#[path = "../../src/base"]
+mod base {
+    pub mod pattern;
+}
 
 #[allow(clippy::pedantic, dead_code, reason = "the specification decides what is in it")]
 #[rustfmt::skip]

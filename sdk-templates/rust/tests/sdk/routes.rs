@@ -2,8 +2,8 @@
 
 use serde_json::Value;
 
+use crate::base::pattern::{Grammar, Pattern, parse_route, parse_selector};
 use crate::generated::routes;
-use crate::pattern::{Grammar, Pattern, parse_route, parse_selector};
 use crate::support::vectors::{bytes, reason, vectors};
 
 fn grammar(vector: &Value) -> &'static Grammar {
