@@ -41,8 +41,9 @@ async fn a_broker_that_asks_for_a_certificate_gets_it() {
     let make = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /CN=fitz -keyout key -out cert \
                 -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=critical,CA:FALSE";
     fitzd::run(std::process::Command::new("openssl").current_dir(&folder).args(make.split(' ')));
-    let tls = ["--tls-cert=cert", "--tls-key=key", "--tls-client-ca=cert", "--tls-client-auth=required"];
-    let broker = Fitzd::start(&folder, &tls);
+    let files = [("cert", "cert"), ("key", "key"), ("client-ca", "cert")];
+    let [cert, key, ca] = files.map(|(flag, name)| format!("--tls-{flag}={}", folder.join(name).display()));
+    let broker = Fitzd::start(&folder, &[&cert, &key, &ca, "--tls-client-auth=required"]);
     let url = broker.url.replace("fitz:", "fitzs:");
     let options = fitzwire::ConnectOptions::new().ca_file(folder.join("cert"));
     let error = options.clone().connect(&url).await.unwrap_err();
