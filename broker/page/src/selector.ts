@@ -1,5 +1,5 @@
-import { UnauthorizedError } from 'sdk/browser.js';
 import { type Grammar, parseSelector } from 'sdk/base/pattern.js';
+import { UnauthorizedError } from 'sdk/browser.js';
 import type { Connection } from './connection.js';
 import { copy, find, onTyped, setText } from './dom.js';
 import { explain } from './format.js';

@@ -1,5 +1,5 @@
-import type { Client } from 'sdk/browser.js';
 import { onAbort } from 'sdk/base/clock.js';
+import type { Client } from 'sdk/browser.js';
 import { noticeRoutes } from 'sdk/gen/routes.js';
 import { type NoticeGap, notice } from 'sdk/notice.js';
 import { preview } from '../bytes.js';
