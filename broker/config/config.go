@@ -100,6 +100,7 @@ type Config struct {
 	StreamRetention               stream.Rules
 	StreamErrorForm               string
 	Backup                        string // the file of Restore
+	BackupIdentity                string // the file of its private key, if it is encrypted
 	SalvageFrom                   string // the directory that Salvage reads
 	KeepOlder                     bool   // of Salvage
 	// Cluster is nil for a single broker.

@@ -34,7 +34,8 @@ func (b *builder) storage() {
 	default:
 		c.DataDir = defaultDataDir
 	}
-	c.Backup, c.SalvageFrom, c.KeepOlder = b.flags.backup, b.flags.salvage.Dir, b.flags.salvage.KeepOlder
+	c.Backup, c.BackupIdentity = b.flags.restore.File, b.flags.restore.IdentityFile
+	c.SalvageFrom, c.KeepOlder = b.flags.salvage.Dir, b.flags.salvage.KeepOlder
 	for _, p := range b.pairsOf(settings.SettingStreamRetention) {
 		rule, err := stream.ParseRule(p.name, p.value)
 		if err != nil {

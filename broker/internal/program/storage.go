@@ -9,10 +9,13 @@ import (
 	"os"
 	"sync"
 
+	"filippo.io/age"
+
 	"github.com/fitzwire/fitz/broker"
 	"github.com/fitzwire/fitz/broker/config"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/disk"
+	"github.com/fitzwire/fitz/internal/backup/encryption"
 )
 
 // directory describes the data directory. A failure of it ends the process with one line in the log (ST-05).
@@ -58,7 +61,18 @@ func restore(c *config.Config, dir disk.Options, stdout io.Writer) error {
 		}
 		defer from.Close()
 	}
-	if err := disk.Restore(dir, from); err != nil {
+	var identities []age.Identity
+	if c.BackupIdentity != "" {
+		var err error
+		if identities, err = encryption.ReadIdentities(c.BackupIdentity); err != nil {
+			return fmt.Errorf("--age-identity-file: %w", err)
+		}
+	}
+	plain, err := encryption.Decrypt(from, identities)
+	if err == nil {
+		err = disk.Restore(dir, plain)
+	}
+	if err != nil {
 		return fmt.Errorf("%s is not restored: %w", c.Backup, err)
 	}
 	return checkData(c, dir, stdout)

@@ -10,21 +10,30 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
+
+	"filippo.io/age"
+	"github.com/alecthomas/kong"
 
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/settings"
 	"github.com/fitzwire/fitz/internal/backup"
+	"github.com/fitzwire/fitz/internal/backup/encryption"
 	"github.com/fitzwire/fitz/tools/internal/cli/display"
 )
 
 type backupCmd struct {
 	File  string `arg:"" type:"file" completes:"files" help:"File to write, or - for standard output."`
 	Admin admin  `embed:""`
+
+	Recipients     []string `name:"age-recipient" sep:"none" placeholder:"KEY" help:"Encrypt the backup for this public key of age. May be repeated."`
+	RecipientsFile string   `name:"age-recipients-file" type:"file" placeholder:"PATH" help:"Encrypt the backup for the public keys in this file, one a line."`
 }
 
 // Help is the long help text.
 func (*backupCmd) Help() string {
-	return `The backup is a consistent snapshot of all families, neither compressed nor encrypted. "fitzd restore" turns it into a data directory.
+	return `The backup is a consistent snapshot of all families, and is not compressed. "fitzd restore" turns it into a data directory.
+With recipients it is encrypted as it arrives, and the private key of any one of them opens it, in "fitzd restore" or "age --decrypt".
 It is written to a temporary file, verified, synced and then renamed, so a failure leaves an older backup intact. Only its owner
 can read it. A backup written to standard output is complete only if the exit code is 0.
 
@@ -32,7 +41,7 @@ can read it. A backup written to standard output is complete only if the exit co
 }
 
 // Run writes a backup.
-func (c *backupCmd) Run(a *app) error {
+func (c *backupCmd) Run(a *app, parsed *kong.Context) error {
 	a.yielded = c.File == "-"
 	if _, terminal := a.terminal(); a.yielded && terminal {
 		return usage("cannot write a backup to a terminal: name a file, or redirect standard output")
@@ -40,11 +49,15 @@ func (c *backupCmd) Run(a *app) error {
 	if info, err := os.Lstat(c.File); !a.yielded && err == nil && !info.Mode().IsRegular() {
 		return usage("%s is not a regular file, and would be replaced; - is standard output", c.File)
 	}
+	recipients, err := c.recipients(parsed)
+	if err != nil {
+		return err
+	}
 	return c.Admin.run(a, func(ctx context.Context, k *asker) (err error) {
-		var size int64
-		write := func(w io.Writer) (err error) {
-			size, err = k.backup(ctx, w)
-			return err
+		var file counting
+		write := func(w io.Writer) error {
+			file.to = w
+			return encryption.Encrypt(&file, recipients, func(w io.Writer) error { return k.backup(ctx, w) })
 		}
 		if a.yielded {
 			err = write(a.stdout)
@@ -54,28 +67,50 @@ func (c *backupCmd) Run(a *app) error {
 		if err != nil {
 			return err
 		}
-		return a.done(map[string]any{"file": c.File, "bytes": size})
+		return a.done(map[string]any{"file": c.File, "bytes": file.bytes})
 	})
 }
 
-// backup copies a backup while it verifies it, and returns its size.
-func (k *asker) backup(ctx context.Context, w io.Writer) (int64, error) {
+// recipients returns the public keys of both flags. A flag with an empty value is an error, so that an unset shell
+// variable cannot turn encryption off.
+func (c *backupCmd) recipients(parsed *kong.Context) ([]age.Recipient, error) {
+	var all []age.Recipient
+	for _, key := range c.Recipients {
+		recipients, err := encryption.ParseRecipients([]byte(key))
+		if err != nil {
+			return nil, usage("--age-recipient: %w", err)
+		}
+		all = append(all, recipients...)
+	}
+	given := func(p *kong.Path) bool { return p.Flag != nil && p.Flag.Name == "age-recipients-file" }
+	if !slices.ContainsFunc(parsed.Path, given) {
+		return all, nil
+	}
+	recipients, err := encryption.ReadRecipients(c.RecipientsFile)
+	if err != nil {
+		return nil, usage("--age-recipients-file: %w", err)
+	}
+	return append(all, recipients...), nil
+}
+
+// backup copies a backup while it verifies it.
+func (k *asker) backup(ctx context.Context, w io.Writer) error {
 	answer, err := k.ask(ctx, settings.AdminPathBackup, nil)
 	if err != nil {
-		return 0, err
+		return err
 	}
 	defer func() { _ = answer.Close() }() // what matters was read
 	passing := &passing{from: answer, to: w}
 	err = backup.Read(passing, func(_, _ []byte) error { return nil })
 	if errors.As(err, new(backup.Failure)) {
-		return passing.bytes, &failure{code: exitUnavailable, err: err}
+		return &failure{code: exitUnavailable, err: err}
 	}
 	if err = cmp.Or(passing.err, err); err != nil {
 		if found := k.corruption(ctx); found != "" {
 			err = fmt.Errorf("%w; the broker has found corruption: %s", err, display.Text(found))
 		}
 	}
-	return passing.bytes, err
+	return err
 }
 
 // corruption returns the corruption in the broker's status, if it has one. An older broker breaks a
@@ -93,21 +128,31 @@ func (k *asker) corruption(ctx context.Context) string {
 
 // passing writes what is read. It keeps a failure of either side, which its reader would take for damage.
 type passing struct {
-	from  io.Reader
-	to    io.Writer
-	bytes int64
-	err   error
+	from io.Reader
+	to   io.Writer
+	err  error
 }
 
 func (p *passing) Read(buffer []byte) (int, error) {
 	n, err := p.from.Read(buffer)
-	p.bytes += int64(n)
 	if _, failed := p.to.Write(buffer[:n]); failed != nil {
 		err = failed
 	}
 	if err != io.EOF {
 		p.err = cmp.Or(p.err, err)
 	}
+	return n, err
+}
+
+// counting counts the bytes that are written.
+type counting struct {
+	to    io.Writer
+	bytes int64
+}
+
+func (c *counting) Write(p []byte) (int, error) {
+	n, err := c.to.Write(p)
+	c.bytes += int64(n)
 	return n, err
 }
 

@@ -8,11 +8,15 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"filippo.io/age"
+
 	"github.com/fitzwire/fitz/internal/backup"
+	"github.com/fitzwire/fitz/internal/testenv/testtool"
 )
 
 func TestBackup(t *testing.T) {
@@ -88,5 +92,42 @@ func TestBrokerWithoutAdminToken(t *testing.T) {
 	s := siteOf(t, startBroker(t))
 	for _, part := range []string{"the broker has none", "--admin-token-file admin.token both to fitzd"} {
 		s.steps(step{line: "backup - @", code: exitUnavailable, message: part})
+	}
+}
+
+func TestEncryptedBackupIsOpenedByAge(t *testing.T) {
+	t.Parallel()
+	program, s, dir := testtool.Require(t, "age"), newSite(t), t.TempDir()
+	name, recipients := filepath.Join(dir, "fitz.backup.age"), filepath.Join(t.TempDir(), "recipients")
+	first, _ := age.GenerateX25519Identity()
+	second, _ := age.GenerateX25519Identity()
+	if err := os.WriteFile(recipients, fmt.Appendf(nil, "\ufeff# ops\r\n %s \r\n", second.Recipient()), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	s.ok("kv put kv://r/a/k colour blue", "")
+	plain := s.ok("backup - @", "")
+	line := fmt.Sprintf("backup @ %s --age-recipient %s --age-recipients-file %s", name, first.Recipient(), recipients)
+	report := s.ok(line+" --json", "")
+	stored, _ := os.ReadFile(name)
+	if bytes.Contains(stored, []byte("colour")) || !strings.Contains(report, fmt.Sprintf(`"bytes":%d,`, len(stored))) {
+		t.Fatalf("%s: %q", report, stored)
+	}
+	for _, identity := range []*age.X25519Identity{first, second} {
+		decrypt := exec.CommandContext(t.Context(), program, "--decrypt", "-i", "-", name)
+		decrypt.Stdin = strings.NewReader(identity.String())
+		if opened, err := decrypt.Output(); err != nil || string(opened) != plain {
+			t.Errorf("%v: %q", err, opened)
+		}
+	}
+	s.steps(
+		step{line: "backup - @ --age-recipient=", code: exitUsage, message: "start with age1"},
+		step{line: "backup - @ --age-recipients-file=", code: exitUsage, message: "--age-recipients-file"},
+		step{line: "backup - @ --age-recipient " + first.String(), code: exitUsage, message: "this is a private key"},
+	)
+	s.answer(plain[:len(plain)/2], true)
+	s.steps(step{line: line, code: exitUnavailable, message: "not complete"})
+	kept, _ := os.ReadFile(name)
+	if files, _ := os.ReadDir(dir); !bytes.Equal(kept, stored) || len(files) != 1 {
+		t.Errorf("the older backup has changed, among %v", files)
 	}
 }
