@@ -137,8 +137,17 @@ func (r *reader) problem(n *yaml.Node, format string, args ...any) {
 	*r.problems = append(*r.problems, Problem{r.place(n), fmt.Sprintf(format, args...)})
 }
 
-// mapping calls f for every key of a mapping. Duplicates, anchors and keys that are no text are mistakes.
+// mapping is entries for a mapping whose keys are names of settings, of which there can be only so many.
 func (r *reader) mapping(n *yaml.Node, what string, f func(key string, at, value *yaml.Node)) {
+	if err := input.YAMLKeys(n); err != nil {
+		r.problem(n, "%s %v", what, err)
+		return
+	}
+	r.entries(n, what, f)
+}
+
+// entries calls f for every key of a mapping. Duplicates, anchors and keys that are no text are mistakes.
+func (r *reader) entries(n *yaml.Node, what string, f func(key string, at, value *yaml.Node)) {
 	if n.Kind != yaml.MappingNode {
 		r.problem(n, "%s must be a mapping", what)
 		return
@@ -271,7 +280,7 @@ func (r *reader) scalar(key string, n *yaml.Node, tag, form string) {
 // pairs reads a mapping of names to scalars of one type.
 func (r *reader) pairs(key string, n *yaml.Node, tag, form string) {
 	v := given{from: r.place(n), pairs: []pair{}}
-	r.mapping(n, key, func(name string, _, value *yaml.Node) {
+	r.entries(n, key, func(name string, _, value *yaml.Node) {
 		if text, ok := r.text("the entry of "+key, value, tag, form); ok {
 			v.pairs = append(v.pairs, pair{name, text.text, text.from})
 		}

@@ -85,7 +85,7 @@ func (s sight) same(o sight) bool {
 
 // Open reads all files, each of at most that many bytes, and parses them. Parse gets the contents in the order of the paths and must
 // not put any of it into its error, which is logged. The error names the file when one cannot be read.
-// Each content is decoded as input.Text does, unless the kind is KindHMACSecret.
+// Each content is decoded as input.Text does, unless the kind is KindHMACSecret. Certificates and keys may be indented.
 func Open[T any](o Options, parse func(content [][]byte) (T, error), most int64, paths ...string) (*Source[T], error) {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
@@ -204,8 +204,12 @@ func read(path string, most int64, kind string) ([]byte, error) {
 	if !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("%s is not a regular file", path)
 	}
-	if kind == KindHMACSecret { // a key, whose bytes count as they are
+	switch kind {
+	case KindHMACSecret: // a key, whose bytes count as they are
 		return input.ReadFile(path, most)
+	case KindCertificate, KindClientCA:
+		return input.ReadPEM(path, most)
+	default:
+		return input.ReadText(path, most)
 	}
-	return input.ReadText(path, most)
 }

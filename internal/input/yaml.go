@@ -2,6 +2,7 @@ package input
 
 import (
 	"bytes"
+	"fmt"
 	"io"
 	"regexp"
 	"sort"
@@ -10,6 +11,18 @@ import (
 
 	"gopkg.in/yaml.v3"
 )
+
+// YAMLKeysMax limits the keys of one mapping of settings. Each unknown key is compared with all known ones for a
+// suggestion, so a file without this limit could keep its reader busy for minutes.
+const YAMLKeysMax = 4096
+
+// YAMLKeys returns an error if a mapping has more than YAMLKeysMax keys.
+func YAMLKeys(mapping *yaml.Node) error {
+	if keys := len(mapping.Content) / 2; mapping.Kind == yaml.MappingNode && keys > YAMLKeysMax {
+		return fmt.Errorf("has %d keys, and a mapping of settings may have %d", keys, YAMLKeysMax)
+	}
+	return nil
+}
 
 var yamlPrefix = regexp.MustCompile(`^yaml: (line \d+: )?`)
 

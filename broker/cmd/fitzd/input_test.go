@@ -40,12 +40,56 @@ func TestStrayBytesOfASecretFileAreNamed(t *testing.T) {
 
 func TestFirstOfManyErrorsArePrinted(t *testing.T) {
 	var text strings.Builder
-	for i := range 20000 {
+	for i := range 4000 {
 		fmt.Fprintf(&text, "k%d: 1\n", i)
 	}
 	code, _, stderr := command(t, "--check-config", "--config", written(t, "fitzd.yaml", text.String()))
-	if code != program.ExitConfig || !strings.Contains(stderr, ":1: unknown key k0\n") || !strings.HasSuffix(stderr, "fitzd: and 19900 more\n") {
+	if code != program.ExitConfig || !strings.Contains(stderr, ":1: unknown key k0\n") || !strings.HasSuffix(stderr, "fitzd: and 3900 more\n") {
 		t.Errorf("exit %d: %.300s", code, stderr)
+	}
+}
+
+func TestKeysOfSettingsAreLimitedButNotThoseOfAMap(t *testing.T) {
+	var keys strings.Builder
+	for i := range 60000 {
+		fmt.Fprintf(&keys, "  k%d: 1\n", i)
+	}
+	for heading, what := range map[string]string{"": "the file", "limits:\n": "limits", "cluster:\n": "cluster"} {
+		code, _, stderr := command(t, "--check-config", "--config", written(t, "fitzd.yaml", heading+keys.String()))
+		want := what + " has 60000 keys, and a mapping of settings may have 4096\n"
+		if code != program.ExitConfig || !strings.HasSuffix(stderr, want) || strings.Count(stderr, "\n") != 1 {
+			t.Errorf("%s: exit %d: %.300s", what, code, stderr)
+		}
+	}
+	tenants := written(t, "fitzd.yaml", "family_map:\n"+keys.String())
+	if code, _, stderr := command(t, "--check-config", "--config", tenants); code != program.ExitDone {
+		t.Errorf("exit %d: %.300s", code, stderr)
+	}
+}
+
+// An agent's template, or a block in YAML, may indent the first line of a certificate or all of them.
+func TestIndentedPEMIsRead(t *testing.T) {
+	cert, key, _ := pairs(t)
+	indents := map[string]func(string) string{
+		"first line": func(text string) string { return "\n  " + text },
+		"every line": func(text string) string { return "\t" + strings.ReplaceAll(text, "\n", "\n\t") },
+	}
+	for name, indent := range indents {
+		indented := func(path string) string {
+			text, err := os.ReadFile(path)
+			if err != nil {
+				t.Fatal(err)
+			}
+			return written(t, "indented.pem", indent(string(text)))
+		}
+		code, _, stderr := command(t, "--check-config", "--tls-cert", indented(cert), "--tls-key", indented(key),
+			"--tls-client-auth=optional", "--tls-client-ca", indented(cert))
+		if code != program.ExitDone || stderr != "" {
+			t.Errorf("%s: exit %d: %s", name, code, stderr)
+		}
+		if got, want := printed(t, "key", "show", indented(cert)), printed(t, "key", "show", cert); got != want {
+			t.Errorf("%s: the key is %s, want %s", name, got, want)
+		}
 	}
 }
 

@@ -111,7 +111,7 @@ func createPEM(path, kind string, der []byte, mode fs.FileMode) error {
 
 // firstCertificate returns the leaf of a chain in PEM.
 func firstCertificate(path string) (*x509.Certificate, error) {
-	text, err := input.ReadText(path, certificateFileMax)
+	text, err := input.ReadPEM(path, certificateFileMax)
 	if err != nil {
 		return nil, err
 	}

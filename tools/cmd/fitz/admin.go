@@ -140,7 +140,7 @@ func (c *admin) token(a *app) (string, error) {
 func (s *security) adminTLS() (*tls.Config, error) {
 	config := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: s.ServerName}
 	if s.CAFile != "" {
-		pem, err := input.ReadText(s.CAFile, pemFileMax)
+		pem, err := input.ReadPEM(s.CAFile, pemFileMax)
 		if err != nil {
 			return nil, usage("--ca-file: %w", err)
 		}
@@ -153,11 +153,11 @@ func (s *security) adminTLS() (*tls.Config, error) {
 		return nil, usage("--client-cert and --client-key must be given together")
 	}
 	if s.ClientCert != "" {
-		cert, err := input.ReadText(s.ClientCert, pemFileMax)
+		cert, err := input.ReadPEM(s.ClientCert, pemFileMax)
 		if err != nil {
 			return nil, usage("--client-cert: %w", err)
 		}
-		key, err := input.ReadText(s.ClientKey, pemFileMax)
+		key, err := input.ReadPEM(s.ClientKey, pemFileMax)
 		if err != nil {
 			return nil, usage("--client-key: %w", err)
 		}

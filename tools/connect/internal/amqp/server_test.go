@@ -25,7 +25,7 @@ func TestMain(m *testing.M) { connecttest.Main(m, Kind) }
 // install returns the directory of rabbitmq-server, erl and epmd, which micromamba installs at the first use. It
 // ignores a RabbitMQ of the system, whose scripts run it as another user and with that user's data.
 func install(t testing.TB) string {
-	prefix := kindtest.Downloads(t, "rabbitmq", func(dir string) *exec.Cmd {
+	prefix := testtool.Downloads(t, "rabbitmq", func(dir string) *exec.Cmd {
 		micromamba := testtool.Require(t, "micromamba")
 		return exec.Command(micromamba, "create", "-y", "-q", "-p", dir, "-c", "conda-forge", "rabbitmq-server=4.2")
 	})

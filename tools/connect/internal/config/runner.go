@@ -107,13 +107,13 @@ func readTLS(f *fields.Map) *tls.Config {
 	c := &tls.Config{MinVersion: tls.VersionTLS12}
 	if hasAuthority {
 		c.RootCAs = x509.NewCertPool()
-		if !c.RootCAs.AppendCertsFromPEM(authority) {
+		if !c.RootCAs.AppendCertsFromPEM(input.PEM(authority)) {
 			f.Fail("ca_file", "the file has no PEM certificate")
 		}
 	}
 	switch {
 	case hasCert && hasKey:
-		pair, err := tls.X509KeyPair(cert, key)
+		pair, err := tls.X509KeyPair(input.PEM(cert), input.PEM(key))
 		if err != nil {
 			f.Fail("cert_file", "%v", err)
 		}

@@ -74,7 +74,23 @@ func Parse(content []byte, dir string) (*Map, error) {
 	if root.Kind != yaml.MappingNode {
 		return nil, fmt.Errorf("line %d: expected settings of the form `name: value`", root.Line)
 	}
+	if err := checkKeys(root); err != nil {
+		return nil, err
+	}
 	return (&document{dir: dir, contents: map[string][]byte{}}).open("", root), nil
+}
+
+// checkKeys returns an error for the first mapping at or below n that has too many keys.
+func checkKeys(n *yaml.Node) error {
+	if err := input.YAMLKeys(n); err != nil {
+		return fmt.Errorf("line %d: the mapping %w", n.Line, err)
+	}
+	for _, child := range n.Content {
+		if err := checkKeys(child); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func isNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.Tag == "!!null" }

@@ -61,7 +61,7 @@ listener.name.sasl_ssl.scram-sha-512.sasl.jaas.config=%[6]s.scram.ScramLoginModu
 // startServer starts Kafka from the jars that testdata/pom.xml names, which Maven fetches at the first use.
 func startServer(t testing.TB) *server {
 	java := testtool.Require(t, "java")
-	jars := kindtest.Downloads(t, "kafka", func(dir string) *exec.Cmd {
+	jars := testtool.Downloads(t, "kafka", func(dir string) *exec.Cmd {
 		mvn := testtool.Require(t, "mvn")
 		return exec.Command(mvn, "-B", "-q", "-f", "testdata/pom.xml",
 			"dependency:copy-dependencies", "-DoutputDirectory="+dir)

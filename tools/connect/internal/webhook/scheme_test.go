@@ -196,7 +196,7 @@ func TestLibrariesAgree(t *testing.T) {
 	}
 	t.Parallel()
 	node := testtool.Require(t, "node")
-	dir := kindtest.Downloads(t, "senders", func(dir string) *exec.Cmd {
+	dir := testtool.Downloads(t, "senders", func(dir string) *exec.Cmd {
 		const install = `cp -R testdata/senders "$1" && cd "$1" && "$2" ci --ignore-scripts`
 		return exec.Command("sh", "-c", install, "sh", dir, testtool.Require(t, "npm"))
 	})

@@ -1,8 +1,9 @@
 //go:build unix
 
-package kindtest
+package testtool
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,17 +16,22 @@ import (
 func Downloads(t testing.TB, name string, fetch func(dir string) *exec.Cmd) string {
 	t.Helper()
 	root, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "github.com/fitzwire/fitz").Output()
-	Check(t, err)
+	if err != nil {
+		t.Fatal(err)
+	}
 	dir := filepath.Join(strings.TrimSpace(string(root)), ".task", "servers", name)
 	if _, err := os.Stat(filepath.Join(dir, "complete")); err == nil {
 		return dir
 	}
 	command := fetch(dir)
-	Check(t, os.RemoveAll(dir))
-	Check(t, os.MkdirAll(filepath.Dir(dir), 0o755))
+	if err := errors.Join(os.RemoveAll(dir), os.MkdirAll(filepath.Dir(dir), 0o755)); err != nil {
+		t.Fatal(err)
+	}
 	if output, err := command.CombinedOutput(); err != nil {
 		t.Fatalf("fetching %s: %v\n%s", name, err, output)
 	}
-	Write(t, dir, "complete", "")
+	if err := os.WriteFile(filepath.Join(dir, "complete"), nil, 0o644); err != nil {
+		t.Fatal(err)
+	}
 	return dir
 }

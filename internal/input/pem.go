@@ -1,0 +1,15 @@
+package input
+
+import "regexp"
+
+var indentation = regexp.MustCompile(`(?m)^[ \t]+`)
+
+// PEM returns text without the indentation of its lines. encoding/pem skips an indented block without an error, and
+// templates and YAML files often indent them.
+func PEM(text []byte) []byte { return indentation.ReplaceAll(text, nil) }
+
+// ReadPEM is ReadText for a file of certificates or keys, which may be indented.
+func ReadPEM(path string, limit int64) ([]byte, error) {
+	text, err := ReadText(path, limit)
+	return PEM(text), err
+}
