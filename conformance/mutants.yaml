@@ -3022,9 +3022,9 @@
   edits:
   - file: broker/attachment/domain.go
     find: |-
-      if !s.AuthorizeRoute(wire.AccessWrite, r) {
+      if !s.AuthorizeRoute(levelFor(r), r) {
     put: |-
-      if !s.AuthorizeRoute(wire.AccessWrite, r) && !fault("attachment.create-unauthorized") {
+      if !s.AuthorizeRoute(levelFor(r), r) && !fault("attachment.create-unauthorized") {
 
 - id: attachment.checksum-ignored
   side: broker

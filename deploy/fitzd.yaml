@@ -14,6 +14,7 @@ log_format: json
 # http: "0.0.0.0:4190"
 # auth: token
 # family_map: {acme: 1} # tokens whose claim "tid" is acme; other tokens are refused
+# protect_connectors: true # kv://** does not reach the definitions of connectors
 # hmac_secret_file: /run/credentials/fitzd.service/fitz_hmac_secret
 # tls_cert: /run/credentials/fitzd.service/fitz_tls_cert.pem
 # tls_key: /run/credentials/fitzd.service/fitz_tls_key.pem

@@ -95,7 +95,7 @@ clauses:
   A-31: {proof: [{test: broker/auth TestClauseA31}]}
   A-32: {proof: [{test: broker/auth TestClausesA32AndA34}, {test: broker/auth FuzzPermission}]}
   A-33: {proof: [{test: broker/auth TestClauseA33}]}
-  A-34: {proof: [{scenario: auth/A-34-ACCESS}, {test: broker/auth TestClausesA32AndA34}, {test: broker/auth TestLevelsAreThoseOfOneGrant}]}
+  A-34: {proof: [{scenario: auth/A-34-ACCESS}, {test: broker/auth TestClausesA32AndA34}, {test: broker/auth TestLevelsAreThoseOfOneGrant}, {test: broker/internal/e2e TestEveryOperationAgainstEveryGrant}, {scenario: auth/A-34-NARROW}]}
   A-35: {proof: [{test: broker/auth TestClauseA35}, {test: broker/auth TestScopePrefixes}]}
   A-36: {proof: [{test: broker/auth TestClauseA36}, {test: broker/session TestAnonymousListenersTakeAnyToken}]}
   A-37: {proof: [{scenario: auth/A-37-CONTAINED}, {test: broker/auth TestClauseA37}, {test: broker/auth TestIndexAgreesWithEveryGrantAlone}, {test: broker/auth TestGrantsAreNeverUnited}, {test: broker/auth TestContainmentNeverWidens}, {test: sdk-templates/go/runtime/pattern TestContainments}, {test: sdk-templates/go/runtime/pattern TestEveryPatternOfDepth3}]}
@@ -109,6 +109,7 @@ clauses:
   A-50: {proof: [{test: broker/internal/e2e TestClientKeyIsAPrincipalWithoutACA}, {test: broker/internal/e2e TestClientCAStillAppliesToPrincipals}, {test: broker/internal/e2e TestServiceAccountIsAPrincipal}, {test: broker/internal/e2e TestPeerListenerServesNothingBeforeConnect}, {test: broker/auth TestWithoutKeysAJWTProvesNothing}]}
   A-51: {proof: [{test: broker/auth TestFirstMatchingPrincipalDecides}, {test: broker/auth TestPrincipalGetsOnlyTheRowsPermissions}]}
   A-52: {proof: [{test: broker/auth TestPrincipalsAreReloaded}, {test: broker/auth TestInvalidPrincipalsAreNamedWithTheirLine}, {test: broker/internal/e2e TestInvalidTableIsReportedAndThePreviousStays}]}
+  A-53: {proof: [{scenario: auth/A-53-CONNECTORS}, {test: broker/internal/e2e TestOnlyANamedRealmWritesConnectors}, {test: broker/auth TestPrincipalsWildcardDoesNotWriteConnectors}]}
   # cluster.md
   CL-01: {proof: [{test: broker/cluster TestBufferedWriteWaitsForAMajority}, {test: broker/internal/e2e TestLossWindowWaitsForTheCommit}, {test: broker/cluster TestLargeWritesAndMessagesPassThroughAFollower}, {test: broker/cluster TestSimulation}, {test: tools/internal/e2e/clustertest TestRandomFaults}]}
   CL-02: {proof: [{test: broker/cluster TestAcknowledgedWriteSurvivesAPowerCutEverywhere}, {test: broker/cluster/replica TestPayloadIsFoundByDescriptorNotByIndex}]}

@@ -205,10 +205,22 @@ func authorize(s peer.Session, text string, beyondBound error) failure {
 	if err != nil {
 		return badRequest("%v", err)
 	}
-	if !s.AuthorizeRoute(wire.AccessWrite, r) {
+	if !s.AuthorizeRoute(levelFor(r), r) {
 		return failure{wire.CodeAttachmentUnauthorized, wire.TextPermissionDenied}
 	}
 	return failure{}
+}
+
+// levelFor returns the access that storing or sending a payload on a route needs.
+func levelFor(r pattern.Route) wire.AccessLevel {
+	switch r.Scheme() {
+	case route.Queue.Scheme:
+		return wire.AccessSend
+	case route.RPC.Scheme:
+		return wire.AccessExchange
+	default:
+		return wire.AccessWrite
+	}
 }
 
 // start adds a transfer if the limits allow one more.

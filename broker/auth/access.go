@@ -28,24 +28,23 @@ func domainOf(scheme string) (domain, bool) {
 // rights are levels of access as a set.
 type rights uint8
 
-const (
-	canRead rights = 1 << iota
-	canWrite
-	canAll
-)
+// everyRight is what the access * grants. It includes the narrow levels.
+var everyRight = rightOf(wire.AccessRead) | rightOf(wire.AccessWrite) | rightOf(wire.AccessAll)
 
-// needed returns the right that a level asks for. A level that permissions cannot give is refused.
-func needed(level wire.AccessLevel) rights {
-	switch level {
-	case wire.AccessRead:
-		return canRead
-	case wire.AccessWrite:
-		return canWrite
-	case wire.AccessAll:
-		return canAll
-	default:
+// rightOf returns the set of one level. It is empty for a level that permissions cannot give.
+func rightOf(level wire.AccessLevel) rights {
+	if level == 0 || level == wire.AccessSession || level >= wire.AccessExchange {
 		return 0
 	}
+	return 1 << (level - 1)
+}
+
+// needed returns the rights of which any one allows a level.
+func needed(level wire.AccessLevel) rights {
+	if level == wire.AccessExchange {
+		return needed(wire.AccessCall) | needed(wire.AccessServe)
+	}
+	return rightOf(level) | rightOf(level.Within())
 }
 
 // Access is what a session may do, fixed at its CONNECT: a family and grants. It never changes and is safe for concurrent use.
@@ -53,6 +52,8 @@ func needed(level wire.AccessLevel) rights {
 type Access struct {
 	family uint32
 	tables [len(grammars)]table
+	// connectors holds the grants that name ConnectorRealm, if only those may write there.
+	connectors *table
 	// readOnly takes from the grants what ReadOnly describes.
 	readOnly bool
 }
@@ -64,7 +65,7 @@ var everything = sync.OnceValue(func() (a Access) {
 		if err != nil {
 			panic(err) // not reachable: "**" is a pattern of every grammar
 		}
-		a.tables[i].add(entire, canRead|canWrite|canAll)
+		a.tables[i].add(entire, everyRight)
 	}
 	return a
 })
@@ -83,6 +84,38 @@ func NewAccess(family uint32, grants []Grant) *Access {
 		a.tables[g.domain].add(g.selector, g.rights)
 	}
 	return a
+}
+
+// ConnectorRealm is the KV realm in which fitz-connect keeps its definitions.
+const ConnectorRealm = "fitz-connect"
+
+// NewAccess compiles grants of a family as a broker with this configuration does.
+func (c Config) NewAccess(family uint32, grants []Grant) *Access {
+	return compile(family, grants, c.ProtectConnectors)
+}
+
+func compile(family uint32, grants []Grant, protectConnectors bool) *Access {
+	a := NewAccess(family, grants)
+	if !protectConnectors {
+		return a
+	}
+	a.connectors = &table{}
+	for _, g := range grants {
+		if grammars[g.domain] == &route.KV && firstSegment(g.selector.Path()) == ConnectorRealm {
+			a.connectors.add(g.selector, g.rights)
+		}
+	}
+	return a
+}
+
+// tableFor returns the grants that count for a level on the path of a route or selector.
+func (a *Access) tableFor(level wire.AccessLevel, d domain, path string) *table {
+	if a.connectors != nil && level != wire.AccessRead && grammars[d] == &route.KV {
+		if realm := firstSegment(path); realm == ConnectorRealm || realm == "*" || realm == "**" {
+			return a.connectors
+		}
+	}
+	return &a.tables[d]
 }
 
 // ReadOnly returns what is left of an access for a session that must change nothing. Nothing is left of schedules: a subscriber
@@ -109,13 +142,13 @@ func (a *Access) Family() uint32 {
 // Allows reports whether one single grant with that level contains everything that sel can match.
 func (a *Access) Allows(level wire.AccessLevel, sel pattern.Selector) bool {
 	d, known := domainOf(sel.Scheme())
-	return known && !a.withholds(level, d) && a.tables[d].contains(needed(level), sel)
+	return known && !a.withholds(level, d) && a.tableFor(level, d, sel.Path()).contains(needed(level), sel)
 }
 
 // AllowsRoute is Allows for one concrete route. It allocates nothing.
 func (a *Access) AllowsRoute(level wire.AccessLevel, r pattern.Route) bool {
 	d, known := domainOf(r.Scheme())
-	return known && !a.withholds(level, d) && a.tables[d].matches(needed(level), grammars[d].Depth, r)
+	return known && !a.withholds(level, d) && a.tableFor(level, d, r.Path()).matches(needed(level), grammars[d].Depth, r)
 }
 
 // table holds the grants of one domain, so that a check costs a few look-ups whatever the number of grants. At fixed depth grants are

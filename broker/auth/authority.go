@@ -43,6 +43,8 @@ type Config struct {
 	FamilyClaim, OrganisationClaim, CustomClaim, PermissionsClaim, RoleClaim string
 	// ScopePrefixes are the URLs that may precede a coarse scope, as in https://fitz.example.com/lease.read.
 	ScopePrefixes []string
+	// ProtectConnectors lets only grants that name ConnectorRealm write to it.
+	ProtectConnectors bool
 }
 
 // HasKeys reports whether there is anything to verify a JWT with.
@@ -116,6 +118,7 @@ type Authority struct {
 func New(o Options) (*Authority, error) {
 	o = o.withDefaults()
 	a := &Authority{config: o.Config, limits: o.Limits, clock: o.Clock, log: o.Log, metrics: o.Metrics, reload: o.Reload}
+	a.shared.protectConnectors = a.config.ProtectConnectors
 	a.audiences, a.issuers = setOf(a.config.Audiences), setOf(a.config.Issuers)
 	if len(a.issuers) == 0 {
 		a.issuers[""] = true

@@ -22,11 +22,12 @@ func (g Grant) Scheme() string { return grammars[g.domain].Scheme }
 // Pattern is the text of its pattern.
 func (g Grant) Pattern() string { return g.selector.Text() }
 
-// Levels are the levels of access that it gives, in the order read, write, all.
+// Levels are the levels of access that it gives, in the order read, write, all, without the narrow ones that these
+// include.
 func (g Grant) Levels() []wire.AccessLevel {
 	var levels []wire.AccessLevel
-	for _, level := range []wire.AccessLevel{wire.AccessRead, wire.AccessWrite, wire.AccessAll} {
-		if g.rights&needed(level) != 0 {
+	for level := wire.AccessRead; level <= wire.AccessServe; level++ {
+		if g.rights&rightOf(level) != 0 {
 			levels = append(levels, level)
 		}
 	}
@@ -49,11 +50,11 @@ func ParseGrant(entry string) (Grant, bool) {
 	if at := strings.LastIndexByte(entry, '#'); at >= 0 {
 		text, access = entry[:at], entry[at+1:]
 	}
-	r, ok := rightsOf(access)
+	scheme, _, _ := strings.Cut(text, schemeEnd)
+	r, ok := rightsOf(scheme, access)
 	if !ok {
 		return Grant{}, false
 	}
-	scheme, _, _ := strings.Cut(text, schemeEnd)
 	d, known := domainOf(scheme)
 	if !known {
 		return Grant{}, false
@@ -65,18 +66,22 @@ func ParseGrant(entry string) (Grant, bool) {
 	return Grant{d, selector, r}, true
 }
 
-// rightsOf reads the part behind the "#".
-func rightsOf(access string) (rights, bool) {
+// rightsOf reads the part after the "#". A narrow level is valid only in a scheme whose requests need it.
+func rightsOf(scheme, access string) (rights, bool) {
 	switch access {
 	case "read":
-		return canRead, true
+		return rightOf(wire.AccessRead), true
 	case "write":
-		return canWrite, true
+		return rightOf(wire.AccessWrite), true
 	case "*":
-		return canRead | canWrite | canAll, true
-	default:
-		return 0, false
+		return everyRight, true
 	}
+	for _, p := range wire.Permissions {
+		if p.Scheme == scheme && p.Level.Within() != 0 && p.Level.String() == access {
+			return rightOf(p.Level), true
+		}
+	}
+	return 0, false
 }
 
 // isPattern reports whether an entry starts with the scheme of a domain. Other entries are coarse

@@ -59,6 +59,7 @@ type Principals struct {
 func OpenPrincipals(path string, authority *Authority, o Options) (*Principals, error) {
 	o = o.withDefaults()
 	reader := tableReader{path: path, families: o.Config.Families, permissionsMax: o.Limits.PermissionsMax}
+	reader.protectConnectors = o.Config.ProtectConnectors
 	if authority != nil {
 		reader.accepts = authority.acceptsIssuer
 	}

@@ -18,10 +18,11 @@ import (
 // tableReader reads a principals file. It rejects whatever it does not understand, since a key that is ignored would
 // make a row match more clients.
 type tableReader struct {
-	path           string
-	families       uint32
-	permissionsMax int64
-	accepts        func(issuer string) bool // nil: the broker has no keys for JWTs
+	protectConnectors bool
+	path              string
+	families          uint32
+	permissionsMax    int64
+	accepts           func(issuer string) bool // nil: the broker has no keys for JWTs
 }
 
 const keyPrincipals = "principals"
@@ -30,7 +31,7 @@ var (
 	rowKeys = []string{"uid", "gid", "key", "issuer", "subject", "family", "permissions"}
 	keyHash = regexp.MustCompile(`^sha256:[0-9a-f]{64}$`)
 	// splitAccess is the comment that YAML makes of "pattern #read". The pattern alone would grant everything.
-	splitAccess = regexp.MustCompile(`^#(read|write)\b`)
+	splitAccess = regexp.MustCompile(`^#(read|write|send|consume|call|serve)\b`)
 )
 
 func (r tableReader) errorAt(n *yaml.Node, format string, args ...any) error {
@@ -46,7 +47,7 @@ func (r tableReader) read(content []byte) ([]principal, error) {
 	if len(list) > bounds.PrincipalsMax {
 		return nil, r.errorAt(list[bounds.PrincipalsMax], "more than %d rows (principals_max)", bounds.PrincipalsMax)
 	}
-	var equal shared
+	equal := shared{protectConnectors: r.protectConnectors}
 	rows := make([]principal, len(list))
 	for i, n := range list {
 		if rows[i], err = r.row(n, &equal); err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/settings"
 	"github.com/fitzwire/fitz/generated/go/wire"
+	"github.com/fitzwire/fitz/internal/connectors"
 )
 
 var someKey = "sha256:" + strings.Repeat("9f", 32)
@@ -174,6 +175,28 @@ func TestInvalidPrincipalsAreNamedWithTheirLine(t *testing.T) {
 		_, err := auth.OpenPrincipals(path, open(t, config()), tableOptions(clock.NewManual(now)))
 		if err == nil || !strings.Contains(err.Error(), test[1]) || !strings.Contains(err.Error(), path) {
 			t.Errorf("%.80q: %v, want %q", test[0], err, test[1])
+		}
+	}
+}
+
+// A-53 holds for the rows of the table too.
+func TestPrincipalsWildcardDoesNotWriteConnectors(t *testing.T) {
+	o := auth.Options{Config: auth.Config{ProtectConnectors: true}, Limits: bounds.Default(), Clock: clock.System()}
+	p, err := auth.OpenPrincipals(file(t, []byte(`principals: [{uid: 1, family: 1, permissions: "kv://**"}]`)), nil, o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	access, _, err := p.Connect(auth.Identity{UID: "1"}, nil)
+	if err != nil || access.AllowsRoute(wire.AccessWrite, concrete(t, connectors.Definitions)) ||
+		!access.AllowsRoute(wire.AccessWrite, concrete(t, "kv://a/b/c")) {
+		t.Error("the wildcard reaches the definitions, or nothing else", err)
+	}
+}
+
+func TestNarrowGrantOfAnotherDomainIsMalformed(t *testing.T) {
+	for _, entry := range []string{"kv://**#send", "rpc://**#consume", "queue://**#call", "rpc://**#exchange", "stream://**#all"} {
+		if _, ok := auth.ParseGrant(entry); ok {
+			t.Error(entry)
 		}
 	}
 }

@@ -116,15 +116,15 @@ func (c *commit) addAppend(p *wire.CommitPartAppendView) *domain.Rejection {
 	return c.stream.Add(c.parts, r, p.Owned(), c.files.Of(c.parts))
 }
 
-func (c *commit) queueRoute(text []byte) (pattern.Route, *domain.Rejection) {
+func (c *commit) queueRoute(text []byte, level wire.AccessLevel) (pattern.Route, *domain.Rejection) {
 	if c.queue == nil {
 		c.queue = c.domain.others.Queue.NewShare(c.session.Family())
 	}
-	return c.route(queueRoutes, text, wire.AccessWrite)
+	return c.route(queueRoutes, text, level)
 }
 
 func (c *commit) addSend(p *wire.CommitPartSendView) *domain.Rejection {
-	r, rejection := c.queueRoute(p.Route)
+	r, rejection := c.queueRoute(p.Route, wire.AccessSend)
 	if rejection != nil {
 		return rejection
 	}
@@ -139,7 +139,7 @@ func (c *commit) addSend(p *wire.CommitPartSendView) *domain.Rejection {
 }
 
 func (c *commit) addComplete(p *wire.CommitPartCompleteView) *domain.Rejection {
-	r, rejection := c.queueRoute(p.Route)
+	r, rejection := c.queueRoute(p.Route, wire.AccessConsume)
 	if rejection != nil {
 		return rejection
 	}

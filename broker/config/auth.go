@@ -67,6 +67,7 @@ func (b *builder) tokens() {
 		PermissionsClaim:  b.setting(settings.SettingPermissionsClaim).text,
 		RoleClaim:         b.setting(settings.SettingRoleClaim).text,
 		ScopePrefixes:     b.setting(settings.SettingScopePrefixes).list,
+		ProtectConnectors: b.boolean(settings.SettingProtectConnectors),
 	}
 	if warning := input.SecretWarning(c.HMACSecret); warning != "" {
 		b.warn(b.config.secrets[settings.SettingHmacSecret.Name], "%s", warning)

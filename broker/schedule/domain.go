@@ -111,7 +111,7 @@ func (d *Domain) Define(s peer.Session, call peer.Call, _ pattern.Route, view wi
 		d.Reject(s, call, wire.CodeScheduleInvalidTarget, err.Error())
 		return
 	}
-	if t != nil && !s.AuthorizeRoute(wire.AccessWrite, t.queue) {
+	if t != nil && !s.AuthorizeRoute(wire.AccessSend, t.queue) {
 		d.Refuse(s, call, "", wire.CodeScheduleUnauthorized, wire.TextPermissionDenied)
 		return
 	}

@@ -298,7 +298,7 @@ func (g dispatchGen) authorize(b *jen.Group, d *descriptor.Domain, op *descripto
 	if op.Access.As == "everything" {
 		allow, on = "Authorize", jen.Id("every"+g.exported(d.Name))
 	}
-	b.If(jen.Op("!").Id("s").Dot(allow).Call(jen.Qual(wirePath, "Access"+descriptor.Capital(op.Access.Level)), on)).
+	b.If(jen.Op("!").Id("s").Dot(allow).Call(jen.Qual(wirePath, accessName(op.Access.Level)), on)).
 		Block(g.refusal(op, validRoute(op), op.Mistakes.Denied, jen.Qual(wirePath, "TextPermissionDenied"))...)
 }
 

@@ -214,40 +214,6 @@ func (g printer) announced() *jen.Statement {
 	return out
 }
 
-// accessLevels are the levels of the specification language, weakest first.
-var accessLevels = []struct{ name, doc string }{
-	{"read", "may look"}, {"write", "may change"}, {"all", "may do everything"}, {"session", "needs no grant, only the session"},
-}
-
-// access writes the levels of access.
-func (g printer) access() {
-	g.f.Add(doc("AccessLevel is what a caller must be allowed to do with a route (auth.md section 4)."))
-	g.f.Type().Id("AccessLevel").Uint8()
-	g.f.Line()
-	g.f.Add(doc("The levels of access."))
-	g.f.Const().DefsFunc(func(c *jen.Group) {
-		for i, level := range accessLevels {
-			c.Add(doc("Access" + descriptor.Capital(level.name) + " " + level.doc + "."))
-			if i == 0 {
-				c.Id("Access" + descriptor.Capital(level.name)).Id("AccessLevel").Op("=").Iota().Op("+").Lit(1)
-				continue
-			}
-			c.Id("Access" + descriptor.Capital(level.name))
-		}
-	})
-	g.f.Line()
-	g.f.Add(doc("String returns the name of the level."))
-	g.f.Func().Params(jen.Id("a").Id("AccessLevel")).Id("String").Params().String().BlockFunc(func(b *jen.Group) {
-		b.Switch(jen.Id("a")).BlockFunc(func(s *jen.Group) {
-			for _, level := range accessLevels {
-				s.Case(jen.Id("Access" + descriptor.Capital(level.name))).Block(jen.Return(jen.Lit(level.name)))
-			}
-		})
-		b.Return(jen.Lit("none"))
-	})
-	g.f.Line()
-}
-
 // closeReasons writes the ways in which the broker closes a session.
 func (g printer) closeReasons() {
 	g.f.Add(doc("CloseReason is one way in which the broker closes a session. Its text goes into the close frame of a WebSocket; over TCP the connection just ends."))

@@ -349,7 +349,7 @@ type StructMethod struct {
 // Access is what a caller must be allowed to do.
 type Access struct {
 	Pos   Pos
-	Level string // read, write, all, session
+	Level string // the name of one of AccessLevels
 	On    string // field, "" for session and everything
 	As    string // exact, contained, everything
 }

@@ -29,6 +29,7 @@ x-node: &node
     FITZ_DATA_DIR: /var/lib/fitz/fitz-data
     FITZ_HMAC_SECRET_FILE: /run/secrets/hmac_secret
     FITZ_FAMILY_MAP: acme=1
+    FITZ_PROTECT_CONNECTORS: "true"
     FITZ_ADMIN_TOKEN_FILE: /run/secrets/admin_token
 
 services:

@@ -79,6 +79,9 @@ func (d Digests) addAuthentication(c *config.Config) {
 	} {
 		d.add(GroupAuthentication, name, value)
 	}
+	if a.ProtectConnectors {
+		d.add(GroupAuthentication, settings.SettingProtectConnectors.Name, "true")
+	}
 }
 
 // content returns the text of a file without its last line breaks, or else value. An unreadable file

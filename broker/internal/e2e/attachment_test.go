@@ -52,9 +52,12 @@ func TestFilesLeaveOtherFamiliesTheirShare(t *testing.T) {
 func TestCreateNeedsWriteAccessToARouteWithPayloads(t *testing.T) {
 	w := startTenancy(t, "", 0)
 	c := w.dial(rawclient.TCP)
-	enter(t, c, greedy, "queue://r/a/mine#write", "queue://r/a/theirs#read", "kv://r/**", "rpc://served#*", "notice://**")
+	enter(t, c, greedy, "queue://r/a/mine#write", "queue://r/a/theirs#read", "kv://r/**", "rpc://served#*", "notice://**",
+		"queue://r/a/out#send", "queue://r/a/in#consume", "rpc://asked#call", "rpc://answered#serve", "rpc://seen#read")
 	for route, want := range map[string]wire.Code{
 		"queue://r/a/mine": 0, "kv://r/a/k": 0, "r/a/k": 0, "rpc://served": 0,
+		"queue://r/a/out": 0, "rpc://asked": 0, "rpc://answered": 0,
+		"queue://r/a/in": wire.CodeAttachmentUnauthorized, "rpc://seen": wire.CodeAttachmentUnauthorized,
 		"queue://r/a/theirs": wire.CodeAttachmentUnauthorized, "stream://r/a/s": wire.CodeAttachmentUnauthorized,
 		"notice://r/a/n": wire.CodeAttachmentBadRequest, "queue://r/a/*": wire.CodeAttachmentBadRequest, "": wire.CodeAttachmentBadRequest,
 		"kv://r/a/" + strings.Repeat("x", 100) + "/y": wire.CodeAttachmentBadRequest,

@@ -92,10 +92,10 @@ func (c *comparison) frame(old, cur *frame) {
 	c.fields(old.root(), cur.root())
 }
 
-// access checks that the permissions that allowed a released request still do. Only the level all includes others.
+// access checks that the permissions that allowed a released request still do.
 func (c *comparison) access(old, cur *frame) {
 	before, after := old.op.Access, cur.op.Access
-	if before == nil || after == nil || before.As == after.As && (before.Level == after.Level || before.Level == "all") {
+	if before == nil || after == nil || before.As == after.As && model.Includes(before.Level, after.Level) {
 		return
 	}
 	needs := func(a *model.Access) string { return strings.TrimSpace("needs access " + a.Level + " " + a.As) }

@@ -61,7 +61,7 @@ func (t *Table) queueEnqueue(s peer.Session, call peer.Call, value []byte) Outco
 		t.Queue.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
 		return Done
 	}
-	if !s.AuthorizeRoute(wire.AccessWrite, target) {
+	if !s.AuthorizeRoute(wire.AccessSend, target) {
 		t.Queue.Refuse(s, call, target.Text(), wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
 		return Done
 	}
@@ -88,7 +88,7 @@ func (t *Table) queueReserve(s peer.Session, call peer.Call, value []byte) Outco
 		t.Queue.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
 		return Done
 	}
-	if !s.Authorize(wire.AccessWrite, target) {
+	if !s.Authorize(wire.AccessConsume, target) {
 		t.Queue.Refuse(s, call, target.Text(), wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
 		return Done
 	}
@@ -115,7 +115,7 @@ func (t *Table) queueExtend(s peer.Session, call peer.Call, value []byte) Outcom
 		t.Queue.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
 		return Done
 	}
-	if !s.AuthorizeRoute(wire.AccessWrite, target) {
+	if !s.AuthorizeRoute(wire.AccessConsume, target) {
 		t.Queue.Refuse(s, call, target.Text(), wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
 		return Done
 	}
@@ -142,7 +142,7 @@ func (t *Table) queueComplete(s peer.Session, call peer.Call, value []byte) Outc
 		t.Queue.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
 		return Done
 	}
-	if !s.AuthorizeRoute(wire.AccessWrite, target) {
+	if !s.AuthorizeRoute(wire.AccessConsume, target) {
 		t.Queue.Refuse(s, call, target.Text(), wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
 		return Done
 	}
@@ -223,7 +223,7 @@ func (t *Table) queueEnqueueBatch(s peer.Session, call peer.Call, value []byte) 
 		t.Queue.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
 		return Done
 	}
-	if !s.AuthorizeRoute(wire.AccessWrite, target) {
+	if !s.AuthorizeRoute(wire.AccessSend, target) {
 		t.Queue.Refuse(s, call, target.Text(), wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
 		return Done
 	}
@@ -250,7 +250,7 @@ func (t *Table) queueTake(s peer.Session, call peer.Call, value []byte) Outcome 
 		t.Queue.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
 		return Done
 	}
-	if !s.Authorize(wire.AccessWrite, target) {
+	if !s.Authorize(wire.AccessConsume, target) {
 		t.Queue.Refuse(s, call, target.Text(), wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
 		return Done
 	}
@@ -277,7 +277,7 @@ func (t *Table) queueKeep(s peer.Session, call peer.Call, value []byte) Outcome 
 		t.Queue.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
 		return Done
 	}
-	if !s.AuthorizeRoute(wire.AccessWrite, target) {
+	if !s.AuthorizeRoute(wire.AccessConsume, target) {
 		t.Queue.Refuse(s, call, target.Text(), wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
 		return Done
 	}
@@ -304,7 +304,7 @@ func (t *Table) queueSettle(s peer.Session, call peer.Call, value []byte) Outcom
 		t.Queue.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
 		return Done
 	}
-	if !s.AuthorizeRoute(wire.AccessWrite, target) {
+	if !s.AuthorizeRoute(wire.AccessConsume, target) {
 		t.Queue.Refuse(s, call, target.Text(), wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
 		return Done
 	}
@@ -385,7 +385,7 @@ func (t *Table) queueReadBody(s peer.Session, call peer.Call, value []byte) Outc
 		t.Queue.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
 		return Done
 	}
-	if !s.AuthorizeRoute(wire.AccessWrite, target) {
+	if !s.AuthorizeRoute(wire.AccessConsume, target) {
 		t.Queue.Refuse(s, call, target.Text(), wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
 		return Done
 	}
@@ -412,7 +412,7 @@ func (t *Table) queueKeyLimits(s peer.Session, call peer.Call, value []byte) Out
 		t.Queue.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
 		return Done
 	}
-	if !s.AuthorizeRoute(wire.AccessWrite, target) {
+	if !s.AuthorizeRoute(wire.AccessSend, target) {
 		t.Queue.Refuse(s, call, target.Text(), wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
 		return Done
 	}

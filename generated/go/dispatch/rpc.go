@@ -42,7 +42,7 @@ func (t *Table) rpcSubscribeWorker(s peer.Session, call peer.Call, value []byte)
 		t.RPC.Refuse(s, call, "", wire.CodeRPCInvalidSubscriptionPattern, err.Error())
 		return Done
 	}
-	if !s.Authorize(wire.AccessAll, target) {
+	if !s.Authorize(wire.AccessServe, target) {
 		t.RPC.Refuse(s, call, target.Text(), wire.CodeRPCUnauthorized, wire.TextPermissionDenied)
 		return Done
 	}
@@ -69,7 +69,7 @@ func (t *Table) rpcUnsubscribeWorker(s peer.Session, call peer.Call, value []byt
 		t.RPC.Refuse(s, call, "", wire.CodeRPCInvalidSubscriptionPattern, err.Error())
 		return Done
 	}
-	if !s.Authorize(wire.AccessAll, target) {
+	if !s.Authorize(wire.AccessServe, target) {
 		t.RPC.Refuse(s, call, target.Text(), wire.CodeRPCUnauthorized, wire.TextPermissionDenied)
 		return Done
 	}
@@ -96,7 +96,7 @@ func (t *Table) rpcCall(s peer.Session, call peer.Call, value []byte) Outcome {
 		t.RPC.RefuseCall(s, value, wire.CodeRPCInvalidRoute, err.Error())
 		return Done
 	}
-	if !s.AuthorizeRoute(wire.AccessWrite, target) {
+	if !s.AuthorizeRoute(wire.AccessCall, target) {
 		t.RPC.RefuseCall(s, value, wire.CodeRPCUnauthorized, wire.TextPermissionDenied)
 		return Done
 	}

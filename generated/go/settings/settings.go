@@ -336,6 +336,14 @@ var (
 		Env:  "FITZ_SCOPE_PREFIXES",
 		Doc:  "URLs that may precede a scope, such as https://fitz.example.com in https://fitz.example.com/lease.read. A scope with any other URL is ignored.",
 	}
+	SettingProtectConnectors = Setting{
+		Name:    "protect_connectors",
+		Type:    "bool",
+		Default: "false",
+		Flag:    "protect-connectors",
+		Env:     "FITZ_PROTECT_CONNECTORS",
+		Doc:     "Let only a permission that names the realm fitz-connect write to kv://fitz-connect/**, so that kv://** cannot define connectors.",
+	}
 	SettingTlsCert = Setting{
 		Name: "tls_cert",
 		Type: "path",
@@ -559,6 +567,7 @@ var All = []Setting{
 	SettingPermissionsClaim,
 	SettingRoleClaim,
 	SettingScopePrefixes,
+	SettingProtectConnectors,
 	SettingTlsCert,
 	SettingTlsKey,
 	SettingTlsClientCa,

@@ -112,6 +112,16 @@ const (
 	AccessAll
 	// AccessSession needs no grant, only the session.
 	AccessSession
+	// AccessSend may send messages to a queue.
+	AccessSend
+	// AccessConsume may take and settle the messages of a queue.
+	AccessConsume
+	// AccessCall may call a route.
+	AccessCall
+	// AccessServe may receive the calls of a route.
+	AccessServe
+	// AccessExchange may send the payload of a call or of its answer, which call and serve both allow.
+	AccessExchange
 )
 
 // String returns the name of the level.
@@ -125,6 +135,95 @@ func (a AccessLevel) String() string {
 		return "all"
 	case AccessSession:
 		return "session"
+	case AccessSend:
+		return "send"
+	case AccessConsume:
+		return "consume"
+	case AccessCall:
+		return "call"
+	case AccessServe:
+		return "serve"
+	case AccessExchange:
+		return "exchange"
 	}
 	return "none"
+}
+
+// Within returns the level that includes a narrow one, or 0.
+func (a AccessLevel) Within() AccessLevel {
+	switch a {
+	case AccessSend:
+		return AccessWrite
+	case AccessConsume:
+		return AccessWrite
+	case AccessCall:
+		return AccessWrite
+	case AccessServe:
+		return AccessAll
+	}
+	return 0
+}
+
+// Permission is the access that a request needs.
+type Permission struct {
+	Type       MessageType
+	Scheme     string
+	Level      AccessLevel
+	Everything bool // for all routes of the scheme, not only for those that the request names
+}
+
+// Permissions lists the requests that need a grant.
+var Permissions = []Permission{
+	{TypeLeaseAcquire, "lease", AccessWrite, false},
+	{TypeLeaseRenew, "lease", AccessWrite, false},
+	{TypeLeaseRelease, "lease", AccessWrite, false},
+	{TypeLeaseQuery, "lease", AccessRead, false},
+	{TypeLeaseSubscribe, "lease", AccessRead, false},
+	{TypeLeaseUnsubscribe, "lease", AccessRead, false},
+	{TypeLeaseList, "lease", AccessRead, false},
+	{TypeNoticePublish, "notice", AccessWrite, false},
+	{TypeNoticeSubscribe, "notice", AccessRead, false},
+	{TypeRPCSubscribeWorker, "rpc", AccessServe, false},
+	{TypeRPCUnsubscribeWorker, "rpc", AccessServe, false},
+	{TypeRPCCall, "rpc", AccessCall, false},
+	{TypeKVBegin, "kv", AccessWrite, false},
+	{TypeKVSubscribe, "kv", AccessRead, false},
+	{TypeKVUnsubscribe, "kv", AccessRead, false},
+	{TypeKVRead, "kv", AccessRead, false},
+	{TypeKVWrite, "kv", AccessWrite, false},
+	{TypeKVBeginWait, "kv", AccessWrite, false},
+	{TypeQueueEnqueue, "queue", AccessSend, false},
+	{TypeQueueReserve, "queue", AccessConsume, false},
+	{TypeQueueExtend, "queue", AccessConsume, false},
+	{TypeQueueComplete, "queue", AccessConsume, false},
+	{TypeQueueSubscribe, "queue", AccessRead, false},
+	{TypeQueueUnsubscribe, "queue", AccessRead, false},
+	{TypeQueueEnqueueBatch, "queue", AccessSend, false},
+	{TypeQueueTake, "queue", AccessConsume, false},
+	{TypeQueueKeep, "queue", AccessConsume, false},
+	{TypeQueueSettle, "queue", AccessConsume, false},
+	{TypeQueuePeek, "queue", AccessWrite, false},
+	{TypeQueueRemove, "queue", AccessWrite, false},
+	{TypeQueueReadBody, "queue", AccessConsume, false},
+	{TypeQueueKeyLimits, "queue", AccessSend, false},
+	{TypeStreamBegin, "stream", AccessWrite, false},
+	{TypeStreamRead, "stream", AccessRead, false},
+	{TypeStreamLast, "stream", AccessRead, false},
+	{TypeStreamGetMetadata, "stream", AccessRead, false},
+	{TypeStreamSubscribe, "stream", AccessRead, false},
+	{TypeStreamUnsubscribe, "stream", AccessRead, false},
+	{TypeStreamAppendBatch, "stream", AccessWrite, false},
+	{TypeStreamFetch, "stream", AccessRead, false},
+	{TypeStreamDelete, "stream", AccessAll, false},
+	{TypeStreamBeginWait, "stream", AccessWrite, false},
+	{TypeStreamLocate, "stream", AccessRead, false},
+	{TypeScheduleCreate, "schedule", AccessWrite, false},
+	{TypeScheduleCancel, "schedule", AccessWrite, false},
+	{TypeScheduleList, "schedule", AccessRead, true},
+	{TypeScheduleSubscribe, "schedule", AccessRead, false},
+	{TypeScheduleUnsubscribe, "schedule", AccessRead, false},
+	{TypeScheduleCreateBatch, "schedule", AccessWrite, false},
+	{TypeScheduleListV2, "schedule", AccessRead, true},
+	{TypeScheduleDefine, "schedule", AccessWrite, false},
+	{TypeScheduleDescribe, "schedule", AccessRead, true},
 }

@@ -132,8 +132,9 @@ type grammar struct {
 	} `cmd:"" help:"Inspect the connectors that fitz-connect runs."`
 	Commit commitCmd `cmd:"" help:"Change keys, streams and queues, all or nothing."`
 	Token  struct {
-		Mint    mintCmd    `cmd:"" help:"Create a JWT for development."`
-		Inspect inspectCmd `cmd:"" help:"Show a JWT's claims, and optionally verify it."`
+		Mint    mintCmd       `cmd:"" help:"Create a JWT for development."`
+		Inspect inspectCmd    `cmd:"" help:"Show a JWT's claims, and optionally verify it."`
+		Check   checkTokenCmd `cmd:"" help:"Say whether a JWT permits an action on a route, and which permission is missing."`
 	} `cmd:"" help:"Create and inspect JWTs."`
 	Cluster struct {
 		Status   clusterStatusCmd `cmd:"" help:"Show the leader, and each node's role and lag."`

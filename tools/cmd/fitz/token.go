@@ -28,7 +28,7 @@ const secretMax = 64 << 10
 type mintCmd struct {
 	SecretFile string        `name:"secret-file" type:"file" placeholder:"PATH" help:"File that contains the HS256 secret; a trailing newline is ignored. Without it, the secret comes from ${token_secret_env}."`
 	Family     string        `name:"family" required:"" placeholder:"NAME" help:"Value of the claim that selects the family (tenant)."`
-	Permission []string      `name:"permission" required:"" sep:"none" placeholder:"PATTERN#ACCESS" help:"A permission to grant; repeatable. ACCESS is read, write or *; without #ACCESS it is *."`
+	Permission []string      `name:"permission" required:"" sep:"none" placeholder:"PATTERN#ACCESS" help:"A permission to grant; repeatable. ACCESS is read, write or *, for queues also send or consume, and for RPC also call or serve; without #ACCESS it is *."`
 	Subject    string        `name:"subject" default:"${token_subject}" placeholder:"NAME" help:"Subject (the sub claim)."`
 	Issuer     string        `name:"issuer" default:"" placeholder:"NAME" help:"Issuer (the iss claim). It must be empty if the broker has no issuer configured."`
 	Audience   []string      `name:"audience" type:"names" default:"${token_audience}" placeholder:"NAME" help:"Audience (the aud claim)."`
@@ -80,7 +80,7 @@ func (c *mintCmd) check() error {
 	}
 	for _, entry := range c.Permission {
 		if _, ok := auth.ParseGrant(entry); !ok {
-			return usage("--permission %s is not a pattern followed by #read, #write or #*", strconv.Quote(entry))
+			return usage("--permission %s is not a pattern followed by #read, #write or #*, for queues also #send or #consume, and for RPC also #call or #serve", strconv.Quote(entry))
 		}
 	}
 	return nil
@@ -108,7 +108,12 @@ func (a *app) secret(path string) ([]byte, error) {
 }
 
 type inspectCmd struct {
-	Token      string   `arg:"" optional:"" default:"-" help:"The token, or - to read it from standard input."`
+	Token         string `arg:"" optional:"" default:"-" help:"The token, or - to read it from standard input."`
+	tokenSettings `embed:""`
+}
+
+// tokenSettings are the broker's settings that decide how it reads a JWT.
+type tokenSettings struct {
 	SecretFile string   `name:"secret-file" type:"file" placeholder:"PATH" help:"Verify the token with the secret in this file, as a broker does."`
 	Issuer     []string `name:"issuer" type:"names" placeholder:"NAME" help:"Issuers that the broker accepts; without one the issuer must be empty."`
 	Audience   []string `name:"audience" type:"names" placeholder:"NAME" help:"Audiences that the broker accepts (default ${token_audiences})."`
@@ -134,6 +139,7 @@ type inspection struct {
 	// far as it was checked.
 	Verified    bool `json:"verified"`
 	signed      bool
+	grants      []auth.Grant
 	Refused     string       `json:"refused,omitempty"`
 	Algorithm   string       `json:"algorithm"`
 	KeyID       string       `json:"key_id,omitempty"`
@@ -157,21 +163,9 @@ type permission struct {
 
 // Run shows a token.
 func (c *inspectCmd) Run(a *app) error {
-	text, err := c.read(a)
+	shown, err := c.inspect(a, c.Token)
 	if err != nil {
 		return err
-	}
-	limits := bounds.Default()
-	token, err := auth.Decode(text, limits.TokenBytesMax, limits.TokenJSONDepthMax)
-	if err != nil {
-		return usage("%w: a JWT is three dot-separated base64url parts, the first two being JSON objects without duplicate keys", err)
-	}
-	now := time.Now()
-	shown := c.look(token, now)
-	if c.SecretFile != "" {
-		if err := c.verify(a, text, &shown); err != nil {
-			return err
-		}
 	}
 	if err := a.showInspection(shown); err != nil {
 		return err
@@ -182,10 +176,28 @@ func (c *inspectCmd) Run(a *app) error {
 	return nil
 }
 
-// read returns the token of the argument or of standard input.
-func (c *inspectCmd) read(a *app) ([]byte, error) {
-	if c.Token != "-" {
-		return []byte(input.Clean(c.Token)), nil
+// inspect reads the token of an argument, and verifies it if there is a secret.
+func (c *tokenSettings) inspect(a *app, argument string) (inspection, error) {
+	text, err := readToken(a, argument)
+	if err != nil {
+		return inspection{}, err
+	}
+	limits := bounds.Default()
+	token, err := auth.Decode(text, limits.TokenBytesMax, limits.TokenJSONDepthMax)
+	if err != nil {
+		return inspection{}, usage("%w: a JWT is three dot-separated base64url parts, the first two being JSON objects without duplicate keys", err)
+	}
+	shown := c.look(token, time.Now())
+	if c.SecretFile != "" {
+		err = c.verify(a, text, &shown)
+	}
+	return shown, err
+}
+
+// readToken returns the token of an argument or of standard input.
+func readToken(a *app, argument string) ([]byte, error) {
+	if argument != "-" {
+		return []byte(input.Clean(argument)), nil
 	}
 	text, err := input.ReadAllText(a.stdin, 4*bounds.Default().TokenBytesMax) // room for UTF-16 and white space
 	if err != nil {
@@ -195,14 +207,14 @@ func (c *inspectCmd) read(a *app) ([]byte, error) {
 }
 
 // config is that of a broker with the settings that were given.
-func (c *inspectCmd) config() auth.Config {
+func (c *tokenSettings) config() auth.Config {
 	return auth.Config{
 		Issuers: c.Issuer, Audiences: c.Audience, FamilyClaim: c.FamilyClaim, OrganisationClaim: c.OrganisationClaim,
 		CustomClaim: c.CustomClaim, PermissionsClaim: c.PermissionsClaim, RoleClaim: c.RoleClaim, ScopePrefixes: c.ScopePrefix}
 }
 
 // look reads the content of a token.
-func (c *inspectCmd) look(token *auth.Token, now time.Time) inspection {
+func (c *tokenSettings) look(token *auth.Token, now time.Time) inspection {
 	shown := inspection{Issuer: token.Claims["iss"], Subject: token.Claims["sub"], Audience: token.Claims["aud"], Permissions: []permission{}}
 	shown.Algorithm, _ = token.Header["alg"].(string)
 	shown.KeyID, _ = token.Header["kid"].(string)
@@ -221,6 +233,7 @@ func (c *inspectCmd) look(token *auth.Token, now time.Time) inspection {
 	if shown.Family == "" {
 		shown.Refused = string(auth.ReasonFamily)
 	}
+	shown.grants = grants
 	for _, g := range grants {
 		p := permission{Pattern: g.Pattern(), Domain: g.Scheme(), Grants: []string{}}
 		for _, level := range g.Levels() {
@@ -241,7 +254,7 @@ func instant(claim any) (time.Time, bool) {
 }
 
 // verify checks a token as a broker does that knows its family.
-func (c *inspectCmd) verify(a *app, text []byte, shown *inspection) error {
+func (c *tokenSettings) verify(a *app, text []byte, shown *inspection) error {
 	secret, err := a.secret(c.SecretFile)
 	if err != nil {
 		return err

@@ -256,3 +256,44 @@ func TestInspectRefuses(t *testing.T) {
 		})
 	}
 }
+
+func TestTokenCheck(t *testing.T) {
+	token := inspected(t, func(c *devtoken.Claims) {
+		c.Permissions = []string{"queue://r/**#send", "rpc://r/**#write", "kv://**", "stream://r/**#write", "schedule://r/**#read"}
+	})
+	const contains = ", or one that contains it\n"
+	for line, want := range map[string]string{
+		"send queue://r/a/q":                "allowed by queue://r/**#send\n",
+		"queue.enqueue_batch queue://r/a/q": "allowed by queue://r/**#send\n",
+		"call rpc://r/a":                    "allowed by rpc://r/**#write\n",
+		"write kv://fitz-connect/a/b":       "allowed by kv://**#*\n",
+		"queue.take queue://r/a/*":          "denied: it needs the permission queue://r/a/*#consume" + contains,
+		"write queue://r/a/q":               "denied: it needs the permission queue://r/a/q#write" + contains,
+		"send queue://s/a/q":                "denied: it needs the permission queue://s/a/q#send" + contains,
+		"serve rpc://r/a":                   "denied: it needs the permission rpc://r/a#serve" + contains,
+		"stream.delete stream://r/a/s":      "denied: it needs the permission stream://r/a/s#*" + contains,
+		"schedule.list schedule://r/a/b/c":  "denied: it needs the permission schedule://**#read" + contains,
+		"send queue://s/a/q --json":         `{"allowed":false,"missing":"queue://s/a/q#send"}` + "\n",
+
+		"write kv://fitz-connect/a/b --protect-connectors": "denied: it needs the permission kv://fitz-connect/a/b#write" + contains,
+	} {
+		got := tokens(t, nil, token, append([]string{"check"}, strings.Fields(line)...)...)
+		if got.stdout != want || (got.code == 0) != strings.HasPrefix(want, "allowed") {
+			t.Errorf("%s: %+v", line, got)
+		}
+	}
+	for line, want := range map[string]string{"send kv://r/a/k": "use one of kv.begin,", "send r/a/q": "not a route", "send queue://r": "queue"} {
+		got := tokens(t, nil, token, append([]string{"check"}, strings.Fields(line)...)...)
+		if got.code != exitUsage || !strings.Contains(got.stderr, want) {
+			t.Errorf("%s: %+v", line, got)
+		}
+	}
+	wrong := filepath.Join(t.TempDir(), "secret")
+	if err := os.WriteFile(wrong, []byte("another secret"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	got := tokens(t, nil, token, "check", "send", "queue://r/a/q", "--secret-file", wrong)
+	if got.code != exitFailure || !strings.Contains(got.stdout, "a broker rejects the token") {
+		t.Errorf("%+v", got)
+	}
+}

@@ -80,9 +80,8 @@ class BlockingQueueMethods(Domain):
 
     def peek(self, route: str, *, state: QueueMessageState | None = None, page_size: int = 0) -> Items[QueueMessageInfo]:
         """Yields the messages of a queue in the order of sending, without reserving them. Each page is read at another
-        moment. It needs write access, as receiving does. An unknown queue is empty. It requests each page when the
-        iteration reaches it, and stops at the first error. It fails with conn.unsupported if the broker lacks the
-        capability jobs.
+        moment. It needs write access. An unknown queue is empty. It requests each page when the iteration reaches
+        it, and stops at the first error. It fails with conn.unsupported if the broker lacks the capability jobs.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
         route: The queue.
         state: Only messages in this state. The default is unset.
