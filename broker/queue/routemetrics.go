@@ -12,8 +12,8 @@ import (
 // seriesPerQueue is how many series exportRoute makes.
 const seriesPerQueue = 8
 
-// SampleRoutes replaces the metrics of single queues with those of the selected ones, in the order of family and route, up to
-// queue_metrics_series_max series.
+// SampleRoutes replaces the metrics of single queues with those of the selected ones, up to queue_metrics_series_max series.
+// Each family gets its share of them, in the order of its routes.
 func (d *Domain) SampleRoutes(families uint32, selectors []pattern.Selector) {
 	if len(selectors) == 0 {
 		return
@@ -24,13 +24,26 @@ func (d *Domain) SampleRoutes(families uint32, selectors []pattern.Selector) {
 	m.RouteConsumers.Reset()
 	m.RouteSentTotal.Reset()
 	m.RouteRemovedTotal.Reset()
-	room, omitted := d.Limits.QueueMetricsSeriesMax/seriesPerQueue, 0
-	for number := uint32(1); number <= families; number++ {
+	isSelected := func(q *queue) bool {
+		return slices.ContainsFunc(selectors, func(s pattern.Selector) bool { return s.Matches(q.route) })
+	}
+	wanted := make([]int64, families)
+	for i := range wanted {
+		d.visitQueues(uint32(i+1), func(q *queue) int {
+			if isSelected(q) {
+				wanted[i]++
+			}
+			return 0
+		})
+	}
+	omitted := 0
+	for i, room := range divide(d.Limits.QueueMetricsSeriesMax/seriesPerQueue, wanted) {
 		var selected []adminapi.Queue
+		number := uint32(i + 1)
 		holders := d.holders(number)
 		d.visitQueues(number, func(q *queue) int {
 			switch {
-			case !slices.ContainsFunc(selectors, func(s pattern.Selector) bool { return s.Matches(q.route) }):
+			case !isSelected(q):
 			case room == 0:
 				omitted++
 			default:
@@ -46,6 +59,22 @@ func (d *Domain) SampleRoutes(families uint32, selectors []pattern.Selector) {
 		}
 	}
 	m.RoutesOmitted.Set(float64(omitted))
+}
+
+// divide gives out room one at a time, in turn to all who want more. So nobody gets less than an equal share unless it
+// wants less, and the others get what it leaves.
+func divide(room int64, wanted []int64) []int64 {
+	given := make([]int64, len(wanted))
+	for before := int64(-1); room != before; {
+		before = room
+		for i := range wanted {
+			if room > 0 && given[i] < wanted[i] {
+				given[i]++
+				room--
+			}
+		}
+	}
+	return given
 }
 
 func (d *Domain) exportRoute(family string, q adminapi.Queue) {
