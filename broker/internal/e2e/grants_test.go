@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/fitzwire/fitz/broker/internal/brokertest"
 	"github.com/fitzwire/fitz/broker/internal/rawclient"
 	"github.com/fitzwire/fitz/generated/go/settings"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -74,7 +75,7 @@ func TestEveryOperationAgainstEveryGrant(t *testing.T) {
 				if p.Scheme != "queue" { // a schedule may name a queue
 					permissions = append(permissions, "queue://**")
 				}
-				c := rawclient.Dial(t, rawclient.TCP, address(b, rawclient.TCP))
+				c := rawclient.Dial(t, rawclient.TCP, brokertest.Address(b, rawclient.TCP))
 				c.Send(rawclient.Record(wire.TypeConnect, mint(t, "dev", permissions...)))
 				c.Expect(0, wire.TypeServerHello)
 				c.Request(0, wire.TypeClientHello, &wire.ClientHello{Capabilities: ^wire.Capabilities(0), SDKName: "raw"})
@@ -98,7 +99,7 @@ func TestNarrowGrantsInCommitsAndSchedules(t *testing.T) {
 	define := rawclient.Encode(t, wire.TypeScheduleDefine, &wire.ScheduleDefineRequest{
 		Route: "schedule://r/a/s/run", Cron: "0 0 1 1 *", Queue: queue, HasQueue: true})
 	for grant, want := range map[string][3]bool{"send": {false, true, false}, "consume": {true, false, true}} {
-		c := rawclient.Dial(t, rawclient.TCP, address(b, rawclient.TCP))
+		c := rawclient.Dial(t, rawclient.TCP, brokertest.Address(b, rawclient.TCP))
 		enter(t, c, "dev", queue+"#"+grant, "schedule://**")
 		if got := [3]bool{isDenied(t, c, send), isDenied(t, c, complete), isDenied(t, c, define)}; got != want {
 			t.Errorf("#%s: sending, completing and scheduling are denied: %v, want %v", grant, got, want)
@@ -120,7 +121,7 @@ func TestOnlyANamedRealmWritesConnectors(t *testing.T) {
 		{"kv://fitz-connect/**", false}, {"kv://fitz-connect/connectors/*", false},
 	} {
 		route := fmt.Sprint("kv://fitz-connect/connectors/", i)
-		client := rawclient.Dial(t, rawclient.TCP, address(protected, rawclient.TCP))
+		client := rawclient.Dial(t, rawclient.TCP, brokertest.Address(protected, rawclient.TCP))
 		enter(t, client, "dev", c.permission, "kv://*/other/*")
 		if got := isDenied(t, client, begin(route, wire.KVTxModeReadWrite)); got != c.denied {
 			t.Errorf("%s: denied is %v", c.permission, got)
@@ -128,7 +129,7 @@ func TestOnlyANamedRealmWritesConnectors(t *testing.T) {
 		if isDenied(t, client, begin(route, wire.KVTxModeReadOnly)) || isDenied(t, client, begin(fmt.Sprint("kv://r/other/", i), wire.KVTxModeReadWrite)) {
 			t.Errorf("%s: reading, or writing elsewhere, is denied", c.permission)
 		}
-		client = rawclient.Dial(t, rawclient.TCP, address(open, rawclient.TCP))
+		client = rawclient.Dial(t, rawclient.TCP, brokertest.Address(open, rawclient.TCP))
 		enter(t, client, "dev", c.permission)
 		if isDenied(t, client, begin(route, wire.KVTxModeReadWrite)) {
 			t.Errorf("%s is denied without the setting", c.permission)
@@ -139,7 +140,7 @@ func TestOnlyANamedRealmWritesConnectors(t *testing.T) {
 func TestEachFamilyHasItsShareOfQueueMetrics(t *testing.T) {
 	b := startGuarded(t, "big=1,small=2,idle=3,large=4", "--queue-metrics", "queue://**", "--limit", "queue_metrics_series_max=56")
 	for family, queues := range map[string]int{"big": 10, "small": 1, "large": 10} {
-		c := rawclient.Dial(t, rawclient.TCP, address(b, rawclient.TCP))
+		c := rawclient.Dial(t, rawclient.TCP, brokertest.Address(b, rawclient.TCP))
 		enter(t, c, family, "queue://**#send")
 		for i := range queues {
 			c.Request(1, wire.TypeQueueEnqueue, &wire.QueueEnqueueRequest{Route: fmt.Sprint("queue://r/a/", i)})
