@@ -19,6 +19,12 @@ internal sealed class Scripted(ManualTime time) : Transport
     /// <summary>The capabilities that the hello leaves out.</summary>
     public Capability Lacks { get; init; }
 
+    /// <summary>The capabilities that the hello has besides the usual ones.</summary>
+    public Capability Adds { get; init; }
+
+    /// <summary>Completed when a connection is closed, by either side.</summary>
+    public Deferred Closed { get; } = new();
+
     /// <summary>Whether new connections fail.</summary>
     public bool IsDown { get; set; }
 
@@ -107,7 +113,8 @@ internal sealed class Scripted(ManualTime time) : Transport
             HeartbeatMs = Bounds.HeartbeatMs,
             SpecFingerprint = Defaults.SpecFingerprint,
         };
-        var hello = new ServerHello { Version = 1, Capabilities = (uint)(All & ~Lacks), Lifecycle = lifecycle };
+        uint capabilities = (uint)((All | Adds) & ~Lacks);
+        var hello = new ServerHello { Version = 1, Capabilities = capabilities, Lifecycle = lifecycle };
         _received.Writer.TryWrite(Messages.ServerHello.Record(hello));
     }
 
@@ -119,5 +126,9 @@ internal sealed class Scripted(ManualTime time) : Transport
         return default;
     }
 
-    public override void Close() => _received.Writer.TryComplete();
+    public override void Close()
+    {
+        _received.Writer.TryComplete();
+        Closed.TrySetResult();
+    }
 }
