@@ -1,4 +1,4 @@
-//! The slots of transfers (T-54), with sinks and sources that stand still.
+//! The slots of transfers (T-54), with sinks and sources that stand still, and the end of their session.
 
 use std::pin::pin;
 use std::time::Duration;
@@ -9,7 +9,9 @@ use fitzwire::{
     ServeOptions, WriteOptions,
 };
 use futures_util::FutureExt;
-use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream, duplex, sink};
+use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream, copy_bidirectional, duplex, sink};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::oneshot;
 
 use crate::support::jobs::{HOUR, JOBS, broker};
 
@@ -104,4 +106,39 @@ async fn a_wait_for_a_slot_ends_with_its_caller_its_turn_or_the_client() {
         assert_eq!(last.unwrap_err().code(), Code::ConnClosed);
     })
     .await;
+}
+
+/// T-52. A proxy cuts the main connection on the client's side only, so the broker notices nothing.
+#[tokio::test]
+async fn the_second_session_ends_with_the_session_that_issued_its_ticket() {
+    let (broker, clock) = (broker(&["--limit=heartbeat_ms=0"]), ManualClock::default());
+    let proxy = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let accept = async || {
+        let (client, _) = proxy.accept().await.unwrap();
+        (client, TcpStream::connect(broker.url().split_once("://").unwrap().1).await.unwrap())
+    };
+    let (uploaded, cut) = oneshot::channel();
+    let program = async {
+        let options = ConnectOptions::new().clock(&clock).token("any");
+        let client = options.connect(format!("fitz://{}", proxy.local_addr().unwrap())).await.unwrap();
+        client.upload(JOBS, [0; BUFFER].as_slice()).await.unwrap();
+        uploaded.send(()).unwrap();
+        client
+    };
+    let relay = async {
+        let (mut near, mut far) = accept().await;
+        let main = async {
+            tokio::select! {
+                ended = copy_bidirectional(&mut near, &mut far) => panic!("the main connection has ended: {ended:?}"),
+                _ = cut => near.shutdown().await.unwrap(),
+            }
+        };
+        let second = async {
+            let (mut near, mut far) = accept().await;
+            let _ = copy_bidirectional(&mut near, &mut far).await; // a reset is an end too
+        };
+        tokio::join!(main, second);
+    };
+    let both = Box::pin(async { tokio::join!(program, relay) });
+    tokio::time::timeout(HOUR / 60, both).await.expect("the second session stays open");
 }
