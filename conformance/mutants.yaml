@@ -940,6 +940,16 @@
       }
       return canRead, true
 
+- id: auth.wildcard-writes-connectors
+  side: broker
+  breaks: [A-53]
+  what: lets kv://** write the definitions of connectors despite protect_connectors
+  killed_by: [A-53-CONNECTORS]
+  edits:
+  - file: broker/auth/access.go
+    find: if !protectConnectors {
+    put: if !protectConnectors || fault("auth.wildcard-writes-connectors") {
+
 - id: auth.grants-united
   side: broker
   breaks: [A-37, R-33, AC-P04]
