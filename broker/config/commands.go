@@ -41,7 +41,7 @@ type restoreCommand struct {
 	File string `arg:"" type:"file" completes:"files" help:"The backup, or - for standard input."`
 	Dir  string `arg:"" type:"file" completes:"files" help:"The directory to restore into. It must not contain data."`
 
-	IdentityFile string `name:"age-identity-file" type:"file" placeholder:"PATH" help:"The private key of an encrypted backup, as age-keygen writes it."`
+	IdentityFiles []string `name:"age-identity-file" sep:"none" type:"file" placeholder:"PATH" help:"The private key of an encrypted backup, as age-keygen writes it. May be repeated."`
 }
 
 type salvageCommand struct {

@@ -99,10 +99,10 @@ type Config struct {
 	StorageQuotas                 store.Quotas
 	StreamRetention               stream.Rules
 	StreamErrorForm               string
-	Backup                        string // the file of Restore
-	BackupIdentity                string // the file of its private key, if it is encrypted
-	SalvageFrom                   string // the directory that Salvage reads
-	KeepOlder                     bool   // of Salvage
+	Backup                        string   // the file of Restore
+	BackupIdentities              []string // the files of its private keys, if it is encrypted
+	SalvageFrom                   string   // the directory that Salvage reads
+	KeepOlder                     bool     // of Salvage
 	// Cluster is nil for a single broker.
 	Cluster *Cluster
 	// CertDir and CertNodes are the arguments of IssueCerts.

@@ -34,7 +34,7 @@ func (b *builder) storage() {
 	default:
 		c.DataDir = defaultDataDir
 	}
-	c.Backup, c.BackupIdentity = b.flags.restore.File, b.flags.restore.IdentityFile
+	c.Backup, c.BackupIdentities = b.flags.restore.File, b.flags.restore.IdentityFiles
 	c.SalvageFrom, c.KeepOlder = b.flags.salvage.Dir, b.flags.salvage.KeepOlder
 	for _, p := range b.pairsOf(settings.SettingStreamRetention) {
 		rule, err := stream.ParseRule(p.name, p.value)

@@ -80,7 +80,8 @@ func TestEncryptedBackupIsRestoredOnlyWholeAndWithItsKey(t *testing.T) {
 		dir := filepath.Join(t.TempDir(), "restored")
 		args := []string{"restore", written(t, "backup", string(a.backup)), dir}
 		if a.key != "" {
-			args = append(args, "--age-identity-file", written(t, "key", a.key))
+			args = append(args, "--age-identity-file", written(t, "key", a.key),
+				"--age-identity-file", written(t, "key", other.String()))
 		}
 		code, stdout, stderr := command(t, args...)
 		if a.failure == "" {

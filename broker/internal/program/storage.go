@@ -62,11 +62,12 @@ func restore(c *config.Config, dir disk.Options, stdout io.Writer) error {
 		defer from.Close()
 	}
 	var identities []age.Identity
-	if c.BackupIdentity != "" {
-		var err error
-		if identities, err = encryption.ReadIdentities(c.BackupIdentity); err != nil {
+	for _, path := range c.BackupIdentities {
+		more, err := encryption.ReadIdentities(path)
+		if err != nil {
 			return fmt.Errorf("--age-identity-file: %w", err)
 		}
+		identities = append(identities, more...)
 	}
 	plain, err := encryption.Decrypt(from, identities)
 	if err == nil {

@@ -21,7 +21,7 @@ func ParseRecipients(text []byte) ([]age.Recipient, error) {
 	}
 	recipients, err := age.ParseRecipients(bytes.NewReader(trimLines(text)))
 	if err != nil {
-		return nil, errors.New("want public keys of age, which start with age1, one a line")
+		return nil, errors.New("want public keys of age, which start with age1, one a line; a mistyped key fails its checksum")
 	}
 	return recipients, nil
 }

@@ -10,10 +10,8 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
-	"slices"
 
 	"filippo.io/age"
-	"github.com/alecthomas/kong"
 
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/settings"
@@ -27,7 +25,7 @@ type backupCmd struct {
 	Admin admin  `embed:""`
 
 	Recipients     []string `name:"age-recipient" sep:"none" placeholder:"KEY" help:"Encrypt the backup for this public key of age. May be repeated."`
-	RecipientsFile string   `name:"age-recipients-file" type:"file" placeholder:"PATH" help:"Encrypt the backup for the public keys in this file, one a line."`
+	RecipientFiles []string `name:"age-recipients-file" sep:"none" type:"file" placeholder:"PATH" help:"Encrypt the backup for the public keys in this file, one a line. May be repeated."`
 }
 
 // Help is the long help text.
@@ -41,7 +39,7 @@ can read it. A backup written to standard output is complete only if the exit co
 }
 
 // Run writes a backup.
-func (c *backupCmd) Run(a *app, parsed *kong.Context) error {
+func (c *backupCmd) Run(a *app) error {
 	a.yielded = c.File == "-"
 	if _, terminal := a.terminal(); a.yielded && terminal {
 		return usage("cannot write a backup to a terminal: name a file, or redirect standard output")
@@ -49,7 +47,7 @@ func (c *backupCmd) Run(a *app, parsed *kong.Context) error {
 	if info, err := os.Lstat(c.File); !a.yielded && err == nil && !info.Mode().IsRegular() {
 		return usage("%s is not a regular file, and would be replaced; - is standard output", c.File)
 	}
-	recipients, err := c.recipients(parsed)
+	recipients, err := c.recipients()
 	if err != nil {
 		return err
 	}
@@ -73,7 +71,7 @@ func (c *backupCmd) Run(a *app, parsed *kong.Context) error {
 
 // recipients returns the public keys of both flags. A flag with an empty value is an error, so that an unset shell
 // variable cannot turn encryption off.
-func (c *backupCmd) recipients(parsed *kong.Context) ([]age.Recipient, error) {
+func (c *backupCmd) recipients() ([]age.Recipient, error) {
 	var all []age.Recipient
 	for _, key := range c.Recipients {
 		recipients, err := encryption.ParseRecipients([]byte(key))
@@ -82,15 +80,14 @@ func (c *backupCmd) recipients(parsed *kong.Context) ([]age.Recipient, error) {
 		}
 		all = append(all, recipients...)
 	}
-	given := func(p *kong.Path) bool { return p.Flag != nil && p.Flag.Name == "age-recipients-file" }
-	if !slices.ContainsFunc(parsed.Path, given) {
-		return all, nil
+	for _, path := range c.RecipientFiles {
+		recipients, err := encryption.ReadRecipients(path)
+		if err != nil {
+			return nil, usage("--age-recipients-file: %w", err)
+		}
+		all = append(all, recipients...)
 	}
-	recipients, err := encryption.ReadRecipients(c.RecipientsFile)
-	if err != nil {
-		return nil, usage("--age-recipients-file: %w", err)
-	}
-	return append(all, recipients...), nil
+	return all, nil
 }
 
 // backup copies a backup while it verifies it.

@@ -104,15 +104,17 @@ func TestEncryptedBackupIsOpenedByAge(t *testing.T) {
 	if err := os.WriteFile(recipients, fmt.Appendf(nil, "\ufeff# ops\r\n %s \r\n", second.Recipient()), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	third, _ := age.GenerateX25519Identity()
+	more := secretFile(t, third.Recipient().String())
 	s.ok("kv put kv://r/a/k colour blue", "")
 	plain := s.ok("backup - @", "")
 	line := fmt.Sprintf("backup @ %s --age-recipient %s --age-recipients-file %s", name, first.Recipient(), recipients)
-	report := s.ok(line+" --json", "")
+	report := s.ok(line+" --age-recipients-file "+more+" --json", "")
 	stored, _ := os.ReadFile(name)
 	if bytes.Contains(stored, []byte("colour")) || !strings.Contains(report, fmt.Sprintf(`"bytes":%d,`, len(stored))) {
 		t.Fatalf("%s: %q", report, stored)
 	}
-	for _, identity := range []*age.X25519Identity{first, second} {
+	for _, identity := range []*age.X25519Identity{first, second, third} {
 		decrypt := exec.CommandContext(t.Context(), program, "--decrypt", "-i", "-", name)
 		decrypt.Stdin = strings.NewReader(identity.String())
 		if opened, err := decrypt.Output(); err != nil || string(opened) != plain {
