@@ -33,6 +33,16 @@ func readTextFile(name string) ([]byte, error) {
 	return bytes.ReplaceAll(content, []byte("\ufeff"), nil), nil // concatenated files have several marks
 }
 
+// readPEMFile is readTextFile without the indentation of lines, because encoding/pem skips an indented block.
+func readPEMFile(name string) ([]byte, error) {
+	text, err := readTextFile(name)
+	var plain []byte
+	for line := range bytes.Lines(text) {
+		plain = append(plain, bytes.TrimLeft(line, " \t")...)
+	}
+	return plain, err
+}
+
 func fromUTF16(content []byte, order binary.ByteOrder) []byte {
 	units := make([]uint16, len(content)/2)
 	for i := range units {

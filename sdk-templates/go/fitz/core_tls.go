@@ -54,7 +54,7 @@ func (t tlsOptions) config(a address, wall func() time.Time) (*tls.Config, error
 	if a.pin != "" {
 		pinKey(config, a.pin)
 	} else if t.caFile != "" {
-		pem, err := readTextFile(t.caFile)
+		pem, err := readPEMFile(t.caFile)
 		if err != nil {
 			return nil, fmt.Errorf("TLS: %w", err)
 		}
@@ -93,11 +93,11 @@ func pinKey(config *tls.Config, pin string) {
 
 // keyPair reads the client's certificate and key.
 func (t tlsOptions) keyPair() (tls.Certificate, error) {
-	cert, err := readTextFile(t.certFile)
+	cert, err := readPEMFile(t.certFile)
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	key, err := readTextFile(t.keyFile)
+	key, err := readPEMFile(t.keyFile)
 	if err != nil {
 		return tls.Certificate{}, err
 	}

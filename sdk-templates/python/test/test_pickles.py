@@ -64,3 +64,9 @@ def test_a_commit_and_an_entry_of_0_2_0_load() -> None:
 def test_a_released_module_has_no_other_names() -> None:
     with pytest.raises(AttributeError, match="Missing"):
         pickle.loads(b"cfitzwire._entry\nMissing\n.")
+
+
+def test_public_functions_are_found_under_their_released_module() -> None:
+    for name in ("encode_record", "split_records"):
+        reference = f"cfitzwire._codec\n{name}\n.".encode()
+        assert pickle.loads(reference) is pkgutil.resolve_name(f"fitzwire.testing.{name}")

@@ -20,7 +20,7 @@ MOVED: Final[dict[str, dict[str, str]]] = {
     "_address": {"_core.address": "Address Target"},
     "_attachment": {"_transfer.attachment": "Attachment"},
     "_clock": {"_base.clock": "Clock"},
-    "_codec": {"_base.codec": "Codec CodecError Record Refusal"},
+    "_codec": {"_base.codec": "Codec CodecError Record Refusal encode_record split_records"},
     "_commit": {"_commit.client": "Commit Draft"},
     "_consumer": {"_queue.consumer": "QueueConsumer"},
     "_engine": {"_core.engine": "ConnStatus"},

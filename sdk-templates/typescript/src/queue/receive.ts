@@ -83,7 +83,7 @@ async function readBody(
   signal: AbortSignal | undefined,
 ): Promise<QueueReadBodyReply | undefined> {
   try {
-    return await session.exchange(queueReadBody, { route, messageId }, signal, { priority: true });
+    return await session.exchange(queueReadBody, { route, messageId }, signal);
   } catch (error) {
     if (codeOf(error) === 'queue.message_not_found') return undefined;
     throw error;
