@@ -1,5 +1,7 @@
 package descriptor
 
+import "strconv"
+
 // Trait is a property of a request that tells an SDK's session how to treat it.
 type Trait struct {
 	Name  string // its key in the specification
@@ -20,4 +22,17 @@ func (op *Operation) Traits() []Trait {
 	add("waits_for_data", op.WaitsForData, false)
 	add("delays_drain", op.DelaysDrain, true)
 	return traits
+}
+
+// Storing returns the message numbers of the writes that a sync covers, in decimal.
+func (p *Protocol) Storing() []string {
+	var numbers []string
+	for _, d := range p.Domains {
+		for _, op := range d.Requests() {
+			if op.Stores {
+				numbers = append(numbers, strconv.Itoa(op.Number))
+			}
+		}
+	}
+	return numbers
 }

@@ -55,6 +55,7 @@ func (g printer) permissions() {
 	g.f.Add(doc("Permission is the access that a request needs."))
 	g.f.Type().Id("Permission").Struct(
 		jen.Id("Type").Id("MessageType"),
+		jen.Id("Name").String().Comment("as the SDKs call it, such as queue.send"),
 		jen.Id("Scheme").String(),
 		jen.Id("Level").Id("AccessLevel"),
 		jen.Id("Everything").Bool().Comment("for all routes of the scheme, not only for those that the request names"))
@@ -66,8 +67,8 @@ func (g printer) permissions() {
 				if op.Access == nil || op.Access.Level == "session" {
 					continue
 				}
-				v.Line().Values(jen.Id(g.typeNumber(op.Request)), jen.Lit(d.Scheme), jen.Id(accessName(op.Access.Level)),
-					jen.Lit(op.Access.As == "everything"))
+				v.Line().Values(jen.Id(g.typeNumber(op.Request)), jen.Lit(op.Text()), jen.Lit(d.Scheme),
+					jen.Id(accessName(op.Access.Level)), jen.Lit(op.Access.As == "everything"))
 			}
 		}
 		v.Line()

@@ -124,6 +124,7 @@ func operation(k, v node, domain model.Mistakes) *model.Operation {
 		WaitsForData:   v.get("waits_for_data").boolean(),
 		Priority:       v.get("priority").boolean(),
 		MayOvertake:    v.get("may_overtake").boolean(),
+		Stores:         v.get("stores").boolean(),
 		DelaysDrain:    !v.get("delays_drain").exists() || v.get("delays_drain").boolean(),
 	}
 	if m := v.get("method"); m.exists() {

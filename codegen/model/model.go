@@ -321,6 +321,7 @@ type Operation struct {
 	WaitsForData   bool // it parks while there is nothing to read
 	Priority       bool // SDKs give it a window of its own
 	MayOvertake    bool // the broker may answer it ahead of earlier requests
+	Stores         bool // its success is a write that a later sync covers
 	DelaysDrain    bool // a client that drains or leaves a session waits for its reply
 }
 

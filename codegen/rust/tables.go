@@ -271,6 +271,9 @@ func (f *file) registry() error {
 	}
 	f.P("}")
 	f.P("")
+	f.P("/// Types of the writes that a sync covers.")
+	f.P("pub(crate) const STORING: &[u16] = &[%s];", strings.Join(f.Storing(), ", "))
+	f.P("")
 	f.P("/// Every record that travels.")
 	f.P("pub static RECORDS: &[%s] = &[", f.use("base::operation", "RecordCodec"))
 	row := func(r *descriptor.Record, number int, up bool, form string) {

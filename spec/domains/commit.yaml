@@ -132,6 +132,7 @@ operations:
     errors: [COMMIT_BAD_REQUEST, COMMIT_BUSY, COMMIT_BACKEND_ERROR, COMMIT_FENCED, COMMIT_UNAUTHORIZED, REQUEST_CANCELLED, ATTACHMENT_BAD_REQUEST, ATTACHMENT_NOT_FOUND]
     envelope: coded
     waits_for_writer: true
+    stores: true
     clauses: [X-01, X-02, X-03, X-04, X-05, X-06]
 
   sync:

@@ -80,6 +80,7 @@ operations:
     reply: []
     errors: [KV_TRANSACTION_NOT_FOUND, KV_INVALID_ROUTE, KV_BUSY, KV_INVALID_MODE, KV_BACKEND_ERROR, STORAGE_CORRUPT]
     envelope: coded
+    stores: true
     clauses: [K-01, K-17, K-18, K-22]
 
   rollback:
@@ -261,6 +262,7 @@ operations:
     errors: [KV_INVALID_ROUTE, KV_UNAUTHORIZED, KV_BUSY, KV_ISOLATION_CONFLICT, KV_KEY_EXISTS, KV_VERSION_CONFLICT, KV_BACKEND_ERROR, REQUEST_CANCELLED, STORAGE_CORRUPT, ATTACHMENT_BAD_REQUEST, ATTACHMENT_NOT_FOUND]
     envelope: coded
     waits_for_writer: true
+    stores: true
     clauses: [K-41, K-42, K-43, K-44, K-45]
 
   begin_wait:

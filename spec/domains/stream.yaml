@@ -225,6 +225,7 @@ operations:
       - {name: data, type: bytes, bound: reply_value_max, doc: Sent empty.}
     errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_SESSION_NOT_FOUND, STREAM_BACKEND_ERROR]
     envelope: stream
+    stores: true
     clauses: [S-14, S-17]
 
   rollback:
@@ -341,6 +342,7 @@ operations:
     errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STREAM_SESSION_ALREADY_ACTIVE, STREAM_CONCURRENCY_CONFLICT, STREAM_RECORD_TOO_LARGE, STREAM_BACKEND_ERROR, REQUEST_CANCELLED, STORAGE_CORRUPT, ATTACHMENT_BAD_REQUEST, ATTACHMENT_NOT_FOUND]
     envelope: coded
     waits_for_writer: true
+    stores: true
     clauses: [S-70, S-71, S-72]
 
   fetch:

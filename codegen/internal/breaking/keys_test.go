@@ -28,6 +28,7 @@ var harmless = map[string][]string{
 		"domain.operations.method", "domain.operations.sdk_name", "domain.structs.method"},
 	"it decides only how a client waits": {
 		"domain.operations.priority", "domain.operations.waits_for_data", "domain.operations.delays_drain"},
+	"it decides only what a client's sync reports": {"domain.operations.stores"},
 	"names do not travel": {
 		"domain.domain", "domain.operations.other_reply.name", "routes.schemes.segments", "wire.capabilities.name",
 		"wire.close_reasons.name"},

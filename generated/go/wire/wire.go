@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.3.0"
-	SpecFingerprint uint64 = 0x0ee76b06379804e5
+	SpecFingerprint uint64 = 0x461c8c03f195aa11
 	HelloVersion           = 1
 )
 

@@ -139,6 +139,7 @@ type inspection struct {
 	// far as it was checked.
 	Verified    bool `json:"verified"`
 	signed      bool
+	expired     bool
 	grants      []auth.Grant
 	Refused     string       `json:"refused,omitempty"`
 	Algorithm   string       `json:"algorithm"`
@@ -224,6 +225,7 @@ func (c *tokenSettings) look(token *auth.Token, now time.Time) inspection {
 	}
 	if expires, ok := instant(token.Claims["exp"]); ok {
 		shown.Expires = expires.Format(time.RFC3339)
+		shown.expired = !expires.After(now)
 		shown.ExpiresIn = expires.Sub(now).Truncate(time.Second).String()
 	}
 	grants, err := c.config().Grants(token.Claims, bounds.Default())

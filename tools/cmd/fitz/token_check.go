@@ -1,11 +1,13 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/fitzwire/fitz/broker/auth"
+	"github.com/fitzwire/fitz/generated/go/fitz"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -14,9 +16,9 @@ import (
 )
 
 type checkTokenCmd struct {
-	Action string `arg:"" help:"An access such as read, write, send, consume, call or serve, or a request such as stream.delete."`
+	Action string `arg:"" help:"An access such as read, write, send, consume, call or serve, or an operation such as queue.send or stream.delete."`
 	Route  string `arg:"" help:"The route or selector."`
-	Token  string `arg:"" optional:"" default:"-" help:"The token, or - to read it from standard input."`
+	Token  string `arg:"" optional:"" help:"The token, or - to read it from standard input. By default the one that other commands present, or else standard input."`
 
 	tokenSettings     `embed:""`
 	ProtectConnectors bool `name:"protect-connectors" help:"Check as a broker with this setting does."`
@@ -25,7 +27,7 @@ type checkTokenCmd struct {
 // Help is the long help text.
 func (*checkTokenCmd) Help() string {
 	return `The exit code is 0 if the JWT permits the action, and 1 if not. No broker is asked. Without --secret-file only the
-permissions are checked, not the signature, issuer or times. With auth: peer, permissions come from the principals table instead.`
+permissions and the expiry are checked, not the signature or issuer. With auth: peer, permissions come from the principals table instead.`
 }
 
 // verdict is the report of token check.
@@ -42,9 +44,16 @@ func (c *checkTokenCmd) Run(a *app) error {
 	if err != nil {
 		return err
 	}
-	token, err := c.inspect(a, c.Token)
+	text, err := c.token(a)
 	if err != nil {
 		return err
+	}
+	token, err := c.inspect(a, text)
+	if err != nil {
+		return err
+	}
+	if token.Refused == "" && token.expired {
+		token.Refused = string(auth.ReasonExpired)
 	}
 	config := auth.Config{ProtectConnectors: c.ProtectConnectors}
 	at := slices.IndexFunc(token.grants, func(g auth.Grant) bool {
@@ -59,6 +68,9 @@ func (c *checkTokenCmd) Run(a *app) error {
 	case at < 0:
 		v.Missing = entryOf(target.Text(), []wire.AccessLevel{level})
 		line = "denied: it needs the permission " + v.Missing + ", or one that contains it"
+		if auth.NewAccess(1, token.grants).Allows(level, target) {
+			line = "denied: with protect_connectors, only a permission that names the realm " + auth.ConnectorRealm + " writes there"
+		}
 	default:
 		v.Allowed, v.By = true, entryOf(token.grants[at].Pattern(), token.grants[at].Levels())
 		line = "allowed by " + v.By
@@ -74,6 +86,24 @@ func (c *checkTokenCmd) Run(a *app) error {
 	return err
 }
 
+// token returns the argument, or else the JWT that other commands present, or else - for standard input.
+func (c *checkTokenCmd) token(a *app) (string, error) {
+	if c.Token != "" || a.security.TokenFile == "" {
+		return cmp.Or(c.Token, a.variable(fitz.EnvToken), "-"), nil
+	}
+	text, err := input.ReadText(a.security.TokenFile, pemFileMax)
+	if err != nil {
+		return "", usage("--token-file: %w", err)
+	}
+	return string(text), nil
+}
+
+// composite has the access of the SDKs' operations that consist of other requests. Errors name them.
+var composite = map[string]string{
+	"kv.get": "read", "kv.view": "read", "kv.put": "write", "kv.insert": "write", "kv.delete": "write", "kv.update": "write",
+	"lease.observe": "read", "queue.outbox": "send", "rpc.serve": "serve", "stream.append": "write",
+}
+
 // needs returns the access that the action needs, and the routes that one permission must cover.
 func (c *checkTokenCmd) needs() (wire.AccessLevel, pattern.Selector, error) {
 	text := input.Clean(c.Route)
@@ -86,16 +116,17 @@ func (c *checkTokenCmd) needs() (wire.AccessLevel, pattern.Selector, error) {
 	if err != nil {
 		return 0, target, usage("%w", err)
 	}
+	action := cmp.Or(composite[c.Action], c.Action)
 	var known []string
 	for _, p := range wire.Permissions {
 		switch {
 		case p.Scheme != scheme:
-		case c.Action == p.Level.String():
+		case action == p.Level.String():
 			return p.Level, target, nil
-		case p.Level.Within() != 0 && c.Action == p.Level.Within().String():
+		case p.Level.Within() != 0 && action == p.Level.Within().String():
 			return p.Level.Within(), target, nil
-		case c.Action != p.Type.String():
-			known = append(known, p.Level.String(), p.Type.String())
+		case action != p.Name && action != p.Type.String():
+			known = append(known, p.Level.String(), p.Name)
 		case p.Everything:
 			target, err = grammar.ParseGrant(scheme + "://**")
 			return p.Level, target, err

@@ -265,6 +265,8 @@ func TestTokenCheck(t *testing.T) {
 	for line, want := range map[string]string{
 		"send queue://r/a/q":                "allowed by queue://r/**#send\n",
 		"queue.enqueue_batch queue://r/a/q": "allowed by queue://r/**#send\n",
+		"queue.send queue://r/a/q":          "allowed by queue://r/**#send\n",
+		"kv.put kv://r/a/k":                 "allowed by kv://**#*\n",
 		"call rpc://r/a":                    "allowed by rpc://r/**#write\n",
 		"write kv://fitz-connect/a/b":       "allowed by kv://**#*\n",
 		"queue.take queue://r/a/*":          "denied: it needs the permission queue://r/a/*#consume" + contains,
@@ -275,7 +277,7 @@ func TestTokenCheck(t *testing.T) {
 		"schedule.list schedule://r/a/b/c":  "denied: it needs the permission schedule://**#read" + contains,
 		"send queue://s/a/q --json":         `{"allowed":false,"missing":"queue://s/a/q#send"}` + "\n",
 
-		"write kv://fitz-connect/a/b --protect-connectors": "denied: it needs the permission kv://fitz-connect/a/b#write" + contains,
+		"write kv://fitz-connect/a/b --protect-connectors": "denied: with protect_connectors, only a permission that names the realm fitz-connect writes there\n",
 	} {
 		got := tokens(t, nil, token, append([]string{"check"}, strings.Fields(line)...)...)
 		if got.stdout != want || (got.code == 0) != strings.HasPrefix(want, "allowed") {
@@ -287,6 +289,13 @@ func TestTokenCheck(t *testing.T) {
 		if got.code != exitUsage || !strings.Contains(got.stderr, want) {
 			t.Errorf("%s: %+v", line, got)
 		}
+	}
+	old := secretFile(t, inspected(t, func(c *devtoken.Claims) { c.Expires = time.Now().Add(-time.Hour) })+"\n")
+	if got := tokens(t, nil, token, "check", "send", "queue://r/a/q", "--token-file", old); !strings.Contains(got.stdout, "expired") {
+		t.Errorf("%+v", got)
+	}
+	if got := tokens(t, []string{"FITZ_TOKEN=" + token}, "", "check", "send", "queue://r/a/q"); got.code != 0 {
+		t.Errorf("%+v", got)
 	}
 	wrong := filepath.Join(t.TempDir(), "secret")
 	if err := os.WriteFile(wrong, []byte("another secret"), 0o600); err != nil {

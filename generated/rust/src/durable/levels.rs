@@ -8,17 +8,15 @@ use std::time::Duration;
 
 use crate::base::error::{Error, failure};
 use crate::base::mutex::lock;
-use crate::base::operation::{Request, words};
+use crate::base::operation::words;
 use crate::core::engine::Engine;
 use crate::core::service::Service;
 use crate::core::session::Session;
-use crate::generated::commit::{CommitApplyRequest, CommitLevel, CommitSyncRequest};
+use crate::generated::commit::{CommitLevel, CommitSyncRequest};
 use crate::generated::defaults::{RETRY_ATTEMPTS, RETRY_BACKOFF};
 use crate::generated::errors::{Code, Outcome, Retry};
-use crate::generated::kv::{KvCommitRequest, KvWriteRequest};
 use crate::generated::names::operation;
-use crate::generated::queue::{QueueEnqueueBatchRequest, QueueEnqueueRequest};
-use crate::generated::stream::{StreamAppendBatchRequest, StreamCommitRequest};
+use crate::generated::registry::STORING;
 
 words! {
     /// How far a write has come. `Accepted`: the broker has applied it, and can still lose it in a crash. `Stored`: it
@@ -63,15 +61,7 @@ struct Synced {
 impl Service for Coverage {
     /// The writes that a sync covers.
     fn requests(&self) -> &'static [u16] {
-        &[
-            QueueEnqueueRequest::TYPE,
-            QueueEnqueueBatchRequest::TYPE,
-            KvCommitRequest::TYPE,
-            KvWriteRequest::TYPE,
-            StreamCommitRequest::TYPE,
-            StreamAppendBatchRequest::TYPE,
-            CommitApplyRequest::TYPE,
-        ]
+        STORING
     }
 
     fn succeeded(&self) {

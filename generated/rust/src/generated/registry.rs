@@ -68,6 +68,9 @@ pub mod domain {
     pub const ATTACHMENT: u8 = 9;
 }
 
+/// Types of the writes that a sync covers.
+pub(crate) const STORING: &[u16] = &[101, 113, 200, 210, 602, 610, 800];
+
 /// Every record that travels.
 pub static RECORDS: &[RecordCodec] = &[
     RecordCodec { name: "session.connect", kind: 1, to_broker: true, form: Form::Control, copy: copy::<Connect> },

@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.3.0';
-export const specFingerprint = 0x0ee76b06379804e5n;
+export const specFingerprint = 0x461c8c03f195aa11n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

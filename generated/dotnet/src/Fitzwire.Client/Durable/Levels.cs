@@ -30,12 +30,7 @@ internal sealed class Coverage(Engine engine) : Service
         new() { Level = (CommitLevel)Conversions.Defined(nameof(level), level) };
 
     /// <summary>The writes that a sync covers.</summary>
-    public override IEnumerable<ushort> ReplyTypes =>
-    [
-        Operations.QueueEnqueue.Type, Operations.QueueEnqueueBatch.Type, Operations.KvCommit.Type,
-        Operations.KvWrite.Type, Operations.StreamCommit.Type, Operations.StreamAppendBatch.Type,
-        Operations.CommitApply.Type,
-    ];
+    public override IEnumerable<ushort> ReplyTypes => Registry.Storing;
 
     /// <summary>Counts a write if it has succeeded.</summary>
     public override void Received(Session session, ushort type, ReadOnlyMemory<byte> value)

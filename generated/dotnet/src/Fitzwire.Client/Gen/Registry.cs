@@ -12,6 +12,9 @@ internal enum RecordClass
 
 internal static class Registry
 {
+    /// <summary>Types of the writes that a sync covers.</summary>
+    public static readonly ushort[] Storing = [101, 113, 200, 210, 602, 610, 800];
+
     /// <summary>Returns the class of a type of records, which is unknown for a reserved one, too.</summary>
     public static RecordClass ClassOf(ushort type) => type switch
     {

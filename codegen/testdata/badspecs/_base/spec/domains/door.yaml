@@ -114,6 +114,7 @@ operations:
     priority: true
     may_overtake: true
     delays_drain: false
+    stores: true
     request: []
     reply: [{name: visitor, type: bytes, holds: place, bound: name_max, doc: Where the visitor is.}]
     other_reply: {name: linger_long, doc: Wait for several., fields: [{name: visitors, type: u32, doc: How many.}]}
