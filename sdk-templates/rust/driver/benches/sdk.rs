@@ -221,9 +221,7 @@ async fn echo() -> TcpStream {
 }
 
 async fn loopback() {
-    let folder = std::env::temp_dir().join(format!("fitz-bench-{}", std::process::id()));
-    std::fs::create_dir_all(&folder).expect("it is a folder");
-    let broker = fitzd::Fitzd::start(&folder, &[]);
+    let broker = fitzd::Fitzd::start(&[]);
     let client = fitzwire::connect(&broker.url).await.expect("there is a broker");
     let stream = tokio::sync::Mutex::new(echo().await);
     let lease = async || {
@@ -242,7 +240,6 @@ async fn loopback() {
     };
     compare("acquire and release", 500, lease, "two echoes over TCP", echoes).await;
     client.close().await;
-    let _ = std::fs::remove_dir_all(folder);
 }
 
 #[tokio::main(flavor = "current_thread")]

@@ -1,9 +1,7 @@
 //! What the scenarios cannot show of KV and queues: bounds, and futures that are dropped or not polled.
 
 use std::future::{pending, poll_fn};
-use std::path::PathBuf;
 use std::pin::pin;
-use std::sync::{Mutex, PoisonError};
 use std::task::Poll;
 use std::time::Duration;
 
@@ -24,13 +22,7 @@ const HOUR: Duration = Duration::from_secs(3600);
 
 /// Runs a test with a client of a new broker. Nothing may be left when that is closed.
 fn with_client(options: ConnectOptions, test: impl AsyncFnOnce(&Client, &str)) {
-    static FOLDER: Mutex<()> = Mutex::new(()); // the tests share the file of addresses
-    let folder = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join("durable");
-    let broker = {
-        let _turn = FOLDER.lock().unwrap_or_else(PoisonError::into_inner);
-        std::fs::create_dir_all(&folder).unwrap();
-        Fitzd::start(&folder, &[])
-    };
+    let broker = Fitzd::start(&[]);
     let run = async {
         let client = options.connect(&broker.url).await.unwrap();
         test(&client, &broker.url).await;

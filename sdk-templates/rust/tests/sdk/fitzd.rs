@@ -11,9 +11,7 @@ use crate::support::fitzd::{self, Fitzd};
 #[test]
 fn a_burst_of_changes_does_not_overflow_a_reader_that_waits() {
     const LEASES: usize = 300;
-    let folder = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join("burst");
-    std::fs::create_dir_all(&folder).unwrap();
-    let broker = Fitzd::start(&folder, &[]);
+    let broker = Fitzd::start(&[]);
     let [reading, writing] = [(); 2].map(|()| Builder::new_current_thread().enable_all().build().unwrap());
     let reader = reading.block_on(fitzwire::connect(&broker.url)).unwrap();
     let options = fitzwire::SubscribeOptions::default().buffer(256);
@@ -43,7 +41,7 @@ async fn a_broker_that_asks_for_a_certificate_gets_it() {
     fitzd::run(std::process::Command::new("openssl").current_dir(&folder).args(make.split(' ')));
     let files = [("cert", "cert"), ("key", "key"), ("client-ca", "cert")];
     let [cert, key, ca] = files.map(|(flag, name)| format!("--tls-{flag}={}", folder.join(name).display()));
-    let broker = Fitzd::start(&folder, &[&cert, &key, &ca, "--tls-client-auth=required"]);
+    let broker = Fitzd::start(&[&cert, &key, &ca, "--tls-client-auth=required"]);
     let url = broker.url.replace("fitz:", "fitzs:");
     let options = fitzwire::ConnectOptions::new().ca_file(folder.join("cert"));
     let error = options.clone().connect(&url).await.unwrap_err();

@@ -24,7 +24,7 @@ fn unpack() -> (PathBuf, PathBuf, Fitzd) {
     let folder = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join("package");
     let _ = fs::remove_dir_all(&folder);
     fs::create_dir_all(folder.join("quick/src")).expect("it is a folder");
-    let broker = Fitzd::start(&folder, &[]);
+    let broker = Fitzd::start(&[]);
     let generated = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../generated/rust");
     run(Command::new("cp").arg("-r").args([&generated, &folder.join("source")]));
     // The versions that are tested and built already, not whatever was published a moment ago.

@@ -29,7 +29,7 @@ pub static BINARY: LazyLock<PathBuf> = LazyLock::new(|| {
 
 impl Fitzd {
     /// Starts the broker. It keeps its files in a temporary folder of its own.
-    pub fn start(_folder: &Path, arguments: &[&str]) -> Self {
+    pub fn start(arguments: &[&str]) -> Self {
         let process = BrokerProcess::start_binary(&*BINARY, arguments).expect("the broker starts");
         Self { url: process.url().to_owned(), _process: process }
     }
