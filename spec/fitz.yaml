@@ -4,7 +4,7 @@ protocol: fitz
 title: Fitz
 version: 0.3.0                     # of this specification; shown by every binary and in every generated file
 doc: Leases and six more domains over TCP and WebSocket, with one route grammar, one session layer and one error registry.
-format: 2                          # of the specification language; a rule of a newer format only warns
+format: 3                          # of the specification language; a rule of a newer format only warns
 reference: ../docs/protocol        # the normative text that clauses.yaml is checked against
 tree: ..                           # the source tree whose tests clauses.yaml and invariants.yaml name
 files:

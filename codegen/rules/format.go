@@ -9,12 +9,14 @@ import (
 )
 
 // Format is the newest format of the specification language. The first rule that is added after a release raises it.
-const Format = 2
+const Format = 3
 
 // introducedIn is the format of each rule that format 1 lacks.
 var introducedIn = map[string]int{
 	"BOUND_SHARE": 2,
 	"SPEC_FORMAT": 2,
+
+	"OPERATION_TRAITS": 3,
 }
 
 var formatRules = []Rule{

@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.3.0"
-	SpecFingerprint uint64 = 0x461c8c03f195aa11
+	SpecFingerprint uint64 = 0xf8a838e1e505e428
 	HelloVersion           = 1
 )
 

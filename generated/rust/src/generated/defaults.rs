@@ -7,7 +7,7 @@ use std::time::Duration;
 
 /// Version of the specification.
 pub const SPEC_VERSION: &str = "0.3.0";
-pub const SPEC_FINGERPRINT: u64 = 0x461c8c03f195aa11;
+pub const SPEC_FINGERPRINT: u64 = 0xf8a838e1e505e428;
 /// Begins an address for TCP.
 pub const SCHEME: &str = "fitz";
 pub const TCP_PORT: u16 = 4191;

@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.3.0';
-export const specFingerprint = 0x461c8c03f195aa11n;
+export const specFingerprint = 0xf8a838e1e505e428n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

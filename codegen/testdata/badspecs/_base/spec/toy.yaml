@@ -18,4 +18,4 @@ files:
   domains:
     - domains/line.yaml
     - domains/door.yaml
-format: 2
+format: 3

@@ -4,7 +4,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.3.0";
-    public const ulong SpecFingerprint = 0x461c8c03f195aa11;
+    public const ulong SpecFingerprint = 0xf8a838e1e505e428;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

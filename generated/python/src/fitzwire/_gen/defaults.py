@@ -8,7 +8,7 @@ from typing import Final
 from .._base.operation import Backoff
 
 SPEC_VERSION: Final = "0.3.0"
-SPEC_FINGERPRINT: Final = 0x461C8C03F195AA11
+SPEC_FINGERPRINT: Final = 0xF8A838E1E505E428
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191
