@@ -933,12 +933,12 @@
   killed_by: [A-34-ACCESS, A-40-WILDCARD-REALM, TOKEN-DENIED]
   edits:
   - file: broker/auth/permission.go
-    find: return canRead, true
+    find: return rightOf(wire.AccessRead), true
     put: |-
       if fault("auth.read-grants-write") {
-      	return canRead | canWrite, true
+      	return rightOf(wire.AccessRead) | rightOf(wire.AccessWrite), true
       }
-      return canRead, true
+      return rightOf(wire.AccessRead), true
 
 - id: auth.wildcard-writes-connectors
   side: broker

@@ -68,6 +68,8 @@ func (p *programs) check(t testing.TB, words []string) string {
 			}
 		}
 		return ""
+	case "age-keygen": // its flags are not ours to check
+		return ""
 	case "go":
 		return goCommand(t, args)
 	default:
