@@ -52,7 +52,7 @@ func pathFlag(ctx *kong.DecodeContext, target reflect.Value) error {
 		return err
 	}
 	path, _, err := Path(text, os.Getenv) // the warning is for data directories: here the file that exists is meant
-	if target.Kind() == reflect.Slice { // the flag may be repeated
+	if target.Kind() == reflect.Slice {   // the flag may be repeated
 		target.Set(reflect.Append(target, reflect.ValueOf(path)))
 	} else {
 		target.SetString(path)
