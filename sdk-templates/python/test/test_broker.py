@@ -169,6 +169,7 @@ class Peer:
     async def reopen(self) -> None:
         """Waits for the end of the session and opens another one."""
         await self._closed
+        await self._side.pass_time(0)  # the real broker may not have seen the close yet
         await self.open()
 
     async def catch_up(self) -> None:
