@@ -78,7 +78,8 @@ func NewPeer(tb testing.TB, script Script) *Peer {
 // Greeting returns the hello of a broker of this specification: of lifetime 1, with every capability and the default heartbeat. A test changes
 // in it what it is about.
 func Greeting() *wire.ServerHello {
-	hello := &wire.ServerHello{Version: 1, Capabilities: wire.AnnouncedCapabilities}
+	hello := &wire.ServerHello{Version: 1}
+	hello.SetCapabilities(wire.AnnouncedCapabilities)
 	hello.Lifecycle.BrokerLifetimeID[0] = 1
 	hello.Lifecycle.SessionIncarnation = 1
 	hello.Lifecycle.MaxFrameBytes = bounds.FrameRecvMax

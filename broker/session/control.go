@@ -194,8 +194,7 @@ func (s *Session) helloLocked() {
 	}
 	s.helloDue = false
 	hello := wire.ServerHello{
-		Version:      wire.HelloVersion,
-		Capabilities: wire.AnnouncedCapabilities,
+		Version: wire.HelloVersion,
 		Lifecycle: wire.LifecycleHello{
 			BrokerLifetimeID:   s.hub.lifetime,
 			SessionIncarnation: s.incarnation,
@@ -204,6 +203,7 @@ func (s *Session) helloLocked() {
 			SpecFingerprint:    wire.SpecFingerprint,
 		},
 	}
+	hello.SetCapabilities(wire.AnnouncedCapabilities)
 	value, err := hello.AppendValue(nil)
 	if err != nil {
 		s.hub.log.Error("SERVER_HELLO cannot be encoded", "error", err)
@@ -253,7 +253,7 @@ func (s *Session) clientHello(value []byte) bool {
 	if message.Capabilities&announced&wire.CapLifecycle == 0 {
 		return true
 	}
-	s.wanted.Store(uint32(message.Capabilities & announced))
+	s.wanted.Store(uint64(message.AllCapabilities() & announced))
 	s.negotiated.Store(true)
 	s.watchAgain()
 	s.hub.warnIfDraining(s)

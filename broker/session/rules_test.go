@@ -332,7 +332,7 @@ func TestHelloFields(t *testing.T) {
 	run(t, nil, func(t *testing.T, w *world, dial func() *rawclient.Client) {
 		hello := dial().Connect()
 		other := dial().Connect()
-		if hello.Version != wire.HelloVersion || hello.Capabilities != wire.AnnouncedCapabilities {
+		if hello.Version != wire.HelloVersion || hello.AllCapabilities() != wire.AnnouncedCapabilities {
 			t.Errorf("hello %+v", hello)
 		}
 		l := hello.Lifecycle

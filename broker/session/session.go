@@ -81,7 +81,7 @@ type Session struct {
 	answered  bool // a record was enqueued
 
 	negotiated atomic.Bool
-	wanted     atomic.Uint32 // announced capabilities that the client asked for
+	wanted     atomic.Uint64 // announced capabilities that the client asked for
 	backlog    atomic.Int64  // bytes of queue buffers, and of replies that wait in line
 	lastRead   atomic.Int64  // clock.Instant of the last received bytes
 	begun      atomic.Int64  // clock.Instant of the first byte of a message that is not complete, 0 when there is none

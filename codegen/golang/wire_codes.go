@@ -156,8 +156,9 @@ func (g printer) word(typ, value string) jen.Code {
 
 // capabilities writes the bits of the hello.
 func (g printer) capabilities() {
-	g.f.Add(doc("Capabilities is a set of bits of the hello (wire.md section 5). Unknown bits are kept (D-6)."))
-	g.f.Type().Id("Capabilities").Uint32()
+	g.f.Add(doc("Capabilities is a set of 64 bits (wire.md section 5). Unknown bits are kept (D-6). A hello has it in two fields, " +
+		"so use its methods AllCapabilities and SetCapabilities."))
+	g.f.Type().Id("Capabilities").Uint64()
 	g.f.Line()
 	g.f.Add(doc("The capabilities."))
 	g.f.Const().DefsFunc(func(c *jen.Group) {
@@ -192,7 +193,7 @@ func (g printer) capabilities() {
 				s.Case(jen.Id(g.capabilityName(c))).Block(jen.Return(jen.Lit(c.Name)))
 			}
 		})
-		b.Return(jen.Lit("bit ").Op("+").Qual("strconv", "Itoa").Call(jen.Qual("math/bits", "TrailingZeros32").Call(jen.Uint32().Call(jen.Id("bit")))))
+		b.Return(jen.Lit("bit ").Op("+").Qual("strconv", "Itoa").Call(jen.Qual("math/bits", "TrailingZeros64").Call(jen.Uint64().Call(jen.Id("bit")))))
 	})
 	g.f.Line()
 }

@@ -17,6 +17,7 @@ func (g printer) extras(r *descriptor.Record) {
 	g.pageParts(r)
 	g.encodedRoute(r)
 	g.pushHead(r)
+	g.helloCapabilities(r)
 }
 
 // effective writes the number that counts for each field that is clamped instead of refused.

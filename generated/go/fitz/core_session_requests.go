@@ -429,11 +429,13 @@ func (s *session) exchange(ctx context.Context, r *request, reply sdk.Reply) err
 }
 
 // has reports whether the broker has a capability.
-func (s *session) has(capability wire.Capabilities) bool { return s.hello.Capabilities&capability != 0 }
+func (s *session) has(capability wire.Capabilities) bool {
+	return s.hello.AllCapabilities()&capability != 0
+}
 
 // require fails with conn.unsupported unless the broker has all the capabilities.
 func (s *session) require(capabilities wire.Capabilities) error {
-	if missing := capabilities &^ s.hello.Capabilities; missing != 0 {
+	if missing := capabilities &^ s.hello.AllCapabilities(); missing != 0 {
 		return local(sdk.CodeConnUnsupported, "the broker lacks the capability "+strings.Join(missing.Names(), ", "), nil)
 	}
 	return nil

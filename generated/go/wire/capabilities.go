@@ -7,8 +7,9 @@ import (
 	"strconv"
 )
 
-// Capabilities is a set of bits of the hello (wire.md section 5). Unknown bits are kept (D-6).
-type Capabilities uint32
+// Capabilities is a set of 64 bits (wire.md section 5). Unknown bits are kept (D-6). A hello has it in two fields, so
+// use its methods AllCapabilities and SetCapabilities.
+type Capabilities uint64
 
 // The capabilities.
 const (
@@ -96,7 +97,7 @@ func capabilityName(bit Capabilities) string {
 	case CapTickets:
 		return "tickets"
 	}
-	return "bit " + strconv.Itoa(bits.TrailingZeros32(uint32(bit)))
+	return "bit " + strconv.Itoa(bits.TrailingZeros64(uint64(bit)))
 }
 
 // AccessLevel is what a caller must be allowed to do with a route (auth.md section 4).

@@ -3,6 +3,7 @@
 package wire
 
 import (
+	"math"
 	"strconv"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -417,6 +418,21 @@ func (v *ServerHelloView) read(r *codec.Reader) {
 	}
 }
 
+// AllCapabilities returns the 64 bits of the hello.
+func (m *ServerHello) AllCapabilities() Capabilities {
+	return m.Capabilities & math.MaxUint32
+}
+
+// AllCapabilities returns the 64 bits of the hello.
+func (m *ServerHelloView) AllCapabilities() Capabilities {
+	return m.Capabilities & math.MaxUint32
+}
+
+// SetCapabilities sets the 64 bits of the hello.
+func (m *ServerHello) SetCapabilities(all Capabilities) {
+	m.Capabilities = all & math.MaxUint32
+}
+
 // SessionMetadata is the value of session.session_metadata (message 5). A name for people to see. Display only, never
 // identity.
 //
@@ -558,6 +574,21 @@ func (v *ClientHelloView) read(r *codec.Reader) {
 	v.SDKName = r.String(&fieldClientHelloSDKName, bounds.SDKNameMax)
 	v.SDKVersion = r.String(&fieldClientHelloSDKVersion, bounds.SDKVersionMax)
 	v.SpecFingerprint = r.U64(&fieldClientHelloSpecFingerprint)
+}
+
+// AllCapabilities returns the 64 bits of the hello.
+func (m *ClientHello) AllCapabilities() Capabilities {
+	return m.Capabilities & math.MaxUint32
+}
+
+// AllCapabilities returns the 64 bits of the hello.
+func (m *ClientHelloView) AllCapabilities() Capabilities {
+	return m.Capabilities & math.MaxUint32
+}
+
+// SetCapabilities sets the 64 bits of the hello.
+func (m *ClientHello) SetCapabilities(all Capabilities) {
+	m.Capabilities = all & math.MaxUint32
 }
 
 // Ping is the value of session.ping (message 241). Asks the other side for a sign of life.

@@ -118,11 +118,9 @@ func (c *engine) openSession(t transport, token string) (*session, error) {
 	if err != nil {
 		return nil, invalid(err)
 	}
-	message := appendControl(appendRecord(nil, wire.TypeConnect, connect), wire.TypeClientHello, &wire.ClientHello{
-		Capabilities: wanted | understood,
-		SDKName:      sdk.Scheme + "/go", SDKVersion: wire.SpecVersion,
-		SpecFingerprint: wire.SpecFingerprint,
-	})
+	hello := &wire.ClientHello{SDKName: sdk.Scheme + "/go", SDKVersion: wire.SpecVersion, SpecFingerprint: wire.SpecFingerprint}
+	hello.SetCapabilities(wanted | understood)
+	message := appendControl(appendRecord(nil, wire.TypeConnect, connect), wire.TypeClientHello, hello)
 	_ = t.write([][]byte{message}) // when it fails, the reader finds out why
 	received, err := t.read()
 	if err == nil {
