@@ -31,6 +31,7 @@ type Domain struct {
 	Number     int
 	Scheme     string // of its routes, "" when it has none
 	Mistakes   model.Mistakes
+	Client     *Client // nil when it is hand-written
 	Reasons    []*model.ReasonTable
 	Enums      []*Enum
 	Operations []*Operation
@@ -67,7 +68,9 @@ type Operation struct {
 	Reply   *Record // nil when a success has no reply of the same number
 	Errors  []*model.ErrorCode
 	API     *Method // nil when the method is hand-written
-	Wait    *Field  // of the request: how long the second reply of a deferred operation may take
+	Wait    *Field  // of the request: how long a deferred operation or a generated long poll may wait
+
+	others []*Method
 }
 
 // Part is the role of a record.
@@ -98,13 +101,16 @@ type Record struct {
 	Malformed *model.ErrorCode // answers a malformed value; nil when nothing does
 	Open      bool             // later bytes are ignored
 	Fields    []*Field
-	Tag       int     // width in bits of the number of a union
-	Forms     []*Form // of a union
+	Later     []*Field // of a list's item: fields that travel in a carrier, not with Fields
+	Tag       int      // width in bits of the number of a union
+	Forms     []*Form  // of a union
 
 	Smallest, Largest int  // bytes of the value
 	Adjustable        bool // an operator may change a bound of it
 
 	source   []*model.Field
+	later    []*model.Field
+	carrier  bool // it is the item of a carrier
 	method   model.StructMethod
 	progress progress
 }
@@ -114,6 +120,7 @@ type Form struct {
 	model.Named
 	Value  uint64
 	Record *Record
+	Needs  string // capability that a broker must have before a client sends this form
 }
 
 // Kind is what a field is on the wire.
@@ -139,6 +146,7 @@ type Field struct {
 	Owner  *Record
 	Kind   Kind
 	Bits   int     // width of a number or enumeration
+	Signed bool    // the number is in two's complement
 	Enum   *Enum   // of an enumeration
 	Record *Record // of a struct or union
 	Elem   *Field  // of a list
@@ -151,6 +159,10 @@ type Field struct {
 	Default *Limit // value when the field is absent, or 0
 	Const   *Limit
 	Code    *model.ErrorCode // answers a mistake of its size; nil when that of the record does
+
+	// Extends is set for a carrier, and is the list whose items' later fields it holds. A codec builds a carrier from
+	// the items and merges it into them, so no type has it as a member.
+	Extends *Field
 
 	When *Field            // decides about presence
 	Bit  *model.Capability // of When
@@ -176,16 +188,28 @@ func (f *Field) Ceiling() *Limit {
 
 // Limit is a number: a literal, or the default of a bound.
 type Limit struct {
-	Value uint64
-	Bound *model.Bound // nil for a literal
+	Value    uint64       // in two's complement if it is negative
+	Bound    *model.Bound // nil for a literal
+	Negative bool
 }
+
+// Literal is the number in decimal.
+func (l *Limit) Literal() string {
+	if l.Negative {
+		return fmt.Sprint(int64(l.Value))
+	}
+	return fmt.Sprint(l.Value)
+}
+
+// Positive reports whether the number is above zero.
+func (l *Limit) Positive() bool { return l.Value > 0 && !l.Negative }
 
 // String is the name of the bound, or the number.
 func (l *Limit) String() string {
 	if l.Bound != nil {
 		return l.Bound.Name
 	}
-	return fmt.Sprint(l.Value)
+	return l.Literal()
 }
 
 // Adjustable reports whether an operator may change the number.
@@ -224,9 +248,10 @@ func (r *Record) Find(name string) *Field {
 	return nil
 }
 
-// Values returns the fields that are no constants: what a type of the record holds.
+// Values returns what a type of the record holds: its fields and later fields, without constants and carriers.
 func (r *Record) Values() []*Field {
-	return slices.DeleteFunc(slices.Clone(r.Fields), func(f *Field) bool { return f.Const != nil })
+	all := slices.Concat(r.Fields, r.Later)
+	return slices.DeleteFunc(all, func(f *Field) bool { return f.Const != nil || f.Extends != nil })
 }
 
 // All yields every record of every domain.

@@ -132,6 +132,8 @@ func (e *example) number(f *Field) (uint64, string) {
 	switch {
 	case f.Const != nil:
 		return f.Const.Value, fmt.Sprint(f.Const.Value)
+	case f.Name == "index" && f.Owner.carrier:
+		return 0, "0" // the example's lists have one item
 	case f.Kind == Boolean:
 		return 1, "true"
 	case f.Kind == Enumeration:
@@ -148,6 +150,9 @@ func (e *example) number(f *Field) (uint64, string) {
 		d := e.p.Domains[len(e.p.Domains)-1]
 		return uint64(d.Number), d.Name
 	}
+	if f.Signed {
+		return signedExample(f)
+	}
 	n := uint64(5)
 	if f.Unit == "s" || f.Unit == "ms" || f.Unit == "bytes" {
 		n = map[string]uint64{"s": 30, "ms": 10000, "bytes": 1 << 20}[f.Unit]
@@ -161,12 +166,27 @@ func (e *example) number(f *Field) (uint64, string) {
 	return n, strings.TrimSpace(fmt.Sprint(n, " ", f.Unit))
 }
 
-// capabilities are the bits that are announced.
+// signedExample is negative if the field allows that.
+func signedExample(f *Field) (uint64, string) {
+	n := int64(-5)
+	if f.Max != nil {
+		n = min(n, int64(f.Max.Value))
+	}
+	if f.Min != nil {
+		n = max(n, int64(f.Min.Value))
+	}
+	if n == 0 && f.Nonzero {
+		n = 1
+	}
+	return uint64(n), fmt.Sprint(n)
+}
+
+// capabilities are the announced bits of the first word.
 func (e *example) capabilities() (uint64, string) {
 	var bits uint64
 	var names []string
 	for _, c := range e.p.Wire.Capabilities {
-		if c.Announced {
+		if c.Announced && c.Bit < 32 {
 			bits |= 1 << c.Bit
 			names = append(names, c.Name)
 		}

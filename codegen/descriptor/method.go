@@ -13,6 +13,7 @@ type Method struct {
 	*Operation
 	Arguments []*Value // required and positional, in wire order
 	Options   []*Value
+	Other     bool // it is one of other_methods, and Operation is its own copy with its name
 	Spread    bool // the only argument is a struct whose fields are those of the request
 
 	// OptionsName names the options type. It is "" for a method that was released without an options parameter. Every
@@ -78,8 +79,10 @@ type Type struct {
 	Sent, Received bool // whether some method takes it, and whether some method returns it
 }
 
-// IsResult reports whether the type holds a whole reply. Programs read a result and never build one.
-func (t *Type) IsResult() bool { return t.Record != nil && t.Record.Part == ReplyPart }
+// IsResult reports whether the type holds a whole reply or push. Programs read a result and never build one.
+func (t *Type) IsResult() bool { return t.Record != nil && t.Record.isReceived() }
+
+func (r *Record) isReceived() bool { return r.Part == ReplyPart || r.Part == MessagePart }
 
 // Required returns the fields that a caller must give.
 func (t *Type) Required() []*Value {
@@ -168,43 +171,13 @@ func (v *Value) HasBytes() bool {
 // HasBytes reports whether a field of the type is or contains bytes.
 func (t *Type) HasBytes() bool { return slices.ContainsFunc(t.Fields, (*Value).HasBytes) }
 
-// Need is a capability that a broker must have for a request.
-type Need struct {
-	Capability string
-	Field      *Field // the option that needs it when set; nil when every request does
-}
-
-// Requirements returns what the generated method of an operation needs from the broker.
-func (op *Operation) Requirements() (needs []Need) {
-	if op.API == nil {
-		return nil
-	}
-	if op.Needs != "" {
-		needs = append(needs, Need{Capability: op.Needs})
-	}
-	for _, option := range op.API.Options {
-		if option.Needs != "" {
-			needs = append(needs, Need{option.Needs, option.Field})
-		}
-	}
-	return needs
-}
-
-// RequestNeeds returns what a request of the operation needs from the broker, whether a generated or
-// a hand-written method sends it.
-func (op *Operation) RequestNeeds() []Need {
-	if op.API == nil && op.Needs != "" {
-		return []Need{{Capability: op.Needs}}
-	}
-	return op.Requirements()
-}
-
 // Methods returns the generated methods of the domain.
 func (d *Domain) Methods() (all []*Method) {
 	for _, op := range d.Operations {
 		if op.API != nil {
 			all = append(all, op.API)
 		}
+		all = append(all, op.others...)
 	}
 	return all
 }
@@ -233,10 +206,16 @@ func (p *Protocol) ClientDomains() []*Domain {
 // OperationNames returns what errors and spans can belong to: the hand-written operations and the generated methods.
 func (p *Protocol) OperationNames() []*model.TelemetryName {
 	names := slices.Clone(p.SDK.Telemetry.Operations)
-	for _, m := range p.Methods() {
-		name := &model.TelemetryName{Named: m.Named, Text: m.Text()}
-		name.Name = m.Domain.Full(m.SDKName)
+	add := func(op *Operation) {
+		name := &model.TelemetryName{Named: op.Named, Text: op.Text()}
+		name.Name = op.Domain.Full(op.SDKName)
 		names = append(names, name)
+	}
+	for _, m := range p.Methods() {
+		add(m.Operation)
+	}
+	for _, s := range p.Subscriptions() {
+		add(s.Operation)
 	}
 	return names
 }

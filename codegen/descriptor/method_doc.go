@@ -13,6 +13,9 @@ func (m *Method) Documentation() []string {
 	if m.Pager != nil {
 		text += " It requests each page when the iteration reaches it, and stops at the first error."
 	}
+	if m.Wait != nil {
+		text += " Its time limit grows by wait, and cancelling it ends the wait in the broker."
+	}
 	if m.Needs != "" {
 		text += " It fails with conn.unsupported if the broker lacks the capability " + m.Needs + "."
 	}
@@ -29,7 +32,7 @@ func (v *Value) Documentation() string {
 		_, on := v.Choices()
 		sentences[0] = "If true, " + Lower(on.Doc) + "."
 	}
-	if v.Owner.Part == ReplyPart {
+	if v.Owner.isReceived() {
 		return strings.Join(append(sentences, v.presenceDoc()...), " ")
 	}
 	sentences = append(sentences, v.limitDoc()...)
@@ -131,7 +134,7 @@ func (v *Value) defaultDoc() string {
 
 // amount writes a limit with the unit of the value, and with the name of its bound if it has one.
 func (v *Value) amount(l *Limit) string {
-	text := fmt.Sprint(l.Value)
+	text := l.Literal()
 	if v.Shape == Duration || v.Unit == "bytes" {
 		text += " " + v.Unit
 	}

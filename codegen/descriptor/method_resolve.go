@@ -2,6 +2,7 @@ package descriptor
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/fitzwire/fitz/codegen/model"
@@ -20,14 +21,8 @@ const (
 func (p *Protocol) resolveMethods() error {
 	for _, d := range p.Domains {
 		for _, op := range d.Operations {
-			if op.Method == nil {
-				continue
-			}
-			op.API = &Method{Operation: op}
-			for _, step := range []func() error{op.checkExchange, op.API.resolveOutput, op.API.resolveInputs} {
-				if err := step(); err != nil {
-					return err
-				}
+			if err := op.resolveMethods(); err != nil {
+				return err
 			}
 		}
 	}
@@ -37,11 +32,69 @@ func (p *Protocol) resolveMethods() error {
 	return p.checkPublicNames()
 }
 
+func (op *Operation) resolveMethods() error {
+	switch {
+	case op.Method == nil && len(op.Others) > 0:
+		return Errorf(op.Where("other_methods"), "other_methods needs method")
+	case op.Method == nil:
+		return nil
+	case op.Registers != "":
+		return op.resolveSubscription()
+	}
+	if err := op.resolveMethod(); err != nil {
+		return err
+	}
+	for _, other := range op.Others {
+		own := op.as(other)
+		if err := own.resolveMethod(); err != nil {
+			return err
+		}
+		own.API.Other = true
+		op.others = append(op.others, own.API)
+	}
+	return nil
+}
+
+// as returns a copy of the operation that has one of its other methods as its only one.
+func (op *Operation) as(other *model.OtherMethod) *Operation {
+	spec := *op.Operation
+	spec.SDKName, spec.Method, spec.Others = other.Name, other.Method, nil
+	spec.At = maps.Clone(op.At)
+	spec.At["method"] = other.Pos
+	for key, pos := range other.At {
+		spec.At["method/"+key] = pos
+	}
+	return &Operation{Operation: &spec, Domain: op.Domain, Request: op.Request, Reply: op.Reply, Errors: op.Errors}
+}
+
+func (op *Operation) resolveMethod() error {
+	op.API = &Method{Operation: op}
+	for _, step := range []func() error{op.checkExchange, op.resolveLongPoll, op.API.resolveOutput, op.API.resolveInputs} {
+		if err := step(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// resolveLongPoll finds the time by which the method of a parked request extends its time limit.
+func (op *Operation) resolveLongPoll() error {
+	if !op.Parks {
+		return nil
+	}
+	op.Wait = op.Request.Find("wait")
+	if op.Wait == nil || op.Wait.Milliseconds() == 0 || op.Wait.Const != nil || op.Paged != nil || op.Method.Takes != "" {
+		return Errorf(op.Where("method"),
+			"the generated method of a request that parks has a duration named wait, and neither paged nor takes")
+	}
+	return nil
+}
+
 // checkExchange rejects an operation whose method has to be hand-written.
 func (op *Operation) checkExchange() error {
 	twin := slices.ContainsFunc(op.Domain.Operations, func(o *Operation) bool { return o.Twin && o.Number == op.Number })
 	switch {
-	case op.Reply == nil || op.Deferred != nil || op.Parks || twin || op.Registers != "":
+	case op.Reply == nil || op.Deferred != nil || twin:
 		return Errorf(op.Where("method"), "a generated method sends one request and ends with its reply")
 	case op.Domain.Number == 0:
 		return Errorf(op.Where("method"), "the domain %s has no client that could hold the method", op.Domain.Name)
@@ -176,13 +229,13 @@ func valueOf(f *Field, dir direction) (*Value, error) {
 	if err := v.resolveShape(dir); err != nil {
 		return nil, err
 	}
-	reply := f.Owner.Part == ReplyPart
+	reply := f.Owner.isReceived()
 	if f.Optional() && !flagged(f) && (!reply || f.When == nil || f.When.Kind != Boolean) {
 		return nil, Errorf(f.Pos, "%s: a field of a generated method is always present, has a presence flag, "+
 			"or is in a reply and depends on a bool", f.Name)
 	}
 	v.Omittable = f.Optional() && !reply
-	v.Nullable = f.Optional() && (reply || !v.zeroMeansAbsent())
+	v.Nullable = f.Optional() && (reply || f.Nullable || !v.zeroMeansAbsent())
 	return v, nil
 }
 
@@ -202,7 +255,9 @@ func (v *Value) zeroMeansAbsent() bool {
 	return false
 }
 
-func (v *Value) rejectsZero() bool { return v.Nonzero || v.Min != nil && v.Min.Value > 0 }
+func (v *Value) rejectsZero() bool {
+	return v.Nonzero || v.Min != nil && v.Min.Positive() || v.Max != nil && v.Max.Negative
+}
 
 func (v *Value) resolveShape(dir direction) (err error) {
 	f := v.Field
@@ -304,20 +359,4 @@ func (d *Domain) declare(t *Type, dir direction) *Type {
 	t.Sent = t.Sent || dir == sent
 	t.Received = t.Received || dir == received
 	return t
-}
-
-// checkNeeds rejects needs on a field where nothing would act on it: neither a generated method, for its option, nor
-// the hand-written code that fills a trailing field.
-func (p *Protocol) checkNeeds() error {
-	for r := range p.All() {
-		for _, f := range r.Fields {
-			isOption := r.Part == RequestPart &&
-				slices.ContainsFunc(r.Operation.Requirements(), func(n Need) bool { return n.Field == f })
-			byHand := f.Presence.Kind == model.TailFlagged && (f.filledBySDK() || r.Operation != nil && r.Operation.API == nil)
-			if f.Needs != "" && !isOption && !byHand {
-				return Errorf(f.Where("needs"), "%s: only an option of a generated method, or a trailing field with a flag, can need a capability", f.Name)
-			}
-		}
-	}
-	return nil
 }

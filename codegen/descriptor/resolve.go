@@ -13,18 +13,22 @@ func New(spec *model.Spec) (*Protocol, error) {
 	for _, md := range spec.Domains {
 		d := &Domain{Named: md.Named, Number: md.Number, Scheme: md.Scheme, Mistakes: md.Mistakes, Reasons: md.Reasons}
 		p.Domains = append(p.Domains, d)
+		if md.Client != nil {
+			d.Client = &Client{Client: md.Client}
+		}
 		for _, e := range md.Enums {
 			d.Enums = append(d.Enums, &Enum{e, d, widths[e.Type]})
 		}
 		for _, s := range md.Structs {
-			p.declare(d, &Record{Part: StructPart, Doc: s.Doc, Clauses: s.Clauses, source: s.Fields, method: s.Method}, s.Named)
+			p.declare(d, &Record{Part: StructPart, Doc: s.Doc, Clauses: s.Clauses, source: s.Fields, later: s.Later,
+				carrier: s.Carries != "", method: s.Method}, s.Named)
 		}
 		for _, u := range md.Unions {
 			r := &Record{Part: UnionPart, Doc: u.Doc, Clauses: u.Clauses, Tag: widths[u.Tag]}
 			p.declare(d, r, u.Named)
 			for _, v := range u.Variants {
 				r.Forms = append(r.Forms, &Form{v.Named, v.Value, &Record{Part: StructPart, Domain: d, Name: u.Name + "_" + v.Name,
-					Path: r.Path + "." + v.Name, Doc: v.Doc, Pos: v.Pos, source: v.Fields}})
+					Path: r.Path + "." + v.Name, Doc: v.Doc, Pos: v.Pos, source: v.Fields, later: v.Later}, v.Needs})
 			}
 		}
 	}
@@ -233,11 +237,18 @@ func (p *Protocol) fields(r *Record) error {
 		r.Largest = addSizes(r.Largest, f.Largest)
 		r.Adjustable = r.Adjustable || f.Adjustable()
 	}
+	for _, mf := range r.later {
+		f, err := p.field(r, mf)
+		if err != nil {
+			return err
+		}
+		r.Later = append(r.Later, f)
+	}
 	return nil
 }
 
 // widths is the width in bits of each integer type.
-var widths = map[string]int{"u8": 8, "u16": 16, "u32": 32, "u64": 64}
+var widths = map[string]int{"u8": 8, "u16": 16, "u32": 32, "u64": 64, "i32": 32, "i64": 64}
 
 // limit resolves a number of the specification.
 func (p *Protocol) limit(n *model.Number) *Limit {
@@ -245,7 +256,10 @@ func (p *Protocol) limit(n *model.Number) *Limit {
 		return nil
 	}
 	if b := p.Spec.Bound(n.Bound); b != nil {
-		return &Limit{uint64(b.Default), b}
+		return &Limit{Value: uint64(b.Default), Bound: b}
+	}
+	if n.Value.Sign() < 0 {
+		return &Limit{Value: uint64(n.Value.Int64()), Negative: true}
 	}
 	return &Limit{Value: n.Value.Uint64()}
 }
@@ -269,6 +283,9 @@ func (p *Protocol) field(owner *Record, mf *model.Field) (*Field, error) {
 			f.Minus = append(f.Minus, other)
 		}
 	}
+	if mf.Extends != "" {
+		f.Extends = owner.Find(mf.Extends)
+	}
 	if mf.Presence.Kind == model.PresentWhen {
 		f.When, f.Bit = owner.Find(mf.Presence.Field), p.Capability(mf.Presence.Bit)
 		if f.When == nil {
@@ -281,12 +298,12 @@ func (p *Protocol) field(owner *Record, mf *model.Field) (*Field, error) {
 
 // kinds are the types that need no look-up.
 var kinds = map[string]Kind{"u8": Number, "u16": Number, "u32": Number, "u64": Number, "bool": Boolean, "uuid": UUID, "string": Text,
-	"bytes": Blob, "route": Route, "selector": Route}
+	"bytes": Blob, "route": Route, "selector": Route, "i32": Number, "i64": Number}
 
 // fieldType finds what the field is.
 func (p *Protocol) fieldType(f *Field, name string) error {
 	if kind, ok := kinds[name]; ok {
-		f.Kind, f.Bits = kind, widths[name]
+		f.Kind, f.Bits, f.Signed = kind, widths[name], name == "i32" || name == "i64"
 		return nil
 	}
 	if f.Field.Elem != "" {

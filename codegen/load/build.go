@@ -37,6 +37,11 @@ func (l *loader) build() *model.Spec {
 			spec.Domains = append(spec.Domains, domain(node{src, src.root}))
 		}
 	}
+	l.expandSets(spec)
+	for _, d := range spec.Domains {
+		resolveDefaults(d)
+		addCarriers(spec, d)
+	}
 	spec.Fingerprint = l.fingerprint()
 	spec.Index = path.Base(l.index.path)
 	spec.Sources = l.sources()

@@ -42,7 +42,9 @@ func collect(where string, doc any, out *[]Constraint) {
 			*out = append(*out, Constraint{where + "/" + keyword, keyword})
 		}
 	}
-	collect(where+"/items", owner["items"], out)
+	for _, below := range []string{"items", "then", "else"} {
+		collect(where+"/"+below, owner[below], out)
+	}
 	for _, group := range []string{"properties", "patternProperties", "$defs"} {
 		members, _ := owner[group].(map[string]any)
 		for name, member := range members {

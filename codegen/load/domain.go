@@ -16,16 +16,19 @@ func domain(file node) *model.Domain {
 		Extra:    list(file.get("extra_numbers"), numberRange),
 		Scheme:   file.get("routes").str(),
 		Mistakes: mistakes(file.get("mistakes")),
+		Sets:     rows(file.get("field_sets"), fieldSet),
 		Enums:    rows(file.get("enums"), enum),
 		Structs:  rows(file.get("structs"), structure),
 		Unions:   rows(file.get("unions"), union),
 		Messages: rows(file.get("messages"), message),
 		Reasons:  rows(file.get("reasons"), reasonTable),
 	}
+	if c := file.get("client"); c.exists() {
+		d.Client = &model.Client{Named: named(d.Name, c, c)}
+	}
 	for _, op := range rows(file.get("operations"), func(k, v node) *model.Operation { return operation(k, v, d.Mistakes) }) {
 		d.Operations = append(d.Operations, withTwin(op, file.path("operations", op.Name))...)
 	}
-	resolveDefaults(d)
 	return d
 }
 
@@ -63,6 +66,10 @@ func merged(own, domain model.Mistakes) model.Mistakes {
 	return out
 }
 
+func fieldSet(k, v node) *model.FieldSet {
+	return &model.FieldSet{Named: named(k.str(), k, v), Fields: list(v.get("fields"), field)}
+}
+
 func enum(k, v node) *model.Enum {
 	return &model.Enum{
 		Named:  named(k.str(), k, v),
@@ -94,7 +101,12 @@ func union(k, v node) *model.Union {
 		Tag:     v.get("tag").str(),
 		Clauses: v.get("clauses").strings(),
 		Variants: rows(v.get("variants"), func(k, v node) *model.Variant {
-			return &model.Variant{Named: named(k.str(), k, v), Value: v.get("value").uint(64), Fields: list(v.get("fields"), field)}
+			return &model.Variant{
+				Named:  named(k.str(), k, v),
+				Value:  v.get("value").uint(64),
+				Needs:  v.get("needs").str(),
+				Fields: list(v.get("fields"), field),
+			}
 		}),
 	}
 }
@@ -128,16 +140,11 @@ func operation(k, v node, domain model.Mistakes) *model.Operation {
 		DelaysDrain:    !v.get("delays_drain").exists() || v.get("delays_drain").boolean(),
 	}
 	if m := v.get("method"); m.exists() {
-		op.Method = &model.Method{
-			Doc:     m.get("doc").str(),
-			Result:  m.get("result").str(),
-			Returns: m.get("returns").str(),
-			Takes:   m.get("takes").str(),
-			Options: m.get("options").str(),
-
-			Comparable: m.get("comparable").boolean(),
-		}
+		op.Method = method(m)
 	}
+	op.Others = rows(v.get("other_methods"), func(k, v node) *model.OtherMethod {
+		return &model.OtherMethod{Named: named(k.str(), k, v), Method: method(v)}
+	})
 	if a := v.get("access"); a.exists() {
 		op.Access = &model.Access{Pos: a.pos(), Level: a.get("level").str(), On: a.get("on").str(), As: a.get("as").str()}
 	}
@@ -161,6 +168,18 @@ func operation(k, v node, domain model.Mistakes) *model.Operation {
 		}
 	}
 	return op
+}
+
+func method(v node) *model.Method {
+	return &model.Method{
+		Doc:     v.get("doc").str(),
+		Result:  v.get("result").str(),
+		Returns: v.get("returns").str(),
+		Takes:   v.get("takes").str(),
+		Options: v.get("options").str(),
+
+		Comparable: v.get("comparable").boolean(),
+	}
 }
 
 // withTwin adds the operation that stands for the other reply of op, if it has one.
@@ -200,7 +219,11 @@ func reasonTable(k, v node) *model.ReasonTable {
 	}
 }
 
+// field reads one item of a list of fields. An include becomes a field with only Set, which expandSets replaces.
 func field(v node) *model.Field {
+	if set := v.get("include"); set.exists() {
+		return &model.Field{Named: model.Named{Pos: set.pos()}, Set: set.str()}
+	}
 	f := &model.Field{
 		Named:        named(v.get("name").str(), v, v),
 		Type:         v.get("type").str(),
@@ -223,6 +246,7 @@ func field(v node) *model.Field {
 		LaterIgnored: v.get("later_bytes").str() == "ignored",
 		MaxBytes:     v.get("max_bytes").str(),
 		Needs:        v.get("needs").str(),
+		Nullable:     v.get("nullable").boolean(),
 		Presence:     presence(v.get("presence")),
 	}
 	if inner, ok := strings.CutPrefix(f.Type, "list<"); ok {

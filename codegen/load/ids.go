@@ -7,6 +7,7 @@ const (
 	FileTwice     = "FILE_TWICE"
 	FileTooLarge  = "FILE_TOO_LARGE"
 	FileUnknown   = "FILE_UNKNOWN"
+	FieldSet      = "FIELD_SET"
 	YAMLSyntax    = "YAML_SYNTAX"
 	YAMLEmpty     = "YAML_EMPTY"
 	YAMLDocuments = "YAML_DOCUMENTS"
@@ -27,7 +28,7 @@ const (
 // RuleIDs returns the ids of the loader but Schema, whose fixtures are the violations of every constraint.
 func RuleIDs() []string {
 	return []string{
-		FileMissing, FileOutside, FileTwice, FileTooLarge, FileUnknown,
+		FileMissing, FileOutside, FileTwice, FileTooLarge, FileUnknown, FieldSet,
 		YAMLSyntax, YAMLEmpty, YAMLDocuments, YAMLDepth, YAMLDuplicate, YAMLAnchor, YAMLAlias, YAMLMerge, YAMLTag, YAMLKey,
 		YAMLNumber, YAMLBool, YAMLNull, YAMLTimestamp,
 	}

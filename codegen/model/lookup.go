@@ -41,6 +41,32 @@ func (d *Domain) AllFields() []*Field {
 	return out
 }
 
+// Layouts returns the field lists of the domain that are whole values on the wire: requests, replies and messages.
+func (d *Domain) Layouts() []*[]*Field {
+	var out []*[]*Field
+	for _, op := range d.Operations {
+		out = append(out, &op.Request, &op.Reply)
+	}
+	for _, m := range d.Messages {
+		out = append(out, &m.Fields)
+	}
+	return out
+}
+
+// LaterFields returns the later fields of a struct, or those of all variants of a union.
+func (d *Domain) LaterFields(name string) []*Field {
+	if s := d.Struct(name); s != nil {
+		return s.Later
+	}
+	var out []*Field
+	if u := d.Union(name); u != nil {
+		for _, v := range u.Variants {
+			out = append(out, v.Later...)
+		}
+	}
+	return out
+}
+
 // Bound returns the bound of that name, nil when there is none.
 func (s *Spec) Bound(name string) *Bound { return find(s.Bounds, name) }
 

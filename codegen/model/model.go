@@ -239,6 +239,8 @@ type Domain struct {
 	Number     int
 	Extra      []*ReservedRange // message numbers beside its own hundred; For is empty
 	Scheme     string           // scheme of its routes, "" when it has none
+	Client     *Client          // nil when people write the domain's client
+	Sets       []*FieldSet      // already expanded wherever they are included
 	Mistakes   Mistakes
 	Enums      []*Enum
 	Structs    []*Struct
@@ -246,6 +248,17 @@ type Domain struct {
 	Operations []*Operation
 	Messages   []*Message
 	Reasons    []*ReasonTable
+}
+
+// Client means that every SDK gets a generated client for a domain.
+type Client struct {
+	Named
+}
+
+// FieldSet is fields that several records include.
+type FieldSet struct {
+	Named
+	Fields []*Field
 }
 
 // Mistakes defines what answers a mistake that is found before the domain is asked: a code name, close:<reason> or drop.
@@ -272,6 +285,8 @@ type EnumValue struct {
 type Struct struct {
 	Named
 	Fields  []*Field
+	Later   []*Field // travel in a carrier, not with the other fields
+	Carries string   // of a carrier's item: the struct or union whose later fields it has
 	Method  StructMethod
 	Clauses []string
 }
@@ -288,7 +303,9 @@ type Union struct {
 type Variant struct {
 	Named
 	Value  uint64
+	Needs  string // capability that a broker must have before a client sends this form
 	Fields []*Field
+	Later  []*Field // travel in a carrier, not with the other fields
 }
 
 // Operation is a request with its reply.
@@ -297,6 +314,7 @@ type Operation struct {
 	Number     int
 	SDKName    string
 	Method     *Method // nil when people write the method
+	Others     []*OtherMethod
 	Access     *Access
 	Mistakes   Mistakes // merged with those of the domain
 	Request    []*Field
@@ -334,6 +352,12 @@ type Method struct {
 	Options string // name of the options type: "" for the default name, NoOptions for no such parameter
 
 	Comparable bool // Go programs may compare the options type with ==
+}
+
+// OtherMethod is a further generated method of an operation.
+type OtherMethod struct {
+	Named
+	Method *Method
 }
 
 // NoOptions marks a method that was released without an options parameter.
@@ -404,7 +428,7 @@ type ReasonValue struct {
 // Field is one field of a message or struct.
 type Field struct {
 	Named
-	Type         string // u8 u16 u32 u64 bool uuid string bytes route selector, list<T>, or the name of an enum or struct
+	Type         string // u8 u16 u32 u64 i32 i64 bool uuid string bytes route selector, list<T>, or the name of an enum or struct
 	Elem         string // element of a list
 	Unit         string
 	Format       string
@@ -427,6 +451,9 @@ type Field struct {
 	Form         string // how the end of a list is known: counted (a count in front), flagged (a bool8 in front of each item), until_end
 	Count        string // integer type of the count of a counted list
 	Needs        string // capability that a broker must have before a client sets this option
+	Nullable     bool   // absent differs from false, zero and empty
+	Set          string // the field set that it comes from
+	Extends      string // of a carrier: the list whose items' later fields it holds
 	Presence     Presence
 }
 

@@ -538,6 +538,9 @@ func (g pages) boundWords(f *descriptor.Field) string {
 }
 
 func limitWords(l *descriptor.Limit) string {
+	if l.Negative {
+		return l.Literal()
+	}
 	if l.Bound == nil {
 		return grouped(int64(l.Value))
 	}
@@ -555,7 +558,7 @@ func (g pages) presenceWords(f *descriptor.Field) string {
 		return "iff the flag is 1"
 	case model.Tail:
 		if f.Default != nil {
-			return "iff bytes remain, else " + fmt.Sprint(f.Default.Value)
+			return "iff bytes remain, else " + f.Default.Literal()
 		}
 		return "iff bytes remain"
 	case model.Rest:

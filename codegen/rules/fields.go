@@ -226,7 +226,7 @@ func fieldRanges(c *checker) {
 			if num == nil || n == 0 || v == nil {
 				return
 			}
-			if v.Sign() < 0 || v.Cmp(largest(n)) > 0 {
+			if least, most := extremes(p.Type, n); v.Cmp(least) < 0 || v.Cmp(most) > 0 {
 				c.add(num.Pos, fmt.Sprintf("the %s %s of %s does not fit %s", what, v, p.Name, p.Type), "use a number that fits")
 			}
 		}
@@ -298,7 +298,25 @@ func fieldKeywords(c *checker) {
 		if p.Presence.Kind == model.Rest && p.Type != "string" && p.Type != "bytes" {
 			bad("presence", "which is no string or bytes", "remove rest")
 		}
+		if p.Nullable && p.Presence.Kind != model.Flagged && p.Presence.Kind != model.TailFlagged {
+			bad("nullable", "which has no presence flag", "remove it, or give presence: flag or tail_flag")
+		}
+		if isSigned(element(p.Field)) {
+			signedKeywords(p, bad)
+		}
 		c.formatKeyword(p, bad)
+	}
+}
+
+// signedKeywords rejects what only unsigned numbers have.
+func signedKeywords(p *place, bad func(key, why, mend string)) {
+	given := map[string]bool{
+		"unit": p.Unit == "s" || p.Unit == "ms", "const": p.Const != nil, "above": p.Above == "clamp", "role": p.Role != "",
+	}
+	for key, is := range given {
+		if is {
+			bad(key, "which is signed", "remove it or use an unsigned type")
+		}
 	}
 }
 

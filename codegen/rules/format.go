@@ -17,6 +17,7 @@ var introducedIn = map[string]int{
 	"SPEC_FORMAT": 2,
 
 	"OPERATION_TRAITS": 3,
+	"LATER_FIELD":      3,
 }
 
 var formatRules = []Rule{

@@ -21,7 +21,7 @@ type Rule struct {
 
 // All returns every rule in the order of the table.
 func All() []Rule {
-	return slices.Concat(formatRules, messageRules, nameRules, fieldRules, errorRules, sizeRules, wireRules, wordRules, operatorRules, proofRules)
+	return slices.Concat(formatRules, messageRules, nameRules, fieldRules, laterRules, errorRules, sizeRules, wireRules, wordRules, operatorRules, proofRules)
 }
 
 // Check applies the rules of a specification's format. The file system holds the reference and the source tree that the specification names. An error

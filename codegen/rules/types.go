@@ -7,7 +7,9 @@ import (
 )
 
 // bits is the sizes of the integer types.
-var bits = map[string]uint{"u8": 8, "u16": 16, "u32": 32, "u64": 64}
+var bits = map[string]uint{"u8": 8, "u16": 16, "u32": 32, "u64": 64, "i32": 32, "i64": 64}
+
+func isSigned(t string) bool { return t == "i32" || t == "i64" }
 
 // text is the types whose size is that of what they hold.
 var text = map[string]bool{"string": true, "bytes": true, "route": true, "selector": true}
@@ -69,6 +71,14 @@ func width(d *model.Domain, t string) uint {
 func largest(n uint) *big.Int {
 	one := big.NewInt(1)
 	return new(big.Int).Sub(new(big.Int).Lsh(one, n), one)
+}
+
+// extremes are the smallest and largest value of a type that has n bits.
+func extremes(t string, n uint) (low, high *big.Int) {
+	if !isSigned(t) {
+		return new(big.Int), largest(n)
+	}
+	return new(big.Int).Not(largest(n - 1)), largest(n - 1)
 }
 
 // number is the value of a number, nil when it names a bound that does not exist.

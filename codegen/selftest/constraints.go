@@ -144,6 +144,11 @@ func (m *mutator) visit(where string, n *yaml.Node, at string) {
 			m.visit(where+below, value, at+"/"+key)
 		}
 	}
+	for _, branch := range []string{"then", "else"} {
+		if _, ok := owner[branch]; ok {
+			m.visit(where+"/"+branch, n, at)
+		}
+	}
 	if _, ok := owner["items"]; ok && n.Kind == yaml.SequenceNode {
 		for i, item := range n.Content {
 			m.visit(where+"/items", item, fmt.Sprintf("%s/%d", at, i))

@@ -25,10 +25,12 @@ var harmless = map[string][]string{
 	"it describes the specification, not the protocol": {"index"},
 	"it shapes an SDK or a program, which check:compat compares": {
 		"sdk", "broker", "admin", "answer", "metrics", "errors.local", "bounds.bounds.least", "bounds.bounds.operator_may_change",
-		"domain.operations.method", "domain.operations.sdk_name", "domain.structs.method"},
+		"method", "domain.operations.method", "domain.client", "field.nullable", "domain.operations.other_methods",
+		"domain.operations.sdk_name", "domain.structs.method"},
 	"it decides only how a client waits": {
 		"domain.operations.priority", "domain.operations.waits_for_data", "domain.operations.delays_drain"},
 	"it decides only what a client's sync reports": {"domain.operations.stores"},
+	"the fields that it expands to are compared":   {"domain.field_sets", "field.include"},
 	"names do not travel": {
 		"domain.domain", "domain.operations.other_reply.name", "routes.schemes.segments", "wire.capabilities.name",
 		"wire.close_reasons.name"},
@@ -40,7 +42,8 @@ var harmless = map[string][]string{
 	"any valid page size works":                        {"domain.operations.paged.size"},
 	"it decides how the broker does its work": {
 		"domain.operations.checked_by_handler", "field.late", "bounds.bounds.share", "bounds.bounds.no_share"},
-	"the release's value decides how other keys are compared": {"bounds.bounds.chosen_by", "domain.enums.closed"},
+	"only a new variant has it, which TestLaterParts compares": {"domain.unions.variants.needs"},
+	"the release's value decides how other keys are compared":  {"bounds.bounds.chosen_by", "domain.enums.closed"},
 	"fitzgen rejects any other value": {
 		"wire.framing.byte_order", "wire.framing.record.type.narrow", "wire.framing.record.type.wide",
 		"wire.framing.record.length.type", "routes.grammar.forbidden"},

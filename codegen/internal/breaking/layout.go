@@ -85,8 +85,8 @@ func (c *comparison) absence(old, cur group, i int) {
 	if before.Default == nil || after.Default == nil {
 		return
 	}
-	was, is := c.old.number(before.Default, 0), c.cur.number(after.Default, 0)
-	if was != is {
+	if c.old.number(before.Default, 0) != c.cur.number(after.Default, 0) {
+		was, is := old.numbers(before).fallback(), cur.numbers(after).fallback()
 		w := c.witness(old.frame, old.upTo(i)).meaning(fmt.Sprint(before.Name, " is ", was), fmt.Sprint(after.Name, " is ", is))
 		c.report(after.Where("default"), Meaning, Both, w, "the default of %s changes from %d to %d", after.Name, was, is)
 	}
@@ -200,12 +200,15 @@ func (c *comparison) variants(old, cur slot) {
 		case after.Value != before.Value:
 			c.report(after.Where("value"), Enum, Both, c.witness(g.frame, g.full()),
 				"the tag of %s changes from %d to %d", after.Name, before.Value, after.Value)
+		case c.isNew(after.Needs):
+			w := c.witness(g.frame, g.full()).meaning("sent without "+after.Needs, "not allowed without "+after.Needs)
+			c.report(after.Where("needs"), Capability, Both, w, "the released variant %s needs %s", after.Name, after.Needs)
 		default:
 			c.fields(g, cur.inside(after.Pos, after.Fields, after.Name))
 		}
 	}
 	for _, after := range is.Variants {
-		if g := cur.inside(after.Pos, after.Fields, after.Name); !kept[after] {
+		if g := cur.inside(after.Pos, after.Fields, after.Name); !kept[after] && !c.isNew(after.Needs) {
 			c.report(after.Pos, Enum, receiver(g.dir), c.witness(g.frame, g.full()),
 				"the release rejects the new variant %s", after.Name)
 		}

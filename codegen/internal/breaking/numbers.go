@@ -10,14 +10,16 @@ import (
 )
 
 // widths are the integer types with their number of bits.
-var widths = map[string]int{"u8": 8, "u16": 16, "u32": 32, "u64": 64}
+var widths = map[string]int{"u8": 8, "u16": 16, "u32": 32, "u64": 64, "i32": 32, "i64": 64}
 
-// numberSet describes the values of an integer or enumeration field.
+// numberSet describes the values of an integer or enumeration field. It holds each with zero added, so that signed
+// numbers are ordered as unsigned ones are.
 type numberSet struct {
 	field    *model.Field
 	enum     *model.Enum
 	min, max uint64 // max is also the value at which a receiver clamps
 	largest  uint64 // of the type
+	zero     uint64 // half the range of a signed type
 	absent   []uint64
 }
 
@@ -28,16 +30,28 @@ func (f *frame) numbers(field *model.Field) numberSet {
 		typ = s.enum.Type
 	}
 	s.largest = math.MaxUint64 >> (64 - widths[typ])
-	s.min, s.max = f.version.number(field.Min, 0), min(f.version.number(field.Max, s.largest), s.largest)
-	if field.Nonzero {
-		s.min = max(s.min, 1)
+	if typ == "i32" || typ == "i64" {
+		s.zero = s.largest/2 + 1
 	}
-	s.min, s.max = f.version.number(field.Const, s.min), f.version.number(field.Const, s.max)
+	number := func(n *model.Number, absent uint64) uint64 { return f.version.number(n, absent-s.zero) + s.zero }
+	s.min, s.max = number(field.Min, 0), min(number(field.Max, s.largest), s.largest)
+	s.min, s.max = number(field.Const, s.min), number(field.Const, s.max)
 	if field.Default != nil {
-		s.absent = []uint64{f.version.number(field.Default, 0)}
+		s.absent = []uint64{number(field.Default, 0)}
 	}
 	return s
 }
+
+// value is a member of the set as the field has it.
+func (s numberSet) value(n uint64) any {
+	if s.zero == 0 {
+		return n
+	}
+	return int64(n - s.zero)
+}
+
+// fallback is the default of a field that has one.
+func (s numberSet) fallback() any { return s.value(s.absent[0]) }
 
 // name is the name of an enumeration value, "" if there is none.
 func (s numberSet) name(n uint64) string {
@@ -61,7 +75,7 @@ func (s numberSet) describe(n uint64) string {
 // accepts reports whether a receiver takes the number without an error.
 func (s numberSet) accepts(n uint64) bool {
 	known := s.enum == nil || !s.enum.Closed || s.name(n) != ""
-	return known && n >= s.min && (n <= s.max || s.field.Above == "clamp")
+	return known && (n != s.zero || !s.field.Nonzero) && n >= s.min && (n <= s.max || s.field.Above == "clamp")
 }
 
 // sends reports whether a sender may use the number.
@@ -77,17 +91,17 @@ func (s numberSet) edges() []uint64 {
 			out = append(out, v.Value, v.Value+1)
 		}
 	}
-	return append(out, s.min, s.max, s.min-1, s.max+1)
+	return append(out, s.min, s.max, s.min-1, s.max+1, s.zero, s.zero+1)
 }
 
 // ordinary returns a valid number that an encoder does not leave out as the default; the preferred one if possible.
-func (s numberSet) ordinary(preferred uint64) uint64 {
-	for _, n := range append([]uint64{preferred}, s.edges()...) {
+func (s numberSet) ordinary(preferred uint64) any {
+	for _, n := range append([]uint64{preferred + s.zero}, s.edges()...) {
 		if s.sends(n) && !slices.Contains(s.absent, n) {
-			return n
+			return s.value(n)
 		}
 	}
-	return s.min
+	return s.value(s.min)
 }
 
 // numbers compares the values of two integer or enumeration fields of the same width.
@@ -104,7 +118,7 @@ func (c *comparison) numbers(old, cur slot) {
 	edges := append(is.edges(), was.edges()...)
 	if i := slices.IndexFunc(edges, func(n uint64) bool { return was.sends(n) && !is.accepts(n) }); i >= 0 {
 		n := edges[i]
-		c.reportNumber(cur, is, n, sender(old.in.dir), c.witness(old.in.frame, old.encode(n)), "no longer accepts")
+		c.reportNumber(cur, is, n, sender(old.in.dir), c.witness(old.in.frame, old.encode(was.value(n))), "no longer accepts")
 	} else if cur.Above == "clamp" && is.max < was.max {
 		n := is.max + 1
 		w := c.witness(old.in.frame, old.encode(n)).meaning(fmt.Sprint(n, " is used"), fmt.Sprint(is.max, " is used"))
@@ -112,9 +126,9 @@ func (c *comparison) numbers(old, cur slot) {
 	}
 	for _, n := range edges {
 		// A released broker answers a request that is merely out of range with an ordinary error, so a wider range is fine.
-		malformed := old.Const != nil || old.Nonzero && n == 0 || was.enum != nil
+		malformed := old.Const != nil || old.Nonzero && n == was.zero || was.enum != nil
 		if is.sends(n) && !was.accepts(n) && (malformed || old.in.form != oracle.Request) {
-			c.reportNumber(cur, is, n, receiver(old.in.dir), c.witness(cur.in.frame, cur.encode(n)), "newly allows")
+			c.reportNumber(cur, is, n, receiver(old.in.dir), c.witness(cur.in.frame, cur.encode(is.value(n))), "newly allows")
 			return
 		}
 	}
@@ -137,7 +151,7 @@ func (c *comparison) reportNumber(cur slot, is numberSet, n uint64, breaks Peers
 			pos, subject = b.Where("default"), b.Name
 		}
 	}
-	c.report(pos, Limit, breaks, w, "%s %s the value %d", subject, verb, n)
+	c.report(pos, Limit, breaks, w, "%s %s the value %d", subject, verb, is.value(n))
 }
 
 // sameNumbering reports whether every released value of an enumeration has kept its number.

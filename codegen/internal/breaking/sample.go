@@ -136,7 +136,7 @@ func (f *frame) value(field *model.Field, index, padding int) any {
 		return []any{f.value(elementOf(field), index, padding)}
 	}
 	if s := f.domain.Struct(innerType(field)); s != nil {
-		return f.values(s.Fields, padding)
+		return f.values(slices.Concat(s.Fields, s.Later), padding)
 	}
 	if u := f.domain.Union(field.Type); u != nil {
 		v := f.values(u.Variants[0].Fields, padding)

@@ -169,6 +169,9 @@ func (v *version) number(n *model.Number, absent uint64) uint64 {
 	if n == nil {
 		return absent
 	}
+	if n.Value != nil && n.Value.Sign() < 0 {
+		return uint64(n.Value.Int64())
+	}
 	if n.Value != nil {
 		return n.Value.Uint64()
 	}

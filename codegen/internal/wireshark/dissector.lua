@@ -39,6 +39,7 @@ local experts = {
 }
 
 local integer_types = {[1] = ftypes.UINT8, [2] = ftypes.UINT16, [4] = ftypes.UINT32, [8] = ftypes.UINT64}
+local signed_types = {[4] = ftypes.INT32, [8] = ftypes.INT64}
 local other_types = {
   bool = ftypes.BOOLEAN, uuid = ftypes.GUID, string = ftypes.STRING, route = ftypes.STRING, bytes = ftypes.BYTES,
   struct = ftypes.NONE,
@@ -50,7 +51,8 @@ local other_types = {
 ---@param title string
 local function define_field(field, name, title)
   if field.kind == "number" then
-    field.proto = define(name, title, integer_types[field.size], names[field.names], field.bits and base.HEX or base.DEC,
+    local types = field.signed and signed_types or integer_types
+    field.proto = define(name, title, types[field.size], names[field.names], field.bits and base.HEX or base.DEC,
       field.doc)
   elseif field.kind == "union" then
     local variants = {}

@@ -178,6 +178,7 @@ func kind(p *descriptor.Protocol, f *descriptor.Field) (a attributes) {
 		a.add(true, "size", f.Bits/8)
 		a.add(f.Format == "error_code" || f.Format == "domain_number", "names", f.Format)
 		a.add(f.Format == "capabilities", "bits", f.Format)
+		a.add(f.Signed, "signed", true)
 		a.add(f.Nonzero, "nonzero", true)
 		a.add(f.Unit != "", "unit", f.Unit)
 	case descriptor.Enumeration:

@@ -3,6 +3,11 @@ number: 2
 doc: Doors of houses.
 routes: door
 mistakes: {malformed: DOOR_BAD, route: DOOR_BAD, denied: DOOR_DENIED, not_accepted: DOOR_FULL}
+client: {doc: Opens doors.}
+field_sets:
+  crowd:
+    doc: Several visitors.
+    fields: [{name: visitors, type: i32, min: -1, presence: flag, nullable: true, doc: How many.}]
 enums:
   state:
     type: u8
@@ -97,6 +102,7 @@ operations:
   peek:
     message: 219
     method: {result: door_view, comparable: false}
+    other_methods: {is_lit: {returns: lit}}
     doc: Look through.
     access: {as: exact, on: route, level: read}
     request: [{name: route, type: route, doc: Through which., bound: route_max}]
@@ -117,7 +123,7 @@ operations:
     stores: true
     request: []
     reply: [{name: visitor, type: bytes, holds: place, bound: name_max, doc: Where the visitor is.}]
-    other_reply: {name: linger_long, doc: Wait for several., fields: [{name: visitors, type: u32, doc: How many.}]}
+    other_reply: {name: linger_long, doc: Wait for several., fields: [{include: crowd}]}
     errors: [DOOR_FULL, DOOR_BAD]
     envelope: coded
 messages:
