@@ -366,7 +366,7 @@ func TestMethodsThatCannotBeGenerated(t *testing.T) {
 		"no bool entries":       func(s *model.Spec) { list(s).Paged.More = "entries" },
 		"the same fields":       func(s *model.Spec) { s.Domain("schedule").Operation("cancel").Method.Takes = "entry" },
 		"name HasDelay":         func(s *model.Spec) { send(s).Request[1].Name = "has_delay" },
-		"queueRoutes twice":     func(s *model.Spec) { send(s).Name = "routes" },
+		"QUEUE_ROUTES twice":    func(s *model.Spec) { send(s).Name = "routes" },
 		"itself in TypeScript":  func(s *model.Spec) { send(s).Request[1].Name = "queue_enqueue" },
 		"type lease_held needs": func(s *model.Spec) { query(s).Method.Result = "lease_held" },
 		"encoder: the":          func(s *model.Spec) { send(s).Request[1].Name = "encoder" },

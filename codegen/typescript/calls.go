@@ -26,7 +26,8 @@ func (f *file) calls() error {
 	for _, t := range f.PublicTypes() {
 		if t.Record != nil && t.Sent {
 			f.P("")
-			f.P("function parse%s(v: Values): %s {", source.Pascal(t.Name), f.structType(t, asInput))
+			f.doc("", "Reads a "+source.Pascal(t.Name)+" from the form that the driver protocol gives it.")
+			f.P("export function parse%s(v: Values): %s {", source.Pascal(t.Name), f.structType(t, asInput))
 			f.P("  return { %s};", f.parseFields(t.Fields))
 			f.P("}")
 		}
@@ -45,9 +46,9 @@ func (f *file) call(m *descriptor.Method) {
 	arguments = append(arguments, "{ "+f.parseFields(m.Options)+"signal }")
 	client := "client.lease" // every other domain is an import of its own
 	if name := m.Domain.Name; name != "lease" {
-		client = f.use("../"+name+".js", source.Camel(name)) + "(client)"
+		client = f.importAs("", "../"+name+".js", variable(name), "$"+source.Camel(name)) + "(client)"
 	}
-	call := fmt.Sprintf("%s.%s(%s)", client, source.Camel(m.SDKName), strings.Join(arguments, ", "))
+	call := fmt.Sprintf("%s.%s(%s)", client, methodName(m.Operation), strings.Join(arguments, ", "))
 	switch {
 	case m.Pager != nil:
 		f.P("    const all: unknown[] = [];")
@@ -69,7 +70,7 @@ func (f *file) parseFields(values []*descriptor.Value) (properties string) {
 	for _, v := range values {
 		property := publicName(v) + ": " + f.parse(v, "v["+quoted(v.Name)+"]")
 		if v.Omittable {
-			property = fmt.Sprintf("...(%s in v ? { %s } : {})", quoted(v.Name), property)
+			property = fmt.Sprintf("...(Object.hasOwn(v, %s) ? { %s } : {})", quoted(v.Name), property)
 		}
 		properties += property + ", "
 	}

@@ -78,21 +78,21 @@ func (f *file) resultType(m *descriptor.Method) string {
 }
 
 func (f *file) method(m *descriptor.Method) {
-	name, parameters, doc := source.Camel(m.SDKName), "", m.Documentation()
+	name, parameters, doc := methodName(m.Operation), "", m.Documentation()
 	for _, v := range m.Arguments {
-		parameters += parameterName(v) + ": " + f.publicType(v, asInput) + ", "
-		doc = append(doc, parameterName(v)+": "+v.Documentation())
+		parameters += f.parameterName(v) + ": " + f.publicType(v, asInput) + ", "
+		doc = append(doc, f.parameterName(v)+": "+v.Documentation())
 	}
 	if m.OptionsName == "" {
 		parameters += "options: " + f.useType("../core/options.js", "CallOptions") + " = {}"
 	} else {
 		parameters += "options: " + source.Pascal(m.OptionsName) + " = {}"
 	}
-	subject, operation := "''", f.use(module(m.Domain), local(m.Domain.Full(m.Name)))
+	subject, operation := "''", f.use(module(m.Domain), operationName(m.Operation))
 	if v := m.Subject(); v != nil && m.Spread {
-		subject = parameterName(m.Arguments[0]) + "." + publicName(v)
+		subject = f.parameterName(m.Arguments[0]) + "." + publicName(v)
 	} else if v != nil {
-		subject = parameterName(v)
+		subject = f.parameterName(v)
 	}
 	f.P("")
 	f.doc("  ", doc...)
@@ -109,12 +109,12 @@ func (f *file) method(m *descriptor.Method) {
 	if m.Attaches() {
 		options += ", options.attachment"
 	}
-	ask := fmt.Sprintf("await %s(this.#engine, %s, %s, request, %s)", f.asker(m), operation, subject, options)
+	ask := fmt.Sprintf("await %s(this.#engine, %s, %s, $request, %s)", f.asker(m), operation, subject, options)
 	switch {
 	case m.Result != nil:
-		f.P("    return decode%s(%s);", source.Pascal(m.Result.Name), ask)
+		f.P("    return %s(%s);", f.converter("decode", m.Result), ask)
 	case m.Returns != nil:
-		f.P("    const r = %s;", ask)
+		f.P("    const $r = %s;", ask)
 		f.P("    return %s;", f.decodeField(m.Returns))
 	default:
 		f.P("    %s;", ask)
@@ -143,18 +143,18 @@ func (f *file) request(m *descriptor.Method) {
 	f.P("    %s(options, [%s], this.#engine);", f.use("../core/unknown.js", "checkOptions"), strings.Join(known, ", "))
 	typ, operation := f.useType(module(m.Domain), typeName(m.Request)), quoted(m.Text())
 	if m.Spread {
-		f.P("    const request = (): %s => %s;", typ, f.encode(m.Arguments[0], parameterName(m.Arguments[0]), operation))
+		f.P("    const $request = (): %s => %s;", typ, f.encode(m.Arguments[0], f.parameterName(m.Arguments[0]), operation))
 		return
 	}
-	f.P("    const request = (): %s => ({", typ)
+	f.P("    const $request = (): %s => ({", typ)
 	for _, v := range m.Arguments {
-		f.P("      %s: %s,", source.Camel(v.Name), f.encodeField(v, parameterName(v), operation))
+		f.P("      %s: %s,", property(v.Field), f.encodeField(v, f.parameterName(v), operation))
 	}
 	for _, v := range m.Options {
-		f.P("      %s: %s,", source.Camel(v.Name), f.encodeField(v, "options."+publicName(v), operation))
+		f.P("      %s: %s,", property(v.Field), f.encodeField(v, "options."+publicName(v), operation))
 	}
 	if m.Pager != nil && m.Pager.Size != nil {
-		f.P("      %s: %s,", source.Camel(m.Pager.Size.Name), widened(m.Pager.Size, f.limit(m.Pager.Size.Max)))
+		f.P("      %s: %s,", property(m.Pager.Size), widened(m.Pager.Size, f.exactLimit(m.Pager.Size.Max)))
 	}
 	f.P("    });")
 }
@@ -169,16 +169,16 @@ func publicNames(values []*descriptor.Value) []string {
 }
 
 func (f *file) pages(pager *descriptor.Pager, operation, subject string) {
-	next := "r." + source.Camel(pager.Next.Name)
+	next := "$r." + property(pager.Next)
 	more := next + " !== undefined"
 	if pager.More != nil {
-		more = "r." + source.Camel(pager.More.Name)
+		more = "$r." + property(pager.More)
 	}
-	f.P("    return %s(this.#engine, %s, %s, request, options.signal, {", f.use("../core/pages.js", "paged"), operation, subject)
-	f.P("      items: (r) => %s,", f.decodeField(pager.Items))
-	f.P("      more: (r) => %s,", more)
-	f.P("      next: (r) => %s,", next)
-	f.P("      cursor: %s,", quoted(source.Camel(pager.Cursor.Name)))
+	f.P("    return %s(this.#engine, %s, %s, $request, options.signal, {", f.use("../core/pages.js", "paged"), operation, subject)
+	f.P("      items: ($r) => %s,", f.decodeField(pager.Items))
+	f.P("      more: ($r) => %s,", more)
+	f.P("      next: ($r) => %s,", next)
+	f.P("      cursor: %s,", quoted(property(pager.Cursor)))
 	f.P("    });")
 }
 
@@ -193,7 +193,7 @@ func (f *file) needs(op *descriptor.Operation) {
 		term := f.use("./session.js", "Capability") + "." + source.Camel(need.Capability)
 		if need.Field != nil {
 			parameter = "request"
-			term = fmt.Sprintf("(request.%s === undefined ? 0 : %s)", source.Camel(need.Field.Name), term)
+			term = fmt.Sprintf("(request.%s === undefined ? 0n : %s)", property(need.Field), term)
 		}
 		terms = append(terms, term)
 	}

@@ -10,23 +10,25 @@ import (
 // pure marks a call that a bundler leaves out when nobody needs its result.
 const pure = "/* @__PURE__ */"
 
+// operationName is the name of the constant that describes an operation.
+func operationName(op *descriptor.Operation) string { return constantName(op.Domain, op.Name) }
+
 // operation writes what is known of a request.
 func (f *file) operation(op *descriptor.Operation) {
-	name := local(op.Domain.Full(op.Name))
+	name := operationName(op)
 	request := typeName(op.Request)
-	typ := fmt.Sprintf("%s<%s>", "OneWay", request)
+	var typ string
 	if op.Reply != nil {
-		typ = fmt.Sprintf("%s<%s, %s>", "Operation", request, typeName(op.Reply))
-		f.useType("../base/operation.js", "Operation")
+		typ = fmt.Sprintf("%s<%s, %s>", f.useType("../base/operation.js", "Operation"), request, typeName(op.Reply))
 	} else {
-		f.useType("../base/operation.js", "OneWay")
+		typ = fmt.Sprintf("%s<%s>", f.useType("../base/operation.js", "OneWay"), request)
 	}
 	subject, check := "() => ''", "() => {}"
 	for _, field := range op.Request.Fields {
 		if field.Kind == descriptor.Route {
 			parse := f.use("../base/pattern.js", "parse"+descriptor.Capital(field.Type))
-			subject = fmt.Sprintf("(request) => request.%s", source.Camel(field.Name))
-			check = fmt.Sprintf("(text) => void %s(%s, text)", parse, f.use("./routes.js", source.Camel(op.Domain.Scheme)+"Routes"))
+			subject = fmt.Sprintf("(request) => request.%s", property(field))
+			check = fmt.Sprintf("($text) => void %s(%s, $text)", parse, f.use("./routes.js", source.Camel(op.Domain.Scheme)+"Routes"))
 			break
 		}
 	}
@@ -59,15 +61,15 @@ func (f *file) feed(feed *descriptor.Feed) {
 	}
 	f.P("")
 	f.doc("", "Makes and ends the registrations of the domain.")
-	f.P("export const %s: %s<%s, %s, %s> = {", local(d.Full("feed")), f.useType("../base/operation.js", "Feed"),
+	f.P("export const %s: %s<%s, %s, %s> = {", variable(d.Full("feed")), f.useType("../base/operation.js", "Feed"),
 		typeName(begin.Request), typeName(begin.Reply), typeName(end.Request))
 	f.P("  domain: %d,", d.Number)
-	f.P("  subscribe: %s,", local(d.Full(begin.Name)))
-	f.P("  unsubscribe: %s,", local(d.Full(end.Name)))
+	f.P("  subscribe: %s,", operationName(begin))
+	f.P("  unsubscribe: %s,", operationName(end))
 	f.P("  byId: %t,", feed.ByID())
-	f.P("  begin: (selector) => ({ %s: selector }),", source.Camel(feed.Selector.Name))
-	f.P("  end: (%s) => ({ %s: %s }),", parameters, source.Camel(feed.Key.Name), key)
-	f.P("  id: (reply) => reply.%s,", source.Camel(feed.ID.Name))
+	f.P("  begin: (selector) => ({ %s: selector }),", property(feed.Selector))
+	f.P("  end: (%s) => ({ %s: %s }),", parameters, property(feed.Key), key)
+	f.P("  id: (reply) => reply.%s,", property(feed.ID))
 	f.P("};")
 }
 
@@ -87,6 +89,6 @@ func openArg(r *descriptor.Record) string {
 func (f *file) message(r *descriptor.Record) {
 	f.P("")
 	f.doc("", descriptor.Sentence(r.Doc), descriptor.Rules(r.Clauses))
-	f.P("export const %s: %s<%s> = %s %s(%d, write%s, read%s%s);", local(r.Full()), f.useType("../base/operation.js", "Message"), typeName(r),
+	f.P("export const %s: %s<%s> = %s %s(%d, write%s, read%s%s);", constantName(r.Domain, r.Name), f.useType("../base/operation.js", "Message"), typeName(r),
 		pure, f.use("../base/operation.js", "message"), r.Message.Number, typeName(r), typeName(r), openArg(r))
 }

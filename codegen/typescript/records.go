@@ -2,7 +2,9 @@ package typescript
 
 import (
 	"fmt"
+	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
@@ -20,9 +22,7 @@ func (f *file) domain(d *descriptor.Domain) error {
 		f.refusals()
 	}
 	for _, r := range d.Records {
-		if err := f.record(r); err != nil {
-			return err
-		}
+		f.record(r)
 	}
 	for _, op := range d.Operations {
 		f.operation(op)
@@ -64,10 +64,10 @@ func (f *file) enum(e *descriptor.Enum) {
 }
 
 // record writes the type of a record, and the functions that read and write its fields.
-func (f *file) record(r *descriptor.Record) error {
+func (f *file) record(r *descriptor.Record) {
 	if r.Part == descriptor.UnionPart {
 		f.union(r)
-		return nil
+		return
 	}
 	name, kind := typeName(r), formOf(r)
 	f.P("")
@@ -77,20 +77,16 @@ func (f *file) record(r *descriptor.Record) error {
 		f.P("  readonly kind: %s;", quoted(kind))
 	}
 	for _, field := range r.Values() {
-		if kind != "" && field.Name == "kind" {
-			return descriptor.Errorf(field.Pos, "the field kind of %s has the name of what tells the forms of a union apart", r.Path)
-		}
 		f.doc("  ", field.Comment())
 		optional, orNone := "", ""
 		if field.Presence.Kind != model.Always && field.Presence.Kind != model.Rest {
 			optional, orNone = "?", " | undefined"
 		}
-		f.P("  readonly %s%s: %s%s;", source.Camel(field.Name), optional, f.typeOf(field), orNone)
+		f.P("  readonly %s%s: %s%s;", property(field), optional, f.typeOf(field), orNone)
 	}
 	f.P("}")
 	f.write(r)
 	f.read(r, kind)
-	return nil
 }
 
 // formOf is the name of a form of a union, empty for every other record.
@@ -189,23 +185,23 @@ func (f *file) write(r *descriptor.Record) {
 		f.P("  w.u8(%d);", r.Status.Status)
 	}
 	for i, field := range r.Fields {
-		property := "v." + source.Camel(field.Name)
+		value := "v." + property(field)
 		condition := ""
 		switch field.Presence.Kind {
 		case model.Flagged:
-			condition = "w.flag(" + property + ")"
+			condition = "w.flag(" + value + ")"
 		case model.PresentWhen:
-			condition = fmt.Sprintf("w.announced(%s, %s)", f.when(field, "v."), property)
+			condition = fmt.Sprintf("w.announced(%s, %s)", f.when(field, "v."), value)
 		case model.Tail, model.TailFlagged:
 			f.writeTail(r, i)
 			continue
 		}
 		if condition == "" {
-			f.writeValue("  ", field, property)
+			f.writeValue("  ", field, value)
 			continue
 		}
 		f.P("  if (%s) {", condition)
-		f.writeValue("    ", field, property)
+		f.writeValue("    ", field, value)
 		f.P("  }")
 	}
 	f.P("}")
@@ -213,22 +209,22 @@ func (f *file) write(r *descriptor.Record) {
 
 // writeTail writes an optional field at the end, which must also be there when a later one is.
 func (f *file) writeTail(r *descriptor.Record, i int) {
-	field, property := r.Fields[i], "v."+source.Camel(r.Fields[i].Name)
+	field, value := r.Fields[i], "v."+property(r.Fields[i])
 	var any []string
 	for _, later := range r.Fields[i:] {
-		any = append(any, "v."+source.Camel(later.Name)+" !== undefined")
+		any = append(any, "v."+property(later)+" !== undefined")
 	}
 	f.P("  if (%s) {", strings.Join(any, " || "))
 	switch {
 	case field.Presence.Kind == model.TailFlagged:
-		f.P("    if (w.flag(%s)) {", property)
-		f.writeValue("      ", field, property)
+		f.P("    if (w.flag(%s)) {", value)
+		f.writeValue("      ", field, value)
 		f.P("    }")
 	case len(any) == 1:
-		f.writeValue("    ", field, property)
+		f.writeValue("    ", field, value)
 	default:
-		f.P("    if (w.announced(true, %s)) {", property)
-		f.writeValue("      ", field, property)
+		f.P("    if (w.announced(true, %s)) {", value)
+		f.writeValue("      ", field, value)
 		f.P("    }")
 	}
 	f.P("  }")
@@ -236,13 +232,13 @@ func (f *file) writeTail(r *descriptor.Record, i int) {
 
 // when is the condition of a field that an earlier one decides about. The earlier field is a property of a value, or a variable.
 func (f *file) when(field *descriptor.Field, prefix string) string {
-	name := prefix + source.Camel(field.When.Name)
+	name := prefix + property(field.When)
 	if prefix == "" {
-		name = local(field.When.Name)
+		name = decoded(field.When)
 	}
 	switch {
 	case field.Bit != nil:
-		return fmt.Sprintf("(%s & %s.%s) !== 0", name, f.use("./session.js", "Capability"), source.Camel(field.Bit.Name))
+		return fmt.Sprintf("(BigInt(%s) & %s.%s) !== 0n", name, f.use("./session.js", "Capability"), source.Camel(field.Bit.Name))
 	case field.When.Kind == descriptor.Boolean:
 		return name
 	case field.When.Bits == 64:
@@ -359,12 +355,8 @@ func (f *file) read(r *descriptor.Record, kind string) {
 		case model.PresentWhen:
 			value = f.when(field, "") + " ? " + value + " : undefined"
 		}
-		name, variable := source.Camel(field.Name), local(field.Name)
-		f.P("  const %s = %s;", variable, value)
-		if name != variable {
-			variable = name + ": " + variable
-		}
-		properties = append(properties, variable)
+		f.P("  const %s = %s;", decoded(field), value)
+		properties = append(properties, property(field)+": "+decoded(field))
 	}
 	if len(properties) == 0 {
 		f.P("  return {};")
@@ -438,17 +430,17 @@ func (f *file) checked(field *descriptor.Field, rw, number string) string {
 	}
 	least, most := "0", "Infinity"
 	if field.Min != nil {
-		least = f.limit(field.Min)
+		least = f.exactLimit(field.Min)
 	}
 	if field.Ceiling() != nil {
-		most = f.limit(field.Max)
+		most = f.exactLimit(field.Max)
 	}
 	return fmt.Sprintf("%s.range(%s, %s, %s)", rw, number, least, most)
 }
 
 // constant is the only number that a field can hold.
 func (f *file) constant(field *descriptor.Field) string {
-	number := f.limit(field.Const)
+	number := f.exactLimit(field.Const)
 	if field.Bits == 64 {
 		return "BigInt(" + number + ")"
 	}
@@ -460,6 +452,15 @@ func (f *file) limit(l *descriptor.Limit) string {
 		return f.bound(l.Bound)
 	}
 	return fmt.Sprint(l.Value)
+}
+
+// exactLimit is limit, but a bigint if a number would lose digits.
+func (f *file) exactLimit(l *descriptor.Limit) string {
+	text := f.limit(l)
+	if n, err := strconv.ParseFloat(text, 64); err == nil && math.Abs(n) >= 1<<53 {
+		return text + "n"
+	}
+	return text
 }
 
 // bound is the name of a bound. What has none is bounded by the record.
@@ -478,9 +479,9 @@ func (f *file) max(field *descriptor.Field, prefix string) string {
 	}
 	max := f.bound(field.Bound)
 	for _, other := range field.Minus {
-		name := prefix + source.Camel(other.Name)
+		name := prefix + property(other)
 		if prefix == "" {
-			name = local(other.Name)
+			name = decoded(other)
 		}
 		if other.Kind == descriptor.Blob {
 			max += " - " + name + ".length"

@@ -124,7 +124,7 @@ func (f *file) routes() error {
 	f.P("/** The grammars by the scheme of their routes. */")
 	f.P("export const grammars: Readonly<Record<string, Grammar>> = {")
 	for _, s := range f.Routes.Schemes {
-		f.P("  %s: %sRoutes,", source.Camel(s.Name), source.Camel(s.Name))
+		f.P("  %s: %sRoutes,", s.Name, source.Camel(s.Name))
 	}
 	f.P("};")
 	return nil
@@ -145,7 +145,7 @@ func (f *file) capabilities() {
 	f.P("export const Capability = {")
 	for _, c := range f.Wire.Capabilities {
 		f.doc("  ", descriptor.Sentence(c.Doc))
-		f.P("  %s: %d,", source.Camel(c.Name), uint32(1)<<c.Bit)
+		f.P("  %s: %dn,", source.Camel(c.Name), uint64(1)<<c.Bit)
 	}
 	f.P("};")
 }
@@ -234,7 +234,7 @@ func (f *file) messages() error {
 	}
 	for _, d := range f.Domains {
 		for _, op := range d.Requests() {
-			name := f.use(module(d), local(d.Full(op.Name)))
+			name := f.use(module(d), operationName(op))
 			row(op.Request, op.Number, "up", "request", name+".request")
 			if op.Reply != nil {
 				row(op.Reply, op.Number, "down", "reply", name+".reply")
@@ -244,7 +244,7 @@ func (f *file) messages() error {
 			if r.Message == nil {
 				continue
 			}
-			name := f.use(module(d), local(r.Full()))
+			name := f.use(module(d), constantName(r.Domain, r.Name))
 			if r.Message.Direction != "to_client" {
 				row(r, r.Message.Number, "up", r.Message.Class, name)
 			}

@@ -18,8 +18,8 @@ func Print(p *descriptor.Protocol) ([]output.File, error) {
 	var files []output.File
 	var failed error
 	add := func(name string, print func(*file) error) {
-		f := &file{Protocol: p, name: name, imports: source.Imports{}}
-		if err := print(f); err != nil && failed == nil {
+		f, err := printFile(p, name, print)
+		if failed == nil {
 			failed = err
 		}
 		files = append(files, output.File{Path: Package.GenDir + "/" + name, Origin: output.FromPrinter, Source: "typescript", Content: f.content()})
@@ -51,20 +51,17 @@ type file struct {
 	source.Text
 	name    string
 	imports source.Imports // names of types begin with "type "
+	scope   scope
 }
 
-// use imports a name from a module beside the file, or from the plain source above it, and returns the name.
-func (f *file) use(module, name string) string {
-	if module == "./"+strings.TrimSuffix(f.name, ".ts")+".js" {
-		return name
+// printFile generates a file twice. The first pass finds its top-level names, which the second one keeps apart.
+func printFile(p *descriptor.Protocol, name string, print func(*file) error) (*file, error) {
+	draft := &file{Protocol: p, name: name, imports: source.Imports{}, scope: scope{}}
+	if err := print(draft); err != nil {
+		return draft, err
 	}
-	return f.imports.Add(module, name)
-}
-
-// useType imports the name of a type.
-func (f *file) useType(module, name string) string {
-	f.use(module, "type "+name)
-	return name
+	f := &file{Protocol: p, name: name, imports: source.Imports{}, scope: draft.topLevel()}
+	return f, print(f)
 }
 
 // content returns the whole file.
@@ -117,32 +114,12 @@ func (f *file) doc(indent string, paragraphs ...string) {
 	f.P("%s */", indent)
 }
 
-// literal is a text in a comment.
+// literal is a text in a comment. The compiler strips a declaration for @internal even after a backslash.
 func literal(text string) string {
-	return strings.NewReplacer("*/", `*\/`, "@", `\@`, "{", `\{`, "}", `\}`, "<", `\<`).Replace(text)
+	return strings.NewReplacer("*/", `*\/`, "@internal", "&#64;internal", "@", `\@`, "{", `\{`, "}", `\}`, "<", `\<`).Replace(text)
 }
 
 // quoted is a text as a string.
 func quoted(text string) string {
 	return "'" + strings.NewReplacer(`\`, `\\`, "'", `\'`, "\n", `\n`, "\r", `\r`).Replace(text) + "'"
 }
-
-// local is a name of a variable or constant. Reserved words take a trailing underscore.
-func local(name string) string {
-	name = source.Camel(name)
-	if reserved[name] {
-		name += "_"
-	}
-	return name
-}
-
-// reserved is what the name of a variable must not be: keywords, and the parameters of printed functions.
-var reserved = func() map[string]bool {
-	words := map[string]bool{}
-	for word := range strings.FieldsSeq(`arguments await break case catch class const continue debugger default delete do else enum eval export
-		extends false finally for function if implements import in instanceof interface let new null package private protected public return
-		static super switch this throw true try typeof undefined var void while with yield r v w`) {
-		words[word] = true
-	}
-	return words
-}()

@@ -60,7 +60,7 @@ func TestEveryRequestHasAnOperation(t *testing.T) {
 
 func TestNames(t *testing.T) {
 	for got, want := range map[string]string{
-		source.Pascal("owner_id"): "OwnerId", source.Camel("owner_id"): "ownerId", local("delete"): "delete_", source.Camel("delete"): "delete", className("LeaseHeld"): "LeaseHeldError",
+		source.Pascal("owner_id"): "OwnerId", source.Camel("owner_id"): "ownerId", variable("delete"): "delete_", source.Camel("delete"): "delete", className("LeaseHeld"): "LeaseHeldError",
 		className("AuthError"): "AuthError", quoted(`it's \`): `'it\'s \\'`,
 	} {
 		if got != want {
@@ -74,15 +74,45 @@ func TestReservedName(t *testing.T) {
 	spec := project(t)
 	spec.Domain("lease").Struct("lease_cursor").Fields[0].Name = "new"
 	text, err := printed(t, spec)
-	if err != nil || !strings.Contains(text, "const new_ = r.u64();") || !strings.Contains(text, "return { new: new_, offset };") {
+	if err != nil || !strings.Contains(text, "const $new = r.u64();") || !strings.Contains(text, "return { new: $new, offset: $offset };") {
 		t.Errorf("%v", err)
+	}
+}
+
+// A name that JavaScript or the generated file has taken gets an underscore.
+func TestTakenNamesAreEscaped(t *testing.T) {
+	spec := project(t)
+	spec.Domain("lease").Unions[0].Variants[1].Fields[0].Name = "kind"
+	spec.Domain("lease").Struct("lease_cursor").Fields[0].Name = "value_of"
+	for _, op := range spec.Domain("queue").Operations {
+		switch op.Name {
+		case "remove":
+			op.Name, op.SDKName, op.Request[1].Name = "routes", "then", "queue_enqueue"
+		case "read_body":
+			op.Name, op.Request[1].Doc = "feed", "Not @internal."
+		}
+	}
+	text, err := printed(t, spec)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{
+		"readonly kind_: ",
+		"readonly valueOf_: bigint;",
+		"async then_(route: string, queueEnqueue_: bigint,",
+		"import { queueRoutes as queueRoutes_1 } from './routes.js';",
+		"export const queueFeed_: Operation<",
+		"Not &#64;internal.",
+	} {
+		if !strings.Contains(text, want) {
+			t.Errorf("the output lacks %q", want)
+		}
 	}
 }
 
 // What TypeScript or the plain source cannot work with is a finding with its place.
 func TestFindings(t *testing.T) {
 	for want, change := range map[string]func(*model.Spec){
-		"the field kind of lease.change.held": func(s *model.Spec) { s.Domain("lease").Unions[0].Variants[1].Fields[0].Name = "kind" },
 		"needs a condition lease.lost":        func(s *model.Spec) { s.LocalError("lease.lost").Name = "lease.gone" },
 		"needs states observer":               func(s *model.Spec) { s.SDK.States = s.SDK.States[:1] },
 		"needs a class LeaseLost":             func(s *model.Spec) { s.Class("LeaseLost").Name = "LeaseGone" },

@@ -17,16 +17,6 @@ const (
 	inStruct position = "Payload" // a struct serves as input and output, so bytes are its type parameter
 )
 
-// publicName is the name of a property. Durations are milliseconds, and their names say so.
-func publicName(v *descriptor.Value) string {
-	if v.Shape == descriptor.Duration {
-		return source.Camel(v.Name) + "Ms"
-	}
-	return source.Camel(v.Name)
-}
-
-func parameterName(v *descriptor.Value) string { return local(publicName(v)) }
-
 // publicType returns the type of a value that is present.
 func (f *file) publicType(v *descriptor.Value, at position) string {
 	switch v.Shape {
@@ -39,7 +29,7 @@ func (f *file) publicType(v *descriptor.Value, at position) string {
 	case descriptor.Instant:
 		return "Date"
 	case descriptor.Word:
-		return f.useType(methodsModule(v.Owner.Domain), source.Pascal(v.Type.Name))
+		return f.useType(typeModule(v.Type), source.Pascal(v.Type.Name))
 	case descriptor.Struct:
 		return f.structType(v.Type, at)
 	case descriptor.Sequence:
@@ -55,7 +45,7 @@ func (f *file) publicType(v *descriptor.Value, at position) string {
 }
 
 func (f *file) structType(t *descriptor.Type, at position) string {
-	name := f.useType(methodsModule(t.Record.Domain), source.Pascal(t.Name))
+	name := f.useType(typeModule(t), source.Pascal(t.Name))
 	if t.IsResult() {
 		return name
 	}
@@ -70,8 +60,20 @@ func (f *file) structType(t *descriptor.Type, at position) string {
 
 // wire imports a type of the codec under a name that cannot collide with its public form.
 func (f *file) wire(r *descriptor.Record) string {
-	f.useType(module(r.Domain), typeName(r)+" as Wire"+typeName(r))
-	return "Wire" + typeName(r)
+	return f.importAs("type ", module(r.Domain), typeName(r), "Wire_"+typeName(r))
+}
+
+// typeModule is the module that declares a public type.
+func typeModule(t *descriptor.Type) string {
+	if t.Enum != nil {
+		return methodsModule(t.Enum.Domain)
+	}
+	return methodsModule(t.Record.Domain)
+}
+
+// converter imports what converts a public type: the function encode or decode, or the table numbersOf.
+func (f *file) converter(prefix string, t *descriptor.Type) string {
+	return f.use(typeModule(t), prefix+source.Pascal(t.Name))
 }
 
 // declare writes a public type and its conversions.
@@ -106,7 +108,8 @@ func (f *file) declare(t *descriptor.Type) {
 	}
 	if t.Received {
 		f.P("")
-		f.P("function decode%s(r: %s): %s {", name, f.wire(t.Record), f.structType(t, asOutput))
+		f.P("/** @internal */")
+		f.P("export function decode%s($r: %s): %s {", name, f.wire(t.Record), f.structType(t, asOutput))
 		f.P("  return {")
 		for _, v := range t.Fields {
 			f.P("    %s: %s,", publicName(v), f.decodeField(v))
@@ -126,7 +129,8 @@ func (f *file) publicEnum(t *descriptor.Type) {
 	f.doc("", doc...)
 	f.P("export type %s = %s;", source.Pascal(t.Name), strings.Join(words, " | "))
 	f.P("")
-	f.P("const numbersOf%s = { %s } as const;", source.Pascal(t.Name), strings.Join(numbers, ", "))
+	f.P("/** @internal */")
+	f.P("export const numbersOf%s = { %s } as const;", source.Pascal(t.Name), strings.Join(numbers, ", "))
 }
 
 func (f *file) encoder(t *descriptor.Type) {
@@ -143,7 +147,7 @@ func (f *file) encoder(t *descriptor.Type) {
 	f.P("  %s(v, [%s]);", f.use("../core/unknown.js", "checkOptions"), strings.Join(publicNames(t.Fields), ", "))
 	f.P("  return %s", open)
 	for _, v := range t.Fields {
-		f.P("    %s: %s,", source.Camel(v.Field.Name), f.encodeField(v, "v."+publicName(v), "operation"))
+		f.P("    %s: %s,", property(v.Field), f.encodeField(v, "v."+publicName(v), "operation"))
 	}
 	f.P("  %s;", end)
 	f.P("}")
@@ -216,33 +220,33 @@ func (f *file) encode(v *descriptor.Value, x, operation string) string {
 	case descriptor.Instant:
 		return helper("encodeInstant", name, x)
 	case descriptor.Word:
-		return helper("encodeWord", name, x, "numbersOf"+source.Pascal(v.Type.Name))
+		return helper("encodeWord", name, x, f.converter("numbersOf", v.Type))
 	case descriptor.Struct:
 		if v.Type.NamesErrors() {
 			x += ", " + operation
 		}
-		return fmt.Sprintf("encode%s(%s)", source.Pascal(v.Type.Name), x)
+		return fmt.Sprintf("%s(%s)", f.converter("encode", v.Type), x)
 	case descriptor.Sequence:
 		return fmt.Sprintf("%s.map((one) => %s)", x, f.encode(v.Elem, "one", operation))
 	case descriptor.Map:
 		_, key, value := v.Pair()
 		return fmt.Sprintf("%s.map((one) => ({ %s: one[0], %s: one[1] }))",
-			helper("encodePairs", name, x), source.Camel(key.Name), source.Camel(value.Name))
+			helper("encodePairs", name, x), property(key), property(value))
 	}
 	return x
 }
 
-// decodeField is decode for a field of the wire record r, which may be absent.
+// decodeField is decode for a field of the wire record $r, which may be absent.
 func (f *file) decodeField(v *descriptor.Value) string {
-	x := "r." + source.Camel(v.Field.Name)
-	decoded, absent := f.decode(v, x), "undefined"
-	if !v.Optional() || v.Nullable && decoded == x {
-		return decoded
+	x := "$r." + property(v.Field)
+	converted, absent := f.decode(v, x), "undefined"
+	if !v.Optional() || v.Nullable && converted == x {
+		return converted
 	}
 	if !v.Nullable {
 		absent = f.zero(v)
 	}
-	return fmt.Sprintf("%s === undefined ? %s : %s", x, absent, decoded)
+	return fmt.Sprintf("%s === undefined ? %s : %s", x, absent, converted)
 }
 
 // decode returns the expression that converts the wire value x to its public form.
@@ -255,16 +259,16 @@ func (f *file) decode(v *descriptor.Value, x string) string {
 	case descriptor.Instant:
 		return f.use("../core/method.js", "decodeInstant") + "(" + x + ")"
 	case descriptor.Word:
-		return fmt.Sprintf("%s(%s, numbersOf%s)", f.use("../core/method.js", "decodeWord"), x, source.Pascal(v.Type.Name))
+		return fmt.Sprintf("%s(%s, %s)", f.use("../core/method.js", "decodeWord"), x, f.converter("numbersOf", v.Type))
 	case descriptor.Struct:
-		return fmt.Sprintf("decode%s(%s)", source.Pascal(v.Type.Name), x)
+		return fmt.Sprintf("%s(%s)", f.converter("decode", v.Type), x)
 	case descriptor.Sequence:
 		if item := f.decode(v.Elem, "one"); item != "one" {
 			return fmt.Sprintf("%s.map((one) => %s)", x, item)
 		}
 	case descriptor.Map:
 		_, key, value := v.Pair()
-		return fmt.Sprintf("Object.fromEntries(%s.map((one) => [one.%s, one.%s]))", x, source.Camel(key.Name), source.Camel(value.Name))
+		return fmt.Sprintf("Object.fromEntries(%s.map((one) => [one.%s, one.%s]))", x, property(key), property(value))
 	}
 	return x
 }

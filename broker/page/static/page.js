@@ -640,7 +640,7 @@ var CodecError = class extends Error {
     this.offset = offset;
   }
 };
-function codec(write, read2, open = false) {
+function codec(write, read2, open2 = false) {
   return {
     encode(value) {
       const w = new Writer();
@@ -651,7 +651,7 @@ function codec(write, read2, open = false) {
     },
     decode(bytes) {
       const r = new Reader(bytes);
-      const value = r.part(bytes.length, bytes.length, read2, open);
+      const value = r.part(bytes.length, bytes.length, read2, open2);
       r.finish();
       return value;
     }
@@ -796,13 +796,13 @@ var Reader = class extends Checks {
     return "";
   }
   /** Reads a part of so many bytes. The size was the last field. */
-  part(size2, max, read2, open = false) {
+  part(size2, max, read2, open2 = false) {
     const outer = this.#end;
     if (size2 > outer - this.#next) this.mistake("truncated");
     if (size2 > max) this.mistake("too large", true);
     this.#end = this.#next + size2;
     const value = read2(this);
-    if (this.more && !open) this.mistake("trailing", false, this.#next);
+    if (this.more && !open2) this.mistake("trailing", false, this.#next);
     this.#next = this.#end;
     this.#end = outer;
     return value;
@@ -991,8 +991,11 @@ function concat(parts) {
 }
 
 // ../../generated/typescript/src/base/operation.ts
-function message(type, write, read2, open = false) {
-  return { type, ...codec(write, read2, open) };
+function needsOf(op, request) {
+  return op.needs?.(request) ?? 0n;
+}
+function message(type, write, read2, open2 = false) {
+  return { type, ...codec(write, read2, open2) };
 }
 
 // ../../generated/typescript/src/gen/session.ts
@@ -1006,41 +1009,41 @@ var CancelOutcome = {
 };
 var Capability = {
   /** CORRELATE and CORRELATED. */
-  correlation: 1,
+  correlation: 1n,
   /** SESSION_METADATA is accepted. */
-  sessionMetadata: 2,
+  sessionMetadata: 2n,
   /** Trailing start_exclusive on KV SCAN. */
-  kvScanExclusive: 4,
+  kvScanExclusive: 4n,
   /** RPC cancellation and the RPC extensions. */
-  rpcCancellation: 8,
+  rpcCancellation: 8n,
   /** Lifetime, heartbeat, GOAWAY, SUB_ENDED and CANCEL. */
-  lifecycle: 65536,
+  lifecycle: 65536n,
   /** Changes of the held set come with their lease and a revision. */
-  liveInventory: 131072,
+  liveInventory: 131072n,
   /** Attachments and large bodies, which travel in blocks. */
-  transfer: 262144,
+  transfer: 262144n,
   /** Queue messages with options and history, stored reservations and outcomes. */
-  jobs: 524288,
+  jobs: 524288n,
   /** Schedules with a queue, and occurrences with their due time. */
-  scheduleJobs: 1048576,
+  scheduleJobs: 1048576n,
   /** A cancelled RPC handler that runs on keeps its credit and does not cost its session. */
-  slowHandlers: 2097152,
+  slowHandlers: 2097152n,
   /**
    * KV and stream operations in one request, with versions, expiry and waiting; heartbeats and renewals overtake bulk
    * data.
    */
-  oneRequest: 4194304,
+  oneRequest: 4194304n,
   /** One commit across keyspaces, streams and queues. */
-  commits: 8388608,
+  commits: 8388608n,
   /** SYNC, and queue messages that are answered once they are accepted. */
-  levels: 16777216,
+  levels: 16777216n,
   /**
    * Unconfirmed retries, reservations as long as requested, key lifetimes, and batches and commits that exceed one
    * record.
    */
-  workers: 33554432,
+  workers: 33554432n,
   /** TICKET, with which a second session gets the authority of the main one. */
-  tickets: 67108864
+  tickets: 67108864n
 };
 function decodeRefusal(value) {
   return readRefusal(value, [[1, true], [1, false], [2, true]], errorMessageMax);
@@ -1053,53 +1056,53 @@ function writeLifecycleHello(w, v) {
   w.field("spec_fingerprint").u64(v.specFingerprint);
 }
 function readLifecycleHello(r) {
-  const brokerLifetimeId = r.uuid();
-  const sessionIncarnation = r.nonZero(r.u64());
-  const maxFrameBytes = r.u32();
-  const heartbeatMs2 = r.u32();
-  const specFingerprint2 = r.u64();
-  return { brokerLifetimeId, sessionIncarnation, maxFrameBytes, heartbeatMs: heartbeatMs2, specFingerprint: specFingerprint2 };
+  const $brokerLifetimeId = r.uuid();
+  const $sessionIncarnation = r.nonZero(r.u64());
+  const $maxFrameBytes = r.u32();
+  const $heartbeatMs = r.u32();
+  const $specFingerprint = r.u64();
+  return { brokerLifetimeId: $brokerLifetimeId, sessionIncarnation: $sessionIncarnation, maxFrameBytes: $maxFrameBytes, heartbeatMs: $heartbeatMs, specFingerprint: $specFingerprint };
 }
 function writeConnect(w, v) {
   w.field("token", "token_bytes_max").text(v.token, tokenBytesMax, true);
 }
 function readConnect(r) {
-  const token = r.text(tokenBytesMax, true);
-  return { token };
+  const $token = r.text(tokenBytesMax, true);
+  return { token: $token };
 }
 function writeCorrelate(w, v) {
   w.field("id").u64(w.nonZero(v.id));
 }
 function readCorrelate(r) {
-  const id = r.nonZero(r.u64());
-  return { id };
+  const $id = r.nonZero(r.u64());
+  return { id: $id };
 }
 function writeCorrelated(w, v) {
   w.field("id").u64(w.nonZero(v.id));
 }
 function readCorrelated(r) {
-  const id = r.nonZero(r.u64());
-  return { id };
+  const $id = r.nonZero(r.u64());
+  return { id: $id };
 }
 function writeServerHello(w, v) {
   w.field("version").u16(v.version);
   w.field("capabilities").u32(v.capabilities);
-  if (w.announced((v.capabilities & Capability.lifecycle) !== 0, v.lifecycle)) {
+  if (w.announced((BigInt(v.capabilities) & Capability.lifecycle) !== 0n, v.lifecycle)) {
     w.field("lifecycle", "hello_ext_max").part(2, helloExtMax, writeLifecycleHello, v.lifecycle);
   }
 }
 function readServerHello(r) {
-  const version = r.u16();
-  const capabilities = r.u32();
-  const lifecycle = (capabilities & Capability.lifecycle) !== 0 ? r.part(r.u16(), helloExtMax, readLifecycleHello, true) : void 0;
-  return { version, capabilities, lifecycle };
+  const $version = r.u16();
+  const $capabilities = r.u32();
+  const $lifecycle = (BigInt($capabilities) & Capability.lifecycle) !== 0n ? r.part(r.u16(), helloExtMax, readLifecycleHello, true) : void 0;
+  return { version: $version, capabilities: $capabilities, lifecycle: $lifecycle };
 }
 function writeSessionMetadata(w, v) {
   w.field("service_name", "service_name_max").text(v.serviceName, serviceNameMax);
 }
 function readSessionMetadata(r) {
-  const serviceName = r.text(serviceNameMax);
-  return { serviceName };
+  const $serviceName = r.text(serviceNameMax);
+  return { serviceName: $serviceName };
 }
 function writeClientHello(w, v) {
   w.field("capabilities").u32(v.capabilities);
@@ -1108,25 +1111,25 @@ function writeClientHello(w, v) {
   w.field("spec_fingerprint").u64(v.specFingerprint);
 }
 function readClientHello(r) {
-  const capabilities = r.u32();
-  const sdkName = r.text(sdkNameMax);
-  const sdkVersion = r.text(sdkVersionMax);
-  const specFingerprint2 = r.u64();
-  return { capabilities, sdkName, sdkVersion, specFingerprint: specFingerprint2 };
+  const $capabilities = r.u32();
+  const $sdkName = r.text(sdkNameMax);
+  const $sdkVersion = r.text(sdkVersionMax);
+  const $specFingerprint = r.u64();
+  return { capabilities: $capabilities, sdkName: $sdkName, sdkVersion: $sdkVersion, specFingerprint: $specFingerprint };
 }
 function writePing(w, v) {
   w.field("nonce").u64(v.nonce);
 }
 function readPing(r) {
-  const nonce = r.u64();
-  return { nonce };
+  const $nonce = r.u64();
+  return { nonce: $nonce };
 }
 function writePong(w, v) {
   w.field("nonce").u64(v.nonce);
 }
 function readPong(r) {
-  const nonce = r.u64();
-  return { nonce };
+  const $nonce = r.u64();
+  return { nonce: $nonce };
 }
 function writeGoaway(w, v) {
   w.field("grace_ms").u32(v.graceMs);
@@ -1134,10 +1137,10 @@ function writeGoaway(w, v) {
   w.field("reason", "reason_text_max").text(cutText(v.reason, reasonTextMax), reasonTextMax);
 }
 function readGoaway(r) {
-  const graceMs = r.u32();
-  const code = r.u32();
-  const reason = r.text(reasonTextMax);
-  return { graceMs, code, reason };
+  const $graceMs = r.u32();
+  const $code = r.u32();
+  const $reason = r.text(reasonTextMax);
+  return { graceMs: $graceMs, code: $code, reason: $reason };
 }
 function writeSubEnded(w, v) {
   w.field("domain").u8(v.domain);
@@ -1147,35 +1150,35 @@ function writeSubEnded(w, v) {
   w.field("reason", "reason_text_max").text(cutText(v.reason, reasonTextMax), reasonTextMax);
 }
 function readSubEnded(r) {
-  const domain2 = r.u8();
-  const subscriptionId = r.u64();
-  const code = r.u32();
-  const dropped = r.u64();
-  const reason = r.text(reasonTextMax);
-  return { domain: domain2, subscriptionId, code, dropped, reason };
+  const $domain = r.u8();
+  const $subscriptionId = r.u64();
+  const $code = r.u32();
+  const $dropped = r.u64();
+  const $reason = r.text(reasonTextMax);
+  return { domain: $domain, subscriptionId: $subscriptionId, code: $code, dropped: $dropped, reason: $reason };
 }
 function writeCancel(w, v) {
   w.field("correlation_id").u64(v.correlationId);
 }
 function readCancel(r) {
-  const correlationId = r.u64();
-  return { correlationId };
+  const $correlationId = r.u64();
+  return { correlationId: $correlationId };
 }
 function writeCancelled(w, v) {
   w.field("correlation_id").u64(v.correlationId);
   w.field("outcome").u8(w.known(v.outcome, CancelOutcome));
 }
 function readCancelled(r) {
-  const correlationId = r.u64();
-  const outcome = r.known(r.u8(), CancelOutcome);
-  return { correlationId, outcome };
+  const $correlationId = r.u64();
+  const $outcome = r.known(r.u8(), CancelOutcome);
+  return { correlationId: $correlationId, outcome: $outcome };
 }
 function writeParked(w, v) {
   w.field("correlation_id").u64(v.correlationId);
 }
 function readParked(r) {
-  const correlationId = r.u64();
-  return { correlationId };
+  const $correlationId = r.u64();
+  return { correlationId: $correlationId };
 }
 var connect = /* @__PURE__ */ message(1, writeConnect, readConnect);
 var correlate = /* @__PURE__ */ message(2, writeCorrelate, readCorrelate);
@@ -2110,8 +2113,8 @@ function bytesOf(body, name = "body") {
 }
 
 // ../../generated/typescript/src/core/session.ts
-var wanted = [Capability.correlation, Capability.lifecycle, Capability.liveInventory];
-var optional = Capability.scheduleJobs | Capability.slowHandlers | Capability.oneRequest | Capability.commits | Capability.transfer | Capability.levels | Capability.workers | Capability.tickets;
+var wanted = Capability.correlation | Capability.lifecycle | Capability.liveInventory;
+var unasked = Capability.sessionMetadata | Capability.kvScanExclusive | Capability.rpcCancellation | Capability.jobs;
 var silence = sdkPeerTimeoutMs / heartbeatMs;
 var Lane = class {
   inFlight = 0;
@@ -2155,6 +2158,8 @@ var Session = class {
   /** Why the session has ended. */
   over;
   hello;
+  /** The capabilities that the broker has announced. */
+  capabilities = 0n;
   /** Whether new work may be fetched in the session. It is false once the client drains or leaves it. */
   taking = true;
   /** The code of the broker's GOAWAY, or 0 before one has arrived. */
@@ -2209,12 +2214,12 @@ var Session = class {
     this.#transport = transport;
     const greeted = this.#greeted;
     if (this.over !== void 0) throw this.over;
-    const capabilities = wanted.reduce((all, one) => all | one) | optional;
+    const asked = Object.values(Capability).reduce((all, one) => all | one) & ~unasked;
     transport.send([
       concat([
         record(connect, { token: this.#token }),
         record(clientHello, {
-          capabilities,
+          capabilities: Number(asked & 0xffffffffn),
           sdkName: `${scheme}/typescript`,
           sdkVersion: specVersion,
           specFingerprint
@@ -2223,7 +2228,7 @@ var Session = class {
     ]);
     await greeted.promise;
     const { serviceName } = this.engine;
-    if (serviceName && this.hello.capabilities & Capability.sessionMetadata) {
+    if (serviceName && this.offers(Capability.sessionMetadata)) {
       this.#write(record(sessionMetadata, { serviceName }));
     }
   }
@@ -2448,10 +2453,14 @@ var Session = class {
       throw named(op.name, op.subject(request), error);
     }
   }
+  /** Reports whether the broker has all of these capabilities. */
+  offers(capabilities) {
+    return (capabilities & this.capabilities) === capabilities;
+  }
   /** Throws unless the broker has these capabilities. */
   require(capabilities) {
-    const lacking = capabilities & ~this.hello.capabilities;
-    const missing = lacking === 0 ? void 0 : Object.entries(Capability).find(([, bit]) => (lacking & bit) !== 0);
+    if (this.offers(capabilities)) return;
+    const missing = Object.entries(Capability).find(([, bit]) => !this.offers(capabilities & bit));
     if (missing === void 0) return;
     const name = missing[0].replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
     throw failure("conn.unsupported", `the broker lacks the capability ${name}`);
@@ -2490,8 +2499,9 @@ var Session = class {
     if (type !== serverHello.type) throw violation("the first record is neither a hello nor a rejection");
     this.hello = decode(serverHello, value, "hello");
     const { capabilities, lifecycle } = this.hello;
+    this.capabilities = BigInt(capabilities);
     for (const [name, bit] of Object.entries(Capability)) {
-      if (wanted.includes(bit) && (capabilities & bit) === 0) {
+      if (!this.offers(wanted & bit)) {
         throw failure("conn.unsupported", `the broker lacks ${name}, which this SDK needs`);
       }
     }
@@ -2929,7 +2939,7 @@ var Engine = class {
   // Calls.
   /** Reports whether the broker of the latest session has a capability. */
   offers(capability) {
-    return ((this.#latest?.hello.capabilities ?? 0) & capability) !== 0;
+    return this.#latest?.offers(capability) ?? false;
   }
   /** Throws unless the broker of the latest session has a capability. */
   require(capability) {
@@ -3159,8 +3169,8 @@ function writeCommitSyncRequest(w, v) {
   w.field("level").u8(w.known(v.level, CommitLevel));
 }
 function readCommitSyncRequest(r) {
-  const level = r.known(r.u8(), CommitLevel);
-  return { level };
+  const $level = r.known(r.u8(), CommitLevel);
+  return { level: $level };
 }
 function writeCommitSyncReply(w) {
   w.u8(0);
@@ -3433,16 +3443,16 @@ function writeNoticePublishRequest(w, v) {
   w.field("body", "notice_body_max is 65519, shared with route").bytes(v.body, noticeBodyMax - textBytes(v.route));
 }
 function readNoticePublishRequest(r) {
-  const route = r.route(routeBytesMax);
-  const body = r.bytes(noticeBodyMax - textBytes(route));
-  return { route, body };
+  const $route = r.route(routeBytesMax);
+  const $body = r.bytes(noticeBodyMax - textBytes($route));
+  return { route: $route, body: $body };
 }
 function writeNoticeSubscribeRequest(w, v) {
   w.field("pattern", "route_bytes_max").text(v.pattern, routeBytesMax);
 }
 function readNoticeSubscribeRequest(r) {
-  const pattern = r.route(routeBytesMax);
-  return { pattern };
+  const $pattern = r.route(routeBytesMax);
+  return { pattern: $pattern };
 }
 function writeNoticeSubscribeReply(w, v) {
   w.u8(0);
@@ -3452,15 +3462,15 @@ function writeNoticeSubscribeReply(w, v) {
 function readNoticeSubscribeReply(r) {
   r.constant(r.u8(), 0);
   r.constant(r.u8(), 1);
-  const subscriptionId = r.nonZero(r.u64());
-  return { subscriptionId };
+  const $subscriptionId = r.nonZero(r.u64());
+  return { subscriptionId: $subscriptionId };
 }
 function writeNoticeUnsubscribeRequest(w, v) {
   w.field("subscription_id").u64(v.subscriptionId);
 }
 function readNoticeUnsubscribeRequest(r) {
-  const subscriptionId = r.u64();
-  return { subscriptionId };
+  const $subscriptionId = r.u64();
+  return { subscriptionId: $subscriptionId };
 }
 function writeNoticeUnsubscribeReply(w) {
   w.u8(0);
@@ -3475,19 +3485,19 @@ function writeNoticeNotify(w, v) {
   w.field("body", "record_value_max").bytes(v.body, recordValueMax);
 }
 function readNoticeNotify(r) {
-  const subscriptionId = r.u64();
-  const concreteRoute = r.route(routeBytesMax);
-  const body = r.bytes(recordValueMax);
-  return { subscriptionId, concreteRoute, body };
+  const $subscriptionId = r.u64();
+  const $concreteRoute = r.route(routeBytesMax);
+  const $body = r.bytes(recordValueMax);
+  return { subscriptionId: $subscriptionId, concreteRoute: $concreteRoute, body: $body };
 }
 function writeNoticeLost(w, v) {
   w.field("subscription_id").u64(v.subscriptionId);
   w.field("count").u64(v.count);
 }
 function readNoticeLost(r) {
-  const subscriptionId = r.u64();
-  const count2 = r.u64();
-  return { subscriptionId, count: count2 };
+  const $subscriptionId = r.u64();
+  const $count = r.u64();
+  return { subscriptionId: $subscriptionId, count: $count };
 }
 var noticePublish = {
   name: "notice.publish",
@@ -3495,7 +3505,7 @@ var noticePublish = {
   type: 500,
   readOnly: false,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(noticeRoutes, text),
+  check: ($text) => void parseRoute(noticeRoutes, $text),
   request: /* @__PURE__ */ codec(writeNoticePublishRequest, readNoticePublishRequest)
 };
 var noticeSubscribe = {
@@ -3504,7 +3514,7 @@ var noticeSubscribe = {
   type: 501,
   readOnly: false,
   subject: (request) => request.pattern,
-  check: (text) => void parseSelector(noticeRoutes, text),
+  check: ($text) => void parseSelector(noticeRoutes, $text),
   request: /* @__PURE__ */ codec(writeNoticeSubscribeRequest, readNoticeSubscribeRequest),
   reply: /* @__PURE__ */ codec(writeNoticeSubscribeReply, readNoticeSubscribeReply)
 };
@@ -3551,43 +3561,43 @@ function writeLeaseItem(w, v) {
   w.field("renewals").u32(v.renewals);
 }
 function readLeaseItem(r) {
-  const route = r.route(routeBytesMax);
-  const ownerId = r.text(leaseOwnerRecvBytesMax);
-  const holderIncarnation = r.u64();
-  const acquiredAt = r.text(leaseAcquiredAtBytesMax);
-  const expiresIn = r.u64();
-  const renewals = r.u32();
-  return { route, ownerId, holderIncarnation, acquiredAt, expiresIn, renewals };
+  const $route = r.route(routeBytesMax);
+  const $ownerId = r.text(leaseOwnerRecvBytesMax);
+  const $holderIncarnation = r.u64();
+  const $acquiredAt = r.text(leaseAcquiredAtBytesMax);
+  const $expiresIn = r.u64();
+  const $renewals = r.u32();
+  return { route: $route, ownerId: $ownerId, holderIncarnation: $holderIncarnation, acquiredAt: $acquiredAt, expiresIn: $expiresIn, renewals: $renewals };
 }
 function writeLeaseCursor(w, v) {
   w.field("snapshot_id").u64(v.snapshotId);
   w.field("offset").u32(v.offset);
 }
 function readLeaseCursor(r) {
-  const snapshotId = r.u64();
-  const offset = r.u32();
-  return { snapshotId, offset };
+  const $snapshotId = r.u64();
+  const $offset = r.u32();
+  return { snapshotId: $snapshotId, offset: $offset };
 }
 function writeLeaseLivePage(w, v) {
   w.field("revision").u64(v.revision);
 }
 function readLeaseLivePage(r) {
-  const revision = r.u64();
-  return { revision };
+  const $revision = r.u64();
+  return { revision: $revision };
 }
 function writeLeaseChangeReleased(w, v) {
   w.field("route", "route_bytes_max").text(v.route, routeBytesMax);
 }
 function readLeaseChangeReleased(r) {
-  const route = r.route(routeBytesMax);
-  return { kind: "released", route };
+  const $route = r.route(routeBytesMax);
+  return { kind: "released", route: $route };
 }
 function writeLeaseChangeHeld(w, v) {
   writeLeaseItem(w, v.item);
 }
 function readLeaseChangeHeld(r) {
-  const item = readLeaseItem(r);
-  return { kind: "held", item };
+  const $item = readLeaseItem(r);
+  return { kind: "held", item: $item };
 }
 function writeLeaseChange(w, v) {
   switch (v.kind) {
@@ -3617,11 +3627,11 @@ function writeLeaseAcquireRequest(w, v) {
   }
 }
 function readLeaseAcquireRequest(r) {
-  const route = r.route(routeBytesMax);
-  const ownerId = r.text(leaseOwnerBytesMax);
-  const ttl = r.range(r.u64(), 1, leaseTtlSecsMax);
-  const wait2 = r.more ? r.range(r.u32(), 0, leaseWaitSecsMax) : void 0;
-  return { route, ownerId, ttl, wait: wait2 };
+  const $route = r.route(routeBytesMax);
+  const $ownerId = r.text(leaseOwnerBytesMax);
+  const $ttl = r.range(r.u64(), 1, leaseTtlSecsMax);
+  const $wait = r.more ? r.range(r.u32(), 0, leaseWaitSecsMax) : void 0;
+  return { route: $route, ownerId: $ownerId, ttl: $ttl, wait: $wait };
 }
 function writeLeaseAcquireReply(w, v) {
   w.u8(0);
@@ -3630,9 +3640,9 @@ function writeLeaseAcquireReply(w, v) {
 }
 function readLeaseAcquireReply(r) {
   r.constant(r.u8(), 0);
-  const kind = r.known(r.u8(), LeaseGrantKind);
-  const fencingToken = r.u64();
-  return { kind, fencingToken };
+  const $kind = r.known(r.u8(), LeaseGrantKind);
+  const $fencingToken = r.u64();
+  return { kind: $kind, fencingToken: $fencingToken };
 }
 function writeLeaseRenewRequest(w, v) {
   w.field("route", "route_bytes_max").text(v.route, routeBytesMax);
@@ -3641,11 +3651,11 @@ function writeLeaseRenewRequest(w, v) {
   w.field("ttl", "lease_ttl_secs_max").u64(w.range(v.ttl, 1, leaseTtlSecsMax));
 }
 function readLeaseRenewRequest(r) {
-  const route = r.route(routeBytesMax);
-  const ownerId = r.text(leaseOwnerBytesMax);
-  const fencingToken = r.u64();
-  const ttl = r.range(r.u64(), 1, leaseTtlSecsMax);
-  return { route, ownerId, fencingToken, ttl };
+  const $route = r.route(routeBytesMax);
+  const $ownerId = r.text(leaseOwnerBytesMax);
+  const $fencingToken = r.u64();
+  const $ttl = r.range(r.u64(), 1, leaseTtlSecsMax);
+  return { route: $route, ownerId: $ownerId, fencingToken: $fencingToken, ttl: $ttl };
 }
 function writeLeaseRenewReply(w, v) {
   w.u8(0);
@@ -3653,8 +3663,8 @@ function writeLeaseRenewReply(w, v) {
 }
 function readLeaseRenewReply(r) {
   r.constant(r.u8(), 0);
-  const fencingToken = r.u64();
-  return { fencingToken };
+  const $fencingToken = r.u64();
+  return { fencingToken: $fencingToken };
 }
 function writeLeaseReleaseRequest(w, v) {
   w.field("route", "route_bytes_max").text(v.route, routeBytesMax);
@@ -3662,10 +3672,10 @@ function writeLeaseReleaseRequest(w, v) {
   w.field("fencing_token").u64(v.fencingToken);
 }
 function readLeaseReleaseRequest(r) {
-  const route = r.route(routeBytesMax);
-  const ownerId = r.text(leaseOwnerBytesMax);
-  const fencingToken = r.u64();
-  return { route, ownerId, fencingToken };
+  const $route = r.route(routeBytesMax);
+  const $ownerId = r.text(leaseOwnerBytesMax);
+  const $fencingToken = r.u64();
+  return { route: $route, ownerId: $ownerId, fencingToken: $fencingToken };
 }
 function writeLeaseReleaseReply(w) {
   w.u8(0);
@@ -3678,8 +3688,8 @@ function writeLeaseQueryRequest(w, v) {
   w.field("route", "route_bytes_max").text(v.route, routeBytesMax);
 }
 function readLeaseQueryRequest(r) {
-  const route = r.route(routeBytesMax);
-  return { route };
+  const $route = r.route(routeBytesMax);
+  return { route: $route };
 }
 function writeLeaseQueryReply(w, v) {
   w.u8(0);
@@ -3694,18 +3704,18 @@ function writeLeaseQueryReply(w, v) {
 }
 function readLeaseQueryReply(r) {
   r.constant(r.u8(), 0);
-  const held = r.bool();
-  const ownerId = held ? r.text(leaseOwnerRecvBytesMax) : void 0;
-  const ttlRemaining = held ? r.u64() : void 0;
-  const pendingWaiters = r.u32();
-  return { held, ownerId, ttlRemaining, pendingWaiters };
+  const $held = r.bool();
+  const $ownerId = $held ? r.text(leaseOwnerRecvBytesMax) : void 0;
+  const $ttlRemaining = $held ? r.u64() : void 0;
+  const $pendingWaiters = r.u32();
+  return { held: $held, ownerId: $ownerId, ttlRemaining: $ttlRemaining, pendingWaiters: $pendingWaiters };
 }
 function writeLeaseSubscribeRequest(w, v) {
   w.field("selector", "route_bytes_max").text(v.selector, routeBytesMax);
 }
 function readLeaseSubscribeRequest(r) {
-  const selector = r.route(routeBytesMax);
-  return { selector };
+  const $selector = r.route(routeBytesMax);
+  return { selector: $selector };
 }
 function writeLeaseSubscribeReply(w, v) {
   w.u8(0);
@@ -3713,15 +3723,15 @@ function writeLeaseSubscribeReply(w, v) {
 }
 function readLeaseSubscribeReply(r) {
   r.constant(r.u8(), 0);
-  const subscriptionId = r.u64();
-  return { subscriptionId };
+  const $subscriptionId = r.u64();
+  return { subscriptionId: $subscriptionId };
 }
 function writeLeaseUnsubscribeRequest(w, v) {
   w.field("selector", "route_bytes_max").text(v.selector, routeBytesMax);
 }
 function readLeaseUnsubscribeRequest(r) {
-  const selector = r.route(routeBytesMax);
-  return { selector };
+  const $selector = r.route(routeBytesMax);
+  return { selector: $selector };
 }
 function writeLeaseUnsubscribeReply(w) {
   w.u8(0);
@@ -3738,10 +3748,10 @@ function writeLeaseListRequest(w, v) {
   w.field("limit", "lease_list_page_max").u32(v.limit);
 }
 function readLeaseListRequest(r) {
-  const selector = r.route(routeBytesMax);
-  const cursor = r.bool() ? readLeaseCursor(r) : void 0;
-  const limit = r.u32();
-  return { selector, cursor, limit };
+  const $selector = r.route(routeBytesMax);
+  const $cursor = r.bool() ? readLeaseCursor(r) : void 0;
+  const $limit = r.u32();
+  return { selector: $selector, cursor: $cursor, limit: $limit };
 }
 function writeLeaseListReply(w, v) {
   w.u8(0);
@@ -3757,10 +3767,10 @@ function writeLeaseListReply(w, v) {
 }
 function readLeaseListReply(r) {
   r.constant(r.u8(), 0);
-  const items = r.list(r.u32(), 32, leaseListPageMax, leaseListPageBytesMax, readLeaseItem);
-  const next2 = r.bool() ? readLeaseCursor(r) : void 0;
-  const live = r.more ? readLeaseLivePage(r) : void 0;
-  return { items, next: next2, live };
+  const $items = r.list(r.u32(), 32, leaseListPageMax, leaseListPageBytesMax, readLeaseItem);
+  const $next = r.bool() ? readLeaseCursor(r) : void 0;
+  const $live = r.more ? readLeaseLivePage(r) : void 0;
+  return { items: $items, next: $next, live: $live };
 }
 function writeLeaseChanged(w, v) {
   w.field("subscription_id").u64(v.subscriptionId);
@@ -3768,10 +3778,10 @@ function writeLeaseChanged(w, v) {
   writeLeaseChange(w, v.change);
 }
 function readLeaseChanged(r) {
-  const subscriptionId = r.u64();
-  const revision = r.u64();
-  const change = readLeaseChange(r);
-  return { subscriptionId, revision, change };
+  const $subscriptionId = r.u64();
+  const $revision = r.u64();
+  const $change = readLeaseChange(r);
+  return { subscriptionId: $subscriptionId, revision: $revision, change: $change };
 }
 var leaseAcquire = {
   name: "lease.acquire",
@@ -3779,7 +3789,7 @@ var leaseAcquire = {
   type: 400,
   readOnly: false,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(leaseRoutes, text),
+  check: ($text) => void parseRoute(leaseRoutes, $text),
   request: /* @__PURE__ */ codec(writeLeaseAcquireRequest, readLeaseAcquireRequest),
   reply: /* @__PURE__ */ codec(writeLeaseAcquireReply, readLeaseAcquireReply)
 };
@@ -3792,7 +3802,7 @@ var leaseRenew = {
   mayOvertake: true,
   delaysDrain: false,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(leaseRoutes, text),
+  check: ($text) => void parseRoute(leaseRoutes, $text),
   request: /* @__PURE__ */ codec(writeLeaseRenewRequest, readLeaseRenewRequest),
   reply: /* @__PURE__ */ codec(writeLeaseRenewReply, readLeaseRenewReply)
 };
@@ -3803,7 +3813,7 @@ var leaseRelease = {
   readOnly: false,
   priority: true,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(leaseRoutes, text),
+  check: ($text) => void parseRoute(leaseRoutes, $text),
   request: /* @__PURE__ */ codec(writeLeaseReleaseRequest, readLeaseReleaseRequest),
   reply: /* @__PURE__ */ codec(writeLeaseReleaseReply, readLeaseReleaseReply)
 };
@@ -3813,7 +3823,7 @@ var leaseQuery = {
   type: 403,
   readOnly: true,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(leaseRoutes, text),
+  check: ($text) => void parseRoute(leaseRoutes, $text),
   request: /* @__PURE__ */ codec(writeLeaseQueryRequest, readLeaseQueryRequest),
   reply: /* @__PURE__ */ codec(writeLeaseQueryReply, readLeaseQueryReply)
 };
@@ -3823,7 +3833,7 @@ var leaseSubscribe = {
   type: 407,
   readOnly: false,
   subject: (request) => request.selector,
-  check: (text) => void parseSelector(leaseRoutes, text),
+  check: ($text) => void parseSelector(leaseRoutes, $text),
   request: /* @__PURE__ */ codec(writeLeaseSubscribeRequest, readLeaseSubscribeRequest),
   reply: /* @__PURE__ */ codec(writeLeaseSubscribeReply, readLeaseSubscribeReply)
 };
@@ -3833,7 +3843,7 @@ var leaseUnsubscribe = {
   type: 408,
   readOnly: false,
   subject: (request) => request.selector,
-  check: (text) => void parseSelector(leaseRoutes, text),
+  check: ($text) => void parseSelector(leaseRoutes, $text),
   request: /* @__PURE__ */ codec(writeLeaseUnsubscribeRequest, readLeaseUnsubscribeRequest),
   reply: /* @__PURE__ */ codec(writeLeaseUnsubscribeReply, readLeaseUnsubscribeReply)
 };
@@ -3843,7 +3853,7 @@ var leaseList = {
   type: 410,
   readOnly: true,
   subject: (request) => request.selector,
-  check: (text) => void parseSelector(leaseRoutes, text),
+  check: ($text) => void parseSelector(leaseRoutes, $text),
   request: /* @__PURE__ */ codec(writeLeaseListRequest, readLeaseListRequest),
   reply: /* @__PURE__ */ codec(writeLeaseListReply, readLeaseListReply)
 };
@@ -3859,12 +3869,12 @@ var leaseFeed = {
 var leaseChanged = /* @__PURE__ */ message(480, writeLeaseChanged, readLeaseChanged);
 
 // ../../generated/typescript/src/gen/lease_methods.ts
-function decodeLeaseInfo(r) {
+function decodeLeaseInfo($r) {
   return {
-    held: r.held,
-    ownerId: r.ownerId,
-    ttlRemainingMs: r.ttlRemaining === void 0 ? void 0 : Number(r.ttlRemaining) * 1e3,
-    pendingWaiters: r.pendingWaiters
+    held: $r.held,
+    ownerId: $r.ownerId,
+    ttlRemainingMs: $r.ttlRemaining === void 0 ? void 0 : Number($r.ttlRemaining) * 1e3,
+    pendingWaiters: $r.pendingWaiters
   };
 }
 var LeaseMethods = class {
@@ -3880,10 +3890,10 @@ var LeaseMethods = class {
    */
   async query(route, options = {}) {
     checkOptions(options, ["signal"], this.#engine);
-    const request = () => ({
+    const $request = () => ({
       route
     });
-    return decodeLeaseInfo(await ask(this.#engine, leaseQuery, route, request, options.signal));
+    return decodeLeaseInfo(await ask(this.#engine, leaseQuery, route, $request, options.signal));
   }
 };
 
@@ -5224,7 +5234,7 @@ async function closeOnce(engine) {
 }
 function refuse(engine) {
   engine.refuse();
-  return Promise.all([...engine.service(LeaseService).observers, ...workersOf(engine)].map((open) => open.close()));
+  return Promise.all([...engine.service(LeaseService).observers, ...workersOf(engine)].map((open2) => open2.close()));
 }
 async function confirm(engine) {
   await engine.window?.confirm("told");
@@ -5308,9 +5318,9 @@ function writeAttachmentCreateRequest(w, v) {
   w.bool(v.pipe);
 }
 function readAttachmentCreateRequest(r) {
-  const route = r.text(routeBytesMax);
-  const pipe = r.bool();
-  return { route, pipe };
+  const $route = r.text(routeBytesMax);
+  const $pipe = r.bool();
+  return { route: $route, pipe: $pipe };
 }
 function writeAttachmentCreateReply(w, v) {
   w.u8(0);
@@ -5319,9 +5329,9 @@ function writeAttachmentCreateReply(w, v) {
 }
 function readAttachmentCreateReply(r) {
   r.constant(r.u8(), 0);
-  const id = r.uuid();
-  const key2 = r.uuid();
-  return { id, key: key2 };
+  const $id = r.uuid();
+  const $key = r.uuid();
+  return { id: $id, key: $key };
 }
 function writeAttachmentWriteRequest(w, v) {
   w.uuid(v.key);
@@ -5330,11 +5340,11 @@ function writeAttachmentWriteRequest(w, v) {
   w.field("data", "attachment_block_bytes").bytes(v.data, attachmentBlockBytes);
 }
 function readAttachmentWriteRequest(r) {
-  const key2 = r.uuid();
-  const block = r.u32();
-  const crc = r.u32();
-  const data = r.bytes(attachmentBlockBytes);
-  return { key: key2, block, crc, data };
+  const $key = r.uuid();
+  const $block = r.u32();
+  const $crc = r.u32();
+  const $data = r.bytes(attachmentBlockBytes);
+  return { key: $key, block: $block, crc: $crc, data: $data };
 }
 function writeAttachmentWriteReply(w) {
   w.u8(0);
@@ -5348,9 +5358,9 @@ function writeAttachmentReadRequest(w, v) {
   w.field("block").u32(v.block);
 }
 function readAttachmentReadRequest(r) {
-  const id = r.uuid();
-  const block = r.u32();
-  return { id, block };
+  const $id = r.uuid();
+  const $block = r.u32();
+  return { id: $id, block: $block };
 }
 function writeAttachmentReadReply(w, v) {
   w.u8(0);
@@ -5359,16 +5369,16 @@ function writeAttachmentReadReply(w, v) {
 }
 function readAttachmentReadReply(r) {
   r.constant(r.u8(), 0);
-  const crc = r.u32();
-  const data = r.bytes(attachmentBlockBytes);
-  return { crc, data };
+  const $crc = r.u32();
+  const $data = r.bytes(attachmentBlockBytes);
+  return { crc: $crc, data: $data };
 }
 function writeAttachmentDropRequest(w, v) {
   w.uuid(v.id);
 }
 function readAttachmentDropRequest(r) {
-  const id = r.uuid();
-  return { id };
+  const $id = r.uuid();
+  return { id: $id };
 }
 function writeAttachmentDropReply(w) {
   w.u8(0);
@@ -5388,8 +5398,8 @@ function writeAttachmentTicketReply(w, v) {
 }
 function readAttachmentTicketReply(r) {
   r.constant(r.u8(), 0);
-  const ticket = r.text(ticketBytesMax);
-  return { ticket };
+  const $ticket = r.text(ticketBytesMax);
+  return { ticket: $ticket };
 }
 var attachmentCreate = {
   name: "attachment.create",
@@ -5473,9 +5483,15 @@ function notices(push, routes, content = () => ({})) {
 }
 var empty = new Uint8Array();
 function subscribe(engine, source2, pattern, options, merged = false) {
-  return engine.operation(source2.feed.subscribe, pattern, () => {
-    checkSubject(source2.feed.subscribe, pattern);
-    return new NoticeSubscription(engine, source2, pattern, bufferOf(options), merged).start(options.signal);
+  const copy3 = (notice2) => ({ ...notice2, body: notice2.body.slice() });
+  return open(engine, source2, pattern, options, (buffer) => {
+    return new NoticeSubscription(engine, source2, pattern, { buffer, merged, copy: copy3 });
+  });
+}
+function open(engine, { feed }, pattern, options, make) {
+  return engine.operation(feed.subscribe, pattern, () => {
+    checkSubject(feed.subscribe, pattern);
+    return make(bufferOf(options)).start(options.signal);
   });
 }
 function gapFor(oldest2) {
@@ -5487,12 +5503,12 @@ function gapFor(oldest2) {
   }
   return { kind: "gap", reason, lost };
 }
-var NoticeSubscription = class {
+var EventSubscription = class {
   /** What was subscribed to. */
   pattern;
   #engine;
   #source;
-  #merged;
+  #keeping;
   #items;
   #life = new AbortController();
   #leave;
@@ -5502,13 +5518,13 @@ var NoticeSubscription = class {
   #attempts = 0;
   // to make it again
   /** @internal */
-  constructor(engine, source2, pattern, buffer, merged) {
+  constructor(engine, source2, pattern, keeping) {
     this.pattern = pattern;
     this.#engine = engine;
     this.#source = source2;
-    this.#merged = merged;
+    this.#keeping = keeping;
     const keep = (unread, items) => unread.concat(items);
-    this.#items = new Channel(buffer, keep, () => {
+    this.#items = new Channel(keeping.buffer, keep, () => {
       this.#life.abort();
       this.#leave?.();
     });
@@ -5529,11 +5545,15 @@ var NoticeSubscription = class {
     onAbort(this.#life.signal, stop);
     return this;
   }
-  /** Subscribes in one session. The gap comes in front of its notices. */
-  #register({ registrations }, signal, gap) {
+  /** Subscribes in one session. The gap comes in front of its items. */
+  #register(session, signal, gap) {
+    const { feed } = this.#source;
+    session.require(needsOf(feed.subscribe, feed.begin(this.pattern)));
+    const { registrations } = session;
+    const { merged, copy: copy3 } = this.#keeping;
     const items = this.#items;
     const add = (item) => {
-      if (!this.#merged || items.unread === 0) items.offer(item, gapFor);
+      if (!merged || items.unread === 0) items.offer(item, gapFor);
     };
     const watcher = {
       source: this.#source,
@@ -5541,8 +5561,7 @@ var NoticeSubscription = class {
         this.#since = this.#engine.clock.now();
         if (gap !== void 0) add(gap);
       },
-      // Others share the registration.
-      pushed: (item) => add(item.kind === "gap" ? item : { ...item, body: item.body.slice() }),
+      pushed: (item) => add(item.kind === "gap" ? item : copy3(item)),
       ended: (lost) => void this.#restore(lost),
       get unread() {
         return items.unread;
@@ -5572,7 +5591,7 @@ var NoticeSubscription = class {
     }
   }
   /**
-   * Returns the next notice or gap, or waits for it. Behind the last one it rejects with a SubscriptionLostError when
+   * Returns the next item or gap, or waits for it. Behind the last one it rejects with a SubscriptionLostError when
    * the client was closed, or with the refusal that keeps the subscription from coming back.
    */
   async next() {
@@ -5598,6 +5617,8 @@ var NoticeSubscription = class {
   [Symbol.asyncDispose]() {
     return this.close();
   }
+};
+var NoticeSubscription = class extends EventSubscription {
 };
 
 // ../../generated/typescript/src/core/requests.ts
@@ -6191,7 +6212,7 @@ var Client = class {
 var normalClosure = 1e3;
 var frameTooLarge = "a transport message that is too large";
 async function openWebSocket(socket, receiver, { maxFrame: maxFrame2, signal }) {
-  const open = new Deferred();
+  const open2 = new Deferred();
   let cause;
   let over = false;
   const closed = () => {
@@ -6205,22 +6226,22 @@ async function openWebSocket(socket, receiver, { maxFrame: maxFrame2, signal }) 
     queueMicrotask(closed);
   };
   socket.binaryType = "arraybuffer";
-  socket.onopen = () => open.resolve();
+  socket.onopen = () => open2.resolve();
   socket.onerror = ({ error }) => {
     const tooLarge2 = error?.code === "WS_ERR_UNSUPPORTED_MESSAGE_LENGTH";
     cause = tooLarge2 ? violation(frameTooLarge) : error;
   };
   socket.onclose = ({ code, reason }) => {
     cause ??= new Error(`the WebSocket was closed: ${code} ${reason}`.trimEnd());
-    open.reject(cause);
+    open2.reject(cause);
     closed();
   };
   const stop = onAbort(signal, () => {
-    open.reject(signal.reason);
+    open2.reject(signal.reason);
     close2();
   });
   over = true;
-  await open.promise.finally(stop);
+  await open2.promise.finally(stop);
   over = false;
   socket.onmessage = ({ data }) => {
     if (over) return;

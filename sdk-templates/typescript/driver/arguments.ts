@@ -117,6 +117,7 @@ const known = {
   exceptTypes: [] as string[],
   entries: [] as Record<string, unknown>[],
   values: {} as Record<string, unknown>,
+  options: {} as Record<string, unknown>,
   tokens: [] as (string | { error: string })[],
 };
 

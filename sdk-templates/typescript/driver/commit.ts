@@ -1,9 +1,9 @@
 import { Commit } from '@fitzwire/client/commit';
-import { type Arguments, argumentsOf, big, bodyOf, given, unhex } from './arguments.js';
+import { type Arguments, argumentsOf, big, bodyOf, unhex } from './arguments.js';
 import { attachmentOf } from './attachment.js';
 import type { Commands } from './call.js';
 import { Failure } from './failure.js';
-import { messageOf } from './queue.js';
+import { messageOf, queueEntryOf } from './queue.js';
 import { entryOf } from './stream.js';
 
 export const commitCommands: Commands = {
@@ -25,7 +25,7 @@ export const commitCommands: Commands = {
 };
 
 function add(commit: Commit, part: Arguments): Commit {
-  const { kind, route = '', ttlMs, delayMs, headers, maxAttempts, expiresAfterMs } = part;
+  const { kind, route = '', ttlMs } = part;
   const [key, body, ifVersion] = [unhex(part.key), bodyOf(part), big(part.ifVersion)];
   switch (kind) {
     case 'put':
@@ -39,7 +39,7 @@ function add(commit: Commit, part: Arguments): Commit {
     case 'append':
       return commit.append(route, entryOf(part), { expectedOffset: big(part.expectedOffset) });
     case 'send':
-      return commit.send(route, { body, ...given({ delayMs, headers, maxAttempts, expiresAfterMs }) });
+      return commit.send(route, queueEntryOf(part));
   }
   throw new Failure(`there is no such kind of part: ${kind}`);
 }

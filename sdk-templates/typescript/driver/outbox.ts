@@ -2,6 +2,7 @@ import type { Level } from '@fitzwire/client';
 import { type OutboxFull, type OutboxInDoubt, queue } from '@fitzwire/client/queue';
 import { bodyOf } from './arguments.js';
 import type { Commands } from './call.js';
+import { queueEntryOf } from './queue.js';
 
 export const outboxCommands: Commands = {
   'client.sync': (call) => call.handle('client').sync(call.args.level as Level, call),
@@ -12,8 +13,9 @@ export const outboxCommands: Commands = {
     call.keep({ outbox: queue(call.handle('client')).outbox(route, { ...options, inDoubt }) });
   },
   'outbox.put': async (call) => {
-    const [outbox, body, { delayMs }] = [call.handle('outbox'), bodyOf(call.args), call.args];
-    const number = await (delayMs === undefined ? outbox.put(body, call) : outbox.putEntry({ body, delayMs }, call));
+    const [outbox, { args }] = [call.handle('outbox'), call];
+    const plain = args.delayMs === undefined && args.options === undefined;
+    const number = await (plain ? outbox.put(bodyOf(args), call) : outbox.putEntry(queueEntryOf(args), call));
     return { number: Number(number) };
   },
   'outbox.wait': (call) => call.handle('outbox').wait(BigInt(call.args.number ?? 0), call.args.level as Level, call),

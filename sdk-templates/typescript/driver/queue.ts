@@ -1,5 +1,6 @@
-import { type QueueHandler, type QueueMessage, queue } from '@fitzwire/client/queue';
-import { type Arguments, bodyOf, hex } from './arguments.js';
+import { type QueueEntry, type QueueHandler, type QueueMessage, queue } from '@fitzwire/client/queue';
+import { parseQueueEntry } from '@fitzwire/client/testing';
+import { type Arguments, bodyOf, given, hex } from './arguments.js';
 import { attached, attachmentOf } from './attachment.js';
 import type { Call, Commands, Result } from './call.js';
 import { Failure } from './failure.js';
@@ -34,6 +35,13 @@ export const queueCommands: Commands = {
   'queue.drain': (call) => call.handle('consumer').drain(call),
   'queue.close': (call) => call.handle('consumer').close(),
 };
+
+/** Returns the message of `outbox.put`, or of a commit's part. `options` holds the fields of the set job_options. */
+export function queueEntryOf(args: Arguments): QueueEntry {
+  const { delayMs, headers, maxAttempts, expiresAfterMs, options = {} } = args;
+  const stated = given({ delayMs, headers, maxAttempts, expiresAfterMs });
+  return { ...parseQueueEntry(options), ...stated, body: bodyOf(args) };
+}
 
 /** Keeps the latest delivery of a message under its id. */
 function keep({ driver }: Call, message: QueueMessage): Result {

@@ -33,7 +33,7 @@ export class RawSession implements Receiver {
       session.#greeted = resolve;
     });
     session.#transport = await dial(address, session, { maxFrame: 1 << 20, signal: new AbortController().signal });
-    const capabilities = Capability.correlation | Capability.lifecycle | Capability.liveInventory;
+    const capabilities = Number(Capability.correlation | Capability.lifecycle | Capability.liveInventory);
     session.#transport.send([
       concat([
         record(connect, { token: '' }),

@@ -22,7 +22,7 @@ export interface Unanswered<A> {
 }
 
 /** A client of the broker in memory, in front of which the test answers the requests of the durable domains. */
-export async function world(t: TestContext, options: ConnectOptions = {}, moreCapabilities = 0) {
+export async function world(t: TestContext, options: ConnectOptions = {}, moreCapabilities = 0n) {
   const clock = new ManualClock();
   const broker = new TestBroker({ clock });
   const sent: string[] = [];
@@ -47,7 +47,7 @@ export async function world(t: TestContext, options: ConnectOptions = {}, moreCa
       const [first] = splitRecords(message, recordsPerFrameMax);
       if (first?.type !== serverHello.type) return receiver.received(message);
       const hello = serverHello.decode(first.value);
-      const capabilities = hello.capabilities | Capability.kvScanExclusive | moreCapabilities;
+      const capabilities = hello.capabilities | Number(Capability.kvScanExclusive | moreCapabilities);
       receiver.received(encodeRecord(first.type, serverHello.encode({ ...hello, capabilities })));
     };
     const transport = await broker.dial(address, { received, closed: (cause) => receiver.closed(cause) }, dialling);

@@ -6,4 +6,13 @@
 #     name: the second column of the recorded line
 #     recorded: its third column
 #     current: what stands for it today
-[]
+- why: the method is inherited with T as Notice, and NoticeEvent is Notice | NoticeGap
+  surface: typescript
+  name: NoticeSubscription.next
+  recorded: "next(): Promise<IteratorResult<NoticeEvent, undefined>>;"
+  current: "next(): Promise<IteratorResult<T | NoticeGap, undefined>>;"
+- why: the method is inherited with T as Notice, and NoticeEvent is Notice | NoticeGap
+  surface: typescript
+  name: NoticeSubscription.return
+  recorded: "return(): Promise<IteratorResult<NoticeEvent, undefined>>;"
+  current: "return(): Promise<IteratorResult<T | NoticeGap, undefined>>;"

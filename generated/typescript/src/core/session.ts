@@ -54,18 +54,10 @@ import type { Receiver, Transport } from './transport.js';
 import { windowOf } from './window.js';
 
 /** The capabilities that the SDK needs. */
-const wanted: readonly number[] = [Capability.correlation, Capability.lifecycle, Capability.liveInventory];
+const wanted = Capability.correlation | Capability.lifecycle | Capability.liveInventory;
 
-/** The capabilities that only some calls need. */
-const optional =
-  Capability.scheduleJobs |
-  Capability.slowHandlers |
-  Capability.oneRequest |
-  Capability.commits |
-  Capability.transfer |
-  Capability.levels |
-  Capability.workers |
-  Capability.tickets;
+/** The capabilities that a client uses without asking for them. It asks for all others of the specification. */
+const unasked = Capability.sessionMetadata | Capability.kvScanExclusive | Capability.rpcCancellation | Capability.jobs;
 
 /** How many heartbeats may pass without an answer. */
 const silence = sdkPeerTimeoutMs / heartbeatMs;
@@ -147,6 +139,8 @@ export class Session implements Receiver {
   /** Why the session has ended. */
   over: unknown;
   hello!: ServerHello;
+  /** The capabilities that the broker has announced. */
+  capabilities = 0n;
   /** Whether new work may be fetched in the session. It is false once the client drains or leaves it. */
   taking = true;
   /** The code of the broker's GOAWAY, or 0 before one has arrived. */
@@ -197,12 +191,12 @@ export class Session implements Receiver {
     this.#transport = transport;
     const greeted = this.#greeted as Deferred<void>;
     if (this.over !== undefined) throw this.over;
-    const capabilities = wanted.reduce((all, one) => all | one) | optional;
+    const asked = Object.values(Capability).reduce((all, one) => all | one) & ~unasked;
     transport.send([
       concat([
         record(connect, { token: this.#token }),
         record(clientHello, {
-          capabilities,
+          capabilities: Number(asked & 0xffffffffn),
           sdkName: `${scheme}/typescript`,
           sdkVersion: specVersion,
           specFingerprint,
@@ -211,7 +205,7 @@ export class Session implements Receiver {
     ]);
     await greeted.promise;
     const { serviceName } = this.engine;
-    if (serviceName && this.hello.capabilities & Capability.sessionMetadata) {
+    if (serviceName && this.offers(Capability.sessionMetadata)) {
       this.#write(record(sessionMetadata, { serviceName }));
     }
   }
@@ -456,10 +450,15 @@ export class Session implements Receiver {
     }
   }
 
+  /** Reports whether the broker has all of these capabilities. */
+  offers(capabilities: bigint): boolean {
+    return (capabilities & this.capabilities) === capabilities;
+  }
+
   /** Throws unless the broker has these capabilities. */
-  require(capabilities: number): void {
-    const lacking = capabilities & ~this.hello.capabilities;
-    const missing = lacking === 0 ? undefined : Object.entries(Capability).find(([, bit]) => (lacking & bit) !== 0);
+  require(capabilities: bigint): void {
+    if (this.offers(capabilities)) return;
+    const missing = Object.entries(Capability).find(([, bit]) => !this.offers(capabilities & bit));
     if (missing === undefined) return;
     const name = missing[0].replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
     throw failure('conn.unsupported', `the broker lacks the capability ${name}`);
@@ -501,8 +500,9 @@ export class Session implements Receiver {
     if (type !== serverHello.type) throw violation('the first record is neither a hello nor a rejection');
     this.hello = decode(serverHello, value, 'hello');
     const { capabilities, lifecycle } = this.hello;
+    this.capabilities = BigInt(capabilities);
     for (const [name, bit] of Object.entries(Capability)) {
-      if (wanted.includes(bit) && (capabilities & bit) === 0) {
+      if (!this.offers(wanted & bit)) {
         throw failure('conn.unsupported', `the broker lacks ${name}, which this SDK needs`);
       }
     }

@@ -4,7 +4,7 @@
 
 import { textBytes } from '../base/codec.js';
 import { invalid } from '../base/failures.js';
-import type { Operation } from '../base/operation.js';
+import { needsOf, type Operation } from '../base/operation.js';
 import type { Engine } from '../core/engine.js';
 import { encode } from '../core/session.js';
 import { queueBatchMax, queueBodyMax } from '../gen/bounds.js';
@@ -29,6 +29,7 @@ export function draftOf<Q extends Sending, A>(op: Operation<Q, A>, request: Q, a
   const inlineMax = queueBodyMax - textBytes(route);
   return {
     items: messages.map(({ body }) => ({ route, body, inlineMax, attachment })),
+    needs: needsOf(op, request),
     build: (bodies, files) =>
       'entries' in request
         ? { ...request, entries: messages.map((entry, i) => ({ ...entry, body: bodies[i] })), files }

@@ -22,9 +22,9 @@ function writeAttachmentCreateRequest(w: Writer, v: AttachmentCreateRequest): vo
 }
 
 function readAttachmentCreateRequest(r: Reader): AttachmentCreateRequest {
-  const route = r.text(routeBytesMax);
-  const pipe = r.bool();
-  return { route, pipe };
+  const $route = r.text(routeBytesMax);
+  const $pipe = r.bool();
+  return { route: $route, pipe: $pipe };
 }
 
 /**
@@ -46,9 +46,9 @@ function writeAttachmentCreateReply(w: Writer, v: AttachmentCreateReply): void {
 
 function readAttachmentCreateReply(r: Reader): AttachmentCreateReply {
   r.constant(r.u8(), 0);
-  const id = r.uuid();
-  const key = r.uuid();
-  return { id, key };
+  const $id = r.uuid();
+  const $key = r.uuid();
+  return { id: $id, key: $key };
 }
 
 /**
@@ -74,11 +74,11 @@ function writeAttachmentWriteRequest(w: Writer, v: AttachmentWriteRequest): void
 }
 
 function readAttachmentWriteRequest(r: Reader): AttachmentWriteRequest {
-  const key = r.uuid();
-  const block = r.u32();
-  const crc = r.u32();
-  const data = r.bytes(attachmentBlockBytes);
-  return { key, block, crc, data };
+  const $key = r.uuid();
+  const $block = r.u32();
+  const $crc = r.u32();
+  const $data = r.bytes(attachmentBlockBytes);
+  return { key: $key, block: $block, crc: $crc, data: $data };
 }
 
 /**
@@ -114,9 +114,9 @@ function writeAttachmentReadRequest(w: Writer, v: AttachmentReadRequest): void {
 }
 
 function readAttachmentReadRequest(r: Reader): AttachmentReadRequest {
-  const id = r.uuid();
-  const block = r.u32();
-  return { id, block };
+  const $id = r.uuid();
+  const $block = r.u32();
+  return { id: $id, block: $block };
 }
 
 /**
@@ -138,9 +138,9 @@ function writeAttachmentReadReply(w: Writer, v: AttachmentReadReply): void {
 
 function readAttachmentReadReply(r: Reader): AttachmentReadReply {
   r.constant(r.u8(), 0);
-  const crc = r.u32();
-  const data = r.bytes(attachmentBlockBytes);
-  return { crc, data };
+  const $crc = r.u32();
+  const $data = r.bytes(attachmentBlockBytes);
+  return { crc: $crc, data: $data };
 }
 
 /**
@@ -157,8 +157,8 @@ function writeAttachmentDropRequest(w: Writer, v: AttachmentDropRequest): void {
 }
 
 function readAttachmentDropRequest(r: Reader): AttachmentDropRequest {
-  const id = r.uuid();
-  return { id };
+  const $id = r.uuid();
+  return { id: $id };
 }
 
 /**
@@ -207,8 +207,8 @@ function writeAttachmentTicketReply(w: Writer, v: AttachmentTicketReply): void {
 
 function readAttachmentTicketReply(r: Reader): AttachmentTicketReply {
   r.constant(r.u8(), 0);
-  const ticket = r.text(ticketBytesMax);
-  return { ticket };
+  const $ticket = r.text(ticketBytesMax);
+  return { ticket: $ticket };
 }
 
 /**

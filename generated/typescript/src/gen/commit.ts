@@ -44,10 +44,10 @@ export function writeCommitFence(w: Writer, v: CommitFence): void {
 }
 
 export function readCommitFence(r: Reader): CommitFence {
-  const route = r.text(routeBytesMax);
-  const fencingToken = r.u64();
-  const brokerLifetimeId = r.uuid();
-  return { route, fencingToken, brokerLifetimeId };
+  const $route = r.text(routeBytesMax);
+  const $fencingToken = r.u64();
+  const $brokerLifetimeId = r.uuid();
+  return { route: $route, fencingToken: $fencingToken, brokerLifetimeId: $brokerLifetimeId };
 }
 
 /** One header of a message. */
@@ -64,9 +64,9 @@ export function writeCommitHeader(w: Writer, v: CommitHeader): void {
 }
 
 export function readCommitHeader(r: Reader): CommitHeader {
-  const key = r.text(queueHeaderNameBytesMax);
-  const value = r.text(queueHeadersBytesMax);
-  return { key, value };
+  const $key = r.text(queueHeaderNameBytesMax);
+  const $value = r.text(queueHeadersBytesMax);
+  return { key: $key, value: $value };
 }
 
 /** A payload that travels in blocks and belongs to an item of this message. */
@@ -89,11 +89,11 @@ export function writeCommitFile(w: Writer, v: CommitFile): void {
 }
 
 export function readCommitFile(r: Reader): CommitFile {
-  const index = r.u32();
-  const isBody = r.bool();
-  const id = r.uuid();
-  const size = r.u64();
-  return { index, isBody, id, size };
+  const $index = r.u32();
+  const $isBody = r.bool();
+  const $id = r.uuid();
+  const $size = r.u64();
+  return { index: $index, isBody: $isBody, id: $id, size: $size };
 }
 
 /** Set the value of a key. The result is its version. */
@@ -124,12 +124,12 @@ export function writeCommitPartPut(w: Writer, v: CommitPartPut): void {
 }
 
 export function readCommitPartPut(r: Reader): CommitPartPut {
-  const route = r.text(routeBytesMax);
-  const key = r.bytes(recordValueMax);
-  const value = r.bytes(recordValueMax);
-  const ttl = r.bool() ? r.range(r.u64(), 1, Infinity) : undefined;
-  const ifVersion = r.bool() ? r.u64() : undefined;
-  return { kind: 'put', route, key, value, ttl, ifVersion };
+  const $route = r.text(routeBytesMax);
+  const $key = r.bytes(recordValueMax);
+  const $value = r.bytes(recordValueMax);
+  const $ttl = r.bool() ? r.range(r.u64(), 1, Infinity) : undefined;
+  const $ifVersion = r.bool() ? r.u64() : undefined;
+  return { kind: 'put', route: $route, key: $key, value: $value, ttl: $ttl, ifVersion: $ifVersion };
 }
 
 /** Set the value of a key that is absent. The result is its version. */
@@ -155,11 +155,11 @@ export function writeCommitPartInsert(w: Writer, v: CommitPartInsert): void {
 }
 
 export function readCommitPartInsert(r: Reader): CommitPartInsert {
-  const route = r.text(routeBytesMax);
-  const key = r.bytes(recordValueMax);
-  const value = r.bytes(recordValueMax);
-  const ttl = r.bool() ? r.range(r.u64(), 1, Infinity) : undefined;
-  return { kind: 'insert', route, key, value, ttl };
+  const $route = r.text(routeBytesMax);
+  const $key = r.bytes(recordValueMax);
+  const $value = r.bytes(recordValueMax);
+  const $ttl = r.bool() ? r.range(r.u64(), 1, Infinity) : undefined;
+  return { kind: 'insert', route: $route, key: $key, value: $value, ttl: $ttl };
 }
 
 /** Remove a key. The result is 0. */
@@ -182,10 +182,10 @@ export function writeCommitPartRemove(w: Writer, v: CommitPartRemove): void {
 }
 
 export function readCommitPartRemove(r: Reader): CommitPartRemove {
-  const route = r.text(routeBytesMax);
-  const key = r.bytes(recordValueMax);
-  const ifVersion = r.bool() ? r.u64() : undefined;
-  return { kind: 'remove', route, key, ifVersion };
+  const $route = r.text(routeBytesMax);
+  const $key = r.bytes(recordValueMax);
+  const $ifVersion = r.bool() ? r.u64() : undefined;
+  return { kind: 'remove', route: $route, key: $key, ifVersion: $ifVersion };
 }
 
 /** Require a version of a key. The result is that version. */
@@ -206,10 +206,10 @@ export function writeCommitPartCheck(w: Writer, v: CommitPartCheck): void {
 }
 
 export function readCommitPartCheck(r: Reader): CommitPartCheck {
-  const route = r.text(routeBytesMax);
-  const key = r.bytes(recordValueMax);
-  const version = r.u64();
-  return { kind: 'check', route, key, version };
+  const $route = r.text(routeBytesMax);
+  const $key = r.bytes(recordValueMax);
+  const $version = r.u64();
+  return { kind: 'check', route: $route, key: $key, version: $version };
 }
 
 /** Append one record. The result is its offset. */
@@ -238,12 +238,12 @@ export function writeCommitPartAppend(w: Writer, v: CommitPartAppend): void {
 }
 
 export function readCommitPartAppend(r: Reader): CommitPartAppend {
-  const route = r.text(routeBytesMax);
-  const body = r.bytes(recordValueMax);
-  const metadata = r.bytes(recordValueMax);
-  const discriminator = r.text(streamDiscriminatorBytesMax);
-  const expectedOffset = r.bool() ? r.u64() : undefined;
-  return { kind: 'append', route, body, metadata, discriminator, expectedOffset };
+  const $route = r.text(routeBytesMax);
+  const $body = r.bytes(recordValueMax);
+  const $metadata = r.bytes(recordValueMax);
+  const $discriminator = r.text(streamDiscriminatorBytesMax);
+  const $expectedOffset = r.bool() ? r.u64() : undefined;
+  return { kind: 'append', route: $route, body: $body, metadata: $metadata, discriminator: $discriminator, expectedOffset: $expectedOffset };
 }
 
 /** Store one message. The result is its ID. */
@@ -283,13 +283,13 @@ export function writeCommitPartSend(w: Writer, v: CommitPartSend): void {
 }
 
 export function readCommitPartSend(r: Reader): CommitPartSend {
-  const route = r.text(routeBytesMax);
-  const body = r.bytes(recordValueMax);
-  const delay = r.bool() ? r.u64() : undefined;
-  const headers = r.bool() ? r.list(r.u32(), 8, queueHeadersMax, queueHeadersBytesMax, readCommitHeader) : undefined;
-  const maxAttempts = r.bool() ? r.range(r.u32(), 1, Infinity) : undefined;
-  const expiresAfter = r.bool() ? r.range(r.u64(), 1, Infinity) : undefined;
-  return { kind: 'send', route, body, delay, headers, maxAttempts, expiresAfter };
+  const $route = r.text(routeBytesMax);
+  const $body = r.bytes(recordValueMax);
+  const $delay = r.bool() ? r.u64() : undefined;
+  const $headers = r.bool() ? r.list(r.u32(), 8, queueHeadersMax, queueHeadersBytesMax, readCommitHeader) : undefined;
+  const $maxAttempts = r.bool() ? r.range(r.u32(), 1, Infinity) : undefined;
+  const $expiresAfter = r.bool() ? r.range(r.u64(), 1, Infinity) : undefined;
+  return { kind: 'send', route: $route, body: $body, delay: $delay, headers: $headers, maxAttempts: $maxAttempts, expiresAfter: $expiresAfter };
 }
 
 /** Remove a message in any state, and fail if it is gone. The result is 0. */
@@ -310,10 +310,10 @@ export function writeCommitPartComplete(w: Writer, v: CommitPartComplete): void 
 }
 
 export function readCommitPartComplete(r: Reader): CommitPartComplete {
-  const route = r.text(routeBytesMax);
-  const messageId = r.u64();
-  const sentAt = r.u64();
-  return { kind: 'complete', route, messageId, sentAt };
+  const $route = r.text(routeBytesMax);
+  const $messageId = r.u64();
+  const $sentAt = r.u64();
+  return { kind: 'complete', route: $route, messageId: $messageId, sentAt: $sentAt };
 }
 
 /** One part of a commit. Its own domain checks its route and sizes. */
@@ -379,8 +379,8 @@ export function writeCommitVerdictCommitted(w: Writer, v: CommitVerdictCommitted
 }
 
 export function readCommitVerdictCommitted(r: Reader): CommitVerdictCommitted {
-  const results = r.list(r.u32(), 8, commitPartsMax, replyValueMax, (r) => r.u64());
-  return { kind: 'committed', results };
+  const $results = r.list(r.u32(), 8, commitPartsMax, replyValueMax, (r) => r.u64());
+  return { kind: 'committed', results: $results };
 }
 
 /** One part was refused, and nothing has changed. */
@@ -401,10 +401,10 @@ export function writeCommitVerdictRejected(w: Writer, v: CommitVerdictRejected):
 }
 
 export function readCommitVerdictRejected(r: Reader): CommitVerdictRejected {
-  const part = r.u32();
-  const code = r.u32();
-  const message = r.text(errorMessageMax);
-  return { kind: 'rejected', part, code, message };
+  const $part = r.u32();
+  const $code = r.u32();
+  const $message = r.text(errorMessageMax);
+  return { kind: 'rejected', part: $part, code: $code, message: $message };
 }
 
 /** What became of the parts. */
@@ -474,12 +474,12 @@ function writeCommitApplyRequest(w: Writer, v: CommitApplyRequest): void {
 }
 
 function readCommitApplyRequest(r: Reader): CommitApplyRequest {
-  const parts = r.list(r.u32(), 10, commitPartsMax, recordValueMax, readCommitPart);
-  const fence = r.bool() ? readCommitFence(r) : undefined;
-  const wait = r.u32();
-  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readCommitFile) : undefined;
-  const upload = r.more && r.bool() ? r.uuid() : undefined;
-  return { parts, fence, wait, files, upload };
+  const $parts = r.list(r.u32(), 10, commitPartsMax, recordValueMax, readCommitPart);
+  const $fence = r.bool() ? readCommitFence(r) : undefined;
+  const $wait = r.u32();
+  const $files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readCommitFile) : undefined;
+  const $upload = r.more && r.bool() ? r.uuid() : undefined;
+  return { parts: $parts, fence: $fence, wait: $wait, files: $files, upload: $upload };
 }
 
 /**
@@ -498,8 +498,8 @@ function writeCommitApplyReply(w: Writer, v: CommitApplyReply): void {
 
 function readCommitApplyReply(r: Reader): CommitApplyReply {
   r.constant(r.u8(), 0);
-  const verdict = readCommitVerdict(r);
-  return { verdict };
+  const $verdict = readCommitVerdict(r);
+  return { verdict: $verdict };
 }
 
 /**
@@ -516,8 +516,8 @@ function writeCommitSyncRequest(w: Writer, v: CommitSyncRequest): void {
 }
 
 function readCommitSyncRequest(r: Reader): CommitSyncRequest {
-  const level = r.known(r.u8(), CommitLevel);
-  return { level };
+  const $level = r.known(r.u8(), CommitLevel);
+  return { level: $level };
 }
 
 /**

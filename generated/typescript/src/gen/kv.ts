@@ -59,9 +59,9 @@ export function writeKvRow(w: Writer, v: KvRow): void {
 }
 
 export function readKvRow(r: Reader): KvRow {
-  const version = r.nonZero(r.u64());
-  const value = r.bytes(recordValueMax);
-  return { version, value };
+  const $version = r.nonZero(r.u64());
+  const $value = r.bytes(recordValueMax);
+  return { version: $version, value: $value };
 }
 
 /** One key with its value. */
@@ -78,9 +78,9 @@ export function writeKvPair(w: Writer, v: KvPair): void {
 }
 
 export function readKvPair(r: Reader): KvPair {
-  const key = r.bytes(recordValueMax);
-  const value = r.bytes(recordValueMax);
-  return { key, value };
+  const $key = r.bytes(recordValueMax);
+  const $value = r.bytes(recordValueMax);
+  return { key: $key, value: $value };
 }
 
 /** How a transaction is stored. */
@@ -94,8 +94,8 @@ export function writeKvCommitExt(w: Writer, v: KvCommitExt): void {
 }
 
 export function readKvCommitExt(r: Reader): KvCommitExt {
-  const persistence = r.known(r.u8(), KvPersistence);
-  return { persistence };
+  const $persistence = r.known(r.u8(), KvPersistence);
+  return { persistence: $persistence };
 }
 
 /** A payload that travels in blocks and belongs to an item of this message. */
@@ -118,11 +118,11 @@ export function writeKvFile(w: Writer, v: KvFile): void {
 }
 
 export function readKvFile(r: Reader): KvFile {
-  const index = r.u32();
-  const isBody = r.bool();
-  const id = r.uuid();
-  const size = r.u64();
-  return { index, isBody, id, size };
+  const $index = r.u32();
+  const $isBody = r.bool();
+  const $id = r.uuid();
+  const $size = r.u64();
+  return { index: $index, isBody: $isBody, id: $id, size: $size };
 }
 
 /**
@@ -147,10 +147,10 @@ function writeKvBeginRequest(w: Writer, v: KvBeginRequest): void {
 }
 
 function readKvBeginRequest(r: Reader): KvBeginRequest {
-  const route = r.route(routeBytesMax);
-  const mode = r.known(r.u8(), KvTxMode);
-  const persistence = r.more ? r.known(r.u8(), KvPersistence) : undefined;
-  return { route, mode, persistence };
+  const $route = r.route(routeBytesMax);
+  const $mode = r.known(r.u8(), KvTxMode);
+  const $persistence = r.more ? r.known(r.u8(), KvPersistence) : undefined;
+  return { route: $route, mode: $mode, persistence: $persistence };
 }
 
 /**
@@ -169,8 +169,8 @@ function writeKvBeginReply(w: Writer, v: KvBeginReply): void {
 
 function readKvBeginReply(r: Reader): KvBeginReply {
   r.constant(r.u8(), 0);
-  const tx = r.u64();
-  return { tx };
+  const $tx = r.u64();
+  return { tx: $tx };
 }
 
 /**
@@ -195,10 +195,10 @@ function writeKvCommitRequest(w: Writer, v: KvCommitRequest): void {
 }
 
 function readKvCommitRequest(r: Reader): KvCommitRequest {
-  const tx = r.u64();
-  const route = r.route(routeBytesMax);
-  const ext = r.more ? readKvCommitExt(r) : undefined;
-  return { tx, route, ext };
+  const $tx = r.u64();
+  const $route = r.route(routeBytesMax);
+  const $ext = r.more ? readKvCommitExt(r) : undefined;
+  return { tx: $tx, route: $route, ext: $ext };
 }
 
 /**
@@ -234,9 +234,9 @@ function writeKvRollbackRequest(w: Writer, v: KvRollbackRequest): void {
 }
 
 function readKvRollbackRequest(r: Reader): KvRollbackRequest {
-  const tx = r.u64();
-  const route = r.route(routeBytesMax);
-  return { tx, route };
+  const $tx = r.u64();
+  const $route = r.route(routeBytesMax);
+  return { tx: $tx, route: $route };
 }
 
 /**
@@ -275,10 +275,10 @@ function writeKvGetRequest(w: Writer, v: KvGetRequest): void {
 }
 
 function readKvGetRequest(r: Reader): KvGetRequest {
-  const tx = r.u64();
-  const route = r.route(routeBytesMax);
-  const key = r.bytes(kvKeyBytesMax);
-  return { tx, route, key };
+  const $tx = r.u64();
+  const $route = r.route(routeBytesMax);
+  const $key = r.bytes(kvKeyBytesMax);
+  return { tx: $tx, route: $route, key: $key };
 }
 
 /**
@@ -308,9 +308,9 @@ function writeKvGetReply(w: Writer, v: KvGetReply): void {
 
 function readKvGetReply(r: Reader): KvGetReply {
   r.constant(r.u8(), 0);
-  const value = r.bool() ? r.bytes(recordValueMax) : undefined;
-  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readKvFile) : undefined;
-  return { value, files };
+  const $value = r.bool() ? r.bytes(recordValueMax) : undefined;
+  const $files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readKvFile) : undefined;
+  return { value: $value, files: $files };
 }
 
 /**
@@ -345,12 +345,12 @@ function writeKvPutRequest(w: Writer, v: KvPutRequest): void {
 }
 
 function readKvPutRequest(r: Reader): KvPutRequest {
-  const tx = r.u64();
-  const route = r.route(routeBytesMax);
-  const key = r.bytes(kvKeyBytesMax);
-  const value = r.bytes(kvValueBytesMax - textBytes(route) - key.length);
-  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readKvFile) : undefined;
-  return { tx, route, key, value, files };
+  const $tx = r.u64();
+  const $route = r.route(routeBytesMax);
+  const $key = r.bytes(kvKeyBytesMax);
+  const $value = r.bytes(kvValueBytesMax - textBytes($route) - $key.length);
+  const $files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readKvFile) : undefined;
+  return { tx: $tx, route: $route, key: $key, value: $value, files: $files };
 }
 
 /**
@@ -401,12 +401,12 @@ function writeKvInsertRequest(w: Writer, v: KvInsertRequest): void {
 }
 
 function readKvInsertRequest(r: Reader): KvInsertRequest {
-  const tx = r.u64();
-  const route = r.route(routeBytesMax);
-  const key = r.bytes(kvKeyBytesMax);
-  const value = r.bytes(kvValueBytesMax - textBytes(route) - key.length);
-  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readKvFile) : undefined;
-  return { tx, route, key, value, files };
+  const $tx = r.u64();
+  const $route = r.route(routeBytesMax);
+  const $key = r.bytes(kvKeyBytesMax);
+  const $value = r.bytes(kvValueBytesMax - textBytes($route) - $key.length);
+  const $files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readKvFile) : undefined;
+  return { tx: $tx, route: $route, key: $key, value: $value, files: $files };
 }
 
 /**
@@ -445,10 +445,10 @@ function writeKvDeleteRequest(w: Writer, v: KvDeleteRequest): void {
 }
 
 function readKvDeleteRequest(r: Reader): KvDeleteRequest {
-  const tx = r.u64();
-  const route = r.route(routeBytesMax);
-  const key = r.bytes(kvKeyBytesMax);
-  return { tx, route, key };
+  const $tx = r.u64();
+  const $route = r.route(routeBytesMax);
+  const $key = r.bytes(kvKeyBytesMax);
+  return { tx: $tx, route: $route, key: $key };
 }
 
 /**
@@ -490,11 +490,11 @@ function writeKvDeleteRangeRequest(w: Writer, v: KvDeleteRangeRequest): void {
 }
 
 function readKvDeleteRangeRequest(r: Reader): KvDeleteRangeRequest {
-  const tx = r.u64();
-  const route = r.route(routeBytesMax);
-  const start = r.bytes(kvKeyBytesMax);
-  const end = r.bytes(kvKeyBytesMax);
-  return { tx, route, start, end };
+  const $tx = r.u64();
+  const $route = r.route(routeBytesMax);
+  const $start = r.bytes(kvKeyBytesMax);
+  const $end = r.bytes(kvKeyBytesMax);
+  return { tx: $tx, route: $route, start: $start, end: $end };
 }
 
 /**
@@ -553,14 +553,14 @@ function writeKvScanRequest(w: Writer, v: KvScanRequest): void {
 }
 
 function readKvScanRequest(r: Reader): KvScanRequest {
-  const tx = r.u64();
-  const route = r.route(routeBytesMax);
-  const start = r.bool() ? r.bytes(kvKeyBytesMax) : undefined;
-  const end = r.bool() ? r.bytes(kvKeyBytesMax) : undefined;
-  const limit = r.bool() ? r.u32() : undefined;
-  const reverse = r.bool();
-  const startExclusive = r.more ? r.bool() : undefined;
-  return { tx, route, start, end, limit, reverse, startExclusive };
+  const $tx = r.u64();
+  const $route = r.route(routeBytesMax);
+  const $start = r.bool() ? r.bytes(kvKeyBytesMax) : undefined;
+  const $end = r.bool() ? r.bytes(kvKeyBytesMax) : undefined;
+  const $limit = r.bool() ? r.u32() : undefined;
+  const $reverse = r.bool();
+  const $startExclusive = r.more ? r.bool() : undefined;
+  return { tx: $tx, route: $route, start: $start, end: $end, limit: $limit, reverse: $reverse, startExclusive: $startExclusive };
 }
 
 /**
@@ -593,10 +593,10 @@ function writeKvScanReply(w: Writer, v: KvScanReply): void {
 
 function readKvScanReply(r: Reader): KvScanReply {
   r.constant(r.u8(), 0);
-  const pairs = r.list(r.u32(), 8, kvScanPageMax, replyValueMax, readKvPair);
-  const hasMore = r.bool();
-  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readKvFile) : undefined;
-  return { pairs, hasMore, files };
+  const $pairs = r.list(r.u32(), 8, kvScanPageMax, replyValueMax, readKvPair);
+  const $hasMore = r.bool();
+  const $files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readKvFile) : undefined;
+  return { pairs: $pairs, hasMore: $hasMore, files: $files };
 }
 
 /**
@@ -613,8 +613,8 @@ function writeKvSubscribeRequest(w: Writer, v: KvSubscribeRequest): void {
 }
 
 function readKvSubscribeRequest(r: Reader): KvSubscribeRequest {
-  const pattern = r.route(routeBytesMax);
-  return { pattern };
+  const $pattern = r.route(routeBytesMax);
+  return { pattern: $pattern };
 }
 
 /**
@@ -633,8 +633,8 @@ function writeKvSubscribeReply(w: Writer, v: KvSubscribeReply): void {
 
 function readKvSubscribeReply(r: Reader): KvSubscribeReply {
   r.constant(r.u8(), 0);
-  const subscriptionId = r.nonZero(r.u64());
-  return { subscriptionId };
+  const $subscriptionId = r.nonZero(r.u64());
+  return { subscriptionId: $subscriptionId };
 }
 
 /**
@@ -651,8 +651,8 @@ function writeKvUnsubscribeRequest(w: Writer, v: KvUnsubscribeRequest): void {
 }
 
 function readKvUnsubscribeRequest(r: Reader): KvUnsubscribeRequest {
-  const pattern = r.route(routeBytesMax);
-  return { pattern };
+  const $pattern = r.route(routeBytesMax);
+  return { pattern: $pattern };
 }
 
 /**
@@ -688,9 +688,9 @@ function writeKvReadRequest(w: Writer, v: KvReadRequest): void {
 }
 
 function readKvReadRequest(r: Reader): KvReadRequest {
-  const route = r.route(routeBytesMax);
-  const key = r.bytes(kvKeyBytesMax);
-  return { route, key };
+  const $route = r.route(routeBytesMax);
+  const $key = r.bytes(kvKeyBytesMax);
+  return { route: $route, key: $key };
 }
 
 /**
@@ -727,10 +727,10 @@ function writeKvReadReply(w: Writer, v: KvReadReply): void {
 
 function readKvReadReply(r: Reader): KvReadReply {
   r.constant(r.u8(), 0);
-  const row = r.bool() ? readKvRow(r) : undefined;
-  const expiresAt = r.more ? r.u64() : undefined;
-  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readKvFile) : undefined;
-  return { row, expiresAt, files };
+  const $row = r.bool() ? readKvRow(r) : undefined;
+  const $expiresAt = r.more ? r.u64() : undefined;
+  const $files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readKvFile) : undefined;
+  return { row: $row, expiresAt: $expiresAt, files: $files };
 }
 
 /**
@@ -781,16 +781,16 @@ function writeKvWriteRequest(w: Writer, v: KvWriteRequest): void {
 }
 
 function readKvWriteRequest(r: Reader): KvWriteRequest {
-  const route = r.route(routeBytesMax);
-  const key = r.bytes(kvKeyBytesMax);
-  const value = r.bytes(recordValueMax);
-  const verb = r.known(r.u8(), KvVerb);
-  const sync = r.bool();
-  const wait = r.u32();
-  const ttl = r.bool() ? r.range(r.u64(), 1, kvTtlMsMax) : undefined;
-  const ifVersion = r.bool() ? r.u64() : undefined;
-  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readKvFile) : undefined;
-  return { route, key, value, verb, sync, wait, ttl, ifVersion, files };
+  const $route = r.route(routeBytesMax);
+  const $key = r.bytes(kvKeyBytesMax);
+  const $value = r.bytes(recordValueMax);
+  const $verb = r.known(r.u8(), KvVerb);
+  const $sync = r.bool();
+  const $wait = r.u32();
+  const $ttl = r.bool() ? r.range(r.u64(), 1, kvTtlMsMax) : undefined;
+  const $ifVersion = r.bool() ? r.u64() : undefined;
+  const $files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readKvFile) : undefined;
+  return { route: $route, key: $key, value: $value, verb: $verb, sync: $sync, wait: $wait, ttl: $ttl, ifVersion: $ifVersion, files: $files };
 }
 
 /**
@@ -809,8 +809,8 @@ function writeKvWriteReply(w: Writer, v: KvWriteReply): void {
 
 function readKvWriteReply(r: Reader): KvWriteReply {
   r.constant(r.u8(), 0);
-  const version = r.u64();
-  return { version };
+  const $version = r.u64();
+  return { version: $version };
 }
 
 /**
@@ -830,9 +830,9 @@ function writeKvBeginWaitRequest(w: Writer, v: KvBeginWaitRequest): void {
 }
 
 function readKvBeginWaitRequest(r: Reader): KvBeginWaitRequest {
-  const route = r.route(routeBytesMax);
-  const wait = r.u32();
-  return { route, wait };
+  const $route = r.route(routeBytesMax);
+  const $wait = r.u32();
+  return { route: $route, wait: $wait };
 }
 
 /**
@@ -851,8 +851,8 @@ function writeKvBeginWaitReply(w: Writer, v: KvBeginWaitReply): void {
 
 function readKvBeginWaitReply(r: Reader): KvBeginWaitReply {
   r.constant(r.u8(), 0);
-  const tx = r.u64();
-  return { tx };
+  const $tx = r.u64();
+  return { tx: $tx };
 }
 
 /**
@@ -875,10 +875,10 @@ function writeKvNotify(w: Writer, v: KvNotify): void {
 }
 
 function readKvNotify(r: Reader): KvNotify {
-  const subscriptionId = r.u64();
-  const concreteRoute = r.route(routeBytesMax);
-  const mutationCount = r.u64();
-  return { subscriptionId, concreteRoute, mutationCount };
+  const $subscriptionId = r.u64();
+  const $concreteRoute = r.route(routeBytesMax);
+  const $mutationCount = r.u64();
+  return { subscriptionId: $subscriptionId, concreteRoute: $concreteRoute, mutationCount: $mutationCount };
 }
 
 /**
@@ -892,7 +892,7 @@ export const kvBegin: Operation<KvBeginRequest, KvBeginReply> = {
   type: 100,
   readOnly: false,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(kvRoutes, text),
+  check: ($text) => void parseRoute(kvRoutes, $text),
   request: /* @__PURE__ */ codec(writeKvBeginRequest, readKvBeginRequest),
   reply: /* @__PURE__ */ codec(writeKvBeginReply, readKvBeginReply),
 };
@@ -909,7 +909,7 @@ export const kvCommit: Operation<KvCommitRequest, KvCommitReply> = {
   type: 101,
   readOnly: false,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(kvRoutes, text),
+  check: ($text) => void parseRoute(kvRoutes, $text),
   request: /* @__PURE__ */ codec(writeKvCommitRequest, readKvCommitRequest),
   reply: /* @__PURE__ */ codec(writeKvCommitReply, readKvCommitReply),
 };
@@ -925,7 +925,7 @@ export const kvRollback: Operation<KvRollbackRequest, KvRollbackReply> = {
   type: 102,
   readOnly: false,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(kvRoutes, text),
+  check: ($text) => void parseRoute(kvRoutes, $text),
   request: /* @__PURE__ */ codec(writeKvRollbackRequest, readKvRollbackRequest),
   reply: /* @__PURE__ */ codec(writeKvRollbackReply, readKvRollbackReply),
 };
@@ -942,7 +942,7 @@ export const kvGet: Operation<KvGetRequest, KvGetReply> = {
   type: 103,
   readOnly: true,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(kvRoutes, text),
+  check: ($text) => void parseRoute(kvRoutes, $text),
   request: /* @__PURE__ */ codec(writeKvGetRequest, readKvGetRequest),
   reply: /* @__PURE__ */ codec(writeKvGetReply, readKvGetReply),
 };
@@ -959,7 +959,7 @@ export const kvPut: Operation<KvPutRequest, KvPutReply> = {
   type: 104,
   readOnly: false,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(kvRoutes, text),
+  check: ($text) => void parseRoute(kvRoutes, $text),
   request: /* @__PURE__ */ codec(writeKvPutRequest, readKvPutRequest),
   reply: /* @__PURE__ */ codec(writeKvPutReply, readKvPutReply),
 };
@@ -976,7 +976,7 @@ export const kvInsert: Operation<KvInsertRequest, KvInsertReply> = {
   type: 105,
   readOnly: false,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(kvRoutes, text),
+  check: ($text) => void parseRoute(kvRoutes, $text),
   request: /* @__PURE__ */ codec(writeKvInsertRequest, readKvInsertRequest),
   reply: /* @__PURE__ */ codec(writeKvInsertReply, readKvInsertReply),
 };
@@ -993,7 +993,7 @@ export const kvDelete: Operation<KvDeleteRequest, KvDeleteReply> = {
   type: 106,
   readOnly: false,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(kvRoutes, text),
+  check: ($text) => void parseRoute(kvRoutes, $text),
   request: /* @__PURE__ */ codec(writeKvDeleteRequest, readKvDeleteRequest),
   reply: /* @__PURE__ */ codec(writeKvDeleteReply, readKvDeleteReply),
 };
@@ -1010,7 +1010,7 @@ export const kvDeleteRange: Operation<KvDeleteRangeRequest, KvDeleteRangeReply> 
   type: 107,
   readOnly: false,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(kvRoutes, text),
+  check: ($text) => void parseRoute(kvRoutes, $text),
   request: /* @__PURE__ */ codec(writeKvDeleteRangeRequest, readKvDeleteRangeRequest),
   reply: /* @__PURE__ */ codec(writeKvDeleteRangeReply, readKvDeleteRangeReply),
 };
@@ -1027,7 +1027,7 @@ export const kvScan: Operation<KvScanRequest, KvScanReply> = {
   type: 108,
   readOnly: true,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(kvRoutes, text),
+  check: ($text) => void parseRoute(kvRoutes, $text),
   request: /* @__PURE__ */ codec(writeKvScanRequest, readKvScanRequest),
   reply: /* @__PURE__ */ codec(writeKvScanReply, readKvScanReply),
 };
@@ -1043,7 +1043,7 @@ export const kvSubscribe: Operation<KvSubscribeRequest, KvSubscribeReply> = {
   type: 109,
   readOnly: false,
   subject: (request) => request.pattern,
-  check: (text) => void parseSelector(kvRoutes, text),
+  check: ($text) => void parseSelector(kvRoutes, $text),
   request: /* @__PURE__ */ codec(writeKvSubscribeRequest, readKvSubscribeRequest),
   reply: /* @__PURE__ */ codec(writeKvSubscribeReply, readKvSubscribeReply),
 };
@@ -1059,7 +1059,7 @@ export const kvUnsubscribe: Operation<KvUnsubscribeRequest, KvUnsubscribeReply> 
   type: 110,
   readOnly: false,
   subject: (request) => request.pattern,
-  check: (text) => void parseSelector(kvRoutes, text),
+  check: ($text) => void parseSelector(kvRoutes, $text),
   request: /* @__PURE__ */ codec(writeKvUnsubscribeRequest, readKvUnsubscribeRequest),
   reply: /* @__PURE__ */ codec(writeKvUnsubscribeReply, readKvUnsubscribeReply),
 };
@@ -1075,7 +1075,7 @@ export const kvRead: Operation<KvReadRequest, KvReadReply> = {
   type: 112,
   readOnly: true,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(kvRoutes, text),
+  check: ($text) => void parseRoute(kvRoutes, $text),
   needs: () => Capability.oneRequest,
   request: /* @__PURE__ */ codec(writeKvReadRequest, readKvReadRequest),
   reply: /* @__PURE__ */ codec(writeKvReadReply, readKvReadReply),
@@ -1095,7 +1095,7 @@ export const kvWrite: Operation<KvWriteRequest, KvWriteReply> = {
   readOnly: false,
   waitsForWriter: true,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(kvRoutes, text),
+  check: ($text) => void parseRoute(kvRoutes, $text),
   needs: () => Capability.oneRequest,
   request: /* @__PURE__ */ codec(writeKvWriteRequest, readKvWriteRequest),
   reply: /* @__PURE__ */ codec(writeKvWriteReply, readKvWriteReply),
@@ -1113,7 +1113,7 @@ export const kvBeginWait: Operation<KvBeginWaitRequest, KvBeginWaitReply> = {
   readOnly: false,
   waitsForWriter: true,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(kvRoutes, text),
+  check: ($text) => void parseRoute(kvRoutes, $text),
   needs: () => Capability.oneRequest,
   request: /* @__PURE__ */ codec(writeKvBeginWaitRequest, readKvBeginWaitRequest),
   reply: /* @__PURE__ */ codec(writeKvBeginWaitReply, readKvBeginWaitReply),

@@ -57,13 +57,13 @@ export function writeLeaseItem(w: Writer, v: LeaseItem): void {
 }
 
 export function readLeaseItem(r: Reader): LeaseItem {
-  const route = r.route(routeBytesMax);
-  const ownerId = r.text(leaseOwnerRecvBytesMax);
-  const holderIncarnation = r.u64();
-  const acquiredAt = r.text(leaseAcquiredAtBytesMax);
-  const expiresIn = r.u64();
-  const renewals = r.u32();
-  return { route, ownerId, holderIncarnation, acquiredAt, expiresIn, renewals };
+  const $route = r.route(routeBytesMax);
+  const $ownerId = r.text(leaseOwnerRecvBytesMax);
+  const $holderIncarnation = r.u64();
+  const $acquiredAt = r.text(leaseAcquiredAtBytesMax);
+  const $expiresIn = r.u64();
+  const $renewals = r.u32();
+  return { route: $route, ownerId: $ownerId, holderIncarnation: $holderIncarnation, acquiredAt: $acquiredAt, expiresIn: $expiresIn, renewals: $renewals };
 }
 
 /**
@@ -83,9 +83,9 @@ export function writeLeaseCursor(w: Writer, v: LeaseCursor): void {
 }
 
 export function readLeaseCursor(r: Reader): LeaseCursor {
-  const snapshotId = r.u64();
-  const offset = r.u32();
-  return { snapshotId, offset };
+  const $snapshotId = r.u64();
+  const $offset = r.u32();
+  return { snapshotId: $snapshotId, offset: $offset };
 }
 
 /**
@@ -102,8 +102,8 @@ export function writeLeaseLivePage(w: Writer, v: LeaseLivePage): void {
 }
 
 export function readLeaseLivePage(r: Reader): LeaseLivePage {
-  const revision = r.u64();
-  return { revision };
+  const $revision = r.u64();
+  return { revision: $revision };
 }
 
 /** The lease is free. */
@@ -118,8 +118,8 @@ export function writeLeaseChangeReleased(w: Writer, v: LeaseChangeReleased): voi
 }
 
 export function readLeaseChangeReleased(r: Reader): LeaseChangeReleased {
-  const route = r.route(routeBytesMax);
-  return { kind: 'released', route };
+  const $route = r.route(routeBytesMax);
+  return { kind: 'released', route: $route };
 }
 
 /** It was granted. */
@@ -134,8 +134,8 @@ export function writeLeaseChangeHeld(w: Writer, v: LeaseChangeHeld): void {
 }
 
 export function readLeaseChangeHeld(r: Reader): LeaseChangeHeld {
-  const item = readLeaseItem(r);
-  return { kind: 'held', item };
+  const $item = readLeaseItem(r);
+  return { kind: 'held', item: $item };
 }
 
 /**
@@ -190,11 +190,11 @@ function writeLeaseAcquireRequest(w: Writer, v: LeaseAcquireRequest): void {
 }
 
 function readLeaseAcquireRequest(r: Reader): LeaseAcquireRequest {
-  const route = r.route(routeBytesMax);
-  const ownerId = r.text(leaseOwnerBytesMax);
-  const ttl = r.range(r.u64(), 1, leaseTtlSecsMax);
-  const wait = r.more ? r.range(r.u32(), 0, leaseWaitSecsMax) : undefined;
-  return { route, ownerId, ttl, wait };
+  const $route = r.route(routeBytesMax);
+  const $ownerId = r.text(leaseOwnerBytesMax);
+  const $ttl = r.range(r.u64(), 1, leaseTtlSecsMax);
+  const $wait = r.more ? r.range(r.u32(), 0, leaseWaitSecsMax) : undefined;
+  return { route: $route, ownerId: $ownerId, ttl: $ttl, wait: $wait };
 }
 
 /**
@@ -216,9 +216,9 @@ function writeLeaseAcquireReply(w: Writer, v: LeaseAcquireReply): void {
 
 function readLeaseAcquireReply(r: Reader): LeaseAcquireReply {
   r.constant(r.u8(), 0);
-  const kind = r.known(r.u8(), LeaseGrantKind);
-  const fencingToken = r.u64();
-  return { kind, fencingToken };
+  const $kind = r.known(r.u8(), LeaseGrantKind);
+  const $fencingToken = r.u64();
+  return { kind: $kind, fencingToken: $fencingToken };
 }
 
 /**
@@ -244,11 +244,11 @@ function writeLeaseRenewRequest(w: Writer, v: LeaseRenewRequest): void {
 }
 
 function readLeaseRenewRequest(r: Reader): LeaseRenewRequest {
-  const route = r.route(routeBytesMax);
-  const ownerId = r.text(leaseOwnerBytesMax);
-  const fencingToken = r.u64();
-  const ttl = r.range(r.u64(), 1, leaseTtlSecsMax);
-  return { route, ownerId, fencingToken, ttl };
+  const $route = r.route(routeBytesMax);
+  const $ownerId = r.text(leaseOwnerBytesMax);
+  const $fencingToken = r.u64();
+  const $ttl = r.range(r.u64(), 1, leaseTtlSecsMax);
+  return { route: $route, ownerId: $ownerId, fencingToken: $fencingToken, ttl: $ttl };
 }
 
 /**
@@ -267,8 +267,8 @@ function writeLeaseRenewReply(w: Writer, v: LeaseRenewReply): void {
 
 function readLeaseRenewReply(r: Reader): LeaseRenewReply {
   r.constant(r.u8(), 0);
-  const fencingToken = r.u64();
-  return { fencingToken };
+  const $fencingToken = r.u64();
+  return { fencingToken: $fencingToken };
 }
 
 /**
@@ -291,10 +291,10 @@ function writeLeaseReleaseRequest(w: Writer, v: LeaseReleaseRequest): void {
 }
 
 function readLeaseReleaseRequest(r: Reader): LeaseReleaseRequest {
-  const route = r.route(routeBytesMax);
-  const ownerId = r.text(leaseOwnerBytesMax);
-  const fencingToken = r.u64();
-  return { route, ownerId, fencingToken };
+  const $route = r.route(routeBytesMax);
+  const $ownerId = r.text(leaseOwnerBytesMax);
+  const $fencingToken = r.u64();
+  return { route: $route, ownerId: $ownerId, fencingToken: $fencingToken };
 }
 
 /**
@@ -327,8 +327,8 @@ function writeLeaseQueryRequest(w: Writer, v: LeaseQueryRequest): void {
 }
 
 function readLeaseQueryRequest(r: Reader): LeaseQueryRequest {
-  const route = r.route(routeBytesMax);
-  return { route };
+  const $route = r.route(routeBytesMax);
+  return { route: $route };
 }
 
 /**
@@ -360,11 +360,11 @@ function writeLeaseQueryReply(w: Writer, v: LeaseQueryReply): void {
 
 function readLeaseQueryReply(r: Reader): LeaseQueryReply {
   r.constant(r.u8(), 0);
-  const held = r.bool();
-  const ownerId = held ? r.text(leaseOwnerRecvBytesMax) : undefined;
-  const ttlRemaining = held ? r.u64() : undefined;
-  const pendingWaiters = r.u32();
-  return { held, ownerId, ttlRemaining, pendingWaiters };
+  const $held = r.bool();
+  const $ownerId = $held ? r.text(leaseOwnerRecvBytesMax) : undefined;
+  const $ttlRemaining = $held ? r.u64() : undefined;
+  const $pendingWaiters = r.u32();
+  return { held: $held, ownerId: $ownerId, ttlRemaining: $ttlRemaining, pendingWaiters: $pendingWaiters };
 }
 
 /**
@@ -381,8 +381,8 @@ function writeLeaseSubscribeRequest(w: Writer, v: LeaseSubscribeRequest): void {
 }
 
 function readLeaseSubscribeRequest(r: Reader): LeaseSubscribeRequest {
-  const selector = r.route(routeBytesMax);
-  return { selector };
+  const $selector = r.route(routeBytesMax);
+  return { selector: $selector };
 }
 
 /**
@@ -401,8 +401,8 @@ function writeLeaseSubscribeReply(w: Writer, v: LeaseSubscribeReply): void {
 
 function readLeaseSubscribeReply(r: Reader): LeaseSubscribeReply {
   r.constant(r.u8(), 0);
-  const subscriptionId = r.u64();
-  return { subscriptionId };
+  const $subscriptionId = r.u64();
+  return { subscriptionId: $subscriptionId };
 }
 
 /**
@@ -419,8 +419,8 @@ function writeLeaseUnsubscribeRequest(w: Writer, v: LeaseUnsubscribeRequest): vo
 }
 
 function readLeaseUnsubscribeRequest(r: Reader): LeaseUnsubscribeRequest {
-  const selector = r.route(routeBytesMax);
-  return { selector };
+  const $selector = r.route(routeBytesMax);
+  return { selector: $selector };
 }
 
 /**
@@ -461,10 +461,10 @@ function writeLeaseListRequest(w: Writer, v: LeaseListRequest): void {
 }
 
 function readLeaseListRequest(r: Reader): LeaseListRequest {
-  const selector = r.route(routeBytesMax);
-  const cursor = r.bool() ? readLeaseCursor(r) : undefined;
-  const limit = r.u32();
-  return { selector, cursor, limit };
+  const $selector = r.route(routeBytesMax);
+  const $cursor = r.bool() ? readLeaseCursor(r) : undefined;
+  const $limit = r.u32();
+  return { selector: $selector, cursor: $cursor, limit: $limit };
 }
 
 /**
@@ -495,10 +495,10 @@ function writeLeaseListReply(w: Writer, v: LeaseListReply): void {
 
 function readLeaseListReply(r: Reader): LeaseListReply {
   r.constant(r.u8(), 0);
-  const items = r.list(r.u32(), 32, leaseListPageMax, leaseListPageBytesMax, readLeaseItem);
-  const next = r.bool() ? readLeaseCursor(r) : undefined;
-  const live = r.more ? readLeaseLivePage(r) : undefined;
-  return { items, next, live };
+  const $items = r.list(r.u32(), 32, leaseListPageMax, leaseListPageBytesMax, readLeaseItem);
+  const $next = r.bool() ? readLeaseCursor(r) : undefined;
+  const $live = r.more ? readLeaseLivePage(r) : undefined;
+  return { items: $items, next: $next, live: $live };
 }
 
 /**
@@ -519,10 +519,10 @@ function writeLeaseNotify(w: Writer, v: LeaseNotify): void {
 }
 
 function readLeaseNotify(r: Reader): LeaseNotify {
-  const subscriptionId = r.u64();
-  const route = r.route(routeBytesMax);
+  const $subscriptionId = r.u64();
+  const $route = r.route(routeBytesMax);
   r.constant(r.u32(), 0);
-  return { subscriptionId, route };
+  return { subscriptionId: $subscriptionId, route: $route };
 }
 
 /**
@@ -545,10 +545,10 @@ function writeLeaseChanged(w: Writer, v: LeaseChanged): void {
 }
 
 function readLeaseChanged(r: Reader): LeaseChanged {
-  const subscriptionId = r.u64();
-  const revision = r.u64();
-  const change = readLeaseChange(r);
-  return { subscriptionId, revision, change };
+  const $subscriptionId = r.u64();
+  const $revision = r.u64();
+  const $change = readLeaseChange(r);
+  return { subscriptionId: $subscriptionId, revision: $revision, change: $change };
 }
 
 /**
@@ -563,7 +563,7 @@ export const leaseAcquire: Operation<LeaseAcquireRequest, LeaseAcquireReply> = {
   type: 400,
   readOnly: false,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(leaseRoutes, text),
+  check: ($text) => void parseRoute(leaseRoutes, $text),
   request: /* @__PURE__ */ codec(writeLeaseAcquireRequest, readLeaseAcquireRequest),
   reply: /* @__PURE__ */ codec(writeLeaseAcquireReply, readLeaseAcquireReply),
 };
@@ -583,7 +583,7 @@ export const leaseRenew: Operation<LeaseRenewRequest, LeaseRenewReply> = {
   mayOvertake: true,
   delaysDrain: false,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(leaseRoutes, text),
+  check: ($text) => void parseRoute(leaseRoutes, $text),
   request: /* @__PURE__ */ codec(writeLeaseRenewRequest, readLeaseRenewRequest),
   reply: /* @__PURE__ */ codec(writeLeaseRenewReply, readLeaseRenewReply),
 };
@@ -601,7 +601,7 @@ export const leaseRelease: Operation<LeaseReleaseRequest, LeaseReleaseReply> = {
   readOnly: false,
   priority: true,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(leaseRoutes, text),
+  check: ($text) => void parseRoute(leaseRoutes, $text),
   request: /* @__PURE__ */ codec(writeLeaseReleaseRequest, readLeaseReleaseRequest),
   reply: /* @__PURE__ */ codec(writeLeaseReleaseReply, readLeaseReleaseReply),
 };
@@ -617,7 +617,7 @@ export const leaseQuery: Operation<LeaseQueryRequest, LeaseQueryReply> = {
   type: 403,
   readOnly: true,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(leaseRoutes, text),
+  check: ($text) => void parseRoute(leaseRoutes, $text),
   request: /* @__PURE__ */ codec(writeLeaseQueryRequest, readLeaseQueryRequest),
   reply: /* @__PURE__ */ codec(writeLeaseQueryReply, readLeaseQueryReply),
 };
@@ -634,7 +634,7 @@ export const leaseSubscribe: Operation<LeaseSubscribeRequest, LeaseSubscribeRepl
   type: 407,
   readOnly: false,
   subject: (request) => request.selector,
-  check: (text) => void parseSelector(leaseRoutes, text),
+  check: ($text) => void parseSelector(leaseRoutes, $text),
   request: /* @__PURE__ */ codec(writeLeaseSubscribeRequest, readLeaseSubscribeRequest),
   reply: /* @__PURE__ */ codec(writeLeaseSubscribeReply, readLeaseSubscribeReply),
 };
@@ -650,7 +650,7 @@ export const leaseUnsubscribe: Operation<LeaseUnsubscribeRequest, LeaseUnsubscri
   type: 408,
   readOnly: false,
   subject: (request) => request.selector,
-  check: (text) => void parseSelector(leaseRoutes, text),
+  check: ($text) => void parseSelector(leaseRoutes, $text),
   request: /* @__PURE__ */ codec(writeLeaseUnsubscribeRequest, readLeaseUnsubscribeRequest),
   reply: /* @__PURE__ */ codec(writeLeaseUnsubscribeReply, readLeaseUnsubscribeReply),
 };
@@ -667,7 +667,7 @@ export const leaseList: Operation<LeaseListRequest, LeaseListReply> = {
   type: 410,
   readOnly: true,
   subject: (request) => request.selector,
-  check: (text) => void parseSelector(leaseRoutes, text),
+  check: ($text) => void parseSelector(leaseRoutes, $text),
   request: /* @__PURE__ */ codec(writeLeaseListRequest, readLeaseListRequest),
   reply: /* @__PURE__ */ codec(writeLeaseListReply, readLeaseListReply),
 };

@@ -4,7 +4,7 @@ import type { Engine } from '../core/engine.js';
 import { ask } from '../core/method.js';
 import type { CallOptions } from '../core/options.js';
 import { checkOptions } from '../core/unknown.js';
-import { type LeaseQueryReply as WireLeaseQueryReply, type LeaseQueryRequest, leaseQuery } from './lease.js';
+import { type LeaseQueryReply as Wire_LeaseQueryReply, type LeaseQueryRequest, leaseQuery } from './lease.js';
 
 /** The result of lease.query. */
 export interface LeaseInfo {
@@ -18,12 +18,13 @@ export interface LeaseInfo {
   readonly pendingWaiters: number;
 }
 
-function decodeLeaseInfo(r: WireLeaseQueryReply): LeaseInfo {
+/** @internal */
+export function decodeLeaseInfo($r: Wire_LeaseQueryReply): LeaseInfo {
   return {
-    held: r.held,
-    ownerId: r.ownerId,
-    ttlRemainingMs: r.ttlRemaining === undefined ? undefined : Number(r.ttlRemaining) * 1000,
-    pendingWaiters: r.pendingWaiters,
+    held: $r.held,
+    ownerId: $r.ownerId,
+    ttlRemainingMs: $r.ttlRemaining === undefined ? undefined : Number($r.ttlRemaining) * 1000,
+    pendingWaiters: $r.pendingWaiters,
   };
 }
 
@@ -43,9 +44,9 @@ export class LeaseMethods {
    */
   async query(route: string, options: CallOptions = {}): Promise<LeaseInfo> {
     checkOptions(options, ['signal'], this.#engine);
-    const request = (): LeaseQueryRequest => ({
+    const $request = (): LeaseQueryRequest => ({
       route: route,
     });
-    return decodeLeaseInfo(await ask(this.#engine, leaseQuery, route, request, options.signal));
+    return decodeLeaseInfo(await ask(this.#engine, leaseQuery, route, $request, options.signal));
   }
 }

@@ -23,9 +23,9 @@ function writeNoticePublishRequest(w: Writer, v: NoticePublishRequest): void {
 }
 
 function readNoticePublishRequest(r: Reader): NoticePublishRequest {
-  const route = r.route(routeBytesMax);
-  const body = r.bytes(noticeBodyMax - textBytes(route));
-  return { route, body };
+  const $route = r.route(routeBytesMax);
+  const $body = r.bytes(noticeBodyMax - textBytes($route));
+  return { route: $route, body: $body };
 }
 
 /**
@@ -42,8 +42,8 @@ function writeNoticeSubscribeRequest(w: Writer, v: NoticeSubscribeRequest): void
 }
 
 function readNoticeSubscribeRequest(r: Reader): NoticeSubscribeRequest {
-  const pattern = r.route(routeBytesMax);
-  return { pattern };
+  const $pattern = r.route(routeBytesMax);
+  return { pattern: $pattern };
 }
 
 /**
@@ -64,8 +64,8 @@ function writeNoticeSubscribeReply(w: Writer, v: NoticeSubscribeReply): void {
 function readNoticeSubscribeReply(r: Reader): NoticeSubscribeReply {
   r.constant(r.u8(), 0);
   r.constant(r.u8(), 1);
-  const subscriptionId = r.nonZero(r.u64());
-  return { subscriptionId };
+  const $subscriptionId = r.nonZero(r.u64());
+  return { subscriptionId: $subscriptionId };
 }
 
 /**
@@ -82,8 +82,8 @@ function writeNoticeUnsubscribeRequest(w: Writer, v: NoticeUnsubscribeRequest): 
 }
 
 function readNoticeUnsubscribeRequest(r: Reader): NoticeUnsubscribeRequest {
-  const subscriptionId = r.u64();
-  return { subscriptionId };
+  const $subscriptionId = r.u64();
+  return { subscriptionId: $subscriptionId };
 }
 
 /**
@@ -152,10 +152,10 @@ function writeNoticeNotify(w: Writer, v: NoticeNotify): void {
 }
 
 function readNoticeNotify(r: Reader): NoticeNotify {
-  const subscriptionId = r.u64();
-  const concreteRoute = r.route(routeBytesMax);
-  const body = r.bytes(recordValueMax);
-  return { subscriptionId, concreteRoute, body };
+  const $subscriptionId = r.u64();
+  const $concreteRoute = r.route(routeBytesMax);
+  const $body = r.bytes(recordValueMax);
+  return { subscriptionId: $subscriptionId, concreteRoute: $concreteRoute, body: $body };
 }
 
 /**
@@ -175,9 +175,9 @@ function writeNoticeLost(w: Writer, v: NoticeLost): void {
 }
 
 function readNoticeLost(r: Reader): NoticeLost {
-  const subscriptionId = r.u64();
-  const count = r.u64();
-  return { subscriptionId, count };
+  const $subscriptionId = r.u64();
+  const $count = r.u64();
+  return { subscriptionId: $subscriptionId, count: $count };
 }
 
 /**
@@ -191,7 +191,7 @@ export const noticePublish: OneWay<NoticePublishRequest> = {
   type: 500,
   readOnly: false,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(noticeRoutes, text),
+  check: ($text) => void parseRoute(noticeRoutes, $text),
   request: /* @__PURE__ */ codec(writeNoticePublishRequest, readNoticePublishRequest),
 };
 
@@ -206,7 +206,7 @@ export const noticeSubscribe: Operation<NoticeSubscribeRequest, NoticeSubscribeR
   type: 501,
   readOnly: false,
   subject: (request) => request.pattern,
-  check: (text) => void parseSelector(noticeRoutes, text),
+  check: ($text) => void parseSelector(noticeRoutes, $text),
   request: /* @__PURE__ */ codec(writeNoticeSubscribeRequest, readNoticeSubscribeRequest),
   reply: /* @__PURE__ */ codec(writeNoticeSubscribeReply, readNoticeSubscribeReply),
 };

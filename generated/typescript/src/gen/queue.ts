@@ -68,10 +68,10 @@ export function writeQueueReservedMessage(w: Writer, v: QueueReservedMessage): v
 }
 
 export function readQueueReservedMessage(r: Reader): QueueReservedMessage {
-  const messageId = r.u64();
-  const token = r.u64();
-  const body = r.bytes(recordValueMax);
-  return { messageId, token, body };
+  const $messageId = r.u64();
+  const $token = r.u64();
+  const $body = r.bytes(recordValueMax);
+  return { messageId: $messageId, token: $token, body: $body };
 }
 
 /** A reserved message with its queue. */
@@ -94,11 +94,11 @@ export function writeQueueRoutedMessage(w: Writer, v: QueueRoutedMessage): void 
 }
 
 export function readQueueRoutedMessage(r: Reader): QueueRoutedMessage {
-  const concreteRoute = r.route(routeBytesMax);
-  const messageId = r.u64();
-  const token = r.u64();
-  const body = r.bytes(recordValueMax);
-  return { concreteRoute, messageId, token, body };
+  const $concreteRoute = r.route(routeBytesMax);
+  const $messageId = r.u64();
+  const $token = r.u64();
+  const $body = r.bytes(recordValueMax);
+  return { concreteRoute: $concreteRoute, messageId: $messageId, token: $token, body: $body };
 }
 
 /** One header of a message. */
@@ -115,9 +115,9 @@ export function writeQueueHeader(w: Writer, v: QueueHeader): void {
 }
 
 export function readQueueHeader(r: Reader): QueueHeader {
-  const key = r.text(queueHeaderNameBytesMax);
-  const value = r.text(queueHeadersBytesMax);
-  return { key, value };
+  const $key = r.text(queueHeaderNameBytesMax);
+  const $value = r.text(queueHeadersBytesMax);
+  return { key: $key, value: $value };
 }
 
 /** One message to send, with its options. */
@@ -165,12 +165,12 @@ export function writeQueueEntry(w: Writer, v: QueueEntry): void {
 }
 
 export function readQueueEntry(r: Reader): QueueEntry {
-  const body = r.bytes(recordValueMax);
-  const delay = r.bool() ? r.range(r.u64(), 0, queueDelaySecsMax) : undefined;
-  const headers = r.bool() ? r.list(r.u32(), 8, queueHeadersMax, queueHeadersBytesMax, readQueueHeader) : undefined;
-  const maxAttempts = r.bool() ? r.range(r.u32(), 1, Infinity) : undefined;
-  const expiresAfter = r.bool() ? r.range(r.u64(), 1, queueDelaySecsMax) : undefined;
-  return { body, delay, headers, maxAttempts, expiresAfter };
+  const $body = r.bytes(recordValueMax);
+  const $delay = r.bool() ? r.range(r.u64(), 0, queueDelaySecsMax) : undefined;
+  const $headers = r.bool() ? r.list(r.u32(), 8, queueHeadersMax, queueHeadersBytesMax, readQueueHeader) : undefined;
+  const $maxAttempts = r.bool() ? r.range(r.u32(), 1, Infinity) : undefined;
+  const $expiresAfter = r.bool() ? r.range(r.u64(), 1, queueDelaySecsMax) : undefined;
+  return { body: $body, delay: $delay, headers: $headers, maxAttempts: $maxAttempts, expiresAfter: $expiresAfter };
 }
 
 /** A reserved message with its history. */
@@ -218,15 +218,15 @@ export function writeQueueDelivery(w: Writer, v: QueueDelivery): void {
 }
 
 export function readQueueDelivery(r: Reader): QueueDelivery {
-  const concreteRoute = r.bool() ? r.route(routeBytesMax) : undefined;
-  const messageId = r.u64();
-  const token = r.u64();
-  const attempt = r.range(r.u32(), 1, Infinity);
-  const sentAt = r.u64();
-  const headers = r.bool() ? r.list(r.u32(), 8, queueHeadersMax, queueHeadersBytesMax, readQueueHeader) : undefined;
-  const lastError = r.bool() ? r.text(queueReasonBytesMax) : undefined;
-  const body = r.bool() ? r.bytes(recordValueMax) : undefined;
-  return { concreteRoute, messageId, token, attempt, sentAt, headers, lastError, body };
+  const $concreteRoute = r.bool() ? r.route(routeBytesMax) : undefined;
+  const $messageId = r.u64();
+  const $token = r.u64();
+  const $attempt = r.range(r.u32(), 1, Infinity);
+  const $sentAt = r.u64();
+  const $headers = r.bool() ? r.list(r.u32(), 8, queueHeadersMax, queueHeadersBytesMax, readQueueHeader) : undefined;
+  const $lastError = r.bool() ? r.text(queueReasonBytesMax) : undefined;
+  const $body = r.bool() ? r.bytes(recordValueMax) : undefined;
+  return { concreteRoute: $concreteRoute, messageId: $messageId, token: $token, attempt: $attempt, sentAt: $sentAt, headers: $headers, lastError: $lastError, body: $body };
 }
 
 /** The end of one reservation. */
@@ -259,13 +259,13 @@ export function writeQueueSettlement(w: Writer, v: QueueSettlement): void {
 }
 
 export function readQueueSettlement(r: Reader): QueueSettlement {
-  const messageId = r.u64();
-  const token = r.u64();
-  const sentAt = r.u64();
-  const outcome = r.known(r.u8(), QueueOutcome);
-  const delay = r.bool() ? r.range(r.u64(), 0, queueRetryDelayMsMax) : undefined;
-  const reason = r.bool() ? r.text(queueReasonBytesMax) : undefined;
-  return { messageId, token, sentAt, outcome, delay, reason };
+  const $messageId = r.u64();
+  const $token = r.u64();
+  const $sentAt = r.u64();
+  const $outcome = r.known(r.u8(), QueueOutcome);
+  const $delay = r.bool() ? r.range(r.u64(), 0, queueRetryDelayMsMax) : undefined;
+  const $reason = r.bool() ? r.text(queueReasonBytesMax) : undefined;
+  return { messageId: $messageId, token: $token, sentAt: $sentAt, outcome: $outcome, delay: $delay, reason: $reason };
 }
 
 /** A message as it was at one moment. */
@@ -315,16 +315,16 @@ export function writeQueueMessageInfo(w: Writer, v: QueueMessageInfo): void {
 }
 
 export function readQueueMessageInfo(r: Reader): QueueMessageInfo {
-  const id = r.u64();
-  const state = r.known(r.u8(), QueueMessageState);
-  const attempts = r.u32();
-  const sentAt = r.u64();
-  const readyAt = r.bool() ? r.u64() : undefined;
-  const headers = r.list(r.u32(), 8, queueHeadersMax, queueHeadersBytesMax, readQueueHeader);
-  const lastError = r.text(queueReasonBytesMax);
-  const size = r.u32();
-  const body = r.bool() ? r.bytes(recordValueMax) : undefined;
-  return { id, state, attempts, sentAt, readyAt, headers, lastError, size, body };
+  const $id = r.u64();
+  const $state = r.known(r.u8(), QueueMessageState);
+  const $attempts = r.u32();
+  const $sentAt = r.u64();
+  const $readyAt = r.bool() ? r.u64() : undefined;
+  const $headers = r.list(r.u32(), 8, queueHeadersMax, queueHeadersBytesMax, readQueueHeader);
+  const $lastError = r.text(queueReasonBytesMax);
+  const $size = r.u32();
+  const $body = r.bool() ? r.bytes(recordValueMax) : undefined;
+  return { id: $id, state: $state, attempts: $attempts, sentAt: $sentAt, readyAt: $readyAt, headers: $headers, lastError: $lastError, size: $size, body: $body };
 }
 
 /** A payload that travels in blocks and belongs to an item of this message. */
@@ -347,11 +347,11 @@ export function writeQueueFile(w: Writer, v: QueueFile): void {
 }
 
 export function readQueueFile(r: Reader): QueueFile {
-  const index = r.u32();
-  const isBody = r.bool();
-  const id = r.uuid();
-  const size = r.u64();
-  return { index, isBody, id, size };
+  const $index = r.u32();
+  const $isBody = r.bool();
+  const $id = r.uuid();
+  const $size = r.u64();
+  return { index: $index, isBody: $isBody, id: $id, size: $size };
 }
 
 /**
@@ -462,18 +462,18 @@ function writeQueueEnqueueRequest(w: Writer, v: QueueEnqueueRequest): void {
 }
 
 function readQueueEnqueueRequest(r: Reader): QueueEnqueueRequest {
-  const route = r.route(routeBytesMax);
-  const body = r.bytes(queueBodyMax - textBytes(route));
-  const delay = r.more && r.bool() ? r.range(r.u64(), 0, queueDelaySecsMax) : undefined;
-  const headers = r.more && r.bool() ? r.list(r.u32(), 8, queueHeadersMax, queueHeadersBytesMax, readQueueHeader) : undefined;
-  const maxAttempts = r.more && r.bool() ? r.range(r.u32(), 1, Infinity) : undefined;
-  const expiresAfter = r.more && r.bool() ? r.range(r.u64(), 1, queueDelaySecsMax) : undefined;
-  const key = r.more && r.bool() ? r.text(queueKeyBytesMax) : undefined;
-  const sequence = r.more && r.bool() ? r.u64() : undefined;
-  const buffered = r.more && r.bool() ? r.bool() : undefined;
-  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readQueueFile) : undefined;
-  const keyLifetime = r.more && r.bool() ? r.range(r.u64(), 1, queueKeyLifetimeSecsMax) : undefined;
-  return { route, body, delay, headers, maxAttempts, expiresAfter, key, sequence, buffered, files, keyLifetime };
+  const $route = r.route(routeBytesMax);
+  const $body = r.bytes(queueBodyMax - textBytes($route));
+  const $delay = r.more && r.bool() ? r.range(r.u64(), 0, queueDelaySecsMax) : undefined;
+  const $headers = r.more && r.bool() ? r.list(r.u32(), 8, queueHeadersMax, queueHeadersBytesMax, readQueueHeader) : undefined;
+  const $maxAttempts = r.more && r.bool() ? r.range(r.u32(), 1, Infinity) : undefined;
+  const $expiresAfter = r.more && r.bool() ? r.range(r.u64(), 1, queueDelaySecsMax) : undefined;
+  const $key = r.more && r.bool() ? r.text(queueKeyBytesMax) : undefined;
+  const $sequence = r.more && r.bool() ? r.u64() : undefined;
+  const $buffered = r.more && r.bool() ? r.bool() : undefined;
+  const $files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readQueueFile) : undefined;
+  const $keyLifetime = r.more && r.bool() ? r.range(r.u64(), 1, queueKeyLifetimeSecsMax) : undefined;
+  return { route: $route, body: $body, delay: $delay, headers: $headers, maxAttempts: $maxAttempts, expiresAfter: $expiresAfter, key: $key, sequence: $sequence, buffered: $buffered, files: $files, keyLifetime: $keyLifetime };
 }
 
 /**
@@ -492,8 +492,8 @@ function writeQueueEnqueueReply(w: Writer, v: QueueEnqueueReply): void {
 
 function readQueueEnqueueReply(r: Reader): QueueEnqueueReply {
   r.constant(r.u8(), 0);
-  const messageId = r.u64();
-  return { messageId };
+  const $messageId = r.u64();
+  return { messageId: $messageId };
 }
 
 /**
@@ -523,11 +523,11 @@ function writeQueueReserveRequest(w: Writer, v: QueueReserveRequest): void {
 }
 
 function readQueueReserveRequest(r: Reader): QueueReserveRequest {
-  const selector = r.route(routeBytesMax);
-  const reservation = r.range(r.u64(), 1, queueReservationSecsMax);
-  const batch = r.bool() ? r.range(r.u32(), 0, queueBatchMax) : undefined;
-  const wait = r.bool() ? r.u64() : undefined;
-  return { selector, reservation, batch, wait };
+  const $selector = r.route(routeBytesMax);
+  const $reservation = r.range(r.u64(), 1, queueReservationSecsMax);
+  const $batch = r.bool() ? r.range(r.u32(), 0, queueBatchMax) : undefined;
+  const $wait = r.bool() ? r.u64() : undefined;
+  return { selector: $selector, reservation: $reservation, batch: $batch, wait: $wait };
 }
 
 /**
@@ -548,8 +548,8 @@ function writeQueueReserveReply(w: Writer, v: QueueReserveReply): void {
 
 function readQueueReserveReply(r: Reader): QueueReserveReply {
   r.constant(r.u8(), 0);
-  const messages = r.list(r.u32(), 20, queueBatchMax, replyValueMax, readQueueReservedMessage);
-  return { messages };
+  const $messages = r.list(r.u32(), 20, queueBatchMax, replyValueMax, readQueueReservedMessage);
+  return { messages: $messages };
 }
 
 /**
@@ -579,11 +579,11 @@ function writeQueueReserveRoutedRequest(w: Writer, v: QueueReserveRoutedRequest)
 }
 
 function readQueueReserveRoutedRequest(r: Reader): QueueReserveRoutedRequest {
-  const selector = r.route(routeBytesMax);
-  const reservation = r.range(r.u64(), 1, queueReservationSecsMax);
-  const batch = r.bool() ? r.range(r.u32(), 0, queueBatchMax) : undefined;
-  const wait = r.bool() ? r.u64() : undefined;
-  return { selector, reservation, batch, wait };
+  const $selector = r.route(routeBytesMax);
+  const $reservation = r.range(r.u64(), 1, queueReservationSecsMax);
+  const $batch = r.bool() ? r.range(r.u32(), 0, queueBatchMax) : undefined;
+  const $wait = r.bool() ? r.u64() : undefined;
+  return { selector: $selector, reservation: $reservation, batch: $batch, wait: $wait };
 }
 
 /**
@@ -604,8 +604,8 @@ function writeQueueReserveRoutedReply(w: Writer, v: QueueReserveRoutedReply): vo
 
 function readQueueReserveRoutedReply(r: Reader): QueueReserveRoutedReply {
   r.constant(r.u8(), 0);
-  const messages = r.list(r.u32(), 24, queueBatchMax, replyValueMax, readQueueRoutedMessage);
-  return { messages };
+  const $messages = r.list(r.u32(), 24, queueBatchMax, replyValueMax, readQueueRoutedMessage);
+  return { messages: $messages };
 }
 
 /**
@@ -631,11 +631,11 @@ function writeQueueExtendRequest(w: Writer, v: QueueExtendRequest): void {
 }
 
 function readQueueExtendRequest(r: Reader): QueueExtendRequest {
-  const route = r.route(routeBytesMax);
-  const messageId = r.u64();
-  const token = r.u64();
-  const reservation = r.range(r.u64(), 1, queueReservationSecsMax);
-  return { route, messageId, token, reservation };
+  const $route = r.route(routeBytesMax);
+  const $messageId = r.u64();
+  const $token = r.u64();
+  const $reservation = r.range(r.u64(), 1, queueReservationSecsMax);
+  return { route: $route, messageId: $messageId, token: $token, reservation: $reservation };
 }
 
 /**
@@ -674,10 +674,10 @@ function writeQueueCompleteRequest(w: Writer, v: QueueCompleteRequest): void {
 }
 
 function readQueueCompleteRequest(r: Reader): QueueCompleteRequest {
-  const route = r.route(routeBytesMax);
-  const messageId = r.u64();
-  const token = r.u64();
-  return { route, messageId, token };
+  const $route = r.route(routeBytesMax);
+  const $messageId = r.u64();
+  const $token = r.u64();
+  return { route: $route, messageId: $messageId, token: $token };
 }
 
 /**
@@ -710,8 +710,8 @@ function writeQueueSubscribeRequest(w: Writer, v: QueueSubscribeRequest): void {
 }
 
 function readQueueSubscribeRequest(r: Reader): QueueSubscribeRequest {
-  const pattern = r.route(routeBytesMax);
-  return { pattern };
+  const $pattern = r.route(routeBytesMax);
+  return { pattern: $pattern };
 }
 
 /**
@@ -732,8 +732,8 @@ function writeQueueSubscribeReply(w: Writer, v: QueueSubscribeReply): void {
 function readQueueSubscribeReply(r: Reader): QueueSubscribeReply {
   r.constant(r.u8(), 0);
   r.constant(r.u8(), 1);
-  const subscriptionId = r.nonZero(r.u64());
-  return { subscriptionId };
+  const $subscriptionId = r.nonZero(r.u64());
+  return { subscriptionId: $subscriptionId };
 }
 
 /**
@@ -750,8 +750,8 @@ function writeQueueUnsubscribeRequest(w: Writer, v: QueueUnsubscribeRequest): vo
 }
 
 function readQueueUnsubscribeRequest(r: Reader): QueueUnsubscribeRequest {
-  const pattern = r.route(routeBytesMax);
-  return { pattern };
+  const $pattern = r.route(routeBytesMax);
+  return { pattern: $pattern };
 }
 
 /**
@@ -841,15 +841,15 @@ function writeQueueEnqueueBatchRequest(w: Writer, v: QueueEnqueueBatchRequest): 
 }
 
 function readQueueEnqueueBatchRequest(r: Reader): QueueEnqueueBatchRequest {
-  const route = r.route(routeBytesMax);
-  const entries = r.list(r.u32(), 8, queueBatchMax, recordValueMax, readQueueEntry);
-  const key = r.bool() ? r.text(queueKeyBytesMax) : undefined;
-  const sequence = r.bool() ? r.u64() : undefined;
-  const buffered = r.more && r.bool() ? r.bool() : undefined;
-  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readQueueFile) : undefined;
-  const upload = r.more && r.bool() ? r.uuid() : undefined;
-  const keyLifetime = r.more && r.bool() ? r.range(r.u64(), 1, queueKeyLifetimeSecsMax) : undefined;
-  return { route, entries, key, sequence, buffered, files, upload, keyLifetime };
+  const $route = r.route(routeBytesMax);
+  const $entries = r.list(r.u32(), 8, queueBatchMax, recordValueMax, readQueueEntry);
+  const $key = r.bool() ? r.text(queueKeyBytesMax) : undefined;
+  const $sequence = r.bool() ? r.u64() : undefined;
+  const $buffered = r.more && r.bool() ? r.bool() : undefined;
+  const $files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readQueueFile) : undefined;
+  const $upload = r.more && r.bool() ? r.uuid() : undefined;
+  const $keyLifetime = r.more && r.bool() ? r.range(r.u64(), 1, queueKeyLifetimeSecsMax) : undefined;
+  return { route: $route, entries: $entries, key: $key, sequence: $sequence, buffered: $buffered, files: $files, upload: $upload, keyLifetime: $keyLifetime };
 }
 
 /**
@@ -871,9 +871,9 @@ function writeQueueEnqueueBatchReply(w: Writer, v: QueueEnqueueBatchReply): void
 
 function readQueueEnqueueBatchReply(r: Reader): QueueEnqueueBatchReply {
   r.constant(r.u8(), 0);
-  const firstId = r.u64();
-  const duplicate = r.bool();
-  return { firstId, duplicate };
+  const $firstId = r.u64();
+  const $duplicate = r.bool();
+  return { firstId: $firstId, duplicate: $duplicate };
 }
 
 /**
@@ -912,13 +912,13 @@ function writeQueueTakeRequest(w: Writer, v: QueueTakeRequest): void {
 }
 
 function readQueueTakeRequest(r: Reader): QueueTakeRequest {
-  const selector = r.route(routeBytesMax);
-  const reservation = r.range(r.u64(), 1, queueReservationSecsMax);
-  const batch = r.range(r.u32(), 1, queueBatchMax);
-  const wait = r.u64();
-  const settles = r.bool();
-  const attachments = r.more && r.bool() ? r.bool() : undefined;
-  return { selector, reservation, batch, wait, settles, attachments };
+  const $selector = r.route(routeBytesMax);
+  const $reservation = r.range(r.u64(), 1, queueReservationSecsMax);
+  const $batch = r.range(r.u32(), 1, queueBatchMax);
+  const $wait = r.u64();
+  const $settles = r.bool();
+  const $attachments = r.more && r.bool() ? r.bool() : undefined;
+  return { selector: $selector, reservation: $reservation, batch: $batch, wait: $wait, settles: $settles, attachments: $attachments };
 }
 
 /**
@@ -951,10 +951,10 @@ function writeQueueTakeReply(w: Writer, v: QueueTakeReply): void {
 
 function readQueueTakeReply(r: Reader): QueueTakeReply {
   r.constant(r.u8(), 0);
-  const waited = r.u64();
-  const deliveries = r.list(r.u32(), 32, queueBatchMax, replyValueMax, readQueueDelivery);
-  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readQueueFile) : undefined;
-  return { waited, deliveries, files };
+  const $waited = r.u64();
+  const $deliveries = r.list(r.u32(), 32, queueBatchMax, replyValueMax, readQueueDelivery);
+  const $files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readQueueFile) : undefined;
+  return { waited: $waited, deliveries: $deliveries, files: $files };
 }
 
 /**
@@ -980,11 +980,11 @@ function writeQueueKeepRequest(w: Writer, v: QueueKeepRequest): void {
 }
 
 function readQueueKeepRequest(r: Reader): QueueKeepRequest {
-  const route = r.route(routeBytesMax);
-  const messageId = r.u64();
-  const token = r.u64();
-  const reservation = r.range(r.u64(), 1, queueReservationSecsMax);
-  return { route, messageId, token, reservation };
+  const $route = r.route(routeBytesMax);
+  const $messageId = r.u64();
+  const $token = r.u64();
+  const $reservation = r.range(r.u64(), 1, queueReservationSecsMax);
+  return { route: $route, messageId: $messageId, token: $token, reservation: $reservation };
 }
 
 /**
@@ -1006,8 +1006,8 @@ function writeQueueKeepReply(w: Writer, v: QueueKeepReply): void {
 
 function readQueueKeepReply(r: Reader): QueueKeepReply {
   r.constant(r.u8(), 0);
-  const granted = r.range(r.u64(), 1, Infinity);
-  return { granted };
+  const $granted = r.range(r.u64(), 1, Infinity);
+  return { granted: $granted };
 }
 
 /**
@@ -1041,10 +1041,10 @@ function writeQueueSettleRequest(w: Writer, v: QueueSettleRequest): void {
 }
 
 function readQueueSettleRequest(r: Reader): QueueSettleRequest {
-  const route = r.route(routeBytesMax);
-  const settlements = r.list(r.u32(), 27, queueBatchMax, recordValueMax, readQueueSettlement);
-  const unconfirmed = r.more && r.bool() ? r.list(r.u32(), 8, queueBatchMax, recordValueMax, (r) => r.u64()) : undefined;
-  return { route, settlements, unconfirmed };
+  const $route = r.route(routeBytesMax);
+  const $settlements = r.list(r.u32(), 27, queueBatchMax, recordValueMax, readQueueSettlement);
+  const $unconfirmed = r.more && r.bool() ? r.list(r.u32(), 8, queueBatchMax, recordValueMax, (r) => r.u64()) : undefined;
+  return { route: $route, settlements: $settlements, unconfirmed: $unconfirmed };
 }
 
 /**
@@ -1068,8 +1068,8 @@ function writeQueueSettleReply(w: Writer, v: QueueSettleReply): void {
 
 function readQueueSettleReply(r: Reader): QueueSettleReply {
   r.constant(r.u8(), 0);
-  const stale = r.list(r.u32(), 8, queueBatchMax, recordValueMax, (r) => r.u64());
-  return { stale };
+  const $stale = r.list(r.u32(), 8, queueBatchMax, recordValueMax, (r) => r.u64());
+  return { stale: $stale };
 }
 
 /**
@@ -1101,11 +1101,11 @@ function writeQueuePeekRequest(w: Writer, v: QueuePeekRequest): void {
 }
 
 function readQueuePeekRequest(r: Reader): QueuePeekRequest {
-  const route = r.route(routeBytesMax);
-  const after = r.bool() ? r.u64() : undefined;
-  const state = r.bool() ? r.known(r.u8(), QueueMessageState) : undefined;
-  const pageSize = r.bool() ? r.range(r.u32(), 1, queueBatchMax) : undefined;
-  return { route, after, state, pageSize };
+  const $route = r.route(routeBytesMax);
+  const $after = r.bool() ? r.u64() : undefined;
+  const $state = r.bool() ? r.known(r.u8(), QueueMessageState) : undefined;
+  const $pageSize = r.bool() ? r.range(r.u32(), 1, queueBatchMax) : undefined;
+  return { route: $route, after: $after, state: $state, pageSize: $pageSize };
 }
 
 /**
@@ -1134,9 +1134,9 @@ function writeQueuePeekReply(w: Writer, v: QueuePeekReply): void {
 
 function readQueuePeekReply(r: Reader): QueuePeekReply {
   r.constant(r.u8(), 0);
-  const next = r.bool() ? r.u64() : undefined;
-  const messages = r.list(r.u32(), 35, queueBatchMax, replyValueMax, readQueueMessageInfo);
-  return { next, messages };
+  const $next = r.bool() ? r.u64() : undefined;
+  const $messages = r.list(r.u32(), 35, queueBatchMax, replyValueMax, readQueueMessageInfo);
+  return { next: $next, messages: $messages };
 }
 
 /**
@@ -1156,9 +1156,9 @@ function writeQueueRemoveRequest(w: Writer, v: QueueRemoveRequest): void {
 }
 
 function readQueueRemoveRequest(r: Reader): QueueRemoveRequest {
-  const route = r.route(routeBytesMax);
-  const messageId = r.u64();
-  return { route, messageId };
+  const $route = r.route(routeBytesMax);
+  const $messageId = r.u64();
+  return { route: $route, messageId: $messageId };
 }
 
 /**
@@ -1194,9 +1194,9 @@ function writeQueueReadBodyRequest(w: Writer, v: QueueReadBodyRequest): void {
 }
 
 function readQueueReadBodyRequest(r: Reader): QueueReadBodyRequest {
-  const route = r.route(routeBytesMax);
-  const messageId = r.u64();
-  return { route, messageId };
+  const $route = r.route(routeBytesMax);
+  const $messageId = r.u64();
+  return { route: $route, messageId: $messageId };
 }
 
 /**
@@ -1224,9 +1224,9 @@ function writeQueueReadBodyReply(w: Writer, v: QueueReadBodyReply): void {
 
 function readQueueReadBodyReply(r: Reader): QueueReadBodyReply {
   r.constant(r.u8(), 0);
-  const body = r.bytes(replyValueMax);
-  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readQueueFile) : undefined;
-  return { body, files };
+  const $body = r.bytes(replyValueMax);
+  const $files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readQueueFile) : undefined;
+  return { body: $body, files: $files };
 }
 
 /**
@@ -1243,8 +1243,8 @@ function writeQueueKeyLimitsRequest(w: Writer, v: QueueKeyLimitsRequest): void {
 }
 
 function readQueueKeyLimitsRequest(r: Reader): QueueKeyLimitsRequest {
-  const route = r.route(routeBytesMax);
-  return { route };
+  const $route = r.route(routeBytesMax);
+  return { route: $route };
 }
 
 /**
@@ -1268,9 +1268,9 @@ function writeQueueKeyLimitsReply(w: Writer, v: QueueKeyLimitsReply): void {
 
 function readQueueKeyLimitsReply(r: Reader): QueueKeyLimitsReply {
   r.constant(r.u8(), 0);
-  const window = r.u64();
-  const longestLifetime = r.u64();
-  return { window, longestLifetime };
+  const $window = r.u64();
+  const $longestLifetime = r.u64();
+  return { window: $window, longestLifetime: $longestLifetime };
 }
 
 /**
@@ -1299,12 +1299,12 @@ function writeQueueNotify(w: Writer, v: QueueNotify): void {
 }
 
 function readQueueNotify(r: Reader): QueueNotify {
-  const subscriptionId = r.u64();
-  const concreteRoute = r.route(routeBytesMax);
-  const ready = r.u64();
-  const delayed = r.u64();
-  const inflight = r.u64();
-  return { subscriptionId, concreteRoute, ready, delayed, inflight };
+  const $subscriptionId = r.u64();
+  const $concreteRoute = r.route(routeBytesMax);
+  const $ready = r.u64();
+  const $delayed = r.u64();
+  const $inflight = r.u64();
+  return { subscriptionId: $subscriptionId, concreteRoute: $concreteRoute, ready: $ready, delayed: $delayed, inflight: $inflight };
 }
 
 /**
@@ -1319,8 +1319,8 @@ export const queueEnqueue: Operation<QueueEnqueueRequest, QueueEnqueueReply> = {
   type: 200,
   readOnly: false,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(queueRoutes, text),
-  needs: (request) => (request.headers === undefined ? 0 : Capability.jobs) | (request.maxAttempts === undefined ? 0 : Capability.jobs) | (request.expiresAfter === undefined ? 0 : Capability.jobs) | (request.key === undefined ? 0 : Capability.jobs) | (request.sequence === undefined ? 0 : Capability.jobs) | (request.buffered === undefined ? 0 : Capability.levels) | (request.keyLifetime === undefined ? 0 : Capability.workers),
+  check: ($text) => void parseRoute(queueRoutes, $text),
+  needs: (request) => (request.headers === undefined ? 0n : Capability.jobs) | (request.maxAttempts === undefined ? 0n : Capability.jobs) | (request.expiresAfter === undefined ? 0n : Capability.jobs) | (request.key === undefined ? 0n : Capability.jobs) | (request.sequence === undefined ? 0n : Capability.jobs) | (request.buffered === undefined ? 0n : Capability.levels) | (request.keyLifetime === undefined ? 0n : Capability.workers),
   request: /* @__PURE__ */ codec(writeQueueEnqueueRequest, readQueueEnqueueRequest),
   reply: /* @__PURE__ */ codec(writeQueueEnqueueReply, readQueueEnqueueReply),
 };
@@ -1337,7 +1337,7 @@ export const queueReserve: Operation<QueueReserveRequest, QueueReserveReply> = {
   readOnly: false,
   waitsForData: true,
   subject: (request) => request.selector,
-  check: (text) => void parseSelector(queueRoutes, text),
+  check: ($text) => void parseSelector(queueRoutes, $text),
   request: /* @__PURE__ */ codec(writeQueueReserveRequest, readQueueReserveRequest),
   reply: /* @__PURE__ */ codec(writeQueueReserveReply, readQueueReserveReply),
 };
@@ -1354,7 +1354,7 @@ export const queueReserveRouted: Operation<QueueReserveRoutedRequest, QueueReser
   readOnly: false,
   waitsForData: true,
   subject: (request) => request.selector,
-  check: (text) => void parseSelector(queueRoutes, text),
+  check: ($text) => void parseSelector(queueRoutes, $text),
   request: /* @__PURE__ */ codec(writeQueueReserveRoutedRequest, readQueueReserveRoutedRequest),
   reply: /* @__PURE__ */ codec(writeQueueReserveRoutedReply, readQueueReserveRoutedReply),
 };
@@ -1373,7 +1373,7 @@ export const queueExtend: Operation<QueueExtendRequest, QueueExtendReply> = {
   priority: true,
   mayOvertake: true,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(queueRoutes, text),
+  check: ($text) => void parseRoute(queueRoutes, $text),
   request: /* @__PURE__ */ codec(writeQueueExtendRequest, readQueueExtendRequest),
   reply: /* @__PURE__ */ codec(writeQueueExtendReply, readQueueExtendReply),
 };
@@ -1391,7 +1391,7 @@ export const queueComplete: Operation<QueueCompleteRequest, QueueCompleteReply> 
   readOnly: false,
   priority: true,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(queueRoutes, text),
+  check: ($text) => void parseRoute(queueRoutes, $text),
   request: /* @__PURE__ */ codec(writeQueueCompleteRequest, readQueueCompleteRequest),
   reply: /* @__PURE__ */ codec(writeQueueCompleteReply, readQueueCompleteReply),
 };
@@ -1408,7 +1408,7 @@ export const queueSubscribe: Operation<QueueSubscribeRequest, QueueSubscribeRepl
   type: 207,
   readOnly: false,
   subject: (request) => request.pattern,
-  check: (text) => void parseSelector(queueRoutes, text),
+  check: ($text) => void parseSelector(queueRoutes, $text),
   request: /* @__PURE__ */ codec(writeQueueSubscribeRequest, readQueueSubscribeRequest),
   reply: /* @__PURE__ */ codec(writeQueueSubscribeReply, readQueueSubscribeReply),
 };
@@ -1424,7 +1424,7 @@ export const queueUnsubscribe: Operation<QueueUnsubscribeRequest, QueueUnsubscri
   type: 208,
   readOnly: false,
   subject: (request) => request.pattern,
-  check: (text) => void parseSelector(queueRoutes, text),
+  check: ($text) => void parseSelector(queueRoutes, $text),
   request: /* @__PURE__ */ codec(writeQueueUnsubscribeRequest, readQueueUnsubscribeRequest),
   reply: /* @__PURE__ */ codec(writeQueueUnsubscribeReply, readQueueUnsubscribeReply),
 };
@@ -1441,8 +1441,8 @@ export const queueEnqueueBatch: Operation<QueueEnqueueBatchRequest, QueueEnqueue
   type: 210,
   readOnly: false,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(queueRoutes, text),
-  needs: (request) => Capability.jobs | (request.buffered === undefined ? 0 : Capability.levels) | (request.keyLifetime === undefined ? 0 : Capability.workers),
+  check: ($text) => void parseRoute(queueRoutes, $text),
+  needs: (request) => Capability.jobs | (request.buffered === undefined ? 0n : Capability.levels) | (request.keyLifetime === undefined ? 0n : Capability.workers),
   request: /* @__PURE__ */ codec(writeQueueEnqueueBatchRequest, readQueueEnqueueBatchRequest),
   reply: /* @__PURE__ */ codec(writeQueueEnqueueBatchReply, readQueueEnqueueBatchReply),
 };
@@ -1459,7 +1459,7 @@ export const queueTake: Operation<QueueTakeRequest, QueueTakeReply> = {
   readOnly: false,
   waitsForData: true,
   subject: (request) => request.selector,
-  check: (text) => void parseSelector(queueRoutes, text),
+  check: ($text) => void parseSelector(queueRoutes, $text),
   needs: () => Capability.jobs,
   request: /* @__PURE__ */ codec(writeQueueTakeRequest, readQueueTakeRequest),
   reply: /* @__PURE__ */ codec(writeQueueTakeReply, readQueueTakeReply),
@@ -1480,7 +1480,7 @@ export const queueKeep: Operation<QueueKeepRequest, QueueKeepReply> = {
   mayOvertake: true,
   delaysDrain: false,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(queueRoutes, text),
+  check: ($text) => void parseRoute(queueRoutes, $text),
   needs: () => Capability.jobs,
   request: /* @__PURE__ */ codec(writeQueueKeepRequest, readQueueKeepRequest),
   reply: /* @__PURE__ */ codec(writeQueueKeepReply, readQueueKeepReply),
@@ -1498,7 +1498,7 @@ export const queueSettle: Operation<QueueSettleRequest, QueueSettleReply> = {
   readOnly: false,
   priority: true,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(queueRoutes, text),
+  check: ($text) => void parseRoute(queueRoutes, $text),
   needs: () => Capability.jobs,
   request: /* @__PURE__ */ codec(writeQueueSettleRequest, readQueueSettleRequest),
   reply: /* @__PURE__ */ codec(writeQueueSettleReply, readQueueSettleReply),
@@ -1515,7 +1515,7 @@ export const queuePeek: Operation<QueuePeekRequest, QueuePeekReply> = {
   type: 214,
   readOnly: true,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(queueRoutes, text),
+  check: ($text) => void parseRoute(queueRoutes, $text),
   needs: () => Capability.jobs,
   request: /* @__PURE__ */ codec(writeQueuePeekRequest, readQueuePeekRequest),
   reply: /* @__PURE__ */ codec(writeQueuePeekReply, readQueuePeekReply),
@@ -1533,7 +1533,7 @@ export const queueRemove: Operation<QueueRemoveRequest, QueueRemoveReply> = {
   type: 215,
   readOnly: false,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(queueRoutes, text),
+  check: ($text) => void parseRoute(queueRoutes, $text),
   needs: () => Capability.jobs,
   request: /* @__PURE__ */ codec(writeQueueRemoveRequest, readQueueRemoveRequest),
   reply: /* @__PURE__ */ codec(writeQueueRemoveReply, readQueueRemoveReply),
@@ -1551,7 +1551,7 @@ export const queueReadBody: Operation<QueueReadBodyRequest, QueueReadBodyReply> 
   type: 216,
   readOnly: true,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(queueRoutes, text),
+  check: ($text) => void parseRoute(queueRoutes, $text),
   needs: () => Capability.jobs,
   request: /* @__PURE__ */ codec(writeQueueReadBodyRequest, readQueueReadBodyRequest),
   reply: /* @__PURE__ */ codec(writeQueueReadBodyReply, readQueueReadBodyReply),
@@ -1568,7 +1568,7 @@ export const queueKeyLimits: Operation<QueueKeyLimitsRequest, QueueKeyLimitsRepl
   type: 217,
   readOnly: true,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(queueRoutes, text),
+  check: ($text) => void parseRoute(queueRoutes, $text),
   needs: () => Capability.workers,
   request: /* @__PURE__ */ codec(writeQueueKeyLimitsRequest, readQueueKeyLimitsRequest),
   reply: /* @__PURE__ */ codec(writeQueueKeyLimitsReply, readQueueKeyLimitsReply),

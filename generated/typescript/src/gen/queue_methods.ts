@@ -19,13 +19,13 @@ import type { Attachment } from '../transfer/attachment.js';
 import { askBody } from '../transfer/bodies.js';
 import { queueDelaySecsMax, queueKeyLifetimeSecsMax } from './bounds.js';
 import {
-  type QueueEnqueueBatchReply as WireQueueEnqueueBatchReply,
+  type QueueEnqueueBatchReply as Wire_QueueEnqueueBatchReply,
   type QueueEnqueueBatchRequest,
   type QueueEnqueueRequest,
-  type QueueEntry as WireQueueEntry,
-  type QueueKeyLimitsReply as WireQueueKeyLimitsReply,
+  type QueueEntry as Wire_QueueEntry,
+  type QueueKeyLimitsReply as Wire_QueueKeyLimitsReply,
   type QueueKeyLimitsRequest,
-  type QueueMessageInfo as WireQueueMessageInfo,
+  type QueueMessageInfo as Wire_QueueMessageInfo,
   type QueuePeekRequest,
   type QueueReadBodyRequest,
   type QueueRemoveRequest,
@@ -45,10 +45,11 @@ export interface QueueReceipt {
   readonly duplicate: boolean;
 }
 
-function decodeQueueReceipt(r: WireQueueEnqueueBatchReply): QueueReceipt {
+/** @internal */
+export function decodeQueueReceipt($r: Wire_QueueEnqueueBatchReply): QueueReceipt {
   return {
-    firstId: r.firstId,
-    duplicate: r.duplicate,
+    firstId: $r.firstId,
+    duplicate: $r.duplicate,
   };
 }
 
@@ -80,7 +81,7 @@ export interface QueueEntry<Payload = Uint8Array | string> {
 }
 
 /** @internal */
-export function encodeQueueEntry(v: QueueEntry): WireQueueEntry {
+export function encodeQueueEntry(v: QueueEntry): Wire_QueueEntry {
   checkOptions(v, ['body', 'delayMs', 'headers', 'maxAttempts', 'expiresAfterMs']);
   return {
     body: copyOf(v.body, 'body'),
@@ -100,7 +101,8 @@ export function encodeQueueEntry(v: QueueEntry): WireQueueEntry {
  */
 export type QueueMessageState = 'ready' | 'delayed' | 'reserved' | 'dead';
 
-const numbersOfQueueMessageState = { ready: 0, delayed: 1, reserved: 2, dead: 3 } as const;
+/** @internal */
+export const numbersOfQueueMessageState = { ready: 0, delayed: 1, reserved: 2, dead: 3 } as const;
 
 /** A message as it was at one moment. */
 export interface QueueMessageInfo<Payload = Uint8Array | string> {
@@ -130,17 +132,18 @@ export interface QueueMessageInfo<Payload = Uint8Array | string> {
   readonly body?: Payload;
 }
 
-function decodeQueueMessageInfo(r: WireQueueMessageInfo): Required<QueueMessageInfo<Uint8Array>> {
+/** @internal */
+export function decodeQueueMessageInfo($r: Wire_QueueMessageInfo): Required<QueueMessageInfo<Uint8Array>> {
   return {
-    id: r.id,
-    state: decodeWord(r.state, numbersOfQueueMessageState),
-    attempts: r.attempts,
-    sentAt: decodeInstant(r.sentAt),
-    headers: Object.fromEntries(r.headers.map((one) => [one.key, one.value])),
-    lastError: r.lastError,
-    size: r.size,
-    readyAt: r.readyAt === undefined ? undefined : decodeInstant(r.readyAt),
-    body: r.body === undefined ? new Uint8Array() : r.body,
+    id: $r.id,
+    state: decodeWord($r.state, numbersOfQueueMessageState),
+    attempts: $r.attempts,
+    sentAt: decodeInstant($r.sentAt),
+    headers: Object.fromEntries($r.headers.map((one) => [one.key, one.value])),
+    lastError: $r.lastError,
+    size: $r.size,
+    readyAt: $r.readyAt === undefined ? undefined : decodeInstant($r.readyAt),
+    body: $r.body === undefined ? new Uint8Array() : $r.body,
   };
 }
 
@@ -152,10 +155,11 @@ export interface QueueKeyLimits {
   readonly longestLifetimeMs: number;
 }
 
-function decodeQueueKeyLimits(r: WireQueueKeyLimitsReply): QueueKeyLimits {
+/** @internal */
+export function decodeQueueKeyLimits($r: Wire_QueueKeyLimitsReply): QueueKeyLimits {
   return {
-    windowMs: Number(r.window) * 1,
-    longestLifetimeMs: Number(r.longestLifetime) * 1000,
+    windowMs: Number($r.window) * 1,
+    longestLifetimeMs: Number($r.longestLifetime) * 1000,
   };
 }
 
@@ -281,7 +285,7 @@ export class QueueMethods {
    */
   async send(route: string, body: Uint8Array | string, options: SendOptions = {}): Promise<bigint> {
     checkOptions(options, ['delayMs', 'headers', 'maxAttempts', 'expiresAfterMs', 'key', 'sequence', 'buffered', 'keyLifetimeMs', 'attachment', 'signal'], this.#engine);
-    const request = (): QueueEnqueueRequest => ({
+    const $request = (): QueueEnqueueRequest => ({
       route: route,
       body: copyOf(body, 'body'),
       delay: options.delayMs === undefined ? undefined : unlessZero(BigInt(encodeSeconds('delayMs', options.delayMs, queueDelaySecsMax))),
@@ -293,8 +297,8 @@ export class QueueMethods {
       buffered: options.buffered === undefined ? undefined : unlessZero(options.buffered),
       keyLifetime: options.keyLifetimeMs === undefined ? undefined : unlessZero(BigInt(encodeSeconds('keyLifetimeMs', options.keyLifetimeMs, queueKeyLifetimeSecsMax))),
     });
-    const r = await askSending(this.#engine, queueEnqueue, route, request, options.signal, options.attachment);
-    return r.messageId;
+    const $r = await askSending(this.#engine, queueEnqueue, route, $request, options.signal, options.attachment);
+    return $r.messageId;
   }
 
   /**
@@ -307,7 +311,7 @@ export class QueueMethods {
    */
   async sendMany(route: string, entries: readonly QueueEntry[], options: SendManyOptions = {}): Promise<QueueReceipt> {
     checkOptions(options, ['key', 'sequence', 'buffered', 'keyLifetimeMs', 'signal'], this.#engine);
-    const request = (): QueueEnqueueBatchRequest => ({
+    const $request = (): QueueEnqueueBatchRequest => ({
       route: route,
       entries: entries.map((one) => encodeQueueEntry(one)),
       key: options.key === undefined ? undefined : unlessZero(options.key),
@@ -315,7 +319,7 @@ export class QueueMethods {
       buffered: options.buffered === undefined ? undefined : unlessZero(options.buffered),
       keyLifetime: options.keyLifetimeMs === undefined ? undefined : unlessZero(BigInt(encodeSeconds('keyLifetimeMs', options.keyLifetimeMs, queueKeyLifetimeSecsMax))),
     });
-    return decodeQueueReceipt(await askSending(this.#engine, queueEnqueueBatch, route, request, options.signal));
+    return decodeQueueReceipt(await askSending(this.#engine, queueEnqueueBatch, route, $request, options.signal));
   }
 
   /**
@@ -327,15 +331,15 @@ export class QueueMethods {
    */
   peek(route: string, options: PeekOptions = {}): AsyncIterableIterator<Required<QueueMessageInfo<Uint8Array>>> {
     checkOptions(options, ['state', 'pageSize', 'signal'], this.#engine);
-    const request = (): QueuePeekRequest => ({
+    const $request = (): QueuePeekRequest => ({
       route: route,
       state: options.state === undefined ? undefined : encodeWord('state', options.state, numbersOfQueueMessageState),
       pageSize: options.pageSize === undefined ? undefined : unlessZero(options.pageSize),
     });
-    return paged(this.#engine, queuePeek, route, request, options.signal, {
-      items: (r) => r.messages.map((one) => decodeQueueMessageInfo(one)),
-      more: (r) => r.next !== undefined,
-      next: (r) => r.next,
+    return paged(this.#engine, queuePeek, route, $request, options.signal, {
+      items: ($r) => $r.messages.map((one) => decodeQueueMessageInfo(one)),
+      more: ($r) => $r.next !== undefined,
+      next: ($r) => $r.next,
       cursor: 'after',
     });
   }
@@ -350,11 +354,11 @@ export class QueueMethods {
    */
   async cancel(route: string, messageId: bigint, options: QueueCancelOptions = {}): Promise<void> {
     checkOptions(options, ['signal'], this.#engine);
-    const request = (): QueueRemoveRequest => ({
+    const $request = (): QueueRemoveRequest => ({
       route: route,
       messageId: messageId,
     });
-    await ask(this.#engine, queueRemove, route, request, options.signal);
+    await ask(this.#engine, queueRemove, route, $request, options.signal);
   }
 
   /**
@@ -367,12 +371,12 @@ export class QueueMethods {
    */
   async readBody(route: string, messageId: bigint, options: QueueReadBodyOptions = {}): Promise<Uint8Array> {
     checkOptions(options, ['signal'], this.#engine);
-    const request = (): QueueReadBodyRequest => ({
+    const $request = (): QueueReadBodyRequest => ({
       route: route,
       messageId: messageId,
     });
-    const r = await askBody(this.#engine, queueReadBody, route, request, options.signal);
-    return r.body;
+    const $r = await askBody(this.#engine, queueReadBody, route, $request, options.signal);
+    return $r.body;
   }
 
   /**
@@ -383,9 +387,9 @@ export class QueueMethods {
    */
   async keyLimits(route: string, options: QueueKeyLimitsOptions = {}): Promise<QueueKeyLimits> {
     checkOptions(options, ['signal'], this.#engine);
-    const request = (): QueueKeyLimitsRequest => ({
+    const $request = (): QueueKeyLimitsRequest => ({
       route: route,
     });
-    return decodeQueueKeyLimits(await ask(this.#engine, queueKeyLimits, route, request, options.signal));
+    return decodeQueueKeyLimits(await ask(this.#engine, queueKeyLimits, route, $request, options.signal));
   }
 }

@@ -66,8 +66,8 @@ export function writeRpcWorkerExt(w: Writer, v: RpcWorkerExt): void {
 
 export function readRpcWorkerExt(r: Reader): RpcWorkerExt {
   r.constant(r.u8(), 1);
-  const cancellation = r.bool();
-  return { cancellation };
+  const $cancellation = r.bool();
+  return { cancellation: $cancellation };
 }
 
 /** How long a call may take. */
@@ -85,8 +85,8 @@ export function writeRpcBudgetExt(w: Writer, v: RpcBudgetExt): void {
 export function readRpcBudgetExt(r: Reader): RpcBudgetExt {
   r.constant(r.u8(), 1);
   r.constant(r.u8(), 1);
-  const budget = r.range(r.u32(), 0, rpcBudgetMsMax);
-  return { budget };
+  const $budget = r.range(r.u32(), 0, rpcBudgetMsMax);
+  return { budget: $budget };
 }
 
 /** A payload that travels in blocks and belongs to an item of this message. */
@@ -109,11 +109,11 @@ export function writeRpcFile(w: Writer, v: RpcFile): void {
 }
 
 export function readRpcFile(r: Reader): RpcFile {
-  const index = r.u32();
-  const isBody = r.bool();
-  const id = r.uuid();
-  const size = r.u64();
-  return { index, isBody, id, size };
+  const $index = r.u32();
+  const $isBody = r.bool();
+  const $id = r.uuid();
+  const $size = r.u64();
+  return { index: $index, isBody: $isBody, id: $id, size: $size };
 }
 
 /** The caller cancels. */
@@ -131,9 +131,9 @@ export function writeRpcNoteGiveUp(w: Writer, v: RpcNoteGiveUp): void {
 }
 
 export function readRpcNoteGiveUp(r: Reader): RpcNoteGiveUp {
-  const callId = r.uuid();
-  const reason = r.known(r.u8(), RpcCallerReason);
-  return { kind: 'giveUp', callId, reason };
+  const $callId = r.uuid();
+  const $reason = r.known(r.u8(), RpcCallerReason);
+  return { kind: 'giveUp', callId: $callId, reason: $reason };
 }
 
 /** The worker has cleaned up. */
@@ -148,8 +148,8 @@ export function writeRpcNoteDone(w: Writer, v: RpcNoteDone): void {
 }
 
 export function readRpcNoteDone(r: Reader): RpcNoteDone {
-  const callId = r.uuid();
-  return { kind: 'done', callId };
+  const $callId = r.uuid();
+  return { kind: 'done', callId: $callId };
 }
 
 /** A client's control message about a call. */
@@ -191,9 +191,9 @@ export function writeRpcSignalStop(w: Writer, v: RpcSignalStop): void {
 }
 
 export function readRpcSignalStop(r: Reader): RpcSignalStop {
-  const callId = r.uuid();
-  const reason = r.known(r.u8(), RpcStopReason);
-  return { kind: 'stop', callId, reason };
+  const $callId = r.uuid();
+  const $reason = r.known(r.u8(), RpcStopReason);
+  return { kind: 'stop', callId: $callId, reason: $reason };
 }
 
 /** The answer to a cancellation. */
@@ -211,9 +211,9 @@ export function writeRpcSignalOutcome(w: Writer, v: RpcSignalOutcome): void {
 }
 
 export function readRpcSignalOutcome(r: Reader): RpcSignalOutcome {
-  const callId = r.uuid();
-  const status = r.known(r.u8(), RpcCancelStatus);
-  return { kind: 'outcome', callId, status };
+  const $callId = r.uuid();
+  const $status = r.known(r.u8(), RpcCancelStatus);
+  return { kind: 'outcome', callId: $callId, status: $status };
 }
 
 /** The broker's control message about a call. */
@@ -271,11 +271,11 @@ function writeRpcSubscribeWorkerRequest(w: Writer, v: RpcSubscribeWorkerRequest)
 }
 
 function readRpcSubscribeWorkerRequest(r: Reader): RpcSubscribeWorkerRequest {
-  const pattern = r.route(routeBytesMax);
-  const maxConcurrent = r.range(r.u32(), 1, rpcWorkerCreditMax);
-  const ext = r.more ? readRpcWorkerExt(r) : undefined;
-  const attachments = r.more && r.bool() ? r.bool() : undefined;
-  return { pattern, maxConcurrent, ext, attachments };
+  const $pattern = r.route(routeBytesMax);
+  const $maxConcurrent = r.range(r.u32(), 1, rpcWorkerCreditMax);
+  const $ext = r.more ? readRpcWorkerExt(r) : undefined;
+  const $attachments = r.more && r.bool() ? r.bool() : undefined;
+  return { pattern: $pattern, maxConcurrent: $maxConcurrent, ext: $ext, attachments: $attachments };
 }
 
 /**
@@ -310,8 +310,8 @@ function writeRpcUnsubscribeWorkerRequest(w: Writer, v: RpcUnsubscribeWorkerRequ
 }
 
 function readRpcUnsubscribeWorkerRequest(r: Reader): RpcUnsubscribeWorkerRequest {
-  const pattern = r.route(routeBytesMax);
-  return { pattern };
+  const $pattern = r.route(routeBytesMax);
+  return { pattern: $pattern };
 }
 
 /**
@@ -375,13 +375,13 @@ function writeRpcCallRequest(w: Writer, v: RpcCallRequest): void {
 }
 
 function readRpcCallRequest(r: Reader): RpcCallRequest {
-  const callId = r.uuid();
-  const route = r.route(routeBytesMax);
-  const body = r.bytes(rpcRequestBodyMax - textBytes(route));
-  const ext = r.more ? readRpcBudgetExt(r) : undefined;
-  const attachments = r.more && r.bool() ? r.bool() : undefined;
-  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readRpcFile) : undefined;
-  return { callId, route, body, ext, attachments, files };
+  const $callId = r.uuid();
+  const $route = r.route(routeBytesMax);
+  const $body = r.bytes(rpcRequestBodyMax - textBytes($route));
+  const $ext = r.more ? readRpcBudgetExt(r) : undefined;
+  const $attachments = r.more && r.bool() ? r.bool() : undefined;
+  const $files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readRpcFile) : undefined;
+  return { callId: $callId, route: $route, body: $body, ext: $ext, attachments: $attachments, files: $files };
 }
 
 /**
@@ -420,12 +420,12 @@ function writeRpcInvoke(w: Writer, v: RpcInvoke): void {
 }
 
 function readRpcInvoke(r: Reader): RpcInvoke {
-  const callId = r.uuid();
-  const route = r.route(routeBytesMax);
-  const body = r.bytes(recordValueMax);
-  const ext = r.more ? readRpcBudgetExt(r) : undefined;
-  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readRpcFile) : undefined;
-  return { callId, route, body, ext, files };
+  const $callId = r.uuid();
+  const $route = r.route(routeBytesMax);
+  const $body = r.bytes(recordValueMax);
+  const $ext = r.more ? readRpcBudgetExt(r) : undefined;
+  const $files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readRpcFile) : undefined;
+  return { callId: $callId, route: $route, body: $body, ext: $ext, files: $files };
 }
 
 /**
@@ -460,12 +460,12 @@ function writeRpcResponse(w: Writer, v: RpcResponse): void {
 }
 
 function readRpcResponse(r: Reader): RpcResponse {
-  const callId = r.uuid();
-  const sequence = r.u64();
-  const last = r.bool();
-  const body = r.bytes(rpcResponseBodyMax);
-  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readRpcFile) : undefined;
-  return { callId, sequence, last, body, files };
+  const $callId = r.uuid();
+  const $sequence = r.u64();
+  const $last = r.bool();
+  const $body = r.bytes(rpcResponseBodyMax);
+  const $files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readRpcFile) : undefined;
+  return { callId: $callId, sequence: $sequence, last: $last, body: $body, files: $files };
 }
 
 /**
@@ -482,8 +482,8 @@ function writeRpcCancel(w: Writer, v: RpcCancel): void {
 }
 
 function readRpcCancel(r: Reader): RpcCancel {
-  const note = readRpcNote(r);
-  return { note };
+  const $note = readRpcNote(r);
+  return { note: $note };
 }
 
 /**
@@ -500,8 +500,8 @@ function writeRpcLifecycle(w: Writer, v: RpcLifecycle): void {
 }
 
 function readRpcLifecycle(r: Reader): RpcLifecycle {
-  const signal = readRpcSignal(r);
-  return { signal };
+  const $signal = readRpcSignal(r);
+  return { signal: $signal };
 }
 
 /**
@@ -516,7 +516,7 @@ export const rpcSubscribeWorker: Operation<RpcSubscribeWorkerRequest, RpcSubscri
   type: 300,
   readOnly: false,
   subject: (request) => request.pattern,
-  check: (text) => void parseSelector(rpcRoutes, text),
+  check: ($text) => void parseSelector(rpcRoutes, $text),
   request: /* @__PURE__ */ codec(writeRpcSubscribeWorkerRequest, readRpcSubscribeWorkerRequest),
   reply: /* @__PURE__ */ codec(writeRpcSubscribeWorkerReply, readRpcSubscribeWorkerReply),
 };
@@ -532,7 +532,7 @@ export const rpcUnsubscribeWorker: Operation<RpcUnsubscribeWorkerRequest, RpcUns
   type: 301,
   readOnly: false,
   subject: (request) => request.pattern,
-  check: (text) => void parseSelector(rpcRoutes, text),
+  check: ($text) => void parseSelector(rpcRoutes, $text),
   request: /* @__PURE__ */ codec(writeRpcUnsubscribeWorkerRequest, readRpcUnsubscribeWorkerRequest),
   reply: /* @__PURE__ */ codec(writeRpcUnsubscribeWorkerReply, readRpcUnsubscribeWorkerReply),
 };
@@ -549,7 +549,7 @@ export const rpcCall: OneWay<RpcCallRequest> = {
   type: 302,
   readOnly: false,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(rpcRoutes, text),
+  check: ($text) => void parseRoute(rpcRoutes, $text),
   request: /* @__PURE__ */ codec(writeRpcCallRequest, readRpcCallRequest),
 };
 

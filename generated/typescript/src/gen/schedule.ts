@@ -59,11 +59,11 @@ export function writeScheduleEntry(w: Writer, v: ScheduleEntry): void {
 }
 
 export function readScheduleEntry(r: Reader): ScheduleEntry {
-  const route = r.route(routeBytesMax);
-  const cron = r.text(scheduleCronBytesMax);
-  const mode = r.known(r.u8(), ScheduleDeliveryMode);
-  const payload = r.bytes(scheduleEntryBytesMax);
-  return { route, cron, mode, payload };
+  const $route = r.route(routeBytesMax);
+  const $cron = r.text(scheduleCronBytesMax);
+  const $mode = r.known(r.u8(), ScheduleDeliveryMode);
+  const $payload = r.bytes(scheduleEntryBytesMax);
+  return { route: $route, cron: $cron, mode: $mode, payload: $payload };
 }
 
 /** A definition with its options and its state. */
@@ -107,16 +107,16 @@ export function writeScheduleInfo(w: Writer, v: ScheduleInfo): void {
 }
 
 export function readScheduleInfo(r: Reader): ScheduleInfo {
-  const route = r.route(routeBytesMax);
-  const cron = r.text(scheduleCronBytesMax);
-  const payload = r.bytes(scheduleEntryBytesMax);
-  const timeZone = r.text(scheduleCronBytesMax);
-  const single = r.bool();
-  const queue = r.bool() ? r.text(routeBytesMax) : undefined;
-  const missed = r.bool() ? r.known(r.u8(), ScheduleMissedPolicy) : undefined;
-  const misses = r.u64();
-  const nextAt = r.u64();
-  return { route, cron, payload, timeZone, single, queue, missed, misses, nextAt };
+  const $route = r.route(routeBytesMax);
+  const $cron = r.text(scheduleCronBytesMax);
+  const $payload = r.bytes(scheduleEntryBytesMax);
+  const $timeZone = r.text(scheduleCronBytesMax);
+  const $single = r.bool();
+  const $queue = r.bool() ? r.text(routeBytesMax) : undefined;
+  const $missed = r.bool() ? r.known(r.u8(), ScheduleMissedPolicy) : undefined;
+  const $misses = r.u64();
+  const $nextAt = r.u64();
+  return { route: $route, cron: $cron, payload: $payload, timeZone: $timeZone, single: $single, queue: $queue, missed: $missed, misses: $misses, nextAt: $nextAt };
 }
 
 /**
@@ -142,11 +142,11 @@ function writeScheduleCreateRequest(w: Writer, v: ScheduleCreateRequest): void {
 }
 
 function readScheduleCreateRequest(r: Reader): ScheduleCreateRequest {
-  const route = r.route(routeBytesMax);
-  const cron = r.text(scheduleCronBytesMax);
-  const mode = r.known(r.u8(), ScheduleDeliveryMode);
-  const payload = r.bytes(scheduleEntryBytesMax);
-  return { route, cron, mode, payload };
+  const $route = r.route(routeBytesMax);
+  const $cron = r.text(scheduleCronBytesMax);
+  const $mode = r.known(r.u8(), ScheduleDeliveryMode);
+  const $payload = r.bytes(scheduleEntryBytesMax);
+  return { route: $route, cron: $cron, mode: $mode, payload: $payload };
 }
 
 /**
@@ -179,8 +179,8 @@ function writeScheduleCancelRequest(w: Writer, v: ScheduleCancelRequest): void {
 }
 
 function readScheduleCancelRequest(r: Reader): ScheduleCancelRequest {
-  const route = r.route(routeBytesMax);
-  return { route };
+  const $route = r.route(routeBytesMax);
+  return { route: $route };
 }
 
 /**
@@ -224,9 +224,9 @@ function writeScheduleListRequest(w: Writer, v: ScheduleListRequest): void {
 }
 
 function readScheduleListRequest(r: Reader): ScheduleListRequest {
-  const offset = r.more && r.bool() ? r.u64() : undefined;
-  const limit = r.more && r.bool() ? r.u64() : undefined;
-  return { offset, limit };
+  const $offset = r.more && r.bool() ? r.u64() : undefined;
+  const $limit = r.more && r.bool() ? r.u64() : undefined;
+  return { offset: $offset, limit: $limit };
 }
 
 /**
@@ -249,9 +249,9 @@ function writeScheduleListReply(w: Writer, v: ScheduleListReply): void {
 
 function readScheduleListReply(r: Reader): ScheduleListReply {
   r.constant(r.u8(), 0);
-  const total = r.u64();
-  const entries = r.list(() => r.bool(), 13, scheduleListPageMax, replyValueMax, readScheduleEntry);
-  return { total, entries };
+  const $total = r.u64();
+  const $entries = r.list(() => r.bool(), 13, scheduleListPageMax, replyValueMax, readScheduleEntry);
+  return { total: $total, entries: $entries };
 }
 
 /**
@@ -268,8 +268,8 @@ function writeScheduleSubscribeRequest(w: Writer, v: ScheduleSubscribeRequest): 
 }
 
 function readScheduleSubscribeRequest(r: Reader): ScheduleSubscribeRequest {
-  const selector = r.route(routeBytesMax);
-  return { selector };
+  const $selector = r.route(routeBytesMax);
+  return { selector: $selector };
 }
 
 /**
@@ -290,8 +290,8 @@ function writeScheduleSubscribeReply(w: Writer, v: ScheduleSubscribeReply): void
 function readScheduleSubscribeReply(r: Reader): ScheduleSubscribeReply {
   r.constant(r.u8(), 0);
   r.constant(r.u8(), 1);
-  const subscriptionId = r.nonZero(r.u64());
-  return { subscriptionId };
+  const $subscriptionId = r.nonZero(r.u64());
+  return { subscriptionId: $subscriptionId };
 }
 
 /**
@@ -308,8 +308,8 @@ function writeScheduleUnsubscribeRequest(w: Writer, v: ScheduleUnsubscribeReques
 }
 
 function readScheduleUnsubscribeRequest(r: Reader): ScheduleUnsubscribeRequest {
-  const selector = r.route(routeBytesMax);
-  return { selector };
+  const $selector = r.route(routeBytesMax);
+  return { selector: $selector };
 }
 
 /**
@@ -344,8 +344,8 @@ function writeScheduleCreateBatchRequest(w: Writer, v: ScheduleCreateBatchReques
 }
 
 function readScheduleCreateBatchRequest(r: Reader): ScheduleCreateBatchRequest {
-  const entries = r.list(r.u32(), 13, scheduleBatchMax, recordValueMax, readScheduleEntry);
-  return { entries };
+  const $entries = r.list(r.u32(), 13, scheduleBatchMax, recordValueMax, readScheduleEntry);
+  return { entries: $entries };
 }
 
 /**
@@ -385,9 +385,9 @@ function writeScheduleListV2Request(w: Writer, v: ScheduleListV2Request): void {
 }
 
 function readScheduleListV2Request(r: Reader): ScheduleListV2Request {
-  const continuation = r.bool() ? r.text(scheduleCursorBytesMax) : undefined;
-  const limit = r.bool() ? r.u64() : undefined;
-  return { continuation, limit };
+  const $continuation = r.bool() ? r.text(scheduleCursorBytesMax) : undefined;
+  const $limit = r.bool() ? r.u64() : undefined;
+  return { continuation: $continuation, limit: $limit };
 }
 
 /**
@@ -417,10 +417,10 @@ function writeScheduleListV2Reply(w: Writer, v: ScheduleListV2Reply): void {
 function readScheduleListV2Reply(r: Reader): ScheduleListV2Reply {
   r.constant(r.u8(), 0);
   r.constant(r.u8(), 1);
-  const hasMore = r.bool();
-  const continuation = r.bool() ? r.text(scheduleCursorBytesMax) : undefined;
-  const entries = r.list(() => r.bool(), 13, scheduleListPageMax, replyValueMax, readScheduleEntry);
-  return { hasMore, continuation, entries };
+  const $hasMore = r.bool();
+  const $continuation = r.bool() ? r.text(scheduleCursorBytesMax) : undefined;
+  const $entries = r.list(() => r.bool(), 13, scheduleListPageMax, replyValueMax, readScheduleEntry);
+  return { hasMore: $hasMore, continuation: $continuation, entries: $entries };
 }
 
 /**
@@ -472,14 +472,14 @@ function writeScheduleDefineRequest(w: Writer, v: ScheduleDefineRequest): void {
 }
 
 function readScheduleDefineRequest(r: Reader): ScheduleDefineRequest {
-  const route = r.route(routeBytesMax);
-  const cron = r.text(scheduleCronBytesMax);
-  const payload = r.bytes(recordValueMax);
-  const queue = r.bool() ? r.text(routeBytesMax) : undefined;
-  const missed = r.bool() ? r.known(r.u8(), ScheduleMissedPolicy) : undefined;
-  const timeZone = r.bool() ? r.text(scheduleCronBytesMax) : undefined;
-  const single = r.bool() ? r.bool() : undefined;
-  return { route, cron, payload, queue, missed, timeZone, single };
+  const $route = r.route(routeBytesMax);
+  const $cron = r.text(scheduleCronBytesMax);
+  const $payload = r.bytes(recordValueMax);
+  const $queue = r.bool() ? r.text(routeBytesMax) : undefined;
+  const $missed = r.bool() ? r.known(r.u8(), ScheduleMissedPolicy) : undefined;
+  const $timeZone = r.bool() ? r.text(scheduleCronBytesMax) : undefined;
+  const $single = r.bool() ? r.bool() : undefined;
+  return { route: $route, cron: $cron, payload: $payload, queue: $queue, missed: $missed, timeZone: $timeZone, single: $single };
 }
 
 /**
@@ -504,9 +504,9 @@ function writeScheduleDefineReply(w: Writer, v: ScheduleDefineReply): void {
 
 function readScheduleDefineReply(r: Reader): ScheduleDefineReply {
   r.constant(r.u8(), 0);
-  const nextAt = r.u64();
-  const warning = r.text(scheduleCronBytesMax);
-  return { nextAt, warning };
+  const $nextAt = r.u64();
+  const $warning = r.text(scheduleCronBytesMax);
+  return { nextAt: $nextAt, warning: $warning };
 }
 
 /**
@@ -525,8 +525,8 @@ function writeScheduleDescribeRequest(w: Writer, v: ScheduleDescribeRequest): vo
 }
 
 function readScheduleDescribeRequest(r: Reader): ScheduleDescribeRequest {
-  const after = r.bool() ? r.text(routeBytesMax) : undefined;
-  return { after };
+  const $after = r.bool() ? r.text(routeBytesMax) : undefined;
+  return { after: $after };
 }
 
 /**
@@ -552,9 +552,9 @@ function writeScheduleDescribeReply(w: Writer, v: ScheduleDescribeReply): void {
 
 function readScheduleDescribeReply(r: Reader): ScheduleDescribeReply {
   r.constant(r.u8(), 0);
-  const next = r.bool() ? r.text(routeBytesMax) : undefined;
-  const schedules = r.list(r.u32(), 35, scheduleListPageMax, replyValueMax, readScheduleInfo);
-  return { next, schedules };
+  const $next = r.bool() ? r.text(routeBytesMax) : undefined;
+  const $schedules = r.list(r.u32(), 35, scheduleListPageMax, replyValueMax, readScheduleInfo);
+  return { next: $next, schedules: $schedules };
 }
 
 /**
@@ -577,10 +577,10 @@ function writeScheduleNotify(w: Writer, v: ScheduleNotify): void {
 }
 
 function readScheduleNotify(r: Reader): ScheduleNotify {
-  const subscriptionId = r.u64();
-  const concreteRoute = r.route(routeBytesMax);
-  const payload = r.bytes(recordValueMax);
-  return { subscriptionId, concreteRoute, payload };
+  const $subscriptionId = r.u64();
+  const $concreteRoute = r.route(routeBytesMax);
+  const $payload = r.bytes(recordValueMax);
+  return { subscriptionId: $subscriptionId, concreteRoute: $concreteRoute, payload: $payload };
 }
 
 /**
@@ -606,11 +606,11 @@ function writeScheduleDue(w: Writer, v: ScheduleDue): void {
 }
 
 function readScheduleDue(r: Reader): ScheduleDue {
-  const subscriptionId = r.u64();
-  const concreteRoute = r.route(routeBytesMax);
-  const dueAt = r.u64();
-  const payload = r.bytes(recordValueMax);
-  return { subscriptionId, concreteRoute, dueAt, payload };
+  const $subscriptionId = r.u64();
+  const $concreteRoute = r.route(routeBytesMax);
+  const $dueAt = r.u64();
+  const $payload = r.bytes(recordValueMax);
+  return { subscriptionId: $subscriptionId, concreteRoute: $concreteRoute, dueAt: $dueAt, payload: $payload };
 }
 
 /**
@@ -625,7 +625,7 @@ export const scheduleCreate: Operation<ScheduleCreateRequest, ScheduleCreateRepl
   type: 700,
   readOnly: false,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(scheduleRoutes, text),
+  check: ($text) => void parseRoute(scheduleRoutes, $text),
   request: /* @__PURE__ */ codec(writeScheduleCreateRequest, readScheduleCreateRequest),
   reply: /* @__PURE__ */ codec(writeScheduleCreateReply, readScheduleCreateReply),
 };
@@ -641,7 +641,7 @@ export const scheduleCancel: Operation<ScheduleCancelRequest, ScheduleCancelRepl
   type: 701,
   readOnly: false,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(scheduleRoutes, text),
+  check: ($text) => void parseRoute(scheduleRoutes, $text),
   request: /* @__PURE__ */ codec(writeScheduleCancelRequest, readScheduleCancelRequest),
   reply: /* @__PURE__ */ codec(writeScheduleCancelReply, readScheduleCancelReply),
 };
@@ -674,7 +674,7 @@ export const scheduleSubscribe: Operation<ScheduleSubscribeRequest, ScheduleSubs
   type: 703,
   readOnly: false,
   subject: (request) => request.selector,
-  check: (text) => void parseSelector(scheduleRoutes, text),
+  check: ($text) => void parseSelector(scheduleRoutes, $text),
   request: /* @__PURE__ */ codec(writeScheduleSubscribeRequest, readScheduleSubscribeRequest),
   reply: /* @__PURE__ */ codec(writeScheduleSubscribeReply, readScheduleSubscribeReply),
 };
@@ -690,7 +690,7 @@ export const scheduleUnsubscribe: Operation<ScheduleUnsubscribeRequest, Schedule
   type: 704,
   readOnly: false,
   subject: (request) => request.selector,
-  check: (text) => void parseSelector(scheduleRoutes, text),
+  check: ($text) => void parseSelector(scheduleRoutes, $text),
   request: /* @__PURE__ */ codec(writeScheduleUnsubscribeRequest, readScheduleUnsubscribeRequest),
   reply: /* @__PURE__ */ codec(writeScheduleUnsubscribeReply, readScheduleUnsubscribeReply),
 };
@@ -740,7 +740,7 @@ export const scheduleDefine: Operation<ScheduleDefineRequest, ScheduleDefineRepl
   type: 708,
   readOnly: false,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(scheduleRoutes, text),
+  check: ($text) => void parseRoute(scheduleRoutes, $text),
   needs: () => Capability.scheduleJobs,
   request: /* @__PURE__ */ codec(writeScheduleDefineRequest, readScheduleDefineRequest),
   reply: /* @__PURE__ */ codec(writeScheduleDefineReply, readScheduleDefineReply),

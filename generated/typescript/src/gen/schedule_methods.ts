@@ -22,11 +22,11 @@ import {
   type ScheduleCancelRequest,
   type ScheduleCreateBatchRequest,
   type ScheduleCreateRequest,
-  type ScheduleDefineReply as WireScheduleDefineReply,
+  type ScheduleDefineReply as Wire_ScheduleDefineReply,
   type ScheduleDefineRequest,
   type ScheduleDescribeRequest,
-  type ScheduleEntry as WireScheduleEntry,
-  type ScheduleInfo as WireScheduleInfo,
+  type ScheduleEntry as Wire_ScheduleEntry,
+  type ScheduleInfo as Wire_ScheduleInfo,
   type ScheduleListV2Request,
   scheduleCancel,
   scheduleCreate,
@@ -52,7 +52,7 @@ export interface ScheduleEntry<Payload = Uint8Array | string> {
 }
 
 /** @internal */
-export function encodeScheduleEntry(v: ScheduleEntry, operation: OperationName): WireScheduleEntry {
+export function encodeScheduleEntry(v: ScheduleEntry, operation: OperationName): Wire_ScheduleEntry {
   checkOptions(v, ['route', 'cron', 'payload', 'single']);
   return checked(operation, v.route, () => ({
     route: encodeRoute(parseRoute, scheduleRoutes, v.route),
@@ -62,12 +62,13 @@ export function encodeScheduleEntry(v: ScheduleEntry, operation: OperationName):
   }));
 }
 
-function decodeScheduleEntry(r: WireScheduleEntry): Required<ScheduleEntry<Uint8Array>> {
+/** @internal */
+export function decodeScheduleEntry($r: Wire_ScheduleEntry): Required<ScheduleEntry<Uint8Array>> {
   return {
-    route: r.route,
-    cron: r.cron,
-    payload: r.payload,
-    single: r.mode !== 0,
+    route: $r.route,
+    cron: $r.cron,
+    payload: $r.payload,
+    single: $r.mode !== 0,
   };
 }
 
@@ -81,10 +82,11 @@ export interface ScheduleReceipt {
   readonly warning: string;
 }
 
-function decodeScheduleReceipt(r: WireScheduleDefineReply): ScheduleReceipt {
+/** @internal */
+export function decodeScheduleReceipt($r: Wire_ScheduleDefineReply): ScheduleReceipt {
   return {
-    nextAt: decodeInstant(r.nextAt),
-    warning: r.warning,
+    nextAt: decodeInstant($r.nextAt),
+    warning: $r.warning,
   };
 }
 
@@ -96,7 +98,8 @@ function decodeScheduleReceipt(r: WireScheduleDefineReply): ScheduleReceipt {
  */
 export type ScheduleMissedPolicy = 'once' | 'all' | 'skip';
 
-const numbersOfScheduleMissedPolicy = { once: 0, all: 1, skip: 2 } as const;
+/** @internal */
+export const numbersOfScheduleMissedPolicy = { once: 0, all: 1, skip: 2 } as const;
 
 /** A definition with its options and its state. */
 export interface ScheduleInfo<Payload = Uint8Array | string> {
@@ -122,17 +125,18 @@ export interface ScheduleInfo<Payload = Uint8Array | string> {
   readonly missed?: ScheduleMissedPolicy | undefined;
 }
 
-function decodeScheduleInfo(r: WireScheduleInfo): Required<ScheduleInfo<Uint8Array>> {
+/** @internal */
+export function decodeScheduleInfo($r: Wire_ScheduleInfo): Required<ScheduleInfo<Uint8Array>> {
   return {
-    route: r.route,
-    cron: r.cron,
-    payload: r.payload,
-    timeZone: r.timeZone,
-    single: r.single,
-    misses: r.misses,
-    nextAt: decodeInstant(r.nextAt),
-    queue: r.queue === undefined ? '' : r.queue,
-    missed: r.missed === undefined ? undefined : decodeWord(r.missed, numbersOfScheduleMissedPolicy),
+    route: $r.route,
+    cron: $r.cron,
+    payload: $r.payload,
+    timeZone: $r.timeZone,
+    single: $r.single,
+    misses: $r.misses,
+    nextAt: decodeInstant($r.nextAt),
+    queue: $r.queue === undefined ? '' : $r.queue,
+    missed: $r.missed === undefined ? undefined : decodeWord($r.missed, numbersOfScheduleMissedPolicy),
   };
 }
 
@@ -182,8 +186,8 @@ export class ScheduleMethods {
    */
   async create(entry: ScheduleEntry, options: CallOptions = {}): Promise<void> {
     checkOptions(options, ['signal'], this.#engine);
-    const request = (): ScheduleCreateRequest => encodeScheduleEntry(entry, 'schedule.create');
-    await ask(this.#engine, scheduleCreate, entry.route, request, options.signal);
+    const $request = (): ScheduleCreateRequest => encodeScheduleEntry(entry, 'schedule.create');
+    await ask(this.#engine, scheduleCreate, entry.route, $request, options.signal);
   }
 
   /**
@@ -194,10 +198,10 @@ export class ScheduleMethods {
    */
   async cancel(route: string, options: CallOptions = {}): Promise<void> {
     checkOptions(options, ['signal'], this.#engine);
-    const request = (): ScheduleCancelRequest => ({
+    const $request = (): ScheduleCancelRequest => ({
       route: route,
     });
-    await ask(this.#engine, scheduleCancel, route, request, options.signal);
+    await ask(this.#engine, scheduleCancel, route, $request, options.signal);
   }
 
   /**
@@ -208,10 +212,10 @@ export class ScheduleMethods {
    */
   async createMany(entries: readonly ScheduleEntry[], options: CallOptions = {}): Promise<void> {
     checkOptions(options, ['signal'], this.#engine);
-    const request = (): ScheduleCreateBatchRequest => ({
+    const $request = (): ScheduleCreateBatchRequest => ({
       entries: entries.map((one) => encodeScheduleEntry(one, 'schedule.create_many')),
     });
-    await ask(this.#engine, scheduleCreateBatch, '', request, options.signal);
+    await ask(this.#engine, scheduleCreateBatch, '', $request, options.signal);
   }
 
   /**
@@ -221,13 +225,13 @@ export class ScheduleMethods {
    */
   list(options: CallOptions = {}): AsyncIterableIterator<Required<ScheduleEntry<Uint8Array>>> {
     checkOptions(options, ['signal'], this.#engine);
-    const request = (): ScheduleListV2Request => ({
+    const $request = (): ScheduleListV2Request => ({
       limit: BigInt(scheduleListPageMax),
     });
-    return paged(this.#engine, scheduleListV2, '', request, options.signal, {
-      items: (r) => r.entries.map((one) => decodeScheduleEntry(one)),
-      more: (r) => r.hasMore,
-      next: (r) => r.continuation,
+    return paged(this.#engine, scheduleListV2, '', $request, options.signal, {
+      items: ($r) => $r.entries.map((one) => decodeScheduleEntry(one)),
+      more: ($r) => $r.hasMore,
+      next: ($r) => $r.continuation,
       cursor: 'continuation',
     });
   }
@@ -248,7 +252,7 @@ export class ScheduleMethods {
    */
   async define(route: string, cron: string, payload: Uint8Array | string, options: DefineOptions = {}): Promise<ScheduleReceipt> {
     checkOptions(options, ['queue', 'missed', 'timeZone', 'single', 'signal'], this.#engine);
-    const request = (): ScheduleDefineRequest => ({
+    const $request = (): ScheduleDefineRequest => ({
       route: route,
       cron: cron,
       payload: copyOf(payload, 'payload'),
@@ -257,7 +261,7 @@ export class ScheduleMethods {
       timeZone: options.timeZone === undefined ? undefined : unlessZero(options.timeZone),
       single: options.single === undefined ? undefined : unlessZero(options.single),
     });
-    return decodeScheduleReceipt(await ask(this.#engine, scheduleDefine, route, request, options.signal));
+    return decodeScheduleReceipt(await ask(this.#engine, scheduleDefine, route, $request, options.signal));
   }
 
   /**
@@ -268,12 +272,12 @@ export class ScheduleMethods {
    */
   describe(options: DescribeOptions = {}): AsyncIterableIterator<Required<ScheduleInfo<Uint8Array>>> {
     checkOptions(options, ['signal'], this.#engine);
-    const request = (): ScheduleDescribeRequest => ({
+    const $request = (): ScheduleDescribeRequest => ({
     });
-    return paged(this.#engine, scheduleDescribe, '', request, options.signal, {
-      items: (r) => r.schedules.map((one) => decodeScheduleInfo(one)),
-      more: (r) => r.next !== undefined,
-      next: (r) => r.next,
+    return paged(this.#engine, scheduleDescribe, '', $request, options.signal, {
+      items: ($r) => $r.schedules.map((one) => decodeScheduleInfo(one)),
+      more: ($r) => $r.next !== undefined,
+      next: ($r) => $r.next,
       cursor: 'after',
     });
   }

@@ -26,41 +26,41 @@ export type CancelOutcome = (typeof CancelOutcome)[keyof typeof CancelOutcome];
 /** The capabilities, each as the bit that announces it. */
 export const Capability = {
   /** CORRELATE and CORRELATED. */
-  correlation: 1,
+  correlation: 1n,
   /** SESSION_METADATA is accepted. */
-  sessionMetadata: 2,
+  sessionMetadata: 2n,
   /** Trailing start_exclusive on KV SCAN. */
-  kvScanExclusive: 4,
+  kvScanExclusive: 4n,
   /** RPC cancellation and the RPC extensions. */
-  rpcCancellation: 8,
+  rpcCancellation: 8n,
   /** Lifetime, heartbeat, GOAWAY, SUB_ENDED and CANCEL. */
-  lifecycle: 65536,
+  lifecycle: 65536n,
   /** Changes of the held set come with their lease and a revision. */
-  liveInventory: 131072,
+  liveInventory: 131072n,
   /** Attachments and large bodies, which travel in blocks. */
-  transfer: 262144,
+  transfer: 262144n,
   /** Queue messages with options and history, stored reservations and outcomes. */
-  jobs: 524288,
+  jobs: 524288n,
   /** Schedules with a queue, and occurrences with their due time. */
-  scheduleJobs: 1048576,
+  scheduleJobs: 1048576n,
   /** A cancelled RPC handler that runs on keeps its credit and does not cost its session. */
-  slowHandlers: 2097152,
+  slowHandlers: 2097152n,
   /**
    * KV and stream operations in one request, with versions, expiry and waiting; heartbeats and renewals overtake bulk
    * data.
    */
-  oneRequest: 4194304,
+  oneRequest: 4194304n,
   /** One commit across keyspaces, streams and queues. */
-  commits: 8388608,
+  commits: 8388608n,
   /** SYNC, and queue messages that are answered once they are accepted. */
-  levels: 16777216,
+  levels: 16777216n,
   /**
    * Unconfirmed retries, reservations as long as requested, key lifetimes, and batches and commits that exceed one
    * record.
    */
-  workers: 33554432,
+  workers: 33554432n,
   /** TICKET, with which a second session gets the authority of the main one. */
-  tickets: 67108864,
+  tickets: 67108864n,
 };
 
 export type { Refusal } from '../base/codec.js';
@@ -96,12 +96,12 @@ export function writeLifecycleHello(w: Writer, v: LifecycleHello): void {
 }
 
 export function readLifecycleHello(r: Reader): LifecycleHello {
-  const brokerLifetimeId = r.uuid();
-  const sessionIncarnation = r.nonZero(r.u64());
-  const maxFrameBytes = r.u32();
-  const heartbeatMs = r.u32();
-  const specFingerprint = r.u64();
-  return { brokerLifetimeId, sessionIncarnation, maxFrameBytes, heartbeatMs, specFingerprint };
+  const $brokerLifetimeId = r.uuid();
+  const $sessionIncarnation = r.nonZero(r.u64());
+  const $maxFrameBytes = r.u32();
+  const $heartbeatMs = r.u32();
+  const $specFingerprint = r.u64();
+  return { brokerLifetimeId: $brokerLifetimeId, sessionIncarnation: $sessionIncarnation, maxFrameBytes: $maxFrameBytes, heartbeatMs: $heartbeatMs, specFingerprint: $specFingerprint };
 }
 
 /**
@@ -118,8 +118,8 @@ function writeConnect(w: Writer, v: Connect): void {
 }
 
 function readConnect(r: Reader): Connect {
-  const token = r.text(tokenBytesMax, true);
-  return { token };
+  const $token = r.text(tokenBytesMax, true);
+  return { token: $token };
 }
 
 /**
@@ -136,8 +136,8 @@ function writeCorrelate(w: Writer, v: Correlate): void {
 }
 
 function readCorrelate(r: Reader): Correlate {
-  const id = r.nonZero(r.u64());
-  return { id };
+  const $id = r.nonZero(r.u64());
+  return { id: $id };
 }
 
 /**
@@ -154,8 +154,8 @@ function writeCorrelated(w: Writer, v: Correlated): void {
 }
 
 function readCorrelated(r: Reader): Correlated {
-  const id = r.nonZero(r.u64());
-  return { id };
+  const $id = r.nonZero(r.u64());
+  return { id: $id };
 }
 
 /**
@@ -174,16 +174,16 @@ export interface ServerHello {
 function writeServerHello(w: Writer, v: ServerHello): void {
   w.field('version').u16(v.version);
   w.field('capabilities').u32(v.capabilities);
-  if (w.announced((v.capabilities & Capability.lifecycle) !== 0, v.lifecycle)) {
+  if (w.announced((BigInt(v.capabilities) & Capability.lifecycle) !== 0n, v.lifecycle)) {
     w.field('lifecycle', 'hello_ext_max').part(2, helloExtMax, writeLifecycleHello, v.lifecycle);
   }
 }
 
 function readServerHello(r: Reader): ServerHello {
-  const version = r.u16();
-  const capabilities = r.u32();
-  const lifecycle = (capabilities & Capability.lifecycle) !== 0 ? r.part(r.u16(), helloExtMax, readLifecycleHello, true) : undefined;
-  return { version, capabilities, lifecycle };
+  const $version = r.u16();
+  const $capabilities = r.u32();
+  const $lifecycle = (BigInt($capabilities) & Capability.lifecycle) !== 0n ? r.part(r.u16(), helloExtMax, readLifecycleHello, true) : undefined;
+  return { version: $version, capabilities: $capabilities, lifecycle: $lifecycle };
 }
 
 /**
@@ -200,8 +200,8 @@ function writeSessionMetadata(w: Writer, v: SessionMetadata): void {
 }
 
 function readSessionMetadata(r: Reader): SessionMetadata {
-  const serviceName = r.text(serviceNameMax);
-  return { serviceName };
+  const $serviceName = r.text(serviceNameMax);
+  return { serviceName: $serviceName };
 }
 
 /**
@@ -227,11 +227,11 @@ function writeClientHello(w: Writer, v: ClientHello): void {
 }
 
 function readClientHello(r: Reader): ClientHello {
-  const capabilities = r.u32();
-  const sdkName = r.text(sdkNameMax);
-  const sdkVersion = r.text(sdkVersionMax);
-  const specFingerprint = r.u64();
-  return { capabilities, sdkName, sdkVersion, specFingerprint };
+  const $capabilities = r.u32();
+  const $sdkName = r.text(sdkNameMax);
+  const $sdkVersion = r.text(sdkVersionMax);
+  const $specFingerprint = r.u64();
+  return { capabilities: $capabilities, sdkName: $sdkName, sdkVersion: $sdkVersion, specFingerprint: $specFingerprint };
 }
 
 /**
@@ -248,8 +248,8 @@ function writePing(w: Writer, v: Ping): void {
 }
 
 function readPing(r: Reader): Ping {
-  const nonce = r.u64();
-  return { nonce };
+  const $nonce = r.u64();
+  return { nonce: $nonce };
 }
 
 /**
@@ -266,8 +266,8 @@ function writePong(w: Writer, v: Pong): void {
 }
 
 function readPong(r: Reader): Pong {
-  const nonce = r.u64();
-  return { nonce };
+  const $nonce = r.u64();
+  return { nonce: $nonce };
 }
 
 /**
@@ -290,10 +290,10 @@ function writeGoaway(w: Writer, v: Goaway): void {
 }
 
 function readGoaway(r: Reader): Goaway {
-  const graceMs = r.u32();
-  const code = r.u32();
-  const reason = r.text(reasonTextMax);
-  return { graceMs, code, reason };
+  const $graceMs = r.u32();
+  const $code = r.u32();
+  const $reason = r.text(reasonTextMax);
+  return { graceMs: $graceMs, code: $code, reason: $reason };
 }
 
 /**
@@ -322,12 +322,12 @@ function writeSubEnded(w: Writer, v: SubEnded): void {
 }
 
 function readSubEnded(r: Reader): SubEnded {
-  const domain = r.u8();
-  const subscriptionId = r.u64();
-  const code = r.u32();
-  const dropped = r.u64();
-  const reason = r.text(reasonTextMax);
-  return { domain, subscriptionId, code, dropped, reason };
+  const $domain = r.u8();
+  const $subscriptionId = r.u64();
+  const $code = r.u32();
+  const $dropped = r.u64();
+  const $reason = r.text(reasonTextMax);
+  return { domain: $domain, subscriptionId: $subscriptionId, code: $code, dropped: $dropped, reason: $reason };
 }
 
 /**
@@ -344,8 +344,8 @@ function writeCancel(w: Writer, v: Cancel): void {
 }
 
 function readCancel(r: Reader): Cancel {
-  const correlationId = r.u64();
-  return { correlationId };
+  const $correlationId = r.u64();
+  return { correlationId: $correlationId };
 }
 
 /**
@@ -365,9 +365,9 @@ function writeCancelled(w: Writer, v: Cancelled): void {
 }
 
 function readCancelled(r: Reader): Cancelled {
-  const correlationId = r.u64();
-  const outcome = r.known(r.u8(), CancelOutcome);
-  return { correlationId, outcome };
+  const $correlationId = r.u64();
+  const $outcome = r.known(r.u8(), CancelOutcome);
+  return { correlationId: $correlationId, outcome: $outcome };
 }
 
 /**
@@ -384,8 +384,8 @@ function writeParked(w: Writer, v: Parked): void {
 }
 
 function readParked(r: Reader): Parked {
-  const correlationId = r.u64();
-  return { correlationId };
+  const $correlationId = r.u64();
+  return { correlationId: $correlationId };
 }
 
 /**

@@ -65,13 +65,13 @@ export function writeStreamEntry(w: Writer, v: StreamEntry): void {
 }
 
 export function readStreamEntry(r: Reader): StreamEntry {
-  const resourceOffset = r.u64();
-  const areaOffset = r.bool() ? r.u64() : undefined;
-  const realmOffset = r.bool() ? r.u64() : undefined;
-  const body = r.bytes(recordValueMax);
-  const metadata = r.bool() ? r.bytes(recordValueMax) : undefined;
-  const createdAt = r.u64();
-  return { resourceOffset, areaOffset, realmOffset, body, metadata, createdAt };
+  const $resourceOffset = r.u64();
+  const $areaOffset = r.bool() ? r.u64() : undefined;
+  const $realmOffset = r.bool() ? r.u64() : undefined;
+  const $body = r.bytes(recordValueMax);
+  const $metadata = r.bool() ? r.bytes(recordValueMax) : undefined;
+  const $createdAt = r.u64();
+  return { resourceOffset: $resourceOffset, areaOffset: $areaOffset, realmOffset: $realmOffset, body: $body, metadata: $metadata, createdAt: $createdAt };
 }
 
 /** One item of a page. */
@@ -88,9 +88,9 @@ export function writeStreamPageItem(w: Writer, v: StreamPageItem): void {
 }
 
 export function readStreamPageItem(r: Reader): StreamPageItem {
-  const concreteRoute = r.route(routeBytesMax);
-  const content = readStreamItemContent(r);
-  return { concreteRoute, content };
+  const $concreteRoute = r.route(routeBytesMax);
+  const $content = readStreamItemContent(r);
+  return { concreteRoute: $concreteRoute, content: $content };
 }
 
 /** One page. */
@@ -122,12 +122,12 @@ export function writeStreamPage(w: Writer, v: StreamPage): void {
 }
 
 export function readStreamPage(r: Reader): StreamPage {
-  const items = r.list(r.u32(), 14, streamReadItemsMax, recordValueMax, readStreamPageItem);
-  const lastResource = r.u64();
-  const lastArea = r.bool() ? r.u64() : undefined;
-  const lastRealm = r.bool() ? r.u64() : undefined;
-  const hasMore = r.bool();
-  return { items, lastResource, lastArea, lastRealm, hasMore };
+  const $items = r.list(r.u32(), 14, streamReadItemsMax, recordValueMax, readStreamPageItem);
+  const $lastResource = r.u64();
+  const $lastArea = r.bool() ? r.u64() : undefined;
+  const $lastRealm = r.bool() ? r.u64() : undefined;
+  const $hasMore = r.bool();
+  return { items: $items, lastResource: $lastResource, lastArea: $lastArea, lastRealm: $lastRealm, hasMore: $hasMore };
 }
 
 /** One record of the global scope. */
@@ -167,14 +167,14 @@ export function writeStreamGlobalEntry(w: Writer, v: StreamGlobalEntry): void {
 }
 
 export function readStreamGlobalEntry(r: Reader): StreamGlobalEntry {
-  const resourceOffset = r.u64();
-  const areaOffset = r.bool() ? r.u64() : undefined;
-  const realmOffset = r.bool() ? r.u64() : undefined;
-  const globalOffset = r.bool() ? r.u64() : undefined;
-  const body = r.bytes(recordValueMax);
-  const metadata = r.bool() ? r.bytes(recordValueMax) : undefined;
-  const createdAt = r.u64();
-  return { resourceOffset, areaOffset, realmOffset, globalOffset, body, metadata, createdAt };
+  const $resourceOffset = r.u64();
+  const $areaOffset = r.bool() ? r.u64() : undefined;
+  const $realmOffset = r.bool() ? r.u64() : undefined;
+  const $globalOffset = r.bool() ? r.u64() : undefined;
+  const $body = r.bytes(recordValueMax);
+  const $metadata = r.bool() ? r.bytes(recordValueMax) : undefined;
+  const $createdAt = r.u64();
+  return { resourceOffset: $resourceOffset, areaOffset: $areaOffset, realmOffset: $realmOffset, globalOffset: $globalOffset, body: $body, metadata: $metadata, createdAt: $createdAt };
 }
 
 /** One item of a page of the global scope. */
@@ -191,9 +191,9 @@ export function writeStreamGlobalPageItem(w: Writer, v: StreamGlobalPageItem): v
 }
 
 export function readStreamGlobalPageItem(r: Reader): StreamGlobalPageItem {
-  const concreteRoute = r.route(routeBytesMax);
-  const content = readStreamGlobalItemContent(r);
-  return { concreteRoute, content };
+  const $concreteRoute = r.route(routeBytesMax);
+  const $content = readStreamGlobalItemContent(r);
+  return { concreteRoute: $concreteRoute, content: $content };
 }
 
 /** One page of the global scope. */
@@ -240,15 +240,15 @@ export function writeStreamGlobalPage(w: Writer, v: StreamGlobalPage): void {
 }
 
 export function readStreamGlobalPage(r: Reader): StreamGlobalPage {
-  const items = r.list(r.u32(), 14, streamReadItemsMax, recordValueMax, readStreamGlobalPageItem);
-  const lastResource = r.u64();
-  const lastArea = r.bool() ? r.u64() : undefined;
-  const lastRealm = r.bool() ? r.u64() : undefined;
-  const lastGlobal = r.bool() ? r.u64() : undefined;
-  const hasMore = r.bool();
-  const fingerprint = r.bool() ? r.u64() : undefined;
-  const watermark = r.bool() ? r.u64() : undefined;
-  return { items, lastResource, lastArea, lastRealm, lastGlobal, hasMore, fingerprint, watermark };
+  const $items = r.list(r.u32(), 14, streamReadItemsMax, recordValueMax, readStreamGlobalPageItem);
+  const $lastResource = r.u64();
+  const $lastArea = r.bool() ? r.u64() : undefined;
+  const $lastRealm = r.bool() ? r.u64() : undefined;
+  const $lastGlobal = r.bool() ? r.u64() : undefined;
+  const $hasMore = r.bool();
+  const $fingerprint = r.bool() ? r.u64() : undefined;
+  const $watermark = r.bool() ? r.u64() : undefined;
+  return { items: $items, lastResource: $lastResource, lastArea: $lastArea, lastRealm: $lastRealm, lastGlobal: $lastGlobal, hasMore: $hasMore, fingerprint: $fingerprint, watermark: $watermark };
 }
 
 /** A resource's metadata. */
@@ -289,15 +289,15 @@ export function writeStreamMetadata(w: Writer, v: StreamMetadata): void {
 }
 
 export function readStreamMetadata(r: Reader): StreamMetadata {
-  const first = r.bool() ? r.u64() : undefined;
-  const last = r.bool() ? r.u64() : undefined;
-  const recordCount = r.u64();
-  const maxBatchEvents = r.u64();
-  const maxBatchBytes = r.u64();
-  const ttlSeconds = r.bool() ? r.u64() : undefined;
-  const areaWatermark = r.u64();
-  const realmWatermark = r.u64();
-  return { first, last, recordCount, maxBatchEvents, maxBatchBytes, ttlSeconds, areaWatermark, realmWatermark };
+  const $first = r.bool() ? r.u64() : undefined;
+  const $last = r.bool() ? r.u64() : undefined;
+  const $recordCount = r.u64();
+  const $maxBatchEvents = r.u64();
+  const $maxBatchBytes = r.u64();
+  const $ttlSeconds = r.bool() ? r.u64() : undefined;
+  const $areaWatermark = r.u64();
+  const $realmWatermark = r.u64();
+  return { first: $first, last: $last, recordCount: $recordCount, maxBatchEvents: $maxBatchEvents, maxBatchBytes: $maxBatchBytes, ttlSeconds: $ttlSeconds, areaWatermark: $areaWatermark, realmWatermark: $realmWatermark };
 }
 
 /** A READ filter. */
@@ -317,8 +317,8 @@ export function writeStreamConditions(w: Writer, v: StreamConditions): void {
 export function readStreamConditions(r: Reader): StreamConditions {
   r.constant(r.u8(), 0);
   r.constant(r.u8(), 241);
-  const clauses = r.list(r.u32(), 5, streamFilterClausesMax, streamFilterBytesMax, readStreamCondition);
-  return { clauses };
+  const $clauses = r.list(r.u32(), 5, streamFilterClausesMax, streamFilterBytesMax, readStreamCondition);
+  return { clauses: $clauses };
 }
 
 /** One discriminator. */
@@ -332,8 +332,8 @@ export function writeStreamChoice(w: Writer, v: StreamChoice): void {
 }
 
 export function readStreamChoice(r: Reader): StreamChoice {
-  const text = r.text(streamDiscriminatorBytesMax);
-  return { text };
+  const $text = r.text(streamDiscriminatorBytesMax);
+  return { text: $text };
 }
 
 /** One record to append. */
@@ -353,10 +353,10 @@ export function writeStreamNewRecord(w: Writer, v: StreamNewRecord): void {
 }
 
 export function readStreamNewRecord(r: Reader): StreamNewRecord {
-  const body = r.bytes(recordValueMax);
-  const metadata = r.bytes(recordValueMax);
-  const discriminator = r.text(streamDiscriminatorBytesMax);
-  return { body, metadata, discriminator };
+  const $body = r.bytes(recordValueMax);
+  const $metadata = r.bytes(recordValueMax);
+  const $discriminator = r.text(streamDiscriminatorBytesMax);
+  return { body: $body, metadata: $metadata, discriminator: $discriminator };
 }
 
 /** One record with all its offsets. */
@@ -393,15 +393,15 @@ export function writeStreamFetchedRecord(w: Writer, v: StreamFetchedRecord): voi
 }
 
 export function readStreamFetchedRecord(r: Reader): StreamFetchedRecord {
-  const concreteRoute = r.route(routeBytesMax);
-  const resourceOffset = r.u64();
-  const areaOffset = r.u64();
-  const realmOffset = r.u64();
-  const globalOffset = r.bool() ? r.u64() : undefined;
-  const createdAt = r.u64();
-  const body = r.bytes(recordValueMax);
-  const metadata = r.bytes(recordValueMax);
-  return { concreteRoute, resourceOffset, areaOffset, realmOffset, globalOffset, createdAt, body, metadata };
+  const $concreteRoute = r.route(routeBytesMax);
+  const $resourceOffset = r.u64();
+  const $areaOffset = r.u64();
+  const $realmOffset = r.u64();
+  const $globalOffset = r.bool() ? r.u64() : undefined;
+  const $createdAt = r.u64();
+  const $body = r.bytes(recordValueMax);
+  const $metadata = r.bytes(recordValueMax);
+  return { concreteRoute: $concreteRoute, resourceOffset: $resourceOffset, areaOffset: $areaOffset, realmOffset: $realmOffset, globalOffset: $globalOffset, createdAt: $createdAt, body: $body, metadata: $metadata };
 }
 
 /** A payload that travels in blocks and belongs to an item of this message. */
@@ -424,11 +424,11 @@ export function writeStreamFile(w: Writer, v: StreamFile): void {
 }
 
 export function readStreamFile(r: Reader): StreamFile {
-  const index = r.u32();
-  const isBody = r.bool();
-  const id = r.uuid();
-  const size = r.u64();
-  return { index, isBody, id, size };
+  const $index = r.u32();
+  const $isBody = r.bool();
+  const $id = r.uuid();
+  const $size = r.u64();
+  return { index: $index, isBody: $isBody, id: $id, size: $size };
 }
 
 /** A record. */
@@ -443,8 +443,8 @@ export function writeStreamItemContentStored(w: Writer, v: StreamItemContentStor
 }
 
 export function readStreamItemContentStored(r: Reader): StreamItemContentStored {
-  const entry = readStreamEntry(r);
-  return { kind: 'stored', entry };
+  const $entry = readStreamEntry(r);
+  return { kind: 'stored', entry: $entry };
 }
 
 /** One offset that is left out. */
@@ -462,9 +462,9 @@ export function writeStreamItemContentSkipped(w: Writer, v: StreamItemContentSki
 }
 
 export function readStreamItemContentSkipped(r: Reader): StreamItemContentSkipped {
-  const offset = r.u64();
-  const reason = r.u8();
-  return { kind: 'skipped', offset, reason };
+  const $offset = r.u64();
+  const $reason = r.u8();
+  return { kind: 'skipped', offset: $offset, reason: $reason };
 }
 
 /** Consecutive offsets that are left out. */
@@ -485,10 +485,10 @@ export function writeStreamItemContentSkippedRange(w: Writer, v: StreamItemConte
 }
 
 export function readStreamItemContentSkippedRange(r: Reader): StreamItemContentSkippedRange {
-  const first = r.u64();
-  const last = r.u64();
-  const reason = r.u8();
-  return { kind: 'skippedRange', first, last, reason };
+  const $first = r.u64();
+  const $last = r.u64();
+  const $reason = r.u8();
+  return { kind: 'skippedRange', first: $first, last: $last, reason: $reason };
 }
 
 /** An item's content. */
@@ -532,8 +532,8 @@ export function writeStreamGlobalItemContentStored(w: Writer, v: StreamGlobalIte
 }
 
 export function readStreamGlobalItemContentStored(r: Reader): StreamGlobalItemContentStored {
-  const entry = readStreamGlobalEntry(r);
-  return { kind: 'stored', entry };
+  const $entry = readStreamGlobalEntry(r);
+  return { kind: 'stored', entry: $entry };
 }
 
 /** One offset that is left out. */
@@ -551,9 +551,9 @@ export function writeStreamGlobalItemContentSkipped(w: Writer, v: StreamGlobalIt
 }
 
 export function readStreamGlobalItemContentSkipped(r: Reader): StreamGlobalItemContentSkipped {
-  const offset = r.u64();
-  const reason = r.u8();
-  return { kind: 'skipped', offset, reason };
+  const $offset = r.u64();
+  const $reason = r.u8();
+  return { kind: 'skipped', offset: $offset, reason: $reason };
 }
 
 /** Consecutive offsets that are left out. */
@@ -574,10 +574,10 @@ export function writeStreamGlobalItemContentSkippedRange(w: Writer, v: StreamGlo
 }
 
 export function readStreamGlobalItemContentSkippedRange(r: Reader): StreamGlobalItemContentSkippedRange {
-  const first = r.u64();
-  const last = r.u64();
-  const reason = r.u8();
-  return { kind: 'skippedRange', first, last, reason };
+  const $first = r.u64();
+  const $last = r.u64();
+  const $reason = r.u8();
+  return { kind: 'skippedRange', first: $first, last: $last, reason: $reason };
 }
 
 /** An item's content. */
@@ -621,8 +621,8 @@ export function writeStreamConditionSame(w: Writer, v: StreamConditionSame): voi
 }
 
 export function readStreamConditionSame(r: Reader): StreamConditionSame {
-  const text = r.text(streamDiscriminatorBytesMax);
-  return { kind: 'same', text };
+  const $text = r.text(streamDiscriminatorBytesMax);
+  return { kind: 'same', text: $text };
 }
 
 /** The discriminator does not equal the string. */
@@ -637,8 +637,8 @@ export function writeStreamConditionDifferent(w: Writer, v: StreamConditionDiffe
 }
 
 export function readStreamConditionDifferent(r: Reader): StreamConditionDifferent {
-  const text = r.text(streamDiscriminatorBytesMax);
-  return { kind: 'different', text };
+  const $text = r.text(streamDiscriminatorBytesMax);
+  return { kind: 'different', text: $text };
 }
 
 /** The discriminator starts with the string. */
@@ -653,8 +653,8 @@ export function writeStreamConditionStartsWith(w: Writer, v: StreamConditionStar
 }
 
 export function readStreamConditionStartsWith(r: Reader): StreamConditionStartsWith {
-  const text = r.text(streamDiscriminatorBytesMax);
-  return { kind: 'startsWith', text };
+  const $text = r.text(streamDiscriminatorBytesMax);
+  return { kind: 'startsWith', text: $text };
 }
 
 /** The discriminator equals one of the strings. */
@@ -671,8 +671,8 @@ export function writeStreamConditionAnyOf(w: Writer, v: StreamConditionAnyOf): v
 }
 
 export function readStreamConditionAnyOf(r: Reader): StreamConditionAnyOf {
-  const choices = r.list(r.u32(), 4, streamFilterValuesMax, streamFilterBytesMax, readStreamChoice);
-  return { kind: 'anyOf', choices };
+  const $choices = r.list(r.u32(), 4, streamFilterValuesMax, streamFilterBytesMax, readStreamChoice);
+  return { kind: 'anyOf', choices: $choices };
 }
 
 /** One condition on the discriminator. */
@@ -728,9 +728,9 @@ function writeStreamBeginRequest(w: Writer, v: StreamBeginRequest): void {
 }
 
 function readStreamBeginRequest(r: Reader): StreamBeginRequest {
-  const route = r.route(routeBytesMax);
-  const ingestMetadata = r.bool() ? r.bytes(streamIngestMetadataMax) : undefined;
-  return { route, ingestMetadata };
+  const $route = r.route(routeBytesMax);
+  const $ingestMetadata = r.bool() ? r.bytes(streamIngestMetadataMax) : undefined;
+  return { route: $route, ingestMetadata: $ingestMetadata };
 }
 
 /**
@@ -752,9 +752,9 @@ function writeStreamBeginReply(w: Writer, v: StreamBeginReply): void {
 
 function readStreamBeginReply(r: Reader): StreamBeginReply {
   r.constant(r.u8(), 0);
-  const appendSession = r.u64();
-  const data = r.bytes(replyValueMax);
-  return { appendSession, data };
+  const $appendSession = r.u64();
+  const $data = r.bytes(replyValueMax);
+  return { appendSession: $appendSession, data: $data };
 }
 
 /**
@@ -796,13 +796,13 @@ function writeStreamAppendRequest(w: Writer, v: StreamAppendRequest): void {
 }
 
 function readStreamAppendRequest(r: Reader): StreamAppendRequest {
-  const appendSession = r.u64();
-  const expectedOffset = r.u64();
-  const body = r.bytes(recordValueMax);
-  const metadata = r.bool() ? r.bytes(recordValueMax) : undefined;
-  const discriminator = r.bool() ? r.text(streamDiscriminatorBytesMax) : undefined;
-  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readStreamFile) : undefined;
-  return { appendSession, expectedOffset, body, metadata, discriminator, files };
+  const $appendSession = r.u64();
+  const $expectedOffset = r.u64();
+  const $body = r.bytes(recordValueMax);
+  const $metadata = r.bool() ? r.bytes(recordValueMax) : undefined;
+  const $discriminator = r.bool() ? r.text(streamDiscriminatorBytesMax) : undefined;
+  const $files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readStreamFile) : undefined;
+  return { appendSession: $appendSession, expectedOffset: $expectedOffset, body: $body, metadata: $metadata, discriminator: $discriminator, files: $files };
 }
 
 /**
@@ -823,8 +823,8 @@ function writeStreamAppendReply(w: Writer, v: StreamAppendReply): void {
 function readStreamAppendReply(r: Reader): StreamAppendReply {
   r.constant(r.u8(), 0);
   r.constant(r.u32(), 8);
-  const assignedOffset = r.u64();
-  return { assignedOffset };
+  const $assignedOffset = r.u64();
+  return { assignedOffset: $assignedOffset };
 }
 
 /**
@@ -844,9 +844,9 @@ function writeStreamCommitRequest(w: Writer, v: StreamCommitRequest): void {
 }
 
 function readStreamCommitRequest(r: Reader): StreamCommitRequest {
-  const appendSession = r.u64();
-  const sync = r.bool();
-  return { appendSession, sync };
+  const $appendSession = r.u64();
+  const $sync = r.bool();
+  return { appendSession: $appendSession, sync: $sync };
 }
 
 /**
@@ -865,8 +865,8 @@ function writeStreamCommitReply(w: Writer, v: StreamCommitReply): void {
 
 function readStreamCommitReply(r: Reader): StreamCommitReply {
   r.constant(r.u8(), 0);
-  const data = r.bytes(replyValueMax);
-  return { data };
+  const $data = r.bytes(replyValueMax);
+  return { data: $data };
 }
 
 /**
@@ -883,8 +883,8 @@ function writeStreamRollbackRequest(w: Writer, v: StreamRollbackRequest): void {
 }
 
 function readStreamRollbackRequest(r: Reader): StreamRollbackRequest {
-  const appendSession = r.u64();
-  return { appendSession };
+  const $appendSession = r.u64();
+  return { appendSession: $appendSession };
 }
 
 /**
@@ -947,14 +947,14 @@ function writeStreamReadRequest(w: Writer, v: StreamReadRequest): void {
 }
 
 function readStreamReadRequest(r: Reader): StreamReadRequest {
-  const selector = r.route(routeBytesMax);
-  const fromOffset = r.u64();
-  const limit = r.u64();
-  const maxBytes = r.bool() ? r.u64() : undefined;
-  const filter = r.bool() ? r.bytes(streamFilterBytesMax) : undefined;
-  const fingerprint = r.more && r.bool() ? r.u64() : undefined;
-  const watermark = r.more && r.bool() ? r.u64() : undefined;
-  return { selector, fromOffset, limit, maxBytes, filter, fingerprint, watermark };
+  const $selector = r.route(routeBytesMax);
+  const $fromOffset = r.u64();
+  const $limit = r.u64();
+  const $maxBytes = r.bool() ? r.u64() : undefined;
+  const $filter = r.bool() ? r.bytes(streamFilterBytesMax) : undefined;
+  const $fingerprint = r.more && r.bool() ? r.u64() : undefined;
+  const $watermark = r.more && r.bool() ? r.u64() : undefined;
+  return { selector: $selector, fromOffset: $fromOffset, limit: $limit, maxBytes: $maxBytes, filter: $filter, fingerprint: $fingerprint, watermark: $watermark };
 }
 
 /**
@@ -984,9 +984,9 @@ function writeStreamReadReply(w: Writer, v: StreamReadReply): void {
 function readStreamReadReply(r: Reader): StreamReadReply {
   r.constant(r.u8(), 0);
   r.constant(r.u8(), 0);
-  const page = r.part(r.u32(), recordValueMax, readStreamPage);
-  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readStreamFile) : undefined;
-  return { page, files };
+  const $page = r.part(r.u32(), recordValueMax, readStreamPage);
+  const $files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readStreamFile) : undefined;
+  return { page: $page, files: $files };
 }
 
 /**
@@ -1033,14 +1033,14 @@ function writeStreamReadGlobalRequest(w: Writer, v: StreamReadGlobalRequest): vo
 }
 
 function readStreamReadGlobalRequest(r: Reader): StreamReadGlobalRequest {
-  const selector = r.route(routeBytesMax);
-  const fromOffset = r.u64();
-  const limit = r.u64();
-  const maxBytes = r.bool() ? r.u64() : undefined;
-  const filter = r.bool() ? r.bytes(streamFilterBytesMax) : undefined;
-  const fingerprint = r.more && r.bool() ? r.u64() : undefined;
-  const watermark = r.more && r.bool() ? r.u64() : undefined;
-  return { selector, fromOffset, limit, maxBytes, filter, fingerprint, watermark };
+  const $selector = r.route(routeBytesMax);
+  const $fromOffset = r.u64();
+  const $limit = r.u64();
+  const $maxBytes = r.bool() ? r.u64() : undefined;
+  const $filter = r.bool() ? r.bytes(streamFilterBytesMax) : undefined;
+  const $fingerprint = r.more && r.bool() ? r.u64() : undefined;
+  const $watermark = r.more && r.bool() ? r.u64() : undefined;
+  return { selector: $selector, fromOffset: $fromOffset, limit: $limit, maxBytes: $maxBytes, filter: $filter, fingerprint: $fingerprint, watermark: $watermark };
 }
 
 /**
@@ -1070,9 +1070,9 @@ function writeStreamReadGlobalReply(w: Writer, v: StreamReadGlobalReply): void {
 function readStreamReadGlobalReply(r: Reader): StreamReadGlobalReply {
   r.constant(r.u8(), 0);
   r.constant(r.u8(), 0);
-  const page = r.part(r.u32(), recordValueMax, readStreamGlobalPage);
-  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readStreamFile) : undefined;
-  return { page, files };
+  const $page = r.part(r.u32(), recordValueMax, readStreamGlobalPage);
+  const $files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readStreamFile) : undefined;
+  return { page: $page, files: $files };
 }
 
 /**
@@ -1089,8 +1089,8 @@ function writeStreamLastRequest(w: Writer, v: StreamLastRequest): void {
 }
 
 function readStreamLastRequest(r: Reader): StreamLastRequest {
-  const route = r.route(routeBytesMax);
-  return { route };
+  const $route = r.route(routeBytesMax);
+  return { route: $route };
 }
 
 /**
@@ -1122,9 +1122,9 @@ function writeStreamLastReply(w: Writer, v: StreamLastReply): void {
 
 function readStreamLastReply(r: Reader): StreamLastReply {
   r.constant(r.u8(), 0);
-  const entry = r.more ? readStreamEntry(r) : undefined;
-  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readStreamFile) : undefined;
-  return { entry, files };
+  const $entry = r.more ? readStreamEntry(r) : undefined;
+  const $files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readStreamFile) : undefined;
+  return { entry: $entry, files: $files };
 }
 
 /**
@@ -1141,8 +1141,8 @@ function writeStreamGetMetadataRequest(w: Writer, v: StreamGetMetadataRequest): 
 }
 
 function readStreamGetMetadataRequest(r: Reader): StreamGetMetadataRequest {
-  const route = r.route(routeBytesMax);
-  return { route };
+  const $route = r.route(routeBytesMax);
+  return { route: $route };
 }
 
 /**
@@ -1163,8 +1163,8 @@ function writeStreamGetMetadataReply(w: Writer, v: StreamGetMetadataReply): void
 
 function readStreamGetMetadataReply(r: Reader): StreamGetMetadataReply {
   r.constant(r.u8(), 0);
-  const metadata = r.more ? readStreamMetadata(r) : undefined;
-  return { metadata };
+  const $metadata = r.more ? readStreamMetadata(r) : undefined;
+  return { metadata: $metadata };
 }
 
 /**
@@ -1181,8 +1181,8 @@ function writeStreamSubscribeRequest(w: Writer, v: StreamSubscribeRequest): void
 }
 
 function readStreamSubscribeRequest(r: Reader): StreamSubscribeRequest {
-  const selector = r.route(routeBytesMax);
-  return { selector };
+  const $selector = r.route(routeBytesMax);
+  return { selector: $selector };
 }
 
 /**
@@ -1203,8 +1203,8 @@ function writeStreamSubscribeReply(w: Writer, v: StreamSubscribeReply): void {
 function readStreamSubscribeReply(r: Reader): StreamSubscribeReply {
   r.constant(r.u8(), 0);
   r.constant(r.u8(), 1);
-  const subscriptionId = r.nonZero(r.u64());
-  return { subscriptionId };
+  const $subscriptionId = r.nonZero(r.u64());
+  return { subscriptionId: $subscriptionId };
 }
 
 /**
@@ -1221,8 +1221,8 @@ function writeStreamUnsubscribeRequest(w: Writer, v: StreamUnsubscribeRequest): 
 }
 
 function readStreamUnsubscribeRequest(r: Reader): StreamUnsubscribeRequest {
-  const selector = r.route(routeBytesMax);
-  return { selector };
+  const $selector = r.route(routeBytesMax);
+  return { selector: $selector };
 }
 
 /**
@@ -1284,13 +1284,13 @@ function writeStreamAppendBatchRequest(w: Writer, v: StreamAppendBatchRequest): 
 }
 
 function readStreamAppendBatchRequest(r: Reader): StreamAppendBatchRequest {
-  const route = r.route(routeBytesMax);
-  const records = r.list(r.u32(), 12, streamAppendRecordsMax, recordValueMax, readStreamNewRecord);
-  const expectedOffset = r.bool() ? r.u64() : undefined;
-  const sync = r.bool();
-  const wait = r.u32();
-  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readStreamFile) : undefined;
-  return { route, records, expectedOffset, sync, wait, files };
+  const $route = r.route(routeBytesMax);
+  const $records = r.list(r.u32(), 12, streamAppendRecordsMax, recordValueMax, readStreamNewRecord);
+  const $expectedOffset = r.bool() ? r.u64() : undefined;
+  const $sync = r.bool();
+  const $wait = r.u32();
+  const $files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readStreamFile) : undefined;
+  return { route: $route, records: $records, expectedOffset: $expectedOffset, sync: $sync, wait: $wait, files: $files };
 }
 
 /**
@@ -1309,8 +1309,8 @@ function writeStreamAppendBatchReply(w: Writer, v: StreamAppendBatchReply): void
 
 function readStreamAppendBatchReply(r: Reader): StreamAppendBatchReply {
   r.constant(r.u8(), 0);
-  const firstOffset = r.u64();
-  return { firstOffset };
+  const $firstOffset = r.u64();
+  return { firstOffset: $firstOffset };
 }
 
 /**
@@ -1357,16 +1357,16 @@ function writeStreamFetchRequest(w: Writer, v: StreamFetchRequest): void {
 }
 
 function readStreamFetchRequest(r: Reader): StreamFetchRequest {
-  const selector = r.route(routeBytesMax);
-  const position = r.u64();
-  const until = r.bool() ? r.u64() : undefined;
-  const limit = r.range(r.u32(), 1, Infinity);
-  const filter = r.bool() ? r.bytes(streamFilterBytesMax) : undefined;
-  const wait = r.u32();
-  const dataId = r.bool() ? r.u64() : undefined;
-  const knownEnd = r.u64();
-  const failOnRemoved = r.bool();
-  return { selector, position, until, limit, filter, wait, dataId, knownEnd, failOnRemoved };
+  const $selector = r.route(routeBytesMax);
+  const $position = r.u64();
+  const $until = r.bool() ? r.u64() : undefined;
+  const $limit = r.range(r.u32(), 1, Infinity);
+  const $filter = r.bool() ? r.bytes(streamFilterBytesMax) : undefined;
+  const $wait = r.u32();
+  const $dataId = r.bool() ? r.u64() : undefined;
+  const $knownEnd = r.u64();
+  const $failOnRemoved = r.bool();
+  return { selector: $selector, position: $position, until: $until, limit: $limit, filter: $filter, wait: $wait, dataId: $dataId, knownEnd: $knownEnd, failOnRemoved: $failOnRemoved };
 }
 
 /**
@@ -1408,13 +1408,13 @@ function writeStreamFetchReply(w: Writer, v: StreamFetchReply): void {
 
 function readStreamFetchReply(r: Reader): StreamFetchReply {
   r.constant(r.u8(), 0);
-  const dataId = r.nonZero(r.u64());
-  const next = r.u64();
-  const end = r.u64();
-  const removed = r.u64();
-  const records = r.list(r.u32(), 45, streamReadItemsMax, replyValueMax, readStreamFetchedRecord);
-  const files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readStreamFile) : undefined;
-  return { dataId, next, end, removed, records, files };
+  const $dataId = r.nonZero(r.u64());
+  const $next = r.u64();
+  const $end = r.u64();
+  const $removed = r.u64();
+  const $records = r.list(r.u32(), 45, streamReadItemsMax, replyValueMax, readStreamFetchedRecord);
+  const $files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readStreamFile) : undefined;
+  return { dataId: $dataId, next: $next, end: $end, removed: $removed, records: $records, files: $files };
 }
 
 /**
@@ -1431,8 +1431,8 @@ function writeStreamDeleteRequest(w: Writer, v: StreamDeleteRequest): void {
 }
 
 function readStreamDeleteRequest(r: Reader): StreamDeleteRequest {
-  const route = r.route(routeBytesMax);
-  return { route };
+  const $route = r.route(routeBytesMax);
+  return { route: $route };
 }
 
 /**
@@ -1468,9 +1468,9 @@ function writeStreamBeginWaitRequest(w: Writer, v: StreamBeginWaitRequest): void
 }
 
 function readStreamBeginWaitRequest(r: Reader): StreamBeginWaitRequest {
-  const route = r.route(routeBytesMax);
-  const wait = r.u32();
-  return { route, wait };
+  const $route = r.route(routeBytesMax);
+  const $wait = r.u32();
+  return { route: $route, wait: $wait };
 }
 
 /**
@@ -1492,9 +1492,9 @@ function writeStreamBeginWaitReply(w: Writer, v: StreamBeginWaitReply): void {
 
 function readStreamBeginWaitReply(r: Reader): StreamBeginWaitReply {
   r.constant(r.u8(), 0);
-  const appendSession = r.u64();
-  const nextOffset = r.u64();
-  return { appendSession, nextOffset };
+  const $appendSession = r.u64();
+  const $nextOffset = r.u64();
+  return { appendSession: $appendSession, nextOffset: $nextOffset };
 }
 
 /**
@@ -1516,9 +1516,9 @@ function writeStreamLocateRequest(w: Writer, v: StreamLocateRequest): void {
 }
 
 function readStreamLocateRequest(r: Reader): StreamLocateRequest {
-  const selector = r.route(routeBytesMax);
-  const since = r.bool() ? r.u64() : undefined;
-  return { selector, since };
+  const $selector = r.route(routeBytesMax);
+  const $since = r.bool() ? r.u64() : undefined;
+  return { selector: $selector, since: $since };
 }
 
 /**
@@ -1540,9 +1540,9 @@ function writeStreamLocateReply(w: Writer, v: StreamLocateReply): void {
 
 function readStreamLocateReply(r: Reader): StreamLocateReply {
   r.constant(r.u8(), 0);
-  const position = r.u64();
-  const dataId = r.nonZero(r.u64());
-  return { position, dataId };
+  const $position = r.u64();
+  const $dataId = r.nonZero(r.u64());
+  return { position: $position, dataId: $dataId };
 }
 
 /**
@@ -1565,10 +1565,10 @@ function writeStreamNotify(w: Writer, v: StreamNotify): void {
 }
 
 function readStreamNotify(r: Reader): StreamNotify {
-  const subscriptionId = r.u64();
-  const concreteRoute = r.route(routeBytesMax);
-  const json = r.text(streamNotifyBytesMax);
-  return { subscriptionId, concreteRoute, json };
+  const $subscriptionId = r.u64();
+  const $concreteRoute = r.route(routeBytesMax);
+  const $json = r.text(streamNotifyBytesMax);
+  return { subscriptionId: $subscriptionId, concreteRoute: $concreteRoute, json: $json };
 }
 
 /**
@@ -1583,7 +1583,7 @@ export const streamBegin: Operation<StreamBeginRequest, StreamBeginReply> = {
   type: 600,
   readOnly: false,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(streamRoutes, text),
+  check: ($text) => void parseRoute(streamRoutes, $text),
   request: /* @__PURE__ */ codec(writeStreamBeginRequest, readStreamBeginRequest),
   reply: /* @__PURE__ */ codec(writeStreamBeginReply, readStreamBeginReply),
 };
@@ -1649,7 +1649,7 @@ export const streamRead: Operation<StreamReadRequest, StreamReadReply> = {
   type: 604,
   readOnly: true,
   subject: (request) => request.selector,
-  check: (text) => void parseSelector(streamRoutes, text),
+  check: ($text) => void parseSelector(streamRoutes, $text),
   request: /* @__PURE__ */ codec(writeStreamReadRequest, readStreamReadRequest),
   reply: /* @__PURE__ */ codec(writeStreamReadReply, readStreamReadReply),
 };
@@ -1666,7 +1666,7 @@ export const streamReadGlobal: Operation<StreamReadGlobalRequest, StreamReadGlob
   type: 604,
   readOnly: true,
   subject: (request) => request.selector,
-  check: (text) => void parseSelector(streamRoutes, text),
+  check: ($text) => void parseSelector(streamRoutes, $text),
   request: /* @__PURE__ */ codec(writeStreamReadGlobalRequest, readStreamReadGlobalRequest),
   reply: /* @__PURE__ */ codec(writeStreamReadGlobalReply, readStreamReadGlobalReply),
 };
@@ -1683,7 +1683,7 @@ export const streamLast: Operation<StreamLastRequest, StreamLastReply> = {
   type: 605,
   readOnly: true,
   subject: (request) => request.route,
-  check: (text) => void parseSelector(streamRoutes, text),
+  check: ($text) => void parseSelector(streamRoutes, $text),
   request: /* @__PURE__ */ codec(writeStreamLastRequest, readStreamLastRequest),
   reply: /* @__PURE__ */ codec(writeStreamLastReply, readStreamLastReply),
 };
@@ -1699,7 +1699,7 @@ export const streamGetMetadata: Operation<StreamGetMetadataRequest, StreamGetMet
   type: 606,
   readOnly: true,
   subject: (request) => request.route,
-  check: (text) => void parseSelector(streamRoutes, text),
+  check: ($text) => void parseSelector(streamRoutes, $text),
   request: /* @__PURE__ */ codec(writeStreamGetMetadataRequest, readStreamGetMetadataRequest),
   reply: /* @__PURE__ */ codec(writeStreamGetMetadataReply, readStreamGetMetadataReply),
 };
@@ -1715,7 +1715,7 @@ export const streamSubscribe: Operation<StreamSubscribeRequest, StreamSubscribeR
   type: 607,
   readOnly: false,
   subject: (request) => request.selector,
-  check: (text) => void parseSelector(streamRoutes, text),
+  check: ($text) => void parseSelector(streamRoutes, $text),
   request: /* @__PURE__ */ codec(writeStreamSubscribeRequest, readStreamSubscribeRequest),
   reply: /* @__PURE__ */ codec(writeStreamSubscribeReply, readStreamSubscribeReply),
 };
@@ -1731,7 +1731,7 @@ export const streamUnsubscribe: Operation<StreamUnsubscribeRequest, StreamUnsubs
   type: 608,
   readOnly: false,
   subject: (request) => request.selector,
-  check: (text) => void parseSelector(streamRoutes, text),
+  check: ($text) => void parseSelector(streamRoutes, $text),
   request: /* @__PURE__ */ codec(writeStreamUnsubscribeRequest, readStreamUnsubscribeRequest),
   reply: /* @__PURE__ */ codec(writeStreamUnsubscribeReply, readStreamUnsubscribeReply),
 };
@@ -1750,7 +1750,7 @@ export const streamAppendBatch: Operation<StreamAppendBatchRequest, StreamAppend
   readOnly: false,
   waitsForWriter: true,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(streamRoutes, text),
+  check: ($text) => void parseRoute(streamRoutes, $text),
   needs: () => Capability.oneRequest,
   request: /* @__PURE__ */ codec(writeStreamAppendBatchRequest, readStreamAppendBatchRequest),
   reply: /* @__PURE__ */ codec(writeStreamAppendBatchReply, readStreamAppendBatchReply),
@@ -1770,7 +1770,7 @@ export const streamFetch: Operation<StreamFetchRequest, StreamFetchReply> = {
   readOnly: true,
   waitsForData: true,
   subject: (request) => request.selector,
-  check: (text) => void parseSelector(streamRoutes, text),
+  check: ($text) => void parseSelector(streamRoutes, $text),
   needs: () => Capability.oneRequest,
   request: /* @__PURE__ */ codec(writeStreamFetchRequest, readStreamFetchRequest),
   reply: /* @__PURE__ */ codec(writeStreamFetchReply, readStreamFetchReply),
@@ -1788,7 +1788,7 @@ export const streamDelete: Operation<StreamDeleteRequest, StreamDeleteReply> = {
   type: 612,
   readOnly: false,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(streamRoutes, text),
+  check: ($text) => void parseRoute(streamRoutes, $text),
   needs: () => Capability.oneRequest,
   request: /* @__PURE__ */ codec(writeStreamDeleteRequest, readStreamDeleteRequest),
   reply: /* @__PURE__ */ codec(writeStreamDeleteReply, readStreamDeleteReply),
@@ -1807,7 +1807,7 @@ export const streamBeginWait: Operation<StreamBeginWaitRequest, StreamBeginWaitR
   readOnly: false,
   waitsForWriter: true,
   subject: (request) => request.route,
-  check: (text) => void parseRoute(streamRoutes, text),
+  check: ($text) => void parseRoute(streamRoutes, $text),
   needs: () => Capability.oneRequest,
   request: /* @__PURE__ */ codec(writeStreamBeginWaitRequest, readStreamBeginWaitRequest),
   reply: /* @__PURE__ */ codec(writeStreamBeginWaitReply, readStreamBeginWaitReply),
@@ -1824,7 +1824,7 @@ export const streamLocate: Operation<StreamLocateRequest, StreamLocateReply> = {
   type: 614,
   readOnly: true,
   subject: (request) => request.selector,
-  check: (text) => void parseSelector(streamRoutes, text),
+  check: ($text) => void parseSelector(streamRoutes, $text),
   needs: () => Capability.oneRequest,
   request: /* @__PURE__ */ codec(writeStreamLocateRequest, readStreamLocateRequest),
   reply: /* @__PURE__ */ codec(writeStreamLocateReply, readStreamLocateReply),

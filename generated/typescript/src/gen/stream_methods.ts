@@ -6,7 +6,7 @@ import type { CallOptions } from '../core/options.js';
 import { checkOptions } from '../core/unknown.js';
 import {
   type StreamDeleteRequest,
-  type StreamLocateReply as WireStreamLocateReply,
+  type StreamLocateReply as Wire_StreamLocateReply,
   type StreamLocateRequest,
   streamDelete,
   streamLocate,
@@ -20,10 +20,11 @@ export interface StreamLocation {
   readonly dataId: bigint;
 }
 
-function decodeStreamLocation(r: WireStreamLocateReply): StreamLocation {
+/** @internal */
+export function decodeStreamLocation($r: Wire_StreamLocateReply): StreamLocation {
   return {
-    position: r.position,
-    dataId: r.dataId,
+    position: $r.position,
+    dataId: $r.dataId,
   };
 }
 
@@ -58,10 +59,10 @@ export class StreamMethods {
    */
   async delete(route: string, options: StreamDeleteOptions = {}): Promise<void> {
     checkOptions(options, ['signal'], this.#engine);
-    const request = (): StreamDeleteRequest => ({
+    const $request = (): StreamDeleteRequest => ({
       route: route,
     });
-    await ask(this.#engine, streamDelete, route, request, options.signal);
+    await ask(this.#engine, streamDelete, route, $request, options.signal);
   }
 
   /**
@@ -73,10 +74,10 @@ export class StreamMethods {
    */
   async locate(selector: string, options: LocateOptions = {}): Promise<StreamLocation> {
     checkOptions(options, ['since', 'signal'], this.#engine);
-    const request = (): StreamLocateRequest => ({
+    const $request = (): StreamLocateRequest => ({
       selector: selector,
       since: options.since === undefined ? undefined : encodeInstant('since', options.since),
     });
-    return decodeStreamLocation(await ask(this.#engine, streamLocate, selector, request, options.signal));
+    return decodeStreamLocation(await ask(this.#engine, streamLocate, selector, $request, options.signal));
   }
 }

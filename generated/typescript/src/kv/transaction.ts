@@ -182,7 +182,7 @@ export class KvTransaction {
   /** Emits the pairs of all pages (K-33). @internal */
   async each({ first, low }: Scan, emit: Emit<KvPair>, signal?: AbortSignal): Promise<void> {
     const transaction = this.#transaction;
-    if ((transaction.session.hello.capabilities & Capability.kvScanExclusive) === 0) {
+    if (!transaction.session.offers(Capability.kvScanExclusive)) {
       throw transaction.rejected(failure('conn.unsupported', 'the broker cannot resume a scan after a key'));
     }
     for (let page = { ...this.#id, ...first }; ; ) {

@@ -4,6 +4,7 @@
 
 import { textBytes } from '../base/codec.js';
 import { invalid } from '../base/failures.js';
+import { needsOf } from '../base/operation.js';
 import { randomHex } from '../base/random.js';
 import type { Engine } from '../core/engine.js';
 import { encode, type Session } from '../core/session.js';
@@ -42,6 +43,14 @@ export interface Batch {
   readonly large: boolean;
   /** When the first attempt was sent that may have stored it. */
   doubtfulSince?: number | undefined;
+}
+
+/** Returns the bytes of all strings and byte arrays in a value: for an entry its body, headers and other options. */
+function contentBytes(value: unknown): number {
+  if (value instanceof Uint8Array) return value.length;
+  if (typeof value === 'string') return textBytes(value);
+  if (typeof value !== 'object' || value === null) return 0;
+  return Object.values(value).reduce((sum: number, part) => sum + contentBytes(part), 0);
 }
 
 /** Holds messages in order. They are numbered from 1, and leave only at the front. */
@@ -89,16 +98,13 @@ export class OutboxBatches {
     if (expiresAfter <= delay) throw invalid('expiresAfterMs must be longer than delayMs');
     if (headers.some(({ key }) => key === '')) throw invalid('the name of a header must not be empty');
     const request = this.#request([entry]);
+    engine.require(needsOf(outboxRequest, request));
     const large = mayNeedFiles(body, undefined) && plan(engine, draftOf(outboxRequest, request)).size > 0;
     const wireBytes = large ? Infinity : encode(outboxRequest, request).length - this.#emptyBytes;
     if (!large && wireBytes > engine.frameBytesMax - envelopeBytes - this.#emptyBytes) {
       throw invalid(`a message of ${wireBytes} bytes does not fit the broker's frame_recv_max`);
     }
-    return {
-      entry,
-      bytes: headers.reduce((sum, { key, value }) => sum + textBytes(key) + textBytes(value), body.length),
-      wireBytes,
-    };
+    return { entry, bytes: contentBytes(entry), wireBytes };
   }
 
   /** Returns the message's number. */

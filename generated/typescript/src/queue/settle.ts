@@ -80,7 +80,7 @@ export function sendSettle(
   sent: () => void = () => {},
 ): Promise<QueueSettleReply> {
   const tokens = settlements.filter((one) => one.unconfirmed).map(({ token }) => token);
-  const unconfirmed = tokens.length > 0 && session.hello.capabilities & Capability.workers ? tokens : undefined;
+  const unconfirmed = tokens.length > 0 && session.offers(Capability.workers) ? tokens : undefined;
   return session.exchange(queueSettle, { route, settlements, unconfirmed }, signal, { sent });
 }
 

@@ -5,7 +5,7 @@
 import { concat, Writer } from '../base/codec.js';
 import { FitzError } from '../base/error.js';
 import { invalid } from '../base/failures.js';
-import type { OneWay } from '../base/operation.js';
+import { needsOf, type OneWay } from '../base/operation.js';
 import type { Engine } from '../core/engine.js';
 import { encode } from '../core/session.js';
 import { batchUploadBytesMax } from '../gen/bounds.js';
@@ -59,7 +59,11 @@ export async function sendBulk<Q, A>(
   } catch (error) {
     const file = error instanceof FitzError && error.code === 'config.invalid' && pack(engine, bulk, request);
     if (!file) throw error;
+    // The request that names the upload has no items, so nothing else checks what they need.
+    const needs = needsOf(bulk.op, request);
+    engine.require(needs);
     const { id } = await upload(engine, bulk.route(request), file, signal, true);
+    engine.require(needs); // the session may have changed
     return await send(bulk.naming(request, id));
   }
 }

@@ -40,11 +40,11 @@ abstract class Checks {
   protected abstract mistake(problem: string, ofSize?: boolean): void;
 
   /** Acts on a number that is not in its range. */
-  protected outOfRange(_min: number, _max: number | bigint): void {
+  protected outOfRange(_min: number | bigint, _max: number | bigint): void {
     this.mistake('out of range', true);
   }
 
-  range<N extends number | bigint>(value: N, min: number, max: number): N {
+  range<N extends number | bigint>(value: N, min: number | bigint, max: number | bigint): N {
     if (value < min || value > max) this.outOfRange(min, max);
     return value;
   }
@@ -264,7 +264,7 @@ export class Writer extends Checks {
     throw error;
   }
 
-  protected override outOfRange(min: number, max: number | bigint): void {
+  protected override outOfRange(min: number | bigint, max: number | bigint): void {
     this.#exceeds(`must be from ${min} to ${max}`);
   }
 

@@ -33,7 +33,12 @@ export interface OneWay<Request> extends Named, Traits {
   readonly check: (subject: string) => void;
   readonly request: Codec<Request>;
   /** Returns the capabilities that a broker must have for a request. */
-  readonly needs?: (request: Request) => number;
+  readonly needs?: (request: Request) => bigint;
+}
+
+/** Returns the capabilities that a broker must have for a request. */
+export function needsOf<Request>(op: OneWay<Request>, request: Request): bigint {
+  return op.needs?.(request) ?? 0n;
 }
 
 /** A request with the reply to a success. */

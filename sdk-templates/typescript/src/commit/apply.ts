@@ -3,6 +3,7 @@
 import { textBytes, Writer } from '../base/codec.js';
 import { FitzError } from '../base/error.js';
 import { changed, invalid, refused, textOf, violation } from '../base/failures.js';
+import { needsOf } from '../base/operation.js';
 import { parseRoute } from '../base/pattern.js';
 import type { Engine } from '../core/engine.js';
 import { encode, waitOf } from '../core/session.js';
@@ -110,13 +111,17 @@ function checkSizes(engine: Engine, drafts: readonly PartDraft[], parts: readonl
   throw invalid(`a commit must fit one record of ${recordValueMax} bytes (record_value_max), but takes ${bytes}`);
 }
 
+function isWrite(part: CommitPart): part is Extract<CommitPart, { kind: 'put' | 'insert' }> {
+  return part.kind === 'put' || part.kind === 'insert';
+}
+
 function bodyIn(part: CommitPart): Uint8Array {
-  return 'value' in part ? part.value : 'body' in part ? part.body : noBytes;
+  return isWrite(part) ? part.value : 'body' in part ? part.body : noBytes;
 }
 
 function itemOf(part: Part): Item {
   const { route, attachment } = part;
-  if ('value' in part) return valueItem(part, attachment);
+  if (isWrite(part)) return valueItem(part, attachment);
   if (part.kind === 'append') return recordItem(route, part, attachment);
   return { route, body: bodyIn(part), inlineMax: queueBodyMax - textBytes(route), attachment };
 }
@@ -134,8 +139,9 @@ function bulkOf(drafts: readonly PartDraft[]): Bulk<CommitApplyRequest> {
 function draftOf(engine: Engine, drafts: readonly PartDraft[], request: CommitApplyRequest): Draft<CommitApplyRequest> {
   return {
     items: request.parts.map(itemOf),
+    needs: needsOf(op, request),
     build: (bodies, files) => {
-      const parts = request.parts.map((part, i) => ({ ...part, ['value' in part ? 'value' : 'body']: bodies[i] }));
+      const parts = request.parts.map((part, i) => ({ ...part, [isWrite(part) ? 'value' : 'body']: bodies[i] }));
       return { ...request, parts, files };
     },
     check: (built) => encode(op, built),

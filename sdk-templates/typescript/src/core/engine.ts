@@ -325,12 +325,12 @@ export class Engine {
   // Calls.
 
   /** Reports whether the broker of the latest session has a capability. */
-  offers(capability: number): boolean {
-    return ((this.#latest?.hello.capabilities ?? 0) & capability) !== 0;
+  offers(capability: bigint): boolean {
+    return this.#latest?.offers(capability) ?? false;
   }
 
   /** Throws unless the broker of the latest session has a capability. */
-  require(capability: number): void {
+  require(capability: bigint): void {
     this.#latest?.require(capability);
   }
 

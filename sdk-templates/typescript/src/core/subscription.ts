@@ -2,7 +2,7 @@ import { Channel, type Overflow } from '../base/channel.js';
 import { onAbort, sleep } from '../base/clock.js';
 import { FitzError, type SubscriptionLostError } from '../base/error.js';
 import { checkSubject, isUnsent, subscriptionLost } from '../base/failures.js';
-import type { Message } from '../base/operation.js';
+import { type Message, needsOf } from '../base/operation.js';
 import { type Grammar, parseRoute } from '../base/pattern.js';
 import { gapBackoff, gapBackoffResetMs } from '../gen/defaults.js';
 import type { SubscriptionLostReason } from '../gen/names.js';
@@ -67,14 +67,55 @@ export function subscribe(
   options: SubscribeOptions,
   merged = false,
 ): Promise<NoticeSubscription> {
-  return engine.operation(source.feed.subscribe, pattern, () => {
-    checkSubject(source.feed.subscribe, pattern);
-    return new NoticeSubscription(engine, source, pattern, bufferOf(options), merged).start(options.signal);
+  const copy = (notice: Notice): Notice => ({ ...notice, body: notice.body.slice() });
+  return open(engine, source, pattern, options, (buffer) => {
+    return new NoticeSubscription(engine, source, pattern, { buffer, merged, copy });
   });
 }
 
+/** Opens the subscription of a generated client. */
+export function subscribeTo<T extends Pushed>(
+  engine: Engine,
+  source: Source<T | NoticeGap>,
+  pattern: string,
+  options: SubscribeOptions,
+): Promise<EventSubscription<T>> {
+  const copy = (item: T): T => structuredClone(item);
+  return open(engine, source, pattern, options, (buffer) => {
+    return new EventSubscription(engine, source, pattern, { buffer, merged: false, copy });
+  });
+}
+
+function open<T extends Pushed, S extends EventSubscription<T>>(
+  engine: Engine,
+  { feed }: Source<T | NoticeGap>,
+  pattern: string,
+  options: SubscribeOptions,
+  make: (buffer: number) => S,
+): Promise<S> {
+  return engine.operation(feed.subscribe, pattern, () => {
+    checkSubject(feed.subscribe, pattern);
+    return make(bufferOf(options)).start(options.signal);
+  });
+}
+
+/** What a subscription yields besides gaps. */
+export interface Pushed {
+  readonly kind: 'notice';
+}
+
+/** How a subscription keeps items for its reader. */
+interface Keeping<T> {
+  /** How many unread items it keeps at most. */
+  readonly buffer: number;
+  /** One unread item stands for all later ones. */
+  readonly merged: boolean;
+  /** Returns an item that shares no memory with those of the registration's other readers. */
+  readonly copy: (item: T) => T;
+}
+
 /** Returns one gap for the oldest items. Only the count of an overflow is complete, so any other reason wins. */
-function gapFor(oldest: readonly NoticeEvent[]): NoticeGap {
+function gapFor(oldest: readonly (Pushed | NoticeGap)[]): NoticeGap {
   let reason: SubscriptionLostReason = 'overflow';
   let lost = 0;
   for (const item of oldest) {
@@ -84,30 +125,29 @@ function gapFor(oldest: readonly NoticeEvent[]): NoticeGap {
   return { kind: 'gap', reason, lost };
 }
 
-/**
- * A stream of notices that is restored after a reconnect, and has gaps where notices are missing. The hints of KV and of
- * queues and the occurrences of schedules come as notices, too.
- */
-export class NoticeSubscription implements AsyncIterableIterator<NoticeEvent, undefined>, AsyncDisposable {
+/** A stream of items that is restored after a reconnect, and has gaps where items are missing. */
+export class EventSubscription<T extends Pushed>
+  implements AsyncIterableIterator<T | NoticeGap, undefined>, AsyncDisposable
+{
   /** What was subscribed to. */
   readonly pattern: string;
   readonly #engine: Engine;
-  readonly #source: Source<NoticeEvent>;
-  readonly #merged: boolean;
-  readonly #items: Channel<NoticeEvent>;
+  readonly #source: Source<T | NoticeGap>;
+  readonly #keeping: Keeping<T>;
+  readonly #items: Channel<T | NoticeGap>;
   readonly #life: AbortController = new AbortController();
   #leave: (() => void) | undefined; // the latest registration
   #since = 0; // when that was made
   #attempts = 0; // to make it again
 
   /** @internal */
-  constructor(engine: Engine, source: Source<NoticeEvent>, pattern: string, buffer: number, merged: boolean) {
+  constructor(engine: Engine, source: Source<T | NoticeGap>, pattern: string, keeping: Keeping<T>) {
     this.pattern = pattern;
     this.#engine = engine;
     this.#source = source;
-    this.#merged = merged;
-    const keep: Overflow<NoticeEvent> = (unread, items) => unread.concat(items); // offer drops the oldest
-    this.#items = new Channel(buffer, keep, () => {
+    this.#keeping = keeping;
+    const keep: Overflow<T | NoticeGap> = (unread, items) => unread.concat(items); // offer drops the oldest
+    this.#items = new Channel(keeping.buffer, keep, () => {
       this.#life.abort();
       this.#leave?.();
     });
@@ -130,20 +170,24 @@ export class NoticeSubscription implements AsyncIterableIterator<NoticeEvent, un
     return this;
   }
 
-  /** Subscribes in one session. The gap comes in front of its notices. */
-  #register({ registrations }: Session, signal: AbortSignal | undefined, gap?: NoticeGap): Promise<void> {
+  /** Subscribes in one session. The gap comes in front of its items. */
+  #register(session: Session, signal: AbortSignal | undefined, gap?: NoticeGap): Promise<void> {
+    const { feed } = this.#source;
+    // Checked first, because a broker without the capability would end the session for the UNSUBSCRIBE after a failure.
+    session.require(needsOf(feed.subscribe, feed.begin(this.pattern)));
+    const { registrations } = session;
+    const { merged, copy } = this.#keeping;
     const items = this.#items;
-    const add = (item: NoticeEvent): void => {
-      if (!this.#merged || items.unread === 0) items.offer(item, gapFor);
+    const add = (item: T | NoticeGap): void => {
+      if (!merged || items.unread === 0) items.offer(item, gapFor);
     };
-    const watcher: Watcher<NoticeEvent> = {
+    const watcher: Watcher<T | NoticeGap> = {
       source: this.#source,
       began: () => {
         this.#since = this.#engine.clock.now();
         if (gap !== undefined) add(gap);
       },
-      // Others share the registration.
-      pushed: (item) => add(item.kind === 'gap' ? item : { ...item, body: item.body.slice() }),
+      pushed: (item) => add(item.kind === 'gap' ? item : copy(item)),
       ended: (lost) => void this.#restore(lost),
       get unread() {
         return items.unread;
@@ -175,10 +219,10 @@ export class NoticeSubscription implements AsyncIterableIterator<NoticeEvent, un
   }
 
   /**
-   * Returns the next notice or gap, or waits for it. Behind the last one it rejects with a SubscriptionLostError when
+   * Returns the next item or gap, or waits for it. Behind the last one it rejects with a SubscriptionLostError when
    * the client was closed, or with the refusal that keeps the subscription from coming back.
    */
-  async next(): Promise<IteratorResult<NoticeEvent, undefined>> {
+  async next(): Promise<IteratorResult<T | NoticeGap, undefined>> {
     const result = await this.#items.next();
     if (result.value?.kind === 'gap') {
       const { reason, lost: count } = result.value;
@@ -189,7 +233,7 @@ export class NoticeSubscription implements AsyncIterableIterator<NoticeEvent, un
   }
 
   /** Closes the subscription, as leaving a loop does. */
-  return(): Promise<IteratorResult<NoticeEvent, undefined>> {
+  return(): Promise<IteratorResult<T | NoticeGap, undefined>> {
     return this.#items.return();
   }
 
@@ -206,3 +250,9 @@ export class NoticeSubscription implements AsyncIterableIterator<NoticeEvent, un
     return this.close();
   }
 }
+
+/**
+ * A stream of notices that is restored after a reconnect, and has gaps where notices are missing. The hints of KV and of
+ * queues and the occurrences of schedules come as notices, too.
+ */
+export class NoticeSubscription extends EventSubscription<Notice> {}

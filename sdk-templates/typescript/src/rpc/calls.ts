@@ -45,7 +45,7 @@ export function half(value: number | bigint): string {
 }
 
 export function callsOf(session: Session): Calls {
-  if ((session.hello.capabilities & Capability.rpcCancellation) === 0) {
+  if (!session.offers(Capability.rpcCancellation)) {
     throw failure('conn.unsupported', 'the broker does not support RPC cancellation');
   }
   const service = session.engine.service(RpcService);

@@ -213,7 +213,7 @@ export class TestBroker {
             heartbeatMs,
             specFingerprint,
           };
-          link.send(record(serverHello, { version: 1, capabilities, lifecycle }));
+          link.send(record(serverHello, { version: 1, capabilities: Number(capabilities), lifecycle }));
           break;
         }
         case correlate.type:

@@ -40,6 +40,8 @@ export interface Item {
 /** A request with items. */
 export interface Draft<Q> {
   readonly items: readonly Item[];
+  /** The capabilities that the request needs. Without them no body is uploaded. */
+  readonly needs?: bigint;
   /** Returns the request with these inline bodies, one for each item. */
   readonly build: (bodies: readonly Uint8Array[], files: Files) => Q;
   /** Throws what is wrong with a request. */
@@ -110,6 +112,7 @@ export function plan<Q>(engine: Engine, draft: Draft<Q>): Map<number, string> {
 export function uploadLargeBodies<Q>(engine: Engine, draft: Draft<Q>, signal: AbortSignal | undefined): Q | Promise<Q> {
   const moved = plan(engine, draft);
   if (moved.size === 0) return assemble(draft, moved);
+  engine.require(draft.needs ?? 0n);
   return (async () => {
     for (const index of moved.keys()) {
       const { route, body } = draft.items[index] as Item;
