@@ -52,7 +52,7 @@ func (c *composer) hello(h *Hello) ([]byte, error) {
 		bits |= bit
 	}
 	bits = or(h.Bits, bits)
-	value := oracle.Value{"version": or(h.Version, helloVersion), "capabilities": bits}
+	value := oracle.Value{"version": or(h.Version, helloVersion)}
 	if lifecycle, ok := c.codec.Capability("lifecycle"); ok && bits&lifecycle != 0 {
 		lifetime := h.Lifetime
 		if lifetime == "" {
@@ -67,6 +67,7 @@ func (c *composer) hello(h *Hello) ([]byte, error) {
 			"max_frame_bytes": or(h.MaxFrame, uint64(c.codec.Bound("frame_recv_max"))), "heartbeat_ms": or(h.HeartbeatMs, 0), "spec_fingerprint": h.Fingerprint,
 		}
 	}
+	oracle.SetCapabilities(value, bits)
 	return c.codec.EncodeAny(serverHello, oracle.Control, value)
 }
 

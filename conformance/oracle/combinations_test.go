@@ -20,3 +20,15 @@ func TestManyOptionalFieldsDoNotMultiplyTheVectors(t *testing.T) {
 		}
 	}
 }
+
+func TestManyTailFieldsDoNotMultiplyTheVectors(t *testing.T) {
+	for fields, want := range map[int]int{3: 15, tailsMax: 1023, 10: 75, 20: 250} {
+		l := &layout{}
+		for i := range fields {
+			l.fields = append(l.fields, &field{name: fmt.Sprint("field", i), presence: tailFlagged})
+		}
+		if got := len((&maker{}).tailGroup(level{layout: l})); got != want {
+			t.Errorf("%d tail fields give %d combinations, want %d", fields, got, want)
+		}
+	}
+}

@@ -370,8 +370,13 @@ func (r *reader) layout(l *layout, prefix string) Value {
 	s := seen{map[string]uint64{}, map[string]int{}}
 	for _, f := range l.fields {
 		path := prefix + f.name
-		if r.ok() && r.present(f, path, &s) {
-			value[f.name] = r.field(f, path, &s)
+		if !r.ok() || !r.present(f, path, &s) {
+			continue
+		}
+		at := r.off
+		value[f.name] = r.field(f, path, &s)
+		if f.extends != nil {
+			r.merge(value, f, at, path)
 		}
 	}
 	return value
@@ -413,6 +418,8 @@ func (r *reader) field(f *field, path string, s *seen) any {
 		n := r.number(f, path)
 		s.numbers[f.name] = n
 		return n
+	case signedKind:
+		return r.signed(f, path)
 	case boolKind:
 		set := r.flag(path, "", f)
 		if set {
@@ -651,7 +658,7 @@ func (r *reader) another(f *field, path string, left *uint64) bool {
 // smallest is the size of the smallest value of a field that is present, in bytes (D-2).
 func (f *field) smallest() int {
 	switch f.kind {
-	case numberKind:
+	case numberKind, signedKind:
 		return f.width
 	case boolKind:
 		return 1

@@ -206,10 +206,11 @@ func (b *builder) cannot(path, what string) {
 
 func (b *builder) layout(into *tree, l *layout, v Value, prefix string) {
 	for name := range v {
-		if name != Variant && !slices.ContainsFunc(l.fields, func(f *field) bool { return f.name == name }) {
+		if name != Variant && l.find(name) == nil {
 			b.cannot(prefix+name, "no such field")
 		}
 	}
+	v = withCarriers(l, v)
 	for i, f := range l.fields {
 		path := prefix + f.name
 		value, given := v[f.name]
@@ -261,6 +262,10 @@ func (f *field) isFallback(v any) bool {
 	if set, ok := v.(bool); ok {
 		return set == (f.fallback == 1)
 	}
+	if f.kind == signedKind {
+		n, ok := f.signedInteger(v)
+		return ok && n == int64(f.fallback)
+	}
 	n, ok := f.integer(v)
 	return ok && n == f.fallback
 }
@@ -282,6 +287,12 @@ func (b *builder) field(into *tree, f *field, path string, v any) {
 			b.cannot(path, fmt.Sprintf("%T is no %s or too large for one", v, f.typ))
 		}
 		leaf.role, leaf.data = numberRole, bigEndian(n, f.width)
+	case signedKind:
+		n, ok := f.signedInteger(v)
+		if !ok || !f.signedType().has(n) {
+			b.cannot(path, fmt.Sprintf("%T is no %s or too large for one", v, f.typ))
+		}
+		leaf.role, leaf.data = numberRole, bigEndian(uint64(n), f.width)
 	case boolKind:
 		set, ok := v.(bool)
 		if !ok {

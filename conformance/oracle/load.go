@@ -21,7 +21,7 @@ func Load(fsys fs.FS) (*Spec, error) { return LoadIndex(fsys, "fitz.yaml") }
 
 // LoadIndex is Load for an index of another name.
 func LoadIndex(fsys fs.FS, index string) (*Spec, error) {
-	l := &loader{fsys: fsys, spec: &Spec{bounds: map[string]*bound{}, schemes: map[string]*scheme{}, byName: map[string]*message{}}}
+	l := &loader{fsys: fsys, sets: map[string]node{}, spec: &Spec{bounds: map[string]*bound{}, schemes: map[string]*scheme{}, byName: map[string]*message{}}}
 	l.load(index)
 	if l.err != nil {
 		return nil, fmt.Errorf("oracle: %w", l.err)
@@ -33,6 +33,7 @@ func LoadIndex(fsys fs.FS, index string) (*Spec, error) {
 type loader struct {
 	fsys fs.FS
 	spec *Spec
+	sets map[string]node // the fields of each set; their types are those of the domain that includes it
 	err  error
 }
 
@@ -153,8 +154,23 @@ func (l *loader) load(index string) {
 	l.routes(file("routes"))
 	wire := file("wire")
 	l.wire(wire)
+	// Types and field sets may be used before their definition, so each pass covers all domains.
+	var roots []node
 	for _, name := range files.get("domains").items() {
-		l.domain(l.read(path.Join(path.Dir(index), name.str())), wire)
+		root := l.read(path.Join(path.Dir(index), name.str()))
+		roots = append(roots, root)
+		l.spec.domains = append(l.spec.domains, l.declare(root))
+	}
+	for i, d := range l.spec.domains {
+		l.types(d, roots[i])
+	}
+	for i, d := range l.spec.domains {
+		for name, op := range roots[i].get("operations").pairs() {
+			l.operation(d, name, op, wire)
+		}
+		for name, m := range roots[i].get("messages").pairs() {
+			l.message(d, name, m)
+		}
 	}
 	l.labels(wire)
 }
@@ -254,7 +270,8 @@ func (l *loader) labels(wire node) {
 	}
 }
 
-func (l *loader) domain(root, wire node) {
+// declare reads a domain's enumerations and field sets, and the names of its structs and unions.
+func (l *loader) declare(root node) *domain {
 	d := &domain{name: root.get("domain").str(), number: root.get("number").num(), enums: map[string]*enum{}, structs: map[string]*layout{}, unions: map[string]*union{}}
 	if scheme := root.get("routes"); scheme.has() {
 		if d.scheme = l.spec.schemes[scheme.str()]; d.scheme == nil {
@@ -265,15 +282,22 @@ func (l *loader) domain(root, wire node) {
 	for name, n := range root.get("enums").pairs() {
 		d.enums[name] = enumOf(n)
 	}
-	// Structs and unions may name each other in any order: first all of them are there, then they are filled.
+	for name, n := range root.get("field_sets").pairs() {
+		l.sets[name] = n.get("fields")
+	}
 	for name := range root.get("structs").pairs() {
 		d.structs[name] = &layout{name: name}
 	}
 	for name := range root.get("unions").pairs() {
 		d.unions[name] = &union{}
 	}
+	return d
+}
+
+// types fills a domain's structs and unions.
+func (l *loader) types(d *domain, root node) {
 	for name, n := range root.get("structs").pairs() {
-		*d.structs[name] = *l.layout(name, n.get("fields"), d)
+		*d.structs[name] = *l.item(name, n.get("fields"), d)
 		d.structs[name].isStruct = true
 		d.structs[name].shown = presentation{
 			n.get("method", "map").yes(), n.get("method", "optional").texts(), n.get("method", "as_bool").texts(),
@@ -283,16 +307,11 @@ func (l *loader) domain(root, wire node) {
 		u := d.unions[name]
 		u.width = widths[n.get("tag").str()]
 		for variantName, v := range n.get("variants").pairs() {
-			u.variants = append(u.variants, variant{variantName, v.get("value").num(), l.layout(variantName, v.get("fields"), d)})
+			u.variants = append(u.variants, variant{
+				variantName, v.get("value").num(), l.item(variantName, v.get("fields"), d), v.get("needs").str(),
+			})
 		}
 	}
-	for name, op := range root.get("operations").pairs() {
-		l.operation(d, name, op, wire)
-	}
-	for name, m := range root.get("messages").pairs() {
-		l.message(d, name, m)
-	}
-	l.spec.domains = append(l.spec.domains, d)
 }
 
 func enumOf(n node) *enum {
@@ -343,9 +362,7 @@ func (l *loader) operation(d *domain, name string, op, wire node) {
 			reply.other = l.layout(op.get("other_reply", "name").str(), other, d)
 		}
 		l.add(reply)
-		if op.get("method").has() {
-			l.spec.methods = append(l.spec.methods, methodOf(d, name, op, request, reply))
-		}
+		l.methods(name, op, request, reply)
 	}
 }
 
@@ -369,10 +386,55 @@ func (l *loader) add(m *message) {
 	}
 }
 
-func (l *loader) layout(name string, fields node, d *domain) *layout {
+// expand reads a list of fields, with the fields of each included set in its place.
+func (l *loader) expand(name string, fields node, d *domain) *layout {
 	out := &layout{name: name}
 	for _, n := range fields.items() {
-		out.fields = append(out.fields, l.field(n, d, out))
+		include := n.get("include")
+		if !include.has() {
+			out.fields = append(out.fields, l.field(n, d, out))
+			continue
+		}
+		set, ok := l.sets[include.str()]
+		if !ok {
+			include.fail("no field set %q", include.str())
+		}
+		for _, member := range set.items() {
+			f := l.field(member, d, out)
+			f.set = include.str()
+			out.fields = append(out.fields, f)
+		}
+	}
+	return out
+}
+
+// remove takes the fields that match out of a layout and returns them.
+func (l *layout) remove(match func(*field) bool) []*field {
+	removed := slices.DeleteFunc(slices.Clone(l.fields), func(f *field) bool { return !match(f) })
+	l.fields = slices.DeleteFunc(l.fields, match)
+	return removed
+}
+
+// isAddition reports whether a field was added to a set later, and so follows the fields of whatever includes the set.
+func (f *field) isAddition() bool { return f.needs != "" && f.set != "" }
+
+// item reads the fields of a struct or variant.
+func (l *loader) item(name string, fields node, d *domain) *layout {
+	out := l.expand(name, fields, d)
+	additions := out.remove((*field).isAddition)
+	out.later = append(out.remove(func(f *field) bool { return f.needs != "" && f.presence == flagged }), additions...)
+	return out
+}
+
+// layout reads the fields of a request, reply or message. The later additions of sets, and carriers, go to its end.
+func (l *loader) layout(name string, fields node, d *domain) *layout {
+	out := l.expand(name, fields, d)
+	additions := out.remove((*field).isAddition)
+	for _, f := range out.fields {
+		additions = append(additions, carriers(f)...)
+	}
+	for _, f := range additions {
+		l.addition(out, f)
 	}
 	return out
 }
@@ -388,6 +450,7 @@ func (l *loader) field(n node, d *domain, before *layout) *field {
 	}
 	f.holds = d.structs[n.get("holds").str()]
 	f.text, f.unit, f.needs = n.get("text").str(), n.get("unit").str(), n.get("needs").str()
+	f.nullable = n.get("nullable").yes()
 	l.typed(f, f.typ, n, d)
 	f.form = map[string]listForm{"flagged": flaggedList, "until_end": untilEnd}[n.get("form").str()]
 	if f.counter = widths[n.get("count").str()]; f.counter == 0 {
@@ -404,6 +467,9 @@ func (l *loader) typed(f *field, typ string, n node, d *domain) {
 	switch {
 	case widths[typ] > 0:
 		f.kind, f.width = numberKind, widths[typ]
+	case signedWidths[typ] > 0:
+		f.kind, f.width = signedKind, signedWidths[typ]
+		f.allowed = f.signedType()
 	case typ == "bool":
 		f.kind = boolKind
 	case typ == "uuid":
@@ -432,6 +498,10 @@ func (l *loader) typed(f *field, typ string, n node, d *domain) {
 }
 
 func (l *loader) ranges(f *field, n node) {
+	if f.kind == signedKind {
+		l.signedRanges(f, n)
+		return
+	}
 	if c := n.get("const"); c.has() {
 		f.fixed, f.constant = true, l.value(c, f)
 	}

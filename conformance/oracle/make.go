@@ -208,13 +208,14 @@ func (k *maker) message(m *message, dir Direction) {
 	}
 	k.ends(src, full)
 	k.orders(src, spots, full)
+	k.laterFields(src, full)
 }
 
-// full is a value in which every optional field is there.
+// full is a value with every optional field, but without later fields.
 func (k *maker) full(l *layout, d *domain) Value {
 	v := Value{}
 	for i, f := range l.fields {
-		if !f.fixed {
+		if !f.fixed && f.extends == nil {
 			v[f.name] = other(f, k.sample(f, i, d))
 		}
 	}
@@ -247,6 +248,8 @@ func off(v any, bits uint64) any {
 // sample is an ordinary value of a field. The index makes neighbours differ.
 func (k *maker) sample(f *field, index int, d *domain) any {
 	switch f.kind {
+	case signedKind:
+		return f.signedSample(index)
 	case boolKind:
 		return false
 	case uuidKind:
@@ -525,6 +528,10 @@ func without(l *layout, v Value, f *field) {
 	}
 }
 
+// tailsMax is the most tail fields of which every combination gets a vector. Of more, a vector has all up to some
+// field, or at most one of those with a presence byte.
+const tailsMax = 9
+
 // tailGroup are the ways in which a value can end: before each field at the end, with a presence byte that is 0, or with the default.
 func (k *maker) tailGroup(lv level) []option {
 	var out []option
@@ -537,8 +544,11 @@ func (k *maker) tailGroup(lv level) []option {
 	if len(tails) == 0 {
 		return nil
 	}
-	var extend func(at int, name string, set func(Value))
-	extend = func(at int, name string, set func(Value)) {
+	var extend func(at, present, missing int, name string, set func(Value))
+	extend = func(at, present, missing int, name string, set func(Value)) {
+		if len(tails) > tailsMax && present > 1 && missing > 0 {
+			return
+		}
 		out = append(out, option{name, func(v Value) {
 			for _, f := range tails[at:] {
 				delete(v, f.name)
@@ -555,30 +565,37 @@ func (k *maker) tailGroup(lv level) []option {
 				v[f.name] = forced{value}
 			}
 		}
+		if f.extends != nil { // laterFields makes the vectors with a carrier
+			extend(at+1, present, missing, joinNames(name, "no-"+f.name), forcing(nil))
+			return
+		}
 		if f.presence == tailFlagged {
-			extend(at+1, joinNames(name, "no-"+f.name), forcing(nil))
-			extend(at+1, joinNames(name, f.name), forcing(lv.base[f.name]))
+			extend(at+1, present, missing+1, joinNames(name, "no-"+f.name), forcing(nil))
+			extend(at+1, present+1, missing, joinNames(name, f.name), forcing(lv.base[f.name]))
 			return
 		}
 		if f.hasFallback {
-			extend(at+1, joinNames(name, "default-"+f.name), forcing(fallbackOf(f)))
+			extend(at+1, present, missing, joinNames(name, "default-"+f.name), forcing(fallbackOf(f)))
 		}
-		extend(at+1, joinNames(name, f.name), forcing(other(f, lv.base[f.name])))
+		extend(at+1, present, missing, joinNames(name, f.name), forcing(other(f, lv.base[f.name])))
 	}
-	extend(0, "", func(Value) {})
+	extend(0, 0, 0, "", func(Value) {})
 	return out
 }
 
 func fallbackOf(f *field) any {
-	if f.kind == boolKind {
+	switch f.kind {
+	case boolKind:
 		return f.fallback == 1
+	case signedKind:
+		return int64(f.fallback)
 	}
 	return f.fallback
 }
 
 // other is a value of a field that is not its default.
 func other(f *field, v any) any {
-	if !f.hasFallback || !f.isFallback(v) {
+	if f.kind == signedKind || !f.isFallback(v) {
 		return v
 	}
 	if f.kind == boolKind {
@@ -594,6 +611,8 @@ func (k *maker) edges(src source, sp spot) {
 	switch f.kind {
 	case numberKind:
 		k.numberEdges(src, sp, id)
+	case signedKind:
+		k.signedEdges(src, sp, id)
 	case boolKind:
 		if !k.decides(src.m.layout, f) {
 			k.value(src, id("true"), sp.put(forced{true}), src.m.clauses)
@@ -632,7 +651,7 @@ func (k *maker) numberEdges(src source, sp spot, id func(string) string) {
 	case f.format == "capabilities":
 		unknown := ^uint64(0)
 		for _, mask := range k.s.wire.bits {
-			unknown &^= mask
+			unknown &^= mask >> f.firstBit()
 		}
 		k.value(src, id("unknown"), sp.put(sp.val.(uint64)|unknown&most), append(slices.Clone(src.m.clauses), "D-6"))
 		return

@@ -51,7 +51,7 @@ func (k *maker) brokenAt(src source, root, t *tree) {
 	case countRole:
 		k.cut(src, root, t, "truncated-count-"+path, len(t.data)-1)
 		k.with(src, root, t, "count-"+path, bigEndian(most, len(t.data)), BadCount)
-		k.with(src, root, t, "count-one-more-"+path, bigEndian(2, len(t.data)), BadCount, Truncated, BadEnum, BadFlag, BadUTF8)
+		k.oneMore(src, root, t, "count-one-more-"+path)
 	case textRole:
 		if t.field.presence != rest {
 			k.cut(src, root, t, "truncated-"+path, len(t.data)-1)
@@ -95,11 +95,25 @@ func (k *maker) cut(src source, root, t *tree, id string, keep int) {
 
 // with adds a value with other bytes in one part.
 func (k *maker) with(src source, root, t *tree, id string, data []byte, want ...Class) {
+	k.add(src, id, k.replaced(src, root, t, data), nil, want...)
+}
+
+// replaced returns the record with other bytes in one part.
+func (k *maker) replaced(src source, root, t *tree, data []byte) []byte {
 	saved := t.data
 	t.data = data
 	record := k.framed(src, root.bytes())
 	t.data = saved
-	k.add(src, id, record, nil, want...)
+	return record
+}
+
+// oneMore adds a value whose list counts one item more than it has, unless the fields after the list pass for an item.
+func (k *maker) oneMore(src source, root, t *tree, id string) {
+	record := k.replaced(src, root, t, bigEndian(2, len(t.data)))
+	want := []Class{BadCount, Truncated, BadEnum, BadFlag, BadUTF8}
+	if _, mistake := k.s.Decode(src.dir, record); mistake != nil && slices.Contains(want, mistake.Class) {
+		k.add(src, id, record, nil, want...)
+	}
 }
 
 // length adds a value with another length in front of one part.
@@ -130,7 +144,7 @@ func (k *maker) noStatus() byte {
 
 // ends makes the vectors about what follows the last field, and about the header.
 func (k *maker) ends(src source, full Value) {
-	root, mistake := k.tree(src, full)
+	root, mistake := k.tree(src, complete(src.m.layout, full))
 	if mistake != nil {
 		return // reported before
 	}
@@ -160,7 +174,7 @@ func (k *maker) orders(src source, spots []spot, full Value) {
 		return
 	}
 	large := k.tooLarge(src, spots[soft])
-	if record := k.record(src, spots[soft].put(large)); record != nil && !src.m.layout.open && !src.m.layout.endless() {
+	if record := k.record(src, complete(src.m.layout, spots[soft].put(large))); record != nil && !src.m.layout.open && !src.m.layout.endless() {
 		value := append(slices.Clone(record[headerSize(uint64(src.m.number), k.s.wire.escape):]), 0)
 		if framed := k.framed(src, value); framed != nil {
 			k.add(src, "order-structure-before-bound", framed, []string{"D-3", "D-4"}, Trailing)

@@ -27,12 +27,23 @@ type presentation struct {
 	optional, asBool []string
 }
 
-func methodOf(d *domain, name string, op node, request, reply *message) method {
+// methods reads the generated methods of an operation.
+func (l *loader) methods(name string, op node, request, reply *message) {
+	if keys := op.get("method"); keys.has() && !op.get("registers").has() {
+		l.spec.methods = append(l.spec.methods, methodOf(cmp.Or(op.get("sdk_name").str(), name), keys, op, request, reply))
+	}
+	for other, keys := range op.get("other_methods").pairs() {
+		l.spec.methods = append(l.spec.methods, methodOf(other, keys, op, request, reply))
+	}
+}
+
+func methodOf(name string, keys, op node, request, reply *message) method {
+	d := request.domain
 	paged := func(key string) string { return op.get("paged", key).str() }
 	return method{
-		name: d.name + "." + cmp.Or(op.get("sdk_name").str(), name), request: request, reply: reply,
+		name: d.name + "." + name, request: request, reply: reply,
 		errors: op.get("errors").texts(), needs: op.get("needs").str(),
-		takes: d.structs[op.get("method", "takes").str()], returns: op.get("method", "returns").str(),
+		takes: d.structs[keys.get("takes").str()], returns: keys.get("returns").str(),
 		paged: paging{paged("by"), paged("size"), paged("items"), paged("next"), paged("more")},
 	}
 }

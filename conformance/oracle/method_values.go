@@ -12,14 +12,16 @@ var unitMs = map[string]uint64{"s": uint64(time.Second.Milliseconds()), "ms": 1}
 // absent matches a value that is missing or null.
 var absent = map[string]any{"$absent": true}
 
-// values returns the fields that are no constants.
+// values returns the fields that a value holds: no constants and no carriers, but the later fields.
 func (l *layout) values() []*field {
-	return slices.DeleteFunc(slices.Clone(l.fields), func(f *field) bool { return f.fixed })
+	return slices.DeleteFunc(slices.Concat(l.fields, l.later), func(f *field) bool { return f.fixed || f.extends != nil })
 }
 
 func (l *layout) find(name string) *field {
-	if i := slices.IndexFunc(l.fields, func(f *field) bool { return f.name == name }); i >= 0 {
-		return l.fields[i]
+	for _, fields := range [][]*field{l.fields, l.later} {
+		if i := slices.IndexFunc(fields, func(f *field) bool { return f.name == name }); i >= 0 {
+			return fields[i]
+		}
 	}
 	return nil
 }

@@ -30,6 +30,7 @@ const (
 // Value is a decoded value by the field names of the specification.
 //
 //	u8 to u64, enumerations   uint64
+//	i32, i64                  int64
 //	bool                      bool
 //	string, route, selector   string
 //	bytes, uuid               []byte
@@ -37,6 +38,7 @@ const (
 //	struct                    Value
 //	union                     Value with the name of its variant under the key Variant
 //
+// The items of a list have their later fields, and the carriers of those have no key.
 // A reply with the second of its two layouts has the name of that under the key Variant too.
 // A field that is not on the wire has no key. A refusal has the keys "envelope" (name of wire.yaml), "message" and, unless it is plain, "code".
 type Value map[string]any
@@ -124,6 +126,7 @@ type variant struct {
 	name   string
 	number uint64
 	layout *layout
+	needs  string
 }
 
 // layout is a sequence of fields.
@@ -131,6 +134,7 @@ type layout struct {
 	name   string
 	open   bool // later bytes are ignored
 	fields []*field
+	later  []*field // of a list's item; they travel in carriers
 
 	isStruct bool
 	shown    presentation // of a struct
@@ -153,6 +157,7 @@ type kind int
 
 const (
 	numberKind kind = iota
+	signedKind
 	boolKind
 	uuidKind
 	textKind
@@ -189,8 +194,12 @@ type field struct {
 	bytes       *bound // of all elements
 	ranged      bool
 	min, max    uint64
-	largest     uint64 // the max of the specification, also where it clamps
+	largest     uint64   // the max of the specification, also where it clamps
+	allowed     interval // of a signed integer
 	needs       string
+	nullable    bool   // absent differs from false, zero and empty
+	set         string // the field set that it came from
+	extends     *field // of a carrier: the list whose later fields it has
 	clamps      bool
 	cuts        bool
 	nonzero     bool
@@ -412,7 +421,7 @@ func (s *Spec) numberName(f *field, n uint64) string {
 			}
 		}
 	case f.format == "capabilities":
-		return s.bitList(n)
+		return s.bitList(n << f.firstBit())
 	}
 	return ""
 }

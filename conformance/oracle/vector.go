@@ -5,7 +5,6 @@ import (
 	"encoding/base64"
 	"encoding/hex"
 	"encoding/json"
-	"slices"
 	"strconv"
 )
 
@@ -152,8 +151,8 @@ func repetition(data []byte) (period, times int) {
 
 // valueJSON writes a value for people and for any language:
 //
-//	u64                     decimal text, because many languages have no whole numbers of that size
-//	u8, u16, u32            number
+//	u64, i64                decimal text, because many languages have no whole numbers of that size
+//	u8, u16, u32, i32       number
 //	bool                    true or false
 //	string, route, selector text; {"$parts": [{"text": "x", "times": 4000}]} for a long one
 //	bytes, uuid             base64; {"$parts": [{"base64": "eA==", "times": 4000}]} for long ones
@@ -164,12 +163,12 @@ func repetition(data []byte) (period, times int) {
 func (s *Spec) valueJSON(l *layout, v Value) map[string]any {
 	out := map[string]any{}
 	for name, inner := range v {
-		at := slices.IndexFunc(l.fields, func(f *field) bool { return f.name == name })
-		if at < 0 {
+		f := l.find(name)
+		if f == nil {
 			out[name] = inner // the variant of a union, the envelope of a refusal
 			continue
 		}
-		out[name] = s.fieldJSON(l.fields[at], inner)
+		out[name] = s.fieldJSON(f, inner)
 	}
 	return out
 }
@@ -181,6 +180,11 @@ func (s *Spec) fieldJSON(f *field, v any) any {
 			return strconv.FormatUint(inner, 10)
 		}
 		return inner
+	case int64:
+		if f.width == 8 {
+			return strconv.FormatInt(inner, 10)
+		}
+		return inner
 	case string:
 		return partsJSON([]byte(inner), "text", func(b []byte) string { return string(b) })
 	case []byte:
@@ -188,14 +192,7 @@ func (s *Spec) fieldJSON(f *field, v any) any {
 	case []any:
 		return s.listJSON(f.elem, inner)
 	case Value:
-		if f.kind == partKind {
-			return s.valueJSON(f.part, inner)
-		}
-		for _, variant := range f.union.variants {
-			if variant.name == inner[Variant] {
-				return s.valueJSON(variant.layout, inner)
-			}
-		}
+		return s.valueJSON(f.layoutFor(inner), inner)
 	}
 	return v
 }

@@ -44,7 +44,7 @@ func TestVectorsAreDeterministic(t *testing.T) {
 			t.Errorf("%s differs", name)
 		}
 	}
-	if len(first) != len(second) || len(first) != 12 {
+	if len(first) != len(second) || len(first) != len(allDomains(t).domains)+2 {
 		t.Errorf("%d and %d files", len(first), len(second))
 	}
 }
@@ -74,7 +74,11 @@ func TestVectorsAreWhole(t *testing.T) {
 // there and is not.
 func TestEveryFieldIsShown(t *testing.T) {
 	s := allDomains(t)
-	files := made(t, s)
+	everyFieldIsShown(t, s, made(t, s))
+}
+
+func everyFieldIsShown(t *testing.T, s *Spec, files map[string]VectorFile) {
+	t.Helper()
 	for _, m := range s.messages {
 		vectors := files[m.domain.name+".json"].Vectors
 		for _, f := range m.layout.fields {
@@ -89,7 +93,7 @@ func TestEveryFieldIsShown(t *testing.T) {
 					t.Errorf("%s %s: no vector shows %s of %s", m.name, m.form, class, f.name)
 				}
 			}
-			if f.presence == always || f.presence == rest {
+			if f.presence == always || f.presence == rest || f.extends != nil { // no value has a carrier
 				continue
 			}
 			present := func(want bool) bool {
@@ -115,7 +119,7 @@ func possibleMistakes(f *field, m *message) map[Class]bool {
 		BadEnum:     f.enum != nil && f.enum.closed,
 		BadConstant: f.fixed,
 		Zero:        f.nonzero,
-		OutOfRange:  f.ranged,
+		OutOfRange:  f.ranged || f.extends != nil || f.kind == signedKind && f.allowed != f.signedType(),
 		BadCount:    f.kind == listKind && f.form == counted,
 		BadRoute:    f.kind == routeKind && m.domain.scheme != nil,
 		OverBound:   f.kind == textKind && f.bound != nil,

@@ -135,8 +135,7 @@ func (p *Proxy) hide(o Options) error {
 		return errors.New("proxy: the specification has no capability lifecycle")
 	}
 	p.Edit(hello, func(v oracle.Value) oracle.Value {
-		bits, _ := v["capabilities"].(uint64)
-		v["capabilities"] = bits &^ mask
+		oracle.SetCapabilities(v, oracle.Capabilities(v)&^mask)
 		if mask&lifecycle != 0 {
 			delete(v, "lifecycle")
 		}

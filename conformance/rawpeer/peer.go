@@ -250,9 +250,9 @@ func (p *Peer) clientHello(fingerprint uint64) (oracle.Record, error) {
 		}
 		want |= bit
 	}
-	return oracle.Record{Message: clientHello, Form: oracle.Control, Value: oracle.Value{
-		"capabilities": want, "sdk_name": "rawpeer", "sdk_version": "1", "spec_fingerprint": fingerprint,
-	}}, nil
+	value := oracle.Value{"sdk_name": "rawpeer", "sdk_version": "1", "spec_fingerprint": fingerprint}
+	oracle.SetCapabilities(value, want)
+	return oracle.Record{Message: clientHello, Form: oracle.Control, Value: value}, nil
 }
 
 // Trace returns the log of the peer.
@@ -453,7 +453,7 @@ func (p *Peer) frame(r Received) func() {
 	switch {
 	case r.Message == hello && p.hello == nil:
 		p.hello = &r.Record
-		p.bits, _ = r.Record.Value["capabilities"].(uint64)
+		p.bits = oracle.Capabilities(r.Record.Value)
 		if !p.options.NoConnect && !p.options.NoHello {
 			return nil // Dial waits for it
 		}
