@@ -19,7 +19,11 @@ func (in *instance) console() admin.Console {
 
 // inspected returns the domains in which sessions hold something, the most contended things first.
 func (in *instance) inspected() []domain.Inspected {
-	return []domain.Inspected{in.kv, in.stream, in.rpc, in.queue, in.lease, in.notice, in.schedule}
+	all := []domain.Inspected{in.kv, in.stream, in.rpc, in.queue, in.lease, in.notice, in.schedule}
+	for _, d := range in.registered {
+		all = append(all, d)
+	}
+	return all
 }
 
 // sessions yields the sessions of a family, or of all for 0, whose ID is above after.

@@ -24,6 +24,7 @@ import (
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/dispatch"
 	"github.com/fitzwire/fitz/generated/go/metrics"
+	"github.com/fitzwire/fitz/generated/go/registry"
 	"github.com/fitzwire/fitz/generated/go/settings"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -46,6 +47,9 @@ type instance struct {
 	notice   *notice.Domain
 	rpc      *rpc.Domain
 	inbound  *transport.Inbound
+
+	handlers   dispatch.Handlers
+	registered []domain.Registered // the domains whose files name a handler
 
 	lifetime    [16]byte // broker_lifetime_id
 	started     clock.Instant
@@ -111,9 +115,14 @@ func (in *instance) assemble() error {
 		in.rpc.ExpectWorkers(*in.opensAt)
 	}
 	in.domains = domain.List{in.kv, in.notice, in.rpc, in.stream, in.schedule, in.lease, in.queue, in.commit, in.attachment}
-	options.Domains = domains{dispatch.New(limits, dispatch.Handlers{
+	in.handlers = dispatch.Handlers{
 		KV: in.kv, Notice: in.notice, RPC: in.rpc, Stream: in.stream, Schedule: in.schedule, Lease: in.lease, Queue: in.queue, Commit: in.commit,
-		Attachment: in.attachment}), in.domains}
+		Attachment: in.attachment}
+	in.registered = registry.Domains(domain.Setup{Env: in.env, Metrics: in.observed.registry}, &in.handlers)
+	for _, d := range in.registered {
+		in.domains = append(in.domains, d)
+	}
+	options.Domains = domains{dispatch.New(limits, in.handlers), in.domains}
 	in.hub = session.NewHub(options)
 	in.inbound = transport.NewInbound(limits.InboundTotalBytesMax, limits.FrameRecvMax, func(n int64) { options.Metrics.ReceiveBufferBytes.Set(float64(n)) })
 	in.inbound.Divide(in.families())

@@ -26,7 +26,7 @@ func (in *instance) load() Load {
 	sessions, _, _ := in.hub.Look()
 	s := in.status()
 	changes, _ := in.store.Idle()
-	return Load{
+	load := Load{
 		Session: sessions, Leases: int(s.Leases.Held), Waiters: int(s.Leases.Waiters), Snapshots: int(s.Leases.Snapshots),
 		Registrations: int(s.Leases.Subscriptions + s.Notices.Subscriptions + s.RPC.Workers +
 			s.KV.Subscriptions + s.Queue.Subscriptions + s.Stream.Subscriptions + s.Schedule.Subscriptions),
@@ -34,6 +34,10 @@ func (in *instance) load() Load {
 		Transfers: int(s.Attachments.Uploads + s.Attachments.Pipes), Files: in.store.FileStore().Holds(),
 		Preauth: in.acceptor.preauth.Len(), Changes: changes,
 	}
+	for _, d := range in.registered {
+		load.Registrations += d.Subscriptions()
+	}
+	return load
 }
 
 func (in *instance) look() (mark uint64, quiet bool) {

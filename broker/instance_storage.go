@@ -23,6 +23,7 @@ import (
 
 // durable is the store with the domains on it.
 type durable struct {
+	env        domain.Env
 	store      *store.Store
 	kv         *kv.Domain
 	queue      *queue.Domain
@@ -56,6 +57,7 @@ func newDurable(
 		d.store.UseFiles(r.files, r.replicator)
 	}
 	env := domain.NewEnv(&c.Limits, s.clock, d.store, s.log)
+	d.env = env
 	d.attachment = attachment.New(env, metrics.NewAttachment(registry))
 	d.kv = kv.New(env, metrics.NewKV(registry))
 	d.queue = queue.New(env, metrics.NewQueue(registry), tokenSeed)

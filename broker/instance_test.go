@@ -3,6 +3,7 @@ package broker
 import (
 	"context"
 	"io"
+	"reflect"
 	"testing"
 
 	"github.com/fitzwire/fitz/broker/config"
@@ -62,5 +63,24 @@ func TestNothingNegotiatedNothingKept(t *testing.T) {
 				t.Errorf("%d bytes in receive buffers", used)
 			}
 		})
+	}
+}
+
+// The hello announces a domain's capability even if nothing serves the domain, and its first request would close the session.
+func TestEveryDomainHasAHandler(t *testing.T) {
+	c, _, err := config.Load([]string{"--tcp", "127.0.0.1:0", "--http", "off", "--admin", "off"}, func(string) string { return "" }, io.Discard)
+	if err != nil {
+		t.Fatal(err)
+	}
+	b, err := Start(t.Context(), c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer b.Close()
+	handlers := reflect.ValueOf(b.instance.handlers)
+	for i := range handlers.NumField() {
+		if handlers.Field(i).IsNil() {
+			t.Errorf("nothing serves the domain %s; name its package under handler in its file", handlers.Type().Field(i).Name)
+		}
 	}
 }

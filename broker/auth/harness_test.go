@@ -219,7 +219,7 @@ func connect(t testing.TB, a *auth.Authority, token string) *auth.Access {
 func grammarOf(t testing.TB, text string) *pattern.Grammar {
 	t.Helper()
 	scheme, _, _ := strings.Cut(text, "://")
-	for _, g := range []*pattern.Grammar{&route.KV, &route.Queue, &route.RPC, &route.Lease, &route.Notice, &route.Stream, &route.Schedule} {
+	for _, g := range route.Grammars {
 		if g.Scheme == scheme {
 			return g
 		}

@@ -18,6 +18,8 @@
 //	base.go           and their families: hints, requests that wait for the store
 //	writers.go        requests that wait for a route
 //	files.go          large bodies and attachments in requests, replies and rows
+//	memory.go         a whole domain in memory, but for its operations
+//	values.go         its usual state: a limited number of values by route
 //	share.go          a domain's parts of a commit across domains
 package domain
 

@@ -143,6 +143,11 @@ func (d *Durable[F]) Execute(s peer.Session, call peer.Call, need store.Need, by
 		d.Refuse(s, call, "", d.traits.NotAccepted, reason)
 		return false
 	}
+	return d.execute(s, call, bytes, command)
+}
+
+// execute is Execute in any state of the store.
+func (d *Durable[F]) execute(s peer.Session, call peer.Call, bytes int, command func(f F, now clock.Instant)) (accepted bool) {
 	b := d.Mailbox(s.Family())
 	came, now, accepted := b.Enter(bytes)
 	if accepted {
@@ -210,10 +215,12 @@ func (d *Durable[F]) Register(s peer.Session, call peer.Call, sel pattern.Select
 
 // Unregister executes UNSUBSCRIBE.
 func (d *Durable[F]) Unregister(s peer.Session, call peer.Call, sel pattern.Selector) {
-	d.Execute(s, call, store.Reading, len(sel.Text()), func(f F, _ clock.Instant) {
-		f.base().Remove(f.base().ByText(s.Number(), sel.Text()))
-		s.Reply(call, Success)
-	})
+	d.Execute(s, call, store.Reading, len(sel.Text()), func(f F, _ clock.Instant) { f.base().unsubscribe(s, call, sel) })
+}
+
+func (b *Base) unsubscribe(s peer.Session, call peer.Call, sel pattern.Selector) {
+	b.Remove(b.ByText(s.Number(), sel.Text()))
+	s.Reply(call, Success)
 }
 
 // CloseSession is part of Domain.

@@ -30,6 +30,12 @@ func routeFiles(p *descriptor.Protocol) ([]output.File, error) {
 		v.Line()
 	})
 	g.f.Line()
+	g.f.Add(doc("Grammars lists them in the order of the specification."))
+	g.f.Var().Id("Grammars").Op("=").Index(jen.Op("...")).Op("*").Qual(patternPath, "Grammar").ValuesFunc(func(v *jen.Group) {
+		for _, s := range p.Routes.Schemes {
+			v.Op("&").Id(g.exported(s.Name))
+		}
+	})
 	return renderAll(g)
 }
 

@@ -32,6 +32,8 @@ func (l *loader) build() *model.Spec {
 	spec.Metrics = l.metrics()
 	spec.Invariants = l.invariants()
 	spec.Clauses = l.clauses()
+	spec.UserRanges = userRanges(index.get("user_ranges"))
+	l.addDeclared(spec)
 	for _, src := range l.domains {
 		if src.root != nil {
 			spec.Domains = append(spec.Domains, domain(node{src, src.root}))
@@ -426,7 +428,9 @@ func (l *loader) invariants() []*model.Invariant {
 
 func (l *loader) clauses() []*model.Clause {
 	return rows(l.file("clauses").get("clauses"), func(k, v node) *model.Clause {
-		return &model.Clause{Pos: k.pos(), ID: k.str(), Proofs: list(v.get("proof"), proof), Later: v.get("later").str()}
+		return &model.Clause{
+			Pos: k.pos(), ID: k.str(), Doc: v.get("doc").str(), Proofs: list(v.get("proof"), proof), Later: v.get("later").str(),
+		}
 	})
 }
 

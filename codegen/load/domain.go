@@ -15,6 +15,7 @@ func domain(file node) *model.Domain {
 		Number:   int(file.get("number").integer()),
 		Extra:    list(file.get("extra_numbers"), numberRange),
 		Scheme:   file.get("routes").str(),
+		Handler:  file.get("handler").str(),
 		Mistakes: mistakes(file.get("mistakes")),
 		Sets:     rows(file.get("field_sets"), fieldSet),
 		Enums:    rows(file.get("enums"), enum),

@@ -26,6 +26,8 @@ type Spec struct {
 	Fingerprint uint64 // first eight bytes of SHA-256 over the canonical form (wire.md section 5)
 	Index       string // file name of the index in Dir
 
+	UserRanges *UserRanges // nil if the index reserves none
+
 	// Sources is the text of every file of the specification, by its path from Dir, for readers without this model.
 	Sources map[string][]byte
 
@@ -241,6 +243,7 @@ type Domain struct {
 	Scheme     string           // scheme of its routes, "" when it has none
 	Client     *Client          // nil when people write the domain's client
 	Sets       []*FieldSet      // already expanded wherever they are included
+	Handler    string           // folder of the package that the broker registers for it, "" if it is assembled by hand
 	Mistakes   Mistakes
 	Enums      []*Enum
 	Structs    []*Struct
@@ -635,6 +638,7 @@ type Invariant struct {
 type Clause struct {
 	Pos    Pos
 	ID     string
+	Doc    string // the rule itself, "" if the reference states it
 	Proofs []*Proof
 	Later  string
 }

@@ -156,6 +156,7 @@ func grouped(n int64) string {
 // messagesDoc is the data of messages.md.
 type messagesDoc struct {
 	head
+	Rules   []*model.Clause // that the spec states itself
 	Domains []domainDoc
 	Rows    []rowDoc
 	Wire    model.Wire
@@ -200,6 +201,7 @@ func (g pages) messages() messagesDoc {
 	for _, d := range g.Domains {
 		out.Domains = append(out.Domains, g.domain(d))
 	}
+	out.Rules = slices.DeleteFunc(slices.Clone(g.Spec.Clauses), func(c *model.Clause) bool { return c.Doc == "" })
 	for r := range g.All() {
 		if op := r.Operation; r.Part == descriptor.RequestPart {
 			out.Rows = append(out.Rows, rowDoc{op.Number, r.Path, anchor(r.Path), "request", "client → broker, and its reply", codeSpan(op.Needs)})

@@ -56,6 +56,8 @@ func (c *checker) scopes() []scope {
 		take(s, spec.Routes.Reasons, func(e *model.RouteReason) model.Named { return e.Named })
 	})
 	one("schemes", func(s *scope) { take(s, spec.Routes.Schemes, func(e *model.Scheme) model.Named { return e.Named }) })
+	one("ranges of codes", func(s *scope) { take(s, spec.CodeRanges, func(e *model.CodeRange) model.Named { return e.Named }) })
+	one("groups of metrics", func(s *scope) { take(s, spec.Metrics, func(e *model.MetricGroup) model.Named { return e.Named }) })
 	for _, g := range spec.Metrics {
 		one("metrics", func(s *scope) { take(s, g.Metrics, func(m *model.Metric) model.Named { return m.Named }) })
 	}

@@ -69,8 +69,12 @@ func clauseUnknown(c *checker) {
 	if c.reference == nil {
 		return
 	}
+	stated := map[string]bool{} // by their own doc
+	for _, x := range c.spec.Clauses {
+		stated[x.ID] = stated[x.ID] || x.Doc != ""
+	}
 	check := func(id string, pos model.Pos) {
-		if _, ok := c.reference[id]; id != "" && clauseID.MatchString(id) && !ok {
+		if _, ok := c.reference[id]; id != "" && clauseID.MatchString(id) && !ok && !stated[id] {
 			c.add(pos, fmt.Sprintf("the reference has no rule %s", id), "correct the id")
 		}
 	}
@@ -149,8 +153,11 @@ func clauseMissing(c *checker) {
 }
 
 func clauseOrder(c *checker) {
-	last := -1
+	last, file := -1, ""
 	for _, x := range c.spec.Clauses {
+		if x.Pos.File != file { // each domain file has an order of its own
+			last, file = -1, x.Pos.File
+		}
 		at, ok := c.reference[x.ID]
 		if !ok {
 			continue
@@ -164,9 +171,17 @@ func clauseOrder(c *checker) {
 }
 
 func clauseProof(c *checker) {
+	files := map[string]string{} // that have each id; within one file YAML rejects a second
 	for _, x := range c.spec.Clauses {
+		if first, ok := files[x.ID]; ok && first != x.Pos.File {
+			c.add(x.Pos, fmt.Sprintf("%s has a line in %s already", x.ID, path.Base(first)), "keep one, or use another id")
+		}
+		files[x.ID] = x.Pos.File
 		if (len(x.Proofs) > 0) == (x.Later != "") {
 			c.add(x.Pos, fmt.Sprintf("%s has both or none of proof and later", x.ID), "name its proof, or what it waits for")
+		}
+		if _, ok := c.reference[x.ID]; ok && x.Doc != "" {
+			c.add(x.Pos, fmt.Sprintf("%s has a doc, and the reference states it too", x.ID), "remove the doc or use another id")
 		}
 	}
 }

@@ -25,6 +25,7 @@ type Clause struct {
 	File  string   // of docs/protocol, or fixtures/NAME of spec
 	Later string   // what it waits for; "" when it is built
 	Tests []string // the Go tests that spec/clauses.yaml names: "broker/lease TestGrant"
+	Own   bool     // it is a rule of a user's own domain, which needs scenarios but no mutant
 }
 
 // Code is an error code, or a condition that a client finds by itself.
@@ -341,6 +342,9 @@ func (m *mapper) judge(row *Row) {
 	m.side(row, Accepting, row.Accepted)
 	m.side(row, Rejecting, row.Rejected)
 	needsMutant := len(row.proving) > 0 && len(row.Mutants) == 0 && !slices.Contains(row.Sides, Rejecting)
+	if c := m.clauses[row.ID]; c != nil && c.Own {
+		needsMutant = false
+	}
 	switch {
 	case needsMutant && row.NoMutant == "":
 		m.missing(row, fmt.Sprintf("mutant: no seeded fault breaks it and is killed by %s", some(row.proving, " or ")))

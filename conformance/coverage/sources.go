@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io/fs"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -75,15 +76,33 @@ func clauses(files fs.FS, spec *model.Spec) ([]Clause, error) {
 		if i < 0 {
 			return nil, fmt.Errorf("spec/clauses.yaml has no line for %s", r.ID)
 		}
-		c := Clause{ID: r.ID, File: r.File, Later: spec.Clauses[i].Later}
-		for _, p := range spec.Clauses[i].Proofs {
-			if p.Kind == "test" {
-				c.Tests = append(c.Tests, p.Target)
-			}
+		out = append(out, clauseOf(spec.Clauses[i], r.File))
+	}
+	for _, stated := range spec.Clauses {
+		if stated.Doc != "" {
+			c := clauseOf(stated, path.Base(stated.Pos.File))
+			c.Own = inUsersDomain(spec, stated.Pos)
+			out = append(out, c)
 		}
-		out = append(out, c)
 	}
 	return out, nil
+}
+
+func clauseOf(row *model.Clause, file string) Clause {
+	c := Clause{ID: row.ID, File: file, Later: row.Later}
+	for _, p := range row.Proofs {
+		if p.Kind == "test" {
+			c.Tests = append(c.Tests, p.Target)
+		}
+	}
+	return c
+}
+
+// inUsersDomain reports whether a position is in the file of a domain whose number is reserved for users.
+func inUsersDomain(spec *model.Spec, pos model.Pos) bool {
+	return spec.UserRanges != nil && slices.ContainsFunc(spec.Domains, func(d *model.Domain) bool {
+		return d.Pos.File == pos.File && spec.UserRanges.Domains.Has(d.Number)
+	})
 }
 
 // addCodes adds the codes and conditions and returns the names of all codes by their numbers.

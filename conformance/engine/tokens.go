@@ -56,8 +56,11 @@ func loadDevelopment(spec fs.FS) (development, error) {
 const familyDev = "dev"
 
 // everything is the permissions of anonymous sessions (A-36).
-var everything = []string{
-	"notice://**#*", "kv://**#*", "queue://**#*", "rpc://**#*", "lease://**#*", "stream://**#*", "schedule://**#*",
+func (e *Engine) everything() (permissions []string) {
+	for _, scheme := range e.Spec.Schemes() {
+		permissions = append(permissions, scheme+"://**#*")
+	}
+	return permissions
 }
 
 // longAfter is when tokens expire by default: behind everything that scenarios do to the time of day.
@@ -93,7 +96,7 @@ func (e *Engine) secret() string {
 func (e *Engine) claims() devtoken.Claims {
 	return devtoken.Claims{
 		Issuer: e.dev.Issuer, Subject: e.dev.Subject, Audience: []string{e.dev.Audience}, Expires: longAfter, Family: familyDev,
-		Permissions: everything,
+		Permissions: e.everything(),
 	}
 }
 
@@ -157,7 +160,8 @@ func (x *exec) payload(ctx context.Context, s *scenario.Step) ([]byte, error) {
 	}
 	dev := x.engine.dev
 	claims := map[string]any{
-		"iss": dev.Issuer, "sub": dev.Subject, "aud": dev.Audience, "tid": familyDev, "exp": longAfter.Unix(), "permissions": everything,
+		"iss": dev.Issuer, "sub": dev.Subject, "aud": dev.Audience, "tid": familyDev, "exp": longAfter.Unix(),
+		"permissions": x.engine.everything(),
 	}
 	if family != "" {
 		claims["tid"] = family

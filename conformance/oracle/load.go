@@ -159,6 +159,7 @@ func (l *loader) load(index string) {
 	for _, name := range files.get("domains").items() {
 		root := l.read(path.Join(path.Dir(index), name.str()))
 		roots = append(roots, root)
+		l.declared(root.get("declares"))
 		l.spec.domains = append(l.spec.domains, l.declare(root))
 	}
 	for i, d := range l.spec.domains {
@@ -213,6 +214,10 @@ func (l *loader) routes(root node) {
 	for _, reason := range root.get("reasons").items() {
 		l.spec.grammar.clauses[reason.get("name").str()] = reason.get("clause").str()
 	}
+	l.schemes(root)
+}
+
+func (l *loader) schemes(root node) {
 	for name, n := range root.get("schemes").pairs() {
 		s := &scheme{name: name, schemeless: n.get("schemeless").yes(), from: int(n.get("reserved", "from").num()),
 			reserved: n.get("reserved", "words").texts(), shapes: n.get("shapes").texts()}
@@ -235,10 +240,7 @@ func (l *loader) wire(root node) {
 		framing.fail("the framing %v is not known here", got)
 	}
 	w.bits, w.bitNames, w.label = map[string]uint64{}, map[uint64]string{}, map[Direction]*message{}
-	for _, c := range root.get("capabilities").items() {
-		mask := uint64(1) << c.get("bit").num()
-		w.bits[c.get("name").str()], w.bitNames[mask] = mask, c.get("name").str()
-	}
+	l.capabilities(root)
 	for _, c := range root.get("close_reasons").items() {
 		w.closes = append(w.closes, CloseReason{
 			c.get("name").str(), c.get("text").str(), uint16(c.get("websocket").num()), c.get("detail").yes(),
@@ -255,6 +257,14 @@ func (l *loader) wire(root node) {
 		default:
 			w.envelopes = append(w.envelopes, envelope{name, e.get("status").num(), l.layout(name, e.get("fields"), &domain{})})
 		}
+	}
+}
+
+func (l *loader) capabilities(root node) {
+	w := &l.spec.wire
+	for _, c := range root.get("capabilities").items() {
+		mask := uint64(1) << c.get("bit").num()
+		w.bits[c.get("name").str()], w.bitNames[mask] = mask, c.get("name").str()
 	}
 }
 

@@ -33,20 +33,12 @@ func LoadCatalog(fsys fs.FS) (*Catalog, error) {
 		domain := strings.TrimSuffix(path.Base(name), ".yaml")
 		names(get(root, "operations"), func(key string, _ *yaml.Node) { c.Messages[domain+"."+key] = true })
 		names(get(root, "messages"), func(key string, _ *yaml.Node) { c.Messages[domain+"."+key] = false })
+		if declares := get(root, "declares"); declares != nil {
+			c.addRows(declares)
+		}
 	}
 	for file, read := range map[string]func(root *yaml.Node){
-		"clauses.yaml": func(root *yaml.Node) {
-			names(get(root, "clauses"), func(key string, _ *yaml.Node) { c.Clauses[key] = true })
-		},
-		"errors.yaml": func(root *yaml.Node) {
-			names(get(root, "errors"), func(key string, row *yaml.Node) { c.Codes[key], _ = Int(value(orText(get(row, "code")))) })
-			names(get(root, "local"), func(key string, _ *yaml.Node) { c.Codes[key] = 0 })
-		},
-		"bounds.yaml": func(root *yaml.Node) {
-			names(get(root, "bounds"), func(key string, row *yaml.Node) {
-				c.Bounds[key] = orText(get(row, "operator_may_change")).Value == "true"
-			})
-		},
+		"clauses.yaml": c.addRows, "errors.yaml": c.addRows, "bounds.yaml": c.addRows,
 		"broker.yaml": func(root *yaml.Node) {
 			names(get(root, "settings"), func(key string, _ *yaml.Node) { c.Settings[key] = true })
 		},
@@ -61,6 +53,16 @@ func LoadCatalog(fsys fs.FS) (*Catalog, error) {
 		return nil, fmt.Errorf("spec: the names of messages, clauses, codes, bounds or settings are missing")
 	}
 	return c, nil
+}
+
+// addRows adds the clauses, codes and limits of a shared file, or those that a domain file declares.
+func (c *Catalog) addRows(root *yaml.Node) {
+	names(get(root, "clauses"), func(key string, _ *yaml.Node) { c.Clauses[key] = true })
+	names(get(root, "errors"), func(key string, row *yaml.Node) { c.Codes[key], _ = Int(value(orText(get(row, "code")))) })
+	names(get(root, "local"), func(key string, _ *yaml.Node) { c.Codes[key] = 0 })
+	names(get(root, "bounds"), func(key string, row *yaml.Node) {
+		c.Bounds[key] = orText(get(row, "operator_may_change")).Value == "true"
+	})
 }
 
 func readTree(fsys fs.FS, name string) (*yaml.Node, error) {

@@ -1440,7 +1440,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.3.0";
-var specFingerprint = 0xf8a838e1e505e428n;
+var specFingerprint = 0x34558b1b7c15257an;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";

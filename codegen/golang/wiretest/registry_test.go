@@ -117,7 +117,7 @@ func TestGrammars(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	if len(route.ByScheme) != 7 {
+	if len(route.ByScheme) < 7 || len(route.ByScheme) != len(route.Grammars) {
 		t.Errorf("%d schemes", len(route.ByScheme))
 	}
 }

@@ -27,6 +27,8 @@ var harmless = map[string][]string{
 		"sdk", "broker", "admin", "answer", "metrics", "errors.local", "bounds.bounds.least", "bounds.bounds.operator_may_change",
 		"method", "domain.operations.method", "domain.client", "field.nullable", "domain.operations.other_methods",
 		"domain.operations.sdk_name", "domain.structs.method"},
+	"its rows join those of the shared files, where their keys are compared": {
+		"domain.declares"},
 	"it decides only how a client waits": {
 		"domain.operations.priority", "domain.operations.waits_for_data", "domain.operations.delays_drain"},
 	"it decides only what a client's sync reports": {"domain.operations.stores"},
@@ -41,7 +43,7 @@ var harmless = map[string][]string{
 	"a client keeps the number of any error":           {"domain.operations.errors"},
 	"any valid page size works":                        {"domain.operations.paged.size"},
 	"it decides how the broker does its work": {
-		"domain.operations.checked_by_handler", "field.late", "bounds.bounds.share", "bounds.bounds.no_share"},
+		"domain.handler", "domain.operations.checked_by_handler", "field.late", "bounds.bounds.share", "bounds.bounds.no_share"},
 	"only a new variant has it, which TestLaterParts compares": {"domain.unions.variants.needs"},
 	"the release's value decides how other keys are compared":  {"bounds.bounds.chosen_by", "domain.enums.closed"},
 	"fitzgen rejects any other value": {
@@ -79,7 +81,7 @@ func (x *keyIndex) walk(schemaFile string, part any, name, file string, n *yaml.
 	if s == nil {
 		return
 	}
-	if ref, ok := s["$ref"].(string); ok {
+	if ref, ok := s["$ref"].(string); ok && strings.Contains(ref, "#/$defs/") { // any other is a key of another file, and visited there
 		target, definition, _ := strings.Cut(ref, "#/$defs/")
 		if target == "" {
 			target = schemaFile

@@ -89,3 +89,6 @@ var ByScheme = map[string]*pattern.Grammar{
 	"stream":   &Stream,
 	"schedule": &Schedule,
 }
+
+// Grammars lists them in the order of the specification.
+var Grammars = [...]*pattern.Grammar{&KV, &Queue, &Notice, &RPC, &Lease, &Stream, &Schedule}

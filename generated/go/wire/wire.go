@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.3.0"
-	SpecFingerprint uint64 = 0xf8a838e1e505e428
+	SpecFingerprint uint64 = 0x34558b1b7c15257a
 	HelloVersion           = 1
 )
 

@@ -19,3 +19,4 @@ files:
     - domains/line.yaml
     - domains/door.yaml
 format: 3
+user_ranges: {domains: {from: 7, to: 8}, codes: {from: 7000, to: 8999}, capabilities: {from: 30, to: 31}}

@@ -4,7 +4,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.3.0";
-    public const ulong SpecFingerprint = 0xf8a838e1e505e428;
+    public const ulong SpecFingerprint = 0x34558b1b7c15257a;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

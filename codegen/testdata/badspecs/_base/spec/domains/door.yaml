@@ -148,3 +148,7 @@ reasons:
     doc: Why.
     values:
       locked: {text: locked, clause: T-04, doc: Locked.}
+handler: broker/door
+declares:
+  clauses:
+    DOOR-01: {doc: A door is shut at first., later: more work}
