@@ -245,6 +245,8 @@ layouts["session.lifecycle_hello"] = {
     doc = "A client that is silent for so long sends PING; 0 means no heartbeat."},
   {name = "spec_fingerprint", kind = "number", size = 8,
     doc = "First eight bytes of SHA-256 over the canonical spec; a difference is only reported."},
+  {name = "more_capabilities", kind = "number", size = 4, presence = "tail",
+    doc = "Bits 32 to 63 of the announced capabilities."},
 }
 layouts["session.connect"] = {
   {name = "token", kind = "string", presence = "rest",
@@ -281,6 +283,8 @@ layouts["session.client_hello"] = {
     doc = "Display only."},
   {name = "spec_fingerprint", kind = "number", size = 8,
     doc = "Fingerprint of the specification that the client was made from."},
+  {name = "more_capabilities", kind = "number", size = 4, presence = "tail",
+    doc = "Bits 32 to 63 of the capabilities that the client wants."},
 }
 layouts["session.ping"] = {
   {name = "nonce", kind = "number", size = 8,

@@ -4,6 +4,15 @@ number: 9
 doc: "Payloads of any size, which are written and read in blocks: a file for the durable domains, or a pipe for a call."
 mistakes: {malformed: ATTACHMENT_BAD_REQUEST, not_accepted: ATTACHMENT_BUSY}
 
+field_sets:
+  file:
+    doc: Names a payload in the messages of other domains.
+    fields:
+      - {name: index, type: u32, doc: "The item, from 0."}
+      - {name: is_body, type: bool, doc: "It is the item's body, whose own field is then empty. Otherwise it is the item's attachment."}
+      - {name: id, type: uuid, role: opaque, doc: The ID from CREATE.}
+      - {name: size, type: u64, unit: bytes, doc: "Its length, or 0 for an attachment in a pipe."}
+
 operations:
   create:
     message: 950

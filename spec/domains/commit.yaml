@@ -28,11 +28,7 @@ structs:
       - {name: value, type: string, bound: queue_headers_bytes_max, doc: The value.}
   file:
     doc: A payload that travels in blocks and belongs to an item of this message.
-    fields:
-      - {name: index, type: u32, doc: "The item, from 0."}
-      - {name: is_body, type: bool, doc: "It is the item's body, whose own field is then empty. Otherwise it is the item's attachment."}
-      - {name: id, type: uuid, role: opaque, doc: The ID from CREATE.}
-      - {name: size, type: u64, unit: bytes, doc: "Its length, or 0 for an attachment in a pipe."}
+    fields: [{include: file}]
 
 unions:
   part:
@@ -89,6 +85,7 @@ unions:
           - {name: headers, type: list<header>, bound: queue_headers_max, bytes: queue_headers_bytes_max, presence: flag, doc: Strings that every delivery carries.}
           - {name: max_attempts, type: u32, min: 1, presence: flag, doc: After this many failed attempts the message becomes a dead letter.}
           - {name: expires_after, type: u64, unit: s, min: 1, presence: flag, doc: How long after sending the message becomes a dead letter.}
+          - {include: job_options}
       complete:
         value: 6
         doc: "Remove a message in any state, and fail if it is gone. The result is 0."

@@ -48,11 +48,7 @@ structs:
       - {name: budget, type: u32, unit: ms, max: rpc_budget_ms_max, doc: Time that is left.}
   file:
     doc: A payload that travels in blocks and belongs to an item of this message.
-    fields:
-      - {name: index, type: u32, doc: "The item, from 0."}
-      - {name: is_body, type: bool, doc: "It is the item's body, whose own field is then empty. Otherwise it is the item's attachment."}
-      - {name: id, type: uuid, role: opaque, doc: The ID from CREATE.}
-      - {name: size, type: u64, unit: bytes, doc: "Its length, or 0 for an attachment in a pipe."}
+    fields: [{include: file}]
 
 unions:
   note:

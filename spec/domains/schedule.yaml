@@ -183,6 +183,7 @@ operations:
       - {name: missed, type: missed_policy, code: SCHEDULE_INVALID_TARGET, presence: flag, doc: "Which occurrences get a job after downtime or a full queue. It needs a queue, and the default is once."}
       - {name: time_zone, type: string, bound: schedule_cron_bytes_max, code: SCHEDULE_INVALID_CRON, presence: flag, doc: "An IANA name such as Europe/Berlin, which the broker adds to the expression as a CRON_TZ prefix. The default is UTC."}
       - {name: single, type: bool, presence: flag, doc: Whether each occurrence goes to only one of the matching subscribers. It cannot be combined with a queue.}
+      - {include: job_options}
     reply:
       - {name: next_at, type: u64, format: unix_ms, doc: When the schedule is next due.}
       - {name: warning, type: string, bound: schedule_cron_bytes_max, doc: "What is valid in the expression but probably not meant, such as a step larger than its range. It is usually empty."}

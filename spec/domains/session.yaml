@@ -15,6 +15,7 @@ structs:
       - {name: max_frame_bytes, type: u32, unit: bytes, doc: Largest transport message that the broker accepts.}
       - {name: heartbeat_ms, type: u32, unit: ms, doc: "A client that is silent for so long sends PING; 0 means no heartbeat."}
       - {name: spec_fingerprint, type: u64, role: opaque, doc: First eight bytes of SHA-256 over the canonical spec; a difference is only reported.}
+      - {name: more_capabilities, type: u32, presence: tail, default: 0, doc: Bits 32 to 63 of the announced capabilities.}
 
 messages:
   connect:
@@ -82,6 +83,7 @@ messages:
       - {name: sdk_name, type: string, bound: sdk_name_max, role: claim, doc: Display only.}
       - {name: sdk_version, type: string, bound: sdk_version_max, role: claim, doc: Display only.}
       - {name: spec_fingerprint, type: u64, role: opaque, doc: Fingerprint of the specification that the client was made from.}
+      - {name: more_capabilities, type: u32, presence: tail, default: 0, doc: Bits 32 to 63 of the capabilities that the client wants.}
     clauses: [W-60, W-61, W-62, W-63]
 
   ping:

@@ -1054,6 +1054,9 @@ function writeLifecycleHello(w, v) {
   w.field("max_frame_bytes").u32(v.maxFrameBytes);
   w.field("heartbeat_ms").u32(v.heartbeatMs);
   w.field("spec_fingerprint").u64(v.specFingerprint);
+  if (v.moreCapabilities !== void 0) {
+    w.field("more_capabilities").u32(v.moreCapabilities);
+  }
 }
 function readLifecycleHello(r) {
   const $brokerLifetimeId = r.uuid();
@@ -1061,7 +1064,8 @@ function readLifecycleHello(r) {
   const $maxFrameBytes = r.u32();
   const $heartbeatMs = r.u32();
   const $specFingerprint = r.u64();
-  return { brokerLifetimeId: $brokerLifetimeId, sessionIncarnation: $sessionIncarnation, maxFrameBytes: $maxFrameBytes, heartbeatMs: $heartbeatMs, specFingerprint: $specFingerprint };
+  const $moreCapabilities = r.more ? r.u32() : void 0;
+  return { brokerLifetimeId: $brokerLifetimeId, sessionIncarnation: $sessionIncarnation, maxFrameBytes: $maxFrameBytes, heartbeatMs: $heartbeatMs, specFingerprint: $specFingerprint, moreCapabilities: $moreCapabilities };
 }
 function writeConnect(w, v) {
   w.field("token", "token_bytes_max").text(v.token, tokenBytesMax, true);
@@ -1109,13 +1113,17 @@ function writeClientHello(w, v) {
   w.field("sdk_name", "sdk_name_max").text(v.sdkName, sdkNameMax);
   w.field("sdk_version", "sdk_version_max").text(v.sdkVersion, sdkVersionMax);
   w.field("spec_fingerprint").u64(v.specFingerprint);
+  if (v.moreCapabilities !== void 0) {
+    w.field("more_capabilities").u32(v.moreCapabilities);
+  }
 }
 function readClientHello(r) {
   const $capabilities = r.u32();
   const $sdkName = r.text(sdkNameMax);
   const $sdkVersion = r.text(sdkVersionMax);
   const $specFingerprint = r.u64();
-  return { capabilities: $capabilities, sdkName: $sdkName, sdkVersion: $sdkVersion, specFingerprint: $specFingerprint };
+  const $moreCapabilities = r.more ? r.u32() : void 0;
+  return { capabilities: $capabilities, sdkName: $sdkName, sdkVersion: $sdkVersion, specFingerprint: $specFingerprint, moreCapabilities: $moreCapabilities };
 }
 function writePing(w, v) {
   w.field("nonce").u64(v.nonce);
@@ -1440,7 +1448,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.3.0";
-var specFingerprint = 0x34558b1b7c15257an;
+var specFingerprint = 0x60742d78c8224932n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";

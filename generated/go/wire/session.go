@@ -53,12 +53,14 @@ type LifecycleHello struct {
 	HeartbeatMs uint32
 	// First eight bytes of SHA-256 over the canonical spec; a difference is only reported.
 	SpecFingerprint uint64
+	// Bits 32 to 63 of the announced capabilities; left out when it is 0.
+	MoreCapabilities uint32
 }
 
 // Sizes of a LifecycleHello on the wire, in bytes. The largest is derived from the bounds.
 const (
 	LifecycleHelloMinSize = 40
-	LifecycleHelloMaxSize = 40
+	LifecycleHelloMaxSize = 44
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -85,6 +87,9 @@ func (m *LifecycleHello) write(w *codec.Writer) {
 	w.U32(m.MaxFrameBytes)
 	w.U32(m.HeartbeatMs)
 	w.U64(m.SpecFingerprint)
+	if m.MoreCapabilities != 0 {
+		w.U32(m.MoreCapabilities)
+	}
 }
 
 // LifecycleHelloView is a LifecycleHello whose text, bytes and lists alias the value that it was read from.
@@ -94,6 +99,7 @@ type LifecycleHelloView struct {
 	MaxFrameBytes      uint32
 	HeartbeatMs        uint32
 	SpecFingerprint    uint64
+	MoreCapabilities   uint32
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -113,6 +119,7 @@ func (v *LifecycleHelloView) Owned() LifecycleHello {
 		MaxFrameBytes:      v.MaxFrameBytes,
 		HeartbeatMs:        v.HeartbeatMs,
 		SpecFingerprint:    v.SpecFingerprint,
+		MoreCapabilities:   v.MoreCapabilities,
 	}
 }
 
@@ -123,6 +130,9 @@ func (v *LifecycleHelloView) read(r *codec.Reader) {
 	v.MaxFrameBytes = r.U32(&fieldLifecycleHelloMaxFrameBytes)
 	v.HeartbeatMs = r.U32(&fieldLifecycleHelloHeartbeatMs)
 	v.SpecFingerprint = r.U64(&fieldLifecycleHelloSpecFingerprint)
+	if r.More() {
+		v.MoreCapabilities = r.U32(&fieldLifecycleHelloMoreCapabilities)
+	}
 }
 
 // Connect is the value of session.connect (message 1). Opens a session. An empty token means anonymous.
@@ -420,17 +430,18 @@ func (v *ServerHelloView) read(r *codec.Reader) {
 
 // AllCapabilities returns the 64 bits of the hello.
 func (m *ServerHello) AllCapabilities() Capabilities {
-	return m.Capabilities & math.MaxUint32
+	return m.Capabilities&math.MaxUint32 | Capabilities(m.Lifecycle.MoreCapabilities)<<32
 }
 
 // AllCapabilities returns the 64 bits of the hello.
 func (m *ServerHelloView) AllCapabilities() Capabilities {
-	return m.Capabilities & math.MaxUint32
+	return m.Capabilities&math.MaxUint32 | Capabilities(m.Lifecycle.MoreCapabilities)<<32
 }
 
 // SetCapabilities sets the 64 bits of the hello.
 func (m *ServerHello) SetCapabilities(all Capabilities) {
 	m.Capabilities = all & math.MaxUint32
+	m.Lifecycle.MoreCapabilities = uint32(all >> 32)
 }
 
 // SessionMetadata is the value of session.session_metadata (message 5). A name for people to see. Display only, never
@@ -510,12 +521,14 @@ type ClientHello struct {
 	SDKVersion string
 	// Fingerprint of the specification that the client was made from.
 	SpecFingerprint uint64
+	// Bits 32 to 63 of the capabilities that the client wants; left out when it is 0.
+	MoreCapabilities uint32
 }
 
 // Sizes of a ClientHello on the wire, in bytes. The largest is derived from the bounds.
 const (
 	ClientHelloMinSize = 20
-	ClientHelloMaxSize = 148
+	ClientHelloMaxSize = 152
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -540,14 +553,18 @@ func (m *ClientHello) write(w *codec.Writer) {
 	w.String(&fieldClientHelloSDKName, m.SDKName, bounds.SDKNameMax)
 	w.String(&fieldClientHelloSDKVersion, m.SDKVersion, bounds.SDKVersionMax)
 	w.U64(m.SpecFingerprint)
+	if m.MoreCapabilities != 0 {
+		w.U32(m.MoreCapabilities)
+	}
 }
 
 // ClientHelloView is a ClientHello whose text, bytes and lists alias the value that it was read from.
 type ClientHelloView struct {
-	Capabilities    Capabilities
-	SDKName         []byte
-	SDKVersion      []byte
-	SpecFingerprint uint64
+	Capabilities     Capabilities
+	SDKName          []byte
+	SDKVersion       []byte
+	SpecFingerprint  uint64
+	MoreCapabilities uint32
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -562,10 +579,11 @@ func (v *ClientHelloView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *ClientHelloView) Owned() ClientHello {
 	return ClientHello{
-		Capabilities:    v.Capabilities,
-		SDKName:         string(v.SDKName),
-		SDKVersion:      string(v.SDKVersion),
-		SpecFingerprint: v.SpecFingerprint,
+		Capabilities:     v.Capabilities,
+		SDKName:          string(v.SDKName),
+		SDKVersion:       string(v.SDKVersion),
+		SpecFingerprint:  v.SpecFingerprint,
+		MoreCapabilities: v.MoreCapabilities,
 	}
 }
 
@@ -574,21 +592,25 @@ func (v *ClientHelloView) read(r *codec.Reader) {
 	v.SDKName = r.String(&fieldClientHelloSDKName, bounds.SDKNameMax)
 	v.SDKVersion = r.String(&fieldClientHelloSDKVersion, bounds.SDKVersionMax)
 	v.SpecFingerprint = r.U64(&fieldClientHelloSpecFingerprint)
+	if r.More() {
+		v.MoreCapabilities = r.U32(&fieldClientHelloMoreCapabilities)
+	}
 }
 
 // AllCapabilities returns the 64 bits of the hello.
 func (m *ClientHello) AllCapabilities() Capabilities {
-	return m.Capabilities & math.MaxUint32
+	return m.Capabilities&math.MaxUint32 | Capabilities(m.MoreCapabilities)<<32
 }
 
 // AllCapabilities returns the 64 bits of the hello.
 func (m *ClientHelloView) AllCapabilities() Capabilities {
-	return m.Capabilities & math.MaxUint32
+	return m.Capabilities&math.MaxUint32 | Capabilities(m.MoreCapabilities)<<32
 }
 
 // SetCapabilities sets the 64 bits of the hello.
 func (m *ClientHello) SetCapabilities(all Capabilities) {
 	m.Capabilities = all & math.MaxUint32
+	m.MoreCapabilities = uint32(all >> 32)
 }
 
 // Ping is the value of session.ping (message 241). Asks the other side for a sign of life.

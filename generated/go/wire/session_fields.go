@@ -12,6 +12,7 @@ var (
 	fieldLifecycleHelloMaxFrameBytes      = codec.Field{Name: "session.lifecycle_hello.max_frame_bytes"}
 	fieldLifecycleHelloHeartbeatMs        = codec.Field{Name: "session.lifecycle_hello.heartbeat_ms"}
 	fieldLifecycleHelloSpecFingerprint    = codec.Field{Name: "session.lifecycle_hello.spec_fingerprint"}
+	fieldLifecycleHelloMoreCapabilities   = codec.Field{Name: "session.lifecycle_hello.more_capabilities"}
 )
 
 const rulesConnect = "A-01, A-02, A-03, W-31, W-32"
@@ -60,11 +61,12 @@ const rulesClientHello = "W-60, W-61, W-62, W-63"
 
 // Fields of ClientHello as errors name them.
 var (
-	valueClientHello                = codec.Field{Name: "session.client_hello", Clause: rulesClientHello}
-	fieldClientHelloCapabilities    = codec.Field{Name: "session.client_hello.capabilities", Clause: rulesClientHello}
-	fieldClientHelloSDKName         = codec.Field{Name: "session.client_hello.sdk_name", Bound: "sdk_name_max", Clause: rulesClientHello}
-	fieldClientHelloSDKVersion      = codec.Field{Name: "session.client_hello.sdk_version", Bound: "sdk_version_max", Clause: rulesClientHello}
-	fieldClientHelloSpecFingerprint = codec.Field{Name: "session.client_hello.spec_fingerprint", Clause: rulesClientHello}
+	valueClientHello                 = codec.Field{Name: "session.client_hello", Clause: rulesClientHello}
+	fieldClientHelloCapabilities     = codec.Field{Name: "session.client_hello.capabilities", Clause: rulesClientHello}
+	fieldClientHelloSDKName          = codec.Field{Name: "session.client_hello.sdk_name", Bound: "sdk_name_max", Clause: rulesClientHello}
+	fieldClientHelloSDKVersion       = codec.Field{Name: "session.client_hello.sdk_version", Bound: "sdk_version_max", Clause: rulesClientHello}
+	fieldClientHelloSpecFingerprint  = codec.Field{Name: "session.client_hello.spec_fingerprint", Clause: rulesClientHello}
+	fieldClientHelloMoreCapabilities = codec.Field{Name: "session.client_hello.more_capabilities", Clause: rulesClientHello}
 )
 
 const rulesPing = "W-65, W-66"

@@ -45,6 +45,13 @@ var layoutLifecycleHello = codec.Layout{
 			Type:  codec.TypeU64,
 			Doc:   "First eight bytes of SHA-256 over the canonical spec; a difference is only reported.",
 		},
+		{
+			Name:     "more_capabilities",
+			Field:    &fieldLifecycleHelloMoreCapabilities,
+			Type:     codec.TypeU32,
+			Doc:      "Bits 32 to 63 of the announced capabilities.",
+			Presence: codec.Tail,
+		},
 	},
 }
 
@@ -177,6 +184,13 @@ var layoutClientHello = codec.Layout{
 			Field: &fieldClientHelloSpecFingerprint,
 			Type:  codec.TypeU64,
 			Doc:   "Fingerprint of the specification that the client was made from.",
+		},
+		{
+			Name:     "more_capabilities",
+			Field:    &fieldClientHelloMoreCapabilities,
+			Type:     codec.TypeU32,
+			Doc:      "Bits 32 to 63 of the capabilities that the client wants.",
+			Presence: codec.Tail,
 		},
 	},
 }

@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.3.0"
-	SpecFingerprint uint64 = 0x34558b1b7c15257a
+	SpecFingerprint uint64 = 0x60742d78c8224932
 	HelloVersion           = 1
 )
 

@@ -13,7 +13,7 @@ import (
 )
 
 func FuzzLifecycleHello(f *testing.F) {
-	fuzzValue(f, &layoutLifecycleHello, newValue[LifecycleHello], newView[LifecycleHelloView], "000102030405060708090a0b0c0d0e0f000000000000000500100000000027100000000000000005")
+	fuzzValue(f, &layoutLifecycleHello, newValue[LifecycleHello], newView[LifecycleHelloView], "000102030405060708090a0b0c0d0e0f00000000000000050010000000002710000000000000000500000005")
 }
 
 func FuzzConnect(f *testing.F) {
@@ -29,7 +29,7 @@ func FuzzCorrelated(f *testing.F) {
 }
 
 func FuzzServerHello(f *testing.F) {
-	fuzzValue(f, &layoutServerHello, newValue[ServerHello], newView[ServerHelloView], "000507ff000f0028000102030405060708090a0b0c0d0e0f000000000000000500100000000027100000000000000005")
+	fuzzValue(f, &layoutServerHello, newValue[ServerHello], newView[ServerHelloView], "000507ff000f002c000102030405060708090a0b0c0d0e0f00000000000000050010000000002710000000000000000500000005")
 }
 
 func FuzzSessionMetadata(f *testing.F) {
@@ -37,7 +37,7 @@ func FuzzSessionMetadata(f *testing.F) {
 }
 
 func FuzzClientHello(f *testing.F) {
-	fuzzValue(f, &layoutClientHello, newValue[ClientHello], newView[ClientHelloView], "07ff000f0000000873646b2d6e616d6500000005312e302e300000000000000005")
+	fuzzValue(f, &layoutClientHello, newValue[ClientHello], newView[ClientHelloView], "07ff000f0000000873646b2d6e616d6500000005312e302e30000000000000000500000005")
 }
 
 func FuzzPing(f *testing.F) {

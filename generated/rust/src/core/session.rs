@@ -160,6 +160,7 @@ impl Session {
             sdk_name: format!("{SCHEME}/rust"),
             sdk_version: SPEC_VERSION.to_owned(),
             spec_fingerprint: SPEC_FINGERPRINT,
+            more_capabilities: None,
         };
         push(&mut first, &hello)?;
         let answered = engine.clock().now();

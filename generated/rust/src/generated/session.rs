@@ -92,6 +92,8 @@ pub struct LifecycleHello {
     pub heartbeat_ms: u32,
     /// First eight bytes of SHA-256 over the canonical spec; a difference is only reported.
     pub spec_fingerprint: u64,
+    /// Bits 32 to 63 of the announced capabilities.
+    pub more_capabilities: Option<u32>,
 }
 
 impl Record for LifecycleHello {
@@ -101,6 +103,9 @@ impl Record for LifecycleHello {
         w.field("max_frame_bytes", "").u32(self.max_frame_bytes);
         w.field("heartbeat_ms", "").u32(self.heartbeat_ms);
         w.field("spec_fingerprint", "").u64(self.spec_fingerprint);
+        if let Some(v) = &self.more_capabilities {
+            w.field("more_capabilities", "").u32(*v);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -109,7 +114,8 @@ impl Record for LifecycleHello {
         let max_frame_bytes = r.u32()?;
         let heartbeat_ms = r.u32()?;
         let spec_fingerprint = r.u64()?;
-        Ok(Self { broker_lifetime_id, session_incarnation, max_frame_bytes, heartbeat_ms, spec_fingerprint })
+        let more_capabilities = if r.more() { Some(r.u32()?) } else { None };
+        Ok(Self { broker_lifetime_id, session_incarnation, max_frame_bytes, heartbeat_ms, spec_fingerprint, more_capabilities })
     }
 }
 
@@ -252,6 +258,8 @@ pub struct ClientHello {
     pub sdk_version: String,
     /// Fingerprint of the specification that the client was made from.
     pub spec_fingerprint: u64,
+    /// Bits 32 to 63 of the capabilities that the client wants.
+    pub more_capabilities: Option<u32>,
 }
 
 impl Record for ClientHello {
@@ -262,6 +270,9 @@ impl Record for ClientHello {
         w.field("sdk_name", "sdk_name_max").text(&self.sdk_name, bounds::SDK_NAME_MAX, false);
         w.field("sdk_version", "sdk_version_max").text(&self.sdk_version, bounds::SDK_VERSION_MAX, false);
         w.field("spec_fingerprint", "").u64(self.spec_fingerprint);
+        if let Some(v) = &self.more_capabilities {
+            w.field("more_capabilities", "").u32(*v);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
@@ -269,7 +280,8 @@ impl Record for ClientHello {
         let sdk_name = r.text(bounds::SDK_NAME_MAX, false)?;
         let sdk_version = r.text(bounds::SDK_VERSION_MAX, false)?;
         let spec_fingerprint = r.u64()?;
-        Ok(Self { capabilities, sdk_name, sdk_version, spec_fingerprint })
+        let more_capabilities = if r.more() { Some(r.u32()?) } else { None };
+        Ok(Self { capabilities, sdk_name, sdk_version, spec_fingerprint, more_capabilities })
     }
 }
 

@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.3.0';
-export const specFingerprint = 0x34558b1b7c15257an;
+export const specFingerprint = 0x60742d78c8224932n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

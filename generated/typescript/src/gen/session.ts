@@ -85,6 +85,8 @@ export interface LifecycleHello {
   readonly heartbeatMs: number;
   /** First eight bytes of SHA-256 over the canonical spec; a difference is only reported. */
   readonly specFingerprint: bigint;
+  /** Bits 32 to 63 of the announced capabilities. */
+  readonly moreCapabilities?: number | undefined;
 }
 
 export function writeLifecycleHello(w: Writer, v: LifecycleHello): void {
@@ -93,6 +95,9 @@ export function writeLifecycleHello(w: Writer, v: LifecycleHello): void {
   w.field('max_frame_bytes').u32(v.maxFrameBytes);
   w.field('heartbeat_ms').u32(v.heartbeatMs);
   w.field('spec_fingerprint').u64(v.specFingerprint);
+  if (v.moreCapabilities !== undefined) {
+    w.field('more_capabilities').u32(v.moreCapabilities);
+  }
 }
 
 export function readLifecycleHello(r: Reader): LifecycleHello {
@@ -101,7 +106,8 @@ export function readLifecycleHello(r: Reader): LifecycleHello {
   const $maxFrameBytes = r.u32();
   const $heartbeatMs = r.u32();
   const $specFingerprint = r.u64();
-  return { brokerLifetimeId: $brokerLifetimeId, sessionIncarnation: $sessionIncarnation, maxFrameBytes: $maxFrameBytes, heartbeatMs: $heartbeatMs, specFingerprint: $specFingerprint };
+  const $moreCapabilities = r.more ? r.u32() : undefined;
+  return { brokerLifetimeId: $brokerLifetimeId, sessionIncarnation: $sessionIncarnation, maxFrameBytes: $maxFrameBytes, heartbeatMs: $heartbeatMs, specFingerprint: $specFingerprint, moreCapabilities: $moreCapabilities };
 }
 
 /**
@@ -217,6 +223,8 @@ export interface ClientHello {
   readonly sdkVersion: string;
   /** Fingerprint of the specification that the client was made from. */
   readonly specFingerprint: bigint;
+  /** Bits 32 to 63 of the capabilities that the client wants. */
+  readonly moreCapabilities?: number | undefined;
 }
 
 function writeClientHello(w: Writer, v: ClientHello): void {
@@ -224,6 +232,9 @@ function writeClientHello(w: Writer, v: ClientHello): void {
   w.field('sdk_name', 'sdk_name_max').text(v.sdkName, sdkNameMax);
   w.field('sdk_version', 'sdk_version_max').text(v.sdkVersion, sdkVersionMax);
   w.field('spec_fingerprint').u64(v.specFingerprint);
+  if (v.moreCapabilities !== undefined) {
+    w.field('more_capabilities').u32(v.moreCapabilities);
+  }
 }
 
 function readClientHello(r: Reader): ClientHello {
@@ -231,7 +242,8 @@ function readClientHello(r: Reader): ClientHello {
   const $sdkName = r.text(sdkNameMax);
   const $sdkVersion = r.text(sdkVersionMax);
   const $specFingerprint = r.u64();
-  return { capabilities: $capabilities, sdkName: $sdkName, sdkVersion: $sdkVersion, specFingerprint: $specFingerprint };
+  const $moreCapabilities = r.more ? r.u32() : undefined;
+  return { capabilities: $capabilities, sdkName: $sdkName, sdkVersion: $sdkVersion, specFingerprint: $specFingerprint, moreCapabilities: $moreCapabilities };
 }
 
 /**

@@ -282,6 +282,7 @@ impl Broker {
                         max_frame_bytes: u32::try_from(FRAME_RECV_MAX).unwrap_or(u32::MAX),
                         heartbeat_ms: u32::try_from(HEARTBEAT_MS).unwrap_or(u32::MAX),
                         spec_fingerprint: SPEC_FINGERPRINT,
+                        more_capabilities: None,
                     };
                     // Frozen: an SDK must never need a later capability to connect, or for an ordinary call.
                     let capabilities = capability::CORRELATION

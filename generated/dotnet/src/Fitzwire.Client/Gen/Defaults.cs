@@ -4,7 +4,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.3.0";
-    public const ulong SpecFingerprint = 0x34558b1b7c15257a;
+    public const ulong SpecFingerprint = 0x60742d78c8224932;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

@@ -98,6 +98,9 @@ internal sealed record LifecycleHello
     /// <summary>First eight bytes of SHA-256 over the canonical spec; a difference is only reported.</summary>
     public required ulong SpecFingerprint { get; init; }
 
+    /// <summary>Bits 32 to 63 of the announced capabilities.</summary>
+    public uint? MoreCapabilities { get; init; }
+
     public static void Write(Writer w, LifecycleHello v)
     {
         w.Uuid(v.BrokerLifetimeId);
@@ -105,6 +108,10 @@ internal sealed record LifecycleHello
         w.Field("max_frame_bytes", "").U32(v.MaxFrameBytes);
         w.Field("heartbeat_ms", "").U32(v.HeartbeatMs);
         w.Field("spec_fingerprint", "").U64(v.SpecFingerprint);
+        if (v.MoreCapabilities is { } moreCapabilities)
+        {
+            w.Field("more_capabilities", "").U32(moreCapabilities);
+        }
     }
 
     public static LifecycleHello Read(Reader r)
@@ -114,7 +121,8 @@ internal sealed record LifecycleHello
         uint maxFrameBytes = r.U32();
         uint heartbeatMs = r.U32();
         ulong specFingerprint = r.U64();
-        return new() { BrokerLifetimeId = brokerLifetimeId, SessionIncarnation = sessionIncarnation, MaxFrameBytes = maxFrameBytes, HeartbeatMs = heartbeatMs, SpecFingerprint = specFingerprint };
+        uint? moreCapabilities = r.More ? r.U32() : null;
+        return new() { BrokerLifetimeId = brokerLifetimeId, SessionIncarnation = sessionIncarnation, MaxFrameBytes = maxFrameBytes, HeartbeatMs = heartbeatMs, SpecFingerprint = specFingerprint, MoreCapabilities = moreCapabilities };
     }
 }
 
@@ -259,12 +267,19 @@ internal sealed record ClientHello
     /// <summary>Fingerprint of the specification that the client was made from.</summary>
     public required ulong SpecFingerprint { get; init; }
 
+    /// <summary>Bits 32 to 63 of the capabilities that the client wants.</summary>
+    public uint? MoreCapabilities { get; init; }
+
     public static void Write(Writer w, ClientHello v)
     {
         w.Field("capabilities", "").U32(v.Capabilities);
         w.Field("sdk_name", "sdk_name_max").Text(v.SdkName, Bounds.SdkNameMax);
         w.Field("sdk_version", "sdk_version_max").Text(v.SdkVersion, Bounds.SdkVersionMax);
         w.Field("spec_fingerprint", "").U64(v.SpecFingerprint);
+        if (v.MoreCapabilities is { } moreCapabilities)
+        {
+            w.Field("more_capabilities", "").U32(moreCapabilities);
+        }
     }
 
     public static ClientHello Read(Reader r)
@@ -273,7 +288,8 @@ internal sealed record ClientHello
         string sdkName = r.Text(Bounds.SdkNameMax);
         string sdkVersion = r.Text(Bounds.SdkVersionMax);
         ulong specFingerprint = r.U64();
-        return new() { Capabilities = capabilities, SdkName = sdkName, SdkVersion = sdkVersion, SpecFingerprint = specFingerprint };
+        uint? moreCapabilities = r.More ? r.U32() : null;
+        return new() { Capabilities = capabilities, SdkName = sdkName, SdkVersion = sdkVersion, SpecFingerprint = specFingerprint, MoreCapabilities = moreCapabilities };
     }
 }
 
