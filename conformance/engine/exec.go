@@ -389,15 +389,15 @@ func (x *exec) lookup(name string) (any, bool) {
 		}
 		return x.spec.Bound(rest), true
 	}
-	if name == scenario.VarMethods {
-		return x.spec.Methods(), true
-	}
 	if head == scenario.VarCA || head == scenario.VarOtherCA {
 		return x.file(head)
 	}
 	x.mu.Lock()
 	v, ok := x.vars[head]
 	x.mu.Unlock()
+	if !ok {
+		v, ok = x.spec.Examples(head)
+	}
 	if !ok || !inside {
 		return v, ok
 	}
@@ -440,6 +440,17 @@ func asMapping(v any) (map[string]any, error) {
 
 // text is a parameter as text, variables replaced.
 func (x *exec) text(s *scenario.Step, key string) (string, error) { return x.word(s.Text(key)) }
+
+// words is a parameter that is a list of names; nil when it was not given.
+func (x *exec) words(s *scenario.Step, key string) ([]string, error) {
+	v, err := x.expand(s.Value(key))
+	list, _ := v.([]any)
+	var words []string
+	for _, member := range list {
+		words = append(words, fmt.Sprint(member))
+	}
+	return words, err
+}
 
 // word is a name with its variables replaced.
 func (x *exec) word(name string) (string, error) {

@@ -36,7 +36,12 @@ func (x *exec) doLink(_ context.Context, s *scenario.Step) error {
 	if err != nil {
 		return err
 	}
-	l, err := x.makeLink(name, to)
+	announces, err1 := x.words(s, "announces")
+	hides, err2 := x.words(s, "hides")
+	if err := errors.Join(err1, err2); err != nil {
+		return err
+	}
+	l, err := x.makeLink(to, proxy.Options{Name: name, AnnounceCapabilities: announces, HideCapabilities: hides})
 	if err != nil {
 		return err
 	}
@@ -48,14 +53,15 @@ func (x *exec) doLink(_ context.Context, s *scenario.Step) error {
 	return x.save(s, map[string]any{"url": url, "scheme": scheme, "rest": rest, "key": l.key})
 }
 
-func (x *exec) makeLink(name, to string) (*link, error) {
+func (x *exec) makeLink(to string, o proxy.Options) (*link, error) {
+	name := o.Name
 	if to == "" {
 		to = scenario.DefaultBroker
 	}
 	l := &link{to: to}
-	o := proxy.Options{Name: name, Unix: x.overUnix()}
+	o.Unix = x.overUnix()
 	if x.cell.Labels == scenario.LabelsOff {
-		o.HideCapabilities = hidden
+		o.HideCapabilities = append(o.HideCapabilities, hidden...)
 	}
 	p, err := proxy.Start(x.spec, l.target(x), o)
 	if err != nil {
@@ -111,7 +117,7 @@ func (x *exec) doConnect(ctx context.Context, s *scenario.Step) error {
 	}
 	l, err := x.link(through)
 	if err != nil {
-		if l, err = x.makeLink(through, ""); err != nil {
+		if l, err = x.makeLink("", proxy.Options{Name: through}); err != nil {
 			return err
 		}
 	}

@@ -8,7 +8,7 @@ import (
 )
 
 // readingActions look at the present state and wait for nothing.
-var readingActions = []string{"broker_stats", "broker_holds", "count", "order", "events", "pending", "mark"}
+var readingActions = []string{"broker_stats", "broker_holds", "count", "order", "items", "events", "pending", "mark"}
 
 // readingCommands are the driver commands that do the same.
 var readingCommands = []string{"stats", "client.status", "lease.status", "obs.status", "obs.snapshot", "stream.position"}

@@ -27,7 +27,8 @@ func init() {
 		"do": (*exec).doCommand, "start": (*exec).doStart, "join": (*exec).doJoin, "pending": (*exec).doPending, "cancel": (*exec).doCancel,
 		"send": (*exec).doSend, "expect": (*exec).doExpect, "closed": (*exec).doClosed,
 		"await": (*exec).doAwait, "count": (*exec).doCount, "order": (*exec).doOrder, "mark": (*exec).doMark,
-		"hold": (*exec).doRule, "hold_alone": (*exec).doRule, "delay": (*exec).doRule, "drop": (*exec).doRule, "duplicate": (*exec).doRule,
+		"items": (*exec).doItems,
+		"hold":  (*exec).doRule, "hold_alone": (*exec).doRule, "delay": (*exec).doRule, "drop": (*exec).doRule, "duplicate": (*exec).doRule,
 		"reorder": (*exec).doRule, "corrupt": (*exec).doRule, "split": (*exec).doRule, "coalesce": (*exec).doRule, "pack": (*exec).doRule,
 		"oversize": (*exec).doRule, "edit": (*exec).doRule, "answer": (*exec).doRule,
 		"inject": (*exec).doInject, "release": (*exec).doRelease, "lift": (*exec).doLift,
@@ -103,15 +104,19 @@ func (x *exec) begin(ctx context.Context, s *scenario.Step) (running, error) {
 	if err != nil {
 		return running{}, err
 	}
-	if _, sends := sentBodies[s.Name]; sends && x.bodies != nil && x.isPeer(on) {
-		return x.enqueueLarge(ctx, s.Name, args)
+	name, err := x.word(s.Name)
+	if err != nil {
+		return running{}, err
+	}
+	if _, sends := sentBodies[name]; sends && x.bodies != nil && x.isPeer(on) {
+		return x.enqueueLarge(ctx, name, args)
 	}
 	if x.isPeer(on) {
 		p, err := x.peer(on)
 		if err != nil {
 			return running{}, err
 		}
-		call, err := p.Start(ctx, s.Name, wire(args))
+		call, err := p.Start(ctx, name, wire(args))
 		return running{peer: call}, encoding(err)
 	}
 	of, err1 := x.text(s, "of")
@@ -119,7 +124,7 @@ func (x *exec) begin(ctx context.Context, s *scenario.Step) (running, error) {
 	if err := errors.Join(err1, err2); err != nil {
 		return running{}, err
 	}
-	return x.command(driver.Command{Cmd: s.Name, Client: x.handle(on), Of: x.handle(of), As: x.handle(as)}, args)
+	return x.command(driver.Command{Cmd: name, Client: x.handle(on), Of: x.handle(of), As: x.handle(as)}, args)
 }
 
 // encoding distinguishes a value that has no encoding from a connection that is gone.
@@ -189,6 +194,9 @@ const classMistake = "DriverError"
 // unsupported is the verdict of a command that a driver does not know: a false feature when it announces it.
 func (x *exec) unsupported(cmd string) error {
 	feature := featureOf(cmd)
+	if cmd == "method.call" || x.spec.IsSubscription(cmd) {
+		feature = "methods"
+	}
 	switch {
 	case feature == "":
 		return x.driver.Fail(driver.FailureUnsupported, "it does not know %s, which every driver must", cmd)

@@ -32,6 +32,9 @@ func decoded(spec codec, dir oracle.Direction, r oracle.Record) map[string]any {
 		}
 		give(fields, dotted.Replace(span.Path), number, name)
 	}
+	if _, isHello := fields["capabilities"]; isHello {
+		fields["capability_names"] = spec.CapabilityNames(oracle.Capabilities(r.Value))
+	}
 	if text, ok := fields["json"].(string); ok { // S-51
 		var object map[string]any
 		if json.Unmarshal([]byte(text), &object) == nil {

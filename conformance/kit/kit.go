@@ -40,7 +40,8 @@ type Tree struct {
 	Spec      *oracle.Spec
 	Catalog   *scenario.Catalog
 	Scenarios []*scenario.Scenario
-	Mistakes  Mistakes // in scenario files, which are then not among Scenarios
+	Dormant   []*scenario.Scenario // have nothing to check with this spec, and are not among Scenarios
+	Mistakes  Mistakes             // in scenario files, which are then not among Scenarios
 	Vectors   []vectors.Vector
 	Overlay   string // file for go build -overlay, which replaces sources; empty: none
 }
@@ -98,7 +99,14 @@ func Open(root string) (*Tree, error) {
 	for i := range mistakes {
 		mistakes[i].Pos.File = filepath.Join(folder, mistakes[i].Pos.File)
 	}
-	t.Scenarios, t.Mistakes = scenarios, mistakes
+	t.Mistakes = mistakes
+	for _, sc := range scenarios {
+		if examples, limited := t.Spec.Examples(sc.OnlyWith); limited && len(examples) == 0 {
+			t.Dormant = append(t.Dormant, sc)
+		} else {
+			t.Scenarios = append(t.Scenarios, sc)
+		}
+	}
 	t.Vectors, err = vectors.All(Files(filepath.Join(root, "generated", "vectors")))
 	return t, err
 }

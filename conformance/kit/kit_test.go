@@ -136,3 +136,23 @@ func TestOpenTellsMistakes(t *testing.T) {
 		t.Error("there are no vectors")
 	}
 }
+
+func TestScenarioWithoutExamplesHasNoCases(t *testing.T) {
+	tree, err := Open("../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	limited := 0
+	for _, sc := range slices.Concat(tree.Scenarios, tree.Dormant) {
+		examples, _ := tree.Spec.Examples(sc.OnlyWith)
+		if want := sc.OnlyWith == "" || len(examples) > 0; slices.Contains(tree.Config().Scenarios, sc) != want {
+			t.Errorf("%s has %d examples in %q, so it should run: %v", sc.ID, len(examples), sc.OnlyWith, want)
+		}
+		if sc.OnlyWith != "" {
+			limited++
+		}
+	}
+	if limited == 0 {
+		t.Error("no scenario has only_with")
+	}
+}

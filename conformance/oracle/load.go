@@ -265,6 +265,9 @@ func (l *loader) capabilities(root node) {
 	for _, c := range root.get("capabilities").items() {
 		mask := uint64(1) << c.get("bit").num()
 		w.bits[c.get("name").str()], w.bitNames[mask] = mask, c.get("name").str()
+		if c.get("announced").yes() {
+			w.announced |= mask
+		}
 	}
 }
 
@@ -460,7 +463,7 @@ func (l *loader) field(n node, d *domain, before *layout) *field {
 	}
 	f.holds = d.structs[n.get("holds").str()]
 	f.text, f.unit, f.needs = n.get("text").str(), n.get("unit").str(), n.get("needs").str()
-	f.nullable = n.get("nullable").yes()
+	f.nullable, f.registration = n.get("nullable").yes(), n.get("role").str() == "registration"
 	l.typed(f, f.typ, n, d)
 	f.form = map[string]listForm{"flagged": flaggedList, "until_end": untilEnd}[n.get("form").str()]
 	if f.counter = widths[n.get("count").str()]; f.counter == 0 {

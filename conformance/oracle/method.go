@@ -16,6 +16,7 @@ type method struct {
 	takes          *layout // the struct that stands for the whole request; may be nil
 	returns        string
 	paged          paging
+	parks          bool // it is a long poll
 }
 
 // paging names the fields of a listing. All are empty for any other operation.
@@ -29,9 +30,15 @@ type presentation struct {
 
 // methods reads the generated methods of an operation.
 func (l *loader) methods(name string, op node, request, reply *message) {
-	if keys := op.get("method"); keys.has() && !op.get("registers").has() {
-		l.spec.methods = append(l.spec.methods, methodOf(cmp.Or(op.get("sdk_name").str(), name), keys, op, request, reply))
+	if !op.get("method").has() {
+		return
 	}
+	m := methodOf(cmp.Or(op.get("sdk_name").str(), name), op.get("method"), op, request, reply)
+	if push := op.get("registers"); push.has() {
+		l.spec.subscriptions = append(l.spec.subscriptions, subscription{m, request.domain.name + "." + push.str()})
+		return
+	}
+	l.spec.methods = append(l.spec.methods, m)
 	for other, keys := range op.get("other_methods").pairs() {
 		l.spec.methods = append(l.spec.methods, methodOf(other, keys, op, request, reply))
 	}
@@ -42,7 +49,7 @@ func methodOf(name string, keys, op node, request, reply *message) method {
 	paged := func(key string) string { return op.get("paged", key).str() }
 	return method{
 		name: d.name + "." + name, request: request, reply: reply,
-		errors: op.get("errors").texts(), needs: op.get("needs").str(),
+		errors: op.get("errors").texts(), needs: op.get("needs").str(), parks: op.get("parks").yes(),
 		takes: d.structs[keys.get("takes").str()], returns: keys.get("returns").str(),
 		paged: paging{paged("by"), paged("size"), paged("items"), paged("next"), paged("more")},
 	}
@@ -56,17 +63,12 @@ func (s *Spec) Methods() []any {
 	var all []any
 	for _, m := range s.methods {
 		request := s.example(m.request)
-		var refusals, calls, supported, unsupported, invalid []any
-		for _, name := range m.errors {
-			e, _ := s.Error(name)
-			refusals = append(refusals, map[string]any{"code": e.Text, "number": uint64(e.Number), "class": e.Class, "retry": e.Retry})
-		}
+		var calls, supported, unsupported, invalid []any
 		requests := 0
-		for i, variant := range m.requests(request) {
-			replies := m.replies(s.example(m.reply), i)
-			call := m.call(variant, replies)
-			calls, requests = append(calls, call), requests+len(replies)
-			if missing := m.missingCapability(variant); missing != "" {
+		for _, x := range m.exchanges(s) {
+			call := m.call(x.request, x.replies)
+			calls, requests = append(calls, call), requests+len(x.replies)
+			if missing := m.missingCapability(x.request); missing != "" {
 				unsupported = append(unsupported, map[string]any{"values": call["values"], "capability": missing})
 			} else {
 				supported = append(supported, call)
@@ -77,9 +79,18 @@ func (s *Spec) Methods() []any {
 		}
 		all = append(all, map[string]any{
 			"name": m.name, "message": m.request.name, "values": m.arguments(request), "requests": uint64(requests),
-			"calls": calls, "refusals": refusals, "invalid": invalid, "stuck": m.stuck(request, s.example(m.reply)),
+			"calls": calls, "refusals": m.refusals(s), "invalid": invalid, "stuck": m.stuck(request, s.example(m.reply)),
 			"supported": supported, "unsupported": unsupported,
 		})
+	}
+	return all
+}
+
+// refusals returns the errors of the operation as a driver reports them.
+func (m method) refusals(s *Spec) (all []any) {
+	for _, name := range m.errors {
+		e, _ := s.Error(name)
+		all = append(all, map[string]any{"code": e.Text, "number": uint64(e.Number), "class": e.Class, "retry": e.Retry})
 	}
 	return all
 }
@@ -104,9 +115,8 @@ func (m method) requests(full Value) []Value {
 		if f.presence == always {
 			continue
 		}
-		out = append(out, with(least, f.name, full[f.name]))
-		if zero := f.zero(); zero != nil && !f.zeroMeansAbsent() {
-			out = append(out, with(least, f.name, zero))
+		for _, value := range f.settings(full[f.name]) {
+			out = append(out, with(least, f.name, value))
 		}
 	}
 	return out
@@ -139,7 +149,9 @@ func (m method) call(request Value, replies []Value) map[string]any {
 		}
 		exchanges = append(exchanges, map[string]any{"request": plain(sent), "reply": plain(reply)})
 	}
-	return map[string]any{"values": m.arguments(request), "exchanges": exchanges, "result": m.result(replies)}
+	return map[string]any{
+		"name": m.name, "message": m.request.name, "values": m.arguments(request), "exchanges": exchanges, "result": m.result(replies),
+	}
 }
 
 // stuck returns, for a listing, a reply that would make a pager ask for the same page for ever.
@@ -179,14 +191,20 @@ func (m method) result(replies []Value) any {
 // missingCapability returns a pattern of the capabilities that a request needs and the oldest supported broker lacks.
 // It is empty if there are none.
 func (m method) missingCapability(request Value) string {
+	needs := slices.DeleteFunc(m.capabilities(request), func(name string) bool { return slices.Contains(requiredCapabilities, name) })
+	return strings.Join(needs, "|")
+}
+
+// capabilities returns what a request needs for its operation, its options and the later fields of its items.
+func (m method) capabilities(request Value) []string {
 	needs := []string{m.needs}
+	request = withCarriers(m.request.layout, request)
 	for _, f := range m.request.layout.fields {
 		if request[f.name] != nil {
 			needs = append(needs, f.needs)
 		}
 	}
-	needs = slices.DeleteFunc(needs, func(name string) bool { return name == "" || slices.Contains(requiredCapabilities, name) })
-	return strings.Join(needs, "|")
+	return slices.DeleteFunc(needs, func(name string) bool { return name == "" })
 }
 
 // filledBySDK reports whether a field names payloads that travel in blocks, which a method's caller never sees.
@@ -283,6 +301,8 @@ func invalidValues(f *field, good any, d *domain) (out []any) {
 	switch f.kind {
 	case routeKind:
 		return []any{d.scheme.name + "://"}
+	case signedKind:
+		return f.invalidSigned()
 	case partKind:
 		for _, bad := range invalidVariants(f.part, good.(Value), d) {
 			out = append(out, bad)
@@ -313,7 +333,7 @@ func invalidValues(f *field, good any, d *domain) (out []any) {
 	if f.ranged && f.max < 1<<(8*min(f.width, widths["u32"]))-1 { // one more fits the type of the argument
 		out = append(out, f.max+1)
 	}
-	if below := max(f.min, 1) - 1; f.rejectsZero() && (below > 0 || f.presence == always) { // zero leaves an option unset
+	if below := max(f.min, 1) - 1; f.rejectsZero() && (below > 0 || f.sendsZero()) {
 		out = append(out, below)
 	}
 	return out

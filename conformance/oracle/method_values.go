@@ -26,7 +26,9 @@ func (l *layout) find(name string) *field {
 	return nil
 }
 
-func (f *field) rejectsZero() bool { return f.min > 0 || f.nonzero }
+func (f *field) isInteger() bool { return f.kind == numberKind || f.kind == signedKind }
+
+func (f *field) rejectsZero() bool { return f.min > 0 || f.nonzero || !f.allowed.has(0) }
 
 // zero returns the zero value of a field on the wire, or nil if it has no valid one.
 func (f *field) zero() any {
@@ -39,6 +41,8 @@ func (f *field) zero() any {
 		return []byte{}
 	case f.kind == listKind:
 		return []any{}
+	case f.kind == signedKind && !f.rejectsZero():
+		return int64(0)
 	case f.kind != numberKind || f.rejectsZero() || f.enum != nil && f.enum.values[0] != 0:
 		return nil
 	}
@@ -48,9 +52,11 @@ func (f *field) zero() any {
 // zeroMeansAbsent reports whether SDKs show an absent optional field of a request or struct as its zero value.
 func (f *field) zeroMeansAbsent() bool {
 	switch {
+	case f.nullable:
+		return false
 	case f.kind == textKind, f.kind == bytesKind, f.kind == listKind:
 		return true
-	case f.kind != numberKind && f.kind != boolKind, f.enum != nil, f.format == "unix_ms":
+	case !f.isInteger() && f.kind != boolKind, f.enum != nil, f.format == "unix_ms":
 		return false
 	case f.rejectsZero():
 		return true
@@ -106,7 +112,7 @@ func publicFields(l *layout, v Value, as use) map[string]any {
 		case as == asArgument && (value == nil || leftOut):
 		case value != nil:
 			out[name] = public(f, value, as)
-		case l.isStruct && f.zeroMeansAbsent() && f.kind == numberKind:
+		case l.isStruct && f.zeroMeansAbsent() && f.isInteger():
 			out[name] = "0"
 		case l.isStruct && f.zeroMeansAbsent():
 			out[name] = public(f, f.zero(), as)

@@ -63,15 +63,16 @@ type Record struct {
 type Spec struct {
 	Version string // of the specification
 
-	domains  []*domain
-	messages []*message
-	methods  []method
-	byName   map[string]*message // the message that a name means; requests of operations
-	bounds   map[string]*bound
-	errors   []ErrorRow
-	schemes  map[string]*scheme
-	grammar  grammar
-	wire     wireRules
+	domains       []*domain
+	messages      []*message
+	methods       []method
+	subscriptions []subscription
+	byName        map[string]*message // the message that a name means; requests of operations
+	bounds        map[string]*bound
+	errors        []ErrorRow
+	schemes       map[string]*scheme
+	grammar       grammar
+	wire          wireRules
 }
 
 // ErrorRow is one row of errors.yaml.
@@ -178,45 +179,46 @@ const (
 )
 
 type field struct {
-	name        string
-	typ         string // as the specification writes it
-	kind        kind
-	width       int // bytes of a number
-	pattern     bool
-	enum        *enum
-	part        *layout
-	holds       *layout // the content of bytes, which a reader leaves to the receiver
-	union       *union
-	elem        *field
-	form        listForm
-	counter     int // bytes of the count
-	bound       *bound
-	bytes       *bound // of all elements
-	ranged      bool
-	min, max    uint64
-	largest     uint64   // the max of the specification, also where it clamps
-	allowed     interval // of a signed integer
-	needs       string
-	nullable    bool   // absent differs from false, zero and empty
-	set         string // the field set that it came from
-	extends     *field // of a carrier: the list whose later fields it has
-	clamps      bool
-	cuts        bool
-	nonzero     bool
-	fixed       bool
-	constant    uint64
-	length      int // bytes of a length in front of a part, 0 for none
-	open        bool
-	presence    presence
-	whenName    string
-	whenBits    uint64
-	code        string
-	format      string
-	unit        string
-	secret      bool
-	text        string // prescribed text of a refusal of a value that is too large
-	fallback    uint64 // that an absent field represents, when hasFallback
-	hasFallback bool
+	name         string
+	typ          string // as the specification writes it
+	kind         kind
+	width        int // bytes of a number
+	pattern      bool
+	enum         *enum
+	part         *layout
+	holds        *layout // the content of bytes, which a reader leaves to the receiver
+	union        *union
+	elem         *field
+	form         listForm
+	counter      int // bytes of the count
+	bound        *bound
+	bytes        *bound // of all elements
+	ranged       bool
+	min, max     uint64
+	largest      uint64   // the max of the specification, also where it clamps
+	allowed      interval // of a signed integer
+	needs        string
+	registration bool   // it is the ID of a registration
+	nullable     bool   // absent differs from false, zero and empty
+	set          string // the field set that it came from
+	extends      *field // of a carrier: the list whose later fields it has
+	clamps       bool
+	cuts         bool
+	nonzero      bool
+	fixed        bool
+	constant     uint64
+	length       int // bytes of a length in front of a part, 0 for none
+	open         bool
+	presence     presence
+	whenName     string
+	whenBits     uint64
+	code         string
+	format       string
+	unit         string
+	secret       bool
+	text         string // prescribed text of a refusal of a value that is too large
+	fallback     uint64 // that an absent field represents, when hasFallback
+	hasFallback  bool
 }
 
 // message is one value of one message number.
@@ -271,6 +273,7 @@ type wireRules struct {
 	reserved   []reserved
 	bits       map[string]uint64
 	bitNames   map[uint64]string
+	announced  uint64 // the capabilities that a broker announces
 	closes     []CloseReason
 }
 

@@ -35,6 +35,9 @@ type Options struct {
 	// HideCapabilities are capabilities (spec/wire.yaml) that are taken out of every SERVER_HELLO, so that a client does without them: with
 	// "correlation" it must not label, with "lifecycle" it learns no lifetime and gets no heartbeat (compat.md, C-60, C-61).
 	HideCapabilities []string
+	// AnnounceCapabilities are added to every SERVER_HELLO unless they are hidden, for rules that answer in the place of a
+	// broker that lacks them.
+	AnnounceCapabilities []string
 	// HideHello loses every SERVER_HELLO, as a broker with the setting hello = off does (compat.md section 2).
 	HideHello bool
 	// Unix serves the transport TCP on a Unix socket.
@@ -119,29 +122,35 @@ func (p *Proxy) hide(o Options) error {
 		p.Drop(hello)
 		return nil
 	}
-	if len(o.HideCapabilities) == 0 {
-		return nil
-	}
-	var mask uint64
-	for _, name := range o.HideCapabilities {
-		bit, ok := p.codec.Capability(name)
-		if !ok {
-			return fmt.Errorf("proxy: the specification has no capability %q", name)
-		}
-		mask |= bit
+	mask, err1 := p.capabilities(o.HideCapabilities)
+	added, err2 := p.capabilities(o.AnnounceCapabilities)
+	if err := errors.Join(err1, err2); err != nil || mask|added == 0 {
+		return err
 	}
 	lifecycle, ok := p.codec.Capability("lifecycle")
 	if !ok {
 		return errors.New("proxy: the specification has no capability lifecycle")
 	}
 	p.Edit(hello, func(v oracle.Value) oracle.Value {
-		oracle.SetCapabilities(v, oracle.Capabilities(v)&^mask)
+		oracle.SetCapabilities(v, (oracle.Capabilities(v)|added)&^mask)
 		if mask&lifecycle != 0 {
 			delete(v, "lifecycle")
 		}
 		return v
 	})
 	return nil
+}
+
+// capabilities returns the set of the named capabilities.
+func (p *Proxy) capabilities(names []string) (set uint64, err error) {
+	for _, name := range names {
+		bit, ok := p.codec.Capability(name)
+		if !ok {
+			return 0, fmt.Errorf("proxy: the specification has no capability %q", name)
+		}
+		set |= bit
+	}
+	return set, nil
 }
 
 // Names of messages that the proxy knows.

@@ -44,7 +44,7 @@ type target string
 
 const (
 	toName    target = "name"    // one identifier; parameters are keys beside it
-	toCommand target = "command" // the name of a command; parameters are keys beside it
+	toCommand target = "command" // the name of a command, or a variable; parameters are keys beside it
 	toMap     target = "map"     // a mapping of parameters
 	toScope   target = "scope"   // one of all, driver, broker
 )
@@ -122,6 +122,8 @@ var actions = []action{
 	// What takes part.
 	{name: "link", target: toName, doc: "Puts a proxy in front of a broker; connect does it by itself.", params: []param{
 		may("to", aName, "broker or fake broker behind it (default b1)"),
+		may("announces", aValues, "capabilities that it adds to every SERVER_HELLO"),
+		may("hides", aValues, "capabilities that it removes from every SERVER_HELLO, also those that it would add"),
 		may("tls", aTLS, "clients reach it by TLS, with a certificate of this kind"),
 		may("save", aSave, "variables that are set from its url, the url's scheme and rest, and with TLS the hash of its key"),
 	}},
@@ -242,6 +244,12 @@ var actions = []action{
 		may("since", aName, "read from a mark on"),
 		may("at", aMoment, "read or delivered (default)"),
 	}},
+	{name: "items", target: toMap, doc: "Checks the items of the batches or commits that reached a link, inline or uploaded.", params: []param{
+		need("link", aName, "link whose trace is read"),
+		need("message", aCommand, "queue.enqueue_batch or commit.apply"),
+		need("is", aValue, "matcher over the items of all requests, in order"),
+		may("since", aName, "read from a mark on"),
+	}},
 	{name: "mark", target: toName, doc: "Names this moment; `since` counts frames and events from it on."},
 
 	// Rules of a proxy.
@@ -266,7 +274,7 @@ var actions = []action{
 	)},
 	{name: "inject", target: toName, doc: "Delivers a record on the newest connection of a link that was never sent.", params: []param{
 		need("dir", aDir, "where it goes"),
-		need("message", aCommand, "its message"),
+		need("message", aMessage, "its message"),
 		may("form", aForm, "its form"),
 		may("value", aMap, "its fields"),
 		may("label", aNumber, "label in front of it"),

@@ -8,9 +8,11 @@ import (
 	"strings"
 
 	"gopkg.in/yaml.v3"
+
+	"github.com/fitzwire/fitz/conformance/oracle"
 )
 
-// Variables that every scenario has. bound.NAME is a bound of the specification.
+// Variables that every scenario has, besides those of oracle.ExampleNames. bound.NAME is a bound of the specification.
 const (
 	VarRealm     = "REALM"     // a realm that no other case uses
 	VarTransport = "TRANSPORT" // tcp, ws
@@ -19,11 +21,10 @@ const (
 	VarAuth      = "AUTH"      // anonymous, token
 	VarCA        = "CA"        // file with the certificate that signs those of links with TLS
 	VarOtherCA   = "OTHER_CA"  // file with a certificate that signs none of them
-	VarMethods   = "methods"   // examples for every generated method
 	VarBound     = "bound"
 )
 
-var builtin = []string{VarRealm, VarTransport, VarLabels, VarSeed, VarAuth, VarCA, VarOtherCA, VarMethods, VarBound}
+var builtin = append([]string{VarRealm, VarTransport, VarLabels, VarSeed, VarAuth, VarCA, VarOtherCA, VarBound}, oracle.ExampleNames()...)
 
 // What a name represents.
 const (
@@ -230,7 +231,7 @@ func (c *checker) message(pos Pos, key string, v any) {
 
 // commandOf checks that a peer is asked for an operation of the protocol; commands of drivers are their own affair.
 func (c *checker) commandOf(s *Step) {
-	if on := s.Text("on"); c.catalog == nil || strings.HasPrefix(on, "$") || !c.has(isPeer, on) {
+	if on := s.Text("on"); c.catalog == nil || strings.HasPrefix(on, "$") || strings.HasPrefix(s.Name, "$") || !c.has(isPeer, on) {
 		return
 	}
 	if !c.catalog.Messages[s.Name] {

@@ -382,7 +382,7 @@ func (f *file) build() *Scenario {
 	if ms, ok := m["budget_ms"].(int64); ok {
 		s.Budget = time.Duration(ms) * time.Millisecond
 	}
-	s.SmallBodies = text(m["small_bodies"])
+	s.SmallBodies, s.OnlyWith = text(m["small_bodies"]), text(m["only_with"])
 	s.Exclusive, _ = m["exclusive"].(bool)
 	if vars, ok := m["vars"].(map[string]any); ok {
 		s.Vars = vars

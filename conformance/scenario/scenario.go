@@ -76,6 +76,7 @@ type Scenario struct {
 	Budget     time.Duration // real time
 	Exclusive  bool          // gets broker and driver processes of its own
 
+	OnlyWith    string // a list of examples without which it has nothing to check; "" if it always has
 	SmallBodies string // why the scenario cannot run with padded bodies; "" if it can
 
 	Brokers map[string]map[string]any // settings by name of the broker; DefaultBroker is always in it

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
+
+	"github.com/fitzwire/fitz/conformance/oracle"
 )
 
 // SchemaID is the address under which the schema knows itself. Nothing is ever fetched from it.
@@ -46,6 +48,7 @@ func document() object {
 			"auth":         axis("anonymous", "token"),
 			"auth_reason":  object{"type": "string", "minLength": 1, "description": "Why the scenario runs in one column of auth only; auth needs it then."},
 			"small_bodies": object{"type": "string", "minLength": 1, "description": "Why the scenario depends on the size of its bodies, so that --bodies leaves it out."},
+			"only_with":    object{"enum": oracle.ExampleNames(), "description": "A list of examples from the spec. While it is empty, the scenario has no cases."},
 			"budget_ms":    object{"type": "integer", "minimum": 1, "maximum": 120000, "description": "Real time that the scenario may take; every wait ends with it (default 10000, in virtual time 30000)."},
 			"exclusive":    object{"type": "boolean", "description": "Broker and driver processes of its own, also when it could share them."},
 			"broker":       ref("settings"),
@@ -92,7 +95,7 @@ func definitions() object {
 		"name":       object{"type": "string", "minLength": 1, "pattern": `^([A-Za-z_][A-Za-z0-9_]*)?(\$\{?[A-Za-z_][A-Za-z0-9_.]*\}?)?$`, "description": "A name: letters, digits and _; it may be or end in a variable: $row.peer, w$i."},
 		"text":       object{"type": "string", "description": "Text."},
 		"command":    object{"type": "string", "pattern": `^[a-z_]+(\.[a-z_][a-z0-9_]*)*$`, "description": "Words of small letters with dots between them: lease.acquire."},
-		"message":    object{"anyOf": []any{ref("command"), variable}, "description": "Name of a message, or a variable that holds one."},
+		"message":    object{"anyOf": []any{ref("command"), variable}, "description": "Name of a message or command, or a variable that holds one."},
 		"number":     number("A whole number from 0 on, or a variable.", 0),
 		"positive":   number("A whole number from 1 on, or a variable.", 1),
 		"signed":     object{"description": "A whole number, or a variable.", "anyOf": []any{object{"type": "integer"}, variable}},
@@ -153,7 +156,7 @@ func (a *action) property() object {
 	if a.target == toMap {
 		return a.body()
 	}
-	o := ref(map[target]string{toName: "name", toCommand: "command", toScope: "scope"}[a.target])
+	o := ref(map[target]string{toName: "name", toCommand: "message", toScope: "scope"}[a.target])
 	o["description"] = a.doc
 	return o
 }

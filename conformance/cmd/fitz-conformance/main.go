@@ -79,7 +79,8 @@ type runCommand struct {
 	Bodies        string        `help:"Run the client scenarios for jobs, KV, streams and commits with every body padded to this size, so that it travels in blocks." placeholder:"100kB"`
 	Programs      string        `help:"Cache built programs in this directory." placeholder:"DIR" type:"file"`
 	Slots         int           `help:"Cases to run in parallel (default: two per CPU)." default:"0"`
-	NoVectors     bool          `help:"Skip the golden vectors."`
+	NoVectors     bool          `help:"Skip the golden vectors." xor:"vectors"`
+	Vectors       bool          `help:"Run the golden vectors even if only some cases are selected." xor:"vectors"`
 	Known         string        `help:"File of known failures (default: conformance/known-failures.yaml for the default driver and broker, none for others)." placeholder:"FILE" type:"file"`
 	HelloTimeout  time.Duration `help:"Timeout for a driver's hello." default:"30s"`
 	AnswerTimeout time.Duration `help:"Timeout for driver commands that must answer immediately." default:"15s"`
@@ -268,7 +269,7 @@ func (r *runCommand) config(
 	c.Select, c.Slots, c.Replay = r.choose(), r.Slots, r.replay()
 	of := c.Select
 	of.Subject = "" // vectors are for every client
-	if r.NoVectors || !of.Whole() {
+	if r.NoVectors || !of.Whole() && !r.Vectors {
 		c.Vectors = nil
 	}
 	if c.Seed, err = seedOf(r.Seed); err != nil {

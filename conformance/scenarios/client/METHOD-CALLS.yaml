@@ -7,6 +7,7 @@ time: virtual
 needs: [methods, transfer]
 budget_ms: 60000 # its steps grow with the specification
 steps:
+  - {link: c1, announces: $capabilities}
   - {connect: c1, args: {body_max: 1}} # so that a body beyond its limit is invalid, and does not travel in blocks
   - {fake: old, script: {hello: {capabilities: [correlation, lifecycle, live_inventory]}}}
   - {link: c2, to: old}
