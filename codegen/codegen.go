@@ -23,6 +23,15 @@ var GenDirs = []string{typescript.Package.GenDir, python.Package.GenDir, rust.Pa
 // Generate makes every file of a specification that passed every rule, the manifest last. Templates is the folder of the plain source. The
 // error of a specification that cannot be generated from is a *findings.Finding.
 func Generate(spec *model.Spec, templates fs.FS) ([]output.File, error) {
+	return generateWith(spec, templates, vectors)
+}
+
+// GenerateCode is Generate without the golden vectors, which take minutes for records with hundreds of fields.
+func GenerateCode(spec *model.Spec, templates fs.FS) ([]output.File, error) {
+	return generateWith(spec, templates, func(*model.Spec) ([]output.File, error) { return nil, nil })
+}
+
+func generateWith(spec *model.Spec, templates fs.FS, vectors func(*model.Spec) ([]output.File, error)) ([]output.File, error) {
 	p, err := descriptor.New(spec)
 	if err != nil {
 		return nil, err

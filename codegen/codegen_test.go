@@ -356,7 +356,8 @@ func TestMethodsThatCannotBeGenerated(t *testing.T) {
 		"queue.consume already": func(s *model.Spec) { send(s).SDKName = "consume" },
 		"one of result":         func(s *model.Spec) { query(s).Method.Result = "" },
 		"has no unit":           func(s *model.Spec) { query(s).Reply[2].Name = "left_secs" },
-		"needs that name":       func(s *model.Spec) { query(s).Request[0].Name = "signal" },
+		"be called delay_ms":    func(s *model.Spec) { send(s).Request[1].Name = "delay_ms" },
+		"be called attachment":  func(s *model.Spec) { send(s).Request[2].Name = "attachment" },
 		"a name of its own":     func(s *model.Spec) { query(s).Method.Result = "lease_entry" },
 		"no public form":        func(s *model.Spec) { query(s).Reply[3].Type = "change" },
 		"has a presence flag":   func(s *model.Spec) { query(s).Reply[3].Presence.Kind = model.Tail },
@@ -367,9 +368,7 @@ func TestMethodsThatCannotBeGenerated(t *testing.T) {
 		"the same fields":       func(s *model.Spec) { s.Domain("schedule").Operation("cancel").Method.Takes = "entry" },
 		"name HasDelay":         func(s *model.Spec) { send(s).Request[1].Name = "has_delay" },
 		"QUEUE_ROUTES twice":    func(s *model.Spec) { send(s).Name = "routes" },
-		"itself in TypeScript":  func(s *model.Spec) { send(s).Request[1].Name = "queue_enqueue" },
 		"type lease_held needs": func(s *model.Spec) { query(s).Method.Result = "lease_held" },
-		"encoder: the":          func(s *model.Spec) { send(s).Request[1].Name = "encoder" },
 		"ScheduleEntryList twice": func(s *model.Spec) {
 			d := s.Domain("schedule")
 			other := *d.Structs[0]

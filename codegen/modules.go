@@ -8,7 +8,6 @@ import (
 	"github.com/fitzwire/fitz/codegen/descriptor"
 	"github.com/fitzwire/fitz/codegen/model"
 	"github.com/fitzwire/fitz/codegen/output"
-	"github.com/fitzwire/fitz/codegen/source"
 )
 
 // moduleSyntax is how generated modules import and declare top-level names, by file extension. In these languages the
@@ -29,7 +28,7 @@ var moduleSyntax = map[string]struct {
 	},
 }
 
-// checkModules reports a name that a generated module declares twice, or that a method's parameter would hide.
+// checkModules reports a name that a generated module declares twice.
 // It reads the output because the backends derive names (queueRoutes, queueFeed) that any part could have too.
 func checkModules(p *descriptor.Protocol, files []output.File) error {
 	for _, file := range files {
@@ -52,9 +51,6 @@ func checkModules(p *descriptor.Protocol, files []output.File) error {
 			}
 			scope[name] = true
 		}
-		if v := hidingInput(p, file.Path, scope); v != nil {
-			return descriptor.Errorf(v.Pos, "%s: the generated method needs that name itself in %s", v.Name, syntax.language)
-		}
 	}
 	return nil
 }
@@ -67,22 +63,6 @@ func importedNames(list string) (names []string) {
 		}
 	}
 	return names
-}
-
-// hidingInput returns a parameter of a method in the file that has a name of the file's scope, or nil.
-func hidingInput(p *descriptor.Protocol, file string, scope map[string]bool) *descriptor.Value {
-	for _, m := range p.Methods() {
-		parameters, spell := m.Inputs(), func(name string) string { return name }
-		if path.Ext(file) == ".ts" {
-			parameters, spell = m.Arguments, source.Camel // options are properties of one parameter
-		}
-		for _, v := range parameters {
-			if path.Base(file) == m.Domain.Name+"_methods"+path.Ext(file) && scope[spell(v.Name)] {
-				return v
-			}
-		}
-	}
-	return nil
 }
 
 // placeOf returns the place of the operation or record from which a generated name comes.

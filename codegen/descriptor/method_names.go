@@ -8,16 +8,6 @@ import (
 	"github.com/fitzwire/fitz/codegen/model"
 )
 
-// Names that generated methods use for themselves in some language.
-var (
-	takenMethods = strings.Fields("client clone engine")
-	takenFields  = strings.Fields(`ask bytes_of c cancellation_token client cmp copy_of context core ctx cursor e encoder
-		err field in invalid item iter listing_page naming o one operation options page paged pages r replace reply
-		request resumed route_grammar sdk self signal time units v wire`)
-	takenMembers = strings.Fields("clone deconstruct equals field get_hash_code to_string")
-	helperName   = regexp.MustCompile(`^(encode|decode|unless)(_|$)`)
-)
-
 // unitSuffix would be wrong in a name whose value has the type or unit of the language.
 var unitSuffix = regexp.MustCompile(`_(ms|millis|s|secs|seconds)$`)
 
@@ -47,7 +37,7 @@ func (p *Protocol) PublicNames() (names []PublicName) {
 	return names
 }
 
-// checkPublicNames reports the first name that would not compile in some language. Collisions with hand-written code
+// checkPublicNames reports the first public name that two parts would share. Duplicates of hand-written names
 // are found by package codegen, which reads that code.
 func (p *Protocol) checkPublicNames() error {
 	for _, m := range p.Methods() {
@@ -56,7 +46,7 @@ func (p *Protocol) checkPublicNames() error {
 		}
 	}
 	for _, t := range p.PublicTypes() {
-		if err := checkValueNames(t.Fields, append([]string{t.Name}, takenMembers...)); err != nil {
+		if err := checkValueNames(t.Fields); err != nil {
 			return err
 		}
 	}
@@ -76,7 +66,7 @@ func (p *Protocol) checkPublicNames() error {
 
 func (p *Protocol) checkMethodNames(m *Method) error {
 	handWritten := func(name *model.TelemetryName) bool { return name.Text == m.Text() }
-	if slices.ContainsFunc(p.SDK.Telemetry.Operations, handWritten) || slices.Contains(takenMethods, m.SDKName) {
+	if slices.ContainsFunc(p.SDK.Telemetry.Operations, handWritten) {
 		return Errorf(m.Where("method"), "the SDKs have a method %s already", m.Text())
 	}
 	if m.Result != nil && !strings.HasPrefix(m.Result.Name, m.Domain.Name+"_") {
@@ -85,24 +75,37 @@ func (p *Protocol) checkMethodNames(m *Method) error {
 	if m.OptionsName != "" && !strings.HasSuffix(m.OptionsName, "_options") {
 		return Errorf(m.Where("method/options"), "the name of an options type ends in _options")
 	}
-	return checkValueNames(m.Inputs(), slices.Concat(takenFields, takenMembers, []string{m.OptionsName}))
+	if m.Attaches() {
+		return checkValueNames(m.Inputs(), "attachment")
+	}
+	return checkValueNames(m.Inputs())
 }
 
-func checkValueNames(values []*Value, taken []string) error {
+// checkValueNames reports a value that would have the name of another in some language. Given names are those of
+// values that the generator adds.
+func checkValueNames(values []*Value, given ...string) error {
+	owners := map[string]string{} // the value that has each folded name
+	for _, name := range given {
+		owners[name] = name
+	}
 	for _, v := range values {
-		if slices.Contains(taken, v.Name) || helperName.MatchString(v.Name) {
-			return Errorf(v.Pos, "%s: the generated method needs that name itself", v.Name)
-		}
 		if (v.Shape == Duration || v.Shape == Instant) && unitSuffix.MatchString(v.Name) {
 			return Errorf(v.Pos, "%s: a time of a generated method has no unit in its name, because languages have their own",
 				v.Name)
 		}
-		taken = append(taken, v.Name)
+		spellings := []string{v.Name}
 		switch v.Shape {
 		case Duration:
-			taken = append(taken, v.Name+"_ms") // its name in TypeScript
+			spellings = append(spellings, v.Name+"_ms") // its name in TypeScript
 		case Switch:
-			taken = append(taken, "is_"+v.Name) // its name in C#
+			spellings = append(spellings, "is_"+v.Name) // its name in C#
+		}
+		for _, name := range spellings {
+			folded := strings.ReplaceAll(name, "_", "")
+			if other := owners[folded]; other != "" {
+				return Errorf(v.Pos, "%s and %s would both be called %s; rename one of the two", other, v.Name, name)
+			}
+			owners[folded] = v.Name
 		}
 	}
 	return nil

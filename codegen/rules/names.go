@@ -12,7 +12,7 @@ import (
 
 var nameRules = []Rule{
 	{"NAME_COLLISION", "Names of one scope differ after conversion to the case of every output language.", nameCollisions},
-	{"NAME_RESERVED", "No name is a reserved word of an output language.", nameReserved},
+	{"NAME_RESERVED", "No domain, which becomes a module, has the name of a reserved word of an output language.", nameReserved},
 	{"DOC_KEY_NAME", "No part has the name of a documentation key, which the fingerprint would not see.", docKeyNames},
 	{"TYPE_UNUSED", "Every enumeration, struct and union is used.", typeUnused},
 }
@@ -107,7 +107,7 @@ func domainScopes(d *model.Domain) []scope {
 	for _, op := range d.Operations {
 		n := op.Named
 		n.Name, n.Pos = op.SDKName, op.Where("sdk_name")
-		if !op.Twin && n.Name != "delete" { // which every language allows for a method
+		if !op.Twin {
 			methods.names = append(methods.names, n)
 		}
 	}
@@ -177,21 +177,11 @@ number object operator or out override package params pass priv private protecte
 self short sizeof stackalloc static str string struct super switch symbol this throw trait true try type typeof uint ulong unchecked undefined
 union unsafe unsized ushort use using var virtual void volatile where while with yield`)
 
+// nameReserved checks the names of domains only. The backends escape all others.
 func nameReserved(c *checker) {
-	check := func(n model.Named) {
-		if slices.Contains(reserved, n.Name) {
-			c.add(n.Pos, fmt.Sprintf("%s is a reserved word of an output language", n.Name), "use another word")
-		}
-	}
 	for _, d := range c.spec.Domains {
-		check(d.Named)
-		for _, s := range domainScopes(d) {
-			for _, n := range s.names {
-				check(n)
-			}
-		}
-		for _, m := range d.Messages {
-			check(m.Named)
+		if slices.Contains(reserved, d.Name) {
+			c.add(d.Where("domain"), fmt.Sprintf("%s is a reserved word of an output language", d.Name), "use another word")
 		}
 	}
 }

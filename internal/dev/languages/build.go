@@ -50,6 +50,12 @@ func (l *Language) Prepare(ctx context.Context, root string, log io.Writer) erro
 	return os.WriteFile(mark, []byte(files), 0o644)
 }
 
+// InstallPackages installs the SDK's dependencies if they are missing or out of date, and builds nothing.
+func (l *Language) InstallPackages(ctx context.Context, root string, log io.Writer) error {
+	_, err := l.install(ctx, filepath.Join(root, l.Folder()), log)
+	return err
+}
+
 // install installs the packages of others if that is needed, and reports whether it was.
 func (l *Language) install(ctx context.Context, folder string, log io.Writer) (bool, error) {
 	if stale, err := l.Install.stale(folder); !stale {

@@ -1,0 +1,9 @@
+// Package nametest tests that a specification compiles whatever its parts are called.
+//
+// It adds probes to the project's specification: operations and types with a field of every kind. It generates code
+// for them once and harvests the identifiers which that code uses. These, and the keywords and inherited members of the
+// five languages, then become names in the probes, in every role that a name can have. The result must pass
+// fitzgen check and compile.
+//
+//	go test ./codegen/internal/nametest -languages rust -keep /tmp/names
+package nametest

@@ -1,0 +1,4 @@
+// These tests run compilers.
+//fitz:tier programs
+
+package nametest
