@@ -10,10 +10,9 @@ import (
 
 // calls writes the function by which the driver calls the generated methods.
 func (f *file) calls() error {
+	f.P("#pragma warning disable CA1859 // every conversion returns a JsonNode, whatever its kind")
 	f.P("")
 	f.P("using System.Text.Json.Nodes;")
-	f.P("")
-	f.P("#pragma warning disable CA1859 // every conversion returns a JsonNode, whatever its kind")
 	f.P("")
 	f.P("public static partial class Methods")
 	f.P("{")
@@ -31,23 +30,38 @@ func (f *file) calls() error {
 	f.P("    }")
 	for _, t := range f.PublicTypes() {
 		name := source.Pascal(t.Name)
+		if t.Enum != nil {
+			f.enumWords(t)
+		}
 		if t.Record != nil && t.Sent {
 			f.P("")
 			f.P("    private static %s Parse%[1]s(JsonNode v) =>", name)
-			f.P("        %s;", construct(t, parseField))
+			f.P("        %s;", f.construct(t, parseField))
 		}
 		if t.Record != nil && t.Received {
 			f.P("")
 			f.P("    private static JsonNode Show(%s r) => new JsonObject", name)
 			f.P("    {")
 			for _, v := range t.Fields {
-				f.P("        [%s] = %s,", quoted(v.Name), showField(v, "r."+propertyName(v)))
+				f.P("        [%s] = %s,", quoted(v.Name), showField(v, "r."+f.property(v)))
 			}
 			f.P("    };")
 		}
 	}
 	f.P("}")
 	return nil
+}
+
+// enumWords writes how the specification spells the values of an enumeration, which their C# names do not tell.
+func (f *file) enumWords(t *descriptor.Type) {
+	name := source.Pascal(t.Name)
+	f.P("")
+	f.P("    private static readonly Dictionary<%s, string> WordsOf%[1]s = new()", name)
+	f.P("    {")
+	for _, word := range t.Enum.Values {
+		f.P("        [%s.%s] = %s,", name, source.Pascal(word.Name), quoted(word.Name))
+	}
+	f.P("    };")
 }
 
 func (f *file) call(m *descriptor.Method) {
@@ -57,7 +71,7 @@ func (f *file) call(m *descriptor.Method) {
 		arguments = append(arguments, parseField(v))
 	}
 	for _, v := range m.Options {
-		options = append(options, propertyName(v)+" = "+parseField(v))
+		options = append(options, f.property(v)+" = "+parseField(v))
 	}
 	if m.OptionsName != "" {
 		arguments = append(arguments, fmt.Sprintf("new %s { %s }", source.Pascal(m.OptionsName), strings.Join(options, ", ")))
@@ -73,7 +87,11 @@ func (f *file) call(m *descriptor.Method) {
 		f.P("%sreturn Show(await %s);", indent, call)
 	case m.Returns != nil:
 		f.P("%svar r = await %s;", indent, call)
-		f.P("%sreturn %s;", indent, showField(m.Returns, "r"))
+		if m.Returns.Nullable {
+			f.P("%sreturn r is { } returned ? %s : null;", indent, show(m.Returns, "returned"))
+		} else {
+			f.P("%sreturn %s;", indent, show(m.Returns, "r"))
+		}
 	default:
 		f.P("%sawait %s;", indent, call)
 		f.P("%sreturn null;", indent)
@@ -99,7 +117,7 @@ func parse(v *descriptor.Value, x string) string {
 	case descriptor.Instant:
 		return "Conversions.Instant(Parse<ulong>(" + x + "))"
 	case descriptor.Word:
-		return fmt.Sprintf("ParseWord<%s>(%s)", valueType(v), x)
+		return fmt.Sprintf("ParseWord(WordsOf%s, %s)", valueType(v), x)
 	case descriptor.Struct:
 		return fmt.Sprintf("Parse%s(%s)", valueType(v), x)
 	case descriptor.Sequence:
@@ -120,6 +138,8 @@ func showField(v *descriptor.Value, x string) string {
 // show is the opposite of parse.
 func show(v *descriptor.Value, x string) string {
 	switch v.Shape {
+	case descriptor.Word:
+		return fmt.Sprintf("ShowValue(WordsOf%s[%s])", valueType(v), x)
 	case descriptor.Struct:
 		return "Show(" + x + ")"
 	case descriptor.Sequence:

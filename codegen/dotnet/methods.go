@@ -11,8 +11,6 @@ import (
 
 // methods writes the generated methods of all clients, and their public types.
 func (f *file) methods() error {
-	f.P("")
-	f.P("#pragma warning disable CA1711, CA1716, CA1720 // the specification decides the names")
 	for _, t := range f.PublicTypes() {
 		f.declare(t)
 	}
@@ -71,8 +69,8 @@ func (f *file) header(m *descriptor.Method, bytes string, doc ...string) string 
 		if v.Shape == descriptor.Bytes {
 			typ = bytes
 		}
-		parameters += typ + " " + local(v.Name) + ", "
-		f.P(`    /// <param name="%s">%s</param>`, source.Camel(v.Name), escaped(v.Documentation()))
+		parameters += typ + " " + parameter(v.Name) + ", "
+		f.P(`    /// <param name="%s">%s</param>`, strings.TrimPrefix(parameter(v.Name), "@"), escaped(v.Documentation()))
 	}
 	if m.OptionsName != "" {
 		parameters += source.Pascal(m.OptionsName) + "? options = null, "
@@ -104,13 +102,13 @@ func (f *file) method(m *descriptor.Method) {
 	case m.Result != nil:
 		f.P("        return Conversions.Decode(%s);", ask)
 	case m.Returns != nil && slices.ContainsFunc(m.Reply.Fields, (*descriptor.Field).NamesFiles):
-		f.P("        Wire.%s r = %s;", typeName(m.Reply), ask)
-		f.P("        return await Download.BodyAsync(Engine, %s, r.%s, Files.Of(r.Files), cancellationToken)",
-			local(m.Subject().Name), source.Pascal(m.Returns.Field.Name))
+		f.P("        Wire.%s _reply = %s;", typeName(m.Reply), ask)
+		f.P("        return await Download.BodyAsync(Engine, %s, _reply.%s, Files.Of(_reply.Files), cancellationToken)",
+			parameter(m.Subject().Name), wireProperty(m.Returns.Field))
 		f.P("            .ConfigureAwait(Loop.IsCurrent);")
 	case m.Returns != nil:
-		f.P("        Wire.%s r = %s;", typeName(m.Reply), ask)
-		f.P("        return %s;", decodeField(m.Returns))
+		f.P("        Wire.%s _reply = %s;", typeName(m.Reply), ask)
+		f.P("        return %s;", decodeField(m.Returns, "_reply"))
 	default:
 		f.P("        %s;", ask)
 	}
@@ -125,9 +123,9 @@ func (f *file) stringOverload(m *descriptor.Method) {
 	arguments := ""
 	for _, v := range m.Arguments {
 		if v.Shape == descriptor.Bytes {
-			arguments += "System.Text.Encoding.UTF8.GetBytes(" + local(v.Name) + "), "
+			arguments += "System.Text.Encoding.UTF8.GetBytes(" + parameter(v.Name) + "), "
 		} else {
-			arguments += local(v.Name) + ", "
+			arguments += parameter(v.Name) + ", "
 		}
 	}
 	if m.OptionsName != "" {
@@ -143,7 +141,7 @@ func (f *file) stringOverload(m *descriptor.Method) {
 func (f *file) request(m *descriptor.Method) {
 	subject, operation, typ := `""`, quoted(m.Text()), "Wire."+typeName(m.Request)
 	if m.Subject() != nil && !m.Spread {
-		subject = local(m.Subject().Name)
+		subject = parameter(m.Subject().Name)
 	}
 	if len(m.Options) > 0 {
 		f.P("        options ??= new();")
@@ -151,40 +149,40 @@ func (f *file) request(m *descriptor.Method) {
 	f.P("        %s Request() => Failures.Before(%s, %s, () =>", typ, operation, subject)
 	f.P("        {")
 	if m.Spread {
-		f.P("            var one = %s;", f.encode(m.Arguments[0], local(m.Arguments[0].Name), operation))
+		f.P("            var _one = %s;", f.encode(m.Arguments[0], parameter(m.Arguments[0].Name), operation))
 	}
 	f.P("            return new %s", typ)
 	f.P("            {")
 	if m.Spread {
 		for _, field := range m.Request.Values() {
-			f.P("                %s = one.%[1]s,", source.Pascal(field.Name))
+			f.P("                %s = _one.%s,", wireProperty(field), wireProperty(m.Arguments[0].Record.Find(field.Name)))
 		}
 	} else {
 		for _, v := range m.Arguments {
-			f.P("                %s = %s,", source.Pascal(v.Name), f.encodeField(v, local(v.Name), operation))
+			f.P("                %s = %s,", wireProperty(v.Field), f.encodeField(v, parameter(v.Name), operation))
 		}
 	}
 	for _, v := range m.Options {
-		f.P("                %s = %s,", source.Pascal(v.Name), f.encodeField(v, "options."+propertyName(v), operation))
+		f.P("                %s = %s,", wireProperty(v.Field), f.encodeField(v, "options."+f.property(v), operation))
 	}
 	if m.Pager != nil && m.Pager.Size != nil {
-		f.P("                %s = %d,", source.Pascal(m.Pager.Size.Name), m.Pager.Size.Max.Value)
+		f.P("                %s = %d,", wireProperty(m.Pager.Size), m.Pager.Size.Max.Value)
 	}
 	f.P("            };")
 	f.P("        });")
 }
 
 func (f *file) pages(pager *descriptor.Pager, operation string) {
-	next, cursor := "r."+source.Pascal(pager.Next.Name), source.Pascal(pager.Cursor.Name)
+	next, cursor := "r."+wireProperty(pager.Next), wireProperty(pager.Cursor)
 	more := next + " is not null"
 	if pager.More != nil {
-		more = "r." + source.Pascal(pager.More.Name)
+		more = "r." + wireProperty(pager.More)
 	}
 	f.P("        return Pages.Walk(")
 	f.P("            Engine,")
 	f.P("            %s,", operation)
 	f.P("            Request,")
-	f.P("            items: r => %s,", decodeField(pager.Items))
+	f.P("            items: r => %s,", decodeField(pager.Items, "r"))
 	f.P("            more: r => %s,", more)
 	f.P("            resume: (request, r) => request with { %s = %s },", cursor, next)
 	f.P("            cursor: request => request.%s,", cursor)
@@ -203,7 +201,7 @@ func (f *file) needs(op *descriptor.Operation) {
 	for _, need := range needs {
 		term := "Capability." + source.Pascal(need.Capability)
 		if need.Field != nil {
-			term = fmt.Sprintf("(request.%s is null ? 0 : %s)", source.Pascal(need.Field.Name), term)
+			term = fmt.Sprintf("(request.%s is null ? 0 : %s)", wireProperty(need.Field), term)
 		}
 		terms = append(terms, term)
 	}

@@ -22,8 +22,8 @@ func (f *file) domain(d *descriptor.Domain) error {
 	for _, r := range d.Records {
 		if r.Part == descriptor.UnionPart {
 			f.union(r)
-		} else if err := f.record(r); err != nil {
-			return err
+		} else {
+			f.record(r)
 		}
 	}
 	f.P("")
@@ -67,16 +67,12 @@ func (f *file) feed(d *descriptor.Domain, feed *descriptor.Feed) {
 	f.P("        Subscribe = Operations.%s,", source.Pascal(d.Full(begin.Name)))
 	f.P("        Unsubscribe = %s,", end)
 	f.P("        ById = %t,", feed.ByID())
-	f.P("        Begin = selector => new() { %s = selector },", source.Pascal(feed.Selector.Name))
-	f.P("        End = (selector, id) => %s.Request.Encode(new() { %s = %s }),", end, source.Pascal(feed.Key.Name), key)
-	f.P("        Id = reply => reply.%s,", source.Pascal(feed.ID.Name))
+	f.P("        Begin = selector => new() { %s = selector },", wireProperty(feed.Selector))
+	f.P("        End = (selector, id) => %s.Request.Encode(new() { %s = %s }),", end, wireProperty(feed.Key), key)
+	f.P("        Id = reply => reply.%s,", wireProperty(feed.ID))
 	f.P("    };")
 	f.P("}")
 }
-
-func typeName(r *descriptor.Record) string { return source.Pascal(r.Full()) }
-
-func enumName(e *descriptor.Enum) string { return source.Pascal(e.Domain.Full(e.Name)) }
 
 // numberType is the type of a number of so many bits.
 func numberType(bits int) string {
@@ -104,8 +100,8 @@ func (f *file) blank(i int) {
 	}
 }
 
-// record writes the type of a record, with the functions that write and read its fields.
-func (f *file) record(r *descriptor.Record) error {
+// record writes the type of a record, and the functions that write and read its fields.
+func (f *file) record(r *descriptor.Record) {
 	base := ""
 	if u := unionOf(r); u != nil {
 		base = " : " + typeName(u)
@@ -114,23 +110,23 @@ func (f *file) record(r *descriptor.Record) error {
 	f.summary("", descriptor.Sentence(r.Doc), descriptor.Rules(r.Clauses))
 	f.P("internal sealed record %s%s", typeName(r), base)
 	f.P("{")
-	for _, field := range r.Values() {
-		if source.Pascal(field.Name) == typeName(r) {
-			return descriptor.Errorf(field.Pos, "a property of C# cannot have the name of its type %s", typeName(r))
-		}
+	for i, field := range r.Values() {
+		f.blank(i)
 		f.summary("    ", field.Comment())
 		if field.Optional() {
-			f.P("    public %s? %s { get; init; }", typeOf(field), source.Pascal(field.Name))
+			f.P("    public %s? %s { get; init; }", typeOf(field), wireProperty(field))
 		} else {
-			f.P("    public required %s %s { get; init; }", typeOf(field), source.Pascal(field.Name))
+			f.P("    public required %s %s { get; init; }", typeOf(field), wireProperty(field))
 		}
-		f.P("")
 	}
+	f.P("}")
+	f.P("")
+	f.P("internal static partial class Codecs")
+	f.P("{")
 	f.write(r)
 	f.P("")
 	f.read(r)
 	f.P("}")
-	return nil
 }
 
 // unionOf is the union of which a record is a form, nil for every other record.
@@ -169,25 +165,27 @@ func (f *file) union(r *descriptor.Record) {
 	name := typeName(r)
 	f.P("")
 	f.summary("", descriptor.Sentence(r.Doc), descriptor.Rules(r.Clauses))
-	f.P("internal abstract record %s", name)
+	f.P("internal abstract record %s;", name)
+	f.P("")
+	f.P("internal static partial class Codecs")
 	f.P("{")
-	f.P("    public static void Write(Writer w, %s v)", name)
+	f.P("    public static void Write%s(Writer w, %[1]s v)", name)
 	f.P("    {")
 	f.P("        switch (v)")
 	f.P("        {")
 	for _, form := range r.Forms {
 		f.P("            case %s form:", typeName(form.Record))
 		f.P("                w.U%d(%d);", r.Tag, form.Value)
-		f.P("                %s.Write(w, form);", typeName(form.Record))
+		f.P("                Write%s(w, form);", typeName(form.Record))
 		f.P("                break;")
 	}
 	f.P("        }")
 	f.P("    }")
 	f.P("")
-	f.P("    public static %s Read(Reader r) => r.U%d() switch", name, r.Tag)
+	f.P("    public static %s Read%[1]s(Reader r) => r.U%[2]d() switch", name, r.Tag)
 	f.P("    {")
 	for _, form := range r.Forms {
-		f.P("        %d => %s.Read(r),", form.Value, typeName(form.Record))
+		f.P("        %d => Read%s(r),", form.Value, typeName(form.Record))
 	}
 	f.P("        _ => throw r.Unknown(),")
 	f.P("    };")
@@ -196,13 +194,13 @@ func (f *file) union(r *descriptor.Record) {
 
 // write writes the function that writes the fields of a record.
 func (f *file) write(r *descriptor.Record) {
-	f.P("    public static void Write(Writer w, %s v)", typeName(r))
+	f.P("    public static void Write%s(Writer w, %[1]s v)", typeName(r))
 	f.P("    {")
 	if r.Status != nil {
 		f.P("        w.U8(%d);", r.Status.Status)
 	}
 	for i, field := range r.Fields {
-		property := "v." + source.Pascal(field.Name)
+		property := "v." + wireProperty(field)
 		switch field.Presence.Kind {
 		case model.Flagged:
 			f.P("        w.Flag(%s is not null);", property)
@@ -222,19 +220,19 @@ func (f *file) write(r *descriptor.Record) {
 
 // writeOptional writes the statements for a field that may have no value.
 func (f *file) writeOptional(field *descriptor.Field) {
-	f.P("        if (v.%s is { } %s)", source.Pascal(field.Name), local(field.Name))
+	f.P("        if (v.%s is { } %s)", wireProperty(field), variable(field))
 	f.P("        {")
-	f.writeValue("            ", field, local(field.Name))
+	f.writeValue("            ", field, variable(field))
 	f.P("        }")
 }
 
 // writeTail writes an optional field at the end, which must also be there when a later one is.
 func (f *file) writeTail(r *descriptor.Record, i int) {
 	field := r.Fields[i]
-	there := "v." + source.Pascal(field.Name) + " is not null"
+	there := "v." + wireProperty(field) + " is not null"
 	var later []string
 	for _, other := range r.Fields[i+1:] {
-		later = append(later, "v."+source.Pascal(other.Name)+" is not null")
+		later = append(later, "v."+wireProperty(other)+" is not null")
 	}
 	if field.Presence.Kind == model.TailFlagged {
 		f.P("        if (%s) w.Flag(%s);", strings.Join(append([]string{there}, later...), " || "), there)
@@ -246,9 +244,9 @@ func (f *file) writeTail(r *descriptor.Record, i int) {
 
 // when is the condition of a field that an earlier one decides about. The earlier field is a property of a value, or a variable.
 func (f *file) when(field *descriptor.Field, prefix string) string {
-	name := prefix + source.Pascal(field.When.Name)
+	name := prefix + wireProperty(field.When)
 	if prefix == "" {
-		name = local(field.When.Name)
+		name = variable(field.When)
 	}
 	switch {
 	case field.Bit != nil:
@@ -276,7 +274,7 @@ func (f *file) writeValue(indent string, field *descriptor.Field, value string) 
 	}
 	element := "(w, v) => " + f.writing(field.Elem, "v")
 	if field.Elem.Record != nil {
-		element = typeName(field.Elem.Record) + ".Write"
+		element = "Write" + typeName(field.Elem.Record)
 	}
 	f.P("%sw.List(%s, %s, %s, %s%s);", indent, value, f.bound(field.Bound), f.bound(field.Bytes), element, flags)
 }
@@ -329,18 +327,14 @@ func (f *file) writingUnnamed(field *descriptor.Field, value string) string {
 		return fmt.Sprintf("w.Blob(%s, %s%s)", value, max, rest)
 	}
 	if field.Length > 0 {
-		return fmt.Sprintf("w.Part(%d, %s, %s.Write, %s)", field.Length/8, max, typeName(field.Record), value)
+		return fmt.Sprintf("w.Part(%d, %s, Write%s, %s)", field.Length/8, max, typeName(field.Record), value)
 	}
-	return fmt.Sprintf("%s.Write(w, %s)", typeName(field.Record), value)
+	return fmt.Sprintf("Write%s(w, %s)", typeName(field.Record), value)
 }
 
 // read writes the function that reads the fields of a record.
 func (f *file) read(r *descriptor.Record) {
-	hides := ""
-	if unionOf(r) != nil {
-		hides = "new " // the function of the union
-	}
-	f.P("    public static %s%s Read(Reader r)", hides, typeName(r))
+	f.P("    public static %s Read%[1]s(Reader r)", typeName(r))
 	f.P("    {")
 	if r.Status != nil {
 		f.P("        r.Constant(r.U8(), %d);", r.Status.Status)
@@ -362,14 +356,14 @@ func (f *file) read(r *descriptor.Record) {
 			condition = f.when(field, "")
 		}
 		if condition == "" {
-			f.P("        %s %s = %s;", typeOf(field), local(field.Name), f.reading(field))
+			f.P("        %s %s = %s;", typeOf(field), variable(field), f.reading(field))
 		} else {
-			f.P("        %s? %s = %s ? %s : null;", typeOf(field), local(field.Name), condition, f.reading(field))
+			f.P("        %s? %s = %s ? %s : null;", typeOf(field), variable(field), condition, f.reading(field))
 		}
 	}
 	var properties []string
 	for _, field := range r.Values() {
-		properties = append(properties, source.Pascal(field.Name)+" = "+local(field.Name))
+		properties = append(properties, wireProperty(field)+" = "+variable(field))
 	}
 	f.P("        return new() { %s };", strings.Join(properties, ", "))
 	f.P("    }")
@@ -400,19 +394,19 @@ func (f *file) reading(field *descriptor.Field) string {
 		return f.readingList(field)
 	}
 	if field.Length == 0 {
-		return typeName(field.Record) + ".Read(r)"
+		return "Read" + typeName(field.Record) + "(r)"
 	}
 	open := ""
 	if field.LaterIgnored {
 		open = ", open: true"
 	}
-	return fmt.Sprintf("r.Part(r.U%d(), %s, %s.Read%s)", field.Length, max, typeName(field.Record), open)
+	return fmt.Sprintf("r.Part(r.U%d(), %s, Read%s%s)", field.Length, max, typeName(field.Record), open)
 }
 
 func (f *file) readingList(field *descriptor.Field) string {
 	element := "r => " + f.reading(field.Elem)
 	if field.Elem.Record != nil {
-		element = typeName(field.Elem.Record) + ".Read"
+		element = "Read" + typeName(field.Elem.Record)
 	}
 	bounds := f.bound(field.Bound) + ", " + f.bound(field.Bytes)
 	switch field.Form {
@@ -460,7 +454,7 @@ func (f *file) bound(b *model.Bound) string {
 	if b == nil {
 		b = f.Bound(f.Wire.Framing.LengthMax)
 	}
-	return "Bounds." + source.Pascal(b.Name)
+	return "Bounds." + boundName(b.Name)
 }
 
 // max is the bound of a field without the fields that share its room.
@@ -471,9 +465,9 @@ func (f *file) max(field *descriptor.Field, prefix string) string {
 	}
 	max := f.bound(field.Bound)
 	for _, other := range field.Minus {
-		name := prefix + source.Pascal(other.Name)
+		name := prefix + wireProperty(other)
 		if prefix == "" {
-			name = local(other.Name)
+			name = variable(other)
 		}
 		if other.Kind == descriptor.Blob {
 			max += " - " + name + ".Length"
@@ -493,8 +487,8 @@ func (f *file) operation(i int, op *descriptor.Operation) {
 	subject, check := "_ => \"\"", "_ => { }"
 	for _, field := range op.Request.Fields {
 		if field.Kind == descriptor.Route {
-			subject = "request => request." + source.Pascal(field.Name)
-			check = fmt.Sprintf("text => Routes.%s.Parse%s(text)", source.Pascal(op.Domain.Scheme), source.Pascal(field.Type))
+			subject = "request => request." + wireProperty(field)
+			check = fmt.Sprintf("text => Routes.%s.Parse%s(text)", grammarName(op.Domain.Scheme), source.Pascal(field.Type))
 			break
 		}
 	}
@@ -519,13 +513,13 @@ func (f *file) operation(i int, op *descriptor.Operation) {
 	f.P("    };")
 }
 
-// codec is the arguments that make the codec of a record. A message has the name of its type, which is told from it by its namespace.
+// codec returns the arguments that make the codec of a record.
 func codec(r *descriptor.Record) string {
-	name := "Wire." + typeName(r)
+	arguments := fmt.Sprintf("Codecs.Write%s, Codecs.Read%[1]s", typeName(r))
 	if r.Open {
-		return name + ".Write, " + name + ".Read, open: true"
+		arguments += ", open: true"
 	}
-	return name + ".Write, " + name + ".Read"
+	return arguments
 }
 
 // message writes a message that is no request.

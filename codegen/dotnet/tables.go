@@ -26,7 +26,7 @@ func (f *file) bounds() error {
 		}
 		f.blank(i)
 		f.summary("    ", descriptor.Sentence(b.Unit+", per "+b.Scope))
-		f.P("    public const %s %s = %d;", typ, source.Pascal(b.Name), b.Default)
+		f.P("    public const %s %s = %d;", typ, boundName(b.Name), b.Default)
 	}
 	f.P("}")
 	return nil
@@ -119,12 +119,12 @@ func (f *file) setting(d *descriptor.Default) {
 
 // routes writes the grammars.
 func (f *file) routes() error {
-	bound := func(name string) string { return "Bounds." + source.Pascal(name) }
+	bound := func(name string) string { return "Bounds." + boundName(name) }
 	f.P("")
 	f.P("internal static class Routes")
 	f.P("{")
 	for _, s := range f.Routes.Schemes {
-		f.P("    public static readonly Grammar %s = new()", source.Pascal(s.Name))
+		f.P("    public static readonly Grammar %s = new()", grammarName(s.Name))
 		f.P("    {")
 		f.P("        Scheme = %s,", quoted(s.Name))
 		f.P("        Depth = %d,", s.Depth)
@@ -148,7 +148,7 @@ func (f *file) routes() error {
 	f.P("    public static readonly Grammar[] All =")
 	f.P("    [")
 	for _, s := range f.Routes.Schemes {
-		f.P("        %s,", source.Pascal(s.Name))
+		f.P("        %s,", grammarName(s.Name))
 	}
 	f.P("    ];")
 	f.P("}")
@@ -175,7 +175,7 @@ func (f *file) entry() error {
 	f.P("    private LeaseEntry(Wire.LeaseItem item)")
 	f.P("    {")
 	for _, field := range fields {
-		f.P("        %s = item.%s;", source.Pascal(field.Name), source.Pascal(field.Name))
+		f.P("        %s = item.%s;", member(field.Name, "LeaseEntry"), wireProperty(field))
 	}
 	f.P("    }")
 	for _, field := range fields {
@@ -193,7 +193,7 @@ func (f *file) entry() error {
 		}
 		f.P("")
 		f.summary("    ", field.Comment())
-		f.P("    public %s %s { get; init; }%s", typ, source.Pascal(field.Name), value)
+		f.P("    public %s %s { get; init; }%s", typ, member(field.Name, "LeaseEntry"), value)
 	}
 	f.P("}")
 	return nil
@@ -212,13 +212,23 @@ func (f *file) capabilities() {
 	f.P("")
 	f.P("/// <summary>The capabilities, each as the bit that announces it.</summary>")
 	f.P("[Flags]")
-	f.P("internal enum Capability : uint")
+	f.P("internal enum Capability : ulong")
 	f.P("{")
+	var announced uint64
 	for i, c := range f.Wire.Capabilities {
 		f.blank(i)
 		f.summary("    ", descriptor.Sentence(c.Doc))
-		f.P("    %s = 0x%x,", source.Pascal(c.Name), uint32(1)<<c.Bit)
+		f.P("    %s = 0x%x,", source.Pascal(c.Name), uint64(1)<<c.Bit)
+		if c.Announced {
+			announced |= 1 << c.Bit
+		}
 	}
+	f.P("}")
+	f.P("")
+	f.P("internal static class CapabilitySets")
+	f.P("{")
+	f.P("    /// <summary>What a broker of this specification announces.</summary>")
+	f.P("    public const Capability Announced = (Capability)0x%x;", announced)
 	f.P("}")
 }
 

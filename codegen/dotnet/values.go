@@ -10,14 +10,6 @@ import (
 
 const bytesType = "ReadOnlyMemory<byte>"
 
-// propertyName is the name of a property. A switch is named after an enumeration value, which is no question.
-func propertyName(v *descriptor.Value) string {
-	if v.Shape == descriptor.Switch {
-		return "Is" + source.Pascal(v.Name)
-	}
-	return source.Pascal(v.Name)
-}
-
 // fieldType returns the public type of a value that may be absent.
 func fieldType(v *descriptor.Value) string {
 	if v.Nullable {
@@ -52,7 +44,7 @@ func empty(v *descriptor.Value) string {
 		return ""
 	}
 	return map[descriptor.Shape]string{
-		descriptor.String: `""`, descriptor.Sequence: "[]", descriptor.Map: "Conversions.NoEntries",
+		descriptor.String: `""`, descriptor.Sequence: "[]", descriptor.Map: "global::Fitzwire.Conversions.NoEntries",
 	}[v.Shape]
 }
 
@@ -74,7 +66,7 @@ func (f *file) members(values []*descriptor.Value) {
 		}
 		f.blank(i)
 		f.summary("    ", v.Documentation())
-		f.P("    public %s%s %s { get; init; }%s", required, fieldType(v), propertyName(v), initial)
+		f.P("    public %s%s %s { get; init; }%s", required, fieldType(v), f.property(v), initial)
 	}
 }
 
@@ -99,8 +91,8 @@ func (f *file) declare(t *descriptor.Type) {
 	default:
 		var parameters []string
 		for _, v := range t.Required() {
-			parameters = append(parameters, fieldType(v)+" "+propertyName(v))
-			f.P(`/// <param name="%s">%s</param>`, propertyName(v), escaped(v.Documentation()))
+			parameters = append(parameters, fieldType(v)+" "+f.property(v))
+			f.P(`/// <param name="%s">%s</param>`, f.property(v), escaped(v.Documentation()))
 		}
 		f.P("public sealed record %s(%s)", name, strings.Join(parameters, ", "))
 		f.properties(t.Omittable())
@@ -118,7 +110,7 @@ func (f *file) conversions() {
 		}
 		if t.Record != nil && t.Received {
 			f.P("    public static %s Decode(Wire.%s r) =>", source.Pascal(t.Name), typeName(t.Record))
-			f.P("        %s;", construct(t, decodeField))
+			f.P("        %s;", f.construct(t, func(v *descriptor.Value) string { return decodeField(v, "r") }))
 			f.P("")
 		}
 	}
@@ -126,11 +118,11 @@ func (f *file) conversions() {
 }
 
 // construct returns the expression that builds a public struct or result from the values of its fields.
-func construct(t *descriptor.Type, value func(*descriptor.Value) string) string {
+func (f *file) construct(t *descriptor.Type, value func(*descriptor.Value) string) string {
 	var arguments, properties []string
 	for _, v := range t.Fields {
 		if v.Omittable || t.IsResult() {
-			properties = append(properties, propertyName(v)+" = "+value(v))
+			properties = append(properties, f.property(v)+" = "+value(v))
 		} else {
 			arguments = append(arguments, value(v))
 		}
@@ -142,12 +134,12 @@ func (f *file) encoder(t *descriptor.Type) {
 	wire := "Wire." + typeName(t.Record)
 	open, end := "new "+wire, ""
 	if subject := t.Subject(); subject != nil {
-		open, end = fmt.Sprintf("Failures.Before(operation, v.%s, () => %s", propertyName(subject), open), ")"
+		open, end = fmt.Sprintf("Failures.Before(operation, v.%s, () => %s", f.property(subject), open), ")"
 	}
 	f.P("    public static %s Encode(%s v, string operation) => %s", wire, source.Pascal(t.Name), open)
 	f.P("    {")
 	for _, v := range t.Fields {
-		f.P("        %s = %s,", source.Pascal(v.Field.Name), f.encodeField(v, "v."+propertyName(v), "operation"))
+		f.P("        %s = %s,", wireProperty(v.Field), f.encodeField(v, "v."+f.property(v), "operation"))
 	}
 	f.P("    }%s;", end)
 	f.P("")
@@ -155,7 +147,7 @@ func (f *file) encoder(t *descriptor.Type) {
 
 // ifPresent returns an expression of a nullable type: the conversion of x, or the fallback if x is null.
 func ifPresent(v *descriptor.Value, x string, convert func(x string) string, fallback string) string {
-	some := "some" + source.Pascal(v.Name)
+	some := "_some" + source.Pascal(v.Name)
 	return fmt.Sprintf("%s is { } %s ? %s : %s", x, some, convert(some), fallback)
 }
 
@@ -174,7 +166,7 @@ func (f *file) encodeField(v *descriptor.Value, x, operation string) string {
 
 // encode returns the expression that checks the public value x and converts it to its wire form.
 func (f *file) encode(v *descriptor.Value, x, operation string) string {
-	name := quoted(propertyName(v))
+	name := quoted(f.property(v))
 	if !v.Omittable && v.Owner.Part == descriptor.RequestPart {
 		name = quoted(source.Camel(v.Name))
 	}
@@ -184,7 +176,7 @@ func (f *file) encode(v *descriptor.Value, x, operation string) string {
 	case descriptor.String:
 		if v.Kind == descriptor.Route && !v.IsSubject() {
 			return fmt.Sprintf("Conversions.Route(%s, static text => Wire.Routes.%s.Parse%s(text))",
-				x, source.Pascal(v.Owner.Domain.Scheme), source.Pascal(v.Field.Type))
+				x, grammarName(v.Owner.Domain.Scheme), source.Pascal(v.Field.Type))
 		}
 	case descriptor.Bytes:
 		return x + ".ToArray()"
@@ -201,14 +193,14 @@ func (f *file) encode(v *descriptor.Value, x, operation string) string {
 	case descriptor.Map:
 		pair, key, value := v.Pair()
 		return fmt.Sprintf("Conversions.Pairs(%s, item => new Wire.%s { %s = item.Key, %s = item.Value })",
-			x, typeName(pair), source.Pascal(key.Name), source.Pascal(value.Name))
+			x, typeName(pair), wireProperty(key), wireProperty(value))
 	}
 	return x
 }
 
-// decodeField is decode for a field of the wire record r, which may be absent.
-func decodeField(v *descriptor.Value) string {
-	x := "r." + source.Pascal(v.Field.Name)
+// decodeField is decode for a field of a wire record, which may be absent.
+func decodeField(v *descriptor.Value, record string) string {
+	x := record + "." + wireProperty(v.Field)
 	if !v.Optional() {
 		return decode(v, x)
 	}
@@ -245,7 +237,7 @@ func decode(v *descriptor.Value, x string) string {
 		}
 	case descriptor.Map:
 		_, key, value := v.Pair()
-		return fmt.Sprintf("Conversions.Map(%s.Select(item => (item.%s, item.%s)))", x, source.Pascal(key.Name), source.Pascal(value.Name))
+		return fmt.Sprintf("Conversions.Map(%s.Select(item => (item.%s, item.%s)))", x, wireProperty(key), wireProperty(value))
 	}
 	return x
 }

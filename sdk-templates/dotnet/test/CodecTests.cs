@@ -106,14 +106,15 @@ public class CodecTests
         Type type = got.GetType();
         foreach ((string name, JsonNode? value) in fields)
         {
-            PropertyInfo? property = type.GetProperty(Pascal(name));
+            PropertyInfo? property = type.GetProperty(Pascal(name)) ?? type.GetProperty($"{Pascal(name)}_");
             if (name == "$variant") Assert.EndsWith(Pascal((string)value!), type.Name, StringComparison.Ordinal);
             else if (property is not null) Same(value, property.GetValue(got), $"{where}.{name}");
             else Assert.True(value is JsonValue || name == "envelope", $"{where} lacks {name}");
         }
         foreach (PropertyInfo property in type.GetProperties())
         {
-            bool known = fields.Any(field => Pascal(field.Key) == property.Name) || property.GetValue(got) is null;
+            string name = property.Name.TrimEnd('_');
+            bool known = fields.Any(field => Pascal(field.Key) == name) || property.GetValue(got) is null;
             Assert.True(known, $"{where} has {property.Name}");
         }
     }

@@ -7,7 +7,7 @@ namespace Fitzwire;
 /// <summary>A part of a commit, or what is wrong with its arguments.</summary>
 internal sealed record PlannedPart(string Kind, string Route, CommitPart? Part, FitzException? Error)
 {
-    private static readonly Codec<CommitPart> Codec = new(CommitPart.Write, CommitPart.Read);
+    private static readonly Codec<CommitPart> Codec = new(Codecs.WriteCommitPart, Codecs.ReadCommitPart);
 
     public Attachment? Attachment { get; private init; }
 

@@ -109,18 +109,7 @@ public sealed class Commit
 
     /// <summary>Sends a message to a queue. The part's result is the message's ID.</summary>
     public Commit Send(string route, QueueEntry entry) => Add("send", route, Operations.QueueEnqueueBatch, () =>
-    {
-        Wire.QueueEntry message = Conversions.Encode(entry, FitzTelemetry.CommitOperation);
-        return new CommitPartSend
-        {
-            Route = route,
-            Body = message.Body,
-            Delay = message.Delay,
-            Headers = message.Headers?.Select(one => new CommitHeader { Key = one.Key, Value = one.Value }).ToArray(),
-            MaxAttempts = message.MaxAttempts,
-            ExpiresAfter = message.ExpiresAfter,
-        };
-    });
+        Jobs.Part(route, Conversions.Encode(entry, FitzTelemetry.CommitOperation)));
 
     /// <summary>Gives an attachment to the part that was added last: a put, insert, append or send.</summary>
     public Commit Attach(Attachment attachment)

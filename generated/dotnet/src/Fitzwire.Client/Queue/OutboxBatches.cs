@@ -8,7 +8,7 @@ namespace Fitzwire;
 /// <param name="Entry">With its whole body.</param>
 /// <param name="Large">Its payloads, if the body does not fit a record.</param>
 /// <param name="Bytes">What it counts for <see cref="OutboxOptions.MaxBytes"/>.</param>
-/// <param name="Encoded">What it adds to a request.</param>
+/// <param name="Encoded">The most that it adds to a request.</param>
 internal sealed record OutboxMessage(Wire.QueueEntry Entry, Files[]? Large, int Bytes, int Encoded);
 
 /// <summary>Messages that share a sequence, so that the broker stores them once however often they are sent.</summary>

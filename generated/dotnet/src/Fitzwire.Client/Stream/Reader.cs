@@ -115,7 +115,7 @@ public sealed record ReadOptions
         if (choices.Length > 0) all.Add(new StreamConditionAnyOf { Choices = choices });
         all.AddRange(ExceptTypes.Select(type => new StreamConditionDifferent { Text = type }));
         if (TypePrefix != "") all.Add(new StreamConditionStartsWith { Text = TypePrefix });
-        var codec = new Codec<StreamConditions>(StreamConditions.Write, StreamConditions.Read);
+        var codec = new Codec<StreamConditions>(Codecs.WriteStreamConditions, Codecs.ReadStreamConditions);
         return all.Count == 0 ? null : Check.Encoded(codec, new() { Clauses = all });
     }
 }

@@ -54,6 +54,7 @@ internal static class Packing
             chosen = request;
             plan = Plan(engine, operation, chosen, attachments, blame);
         }
+        engine.Latest!.Require(operation, request); // a request whose items are in a file does not show what they need
         T stored = await Payloads.StoreAsync(engine, chosen, plan.Items, cancellationToken)
             .ConfigureAwait(Loop.IsCurrent);
         if (plan.Packed is null) return stored;

@@ -93,10 +93,12 @@ internal sealed class Session
     /// <summary>The capabilities that the SDK needs.</summary>
     private const Capability Wanted = Capability.Correlation | Capability.Lifecycle | Capability.LiveInventory;
 
-    /// <summary>The capabilities that it asks for, and connects without.</summary>
-    private const Capability Optional =
-        Capability.ScheduleJobs | Capability.SlowHandlers | Capability.OneRequest | Capability.Commits
-        | Capability.Transfer | Capability.Levels | Capability.Workers | Capability.Tickets;
+    /// <summary>The capabilities that a client uses without asking for them.</summary>
+    private const Capability Unasked =
+        Capability.SessionMetadata | Capability.KvScanExclusive | Capability.RpcCancellation | Capability.Jobs;
+
+    /// <summary>The capabilities that it asks for. It connects without those that it does not need.</summary>
+    private const Capability Asked = CapabilitySets.Announced & ~Unasked;
 
     /// <summary>How many heartbeats may pass without an answer.</summary>
     private const double Silence = (double)Bounds.SdkPeerTimeoutMs / Bounds.HeartbeatMs;
@@ -197,7 +199,7 @@ internal sealed class Session
     {
         byte[] hello = Messages.ClientHello.Record(new()
         {
-            Capabilities = (uint)(Wanted | Optional),
+            Capabilities = unchecked((uint)Asked),
             SdkName = $"{Defaults.Scheme}/dotnet",
             SdkVersion = Defaults.SpecVersion,
             SpecFingerprint = Defaults.SpecFingerprint,

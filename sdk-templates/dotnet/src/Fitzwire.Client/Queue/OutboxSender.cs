@@ -106,8 +106,7 @@ internal sealed class OutboxSender
         int size = Check.Encoded(Operations.QueueEnqueueBatch.Request, alone).Length;
         if (size > _engine.ValueMax) throw Failures.Invalid($"{size} bytes do not fit the broker's frame_recv_max");
         _engine.Latest?.Require(Operations.QueueEnqueueBatch, alone);
-        int bytes = entry.Body.Length + headers.Sum(header => Texts.Bytes(header.Key) + Texts.Bytes(header.Value));
-        return new(entry, large, bytes, size - _overhead);
+        return new(entry, large, Jobs.Bytes(entry), size - _overhead);
     }
 
     public Task WaitAsync(ulong number, Level level, CancellationToken cancellationToken) =>

@@ -25,15 +25,15 @@ public static partial class Methods
 
     internal static ReadOnlyMemory<byte> ParseBytes(JsonNode node) => Encoding.UTF8.GetBytes(node.GetValue<string>());
 
-    internal static T ParseWord<T>(JsonNode node)
-        where T : struct, Enum => Enum.GetValues<T>().Single(value => Failures.Word(value) == node.GetValue<string>());
+    internal static T ParseWord<T>(Dictionary<T, string> words, JsonNode node)
+        where T : struct, Enum => words.Single(word => word.Value == node.GetValue<string>()).Key;
 
     internal static IReadOnlyDictionary<string, string> ParseMap(JsonNode node) =>
         Conversions.Map(node.AsObject().Select(entry => (entry.Key, entry.Value!.GetValue<string>())));
 
     internal static JsonNode ShowList(IEnumerable<JsonNode?> items) => new JsonArray([.. items]);
 
-    /// <summary>Returns the driver protocol's form of anything but a struct or list.</summary>
+    /// <summary>Returns the driver protocol's form of anything but an enumeration, struct or list.</summary>
     internal static JsonNode ShowValue(object value) => value switch
     {
         IReadOnlyDictionary<string, string> map =>
@@ -42,7 +42,6 @@ public static partial class Methods
         ReadOnlyMemory<byte> bytes => ShowValue(Encoding.UTF8.GetString(bytes.Span)),
         TimeSpan time => ShowValue(time.Ticks / TimeSpan.TicksPerMillisecond),
         DateTimeOffset time => ShowValue(time.ToUnixTimeMilliseconds()),
-        Enum word => ShowValue(Failures.Word(word)),
         _ => JsonValue.Create(Convert.ToString(value, CultureInfo.InvariantCulture))!,
     };
 }

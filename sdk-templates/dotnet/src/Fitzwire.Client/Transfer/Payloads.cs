@@ -36,12 +36,13 @@ internal static class Payloads
             T planned = Bodies.With(request, items);
             if (planned is StreamAppendBatchRequest batch) // which an append session can split
             {
-                var codec = new Codec<StreamNewRecord>(StreamNewRecord.Write, StreamNewRecord.Read);
+                var codec = new Codec<StreamNewRecord>(Codecs.WriteStreamNewRecord, Codecs.ReadStreamNewRecord);
                 foreach (StreamNewRecord record in batch.Records) Check.Encoded(codec, record);
             }
             else
             {
                 Check.Encoded(operation.Request, planned);
+                engine.Latest!.Require(operation, planned);
             }
             return await StoreAsync(engine, request, items, cancellationToken).ConfigureAwait(Loop.IsCurrent);
         }
