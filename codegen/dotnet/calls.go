@@ -28,6 +28,8 @@ func (f *file) calls() error {
 	}
 	f.P(`        throw new ArgumentException($"there is no method {name}", nameof(name));`)
 	f.P("    }")
+	f.subscriptionCalls()
+	f.jobOptions()
 	for _, t := range f.PublicTypes() {
 		name := source.Pascal(t.Name)
 		if t.Enum != nil {
@@ -50,6 +52,49 @@ func (f *file) calls() error {
 	}
 	f.P("}")
 	return nil
+}
+
+// subscriptionCalls writes how the driver opens the generated subscriptions, and shows their items.
+func (f *file) subscriptionCalls() {
+	f.P("")
+	f.summary("    ", "Returns the method that opens a generated subscription, or null if there is none of that name.")
+	f.P("    public static Func<FitzClient, string, SubscribeOptions?, CancellationToken, Task<NoticeSubscription>>?")
+	f.P("        FindSubscription(string name) => name switch")
+	f.P("        {")
+	for _, s := range f.Subscriptions() {
+		f.P("            %s => (client, selector, options, cancellationToken) =>", quoted(s.Text()))
+		f.P("                client.%s.%sAsync(selector, options, cancellationToken),", accessorName(s.Domain), source.Pascal(s.SDKName))
+	}
+	f.P("            _ => null,")
+	f.P("        };")
+	f.P("")
+	f.summary("    ", "Returns an item of a generated subscription in the driver protocol's form, and null for any other.")
+	f.P("    public static JsonNode? ShowItem(NoticeEvent item) => item switch")
+	f.P("    {")
+	for _, s := range f.Subscriptions() {
+		f.P("        %s one => Show(one),", source.Pascal(s.Item.Name))
+	}
+	f.P("        _ => null,")
+	f.P("    };")
+}
+
+// jobOptions writes how the driver passes the fields of a set to an outbox or a commit.
+func (f *file) jobOptions() {
+	for _, t := range f.PublicTypes() {
+		if t.Record == nil || t.Record != f.Part("queue", "entry") {
+			continue
+		}
+		f.P("")
+		f.summary("    ", "Returns an entry with the job options that an object of the driver protocol holds.")
+		f.P("    public static %s WithJobOptions(%[1]s entry, JsonNode v) => entry with", source.Pascal(t.Name))
+		f.P("    {")
+		for _, v := range t.Fields {
+			if v.Set == "job_options" {
+				f.P("        %s = %s,", f.property(v), parseField(v))
+			}
+		}
+		f.P("    };")
+	}
 }
 
 // enumWords writes how the specification spells the values of an enumeration, which their C# names do not tell.
@@ -76,7 +121,7 @@ func (f *file) call(m *descriptor.Method) {
 	if m.OptionsName != "" {
 		arguments = append(arguments, fmt.Sprintf("new %s { %s }", source.Pascal(m.OptionsName), strings.Join(options, ", ")))
 	}
-	call := fmt.Sprintf("client.%s.%sAsync(%s).ConfigureAwait(false)", source.Pascal(m.Domain.Name), source.Pascal(m.SDKName),
+	call := fmt.Sprintf("client.%s.%sAsync(%s).ConfigureAwait(false)", accessorName(m.Domain), source.Pascal(m.SDKName),
 		strings.Join(append(arguments, "cancellationToken"), ", "))
 	switch {
 	case m.Pager != nil:

@@ -38,6 +38,7 @@ func Print(p *descriptor.Protocol) ([]output.File, error) {
 		files = append(files, printed(name+".cs", f.String()))
 	}
 	add("Bounds", wire, (*file).bounds)
+	add("Clients", public, (*file).clients)
 	add("Defaults", wire, (*file).defaults)
 	add("Entry", public, (*file).entry)
 	add("Errors", public, (*file).errors)

@@ -17,7 +17,7 @@ func (f *file) methods() error {
 	for _, m := range f.Methods() {
 		f.options(m)
 		f.P("")
-		f.P("public partial class %sClient", source.Pascal(m.Domain.Name))
+		f.P("public partial class %s", clientName(m.Domain))
 		f.P("{")
 		f.method(m)
 		f.stringOverload(m)
@@ -81,7 +81,7 @@ func (f *file) header(m *descriptor.Method, bytes string, doc ...string) string 
 }
 
 func (f *file) method(m *descriptor.Method) {
-	operation, async := "Wire.Operations."+source.Pascal(m.Domain.Full(m.Name)), "async "
+	operation, async := "Wire.Operations."+operationName(m.Operation), "async "
 	if m.Pager != nil {
 		async = ""
 	}
@@ -189,6 +189,22 @@ func (f *file) pages(pager *descriptor.Pager, operation string) {
 	f.P("            cancellationToken);")
 }
 
+// wait writes how long the broker may park the request of a generated method.
+func (f *file) wait(op *descriptor.Operation) {
+	if op.API == nil || !op.Parks {
+		return
+	}
+	units := "request." + wireProperty(op.Wait)
+	switch {
+	case op.Wait.Optional() && op.Wait.Default != nil:
+		units += " ?? " + op.Wait.Default.Literal()
+	case op.Wait.Optional():
+		units += " ?? 0"
+	}
+	f.P("        Parks = true,")
+	f.P("        Wait = request => Units.Time(%s, %d),", units, op.Wait.Milliseconds())
+}
+
 // needs writes which capabilities a request of an operation needs, if it can need any.
 func (f *file) needs(op *descriptor.Operation) {
 	needs := op.RequestNeeds()
@@ -200,7 +216,10 @@ func (f *file) needs(op *descriptor.Operation) {
 	var terms []string
 	for _, need := range needs {
 		term := "Capability." + source.Pascal(need.Capability)
-		if need.Field != nil {
+		switch {
+		case need.List != nil:
+			term = fmt.Sprintf("(%s ? %s : 0)", itemNeed(need), term)
+		case need.Field != nil:
 			term = fmt.Sprintf("(request.%s is null ? 0 : %s)", wireProperty(need.Field), term)
 		}
 		terms = append(terms, term)

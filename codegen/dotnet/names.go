@@ -27,6 +27,12 @@ var keywords = strings.Fields(`abstract and as async await base bool break byte 
 	string struct switch this throw true try typeof uint ulong unchecked unsafe ushort using var virtual void volatile
 	when while with yield`)
 
+// usedByClient are the members of FitzClient, and the classes that its code names, which a property would hide.
+var usedByClient = strings.Fields(`CheckTransfer Clock CommitAsync ConnectAsync Dispose DisposeAsync Download DownloadAsync
+	DrainAsync Engine Failures FitzClient FitzTelemetry GC GeneratedClients GetStats KvClient LeaseClient Loop NewEngine
+	NoticeClient Publisher QueueClient RpcSession RunUntilSignalAsync ScheduleClient ServicesOf Shutdown Signals Status
+	StatusChangesAsync StreamClient SyncAsync Upload UploadAsync`)
+
 // member returns the name of a property or constant. Taken is the name of its type, and of any fixed members.
 func member(name string, taken ...string) string {
 	name = source.Pascal(name)
@@ -91,6 +97,24 @@ func parameter(name string) string {
 
 // variable returns the variable that holds a field in a codec.
 func variable(field *descriptor.Field) string { return "_" + source.Camel(field.Name) }
+
+// operationName returns the member of the class Operations. Each further method of an operation has its own, because
+// errors and spans carry the method's name.
+func operationName(op *descriptor.Operation) string {
+	name := member(op.Domain.Full(op.Name), "Operations")
+	if op.API != nil && op.API.Other {
+		name += "_" + source.Pascal(op.SDKName)
+	}
+	return name
+}
+
+// accessorName returns the property of FitzClient for a domain.
+func accessorName(d *descriptor.Domain) string {
+	if d.Client == nil {
+		return source.Pascal(d.Name)
+	}
+	return member(d.Name, usedByClient...)
+}
 
 func typeName(r *descriptor.Record) string { return source.Pascal(r.Full()) }
 

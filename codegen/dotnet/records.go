@@ -32,6 +32,11 @@ func (f *file) domain(d *descriptor.Domain) error {
 	for i, op := range d.Operations {
 		f.operation(i, op)
 	}
+	for _, m := range d.Methods() {
+		if m.Other {
+			f.operation(1, m.Operation)
+		}
+	}
 	f.P("}")
 	f.P("")
 	f.P("internal static partial class Messages")
@@ -53,7 +58,7 @@ func (f *file) domain(d *descriptor.Domain) error {
 // feed writes what the engine of registrations needs of a domain.
 func (f *file) feed(d *descriptor.Domain, feed *descriptor.Feed) {
 	name, begin, key := source.Pascal(d.Name), feed.Subscribe, "selector"
-	end := "Operations." + source.Pascal(d.Full(feed.Unsubscribe.Name))
+	end := "Operations." + operationName(feed.Unsubscribe)
 	if feed.ByID() {
 		key = "id"
 	}
@@ -64,7 +69,7 @@ func (f *file) feed(d *descriptor.Domain, feed *descriptor.Feed) {
 	f.P("    public static readonly Feed<%s, %s> %s = new()", typeName(begin.Request), typeName(begin.Reply), name)
 	f.P("    {")
 	f.P("        Domain = DomainNumbers.%s,", name)
-	f.P("        Subscribe = Operations.%s,", source.Pascal(d.Full(begin.Name)))
+	f.P("        Subscribe = Operations.%s,", operationName(begin))
 	f.P("        Unsubscribe = %s,", end)
 	f.P("        ById = %t,", feed.ByID())
 	f.P("        Begin = selector => new() { %s = selector },", wireProperty(feed.Selector))
@@ -77,6 +82,14 @@ func (f *file) feed(d *descriptor.Domain, feed *descriptor.Feed) {
 // numberType is the type of a number of so many bits.
 func numberType(bits int) string {
 	return map[int]string{8: "byte", 16: "ushort", 32: "uint", 64: "ulong"}[bits]
+}
+
+// numberMethod is the method of the reader and the writer for a number or enumeration.
+func numberMethod(field *descriptor.Field) string {
+	if field.Signed {
+		return fmt.Sprintf("I%d", field.Bits)
+	}
+	return fmt.Sprintf("U%d", field.Bits)
 }
 
 // enum writes an enumeration. Unknown numbers of an open one are kept (D-6).
@@ -145,6 +158,9 @@ func unionOf(r *descriptor.Record) *descriptor.Record {
 func typeOf(field *descriptor.Field) string {
 	switch field.Kind {
 	case descriptor.Number:
+		if field.Signed {
+			return map[int]string{32: "int", 64: "long"}[field.Bits]
+		}
 		return numberType(field.Bits)
 	case descriptor.Boolean:
 		return "bool"
@@ -199,8 +215,13 @@ func (f *file) write(r *descriptor.Record) {
 	if r.Status != nil {
 		f.P("        w.U8(%d);", r.Status.Status)
 	}
+	for _, field := range r.Fields {
+		if field.Extends != nil {
+			f.splitCarrier(field)
+		}
+	}
 	for i, field := range r.Fields {
-		property := "v." + wireProperty(field)
+		property := written(field)
 		switch field.Presence.Kind {
 		case model.Flagged:
 			f.P("        w.Flag(%s is not null);", property)
@@ -218,9 +239,17 @@ func (f *file) write(r *descriptor.Record) {
 	f.P("    }")
 }
 
+// written is the expression that holds a field's value while its record is written.
+func written(field *descriptor.Field) string {
+	if field.Extends != nil {
+		return variable(field) + "_split"
+	}
+	return "v." + wireProperty(field)
+}
+
 // writeOptional writes the statements for a field that may have no value.
 func (f *file) writeOptional(field *descriptor.Field) {
-	f.P("        if (v.%s is { } %s)", wireProperty(field), variable(field))
+	f.P("        if (%s is { } %s)", written(field), variable(field))
 	f.P("        {")
 	f.writeValue("            ", field, variable(field))
 	f.P("        }")
@@ -229,10 +258,10 @@ func (f *file) writeOptional(field *descriptor.Field) {
 // writeTail writes an optional field at the end, which must also be there when a later one is.
 func (f *file) writeTail(r *descriptor.Record, i int) {
 	field := r.Fields[i]
-	there := "v." + wireProperty(field) + " is not null"
+	there := written(field) + " is not null"
 	var later []string
 	for _, other := range r.Fields[i+1:] {
-		later = append(later, "v."+wireProperty(other)+" is not null")
+		later = append(later, written(other)+" is not null")
 	}
 	if field.Presence.Kind == model.TailFlagged {
 		f.P("        if (%s) w.Flag(%s);", strings.Join(append([]string{there}, later...), " || "), there)
@@ -315,7 +344,7 @@ func (f *file) writingUnnamed(field *descriptor.Field, value string) string {
 		if field.Kind == descriptor.Enumeration {
 			value = "(" + numberType(field.Bits) + ")" + value
 		}
-		return fmt.Sprintf("w.U%d(%s)", field.Bits, value)
+		return fmt.Sprintf("w.%s(%s)", numberMethod(field), value)
 	case descriptor.Text:
 		if field.Above == "cut" {
 			value = fmt.Sprintf("Texts.Cut(%s, %s)", value, max)
@@ -355,15 +384,20 @@ func (f *file) read(r *descriptor.Record) {
 		case model.PresentWhen:
 			condition = f.when(field, "")
 		}
-		if condition == "" {
+		switch {
+		case field.Extends != nil:
+			f.mergeCarrier(field, condition)
+		case condition == "":
 			f.P("        %s %s = %s;", typeOf(field), variable(field), f.reading(field))
-		} else {
+		default:
 			f.P("        %s? %s = %s ? %s : null;", typeOf(field), variable(field), condition, f.reading(field))
 		}
 	}
 	var properties []string
 	for _, field := range r.Values() {
-		properties = append(properties, wireProperty(field)+" = "+variable(field))
+		if !slices.Contains(r.Later, field) {
+			properties = append(properties, wireProperty(field)+" = "+variable(field))
+		}
 	}
 	f.P("        return new() { %s };", strings.Join(properties, ", "))
 	f.P("    }")
@@ -381,7 +415,7 @@ func (f *file) reading(field *descriptor.Field) string {
 	case descriptor.UUID:
 		return "r.Uuid()"
 	case descriptor.Number:
-		return f.checked(field, "r", fmt.Sprintf("r.U%d()", field.Bits))
+		return f.checked(field, "r", "r."+numberMethod(field)+"()")
 	case descriptor.Enumeration:
 		return f.checked(field, "r", fmt.Sprintf("(%s)r.U%d()", enumName(field.Enum), field.Bits))
 	case descriptor.Text:
@@ -433,6 +467,9 @@ func (f *file) checked(field *descriptor.Field, rw, number string) string {
 		return number
 	}
 	least, most := "0", "ulong.MaxValue"
+	if field.Signed {
+		least, most = typeOf(field)+".MinValue", typeOf(field)+".MaxValue"
+	}
 	if field.Min != nil {
 		least = f.limit(field.Min)
 	}
@@ -446,7 +483,7 @@ func (f *file) limit(l *descriptor.Limit) string {
 	if l.Bound != nil {
 		return f.bound(l.Bound)
 	}
-	return fmt.Sprint(l.Value)
+	return l.Literal()
 }
 
 // bound is the name of a bound. What has none is bounded by the record.
@@ -494,7 +531,7 @@ func (f *file) operation(i int, op *descriptor.Operation) {
 	}
 	f.blank(i)
 	f.summary("    ", descriptor.Sentence(op.Doc), op.Refusals(), descriptor.Rules(op.Clauses))
-	f.P("    public static readonly Operation<%s> %s = new()", types, source.Pascal(op.Domain.Full(op.Name)))
+	f.P("    public static readonly Operation<%s> %s = new()", types, operationName(op))
 	f.P("    {")
 	f.P("        Name = %s,", quoted(op.Text()))
 	f.P("        Domain = %s,", quoted(op.Domain.Name))
@@ -506,6 +543,7 @@ func (f *file) operation(i int, op *descriptor.Operation) {
 	f.P("        Subject = %s,", subject)
 	f.P("        Check = %s,", check)
 	f.needs(op)
+	f.wait(op)
 	f.P("        Request = new(%s),", codec(op.Request))
 	if op.Reply != nil {
 		f.P("        Reply = new(%s),", codec(op.Reply))

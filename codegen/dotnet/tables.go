@@ -314,7 +314,7 @@ func (f *file) records() error {
 	}
 	for _, d := range f.Domains {
 		for _, op := range d.Requests() {
-			name := "Operations." + source.Pascal(d.Full(op.Name))
+			name := "Operations." + operationName(op)
 			row(op.Request, op.Number, false, false, name+".Request")
 			if op.Reply != nil {
 				row(op.Reply, op.Number, true, true, name+".Reply")

@@ -85,6 +85,9 @@ func (f *file) declare(t *descriptor.Type) {
 			f.P("    %s = %d,", source.Pascal(word.Name), word.Value)
 		}
 		f.P("}")
+	case isItem(t):
+		f.P("public sealed record %s : NoticeEvent", name)
+		f.properties(t.Fields)
 	case t.IsResult():
 		f.P("public sealed record %s", name)
 		f.properties(t.Fields)

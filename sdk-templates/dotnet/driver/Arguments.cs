@@ -7,7 +7,7 @@ namespace Fitzwire.Driver;
 /// <summary>The arguments of all commands.</summary>
 internal sealed record Arguments
 {
-    private static readonly JsonSerializerOptions Options = new()
+    private static readonly JsonSerializerOptions Json = new()
     {
         PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
         UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
@@ -51,6 +51,7 @@ internal sealed record Arguments
     public Dictionary<string, string> Headers { get; init; } = [];
     public string Method { get; init; } = "";
     public JsonObject Values { get; init; } = [];
+    public JsonObject? Options { get; init; }
     public JsonNode[]? Tokens { get; init; }
     public bool WaitForBroker { get; init; }
     public bool ManualRenew { get; init; }
@@ -136,7 +137,7 @@ internal sealed record Arguments
         }
         try
         {
-            return args.Deserialize<Arguments>(Options) ?? new();
+            return args.Deserialize<Arguments>(Json) ?? new();
         }
         catch (JsonException error)
         {

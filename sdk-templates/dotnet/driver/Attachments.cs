@@ -108,8 +108,8 @@ internal static partial class Commands
     private static async Task<JsonObject?> PutInOutboxAsync(Call call)
     {
         Outbox outbox = call.Handle<Outbox>();
-        ulong number = await (call.Args.DelayMs is { } ms
-            ? outbox.PutEntryAsync(new(Body(call)) { Delay = Arguments.Time(ms) }, call.CancellationToken)
+        ulong number = await (call.Args.DelayMs is not null || call.Args.Options is not null
+            ? outbox.PutEntryAsync(Job(call.Args), call.CancellationToken)
             : outbox.PutAsync(Body(call), call.CancellationToken));
         return new() { ["number"] = number };
     }

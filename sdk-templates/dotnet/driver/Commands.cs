@@ -27,7 +27,7 @@ internal static partial class Commands
     /// </summary>
     private const int SubscriptionAhead = 1 << 12;
 
-    public static readonly Dictionary<string, Func<Call, Task<JsonObject?>>> All = new()
+    private static readonly Dictionary<string, Func<Call, Task<JsonObject?>>> All = new()
     {
         ["hello"] = Answer(_ => Driver.Hello()),
         ["cancel"] = Answer(call =>
@@ -278,6 +278,14 @@ internal static partial class Commands
         ["obs.changes.close"] = Done(call => call.Handle<Ahead>().Close()),
     };
 
+    /// <summary>Returns a command of the table, or the one that opens a generated subscription, or null.</summary>
+    public static Func<Call, Task<JsonObject?>>? Find(string name)
+    {
+        if (Methods.FindSubscription(name) is not { } open) return All.GetValueOrDefault(name);
+        return Done(call =>
+            SubscribeAsync(call, (selector, options, token) => open(call.Client, selector, options, token)));
+    }
+
     private static Func<Call, Task<JsonObject?>> Answer(Func<Call, JsonObject?> run) =>
         call => Task.FromResult(run(call));
 
@@ -516,7 +524,7 @@ internal static partial class Commands
         {
             return new() { ["gap"] = new JsonObject { ["reason"] = Driver.Word(gap.Reason), ["lost"] = gap.Lost } };
         }
-        var notice = (Notice)item;
+        if (item is not Notice notice) return new() { ["values"] = Methods.ShowItem(item) };
         var result = new JsonObject { ["route"] = notice.Route, ["bytes"] = Hex(notice.Body) };
         if (notice.Backlog is var (ready, delayed, reserved))
         {

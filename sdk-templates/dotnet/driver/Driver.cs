@@ -143,10 +143,8 @@ internal sealed class Driver
         var answer = new JsonObject { ["id"] = line.Id };
         try
         {
-            if (!Commands.All.TryGetValue(line.Cmd, out Func<Call, Task<JsonObject?>>? run))
-            {
-                throw new FailureException(line.Cmd, "Unsupported");
-            }
+            Func<Call, Task<JsonObject?>> run =
+                Commands.Find(line.Cmd) ?? throw new FailureException(line.Cmd, "Unsupported");
             answer["ok"] = await run(new(this, line, cancel.Token)) ?? [];
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)

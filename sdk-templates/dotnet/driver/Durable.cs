@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Fitzwire.Testing;
 
 namespace Fitzwire.Driver;
 
@@ -145,19 +146,25 @@ internal static partial class Commands
             "delete" => commit.Delete(part.Route, key, new() { IfVersion = part.IfVersion }),
             "check" => commit.Check(part.Route, key, part.Version),
             "append" => commit.Append(part.Route, Entry(part), new() { ExpectedOffset = part.ExpectedOffset }),
-            "send" => commit.Send(part.Route, new(bytes)
-            {
-                Delay = Arguments.Time(part.DelayMs),
-                Headers = part.Headers,
-                MaxAttempts = part.MaxAttempts,
-                ExpiresAfter = Arguments.Time(part.ExpiresAfterMs),
-            }),
+            "send" => commit.Send(part.Route, Job(part)),
             _ => throw new FailureException($"there is no such kind of part: {part.Kind}"),
         };
         return part.Attachment is { } attachment ? commit.Attach(attachment) : commit;
     }
 
     // Queues.
+
+    private static QueueEntry Job(Arguments args)
+    {
+        var entry = new QueueEntry(Bytes(args.Bytes))
+        {
+            Delay = Arguments.Time(args.DelayMs),
+            Headers = args.Headers,
+            MaxAttempts = args.MaxAttempts,
+            ExpiresAfter = Arguments.Time(args.ExpiresAfterMs),
+        };
+        return Methods.WithJobOptions(entry, args.Options ?? []);
+    }
 
     private static async Task<JsonObject?> SendAsync(Call call)
     {

@@ -55,7 +55,7 @@ public sealed record ClientStats
 /// Calls that are made while there is no session wait for the next one, at most for the request timeout. What belongs
 /// to a session ends with it: leases are lost, and their subscriptions end.
 /// </remarks>
-public class FitzClient : IAsyncDisposable, IDisposable
+public partial class FitzClient : IAsyncDisposable, IDisposable
 {
     private readonly Engine? _engine;
     private readonly Shutdown? _shutdown;
@@ -118,6 +118,7 @@ public class FitzClient : IAsyncDisposable, IDisposable
         .. QueueClient.Decoders,
         .. StreamClient.Decoders,
         .. ScheduleClient.Decoders,
+        .. GeneratedClients.Decoders,
     ];
 
     /// <summary>Opens a client at an address: see <see cref="FitzClientOptions.Url"/>.</summary>

@@ -80,6 +80,8 @@ internal sealed class Registrations(Session session)
         Feed<TRequest, TReply> feed, string selector, IWatcher watcher, CancellationToken cancellationToken)
     {
         Check.Subject(feed.Subscribe, selector);
+        TRequest subscribe = feed.Begin(selector);
+        session.Require(feed.Subscribe, subscribe); // a later failure sends UNSUBSCRIBE, which such a broker lacks too
         if (!_bySelector.TryGetValue((feed, selector), out Registration? registration))
         {
             registration = new(feed, selector);
@@ -91,7 +93,7 @@ internal sealed class Registrations(Session session)
         {
             await session.ExchangeAsync(
                 feed.Subscribe,
-                feed.Begin(selector),
+                subscribe,
                 cancellationToken,
                 request => request with { Arrived = Arrived });
         }

@@ -91,6 +91,28 @@ public static partial class Methods
         throw new ArgumentException($"there is no method {name}", nameof(name));
     }
 
+    /// <summary>
+    /// Returns the method that opens a generated subscription, or null if there is none of that name.
+    /// </summary>
+    public static Func<FitzClient, string, SubscribeOptions?, CancellationToken, Task<NoticeSubscription>>?
+        FindSubscription(string name) => name switch
+        {
+            _ => null,
+        };
+
+    /// <summary>
+    /// Returns an item of a generated subscription in the driver protocol's form, and null for any other.
+    /// </summary>
+    public static JsonNode? ShowItem(NoticeEvent item) => item switch
+    {
+        _ => null,
+    };
+
+    /// <summary>Returns an entry with the job options that an object of the driver protocol holds.</summary>
+    public static QueueEntry WithJobOptions(QueueEntry entry, JsonNode v) => entry with
+    {
+    };
+
     private static JsonNode Show(LeaseInfo r) => new JsonObject
     {
         ["held"] = ShowValue(r.Held),

@@ -47,12 +47,12 @@ internal abstract class Checks
     protected abstract void Mistake(string problem, bool ofSize = false);
 
     /// <summary>Acts on a number that is not in its range.</summary>
-    protected virtual void OutOfRange(ulong min, ulong max) => Mistake("out of range", ofSize: true);
+    protected virtual void OutOfRange(Int128 min, Int128 max) => Mistake("out of range", ofSize: true);
 
-    public T Within<T>(T value, ulong min, ulong max)
+    public T Within<T>(T value, Int128 min, Int128 max)
         where T : IBinaryInteger<T>
     {
-        ulong number = ulong.CreateTruncating(value);
+        Int128 number = Int128.CreateTruncating(value);
         if (number < min || number > max) OutOfRange(min, max);
         return value;
     }
@@ -117,6 +117,10 @@ internal sealed class Reader(ReadOnlyMemory<byte> bytes) : Checks
     public uint U32() => BinaryPrimitives.ReadUInt32BigEndian(Take(4));
 
     public ulong U64() => BinaryPrimitives.ReadUInt64BigEndian(Take(8));
+
+    public int I32() => unchecked((int)U32());
+
+    public long I64() => unchecked((long)U64());
 
     public bool Flag()
     {
@@ -215,6 +219,28 @@ internal sealed class Reader(ReadOnlyMemory<byte> bytes) : Checks
         if (items.Count > max || _next - start > maxBytes) Mistake("too large", true, at);
         return [.. items];
     }
+
+    /// <summary>Reads the later fields of a list's items, and returns the items with them.</summary>
+    /// <param name="items">The list, which was read earlier.</param>
+    /// <param name="read">Reads the carrier, which has an element for each item with later fields.</param>
+    /// <param name="index">Returns which item an element belongs to. The indexes must rise.</param>
+    /// <param name="merge">Returns an item with its later fields, or null if its variant lacks one of them.</param>
+    public T[] Merge<T, TLater>(
+        IReadOnlyList<T> items, Func<Reader, TLater[]> read, Func<TLater, uint> index, Func<T, TLater, T?> merge)
+        where T : class
+    {
+        int at = _next;
+        T[] merged = [.. items];
+        long previous = -1;
+        foreach (TLater later in read(this))
+        {
+            uint i = index(later);
+            if (i > previous && i < merged.Length && merge(merged[i], later) is { } item) merged[i] = item;
+            else Mistake("out of range", true, at);
+            previous = i;
+        }
+        return merged;
+    }
 }
 
 /// <summary>Writes the fields of a value in wire order. The first mistake is thrown.</summary>
@@ -240,7 +266,7 @@ internal sealed class Writer : Checks
     private CodecException Exceeds(string problem, string how) =>
         new(problem, Size, _field.Limit == "" ? $"{_field.Name}: {how}" : $"{_field.Name}: {how} ({_field.Limit})");
 
-    protected override void OutOfRange(ulong min, ulong max) =>
+    protected override void OutOfRange(Int128 min, Int128 max) =>
         throw Exceeds("out of range", $"must be from {min} to {max}");
 
     /// <summary>Checks the size of the current field.</summary>
@@ -266,6 +292,10 @@ internal sealed class Writer : Checks
     public void U32(uint value) => BinaryPrimitives.WriteUInt32BigEndian(Append(4), value);
 
     public void U64(ulong value) => BinaryPrimitives.WriteUInt64BigEndian(Append(8), value);
+
+    public void I32(int value) => U32(unchecked((uint)value));
+
+    public void I64(long value) => U64(unchecked((ulong)value));
 
     public void Flag(bool value) => U8(value ? (byte)1 : (byte)0);
 
@@ -320,6 +350,20 @@ internal sealed class Writer : Checks
         }
         if (flags) Flag(false);
         Field(name, bytesLimit).Fits(Size - start, maxBytes);
+    }
+
+    /// <summary>Returns the carrier of a list's later fields, or null if no item has any.</summary>
+    /// <param name="items">The list.</param>
+    /// <param name="split">Returns the carrier's element for an item and its index, or null if it needs none.</param>
+    public static List<TLater>? Split<T, TLater>(IReadOnlyList<T> items, Func<T, uint, TLater?> split)
+        where TLater : class
+    {
+        List<TLater>? carrier = null;
+        for (int i = 0; i < items.Count; i++)
+        {
+            if (split(items[i], (uint)i) is { } later) (carrier ??= []).Add(later);
+        }
+        return carrier;
     }
 }
 

@@ -26,6 +26,9 @@ internal abstract class Operation
     /// <summary>It may wait in the broker while there is nothing to read.</summary>
     public bool WaitsForData { get; init; }
 
+    /// <summary>It is a long poll of a generated method, and is cancelled in the broker when it is abandoned.</summary>
+    public bool Parks { get; init; }
+
     /// <summary>A client that drains or leaves a session waits for its reply (W-67).</summary>
     public bool DelaysDrain { get; init; } = true;
 
@@ -43,6 +46,9 @@ internal class Operation<TRequest> : Operation
 
     /// <summary>Returns the capabilities that a broker must have for a request. Null: it never needs any.</summary>
     public Func<TRequest, Wire.Capability>? Needs { get; init; }
+
+    /// <summary>Returns how long the broker may park a request. Null: it has no generated long poll.</summary>
+    public Func<TRequest, TimeSpan>? Wait { get; init; }
 }
 
 /// <summary>A request with the reply to a success.</summary>

@@ -213,7 +213,7 @@ internal static class Check
     }
 
     /// <summary>No sum of some times is too large.</summary>
-    private static readonly TimeSpan MaxTime = TimeSpan.FromDays(10_000);
+    public static readonly TimeSpan MaxTime = TimeSpan.FromDays(10_000);
 
     /// <summary>Checks the ttl of a lease.</summary>
     public static void Ttl(TimeSpan ttl) => Seconds("ttl", ttl, 1, Bounds.LeaseTtlSecsMax);

@@ -366,7 +366,8 @@ internal sealed class Session
     private static bool Polls(Call call) => call.Request is { Operation.WaitsForData: true, Wait.Ticks: > 0 };
 
     private static bool IsCancellable(Call call) =>
-        call.Request is { Queued: not null } or { Operation.WaitsForData: true } or { Operation.WaitsForWriter: true };
+        call.Request.Queued is not null
+        || call.Request.Operation is { Parks: true } or { WaitsForData: true } or { WaitsForWriter: true };
 
     private Lane LaneOf(Call call) => call.Request.Operation.Priority ? _keeping : _others;
 
@@ -568,7 +569,8 @@ internal sealed class Session
     public Request Prepare<TRequest>(Operation<TRequest> operation, TRequest request)
     {
         Require(operation, request);
-        return new(operation, Encode(operation, request));
+        TimeSpan wait = Units.Min(operation.Wait?.Invoke(request) ?? TimeSpan.Zero, Check.MaxTime);
+        return new(operation, Encode(operation, request)) { Wait = wait };
     }
 
     /// <summary>Throws if the broker lacks a capability that a request needs.</summary>

@@ -17,7 +17,10 @@ public sealed record SubscribeOptions
     internal int CheckedBuffer() => Check.Number(nameof(Buffer), Buffer, 1, BufferMax);
 }
 
-/// <summary>An item of a subscription: a <see cref="Notice"/> or a <see cref="NoticeGap"/>.</summary>
+/// <summary>
+/// An item of a subscription: a <see cref="NoticeGap"/>, or else a <see cref="Notice"/> or the type that the
+/// subscription's method names.
+/// </summary>
 public abstract record NoticeEvent
 {
     private protected NoticeEvent()
@@ -250,7 +253,7 @@ internal sealed class NoticeWatcher<TRequest, TReply>(
         catch (FitzException error)
         {
             bool final = error is { FromBroker: true, Retry: Retry.Never } and not UnauthorizedException;
-            if (final) Close(error);
+            if (final || error.Code == ErrorCodes.ConnUnsupported) Close(error);
             else Restore();
         }
         catch (OperationCanceledException)
