@@ -15,9 +15,15 @@ func (f *file) clients() error {
 			continue
 		}
 		f.client(d)
-		if d.Client.Subscription != nil {
-			decoders = append(decoders, clientName(d)+".Decoder")
+		s := d.Client.Subscription
+		if s == nil {
+			continue
 		}
+		// The SDK reads the ID first, so that a push that it cannot decode ends only its own registration.
+		if id := s.Push.Fields[0]; id.Role != "registration" || id.Type != "u64" || id.Optional() {
+			return descriptor.Errorf(id.Pos, "the push of a generated subscription begins with its registration's ID, a u64")
+		}
+		decoders = append(decoders, clientName(d)+".Decoder")
 	}
 	f.P("")
 	f.P("internal static class GeneratedClients")

@@ -105,6 +105,7 @@ internal sealed class Scripted(ManualTime time) : Transport
         const Capability All = Capability.Correlation | Capability.Lifecycle | Capability.LiveInventory
             | Capability.KvScanExclusive | Capability.Jobs | Capability.OneRequest | Capability.Commits
             | Capability.Levels | Capability.Workers | Capability.SessionMetadata;
+        ulong capabilities = (ulong)((All | Adds) & ~Lacks);
         var lifecycle = new LifecycleHello
         {
             BrokerLifetimeId = new string('0', 32),
@@ -112,9 +113,9 @@ internal sealed class Scripted(ManualTime time) : Transport
             MaxFrameBytes = Bounds.FrameRecvMax,
             HeartbeatMs = Bounds.HeartbeatMs,
             SpecFingerprint = Defaults.SpecFingerprint,
+            MoreCapabilities = Conversions.UnlessZero((uint)(capabilities >> 32)),
         };
-        uint capabilities = (uint)((All | Adds) & ~Lacks);
-        var hello = new ServerHello { Version = 1, Capabilities = capabilities, Lifecycle = lifecycle };
+        var hello = new ServerHello { Version = 1, Capabilities = (uint)capabilities, Lifecycle = lifecycle };
         _received.Writer.TryWrite(Messages.ServerHello.Record(hello));
     }
 

@@ -105,6 +105,9 @@ internal sealed record LifecycleHello
 
     /// <summary>First eight bytes of SHA-256 over the canonical spec; a difference is only reported.</summary>
     public required ulong SpecFingerprint { get; init; }
+
+    /// <summary>Bits 32 to 63 of the announced capabilities.</summary>
+    public uint? MoreCapabilities { get; init; }
 }
 
 internal static partial class Codecs
@@ -116,6 +119,10 @@ internal static partial class Codecs
         w.Field("max_frame_bytes", "").U32(v.MaxFrameBytes);
         w.Field("heartbeat_ms", "").U32(v.HeartbeatMs);
         w.Field("spec_fingerprint", "").U64(v.SpecFingerprint);
+        if (v.MoreCapabilities is { } _moreCapabilities)
+        {
+            w.Field("more_capabilities", "").U32(_moreCapabilities);
+        }
     }
 
     public static LifecycleHello ReadLifecycleHello(Reader r)
@@ -125,7 +132,8 @@ internal static partial class Codecs
         uint _maxFrameBytes = r.U32();
         uint _heartbeatMs = r.U32();
         ulong _specFingerprint = r.U64();
-        return new() { BrokerLifetimeId = _brokerLifetimeId, SessionIncarnation = _sessionIncarnation, MaxFrameBytes = _maxFrameBytes, HeartbeatMs = _heartbeatMs, SpecFingerprint = _specFingerprint };
+        uint? _moreCapabilities = r.More ? r.U32() : null;
+        return new() { BrokerLifetimeId = _brokerLifetimeId, SessionIncarnation = _sessionIncarnation, MaxFrameBytes = _maxFrameBytes, HeartbeatMs = _heartbeatMs, SpecFingerprint = _specFingerprint, MoreCapabilities = _moreCapabilities };
     }
 }
 
@@ -284,6 +292,9 @@ internal sealed record ClientHello
 
     /// <summary>Fingerprint of the specification that the client was made from.</summary>
     public required ulong SpecFingerprint { get; init; }
+
+    /// <summary>Bits 32 to 63 of the capabilities that the client wants.</summary>
+    public uint? MoreCapabilities { get; init; }
 }
 
 internal static partial class Codecs
@@ -294,6 +305,10 @@ internal static partial class Codecs
         w.Field("sdk_name", "sdk_name_max").Text(v.SdkName, Bounds.SdkNameMax);
         w.Field("sdk_version", "sdk_version_max").Text(v.SdkVersion, Bounds.SdkVersionMax);
         w.Field("spec_fingerprint", "").U64(v.SpecFingerprint);
+        if (v.MoreCapabilities is { } _moreCapabilities)
+        {
+            w.Field("more_capabilities", "").U32(_moreCapabilities);
+        }
     }
 
     public static ClientHello ReadClientHello(Reader r)
@@ -302,7 +317,8 @@ internal static partial class Codecs
         string _sdkName = r.Text(Bounds.SdkNameMax);
         string _sdkVersion = r.Text(Bounds.SdkVersionMax);
         ulong _specFingerprint = r.U64();
-        return new() { Capabilities = _capabilities, SdkName = _sdkName, SdkVersion = _sdkVersion, SpecFingerprint = _specFingerprint };
+        uint? _moreCapabilities = r.More ? r.U32() : null;
+        return new() { Capabilities = _capabilities, SdkName = _sdkName, SdkVersion = _sdkVersion, SpecFingerprint = _specFingerprint, MoreCapabilities = _moreCapabilities };
     }
 }
 

@@ -200,6 +200,7 @@ internal sealed class Session
         byte[] hello = Messages.ClientHello.Record(new()
         {
             Capabilities = unchecked((uint)Asked),
+            MoreCapabilities = Conversions.UnlessZero((uint)((ulong)Asked >> 32)),
             SdkName = $"{Defaults.Scheme}/dotnet",
             SdkVersion = Defaults.SpecVersion,
             SpecFingerprint = Defaults.SpecFingerprint,
@@ -714,7 +715,7 @@ internal sealed class Session
             throw Failures.Violation("the first record is neither a hello nor a rejection");
         }
         ServerHello hello = Decode(Messages.ServerHello, first.Value, "hello");
-        Capabilities = (Capability)hello.Capabilities;
+        Capabilities = (Capability)(hello.Capabilities | ((ulong)(hello.Lifecycle?.MoreCapabilities ?? 0) << 32));
         Capability missing = Wanted & ~Capabilities;
         if (missing != 0)
         {
