@@ -16,6 +16,7 @@ steps:
       in: $methods
       var: m
       steps:
+        - mark: method # another method may send the same message
         - each:
             in: $m.invalid
             var: values
@@ -44,7 +45,7 @@ steps:
                   var: x
                   steps:
                     - count: {link: c1, dir: up, message: $m.message, at: read, since: asking, where: $x.request, is: 1}
-        - count: {link: c1, dir: up, message: $m.message, at: read, is: $m.requests}
+        - count: {link: c1, dir: up, message: $m.message, at: read, since: method, is: $m.requests}
         # A page that leads to itself ends the listing.
         - each:
             in: $m.stuck
@@ -82,7 +83,7 @@ steps:
               - advance: {ms: 500, only: driver} # a read is retried
               - join: calling
                 err: {code: conn.unsupported, wire: false, operation: $m.name, text: {$re: $one.capability}}
-        - count: {link: c2, dir: up, message: $m.message, at: read, is: 0}
+        - count: {link: c2, dir: up, message: $m.message, at: read, since: method, is: 0}
         - each:
             in: $m.supported
             var: one

@@ -34,6 +34,7 @@ steps:
         - each: {in: $s.pushes, var: push, steps: [{inject: $c, dir: down, message: $s.message, value: $push}]}
         - {do: sub.read, of: s1, args: {n: $s.items.count}, ok: {items: $s.items}}
         # A second subscription shares the registration, and has a buffer of its own.
+        - mark: sharing
         - {do: $s.name, on: $c, as: s2, args: {selector: $s.selector, buffer: 1, paused: true}}
         - lift: registering
         - {inject: $c, dir: down, message: $s.message, value: $third.push} # of no registration
@@ -42,7 +43,7 @@ steps:
         - settle: all
         - {do: sub.read, of: s2, args: {n: 2}, ok: {items: [{gap: {reason: overflow, lost: 2}}, $item]}}
         - {do: sub.close, of: s2}
-        - count: {link: $c, dir: up, message: $s.unsubscribe.message, at: read, is: 0}
+        - count: {link: $c, dir: up, message: $s.unsubscribe.message, at: read, since: sharing, is: 0}
         # SUB_ENDED counts only for its own domain.
         - mark: ending
         - {inject: $c, dir: down, message: session.sub_ended, value: {domain: 4, subscription_id: $first.id, code: 9101, dropped: 9, reason: slow}}
