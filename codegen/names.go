@@ -23,8 +23,8 @@ var handWritten = []struct {
 	{"dotnet/src", ".cs", regexp.MustCompile(`(?m)^(?:public|internal) [a-z ]*(?:class|record|struct|enum|interface) (\w+)`)},
 }
 
-// clientMethod is a hand-written method of a domain's client in Go. The other SDKs have the same ones (sdk:parity).
-var clientMethod = regexp.MustCompile(`(?m)^func \(\w+ \*(\w+)Client\) ([A-Z]\w*)\(`)
+// clientMethod is a hand-written method of the client or a domain's client in Go. The other SDKs have the same ones (sdk:parity).
+var clientMethod = regexp.MustCompile(`(?m)^func \(\w+ \*(\w*)Client\) ([A-Z]\w*)\(`)
 
 // checkHandWrittenNames reports a generated method or public type whose name hand-written code of some SDK has taken.
 func checkHandWrittenNames(p *descriptor.Protocol, templates fs.FS) error {
@@ -52,6 +52,11 @@ func checkHandWrittenNames(p *descriptor.Protocol, templates fs.FS) error {
 		})
 		if err != nil {
 			return err
+		}
+	}
+	for _, d := range p.Domains {
+		if file := taken[fold("."+d.Name)]; d.Client != nil && file != "" {
+			return descriptor.Errorf(d.Pos, "the SDKs' client has a method %s already (%s)", d.Name, file)
 		}
 	}
 	for _, m := range p.Methods() {

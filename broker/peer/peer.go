@@ -46,7 +46,8 @@ func (r NotifyResult) String() string {
 }
 
 // Session is what dispatch and the domains see of a session. All methods may be called from any goroutine and never block
-// on I/O (L-91, W-84). Values and messages are copied before a method returns.
+// on I/O (L-91, W-84). Values and messages are copied before a method returns. A value may have later fields: the session
+// leaves out those whose capability its client has not asked for.
 type Session interface {
 	// Number is the private number of the session. It is never shown (L-12).
 	Number() uint64

@@ -154,8 +154,14 @@ func (s *Session) denied(domain string) bool {
 	return false
 }
 
+// restrict removes from a domain's value the later fields that the client has not asked for, and so cannot decode.
+func (s *Session) restrict(typ wire.MessageType, value []byte) []byte {
+	return wire.RestrictTo(wire.Capabilities(s.wanted.Load()), typ, value, &s.hub.limits)
+}
+
 // Reply is part of peer.Session.
 func (s *Session) Reply(call peer.Call, value []byte) bool {
+	value = s.restrict(call.Type, value)
 	s.mu.Lock()
 	done := s.replyLocked(call, value)
 	s.mu.Unlock()
@@ -174,6 +180,7 @@ const refusalBuffer = 16 + bounds.ErrorMessageMax
 
 // Settle is part of peer.Session.
 func (s *Session) Settle(call peer.Call, value []byte) bool {
+	value = s.restrict(call.Type, value)
 	s.mu.Lock()
 	done := s.enqueueLocked(deferred, call.Label, call.Type, value) == peer.Enqueued
 	if done {
@@ -192,12 +199,12 @@ func (s *Session) SettleRefusal(call peer.Call, code wire.Code, message string) 
 
 // Notify is part of peer.Session.
 func (s *Session) Notify(typ wire.MessageType, value []byte) peer.NotifyResult {
-	return s.enqueue(notify, 0, typ, value)
+	return s.enqueue(notify, 0, typ, s.restrict(typ, value))
 }
 
 // Relay is part of peer.Session.
 func (s *Session) Relay(typ wire.MessageType, value []byte) peer.NotifyResult {
-	return s.enqueue(rpc, 0, typ, value)
+	return s.enqueue(rpc, 0, typ, s.restrict(typ, value))
 }
 
 // HasRoom is part of peer.Session.

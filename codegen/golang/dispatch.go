@@ -125,17 +125,22 @@ func (g dispatchGen) method(d *descriptor.Domain, op *descriptor.Operation) stri
 	return g.local(d.Name) + g.exported(op.Name)
 }
 
+// handlerMethod is the method of a handler that serves an operation. It avoids those that the handler has anyway.
+func (g dispatchGen) handlerMethod(op *descriptor.Operation) string {
+	return escape(g.exported(op.Name), op.Name == "refuse" || op.Name == "cancel" && slices.ContainsFunc(op.Domain.Operations, cancellable))
+}
+
 // domain writes the handler interface of a domain and what leads to it.
 func (g dispatchGen) domain(d *descriptor.Domain) {
 	g.f.Add(doc(fmt.Sprintf("%s handles the requests of the domain %s. Its methods answer through the session, at once or later. Route, selector and request alias the received "+
 		"value and are valid until the method returns.", g.handler(d), d.Name)))
 	g.f.Type().Id(g.handler(d)).InterfaceFunc(func(i *jen.Group) {
 		for _, op := range d.Requests() {
-			i.Add(doc(descriptor.Sentence(g.exported(op.Name) + ": " + descriptor.Lower(op.Doc))))
+			i.Add(doc(descriptor.Sentence(g.handlerMethod(op) + ": " + descriptor.Lower(op.Doc))))
 			if op.CheckedByHandler {
 				i.Add(doc("The request is well-formed; its routes, access and bounds are left to the handler."))
 			}
-			i.Id(g.exported(op.Name)).Params(g.handlerParams(d, op)...)
+			i.Id(g.handlerMethod(op)).Params(g.handlerParams(d, op)...)
 			if op.AnsweredBy != "" {
 				name := "Refuse" + g.exported(op.Name)
 				i.Add(doc(name + " is Refuse for that request, whose answer repeats a part of its value."))
@@ -232,7 +237,7 @@ func (g dispatchGen) operation(d *descriptor.Domain, op *descriptor.Operation) {
 		)
 		args := []jen.Code{jen.Id("s"), jen.Id("call")}
 		if op.CheckedByHandler {
-			b.Id("t").Dot(g.exported(d.Name)).Dot(g.exported(op.Name)).Call(append(args, jen.Id("req"), jen.Id("mistake"))...)
+			b.Id("t").Dot(g.exported(d.Name)).Dot(g.handlerMethod(op)).Call(append(args, jen.Id("req"), jen.Id("mistake"))...)
 			b.Return(jen.Id("Done"))
 			return
 		}
@@ -245,7 +250,7 @@ func (g dispatchGen) operation(d *descriptor.Domain, op *descriptor.Operation) {
 			g.refuseMistake(op, validRoute(op)),
 			jen.Return(jen.Id("Done")),
 		)
-		b.Id("t").Dot(g.exported(d.Name)).Dot(g.exported(op.Name)).Call(append(args, jen.Id("req"))...)
+		b.Id("t").Dot(g.exported(d.Name)).Dot(g.handlerMethod(op)).Call(append(args, jen.Id("req"))...)
 		b.Return(jen.Id("Done"))
 	})
 	g.f.Line()
@@ -281,7 +286,7 @@ func (g dispatchGen) refuse(op *descriptor.Operation, route, code, message jen.C
 // classify writes step 3 of auth.md section 5: the grammar.
 func (g dispatchGen) classify(b *jen.Group, d *descriptor.Domain, op *descriptor.Operation, f *descriptor.Field) {
 	parse := map[string]string{"route": "ParseRoute", "selector": "ParseSelector"}[f.Type]
-	text := jen.Qual(codecPath, "Alias").Call(jen.Id("req").Dot(g.exported(f.Name)))
+	text := jen.Qual(codecPath, "Alias").Call(jen.Id("req").Dot(g.fieldName(f)))
 	b.List(jen.Id("target"), jen.Err()).Op(":=").Qual(routePath, g.exported(d.Scheme)).Dot(parse).Call(text)
 	b.If(jen.Err().Op("!=").Nil()).Block(g.refusal(op, jen.Lit(""), op.Mistakes.Route, jen.Err().Dot("Error").Call())...)
 }

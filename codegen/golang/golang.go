@@ -23,7 +23,8 @@ var printers = []struct {
 	name  string
 	print func(*descriptor.Protocol) ([]output.File, error)
 }{
-	{"admin", adminFiles}, {"bounds", boundsFiles}, {"dispatch", dispatchFiles}, {"go sdk", sdkFiles}, {"go sdk layout", sdkLayout}, {"methods", methodFiles},
+	{"admin", adminFiles}, {"bounds", boundsFiles}, {"clients", clientFiles}, {"dispatch", dispatchFiles}, {"entries", entryFiles},
+	{"go sdk", sdkFiles}, {"go sdk layout", sdkLayout}, {"methods", methodFiles},
 	{"metrics", metricsFiles}, {"operations", operationFiles}, {"route", routeFiles}, {"settings", settingsFiles},
 	{"wire fields", wireFields}, {"wire fuzz targets", wireFuzz}, {"wire layouts", wireLayouts}, {"wire messages", wireMessages},
 	{"wire registry", wireRegistry},
@@ -96,7 +97,8 @@ func (g printer) render() (output.File, error) {
 		reason, _, _ := strings.Cut(err.Error(), "\n") // what follows is the whole file
 		return output.File{}, fmt.Errorf("%s: %s", g.path, reason)
 	}
-	return output.File{Path: g.path, Content: groupImports(b.Bytes())}, nil
+	content, err := nameVariables(b.Bytes())
+	return output.File{Path: g.path, Content: groupImports(content)}, err
 }
 
 // groupImports puts the packages of the standard library in front of all others, as a person would.

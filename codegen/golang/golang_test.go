@@ -1,7 +1,7 @@
 package golang
 
 import (
-	"strings"
+	"bytes"
 	"testing"
 	"testing/fstest"
 
@@ -75,14 +75,32 @@ func TestCopies(t *testing.T) {
 	}
 }
 
-// A field whose Go name is that of another member is refused with its place.
+// A field whose Go name is that of a method, or of another field's flag, is escaped.
 func TestMembersHaveNamesOfTheirOwn(t *testing.T) {
-	for _, name := range []string{"owned", "has_cursor"} {
-		spec := loadSpec(t)
-		op := spec.Domain("lease").Operation("list")
-		op.Request = append(op.Request, &model.Field{Named: model.Named{Name: name, Pos: model.Pos{File: "lease.yaml", Line: 7, Col: 9}}, Type: "u8"})
-		if _, err := Print(resolved(t, spec)); err == nil || !strings.HasPrefix(err.Error(), "lease.yaml:7:9: GENERATE: the field "+name) {
-			t.Errorf("%s: %v", name, err)
+	spec := loadSpec(t)
+	op := spec.Domain("lease").Operation("list")
+	want := map[string]string{"owned": "Owned_", "has_cursor": "HasCursor_", "has_selector": "HasSelector"}
+	for name := range want {
+		op.Request = append(op.Request, &model.Field{Named: model.Named{Name: name}, Type: "u8"})
+	}
+	request := resolved(t, spec).Operation("lease", "list").Request
+	for name, member := range want {
+		if got := newNamer(spec).fieldName(request.Find(name)); got != member {
+			t.Errorf("%s is %s, not %s", name, got, member)
 		}
+	}
+}
+
+// A variable is escaped only if it is a keyword or its own function uses the name, other than for a member.
+func TestVariablesHideNothing(t *testing.T) {
+	const source = `package p
+func f(len§, type§, route§ int) { _ = T{route: len(x.route), n: len§ + type§ + route§} }
+func g(len§ int) int { return len§ }`
+	const want = `package p
+func f(len_, type_, route int) { _ = T{route: len(x.route), n: len_ + type_ + route} }
+func g(len int) int { return len }`
+	got, err := nameVariables(bytes.ReplaceAll([]byte(source), []byte("§"), []byte(mark)))
+	if err != nil || string(got) != want {
+		t.Errorf("%v\n%s", err, got)
 	}
 }

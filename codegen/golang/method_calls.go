@@ -2,6 +2,7 @@ package golang
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
 	"github.com/fitzwire/fitz/codegen/source"
@@ -22,21 +23,50 @@ func (g *lines) calls() {
 	g.P("}")
 	g.P(`return nil, %s("there is no method %%s", name)`, g.use("fmt", "Errorf"))
 	g.P("}")
+	g.subscriptions()
+	g.jobOptions()
 	for _, t := range g.PublicTypes() {
 		if t.Record != nil && t.Sent {
-			g.P("\nfunc parse%s(p *parser, x any) (out %s) {", g.exported(t.Name), g.public(t))
+			g.P("\nfunc _parse%s(p *parser, x any) (out %s) {", g.exported(t.Name), g.public(t))
 			g.P("v := parseAs[map[string]any](p, x)")
 			g.parseFields(t.Fields, "out")
 			g.P("return out\n}")
 		}
 		if t.Record != nil && t.Received {
-			g.P("\nfunc show%s(r %s) any {", g.exported(t.Name), g.public(t))
+			g.P("\nfunc _show%s(r %s) any {", g.exported(t.Name), g.public(t))
 			g.P("out := map[string]any{}")
 			for _, v := range t.Fields {
-				g.showField(v, "r."+g.exported(v.Name), fmt.Sprintf("out[%q]", v.Name))
+				g.showField(v, "r."+g.member(v.Owner, v.Name), fmt.Sprintf("out[%q]", v.Name))
 			}
 			g.P("return out\n}")
 		}
+	}
+}
+
+// subscriptions writes the table by which the driver opens the generated subscriptions.
+func (g *lines) subscriptions() {
+	g.P("\n// Subscriptions has the generated subscriptions by the names of their commands.")
+	g.P("var Subscriptions = map[string]Subscribe{")
+	for _, s := range g.Subscriptions() {
+		g.P("%q: func(ctx context.Context, c *fitz.Client, selector string, o *fitz.SubscribeOptions) (Items, error) {", s.Text())
+		g.P("sub, err := c.%s().%s(ctx, selector, o)", g.exported(s.Domain.Name), g.exported(s.SDKName))
+		g.P("return shown(sub.All, func(r %s) Item { return Item{_show%s(r), r.Gap} }), err", g.public(s.Item), g.exported(s.Item.Name))
+		g.P("},")
+	}
+	g.P("}")
+}
+
+// jobOptions writes the function that gives the options of a driver's command to a queue's entry.
+func (g *lines) jobOptions() {
+	for _, t := range g.PublicTypes() {
+		if t.Record == nil || t.Record != g.Part("queue", "entry") {
+			continue
+		}
+		g.P("\n// SetJobOptions sets those fields of the set job_options that v has.")
+		g.P("func SetJobOptions(entry *%s, v map[string]any) error {", g.public(t))
+		g.P("p := &parser{}")
+		g.parseFields(slices.DeleteFunc(slices.Clone(t.Fields), func(v *descriptor.Value) bool { return v.Set != "job_options" }), "entry")
+		g.P("return p.err\n}")
 	}
 }
 
@@ -59,7 +89,7 @@ func (g *lines) call(m *descriptor.Method) {
 		g.P("return %s, err", g.show(m.Pager.Items, "r"))
 	case m.Result != nil:
 		g.P("r, err := %s", call)
-		g.P("return show%s(r), err", g.exported(m.Result.Name))
+		g.P("return _show%s(r), err", g.exported(m.Result.Name))
 	case m.Returns != nil:
 		g.P("r, err := %s", call)
 		g.P("var out any")
@@ -74,7 +104,7 @@ func (g *lines) call(m *descriptor.Method) {
 func (g *lines) parseFields(values []*descriptor.Value, target string) {
 	for _, v := range values {
 		value := g.parse(v, "x")
-		if isPointer(v) {
+		if g.isPointer(v) {
 			value = "pointer(" + value + ")"
 		}
 		g.P("if x, ok := v[%q]; ok {\n%s.%s = %s\n}", v.Name, target, g.exported(v.Name), value)
@@ -93,12 +123,12 @@ func (g *lines) parse(v *descriptor.Value, x string) string {
 	case descriptor.Bytes, descriptor.Word:
 		return fmt.Sprintf("%s(parseAs[string](p, %s))", g.valueType(v), x)
 	case descriptor.Struct:
-		return fmt.Sprintf("parse%s(p, %s)", g.exported(v.Type.Name), x)
+		return fmt.Sprintf("_parse%s(p, %s)", g.exported(v.Type.Name), x)
 	case descriptor.Sequence:
 		return fmt.Sprintf("convert(parseAs[[]any](p, %s), func(one any) %s { return %s })",
 			x, g.valueType(v.Elem), g.parse(v.Elem, "one"))
 	case descriptor.Map:
-		if isBoxed(v) {
+		if g.boxed[v] {
 			return fmt.Sprintf("%s(parseMap(p, %s))", g.valueType(v), x)
 		}
 		return fmt.Sprintf("parseMap(p, %s)", x)
@@ -112,11 +142,11 @@ func (g *lines) showField(v *descriptor.Value, x, target string) {
 		g.P("%s = %s", target, g.show(v, x))
 		return
 	}
-	present := isSet(v, x)
-	if v.When != nil && v.Owner.Operation.Method.Result != "" {
-		present = "r." + g.fieldName(v.When)
+	present := g.isSet(v, x)
+	if g.told[v] {
+		present = "r." + g.member(v.Owner, v.When.Name)
 	}
-	if isPointer(v) {
+	if g.isPointer(v) {
 		x = "(*" + x + ")"
 	}
 	g.P("%s = nil\nif %s {\n%[1]s = %[3]s\n}", target, present, g.show(v, x))
@@ -134,7 +164,7 @@ func (g *lines) show(v *descriptor.Value, x string) string {
 	case descriptor.Bytes, descriptor.Word:
 		return "string(" + x + ")"
 	case descriptor.Struct:
-		return fmt.Sprintf("show%s(%s)", g.exported(v.Type.Name), x)
+		return fmt.Sprintf("_show%s(%s)", g.exported(v.Type.Name), x)
 	case descriptor.Sequence:
 		return fmt.Sprintf("convert(%s, func(one %s) any { return %s })", x, g.valueType(v.Elem), g.show(v.Elem, "one"))
 	case descriptor.Map:

@@ -10,22 +10,18 @@ func (g *lines) public(t *descriptor.Type) string { return g.use(sdkPath, g.expo
 
 // isPointer reports whether nil stands for an absent value. Words and instants have a zero value that can, and a field
 // of a result needs nothing if a bool beside it tells.
-func isPointer(v *descriptor.Value) bool {
-	told := v.When != nil && v.Owner.Operation.Method.Result != ""
-	return isBoxed(v) || v.Nullable && !told && v.Shape != descriptor.Word && v.Shape != descriptor.Instant
+func (g *lines) isPointer(v *descriptor.Value) bool {
+	return g.boxed[v] || v.Nullable && !g.told[v] && v.Shape != descriptor.Word && v.Shape != descriptor.Instant
 }
 
-// isBoxed reports whether an option is a pointer only to keep its struct comparable with ==.
-func isBoxed(v *descriptor.Value) bool {
-	if !v.Omittable || v.Owner.Part != descriptor.RequestPart || !v.Owner.Operation.Method.Comparable {
-		return false
-	}
-	return v.Shape == descriptor.Map || v.Shape == descriptor.Sequence || v.Shape == descriptor.Bytes
+// member returns the name of a public struct's field. The item of a subscription also has the field Gap.
+func (g *lines) member(owner *descriptor.Record, name string) string {
+	return escape(g.exported(name), owner.Part == descriptor.MessagePart && g.exported(name) == "Gap")
 }
 
 // fieldType returns the public type of a value that may be absent.
 func (g *lines) fieldType(v *descriptor.Value) string {
-	if isPointer(v) {
+	if g.isPointer(v) {
 		return "*" + g.valueType(v)
 	}
 	return g.valueType(v)
@@ -44,7 +40,7 @@ func (g *lines) valueType(v *descriptor.Value) string {
 	case descriptor.Sequence:
 		return "[]" + g.valueType(v.Elem)
 	case descriptor.Map:
-		if isBoxed(v) {
+		if g.boxed[v] {
 			return g.use(sdkPath, g.exported(v.Name))
 		}
 		return "map[string]string"
@@ -56,7 +52,7 @@ func (g *lines) valueType(v *descriptor.Value) string {
 func (g *lines) wireType(f *descriptor.Field) string {
 	switch f.Kind {
 	case descriptor.Number:
-		return fmt.Sprintf("uint%d", f.Bits)
+		return integerType(f)
 	case descriptor.Boolean:
 		return "bool"
 	case descriptor.Blob:
@@ -69,20 +65,24 @@ func (g *lines) wireType(f *descriptor.Field) string {
 	return "string"
 }
 
-func (g *lines) structure(name string, fields []*descriptor.Value) {
+func (g *lines) structure(name string, t *descriptor.Type) {
 	g.P("type %s struct {", name)
-	g.fields(fields)
+	g.fields(t.Fields)
+	if t.Record.Part == descriptor.MessagePart {
+		g.comment("If Gap is not nil, this is no item, but the place where some are or may be missing.")
+		g.P("Gap *NoticeGap")
+	}
 	g.P("}")
 }
 
 func (g *lines) fields(fields []*descriptor.Value) {
 	for _, v := range fields {
 		g.comment(v.Documentation())
-		g.P("%s %s", g.exported(v.Name), g.fieldType(v))
+		g.P("%s %s", g.member(v.Owner, v.Name), g.fieldType(v))
 	}
 }
 
-// declare writes a public type and its conversions.
+// declare writes a public type and its conversions. Their names begin with an underscore, which no hand-written one does.
 func (g *lines) declare(t *descriptor.Type) {
 	name := g.exported(t.Name)
 	g.P("")
@@ -91,10 +91,10 @@ func (g *lines) declare(t *descriptor.Type) {
 		g.words(t)
 		return
 	}
-	g.structure(name, t.Fields)
+	g.structure(name, t)
 	wire := g.use(wirePath, g.typeName(t.Record))
 	if t.Sent {
-		g.P("\nfunc encode%s(e *encoder, v %[1]s) (w %s) {", name, wire)
+		g.P("\nfunc (v %s) encode(e *encoder) (w %s) {", name, wire)
 		if subject := t.Subject(); subject != nil {
 			g.P("defer e.within(v.%s)()", g.exported(subject.Name))
 		}
@@ -104,9 +104,9 @@ func (g *lines) declare(t *descriptor.Type) {
 		g.P("return w\n}")
 	}
 	if t.Received {
-		g.P("\nfunc decode%s(r %s) (v %[1]s) {", name, wire)
+		g.P("\nfunc _decode%s(r %s) (v %[1]s) {", name, wire)
 		for _, v := range t.Fields {
-			g.decodeField(v, "v."+g.exported(v.Name))
+			g.decodeField(v, "v."+g.member(v.Owner, v.Name))
 		}
 		g.P("return v\n}")
 	}
@@ -122,7 +122,7 @@ func (g *lines) words(t *descriptor.Type) {
 		g.P("%s %s = %q", g.exported(t.Name, word.Name), name, word.Name)
 	}
 	g.P(")")
-	g.P("\nvar numbersOf%s = map[%[1]s]%s{", name, g.use(wirePath, g.enumName(t.Enum)))
+	g.P("\nvar _numbersOf%s = map[%[1]s]%s{", name, g.use(wirePath, g.enumName(t.Enum)))
 	for _, word := range t.Enum.Values {
 		g.P("%s: %d,", g.exported(t.Name, word.Name), word.Value)
 	}
@@ -130,11 +130,11 @@ func (g *lines) words(t *descriptor.Type) {
 }
 
 // isSet returns the condition that the public value x is not its zero value.
-func isSet(v *descriptor.Value, x string) string {
-	if isBoxed(v) {
+func (g *lines) isSet(v *descriptor.Value, x string) string {
+	if g.boxed[v] && !v.Nullable {
 		return fmt.Sprintf("%s != nil && len(*%[1]s) > 0", x)
 	}
-	if isPointer(v) {
+	if g.isPointer(v) {
 		return x + " != nil"
 	}
 	switch v.Shape {
@@ -157,8 +157,8 @@ func (g *lines) encodeField(v *descriptor.Value, x, record, encoder string) {
 		g.P("%s.%s = %s", record, name, g.encode(v, x, encoder))
 		return
 	}
-	g.P("if %s {", isSet(v, x))
-	if isPointer(v) {
+	g.P("if %s {", g.isSet(v, x))
+	if g.isPointer(v) {
 		x = "*" + x
 	}
 	g.P("%s.%s, %[1]s.Has%[2]s = %s, true", record, name, g.encode(v, x, encoder))
@@ -180,17 +180,17 @@ func (g *lines) encode(v *descriptor.Value, x, e string) string {
 	case descriptor.Instant:
 		return fmt.Sprintf("encodeInstant(%s, %q, %s)", e, v.Name, x)
 	case descriptor.Word:
-		return fmt.Sprintf("encodeWord(%s, %q, %s, numbersOf%s)", e, v.Name, x, g.exported(v.Type.Name))
+		return fmt.Sprintf("encodeWord(%s, %q, %s, _numbersOf%s)", e, v.Name, x, g.exported(v.Type.Name))
 	case descriptor.Struct:
-		return fmt.Sprintf("encode%s(%s, %s)", g.exported(v.Type.Name), e, x)
+		return fmt.Sprintf("%s.encode(%s, %s)", g.exported(v.Type.Name), x, e)
 	case descriptor.Sequence:
 		if item := g.encode(v.Elem, "one", e); item != "one" {
-			return fmt.Sprintf("encodeItems(%s, func(one %s) %s { return %s })",
-				x, g.valueType(v.Elem), g.wireType(v.Elem.Field), item)
+			return fmt.Sprintf("%s(%s, func(one %s) %s { return %s })",
+				g.use(sdkNamesPath, "Convert"), x, g.valueType(v.Elem), g.wireType(v.Elem.Field), item)
 		}
 	case descriptor.Map:
 		_, key, value := v.Pair()
-		return fmt.Sprintf("encodePairs(%s, func(key, value string) %s { return %[2]s{%s: key, %s: value} })",
+		return fmt.Sprintf("encodePairs(%s, func(_key, _value string) %s { return %[2]s{%s: _key, %s: _value} })",
 			x, g.wireType(v.Field.Elem), g.fieldName(key), g.fieldName(value))
 	}
 	return x
@@ -208,7 +208,7 @@ const routeAlias = "routeGrammar"
 func (g *lines) decodeField(v *descriptor.Value, target string) {
 	name := g.fieldName(v.Field)
 	value := g.decode(v, "r."+name)
-	if isPointer(v) {
+	if g.isPointer(v) {
 		value = "decodePresent(" + value + ")"
 	}
 	switch {
@@ -231,13 +231,13 @@ func (g *lines) decode(v *descriptor.Value, x string) string {
 	case descriptor.Instant:
 		return "decodeInstant(" + x + ")"
 	case descriptor.Word:
-		return fmt.Sprintf("decodeWord(%s, numbersOf%s)", x, g.exported(v.Type.Name))
+		return fmt.Sprintf("decodeWord(%s, _numbersOf%s)", x, g.exported(v.Type.Name))
 	case descriptor.Struct:
-		return fmt.Sprintf("decode%s(%s)", g.exported(v.Type.Name), x)
+		return fmt.Sprintf("_decode%s(%s)", g.exported(v.Type.Name), x)
 	case descriptor.Sequence:
 		if item := g.decode(v.Elem, "one"); item != "one" {
-			return fmt.Sprintf("decodeItems(%s, func(one %s) %s { return %s })",
-				x, g.wireType(v.Elem.Field), g.valueType(v.Elem), item)
+			return fmt.Sprintf("%s(%s, func(one %s) %s { return %s })",
+				g.use(sdkNamesPath, "Convert"), x, g.wireType(v.Elem.Field), g.valueType(v.Elem), item)
 		}
 	case descriptor.Map:
 		_, key, value := v.Pair()

@@ -1,6 +1,9 @@
 package golang
 
 import (
+	"go/token"
+	"go/types"
+	"slices"
 	"strings"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
@@ -33,18 +36,54 @@ func (n namer) exported(names ...string) string {
 	return b.String()
 }
 
-// local is a name in Go case that begins in lower case: owner_id becomes ownerID. Reserved words take a trailing underscore.
-func (n namer) local(names ...string) string {
+// camel is a name in Go case that begins in lower case: owner_id becomes ownerID.
+func (n namer) camel(names ...string) string {
 	words := strings.Split(strings.Join(names, "_"), "_")
-	name := words[0] + n.exported(words[1:]...)
-	if goWords[name] {
-		name += "_"
+	return words[0] + n.exported(words[1:]...)
+}
+
+// local is the name of an unexported function or member. For a parameter or local variable, see variable.
+func (n namer) local(names ...string) string {
+	name := n.camel(names...)
+	return escape(name, token.IsKeyword(name) || types.Universe.Lookup(name) != nil)
+}
+
+// escape appends an underscore to a name that is taken. No other name ends in one, so the result is free.
+func escape(name string, taken bool) string {
+	if taken {
+		return name + "_"
 	}
 	return name
 }
 
+// wireMethods are the exported methods of every wire type and its view.
+var wireMethods = []string{"AppendValue", "AppendValueWithin", "DecodeValue", "DecodeValueWithin", "Owned"}
+
+// typeSuffixes make the other names of a wire type out of its own.
+var typeSuffixes = []string{"Kind", "List", "MaxSize", "MinSize", "View"}
+
 // typeName is the Go type of a record.
-func (n namer) typeName(r *descriptor.Record) string { return n.exported(r.Full()) }
+func (n namer) typeName(r *descriptor.Record) string {
+	path := strings.Split(r.Path, ".") // of a form: domain, union, form
+	isForm := r.Part == descriptor.StructPart && len(path) == 3
+	return escape(n.exported(r.Full()), isForm && slices.Contains(typeSuffixes, n.exported(path[2])))
+}
+
+// formName is the member of a union that holds a form.
+func (n namer) formName(form *descriptor.Form) string {
+	name := n.exported(form.Name)
+	return escape(name, name == "Kind" || slices.Contains(wireMethods, name))
+}
+
+// formKind is the constant of a form's number.
+func (n namer) formKind(union *descriptor.Record, form *descriptor.Form) string {
+	return n.enumValue(n.typeName(union)+"Kind", form.Name)
+}
+
+// enumValue is the constant of a value of the enumeration with that Go type.
+func (n namer) enumValue(typ, value string) string {
+	return typ + escape(n.exported(value), n.exported(value) == "List")
+}
 
 func (n namer) operationName(op *descriptor.Operation) string {
 	return n.exported(op.Domain.Full(op.Name))
@@ -52,11 +91,20 @@ func (n namer) operationName(op *descriptor.Operation) string {
 
 func (n namer) enumName(e *descriptor.Enum) string { return n.exported(e.Domain.Full(e.Name)) }
 
-func (n namer) fieldName(f *descriptor.Field) string { return n.exported(f.Name) }
+// fieldName is the member of a wire type that holds a field. It avoids the methods, and what other fields add to the type.
+func (n namer) fieldName(f *descriptor.Field) string {
+	name := n.exported(f.Name)
+	derived := func(prefix string, adds func(*descriptor.Field) bool) bool {
+		return strings.HasPrefix(name, prefix) && slices.ContainsFunc(f.Owner.Values(), func(other *descriptor.Field) bool {
+			return name == prefix+n.exported(other.Name) && adds(other) && name == prefix+n.fieldName(other)
+		})
+	}
+	return escape(name, slices.Contains(wireMethods, name) || derived("Has", hasFlag) || derived("Effective", isClamped))
+}
 
 // fieldVar is the codec.Field that names a field.
 func (n namer) fieldVar(f *descriptor.Field) string {
-	return "field" + n.typeName(f.Owner) + n.fieldName(f)
+	return "field" + n.typeName(f.Owner) + "_" + n.exported(f.Name)
 }
 
 // typeNumber is the constant of the number of a message.
@@ -72,14 +120,3 @@ func (n namer) layoutVar(r *descriptor.Record) string  { return "layout" + n.typ
 func (n namer) codeName(name string) string { return "Code" + n.exported(strings.ToLower(name)) }
 
 func (n namer) capabilityName(c *model.Capability) string { return "Cap" + n.exported(c.Name) }
-
-// goWords is what a local name must not be: keywords, and names that generated functions use themselves.
-var goWords = func() map[string]bool {
-	words := map[string]bool{}
-	for word := range strings.FieldsSeq(`break default func interface select case defer go map struct chan else goto package switch const
-		fallthrough if range type continue for import return var len cap append copy make new nil true false error string bool byte any
-		uint8 uint16 uint32 uint64 int int64 uint min max dst limits codec bounds wire`) {
-		words[word] = true
-	}
-	return words
-}()

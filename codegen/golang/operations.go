@@ -84,13 +84,13 @@ func (g sdkGen) operation(request, reply *descriptor.Record, name string, readOn
 	if readOnly {
 		values[jen.Id("ReadOnly")] = jen.True()
 	}
-	if op := request.Operation; op != nil && len(op.Requirements()) > 0 {
+	if op := request.Operation; op != nil && len(op.RequestNeeds()) > 0 {
 		values[jen.Id("Needs")] = g.needs(op)
 	}
 	g.f.Var().Id(operation).Op("=").Id("Operation").Values(values)
 	g.f.Line()
 	g.f.Add(doc(text))
-	signature := g.f.Func().Id(function).Params(ctxParam(), jen.Id("c").Id("Caller"), jen.Id("request").Op("*").Add(wireType(g.typeName(request))))
+	signature := g.f.Func().Id(escape(function, request.Name == "feed")).Params(ctxParam(), jen.Id("c").Id("Caller"), jen.Id("request").Op("*").Add(wireType(g.typeName(request))))
 	exchange := func(reply jen.Code) *jen.Statement {
 		return jen.Id("c").Dot("Exchange").Call(jen.Id("ctx"), jen.Op("&").Id(operation), route, jen.Id("request"), reply)
 	}
@@ -105,18 +105,35 @@ func (g sdkGen) operation(request, reply *descriptor.Record, name string, readOn
 
 // needs returns the function that tells which capabilities a request of an operation needs.
 func (g sdkGen) needs(op *descriptor.Operation) jen.Code {
+	request := jen.Id("m").Assert(jen.Op("*").Add(wireType(g.typeName(op.Request))))
 	return jen.Func().Params(jen.Id("m").Id("Message")).Params(jen.Id("needs").Add(wireType("Capabilities"))).
 		BlockFunc(func(b *jen.Group) {
-			for _, need := range op.Requirements() {
+			for _, need := range op.RequestNeeds() {
 				add := jen.Id("needs").Op("|=").Add(wireType("Cap" + g.exported(need.Capability)))
-				if need.Field != nil {
-					request := jen.Id("m").Assert(jen.Op("*").Add(wireType(g.typeName(op.Request))))
-					add = jen.If(request.Dot("Has" + g.fieldName(need.Field))).Block(add)
+				switch {
+				case need.List != nil:
+					list := request.Clone().Dot(g.fieldName(need.List))
+					add = jen.For(jen.Id("i").Op(":=").Range().Add(list)).Block(
+						jen.If(jen.Id("item").Op(":=").Op("&").Add(list).Index(jen.Id("i")), g.itemNeeds(need)).Block(add))
+				case need.Field != nil:
+					add = jen.If(request.Clone().Dot("Has" + g.fieldName(need.Field))).Block(add)
 				}
 				b.Add(add)
 			}
 			b.Return(jen.Id("needs"))
 		})
+}
+
+// itemNeeds is the condition that the variable item has a need.
+func (g sdkGen) itemNeeds(need descriptor.Need) jen.Code {
+	if need.Form == nil {
+		return jen.Id("item").Dot("Has" + g.fieldName(need.Field))
+	}
+	condition := jen.Id("item").Dot("Kind").Op("==").Add(wireType(g.formKind(need.List.Elem.Record, need.Form)))
+	if need.Field != nil {
+		condition.Op("&&").Id("item").Dot(g.formName(need.Form)).Dot("Has" + g.fieldName(need.Field))
+	}
+	return condition
 }
 
 // check writes the function that checks the routes or selectors of a domain, once.

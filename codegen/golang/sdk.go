@@ -13,6 +13,7 @@ import (
 	"github.com/fitzwire/fitz/codegen/descriptor"
 	"github.com/fitzwire/fitz/codegen/model"
 	"github.com/fitzwire/fitz/codegen/output"
+	"github.com/fitzwire/fitz/codegen/source"
 )
 
 // Import paths of the Go SDK, of what the specification decides in it, and of its driver.
@@ -45,6 +46,7 @@ func sdkFiles(p *descriptor.Protocol) ([]output.File, error) {
 	words.names(lists, false)
 	words.tables()
 	words.numbers()
+	words.understood()
 	words.addresses()
 	words.leaseFields()
 	wordDefaults.defaults()
@@ -217,7 +219,7 @@ func (g sdkGen) tables() {
 			p.add("Code"+g.exported(l.Name), jen.Id("Class"+l.Class))
 		}
 		for _, d := range g.Spec.CodeRanges {
-			class := strings.ToUpper(d.Name[:1]) + d.Name[1:] + "Error"
+			class := source.Pascal(d.Name) + "Error"
 			if slices.ContainsFunc(g.Classes, func(c *model.ErrorClass) bool { return c.Name == class }) {
 				p.add(fmt.Sprintf("%q", d.Name), jen.Id("Class"+class))
 			}
@@ -243,6 +245,29 @@ func (g sdkGen) numbers() {
 			}
 		}
 	})
+	g.f.Line()
+}
+
+// understood writes the capabilities that the SDK asks for on behalf of generated code.
+func (g sdkGen) understood() {
+	var names []string
+	for r := range g.All() {
+		fields, generated := additions(r), r.Domain.Client != nil
+		if toClient(r) && (generated || r.Operation != nil && r.Operation.API != nil) {
+			fields = r.Fields
+		}
+		for _, f := range fields {
+			names = append(names, f.Needs)
+		}
+		switch {
+		case generated && r.Operation != nil:
+			names = append(names, r.Operation.Needs)
+		case generated && r.Message != nil:
+			names = append(names, r.Message.Needs)
+		}
+	}
+	g.f.Add(doc("Understood are the capabilities of the generated clients, and of the later fields that generated code reads."))
+	g.f.Const().Id("Understood").Add(wireType("Capabilities")).Op("=").Add(g.capabilitySet(names))
 	g.f.Line()
 }
 

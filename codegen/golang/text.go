@@ -3,6 +3,7 @@ package golang
 import (
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/dave/jennifer/jen"
 )
@@ -15,7 +16,7 @@ const docWidth = 120
 func doc(paragraphs ...string) jen.Code {
 	var lines []string
 	for _, p := range paragraphs {
-		words := strings.Fields(p)
+		words := strings.Fields(commentText(p))
 		if len(words) == 0 {
 			continue
 		}
@@ -28,7 +29,18 @@ func doc(paragraphs ...string) jen.Code {
 }
 
 // remark is a comment at the end of a line, literal too.
-func remark(text string) string { return "// " + strings.Join(strings.Fields(text), " ") }
+func remark(text string) string { return "// " + strings.Join(strings.Fields(commentText(text)), " ") }
+
+// commentText removes what Go rejects in a comment, and disarms the word that makes a comment line a build constraint.
+func commentText(text string) string {
+	text = strings.ReplaceAll(text, "+build", "`+build`")
+	return strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) || r == '\ufeff' {
+			return ' '
+		}
+		return r
+	}, text)
+}
 
 // wrap joins words to comment lines.
 func wrap(words []string) []string {

@@ -294,11 +294,11 @@ func (g printer) textFunction(t *model.FixedText) {
 		}
 		word := rest[at[2]:at[3]]
 		if word == "count" || word == "limit" {
-			params = append(params, jen.Id(g.local(word)).Int())
-			add(jen.Qual("strconv", "Itoa").Call(jen.Id(g.local(word))))
+			params = append(params, jen.Id(g.variable(word)).Int())
+			add(jen.Qual("strconv", "Itoa").Call(jen.Id(g.variable(word))))
 		} else {
-			params = append(params, jen.Id(g.local(word)).String())
-			add(jen.Id(g.local(word)))
+			params = append(params, jen.Id(g.variable(word)).String())
+			add(jen.Id(g.variable(word)))
 		}
 		rest = rest[at[1]:]
 	}

@@ -47,8 +47,8 @@ func (g printer) enumType(name string, bits int, comment string, values []enumVa
 	g.f.Add(doc("The values of " + name + "."))
 	g.f.Const().DefsFunc(func(c *jen.Group) {
 		for _, v := range values {
-			c.Add(doc(descriptor.Sentence(name + g.exported(v.name) + ": " + descriptor.Lower(v.doc))))
-			c.Id(name + g.exported(v.name)).Id(name).Op("=").Lit(int(v.value))
+			c.Add(doc(descriptor.Sentence(g.enumValue(name, v.name) + ": " + descriptor.Lower(v.doc))))
+			c.Id(g.enumValue(name, v.name)).Id(name).Op("=").Lit(int(v.value))
 		}
 	})
 	g.f.Line()
@@ -56,7 +56,7 @@ func (g printer) enumType(name string, bits int, comment string, values []enumVa
 	g.f.Func().Params(jen.Id("e").Id(name)).Id("String").Params().String().BlockFunc(func(b *jen.Group) {
 		b.Switch(jen.Id("e")).BlockFunc(func(s *jen.Group) {
 			for _, v := range values {
-				s.Case(jen.Id(name + g.exported(v.name))).Block(jen.Return(jen.Lit(v.name)))
+				s.Case(jen.Id(g.enumValue(name, v.name))).Block(jen.Return(jen.Lit(v.name)))
 			}
 		})
 		b.Return(jen.Lit("unknown ").Op("+").Qual("strconv", "FormatUint").Call(jen.Uint64().Call(jen.Id("e")), jen.Lit(10)))
@@ -76,11 +76,11 @@ func (g printer) knownValues(name string, values []enumValue) jen.Code {
 		}
 	}
 	if last.value == uint64(dense-1) {
-		return jen.Id("e").Op("<=").Id(name + g.exported(last.name))
+		return jen.Id("e").Op("<=").Id(g.enumValue(name, last.name))
 	}
 	var out *jen.Statement
 	for _, v := range values {
-		cond := jen.Id("e").Op("==").Id(name + g.exported(v.name))
+		cond := jen.Id("e").Op("==").Id(g.enumValue(name, v.name))
 		if out == nil {
 			out = cond
 			continue

@@ -23,7 +23,7 @@ func (g printer) extras(r *descriptor.Record) {
 // effective writes the number that counts for each field that is clamped instead of refused.
 func (g printer) effective(r *descriptor.Record) {
 	for _, f := range r.Fields {
-		if f.Above != "clamp" || f.Kind != descriptor.Number {
+		if !isClamped(f) {
 			continue
 		}
 		for _, typ := range []string{g.typeName(r), g.typeName(r) + "View"} {
@@ -31,6 +31,8 @@ func (g printer) effective(r *descriptor.Record) {
 		}
 	}
 }
+
+func isClamped(f *descriptor.Field) bool { return f.Above == "clamp" && f.Kind == descriptor.Number }
 
 func (g printer) effectiveOf(typ string, f *descriptor.Field) {
 	receiver, goType := "m", fmt.Sprintf("uint%d", f.Bits)
@@ -66,11 +68,11 @@ func (g printer) lateHalves(r *descriptor.Record) {
 	g.f.Func().Id("Append" + g.typeName(r) + "Late").ParamsFunc(func(p *jen.Group) {
 		p.Id("dst").Index().Byte()
 		for _, f := range late {
-			p.Id(g.local(f.Name)).Add(g.goType(f, false))
+			p.Id(g.variable(f.Name)).Add(g.goType(f, false))
 		}
 	}).Index().Byte().BlockFunc(func(b *jen.Group) {
 		for _, f := range late {
-			b.Id("dst").Op("=").Qual(codecPath, fmt.Sprintf("AppendU%d", f.Bits)).Call(jen.Id("dst"), jen.Id(g.local(f.Name)))
+			b.Id("dst").Op("=").Qual(codecPath, "Append"+numberMethod(f)).Call(jen.Id("dst"), jen.Id(g.variable(f.Name)))
 		}
 		b.Return(jen.Id("dst"))
 	})
@@ -86,8 +88,8 @@ func (g printer) pageParts(r *descriptor.Record) {
 	if items == nil || next == nil || items.Kind != descriptor.List || items.Form != "counted" || items.Count != 32 || next.Presence.Kind != model.Flagged {
 		return
 	}
-	behind := r.Fields[1:]
-	if r.Fields[0] != items || slices.ContainsFunc(behind, func(f *descriptor.Field) bool { return f.Kind != descriptor.Structure || !hasFlag(f) }) {
+	behind := slices.DeleteFunc(slices.Clone(r.Fields[1:]), func(f *descriptor.Field) bool { return f.Extends != nil })
+	if r.Fields[0] != items || slices.ContainsFunc(behind, func(f *descriptor.Field) bool { return !isNumbers(f) || !hasFlag(f) }) {
 		return
 	}
 	g.f.Add(doc(fmt.Sprintf("%sCountOffset is where the count of a page is in its value, so that it can be written last.", g.typeName(r))))
@@ -101,7 +103,7 @@ func (g printer) pageParts(r *descriptor.Record) {
 	g.f.Func().Id("Append" + g.typeName(r) + "Tail").ParamsFunc(func(p *jen.Group) {
 		p.Id("dst").Index().Byte()
 		for _, f := range behind {
-			p.Id(g.local(f.Name)).Add(g.goType(f, false))
+			p.Id(g.variable(f.Name)).Add(g.goType(f, false))
 			p.Id("has" + g.fieldName(f)).Bool()
 		}
 	}).Index().Byte().BlockFunc(func(b *jen.Group) {
@@ -111,13 +113,20 @@ func (g printer) pageParts(r *descriptor.Record) {
 			}
 			b.If(jen.Id("has" + g.fieldName(f))).BlockFunc(func(b *jen.Group) {
 				for _, inner := range f.Record.Fields {
-					b.Id("dst").Op("=").Qual(codecPath, fmt.Sprintf("AppendU%d", inner.Bits)).Call(jen.Id("dst"), jen.Id(g.local(f.Name)).Dot(g.fieldName(inner)))
+					b.Id("dst").Op("=").Qual(codecPath, "Append"+numberMethod(inner)).Call(jen.Id("dst"), jen.Id(g.variable(f.Name)).Dot(g.fieldName(inner)))
 				}
 			})
 		}
 		b.Return(jen.Id("dst"))
 	})
 	g.f.Line()
+}
+
+// isNumbers reports whether a field is a struct of plain numbers that are always present.
+func isNumbers(f *descriptor.Field) bool {
+	return f.Kind == descriptor.Structure && !slices.ContainsFunc(f.Record.Fields, func(inner *descriptor.Field) bool {
+		return !plainNumber(inner) || inner.Optional() || inner.Const != nil
+	})
 }
 
 // pushHead writes what is before the last field of a push, a union, for pushes whose forms were encoded before.
@@ -134,12 +143,12 @@ func (g printer) pushHead(r *descriptor.Record) {
 	g.f.Func().Id(name).ParamsFunc(func(p *jen.Group) {
 		p.Id("dst").Index().Byte()
 		for _, f := range numbers {
-			p.Id(g.local(f.Name)).Add(g.goType(f, false))
+			p.Id(g.variable(f.Name)).Add(g.goType(f, false))
 		}
 		p.Id("kind").Id(g.typeName(last.Record) + "Kind")
 	}).Index().Byte().BlockFunc(func(b *jen.Group) {
 		for _, f := range numbers {
-			b.Id("dst").Op("=").Qual(codecPath, fmt.Sprintf("AppendU%d", f.Bits)).Call(jen.Id("dst"), jen.Id(g.local(f.Name)))
+			b.Id("dst").Op("=").Qual(codecPath, "Append"+numberMethod(f)).Call(jen.Id("dst"), jen.Id(g.variable(f.Name)))
 		}
 		width := last.Record.Tag
 		b.Return(jen.Qual(codecPath, fmt.Sprintf("AppendU%d", width)).Call(jen.Id("dst"), jen.Id(fmt.Sprintf("uint%d", width)).Call(jen.Id("kind"))))
@@ -161,7 +170,7 @@ func (g printer) encodedRoute(r *descriptor.Record) {
 				p.Id("encoded" + g.fieldName(f)).Index().Byte()
 				continue
 			}
-			p.Id(g.local(f.Name)).Add(g.goType(f, false))
+			p.Id(g.variable(f.Name)).Add(g.goType(f, false))
 		}
 	}).Index().Byte().BlockFunc(func(b *jen.Group) {
 		for _, f := range r.Fields {
@@ -169,9 +178,9 @@ func (g printer) encodedRoute(r *descriptor.Record) {
 			case f.Kind == descriptor.Route:
 				b.Id("dst").Op("=").Append(jen.Id("dst"), jen.Id("encoded"+g.fieldName(f)).Op("..."))
 			case f.Const != nil:
-				b.Id("dst").Op("=").Qual(codecPath, fmt.Sprintf("AppendU%d", f.Bits)).Call(jen.Id("dst"), g.constant(f))
+				b.Id("dst").Op("=").Qual(codecPath, "Append"+numberMethod(f)).Call(jen.Id("dst"), g.constant(f))
 			default:
-				b.Id("dst").Op("=").Qual(codecPath, fmt.Sprintf("AppendU%d", f.Bits)).Call(jen.Id("dst"), jen.Id(g.local(f.Name)))
+				b.Id("dst").Op("=").Qual(codecPath, "Append"+numberMethod(f)).Call(jen.Id("dst"), jen.Id(g.variable(f.Name)))
 			}
 		}
 		b.Return(jen.Id("dst"))

@@ -27,6 +27,7 @@ func (g printer) write(r *descriptor.Record) {
 		if r.Part == descriptor.UnionPart {
 			g.writeUnion(b, r)
 		}
+		g.buildCarriers(b, r)
 		for i, f := range r.Fields {
 			g.writeField(b, r, i, f)
 		}
@@ -46,6 +47,9 @@ func (g printer) writeParts(r *descriptor.Record) {
 		late bool
 	}{{"writeEarly", false}, {"writeLate", true}} {
 		g.f.Func().Params(self("m", g.typeName(r))).Id(half.name).Params(limitsParam(r, jen.Id("w").Op("*").Qual(codecPath, "Writer"))...).BlockFunc(func(b *jen.Group) {
+			if !half.late {
+				g.buildCarriers(b, r)
+			}
 			for i, f := range r.Fields {
 				if f.Late == half.late {
 					g.writeField(b, r, i, f)
@@ -71,9 +75,9 @@ func (g printer) writeUnion(b *jen.Group, r *descriptor.Record) {
 	bits := r.Tag
 	b.Id("w").Dot(fmt.Sprintf("U%d", bits)).Call(jen.Id(fmt.Sprintf("uint%d", bits)).Call(jen.Id("m").Dot("Kind")))
 	b.Switch(jen.Id("m").Dot("Kind")).BlockFunc(func(s *jen.Group) {
-		for i, form := range r.Forms {
-			s.Case(jen.Id(g.typeName(r) + "Kind" + g.exported(r.Forms[i].Name))).Block(
-				jen.Id("m").Dot(g.formName(r, form)).Dot("write").Call(limitsArg(form.Record, jen.Id("w"))...))
+		for _, form := range r.Forms {
+			s.Case(jen.Id(g.formKind(r, form))).Block(
+				jen.Id("m").Dot(g.formName(form)).Dot("write").Call(limitsArg(form.Record, jen.Id("w"))...))
 		}
 		s.Default().Block(jen.Id("w").Dot("Known").Call(jen.Op("&").Id(g.messageVar(r)), jen.False()))
 	})
@@ -82,13 +86,16 @@ func (g printer) writeUnion(b *jen.Group, r *descriptor.Record) {
 // writeField writes the lines of one field with its presence.
 func (g printer) writeField(b *jen.Group, r *descriptor.Record, i int, f *descriptor.Field) {
 	value := jen.Id("m").Dot(g.fieldName(f))
+	if f.Extends != nil {
+		value = g.carrierVar(f)
+	}
 	switch f.Presence.Kind {
 	case model.Flagged:
 		b.Id("w").Dot("Bool").Call(jen.Id("m").Dot("Has" + g.fieldName(f)))
 		b.If(jen.Id("m").Dot("Has" + g.fieldName(f))).BlockFunc(func(b *jen.Group) { g.writeValue(b, f, value) })
 	case model.TailFlagged:
-		b.If(g.anyPresent(r.Fields[i:])).Block(jen.Id("w").Dot("Bool").Call(jen.Id("m").Dot("Has" + g.fieldName(f))))
-		b.If(jen.Id("m").Dot("Has" + g.fieldName(f))).BlockFunc(func(b *jen.Group) { g.writeValue(b, f, value) })
+		b.If(g.anyPresent(r.Fields[i:])).Block(jen.Id("w").Dot("Bool").Call(g.present(f)))
+		b.If(g.present(f)).BlockFunc(func(b *jen.Group) { g.writeValue(b, f, value) })
 	case model.Tail:
 		b.If(g.anyPresent(r.Fields[i:])).BlockFunc(func(b *jen.Group) { g.writeValue(b, f, value) })
 	case model.PresentWhen:
@@ -116,6 +123,8 @@ func (g printer) anyPresent(tail []*descriptor.Field) *jen.Statement {
 func (g printer) present(f *descriptor.Field) *jen.Statement {
 	value := jen.Id("m").Dot(g.fieldName(f))
 	switch {
+	case f.Extends != nil:
+		return jen.Len(g.carrierVar(f)).Op("!=").Lit(0)
 	case hasFlag(f):
 		return jen.Id("m").Dot("Has" + g.fieldName(f))
 	case f.Kind == descriptor.Boolean && f.Default != nil && f.Default.Value == 1:
@@ -177,7 +186,7 @@ func restPrefix(f *descriptor.Field) string {
 }
 
 func (g printer) writeNumber(b *jen.Group, f *descriptor.Field, value *jen.Statement) {
-	method, typ := fmt.Sprintf("U%d", f.Bits), fmt.Sprintf("uint%d", f.Bits)
+	method, typ := numberMethod(f), integerType(f)
 	ref := jen.Op("&").Id(g.fieldVar(f))
 	if f.Const != nil {
 		b.Id("w").Dot(method).Call(g.constant(f))
@@ -197,7 +206,7 @@ func (g printer) checkNumber(b *jen.Group, rw string, ref jen.Code, f *descripto
 		b.Id(rw).Dot("Known").Call(ref, value.Clone().Dot("Known").Call())
 	}
 	wide := value.Clone()
-	if f.Bits != 64 || !plainNumber(f) {
+	if f.Bits != 64 || f.Signed || !plainNumber(f) {
 		wide = jen.Id("uint64").Call(value.Clone())
 	}
 	if f.Nonzero {
@@ -206,14 +215,35 @@ func (g printer) checkNumber(b *jen.Group, rw string, ref jen.Code, f *descripto
 	if f.Min == nil && f.Ceiling() == nil {
 		return
 	}
+	check, typ := "Range", "uint64"
 	least, most := jen.Code(jen.Lit(0)), jen.Code(jen.Qual("math", "MaxUint64"))
+	if f.Signed {
+		check, typ, wide = "SignedRange", "int64", jen.Int64().Call(value.Clone())
+		least, most = jen.Qual("math", fmt.Sprint("MinInt", f.Bits)), jen.Qual("math", fmt.Sprint("MaxInt", f.Bits))
+	}
 	if f.Min != nil {
-		least = g.limitWide(f.Min)
+		least = g.limitWide(f.Min, typ)
 	}
 	if f.Ceiling() != nil {
-		most = g.limitWide(f.Max)
+		most = g.limitWide(f.Max, typ)
 	}
-	b.Id(rw).Dot("Range").Call(ref, wide, least, most)
+	b.Id(rw).Dot(check).Call(ref, wide, least, most)
+}
+
+// numberMethod is the name by which package codec reads, writes and appends a number or enumeration.
+func numberMethod(f *descriptor.Field) string {
+	if f.Signed {
+		return fmt.Sprint("I", f.Bits)
+	}
+	return fmt.Sprint("U", f.Bits)
+}
+
+// integerType is the Go type with the width and sign of a number or enumeration.
+func integerType(f *descriptor.Field) string {
+	if f.Signed {
+		return fmt.Sprint("int", f.Bits)
+	}
+	return fmt.Sprint("uint", f.Bits)
 }
 
 // constant is the value of a constant field.
@@ -226,13 +256,13 @@ func (g printer) limitValue(l *descriptor.Limit) jen.Code {
 	if l.Bound != nil {
 		return jen.Qual(boundsPath, g.exported(l.Bound.Name))
 	}
-	return jen.Id(fmt.Sprint(l.Value))
+	return jen.Id(l.Literal())
 }
 
-// limitWide is a number as uint64, the one in force when an operator may change it.
-func (g printer) limitWide(l *descriptor.Limit) jen.Code {
+// limitWide is a number as uint64 or int64, the one in force when an operator may change it.
+func (g printer) limitWide(l *descriptor.Limit, typ string) jen.Code {
 	if l.Adjustable() {
-		return jen.Id("uint64").Call(jen.Id("limits").Dot(g.exported(l.Bound.Name)))
+		return jen.Id(typ).Call(jen.Id("limits").Dot(g.exported(l.Bound.Name)))
 	}
 	return g.limitValue(l)
 }
@@ -264,7 +294,7 @@ func (g printer) writeStruct(b *jen.Group, f *descriptor.Field, value *jen.State
 		return
 	}
 	width := jen.Lit(f.Length / 8)
-	start := g.local(f.Name) + "Start"
+	start := g.variable(f.Name + "_start")
 	b.Id(start).Op(":=").Id("w").Dot("Enter").Call(width)
 	b.Add(call)
 	b.Id("w").Dot("Leave").Call(jen.Op("&").Id(g.fieldVar(f)), jen.Id(start), width, g.boundValue(f.Bound))
@@ -326,19 +356,22 @@ func (g printer) read(r *descriptor.Record) {
 			g.readUnion(b, r)
 		}
 		for _, f := range r.Fields {
+			if f.Extends != nil {
+				g.readCarrier(b, f)
+				continue
+			}
 			g.readField(b, f)
 		}
 	})
 	g.f.Line()
 }
 
-// statusVar is the codec.Field of the status in front of a reply.
 func (g printer) readUnion(b *jen.Group, r *descriptor.Record) {
 	b.Id("v").Dot("Kind").Op("=").Id(g.typeName(r) + "Kind").Call(jen.Id("r").Dot(fmt.Sprintf("U%d", r.Tag)).Call(jen.Op("&").Id(g.messageVar(r))))
 	b.Switch(jen.Id("v").Dot("Kind")).BlockFunc(func(s *jen.Group) {
-		for i, form := range r.Forms {
-			s.Case(jen.Id(g.typeName(r) + "Kind" + g.exported(r.Forms[i].Name))).Block(
-				jen.Id("v").Dot(g.formName(r, form)).Dot("read").Call(limitsArg(form.Record, jen.Id("r"))...))
+		for _, form := range r.Forms {
+			s.Case(jen.Id(g.formKind(r, form))).Block(
+				jen.Id("v").Dot(g.formName(form)).Dot("read").Call(limitsArg(form.Record, jen.Id("r"))...))
 		}
 		s.Default().Block(jen.Id("r").Dot("Known").Call(jen.Op("&").Id(g.messageVar(r)), jen.False()))
 	})
@@ -407,7 +440,7 @@ func (g printer) readValue(b *jen.Group, f *descriptor.Field, value *jen.Stateme
 
 func (g printer) readNumber(b *jen.Group, f *descriptor.Field, value *jen.Statement) {
 	ref := jen.Op("&").Id(g.fieldVar(f))
-	read := jen.Id("r").Dot(fmt.Sprintf("U%d", f.Bits)).Call(ref)
+	read := jen.Id("r").Dot(numberMethod(f)).Call(ref)
 	if f.Const != nil {
 		b.Id("r").Dot("Const").Call(ref, jen.Id("uint64").Call(read), g.constant(f))
 		return
@@ -425,7 +458,7 @@ func (g printer) readStruct(b *jen.Group, f *descriptor.Field, value *jen.Statem
 		b.Add(call)
 		return
 	}
-	outer := g.local(f.Name) + "End"
+	outer := g.variable(f.Name + "_end")
 	b.Id(outer).Op(":=").Id("r").Dot("Enter").Call(jen.Op("&").Id(g.fieldVar(f)), jen.Lit(f.Length/8), g.boundValue(f.Bound))
 	b.Add(call)
 	if f.LaterIgnored {

@@ -1,6 +1,7 @@
 package golang
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/dave/jennifer/jen"
@@ -88,6 +89,10 @@ func (g printer) layoutField(r *descriptor.Record, i int, f *descriptor.Field) *
 			p.add("Bits", jen.Uint64().Call(jen.Id(g.capabilityName(f.Bit))))
 		}
 	}
+	if f.Extends != nil {
+		p.flag("Carrier", true)
+		p.add("Extends", jen.Lit(index(r, f.Extends)))
+	}
 	if len(f.Minus) > 0 {
 		p.add("Minus", jen.Index().Int().ValuesFunc(func(v *jen.Group) {
 			for _, other := range f.Minus {
@@ -165,7 +170,13 @@ func (g printer) layoutNumber(p *pairs, f *descriptor.Field) {
 		p.add("Const", g.constant(f))
 	}
 	p.flag("NonZero", f.Nonzero)
-	if f.Min != nil || f.Ceiling() != nil {
+	p.flag("Signed", f.Signed)
+	if f.Signed && (f.Min != nil || f.Max != nil) {
+		most := uint64(1)<<(f.Bits-1) - 1
+		p.flag("Ranged", true)
+		p.add("Least", jen.Id(fmt.Sprintf("%#x", cmp.Or(f.Min, &descriptor.Limit{Value: ^most}).Value)))
+		p.add("Most", jen.Id(fmt.Sprintf("%#x", cmp.Or(f.Max, &descriptor.Limit{Value: most}).Value)))
+	} else if f.Min != nil || f.Ceiling() != nil {
 		p.flag("Ranged", true)
 		if f.Min != nil {
 			p.add("Least", g.limitValue(f.Min))
@@ -192,7 +203,7 @@ func (g printer) layoutNumber(p *pairs, f *descriptor.Field) {
 func (g printer) enumNames(f *descriptor.Field) jen.Code {
 	return jen.Index().Qual(codecPath, "Name").ValuesFunc(func(v *jen.Group) {
 		for _, value := range f.Enum.Values {
-			v.Values(namePair(jen.Uint64().Call(jen.Id(g.enumName(f.Enum)+g.exported(value.Name))), value.Name)...)
+			v.Values(namePair(jen.Uint64().Call(jen.Id(g.enumValue(g.enumName(f.Enum), value.Name))), value.Name)...)
 		}
 	})
 }
@@ -210,11 +221,18 @@ func (g printer) layoutChoice(p *pairs, f *descriptor.Field) {
 	p.add("Width", jen.Lit(f.Record.Tag/8))
 	p.add("Choice", jen.Op("&").Id(g.messageVar(f.Record)))
 	p.add("Forms", jen.Index().Qual(codecPath, "Form").ValuesFunc(func(v *jen.Group) {
-		for i, form := range f.Record.Forms {
-			v.Values(
-				jen.Id("Number").Op(":").Uint64().Call(jen.Id(g.typeName(f.Record)+"Kind"+g.exported(f.Record.Forms[i].Name))),
-				jen.Id("Layout").Op(":").Op("&").Id(g.layoutVar(form.Record)),
-			)
+		for _, form := range f.Record.Forms {
+			one := &pairs{}
+			one.add("Number", jen.Uint64().Call(jen.Id(g.formKind(f.Record, form))))
+			one.add("Layout", jen.Op("&").Id(g.layoutVar(form.Record)))
+			if later := form.Record.Later; len(later) > 0 {
+				one.add("Later", jen.Index().String().ValuesFunc(func(v *jen.Group) {
+					for _, f := range later {
+						v.Lit(f.Name)
+					}
+				}))
+			}
+			v.Values(one.line()...)
 		}
 	}))
 }
@@ -303,7 +321,7 @@ func (g printer) layoutRow(r *descriptor.Record) []jen.Code {
 	}
 	p.add("Part", jen.Id(part))
 	p.flag("ToBroker", r.Part == descriptor.RequestPart || r.Message != nil && r.Message.Direction != "to_client")
-	p.flag("ToClient", r.Part == descriptor.ReplyPart || r.Message != nil && r.Message.Direction != "to_broker")
+	p.flag("ToClient", toClient(r))
 	p.text("Name", g.typeName(r))
 	p.add("Layout", jen.Op("&").Id(g.layoutVar(r)))
 	p.add("MinSize", jen.Id(g.typeName(r)+"MinSize"))

@@ -52,28 +52,54 @@ func (g printer) listFields() []*descriptor.Field {
 // listType writes the view of a list: how it is read, walked, copied and written.
 func (g printer) listType(elem *descriptor.Field) {
 	name := g.listName(elem)
-	typ := g.goType(elem, true)
+	typ, carriers := g.goType(elem, true), g.carriersOf(elem.Record)
 	g.f.Add(doc(name + " is a list inside a received value. It was checked when it was read."))
-	g.f.Type().Id(name).Struct(jen.Id("list").Qual(codecPath, "List"))
+	g.f.Type().Id(name).StructFunc(func(s *jen.Group) {
+		s.Id("list").Qual(codecPath, "List")
+		for _, carrier := range carriers {
+			s.Id(g.carrierMember(carrier)).Qual(codecPath, "List")
+		}
+	})
 	g.f.Line()
 	g.f.Add(doc("Len returns the number of elements."))
 	g.f.Func().Params(jen.Id("l").Id(name)).Id("Len").Params().Int().Block(jen.Return(jen.Id("l").Dot("list").Dot("Len").Call()))
 	g.f.Line()
 	g.f.Add(doc("All yields the elements in wire order."))
 	g.f.Func().Params(jen.Id("l").Id(name)).Id("All").Params().Qual("iter", "Seq").Types(typ).Block(
-		jen.Return(jen.Func().Params(jen.Id("yield").Func().Params(typ).Bool()).Block(
-			jen.List(jen.Id("r"), jen.Id("walk")).Op(":=").Id("l").Dot("list").Dot("Walk").Call(),
-			jen.For(jen.Id("walk").Dot("Next").Call(jen.Op("&").Id("r"))).BlockFunc(func(b *jen.Group) {
-				most := jen.Qual("math", "MaxUint16") // the list's own bound was checked when it was read
-				g.readElement(b, elem, jen.Op("&").Id("r"), jen.Op("&").Id("defaultLimits"), jen.Qual(codecPath, "Unnamed"), most)
+		jen.Return(jen.Func().Params(jen.Id("yield").Func().Params(typ).Bool()).BlockFunc(func(b *jen.Group) {
+			g.walkItems(b, elem, carriers, func(b *jen.Group) {
+				for _, carrier := range carriers {
+					b.If(jen.Id(g.carrierMember(carrier)).Dot("AtIndex").Call(jen.Id("index"))).Block(g.mergeCall(carrier))
+				}
 				b.If(jen.Op("!").Id("yield").Call(jen.Id("item"))).Block(jen.Return())
-			}),
-		)),
+			})
+		})),
 	)
 	g.f.Line()
 	g.listOwned(elem)
 	g.listRead(elem)
 	g.listWrite(elem)
+	for _, carrier := range carriers {
+		g.carrierFunctions(carrier)
+	}
+}
+
+// walkItems writes a loop that reads the checked list l again, into item. With carriers it counts the items in index, and
+// has a reader for each carrier.
+func (g printer) walkItems(b *jen.Group, elem *descriptor.Field, carriers []*descriptor.Field, body func(*jen.Group)) {
+	b.List(jen.Id("r"), jen.Id("walk")).Op(":=").Id("l").Dot("list").Dot("Walk").Call()
+	loop := []jen.Code{jen.Id("walk").Dot("Next").Call(jen.Op("&").Id("r"))}
+	for _, carrier := range carriers {
+		b.Id(g.carrierMember(carrier)).Op(":=").Id("l").Dot(g.carrierMember(carrier)).Dot("Elements").Call()
+	}
+	if len(carriers) > 0 {
+		loop = []jen.Code{jen.Id("index").Op(":=").Uint32().Call(jen.Lit(0)), loop[0], jen.Id("index").Op("++")}
+	}
+	b.For(loop...).BlockFunc(func(b *jen.Group) {
+		most := jen.Qual("math", "MaxUint16") // the list's own bound was checked when it was read
+		g.readElement(b, elem, jen.Op("&").Id("r"), jen.Op("&").Id("defaultLimits"), jen.Qual(codecPath, "Unnamed"), most)
+		body(b)
+	})
 }
 
 // readElement reads one element into the variable item.
@@ -91,7 +117,7 @@ func (g printer) readElement(b *jen.Group, elem *descriptor.Field, r, limits, re
 	args := []jen.Code{ref}
 	switch elem.Kind {
 	case descriptor.Number, descriptor.Enumeration:
-		method = "U" + elem.Type[1:]
+		method = numberMethod(elem)
 		if elem.Enum != nil {
 			method = "U" + elem.Enum.Type[1:]
 		}
@@ -201,7 +227,7 @@ func (g printer) writeElement(b *jen.Group, elem *descriptor.Field) {
 	case descriptor.Route:
 		w("Route", jen.Id("f"), item, jen.Id("shape").Dot("MostElement"))
 	case descriptor.Number:
-		w("U"+elem.Type[1:], item)
+		w(numberMethod(elem), item)
 	case descriptor.Enumeration:
 		w("U"+elem.Enum.Type[1:], jen.Id("uint"+elem.Enum.Type[1:]).Call(item))
 		if elem.Enum.Closed {

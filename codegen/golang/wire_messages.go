@@ -2,6 +2,7 @@ package golang
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/dave/jennifer/jen"
@@ -19,9 +20,6 @@ func wireMessages(p *descriptor.Protocol) ([]output.File, error) {
 		g.enums(d)
 		g.reasonTables(d)
 		for _, r := range d.Records {
-			if err := g.checkMembers(r); err != nil {
-				return nil, err
-			}
 			g.record(r)
 		}
 		for _, r := range d.Records {
@@ -29,32 +27,14 @@ func wireMessages(p *descriptor.Protocol) ([]output.File, error) {
 		}
 		files = append(files, g)
 	}
+	restrict := newPrinter(p, wirePath, "restrict_to.go")
+	restrict.restrict()
+	files = append(files, restrict)
 	lists := newPrinter(p, wirePath, "lists.go")
 	if lists.plainLists() {
 		files = append(files, lists)
 	}
 	return renderAll(files...)
-}
-
-// checkMembers fails when two members of a Go type would have one name: fields, the flags beside them, and methods.
-func (g printer) checkMembers(r *descriptor.Record) error {
-	taken := map[string]string{}
-	for _, method := range []string{"AppendValue", "AppendValueWithin", "DecodeValue", "DecodeValueWithin", "Owned"} {
-		taken[method] = "a method"
-	}
-	for _, f := range r.Values() {
-		names := []string{g.fieldName(f)}
-		if hasFlag(f) {
-			names = append(names, "Has"+names[0])
-		}
-		for _, name := range names {
-			if other := taken[name]; other != "" {
-				return descriptor.Errorf(f.Pos, "the field %s of %s needs the Go name %s, which %s has", f.Name, r.Path, name, other)
-			}
-			taken[name] = f.Name
-		}
-	}
-	return nil
 }
 
 // record writes one record top-down: type, limits, encode, decode, view.
@@ -123,7 +103,7 @@ func (g printer) structFields(s *jen.Group, r *descriptor.Record, view bool) {
 		s.Add(doc("Kind defines which of the forms below is on the wire."))
 		s.Id("Kind").Id(g.typeName(r) + "Kind")
 		for _, form := range r.Forms {
-			s.Id(g.formName(r, form)).Id(g.typeName(form.Record) + viewSuffix(view))
+			s.Id(g.formName(form)).Id(g.typeName(form.Record) + viewSuffix(view))
 		}
 		return
 	}
@@ -143,11 +123,6 @@ func viewSuffix(view bool) string {
 		return "View"
 	}
 	return ""
-}
-
-// formName is the field of a union that holds a form.
-func (g printer) formName(r *descriptor.Record, form *descriptor.Form) string {
-	return strings.TrimPrefix(g.typeName(form.Record), g.typeName(r))
 }
 
 // hasFlag reports whether a bool beside the field marks it as present.
@@ -174,6 +149,8 @@ func (g printer) fieldDoc(f *descriptor.Field) string {
 // presence describes when the field is on the wire.
 func (g printer) presence(f *descriptor.Field) []string {
 	switch {
+	case slices.Contains(f.Owner.Later, f):
+		return []string{"on the wire only with Has" + g.fieldName(f) + " and only in the carrier of a list"}
 	case hasFlag(f):
 		return []string{"on the wire only with Has" + g.fieldName(f)}
 	case f.Presence.Kind == model.Tail:
@@ -233,7 +210,7 @@ func (g printer) numberType(f *descriptor.Field) *jen.Statement {
 	case "error_code":
 		return jen.Id("Code")
 	}
-	return jen.Id(fmt.Sprintf("uint%d", f.Bits))
+	return jen.Id(integerType(f))
 }
 
 // plainNumber reports whether the Go type of a field is the integer type itself.
@@ -297,7 +274,6 @@ func (g printer) appendValue(r *descriptor.Record) {
 	g.f.Line()
 }
 
-// messageVar is the codec.Field that names a whole record.
 // decodeValue writes the decoder that copies.
 func (g printer) decodeValue(r *descriptor.Record) {
 	name, comment := "DecodeValue", "DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was."
@@ -366,7 +342,7 @@ func (g printer) ownedFields(r *descriptor.Record) []jen.Code {
 		p.add("Kind", jen.Id("v").Dot("Kind"))
 	}
 	for _, form := range r.Forms {
-		p.add(g.formName(r, form), jen.Id("v").Dot(g.formName(r, form)).Dot("Owned").Call())
+		p.add(g.formName(form), jen.Id("v").Dot(g.formName(form)).Dot("Owned").Call())
 	}
 	for _, f := range r.Values() {
 		p.add(g.fieldName(f), g.ownedField(f))

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -168,8 +169,9 @@ func TestExtension(t *testing.T) {
 			longer := append(bytes.Clone(b), rapid.SliceOfN(rapid.Byte(), 1, 3).Draw(t, "more")...)
 			err := codec.AsError(m.NewView().DecodeValue(longer))
 			switch {
-			case m.Layout.Open:
-				if err != nil {
+			case m.Layout.Open: // unless they are too few for a tail that was left out
+				tail := m.Layout.Fields[len(m.Layout.Fields)-1]
+				if err != nil && (tail.Presence != codec.Tail || err.Field != tail.Field || err.Offset != len(b)) {
 					t.Fatalf("later bytes were refused: %v", err)
 				}
 			case takesRest(m):
@@ -241,6 +243,8 @@ func boundCases(f *codec.LayoutField) []boundCase {
 		return []boundCase{{"unknown", number(f, 0xee), codec.BadEnum}}
 	case f.Type == codec.TypeBool:
 		return []boundCase{{"two", []byte{2}, codec.BadFlag}}
+	case f.Signed && f.Ranged:
+		return signedCases(f)
 	case f.NonZero:
 		return []boundCase{{"zero", number(f, 0), codec.Zero}, {"one", number(f, 1), 0}}
 	case f.Ranged:
@@ -251,6 +255,50 @@ func boundCases(f *codec.LayoutField) []boundCase {
 		return cases
 	}
 	return nil
+}
+
+// signedCases are the ends of a range, and the numbers beyond them that the type has.
+func signedCases(f *codec.LayoutField) []boundCase {
+	cases := []boundCase{{"least", number(f, f.Least), 0}, {"most", number(f, f.Most), 0}}
+	largest := uint64(1)<<(8*width(f.Type)-1) - 1
+	if f.Least != ^largest {
+		cases = append(cases, boundCase{"below", number(f, f.Least-1), codec.OutOfRange})
+	}
+	if f.Most != largest {
+		cases = append(cases, boundCase{"above", number(f, f.Most+1), codec.OutOfRange})
+	}
+	return cases
+}
+
+// A session that asked for everything gets a value as it is. One that asked for nothing gets no carrier, but the rest.
+func TestRestrictToRemovesOnlyLaterFields(t *testing.T) {
+	limits := bounds.Default()
+	forEach(t, func(t *testing.T, m wire.MessageLayout) {
+		if !m.ToClient {
+			return
+		}
+		rapid.Check(t, func(t *rapid.T) {
+			build := newBuilder(t)
+			b := build.layout(nil, m.Layout, "")
+			if got := wire.RestrictTo(^wire.Capabilities(0), m.Type, b, &limits); !bytes.Equal(got, b) {
+				t.Fatalf("%x became %x", b, got)
+			}
+			got := wire.RestrictTo(0, m.Type, b, &limits)
+			spans, err := codec.Annotate(m.Layout, got)
+			tail := len(b)
+			for _, f := range m.Layout.Fields {
+				if f.Presence == codec.TailFlagged {
+					tail = min(tail, build.at[f.Name])
+				}
+				if f.Carrier && slices.ContainsFunc(spans, func(s codec.Span) bool { return s.Name == f.Name+" count" }) {
+					t.Fatalf("%x still has %s", got, f.Name)
+				}
+			}
+			if err != nil || !bytes.HasPrefix(got, b[:tail]) {
+				t.Fatalf("%x became %x: %v", b, got, err)
+			}
+		})
+	})
 }
 
 func checkBound(t *testing.T, m wire.MessageLayout, path string, c boundCase) {
@@ -448,7 +496,8 @@ func TestCutText(t *testing.T) {
 
 // SERVER_HELLO: less than the known part is malformed, more is skipped, above hello_ext_max is refused; without bit 16 later bytes are ignored.
 func TestHelloExtension(t *testing.T) {
-	hello := wire.ServerHello{Version: wire.HelloVersion, Capabilities: wire.AnnouncedCapabilities, Lifecycle: wire.LifecycleHello{SessionIncarnation: 7}}
+	hello := wire.ServerHello{Version: wire.HelloVersion, Lifecycle: wire.LifecycleHello{SessionIncarnation: 7}}
+	hello.SetCapabilities(wire.AnnouncedCapabilities & math.MaxUint32)
 	b, err := hello.AppendValue(nil)
 	if err != nil {
 		t.Fatal(err)
@@ -458,7 +507,8 @@ func TestHelloExtension(t *testing.T) {
 		out := append(bytes.Clone(b[:lengthAt]), byte(n>>8), byte(n))
 		return append(out, append(bytes.Clone(b[lengthAt+2:]), make([]byte, bounds.HelloExtMax)...)[:n]...)
 	}
-	for n, kind := range map[int]codec.Kind{0: codec.Truncated, known - 1: codec.Truncated, known: 0, known + 1: 0, bounds.HelloExtMax: 0, bounds.HelloExtMax + 1: codec.OverBound} {
+	for n, kind := range map[int]codec.Kind{0: codec.Truncated, known - 1: codec.Truncated, known: 0,
+		known + 1: codec.Truncated, wire.LifecycleHelloMaxSize: 0, wire.LifecycleHelloMaxSize + 1: 0, bounds.HelloExtMax: 0, bounds.HelloExtMax + 1: codec.OverBound} {
 		var got wire.ServerHello
 		err := codec.AsError(got.DecodeValue(resized(n)))
 		if (err == nil) != (kind == 0) || err != nil && err.Kind != kind {
@@ -476,6 +526,28 @@ func TestHelloExtension(t *testing.T) {
 	var got wire.ServerHello
 	if err := got.DecodeValue(append(b, 1, 2, 3)); err != nil || got != plain {
 		t.Errorf("%+v, %v", got, err)
+	}
+}
+
+// The upper half of the capabilities is sent only if it is not zero, and is found again.
+func TestHellosCarryAllCapabilities(t *testing.T) {
+	type hello interface {
+		wire.Value
+		AllCapabilities() wire.Capabilities
+		SetCapabilities(wire.Capabilities)
+	}
+	const upper = 1<<63 | 1<<32
+	for _, h := range []hello{&wire.ClientHello{}, &wire.ServerHello{Lifecycle: wire.LifecycleHello{SessionIncarnation: 7}}} {
+		h.SetCapabilities(wire.CapLifecycle | upper)
+		long, _ := h.AppendValue(nil)
+		h.SetCapabilities(wire.CapLifecycle)
+		short, _ := h.AppendValue(nil)
+		if len(long) != len(short)+4 || !bytes.HasSuffix(long, []byte{0x80, 0, 0, 1}) {
+			t.Errorf("%x and %x", long, short)
+		}
+		if err := h.DecodeValue(long); err != nil || h.AllCapabilities() != wire.CapLifecycle|upper {
+			t.Errorf("%v, %v", h.AllCapabilities().Names(), err)
+		}
 	}
 }
 

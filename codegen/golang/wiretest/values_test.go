@@ -2,6 +2,8 @@ package wiretest
 
 import (
 	"encoding/binary"
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -37,6 +39,8 @@ type builder struct {
 	choose func(path string, f *codec.LayoutField) []byte
 
 	at map[string]int // where each field begins: its flag, length or count
+
+	form *codec.Form // of the choice that was made last
 }
 
 func newBuilder(t *rapid.T) *builder { return &builder{t: t, short: true, at: map[string]int{}} }
@@ -45,10 +49,15 @@ func newBuilder(t *rapid.T) *builder { return &builder{t: t, short: true, at: ma
 type scope struct {
 	numbers []uint64
 	lengths []int
+	items   [][]*codec.Form // of a list: the form of each item, nil unless it is a choice
+}
+
+func newScope(fields int) scope {
+	return scope{make([]uint64, fields), make([]int, fields), make([][]*codec.Form, fields)}
 }
 
 func (b *builder) layout(dst []byte, l *codec.Layout, prefix string) []byte {
-	s := scope{make([]uint64, len(l.Fields)), make([]int, len(l.Fields))}
+	s := newScope(len(l.Fields))
 	ends := false // no field follows
 	for i := range l.Fields {
 		f := &l.Fields[i]
@@ -69,6 +78,11 @@ func (b *builder) layout(dst []byte, l *codec.Layout, prefix string) []byte {
 		case codec.TailFlagged:
 			ends = ends || !b.whole && !rapid.Bool().Draw(b.t, path+" flag present")
 			if ends {
+				continue
+			}
+			if f.Carrier {
+				carrier := b.carrier(f, path, s.items[f.Extends])
+				dst, ends = append(dst, carrier...), carrier == nil
 				continue
 			}
 			dst = codec.AppendBool(dst, true) // a flag that is 0 at the end is left out by encoders
@@ -94,12 +108,15 @@ func (b *builder) field(dst []byte, f *codec.LayoutField, path string, i int, s 
 	case codec.TypeUUID:
 		return append(dst, rapid.SliceOfN(rapid.Byte(), 16, 16).Draw(b.t, path)...)
 	case codec.TypeList:
-		return b.list(dst, f, path)
+		dst, s.items[i] = b.list(dst, f, path)
+		return dst
 	case codec.TypePart:
 		return b.part(dst, f, path)
 	case codec.TypeChoice:
 		form := rapid.SampledFrom(f.Forms).Draw(b.t, path)
-		return b.layout(append(dst, wide(form.Number, f.Width)...), form.Layout, path+".")
+		dst = b.layout(append(dst, wide(form.Number, f.Width)...), form.Layout, path+".")
+		b.form = &form
+		return dst
 	}
 	text := b.chosen(path, f)
 	if text == nil {
@@ -122,6 +139,14 @@ func (b *builder) chosen(path string, f *codec.LayoutField) []byte {
 // number draws a number that the field may hold; never 0 for a tail, because a tail that is 0 is left out.
 func (b *builder) number(f *codec.LayoutField, path string) uint64 {
 	switch {
+	case f.Signed:
+		most := int64(uint64(1)<<(8*width(f.Type)-1) - 1)
+		least := ^most
+		if f.Ranged {
+			least, most = int64(f.Least), int64(f.Most)
+		}
+		allowed := func(n int64) bool { return n != 0 || !f.NonZero && f.Presence != codec.Tail }
+		return uint64(rapid.Int64Range(least, most).Filter(allowed).Draw(b.t, path))
 	case f.Fixed:
 		return f.Const
 	case f.Type == codec.TypeBool && f.Presence == codec.Tail:
@@ -156,7 +181,7 @@ func (b *builder) text(f *codec.LayoutField, path string, most int) []byte {
 	return []byte(rapid.StringN(0, most/4, most).Draw(b.t, path))
 }
 
-func (b *builder) list(dst []byte, f *codec.LayoutField, path string) []byte {
+func (b *builder) list(dst []byte, f *codec.LayoutField, path string) (_ []byte, forms []*codec.Form) {
 	n := rapid.IntRange(0, min(f.List.Most, 3)).Draw(b.t, path+" count")
 	if f.List.Form == codec.ListCounted {
 		w := f.List.CountWidth
@@ -169,15 +194,44 @@ func (b *builder) list(dst []byte, f *codec.LayoutField, path string) []byte {
 		if f.List.Form == codec.ListFlagged {
 			dst = append(dst, 1)
 		}
-		elem := scope{make([]uint64, 1), make([]int, 1)}
+		elem := newScope(1)
 		item := path + "[" + string(rune('0'+i)) + "]"
 		b.at[item] = len(dst)
 		dst = b.field(dst, f.Elem, item, 0, &elem)
+		if f.Elem.Type != codec.TypeChoice {
+			b.form = nil
+		}
+		forms = append(forms, b.form)
 	}
 	if f.List.Form == codec.ListFlagged {
 		dst = append(dst, 0)
 	}
-	return dst
+	return dst, forms
+}
+
+// carrier draws later fields for a list's items, and returns their carrier with its flag. It is nil if no item has any.
+func (b *builder) carrier(f *codec.LayoutField, path string, items []*codec.Form) []byte {
+	var elements []byte
+	count := uint32(0)
+	for index, form := range items {
+		element, used := codec.AppendU32(nil, uint32(index)), false
+		for _, later := range f.Elem.Part.Fields[1:] {
+			name, s := fmt.Sprintf("%s[%d].%s", path, count, later.Name), newScope(1)
+			present := (form == nil || slices.Contains(form.Later, later.Name)) && rapid.Bool().Draw(b.t, name+" present")
+			element = codec.AppendBool(element, present)
+			if present {
+				element, used = b.field(element, &later, name, 0, &s), true
+			}
+		}
+		if used {
+			elements = append(elements, element...)
+			count++
+		}
+	}
+	if count == 0 {
+		return nil
+	}
+	return append(codec.AppendU32([]byte{1}, count), elements...)
 }
 
 func (b *builder) part(dst []byte, f *codec.LayoutField, path string) []byte {

@@ -4,6 +4,7 @@ package codec
 
 import (
 	"encoding/hex"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -38,12 +39,20 @@ func Annotate(l *Layout, value []byte) ([]Span, *Error) {
 type annotator struct {
 	r     Reader
 	spans []Span
+	last  seen  // of the layout that ended last
+	form  *Form // of the choice that ended last
 }
 
 // seen is what earlier fields of one layout said, by index.
 type seen struct {
 	numbers []uint64
 	lengths []int
+	present []bool
+	items   [][]*Form // of a list: the form of each item, nil unless it is a choice
+}
+
+func newSeen(fields int) seen {
+	return seen{make([]uint64, fields), make([]int, fields), make([]bool, fields), make([][]*Form, fields)}
 }
 
 func (a *annotator) add(name, typ, text string, from, to int, value string) {
@@ -54,13 +63,15 @@ func (a *annotator) add(name, typ, text string, from, to int, value string) {
 
 // layout names the fields of a layout below the path prefix.
 func (a *annotator) layout(l *Layout, prefix string) {
-	s := seen{make([]uint64, len(l.Fields)), make([]int, len(l.Fields))}
+	s := newSeen(len(l.Fields))
 	for i := range l.Fields {
 		f := &l.Fields[i]
 		if a.present(f, prefix+f.Name, &s) {
+			s.present[i] = true
 			a.field(f, prefix+f.Name, i, &s)
 		}
 	}
+	a.last = s
 }
 
 // present names the presence byte, when there is one, and tells whether the field is there.
@@ -103,7 +114,7 @@ func (a *annotator) field(f *LayoutField, path string, index int, s *seen) {
 		id := a.r.UUID(f.Field)
 		a.named(f, path, from, hex.EncodeToString(id[:]))
 	case TypeList:
-		a.list(f, path)
+		s.items[index] = a.list(f, path, s.items[f.Extends])
 	case TypePart:
 		a.part(f, path)
 	case TypeChoice:
@@ -121,13 +132,24 @@ func (a *annotator) named(f *LayoutField, path string, from int, value string) {
 	if f.Secret {
 		value = "(not shown)"
 	}
-	a.add(path, f.Type.String(), f.Doc, from, a.r.Offset(), value)
+	a.add(path, f.typeName(), f.Doc, from, a.r.Offset(), value)
+}
+
+// typeName is the type in the notation of the protocol.
+func (f *LayoutField) typeName() string {
+	if f.Signed {
+		return "i" + strconv.Itoa(8*f.Type.width())
+	}
+	return f.Type.String()
 }
 
 // number names a number and runs its checks in the order of generated decoders.
 func (a *annotator) number(f *LayoutField, path string) uint64 {
 	from := a.r.Offset()
 	n := a.r.number(f.Field, f.Type.width())
+	if f.Signed && f.Type == TypeU32 {
+		n = uint64(int32(n))
+	}
 	if f.Fixed {
 		a.r.Const(f.Field, n, f.Const)
 	}
@@ -137,7 +159,10 @@ func (a *annotator) number(f *LayoutField, path string) uint64 {
 	if f.NonZero {
 		a.r.NonZero(f.Field, n)
 	}
-	if f.Ranged {
+	switch {
+	case f.Ranged && f.Signed:
+		a.r.SignedRange(f.Field, int64(n), int64(f.Least), int64(f.Most))
+	case f.Ranged:
 		a.r.Range(f.Field, n, f.Least, f.Most)
 	}
 	a.named(f, path, from, f.numberText(n))
@@ -208,26 +233,29 @@ func (a *annotator) part(f *LayoutField, path string) {
 func (a *annotator) choice(f *LayoutField, path string) {
 	from := a.r.Offset()
 	n := a.r.number(f.Choice, f.Width)
-	var form *Layout
+	var form *Form
 	for i := range f.Forms {
 		if f.Forms[i].Number == n {
-			form = f.Forms[i].Layout
+			form = &f.Forms[i]
 		}
 	}
 	a.r.Known(f.Choice, form != nil)
 	if a.r.Failed() {
 		return
 	}
-	a.add(path+" kind", typeOfWidth(f.Width).String(), "Which form follows.", from, a.r.Offset(), strconv.FormatUint(n, 10)+" "+form.Name)
-	a.layout(form, path+".")
+	a.add(path+" kind", typeOfWidth(f.Width).String(), "Which form follows.", from, a.r.Offset(), strconv.FormatUint(n, 10)+" "+form.Layout.Name)
+	a.layout(form.Layout, path+".")
+	a.form = form
 }
 
-// list names the count or the flags of a list and its elements.
-func (a *annotator) list(f *LayoutField, path string) {
+// list names the count or the flags of a list and its elements, and returns their forms. It checks a carrier against the
+// items that it extends.
+func (a *annotator) list(f *LayoutField, path string, extended []*Form) (items []*Form) {
 	from := a.r.Offset()
+	start, fits, least := from, true, uint64(0)
 	walk := a.r.List(f.Field, f.Elem.smallest(), f.List)
 	if a.r.Failed() {
-		return
+		return nil
 	}
 	a.add(path+" count", typeOfWidth(f.List.countWidth()).String(), "Number of "+f.Name+".", from, a.r.Offset(), strconv.Itoa(walk.left))
 	for i := 0; ; i++ {
@@ -239,10 +267,31 @@ func (a *annotator) list(f *LayoutField, path string) {
 		if !more {
 			break
 		}
-		elem := seen{make([]uint64, 1), make([]int, 1)}
+		elem := newSeen(1)
 		a.field(f.Elem, path+"["+strconv.Itoa(i)+"]", 0, &elem)
+		if f.Elem.Type != TypeChoice {
+			a.form = nil
+		}
+		items = append(items, a.form)
+		if f.Carrier {
+			index := a.last.numbers[0]
+			fits = fits && index >= least && index < uint64(len(extended)) && extended[index].has(f.Elem.Part, a.last.present)
+			least = index + 1
+		}
 	}
 	walk.End(&a.r)
+	a.r.Carrier(f.Field, start, fits)
+	return items
+}
+
+// has reports whether an item of this form has the fields that are present in a carrier's element. Nil is a struct.
+func (form *Form) has(element *Layout, present []bool) bool {
+	for i := 1; form != nil && i < len(present); i++ {
+		if present[i] && !slices.Contains(form.Later, element.Fields[i].Name) {
+			return false
+		}
+	}
+	return true
 }
 
 // smallest is the smallest size of a field that is present, in bytes.
@@ -322,6 +371,9 @@ func nameOf(names []Name, n uint64) string {
 // numberText is a number with its name, the names of its bits or its unit.
 func (f *LayoutField) numberText(n uint64) string {
 	text := strconv.FormatUint(n, 10)
+	if f.Signed {
+		text = strconv.FormatInt(int64(n), 10)
+	}
 	switch {
 	case f.Names != nil:
 		if name := nameOf(f.Names, n); name != "" {

@@ -109,6 +109,12 @@ func (r *Reader) U64(f *Field) uint64 {
 	return binary.BigEndian.Uint64(b)
 }
 
+// I32 reads four bytes in two's complement.
+func (r *Reader) I32(f *Field) int32 { return int32(r.U32(f)) }
+
+// I64 reads eight bytes in two's complement.
+func (r *Reader) I64(f *Field) int64 { return int64(r.U64(f)) }
+
 // Bool reads a bool8 or a presence byte.
 func (r *Reader) Bool(f *Field) bool {
 	b := r.U8(f)
@@ -247,6 +253,13 @@ func (r *Reader) SizeAtMost(f *Field, start, size, most int) {
 func (r *Reader) Range(f *Field, number, least, most uint64) {
 	if number < least || number > most {
 		r.oversize(OutOfRange, r.at, f, excess{of: numberValue, least: least, most: most})
+	}
+}
+
+// SignedRange checks the signed number read last.
+func (r *Reader) SignedRange(f *Field, number, least, most int64) {
+	if number < least || number > most {
+		r.oversize(OutOfRange, r.at, f, excess{of: signedValue, least: uint64(least), most: uint64(most)})
 	}
 }
 

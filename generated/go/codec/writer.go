@@ -63,6 +63,12 @@ func (w *Writer) U64(v uint64) {
 	w.buf = AppendU64(w.buf, v)
 }
 
+// I32 writes four bytes in two's complement.
+func (w *Writer) I32(v int32) { w.U32(uint32(v)) }
+
+// I64 writes eight bytes in two's complement.
+func (w *Writer) I64(v int64) { w.U64(uint64(v)) }
+
 // Bool writes a bool8 or a presence byte.
 func (w *Writer) Bool(v bool) {
 	w.at = len(w.buf)
@@ -184,6 +190,13 @@ func (w *Writer) SizeAtMost(f *Field, start, size, most int) {
 func (w *Writer) Range(f *Field, number, least, most uint64) {
 	if number < least || number > most {
 		w.oversize(OutOfRange, w.at-w.start, f, excess{of: numberValue, least: least, most: most})
+	}
+}
+
+// SignedRange checks the signed number written last.
+func (w *Writer) SignedRange(f *Field, number, least, most int64) {
+	if number < least || number > most {
+		w.oversize(OutOfRange, w.at-w.start, f, excess{of: signedValue, least: uint64(least), most: uint64(most)})
 	}
 }
 

@@ -19,6 +19,12 @@ type registration struct {
 	over     bool // the broker has ended it, and it is not being made anew
 }
 
+// interest is what a registration is for. Two domains may use one scheme, so the selector does not tell the feed.
+type interest struct {
+	feed     *sdk.Feed
+	selector string
+}
+
 // registrationID is the id of a registration among those of all domains.
 type registrationID struct {
 	domain uint8
@@ -38,6 +44,7 @@ type watcher struct {
 	pushed func(item any)
 	ended  func(*SubscriptionLost) // at most once, and not after the watcher has left
 	unread func() int              // changes that a subscription keeps; nil: an observer
+	feed   *sdk.Feed               // set by watch
 	active bool                    // its SUBSCRIBE has succeeded
 }
 
@@ -46,7 +53,11 @@ type watcher struct {
 // the end is decided by the last SUBSCRIBE or UNSUBSCRIBE of a selector.
 func (s *session) watch(ctx context.Context, feed *sdk.Feed, selector string, w *watcher) error {
 	op := feed.Subscribe
-	value, err := encode(op, selector, feed.Begin(selector))
+	message := feed.Begin(selector)
+	if err := s.require(op.NeedsOf(message)); err != nil {
+		return err
+	}
+	value, err := encode(op, selector, message)
 	if err != nil {
 		return err
 	}
@@ -55,10 +66,11 @@ func (s *session) watch(ctx context.Context, feed *sdk.Feed, selector string, w 
 		s.mu.Unlock()
 		return errOver
 	}
-	r := s.registrations[selector]
+	w.feed = feed
+	r := s.registrations[interest{feed, selector}]
 	if r == nil {
 		r = &registration{feed: feed, selector: selector}
-		s.registrations[selector] = r
+		s.registrations[interest{feed, selector}] = r
 	}
 	r.watchers, r.over = append(slices.Clip(r.watchers), w), false
 	s.mu.Unlock()
@@ -81,7 +93,7 @@ func (s *session) watch(ctx context.Context, feed *sdk.Feed, selector string, w 
 func (s *session) registered(asked *registration, w *watcher, id uint64, late bool) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	r := s.registrations[asked.selector]
+	r := s.registrations[interest{asked.feed, asked.selector}]
 	if r == nil {
 		if asked.feed.ByID { // it could not be ended before
 			s.unsubscribe(asked.feed, asked.selector, id, 0)
@@ -100,7 +112,7 @@ func (s *session) registered(asked *registration, w *watcher, id uint64, late bo
 func (s *session) unwatch(selector string, w *watcher) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	r := s.registrations[selector]
+	r := s.registrations[interest{w.feed, selector}]
 	if r == nil || !slices.Contains(r.watchers, w) {
 		return false
 	}
@@ -109,7 +121,7 @@ func (s *session) unwatch(selector string, w *watcher) bool {
 	if len(r.watchers) > 0 {
 		return true
 	}
-	delete(s.registrations, selector)
+	delete(s.registrations, interest{w.feed, selector})
 	delete(s.watched, r.key())
 	if !r.over && (r.id != 0 || !r.feed.ByID) {
 		s.unsubscribe(r.feed, selector, r.id, 0)
@@ -130,7 +142,7 @@ func (s *session) unsubscribe(feed *sdk.Feed, selector string, id uint64, attemp
 			_ = sleep(s.engine.life, s.engine.clock, s.engine.delay(sdk.DefaultRetryBackoff, attempt))
 			s.mu.Lock()
 			defer s.mu.Unlock()
-			if wanted := s.registrations[selector]; wanted == nil {
+			if wanted := s.registrations[interest{feed, selector}]; wanted == nil {
 				s.unsubscribe(feed, selector, id, attempt+1)
 			} else if wanted.id == 0 { // its SUBSCRIBE may be refused
 				wanted.id = id

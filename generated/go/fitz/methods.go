@@ -26,7 +26,7 @@ type LeaseInfo struct {
 	PendingWaiters uint32
 }
 
-func decodeLeaseInfo(r wire.LeaseQueryReply) (v LeaseInfo) {
+func _decodeLeaseInfo(r wire.LeaseQueryReply) (v LeaseInfo) {
 	v.Held = r.Held
 	if r.Held {
 		v.OwnerID = r.OwnerID
@@ -46,7 +46,7 @@ type QueueReceipt struct {
 	Duplicate bool
 }
 
-func decodeQueueReceipt(r wire.QueueEnqueueBatchReply) (v QueueReceipt) {
+func _decodeQueueReceipt(r wire.QueueEnqueueBatchReply) (v QueueReceipt) {
 	v.FirstID = r.FirstID
 	v.Duplicate = r.Duplicate
 	return v
@@ -71,13 +71,13 @@ type QueueEntry struct {
 	ExpiresAfter time.Duration
 }
 
-func encodeQueueEntry(e *encoder, v QueueEntry) (w wire.QueueEntry) {
+func (v QueueEntry) encode(e *encoder) (w wire.QueueEntry) {
 	w.Body = v.Body
 	if v.Delay != 0 {
 		w.Delay, w.HasDelay = encodeDuration[uint64](e, "delay", v.Delay, 1000), true
 	}
 	if len(v.Headers) > 0 {
-		w.Headers, w.HasHeaders = encodePairs(v.Headers, func(key, value string) wire.QueueHeader { return wire.QueueHeader{Key: key, Value: value} }), true
+		w.Headers, w.HasHeaders = encodePairs(v.Headers, func(_key, _value string) wire.QueueHeader { return wire.QueueHeader{Key: _key, Value: _value} }), true
 	}
 	if v.MaxAttempts != 0 {
 		w.MaxAttempts, w.HasMaxAttempts = v.MaxAttempts, true
@@ -103,7 +103,7 @@ const (
 	QueueMessageStateDead QueueMessageState = "dead"
 )
 
-var numbersOfQueueMessageState = map[QueueMessageState]wire.QueueMessageState{
+var _numbersOfQueueMessageState = map[QueueMessageState]wire.QueueMessageState{
 	QueueMessageStateReady:    0,
 	QueueMessageStateDelayed:  1,
 	QueueMessageStateReserved: 2,
@@ -134,9 +134,9 @@ type QueueMessageInfo struct {
 	Body []byte
 }
 
-func decodeQueueMessageInfo(r wire.QueueMessageInfo) (v QueueMessageInfo) {
+func _decodeQueueMessageInfo(r wire.QueueMessageInfo) (v QueueMessageInfo) {
 	v.ID = r.ID
-	v.State = decodeWord(r.State, numbersOfQueueMessageState)
+	v.State = decodeWord(r.State, _numbersOfQueueMessageState)
 	v.Attempts = r.Attempts
 	v.SentAt = decodeInstant(r.SentAt)
 	v.Headers = decodePairs(r.Headers, func(one wire.QueueHeader) (string, string) { return one.Key, one.Value })
@@ -159,7 +159,7 @@ type QueueKeyLimits struct {
 	LongestLifetime time.Duration
 }
 
-func decodeQueueKeyLimits(r wire.QueueKeyLimitsReply) (v QueueKeyLimits) {
+func _decodeQueueKeyLimits(r wire.QueueKeyLimitsReply) (v QueueKeyLimits) {
 	v.Window = sdk.Time(r.Window, 1)
 	v.LongestLifetime = sdk.Time(r.LongestLifetime, 1000)
 	return v
@@ -173,7 +173,7 @@ type StreamLocation struct {
 	DataID uint64
 }
 
-func decodeStreamLocation(r wire.StreamLocateReply) (v StreamLocation) {
+func _decodeStreamLocation(r wire.StreamLocateReply) (v StreamLocation) {
 	v.Position = r.Position
 	v.DataID = r.DataID
 	return v
@@ -192,7 +192,7 @@ type ScheduleEntry struct {
 	Single bool
 }
 
-func encodeScheduleEntry(e *encoder, v ScheduleEntry) (w wire.ScheduleEntry) {
+func (v ScheduleEntry) encode(e *encoder) (w wire.ScheduleEntry) {
 	defer e.within(v.Route)()
 	w.Route = encodeRoute(e, routeGrammar.Schedule.ParseRoute, v.Route)
 	w.Cron = v.Cron
@@ -201,7 +201,7 @@ func encodeScheduleEntry(e *encoder, v ScheduleEntry) (w wire.ScheduleEntry) {
 	return w
 }
 
-func decodeScheduleEntry(r wire.ScheduleEntry) (v ScheduleEntry) {
+func _decodeScheduleEntry(r wire.ScheduleEntry) (v ScheduleEntry) {
 	v.Route = r.Route
 	v.Cron = r.Cron
 	v.Payload = r.Payload
@@ -218,7 +218,7 @@ type ScheduleReceipt struct {
 	Warning string
 }
 
-func decodeScheduleReceipt(r wire.ScheduleDefineReply) (v ScheduleReceipt) {
+func _decodeScheduleReceipt(r wire.ScheduleDefineReply) (v ScheduleReceipt) {
 	v.NextAt = decodeInstant(r.NextAt)
 	v.Warning = r.Warning
 	return v
@@ -237,7 +237,7 @@ const (
 	ScheduleMissedPolicySkip ScheduleMissedPolicy = "skip"
 )
 
-var numbersOfScheduleMissedPolicy = map[ScheduleMissedPolicy]wire.ScheduleMissedPolicy{
+var _numbersOfScheduleMissedPolicy = map[ScheduleMissedPolicy]wire.ScheduleMissedPolicy{
 	ScheduleMissedPolicyOnce: 0,
 	ScheduleMissedPolicyAll:  1,
 	ScheduleMissedPolicySkip: 2,
@@ -265,7 +265,7 @@ type ScheduleInfo struct {
 	Missed ScheduleMissedPolicy
 }
 
-func decodeScheduleInfo(r wire.ScheduleInfo) (v ScheduleInfo) {
+func _decodeScheduleInfo(r wire.ScheduleInfo) (v ScheduleInfo) {
 	v.Route = r.Route
 	v.Cron = r.Cron
 	v.Payload = r.Payload
@@ -277,7 +277,7 @@ func decodeScheduleInfo(r wire.ScheduleInfo) (v ScheduleInfo) {
 		v.Queue = r.Queue
 	}
 	if r.HasMissed {
-		v.Missed = decodeWord(r.Missed, numbersOfScheduleMissedPolicy)
+		v.Missed = decodeWord(r.Missed, _numbersOfScheduleMissedPolicy)
 	}
 	return v
 }
@@ -295,7 +295,7 @@ func (c *LeaseClient) Query(ctx context.Context, route string) (v LeaseInfo, err
 	if err := c.ask(ctx, &e, &request, &r); err != nil {
 		return v, err
 	}
-	return decodeLeaseInfo(r), nil
+	return _decodeLeaseInfo(r), nil
 }
 
 // SendOptions are the options of Send. Nil and the zero value mean the defaults.
@@ -359,7 +359,7 @@ func (c *QueueClient) Send(ctx context.Context, route string, body []byte, o *Se
 		request.Delay, request.HasDelay = encodeDuration[uint64](&e, "delay", o.Delay, 1000), true
 	}
 	if o.Headers != nil && len(*o.Headers) > 0 {
-		request.Headers, request.HasHeaders = encodePairs(*o.Headers, func(key, value string) wire.QueueHeader { return wire.QueueHeader{Key: key, Value: value} }), true
+		request.Headers, request.HasHeaders = encodePairs(*o.Headers, func(_key, _value string) wire.QueueHeader { return wire.QueueHeader{Key: _key, Value: _value} }), true
 	}
 	if o.MaxAttempts != 0 {
 		request.MaxAttempts, request.HasMaxAttempts = o.MaxAttempts, true
@@ -420,7 +420,7 @@ func (c *QueueClient) SendMany(ctx context.Context, route string, entries []Queu
 	e := encoder{op: &sdk.QueueEnqueueBatchOperation, route: route}
 	var request wire.QueueEnqueueBatchRequest
 	request.Route = route
-	request.Entries = encodeItems(entries, func(one QueueEntry) wire.QueueEntry { return encodeQueueEntry(&e, one) })
+	request.Entries = sdk.Convert(entries, func(one QueueEntry) wire.QueueEntry { return QueueEntry.encode(one, &e) })
 	if o.Key != "" {
 		request.Key, request.HasKey = o.Key, true
 	}
@@ -437,7 +437,7 @@ func (c *QueueClient) SendMany(ctx context.Context, route string, entries []Queu
 	if err := c.ask(ctx, &e, &request, &r); err != nil {
 		return v, err
 	}
-	return decodeQueueReceipt(r), nil
+	return _decodeQueueReceipt(r), nil
 }
 
 // PeekOptions are the options of Peek. Nil and the zero value mean the defaults.
@@ -462,7 +462,7 @@ func (c *QueueClient) Peek(ctx context.Context, route string, o *PeekOptions) it
 	var request wire.QueuePeekRequest
 	request.Route = route
 	if o.State != "" {
-		request.State, request.HasState = encodeWord(&e, "state", o.State, numbersOfQueueMessageState), true
+		request.State, request.HasState = encodeWord(&e, "state", o.State, _numbersOfQueueMessageState), true
 	}
 	if o.PageSize != 0 {
 		request.PageSize, request.HasPageSize = o.PageSize, true
@@ -473,7 +473,7 @@ func (c *QueueClient) Peek(ctx context.Context, route string, o *PeekOptions) it
 		var r wire.QueuePeekReply
 		err := c.ask(ctx, &e, &request, &r)
 		return listingPage[QueueMessageInfo, uint64]{
-			items: decodeItems(r.Messages, func(one wire.QueueMessageInfo) QueueMessageInfo { return decodeQueueMessageInfo(one) }),
+			items: sdk.Convert(r.Messages, func(one wire.QueueMessageInfo) QueueMessageInfo { return _decodeQueueMessageInfo(one) }),
 			more:  r.HasNext, next: r.Next, hasNext: r.HasNext,
 		}, err
 	})
@@ -545,7 +545,7 @@ func (c *QueueClient) KeyLimits(ctx context.Context, route string, o *QueueKeyLi
 	if err := c.ask(ctx, &e, &request, &r); err != nil {
 		return v, err
 	}
-	return decodeQueueKeyLimits(r), nil
+	return _decodeQueueKeyLimits(r), nil
 }
 
 // StreamDeleteOptions are the options of Delete. Nil and the zero value mean the defaults.
@@ -593,7 +593,7 @@ func (c *StreamClient) Locate(ctx context.Context, selector string, o *LocateOpt
 	if err := c.ask(ctx, &e, &request, &r); err != nil {
 		return v, err
 	}
-	return decodeStreamLocation(r), nil
+	return _decodeStreamLocation(r), nil
 }
 
 // Create stores a definition for live subscribers, replacing any with the same route. It fails if that one has a
@@ -605,7 +605,7 @@ func (c *StreamClient) Locate(ctx context.Context, selector string, o *LocateOpt
 // entry: One definition.
 func (c *ScheduleClient) Create(ctx context.Context, entry ScheduleEntry) error {
 	e := encoder{op: &sdk.ScheduleCreateOperation, route: entry.Route}
-	request := wire.ScheduleCreateRequest(encodeScheduleEntry(&e, entry))
+	request := wire.ScheduleCreateRequest(ScheduleEntry.encode(entry, &e))
 	return c.ask(ctx, &e, &request, &wire.ScheduleCreateReply{})
 }
 
@@ -631,7 +631,7 @@ func (c *ScheduleClient) Cancel(ctx context.Context, route string) error {
 func (c *ScheduleClient) CreateMany(ctx context.Context, entries []ScheduleEntry) error {
 	e := encoder{op: &sdk.ScheduleCreateBatchOperation, route: ""}
 	var request wire.ScheduleCreateBatchRequest
-	request.Entries = encodeItems(entries, func(one ScheduleEntry) wire.ScheduleEntry { return encodeScheduleEntry(&e, one) })
+	request.Entries = sdk.Convert(entries, func(one ScheduleEntry) wire.ScheduleEntry { return ScheduleEntry.encode(one, &e) })
 	return c.ask(ctx, &e, &request, &wire.ScheduleCreateBatchReply{})
 }
 
@@ -650,7 +650,7 @@ func (c *ScheduleClient) List(ctx context.Context) iter.Seq2[ScheduleEntry, erro
 		var r wire.ScheduleListV2Reply
 		err := c.ask(ctx, &e, &request, &r)
 		return listingPage[ScheduleEntry, string]{
-			items: decodeItems(r.Entries, func(one wire.ScheduleEntry) ScheduleEntry { return decodeScheduleEntry(one) }),
+			items: sdk.Convert(r.Entries, func(one wire.ScheduleEntry) ScheduleEntry { return _decodeScheduleEntry(one) }),
 			more:  r.HasMore, next: r.Continuation, hasNext: r.HasContinuation,
 		}, err
 	})
@@ -699,7 +699,7 @@ func (c *ScheduleClient) Define(ctx context.Context, route string, cron string, 
 		request.Queue, request.HasQueue = o.Queue, true
 	}
 	if o.Missed != "" {
-		request.Missed, request.HasMissed = encodeWord(&e, "missed", o.Missed, numbersOfScheduleMissedPolicy), true
+		request.Missed, request.HasMissed = encodeWord(&e, "missed", o.Missed, _numbersOfScheduleMissedPolicy), true
 	}
 	if o.TimeZone != "" {
 		request.TimeZone, request.HasTimeZone = o.TimeZone, true
@@ -711,7 +711,7 @@ func (c *ScheduleClient) Define(ctx context.Context, route string, cron string, 
 	if err := c.ask(ctx, &e, &request, &r); err != nil {
 		return v, err
 	}
-	return decodeScheduleReceipt(r), nil
+	return _decodeScheduleReceipt(r), nil
 }
 
 // DescribeOptions are the options of Describe. Nil and the zero value mean the defaults.
@@ -732,7 +732,7 @@ func (c *ScheduleClient) Describe(ctx context.Context, o *DescribeOptions) iter.
 		var r wire.ScheduleDescribeReply
 		err := c.ask(ctx, &e, &request, &r)
 		return listingPage[ScheduleInfo, string]{
-			items: decodeItems(r.Schedules, func(one wire.ScheduleInfo) ScheduleInfo { return decodeScheduleInfo(one) }),
+			items: sdk.Convert(r.Schedules, func(one wire.ScheduleInfo) ScheduleInfo { return _decodeScheduleInfo(one) }),
 			more:  r.HasNext, next: r.Next, hasNext: r.HasNext,
 		}, err
 	})

@@ -48,7 +48,7 @@ type OutboxOptions struct {
 	Level Level
 	// MaxMessages is how many messages the outbox holds. The default is 1024.
 	MaxMessages int
-	// MaxBytes limits their bodies and headers. An empty outbox takes one message of any size. The default is 8 MiB.
+	// MaxBytes limits their bodies, headers and other strings. An empty outbox takes one message of any size. The default is 8 MiB.
 	MaxBytes int64
 	// InDoubt is what happens to the messages in flight after a long outage. The default is to resend them.
 	InDoubt OutboxInDoubt
@@ -170,8 +170,7 @@ func (b *Outbox) putEntry(ctx context.Context, entry wire.QueueEntry) (_ uint64,
 	if err := b.start(); err != nil {
 		return 0, err
 	}
-	entry.Body = slices.Clone(entry.Body)
-	b.loose, b.bytes = append(b.loose, entry), b.bytes+size
+	b.loose, b.bytes = append(b.loose, sdk.CloneEntry(&entry)), b.bytes+size
 	b.put++
 	return b.put, nil
 }
@@ -193,10 +192,13 @@ func (b *Outbox) traced(ctx context.Context, entry wire.QueueEntry) wire.QueueEn
 // checkEntry reports why a message could never be sent.
 func (b *Outbox) checkEntry(entry wire.QueueEntry) error {
 	s := b.engine.latestSession()
-	if err := s.require(outboxOperation.Needs(nil)); err != nil {
+	if err := checkLaterFields(entry); err != nil {
+		return invalid(err)
+	}
+	if err := s.require(outboxOperation.Needs(nil) | sdk.EntryNeeds(&entry)); err != nil {
 		return err
 	}
-	if entrySize(entry) > b.room(s.valueMax()) && !b.travelsInBlocks(entry) {
+	if sdk.EntrySize(&entry) > b.room(s.valueMax()) && !b.travelsInBlocks(entry) {
 		return invalid(fmt.Errorf("a message of %d bytes does not fit the broker's frame_recv_max", heldBytes(entry)))
 	}
 	if len(entry.Body) > smallBody {
@@ -219,13 +221,7 @@ func (b *Outbox) checkOpen() error {
 	return cmp.Or(b.err, b.set.checkOpen())
 }
 
-func heldBytes(entry wire.QueueEntry) int64 {
-	size := len(entry.Body)
-	for _, h := range entry.Headers {
-		size += len(h.Key) + len(h.Value)
-	}
-	return int64(size)
-}
+func heldBytes(entry wire.QueueEntry) int64 { return int64(sdk.EntryBytes(&entry)) }
 
 // awaitChange releases the lock until the outbox changes or ctx ends.
 func (b *Outbox) awaitChange(ctx context.Context) {

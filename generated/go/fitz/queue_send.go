@@ -32,7 +32,7 @@ func (c *engine) enqueue(
 	if err != nil {
 		return err
 	}
-	send := sending{engine: c, op: op, draft: d, reply: reply}
+	send := sending{engine: c, op: op, draft: d, reply: reply, needs: op.NeedsOf(message)}
 	if keyed {
 		return send.untilAnswered(ctx)
 	}
@@ -46,15 +46,16 @@ type sending struct {
 	op      *sdk.Operation
 	draft   *draft
 	reply   sdk.Reply
-	writeBy time.Duration // see request.writeBy
+	needs   wire.Capabilities // of the request before its entries moved to an upload
+	writeBy time.Duration     // see request.writeBy
 }
 
 // once writes the request at most once, and returns when it did so. It waits for a session until connecting ends.
 func (x *sending) once(ctx, connecting context.Context) (sent time.Duration, _ error) {
 	for {
 		s, err := x.engine.ready(connecting, x.draft.size, 0)
-		if err == nil && x.op.Needs != nil {
-			err = s.require(x.op.Needs(x.draft.message) | uploadNeeds(x.draft.message))
+		if err == nil {
+			err = s.require(x.needs | x.op.NeedsOf(x.draft.message) | uploadNeeds(x.draft.message))
 		}
 		if err != nil {
 			return 0, err
@@ -145,4 +146,14 @@ func (c *engine) draftBatch(ctx context.Context, op *sdk.Operation, m *wire.Queu
 		return newDraft(op, m.Route, &request)
 	}
 	return c.uploadBundle(ctx, b)
+}
+
+// checkLaterFields reports an invalid later field of an entry. The entry's own encoding lacks them, so it encodes a batch.
+func checkLaterFields(entry wire.QueueEntry) error {
+	if sdk.EntryNeeds(&entry) == 0 {
+		return nil
+	}
+	entry.Body = nil
+	_, err := (&wire.QueueEnqueueBatchRequest{Entries: []wire.QueueEntry{entry}}).AppendValue(nil)
+	return err
 }

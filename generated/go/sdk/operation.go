@@ -23,6 +23,20 @@ type Operation struct {
 	Needs func(request Message) wire.Capabilities
 }
 
+// NeedsOf returns the capabilities that a broker must have for a request.
+func (op *Operation) NeedsOf(request Message) wire.Capabilities {
+	if op.Needs == nil {
+		return 0
+	}
+	return op.Needs(request)
+}
+
+// Named returns a copy of the operation with the name that errors and spans have for another of its methods.
+func (op Operation) Named(name string) *Operation {
+	op.Name = name
+	return &op
+}
+
 // Feed is how the registrations of a domain are made and ended.
 type Feed struct {
 	Subscribe, Unsubscribe *Operation
@@ -73,4 +87,13 @@ func Units[T Number](name string, d time.Duration, unitMs int) (T, error) {
 func Time[T Number](units T, unitMs int) time.Duration {
 	unit := time.Duration(unitMs) * time.Millisecond
 	return time.Duration(min(uint64(units), uint64(math.MaxInt64/unit))) * unit
+}
+
+// Convert returns a new list with each item converted.
+func Convert[From, To any](items []From, convert func(From) To) []To {
+	out := make([]To, len(items))
+	for i, item := range items {
+		out[i] = convert(item)
+	}
+	return out
 }

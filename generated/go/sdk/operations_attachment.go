@@ -15,7 +15,11 @@ var AttachmentCreateOperation = Operation{
 	},
 	Domain: "attachment",
 	Name:   "attachment.create",
-	Type:   wire.TypeAttachmentCreate,
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapTransfer
+		return needs
+	},
+	Type: wire.TypeAttachmentCreate,
 }
 
 // AttachmentCreate: start a file or a pipe. It needs write access to the route. The broker may reject it with
@@ -32,7 +36,11 @@ var AttachmentWriteOperation = Operation{
 	},
 	Domain: "attachment",
 	Name:   "attachment.write",
-	Type:   wire.TypeAttachmentWrite,
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapTransfer
+		return needs
+	},
+	Type: wire.TypeAttachmentWrite,
 }
 
 // AttachmentWrite: write one block. A block shorter than attachment_block_bytes is the last. The broker may reject it
@@ -50,7 +58,11 @@ var AttachmentReadOperation = Operation{
 	},
 	Domain: "attachment",
 	Name:   "attachment.read",
-	Type:   wire.TypeAttachmentRead,
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapTransfer
+		return needs
+	},
+	Type: wire.TypeAttachmentRead,
 }
 
 // AttachmentRead: read one block. A block after the last one is empty. The broker may reject it with
@@ -68,7 +80,11 @@ var AttachmentDropOperation = Operation{
 	},
 	Domain: "attachment",
 	Name:   "attachment.drop",
-	Type:   wire.TypeAttachmentDrop,
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapTransfer
+		return needs
+	},
+	Type: wire.TypeAttachmentDrop,
 }
 
 // AttachmentDrop: cancel a pipe or an unfinished upload. Any other payload stays. The broker may reject it with
@@ -85,7 +101,11 @@ var AttachmentTicketOperation = Operation{
 	},
 	Domain: "attachment",
 	Name:   "attachment.ticket",
-	Type:   wire.TypeAttachmentTicket,
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapTickets
+		return needs
+	},
+	Type: wire.TypeAttachmentTicket,
 }
 
 // AttachmentTicket: return this session's ticket, with which a second session moves blocks on its behalf. The broker

@@ -15,7 +15,11 @@ var CommitApplyOperation = Operation{
 	},
 	Domain: "commit",
 	Name:   "commit.apply",
-	Type:   wire.TypeCommitApply,
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapCommits
+		return needs
+	},
+	Type: wire.TypeCommitApply,
 }
 
 // CommitApply: apply all parts or none, and reply after the fsync. Each part needs the permission of its own request.
@@ -34,7 +38,11 @@ var CommitSyncOperation = Operation{
 	},
 	Domain: "commit",
 	Name:   "commit.sync",
-	Type:   wire.TypeCommitSync,
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapLevels
+		return needs
+	},
+	Type: wire.TypeCommitSync,
 }
 
 // CommitSync: reply when every change that this session was answered for has reached a level. The broker may reject it

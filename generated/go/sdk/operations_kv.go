@@ -190,9 +190,13 @@ func KVUnsubscribe(ctx context.Context, c Caller, request *wire.KVUnsubscribeReq
 
 // KVReadOperation is what is known of KVRead.
 var KVReadOperation = Operation{
-	Check:    checkKVRoute,
-	Domain:   "kv",
-	Name:     "kv.read",
+	Check:  checkKVRoute,
+	Domain: "kv",
+	Name:   "kv.read",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapOneRequest
+		return needs
+	},
 	ReadOnly: true,
 	Type:     wire.TypeKVRead,
 }
@@ -209,7 +213,11 @@ var KVWriteOperation = Operation{
 	Check:  checkKVRoute,
 	Domain: "kv",
 	Name:   "kv.write",
-	Type:   wire.TypeKVWrite,
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapOneRequest
+		return needs
+	},
+	Type: wire.TypeKVWrite,
 }
 
 // KVWrite: put, insert or delete one key without a transaction. The broker may reject it with kv.invalid_route,
@@ -225,7 +233,11 @@ var KVBeginWaitOperation = Operation{
 	Check:  checkKVRoute,
 	Domain: "kv",
 	Name:   "kv.begin_wait",
-	Type:   wire.TypeKVBeginWait,
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapOneRequest
+		return needs
+	},
+	Type: wire.TypeKVBeginWait,
 }
 
 // KVBeginWait: open a read-write transaction, and wait for the keyspace if it has a writer. The broker may reject it

@@ -182,7 +182,11 @@ var QueueTakeOperation = Operation{
 	Check:  checkQueueSelector,
 	Domain: "queue",
 	Name:   "queue.take",
-	Type:   wire.TypeQueueTake,
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapJobs
+		return needs
+	},
+	Type: wire.TypeQueueTake,
 }
 
 // QueueTake: reserve messages as RESERVE does, and return each with its history. The broker may reject it with
@@ -198,7 +202,11 @@ var QueueKeepOperation = Operation{
 	Check:  checkQueueRoute,
 	Domain: "queue",
 	Name:   "queue.keep",
-	Type:   wire.TypeQueueKeep,
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapJobs
+		return needs
+	},
+	Type: wire.TypeQueueKeep,
 }
 
 // QueueKeep: store a reservation so that it outlasts its session and the broker process, or renew a stored one. The
@@ -214,7 +222,11 @@ var QueueSettleOperation = Operation{
 	Check:  checkQueueRoute,
 	Domain: "queue",
 	Name:   "queue.settle",
-	Type:   wire.TypeQueueSettle,
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapJobs
+		return needs
+	},
+	Type: wire.TypeQueueSettle,
 }
 
 // QueueSettle: end reservations in one queue, each with its outcome. It is safe to resend. The broker may reject it

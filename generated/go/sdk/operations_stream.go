@@ -188,7 +188,11 @@ var StreamAppendBatchOperation = Operation{
 	Check:  checkStreamRoute,
 	Domain: "stream",
 	Name:   "stream.append_batch",
-	Type:   wire.TypeStreamAppendBatch,
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapOneRequest
+		return needs
+	},
+	Type: wire.TypeStreamAppendBatch,
 }
 
 // StreamAppendBatch: append records to one resource, all or none, without an append session. The broker may reject it
@@ -202,9 +206,13 @@ func StreamAppendBatch(ctx context.Context, c Caller, request *wire.StreamAppend
 
 // StreamFetchOperation is what is known of StreamFetch.
 var StreamFetchOperation = Operation{
-	Check:    checkStreamSelector,
-	Domain:   "stream",
-	Name:     "stream.fetch",
+	Check:  checkStreamSelector,
+	Domain: "stream",
+	Name:   "stream.fetch",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapOneRequest
+		return needs
+	},
 	ReadOnly: true,
 	Type:     wire.TypeStreamFetch,
 }
@@ -242,7 +250,11 @@ var StreamBeginWaitOperation = Operation{
 	Check:  checkStreamRoute,
 	Domain: "stream",
 	Name:   "stream.begin_wait",
-	Type:   wire.TypeStreamBeginWait,
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapOneRequest
+		return needs
+	},
+	Type: wire.TypeStreamBeginWait,
 }
 
 // StreamBeginWait: open an append session, and wait for the resource if it has one. The broker may reject it with

@@ -602,6 +602,9 @@ const (
 	DomainAttachment = 9
 )
 
+// Understood are the capabilities of the generated clients, and of the later fields that generated code reads.
+const Understood wire.Capabilities = wire.CapTransfer
+
 // Scheme begins an address for TCP. A port and a path that an address leaves out are those of the default listeners.
 const (
 	Scheme        = "fitz"

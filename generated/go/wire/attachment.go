@@ -42,7 +42,7 @@ func (m *AttachmentCreateRequest) DecodeValue(value []byte) error {
 }
 
 func (m *AttachmentCreateRequest) write(w *codec.Writer) {
-	w.String(&fieldAttachmentCreateRequestRoute, m.Route, bounds.RouteBytesMax)
+	w.String(&fieldAttachmentCreateRequest_Route, m.Route, bounds.RouteBytesMax)
 	w.Bool(m.Pipe)
 }
 
@@ -71,8 +71,8 @@ func (v *AttachmentCreateRequestView) Owned() AttachmentCreateRequest {
 }
 
 func (v *AttachmentCreateRequestView) read(r *codec.Reader) {
-	v.Route = r.String(&fieldAttachmentCreateRequestRoute, bounds.RouteBytesMax)
-	v.Pipe = r.Bool(&fieldAttachmentCreateRequestPipe)
+	v.Route = r.String(&fieldAttachmentCreateRequest_Route, bounds.RouteBytesMax)
+	v.Pipe = r.Bool(&fieldAttachmentCreateRequest_Pipe)
 }
 
 // AttachmentCreateReply is the success of attachment.create (message 950).
@@ -140,8 +140,8 @@ func (v *AttachmentCreateReplyView) Owned() AttachmentCreateReply {
 
 func (v *AttachmentCreateReplyView) read(r *codec.Reader) {
 	r.Const(&statusAttachmentCreateReply, uint64(r.U8(&statusAttachmentCreateReply)), statusSuccess)
-	v.ID = r.UUID(&fieldAttachmentCreateReplyID)
-	v.Key = r.UUID(&fieldAttachmentCreateReplyKey)
+	v.ID = r.UUID(&fieldAttachmentCreateReply_ID)
+	v.Key = r.UUID(&fieldAttachmentCreateReply_Key)
 }
 
 // AttachmentWriteRequest asks for attachment.write (message 951). Write one block. A block shorter than
@@ -186,7 +186,7 @@ func (m *AttachmentWriteRequest) write(w *codec.Writer) {
 	w.UUID(m.Key)
 	w.U32(m.Block)
 	w.U32(m.Crc)
-	w.Bytes(&fieldAttachmentWriteRequestData, m.Data, bounds.AttachmentBlockBytes)
+	w.Bytes(&fieldAttachmentWriteRequest_Data, m.Data, bounds.AttachmentBlockBytes)
 }
 
 // AttachmentWriteRequestView is an AttachmentWriteRequest whose text, bytes and lists alias the value that it was read
@@ -218,10 +218,10 @@ func (v *AttachmentWriteRequestView) Owned() AttachmentWriteRequest {
 }
 
 func (v *AttachmentWriteRequestView) read(r *codec.Reader) {
-	v.Key = r.UUID(&fieldAttachmentWriteRequestKey)
-	v.Block = r.U32(&fieldAttachmentWriteRequestBlock)
-	v.Crc = r.U32(&fieldAttachmentWriteRequestCrc)
-	v.Data = r.Bytes(&fieldAttachmentWriteRequestData, bounds.AttachmentBlockBytes)
+	v.Key = r.UUID(&fieldAttachmentWriteRequest_Key)
+	v.Block = r.U32(&fieldAttachmentWriteRequest_Block)
+	v.Crc = r.U32(&fieldAttachmentWriteRequest_Crc)
+	v.Data = r.Bytes(&fieldAttachmentWriteRequest_Data, bounds.AttachmentBlockBytes)
 }
 
 // AttachmentWriteReply is the success of attachment.write (message 951).
@@ -341,8 +341,8 @@ func (v *AttachmentReadRequestView) Owned() AttachmentReadRequest {
 }
 
 func (v *AttachmentReadRequestView) read(r *codec.Reader) {
-	v.ID = r.UUID(&fieldAttachmentReadRequestID)
-	v.Block = r.U32(&fieldAttachmentReadRequestBlock)
+	v.ID = r.UUID(&fieldAttachmentReadRequest_ID)
+	v.Block = r.U32(&fieldAttachmentReadRequest_Block)
 }
 
 // AttachmentReadReply is the success of attachment.read (message 952).
@@ -381,7 +381,7 @@ func (m *AttachmentReadReply) DecodeValue(value []byte) error {
 func (m *AttachmentReadReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
 	w.U32(m.Crc)
-	w.Bytes(&fieldAttachmentReadReplyData, m.Data, bounds.AttachmentBlockBytes)
+	w.Bytes(&fieldAttachmentReadReply_Data, m.Data, bounds.AttachmentBlockBytes)
 }
 
 // AttachmentReadReplyView is an AttachmentReadReply whose text, bytes and lists alias the value that it was read from.
@@ -409,8 +409,8 @@ func (v *AttachmentReadReplyView) Owned() AttachmentReadReply {
 
 func (v *AttachmentReadReplyView) read(r *codec.Reader) {
 	r.Const(&statusAttachmentReadReply, uint64(r.U8(&statusAttachmentReadReply)), statusSuccess)
-	v.Crc = r.U32(&fieldAttachmentReadReplyCrc)
-	v.Data = r.Bytes(&fieldAttachmentReadReplyData, bounds.AttachmentBlockBytes)
+	v.Crc = r.U32(&fieldAttachmentReadReply_Crc)
+	v.Data = r.Bytes(&fieldAttachmentReadReply_Data, bounds.AttachmentBlockBytes)
 }
 
 // AttachmentDropRequest asks for attachment.drop (message 953). Cancel a pipe or an unfinished upload. Any other
@@ -472,7 +472,7 @@ func (v *AttachmentDropRequestView) Owned() AttachmentDropRequest {
 }
 
 func (v *AttachmentDropRequestView) read(r *codec.Reader) {
-	v.ID = r.UUID(&fieldAttachmentDropRequestID)
+	v.ID = r.UUID(&fieldAttachmentDropRequest_ID)
 }
 
 // AttachmentDropReply is the success of attachment.drop (message 953).
@@ -612,7 +612,7 @@ func (m *AttachmentTicketReply) DecodeValue(value []byte) error {
 
 func (m *AttachmentTicketReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
-	w.String(&fieldAttachmentTicketReplyTicket, m.Ticket, bounds.TicketBytesMax)
+	w.String(&fieldAttachmentTicketReply_Ticket, m.Ticket, bounds.TicketBytesMax)
 }
 
 // AttachmentTicketReplyView is an AttachmentTicketReply whose text, bytes and lists alias the value that it was read
@@ -639,5 +639,5 @@ func (v *AttachmentTicketReplyView) Owned() AttachmentTicketReply {
 
 func (v *AttachmentTicketReplyView) read(r *codec.Reader) {
 	r.Const(&statusAttachmentTicketReply, uint64(r.U8(&statusAttachmentTicketReply)), statusSuccess)
-	v.Ticket = r.String(&fieldAttachmentTicketReplyTicket, bounds.TicketBytesMax)
+	v.Ticket = r.String(&fieldAttachmentTicketReply_Ticket, bounds.TicketBytesMax)
 }

@@ -8,30 +8,30 @@ const rulesAttachmentCreateRequest = "T-01"
 
 // Fields of AttachmentCreateRequest as errors name them.
 var (
-	valueAttachmentCreateRequest      = codec.Field{Name: "attachment.create", Clause: rulesAttachmentCreateRequest}
-	fieldAttachmentCreateRequestRoute = codec.Field{Name: "attachment.create.route", Bound: "route_bytes_max", Clause: rulesAttachmentCreateRequest}
-	fieldAttachmentCreateRequestPipe  = codec.Field{Name: "attachment.create.pipe", Clause: rulesAttachmentCreateRequest}
+	valueAttachmentCreateRequest       = codec.Field{Name: "attachment.create", Clause: rulesAttachmentCreateRequest}
+	fieldAttachmentCreateRequest_Route = codec.Field{Name: "attachment.create.route", Bound: "route_bytes_max", Clause: rulesAttachmentCreateRequest}
+	fieldAttachmentCreateRequest_Pipe  = codec.Field{Name: "attachment.create.pipe", Clause: rulesAttachmentCreateRequest}
 )
 
 const rulesAttachmentCreateReply = "T-01"
 
 // Fields of AttachmentCreateReply as errors name them.
 var (
-	valueAttachmentCreateReply    = codec.Field{Name: "attachment.create.reply", Clause: rulesAttachmentCreateReply}
-	statusAttachmentCreateReply   = codec.Field{Name: "attachment.create.reply.status", Clause: rulesAttachmentCreateReply}
-	fieldAttachmentCreateReplyID  = codec.Field{Name: "attachment.create.reply.id", Clause: rulesAttachmentCreateReply}
-	fieldAttachmentCreateReplyKey = codec.Field{Name: "attachment.create.reply.key", Clause: rulesAttachmentCreateReply}
+	valueAttachmentCreateReply     = codec.Field{Name: "attachment.create.reply", Clause: rulesAttachmentCreateReply}
+	statusAttachmentCreateReply    = codec.Field{Name: "attachment.create.reply.status", Clause: rulesAttachmentCreateReply}
+	fieldAttachmentCreateReply_ID  = codec.Field{Name: "attachment.create.reply.id", Clause: rulesAttachmentCreateReply}
+	fieldAttachmentCreateReply_Key = codec.Field{Name: "attachment.create.reply.key", Clause: rulesAttachmentCreateReply}
 )
 
 const rulesAttachmentWriteRequest = "T-02"
 
 // Fields of AttachmentWriteRequest as errors name them.
 var (
-	valueAttachmentWriteRequest      = codec.Field{Name: "attachment.write", Clause: rulesAttachmentWriteRequest}
-	fieldAttachmentWriteRequestKey   = codec.Field{Name: "attachment.write.key", Clause: rulesAttachmentWriteRequest}
-	fieldAttachmentWriteRequestBlock = codec.Field{Name: "attachment.write.block", Clause: rulesAttachmentWriteRequest}
-	fieldAttachmentWriteRequestCrc   = codec.Field{Name: "attachment.write.crc", Clause: rulesAttachmentWriteRequest}
-	fieldAttachmentWriteRequestData  = codec.Field{Name: "attachment.write.data", Bound: "attachment_block_bytes", Clause: rulesAttachmentWriteRequest}
+	valueAttachmentWriteRequest       = codec.Field{Name: "attachment.write", Clause: rulesAttachmentWriteRequest}
+	fieldAttachmentWriteRequest_Key   = codec.Field{Name: "attachment.write.key", Clause: rulesAttachmentWriteRequest}
+	fieldAttachmentWriteRequest_Block = codec.Field{Name: "attachment.write.block", Clause: rulesAttachmentWriteRequest}
+	fieldAttachmentWriteRequest_Crc   = codec.Field{Name: "attachment.write.crc", Clause: rulesAttachmentWriteRequest}
+	fieldAttachmentWriteRequest_Data  = codec.Field{Name: "attachment.write.data", Bound: "attachment_block_bytes", Clause: rulesAttachmentWriteRequest}
 )
 
 const rulesAttachmentWriteReply = "T-02"
@@ -46,27 +46,27 @@ const rulesAttachmentReadRequest = "T-03"
 
 // Fields of AttachmentReadRequest as errors name them.
 var (
-	valueAttachmentReadRequest      = codec.Field{Name: "attachment.read", Clause: rulesAttachmentReadRequest}
-	fieldAttachmentReadRequestID    = codec.Field{Name: "attachment.read.id", Clause: rulesAttachmentReadRequest}
-	fieldAttachmentReadRequestBlock = codec.Field{Name: "attachment.read.block", Clause: rulesAttachmentReadRequest}
+	valueAttachmentReadRequest       = codec.Field{Name: "attachment.read", Clause: rulesAttachmentReadRequest}
+	fieldAttachmentReadRequest_ID    = codec.Field{Name: "attachment.read.id", Clause: rulesAttachmentReadRequest}
+	fieldAttachmentReadRequest_Block = codec.Field{Name: "attachment.read.block", Clause: rulesAttachmentReadRequest}
 )
 
 const rulesAttachmentReadReply = "T-03"
 
 // Fields of AttachmentReadReply as errors name them.
 var (
-	valueAttachmentReadReply     = codec.Field{Name: "attachment.read.reply", Clause: rulesAttachmentReadReply}
-	statusAttachmentReadReply    = codec.Field{Name: "attachment.read.reply.status", Clause: rulesAttachmentReadReply}
-	fieldAttachmentReadReplyCrc  = codec.Field{Name: "attachment.read.reply.crc", Clause: rulesAttachmentReadReply}
-	fieldAttachmentReadReplyData = codec.Field{Name: "attachment.read.reply.data", Bound: "attachment_block_bytes", Clause: rulesAttachmentReadReply}
+	valueAttachmentReadReply      = codec.Field{Name: "attachment.read.reply", Clause: rulesAttachmentReadReply}
+	statusAttachmentReadReply     = codec.Field{Name: "attachment.read.reply.status", Clause: rulesAttachmentReadReply}
+	fieldAttachmentReadReply_Crc  = codec.Field{Name: "attachment.read.reply.crc", Clause: rulesAttachmentReadReply}
+	fieldAttachmentReadReply_Data = codec.Field{Name: "attachment.read.reply.data", Bound: "attachment_block_bytes", Clause: rulesAttachmentReadReply}
 )
 
 const rulesAttachmentDropRequest = "T-04"
 
 // Fields of AttachmentDropRequest as errors name them.
 var (
-	valueAttachmentDropRequest   = codec.Field{Name: "attachment.drop", Clause: rulesAttachmentDropRequest}
-	fieldAttachmentDropRequestID = codec.Field{Name: "attachment.drop.id", Clause: rulesAttachmentDropRequest}
+	valueAttachmentDropRequest    = codec.Field{Name: "attachment.drop", Clause: rulesAttachmentDropRequest}
+	fieldAttachmentDropRequest_ID = codec.Field{Name: "attachment.drop.id", Clause: rulesAttachmentDropRequest}
 )
 
 const rulesAttachmentDropReply = "T-04"
@@ -88,7 +88,7 @@ const rulesAttachmentTicketReply = "T-50"
 
 // Fields of AttachmentTicketReply as errors name them.
 var (
-	valueAttachmentTicketReply       = codec.Field{Name: "attachment.ticket.reply", Clause: rulesAttachmentTicketReply}
-	statusAttachmentTicketReply      = codec.Field{Name: "attachment.ticket.reply.status", Clause: rulesAttachmentTicketReply}
-	fieldAttachmentTicketReplyTicket = codec.Field{Name: "attachment.ticket.reply.ticket", Bound: "ticket_bytes_max", Clause: rulesAttachmentTicketReply}
+	valueAttachmentTicketReply        = codec.Field{Name: "attachment.ticket.reply", Clause: rulesAttachmentTicketReply}
+	statusAttachmentTicketReply       = codec.Field{Name: "attachment.ticket.reply.status", Clause: rulesAttachmentTicketReply}
+	fieldAttachmentTicketReply_Ticket = codec.Field{Name: "attachment.ticket.reply.ticket", Bound: "ticket_bytes_max", Clause: rulesAttachmentTicketReply}
 )

@@ -15,14 +15,14 @@ var layoutAttachmentCreateRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "route",
-			Field:    &fieldAttachmentCreateRequestRoute,
+			Field:    &fieldAttachmentCreateRequest_Route,
 			Type:     codec.TypeString,
 			Doc:      "The queue, keyspace, stream or call that the payload is for.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:  "pipe",
-			Field: &fieldAttachmentCreateRequestPipe,
+			Field: &fieldAttachmentCreateRequest_Pipe,
 			Type:  codec.TypeBool,
 			Doc:   "Hand each block to one reader instead of storing it.",
 		},
@@ -43,13 +43,13 @@ var layoutAttachmentCreateReply = codec.Layout{
 		},
 		{
 			Name:  "id",
-			Field: &fieldAttachmentCreateReplyID,
+			Field: &fieldAttachmentCreateReply_ID,
 			Type:  codec.TypeUUID,
 			Doc:   "Names the payload and permits reading it, within the family.",
 		},
 		{
 			Name:  "key",
-			Field: &fieldAttachmentCreateReplyKey,
+			Field: &fieldAttachmentCreateReply_Key,
 			Type:  codec.TypeUUID,
 			Doc:   "Permits writing it.",
 		},
@@ -64,25 +64,25 @@ var layoutAttachmentWriteRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "key",
-			Field: &fieldAttachmentWriteRequestKey,
+			Field: &fieldAttachmentWriteRequest_Key,
 			Type:  codec.TypeUUID,
 			Doc:   "From CREATE.",
 		},
 		{
 			Name:  "block",
-			Field: &fieldAttachmentWriteRequestBlock,
+			Field: &fieldAttachmentWriteRequest_Block,
 			Type:  codec.TypeU32,
 			Doc:   "The number of the block, from 0.",
 		},
 		{
 			Name:  "crc",
-			Field: &fieldAttachmentWriteRequestCrc,
+			Field: &fieldAttachmentWriteRequest_Crc,
 			Type:  codec.TypeU32,
 			Doc:   "The CRC-32 of the data, started from the number of the block.",
 		},
 		{
 			Name:     "data",
-			Field:    &fieldAttachmentWriteRequestData,
+			Field:    &fieldAttachmentWriteRequest_Data,
 			Type:     codec.TypeBytes,
 			Doc:      "The block.",
 			MaxBytes: bounds.AttachmentBlockBytes,
@@ -113,13 +113,13 @@ var layoutAttachmentReadRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "id",
-			Field: &fieldAttachmentReadRequestID,
+			Field: &fieldAttachmentReadRequest_ID,
 			Type:  codec.TypeUUID,
 			Doc:   "The payload.",
 		},
 		{
 			Name:  "block",
-			Field: &fieldAttachmentReadRequestBlock,
+			Field: &fieldAttachmentReadRequest_Block,
 			Type:  codec.TypeU32,
 			Doc:   "The number of the block, from 0.",
 		},
@@ -140,13 +140,13 @@ var layoutAttachmentReadReply = codec.Layout{
 		},
 		{
 			Name:  "crc",
-			Field: &fieldAttachmentReadReplyCrc,
+			Field: &fieldAttachmentReadReply_Crc,
 			Type:  codec.TypeU32,
 			Doc:   "As its writer computed it.",
 		},
 		{
 			Name:     "data",
-			Field:    &fieldAttachmentReadReplyData,
+			Field:    &fieldAttachmentReadReply_Data,
 			Type:     codec.TypeBytes,
 			Doc:      "The block.",
 			MaxBytes: bounds.AttachmentBlockBytes,
@@ -162,7 +162,7 @@ var layoutAttachmentDropRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "id",
-			Field: &fieldAttachmentDropRequestID,
+			Field: &fieldAttachmentDropRequest_ID,
 			Type:  codec.TypeUUID,
 			Doc:   "The payload.",
 		},
@@ -205,7 +205,7 @@ var layoutAttachmentTicketReply = codec.Layout{
 		},
 		{
 			Name:     "ticket",
-			Field:    &fieldAttachmentTicketReplyTicket,
+			Field:    &fieldAttachmentTicketReply_Ticket,
 			Type:     codec.TypeString,
 			Doc:      "Presented in CONNECT in place of a token. It ends with this session.",
 			Secret:   true,

@@ -76,7 +76,7 @@ func (m *CommitFence) DecodeValue(value []byte) error {
 }
 
 func (m *CommitFence) write(w *codec.Writer) {
-	w.String(&fieldCommitFenceRoute, m.Route, bounds.RouteBytesMax)
+	w.String(&fieldCommitFence_Route, m.Route, bounds.RouteBytesMax)
 	w.U64(m.FencingToken)
 	w.UUID(m.BrokerLifetimeID)
 }
@@ -107,9 +107,9 @@ func (v *CommitFenceView) Owned() CommitFence {
 }
 
 func (v *CommitFenceView) read(r *codec.Reader) {
-	v.Route = r.String(&fieldCommitFenceRoute, bounds.RouteBytesMax)
-	v.FencingToken = r.U64(&fieldCommitFenceFencingToken)
-	v.BrokerLifetimeID = r.UUID(&fieldCommitFenceBrokerLifetimeID)
+	v.Route = r.String(&fieldCommitFence_Route, bounds.RouteBytesMax)
+	v.FencingToken = r.U64(&fieldCommitFence_FencingToken)
+	v.BrokerLifetimeID = r.UUID(&fieldCommitFence_BrokerLifetimeID)
 }
 
 // CommitHeader is a part of other values. One header of a message.
@@ -144,8 +144,8 @@ func (m *CommitHeader) DecodeValue(value []byte) error {
 }
 
 func (m *CommitHeader) write(w *codec.Writer) {
-	w.String(&fieldCommitHeaderKey, m.Key, bounds.QueueHeaderNameBytesMax)
-	w.String(&fieldCommitHeaderValue, m.Value, bounds.QueueHeadersBytesMax)
+	w.String(&fieldCommitHeader_Key, m.Key, bounds.QueueHeaderNameBytesMax)
+	w.String(&fieldCommitHeader_Value, m.Value, bounds.QueueHeadersBytesMax)
 }
 
 // CommitHeaderView is a CommitHeader whose text, bytes and lists alias the value that it was read from.
@@ -172,8 +172,8 @@ func (v *CommitHeaderView) Owned() CommitHeader {
 }
 
 func (v *CommitHeaderView) read(r *codec.Reader) {
-	v.Key = r.String(&fieldCommitHeaderKey, bounds.QueueHeaderNameBytesMax)
-	v.Value = r.String(&fieldCommitHeaderValue, bounds.QueueHeadersBytesMax)
+	v.Key = r.String(&fieldCommitHeader_Key, bounds.QueueHeaderNameBytesMax)
+	v.Value = r.String(&fieldCommitHeader_Value, bounds.QueueHeadersBytesMax)
 }
 
 // CommitFile is a part of other values. A payload that travels in blocks and belongs to an item of this message.
@@ -246,10 +246,10 @@ func (v *CommitFileView) Owned() CommitFile {
 }
 
 func (v *CommitFileView) read(r *codec.Reader) {
-	v.Index = r.U32(&fieldCommitFileIndex)
-	v.IsBody = r.Bool(&fieldCommitFileIsBody)
-	v.ID = r.UUID(&fieldCommitFileID)
-	v.Size = r.U64(&fieldCommitFileSize)
+	v.Index = r.U32(&fieldCommitFile_Index)
+	v.IsBody = r.Bool(&fieldCommitFile_IsBody)
+	v.ID = r.UUID(&fieldCommitFile_ID)
+	v.Size = r.U64(&fieldCommitFile_Size)
 }
 
 // CommitPartPut is a part of other values. Set the value of a key. The result is its version.
@@ -292,13 +292,13 @@ func (m *CommitPartPut) DecodeValue(value []byte) error {
 }
 
 func (m *CommitPartPut) write(w *codec.Writer) {
-	w.String(&fieldCommitPartPutRoute, m.Route, bounds.RouteBytesMax)
-	w.Bytes(&fieldCommitPartPutKey, m.Key, bounds.RecordValueMax)
-	w.Bytes(&fieldCommitPartPutValue, m.Value, bounds.RecordValueMax)
+	w.String(&fieldCommitPartPut_Route, m.Route, bounds.RouteBytesMax)
+	w.Bytes(&fieldCommitPartPut_Key, m.Key, bounds.RecordValueMax)
+	w.Bytes(&fieldCommitPartPut_Value, m.Value, bounds.RecordValueMax)
 	w.Bool(m.HasTTL)
 	if m.HasTTL {
 		w.U64(m.TTL)
-		w.Range(&fieldCommitPartPutTTL, m.TTL, 1, math.MaxUint64)
+		w.Range(&fieldCommitPartPut_TTL, m.TTL, 1, math.MaxUint64)
 	}
 	w.Bool(m.HasIfVersion)
 	if m.HasIfVersion {
@@ -340,15 +340,15 @@ func (v *CommitPartPutView) Owned() CommitPartPut {
 }
 
 func (v *CommitPartPutView) read(r *codec.Reader) {
-	v.Route = r.String(&fieldCommitPartPutRoute, bounds.RouteBytesMax)
-	v.Key = r.Bytes(&fieldCommitPartPutKey, bounds.RecordValueMax)
-	v.Value = r.Bytes(&fieldCommitPartPutValue, bounds.RecordValueMax)
-	if v.HasTTL = r.Bool(&fieldCommitPartPutTTL); v.HasTTL {
-		v.TTL = r.U64(&fieldCommitPartPutTTL)
-		r.Range(&fieldCommitPartPutTTL, v.TTL, 1, math.MaxUint64)
+	v.Route = r.String(&fieldCommitPartPut_Route, bounds.RouteBytesMax)
+	v.Key = r.Bytes(&fieldCommitPartPut_Key, bounds.RecordValueMax)
+	v.Value = r.Bytes(&fieldCommitPartPut_Value, bounds.RecordValueMax)
+	if v.HasTTL = r.Bool(&fieldCommitPartPut_TTL); v.HasTTL {
+		v.TTL = r.U64(&fieldCommitPartPut_TTL)
+		r.Range(&fieldCommitPartPut_TTL, v.TTL, 1, math.MaxUint64)
 	}
-	if v.HasIfVersion = r.Bool(&fieldCommitPartPutIfVersion); v.HasIfVersion {
-		v.IfVersion = r.U64(&fieldCommitPartPutIfVersion)
+	if v.HasIfVersion = r.Bool(&fieldCommitPartPut_IfVersion); v.HasIfVersion {
+		v.IfVersion = r.U64(&fieldCommitPartPut_IfVersion)
 	}
 }
 
@@ -389,13 +389,13 @@ func (m *CommitPartInsert) DecodeValue(value []byte) error {
 }
 
 func (m *CommitPartInsert) write(w *codec.Writer) {
-	w.String(&fieldCommitPartInsertRoute, m.Route, bounds.RouteBytesMax)
-	w.Bytes(&fieldCommitPartInsertKey, m.Key, bounds.RecordValueMax)
-	w.Bytes(&fieldCommitPartInsertValue, m.Value, bounds.RecordValueMax)
+	w.String(&fieldCommitPartInsert_Route, m.Route, bounds.RouteBytesMax)
+	w.Bytes(&fieldCommitPartInsert_Key, m.Key, bounds.RecordValueMax)
+	w.Bytes(&fieldCommitPartInsert_Value, m.Value, bounds.RecordValueMax)
 	w.Bool(m.HasTTL)
 	if m.HasTTL {
 		w.U64(m.TTL)
-		w.Range(&fieldCommitPartInsertTTL, m.TTL, 1, math.MaxUint64)
+		w.Range(&fieldCommitPartInsert_TTL, m.TTL, 1, math.MaxUint64)
 	}
 }
 
@@ -429,12 +429,12 @@ func (v *CommitPartInsertView) Owned() CommitPartInsert {
 }
 
 func (v *CommitPartInsertView) read(r *codec.Reader) {
-	v.Route = r.String(&fieldCommitPartInsertRoute, bounds.RouteBytesMax)
-	v.Key = r.Bytes(&fieldCommitPartInsertKey, bounds.RecordValueMax)
-	v.Value = r.Bytes(&fieldCommitPartInsertValue, bounds.RecordValueMax)
-	if v.HasTTL = r.Bool(&fieldCommitPartInsertTTL); v.HasTTL {
-		v.TTL = r.U64(&fieldCommitPartInsertTTL)
-		r.Range(&fieldCommitPartInsertTTL, v.TTL, 1, math.MaxUint64)
+	v.Route = r.String(&fieldCommitPartInsert_Route, bounds.RouteBytesMax)
+	v.Key = r.Bytes(&fieldCommitPartInsert_Key, bounds.RecordValueMax)
+	v.Value = r.Bytes(&fieldCommitPartInsert_Value, bounds.RecordValueMax)
+	if v.HasTTL = r.Bool(&fieldCommitPartInsert_TTL); v.HasTTL {
+		v.TTL = r.U64(&fieldCommitPartInsert_TTL)
+		r.Range(&fieldCommitPartInsert_TTL, v.TTL, 1, math.MaxUint64)
 	}
 }
 
@@ -473,8 +473,8 @@ func (m *CommitPartRemove) DecodeValue(value []byte) error {
 }
 
 func (m *CommitPartRemove) write(w *codec.Writer) {
-	w.String(&fieldCommitPartRemoveRoute, m.Route, bounds.RouteBytesMax)
-	w.Bytes(&fieldCommitPartRemoveKey, m.Key, bounds.RecordValueMax)
+	w.String(&fieldCommitPartRemove_Route, m.Route, bounds.RouteBytesMax)
+	w.Bytes(&fieldCommitPartRemove_Key, m.Key, bounds.RecordValueMax)
 	w.Bool(m.HasIfVersion)
 	if m.HasIfVersion {
 		w.U64(m.IfVersion)
@@ -509,10 +509,10 @@ func (v *CommitPartRemoveView) Owned() CommitPartRemove {
 }
 
 func (v *CommitPartRemoveView) read(r *codec.Reader) {
-	v.Route = r.String(&fieldCommitPartRemoveRoute, bounds.RouteBytesMax)
-	v.Key = r.Bytes(&fieldCommitPartRemoveKey, bounds.RecordValueMax)
-	if v.HasIfVersion = r.Bool(&fieldCommitPartRemoveIfVersion); v.HasIfVersion {
-		v.IfVersion = r.U64(&fieldCommitPartRemoveIfVersion)
+	v.Route = r.String(&fieldCommitPartRemove_Route, bounds.RouteBytesMax)
+	v.Key = r.Bytes(&fieldCommitPartRemove_Key, bounds.RecordValueMax)
+	if v.HasIfVersion = r.Bool(&fieldCommitPartRemove_IfVersion); v.HasIfVersion {
+		v.IfVersion = r.U64(&fieldCommitPartRemove_IfVersion)
 	}
 }
 
@@ -550,8 +550,8 @@ func (m *CommitPartCheck) DecodeValue(value []byte) error {
 }
 
 func (m *CommitPartCheck) write(w *codec.Writer) {
-	w.String(&fieldCommitPartCheckRoute, m.Route, bounds.RouteBytesMax)
-	w.Bytes(&fieldCommitPartCheckKey, m.Key, bounds.RecordValueMax)
+	w.String(&fieldCommitPartCheck_Route, m.Route, bounds.RouteBytesMax)
+	w.Bytes(&fieldCommitPartCheck_Key, m.Key, bounds.RecordValueMax)
 	w.U64(m.Version)
 }
 
@@ -581,9 +581,9 @@ func (v *CommitPartCheckView) Owned() CommitPartCheck {
 }
 
 func (v *CommitPartCheckView) read(r *codec.Reader) {
-	v.Route = r.String(&fieldCommitPartCheckRoute, bounds.RouteBytesMax)
-	v.Key = r.Bytes(&fieldCommitPartCheckKey, bounds.RecordValueMax)
-	v.Version = r.U64(&fieldCommitPartCheckVersion)
+	v.Route = r.String(&fieldCommitPartCheck_Route, bounds.RouteBytesMax)
+	v.Key = r.Bytes(&fieldCommitPartCheck_Key, bounds.RecordValueMax)
+	v.Version = r.U64(&fieldCommitPartCheck_Version)
 }
 
 // CommitPartAppend is a part of other values. Append one record. The result is its offset.
@@ -625,10 +625,10 @@ func (m *CommitPartAppend) DecodeValue(value []byte) error {
 }
 
 func (m *CommitPartAppend) write(w *codec.Writer) {
-	w.String(&fieldCommitPartAppendRoute, m.Route, bounds.RouteBytesMax)
-	w.Bytes(&fieldCommitPartAppendBody, m.Body, bounds.RecordValueMax)
-	w.Bytes(&fieldCommitPartAppendMetadata, m.Metadata, bounds.RecordValueMax)
-	w.String(&fieldCommitPartAppendDiscriminator, m.Discriminator, bounds.StreamDiscriminatorBytesMax)
+	w.String(&fieldCommitPartAppend_Route, m.Route, bounds.RouteBytesMax)
+	w.Bytes(&fieldCommitPartAppend_Body, m.Body, bounds.RecordValueMax)
+	w.Bytes(&fieldCommitPartAppend_Metadata, m.Metadata, bounds.RecordValueMax)
+	w.String(&fieldCommitPartAppend_Discriminator, m.Discriminator, bounds.StreamDiscriminatorBytesMax)
 	w.Bool(m.HasExpectedOffset)
 	if m.HasExpectedOffset {
 		w.U64(m.ExpectedOffset)
@@ -667,12 +667,12 @@ func (v *CommitPartAppendView) Owned() CommitPartAppend {
 }
 
 func (v *CommitPartAppendView) read(r *codec.Reader) {
-	v.Route = r.String(&fieldCommitPartAppendRoute, bounds.RouteBytesMax)
-	v.Body = r.Bytes(&fieldCommitPartAppendBody, bounds.RecordValueMax)
-	v.Metadata = r.Bytes(&fieldCommitPartAppendMetadata, bounds.RecordValueMax)
-	v.Discriminator = r.String(&fieldCommitPartAppendDiscriminator, bounds.StreamDiscriminatorBytesMax)
-	if v.HasExpectedOffset = r.Bool(&fieldCommitPartAppendExpectedOffset); v.HasExpectedOffset {
-		v.ExpectedOffset = r.U64(&fieldCommitPartAppendExpectedOffset)
+	v.Route = r.String(&fieldCommitPartAppend_Route, bounds.RouteBytesMax)
+	v.Body = r.Bytes(&fieldCommitPartAppend_Body, bounds.RecordValueMax)
+	v.Metadata = r.Bytes(&fieldCommitPartAppend_Metadata, bounds.RecordValueMax)
+	v.Discriminator = r.String(&fieldCommitPartAppend_Discriminator, bounds.StreamDiscriminatorBytesMax)
+	if v.HasExpectedOffset = r.Bool(&fieldCommitPartAppend_ExpectedOffset); v.HasExpectedOffset {
+		v.ExpectedOffset = r.U64(&fieldCommitPartAppend_ExpectedOffset)
 	}
 }
 
@@ -722,25 +722,25 @@ func (m *CommitPartSend) DecodeValue(value []byte) error {
 }
 
 func (m *CommitPartSend) write(w *codec.Writer) {
-	w.String(&fieldCommitPartSendRoute, m.Route, bounds.RouteBytesMax)
-	w.Bytes(&fieldCommitPartSendBody, m.Body, bounds.RecordValueMax)
+	w.String(&fieldCommitPartSend_Route, m.Route, bounds.RouteBytesMax)
+	w.Bytes(&fieldCommitPartSend_Body, m.Body, bounds.RecordValueMax)
 	w.Bool(m.HasDelay)
 	if m.HasDelay {
 		w.U64(m.Delay)
 	}
 	w.Bool(m.HasHeaders)
 	if m.HasHeaders {
-		writeCommitHeaderList(w, &fieldCommitPartSendHeaders, codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax}, m.Headers)
+		writeCommitHeaderList(w, &fieldCommitPartSend_Headers, codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax}, m.Headers)
 	}
 	w.Bool(m.HasMaxAttempts)
 	if m.HasMaxAttempts {
 		w.U32(m.MaxAttempts)
-		w.Range(&fieldCommitPartSendMaxAttempts, uint64(m.MaxAttempts), 1, math.MaxUint64)
+		w.Range(&fieldCommitPartSend_MaxAttempts, uint64(m.MaxAttempts), 1, math.MaxUint64)
 	}
 	w.Bool(m.HasExpiresAfter)
 	if m.HasExpiresAfter {
 		w.U64(m.ExpiresAfter)
-		w.Range(&fieldCommitPartSendExpiresAfter, m.ExpiresAfter, 1, math.MaxUint64)
+		w.Range(&fieldCommitPartSend_ExpiresAfter, m.ExpiresAfter, 1, math.MaxUint64)
 	}
 }
 
@@ -784,21 +784,21 @@ func (v *CommitPartSendView) Owned() CommitPartSend {
 }
 
 func (v *CommitPartSendView) read(r *codec.Reader) {
-	v.Route = r.String(&fieldCommitPartSendRoute, bounds.RouteBytesMax)
-	v.Body = r.Bytes(&fieldCommitPartSendBody, bounds.RecordValueMax)
-	if v.HasDelay = r.Bool(&fieldCommitPartSendDelay); v.HasDelay {
-		v.Delay = r.U64(&fieldCommitPartSendDelay)
+	v.Route = r.String(&fieldCommitPartSend_Route, bounds.RouteBytesMax)
+	v.Body = r.Bytes(&fieldCommitPartSend_Body, bounds.RecordValueMax)
+	if v.HasDelay = r.Bool(&fieldCommitPartSend_Delay); v.HasDelay {
+		v.Delay = r.U64(&fieldCommitPartSend_Delay)
 	}
-	if v.HasHeaders = r.Bool(&fieldCommitPartSendHeaders); v.HasHeaders {
-		v.Headers.read(r, &fieldCommitPartSendHeaders, codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax})
+	if v.HasHeaders = r.Bool(&fieldCommitPartSend_Headers); v.HasHeaders {
+		v.Headers.read(r, &fieldCommitPartSend_Headers, codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax})
 	}
-	if v.HasMaxAttempts = r.Bool(&fieldCommitPartSendMaxAttempts); v.HasMaxAttempts {
-		v.MaxAttempts = r.U32(&fieldCommitPartSendMaxAttempts)
-		r.Range(&fieldCommitPartSendMaxAttempts, uint64(v.MaxAttempts), 1, math.MaxUint64)
+	if v.HasMaxAttempts = r.Bool(&fieldCommitPartSend_MaxAttempts); v.HasMaxAttempts {
+		v.MaxAttempts = r.U32(&fieldCommitPartSend_MaxAttempts)
+		r.Range(&fieldCommitPartSend_MaxAttempts, uint64(v.MaxAttempts), 1, math.MaxUint64)
 	}
-	if v.HasExpiresAfter = r.Bool(&fieldCommitPartSendExpiresAfter); v.HasExpiresAfter {
-		v.ExpiresAfter = r.U64(&fieldCommitPartSendExpiresAfter)
-		r.Range(&fieldCommitPartSendExpiresAfter, v.ExpiresAfter, 1, math.MaxUint64)
+	if v.HasExpiresAfter = r.Bool(&fieldCommitPartSend_ExpiresAfter); v.HasExpiresAfter {
+		v.ExpiresAfter = r.U64(&fieldCommitPartSend_ExpiresAfter)
+		r.Range(&fieldCommitPartSend_ExpiresAfter, v.ExpiresAfter, 1, math.MaxUint64)
 	}
 }
 
@@ -836,7 +836,7 @@ func (m *CommitPartComplete) DecodeValue(value []byte) error {
 }
 
 func (m *CommitPartComplete) write(w *codec.Writer) {
-	w.String(&fieldCommitPartCompleteRoute, m.Route, bounds.RouteBytesMax)
+	w.String(&fieldCommitPartComplete_Route, m.Route, bounds.RouteBytesMax)
 	w.U64(m.MessageID)
 	w.U64(m.SentAt)
 }
@@ -867,9 +867,9 @@ func (v *CommitPartCompleteView) Owned() CommitPartComplete {
 }
 
 func (v *CommitPartCompleteView) read(r *codec.Reader) {
-	v.Route = r.String(&fieldCommitPartCompleteRoute, bounds.RouteBytesMax)
-	v.MessageID = r.U64(&fieldCommitPartCompleteMessageID)
-	v.SentAt = r.U64(&fieldCommitPartCompleteSentAt)
+	v.Route = r.String(&fieldCommitPartComplete_Route, bounds.RouteBytesMax)
+	v.MessageID = r.U64(&fieldCommitPartComplete_MessageID)
+	v.SentAt = r.U64(&fieldCommitPartComplete_SentAt)
 }
 
 // CommitPartKind is the form of CommitPart that is on the wire; unknown numbers are malformed (D-6).
@@ -1065,7 +1065,7 @@ func (m *CommitVerdictCommitted) DecodeValue(value []byte) error {
 }
 
 func (m *CommitVerdictCommitted) write(w *codec.Writer) {
-	writeU64List(w, &fieldCommitVerdictCommittedResults, codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.ReplyValueMax}, m.Results)
+	writeU64List(w, &fieldCommitVerdictCommitted_Results, codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.ReplyValueMax}, m.Results)
 }
 
 // CommitVerdictCommittedView is a CommitVerdictCommitted whose text, bytes and lists alias the value that it was read
@@ -1091,7 +1091,7 @@ func (v *CommitVerdictCommittedView) Owned() CommitVerdictCommitted {
 }
 
 func (v *CommitVerdictCommittedView) read(r *codec.Reader) {
-	v.Results.read(r, &fieldCommitVerdictCommittedResults, codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.ReplyValueMax})
+	v.Results.read(r, &fieldCommitVerdictCommitted_Results, codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.ReplyValueMax})
 }
 
 // CommitVerdictRejected is a part of other values. One part was refused, and nothing has changed.
@@ -1130,7 +1130,7 @@ func (m *CommitVerdictRejected) DecodeValue(value []byte) error {
 func (m *CommitVerdictRejected) write(w *codec.Writer) {
 	w.U32(m.Part)
 	w.U32(uint32(m.Code))
-	w.Cut(&fieldCommitVerdictRejectedMessage, m.Message, bounds.ErrorMessageMax)
+	w.Cut(&fieldCommitVerdictRejected_Message, m.Message, bounds.ErrorMessageMax)
 }
 
 // CommitVerdictRejectedView is a CommitVerdictRejected whose text, bytes and lists alias the value that it was read
@@ -1160,9 +1160,9 @@ func (v *CommitVerdictRejectedView) Owned() CommitVerdictRejected {
 }
 
 func (v *CommitVerdictRejectedView) read(r *codec.Reader) {
-	v.Part = r.U32(&fieldCommitVerdictRejectedPart)
-	v.Code = Code(r.U32(&fieldCommitVerdictRejectedCode))
-	v.Message = r.String(&fieldCommitVerdictRejectedMessage, bounds.ErrorMessageMax)
+	v.Part = r.U32(&fieldCommitVerdictRejected_Part)
+	v.Code = Code(r.U32(&fieldCommitVerdictRejected_Code))
+	v.Message = r.String(&fieldCommitVerdictRejected_Message, bounds.ErrorMessageMax)
 }
 
 // CommitVerdictKind is the form of CommitVerdict that is on the wire; unknown numbers are malformed (D-6).
@@ -1318,7 +1318,7 @@ func (m *CommitApplyRequest) DecodeValue(value []byte) error {
 }
 
 func (m *CommitApplyRequest) write(w *codec.Writer) {
-	writeCommitPartList(w, &fieldCommitApplyRequestParts, codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax}, m.Parts)
+	writeCommitPartList(w, &fieldCommitApplyRequest_Parts, codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax}, m.Parts)
 	w.Bool(m.HasFence)
 	if m.HasFence {
 		m.Fence.write(w)
@@ -1328,7 +1328,7 @@ func (m *CommitApplyRequest) write(w *codec.Writer) {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
-		writeCommitFileList(w, &fieldCommitApplyRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+		writeCommitFileList(w, &fieldCommitApplyRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
 	if m.HasUpload {
 		w.Bool(m.HasUpload)
@@ -1374,22 +1374,22 @@ func (v *CommitApplyRequestView) Owned() CommitApplyRequest {
 }
 
 func (v *CommitApplyRequestView) read(r *codec.Reader) {
-	v.Parts.read(r, &fieldCommitApplyRequestParts, codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax})
-	if v.HasFence = r.Bool(&fieldCommitApplyRequestFence); v.HasFence {
+	v.Parts.read(r, &fieldCommitApplyRequest_Parts, codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax})
+	if v.HasFence = r.Bool(&fieldCommitApplyRequest_Fence); v.HasFence {
 		v.Fence.read(r)
 	}
-	v.Wait = r.U32(&fieldCommitApplyRequestWait)
+	v.Wait = r.U32(&fieldCommitApplyRequest_Wait)
 	if r.More() {
-		v.HasFiles = r.Bool(&fieldCommitApplyRequestFiles)
+		v.HasFiles = r.Bool(&fieldCommitApplyRequest_Files)
 	}
 	if v.HasFiles {
-		v.Files.read(r, &fieldCommitApplyRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+		v.Files.read(r, &fieldCommitApplyRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
 	}
 	if r.More() {
-		v.HasUpload = r.Bool(&fieldCommitApplyRequestUpload)
+		v.HasUpload = r.Bool(&fieldCommitApplyRequest_Upload)
 	}
 	if v.HasUpload {
-		v.Upload = r.UUID(&fieldCommitApplyRequestUpload)
+		v.Upload = r.UUID(&fieldCommitApplyRequest_Upload)
 	}
 }
 
@@ -1499,7 +1499,7 @@ func (m *CommitSyncRequest) DecodeValue(value []byte) error {
 
 func (m *CommitSyncRequest) write(w *codec.Writer) {
 	w.U8(uint8(m.Level))
-	w.Known(&fieldCommitSyncRequestLevel, m.Level.Known())
+	w.Known(&fieldCommitSyncRequest_Level, m.Level.Known())
 }
 
 // CommitSyncRequestView is a CommitSyncRequest whose text, bytes and lists alias the value that it was read from.
@@ -1524,8 +1524,8 @@ func (v *CommitSyncRequestView) Owned() CommitSyncRequest {
 }
 
 func (v *CommitSyncRequestView) read(r *codec.Reader) {
-	v.Level = CommitLevel(r.U8(&fieldCommitSyncRequestLevel))
-	r.Known(&fieldCommitSyncRequestLevel, v.Level.Known())
+	v.Level = CommitLevel(r.U8(&fieldCommitSyncRequest_Level))
+	r.Known(&fieldCommitSyncRequest_Level, v.Level.Known())
 }
 
 // CommitSyncReply is the success of commit.sync (message 801).

@@ -6,90 +6,90 @@ import "github.com/fitzwire/fitz/generated/go/codec"
 
 // Fields of CommitFence as errors name them.
 var (
-	valueCommitFence                 = codec.Field{Name: "commit.fence"}
-	fieldCommitFenceRoute            = codec.Field{Name: "commit.fence.route", Bound: "route_bytes_max"}
-	fieldCommitFenceFencingToken     = codec.Field{Name: "commit.fence.fencing_token"}
-	fieldCommitFenceBrokerLifetimeID = codec.Field{Name: "commit.fence.broker_lifetime_id"}
+	valueCommitFence                  = codec.Field{Name: "commit.fence"}
+	fieldCommitFence_Route            = codec.Field{Name: "commit.fence.route", Bound: "route_bytes_max"}
+	fieldCommitFence_FencingToken     = codec.Field{Name: "commit.fence.fencing_token"}
+	fieldCommitFence_BrokerLifetimeID = codec.Field{Name: "commit.fence.broker_lifetime_id"}
 )
 
 // Fields of CommitHeader as errors name them.
 var (
-	valueCommitHeader      = codec.Field{Name: "commit.header"}
-	fieldCommitHeaderKey   = codec.Field{Name: "commit.header.key", Bound: "queue_header_name_bytes_max"}
-	fieldCommitHeaderValue = codec.Field{Name: "commit.header.value", Bound: "queue_headers_bytes_max"}
+	valueCommitHeader       = codec.Field{Name: "commit.header"}
+	fieldCommitHeader_Key   = codec.Field{Name: "commit.header.key", Bound: "queue_header_name_bytes_max"}
+	fieldCommitHeader_Value = codec.Field{Name: "commit.header.value", Bound: "queue_headers_bytes_max"}
 )
 
 // Fields of CommitFile as errors name them.
 var (
-	valueCommitFile       = codec.Field{Name: "commit.file"}
-	fieldCommitFileIndex  = codec.Field{Name: "commit.file.index"}
-	fieldCommitFileIsBody = codec.Field{Name: "commit.file.is_body"}
-	fieldCommitFileID     = codec.Field{Name: "commit.file.id"}
-	fieldCommitFileSize   = codec.Field{Name: "commit.file.size"}
+	valueCommitFile        = codec.Field{Name: "commit.file"}
+	fieldCommitFile_Index  = codec.Field{Name: "commit.file.index"}
+	fieldCommitFile_IsBody = codec.Field{Name: "commit.file.is_body"}
+	fieldCommitFile_ID     = codec.Field{Name: "commit.file.id"}
+	fieldCommitFile_Size   = codec.Field{Name: "commit.file.size"}
 )
 
 // Fields of CommitPartPut as errors name them.
 var (
-	valueCommitPartPut          = codec.Field{Name: "commit.part.put"}
-	fieldCommitPartPutRoute     = codec.Field{Name: "commit.part.put.route", Bound: "route_bytes_max"}
-	fieldCommitPartPutKey       = codec.Field{Name: "commit.part.put.key", Bound: "record_value_max"}
-	fieldCommitPartPutValue     = codec.Field{Name: "commit.part.put.value", Bound: "record_value_max"}
-	fieldCommitPartPutTTL       = codec.Field{Name: "commit.part.put.ttl"}
-	fieldCommitPartPutIfVersion = codec.Field{Name: "commit.part.put.if_version"}
+	valueCommitPartPut           = codec.Field{Name: "commit.part.put"}
+	fieldCommitPartPut_Route     = codec.Field{Name: "commit.part.put.route", Bound: "route_bytes_max"}
+	fieldCommitPartPut_Key       = codec.Field{Name: "commit.part.put.key", Bound: "record_value_max"}
+	fieldCommitPartPut_Value     = codec.Field{Name: "commit.part.put.value", Bound: "record_value_max"}
+	fieldCommitPartPut_TTL       = codec.Field{Name: "commit.part.put.ttl"}
+	fieldCommitPartPut_IfVersion = codec.Field{Name: "commit.part.put.if_version"}
 )
 
 // Fields of CommitPartInsert as errors name them.
 var (
-	valueCommitPartInsert      = codec.Field{Name: "commit.part.insert"}
-	fieldCommitPartInsertRoute = codec.Field{Name: "commit.part.insert.route", Bound: "route_bytes_max"}
-	fieldCommitPartInsertKey   = codec.Field{Name: "commit.part.insert.key", Bound: "record_value_max"}
-	fieldCommitPartInsertValue = codec.Field{Name: "commit.part.insert.value", Bound: "record_value_max"}
-	fieldCommitPartInsertTTL   = codec.Field{Name: "commit.part.insert.ttl"}
+	valueCommitPartInsert       = codec.Field{Name: "commit.part.insert"}
+	fieldCommitPartInsert_Route = codec.Field{Name: "commit.part.insert.route", Bound: "route_bytes_max"}
+	fieldCommitPartInsert_Key   = codec.Field{Name: "commit.part.insert.key", Bound: "record_value_max"}
+	fieldCommitPartInsert_Value = codec.Field{Name: "commit.part.insert.value", Bound: "record_value_max"}
+	fieldCommitPartInsert_TTL   = codec.Field{Name: "commit.part.insert.ttl"}
 )
 
 // Fields of CommitPartRemove as errors name them.
 var (
-	valueCommitPartRemove          = codec.Field{Name: "commit.part.remove"}
-	fieldCommitPartRemoveRoute     = codec.Field{Name: "commit.part.remove.route", Bound: "route_bytes_max"}
-	fieldCommitPartRemoveKey       = codec.Field{Name: "commit.part.remove.key", Bound: "record_value_max"}
-	fieldCommitPartRemoveIfVersion = codec.Field{Name: "commit.part.remove.if_version"}
+	valueCommitPartRemove           = codec.Field{Name: "commit.part.remove"}
+	fieldCommitPartRemove_Route     = codec.Field{Name: "commit.part.remove.route", Bound: "route_bytes_max"}
+	fieldCommitPartRemove_Key       = codec.Field{Name: "commit.part.remove.key", Bound: "record_value_max"}
+	fieldCommitPartRemove_IfVersion = codec.Field{Name: "commit.part.remove.if_version"}
 )
 
 // Fields of CommitPartCheck as errors name them.
 var (
-	valueCommitPartCheck        = codec.Field{Name: "commit.part.check"}
-	fieldCommitPartCheckRoute   = codec.Field{Name: "commit.part.check.route", Bound: "route_bytes_max"}
-	fieldCommitPartCheckKey     = codec.Field{Name: "commit.part.check.key", Bound: "record_value_max"}
-	fieldCommitPartCheckVersion = codec.Field{Name: "commit.part.check.version"}
+	valueCommitPartCheck         = codec.Field{Name: "commit.part.check"}
+	fieldCommitPartCheck_Route   = codec.Field{Name: "commit.part.check.route", Bound: "route_bytes_max"}
+	fieldCommitPartCheck_Key     = codec.Field{Name: "commit.part.check.key", Bound: "record_value_max"}
+	fieldCommitPartCheck_Version = codec.Field{Name: "commit.part.check.version"}
 )
 
 // Fields of CommitPartAppend as errors name them.
 var (
-	valueCommitPartAppend               = codec.Field{Name: "commit.part.append"}
-	fieldCommitPartAppendRoute          = codec.Field{Name: "commit.part.append.route", Bound: "route_bytes_max"}
-	fieldCommitPartAppendBody           = codec.Field{Name: "commit.part.append.body", Bound: "record_value_max"}
-	fieldCommitPartAppendMetadata       = codec.Field{Name: "commit.part.append.metadata", Bound: "record_value_max"}
-	fieldCommitPartAppendDiscriminator  = codec.Field{Name: "commit.part.append.discriminator", Bound: "stream_discriminator_bytes_max"}
-	fieldCommitPartAppendExpectedOffset = codec.Field{Name: "commit.part.append.expected_offset"}
+	valueCommitPartAppend                = codec.Field{Name: "commit.part.append"}
+	fieldCommitPartAppend_Route          = codec.Field{Name: "commit.part.append.route", Bound: "route_bytes_max"}
+	fieldCommitPartAppend_Body           = codec.Field{Name: "commit.part.append.body", Bound: "record_value_max"}
+	fieldCommitPartAppend_Metadata       = codec.Field{Name: "commit.part.append.metadata", Bound: "record_value_max"}
+	fieldCommitPartAppend_Discriminator  = codec.Field{Name: "commit.part.append.discriminator", Bound: "stream_discriminator_bytes_max"}
+	fieldCommitPartAppend_ExpectedOffset = codec.Field{Name: "commit.part.append.expected_offset"}
 )
 
 // Fields of CommitPartSend as errors name them.
 var (
-	valueCommitPartSend             = codec.Field{Name: "commit.part.send"}
-	fieldCommitPartSendRoute        = codec.Field{Name: "commit.part.send.route", Bound: "route_bytes_max"}
-	fieldCommitPartSendBody         = codec.Field{Name: "commit.part.send.body", Bound: "record_value_max"}
-	fieldCommitPartSendDelay        = codec.Field{Name: "commit.part.send.delay"}
-	fieldCommitPartSendHeaders      = codec.Field{Name: "commit.part.send.headers", Bound: "queue_headers_max", BytesBound: "queue_headers_bytes_max"}
-	fieldCommitPartSendMaxAttempts  = codec.Field{Name: "commit.part.send.max_attempts"}
-	fieldCommitPartSendExpiresAfter = codec.Field{Name: "commit.part.send.expires_after"}
+	valueCommitPartSend              = codec.Field{Name: "commit.part.send"}
+	fieldCommitPartSend_Route        = codec.Field{Name: "commit.part.send.route", Bound: "route_bytes_max"}
+	fieldCommitPartSend_Body         = codec.Field{Name: "commit.part.send.body", Bound: "record_value_max"}
+	fieldCommitPartSend_Delay        = codec.Field{Name: "commit.part.send.delay"}
+	fieldCommitPartSend_Headers      = codec.Field{Name: "commit.part.send.headers", Bound: "queue_headers_max", BytesBound: "queue_headers_bytes_max"}
+	fieldCommitPartSend_MaxAttempts  = codec.Field{Name: "commit.part.send.max_attempts"}
+	fieldCommitPartSend_ExpiresAfter = codec.Field{Name: "commit.part.send.expires_after"}
 )
 
 // Fields of CommitPartComplete as errors name them.
 var (
-	valueCommitPartComplete          = codec.Field{Name: "commit.part.complete"}
-	fieldCommitPartCompleteRoute     = codec.Field{Name: "commit.part.complete.route", Bound: "route_bytes_max"}
-	fieldCommitPartCompleteMessageID = codec.Field{Name: "commit.part.complete.message_id"}
-	fieldCommitPartCompleteSentAt    = codec.Field{Name: "commit.part.complete.sent_at"}
+	valueCommitPartComplete           = codec.Field{Name: "commit.part.complete"}
+	fieldCommitPartComplete_Route     = codec.Field{Name: "commit.part.complete.route", Bound: "route_bytes_max"}
+	fieldCommitPartComplete_MessageID = codec.Field{Name: "commit.part.complete.message_id"}
+	fieldCommitPartComplete_SentAt    = codec.Field{Name: "commit.part.complete.sent_at"}
 )
 
 // Fields of CommitPart as errors name them.
@@ -99,16 +99,16 @@ var (
 
 // Fields of CommitVerdictCommitted as errors name them.
 var (
-	valueCommitVerdictCommitted        = codec.Field{Name: "commit.verdict.committed"}
-	fieldCommitVerdictCommittedResults = codec.Field{Name: "commit.verdict.committed.results", Bound: "commit_parts_max", BytesBound: "reply_value_max"}
+	valueCommitVerdictCommitted         = codec.Field{Name: "commit.verdict.committed"}
+	fieldCommitVerdictCommitted_Results = codec.Field{Name: "commit.verdict.committed.results", Bound: "commit_parts_max", BytesBound: "reply_value_max"}
 )
 
 // Fields of CommitVerdictRejected as errors name them.
 var (
-	valueCommitVerdictRejected        = codec.Field{Name: "commit.verdict.rejected"}
-	fieldCommitVerdictRejectedPart    = codec.Field{Name: "commit.verdict.rejected.part"}
-	fieldCommitVerdictRejectedCode    = codec.Field{Name: "commit.verdict.rejected.code"}
-	fieldCommitVerdictRejectedMessage = codec.Field{Name: "commit.verdict.rejected.message", Bound: "error_message_max"}
+	valueCommitVerdictRejected         = codec.Field{Name: "commit.verdict.rejected"}
+	fieldCommitVerdictRejected_Part    = codec.Field{Name: "commit.verdict.rejected.part"}
+	fieldCommitVerdictRejected_Code    = codec.Field{Name: "commit.verdict.rejected.code"}
+	fieldCommitVerdictRejected_Message = codec.Field{Name: "commit.verdict.rejected.message", Bound: "error_message_max"}
 )
 
 // Fields of CommitVerdict as errors name them.
@@ -120,29 +120,29 @@ const rulesCommitApplyRequest = "X-01, X-02, X-03, X-04, X-05, X-06"
 
 // Fields of CommitApplyRequest as errors name them.
 var (
-	valueCommitApplyRequest       = codec.Field{Name: "commit.apply", Clause: rulesCommitApplyRequest}
-	fieldCommitApplyRequestParts  = codec.Field{Name: "commit.apply.parts", Bound: "commit_parts_max", BytesBound: "record_value_max", Clause: rulesCommitApplyRequest}
-	fieldCommitApplyRequestFence  = codec.Field{Name: "commit.apply.fence", Clause: rulesCommitApplyRequest}
-	fieldCommitApplyRequestWait   = codec.Field{Name: "commit.apply.wait", Bound: "writer_wait_ms_max", Clause: rulesCommitApplyRequest}
-	fieldCommitApplyRequestFiles  = codec.Field{Name: "commit.apply.files", Bound: "attachment_list_max", Clause: rulesCommitApplyRequest}
-	fieldCommitApplyRequestUpload = codec.Field{Name: "commit.apply.upload", Clause: rulesCommitApplyRequest}
+	valueCommitApplyRequest        = codec.Field{Name: "commit.apply", Clause: rulesCommitApplyRequest}
+	fieldCommitApplyRequest_Parts  = codec.Field{Name: "commit.apply.parts", Bound: "commit_parts_max", BytesBound: "record_value_max", Clause: rulesCommitApplyRequest}
+	fieldCommitApplyRequest_Fence  = codec.Field{Name: "commit.apply.fence", Clause: rulesCommitApplyRequest}
+	fieldCommitApplyRequest_Wait   = codec.Field{Name: "commit.apply.wait", Bound: "writer_wait_ms_max", Clause: rulesCommitApplyRequest}
+	fieldCommitApplyRequest_Files  = codec.Field{Name: "commit.apply.files", Bound: "attachment_list_max", Clause: rulesCommitApplyRequest}
+	fieldCommitApplyRequest_Upload = codec.Field{Name: "commit.apply.upload", Clause: rulesCommitApplyRequest}
 )
 
 const rulesCommitApplyReply = "X-01, X-02, X-03, X-04, X-05, X-06"
 
 // Fields of CommitApplyReply as errors name them.
 var (
-	valueCommitApplyReply        = codec.Field{Name: "commit.apply.reply", Clause: rulesCommitApplyReply}
-	statusCommitApplyReply       = codec.Field{Name: "commit.apply.reply.status", Clause: rulesCommitApplyReply}
-	fieldCommitApplyReplyVerdict = codec.Field{Name: "commit.apply.reply.verdict", Clause: rulesCommitApplyReply}
+	valueCommitApplyReply         = codec.Field{Name: "commit.apply.reply", Clause: rulesCommitApplyReply}
+	statusCommitApplyReply        = codec.Field{Name: "commit.apply.reply.status", Clause: rulesCommitApplyReply}
+	fieldCommitApplyReply_Verdict = codec.Field{Name: "commit.apply.reply.verdict", Clause: rulesCommitApplyReply}
 )
 
 const rulesCommitSyncRequest = "X-10"
 
 // Fields of CommitSyncRequest as errors name them.
 var (
-	valueCommitSyncRequest      = codec.Field{Name: "commit.sync", Clause: rulesCommitSyncRequest}
-	fieldCommitSyncRequestLevel = codec.Field{Name: "commit.sync.level", Clause: rulesCommitSyncRequest}
+	valueCommitSyncRequest       = codec.Field{Name: "commit.sync", Clause: rulesCommitSyncRequest}
+	fieldCommitSyncRequest_Level = codec.Field{Name: "commit.sync.level", Clause: rulesCommitSyncRequest}
 )
 
 const rulesCommitSyncReply = "X-10"

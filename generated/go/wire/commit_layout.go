@@ -16,20 +16,20 @@ var layoutCommitFence = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "route",
-			Field:    &fieldCommitFenceRoute,
+			Field:    &fieldCommitFence_Route,
 			Type:     codec.TypeString,
 			Doc:      "The lease.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:  "fencing_token",
-			Field: &fieldCommitFenceFencingToken,
+			Field: &fieldCommitFence_FencingToken,
 			Type:  codec.TypeU64,
 			Doc:   "The fencing token of the grant.",
 		},
 		{
 			Name:  "broker_lifetime_id",
-			Field: &fieldCommitFenceBrokerLifetimeID,
+			Field: &fieldCommitFence_BrokerLifetimeID,
 			Type:  codec.TypeUUID,
 			Doc:   "The broker lifetime in which it was granted.",
 		},
@@ -43,14 +43,14 @@ var layoutCommitHeader = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "key",
-			Field:    &fieldCommitHeaderKey,
+			Field:    &fieldCommitHeader_Key,
 			Type:     codec.TypeString,
 			Doc:      "The name.",
 			MaxBytes: bounds.QueueHeaderNameBytesMax,
 		},
 		{
 			Name:     "value",
-			Field:    &fieldCommitHeaderValue,
+			Field:    &fieldCommitHeader_Value,
 			Type:     codec.TypeString,
 			Doc:      "The value.",
 			MaxBytes: bounds.QueueHeadersBytesMax,
@@ -65,25 +65,25 @@ var layoutCommitFile = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "index",
-			Field: &fieldCommitFileIndex,
+			Field: &fieldCommitFile_Index,
 			Type:  codec.TypeU32,
 			Doc:   "The item, from 0.",
 		},
 		{
 			Name:  "is_body",
-			Field: &fieldCommitFileIsBody,
+			Field: &fieldCommitFile_IsBody,
 			Type:  codec.TypeBool,
 			Doc:   "It is the item's body, whose own field is then empty. Otherwise it is the item's attachment.",
 		},
 		{
 			Name:  "id",
-			Field: &fieldCommitFileID,
+			Field: &fieldCommitFile_ID,
 			Type:  codec.TypeUUID,
 			Doc:   "The ID from CREATE.",
 		},
 		{
 			Name:  "size",
-			Field: &fieldCommitFileSize,
+			Field: &fieldCommitFile_Size,
 			Type:  codec.TypeU64,
 			Doc:   "Its length, or 0 for an attachment in a pipe.",
 			Unit:  "bytes",
@@ -98,28 +98,28 @@ var layoutCommitPartPut = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "route",
-			Field:    &fieldCommitPartPutRoute,
+			Field:    &fieldCommitPartPut_Route,
 			Type:     codec.TypeString,
 			Doc:      "The keyspace.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:     "key",
-			Field:    &fieldCommitPartPutKey,
+			Field:    &fieldCommitPartPut_Key,
 			Type:     codec.TypeBytes,
 			Doc:      "The key.",
 			MaxBytes: bounds.RecordValueMax,
 		},
 		{
 			Name:     "value",
-			Field:    &fieldCommitPartPutValue,
+			Field:    &fieldCommitPartPut_Value,
 			Type:     codec.TypeBytes,
 			Doc:      "The value.",
 			MaxBytes: bounds.RecordValueMax,
 		},
 		{
 			Name:     "ttl",
-			Field:    &fieldCommitPartPutTTL,
+			Field:    &fieldCommitPartPut_TTL,
 			Type:     codec.TypeU64,
 			Doc:      "How long the key lives.",
 			Unit:     "ms",
@@ -130,7 +130,7 @@ var layoutCommitPartPut = codec.Layout{
 		},
 		{
 			Name:     "if_version",
-			Field:    &fieldCommitPartPutIfVersion,
+			Field:    &fieldCommitPartPut_IfVersion,
 			Type:     codec.TypeU64,
 			Doc:      "The version that the key must have, or 0 if it must be absent.",
 			Presence: codec.Flagged,
@@ -145,28 +145,28 @@ var layoutCommitPartInsert = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "route",
-			Field:    &fieldCommitPartInsertRoute,
+			Field:    &fieldCommitPartInsert_Route,
 			Type:     codec.TypeString,
 			Doc:      "The keyspace.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:     "key",
-			Field:    &fieldCommitPartInsertKey,
+			Field:    &fieldCommitPartInsert_Key,
 			Type:     codec.TypeBytes,
 			Doc:      "The key.",
 			MaxBytes: bounds.RecordValueMax,
 		},
 		{
 			Name:     "value",
-			Field:    &fieldCommitPartInsertValue,
+			Field:    &fieldCommitPartInsert_Value,
 			Type:     codec.TypeBytes,
 			Doc:      "The value.",
 			MaxBytes: bounds.RecordValueMax,
 		},
 		{
 			Name:     "ttl",
-			Field:    &fieldCommitPartInsertTTL,
+			Field:    &fieldCommitPartInsert_TTL,
 			Type:     codec.TypeU64,
 			Doc:      "How long the key lives.",
 			Unit:     "ms",
@@ -185,21 +185,21 @@ var layoutCommitPartRemove = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "route",
-			Field:    &fieldCommitPartRemoveRoute,
+			Field:    &fieldCommitPartRemove_Route,
 			Type:     codec.TypeString,
 			Doc:      "The keyspace.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:     "key",
-			Field:    &fieldCommitPartRemoveKey,
+			Field:    &fieldCommitPartRemove_Key,
 			Type:     codec.TypeBytes,
 			Doc:      "The key.",
 			MaxBytes: bounds.RecordValueMax,
 		},
 		{
 			Name:     "if_version",
-			Field:    &fieldCommitPartRemoveIfVersion,
+			Field:    &fieldCommitPartRemove_IfVersion,
 			Type:     codec.TypeU64,
 			Doc:      "The version that the key must have, or 0 if it must be absent.",
 			Presence: codec.Flagged,
@@ -214,21 +214,21 @@ var layoutCommitPartCheck = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "route",
-			Field:    &fieldCommitPartCheckRoute,
+			Field:    &fieldCommitPartCheck_Route,
 			Type:     codec.TypeString,
 			Doc:      "The keyspace.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:     "key",
-			Field:    &fieldCommitPartCheckKey,
+			Field:    &fieldCommitPartCheck_Key,
 			Type:     codec.TypeBytes,
 			Doc:      "The key.",
 			MaxBytes: bounds.RecordValueMax,
 		},
 		{
 			Name:  "version",
-			Field: &fieldCommitPartCheckVersion,
+			Field: &fieldCommitPartCheck_Version,
 			Type:  codec.TypeU64,
 			Doc:   "The version, or 0 if the key must be absent.",
 		},
@@ -242,35 +242,35 @@ var layoutCommitPartAppend = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "route",
-			Field:    &fieldCommitPartAppendRoute,
+			Field:    &fieldCommitPartAppend_Route,
 			Type:     codec.TypeString,
 			Doc:      "The stream.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:     "body",
-			Field:    &fieldCommitPartAppendBody,
+			Field:    &fieldCommitPartAppend_Body,
 			Type:     codec.TypeBytes,
 			Doc:      "The body.",
 			MaxBytes: bounds.RecordValueMax,
 		},
 		{
 			Name:     "metadata",
-			Field:    &fieldCommitPartAppendMetadata,
+			Field:    &fieldCommitPartAppend_Metadata,
 			Type:     codec.TypeBytes,
 			Doc:      "The metadata, or nothing.",
 			MaxBytes: bounds.RecordValueMax,
 		},
 		{
 			Name:     "discriminator",
-			Field:    &fieldCommitPartAppendDiscriminator,
+			Field:    &fieldCommitPartAppend_Discriminator,
 			Type:     codec.TypeString,
 			Doc:      "What filters look at, or nothing.",
 			MaxBytes: bounds.StreamDiscriminatorBytesMax,
 		},
 		{
 			Name:     "expected_offset",
-			Field:    &fieldCommitPartAppendExpectedOffset,
+			Field:    &fieldCommitPartAppend_ExpectedOffset,
 			Type:     codec.TypeU64,
 			Doc:      "The offset that the record must get, counting earlier parts.",
 			Presence: codec.Flagged,
@@ -285,21 +285,21 @@ var layoutCommitPartSend = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "route",
-			Field:    &fieldCommitPartSendRoute,
+			Field:    &fieldCommitPartSend_Route,
 			Type:     codec.TypeString,
 			Doc:      "The queue.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:     "body",
-			Field:    &fieldCommitPartSendBody,
+			Field:    &fieldCommitPartSend_Body,
 			Type:     codec.TypeBytes,
 			Doc:      "The message.",
 			MaxBytes: bounds.RecordValueMax,
 		},
 		{
 			Name:     "delay",
-			Field:    &fieldCommitPartSendDelay,
+			Field:    &fieldCommitPartSend_Delay,
 			Type:     codec.TypeU64,
 			Doc:      "How long the broker holds the message back.",
 			Unit:     "s",
@@ -307,16 +307,16 @@ var layoutCommitPartSend = codec.Layout{
 		},
 		{
 			Name:     "headers",
-			Field:    &fieldCommitPartSendHeaders,
+			Field:    &fieldCommitPartSend_Headers,
 			Type:     codec.TypeList,
 			Doc:      "Strings that every delivery carries.",
 			List:     codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax},
-			Elem:     &codec.LayoutField{Name: "headers", Field: &fieldCommitPartSendHeaders, Type: codec.TypePart, Doc: "Strings that every delivery carries.", Part: &layoutCommitHeader},
+			Elem:     &codec.LayoutField{Name: "headers", Field: &fieldCommitPartSend_Headers, Type: codec.TypePart, Doc: "Strings that every delivery carries.", Part: &layoutCommitHeader},
 			Presence: codec.Flagged,
 		},
 		{
 			Name:     "max_attempts",
-			Field:    &fieldCommitPartSendMaxAttempts,
+			Field:    &fieldCommitPartSend_MaxAttempts,
 			Type:     codec.TypeU32,
 			Doc:      "After this many failed attempts the message becomes a dead letter.",
 			Ranged:   true,
@@ -326,7 +326,7 @@ var layoutCommitPartSend = codec.Layout{
 		},
 		{
 			Name:     "expires_after",
-			Field:    &fieldCommitPartSendExpiresAfter,
+			Field:    &fieldCommitPartSend_ExpiresAfter,
 			Type:     codec.TypeU64,
 			Doc:      "How long after sending the message becomes a dead letter.",
 			Unit:     "s",
@@ -345,20 +345,20 @@ var layoutCommitPartComplete = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "route",
-			Field:    &fieldCommitPartCompleteRoute,
+			Field:    &fieldCommitPartComplete_Route,
 			Type:     codec.TypeString,
 			Doc:      "The queue.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:  "message_id",
-			Field: &fieldCommitPartCompleteMessageID,
+			Field: &fieldCommitPartComplete_MessageID,
 			Type:  codec.TypeU64,
 			Doc:   "The message.",
 		},
 		{
 			Name:  "sent_at",
-			Field: &fieldCommitPartCompleteSentAt,
+			Field: &fieldCommitPartComplete_SentAt,
 			Type:  codec.TypeU64,
 			Doc:   "From its delivery.",
 		},
@@ -372,11 +372,11 @@ var layoutCommitVerdictCommitted = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "results",
-			Field: &fieldCommitVerdictCommittedResults,
+			Field: &fieldCommitVerdictCommitted_Results,
 			Type:  codec.TypeList,
 			Doc:   "One result for each part.",
 			List:  codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.ReplyValueMax},
-			Elem:  &codec.LayoutField{Name: "results", Field: &fieldCommitVerdictCommittedResults, Type: codec.TypeU64, Doc: "One result for each part."},
+			Elem:  &codec.LayoutField{Name: "results", Field: &fieldCommitVerdictCommitted_Results, Type: codec.TypeU64, Doc: "One result for each part."},
 		},
 	},
 }
@@ -388,20 +388,20 @@ var layoutCommitVerdictRejected = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "part",
-			Field: &fieldCommitVerdictRejectedPart,
+			Field: &fieldCommitVerdictRejected_Part,
 			Type:  codec.TypeU32,
 			Doc:   "Its index, from 0.",
 		},
 		{
 			Name:  "code",
-			Field: &fieldCommitVerdictRejectedCode,
+			Field: &fieldCommitVerdictRejected_Code,
 			Type:  codec.TypeU32,
 			Doc:   "The error that its own request would get.",
 			Names: codeNames,
 		},
 		{
 			Name:     "message",
-			Field:    &fieldCommitVerdictRejectedMessage,
+			Field:    &fieldCommitVerdictRejected_Message,
 			Type:     codec.TypeString,
 			Doc:      "A human-readable message.",
 			MaxBytes: bounds.ErrorMessageMax,
@@ -417,15 +417,15 @@ var layoutCommitApplyRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "parts",
-			Field: &fieldCommitApplyRequestParts,
+			Field: &fieldCommitApplyRequest_Parts,
 			Type:  codec.TypeList,
 			Doc:   "The parts, at least one.",
 			List:  codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax},
-			Elem:  &codec.LayoutField{Name: "parts", Field: &fieldCommitApplyRequestParts, Type: codec.TypeChoice, Doc: "The parts, at least one.", Width: 1, Choice: &valueCommitPart, Forms: []codec.Form{{Number: uint64(CommitPartKindPut), Layout: &layoutCommitPartPut}, {Number: uint64(CommitPartKindInsert), Layout: &layoutCommitPartInsert}, {Number: uint64(CommitPartKindRemove), Layout: &layoutCommitPartRemove}, {Number: uint64(CommitPartKindCheck), Layout: &layoutCommitPartCheck}, {Number: uint64(CommitPartKindAppend), Layout: &layoutCommitPartAppend}, {Number: uint64(CommitPartKindSend), Layout: &layoutCommitPartSend}, {Number: uint64(CommitPartKindComplete), Layout: &layoutCommitPartComplete}}},
+			Elem:  &codec.LayoutField{Name: "parts", Field: &fieldCommitApplyRequest_Parts, Type: codec.TypeChoice, Doc: "The parts, at least one.", Width: 1, Choice: &valueCommitPart, Forms: []codec.Form{{Number: uint64(CommitPartKindPut), Layout: &layoutCommitPartPut}, {Number: uint64(CommitPartKindInsert), Layout: &layoutCommitPartInsert}, {Number: uint64(CommitPartKindRemove), Layout: &layoutCommitPartRemove}, {Number: uint64(CommitPartKindCheck), Layout: &layoutCommitPartCheck}, {Number: uint64(CommitPartKindAppend), Layout: &layoutCommitPartAppend}, {Number: uint64(CommitPartKindSend), Layout: &layoutCommitPartSend}, {Number: uint64(CommitPartKindComplete), Layout: &layoutCommitPartComplete}}},
 		},
 		{
 			Name:     "fence",
-			Field:    &fieldCommitApplyRequestFence,
+			Field:    &fieldCommitApplyRequest_Fence,
 			Type:     codec.TypePart,
 			Doc:      "Commit only while this grant is held.",
 			Part:     &layoutCommitFence,
@@ -433,23 +433,23 @@ var layoutCommitApplyRequest = codec.Layout{
 		},
 		{
 			Name:  "wait",
-			Field: &fieldCommitApplyRequestWait,
+			Field: &fieldCommitApplyRequest_Wait,
 			Type:  codec.TypeU32,
 			Doc:   "How long to wait for keyspaces and streams that have a writer.",
 			Unit:  "ms",
 		},
 		{
 			Name:     "files",
-			Field:    &fieldCommitApplyRequestFiles,
+			Field:    &fieldCommitApplyRequest_Files,
 			Type:     codec.TypeList,
 			Doc:      "The large bodies and attachments of the parts.",
 			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
-			Elem:     &codec.LayoutField{Name: "files", Field: &fieldCommitApplyRequestFiles, Type: codec.TypePart, Doc: "The large bodies and attachments of the parts.", Part: &layoutCommitFile},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldCommitApplyRequest_Files, Type: codec.TypePart, Doc: "The large bodies and attachments of the parts.", Part: &layoutCommitFile},
 			Presence: codec.TailFlagged,
 		},
 		{
 			Name:     "upload",
-			Field:    &fieldCommitApplyRequestUpload,
+			Field:    &fieldCommitApplyRequest_Upload,
 			Type:     codec.TypeUUID,
 			Doc:      "A file that holds the parts, whose own list is then empty.",
 			Presence: codec.TailFlagged,
@@ -471,7 +471,7 @@ var layoutCommitApplyReply = codec.Layout{
 		},
 		{
 			Name:   "verdict",
-			Field:  &fieldCommitApplyReplyVerdict,
+			Field:  &fieldCommitApplyReply_Verdict,
 			Type:   codec.TypeChoice,
 			Doc:    "The results or the refused part.",
 			Width:  1,
@@ -489,7 +489,7 @@ var layoutCommitSyncRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:   "level",
-			Field:  &fieldCommitSyncRequestLevel,
+			Field:  &fieldCommitSyncRequest_Level,
 			Type:   codec.TypeU8,
 			Doc:    "The level.",
 			Closed: true,

@@ -128,8 +128,8 @@ func (m *KVRow) DecodeValue(value []byte) error {
 
 func (m *KVRow) write(w *codec.Writer) {
 	w.U64(m.Version)
-	w.NonZero(&fieldKVRowVersion, m.Version)
-	w.Bytes(&fieldKVRowValue, m.Value, bounds.RecordValueMax)
+	w.NonZero(&fieldKVRow_Version, m.Version)
+	w.Bytes(&fieldKVRow_Value, m.Value, bounds.RecordValueMax)
 }
 
 // KVRowView is a KVRow whose text, bytes and lists alias the value that it was read from.
@@ -156,9 +156,9 @@ func (v *KVRowView) Owned() KVRow {
 }
 
 func (v *KVRowView) read(r *codec.Reader) {
-	v.Version = r.U64(&fieldKVRowVersion)
-	r.NonZero(&fieldKVRowVersion, v.Version)
-	v.Value = r.Bytes(&fieldKVRowValue, bounds.RecordValueMax)
+	v.Version = r.U64(&fieldKVRow_Version)
+	r.NonZero(&fieldKVRow_Version, v.Version)
+	v.Value = r.Bytes(&fieldKVRow_Value, bounds.RecordValueMax)
 }
 
 // KVPair is a part of other values. One key with its value.
@@ -193,8 +193,8 @@ func (m *KVPair) DecodeValue(value []byte) error {
 }
 
 func (m *KVPair) write(w *codec.Writer) {
-	w.Bytes(&fieldKVPairKey, m.Key, bounds.RecordValueMax)
-	w.Bytes(&fieldKVPairValue, m.Value, bounds.RecordValueMax)
+	w.Bytes(&fieldKVPair_Key, m.Key, bounds.RecordValueMax)
+	w.Bytes(&fieldKVPair_Value, m.Value, bounds.RecordValueMax)
 }
 
 // KVPairView is a KVPair whose text, bytes and lists alias the value that it was read from.
@@ -221,8 +221,8 @@ func (v *KVPairView) Owned() KVPair {
 }
 
 func (v *KVPairView) read(r *codec.Reader) {
-	v.Key = r.Bytes(&fieldKVPairKey, bounds.RecordValueMax)
-	v.Value = r.Bytes(&fieldKVPairValue, bounds.RecordValueMax)
+	v.Key = r.Bytes(&fieldKVPair_Key, bounds.RecordValueMax)
+	v.Value = r.Bytes(&fieldKVPair_Value, bounds.RecordValueMax)
 }
 
 // KVCommitExt is a part of other values. How a transaction is stored.
@@ -256,7 +256,7 @@ func (m *KVCommitExt) DecodeValue(value []byte) error {
 
 func (m *KVCommitExt) write(w *codec.Writer) {
 	w.U8(uint8(m.Persistence))
-	w.Known(&fieldKVCommitExtPersistence, m.Persistence.Known())
+	w.Known(&fieldKVCommitExt_Persistence, m.Persistence.Known())
 }
 
 // KVCommitExtView is a KVCommitExt whose text, bytes and lists alias the value that it was read from.
@@ -281,8 +281,8 @@ func (v *KVCommitExtView) Owned() KVCommitExt {
 }
 
 func (v *KVCommitExtView) read(r *codec.Reader) {
-	v.Persistence = KVPersistence(r.U8(&fieldKVCommitExtPersistence))
-	r.Known(&fieldKVCommitExtPersistence, v.Persistence.Known())
+	v.Persistence = KVPersistence(r.U8(&fieldKVCommitExt_Persistence))
+	r.Known(&fieldKVCommitExt_Persistence, v.Persistence.Known())
 }
 
 // KVFile is a part of other values. A payload that travels in blocks and belongs to an item of this message.
@@ -355,10 +355,10 @@ func (v *KVFileView) Owned() KVFile {
 }
 
 func (v *KVFileView) read(r *codec.Reader) {
-	v.Index = r.U32(&fieldKVFileIndex)
-	v.IsBody = r.Bool(&fieldKVFileIsBody)
-	v.ID = r.UUID(&fieldKVFileID)
-	v.Size = r.U64(&fieldKVFileSize)
+	v.Index = r.U32(&fieldKVFile_Index)
+	v.IsBody = r.Bool(&fieldKVFile_IsBody)
+	v.ID = r.UUID(&fieldKVFile_ID)
+	v.Size = r.U64(&fieldKVFile_Size)
 }
 
 // KVBeginRequest asks for kv.begin (message 100). Open a transaction on one route. A read-only one needs read access
@@ -398,12 +398,12 @@ func (m *KVBeginRequest) DecodeValue(value []byte) error {
 }
 
 func (m *KVBeginRequest) write(w *codec.Writer) {
-	w.Route(&fieldKVBeginRequestRoute, m.Route, bounds.RouteBytesMax)
+	w.Route(&fieldKVBeginRequest_Route, m.Route, bounds.RouteBytesMax)
 	w.U8(uint8(m.Mode))
-	w.Known(&fieldKVBeginRequestMode, m.Mode.Known())
+	w.Known(&fieldKVBeginRequest_Mode, m.Mode.Known())
 	if m.Persistence != 0 {
 		w.U8(uint8(m.Persistence))
-		w.Known(&fieldKVBeginRequestPersistence, m.Persistence.Known())
+		w.Known(&fieldKVBeginRequest_Persistence, m.Persistence.Known())
 	}
 }
 
@@ -433,12 +433,12 @@ func (v *KVBeginRequestView) Owned() KVBeginRequest {
 }
 
 func (v *KVBeginRequestView) read(r *codec.Reader) {
-	v.Route = r.Route(&fieldKVBeginRequestRoute, bounds.RouteBytesMax)
-	v.Mode = KVTxMode(r.U8(&fieldKVBeginRequestMode))
-	r.Known(&fieldKVBeginRequestMode, v.Mode.Known())
+	v.Route = r.Route(&fieldKVBeginRequest_Route, bounds.RouteBytesMax)
+	v.Mode = KVTxMode(r.U8(&fieldKVBeginRequest_Mode))
+	r.Known(&fieldKVBeginRequest_Mode, v.Mode.Known())
 	if r.More() {
-		v.Persistence = KVPersistence(r.U8(&fieldKVBeginRequestPersistence))
-		r.Known(&fieldKVBeginRequestPersistence, v.Persistence.Known())
+		v.Persistence = KVPersistence(r.U8(&fieldKVBeginRequest_Persistence))
+		r.Known(&fieldKVBeginRequest_Persistence, v.Persistence.Known())
 	}
 }
 
@@ -501,7 +501,7 @@ func (v *KVBeginReplyView) Owned() KVBeginReply {
 
 func (v *KVBeginReplyView) read(r *codec.Reader) {
 	r.Const(&statusKVBeginReply, uint64(r.U8(&statusKVBeginReply)), statusSuccess)
-	v.Tx = r.U64(&fieldKVBeginReplyTx)
+	v.Tx = r.U64(&fieldKVBeginReply_Tx)
 }
 
 // KVCommitRequest asks for kv.commit (message 101). Commit a transaction.
@@ -542,7 +542,7 @@ func (m *KVCommitRequest) DecodeValue(value []byte) error {
 
 func (m *KVCommitRequest) write(w *codec.Writer) {
 	w.U64(m.Tx)
-	w.Route(&fieldKVCommitRequestRoute, m.Route, bounds.RouteBytesMax)
+	w.Route(&fieldKVCommitRequest_Route, m.Route, bounds.RouteBytesMax)
 	if m.HasExt {
 		m.Ext.write(w)
 	}
@@ -576,8 +576,8 @@ func (v *KVCommitRequestView) Owned() KVCommitRequest {
 }
 
 func (v *KVCommitRequestView) read(r *codec.Reader) {
-	v.Tx = r.U64(&fieldKVCommitRequestTx)
-	v.Route = r.Route(&fieldKVCommitRequestRoute, bounds.RouteBytesMax)
+	v.Tx = r.U64(&fieldKVCommitRequest_Tx)
+	v.Route = r.Route(&fieldKVCommitRequest_Route, bounds.RouteBytesMax)
 	if v.HasExt = r.More(); v.HasExt {
 		v.Ext.read(r)
 	}
@@ -671,7 +671,7 @@ func (m *KVRollbackRequest) DecodeValue(value []byte) error {
 
 func (m *KVRollbackRequest) write(w *codec.Writer) {
 	w.U64(m.Tx)
-	w.Route(&fieldKVRollbackRequestRoute, m.Route, bounds.RouteBytesMax)
+	w.Route(&fieldKVRollbackRequest_Route, m.Route, bounds.RouteBytesMax)
 }
 
 // KVRollbackRequestView is a KVRollbackRequest whose text, bytes and lists alias the value that it was read from.
@@ -698,8 +698,8 @@ func (v *KVRollbackRequestView) Owned() KVRollbackRequest {
 }
 
 func (v *KVRollbackRequestView) read(r *codec.Reader) {
-	v.Tx = r.U64(&fieldKVRollbackRequestTx)
-	v.Route = r.Route(&fieldKVRollbackRequestRoute, bounds.RouteBytesMax)
+	v.Tx = r.U64(&fieldKVRollbackRequest_Tx)
+	v.Route = r.Route(&fieldKVRollbackRequest_Route, bounds.RouteBytesMax)
 }
 
 // KVRollbackReply is the success of kv.rollback (message 102).
@@ -804,8 +804,8 @@ func (m *KVGetRequest) DecodeValueWithin(value []byte, limits *bounds.Limits) er
 
 func (m *KVGetRequest) write(w *codec.Writer, limits *bounds.Limits) {
 	w.U64(m.Tx)
-	w.Route(&fieldKVGetRequestRoute, m.Route, bounds.RouteBytesMax)
-	w.Bytes(&fieldKVGetRequestKey, m.Key, int(limits.KVKeyBytesMax))
+	w.Route(&fieldKVGetRequest_Route, m.Route, bounds.RouteBytesMax)
+	w.Bytes(&fieldKVGetRequest_Key, m.Key, int(limits.KVKeyBytesMax))
 }
 
 // KVGetRequestView is a KVGetRequest whose text, bytes and lists alias the value that it was read from.
@@ -839,9 +839,9 @@ func (v *KVGetRequestView) Owned() KVGetRequest {
 }
 
 func (v *KVGetRequestView) read(r *codec.Reader, limits *bounds.Limits) {
-	v.Tx = r.U64(&fieldKVGetRequestTx)
-	v.Route = r.Route(&fieldKVGetRequestRoute, bounds.RouteBytesMax)
-	v.Key = r.Bytes(&fieldKVGetRequestKey, int(limits.KVKeyBytesMax))
+	v.Tx = r.U64(&fieldKVGetRequest_Tx)
+	v.Route = r.Route(&fieldKVGetRequest_Route, bounds.RouteBytesMax)
+	v.Key = r.Bytes(&fieldKVGetRequest_Key, int(limits.KVKeyBytesMax))
 }
 
 // KVGetReply is the success of kv.get (message 103).
@@ -883,13 +883,13 @@ func (m *KVGetReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
 	w.Bool(m.HasValue)
 	if m.HasValue {
-		w.Bytes(&fieldKVGetReplyValue, m.Value, bounds.RecordValueMax)
+		w.Bytes(&fieldKVGetReply_Value, m.Value, bounds.RecordValueMax)
 	}
 	if m.HasFiles {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
-		writeKVFileList(w, &fieldKVGetReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+		writeKVFileList(w, &fieldKVGetReply_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
 }
 
@@ -922,14 +922,14 @@ func (v *KVGetReplyView) Owned() KVGetReply {
 
 func (v *KVGetReplyView) read(r *codec.Reader) {
 	r.Const(&statusKVGetReply, uint64(r.U8(&statusKVGetReply)), statusSuccess)
-	if v.HasValue = r.Bool(&fieldKVGetReplyValue); v.HasValue {
-		v.Value = r.Bytes(&fieldKVGetReplyValue, bounds.RecordValueMax)
+	if v.HasValue = r.Bool(&fieldKVGetReply_Value); v.HasValue {
+		v.Value = r.Bytes(&fieldKVGetReply_Value, bounds.RecordValueMax)
 	}
 	if r.More() {
-		v.HasFiles = r.Bool(&fieldKVGetReplyFiles)
+		v.HasFiles = r.Bool(&fieldKVGetReply_Files)
 	}
 	if v.HasFiles {
-		v.Files.read(r, &fieldKVGetReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+		v.Files.read(r, &fieldKVGetReply_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
 	}
 }
 
@@ -987,14 +987,14 @@ func (m *KVPutRequest) DecodeValueWithin(value []byte, limits *bounds.Limits) er
 
 func (m *KVPutRequest) write(w *codec.Writer, limits *bounds.Limits) {
 	w.U64(m.Tx)
-	w.Route(&fieldKVPutRequestRoute, m.Route, bounds.RouteBytesMax)
-	w.Bytes(&fieldKVPutRequestKey, m.Key, int(limits.KVKeyBytesMax))
-	w.Bytes(&fieldKVPutRequestValue, m.Value, bounds.KVValueBytesMax-len(m.Route)-len(m.Key))
+	w.Route(&fieldKVPutRequest_Route, m.Route, bounds.RouteBytesMax)
+	w.Bytes(&fieldKVPutRequest_Key, m.Key, int(limits.KVKeyBytesMax))
+	w.Bytes(&fieldKVPutRequest_Value, m.Value, bounds.KVValueBytesMax-len(m.Route)-len(m.Key))
 	if m.HasFiles {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
-		writeKVFileList(w, &fieldKVPutRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+		writeKVFileList(w, &fieldKVPutRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
 }
 
@@ -1035,15 +1035,15 @@ func (v *KVPutRequestView) Owned() KVPutRequest {
 }
 
 func (v *KVPutRequestView) read(r *codec.Reader, limits *bounds.Limits) {
-	v.Tx = r.U64(&fieldKVPutRequestTx)
-	v.Route = r.Route(&fieldKVPutRequestRoute, bounds.RouteBytesMax)
-	v.Key = r.Bytes(&fieldKVPutRequestKey, int(limits.KVKeyBytesMax))
-	v.Value = r.Bytes(&fieldKVPutRequestValue, bounds.KVValueBytesMax-len(v.Route)-len(v.Key))
+	v.Tx = r.U64(&fieldKVPutRequest_Tx)
+	v.Route = r.Route(&fieldKVPutRequest_Route, bounds.RouteBytesMax)
+	v.Key = r.Bytes(&fieldKVPutRequest_Key, int(limits.KVKeyBytesMax))
+	v.Value = r.Bytes(&fieldKVPutRequest_Value, bounds.KVValueBytesMax-len(v.Route)-len(v.Key))
 	if r.More() {
-		v.HasFiles = r.Bool(&fieldKVPutRequestFiles)
+		v.HasFiles = r.Bool(&fieldKVPutRequest_Files)
 	}
 	if v.HasFiles {
-		v.Files.read(r, &fieldKVPutRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+		v.Files.read(r, &fieldKVPutRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
 	}
 }
 
@@ -1154,14 +1154,14 @@ func (m *KVInsertRequest) DecodeValueWithin(value []byte, limits *bounds.Limits)
 
 func (m *KVInsertRequest) write(w *codec.Writer, limits *bounds.Limits) {
 	w.U64(m.Tx)
-	w.Route(&fieldKVInsertRequestRoute, m.Route, bounds.RouteBytesMax)
-	w.Bytes(&fieldKVInsertRequestKey, m.Key, int(limits.KVKeyBytesMax))
-	w.Bytes(&fieldKVInsertRequestValue, m.Value, bounds.KVValueBytesMax-len(m.Route)-len(m.Key))
+	w.Route(&fieldKVInsertRequest_Route, m.Route, bounds.RouteBytesMax)
+	w.Bytes(&fieldKVInsertRequest_Key, m.Key, int(limits.KVKeyBytesMax))
+	w.Bytes(&fieldKVInsertRequest_Value, m.Value, bounds.KVValueBytesMax-len(m.Route)-len(m.Key))
 	if m.HasFiles {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
-		writeKVFileList(w, &fieldKVInsertRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+		writeKVFileList(w, &fieldKVInsertRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
 }
 
@@ -1202,15 +1202,15 @@ func (v *KVInsertRequestView) Owned() KVInsertRequest {
 }
 
 func (v *KVInsertRequestView) read(r *codec.Reader, limits *bounds.Limits) {
-	v.Tx = r.U64(&fieldKVInsertRequestTx)
-	v.Route = r.Route(&fieldKVInsertRequestRoute, bounds.RouteBytesMax)
-	v.Key = r.Bytes(&fieldKVInsertRequestKey, int(limits.KVKeyBytesMax))
-	v.Value = r.Bytes(&fieldKVInsertRequestValue, bounds.KVValueBytesMax-len(v.Route)-len(v.Key))
+	v.Tx = r.U64(&fieldKVInsertRequest_Tx)
+	v.Route = r.Route(&fieldKVInsertRequest_Route, bounds.RouteBytesMax)
+	v.Key = r.Bytes(&fieldKVInsertRequest_Key, int(limits.KVKeyBytesMax))
+	v.Value = r.Bytes(&fieldKVInsertRequest_Value, bounds.KVValueBytesMax-len(v.Route)-len(v.Key))
 	if r.More() {
-		v.HasFiles = r.Bool(&fieldKVInsertRequestFiles)
+		v.HasFiles = r.Bool(&fieldKVInsertRequest_Files)
 	}
 	if v.HasFiles {
-		v.Files.read(r, &fieldKVInsertRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+		v.Files.read(r, &fieldKVInsertRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
 	}
 }
 
@@ -1316,8 +1316,8 @@ func (m *KVDeleteRequest) DecodeValueWithin(value []byte, limits *bounds.Limits)
 
 func (m *KVDeleteRequest) write(w *codec.Writer, limits *bounds.Limits) {
 	w.U64(m.Tx)
-	w.Route(&fieldKVDeleteRequestRoute, m.Route, bounds.RouteBytesMax)
-	w.Bytes(&fieldKVDeleteRequestKey, m.Key, int(limits.KVKeyBytesMax))
+	w.Route(&fieldKVDeleteRequest_Route, m.Route, bounds.RouteBytesMax)
+	w.Bytes(&fieldKVDeleteRequest_Key, m.Key, int(limits.KVKeyBytesMax))
 }
 
 // KVDeleteRequestView is a KVDeleteRequest whose text, bytes and lists alias the value that it was read from.
@@ -1351,9 +1351,9 @@ func (v *KVDeleteRequestView) Owned() KVDeleteRequest {
 }
 
 func (v *KVDeleteRequestView) read(r *codec.Reader, limits *bounds.Limits) {
-	v.Tx = r.U64(&fieldKVDeleteRequestTx)
-	v.Route = r.Route(&fieldKVDeleteRequestRoute, bounds.RouteBytesMax)
-	v.Key = r.Bytes(&fieldKVDeleteRequestKey, int(limits.KVKeyBytesMax))
+	v.Tx = r.U64(&fieldKVDeleteRequest_Tx)
+	v.Route = r.Route(&fieldKVDeleteRequest_Route, bounds.RouteBytesMax)
+	v.Key = r.Bytes(&fieldKVDeleteRequest_Key, int(limits.KVKeyBytesMax))
 }
 
 // KVDeleteReply is the success of kv.delete (message 106).
@@ -1460,9 +1460,9 @@ func (m *KVDeleteRangeRequest) DecodeValueWithin(value []byte, limits *bounds.Li
 
 func (m *KVDeleteRangeRequest) write(w *codec.Writer, limits *bounds.Limits) {
 	w.U64(m.Tx)
-	w.Route(&fieldKVDeleteRangeRequestRoute, m.Route, bounds.RouteBytesMax)
-	w.Bytes(&fieldKVDeleteRangeRequestStart, m.Start, int(limits.KVKeyBytesMax))
-	w.Bytes(&fieldKVDeleteRangeRequestEnd, m.End, int(limits.KVKeyBytesMax))
+	w.Route(&fieldKVDeleteRangeRequest_Route, m.Route, bounds.RouteBytesMax)
+	w.Bytes(&fieldKVDeleteRangeRequest_Start, m.Start, int(limits.KVKeyBytesMax))
+	w.Bytes(&fieldKVDeleteRangeRequest_End, m.End, int(limits.KVKeyBytesMax))
 }
 
 // KVDeleteRangeRequestView is a KVDeleteRangeRequest whose text, bytes and lists alias the value that it was read from.
@@ -1498,10 +1498,10 @@ func (v *KVDeleteRangeRequestView) Owned() KVDeleteRangeRequest {
 }
 
 func (v *KVDeleteRangeRequestView) read(r *codec.Reader, limits *bounds.Limits) {
-	v.Tx = r.U64(&fieldKVDeleteRangeRequestTx)
-	v.Route = r.Route(&fieldKVDeleteRangeRequestRoute, bounds.RouteBytesMax)
-	v.Start = r.Bytes(&fieldKVDeleteRangeRequestStart, int(limits.KVKeyBytesMax))
-	v.End = r.Bytes(&fieldKVDeleteRangeRequestEnd, int(limits.KVKeyBytesMax))
+	v.Tx = r.U64(&fieldKVDeleteRangeRequest_Tx)
+	v.Route = r.Route(&fieldKVDeleteRangeRequest_Route, bounds.RouteBytesMax)
+	v.Start = r.Bytes(&fieldKVDeleteRangeRequest_Start, int(limits.KVKeyBytesMax))
+	v.End = r.Bytes(&fieldKVDeleteRangeRequest_End, int(limits.KVKeyBytesMax))
 }
 
 // KVDeleteRangeReply is the success of kv.delete_range (message 107).
@@ -1617,14 +1617,14 @@ func (m *KVScanRequest) DecodeValueWithin(value []byte, limits *bounds.Limits) e
 
 func (m *KVScanRequest) write(w *codec.Writer, limits *bounds.Limits) {
 	w.U64(m.Tx)
-	w.Route(&fieldKVScanRequestRoute, m.Route, bounds.RouteBytesMax)
+	w.Route(&fieldKVScanRequest_Route, m.Route, bounds.RouteBytesMax)
 	w.Bool(m.HasStart)
 	if m.HasStart {
-		w.Bytes(&fieldKVScanRequestStart, m.Start, int(limits.KVKeyBytesMax))
+		w.Bytes(&fieldKVScanRequest_Start, m.Start, int(limits.KVKeyBytesMax))
 	}
 	w.Bool(m.HasEnd)
 	if m.HasEnd {
-		w.Bytes(&fieldKVScanRequestEnd, m.End, int(limits.KVKeyBytesMax))
+		w.Bytes(&fieldKVScanRequest_End, m.End, int(limits.KVKeyBytesMax))
 	}
 	w.Bool(m.HasLimit)
 	if m.HasLimit {
@@ -1681,20 +1681,20 @@ func (v *KVScanRequestView) Owned() KVScanRequest {
 }
 
 func (v *KVScanRequestView) read(r *codec.Reader, limits *bounds.Limits) {
-	v.Tx = r.U64(&fieldKVScanRequestTx)
-	v.Route = r.Route(&fieldKVScanRequestRoute, bounds.RouteBytesMax)
-	if v.HasStart = r.Bool(&fieldKVScanRequestStart); v.HasStart {
-		v.Start = r.Bytes(&fieldKVScanRequestStart, int(limits.KVKeyBytesMax))
+	v.Tx = r.U64(&fieldKVScanRequest_Tx)
+	v.Route = r.Route(&fieldKVScanRequest_Route, bounds.RouteBytesMax)
+	if v.HasStart = r.Bool(&fieldKVScanRequest_Start); v.HasStart {
+		v.Start = r.Bytes(&fieldKVScanRequest_Start, int(limits.KVKeyBytesMax))
 	}
-	if v.HasEnd = r.Bool(&fieldKVScanRequestEnd); v.HasEnd {
-		v.End = r.Bytes(&fieldKVScanRequestEnd, int(limits.KVKeyBytesMax))
+	if v.HasEnd = r.Bool(&fieldKVScanRequest_End); v.HasEnd {
+		v.End = r.Bytes(&fieldKVScanRequest_End, int(limits.KVKeyBytesMax))
 	}
-	if v.HasLimit = r.Bool(&fieldKVScanRequestLimit); v.HasLimit {
-		v.Limit = r.U32(&fieldKVScanRequestLimit)
+	if v.HasLimit = r.Bool(&fieldKVScanRequest_Limit); v.HasLimit {
+		v.Limit = r.U32(&fieldKVScanRequest_Limit)
 	}
-	v.Reverse = r.Bool(&fieldKVScanRequestReverse)
+	v.Reverse = r.Bool(&fieldKVScanRequest_Reverse)
 	if r.More() {
-		v.StartExclusive = r.Bool(&fieldKVScanRequestStartExclusive)
+		v.StartExclusive = r.Bool(&fieldKVScanRequest_StartExclusive)
 	}
 }
 
@@ -1736,13 +1736,13 @@ func (m *KVScanReply) DecodeValue(value []byte) error {
 
 func (m *KVScanReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
-	writeKVPairList(w, &fieldKVScanReplyPairs, codec.ListShape{Most: bounds.KVScanPageMax, MostBytes: bounds.ReplyValueMax}, m.Pairs)
+	writeKVPairList(w, &fieldKVScanReply_Pairs, codec.ListShape{Most: bounds.KVScanPageMax, MostBytes: bounds.ReplyValueMax}, m.Pairs)
 	w.Bool(m.HasMore)
 	if m.HasFiles {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
-		writeKVFileList(w, &fieldKVScanReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+		writeKVFileList(w, &fieldKVScanReply_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
 }
 
@@ -1775,13 +1775,13 @@ func (v *KVScanReplyView) Owned() KVScanReply {
 
 func (v *KVScanReplyView) read(r *codec.Reader) {
 	r.Const(&statusKVScanReply, uint64(r.U8(&statusKVScanReply)), statusSuccess)
-	v.Pairs.read(r, &fieldKVScanReplyPairs, codec.ListShape{Most: bounds.KVScanPageMax, MostBytes: bounds.ReplyValueMax})
-	v.HasMore = r.Bool(&fieldKVScanReplyHasMore)
+	v.Pairs.read(r, &fieldKVScanReply_Pairs, codec.ListShape{Most: bounds.KVScanPageMax, MostBytes: bounds.ReplyValueMax})
+	v.HasMore = r.Bool(&fieldKVScanReply_HasMore)
 	if r.More() {
-		v.HasFiles = r.Bool(&fieldKVScanReplyFiles)
+		v.HasFiles = r.Bool(&fieldKVScanReply_Files)
 	}
 	if v.HasFiles {
-		v.Files.read(r, &fieldKVScanReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+		v.Files.read(r, &fieldKVScanReply_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
 	}
 }
 
@@ -1817,7 +1817,7 @@ func (m *KVSubscribeRequest) DecodeValue(value []byte) error {
 }
 
 func (m *KVSubscribeRequest) write(w *codec.Writer) {
-	w.Route(&fieldKVSubscribeRequestPattern, m.Pattern, bounds.RouteBytesMax)
+	w.Route(&fieldKVSubscribeRequest_Pattern, m.Pattern, bounds.RouteBytesMax)
 }
 
 // KVSubscribeRequestView is a KVSubscribeRequest whose text, bytes and lists alias the value that it was read from.
@@ -1842,7 +1842,7 @@ func (v *KVSubscribeRequestView) Owned() KVSubscribeRequest {
 }
 
 func (v *KVSubscribeRequestView) read(r *codec.Reader) {
-	v.Pattern = r.Route(&fieldKVSubscribeRequestPattern, bounds.RouteBytesMax)
+	v.Pattern = r.Route(&fieldKVSubscribeRequest_Pattern, bounds.RouteBytesMax)
 }
 
 // KVSubscribeReply is the success of kv.subscribe (message 109).
@@ -1879,7 +1879,7 @@ func (m *KVSubscribeReply) DecodeValue(value []byte) error {
 func (m *KVSubscribeReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
 	w.U64(m.SubscriptionID)
-	w.NonZero(&fieldKVSubscribeReplySubscriptionID, m.SubscriptionID)
+	w.NonZero(&fieldKVSubscribeReply_SubscriptionID, m.SubscriptionID)
 }
 
 // KVSubscribeReplyView is a KVSubscribeReply whose text, bytes and lists alias the value that it was read from.
@@ -1905,8 +1905,8 @@ func (v *KVSubscribeReplyView) Owned() KVSubscribeReply {
 
 func (v *KVSubscribeReplyView) read(r *codec.Reader) {
 	r.Const(&statusKVSubscribeReply, uint64(r.U8(&statusKVSubscribeReply)), statusSuccess)
-	v.SubscriptionID = r.U64(&fieldKVSubscribeReplySubscriptionID)
-	r.NonZero(&fieldKVSubscribeReplySubscriptionID, v.SubscriptionID)
+	v.SubscriptionID = r.U64(&fieldKVSubscribeReply_SubscriptionID)
+	r.NonZero(&fieldKVSubscribeReply_SubscriptionID, v.SubscriptionID)
 }
 
 // KVUnsubscribeRequest asks for kv.unsubscribe (message 110). Remove a registration of this session. Removing an
@@ -1942,7 +1942,7 @@ func (m *KVUnsubscribeRequest) DecodeValue(value []byte) error {
 }
 
 func (m *KVUnsubscribeRequest) write(w *codec.Writer) {
-	w.Route(&fieldKVUnsubscribeRequestPattern, m.Pattern, bounds.RouteBytesMax)
+	w.Route(&fieldKVUnsubscribeRequest_Pattern, m.Pattern, bounds.RouteBytesMax)
 }
 
 // KVUnsubscribeRequestView is a KVUnsubscribeRequest whose text, bytes and lists alias the value that it was read from.
@@ -1967,7 +1967,7 @@ func (v *KVUnsubscribeRequestView) Owned() KVUnsubscribeRequest {
 }
 
 func (v *KVUnsubscribeRequestView) read(r *codec.Reader) {
-	v.Pattern = r.Route(&fieldKVUnsubscribeRequestPattern, bounds.RouteBytesMax)
+	v.Pattern = r.Route(&fieldKVUnsubscribeRequest_Pattern, bounds.RouteBytesMax)
 }
 
 // KVUnsubscribeReply is the success of kv.unsubscribe (message 110).
@@ -2069,8 +2069,8 @@ func (m *KVReadRequest) DecodeValueWithin(value []byte, limits *bounds.Limits) e
 }
 
 func (m *KVReadRequest) write(w *codec.Writer, limits *bounds.Limits) {
-	w.Route(&fieldKVReadRequestRoute, m.Route, bounds.RouteBytesMax)
-	w.Bytes(&fieldKVReadRequestKey, m.Key, int(limits.KVKeyBytesMax))
+	w.Route(&fieldKVReadRequest_Route, m.Route, bounds.RouteBytesMax)
+	w.Bytes(&fieldKVReadRequest_Key, m.Key, int(limits.KVKeyBytesMax))
 }
 
 // KVReadRequestView is a KVReadRequest whose text, bytes and lists alias the value that it was read from.
@@ -2102,8 +2102,8 @@ func (v *KVReadRequestView) Owned() KVReadRequest {
 }
 
 func (v *KVReadRequestView) read(r *codec.Reader, limits *bounds.Limits) {
-	v.Route = r.Route(&fieldKVReadRequestRoute, bounds.RouteBytesMax)
-	v.Key = r.Bytes(&fieldKVReadRequestKey, int(limits.KVKeyBytesMax))
+	v.Route = r.Route(&fieldKVReadRequest_Route, bounds.RouteBytesMax)
+	v.Key = r.Bytes(&fieldKVReadRequest_Key, int(limits.KVKeyBytesMax))
 }
 
 // KVReadReply is the success of kv.read (message 112).
@@ -2156,7 +2156,7 @@ func (m *KVReadReply) write(w *codec.Writer) {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
-		writeKVFileList(w, &fieldKVReadReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+		writeKVFileList(w, &fieldKVReadReply_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
 }
 
@@ -2191,17 +2191,17 @@ func (v *KVReadReplyView) Owned() KVReadReply {
 
 func (v *KVReadReplyView) read(r *codec.Reader) {
 	r.Const(&statusKVReadReply, uint64(r.U8(&statusKVReadReply)), statusSuccess)
-	if v.HasRow = r.Bool(&fieldKVReadReplyRow); v.HasRow {
+	if v.HasRow = r.Bool(&fieldKVReadReply_Row); v.HasRow {
 		v.Row.read(r)
 	}
 	if r.More() {
-		v.ExpiresAt = r.U64(&fieldKVReadReplyExpiresAt)
+		v.ExpiresAt = r.U64(&fieldKVReadReply_ExpiresAt)
 	}
 	if r.More() {
-		v.HasFiles = r.Bool(&fieldKVReadReplyFiles)
+		v.HasFiles = r.Bool(&fieldKVReadReply_Files)
 	}
 	if v.HasFiles {
-		v.Files.read(r, &fieldKVReadReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+		v.Files.read(r, &fieldKVReadReply_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
 	}
 }
 
@@ -2268,17 +2268,17 @@ func (m *KVWriteRequest) DecodeValueWithin(value []byte, limits *bounds.Limits) 
 }
 
 func (m *KVWriteRequest) write(w *codec.Writer, limits *bounds.Limits) {
-	w.Route(&fieldKVWriteRequestRoute, m.Route, bounds.RouteBytesMax)
-	w.Bytes(&fieldKVWriteRequestKey, m.Key, int(limits.KVKeyBytesMax))
-	w.Bytes(&fieldKVWriteRequestValue, m.Value, bounds.RecordValueMax)
+	w.Route(&fieldKVWriteRequest_Route, m.Route, bounds.RouteBytesMax)
+	w.Bytes(&fieldKVWriteRequest_Key, m.Key, int(limits.KVKeyBytesMax))
+	w.Bytes(&fieldKVWriteRequest_Value, m.Value, bounds.RecordValueMax)
 	w.U8(uint8(m.Verb))
-	w.Known(&fieldKVWriteRequestVerb, m.Verb.Known())
+	w.Known(&fieldKVWriteRequest_Verb, m.Verb.Known())
 	w.Bool(m.Sync)
 	w.U32(m.Wait)
 	w.Bool(m.HasTTL)
 	if m.HasTTL {
 		w.U64(m.TTL)
-		w.Range(&fieldKVWriteRequestTTL, m.TTL, 1, bounds.KVTTLMsMax)
+		w.Range(&fieldKVWriteRequest_TTL, m.TTL, 1, bounds.KVTTLMsMax)
 	}
 	w.Bool(m.HasIfVersion)
 	if m.HasIfVersion {
@@ -2288,7 +2288,7 @@ func (m *KVWriteRequest) write(w *codec.Writer, limits *bounds.Limits) {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
-		writeKVFileList(w, &fieldKVWriteRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+		writeKVFileList(w, &fieldKVWriteRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
 }
 
@@ -2341,25 +2341,25 @@ func (v *KVWriteRequestView) Owned() KVWriteRequest {
 }
 
 func (v *KVWriteRequestView) read(r *codec.Reader, limits *bounds.Limits) {
-	v.Route = r.Route(&fieldKVWriteRequestRoute, bounds.RouteBytesMax)
-	v.Key = r.Bytes(&fieldKVWriteRequestKey, int(limits.KVKeyBytesMax))
-	v.Value = r.Bytes(&fieldKVWriteRequestValue, bounds.RecordValueMax)
-	v.Verb = KVVerb(r.U8(&fieldKVWriteRequestVerb))
-	r.Known(&fieldKVWriteRequestVerb, v.Verb.Known())
-	v.Sync = r.Bool(&fieldKVWriteRequestSync)
-	v.Wait = r.U32(&fieldKVWriteRequestWait)
-	if v.HasTTL = r.Bool(&fieldKVWriteRequestTTL); v.HasTTL {
-		v.TTL = r.U64(&fieldKVWriteRequestTTL)
-		r.Range(&fieldKVWriteRequestTTL, v.TTL, 1, bounds.KVTTLMsMax)
+	v.Route = r.Route(&fieldKVWriteRequest_Route, bounds.RouteBytesMax)
+	v.Key = r.Bytes(&fieldKVWriteRequest_Key, int(limits.KVKeyBytesMax))
+	v.Value = r.Bytes(&fieldKVWriteRequest_Value, bounds.RecordValueMax)
+	v.Verb = KVVerb(r.U8(&fieldKVWriteRequest_Verb))
+	r.Known(&fieldKVWriteRequest_Verb, v.Verb.Known())
+	v.Sync = r.Bool(&fieldKVWriteRequest_Sync)
+	v.Wait = r.U32(&fieldKVWriteRequest_Wait)
+	if v.HasTTL = r.Bool(&fieldKVWriteRequest_TTL); v.HasTTL {
+		v.TTL = r.U64(&fieldKVWriteRequest_TTL)
+		r.Range(&fieldKVWriteRequest_TTL, v.TTL, 1, bounds.KVTTLMsMax)
 	}
-	if v.HasIfVersion = r.Bool(&fieldKVWriteRequestIfVersion); v.HasIfVersion {
-		v.IfVersion = r.U64(&fieldKVWriteRequestIfVersion)
+	if v.HasIfVersion = r.Bool(&fieldKVWriteRequest_IfVersion); v.HasIfVersion {
+		v.IfVersion = r.U64(&fieldKVWriteRequest_IfVersion)
 	}
 	if r.More() {
-		v.HasFiles = r.Bool(&fieldKVWriteRequestFiles)
+		v.HasFiles = r.Bool(&fieldKVWriteRequest_Files)
 	}
 	if v.HasFiles {
-		v.Files.read(r, &fieldKVWriteRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+		v.Files.read(r, &fieldKVWriteRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
 	}
 }
 
@@ -2432,7 +2432,7 @@ func (v *KVWriteReplyView) Owned() KVWriteReply {
 
 func (v *KVWriteReplyView) read(r *codec.Reader) {
 	r.Const(&statusKVWriteReply, uint64(r.U8(&statusKVWriteReply)), statusSuccess)
-	v.Version = r.U64(&fieldKVWriteReplyVersion)
+	v.Version = r.U64(&fieldKVWriteReply_Version)
 }
 
 // KVBeginWaitRequest asks for kv.begin_wait (message 114). Open a read-write transaction, and wait for the keyspace if
@@ -2470,7 +2470,7 @@ func (m *KVBeginWaitRequest) DecodeValue(value []byte) error {
 }
 
 func (m *KVBeginWaitRequest) write(w *codec.Writer) {
-	w.Route(&fieldKVBeginWaitRequestRoute, m.Route, bounds.RouteBytesMax)
+	w.Route(&fieldKVBeginWaitRequest_Route, m.Route, bounds.RouteBytesMax)
 	w.U32(m.Wait)
 }
 
@@ -2498,8 +2498,8 @@ func (v *KVBeginWaitRequestView) Owned() KVBeginWaitRequest {
 }
 
 func (v *KVBeginWaitRequestView) read(r *codec.Reader) {
-	v.Route = r.Route(&fieldKVBeginWaitRequestRoute, bounds.RouteBytesMax)
-	v.Wait = r.U32(&fieldKVBeginWaitRequestWait)
+	v.Route = r.Route(&fieldKVBeginWaitRequest_Route, bounds.RouteBytesMax)
+	v.Wait = r.U32(&fieldKVBeginWaitRequest_Wait)
 }
 
 // EffectiveWait is the Wait that counts: more than writer_wait_ms_max is writer_wait_ms_max.
@@ -2571,7 +2571,7 @@ func (v *KVBeginWaitReplyView) Owned() KVBeginWaitReply {
 
 func (v *KVBeginWaitReplyView) read(r *codec.Reader) {
 	r.Const(&statusKVBeginWaitReply, uint64(r.U8(&statusKVBeginWaitReply)), statusSuccess)
-	v.Tx = r.U64(&fieldKVBeginWaitReplyTx)
+	v.Tx = r.U64(&fieldKVBeginWaitReply_Tx)
 }
 
 // KVNotify is the value of kv.notify (message 111). A commit or an expiry has changed a keyspace.
@@ -2613,7 +2613,7 @@ func (m *KVNotify) DecodeValue(value []byte) error {
 
 func (m *KVNotify) write(w *codec.Writer) {
 	w.U64(m.SubscriptionID)
-	w.Route(&fieldKVNotifyConcreteRoute, m.ConcreteRoute, bounds.RouteBytesMax)
+	w.Route(&fieldKVNotify_ConcreteRoute, m.ConcreteRoute, bounds.RouteBytesMax)
 	w.U64(m.MutationCount)
 }
 
@@ -2643,9 +2643,9 @@ func (v *KVNotifyView) Owned() KVNotify {
 }
 
 func (v *KVNotifyView) read(r *codec.Reader) {
-	v.SubscriptionID = r.U64(&fieldKVNotifySubscriptionID)
-	v.ConcreteRoute = r.Route(&fieldKVNotifyConcreteRoute, bounds.RouteBytesMax)
-	v.MutationCount = r.U64(&fieldKVNotifyMutationCount)
+	v.SubscriptionID = r.U64(&fieldKVNotify_SubscriptionID)
+	v.ConcreteRoute = r.Route(&fieldKVNotify_ConcreteRoute, bounds.RouteBytesMax)
+	v.MutationCount = r.U64(&fieldKVNotify_MutationCount)
 }
 
 // AppendKVNotifyEncoded appends the value with a route that was encoded before: its length and its text. The bytes must

@@ -6,60 +6,60 @@ import "github.com/fitzwire/fitz/generated/go/codec"
 
 // Fields of KVRow as errors name them.
 var (
-	valueKVRow        = codec.Field{Name: "kv.row"}
-	fieldKVRowVersion = codec.Field{Name: "kv.row.version"}
-	fieldKVRowValue   = codec.Field{Name: "kv.row.value", Bound: "record_value_max"}
+	valueKVRow         = codec.Field{Name: "kv.row"}
+	fieldKVRow_Version = codec.Field{Name: "kv.row.version"}
+	fieldKVRow_Value   = codec.Field{Name: "kv.row.value", Bound: "record_value_max"}
 )
 
 // Fields of KVPair as errors name them.
 var (
-	valueKVPair      = codec.Field{Name: "kv.pair"}
-	fieldKVPairKey   = codec.Field{Name: "kv.pair.key", Bound: "record_value_max"}
-	fieldKVPairValue = codec.Field{Name: "kv.pair.value", Bound: "record_value_max"}
+	valueKVPair       = codec.Field{Name: "kv.pair"}
+	fieldKVPair_Key   = codec.Field{Name: "kv.pair.key", Bound: "record_value_max"}
+	fieldKVPair_Value = codec.Field{Name: "kv.pair.value", Bound: "record_value_max"}
 )
 
 // Fields of KVCommitExt as errors name them.
 var (
-	valueKVCommitExt            = codec.Field{Name: "kv.commit_ext"}
-	fieldKVCommitExtPersistence = codec.Field{Name: "kv.commit_ext.persistence", Code: uint32(CodeKVInvalidMode)}
+	valueKVCommitExt             = codec.Field{Name: "kv.commit_ext"}
+	fieldKVCommitExt_Persistence = codec.Field{Name: "kv.commit_ext.persistence", Code: uint32(CodeKVInvalidMode)}
 )
 
 // Fields of KVFile as errors name them.
 var (
-	valueKVFile       = codec.Field{Name: "kv.file"}
-	fieldKVFileIndex  = codec.Field{Name: "kv.file.index"}
-	fieldKVFileIsBody = codec.Field{Name: "kv.file.is_body"}
-	fieldKVFileID     = codec.Field{Name: "kv.file.id"}
-	fieldKVFileSize   = codec.Field{Name: "kv.file.size"}
+	valueKVFile        = codec.Field{Name: "kv.file"}
+	fieldKVFile_Index  = codec.Field{Name: "kv.file.index"}
+	fieldKVFile_IsBody = codec.Field{Name: "kv.file.is_body"}
+	fieldKVFile_ID     = codec.Field{Name: "kv.file.id"}
+	fieldKVFile_Size   = codec.Field{Name: "kv.file.size"}
 )
 
 const rulesKVBeginRequest = "K-01, K-02, K-15, K-21"
 
 // Fields of KVBeginRequest as errors name them.
 var (
-	valueKVBeginRequest            = codec.Field{Name: "kv.begin", Clause: rulesKVBeginRequest}
-	fieldKVBeginRequestRoute       = codec.Field{Name: "kv.begin.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVBeginRequest}
-	fieldKVBeginRequestMode        = codec.Field{Name: "kv.begin.mode", Code: uint32(CodeKVInvalidMode), Clause: rulesKVBeginRequest}
-	fieldKVBeginRequestPersistence = codec.Field{Name: "kv.begin.persistence", Code: uint32(CodeKVInvalidMode), Clause: rulesKVBeginRequest}
+	valueKVBeginRequest             = codec.Field{Name: "kv.begin", Clause: rulesKVBeginRequest}
+	fieldKVBeginRequest_Route       = codec.Field{Name: "kv.begin.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVBeginRequest}
+	fieldKVBeginRequest_Mode        = codec.Field{Name: "kv.begin.mode", Code: uint32(CodeKVInvalidMode), Clause: rulesKVBeginRequest}
+	fieldKVBeginRequest_Persistence = codec.Field{Name: "kv.begin.persistence", Code: uint32(CodeKVInvalidMode), Clause: rulesKVBeginRequest}
 )
 
 const rulesKVBeginReply = "K-01, K-02, K-15, K-21"
 
 // Fields of KVBeginReply as errors name them.
 var (
-	valueKVBeginReply   = codec.Field{Name: "kv.begin.reply", Clause: rulesKVBeginReply}
-	statusKVBeginReply  = codec.Field{Name: "kv.begin.reply.status", Clause: rulesKVBeginReply}
-	fieldKVBeginReplyTx = codec.Field{Name: "kv.begin.reply.tx", Clause: rulesKVBeginReply}
+	valueKVBeginReply    = codec.Field{Name: "kv.begin.reply", Clause: rulesKVBeginReply}
+	statusKVBeginReply   = codec.Field{Name: "kv.begin.reply.status", Clause: rulesKVBeginReply}
+	fieldKVBeginReply_Tx = codec.Field{Name: "kv.begin.reply.tx", Clause: rulesKVBeginReply}
 )
 
 const rulesKVCommitRequest = "K-01, K-17, K-18, K-22"
 
 // Fields of KVCommitRequest as errors name them.
 var (
-	valueKVCommitRequest      = codec.Field{Name: "kv.commit", Clause: rulesKVCommitRequest}
-	fieldKVCommitRequestTx    = codec.Field{Name: "kv.commit.tx", Clause: rulesKVCommitRequest}
-	fieldKVCommitRequestRoute = codec.Field{Name: "kv.commit.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVCommitRequest}
-	fieldKVCommitRequestExt   = codec.Field{Name: "kv.commit.ext", Clause: rulesKVCommitRequest}
+	valueKVCommitRequest       = codec.Field{Name: "kv.commit", Clause: rulesKVCommitRequest}
+	fieldKVCommitRequest_Tx    = codec.Field{Name: "kv.commit.tx", Clause: rulesKVCommitRequest}
+	fieldKVCommitRequest_Route = codec.Field{Name: "kv.commit.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVCommitRequest}
+	fieldKVCommitRequest_Ext   = codec.Field{Name: "kv.commit.ext", Clause: rulesKVCommitRequest}
 )
 
 const rulesKVCommitReply = "K-01, K-17, K-18, K-22"
@@ -74,9 +74,9 @@ const rulesKVRollbackRequest = "K-05, K-22"
 
 // Fields of KVRollbackRequest as errors name them.
 var (
-	valueKVRollbackRequest      = codec.Field{Name: "kv.rollback", Clause: rulesKVRollbackRequest}
-	fieldKVRollbackRequestTx    = codec.Field{Name: "kv.rollback.tx", Clause: rulesKVRollbackRequest}
-	fieldKVRollbackRequestRoute = codec.Field{Name: "kv.rollback.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVRollbackRequest}
+	valueKVRollbackRequest       = codec.Field{Name: "kv.rollback", Clause: rulesKVRollbackRequest}
+	fieldKVRollbackRequest_Tx    = codec.Field{Name: "kv.rollback.tx", Clause: rulesKVRollbackRequest}
+	fieldKVRollbackRequest_Route = codec.Field{Name: "kv.rollback.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVRollbackRequest}
 )
 
 const rulesKVRollbackReply = "K-05, K-22"
@@ -91,32 +91,32 @@ const rulesKVGetRequest = "K-03, K-04, K-08"
 
 // Fields of KVGetRequest as errors name them.
 var (
-	valueKVGetRequest      = codec.Field{Name: "kv.get", Clause: rulesKVGetRequest}
-	fieldKVGetRequestTx    = codec.Field{Name: "kv.get.tx", Clause: rulesKVGetRequest}
-	fieldKVGetRequestRoute = codec.Field{Name: "kv.get.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVGetRequest}
-	fieldKVGetRequestKey   = codec.Field{Name: "kv.get.key", Bound: "kv_key_bytes_max", Clause: rulesKVGetRequest}
+	valueKVGetRequest       = codec.Field{Name: "kv.get", Clause: rulesKVGetRequest}
+	fieldKVGetRequest_Tx    = codec.Field{Name: "kv.get.tx", Clause: rulesKVGetRequest}
+	fieldKVGetRequest_Route = codec.Field{Name: "kv.get.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVGetRequest}
+	fieldKVGetRequest_Key   = codec.Field{Name: "kv.get.key", Bound: "kv_key_bytes_max", Clause: rulesKVGetRequest}
 )
 
 const rulesKVGetReply = "K-03, K-04, K-08"
 
 // Fields of KVGetReply as errors name them.
 var (
-	valueKVGetReply      = codec.Field{Name: "kv.get.reply", Clause: rulesKVGetReply}
-	statusKVGetReply     = codec.Field{Name: "kv.get.reply.status", Clause: rulesKVGetReply}
-	fieldKVGetReplyValue = codec.Field{Name: "kv.get.reply.value", Bound: "record_value_max", Clause: rulesKVGetReply}
-	fieldKVGetReplyFiles = codec.Field{Name: "kv.get.reply.files", Bound: "attachment_list_max", Clause: rulesKVGetReply}
+	valueKVGetReply       = codec.Field{Name: "kv.get.reply", Clause: rulesKVGetReply}
+	statusKVGetReply      = codec.Field{Name: "kv.get.reply.status", Clause: rulesKVGetReply}
+	fieldKVGetReply_Value = codec.Field{Name: "kv.get.reply.value", Bound: "record_value_max", Clause: rulesKVGetReply}
+	fieldKVGetReply_Files = codec.Field{Name: "kv.get.reply.files", Bound: "attachment_list_max", Clause: rulesKVGetReply}
 )
 
 const rulesKVPutRequest = "K-07, K-16, K-24"
 
 // Fields of KVPutRequest as errors name them.
 var (
-	valueKVPutRequest      = codec.Field{Name: "kv.put", Clause: rulesKVPutRequest}
-	fieldKVPutRequestTx    = codec.Field{Name: "kv.put.tx", Clause: rulesKVPutRequest}
-	fieldKVPutRequestRoute = codec.Field{Name: "kv.put.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVPutRequest}
-	fieldKVPutRequestKey   = codec.Field{Name: "kv.put.key", Bound: "kv_key_bytes_max", Clause: rulesKVPutRequest}
-	fieldKVPutRequestValue = codec.Field{Name: "kv.put.value", Bound: "kv_value_bytes_max", Shared: "kv_value_bytes_max is 65515, shared with route and key", Clause: rulesKVPutRequest}
-	fieldKVPutRequestFiles = codec.Field{Name: "kv.put.files", Bound: "attachment_list_max", Clause: rulesKVPutRequest}
+	valueKVPutRequest       = codec.Field{Name: "kv.put", Clause: rulesKVPutRequest}
+	fieldKVPutRequest_Tx    = codec.Field{Name: "kv.put.tx", Clause: rulesKVPutRequest}
+	fieldKVPutRequest_Route = codec.Field{Name: "kv.put.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVPutRequest}
+	fieldKVPutRequest_Key   = codec.Field{Name: "kv.put.key", Bound: "kv_key_bytes_max", Clause: rulesKVPutRequest}
+	fieldKVPutRequest_Value = codec.Field{Name: "kv.put.value", Bound: "kv_value_bytes_max", Shared: "kv_value_bytes_max is 65515, shared with route and key", Clause: rulesKVPutRequest}
+	fieldKVPutRequest_Files = codec.Field{Name: "kv.put.files", Bound: "attachment_list_max", Clause: rulesKVPutRequest}
 )
 
 const rulesKVPutReply = "K-07, K-16, K-24"
@@ -131,12 +131,12 @@ const rulesKVInsertRequest = "K-08, K-23"
 
 // Fields of KVInsertRequest as errors name them.
 var (
-	valueKVInsertRequest      = codec.Field{Name: "kv.insert", Clause: rulesKVInsertRequest}
-	fieldKVInsertRequestTx    = codec.Field{Name: "kv.insert.tx", Clause: rulesKVInsertRequest}
-	fieldKVInsertRequestRoute = codec.Field{Name: "kv.insert.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVInsertRequest}
-	fieldKVInsertRequestKey   = codec.Field{Name: "kv.insert.key", Bound: "kv_key_bytes_max", Clause: rulesKVInsertRequest}
-	fieldKVInsertRequestValue = codec.Field{Name: "kv.insert.value", Bound: "kv_value_bytes_max", Shared: "kv_value_bytes_max is 65515, shared with route and key", Clause: rulesKVInsertRequest}
-	fieldKVInsertRequestFiles = codec.Field{Name: "kv.insert.files", Bound: "attachment_list_max", Clause: rulesKVInsertRequest}
+	valueKVInsertRequest       = codec.Field{Name: "kv.insert", Clause: rulesKVInsertRequest}
+	fieldKVInsertRequest_Tx    = codec.Field{Name: "kv.insert.tx", Clause: rulesKVInsertRequest}
+	fieldKVInsertRequest_Route = codec.Field{Name: "kv.insert.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVInsertRequest}
+	fieldKVInsertRequest_Key   = codec.Field{Name: "kv.insert.key", Bound: "kv_key_bytes_max", Clause: rulesKVInsertRequest}
+	fieldKVInsertRequest_Value = codec.Field{Name: "kv.insert.value", Bound: "kv_value_bytes_max", Shared: "kv_value_bytes_max is 65515, shared with route and key", Clause: rulesKVInsertRequest}
+	fieldKVInsertRequest_Files = codec.Field{Name: "kv.insert.files", Bound: "attachment_list_max", Clause: rulesKVInsertRequest}
 )
 
 const rulesKVInsertReply = "K-08, K-23"
@@ -151,10 +151,10 @@ const rulesKVDeleteRequest = "K-08"
 
 // Fields of KVDeleteRequest as errors name them.
 var (
-	valueKVDeleteRequest      = codec.Field{Name: "kv.delete", Clause: rulesKVDeleteRequest}
-	fieldKVDeleteRequestTx    = codec.Field{Name: "kv.delete.tx", Clause: rulesKVDeleteRequest}
-	fieldKVDeleteRequestRoute = codec.Field{Name: "kv.delete.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVDeleteRequest}
-	fieldKVDeleteRequestKey   = codec.Field{Name: "kv.delete.key", Bound: "kv_key_bytes_max", Clause: rulesKVDeleteRequest}
+	valueKVDeleteRequest       = codec.Field{Name: "kv.delete", Clause: rulesKVDeleteRequest}
+	fieldKVDeleteRequest_Tx    = codec.Field{Name: "kv.delete.tx", Clause: rulesKVDeleteRequest}
+	fieldKVDeleteRequest_Route = codec.Field{Name: "kv.delete.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVDeleteRequest}
+	fieldKVDeleteRequest_Key   = codec.Field{Name: "kv.delete.key", Bound: "kv_key_bytes_max", Clause: rulesKVDeleteRequest}
 )
 
 const rulesKVDeleteReply = "K-08"
@@ -169,11 +169,11 @@ const rulesKVDeleteRangeRequest = "K-09"
 
 // Fields of KVDeleteRangeRequest as errors name them.
 var (
-	valueKVDeleteRangeRequest      = codec.Field{Name: "kv.delete_range", Clause: rulesKVDeleteRangeRequest}
-	fieldKVDeleteRangeRequestTx    = codec.Field{Name: "kv.delete_range.tx", Clause: rulesKVDeleteRangeRequest}
-	fieldKVDeleteRangeRequestRoute = codec.Field{Name: "kv.delete_range.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVDeleteRangeRequest}
-	fieldKVDeleteRangeRequestStart = codec.Field{Name: "kv.delete_range.start", Bound: "kv_key_bytes_max", Clause: rulesKVDeleteRangeRequest}
-	fieldKVDeleteRangeRequestEnd   = codec.Field{Name: "kv.delete_range.end", Bound: "kv_key_bytes_max", Clause: rulesKVDeleteRangeRequest}
+	valueKVDeleteRangeRequest       = codec.Field{Name: "kv.delete_range", Clause: rulesKVDeleteRangeRequest}
+	fieldKVDeleteRangeRequest_Tx    = codec.Field{Name: "kv.delete_range.tx", Clause: rulesKVDeleteRangeRequest}
+	fieldKVDeleteRangeRequest_Route = codec.Field{Name: "kv.delete_range.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVDeleteRangeRequest}
+	fieldKVDeleteRangeRequest_Start = codec.Field{Name: "kv.delete_range.start", Bound: "kv_key_bytes_max", Clause: rulesKVDeleteRangeRequest}
+	fieldKVDeleteRangeRequest_End   = codec.Field{Name: "kv.delete_range.end", Bound: "kv_key_bytes_max", Clause: rulesKVDeleteRangeRequest}
 )
 
 const rulesKVDeleteRangeReply = "K-09"
@@ -188,50 +188,50 @@ const rulesKVScanRequest = "K-10, K-11, K-12, K-13"
 
 // Fields of KVScanRequest as errors name them.
 var (
-	valueKVScanRequest               = codec.Field{Name: "kv.scan", Clause: rulesKVScanRequest}
-	fieldKVScanRequestTx             = codec.Field{Name: "kv.scan.tx", Clause: rulesKVScanRequest}
-	fieldKVScanRequestRoute          = codec.Field{Name: "kv.scan.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVScanRequest}
-	fieldKVScanRequestStart          = codec.Field{Name: "kv.scan.start", Bound: "kv_key_bytes_max", Clause: rulesKVScanRequest}
-	fieldKVScanRequestEnd            = codec.Field{Name: "kv.scan.end", Bound: "kv_key_bytes_max", Clause: rulesKVScanRequest}
-	fieldKVScanRequestLimit          = codec.Field{Name: "kv.scan.limit", Clause: rulesKVScanRequest}
-	fieldKVScanRequestReverse        = codec.Field{Name: "kv.scan.reverse", Clause: rulesKVScanRequest}
-	fieldKVScanRequestStartExclusive = codec.Field{Name: "kv.scan.start_exclusive", Clause: rulesKVScanRequest}
+	valueKVScanRequest                = codec.Field{Name: "kv.scan", Clause: rulesKVScanRequest}
+	fieldKVScanRequest_Tx             = codec.Field{Name: "kv.scan.tx", Clause: rulesKVScanRequest}
+	fieldKVScanRequest_Route          = codec.Field{Name: "kv.scan.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVScanRequest}
+	fieldKVScanRequest_Start          = codec.Field{Name: "kv.scan.start", Bound: "kv_key_bytes_max", Clause: rulesKVScanRequest}
+	fieldKVScanRequest_End            = codec.Field{Name: "kv.scan.end", Bound: "kv_key_bytes_max", Clause: rulesKVScanRequest}
+	fieldKVScanRequest_Limit          = codec.Field{Name: "kv.scan.limit", Clause: rulesKVScanRequest}
+	fieldKVScanRequest_Reverse        = codec.Field{Name: "kv.scan.reverse", Clause: rulesKVScanRequest}
+	fieldKVScanRequest_StartExclusive = codec.Field{Name: "kv.scan.start_exclusive", Clause: rulesKVScanRequest}
 )
 
 const rulesKVScanReply = "K-10, K-11, K-12, K-13"
 
 // Fields of KVScanReply as errors name them.
 var (
-	valueKVScanReply        = codec.Field{Name: "kv.scan.reply", Clause: rulesKVScanReply}
-	statusKVScanReply       = codec.Field{Name: "kv.scan.reply.status", Clause: rulesKVScanReply}
-	fieldKVScanReplyPairs   = codec.Field{Name: "kv.scan.reply.pairs", Bound: "kv_scan_page_max", BytesBound: "reply_value_max", Clause: rulesKVScanReply}
-	fieldKVScanReplyHasMore = codec.Field{Name: "kv.scan.reply.has_more", Clause: rulesKVScanReply}
-	fieldKVScanReplyFiles   = codec.Field{Name: "kv.scan.reply.files", Bound: "attachment_list_max", Clause: rulesKVScanReply}
+	valueKVScanReply         = codec.Field{Name: "kv.scan.reply", Clause: rulesKVScanReply}
+	statusKVScanReply        = codec.Field{Name: "kv.scan.reply.status", Clause: rulesKVScanReply}
+	fieldKVScanReply_Pairs   = codec.Field{Name: "kv.scan.reply.pairs", Bound: "kv_scan_page_max", BytesBound: "reply_value_max", Clause: rulesKVScanReply}
+	fieldKVScanReply_HasMore = codec.Field{Name: "kv.scan.reply.has_more", Clause: rulesKVScanReply}
+	fieldKVScanReply_Files   = codec.Field{Name: "kv.scan.reply.files", Bound: "attachment_list_max", Clause: rulesKVScanReply}
 )
 
 const rulesKVSubscribeRequest = "W-91, W-93"
 
 // Fields of KVSubscribeRequest as errors name them.
 var (
-	valueKVSubscribeRequest        = codec.Field{Name: "kv.subscribe", Clause: rulesKVSubscribeRequest}
-	fieldKVSubscribeRequestPattern = codec.Field{Name: "kv.subscribe.pattern", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidSubscriptionPattern), Clause: rulesKVSubscribeRequest}
+	valueKVSubscribeRequest         = codec.Field{Name: "kv.subscribe", Clause: rulesKVSubscribeRequest}
+	fieldKVSubscribeRequest_Pattern = codec.Field{Name: "kv.subscribe.pattern", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidSubscriptionPattern), Clause: rulesKVSubscribeRequest}
 )
 
 const rulesKVSubscribeReply = "W-91, W-93"
 
 // Fields of KVSubscribeReply as errors name them.
 var (
-	valueKVSubscribeReply               = codec.Field{Name: "kv.subscribe.reply", Clause: rulesKVSubscribeReply}
-	statusKVSubscribeReply              = codec.Field{Name: "kv.subscribe.reply.status", Clause: rulesKVSubscribeReply}
-	fieldKVSubscribeReplySubscriptionID = codec.Field{Name: "kv.subscribe.reply.subscription_id", Clause: rulesKVSubscribeReply}
+	valueKVSubscribeReply                = codec.Field{Name: "kv.subscribe.reply", Clause: rulesKVSubscribeReply}
+	statusKVSubscribeReply               = codec.Field{Name: "kv.subscribe.reply.status", Clause: rulesKVSubscribeReply}
+	fieldKVSubscribeReply_SubscriptionID = codec.Field{Name: "kv.subscribe.reply.subscription_id", Clause: rulesKVSubscribeReply}
 )
 
 const rulesKVUnsubscribeRequest = "W-95"
 
 // Fields of KVUnsubscribeRequest as errors name them.
 var (
-	valueKVUnsubscribeRequest        = codec.Field{Name: "kv.unsubscribe", Clause: rulesKVUnsubscribeRequest}
-	fieldKVUnsubscribeRequestPattern = codec.Field{Name: "kv.unsubscribe.pattern", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidSubscriptionPattern), Clause: rulesKVUnsubscribeRequest}
+	valueKVUnsubscribeRequest         = codec.Field{Name: "kv.unsubscribe", Clause: rulesKVUnsubscribeRequest}
+	fieldKVUnsubscribeRequest_Pattern = codec.Field{Name: "kv.unsubscribe.pattern", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidSubscriptionPattern), Clause: rulesKVUnsubscribeRequest}
 )
 
 const rulesKVUnsubscribeReply = "W-95"
@@ -246,71 +246,71 @@ const rulesKVReadRequest = "K-40, K-42, K-44"
 
 // Fields of KVReadRequest as errors name them.
 var (
-	valueKVReadRequest      = codec.Field{Name: "kv.read", Clause: rulesKVReadRequest}
-	fieldKVReadRequestRoute = codec.Field{Name: "kv.read.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVReadRequest}
-	fieldKVReadRequestKey   = codec.Field{Name: "kv.read.key", Bound: "kv_key_bytes_max", Clause: rulesKVReadRequest}
+	valueKVReadRequest       = codec.Field{Name: "kv.read", Clause: rulesKVReadRequest}
+	fieldKVReadRequest_Route = codec.Field{Name: "kv.read.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVReadRequest}
+	fieldKVReadRequest_Key   = codec.Field{Name: "kv.read.key", Bound: "kv_key_bytes_max", Clause: rulesKVReadRequest}
 )
 
 const rulesKVReadReply = "K-40, K-42, K-44"
 
 // Fields of KVReadReply as errors name them.
 var (
-	valueKVReadReply          = codec.Field{Name: "kv.read.reply", Clause: rulesKVReadReply}
-	statusKVReadReply         = codec.Field{Name: "kv.read.reply.status", Clause: rulesKVReadReply}
-	fieldKVReadReplyRow       = codec.Field{Name: "kv.read.reply.row", Clause: rulesKVReadReply}
-	fieldKVReadReplyExpiresAt = codec.Field{Name: "kv.read.reply.expires_at", Clause: rulesKVReadReply}
-	fieldKVReadReplyFiles     = codec.Field{Name: "kv.read.reply.files", Bound: "attachment_list_max", Clause: rulesKVReadReply}
+	valueKVReadReply           = codec.Field{Name: "kv.read.reply", Clause: rulesKVReadReply}
+	statusKVReadReply          = codec.Field{Name: "kv.read.reply.status", Clause: rulesKVReadReply}
+	fieldKVReadReply_Row       = codec.Field{Name: "kv.read.reply.row", Clause: rulesKVReadReply}
+	fieldKVReadReply_ExpiresAt = codec.Field{Name: "kv.read.reply.expires_at", Clause: rulesKVReadReply}
+	fieldKVReadReply_Files     = codec.Field{Name: "kv.read.reply.files", Bound: "attachment_list_max", Clause: rulesKVReadReply}
 )
 
 const rulesKVWriteRequest = "K-41, K-42, K-43, K-44, K-45"
 
 // Fields of KVWriteRequest as errors name them.
 var (
-	valueKVWriteRequest          = codec.Field{Name: "kv.write", Clause: rulesKVWriteRequest}
-	fieldKVWriteRequestRoute     = codec.Field{Name: "kv.write.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVWriteRequest}
-	fieldKVWriteRequestKey       = codec.Field{Name: "kv.write.key", Bound: "kv_key_bytes_max", Clause: rulesKVWriteRequest}
-	fieldKVWriteRequestValue     = codec.Field{Name: "kv.write.value", Bound: "record_value_max", Clause: rulesKVWriteRequest}
-	fieldKVWriteRequestVerb      = codec.Field{Name: "kv.write.verb", Clause: rulesKVWriteRequest}
-	fieldKVWriteRequestSync      = codec.Field{Name: "kv.write.sync", Clause: rulesKVWriteRequest}
-	fieldKVWriteRequestWait      = codec.Field{Name: "kv.write.wait", Bound: "writer_wait_ms_max", Clause: rulesKVWriteRequest}
-	fieldKVWriteRequestTTL       = codec.Field{Name: "kv.write.ttl", Bound: "kv_ttl_ms_max", Clause: rulesKVWriteRequest}
-	fieldKVWriteRequestIfVersion = codec.Field{Name: "kv.write.if_version", Clause: rulesKVWriteRequest}
-	fieldKVWriteRequestFiles     = codec.Field{Name: "kv.write.files", Bound: "attachment_list_max", Clause: rulesKVWriteRequest}
+	valueKVWriteRequest           = codec.Field{Name: "kv.write", Clause: rulesKVWriteRequest}
+	fieldKVWriteRequest_Route     = codec.Field{Name: "kv.write.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVWriteRequest}
+	fieldKVWriteRequest_Key       = codec.Field{Name: "kv.write.key", Bound: "kv_key_bytes_max", Clause: rulesKVWriteRequest}
+	fieldKVWriteRequest_Value     = codec.Field{Name: "kv.write.value", Bound: "record_value_max", Clause: rulesKVWriteRequest}
+	fieldKVWriteRequest_Verb      = codec.Field{Name: "kv.write.verb", Clause: rulesKVWriteRequest}
+	fieldKVWriteRequest_Sync      = codec.Field{Name: "kv.write.sync", Clause: rulesKVWriteRequest}
+	fieldKVWriteRequest_Wait      = codec.Field{Name: "kv.write.wait", Bound: "writer_wait_ms_max", Clause: rulesKVWriteRequest}
+	fieldKVWriteRequest_TTL       = codec.Field{Name: "kv.write.ttl", Bound: "kv_ttl_ms_max", Clause: rulesKVWriteRequest}
+	fieldKVWriteRequest_IfVersion = codec.Field{Name: "kv.write.if_version", Clause: rulesKVWriteRequest}
+	fieldKVWriteRequest_Files     = codec.Field{Name: "kv.write.files", Bound: "attachment_list_max", Clause: rulesKVWriteRequest}
 )
 
 const rulesKVWriteReply = "K-41, K-42, K-43, K-44, K-45"
 
 // Fields of KVWriteReply as errors name them.
 var (
-	valueKVWriteReply        = codec.Field{Name: "kv.write.reply", Clause: rulesKVWriteReply}
-	statusKVWriteReply       = codec.Field{Name: "kv.write.reply.status", Clause: rulesKVWriteReply}
-	fieldKVWriteReplyVersion = codec.Field{Name: "kv.write.reply.version", Clause: rulesKVWriteReply}
+	valueKVWriteReply         = codec.Field{Name: "kv.write.reply", Clause: rulesKVWriteReply}
+	statusKVWriteReply        = codec.Field{Name: "kv.write.reply.status", Clause: rulesKVWriteReply}
+	fieldKVWriteReply_Version = codec.Field{Name: "kv.write.reply.version", Clause: rulesKVWriteReply}
 )
 
 const rulesKVBeginWaitRequest = "K-15, K-21, K-45, K-46"
 
 // Fields of KVBeginWaitRequest as errors name them.
 var (
-	valueKVBeginWaitRequest      = codec.Field{Name: "kv.begin_wait", Clause: rulesKVBeginWaitRequest}
-	fieldKVBeginWaitRequestRoute = codec.Field{Name: "kv.begin_wait.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVBeginWaitRequest}
-	fieldKVBeginWaitRequestWait  = codec.Field{Name: "kv.begin_wait.wait", Bound: "writer_wait_ms_max", Clause: rulesKVBeginWaitRequest}
+	valueKVBeginWaitRequest       = codec.Field{Name: "kv.begin_wait", Clause: rulesKVBeginWaitRequest}
+	fieldKVBeginWaitRequest_Route = codec.Field{Name: "kv.begin_wait.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVBeginWaitRequest}
+	fieldKVBeginWaitRequest_Wait  = codec.Field{Name: "kv.begin_wait.wait", Bound: "writer_wait_ms_max", Clause: rulesKVBeginWaitRequest}
 )
 
 const rulesKVBeginWaitReply = "K-15, K-21, K-45, K-46"
 
 // Fields of KVBeginWaitReply as errors name them.
 var (
-	valueKVBeginWaitReply   = codec.Field{Name: "kv.begin_wait.reply", Clause: rulesKVBeginWaitReply}
-	statusKVBeginWaitReply  = codec.Field{Name: "kv.begin_wait.reply.status", Clause: rulesKVBeginWaitReply}
-	fieldKVBeginWaitReplyTx = codec.Field{Name: "kv.begin_wait.reply.tx", Clause: rulesKVBeginWaitReply}
+	valueKVBeginWaitReply    = codec.Field{Name: "kv.begin_wait.reply", Clause: rulesKVBeginWaitReply}
+	statusKVBeginWaitReply   = codec.Field{Name: "kv.begin_wait.reply.status", Clause: rulesKVBeginWaitReply}
+	fieldKVBeginWaitReply_Tx = codec.Field{Name: "kv.begin_wait.reply.tx", Clause: rulesKVBeginWaitReply}
 )
 
 const rulesKVNotify = "K-19"
 
 // Fields of KVNotify as errors name them.
 var (
-	valueKVNotify               = codec.Field{Name: "kv.notify", Clause: rulesKVNotify}
-	fieldKVNotifySubscriptionID = codec.Field{Name: "kv.notify.subscription_id", Clause: rulesKVNotify}
-	fieldKVNotifyConcreteRoute  = codec.Field{Name: "kv.notify.concrete_route", Bound: "route_bytes_max", Clause: rulesKVNotify}
-	fieldKVNotifyMutationCount  = codec.Field{Name: "kv.notify.mutation_count", Clause: rulesKVNotify}
+	valueKVNotify                = codec.Field{Name: "kv.notify", Clause: rulesKVNotify}
+	fieldKVNotify_SubscriptionID = codec.Field{Name: "kv.notify.subscription_id", Clause: rulesKVNotify}
+	fieldKVNotify_ConcreteRoute  = codec.Field{Name: "kv.notify.concrete_route", Bound: "route_bytes_max", Clause: rulesKVNotify}
+	fieldKVNotify_MutationCount  = codec.Field{Name: "kv.notify.mutation_count", Clause: rulesKVNotify}
 )

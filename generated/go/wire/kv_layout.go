@@ -14,14 +14,14 @@ var layoutKVRow = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:    "version",
-			Field:   &fieldKVRowVersion,
+			Field:   &fieldKVRow_Version,
 			Type:    codec.TypeU64,
 			Doc:     "The version.",
 			NonZero: true,
 		},
 		{
 			Name:     "value",
-			Field:    &fieldKVRowValue,
+			Field:    &fieldKVRow_Value,
 			Type:     codec.TypeBytes,
 			Doc:      "The value.",
 			MaxBytes: bounds.RecordValueMax,
@@ -36,14 +36,14 @@ var layoutKVPair = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "key",
-			Field:    &fieldKVPairKey,
+			Field:    &fieldKVPair_Key,
 			Type:     codec.TypeBytes,
 			Doc:      "The key.",
 			MaxBytes: bounds.RecordValueMax,
 		},
 		{
 			Name:     "value",
-			Field:    &fieldKVPairValue,
+			Field:    &fieldKVPair_Value,
 			Type:     codec.TypeBytes,
 			Doc:      "The value.",
 			MaxBytes: bounds.RecordValueMax,
@@ -58,7 +58,7 @@ var layoutKVCommitExt = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:   "persistence",
-			Field:  &fieldKVCommitExtPersistence,
+			Field:  &fieldKVCommitExt_Persistence,
 			Type:   codec.TypeU8,
 			Doc:    "Overrides the persistence given at BEGIN.",
 			Closed: true,
@@ -74,25 +74,25 @@ var layoutKVFile = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "index",
-			Field: &fieldKVFileIndex,
+			Field: &fieldKVFile_Index,
 			Type:  codec.TypeU32,
 			Doc:   "The item, from 0.",
 		},
 		{
 			Name:  "is_body",
-			Field: &fieldKVFileIsBody,
+			Field: &fieldKVFile_IsBody,
 			Type:  codec.TypeBool,
 			Doc:   "It is the item's body, whose own field is then empty. Otherwise it is the item's attachment.",
 		},
 		{
 			Name:  "id",
-			Field: &fieldKVFileID,
+			Field: &fieldKVFile_ID,
 			Type:  codec.TypeUUID,
 			Doc:   "The ID from CREATE.",
 		},
 		{
 			Name:  "size",
-			Field: &fieldKVFileSize,
+			Field: &fieldKVFile_Size,
 			Type:  codec.TypeU64,
 			Doc:   "Its length, or 0 for an attachment in a pipe.",
 			Unit:  "bytes",
@@ -108,14 +108,14 @@ var layoutKVBeginRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "route",
-			Field:    &fieldKVBeginRequestRoute,
+			Field:    &fieldKVBeginRequest_Route,
 			Type:     codec.TypeRoute,
 			Doc:      "The keyspace.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:   "mode",
-			Field:  &fieldKVBeginRequestMode,
+			Field:  &fieldKVBeginRequest_Mode,
 			Type:   codec.TypeU8,
 			Doc:    "Read-only or read-write.",
 			Closed: true,
@@ -123,7 +123,7 @@ var layoutKVBeginRequest = codec.Layout{
 		},
 		{
 			Name:     "persistence",
-			Field:    &fieldKVBeginRequestPersistence,
+			Field:    &fieldKVBeginRequest_Persistence,
 			Type:     codec.TypeU8,
 			Doc:      "The default for a COMMIT that gives none.",
 			Closed:   true,
@@ -147,7 +147,7 @@ var layoutKVBeginReply = codec.Layout{
 		},
 		{
 			Name:  "tx",
-			Field: &fieldKVBeginReplyTx,
+			Field: &fieldKVBeginReply_Tx,
 			Type:  codec.TypeU64,
 			Doc:   "The transaction.",
 		},
@@ -162,20 +162,20 @@ var layoutKVCommitRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "tx",
-			Field: &fieldKVCommitRequestTx,
+			Field: &fieldKVCommitRequest_Tx,
 			Type:  codec.TypeU64,
 			Doc:   "The transaction.",
 		},
 		{
 			Name:     "route",
-			Field:    &fieldKVCommitRequestRoute,
+			Field:    &fieldKVCommitRequest_Route,
 			Type:     codec.TypeRoute,
 			Doc:      "Its route.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:     "ext",
-			Field:    &fieldKVCommitRequestExt,
+			Field:    &fieldKVCommitRequest_Ext,
 			Type:     codec.TypePart,
 			Doc:      "Public clients may omit it.",
 			Part:     &layoutKVCommitExt,
@@ -207,13 +207,13 @@ var layoutKVRollbackRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "tx",
-			Field: &fieldKVRollbackRequestTx,
+			Field: &fieldKVRollbackRequest_Tx,
 			Type:  codec.TypeU64,
 			Doc:   "The transaction.",
 		},
 		{
 			Name:     "route",
-			Field:    &fieldKVRollbackRequestRoute,
+			Field:    &fieldKVRollbackRequest_Route,
 			Type:     codec.TypeRoute,
 			Doc:      "Its route.",
 			MaxBytes: bounds.RouteBytesMax,
@@ -244,20 +244,20 @@ var layoutKVGetRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "tx",
-			Field: &fieldKVGetRequestTx,
+			Field: &fieldKVGetRequest_Tx,
 			Type:  codec.TypeU64,
 			Doc:   "The transaction.",
 		},
 		{
 			Name:     "route",
-			Field:    &fieldKVGetRequestRoute,
+			Field:    &fieldKVGetRequest_Route,
 			Type:     codec.TypeRoute,
 			Doc:      "Its route.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:     "key",
-			Field:    &fieldKVGetRequestKey,
+			Field:    &fieldKVGetRequest_Key,
 			Type:     codec.TypeBytes,
 			Doc:      "The key.",
 			MaxBytes: bounds.KVKeyBytesMax,
@@ -279,7 +279,7 @@ var layoutKVGetReply = codec.Layout{
 		},
 		{
 			Name:     "value",
-			Field:    &fieldKVGetReplyValue,
+			Field:    &fieldKVGetReply_Value,
 			Type:     codec.TypeBytes,
 			Doc:      "The value of a key that is present.",
 			MaxBytes: bounds.RecordValueMax,
@@ -287,11 +287,11 @@ var layoutKVGetReply = codec.Layout{
 		},
 		{
 			Name:     "files",
-			Field:    &fieldKVGetReplyFiles,
+			Field:    &fieldKVGetReply_Files,
 			Type:     codec.TypeList,
 			Doc:      "The large value and the attachment.",
 			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
-			Elem:     &codec.LayoutField{Name: "files", Field: &fieldKVGetReplyFiles, Type: codec.TypePart, Doc: "The large value and the attachment.", Part: &layoutKVFile},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldKVGetReply_Files, Type: codec.TypePart, Doc: "The large value and the attachment.", Part: &layoutKVFile},
 			Presence: codec.TailFlagged,
 		},
 	},
@@ -305,27 +305,27 @@ var layoutKVPutRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "tx",
-			Field: &fieldKVPutRequestTx,
+			Field: &fieldKVPutRequest_Tx,
 			Type:  codec.TypeU64,
 			Doc:   "The transaction.",
 		},
 		{
 			Name:     "route",
-			Field:    &fieldKVPutRequestRoute,
+			Field:    &fieldKVPutRequest_Route,
 			Type:     codec.TypeRoute,
 			Doc:      "Its route.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:     "key",
-			Field:    &fieldKVPutRequestKey,
+			Field:    &fieldKVPutRequest_Key,
 			Type:     codec.TypeBytes,
 			Doc:      "The key.",
 			MaxBytes: bounds.KVKeyBytesMax,
 		},
 		{
 			Name:     "value",
-			Field:    &fieldKVPutRequestValue,
+			Field:    &fieldKVPutRequest_Value,
 			Type:     codec.TypeBytes,
 			Doc:      "The value.",
 			MaxBytes: bounds.KVValueBytesMax,
@@ -333,11 +333,11 @@ var layoutKVPutRequest = codec.Layout{
 		},
 		{
 			Name:     "files",
-			Field:    &fieldKVPutRequestFiles,
+			Field:    &fieldKVPutRequest_Files,
 			Type:     codec.TypeList,
 			Doc:      "The large value and the attachment.",
 			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
-			Elem:     &codec.LayoutField{Name: "files", Field: &fieldKVPutRequestFiles, Type: codec.TypePart, Doc: "The large value and the attachment.", Part: &layoutKVFile},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldKVPutRequest_Files, Type: codec.TypePart, Doc: "The large value and the attachment.", Part: &layoutKVFile},
 			Presence: codec.TailFlagged,
 		},
 	},
@@ -366,27 +366,27 @@ var layoutKVInsertRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "tx",
-			Field: &fieldKVInsertRequestTx,
+			Field: &fieldKVInsertRequest_Tx,
 			Type:  codec.TypeU64,
 			Doc:   "The transaction.",
 		},
 		{
 			Name:     "route",
-			Field:    &fieldKVInsertRequestRoute,
+			Field:    &fieldKVInsertRequest_Route,
 			Type:     codec.TypeRoute,
 			Doc:      "Its route.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:     "key",
-			Field:    &fieldKVInsertRequestKey,
+			Field:    &fieldKVInsertRequest_Key,
 			Type:     codec.TypeBytes,
 			Doc:      "The key.",
 			MaxBytes: bounds.KVKeyBytesMax,
 		},
 		{
 			Name:     "value",
-			Field:    &fieldKVInsertRequestValue,
+			Field:    &fieldKVInsertRequest_Value,
 			Type:     codec.TypeBytes,
 			Doc:      "The value.",
 			MaxBytes: bounds.KVValueBytesMax,
@@ -394,11 +394,11 @@ var layoutKVInsertRequest = codec.Layout{
 		},
 		{
 			Name:     "files",
-			Field:    &fieldKVInsertRequestFiles,
+			Field:    &fieldKVInsertRequest_Files,
 			Type:     codec.TypeList,
 			Doc:      "The large value and the attachment.",
 			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
-			Elem:     &codec.LayoutField{Name: "files", Field: &fieldKVInsertRequestFiles, Type: codec.TypePart, Doc: "The large value and the attachment.", Part: &layoutKVFile},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldKVInsertRequest_Files, Type: codec.TypePart, Doc: "The large value and the attachment.", Part: &layoutKVFile},
 			Presence: codec.TailFlagged,
 		},
 	},
@@ -427,20 +427,20 @@ var layoutKVDeleteRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "tx",
-			Field: &fieldKVDeleteRequestTx,
+			Field: &fieldKVDeleteRequest_Tx,
 			Type:  codec.TypeU64,
 			Doc:   "The transaction.",
 		},
 		{
 			Name:     "route",
-			Field:    &fieldKVDeleteRequestRoute,
+			Field:    &fieldKVDeleteRequest_Route,
 			Type:     codec.TypeRoute,
 			Doc:      "Its route.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:     "key",
-			Field:    &fieldKVDeleteRequestKey,
+			Field:    &fieldKVDeleteRequest_Key,
 			Type:     codec.TypeBytes,
 			Doc:      "The key.",
 			MaxBytes: bounds.KVKeyBytesMax,
@@ -471,27 +471,27 @@ var layoutKVDeleteRangeRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "tx",
-			Field: &fieldKVDeleteRangeRequestTx,
+			Field: &fieldKVDeleteRangeRequest_Tx,
 			Type:  codec.TypeU64,
 			Doc:   "The transaction.",
 		},
 		{
 			Name:     "route",
-			Field:    &fieldKVDeleteRangeRequestRoute,
+			Field:    &fieldKVDeleteRangeRequest_Route,
 			Type:     codec.TypeRoute,
 			Doc:      "Its route.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:     "start",
-			Field:    &fieldKVDeleteRangeRequestStart,
+			Field:    &fieldKVDeleteRangeRequest_Start,
 			Type:     codec.TypeBytes,
 			Doc:      "First key.",
 			MaxBytes: bounds.KVKeyBytesMax,
 		},
 		{
 			Name:     "end",
-			Field:    &fieldKVDeleteRangeRequestEnd,
+			Field:    &fieldKVDeleteRangeRequest_End,
 			Type:     codec.TypeBytes,
 			Doc:      "End of the range, exclusive.",
 			MaxBytes: bounds.KVKeyBytesMax,
@@ -522,20 +522,20 @@ var layoutKVScanRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "tx",
-			Field: &fieldKVScanRequestTx,
+			Field: &fieldKVScanRequest_Tx,
 			Type:  codec.TypeU64,
 			Doc:   "The transaction.",
 		},
 		{
 			Name:     "route",
-			Field:    &fieldKVScanRequestRoute,
+			Field:    &fieldKVScanRequest_Route,
 			Type:     codec.TypeRoute,
 			Doc:      "Its route.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:     "start",
-			Field:    &fieldKVScanRequestStart,
+			Field:    &fieldKVScanRequest_Start,
 			Type:     codec.TypeBytes,
 			Doc:      "First key.",
 			MaxBytes: bounds.KVKeyBytesMax,
@@ -543,7 +543,7 @@ var layoutKVScanRequest = codec.Layout{
 		},
 		{
 			Name:     "end",
-			Field:    &fieldKVScanRequestEnd,
+			Field:    &fieldKVScanRequest_End,
 			Type:     codec.TypeBytes,
 			Doc:      "End of the range, exclusive.",
 			MaxBytes: bounds.KVKeyBytesMax,
@@ -551,7 +551,7 @@ var layoutKVScanRequest = codec.Layout{
 		},
 		{
 			Name:     "limit",
-			Field:    &fieldKVScanRequestLimit,
+			Field:    &fieldKVScanRequest_Limit,
 			Type:     codec.TypeU32,
 			Doc:      "Maximum pairs; absent or 0 means as many as fit.",
 			Unit:     "items",
@@ -559,13 +559,13 @@ var layoutKVScanRequest = codec.Layout{
 		},
 		{
 			Name:  "reverse",
-			Field: &fieldKVScanRequestReverse,
+			Field: &fieldKVScanRequest_Reverse,
 			Type:  codec.TypeBool,
 			Doc:   "In descending order.",
 		},
 		{
 			Name:     "start_exclusive",
-			Field:    &fieldKVScanRequestStartExclusive,
+			Field:    &fieldKVScanRequest_StartExclusive,
 			Type:     codec.TypeBool,
 			Doc:      "Without start itself.",
 			Presence: codec.Tail,
@@ -587,25 +587,25 @@ var layoutKVScanReply = codec.Layout{
 		},
 		{
 			Name:  "pairs",
-			Field: &fieldKVScanReplyPairs,
+			Field: &fieldKVScanReply_Pairs,
 			Type:  codec.TypeList,
 			Doc:   "The pairs.",
 			List:  codec.ListShape{Most: bounds.KVScanPageMax, MostBytes: bounds.ReplyValueMax},
-			Elem:  &codec.LayoutField{Name: "pairs", Field: &fieldKVScanReplyPairs, Type: codec.TypePart, Doc: "The pairs.", Part: &layoutKVPair},
+			Elem:  &codec.LayoutField{Name: "pairs", Field: &fieldKVScanReply_Pairs, Type: codec.TypePart, Doc: "The pairs.", Part: &layoutKVPair},
 		},
 		{
 			Name:  "has_more",
-			Field: &fieldKVScanReplyHasMore,
+			Field: &fieldKVScanReply_HasMore,
 			Type:  codec.TypeBool,
 			Doc:   "Whether a further key matches.",
 		},
 		{
 			Name:     "files",
-			Field:    &fieldKVScanReplyFiles,
+			Field:    &fieldKVScanReply_Files,
 			Type:     codec.TypeList,
 			Doc:      "The large values and attachments of the pairs.",
 			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
-			Elem:     &codec.LayoutField{Name: "files", Field: &fieldKVScanReplyFiles, Type: codec.TypePart, Doc: "The large values and attachments of the pairs.", Part: &layoutKVFile},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldKVScanReply_Files, Type: codec.TypePart, Doc: "The large values and attachments of the pairs.", Part: &layoutKVFile},
 			Presence: codec.TailFlagged,
 		},
 	},
@@ -619,7 +619,7 @@ var layoutKVSubscribeRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "pattern",
-			Field:    &fieldKVSubscribeRequestPattern,
+			Field:    &fieldKVSubscribeRequest_Pattern,
 			Type:     codec.TypeSelector,
 			Doc:      "The pattern; its exact string identifies the registration.",
 			MaxBytes: bounds.RouteBytesMax,
@@ -641,7 +641,7 @@ var layoutKVSubscribeReply = codec.Layout{
 		},
 		{
 			Name:    "subscription_id",
-			Field:   &fieldKVSubscribeReplySubscriptionID,
+			Field:   &fieldKVSubscribeReply_SubscriptionID,
 			Type:    codec.TypeU64,
 			Doc:     "The registration.",
 			NonZero: true,
@@ -657,7 +657,7 @@ var layoutKVUnsubscribeRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "pattern",
-			Field:    &fieldKVUnsubscribeRequestPattern,
+			Field:    &fieldKVUnsubscribeRequest_Pattern,
 			Type:     codec.TypeSelector,
 			Doc:      "The pattern string that was subscribed.",
 			MaxBytes: bounds.RouteBytesMax,
@@ -688,14 +688,14 @@ var layoutKVReadRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "route",
-			Field:    &fieldKVReadRequestRoute,
+			Field:    &fieldKVReadRequest_Route,
 			Type:     codec.TypeRoute,
 			Doc:      "The keyspace.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:     "key",
-			Field:    &fieldKVReadRequestKey,
+			Field:    &fieldKVReadRequest_Key,
 			Type:     codec.TypeBytes,
 			Doc:      "The key.",
 			MaxBytes: bounds.KVKeyBytesMax,
@@ -717,7 +717,7 @@ var layoutKVReadReply = codec.Layout{
 		},
 		{
 			Name:     "row",
-			Field:    &fieldKVReadReplyRow,
+			Field:    &fieldKVReadReply_Row,
 			Type:     codec.TypePart,
 			Doc:      "Of a key that is present.",
 			Part:     &layoutKVRow,
@@ -725,18 +725,18 @@ var layoutKVReadReply = codec.Layout{
 		},
 		{
 			Name:     "expires_at",
-			Field:    &fieldKVReadReplyExpiresAt,
+			Field:    &fieldKVReadReply_ExpiresAt,
 			Type:     codec.TypeU64,
 			Doc:      "When the key expires, or 0 if it does not.",
 			Presence: codec.Tail,
 		},
 		{
 			Name:     "files",
-			Field:    &fieldKVReadReplyFiles,
+			Field:    &fieldKVReadReply_Files,
 			Type:     codec.TypeList,
 			Doc:      "The large value and the attachment.",
 			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
-			Elem:     &codec.LayoutField{Name: "files", Field: &fieldKVReadReplyFiles, Type: codec.TypePart, Doc: "The large value and the attachment.", Part: &layoutKVFile},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldKVReadReply_Files, Type: codec.TypePart, Doc: "The large value and the attachment.", Part: &layoutKVFile},
 			Presence: codec.TailFlagged,
 		},
 	},
@@ -750,28 +750,28 @@ var layoutKVWriteRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "route",
-			Field:    &fieldKVWriteRequestRoute,
+			Field:    &fieldKVWriteRequest_Route,
 			Type:     codec.TypeRoute,
 			Doc:      "The keyspace.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:     "key",
-			Field:    &fieldKVWriteRequestKey,
+			Field:    &fieldKVWriteRequest_Key,
 			Type:     codec.TypeBytes,
 			Doc:      "The key.",
 			MaxBytes: bounds.KVKeyBytesMax,
 		},
 		{
 			Name:     "value",
-			Field:    &fieldKVWriteRequestValue,
+			Field:    &fieldKVWriteRequest_Value,
 			Type:     codec.TypeBytes,
 			Doc:      "The value, within kv_value_bytes_max. It is empty for a delete.",
 			MaxBytes: bounds.RecordValueMax,
 		},
 		{
 			Name:   "verb",
-			Field:  &fieldKVWriteRequestVerb,
+			Field:  &fieldKVWriteRequest_Verb,
 			Type:   codec.TypeU8,
 			Doc:    "What to do.",
 			Closed: true,
@@ -779,20 +779,20 @@ var layoutKVWriteRequest = codec.Layout{
 		},
 		{
 			Name:  "sync",
-			Field: &fieldKVWriteRequestSync,
+			Field: &fieldKVWriteRequest_Sync,
 			Type:  codec.TypeBool,
 			Doc:   "Reply after the fsync.",
 		},
 		{
 			Name:  "wait",
-			Field: &fieldKVWriteRequestWait,
+			Field: &fieldKVWriteRequest_Wait,
 			Type:  codec.TypeU32,
 			Doc:   "How long to wait for the keyspace.",
 			Unit:  "ms",
 		},
 		{
 			Name:     "ttl",
-			Field:    &fieldKVWriteRequestTTL,
+			Field:    &fieldKVWriteRequest_TTL,
 			Type:     codec.TypeU64,
 			Doc:      "How long the key lives. Not for a delete.",
 			Unit:     "ms",
@@ -803,18 +803,18 @@ var layoutKVWriteRequest = codec.Layout{
 		},
 		{
 			Name:     "if_version",
-			Field:    &fieldKVWriteRequestIfVersion,
+			Field:    &fieldKVWriteRequest_IfVersion,
 			Type:     codec.TypeU64,
 			Doc:      "The version that the key must have, or 0 if it must be absent. Not for an insert.",
 			Presence: codec.Flagged,
 		},
 		{
 			Name:     "files",
-			Field:    &fieldKVWriteRequestFiles,
+			Field:    &fieldKVWriteRequest_Files,
 			Type:     codec.TypeList,
 			Doc:      "The large value and the attachment.",
 			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
-			Elem:     &codec.LayoutField{Name: "files", Field: &fieldKVWriteRequestFiles, Type: codec.TypePart, Doc: "The large value and the attachment.", Part: &layoutKVFile},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldKVWriteRequest_Files, Type: codec.TypePart, Doc: "The large value and the attachment.", Part: &layoutKVFile},
 			Presence: codec.TailFlagged,
 		},
 	},
@@ -834,7 +834,7 @@ var layoutKVWriteReply = codec.Layout{
 		},
 		{
 			Name:  "version",
-			Field: &fieldKVWriteReplyVersion,
+			Field: &fieldKVWriteReply_Version,
 			Type:  codec.TypeU64,
 			Doc:   "The key's new version, or 0 after a delete.",
 		},
@@ -849,14 +849,14 @@ var layoutKVBeginWaitRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "route",
-			Field:    &fieldKVBeginWaitRequestRoute,
+			Field:    &fieldKVBeginWaitRequest_Route,
 			Type:     codec.TypeRoute,
 			Doc:      "The keyspace.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:  "wait",
-			Field: &fieldKVBeginWaitRequestWait,
+			Field: &fieldKVBeginWaitRequest_Wait,
 			Type:  codec.TypeU32,
 			Doc:   "How long to wait for the keyspace.",
 			Unit:  "ms",
@@ -878,7 +878,7 @@ var layoutKVBeginWaitReply = codec.Layout{
 		},
 		{
 			Name:  "tx",
-			Field: &fieldKVBeginWaitReplyTx,
+			Field: &fieldKVBeginWaitReply_Tx,
 			Type:  codec.TypeU64,
 			Doc:   "The transaction.",
 		},
@@ -892,20 +892,20 @@ var layoutKVNotify = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "subscription_id",
-			Field: &fieldKVNotifySubscriptionID,
+			Field: &fieldKVNotify_SubscriptionID,
 			Type:  codec.TypeU64,
 			Doc:   "The registration that matched.",
 		},
 		{
 			Name:     "concrete_route",
-			Field:    &fieldKVNotifyConcreteRoute,
+			Field:    &fieldKVNotify_ConcreteRoute,
 			Type:     codec.TypeRoute,
 			Doc:      "The keyspace.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:  "mutation_count",
-			Field: &fieldKVNotifyMutationCount,
+			Field: &fieldKVNotify_MutationCount,
 			Type:  codec.TypeU64,
 			Doc:   "Number of write operations or expired keys.",
 		},

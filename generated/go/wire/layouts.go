@@ -465,10 +465,10 @@ const rulesEnvelopeCoded = "E-01, E-02"
 
 // Fields of EnvelopeCoded as errors name them.
 var (
-	valueEnvelopeCoded        = codec.Field{Name: "envelope.coded", Clause: rulesEnvelopeCoded}
-	statusEnvelopeCoded       = codec.Field{Name: "envelope.coded.status", Clause: rulesEnvelopeCoded}
-	fieldEnvelopeCodedCode    = codec.Field{Name: "envelope.coded.code", Clause: rulesEnvelopeCoded}
-	fieldEnvelopeCodedMessage = codec.Field{Name: "envelope.coded.message", Bound: "error_message_max", Clause: rulesEnvelopeCoded}
+	valueEnvelopeCoded         = codec.Field{Name: "envelope.coded", Clause: rulesEnvelopeCoded}
+	statusEnvelopeCoded        = codec.Field{Name: "envelope.coded.status", Clause: rulesEnvelopeCoded}
+	fieldEnvelopeCoded_Code    = codec.Field{Name: "envelope.coded.code", Clause: rulesEnvelopeCoded}
+	fieldEnvelopeCoded_Message = codec.Field{Name: "envelope.coded.message", Bound: "error_message_max", Clause: rulesEnvelopeCoded}
 )
 
 var layoutEnvelopeCoded = codec.Layout{
@@ -486,14 +486,14 @@ var layoutEnvelopeCoded = codec.Layout{
 		},
 		{
 			Name:  "code",
-			Field: &fieldEnvelopeCodedCode,
+			Field: &fieldEnvelopeCoded_Code,
 			Type:  codec.TypeU32,
 			Doc:   "Number of errors.yaml; unknown ones are kept.",
 			Names: codeNames,
 		},
 		{
 			Name:     "message",
-			Field:    &fieldEnvelopeCodedMessage,
+			Field:    &fieldEnvelopeCoded_Message,
 			Type:     codec.TypeString,
 			Doc:      "A human-readable message.",
 			MaxBytes: bounds.ErrorMessageMax,
@@ -505,9 +505,9 @@ const rulesEnvelopePlain = "E-01, E-02"
 
 // Fields of EnvelopePlain as errors name them.
 var (
-	valueEnvelopePlain        = codec.Field{Name: "envelope.plain", Clause: rulesEnvelopePlain}
-	statusEnvelopePlain       = codec.Field{Name: "envelope.plain.status", Clause: rulesEnvelopePlain}
-	fieldEnvelopePlainMessage = codec.Field{Name: "envelope.plain.message", Bound: "error_message_max", Clause: rulesEnvelopePlain}
+	valueEnvelopePlain         = codec.Field{Name: "envelope.plain", Clause: rulesEnvelopePlain}
+	statusEnvelopePlain        = codec.Field{Name: "envelope.plain.status", Clause: rulesEnvelopePlain}
+	fieldEnvelopePlain_Message = codec.Field{Name: "envelope.plain.message", Bound: "error_message_max", Clause: rulesEnvelopePlain}
 )
 
 var layoutEnvelopePlain = codec.Layout{
@@ -525,7 +525,7 @@ var layoutEnvelopePlain = codec.Layout{
 		},
 		{
 			Name:     "message",
-			Field:    &fieldEnvelopePlainMessage,
+			Field:    &fieldEnvelopePlain_Message,
 			Type:     codec.TypeString,
 			Doc:      "A human-readable message.",
 			MaxBytes: bounds.ErrorMessageMax,
@@ -537,10 +537,10 @@ const rulesEnvelopeStreamCoded = "E-01, E-02"
 
 // Fields of EnvelopeStreamCoded as errors name them.
 var (
-	valueEnvelopeStreamCoded        = codec.Field{Name: "envelope.stream_coded", Clause: rulesEnvelopeStreamCoded}
-	statusEnvelopeStreamCoded       = codec.Field{Name: "envelope.stream_coded.status", Clause: rulesEnvelopeStreamCoded}
-	fieldEnvelopeStreamCodedCode    = codec.Field{Name: "envelope.stream_coded.code", Clause: rulesEnvelopeStreamCoded}
-	fieldEnvelopeStreamCodedMessage = codec.Field{Name: "envelope.stream_coded.message", Bound: "error_message_max", Clause: rulesEnvelopeStreamCoded}
+	valueEnvelopeStreamCoded         = codec.Field{Name: "envelope.stream_coded", Clause: rulesEnvelopeStreamCoded}
+	statusEnvelopeStreamCoded        = codec.Field{Name: "envelope.stream_coded.status", Clause: rulesEnvelopeStreamCoded}
+	fieldEnvelopeStreamCoded_Code    = codec.Field{Name: "envelope.stream_coded.code", Clause: rulesEnvelopeStreamCoded}
+	fieldEnvelopeStreamCoded_Message = codec.Field{Name: "envelope.stream_coded.message", Bound: "error_message_max", Clause: rulesEnvelopeStreamCoded}
 )
 
 var layoutEnvelopeStreamCoded = codec.Layout{
@@ -558,14 +558,14 @@ var layoutEnvelopeStreamCoded = codec.Layout{
 		},
 		{
 			Name:  "code",
-			Field: &fieldEnvelopeStreamCodedCode,
+			Field: &fieldEnvelopeStreamCoded_Code,
 			Type:  codec.TypeU32,
 			Doc:   "Number of errors.yaml.",
 			Names: codeNames,
 		},
 		{
 			Name:     "message",
-			Field:    &fieldEnvelopeStreamCodedMessage,
+			Field:    &fieldEnvelopeStreamCoded_Message,
 			Type:     codec.TypeString,
 			Doc:      "A human-readable message.",
 			MaxBytes: bounds.ErrorMessageMax,

@@ -147,10 +147,10 @@ func (m *LeaseItem) write(w *codec.Writer) {
 }
 
 func (m *LeaseItem) writeEarly(w *codec.Writer) {
-	w.Route(&fieldLeaseItemRoute, m.Route, bounds.RouteBytesMax)
-	w.String(&fieldLeaseItemOwnerID, m.OwnerID, bounds.LeaseOwnerRecvBytesMax)
+	w.Route(&fieldLeaseItem_Route, m.Route, bounds.RouteBytesMax)
+	w.String(&fieldLeaseItem_OwnerID, m.OwnerID, bounds.LeaseOwnerRecvBytesMax)
 	w.U64(m.HolderIncarnation)
-	w.String(&fieldLeaseItemAcquiredAt, m.AcquiredAt, bounds.LeaseAcquiredAtBytesMax)
+	w.String(&fieldLeaseItem_AcquiredAt, m.AcquiredAt, bounds.LeaseAcquiredAtBytesMax)
 }
 
 func (m *LeaseItem) writeLate(w *codec.Writer) {
@@ -190,12 +190,12 @@ func (v *LeaseItemView) Owned() LeaseItem {
 }
 
 func (v *LeaseItemView) read(r *codec.Reader) {
-	v.Route = r.Route(&fieldLeaseItemRoute, bounds.RouteBytesMax)
-	v.OwnerID = r.String(&fieldLeaseItemOwnerID, bounds.LeaseOwnerRecvBytesMax)
-	v.HolderIncarnation = r.U64(&fieldLeaseItemHolderIncarnation)
-	v.AcquiredAt = r.String(&fieldLeaseItemAcquiredAt, bounds.LeaseAcquiredAtBytesMax)
-	v.ExpiresIn = r.U64(&fieldLeaseItemExpiresIn)
-	v.Renewals = r.U32(&fieldLeaseItemRenewals)
+	v.Route = r.Route(&fieldLeaseItem_Route, bounds.RouteBytesMax)
+	v.OwnerID = r.String(&fieldLeaseItem_OwnerID, bounds.LeaseOwnerRecvBytesMax)
+	v.HolderIncarnation = r.U64(&fieldLeaseItem_HolderIncarnation)
+	v.AcquiredAt = r.String(&fieldLeaseItem_AcquiredAt, bounds.LeaseAcquiredAtBytesMax)
+	v.ExpiresIn = r.U64(&fieldLeaseItem_ExpiresIn)
+	v.Renewals = r.U32(&fieldLeaseItem_Renewals)
 }
 
 // AppendLeaseItemEarly appends the fields of m that stay the same while it is shared: all before ExpiresIn.
@@ -276,8 +276,8 @@ func (v *LeaseCursorView) Owned() LeaseCursor {
 }
 
 func (v *LeaseCursorView) read(r *codec.Reader) {
-	v.SnapshotID = r.U64(&fieldLeaseCursorSnapshotID)
-	v.Offset = r.U32(&fieldLeaseCursorOffset)
+	v.SnapshotID = r.U64(&fieldLeaseCursor_SnapshotID)
+	v.Offset = r.U32(&fieldLeaseCursor_Offset)
 }
 
 // LeaseLivePage is a part of other values. Extra page fields in a session with live inventory.
@@ -337,7 +337,7 @@ func (v *LeaseLivePageView) Owned() LeaseLivePage {
 }
 
 func (v *LeaseLivePageView) read(r *codec.Reader) {
-	v.Revision = r.U64(&fieldLeaseLivePageRevision)
+	v.Revision = r.U64(&fieldLeaseLivePage_Revision)
 }
 
 // LeaseChangeReleased is a part of other values. The lease is free.
@@ -370,7 +370,7 @@ func (m *LeaseChangeReleased) DecodeValue(value []byte) error {
 }
 
 func (m *LeaseChangeReleased) write(w *codec.Writer) {
-	w.Route(&fieldLeaseChangeReleasedRoute, m.Route, bounds.RouteBytesMax)
+	w.Route(&fieldLeaseChangeReleased_Route, m.Route, bounds.RouteBytesMax)
 }
 
 // LeaseChangeReleasedView is a LeaseChangeReleased whose text, bytes and lists alias the value that it was read from.
@@ -395,7 +395,7 @@ func (v *LeaseChangeReleasedView) Owned() LeaseChangeReleased {
 }
 
 func (v *LeaseChangeReleasedView) read(r *codec.Reader) {
-	v.Route = r.Route(&fieldLeaseChangeReleasedRoute, bounds.RouteBytesMax)
+	v.Route = r.Route(&fieldLeaseChangeReleased_Route, bounds.RouteBytesMax)
 }
 
 // LeaseChangeHeld is a part of other values. It was granted.
@@ -617,13 +617,13 @@ func (m *LeaseAcquireRequest) DecodeValueWithin(value []byte, limits *bounds.Lim
 }
 
 func (m *LeaseAcquireRequest) write(w *codec.Writer, limits *bounds.Limits) {
-	w.Route(&fieldLeaseAcquireRequestRoute, m.Route, bounds.RouteBytesMax)
-	w.String(&fieldLeaseAcquireRequestOwnerID, m.OwnerID, bounds.LeaseOwnerBytesMax)
+	w.Route(&fieldLeaseAcquireRequest_Route, m.Route, bounds.RouteBytesMax)
+	w.String(&fieldLeaseAcquireRequest_OwnerID, m.OwnerID, bounds.LeaseOwnerBytesMax)
 	w.U64(m.TTL)
-	w.Range(&fieldLeaseAcquireRequestTTL, m.TTL, 1, uint64(limits.LeaseTTLSecsMax))
+	w.Range(&fieldLeaseAcquireRequest_TTL, m.TTL, 1, uint64(limits.LeaseTTLSecsMax))
 	if m.Wait != 0 {
 		w.U32(m.Wait)
-		w.Range(&fieldLeaseAcquireRequestWait, uint64(m.Wait), 0, bounds.LeaseWaitSecsMax)
+		w.Range(&fieldLeaseAcquireRequest_Wait, uint64(m.Wait), 0, bounds.LeaseWaitSecsMax)
 	}
 }
 
@@ -660,13 +660,13 @@ func (v *LeaseAcquireRequestView) Owned() LeaseAcquireRequest {
 }
 
 func (v *LeaseAcquireRequestView) read(r *codec.Reader, limits *bounds.Limits) {
-	v.Route = r.Route(&fieldLeaseAcquireRequestRoute, bounds.RouteBytesMax)
-	v.OwnerID = r.String(&fieldLeaseAcquireRequestOwnerID, bounds.LeaseOwnerBytesMax)
-	v.TTL = r.U64(&fieldLeaseAcquireRequestTTL)
-	r.Range(&fieldLeaseAcquireRequestTTL, v.TTL, 1, uint64(limits.LeaseTTLSecsMax))
+	v.Route = r.Route(&fieldLeaseAcquireRequest_Route, bounds.RouteBytesMax)
+	v.OwnerID = r.String(&fieldLeaseAcquireRequest_OwnerID, bounds.LeaseOwnerBytesMax)
+	v.TTL = r.U64(&fieldLeaseAcquireRequest_TTL)
+	r.Range(&fieldLeaseAcquireRequest_TTL, v.TTL, 1, uint64(limits.LeaseTTLSecsMax))
 	if r.More() {
-		v.Wait = r.U32(&fieldLeaseAcquireRequestWait)
-		r.Range(&fieldLeaseAcquireRequestWait, uint64(v.Wait), 0, bounds.LeaseWaitSecsMax)
+		v.Wait = r.U32(&fieldLeaseAcquireRequest_Wait)
+		r.Range(&fieldLeaseAcquireRequest_Wait, uint64(v.Wait), 0, bounds.LeaseWaitSecsMax)
 	}
 }
 
@@ -706,7 +706,7 @@ func (m *LeaseAcquireReply) DecodeValue(value []byte) error {
 func (m *LeaseAcquireReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
 	w.U8(uint8(m.Kind))
-	w.Known(&fieldLeaseAcquireReplyKind, m.Kind.Known())
+	w.Known(&fieldLeaseAcquireReply_Kind, m.Kind.Known())
 	w.U64(m.FencingToken)
 }
 
@@ -735,9 +735,9 @@ func (v *LeaseAcquireReplyView) Owned() LeaseAcquireReply {
 
 func (v *LeaseAcquireReplyView) read(r *codec.Reader) {
 	r.Const(&statusLeaseAcquireReply, uint64(r.U8(&statusLeaseAcquireReply)), statusSuccess)
-	v.Kind = LeaseGrantKind(r.U8(&fieldLeaseAcquireReplyKind))
-	r.Known(&fieldLeaseAcquireReplyKind, v.Kind.Known())
-	v.FencingToken = r.U64(&fieldLeaseAcquireReplyFencingToken)
+	v.Kind = LeaseGrantKind(r.U8(&fieldLeaseAcquireReply_Kind))
+	r.Known(&fieldLeaseAcquireReply_Kind, v.Kind.Known())
+	v.FencingToken = r.U64(&fieldLeaseAcquireReply_FencingToken)
 }
 
 // LeaseRenewRequest asks for lease.renew (message 401). Replace the deadline of a held lease.
@@ -790,11 +790,11 @@ func (m *LeaseRenewRequest) DecodeValueWithin(value []byte, limits *bounds.Limit
 }
 
 func (m *LeaseRenewRequest) write(w *codec.Writer, limits *bounds.Limits) {
-	w.Route(&fieldLeaseRenewRequestRoute, m.Route, bounds.RouteBytesMax)
-	w.String(&fieldLeaseRenewRequestOwnerID, m.OwnerID, bounds.LeaseOwnerBytesMax)
+	w.Route(&fieldLeaseRenewRequest_Route, m.Route, bounds.RouteBytesMax)
+	w.String(&fieldLeaseRenewRequest_OwnerID, m.OwnerID, bounds.LeaseOwnerBytesMax)
 	w.U64(m.FencingToken)
 	w.U64(m.TTL)
-	w.Range(&fieldLeaseRenewRequestTTL, m.TTL, 1, uint64(limits.LeaseTTLSecsMax))
+	w.Range(&fieldLeaseRenewRequest_TTL, m.TTL, 1, uint64(limits.LeaseTTLSecsMax))
 }
 
 // LeaseRenewRequestView is a LeaseRenewRequest whose text, bytes and lists alias the value that it was read from.
@@ -830,11 +830,11 @@ func (v *LeaseRenewRequestView) Owned() LeaseRenewRequest {
 }
 
 func (v *LeaseRenewRequestView) read(r *codec.Reader, limits *bounds.Limits) {
-	v.Route = r.Route(&fieldLeaseRenewRequestRoute, bounds.RouteBytesMax)
-	v.OwnerID = r.String(&fieldLeaseRenewRequestOwnerID, bounds.LeaseOwnerBytesMax)
-	v.FencingToken = r.U64(&fieldLeaseRenewRequestFencingToken)
-	v.TTL = r.U64(&fieldLeaseRenewRequestTTL)
-	r.Range(&fieldLeaseRenewRequestTTL, v.TTL, 1, uint64(limits.LeaseTTLSecsMax))
+	v.Route = r.Route(&fieldLeaseRenewRequest_Route, bounds.RouteBytesMax)
+	v.OwnerID = r.String(&fieldLeaseRenewRequest_OwnerID, bounds.LeaseOwnerBytesMax)
+	v.FencingToken = r.U64(&fieldLeaseRenewRequest_FencingToken)
+	v.TTL = r.U64(&fieldLeaseRenewRequest_TTL)
+	r.Range(&fieldLeaseRenewRequest_TTL, v.TTL, 1, uint64(limits.LeaseTTLSecsMax))
 }
 
 // LeaseRenewReply is the success of lease.renew (message 401).
@@ -896,7 +896,7 @@ func (v *LeaseRenewReplyView) Owned() LeaseRenewReply {
 
 func (v *LeaseRenewReplyView) read(r *codec.Reader) {
 	r.Const(&statusLeaseRenewReply, uint64(r.U8(&statusLeaseRenewReply)), statusSuccess)
-	v.FencingToken = r.U64(&fieldLeaseRenewReplyFencingToken)
+	v.FencingToken = r.U64(&fieldLeaseRenewReply_FencingToken)
 }
 
 // LeaseReleaseRequest asks for lease.release (message 402). Release a lease. Releasing a lease that is not held
@@ -936,8 +936,8 @@ func (m *LeaseReleaseRequest) DecodeValue(value []byte) error {
 }
 
 func (m *LeaseReleaseRequest) write(w *codec.Writer) {
-	w.Route(&fieldLeaseReleaseRequestRoute, m.Route, bounds.RouteBytesMax)
-	w.String(&fieldLeaseReleaseRequestOwnerID, m.OwnerID, bounds.LeaseOwnerBytesMax)
+	w.Route(&fieldLeaseReleaseRequest_Route, m.Route, bounds.RouteBytesMax)
+	w.String(&fieldLeaseReleaseRequest_OwnerID, m.OwnerID, bounds.LeaseOwnerBytesMax)
 	w.U64(m.FencingToken)
 }
 
@@ -967,9 +967,9 @@ func (v *LeaseReleaseRequestView) Owned() LeaseReleaseRequest {
 }
 
 func (v *LeaseReleaseRequestView) read(r *codec.Reader) {
-	v.Route = r.Route(&fieldLeaseReleaseRequestRoute, bounds.RouteBytesMax)
-	v.OwnerID = r.String(&fieldLeaseReleaseRequestOwnerID, bounds.LeaseOwnerBytesMax)
-	v.FencingToken = r.U64(&fieldLeaseReleaseRequestFencingToken)
+	v.Route = r.Route(&fieldLeaseReleaseRequest_Route, bounds.RouteBytesMax)
+	v.OwnerID = r.String(&fieldLeaseReleaseRequest_OwnerID, bounds.LeaseOwnerBytesMax)
+	v.FencingToken = r.U64(&fieldLeaseReleaseRequest_FencingToken)
 }
 
 // LeaseReleaseReply is the success of lease.release (message 402).
@@ -1057,7 +1057,7 @@ func (m *LeaseQueryRequest) DecodeValue(value []byte) error {
 }
 
 func (m *LeaseQueryRequest) write(w *codec.Writer) {
-	w.Route(&fieldLeaseQueryRequestRoute, m.Route, bounds.RouteBytesMax)
+	w.Route(&fieldLeaseQueryRequest_Route, m.Route, bounds.RouteBytesMax)
 }
 
 // LeaseQueryRequestView is a LeaseQueryRequest whose text, bytes and lists alias the value that it was read from.
@@ -1082,7 +1082,7 @@ func (v *LeaseQueryRequestView) Owned() LeaseQueryRequest {
 }
 
 func (v *LeaseQueryRequestView) read(r *codec.Reader) {
-	v.Route = r.Route(&fieldLeaseQueryRequestRoute, bounds.RouteBytesMax)
+	v.Route = r.Route(&fieldLeaseQueryRequest_Route, bounds.RouteBytesMax)
 }
 
 // LeaseQueryReply is the success of lease.query (message 403).
@@ -1126,7 +1126,7 @@ func (m *LeaseQueryReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
 	w.Bool(m.Held)
 	if m.Held {
-		w.String(&fieldLeaseQueryReplyOwnerID, m.OwnerID, bounds.LeaseOwnerRecvBytesMax)
+		w.String(&fieldLeaseQueryReply_OwnerID, m.OwnerID, bounds.LeaseOwnerRecvBytesMax)
 	}
 	if m.Held {
 		w.U64(m.TTLRemaining)
@@ -1163,14 +1163,14 @@ func (v *LeaseQueryReplyView) Owned() LeaseQueryReply {
 
 func (v *LeaseQueryReplyView) read(r *codec.Reader) {
 	r.Const(&statusLeaseQueryReply, uint64(r.U8(&statusLeaseQueryReply)), statusSuccess)
-	v.Held = r.Bool(&fieldLeaseQueryReplyHeld)
+	v.Held = r.Bool(&fieldLeaseQueryReply_Held)
 	if v.Held {
-		v.OwnerID = r.String(&fieldLeaseQueryReplyOwnerID, bounds.LeaseOwnerRecvBytesMax)
+		v.OwnerID = r.String(&fieldLeaseQueryReply_OwnerID, bounds.LeaseOwnerRecvBytesMax)
 	}
 	if v.Held {
-		v.TTLRemaining = r.U64(&fieldLeaseQueryReplyTTLRemaining)
+		v.TTLRemaining = r.U64(&fieldLeaseQueryReply_TTLRemaining)
 	}
-	v.PendingWaiters = r.U32(&fieldLeaseQueryReplyPendingWaiters)
+	v.PendingWaiters = r.U32(&fieldLeaseQueryReply_PendingWaiters)
 }
 
 // LeaseSubscribeRequest asks for lease.subscribe (message 407). Subscribe to every grant and release on matching
@@ -1206,7 +1206,7 @@ func (m *LeaseSubscribeRequest) DecodeValue(value []byte) error {
 }
 
 func (m *LeaseSubscribeRequest) write(w *codec.Writer) {
-	w.Route(&fieldLeaseSubscribeRequestSelector, m.Selector, bounds.RouteBytesMax)
+	w.Route(&fieldLeaseSubscribeRequest_Selector, m.Selector, bounds.RouteBytesMax)
 }
 
 // LeaseSubscribeRequestView is a LeaseSubscribeRequest whose text, bytes and lists alias the value that it was read
@@ -1232,7 +1232,7 @@ func (v *LeaseSubscribeRequestView) Owned() LeaseSubscribeRequest {
 }
 
 func (v *LeaseSubscribeRequestView) read(r *codec.Reader) {
-	v.Selector = r.Route(&fieldLeaseSubscribeRequestSelector, bounds.RouteBytesMax)
+	v.Selector = r.Route(&fieldLeaseSubscribeRequest_Selector, bounds.RouteBytesMax)
 }
 
 // LeaseSubscribeReply is the success of lease.subscribe (message 407).
@@ -1294,7 +1294,7 @@ func (v *LeaseSubscribeReplyView) Owned() LeaseSubscribeReply {
 
 func (v *LeaseSubscribeReplyView) read(r *codec.Reader) {
 	r.Const(&statusLeaseSubscribeReply, uint64(r.U8(&statusLeaseSubscribeReply)), statusSuccess)
-	v.SubscriptionID = r.U64(&fieldLeaseSubscribeReplySubscriptionID)
+	v.SubscriptionID = r.U64(&fieldLeaseSubscribeReply_SubscriptionID)
 }
 
 // LeaseUnsubscribeRequest asks for lease.unsubscribe (message 408). Remove a registration. Removing an unknown one
@@ -1330,7 +1330,7 @@ func (m *LeaseUnsubscribeRequest) DecodeValue(value []byte) error {
 }
 
 func (m *LeaseUnsubscribeRequest) write(w *codec.Writer) {
-	w.Route(&fieldLeaseUnsubscribeRequestSelector, m.Selector, bounds.RouteBytesMax)
+	w.Route(&fieldLeaseUnsubscribeRequest_Selector, m.Selector, bounds.RouteBytesMax)
 }
 
 // LeaseUnsubscribeRequestView is a LeaseUnsubscribeRequest whose text, bytes and lists alias the value that it was read
@@ -1356,7 +1356,7 @@ func (v *LeaseUnsubscribeRequestView) Owned() LeaseUnsubscribeRequest {
 }
 
 func (v *LeaseUnsubscribeRequestView) read(r *codec.Reader) {
-	v.Selector = r.Route(&fieldLeaseUnsubscribeRequestSelector, bounds.RouteBytesMax)
+	v.Selector = r.Route(&fieldLeaseUnsubscribeRequest_Selector, bounds.RouteBytesMax)
 }
 
 // LeaseUnsubscribeReply is the success of lease.unsubscribe (message 408).
@@ -1450,7 +1450,7 @@ func (m *LeaseListRequest) DecodeValue(value []byte) error {
 }
 
 func (m *LeaseListRequest) write(w *codec.Writer) {
-	w.Route(&fieldLeaseListRequestSelector, m.Selector, bounds.RouteBytesMax)
+	w.Route(&fieldLeaseListRequest_Selector, m.Selector, bounds.RouteBytesMax)
 	w.Bool(m.HasCursor)
 	if m.HasCursor {
 		m.Cursor.write(w)
@@ -1486,11 +1486,11 @@ func (v *LeaseListRequestView) Owned() LeaseListRequest {
 }
 
 func (v *LeaseListRequestView) read(r *codec.Reader) {
-	v.Selector = r.Route(&fieldLeaseListRequestSelector, bounds.RouteBytesMax)
-	if v.HasCursor = r.Bool(&fieldLeaseListRequestCursor); v.HasCursor {
+	v.Selector = r.Route(&fieldLeaseListRequest_Selector, bounds.RouteBytesMax)
+	if v.HasCursor = r.Bool(&fieldLeaseListRequest_Cursor); v.HasCursor {
 		v.Cursor.read(r)
 	}
-	v.Limit = r.U32(&fieldLeaseListRequestLimit)
+	v.Limit = r.U32(&fieldLeaseListRequest_Limit)
 }
 
 // EffectiveLimit is the Limit that counts: 0 is lease_list_page_default, more than lease_list_page_max is
@@ -1550,7 +1550,7 @@ func (m *LeaseListReply) DecodeValue(value []byte) error {
 
 func (m *LeaseListReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
-	writeLeaseItemList(w, &fieldLeaseListReplyItems, codec.ListShape{Most: bounds.LeaseListPageMax, MostBytes: bounds.LeaseListPageBytesMax}, m.Items)
+	writeLeaseItemList(w, &fieldLeaseListReply_Items, codec.ListShape{Most: bounds.LeaseListPageMax, MostBytes: bounds.LeaseListPageBytesMax}, m.Items)
 	w.Bool(m.HasNext)
 	if m.HasNext {
 		m.Next.write(w)
@@ -1591,8 +1591,8 @@ func (v *LeaseListReplyView) Owned() LeaseListReply {
 
 func (v *LeaseListReplyView) read(r *codec.Reader) {
 	r.Const(&statusLeaseListReply, uint64(r.U8(&statusLeaseListReply)), statusSuccess)
-	v.Items.read(r, &fieldLeaseListReplyItems, codec.ListShape{Most: bounds.LeaseListPageMax, MostBytes: bounds.LeaseListPageBytesMax})
-	if v.HasNext = r.Bool(&fieldLeaseListReplyNext); v.HasNext {
+	v.Items.read(r, &fieldLeaseListReply_Items, codec.ListShape{Most: bounds.LeaseListPageMax, MostBytes: bounds.LeaseListPageBytesMax})
+	if v.HasNext = r.Bool(&fieldLeaseListReply_Next); v.HasNext {
 		v.Next.read(r)
 	}
 	if v.HasLive = r.More(); v.HasLive {
@@ -1661,7 +1661,7 @@ func (m *LeaseNotify) DecodeValue(value []byte) error {
 
 func (m *LeaseNotify) write(w *codec.Writer) {
 	w.U64(m.SubscriptionID)
-	w.Route(&fieldLeaseNotifyRoute, m.Route, bounds.RouteBytesMax)
+	w.Route(&fieldLeaseNotify_Route, m.Route, bounds.RouteBytesMax)
 	w.U32(0)
 }
 
@@ -1689,9 +1689,9 @@ func (v *LeaseNotifyView) Owned() LeaseNotify {
 }
 
 func (v *LeaseNotifyView) read(r *codec.Reader) {
-	v.SubscriptionID = r.U64(&fieldLeaseNotifySubscriptionID)
-	v.Route = r.Route(&fieldLeaseNotifyRoute, bounds.RouteBytesMax)
-	r.Const(&fieldLeaseNotifyPayloadLength, uint64(r.U32(&fieldLeaseNotifyPayloadLength)), 0)
+	v.SubscriptionID = r.U64(&fieldLeaseNotify_SubscriptionID)
+	v.Route = r.Route(&fieldLeaseNotify_Route, bounds.RouteBytesMax)
+	r.Const(&fieldLeaseNotify_PayloadLength, uint64(r.U32(&fieldLeaseNotify_PayloadLength)), 0)
 }
 
 // AppendLeaseNotifyEncoded appends the value with a route that was encoded before: its length and its text. The bytes
@@ -1773,8 +1773,8 @@ func (v *LeaseChangedView) Owned() LeaseChanged {
 }
 
 func (v *LeaseChangedView) read(r *codec.Reader) {
-	v.SubscriptionID = r.U64(&fieldLeaseChangedSubscriptionID)
-	v.Revision = r.U64(&fieldLeaseChangedRevision)
+	v.SubscriptionID = r.U64(&fieldLeaseChanged_SubscriptionID)
+	v.Revision = r.U64(&fieldLeaseChanged_Revision)
 	v.Change.read(r)
 }
 

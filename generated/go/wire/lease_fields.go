@@ -8,42 +8,42 @@ const rulesLeaseItem = "L-12, L-13, L-19, L-53, L-60, L-61"
 
 // Fields of LeaseItem as errors name them.
 var (
-	valueLeaseItem                  = codec.Field{Name: "lease.lease_item", Clause: rulesLeaseItem}
-	fieldLeaseItemRoute             = codec.Field{Name: "lease.lease_item.route", Bound: "route_bytes_max", Clause: rulesLeaseItem}
-	fieldLeaseItemOwnerID           = codec.Field{Name: "lease.lease_item.owner_id", Bound: "lease_owner_recv_bytes_max", Clause: rulesLeaseItem}
-	fieldLeaseItemHolderIncarnation = codec.Field{Name: "lease.lease_item.holder_incarnation", Clause: rulesLeaseItem}
-	fieldLeaseItemAcquiredAt        = codec.Field{Name: "lease.lease_item.acquired_at", Bound: "lease_acquired_at_bytes_max", Clause: rulesLeaseItem}
-	fieldLeaseItemExpiresIn         = codec.Field{Name: "lease.lease_item.expires_in", Clause: rulesLeaseItem}
-	fieldLeaseItemRenewals          = codec.Field{Name: "lease.lease_item.renewals", Clause: rulesLeaseItem}
+	valueLeaseItem                   = codec.Field{Name: "lease.lease_item", Clause: rulesLeaseItem}
+	fieldLeaseItem_Route             = codec.Field{Name: "lease.lease_item.route", Bound: "route_bytes_max", Clause: rulesLeaseItem}
+	fieldLeaseItem_OwnerID           = codec.Field{Name: "lease.lease_item.owner_id", Bound: "lease_owner_recv_bytes_max", Clause: rulesLeaseItem}
+	fieldLeaseItem_HolderIncarnation = codec.Field{Name: "lease.lease_item.holder_incarnation", Clause: rulesLeaseItem}
+	fieldLeaseItem_AcquiredAt        = codec.Field{Name: "lease.lease_item.acquired_at", Bound: "lease_acquired_at_bytes_max", Clause: rulesLeaseItem}
+	fieldLeaseItem_ExpiresIn         = codec.Field{Name: "lease.lease_item.expires_in", Clause: rulesLeaseItem}
+	fieldLeaseItem_Renewals          = codec.Field{Name: "lease.lease_item.renewals", Clause: rulesLeaseItem}
 )
 
 const rulesLeaseCursor = "L-62, L-63"
 
 // Fields of LeaseCursor as errors name them.
 var (
-	valueLeaseCursor           = codec.Field{Name: "lease.lease_cursor", Clause: rulesLeaseCursor}
-	fieldLeaseCursorSnapshotID = codec.Field{Name: "lease.lease_cursor.snapshot_id", Clause: rulesLeaseCursor}
-	fieldLeaseCursorOffset     = codec.Field{Name: "lease.lease_cursor.offset", Clause: rulesLeaseCursor}
+	valueLeaseCursor            = codec.Field{Name: "lease.lease_cursor", Clause: rulesLeaseCursor}
+	fieldLeaseCursor_SnapshotID = codec.Field{Name: "lease.lease_cursor.snapshot_id", Clause: rulesLeaseCursor}
+	fieldLeaseCursor_Offset     = codec.Field{Name: "lease.lease_cursor.offset", Clause: rulesLeaseCursor}
 )
 
 const rulesLeaseLivePage = "LI-01, LI-03"
 
 // Fields of LeaseLivePage as errors name them.
 var (
-	valueLeaseLivePage         = codec.Field{Name: "lease.live_page", Clause: rulesLeaseLivePage}
-	fieldLeaseLivePageRevision = codec.Field{Name: "lease.live_page.revision", Clause: rulesLeaseLivePage}
+	valueLeaseLivePage          = codec.Field{Name: "lease.live_page", Clause: rulesLeaseLivePage}
+	fieldLeaseLivePage_Revision = codec.Field{Name: "lease.live_page.revision", Clause: rulesLeaseLivePage}
 )
 
 // Fields of LeaseChangeReleased as errors name them.
 var (
-	valueLeaseChangeReleased      = codec.Field{Name: "lease.change.released"}
-	fieldLeaseChangeReleasedRoute = codec.Field{Name: "lease.change.released.route", Bound: "route_bytes_max"}
+	valueLeaseChangeReleased       = codec.Field{Name: "lease.change.released"}
+	fieldLeaseChangeReleased_Route = codec.Field{Name: "lease.change.released.route", Bound: "route_bytes_max"}
 )
 
 // Fields of LeaseChangeHeld as errors name them.
 var (
-	valueLeaseChangeHeld     = codec.Field{Name: "lease.change.held"}
-	fieldLeaseChangeHeldItem = codec.Field{Name: "lease.change.held.item"}
+	valueLeaseChangeHeld      = codec.Field{Name: "lease.change.held"}
+	fieldLeaseChangeHeld_Item = codec.Field{Name: "lease.change.held.item"}
 )
 
 const rulesLeaseChange = "LI-06"
@@ -57,51 +57,51 @@ const rulesLeaseAcquireRequest = "L-20, L-21, L-22, L-23, L-24, L-25, L-26"
 
 // Fields of LeaseAcquireRequest as errors name them.
 var (
-	valueLeaseAcquireRequest        = codec.Field{Name: "lease.acquire", Clause: rulesLeaseAcquireRequest}
-	fieldLeaseAcquireRequestRoute   = codec.Field{Name: "lease.acquire.route", Bound: "route_bytes_max", Code: uint32(CodeLeaseBadRequest), Clause: rulesLeaseAcquireRequest}
-	fieldLeaseAcquireRequestOwnerID = codec.Field{Name: "lease.acquire.owner_id", Bound: "lease_owner_bytes_max", Text: "owner id too long", Clause: rulesLeaseAcquireRequest}
-	fieldLeaseAcquireRequestTTL     = codec.Field{Name: "lease.acquire.ttl", Bound: "lease_ttl_secs_max", Text: "ttl out of range", Clause: rulesLeaseAcquireRequest}
-	fieldLeaseAcquireRequestWait    = codec.Field{Name: "lease.acquire.wait", Bound: "lease_wait_secs_max", Text: "wait out of range", Clause: rulesLeaseAcquireRequest}
+	valueLeaseAcquireRequest         = codec.Field{Name: "lease.acquire", Clause: rulesLeaseAcquireRequest}
+	fieldLeaseAcquireRequest_Route   = codec.Field{Name: "lease.acquire.route", Bound: "route_bytes_max", Code: uint32(CodeLeaseBadRequest), Clause: rulesLeaseAcquireRequest}
+	fieldLeaseAcquireRequest_OwnerID = codec.Field{Name: "lease.acquire.owner_id", Bound: "lease_owner_bytes_max", Text: "owner id too long", Clause: rulesLeaseAcquireRequest}
+	fieldLeaseAcquireRequest_TTL     = codec.Field{Name: "lease.acquire.ttl", Bound: "lease_ttl_secs_max", Text: "ttl out of range", Clause: rulesLeaseAcquireRequest}
+	fieldLeaseAcquireRequest_Wait    = codec.Field{Name: "lease.acquire.wait", Bound: "lease_wait_secs_max", Text: "wait out of range", Clause: rulesLeaseAcquireRequest}
 )
 
 const rulesLeaseAcquireReply = "L-20, L-21, L-22, L-23, L-24, L-25, L-26"
 
 // Fields of LeaseAcquireReply as errors name them.
 var (
-	valueLeaseAcquireReply             = codec.Field{Name: "lease.acquire.reply", Clause: rulesLeaseAcquireReply}
-	statusLeaseAcquireReply            = codec.Field{Name: "lease.acquire.reply.status", Clause: rulesLeaseAcquireReply}
-	fieldLeaseAcquireReplyKind         = codec.Field{Name: "lease.acquire.reply.kind", Clause: rulesLeaseAcquireReply}
-	fieldLeaseAcquireReplyFencingToken = codec.Field{Name: "lease.acquire.reply.fencing_token", Clause: rulesLeaseAcquireReply}
+	valueLeaseAcquireReply              = codec.Field{Name: "lease.acquire.reply", Clause: rulesLeaseAcquireReply}
+	statusLeaseAcquireReply             = codec.Field{Name: "lease.acquire.reply.status", Clause: rulesLeaseAcquireReply}
+	fieldLeaseAcquireReply_Kind         = codec.Field{Name: "lease.acquire.reply.kind", Clause: rulesLeaseAcquireReply}
+	fieldLeaseAcquireReply_FencingToken = codec.Field{Name: "lease.acquire.reply.fencing_token", Clause: rulesLeaseAcquireReply}
 )
 
 const rulesLeaseRenewRequest = "L-40, L-41, L-42, L-43, L-44, L-46"
 
 // Fields of LeaseRenewRequest as errors name them.
 var (
-	valueLeaseRenewRequest             = codec.Field{Name: "lease.renew", Clause: rulesLeaseRenewRequest}
-	fieldLeaseRenewRequestRoute        = codec.Field{Name: "lease.renew.route", Bound: "route_bytes_max", Code: uint32(CodeLeaseBadRequest), Clause: rulesLeaseRenewRequest}
-	fieldLeaseRenewRequestOwnerID      = codec.Field{Name: "lease.renew.owner_id", Bound: "lease_owner_bytes_max", Text: "owner id too long", Clause: rulesLeaseRenewRequest}
-	fieldLeaseRenewRequestFencingToken = codec.Field{Name: "lease.renew.fencing_token", Clause: rulesLeaseRenewRequest}
-	fieldLeaseRenewRequestTTL          = codec.Field{Name: "lease.renew.ttl", Bound: "lease_ttl_secs_max", Text: "ttl out of range", Clause: rulesLeaseRenewRequest}
+	valueLeaseRenewRequest              = codec.Field{Name: "lease.renew", Clause: rulesLeaseRenewRequest}
+	fieldLeaseRenewRequest_Route        = codec.Field{Name: "lease.renew.route", Bound: "route_bytes_max", Code: uint32(CodeLeaseBadRequest), Clause: rulesLeaseRenewRequest}
+	fieldLeaseRenewRequest_OwnerID      = codec.Field{Name: "lease.renew.owner_id", Bound: "lease_owner_bytes_max", Text: "owner id too long", Clause: rulesLeaseRenewRequest}
+	fieldLeaseRenewRequest_FencingToken = codec.Field{Name: "lease.renew.fencing_token", Clause: rulesLeaseRenewRequest}
+	fieldLeaseRenewRequest_TTL          = codec.Field{Name: "lease.renew.ttl", Bound: "lease_ttl_secs_max", Text: "ttl out of range", Clause: rulesLeaseRenewRequest}
 )
 
 const rulesLeaseRenewReply = "L-40, L-41, L-42, L-43, L-44, L-46"
 
 // Fields of LeaseRenewReply as errors name them.
 var (
-	valueLeaseRenewReply             = codec.Field{Name: "lease.renew.reply", Clause: rulesLeaseRenewReply}
-	statusLeaseRenewReply            = codec.Field{Name: "lease.renew.reply.status", Clause: rulesLeaseRenewReply}
-	fieldLeaseRenewReplyFencingToken = codec.Field{Name: "lease.renew.reply.fencing_token", Clause: rulesLeaseRenewReply}
+	valueLeaseRenewReply              = codec.Field{Name: "lease.renew.reply", Clause: rulesLeaseRenewReply}
+	statusLeaseRenewReply             = codec.Field{Name: "lease.renew.reply.status", Clause: rulesLeaseRenewReply}
+	fieldLeaseRenewReply_FencingToken = codec.Field{Name: "lease.renew.reply.fencing_token", Clause: rulesLeaseRenewReply}
 )
 
 const rulesLeaseReleaseRequest = "L-40, L-41, L-42, L-43, L-44"
 
 // Fields of LeaseReleaseRequest as errors name them.
 var (
-	valueLeaseReleaseRequest             = codec.Field{Name: "lease.release", Clause: rulesLeaseReleaseRequest}
-	fieldLeaseReleaseRequestRoute        = codec.Field{Name: "lease.release.route", Bound: "route_bytes_max", Code: uint32(CodeLeaseBadRequest), Clause: rulesLeaseReleaseRequest}
-	fieldLeaseReleaseRequestOwnerID      = codec.Field{Name: "lease.release.owner_id", Bound: "lease_owner_bytes_max", Text: "owner id too long", Clause: rulesLeaseReleaseRequest}
-	fieldLeaseReleaseRequestFencingToken = codec.Field{Name: "lease.release.fencing_token", Clause: rulesLeaseReleaseRequest}
+	valueLeaseReleaseRequest              = codec.Field{Name: "lease.release", Clause: rulesLeaseReleaseRequest}
+	fieldLeaseReleaseRequest_Route        = codec.Field{Name: "lease.release.route", Bound: "route_bytes_max", Code: uint32(CodeLeaseBadRequest), Clause: rulesLeaseReleaseRequest}
+	fieldLeaseReleaseRequest_OwnerID      = codec.Field{Name: "lease.release.owner_id", Bound: "lease_owner_bytes_max", Text: "owner id too long", Clause: rulesLeaseReleaseRequest}
+	fieldLeaseReleaseRequest_FencingToken = codec.Field{Name: "lease.release.fencing_token", Clause: rulesLeaseReleaseRequest}
 )
 
 const rulesLeaseReleaseReply = "L-40, L-41, L-42, L-43, L-44"
@@ -116,45 +116,45 @@ const rulesLeaseQueryRequest = "L-35, L-40, L-41, L-48"
 
 // Fields of LeaseQueryRequest as errors name them.
 var (
-	valueLeaseQueryRequest      = codec.Field{Name: "lease.query", Clause: rulesLeaseQueryRequest}
-	fieldLeaseQueryRequestRoute = codec.Field{Name: "lease.query.route", Bound: "route_bytes_max", Code: uint32(CodeLeaseBadRequest), Clause: rulesLeaseQueryRequest}
+	valueLeaseQueryRequest       = codec.Field{Name: "lease.query", Clause: rulesLeaseQueryRequest}
+	fieldLeaseQueryRequest_Route = codec.Field{Name: "lease.query.route", Bound: "route_bytes_max", Code: uint32(CodeLeaseBadRequest), Clause: rulesLeaseQueryRequest}
 )
 
 const rulesLeaseQueryReply = "L-35, L-40, L-41, L-48"
 
 // Fields of LeaseQueryReply as errors name them.
 var (
-	valueLeaseQueryReply               = codec.Field{Name: "lease.query.reply", Clause: rulesLeaseQueryReply}
-	statusLeaseQueryReply              = codec.Field{Name: "lease.query.reply.status", Clause: rulesLeaseQueryReply}
-	fieldLeaseQueryReplyHeld           = codec.Field{Name: "lease.query.reply.held", Clause: rulesLeaseQueryReply}
-	fieldLeaseQueryReplyOwnerID        = codec.Field{Name: "lease.query.reply.owner_id", Bound: "lease_owner_recv_bytes_max", Clause: rulesLeaseQueryReply}
-	fieldLeaseQueryReplyTTLRemaining   = codec.Field{Name: "lease.query.reply.ttl_remaining", Clause: rulesLeaseQueryReply}
-	fieldLeaseQueryReplyPendingWaiters = codec.Field{Name: "lease.query.reply.pending_waiters", Clause: rulesLeaseQueryReply}
+	valueLeaseQueryReply                = codec.Field{Name: "lease.query.reply", Clause: rulesLeaseQueryReply}
+	statusLeaseQueryReply               = codec.Field{Name: "lease.query.reply.status", Clause: rulesLeaseQueryReply}
+	fieldLeaseQueryReply_Held           = codec.Field{Name: "lease.query.reply.held", Clause: rulesLeaseQueryReply}
+	fieldLeaseQueryReply_OwnerID        = codec.Field{Name: "lease.query.reply.owner_id", Bound: "lease_owner_recv_bytes_max", Clause: rulesLeaseQueryReply}
+	fieldLeaseQueryReply_TTLRemaining   = codec.Field{Name: "lease.query.reply.ttl_remaining", Clause: rulesLeaseQueryReply}
+	fieldLeaseQueryReply_PendingWaiters = codec.Field{Name: "lease.query.reply.pending_waiters", Clause: rulesLeaseQueryReply}
 )
 
 const rulesLeaseSubscribeRequest = "L-70, W-91, W-93"
 
 // Fields of LeaseSubscribeRequest as errors name them.
 var (
-	valueLeaseSubscribeRequest         = codec.Field{Name: "lease.subscribe", Clause: rulesLeaseSubscribeRequest}
-	fieldLeaseSubscribeRequestSelector = codec.Field{Name: "lease.subscribe.selector", Bound: "route_bytes_max", Code: uint32(CodeLeaseInvalidSubscriptionRoute), Clause: rulesLeaseSubscribeRequest}
+	valueLeaseSubscribeRequest          = codec.Field{Name: "lease.subscribe", Clause: rulesLeaseSubscribeRequest}
+	fieldLeaseSubscribeRequest_Selector = codec.Field{Name: "lease.subscribe.selector", Bound: "route_bytes_max", Code: uint32(CodeLeaseInvalidSubscriptionRoute), Clause: rulesLeaseSubscribeRequest}
 )
 
 const rulesLeaseSubscribeReply = "L-70, W-91, W-93"
 
 // Fields of LeaseSubscribeReply as errors name them.
 var (
-	valueLeaseSubscribeReply               = codec.Field{Name: "lease.subscribe.reply", Clause: rulesLeaseSubscribeReply}
-	statusLeaseSubscribeReply              = codec.Field{Name: "lease.subscribe.reply.status", Clause: rulesLeaseSubscribeReply}
-	fieldLeaseSubscribeReplySubscriptionID = codec.Field{Name: "lease.subscribe.reply.subscription_id", Clause: rulesLeaseSubscribeReply}
+	valueLeaseSubscribeReply                = codec.Field{Name: "lease.subscribe.reply", Clause: rulesLeaseSubscribeReply}
+	statusLeaseSubscribeReply               = codec.Field{Name: "lease.subscribe.reply.status", Clause: rulesLeaseSubscribeReply}
+	fieldLeaseSubscribeReply_SubscriptionID = codec.Field{Name: "lease.subscribe.reply.subscription_id", Clause: rulesLeaseSubscribeReply}
 )
 
 const rulesLeaseUnsubscribeRequest = "W-95"
 
 // Fields of LeaseUnsubscribeRequest as errors name them.
 var (
-	valueLeaseUnsubscribeRequest         = codec.Field{Name: "lease.unsubscribe", Clause: rulesLeaseUnsubscribeRequest}
-	fieldLeaseUnsubscribeRequestSelector = codec.Field{Name: "lease.unsubscribe.selector", Bound: "route_bytes_max", Code: uint32(CodeLeaseInvalidSubscriptionRoute), Clause: rulesLeaseUnsubscribeRequest}
+	valueLeaseUnsubscribeRequest          = codec.Field{Name: "lease.unsubscribe", Clause: rulesLeaseUnsubscribeRequest}
+	fieldLeaseUnsubscribeRequest_Selector = codec.Field{Name: "lease.unsubscribe.selector", Bound: "route_bytes_max", Code: uint32(CodeLeaseInvalidSubscriptionRoute), Clause: rulesLeaseUnsubscribeRequest}
 )
 
 const rulesLeaseUnsubscribeReply = "W-95"
@@ -169,39 +169,39 @@ const rulesLeaseListRequest = "L-50, L-51, L-56, L-58, L-59"
 
 // Fields of LeaseListRequest as errors name them.
 var (
-	valueLeaseListRequest         = codec.Field{Name: "lease.list", Clause: rulesLeaseListRequest}
-	fieldLeaseListRequestSelector = codec.Field{Name: "lease.list.selector", Bound: "route_bytes_max", Code: uint32(CodeLeaseInvalidListPattern), Clause: rulesLeaseListRequest}
-	fieldLeaseListRequestCursor   = codec.Field{Name: "lease.list.cursor", Clause: rulesLeaseListRequest}
-	fieldLeaseListRequestLimit    = codec.Field{Name: "lease.list.limit", Bound: "lease_list_page_max", Clause: rulesLeaseListRequest}
+	valueLeaseListRequest          = codec.Field{Name: "lease.list", Clause: rulesLeaseListRequest}
+	fieldLeaseListRequest_Selector = codec.Field{Name: "lease.list.selector", Bound: "route_bytes_max", Code: uint32(CodeLeaseInvalidListPattern), Clause: rulesLeaseListRequest}
+	fieldLeaseListRequest_Cursor   = codec.Field{Name: "lease.list.cursor", Clause: rulesLeaseListRequest}
+	fieldLeaseListRequest_Limit    = codec.Field{Name: "lease.list.limit", Bound: "lease_list_page_max", Clause: rulesLeaseListRequest}
 )
 
 const rulesLeaseListReply = "L-50, L-51, L-56, L-58, L-59"
 
 // Fields of LeaseListReply as errors name them.
 var (
-	valueLeaseListReply      = codec.Field{Name: "lease.list.reply", Clause: rulesLeaseListReply}
-	statusLeaseListReply     = codec.Field{Name: "lease.list.reply.status", Clause: rulesLeaseListReply}
-	fieldLeaseListReplyItems = codec.Field{Name: "lease.list.reply.items", Bound: "lease_list_page_max", BytesBound: "lease_list_page_bytes_max", Clause: rulesLeaseListReply}
-	fieldLeaseListReplyNext  = codec.Field{Name: "lease.list.reply.next", Clause: rulesLeaseListReply}
-	fieldLeaseListReplyLive  = codec.Field{Name: "lease.list.reply.live", Clause: rulesLeaseListReply}
+	valueLeaseListReply       = codec.Field{Name: "lease.list.reply", Clause: rulesLeaseListReply}
+	statusLeaseListReply      = codec.Field{Name: "lease.list.reply.status", Clause: rulesLeaseListReply}
+	fieldLeaseListReply_Items = codec.Field{Name: "lease.list.reply.items", Bound: "lease_list_page_max", BytesBound: "lease_list_page_bytes_max", Clause: rulesLeaseListReply}
+	fieldLeaseListReply_Next  = codec.Field{Name: "lease.list.reply.next", Clause: rulesLeaseListReply}
+	fieldLeaseListReply_Live  = codec.Field{Name: "lease.list.reply.live", Clause: rulesLeaseListReply}
 )
 
 const rulesLeaseNotify = "L-71, L-72, L-74"
 
 // Fields of LeaseNotify as errors name them.
 var (
-	valueLeaseNotify               = codec.Field{Name: "lease.notify", Clause: rulesLeaseNotify}
-	fieldLeaseNotifySubscriptionID = codec.Field{Name: "lease.notify.subscription_id", Clause: rulesLeaseNotify}
-	fieldLeaseNotifyRoute          = codec.Field{Name: "lease.notify.route", Bound: "route_bytes_max", Clause: rulesLeaseNotify}
-	fieldLeaseNotifyPayloadLength  = codec.Field{Name: "lease.notify.payload_length", Clause: rulesLeaseNotify}
+	valueLeaseNotify                = codec.Field{Name: "lease.notify", Clause: rulesLeaseNotify}
+	fieldLeaseNotify_SubscriptionID = codec.Field{Name: "lease.notify.subscription_id", Clause: rulesLeaseNotify}
+	fieldLeaseNotify_Route          = codec.Field{Name: "lease.notify.route", Bound: "route_bytes_max", Clause: rulesLeaseNotify}
+	fieldLeaseNotify_PayloadLength  = codec.Field{Name: "lease.notify.payload_length", Clause: rulesLeaseNotify}
 )
 
 const rulesLeaseChanged = "LI-05, LI-06"
 
 // Fields of LeaseChanged as errors name them.
 var (
-	valueLeaseChanged               = codec.Field{Name: "lease.changed", Clause: rulesLeaseChanged}
-	fieldLeaseChangedSubscriptionID = codec.Field{Name: "lease.changed.subscription_id", Clause: rulesLeaseChanged}
-	fieldLeaseChangedRevision       = codec.Field{Name: "lease.changed.revision", Clause: rulesLeaseChanged}
-	fieldLeaseChangedChange         = codec.Field{Name: "lease.changed.change", Clause: rulesLeaseChanged}
+	valueLeaseChanged                = codec.Field{Name: "lease.changed", Clause: rulesLeaseChanged}
+	fieldLeaseChanged_SubscriptionID = codec.Field{Name: "lease.changed.subscription_id", Clause: rulesLeaseChanged}
+	fieldLeaseChanged_Revision       = codec.Field{Name: "lease.changed.revision", Clause: rulesLeaseChanged}
+	fieldLeaseChanged_Change         = codec.Field{Name: "lease.changed.change", Clause: rulesLeaseChanged}
 )

@@ -14,41 +14,41 @@ var layoutLeaseItem = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "route",
-			Field:    &fieldLeaseItemRoute,
+			Field:    &fieldLeaseItem_Route,
 			Type:     codec.TypeRoute,
 			Doc:      "Concrete route.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:     "owner_id",
-			Field:    &fieldLeaseItemOwnerID,
+			Field:    &fieldLeaseItem_OwnerID,
 			Type:     codec.TypeString,
 			Doc:      "The owner id chosen by the application.",
 			MaxBytes: bounds.LeaseOwnerRecvBytesMax,
 		},
 		{
 			Name:  "holder_incarnation",
-			Field: &fieldLeaseItemHolderIncarnation,
+			Field: &fieldLeaseItem_HolderIncarnation,
 			Type:  codec.TypeU64,
 			Doc:   "Equal for all leases of one live session; comparable for equality only.",
 		},
 		{
 			Name:     "acquired_at",
-			Field:    &fieldLeaseItemAcquiredAt,
+			Field:    &fieldLeaseItem_AcquiredAt,
 			Type:     codec.TypeString,
 			Doc:      "The broker's wall clock time at the grant.",
 			MaxBytes: bounds.LeaseAcquiredAtBytesMax,
 		},
 		{
 			Name:  "expires_in",
-			Field: &fieldLeaseItemExpiresIn,
+			Field: &fieldLeaseItem_ExpiresIn,
 			Type:  codec.TypeU64,
 			Doc:   "Whole seconds left when the page was built, rounded down.",
 			Unit:  "s",
 		},
 		{
 			Name:  "renewals",
-			Field: &fieldLeaseItemRenewals,
+			Field: &fieldLeaseItem_Renewals,
 			Type:  codec.TypeU32,
 			Doc:   "Number of renewals; saturates at its maximum.",
 		},
@@ -62,13 +62,13 @@ var layoutLeaseCursor = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "snapshot_id",
-			Field: &fieldLeaseCursorSnapshotID,
+			Field: &fieldLeaseCursor_SnapshotID,
 			Type:  codec.TypeU64,
 			Doc:   "The kept snapshot.",
 		},
 		{
 			Name:  "offset",
-			Field: &fieldLeaseCursorOffset,
+			Field: &fieldLeaseCursor_Offset,
 			Type:  codec.TypeU32,
 			Doc:   "Number of leases examined so far.",
 		},
@@ -82,7 +82,7 @@ var layoutLeaseLivePage = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "revision",
-			Field: &fieldLeaseLivePageRevision,
+			Field: &fieldLeaseLivePage_Revision,
 			Type:  codec.TypeU64,
 			Doc:   "Revision of the family at the snapshot.",
 		},
@@ -96,7 +96,7 @@ var layoutLeaseChangeReleased = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "route",
-			Field:    &fieldLeaseChangeReleasedRoute,
+			Field:    &fieldLeaseChangeReleased_Route,
 			Type:     codec.TypeRoute,
 			Doc:      "Concrete route.",
 			MaxBytes: bounds.RouteBytesMax,
@@ -111,7 +111,7 @@ var layoutLeaseChangeHeld = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "item",
-			Field: &fieldLeaseChangeHeldItem,
+			Field: &fieldLeaseChangeHeld_Item,
 			Type:  codec.TypePart,
 			Doc:   "The lease as it was granted.",
 			Part:  &layoutLeaseItem,
@@ -127,21 +127,21 @@ var layoutLeaseAcquireRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "route",
-			Field:    &fieldLeaseAcquireRequestRoute,
+			Field:    &fieldLeaseAcquireRequest_Route,
 			Type:     codec.TypeRoute,
 			Doc:      "What to hold.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:     "owner_id",
-			Field:    &fieldLeaseAcquireRequestOwnerID,
+			Field:    &fieldLeaseAcquireRequest_OwnerID,
 			Type:     codec.TypeString,
 			Doc:      "The owner id; ownership belongs to this id together with the session.",
 			MaxBytes: bounds.LeaseOwnerBytesMax,
 		},
 		{
 			Name:   "ttl",
-			Field:  &fieldLeaseAcquireRequestTTL,
+			Field:  &fieldLeaseAcquireRequest_TTL,
 			Type:   codec.TypeU64,
 			Doc:    "How long the lease lasts without renewal.",
 			Unit:   "s",
@@ -151,7 +151,7 @@ var layoutLeaseAcquireRequest = codec.Layout{
 		},
 		{
 			Name:     "wait",
-			Field:    &fieldLeaseAcquireRequestWait,
+			Field:    &fieldLeaseAcquireRequest_Wait,
 			Type:     codec.TypeU32,
 			Doc:      "How long to wait if another owner holds the lease.",
 			Unit:     "s",
@@ -176,7 +176,7 @@ var layoutLeaseAcquireReply = codec.Layout{
 		},
 		{
 			Name:   "kind",
-			Field:  &fieldLeaseAcquireReplyKind,
+			Field:  &fieldLeaseAcquireReply_Kind,
 			Type:   codec.TypeU8,
 			Doc:    "How it was answered.",
 			Closed: true,
@@ -184,7 +184,7 @@ var layoutLeaseAcquireReply = codec.Layout{
 		},
 		{
 			Name:  "fencing_token",
-			Field: &fieldLeaseAcquireReplyFencingToken,
+			Field: &fieldLeaseAcquireReply_FencingToken,
 			Type:  codec.TypeU64,
 			Doc:   "Increases with every grant; reserved while the request waits.",
 		},
@@ -199,27 +199,27 @@ var layoutLeaseRenewRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "route",
-			Field:    &fieldLeaseRenewRequestRoute,
+			Field:    &fieldLeaseRenewRequest_Route,
 			Type:     codec.TypeRoute,
 			Doc:      "The held route.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:     "owner_id",
-			Field:    &fieldLeaseRenewRequestOwnerID,
+			Field:    &fieldLeaseRenewRequest_OwnerID,
 			Type:     codec.TypeString,
 			Doc:      "Owner of the acquire.",
 			MaxBytes: bounds.LeaseOwnerBytesMax,
 		},
 		{
 			Name:  "fencing_token",
-			Field: &fieldLeaseRenewRequestFencingToken,
+			Field: &fieldLeaseRenewRequest_FencingToken,
 			Type:  codec.TypeU64,
 			Doc:   "Token of the grant.",
 		},
 		{
 			Name:   "ttl",
-			Field:  &fieldLeaseRenewRequestTTL,
+			Field:  &fieldLeaseRenewRequest_TTL,
 			Type:   codec.TypeU64,
 			Doc:    "The new TTL from now; it may shorten the lease.",
 			Unit:   "s",
@@ -244,7 +244,7 @@ var layoutLeaseRenewReply = codec.Layout{
 		},
 		{
 			Name:  "fencing_token",
-			Field: &fieldLeaseRenewReplyFencingToken,
+			Field: &fieldLeaseRenewReply_FencingToken,
 			Type:  codec.TypeU64,
 			Doc:   "Token to use from now on.",
 		},
@@ -259,21 +259,21 @@ var layoutLeaseReleaseRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "route",
-			Field:    &fieldLeaseReleaseRequestRoute,
+			Field:    &fieldLeaseReleaseRequest_Route,
 			Type:     codec.TypeRoute,
 			Doc:      "The held route.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:     "owner_id",
-			Field:    &fieldLeaseReleaseRequestOwnerID,
+			Field:    &fieldLeaseReleaseRequest_OwnerID,
 			Type:     codec.TypeString,
 			Doc:      "Owner of the acquire.",
 			MaxBytes: bounds.LeaseOwnerBytesMax,
 		},
 		{
 			Name:  "fencing_token",
-			Field: &fieldLeaseReleaseRequestFencingToken,
+			Field: &fieldLeaseReleaseRequest_FencingToken,
 			Type:  codec.TypeU64,
 			Doc:   "Token of the grant.",
 		},
@@ -303,7 +303,7 @@ var layoutLeaseQueryRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "route",
-			Field:    &fieldLeaseQueryRequestRoute,
+			Field:    &fieldLeaseQueryRequest_Route,
 			Type:     codec.TypeRoute,
 			Doc:      "The route asked for.",
 			MaxBytes: bounds.RouteBytesMax,
@@ -325,13 +325,13 @@ var layoutLeaseQueryReply = codec.Layout{
 		},
 		{
 			Name:  "held",
-			Field: &fieldLeaseQueryReplyHeld,
+			Field: &fieldLeaseQueryReply_Held,
 			Type:  codec.TypeBool,
 			Doc:   "Whether somebody holds it.",
 		},
 		{
 			Name:     "owner_id",
-			Field:    &fieldLeaseQueryReplyOwnerID,
+			Field:    &fieldLeaseQueryReply_OwnerID,
 			Type:     codec.TypeString,
 			Doc:      "Logical owner.",
 			MaxBytes: bounds.LeaseOwnerRecvBytesMax,
@@ -340,7 +340,7 @@ var layoutLeaseQueryReply = codec.Layout{
 		},
 		{
 			Name:     "ttl_remaining",
-			Field:    &fieldLeaseQueryReplyTTLRemaining,
+			Field:    &fieldLeaseQueryReply_TTLRemaining,
 			Type:     codec.TypeU64,
 			Doc:      "Whole seconds left, rounded down.",
 			Unit:     "s",
@@ -349,7 +349,7 @@ var layoutLeaseQueryReply = codec.Layout{
 		},
 		{
 			Name:  "pending_waiters",
-			Field: &fieldLeaseQueryReplyPendingWaiters,
+			Field: &fieldLeaseQueryReply_PendingWaiters,
 			Type:  codec.TypeU32,
 			Doc:   "Number of waiters of the route.",
 		},
@@ -364,7 +364,7 @@ var layoutLeaseSubscribeRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "selector",
-			Field:    &fieldLeaseSubscribeRequestSelector,
+			Field:    &fieldLeaseSubscribeRequest_Selector,
 			Type:     codec.TypeSelector,
 			Doc:      "The pattern; its exact string identifies the registration.",
 			MaxBytes: bounds.RouteBytesMax,
@@ -386,7 +386,7 @@ var layoutLeaseSubscribeReply = codec.Layout{
 		},
 		{
 			Name:  "subscription_id",
-			Field: &fieldLeaseSubscribeReplySubscriptionID,
+			Field: &fieldLeaseSubscribeReply_SubscriptionID,
 			Type:  codec.TypeU64,
 			Doc:   "The id in its NOTIFY frames. Repeating the selector returns the same id.",
 		},
@@ -401,7 +401,7 @@ var layoutLeaseUnsubscribeRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "selector",
-			Field:    &fieldLeaseUnsubscribeRequestSelector,
+			Field:    &fieldLeaseUnsubscribeRequest_Selector,
 			Type:     codec.TypeSelector,
 			Doc:      "The selector string that was subscribed.",
 			MaxBytes: bounds.RouteBytesMax,
@@ -432,14 +432,14 @@ var layoutLeaseListRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "selector",
-			Field:    &fieldLeaseListRequestSelector,
+			Field:    &fieldLeaseListRequest_Selector,
 			Type:     codec.TypeSelector,
 			Doc:      "Which leases.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:     "cursor",
-			Field:    &fieldLeaseListRequestCursor,
+			Field:    &fieldLeaseListRequest_Cursor,
 			Type:     codec.TypePart,
 			Doc:      "Cursor of the page before.",
 			Part:     &layoutLeaseCursor,
@@ -447,7 +447,7 @@ var layoutLeaseListRequest = codec.Layout{
 		},
 		{
 			Name:  "limit",
-			Field: &fieldLeaseListRequestLimit,
+			Field: &fieldLeaseListRequest_Limit,
 			Type:  codec.TypeU32,
 			Doc:   "Maximum items on the page; 0 means the default.",
 			Unit:  "items",
@@ -469,15 +469,15 @@ var layoutLeaseListReply = codec.Layout{
 		},
 		{
 			Name:  "items",
-			Field: &fieldLeaseListReplyItems,
+			Field: &fieldLeaseListReply_Items,
 			Type:  codec.TypeList,
 			Doc:   "Leases of this page.",
 			List:  codec.ListShape{Most: bounds.LeaseListPageMax, MostBytes: bounds.LeaseListPageBytesMax},
-			Elem:  &codec.LayoutField{Name: "items", Field: &fieldLeaseListReplyItems, Type: codec.TypePart, Doc: "Leases of this page.", Part: &layoutLeaseItem},
+			Elem:  &codec.LayoutField{Name: "items", Field: &fieldLeaseListReply_Items, Type: codec.TypePart, Doc: "Leases of this page.", Part: &layoutLeaseItem},
 		},
 		{
 			Name:     "next",
-			Field:    &fieldLeaseListReplyNext,
+			Field:    &fieldLeaseListReply_Next,
 			Type:     codec.TypePart,
 			Doc:      "Cursor of the next page; absent on the last one.",
 			Part:     &layoutLeaseCursor,
@@ -485,7 +485,7 @@ var layoutLeaseListReply = codec.Layout{
 		},
 		{
 			Name:     "live",
-			Field:    &fieldLeaseListReplyLive,
+			Field:    &fieldLeaseListReply_Live,
 			Type:     codec.TypePart,
 			Doc:      "Only in sessions with live inventory.",
 			Part:     &layoutLeaseLivePage,
@@ -501,20 +501,20 @@ var layoutLeaseNotify = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "subscription_id",
-			Field: &fieldLeaseNotifySubscriptionID,
+			Field: &fieldLeaseNotify_SubscriptionID,
 			Type:  codec.TypeU64,
 			Doc:   "The registration that matched.",
 		},
 		{
 			Name:     "route",
-			Field:    &fieldLeaseNotifyRoute,
+			Field:    &fieldLeaseNotify_Route,
 			Type:     codec.TypeRoute,
 			Doc:      "Concrete route that changed.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:  "payload_length",
-			Field: &fieldLeaseNotifyPayloadLength,
+			Field: &fieldLeaseNotify_PayloadLength,
 			Type:  codec.TypeU32,
 			Doc:   "Always empty.",
 			Fixed: true,
@@ -530,19 +530,19 @@ var layoutLeaseChanged = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "subscription_id",
-			Field: &fieldLeaseChangedSubscriptionID,
+			Field: &fieldLeaseChanged_SubscriptionID,
 			Type:  codec.TypeU64,
 			Doc:   "The registration that matched.",
 		},
 		{
 			Name:  "revision",
-			Field: &fieldLeaseChangedRevision,
+			Field: &fieldLeaseChanged_Revision,
 			Type:  codec.TypeU64,
 			Doc:   "The family's revision after this change.",
 		},
 		{
 			Name:   "change",
-			Field:  &fieldLeaseChangedChange,
+			Field:  &fieldLeaseChanged_Change,
 			Type:   codec.TypeChoice,
 			Doc:    "What changed.",
 			Width:  1,

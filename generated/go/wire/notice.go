@@ -42,8 +42,8 @@ func (m *NoticePublishRequest) DecodeValue(value []byte) error {
 }
 
 func (m *NoticePublishRequest) write(w *codec.Writer) {
-	w.Route(&fieldNoticePublishRequestRoute, m.Route, bounds.RouteBytesMax)
-	w.Bytes(&fieldNoticePublishRequestBody, m.Body, bounds.NoticeBodyMax-len(m.Route))
+	w.Route(&fieldNoticePublishRequest_Route, m.Route, bounds.RouteBytesMax)
+	w.Bytes(&fieldNoticePublishRequest_Body, m.Body, bounds.NoticeBodyMax-len(m.Route))
 }
 
 // NoticePublishRequestView is a NoticePublishRequest whose text, bytes and lists alias the value that it was read from.
@@ -70,8 +70,8 @@ func (v *NoticePublishRequestView) Owned() NoticePublishRequest {
 }
 
 func (v *NoticePublishRequestView) read(r *codec.Reader) {
-	v.Route = r.Route(&fieldNoticePublishRequestRoute, bounds.RouteBytesMax)
-	v.Body = r.Bytes(&fieldNoticePublishRequestBody, bounds.NoticeBodyMax-len(v.Route))
+	v.Route = r.Route(&fieldNoticePublishRequest_Route, bounds.RouteBytesMax)
+	v.Body = r.Bytes(&fieldNoticePublishRequest_Body, bounds.NoticeBodyMax-len(v.Route))
 }
 
 // NoticeSubscribeRequest asks for notice.subscribe (message 501). Receive the notices whose routes match.
@@ -106,7 +106,7 @@ func (m *NoticeSubscribeRequest) DecodeValue(value []byte) error {
 }
 
 func (m *NoticeSubscribeRequest) write(w *codec.Writer) {
-	w.Route(&fieldNoticeSubscribeRequestPattern, m.Pattern, bounds.RouteBytesMax)
+	w.Route(&fieldNoticeSubscribeRequest_Pattern, m.Pattern, bounds.RouteBytesMax)
 }
 
 // NoticeSubscribeRequestView is a NoticeSubscribeRequest whose text, bytes and lists alias the value that it was read
@@ -132,7 +132,7 @@ func (v *NoticeSubscribeRequestView) Owned() NoticeSubscribeRequest {
 }
 
 func (v *NoticeSubscribeRequestView) read(r *codec.Reader) {
-	v.Pattern = r.Route(&fieldNoticeSubscribeRequestPattern, bounds.RouteBytesMax)
+	v.Pattern = r.Route(&fieldNoticeSubscribeRequest_Pattern, bounds.RouteBytesMax)
 }
 
 // NoticeSubscribeReply is the success of notice.subscribe (message 501).
@@ -170,7 +170,7 @@ func (m *NoticeSubscribeReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
 	w.U8(1)
 	w.U64(m.SubscriptionID)
-	w.NonZero(&fieldNoticeSubscribeReplySubscriptionID, m.SubscriptionID)
+	w.NonZero(&fieldNoticeSubscribeReply_SubscriptionID, m.SubscriptionID)
 }
 
 // NoticeSubscribeReplyView is a NoticeSubscribeReply whose text, bytes and lists alias the value that it was read from.
@@ -196,9 +196,9 @@ func (v *NoticeSubscribeReplyView) Owned() NoticeSubscribeReply {
 
 func (v *NoticeSubscribeReplyView) read(r *codec.Reader) {
 	r.Const(&statusNoticeSubscribeReply, uint64(r.U8(&statusNoticeSubscribeReply)), statusSuccess)
-	r.Const(&fieldNoticeSubscribeReplyForm, uint64(r.U8(&fieldNoticeSubscribeReplyForm)), 1)
-	v.SubscriptionID = r.U64(&fieldNoticeSubscribeReplySubscriptionID)
-	r.NonZero(&fieldNoticeSubscribeReplySubscriptionID, v.SubscriptionID)
+	r.Const(&fieldNoticeSubscribeReply_Form, uint64(r.U8(&fieldNoticeSubscribeReply_Form)), 1)
+	v.SubscriptionID = r.U64(&fieldNoticeSubscribeReply_SubscriptionID)
+	r.NonZero(&fieldNoticeSubscribeReply_SubscriptionID, v.SubscriptionID)
 }
 
 // NoticeUnsubscribeRequest asks for notice.unsubscribe (message 502). Remove a registration of this session. Removing
@@ -260,7 +260,7 @@ func (v *NoticeUnsubscribeRequestView) Owned() NoticeUnsubscribeRequest {
 }
 
 func (v *NoticeUnsubscribeRequestView) read(r *codec.Reader) {
-	v.SubscriptionID = r.U64(&fieldNoticeUnsubscribeRequestSubscriptionID)
+	v.SubscriptionID = r.U64(&fieldNoticeUnsubscribeRequest_SubscriptionID)
 }
 
 // NoticeUnsubscribeReply is the success of notice.unsubscribe (message 502).
@@ -460,8 +460,8 @@ func (m *NoticeNotify) DecodeValue(value []byte) error {
 
 func (m *NoticeNotify) write(w *codec.Writer) {
 	w.U64(m.SubscriptionID)
-	w.Route(&fieldNoticeNotifyConcreteRoute, m.ConcreteRoute, bounds.RouteBytesMax)
-	w.Bytes(&fieldNoticeNotifyBody, m.Body, bounds.RecordValueMax)
+	w.Route(&fieldNoticeNotify_ConcreteRoute, m.ConcreteRoute, bounds.RouteBytesMax)
+	w.Bytes(&fieldNoticeNotify_Body, m.Body, bounds.RecordValueMax)
 }
 
 // NoticeNotifyView is a NoticeNotify whose text, bytes and lists alias the value that it was read from.
@@ -490,9 +490,9 @@ func (v *NoticeNotifyView) Owned() NoticeNotify {
 }
 
 func (v *NoticeNotifyView) read(r *codec.Reader) {
-	v.SubscriptionID = r.U64(&fieldNoticeNotifySubscriptionID)
-	v.ConcreteRoute = r.Route(&fieldNoticeNotifyConcreteRoute, bounds.RouteBytesMax)
-	v.Body = r.Bytes(&fieldNoticeNotifyBody, bounds.RecordValueMax)
+	v.SubscriptionID = r.U64(&fieldNoticeNotify_SubscriptionID)
+	v.ConcreteRoute = r.Route(&fieldNoticeNotify_ConcreteRoute, bounds.RouteBytesMax)
+	v.Body = r.Bytes(&fieldNoticeNotify_Body, bounds.RecordValueMax)
 }
 
 // NoticeLost is the value of notice.lost (message 580). Notices of a registration found no room. The registration
@@ -560,6 +560,6 @@ func (v *NoticeLostView) Owned() NoticeLost {
 }
 
 func (v *NoticeLostView) read(r *codec.Reader) {
-	v.SubscriptionID = r.U64(&fieldNoticeLostSubscriptionID)
-	v.Count = r.U64(&fieldNoticeLostCount)
+	v.SubscriptionID = r.U64(&fieldNoticeLost_SubscriptionID)
+	v.Count = r.U64(&fieldNoticeLost_Count)
 }

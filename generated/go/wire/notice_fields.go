@@ -8,35 +8,35 @@ const rulesNoticePublishRequest = "N-01, N-04, N-05, N-07, N-11"
 
 // Fields of NoticePublishRequest as errors name them.
 var (
-	valueNoticePublishRequest      = codec.Field{Name: "notice.publish", Clause: rulesNoticePublishRequest}
-	fieldNoticePublishRequestRoute = codec.Field{Name: "notice.publish.route", Bound: "route_bytes_max", Code: uint32(CodeNoticeInvalidRoute), Clause: rulesNoticePublishRequest}
-	fieldNoticePublishRequestBody  = codec.Field{Name: "notice.publish.body", Bound: "notice_body_max", Shared: "notice_body_max is 65519, shared with route", Code: uint32(CodeNoticeInvalidRoute), Clause: rulesNoticePublishRequest}
+	valueNoticePublishRequest       = codec.Field{Name: "notice.publish", Clause: rulesNoticePublishRequest}
+	fieldNoticePublishRequest_Route = codec.Field{Name: "notice.publish.route", Bound: "route_bytes_max", Code: uint32(CodeNoticeInvalidRoute), Clause: rulesNoticePublishRequest}
+	fieldNoticePublishRequest_Body  = codec.Field{Name: "notice.publish.body", Bound: "notice_body_max", Shared: "notice_body_max is 65519, shared with route", Code: uint32(CodeNoticeInvalidRoute), Clause: rulesNoticePublishRequest}
 )
 
 const rulesNoticeSubscribeRequest = "N-06, W-91"
 
 // Fields of NoticeSubscribeRequest as errors name them.
 var (
-	valueNoticeSubscribeRequest        = codec.Field{Name: "notice.subscribe", Clause: rulesNoticeSubscribeRequest}
-	fieldNoticeSubscribeRequestPattern = codec.Field{Name: "notice.subscribe.pattern", Bound: "route_bytes_max", Code: uint32(CodeNoticeInvalidPattern), Clause: rulesNoticeSubscribeRequest}
+	valueNoticeSubscribeRequest         = codec.Field{Name: "notice.subscribe", Clause: rulesNoticeSubscribeRequest}
+	fieldNoticeSubscribeRequest_Pattern = codec.Field{Name: "notice.subscribe.pattern", Bound: "route_bytes_max", Code: uint32(CodeNoticeInvalidPattern), Clause: rulesNoticeSubscribeRequest}
 )
 
 const rulesNoticeSubscribeReply = "N-06, W-91"
 
 // Fields of NoticeSubscribeReply as errors name them.
 var (
-	valueNoticeSubscribeReply               = codec.Field{Name: "notice.subscribe.reply", Clause: rulesNoticeSubscribeReply}
-	statusNoticeSubscribeReply              = codec.Field{Name: "notice.subscribe.reply.status", Clause: rulesNoticeSubscribeReply}
-	fieldNoticeSubscribeReplyForm           = codec.Field{Name: "notice.subscribe.reply.form", Clause: rulesNoticeSubscribeReply}
-	fieldNoticeSubscribeReplySubscriptionID = codec.Field{Name: "notice.subscribe.reply.subscription_id", Clause: rulesNoticeSubscribeReply}
+	valueNoticeSubscribeReply                = codec.Field{Name: "notice.subscribe.reply", Clause: rulesNoticeSubscribeReply}
+	statusNoticeSubscribeReply               = codec.Field{Name: "notice.subscribe.reply.status", Clause: rulesNoticeSubscribeReply}
+	fieldNoticeSubscribeReply_Form           = codec.Field{Name: "notice.subscribe.reply.form", Clause: rulesNoticeSubscribeReply}
+	fieldNoticeSubscribeReply_SubscriptionID = codec.Field{Name: "notice.subscribe.reply.subscription_id", Clause: rulesNoticeSubscribeReply}
 )
 
 const rulesNoticeUnsubscribeRequest = "N-09, N-10, W-95"
 
 // Fields of NoticeUnsubscribeRequest as errors name them.
 var (
-	valueNoticeUnsubscribeRequest               = codec.Field{Name: "notice.unsubscribe", Clause: rulesNoticeUnsubscribeRequest}
-	fieldNoticeUnsubscribeRequestSubscriptionID = codec.Field{Name: "notice.unsubscribe.subscription_id", Clause: rulesNoticeUnsubscribeRequest}
+	valueNoticeUnsubscribeRequest                = codec.Field{Name: "notice.unsubscribe", Clause: rulesNoticeUnsubscribeRequest}
+	fieldNoticeUnsubscribeRequest_SubscriptionID = codec.Field{Name: "notice.unsubscribe.subscription_id", Clause: rulesNoticeUnsubscribeRequest}
 )
 
 const rulesNoticeUnsubscribeReply = "N-09, N-10, W-95"
@@ -66,17 +66,17 @@ const rulesNoticeNotify = "N-02, N-08"
 
 // Fields of NoticeNotify as errors name them.
 var (
-	valueNoticeNotify               = codec.Field{Name: "notice.notify", Clause: rulesNoticeNotify}
-	fieldNoticeNotifySubscriptionID = codec.Field{Name: "notice.notify.subscription_id", Clause: rulesNoticeNotify}
-	fieldNoticeNotifyConcreteRoute  = codec.Field{Name: "notice.notify.concrete_route", Bound: "route_bytes_max", Clause: rulesNoticeNotify}
-	fieldNoticeNotifyBody           = codec.Field{Name: "notice.notify.body", Bound: "record_value_max", Clause: rulesNoticeNotify}
+	valueNoticeNotify                = codec.Field{Name: "notice.notify", Clause: rulesNoticeNotify}
+	fieldNoticeNotify_SubscriptionID = codec.Field{Name: "notice.notify.subscription_id", Clause: rulesNoticeNotify}
+	fieldNoticeNotify_ConcreteRoute  = codec.Field{Name: "notice.notify.concrete_route", Bound: "route_bytes_max", Clause: rulesNoticeNotify}
+	fieldNoticeNotify_Body           = codec.Field{Name: "notice.notify.body", Bound: "record_value_max", Clause: rulesNoticeNotify}
 )
 
 const rulesNoticeLost = "N-16"
 
 // Fields of NoticeLost as errors name them.
 var (
-	valueNoticeLost               = codec.Field{Name: "notice.lost", Clause: rulesNoticeLost}
-	fieldNoticeLostSubscriptionID = codec.Field{Name: "notice.lost.subscription_id", Clause: rulesNoticeLost}
-	fieldNoticeLostCount          = codec.Field{Name: "notice.lost.count", Clause: rulesNoticeLost}
+	valueNoticeLost                = codec.Field{Name: "notice.lost", Clause: rulesNoticeLost}
+	fieldNoticeLost_SubscriptionID = codec.Field{Name: "notice.lost.subscription_id", Clause: rulesNoticeLost}
+	fieldNoticeLost_Count          = codec.Field{Name: "notice.lost.count", Clause: rulesNoticeLost}
 )

@@ -15,14 +15,14 @@ var layoutNoticePublishRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "route",
-			Field:    &fieldNoticePublishRequestRoute,
+			Field:    &fieldNoticePublishRequest_Route,
 			Type:     codec.TypeRoute,
 			Doc:      "Concrete route of the notice.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:     "body",
-			Field:    &fieldNoticePublishRequestBody,
+			Field:    &fieldNoticePublishRequest_Body,
 			Type:     codec.TypeBytes,
 			Doc:      "Content of the notice.",
 			MaxBytes: bounds.NoticeBodyMax,
@@ -39,7 +39,7 @@ var layoutNoticeSubscribeRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "pattern",
-			Field:    &fieldNoticeSubscribeRequestPattern,
+			Field:    &fieldNoticeSubscribeRequest_Pattern,
 			Type:     codec.TypeSelector,
 			Doc:      "The pattern; its exact string identifies the registration.",
 			MaxBytes: bounds.RouteBytesMax,
@@ -61,7 +61,7 @@ var layoutNoticeSubscribeReply = codec.Layout{
 		},
 		{
 			Name:  "form",
-			Field: &fieldNoticeSubscribeReplyForm,
+			Field: &fieldNoticeSubscribeReply_Form,
 			Type:  codec.TypeU8,
 			Doc:   "Always 1.",
 			Fixed: true,
@@ -69,7 +69,7 @@ var layoutNoticeSubscribeReply = codec.Layout{
 		},
 		{
 			Name:    "subscription_id",
-			Field:   &fieldNoticeSubscribeReplySubscriptionID,
+			Field:   &fieldNoticeSubscribeReply_SubscriptionID,
 			Type:    codec.TypeU64,
 			Doc:     "The registration.",
 			NonZero: true,
@@ -85,7 +85,7 @@ var layoutNoticeUnsubscribeRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "subscription_id",
-			Field: &fieldNoticeUnsubscribeRequestSubscriptionID,
+			Field: &fieldNoticeUnsubscribeRequest_SubscriptionID,
 			Type:  codec.TypeU64,
 			Doc:   "The registration. 0 removes nothing and acts as a barrier.",
 		},
@@ -136,20 +136,20 @@ var layoutNoticeNotify = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "subscription_id",
-			Field: &fieldNoticeNotifySubscriptionID,
+			Field: &fieldNoticeNotify_SubscriptionID,
 			Type:  codec.TypeU64,
 			Doc:   "The registration that matched.",
 		},
 		{
 			Name:     "concrete_route",
-			Field:    &fieldNoticeNotifyConcreteRoute,
+			Field:    &fieldNoticeNotify_ConcreteRoute,
 			Type:     codec.TypeRoute,
 			Doc:      "Concrete route of the notice.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:     "body",
-			Field:    &fieldNoticeNotifyBody,
+			Field:    &fieldNoticeNotify_Body,
 			Type:     codec.TypeBytes,
 			Doc:      "Content of the notice.",
 			MaxBytes: bounds.RecordValueMax,
@@ -164,13 +164,13 @@ var layoutNoticeLost = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "subscription_id",
-			Field: &fieldNoticeLostSubscriptionID,
+			Field: &fieldNoticeLost_SubscriptionID,
 			Type:  codec.TypeU64,
 			Doc:   "The registration.",
 		},
 		{
 			Name:  "count",
-			Field: &fieldNoticeLostCount,
+			Field: &fieldNoticeLost_Count,
 			Type:  codec.TypeU64,
 			Doc:   "Number of notices dropped at this point.",
 		},

@@ -121,7 +121,7 @@ func (m *QueueReservedMessage) DecodeValue(value []byte) error {
 func (m *QueueReservedMessage) write(w *codec.Writer) {
 	w.U64(m.MessageID)
 	w.U64(m.Token)
-	w.Bytes(&fieldQueueReservedMessageBody, m.Body, bounds.RecordValueMax)
+	w.Bytes(&fieldQueueReservedMessage_Body, m.Body, bounds.RecordValueMax)
 }
 
 // QueueReservedMessageView is a QueueReservedMessage whose text, bytes and lists alias the value that it was read from.
@@ -150,9 +150,9 @@ func (v *QueueReservedMessageView) Owned() QueueReservedMessage {
 }
 
 func (v *QueueReservedMessageView) read(r *codec.Reader) {
-	v.MessageID = r.U64(&fieldQueueReservedMessageMessageID)
-	v.Token = r.U64(&fieldQueueReservedMessageToken)
-	v.Body = r.Bytes(&fieldQueueReservedMessageBody, bounds.RecordValueMax)
+	v.MessageID = r.U64(&fieldQueueReservedMessage_MessageID)
+	v.Token = r.U64(&fieldQueueReservedMessage_Token)
+	v.Body = r.Bytes(&fieldQueueReservedMessage_Body, bounds.RecordValueMax)
 }
 
 // QueueRoutedMessage is a part of other values. A reserved message with its queue.
@@ -191,10 +191,10 @@ func (m *QueueRoutedMessage) DecodeValue(value []byte) error {
 }
 
 func (m *QueueRoutedMessage) write(w *codec.Writer) {
-	w.Route(&fieldQueueRoutedMessageConcreteRoute, m.ConcreteRoute, bounds.RouteBytesMax)
+	w.Route(&fieldQueueRoutedMessage_ConcreteRoute, m.ConcreteRoute, bounds.RouteBytesMax)
 	w.U64(m.MessageID)
 	w.U64(m.Token)
-	w.Bytes(&fieldQueueRoutedMessageBody, m.Body, bounds.RecordValueMax)
+	w.Bytes(&fieldQueueRoutedMessage_Body, m.Body, bounds.RecordValueMax)
 }
 
 // QueueRoutedMessageView is a QueueRoutedMessage whose text, bytes and lists alias the value that it was read from.
@@ -225,10 +225,10 @@ func (v *QueueRoutedMessageView) Owned() QueueRoutedMessage {
 }
 
 func (v *QueueRoutedMessageView) read(r *codec.Reader) {
-	v.ConcreteRoute = r.Route(&fieldQueueRoutedMessageConcreteRoute, bounds.RouteBytesMax)
-	v.MessageID = r.U64(&fieldQueueRoutedMessageMessageID)
-	v.Token = r.U64(&fieldQueueRoutedMessageToken)
-	v.Body = r.Bytes(&fieldQueueRoutedMessageBody, bounds.RecordValueMax)
+	v.ConcreteRoute = r.Route(&fieldQueueRoutedMessage_ConcreteRoute, bounds.RouteBytesMax)
+	v.MessageID = r.U64(&fieldQueueRoutedMessage_MessageID)
+	v.Token = r.U64(&fieldQueueRoutedMessage_Token)
+	v.Body = r.Bytes(&fieldQueueRoutedMessage_Body, bounds.RecordValueMax)
 }
 
 // QueueHeader is a part of other values. One header of a message.
@@ -263,8 +263,8 @@ func (m *QueueHeader) DecodeValue(value []byte) error {
 }
 
 func (m *QueueHeader) write(w *codec.Writer) {
-	w.String(&fieldQueueHeaderKey, m.Key, bounds.QueueHeaderNameBytesMax)
-	w.String(&fieldQueueHeaderValue, m.Value, bounds.QueueHeadersBytesMax)
+	w.String(&fieldQueueHeader_Key, m.Key, bounds.QueueHeaderNameBytesMax)
+	w.String(&fieldQueueHeader_Value, m.Value, bounds.QueueHeadersBytesMax)
 }
 
 // QueueHeaderView is a QueueHeader whose text, bytes and lists alias the value that it was read from.
@@ -291,8 +291,8 @@ func (v *QueueHeaderView) Owned() QueueHeader {
 }
 
 func (v *QueueHeaderView) read(r *codec.Reader) {
-	v.Key = r.String(&fieldQueueHeaderKey, bounds.QueueHeaderNameBytesMax)
-	v.Value = r.String(&fieldQueueHeaderValue, bounds.QueueHeadersBytesMax)
+	v.Key = r.String(&fieldQueueHeader_Key, bounds.QueueHeaderNameBytesMax)
+	v.Value = r.String(&fieldQueueHeader_Value, bounds.QueueHeadersBytesMax)
 }
 
 // QueueEntry is a part of other values. One message to send, with its options.
@@ -354,25 +354,25 @@ func (m *QueueEntry) DecodeValueWithin(value []byte, limits *bounds.Limits) erro
 }
 
 func (m *QueueEntry) write(w *codec.Writer, limits *bounds.Limits) {
-	w.Bytes(&fieldQueueEntryBody, m.Body, bounds.RecordValueMax)
+	w.Bytes(&fieldQueueEntry_Body, m.Body, bounds.RecordValueMax)
 	w.Bool(m.HasDelay)
 	if m.HasDelay {
 		w.U64(m.Delay)
-		w.Range(&fieldQueueEntryDelay, m.Delay, 0, uint64(limits.QueueDelaySecsMax))
+		w.Range(&fieldQueueEntry_Delay, m.Delay, 0, uint64(limits.QueueDelaySecsMax))
 	}
 	w.Bool(m.HasHeaders)
 	if m.HasHeaders {
-		writeQueueHeaderList(w, &fieldQueueEntryHeaders, codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax}, m.Headers)
+		writeQueueHeaderList(w, &fieldQueueEntry_Headers, codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax}, m.Headers)
 	}
 	w.Bool(m.HasMaxAttempts)
 	if m.HasMaxAttempts {
 		w.U32(m.MaxAttempts)
-		w.Range(&fieldQueueEntryMaxAttempts, uint64(m.MaxAttempts), 1, math.MaxUint64)
+		w.Range(&fieldQueueEntry_MaxAttempts, uint64(m.MaxAttempts), 1, math.MaxUint64)
 	}
 	w.Bool(m.HasExpiresAfter)
 	if m.HasExpiresAfter {
 		w.U64(m.ExpiresAfter)
-		w.Range(&fieldQueueEntryExpiresAfter, m.ExpiresAfter, 1, uint64(limits.QueueDelaySecsMax))
+		w.Range(&fieldQueueEntry_ExpiresAfter, m.ExpiresAfter, 1, uint64(limits.QueueDelaySecsMax))
 	}
 }
 
@@ -419,21 +419,21 @@ func (v *QueueEntryView) Owned() QueueEntry {
 }
 
 func (v *QueueEntryView) read(r *codec.Reader, limits *bounds.Limits) {
-	v.Body = r.Bytes(&fieldQueueEntryBody, bounds.RecordValueMax)
-	if v.HasDelay = r.Bool(&fieldQueueEntryDelay); v.HasDelay {
-		v.Delay = r.U64(&fieldQueueEntryDelay)
-		r.Range(&fieldQueueEntryDelay, v.Delay, 0, uint64(limits.QueueDelaySecsMax))
+	v.Body = r.Bytes(&fieldQueueEntry_Body, bounds.RecordValueMax)
+	if v.HasDelay = r.Bool(&fieldQueueEntry_Delay); v.HasDelay {
+		v.Delay = r.U64(&fieldQueueEntry_Delay)
+		r.Range(&fieldQueueEntry_Delay, v.Delay, 0, uint64(limits.QueueDelaySecsMax))
 	}
-	if v.HasHeaders = r.Bool(&fieldQueueEntryHeaders); v.HasHeaders {
-		v.Headers.read(r, &fieldQueueEntryHeaders, codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax})
+	if v.HasHeaders = r.Bool(&fieldQueueEntry_Headers); v.HasHeaders {
+		v.Headers.read(r, &fieldQueueEntry_Headers, codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax})
 	}
-	if v.HasMaxAttempts = r.Bool(&fieldQueueEntryMaxAttempts); v.HasMaxAttempts {
-		v.MaxAttempts = r.U32(&fieldQueueEntryMaxAttempts)
-		r.Range(&fieldQueueEntryMaxAttempts, uint64(v.MaxAttempts), 1, math.MaxUint64)
+	if v.HasMaxAttempts = r.Bool(&fieldQueueEntry_MaxAttempts); v.HasMaxAttempts {
+		v.MaxAttempts = r.U32(&fieldQueueEntry_MaxAttempts)
+		r.Range(&fieldQueueEntry_MaxAttempts, uint64(v.MaxAttempts), 1, math.MaxUint64)
 	}
-	if v.HasExpiresAfter = r.Bool(&fieldQueueEntryExpiresAfter); v.HasExpiresAfter {
-		v.ExpiresAfter = r.U64(&fieldQueueEntryExpiresAfter)
-		r.Range(&fieldQueueEntryExpiresAfter, v.ExpiresAfter, 1, uint64(limits.QueueDelaySecsMax))
+	if v.HasExpiresAfter = r.Bool(&fieldQueueEntry_ExpiresAfter); v.HasExpiresAfter {
+		v.ExpiresAfter = r.U64(&fieldQueueEntry_ExpiresAfter)
+		r.Range(&fieldQueueEntry_ExpiresAfter, v.ExpiresAfter, 1, uint64(limits.QueueDelaySecsMax))
 	}
 }
 
@@ -489,24 +489,24 @@ func (m *QueueDelivery) DecodeValue(value []byte) error {
 func (m *QueueDelivery) write(w *codec.Writer) {
 	w.Bool(m.HasConcreteRoute)
 	if m.HasConcreteRoute {
-		w.Route(&fieldQueueDeliveryConcreteRoute, m.ConcreteRoute, bounds.RouteBytesMax)
+		w.Route(&fieldQueueDelivery_ConcreteRoute, m.ConcreteRoute, bounds.RouteBytesMax)
 	}
 	w.U64(m.MessageID)
 	w.U64(m.Token)
 	w.U32(m.Attempt)
-	w.Range(&fieldQueueDeliveryAttempt, uint64(m.Attempt), 1, math.MaxUint64)
+	w.Range(&fieldQueueDelivery_Attempt, uint64(m.Attempt), 1, math.MaxUint64)
 	w.U64(m.SentAt)
 	w.Bool(m.HasHeaders)
 	if m.HasHeaders {
-		writeQueueHeaderList(w, &fieldQueueDeliveryHeaders, codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax}, m.Headers)
+		writeQueueHeaderList(w, &fieldQueueDelivery_Headers, codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax}, m.Headers)
 	}
 	w.Bool(m.HasLastError)
 	if m.HasLastError {
-		w.String(&fieldQueueDeliveryLastError, m.LastError, bounds.QueueReasonBytesMax)
+		w.String(&fieldQueueDelivery_LastError, m.LastError, bounds.QueueReasonBytesMax)
 	}
 	w.Bool(m.HasBody)
 	if m.HasBody {
-		w.Bytes(&fieldQueueDeliveryBody, m.Body, bounds.RecordValueMax)
+		w.Bytes(&fieldQueueDelivery_Body, m.Body, bounds.RecordValueMax)
 	}
 }
 
@@ -554,22 +554,22 @@ func (v *QueueDeliveryView) Owned() QueueDelivery {
 }
 
 func (v *QueueDeliveryView) read(r *codec.Reader) {
-	if v.HasConcreteRoute = r.Bool(&fieldQueueDeliveryConcreteRoute); v.HasConcreteRoute {
-		v.ConcreteRoute = r.Route(&fieldQueueDeliveryConcreteRoute, bounds.RouteBytesMax)
+	if v.HasConcreteRoute = r.Bool(&fieldQueueDelivery_ConcreteRoute); v.HasConcreteRoute {
+		v.ConcreteRoute = r.Route(&fieldQueueDelivery_ConcreteRoute, bounds.RouteBytesMax)
 	}
-	v.MessageID = r.U64(&fieldQueueDeliveryMessageID)
-	v.Token = r.U64(&fieldQueueDeliveryToken)
-	v.Attempt = r.U32(&fieldQueueDeliveryAttempt)
-	r.Range(&fieldQueueDeliveryAttempt, uint64(v.Attempt), 1, math.MaxUint64)
-	v.SentAt = r.U64(&fieldQueueDeliverySentAt)
-	if v.HasHeaders = r.Bool(&fieldQueueDeliveryHeaders); v.HasHeaders {
-		v.Headers.read(r, &fieldQueueDeliveryHeaders, codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax})
+	v.MessageID = r.U64(&fieldQueueDelivery_MessageID)
+	v.Token = r.U64(&fieldQueueDelivery_Token)
+	v.Attempt = r.U32(&fieldQueueDelivery_Attempt)
+	r.Range(&fieldQueueDelivery_Attempt, uint64(v.Attempt), 1, math.MaxUint64)
+	v.SentAt = r.U64(&fieldQueueDelivery_SentAt)
+	if v.HasHeaders = r.Bool(&fieldQueueDelivery_Headers); v.HasHeaders {
+		v.Headers.read(r, &fieldQueueDelivery_Headers, codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax})
 	}
-	if v.HasLastError = r.Bool(&fieldQueueDeliveryLastError); v.HasLastError {
-		v.LastError = r.String(&fieldQueueDeliveryLastError, bounds.QueueReasonBytesMax)
+	if v.HasLastError = r.Bool(&fieldQueueDelivery_LastError); v.HasLastError {
+		v.LastError = r.String(&fieldQueueDelivery_LastError, bounds.QueueReasonBytesMax)
 	}
-	if v.HasBody = r.Bool(&fieldQueueDeliveryBody); v.HasBody {
-		v.Body = r.Bytes(&fieldQueueDeliveryBody, bounds.RecordValueMax)
+	if v.HasBody = r.Bool(&fieldQueueDelivery_Body); v.HasBody {
+		v.Body = r.Bytes(&fieldQueueDelivery_Body, bounds.RecordValueMax)
 	}
 }
 
@@ -620,15 +620,15 @@ func (m *QueueSettlement) write(w *codec.Writer) {
 	w.U64(m.Token)
 	w.U64(m.SentAt)
 	w.U8(uint8(m.Outcome))
-	w.Known(&fieldQueueSettlementOutcome, m.Outcome.Known())
+	w.Known(&fieldQueueSettlement_Outcome, m.Outcome.Known())
 	w.Bool(m.HasDelay)
 	if m.HasDelay {
 		w.U64(m.Delay)
-		w.Range(&fieldQueueSettlementDelay, m.Delay, 0, bounds.QueueRetryDelayMsMax)
+		w.Range(&fieldQueueSettlement_Delay, m.Delay, 0, bounds.QueueRetryDelayMsMax)
 	}
 	w.Bool(m.HasReason)
 	if m.HasReason {
-		w.String(&fieldQueueSettlementReason, m.Reason, bounds.QueueReasonBytesMax)
+		w.String(&fieldQueueSettlement_Reason, m.Reason, bounds.QueueReasonBytesMax)
 	}
 }
 
@@ -668,17 +668,17 @@ func (v *QueueSettlementView) Owned() QueueSettlement {
 }
 
 func (v *QueueSettlementView) read(r *codec.Reader) {
-	v.MessageID = r.U64(&fieldQueueSettlementMessageID)
-	v.Token = r.U64(&fieldQueueSettlementToken)
-	v.SentAt = r.U64(&fieldQueueSettlementSentAt)
-	v.Outcome = QueueOutcome(r.U8(&fieldQueueSettlementOutcome))
-	r.Known(&fieldQueueSettlementOutcome, v.Outcome.Known())
-	if v.HasDelay = r.Bool(&fieldQueueSettlementDelay); v.HasDelay {
-		v.Delay = r.U64(&fieldQueueSettlementDelay)
-		r.Range(&fieldQueueSettlementDelay, v.Delay, 0, bounds.QueueRetryDelayMsMax)
+	v.MessageID = r.U64(&fieldQueueSettlement_MessageID)
+	v.Token = r.U64(&fieldQueueSettlement_Token)
+	v.SentAt = r.U64(&fieldQueueSettlement_SentAt)
+	v.Outcome = QueueOutcome(r.U8(&fieldQueueSettlement_Outcome))
+	r.Known(&fieldQueueSettlement_Outcome, v.Outcome.Known())
+	if v.HasDelay = r.Bool(&fieldQueueSettlement_Delay); v.HasDelay {
+		v.Delay = r.U64(&fieldQueueSettlement_Delay)
+		r.Range(&fieldQueueSettlement_Delay, v.Delay, 0, bounds.QueueRetryDelayMsMax)
 	}
-	if v.HasReason = r.Bool(&fieldQueueSettlementReason); v.HasReason {
-		v.Reason = r.String(&fieldQueueSettlementReason, bounds.QueueReasonBytesMax)
+	if v.HasReason = r.Bool(&fieldQueueSettlement_Reason); v.HasReason {
+		v.Reason = r.String(&fieldQueueSettlement_Reason, bounds.QueueReasonBytesMax)
 	}
 }
 
@@ -734,19 +734,19 @@ func (m *QueueMessageInfo) DecodeValue(value []byte) error {
 func (m *QueueMessageInfo) write(w *codec.Writer) {
 	w.U64(m.ID)
 	w.U8(uint8(m.State))
-	w.Known(&fieldQueueMessageInfoState, m.State.Known())
+	w.Known(&fieldQueueMessageInfo_State, m.State.Known())
 	w.U32(m.Attempts)
 	w.U64(m.SentAt)
 	w.Bool(m.HasReadyAt)
 	if m.HasReadyAt {
 		w.U64(m.ReadyAt)
 	}
-	writeQueueHeaderList(w, &fieldQueueMessageInfoHeaders, codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax}, m.Headers)
-	w.String(&fieldQueueMessageInfoLastError, m.LastError, bounds.QueueReasonBytesMax)
+	writeQueueHeaderList(w, &fieldQueueMessageInfo_Headers, codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax}, m.Headers)
+	w.String(&fieldQueueMessageInfo_LastError, m.LastError, bounds.QueueReasonBytesMax)
 	w.U32(m.Size)
 	w.Bool(m.HasBody)
 	if m.HasBody {
-		w.Bytes(&fieldQueueMessageInfoBody, m.Body, bounds.RecordValueMax)
+		w.Bytes(&fieldQueueMessageInfo_Body, m.Body, bounds.RecordValueMax)
 	}
 }
 
@@ -792,19 +792,19 @@ func (v *QueueMessageInfoView) Owned() QueueMessageInfo {
 }
 
 func (v *QueueMessageInfoView) read(r *codec.Reader) {
-	v.ID = r.U64(&fieldQueueMessageInfoID)
-	v.State = QueueMessageState(r.U8(&fieldQueueMessageInfoState))
-	r.Known(&fieldQueueMessageInfoState, v.State.Known())
-	v.Attempts = r.U32(&fieldQueueMessageInfoAttempts)
-	v.SentAt = r.U64(&fieldQueueMessageInfoSentAt)
-	if v.HasReadyAt = r.Bool(&fieldQueueMessageInfoReadyAt); v.HasReadyAt {
-		v.ReadyAt = r.U64(&fieldQueueMessageInfoReadyAt)
+	v.ID = r.U64(&fieldQueueMessageInfo_ID)
+	v.State = QueueMessageState(r.U8(&fieldQueueMessageInfo_State))
+	r.Known(&fieldQueueMessageInfo_State, v.State.Known())
+	v.Attempts = r.U32(&fieldQueueMessageInfo_Attempts)
+	v.SentAt = r.U64(&fieldQueueMessageInfo_SentAt)
+	if v.HasReadyAt = r.Bool(&fieldQueueMessageInfo_ReadyAt); v.HasReadyAt {
+		v.ReadyAt = r.U64(&fieldQueueMessageInfo_ReadyAt)
 	}
-	v.Headers.read(r, &fieldQueueMessageInfoHeaders, codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax})
-	v.LastError = r.String(&fieldQueueMessageInfoLastError, bounds.QueueReasonBytesMax)
-	v.Size = r.U32(&fieldQueueMessageInfoSize)
-	if v.HasBody = r.Bool(&fieldQueueMessageInfoBody); v.HasBody {
-		v.Body = r.Bytes(&fieldQueueMessageInfoBody, bounds.RecordValueMax)
+	v.Headers.read(r, &fieldQueueMessageInfo_Headers, codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax})
+	v.LastError = r.String(&fieldQueueMessageInfo_LastError, bounds.QueueReasonBytesMax)
+	v.Size = r.U32(&fieldQueueMessageInfo_Size)
+	if v.HasBody = r.Bool(&fieldQueueMessageInfo_Body); v.HasBody {
+		v.Body = r.Bytes(&fieldQueueMessageInfo_Body, bounds.RecordValueMax)
 	}
 }
 
@@ -878,10 +878,10 @@ func (v *QueueFileView) Owned() QueueFile {
 }
 
 func (v *QueueFileView) read(r *codec.Reader) {
-	v.Index = r.U32(&fieldQueueFileIndex)
-	v.IsBody = r.Bool(&fieldQueueFileIsBody)
-	v.ID = r.UUID(&fieldQueueFileID)
-	v.Size = r.U64(&fieldQueueFileSize)
+	v.Index = r.U32(&fieldQueueFile_Index)
+	v.IsBody = r.Bool(&fieldQueueFile_IsBody)
+	v.ID = r.UUID(&fieldQueueFile_ID)
+	v.Size = r.U64(&fieldQueueFile_Size)
 }
 
 // QueueEnqueueRequest asks for queue.enqueue (message 200). Store one message.
@@ -966,40 +966,40 @@ func (m *QueueEnqueueRequest) DecodeValueWithin(value []byte, limits *bounds.Lim
 }
 
 func (m *QueueEnqueueRequest) write(w *codec.Writer, limits *bounds.Limits) {
-	w.Route(&fieldQueueEnqueueRequestRoute, m.Route, bounds.RouteBytesMax)
-	w.Bytes(&fieldQueueEnqueueRequestBody, m.Body, bounds.QueueBodyMax-len(m.Route))
+	w.Route(&fieldQueueEnqueueRequest_Route, m.Route, bounds.RouteBytesMax)
+	w.Bytes(&fieldQueueEnqueueRequest_Body, m.Body, bounds.QueueBodyMax-len(m.Route))
 	if m.HasDelay || m.HasHeaders || m.HasMaxAttempts || m.HasExpiresAfter || m.HasKey || m.HasSequence || m.HasBuffered || m.HasFiles || m.HasKeyLifetime {
 		w.Bool(m.HasDelay)
 	}
 	if m.HasDelay {
 		w.U64(m.Delay)
-		w.Range(&fieldQueueEnqueueRequestDelay, m.Delay, 0, uint64(limits.QueueDelaySecsMax))
+		w.Range(&fieldQueueEnqueueRequest_Delay, m.Delay, 0, uint64(limits.QueueDelaySecsMax))
 	}
 	if m.HasHeaders || m.HasMaxAttempts || m.HasExpiresAfter || m.HasKey || m.HasSequence || m.HasBuffered || m.HasFiles || m.HasKeyLifetime {
 		w.Bool(m.HasHeaders)
 	}
 	if m.HasHeaders {
-		writeQueueHeaderList(w, &fieldQueueEnqueueRequestHeaders, codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax}, m.Headers)
+		writeQueueHeaderList(w, &fieldQueueEnqueueRequest_Headers, codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax}, m.Headers)
 	}
 	if m.HasMaxAttempts || m.HasExpiresAfter || m.HasKey || m.HasSequence || m.HasBuffered || m.HasFiles || m.HasKeyLifetime {
 		w.Bool(m.HasMaxAttempts)
 	}
 	if m.HasMaxAttempts {
 		w.U32(m.MaxAttempts)
-		w.Range(&fieldQueueEnqueueRequestMaxAttempts, uint64(m.MaxAttempts), 1, math.MaxUint64)
+		w.Range(&fieldQueueEnqueueRequest_MaxAttempts, uint64(m.MaxAttempts), 1, math.MaxUint64)
 	}
 	if m.HasExpiresAfter || m.HasKey || m.HasSequence || m.HasBuffered || m.HasFiles || m.HasKeyLifetime {
 		w.Bool(m.HasExpiresAfter)
 	}
 	if m.HasExpiresAfter {
 		w.U64(m.ExpiresAfter)
-		w.Range(&fieldQueueEnqueueRequestExpiresAfter, m.ExpiresAfter, 1, uint64(limits.QueueDelaySecsMax))
+		w.Range(&fieldQueueEnqueueRequest_ExpiresAfter, m.ExpiresAfter, 1, uint64(limits.QueueDelaySecsMax))
 	}
 	if m.HasKey || m.HasSequence || m.HasBuffered || m.HasFiles || m.HasKeyLifetime {
 		w.Bool(m.HasKey)
 	}
 	if m.HasKey {
-		w.String(&fieldQueueEnqueueRequestKey, m.Key, bounds.QueueKeyBytesMax)
+		w.String(&fieldQueueEnqueueRequest_Key, m.Key, bounds.QueueKeyBytesMax)
 	}
 	if m.HasSequence || m.HasBuffered || m.HasFiles || m.HasKeyLifetime {
 		w.Bool(m.HasSequence)
@@ -1017,14 +1017,14 @@ func (m *QueueEnqueueRequest) write(w *codec.Writer, limits *bounds.Limits) {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
-		writeQueueFileList(w, &fieldQueueEnqueueRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+		writeQueueFileList(w, &fieldQueueEnqueueRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
 	if m.HasKeyLifetime {
 		w.Bool(m.HasKeyLifetime)
 	}
 	if m.HasKeyLifetime {
 		w.U64(m.KeyLifetime)
-		w.Range(&fieldQueueEnqueueRequestKeyLifetime, m.KeyLifetime, 1, uint64(limits.QueueKeyLifetimeSecsMax))
+		w.Range(&fieldQueueEnqueueRequest_KeyLifetime, m.KeyLifetime, 1, uint64(limits.QueueKeyLifetimeSecsMax))
 	}
 }
 
@@ -1093,65 +1093,65 @@ func (v *QueueEnqueueRequestView) Owned() QueueEnqueueRequest {
 }
 
 func (v *QueueEnqueueRequestView) read(r *codec.Reader, limits *bounds.Limits) {
-	v.Route = r.Route(&fieldQueueEnqueueRequestRoute, bounds.RouteBytesMax)
-	v.Body = r.Bytes(&fieldQueueEnqueueRequestBody, bounds.QueueBodyMax-len(v.Route))
+	v.Route = r.Route(&fieldQueueEnqueueRequest_Route, bounds.RouteBytesMax)
+	v.Body = r.Bytes(&fieldQueueEnqueueRequest_Body, bounds.QueueBodyMax-len(v.Route))
 	if r.More() {
-		v.HasDelay = r.Bool(&fieldQueueEnqueueRequestDelay)
+		v.HasDelay = r.Bool(&fieldQueueEnqueueRequest_Delay)
 	}
 	if v.HasDelay {
-		v.Delay = r.U64(&fieldQueueEnqueueRequestDelay)
-		r.Range(&fieldQueueEnqueueRequestDelay, v.Delay, 0, uint64(limits.QueueDelaySecsMax))
+		v.Delay = r.U64(&fieldQueueEnqueueRequest_Delay)
+		r.Range(&fieldQueueEnqueueRequest_Delay, v.Delay, 0, uint64(limits.QueueDelaySecsMax))
 	}
 	if r.More() {
-		v.HasHeaders = r.Bool(&fieldQueueEnqueueRequestHeaders)
+		v.HasHeaders = r.Bool(&fieldQueueEnqueueRequest_Headers)
 	}
 	if v.HasHeaders {
-		v.Headers.read(r, &fieldQueueEnqueueRequestHeaders, codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax})
+		v.Headers.read(r, &fieldQueueEnqueueRequest_Headers, codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax})
 	}
 	if r.More() {
-		v.HasMaxAttempts = r.Bool(&fieldQueueEnqueueRequestMaxAttempts)
+		v.HasMaxAttempts = r.Bool(&fieldQueueEnqueueRequest_MaxAttempts)
 	}
 	if v.HasMaxAttempts {
-		v.MaxAttempts = r.U32(&fieldQueueEnqueueRequestMaxAttempts)
-		r.Range(&fieldQueueEnqueueRequestMaxAttempts, uint64(v.MaxAttempts), 1, math.MaxUint64)
+		v.MaxAttempts = r.U32(&fieldQueueEnqueueRequest_MaxAttempts)
+		r.Range(&fieldQueueEnqueueRequest_MaxAttempts, uint64(v.MaxAttempts), 1, math.MaxUint64)
 	}
 	if r.More() {
-		v.HasExpiresAfter = r.Bool(&fieldQueueEnqueueRequestExpiresAfter)
+		v.HasExpiresAfter = r.Bool(&fieldQueueEnqueueRequest_ExpiresAfter)
 	}
 	if v.HasExpiresAfter {
-		v.ExpiresAfter = r.U64(&fieldQueueEnqueueRequestExpiresAfter)
-		r.Range(&fieldQueueEnqueueRequestExpiresAfter, v.ExpiresAfter, 1, uint64(limits.QueueDelaySecsMax))
+		v.ExpiresAfter = r.U64(&fieldQueueEnqueueRequest_ExpiresAfter)
+		r.Range(&fieldQueueEnqueueRequest_ExpiresAfter, v.ExpiresAfter, 1, uint64(limits.QueueDelaySecsMax))
 	}
 	if r.More() {
-		v.HasKey = r.Bool(&fieldQueueEnqueueRequestKey)
+		v.HasKey = r.Bool(&fieldQueueEnqueueRequest_Key)
 	}
 	if v.HasKey {
-		v.Key = r.String(&fieldQueueEnqueueRequestKey, bounds.QueueKeyBytesMax)
+		v.Key = r.String(&fieldQueueEnqueueRequest_Key, bounds.QueueKeyBytesMax)
 	}
 	if r.More() {
-		v.HasSequence = r.Bool(&fieldQueueEnqueueRequestSequence)
+		v.HasSequence = r.Bool(&fieldQueueEnqueueRequest_Sequence)
 	}
 	if v.HasSequence {
-		v.Sequence = r.U64(&fieldQueueEnqueueRequestSequence)
+		v.Sequence = r.U64(&fieldQueueEnqueueRequest_Sequence)
 	}
 	if r.More() {
-		v.HasBuffered = r.Bool(&fieldQueueEnqueueRequestBuffered)
+		v.HasBuffered = r.Bool(&fieldQueueEnqueueRequest_Buffered)
 	}
 	if v.HasBuffered {
-		v.Buffered = r.Bool(&fieldQueueEnqueueRequestBuffered)
+		v.Buffered = r.Bool(&fieldQueueEnqueueRequest_Buffered)
 	}
 	if r.More() {
-		v.HasFiles = r.Bool(&fieldQueueEnqueueRequestFiles)
+		v.HasFiles = r.Bool(&fieldQueueEnqueueRequest_Files)
 	}
 	if v.HasFiles {
-		v.Files.read(r, &fieldQueueEnqueueRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+		v.Files.read(r, &fieldQueueEnqueueRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
 	}
 	if r.More() {
-		v.HasKeyLifetime = r.Bool(&fieldQueueEnqueueRequestKeyLifetime)
+		v.HasKeyLifetime = r.Bool(&fieldQueueEnqueueRequest_KeyLifetime)
 	}
 	if v.HasKeyLifetime {
-		v.KeyLifetime = r.U64(&fieldQueueEnqueueRequestKeyLifetime)
-		r.Range(&fieldQueueEnqueueRequestKeyLifetime, v.KeyLifetime, 1, uint64(limits.QueueKeyLifetimeSecsMax))
+		v.KeyLifetime = r.U64(&fieldQueueEnqueueRequest_KeyLifetime)
+		r.Range(&fieldQueueEnqueueRequest_KeyLifetime, v.KeyLifetime, 1, uint64(limits.QueueKeyLifetimeSecsMax))
 	}
 }
 
@@ -1214,7 +1214,7 @@ func (v *QueueEnqueueReplyView) Owned() QueueEnqueueReply {
 
 func (v *QueueEnqueueReplyView) read(r *codec.Reader) {
 	r.Const(&statusQueueEnqueueReply, uint64(r.U8(&statusQueueEnqueueReply)), statusSuccess)
-	v.MessageID = r.U64(&fieldQueueEnqueueReplyMessageID)
+	v.MessageID = r.U64(&fieldQueueEnqueueReply_MessageID)
 }
 
 // QueueReserveRequest asks for queue.reserve (message 202). Reserve messages for a time, optionally waiting for them.
@@ -1270,13 +1270,13 @@ func (m *QueueReserveRequest) DecodeValueWithin(value []byte, limits *bounds.Lim
 }
 
 func (m *QueueReserveRequest) write(w *codec.Writer, limits *bounds.Limits) {
-	w.Route(&fieldQueueReserveRequestSelector, m.Selector, bounds.RouteBytesMax)
+	w.Route(&fieldQueueReserveRequest_Selector, m.Selector, bounds.RouteBytesMax)
 	w.U64(m.Reservation)
-	w.Range(&fieldQueueReserveRequestReservation, m.Reservation, 1, uint64(limits.QueueReservationSecsMax))
+	w.Range(&fieldQueueReserveRequest_Reservation, m.Reservation, 1, uint64(limits.QueueReservationSecsMax))
 	w.Bool(m.HasBatch)
 	if m.HasBatch {
 		w.U32(m.Batch)
-		w.Range(&fieldQueueReserveRequestBatch, uint64(m.Batch), 0, bounds.QueueBatchMax)
+		w.Range(&fieldQueueReserveRequest_Batch, uint64(m.Batch), 0, bounds.QueueBatchMax)
 	}
 	w.Bool(m.HasWait)
 	if m.HasWait {
@@ -1321,15 +1321,15 @@ func (v *QueueReserveRequestView) Owned() QueueReserveRequest {
 }
 
 func (v *QueueReserveRequestView) read(r *codec.Reader, limits *bounds.Limits) {
-	v.Selector = r.Route(&fieldQueueReserveRequestSelector, bounds.RouteBytesMax)
-	v.Reservation = r.U64(&fieldQueueReserveRequestReservation)
-	r.Range(&fieldQueueReserveRequestReservation, v.Reservation, 1, uint64(limits.QueueReservationSecsMax))
-	if v.HasBatch = r.Bool(&fieldQueueReserveRequestBatch); v.HasBatch {
-		v.Batch = r.U32(&fieldQueueReserveRequestBatch)
-		r.Range(&fieldQueueReserveRequestBatch, uint64(v.Batch), 0, bounds.QueueBatchMax)
+	v.Selector = r.Route(&fieldQueueReserveRequest_Selector, bounds.RouteBytesMax)
+	v.Reservation = r.U64(&fieldQueueReserveRequest_Reservation)
+	r.Range(&fieldQueueReserveRequest_Reservation, v.Reservation, 1, uint64(limits.QueueReservationSecsMax))
+	if v.HasBatch = r.Bool(&fieldQueueReserveRequest_Batch); v.HasBatch {
+		v.Batch = r.U32(&fieldQueueReserveRequest_Batch)
+		r.Range(&fieldQueueReserveRequest_Batch, uint64(v.Batch), 0, bounds.QueueBatchMax)
 	}
-	if v.HasWait = r.Bool(&fieldQueueReserveRequestWait); v.HasWait {
-		v.Wait = r.U64(&fieldQueueReserveRequestWait)
+	if v.HasWait = r.Bool(&fieldQueueReserveRequest_Wait); v.HasWait {
+		v.Wait = r.U64(&fieldQueueReserveRequest_Wait)
 	}
 }
 
@@ -1376,7 +1376,7 @@ func (m *QueueReserveReply) DecodeValue(value []byte) error {
 
 func (m *QueueReserveReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
-	writeQueueReservedMessageList(w, &fieldQueueReserveReplyMessages, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Messages)
+	writeQueueReservedMessageList(w, &fieldQueueReserveReply_Messages, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Messages)
 }
 
 // QueueReserveReplyView is a QueueReserveReply whose text, bytes and lists alias the value that it was read from.
@@ -1402,7 +1402,7 @@ func (v *QueueReserveReplyView) Owned() QueueReserveReply {
 
 func (v *QueueReserveReplyView) read(r *codec.Reader) {
 	r.Const(&statusQueueReserveReply, uint64(r.U8(&statusQueueReserveReply)), statusSuccess)
-	v.Messages.read(r, &fieldQueueReserveReplyMessages, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax})
+	v.Messages.read(r, &fieldQueueReserveReply_Messages, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax})
 }
 
 // QueueReserveRoutedRequest asks for queue.reserve_routed (message 202). The reply to a RESERVE whose selector has a
@@ -1459,13 +1459,13 @@ func (m *QueueReserveRoutedRequest) DecodeValueWithin(value []byte, limits *boun
 }
 
 func (m *QueueReserveRoutedRequest) write(w *codec.Writer, limits *bounds.Limits) {
-	w.Route(&fieldQueueReserveRoutedRequestSelector, m.Selector, bounds.RouteBytesMax)
+	w.Route(&fieldQueueReserveRoutedRequest_Selector, m.Selector, bounds.RouteBytesMax)
 	w.U64(m.Reservation)
-	w.Range(&fieldQueueReserveRoutedRequestReservation, m.Reservation, 1, uint64(limits.QueueReservationSecsMax))
+	w.Range(&fieldQueueReserveRoutedRequest_Reservation, m.Reservation, 1, uint64(limits.QueueReservationSecsMax))
 	w.Bool(m.HasBatch)
 	if m.HasBatch {
 		w.U32(m.Batch)
-		w.Range(&fieldQueueReserveRoutedRequestBatch, uint64(m.Batch), 0, bounds.QueueBatchMax)
+		w.Range(&fieldQueueReserveRoutedRequest_Batch, uint64(m.Batch), 0, bounds.QueueBatchMax)
 	}
 	w.Bool(m.HasWait)
 	if m.HasWait {
@@ -1511,15 +1511,15 @@ func (v *QueueReserveRoutedRequestView) Owned() QueueReserveRoutedRequest {
 }
 
 func (v *QueueReserveRoutedRequestView) read(r *codec.Reader, limits *bounds.Limits) {
-	v.Selector = r.Route(&fieldQueueReserveRoutedRequestSelector, bounds.RouteBytesMax)
-	v.Reservation = r.U64(&fieldQueueReserveRoutedRequestReservation)
-	r.Range(&fieldQueueReserveRoutedRequestReservation, v.Reservation, 1, uint64(limits.QueueReservationSecsMax))
-	if v.HasBatch = r.Bool(&fieldQueueReserveRoutedRequestBatch); v.HasBatch {
-		v.Batch = r.U32(&fieldQueueReserveRoutedRequestBatch)
-		r.Range(&fieldQueueReserveRoutedRequestBatch, uint64(v.Batch), 0, bounds.QueueBatchMax)
+	v.Selector = r.Route(&fieldQueueReserveRoutedRequest_Selector, bounds.RouteBytesMax)
+	v.Reservation = r.U64(&fieldQueueReserveRoutedRequest_Reservation)
+	r.Range(&fieldQueueReserveRoutedRequest_Reservation, v.Reservation, 1, uint64(limits.QueueReservationSecsMax))
+	if v.HasBatch = r.Bool(&fieldQueueReserveRoutedRequest_Batch); v.HasBatch {
+		v.Batch = r.U32(&fieldQueueReserveRoutedRequest_Batch)
+		r.Range(&fieldQueueReserveRoutedRequest_Batch, uint64(v.Batch), 0, bounds.QueueBatchMax)
 	}
-	if v.HasWait = r.Bool(&fieldQueueReserveRoutedRequestWait); v.HasWait {
-		v.Wait = r.U64(&fieldQueueReserveRoutedRequestWait)
+	if v.HasWait = r.Bool(&fieldQueueReserveRoutedRequest_Wait); v.HasWait {
+		v.Wait = r.U64(&fieldQueueReserveRoutedRequest_Wait)
 	}
 }
 
@@ -1566,7 +1566,7 @@ func (m *QueueReserveRoutedReply) DecodeValue(value []byte) error {
 
 func (m *QueueReserveRoutedReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
-	writeQueueRoutedMessageList(w, &fieldQueueReserveRoutedReplyMessages, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Messages)
+	writeQueueRoutedMessageList(w, &fieldQueueReserveRoutedReply_Messages, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Messages)
 }
 
 // QueueReserveRoutedReplyView is a QueueReserveRoutedReply whose text, bytes and lists alias the value that it was read
@@ -1593,7 +1593,7 @@ func (v *QueueReserveRoutedReplyView) Owned() QueueReserveRoutedReply {
 
 func (v *QueueReserveRoutedReplyView) read(r *codec.Reader) {
 	r.Const(&statusQueueReserveRoutedReply, uint64(r.U8(&statusQueueReserveRoutedReply)), statusSuccess)
-	v.Messages.read(r, &fieldQueueReserveRoutedReplyMessages, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax})
+	v.Messages.read(r, &fieldQueueReserveRoutedReply_Messages, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax})
 }
 
 // QueueExtendRequest asks for queue.extend (message 203). Replace the expiry of a reservation.
@@ -1646,11 +1646,11 @@ func (m *QueueExtendRequest) DecodeValueWithin(value []byte, limits *bounds.Limi
 }
 
 func (m *QueueExtendRequest) write(w *codec.Writer, limits *bounds.Limits) {
-	w.Route(&fieldQueueExtendRequestRoute, m.Route, bounds.RouteBytesMax)
+	w.Route(&fieldQueueExtendRequest_Route, m.Route, bounds.RouteBytesMax)
 	w.U64(m.MessageID)
 	w.U64(m.Token)
 	w.U64(m.Reservation)
-	w.Range(&fieldQueueExtendRequestReservation, m.Reservation, 1, uint64(limits.QueueReservationSecsMax))
+	w.Range(&fieldQueueExtendRequest_Reservation, m.Reservation, 1, uint64(limits.QueueReservationSecsMax))
 }
 
 // QueueExtendRequestView is a QueueExtendRequest whose text, bytes and lists alias the value that it was read from.
@@ -1686,11 +1686,11 @@ func (v *QueueExtendRequestView) Owned() QueueExtendRequest {
 }
 
 func (v *QueueExtendRequestView) read(r *codec.Reader, limits *bounds.Limits) {
-	v.Route = r.Route(&fieldQueueExtendRequestRoute, bounds.RouteBytesMax)
-	v.MessageID = r.U64(&fieldQueueExtendRequestMessageID)
-	v.Token = r.U64(&fieldQueueExtendRequestToken)
-	v.Reservation = r.U64(&fieldQueueExtendRequestReservation)
-	r.Range(&fieldQueueExtendRequestReservation, v.Reservation, 1, uint64(limits.QueueReservationSecsMax))
+	v.Route = r.Route(&fieldQueueExtendRequest_Route, bounds.RouteBytesMax)
+	v.MessageID = r.U64(&fieldQueueExtendRequest_MessageID)
+	v.Token = r.U64(&fieldQueueExtendRequest_Token)
+	v.Reservation = r.U64(&fieldQueueExtendRequest_Reservation)
+	r.Range(&fieldQueueExtendRequest_Reservation, v.Reservation, 1, uint64(limits.QueueReservationSecsMax))
 }
 
 // QueueExtendReply is the success of queue.extend (message 203).
@@ -1782,7 +1782,7 @@ func (m *QueueCompleteRequest) DecodeValue(value []byte) error {
 }
 
 func (m *QueueCompleteRequest) write(w *codec.Writer) {
-	w.Route(&fieldQueueCompleteRequestRoute, m.Route, bounds.RouteBytesMax)
+	w.Route(&fieldQueueCompleteRequest_Route, m.Route, bounds.RouteBytesMax)
 	w.U64(m.MessageID)
 	w.U64(m.Token)
 }
@@ -1813,9 +1813,9 @@ func (v *QueueCompleteRequestView) Owned() QueueCompleteRequest {
 }
 
 func (v *QueueCompleteRequestView) read(r *codec.Reader) {
-	v.Route = r.Route(&fieldQueueCompleteRequestRoute, bounds.RouteBytesMax)
-	v.MessageID = r.U64(&fieldQueueCompleteRequestMessageID)
-	v.Token = r.U64(&fieldQueueCompleteRequestToken)
+	v.Route = r.Route(&fieldQueueCompleteRequest_Route, bounds.RouteBytesMax)
+	v.MessageID = r.U64(&fieldQueueCompleteRequest_MessageID)
+	v.Token = r.U64(&fieldQueueCompleteRequest_Token)
 }
 
 // QueueCompleteReply is the success of queue.complete (message 204).
@@ -1904,7 +1904,7 @@ func (m *QueueSubscribeRequest) DecodeValue(value []byte) error {
 }
 
 func (m *QueueSubscribeRequest) write(w *codec.Writer) {
-	w.Route(&fieldQueueSubscribeRequestPattern, m.Pattern, bounds.RouteBytesMax)
+	w.Route(&fieldQueueSubscribeRequest_Pattern, m.Pattern, bounds.RouteBytesMax)
 }
 
 // QueueSubscribeRequestView is a QueueSubscribeRequest whose text, bytes and lists alias the value that it was read
@@ -1930,7 +1930,7 @@ func (v *QueueSubscribeRequestView) Owned() QueueSubscribeRequest {
 }
 
 func (v *QueueSubscribeRequestView) read(r *codec.Reader) {
-	v.Pattern = r.Route(&fieldQueueSubscribeRequestPattern, bounds.RouteBytesMax)
+	v.Pattern = r.Route(&fieldQueueSubscribeRequest_Pattern, bounds.RouteBytesMax)
 }
 
 // QueueSubscribeReply is the success of queue.subscribe (message 207).
@@ -1968,7 +1968,7 @@ func (m *QueueSubscribeReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
 	w.U8(1)
 	w.U64(m.SubscriptionID)
-	w.NonZero(&fieldQueueSubscribeReplySubscriptionID, m.SubscriptionID)
+	w.NonZero(&fieldQueueSubscribeReply_SubscriptionID, m.SubscriptionID)
 }
 
 // QueueSubscribeReplyView is a QueueSubscribeReply whose text, bytes and lists alias the value that it was read from.
@@ -1994,9 +1994,9 @@ func (v *QueueSubscribeReplyView) Owned() QueueSubscribeReply {
 
 func (v *QueueSubscribeReplyView) read(r *codec.Reader) {
 	r.Const(&statusQueueSubscribeReply, uint64(r.U8(&statusQueueSubscribeReply)), statusSuccess)
-	r.Const(&fieldQueueSubscribeReplyForm, uint64(r.U8(&fieldQueueSubscribeReplyForm)), 1)
-	v.SubscriptionID = r.U64(&fieldQueueSubscribeReplySubscriptionID)
-	r.NonZero(&fieldQueueSubscribeReplySubscriptionID, v.SubscriptionID)
+	r.Const(&fieldQueueSubscribeReply_Form, uint64(r.U8(&fieldQueueSubscribeReply_Form)), 1)
+	v.SubscriptionID = r.U64(&fieldQueueSubscribeReply_SubscriptionID)
+	r.NonZero(&fieldQueueSubscribeReply_SubscriptionID, v.SubscriptionID)
 }
 
 // QueueUnsubscribeRequest asks for queue.unsubscribe (message 208). Remove a registration of this session. Removing an
@@ -2032,7 +2032,7 @@ func (m *QueueUnsubscribeRequest) DecodeValue(value []byte) error {
 }
 
 func (m *QueueUnsubscribeRequest) write(w *codec.Writer) {
-	w.Route(&fieldQueueUnsubscribeRequestPattern, m.Pattern, bounds.RouteBytesMax)
+	w.Route(&fieldQueueUnsubscribeRequest_Pattern, m.Pattern, bounds.RouteBytesMax)
 }
 
 // QueueUnsubscribeRequestView is a QueueUnsubscribeRequest whose text, bytes and lists alias the value that it was read
@@ -2058,7 +2058,7 @@ func (v *QueueUnsubscribeRequestView) Owned() QueueUnsubscribeRequest {
 }
 
 func (v *QueueUnsubscribeRequestView) read(r *codec.Reader) {
-	v.Pattern = r.Route(&fieldQueueUnsubscribeRequestPattern, bounds.RouteBytesMax)
+	v.Pattern = r.Route(&fieldQueueUnsubscribeRequest_Pattern, bounds.RouteBytesMax)
 }
 
 // QueueUnsubscribeReply is the success of queue.unsubscribe (message 208).
@@ -2184,11 +2184,11 @@ func (m *QueueEnqueueBatchRequest) DecodeValueWithin(value []byte, limits *bound
 }
 
 func (m *QueueEnqueueBatchRequest) write(w *codec.Writer, limits *bounds.Limits) {
-	w.Route(&fieldQueueEnqueueBatchRequestRoute, m.Route, bounds.RouteBytesMax)
-	writeQueueEntryList(w, &fieldQueueEnqueueBatchRequestEntries, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, m.Entries, limits)
+	w.Route(&fieldQueueEnqueueBatchRequest_Route, m.Route, bounds.RouteBytesMax)
+	writeQueueEntryList(w, &fieldQueueEnqueueBatchRequest_Entries, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, m.Entries, limits)
 	w.Bool(m.HasKey)
 	if m.HasKey {
-		w.String(&fieldQueueEnqueueBatchRequestKey, m.Key, bounds.QueueKeyBytesMax)
+		w.String(&fieldQueueEnqueueBatchRequest_Key, m.Key, bounds.QueueKeyBytesMax)
 	}
 	w.Bool(m.HasSequence)
 	if m.HasSequence {
@@ -2204,7 +2204,7 @@ func (m *QueueEnqueueBatchRequest) write(w *codec.Writer, limits *bounds.Limits)
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
-		writeQueueFileList(w, &fieldQueueEnqueueBatchRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+		writeQueueFileList(w, &fieldQueueEnqueueBatchRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
 	if m.HasUpload || m.HasKeyLifetime {
 		w.Bool(m.HasUpload)
@@ -2217,7 +2217,7 @@ func (m *QueueEnqueueBatchRequest) write(w *codec.Writer, limits *bounds.Limits)
 	}
 	if m.HasKeyLifetime {
 		w.U64(m.KeyLifetime)
-		w.Range(&fieldQueueEnqueueBatchRequestKeyLifetime, m.KeyLifetime, 1, uint64(limits.QueueKeyLifetimeSecsMax))
+		w.Range(&fieldQueueEnqueueBatchRequest_KeyLifetime, m.KeyLifetime, 1, uint64(limits.QueueKeyLifetimeSecsMax))
 	}
 }
 
@@ -2275,38 +2275,38 @@ func (v *QueueEnqueueBatchRequestView) Owned() QueueEnqueueBatchRequest {
 }
 
 func (v *QueueEnqueueBatchRequestView) read(r *codec.Reader, limits *bounds.Limits) {
-	v.Route = r.Route(&fieldQueueEnqueueBatchRequestRoute, bounds.RouteBytesMax)
-	v.Entries.read(r, &fieldQueueEnqueueBatchRequestEntries, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, limits)
-	if v.HasKey = r.Bool(&fieldQueueEnqueueBatchRequestKey); v.HasKey {
-		v.Key = r.String(&fieldQueueEnqueueBatchRequestKey, bounds.QueueKeyBytesMax)
+	v.Route = r.Route(&fieldQueueEnqueueBatchRequest_Route, bounds.RouteBytesMax)
+	v.Entries.read(r, &fieldQueueEnqueueBatchRequest_Entries, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, limits)
+	if v.HasKey = r.Bool(&fieldQueueEnqueueBatchRequest_Key); v.HasKey {
+		v.Key = r.String(&fieldQueueEnqueueBatchRequest_Key, bounds.QueueKeyBytesMax)
 	}
-	if v.HasSequence = r.Bool(&fieldQueueEnqueueBatchRequestSequence); v.HasSequence {
-		v.Sequence = r.U64(&fieldQueueEnqueueBatchRequestSequence)
+	if v.HasSequence = r.Bool(&fieldQueueEnqueueBatchRequest_Sequence); v.HasSequence {
+		v.Sequence = r.U64(&fieldQueueEnqueueBatchRequest_Sequence)
 	}
 	if r.More() {
-		v.HasBuffered = r.Bool(&fieldQueueEnqueueBatchRequestBuffered)
+		v.HasBuffered = r.Bool(&fieldQueueEnqueueBatchRequest_Buffered)
 	}
 	if v.HasBuffered {
-		v.Buffered = r.Bool(&fieldQueueEnqueueBatchRequestBuffered)
+		v.Buffered = r.Bool(&fieldQueueEnqueueBatchRequest_Buffered)
 	}
 	if r.More() {
-		v.HasFiles = r.Bool(&fieldQueueEnqueueBatchRequestFiles)
+		v.HasFiles = r.Bool(&fieldQueueEnqueueBatchRequest_Files)
 	}
 	if v.HasFiles {
-		v.Files.read(r, &fieldQueueEnqueueBatchRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+		v.Files.read(r, &fieldQueueEnqueueBatchRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
 	}
 	if r.More() {
-		v.HasUpload = r.Bool(&fieldQueueEnqueueBatchRequestUpload)
+		v.HasUpload = r.Bool(&fieldQueueEnqueueBatchRequest_Upload)
 	}
 	if v.HasUpload {
-		v.Upload = r.UUID(&fieldQueueEnqueueBatchRequestUpload)
+		v.Upload = r.UUID(&fieldQueueEnqueueBatchRequest_Upload)
 	}
 	if r.More() {
-		v.HasKeyLifetime = r.Bool(&fieldQueueEnqueueBatchRequestKeyLifetime)
+		v.HasKeyLifetime = r.Bool(&fieldQueueEnqueueBatchRequest_KeyLifetime)
 	}
 	if v.HasKeyLifetime {
-		v.KeyLifetime = r.U64(&fieldQueueEnqueueBatchRequestKeyLifetime)
-		r.Range(&fieldQueueEnqueueBatchRequestKeyLifetime, v.KeyLifetime, 1, uint64(limits.QueueKeyLifetimeSecsMax))
+		v.KeyLifetime = r.U64(&fieldQueueEnqueueBatchRequest_KeyLifetime)
+		r.Range(&fieldQueueEnqueueBatchRequest_KeyLifetime, v.KeyLifetime, 1, uint64(limits.QueueKeyLifetimeSecsMax))
 	}
 }
 
@@ -2375,8 +2375,8 @@ func (v *QueueEnqueueBatchReplyView) Owned() QueueEnqueueBatchReply {
 
 func (v *QueueEnqueueBatchReplyView) read(r *codec.Reader) {
 	r.Const(&statusQueueEnqueueBatchReply, uint64(r.U8(&statusQueueEnqueueBatchReply)), statusSuccess)
-	v.FirstID = r.U64(&fieldQueueEnqueueBatchReplyFirstID)
-	v.Duplicate = r.Bool(&fieldQueueEnqueueBatchReplyDuplicate)
+	v.FirstID = r.U64(&fieldQueueEnqueueBatchReply_FirstID)
+	v.Duplicate = r.Bool(&fieldQueueEnqueueBatchReply_Duplicate)
 }
 
 // QueueTakeRequest asks for queue.take (message 211). Reserve messages as RESERVE does, and return each with its
@@ -2436,11 +2436,11 @@ func (m *QueueTakeRequest) DecodeValueWithin(value []byte, limits *bounds.Limits
 }
 
 func (m *QueueTakeRequest) write(w *codec.Writer, limits *bounds.Limits) {
-	w.Route(&fieldQueueTakeRequestSelector, m.Selector, bounds.RouteBytesMax)
+	w.Route(&fieldQueueTakeRequest_Selector, m.Selector, bounds.RouteBytesMax)
 	w.U64(m.Reservation)
-	w.Range(&fieldQueueTakeRequestReservation, m.Reservation, 1, uint64(limits.QueueReservationSecsMax))
+	w.Range(&fieldQueueTakeRequest_Reservation, m.Reservation, 1, uint64(limits.QueueReservationSecsMax))
 	w.U32(m.Batch)
-	w.Range(&fieldQueueTakeRequestBatch, uint64(m.Batch), 1, bounds.QueueBatchMax)
+	w.Range(&fieldQueueTakeRequest_Batch, uint64(m.Batch), 1, bounds.QueueBatchMax)
 	w.U64(m.Wait)
 	w.Bool(m.Settles)
 	if m.HasAttachments {
@@ -2490,18 +2490,18 @@ func (v *QueueTakeRequestView) Owned() QueueTakeRequest {
 }
 
 func (v *QueueTakeRequestView) read(r *codec.Reader, limits *bounds.Limits) {
-	v.Selector = r.Route(&fieldQueueTakeRequestSelector, bounds.RouteBytesMax)
-	v.Reservation = r.U64(&fieldQueueTakeRequestReservation)
-	r.Range(&fieldQueueTakeRequestReservation, v.Reservation, 1, uint64(limits.QueueReservationSecsMax))
-	v.Batch = r.U32(&fieldQueueTakeRequestBatch)
-	r.Range(&fieldQueueTakeRequestBatch, uint64(v.Batch), 1, bounds.QueueBatchMax)
-	v.Wait = r.U64(&fieldQueueTakeRequestWait)
-	v.Settles = r.Bool(&fieldQueueTakeRequestSettles)
+	v.Selector = r.Route(&fieldQueueTakeRequest_Selector, bounds.RouteBytesMax)
+	v.Reservation = r.U64(&fieldQueueTakeRequest_Reservation)
+	r.Range(&fieldQueueTakeRequest_Reservation, v.Reservation, 1, uint64(limits.QueueReservationSecsMax))
+	v.Batch = r.U32(&fieldQueueTakeRequest_Batch)
+	r.Range(&fieldQueueTakeRequest_Batch, uint64(v.Batch), 1, bounds.QueueBatchMax)
+	v.Wait = r.U64(&fieldQueueTakeRequest_Wait)
+	v.Settles = r.Bool(&fieldQueueTakeRequest_Settles)
 	if r.More() {
-		v.HasAttachments = r.Bool(&fieldQueueTakeRequestAttachments)
+		v.HasAttachments = r.Bool(&fieldQueueTakeRequest_Attachments)
 	}
 	if v.HasAttachments {
-		v.Attachments = r.Bool(&fieldQueueTakeRequestAttachments)
+		v.Attachments = r.Bool(&fieldQueueTakeRequest_Attachments)
 	}
 }
 
@@ -2555,12 +2555,12 @@ func (m *QueueTakeReply) DecodeValue(value []byte) error {
 func (m *QueueTakeReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
 	w.U64(m.Waited)
-	writeQueueDeliveryList(w, &fieldQueueTakeReplyDeliveries, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Deliveries)
+	writeQueueDeliveryList(w, &fieldQueueTakeReply_Deliveries, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Deliveries)
 	if m.HasFiles {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
-		writeQueueFileList(w, &fieldQueueTakeReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+		writeQueueFileList(w, &fieldQueueTakeReply_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
 }
 
@@ -2593,13 +2593,13 @@ func (v *QueueTakeReplyView) Owned() QueueTakeReply {
 
 func (v *QueueTakeReplyView) read(r *codec.Reader) {
 	r.Const(&statusQueueTakeReply, uint64(r.U8(&statusQueueTakeReply)), statusSuccess)
-	v.Waited = r.U64(&fieldQueueTakeReplyWaited)
-	v.Deliveries.read(r, &fieldQueueTakeReplyDeliveries, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax})
+	v.Waited = r.U64(&fieldQueueTakeReply_Waited)
+	v.Deliveries.read(r, &fieldQueueTakeReply_Deliveries, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax})
 	if r.More() {
-		v.HasFiles = r.Bool(&fieldQueueTakeReplyFiles)
+		v.HasFiles = r.Bool(&fieldQueueTakeReply_Files)
 	}
 	if v.HasFiles {
-		v.Files.read(r, &fieldQueueTakeReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+		v.Files.read(r, &fieldQueueTakeReply_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
 	}
 }
 
@@ -2654,11 +2654,11 @@ func (m *QueueKeepRequest) DecodeValueWithin(value []byte, limits *bounds.Limits
 }
 
 func (m *QueueKeepRequest) write(w *codec.Writer, limits *bounds.Limits) {
-	w.Route(&fieldQueueKeepRequestRoute, m.Route, bounds.RouteBytesMax)
+	w.Route(&fieldQueueKeepRequest_Route, m.Route, bounds.RouteBytesMax)
 	w.U64(m.MessageID)
 	w.U64(m.Token)
 	w.U64(m.Reservation)
-	w.Range(&fieldQueueKeepRequestReservation, m.Reservation, 1, uint64(limits.QueueReservationSecsMax))
+	w.Range(&fieldQueueKeepRequest_Reservation, m.Reservation, 1, uint64(limits.QueueReservationSecsMax))
 }
 
 // QueueKeepRequestView is a QueueKeepRequest whose text, bytes and lists alias the value that it was read from.
@@ -2694,11 +2694,11 @@ func (v *QueueKeepRequestView) Owned() QueueKeepRequest {
 }
 
 func (v *QueueKeepRequestView) read(r *codec.Reader, limits *bounds.Limits) {
-	v.Route = r.Route(&fieldQueueKeepRequestRoute, bounds.RouteBytesMax)
-	v.MessageID = r.U64(&fieldQueueKeepRequestMessageID)
-	v.Token = r.U64(&fieldQueueKeepRequestToken)
-	v.Reservation = r.U64(&fieldQueueKeepRequestReservation)
-	r.Range(&fieldQueueKeepRequestReservation, v.Reservation, 1, uint64(limits.QueueReservationSecsMax))
+	v.Route = r.Route(&fieldQueueKeepRequest_Route, bounds.RouteBytesMax)
+	v.MessageID = r.U64(&fieldQueueKeepRequest_MessageID)
+	v.Token = r.U64(&fieldQueueKeepRequest_Token)
+	v.Reservation = r.U64(&fieldQueueKeepRequest_Reservation)
+	r.Range(&fieldQueueKeepRequest_Reservation, v.Reservation, 1, uint64(limits.QueueReservationSecsMax))
 }
 
 // QueueKeepReply is the success of queue.keep (message 212).
@@ -2736,7 +2736,7 @@ func (m *QueueKeepReply) DecodeValue(value []byte) error {
 func (m *QueueKeepReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
 	w.U64(m.Granted)
-	w.Range(&fieldQueueKeepReplyGranted, m.Granted, 1, math.MaxUint64)
+	w.Range(&fieldQueueKeepReply_Granted, m.Granted, 1, math.MaxUint64)
 }
 
 // QueueKeepReplyView is a QueueKeepReply whose text, bytes and lists alias the value that it was read from.
@@ -2762,8 +2762,8 @@ func (v *QueueKeepReplyView) Owned() QueueKeepReply {
 
 func (v *QueueKeepReplyView) read(r *codec.Reader) {
 	r.Const(&statusQueueKeepReply, uint64(r.U8(&statusQueueKeepReply)), statusSuccess)
-	v.Granted = r.U64(&fieldQueueKeepReplyGranted)
-	r.Range(&fieldQueueKeepReplyGranted, v.Granted, 1, math.MaxUint64)
+	v.Granted = r.U64(&fieldQueueKeepReply_Granted)
+	r.Range(&fieldQueueKeepReply_Granted, v.Granted, 1, math.MaxUint64)
 }
 
 // QueueSettleRequest asks for queue.settle (message 213). End reservations in one queue, each with its outcome. It is
@@ -2805,13 +2805,13 @@ func (m *QueueSettleRequest) DecodeValue(value []byte) error {
 }
 
 func (m *QueueSettleRequest) write(w *codec.Writer) {
-	w.Route(&fieldQueueSettleRequestRoute, m.Route, bounds.RouteBytesMax)
-	writeQueueSettlementList(w, &fieldQueueSettleRequestSettlements, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, m.Settlements)
+	w.Route(&fieldQueueSettleRequest_Route, m.Route, bounds.RouteBytesMax)
+	writeQueueSettlementList(w, &fieldQueueSettleRequest_Settlements, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, m.Settlements)
 	if m.HasUnconfirmed {
 		w.Bool(m.HasUnconfirmed)
 	}
 	if m.HasUnconfirmed {
-		writeU64List(w, &fieldQueueSettleRequestUnconfirmed, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: codec.MaxRecordValue}, m.Unconfirmed)
+		writeU64List(w, &fieldQueueSettleRequest_Unconfirmed, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: codec.MaxRecordValue}, m.Unconfirmed)
 	}
 }
 
@@ -2843,13 +2843,13 @@ func (v *QueueSettleRequestView) Owned() QueueSettleRequest {
 }
 
 func (v *QueueSettleRequestView) read(r *codec.Reader) {
-	v.Route = r.Route(&fieldQueueSettleRequestRoute, bounds.RouteBytesMax)
-	v.Settlements.read(r, &fieldQueueSettleRequestSettlements, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax})
+	v.Route = r.Route(&fieldQueueSettleRequest_Route, bounds.RouteBytesMax)
+	v.Settlements.read(r, &fieldQueueSettleRequest_Settlements, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax})
 	if r.More() {
-		v.HasUnconfirmed = r.Bool(&fieldQueueSettleRequestUnconfirmed)
+		v.HasUnconfirmed = r.Bool(&fieldQueueSettleRequest_Unconfirmed)
 	}
 	if v.HasUnconfirmed {
-		v.Unconfirmed.read(r, &fieldQueueSettleRequestUnconfirmed, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: codec.MaxRecordValue})
+		v.Unconfirmed.read(r, &fieldQueueSettleRequest_Unconfirmed, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: codec.MaxRecordValue})
 	}
 }
 
@@ -2887,7 +2887,7 @@ func (m *QueueSettleReply) DecodeValue(value []byte) error {
 
 func (m *QueueSettleReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
-	writeU64List(w, &fieldQueueSettleReplyStale, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: codec.MaxRecordValue}, m.Stale)
+	writeU64List(w, &fieldQueueSettleReply_Stale, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: codec.MaxRecordValue}, m.Stale)
 }
 
 // QueueSettleReplyView is a QueueSettleReply whose text, bytes and lists alias the value that it was read from.
@@ -2913,7 +2913,7 @@ func (v *QueueSettleReplyView) Owned() QueueSettleReply {
 
 func (v *QueueSettleReplyView) read(r *codec.Reader) {
 	r.Const(&statusQueueSettleReply, uint64(r.U8(&statusQueueSettleReply)), statusSuccess)
-	v.Stale.read(r, &fieldQueueSettleReplyStale, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: codec.MaxRecordValue})
+	v.Stale.read(r, &fieldQueueSettleReply_Stale, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: codec.MaxRecordValue})
 }
 
 // QueuePeekRequest asks for queue.peek (message 214). Read one page of a queue's messages without reserving them.
@@ -2957,7 +2957,7 @@ func (m *QueuePeekRequest) DecodeValue(value []byte) error {
 }
 
 func (m *QueuePeekRequest) write(w *codec.Writer) {
-	w.Route(&fieldQueuePeekRequestRoute, m.Route, bounds.RouteBytesMax)
+	w.Route(&fieldQueuePeekRequest_Route, m.Route, bounds.RouteBytesMax)
 	w.Bool(m.HasAfter)
 	if m.HasAfter {
 		w.U64(m.After)
@@ -2965,12 +2965,12 @@ func (m *QueuePeekRequest) write(w *codec.Writer) {
 	w.Bool(m.HasState)
 	if m.HasState {
 		w.U8(uint8(m.State))
-		w.Known(&fieldQueuePeekRequestState, m.State.Known())
+		w.Known(&fieldQueuePeekRequest_State, m.State.Known())
 	}
 	w.Bool(m.HasPageSize)
 	if m.HasPageSize {
 		w.U32(m.PageSize)
-		w.Range(&fieldQueuePeekRequestPageSize, uint64(m.PageSize), 1, bounds.QueueBatchMax)
+		w.Range(&fieldQueuePeekRequest_PageSize, uint64(m.PageSize), 1, bounds.QueueBatchMax)
 	}
 }
 
@@ -3008,17 +3008,17 @@ func (v *QueuePeekRequestView) Owned() QueuePeekRequest {
 }
 
 func (v *QueuePeekRequestView) read(r *codec.Reader) {
-	v.Route = r.Route(&fieldQueuePeekRequestRoute, bounds.RouteBytesMax)
-	if v.HasAfter = r.Bool(&fieldQueuePeekRequestAfter); v.HasAfter {
-		v.After = r.U64(&fieldQueuePeekRequestAfter)
+	v.Route = r.Route(&fieldQueuePeekRequest_Route, bounds.RouteBytesMax)
+	if v.HasAfter = r.Bool(&fieldQueuePeekRequest_After); v.HasAfter {
+		v.After = r.U64(&fieldQueuePeekRequest_After)
 	}
-	if v.HasState = r.Bool(&fieldQueuePeekRequestState); v.HasState {
-		v.State = QueueMessageState(r.U8(&fieldQueuePeekRequestState))
-		r.Known(&fieldQueuePeekRequestState, v.State.Known())
+	if v.HasState = r.Bool(&fieldQueuePeekRequest_State); v.HasState {
+		v.State = QueueMessageState(r.U8(&fieldQueuePeekRequest_State))
+		r.Known(&fieldQueuePeekRequest_State, v.State.Known())
 	}
-	if v.HasPageSize = r.Bool(&fieldQueuePeekRequestPageSize); v.HasPageSize {
-		v.PageSize = r.U32(&fieldQueuePeekRequestPageSize)
-		r.Range(&fieldQueuePeekRequestPageSize, uint64(v.PageSize), 1, bounds.QueueBatchMax)
+	if v.HasPageSize = r.Bool(&fieldQueuePeekRequest_PageSize); v.HasPageSize {
+		v.PageSize = r.U32(&fieldQueuePeekRequest_PageSize)
+		r.Range(&fieldQueuePeekRequest_PageSize, uint64(v.PageSize), 1, bounds.QueueBatchMax)
 	}
 }
 
@@ -3062,7 +3062,7 @@ func (m *QueuePeekReply) write(w *codec.Writer) {
 	if m.HasNext {
 		w.U64(m.Next)
 	}
-	writeQueueMessageInfoList(w, &fieldQueuePeekReplyMessages, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Messages)
+	writeQueueMessageInfoList(w, &fieldQueuePeekReply_Messages, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Messages)
 }
 
 // QueuePeekReplyView is a QueuePeekReply whose text, bytes and lists alias the value that it was read from.
@@ -3092,10 +3092,10 @@ func (v *QueuePeekReplyView) Owned() QueuePeekReply {
 
 func (v *QueuePeekReplyView) read(r *codec.Reader) {
 	r.Const(&statusQueuePeekReply, uint64(r.U8(&statusQueuePeekReply)), statusSuccess)
-	if v.HasNext = r.Bool(&fieldQueuePeekReplyNext); v.HasNext {
-		v.Next = r.U64(&fieldQueuePeekReplyNext)
+	if v.HasNext = r.Bool(&fieldQueuePeekReply_Next); v.HasNext {
+		v.Next = r.U64(&fieldQueuePeekReply_Next)
 	}
-	v.Messages.read(r, &fieldQueuePeekReplyMessages, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax})
+	v.Messages.read(r, &fieldQueuePeekReply_Messages, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax})
 }
 
 // QueueRemoveRequest asks for queue.remove (message 215). Remove a message that is ready or delayed.
@@ -3132,7 +3132,7 @@ func (m *QueueRemoveRequest) DecodeValue(value []byte) error {
 }
 
 func (m *QueueRemoveRequest) write(w *codec.Writer) {
-	w.Route(&fieldQueueRemoveRequestRoute, m.Route, bounds.RouteBytesMax)
+	w.Route(&fieldQueueRemoveRequest_Route, m.Route, bounds.RouteBytesMax)
 	w.U64(m.MessageID)
 }
 
@@ -3160,8 +3160,8 @@ func (v *QueueRemoveRequestView) Owned() QueueRemoveRequest {
 }
 
 func (v *QueueRemoveRequestView) read(r *codec.Reader) {
-	v.Route = r.Route(&fieldQueueRemoveRequestRoute, bounds.RouteBytesMax)
-	v.MessageID = r.U64(&fieldQueueRemoveRequestMessageID)
+	v.Route = r.Route(&fieldQueueRemoveRequest_Route, bounds.RouteBytesMax)
+	v.MessageID = r.U64(&fieldQueueRemoveRequest_MessageID)
 }
 
 // QueueRemoveReply is the success of queue.remove (message 215).
@@ -3251,7 +3251,7 @@ func (m *QueueReadBodyRequest) DecodeValue(value []byte) error {
 }
 
 func (m *QueueReadBodyRequest) write(w *codec.Writer) {
-	w.Route(&fieldQueueReadBodyRequestRoute, m.Route, bounds.RouteBytesMax)
+	w.Route(&fieldQueueReadBodyRequest_Route, m.Route, bounds.RouteBytesMax)
 	w.U64(m.MessageID)
 }
 
@@ -3279,8 +3279,8 @@ func (v *QueueReadBodyRequestView) Owned() QueueReadBodyRequest {
 }
 
 func (v *QueueReadBodyRequestView) read(r *codec.Reader) {
-	v.Route = r.Route(&fieldQueueReadBodyRequestRoute, bounds.RouteBytesMax)
-	v.MessageID = r.U64(&fieldQueueReadBodyRequestMessageID)
+	v.Route = r.Route(&fieldQueueReadBodyRequest_Route, bounds.RouteBytesMax)
+	v.MessageID = r.U64(&fieldQueueReadBodyRequest_MessageID)
 }
 
 // QueueReadBodyReply is the success of queue.read_body (message 216).
@@ -3319,12 +3319,12 @@ func (m *QueueReadBodyReply) DecodeValue(value []byte) error {
 
 func (m *QueueReadBodyReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
-	w.Bytes(&fieldQueueReadBodyReplyBody, m.Body, bounds.ReplyValueMax)
+	w.Bytes(&fieldQueueReadBodyReply_Body, m.Body, bounds.ReplyValueMax)
 	if m.HasFiles {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
-		writeQueueFileList(w, &fieldQueueReadBodyReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+		writeQueueFileList(w, &fieldQueueReadBodyReply_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
 }
 
@@ -3355,12 +3355,12 @@ func (v *QueueReadBodyReplyView) Owned() QueueReadBodyReply {
 
 func (v *QueueReadBodyReplyView) read(r *codec.Reader) {
 	r.Const(&statusQueueReadBodyReply, uint64(r.U8(&statusQueueReadBodyReply)), statusSuccess)
-	v.Body = r.Bytes(&fieldQueueReadBodyReplyBody, bounds.ReplyValueMax)
+	v.Body = r.Bytes(&fieldQueueReadBodyReply_Body, bounds.ReplyValueMax)
 	if r.More() {
-		v.HasFiles = r.Bool(&fieldQueueReadBodyReplyFiles)
+		v.HasFiles = r.Bool(&fieldQueueReadBodyReply_Files)
 	}
 	if v.HasFiles {
-		v.Files.read(r, &fieldQueueReadBodyReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+		v.Files.read(r, &fieldQueueReadBodyReply_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
 	}
 }
 
@@ -3396,7 +3396,7 @@ func (m *QueueKeyLimitsRequest) DecodeValue(value []byte) error {
 }
 
 func (m *QueueKeyLimitsRequest) write(w *codec.Writer) {
-	w.Route(&fieldQueueKeyLimitsRequestRoute, m.Route, bounds.RouteBytesMax)
+	w.Route(&fieldQueueKeyLimitsRequest_Route, m.Route, bounds.RouteBytesMax)
 }
 
 // QueueKeyLimitsRequestView is a QueueKeyLimitsRequest whose text, bytes and lists alias the value that it was read
@@ -3422,7 +3422,7 @@ func (v *QueueKeyLimitsRequestView) Owned() QueueKeyLimitsRequest {
 }
 
 func (v *QueueKeyLimitsRequestView) read(r *codec.Reader) {
-	v.Route = r.Route(&fieldQueueKeyLimitsRequestRoute, bounds.RouteBytesMax)
+	v.Route = r.Route(&fieldQueueKeyLimitsRequest_Route, bounds.RouteBytesMax)
 }
 
 // QueueKeyLimitsReply is the success of queue.key_limits (message 217).
@@ -3489,8 +3489,8 @@ func (v *QueueKeyLimitsReplyView) Owned() QueueKeyLimitsReply {
 
 func (v *QueueKeyLimitsReplyView) read(r *codec.Reader) {
 	r.Const(&statusQueueKeyLimitsReply, uint64(r.U8(&statusQueueKeyLimitsReply)), statusSuccess)
-	v.Window = r.U64(&fieldQueueKeyLimitsReplyWindow)
-	v.LongestLifetime = r.U64(&fieldQueueKeyLimitsReplyLongestLifetime)
+	v.Window = r.U64(&fieldQueueKeyLimitsReply_Window)
+	v.LongestLifetime = r.U64(&fieldQueueKeyLimitsReply_LongestLifetime)
 }
 
 // QueueNotify is the value of queue.notify (message 209). A message has become ready.
@@ -3536,7 +3536,7 @@ func (m *QueueNotify) DecodeValue(value []byte) error {
 
 func (m *QueueNotify) write(w *codec.Writer) {
 	w.U64(m.SubscriptionID)
-	w.Route(&fieldQueueNotifyConcreteRoute, m.ConcreteRoute, bounds.RouteBytesMax)
+	w.Route(&fieldQueueNotify_ConcreteRoute, m.ConcreteRoute, bounds.RouteBytesMax)
 	w.U64(m.Ready)
 	w.U64(m.Delayed)
 	w.U64(m.Inflight)
@@ -3572,11 +3572,11 @@ func (v *QueueNotifyView) Owned() QueueNotify {
 }
 
 func (v *QueueNotifyView) read(r *codec.Reader) {
-	v.SubscriptionID = r.U64(&fieldQueueNotifySubscriptionID)
-	v.ConcreteRoute = r.Route(&fieldQueueNotifyConcreteRoute, bounds.RouteBytesMax)
-	v.Ready = r.U64(&fieldQueueNotifyReady)
-	v.Delayed = r.U64(&fieldQueueNotifyDelayed)
-	v.Inflight = r.U64(&fieldQueueNotifyInflight)
+	v.SubscriptionID = r.U64(&fieldQueueNotify_SubscriptionID)
+	v.ConcreteRoute = r.Route(&fieldQueueNotify_ConcreteRoute, bounds.RouteBytesMax)
+	v.Ready = r.U64(&fieldQueueNotify_Ready)
+	v.Delayed = r.U64(&fieldQueueNotify_Delayed)
+	v.Inflight = r.U64(&fieldQueueNotify_Inflight)
 }
 
 // AppendQueueNotifyEncoded appends the value with a route that was encoded before: its length and its text. The bytes

@@ -6,161 +6,161 @@ import "github.com/fitzwire/fitz/generated/go/codec"
 
 // Fields of QueueReservedMessage as errors name them.
 var (
-	valueQueueReservedMessage          = codec.Field{Name: "queue.reserved_message"}
-	fieldQueueReservedMessageMessageID = codec.Field{Name: "queue.reserved_message.message_id"}
-	fieldQueueReservedMessageToken     = codec.Field{Name: "queue.reserved_message.token"}
-	fieldQueueReservedMessageBody      = codec.Field{Name: "queue.reserved_message.body", Bound: "record_value_max"}
+	valueQueueReservedMessage           = codec.Field{Name: "queue.reserved_message"}
+	fieldQueueReservedMessage_MessageID = codec.Field{Name: "queue.reserved_message.message_id"}
+	fieldQueueReservedMessage_Token     = codec.Field{Name: "queue.reserved_message.token"}
+	fieldQueueReservedMessage_Body      = codec.Field{Name: "queue.reserved_message.body", Bound: "record_value_max"}
 )
 
 // Fields of QueueRoutedMessage as errors name them.
 var (
-	valueQueueRoutedMessage              = codec.Field{Name: "queue.routed_message"}
-	fieldQueueRoutedMessageConcreteRoute = codec.Field{Name: "queue.routed_message.concrete_route", Bound: "route_bytes_max"}
-	fieldQueueRoutedMessageMessageID     = codec.Field{Name: "queue.routed_message.message_id"}
-	fieldQueueRoutedMessageToken         = codec.Field{Name: "queue.routed_message.token"}
-	fieldQueueRoutedMessageBody          = codec.Field{Name: "queue.routed_message.body", Bound: "record_value_max"}
+	valueQueueRoutedMessage               = codec.Field{Name: "queue.routed_message"}
+	fieldQueueRoutedMessage_ConcreteRoute = codec.Field{Name: "queue.routed_message.concrete_route", Bound: "route_bytes_max"}
+	fieldQueueRoutedMessage_MessageID     = codec.Field{Name: "queue.routed_message.message_id"}
+	fieldQueueRoutedMessage_Token         = codec.Field{Name: "queue.routed_message.token"}
+	fieldQueueRoutedMessage_Body          = codec.Field{Name: "queue.routed_message.body", Bound: "record_value_max"}
 )
 
 // Fields of QueueHeader as errors name them.
 var (
-	valueQueueHeader      = codec.Field{Name: "queue.header"}
-	fieldQueueHeaderKey   = codec.Field{Name: "queue.header.key", Bound: "queue_header_name_bytes_max"}
-	fieldQueueHeaderValue = codec.Field{Name: "queue.header.value", Bound: "queue_headers_bytes_max"}
+	valueQueueHeader       = codec.Field{Name: "queue.header"}
+	fieldQueueHeader_Key   = codec.Field{Name: "queue.header.key", Bound: "queue_header_name_bytes_max"}
+	fieldQueueHeader_Value = codec.Field{Name: "queue.header.value", Bound: "queue_headers_bytes_max"}
 )
 
 // Fields of QueueEntry as errors name them.
 var (
-	valueQueueEntry             = codec.Field{Name: "queue.entry"}
-	fieldQueueEntryBody         = codec.Field{Name: "queue.entry.body", Bound: "record_value_max"}
-	fieldQueueEntryDelay        = codec.Field{Name: "queue.entry.delay", Bound: "queue_delay_secs_max"}
-	fieldQueueEntryHeaders      = codec.Field{Name: "queue.entry.headers", Bound: "queue_headers_max", BytesBound: "queue_headers_bytes_max"}
-	fieldQueueEntryMaxAttempts  = codec.Field{Name: "queue.entry.max_attempts"}
-	fieldQueueEntryExpiresAfter = codec.Field{Name: "queue.entry.expires_after", Bound: "queue_delay_secs_max"}
+	valueQueueEntry              = codec.Field{Name: "queue.entry"}
+	fieldQueueEntry_Body         = codec.Field{Name: "queue.entry.body", Bound: "record_value_max"}
+	fieldQueueEntry_Delay        = codec.Field{Name: "queue.entry.delay", Bound: "queue_delay_secs_max"}
+	fieldQueueEntry_Headers      = codec.Field{Name: "queue.entry.headers", Bound: "queue_headers_max", BytesBound: "queue_headers_bytes_max"}
+	fieldQueueEntry_MaxAttempts  = codec.Field{Name: "queue.entry.max_attempts"}
+	fieldQueueEntry_ExpiresAfter = codec.Field{Name: "queue.entry.expires_after", Bound: "queue_delay_secs_max"}
 )
 
 // Fields of QueueDelivery as errors name them.
 var (
-	valueQueueDelivery              = codec.Field{Name: "queue.delivery"}
-	fieldQueueDeliveryConcreteRoute = codec.Field{Name: "queue.delivery.concrete_route", Bound: "route_bytes_max"}
-	fieldQueueDeliveryMessageID     = codec.Field{Name: "queue.delivery.message_id"}
-	fieldQueueDeliveryToken         = codec.Field{Name: "queue.delivery.token"}
-	fieldQueueDeliveryAttempt       = codec.Field{Name: "queue.delivery.attempt"}
-	fieldQueueDeliverySentAt        = codec.Field{Name: "queue.delivery.sent_at"}
-	fieldQueueDeliveryHeaders       = codec.Field{Name: "queue.delivery.headers", Bound: "queue_headers_max", BytesBound: "queue_headers_bytes_max"}
-	fieldQueueDeliveryLastError     = codec.Field{Name: "queue.delivery.last_error", Bound: "queue_reason_bytes_max"}
-	fieldQueueDeliveryBody          = codec.Field{Name: "queue.delivery.body", Bound: "record_value_max"}
+	valueQueueDelivery               = codec.Field{Name: "queue.delivery"}
+	fieldQueueDelivery_ConcreteRoute = codec.Field{Name: "queue.delivery.concrete_route", Bound: "route_bytes_max"}
+	fieldQueueDelivery_MessageID     = codec.Field{Name: "queue.delivery.message_id"}
+	fieldQueueDelivery_Token         = codec.Field{Name: "queue.delivery.token"}
+	fieldQueueDelivery_Attempt       = codec.Field{Name: "queue.delivery.attempt"}
+	fieldQueueDelivery_SentAt        = codec.Field{Name: "queue.delivery.sent_at"}
+	fieldQueueDelivery_Headers       = codec.Field{Name: "queue.delivery.headers", Bound: "queue_headers_max", BytesBound: "queue_headers_bytes_max"}
+	fieldQueueDelivery_LastError     = codec.Field{Name: "queue.delivery.last_error", Bound: "queue_reason_bytes_max"}
+	fieldQueueDelivery_Body          = codec.Field{Name: "queue.delivery.body", Bound: "record_value_max"}
 )
 
 // Fields of QueueSettlement as errors name them.
 var (
-	valueQueueSettlement          = codec.Field{Name: "queue.settlement"}
-	fieldQueueSettlementMessageID = codec.Field{Name: "queue.settlement.message_id"}
-	fieldQueueSettlementToken     = codec.Field{Name: "queue.settlement.token"}
-	fieldQueueSettlementSentAt    = codec.Field{Name: "queue.settlement.sent_at"}
-	fieldQueueSettlementOutcome   = codec.Field{Name: "queue.settlement.outcome"}
-	fieldQueueSettlementDelay     = codec.Field{Name: "queue.settlement.delay", Bound: "queue_retry_delay_ms_max"}
-	fieldQueueSettlementReason    = codec.Field{Name: "queue.settlement.reason", Bound: "queue_reason_bytes_max"}
+	valueQueueSettlement           = codec.Field{Name: "queue.settlement"}
+	fieldQueueSettlement_MessageID = codec.Field{Name: "queue.settlement.message_id"}
+	fieldQueueSettlement_Token     = codec.Field{Name: "queue.settlement.token"}
+	fieldQueueSettlement_SentAt    = codec.Field{Name: "queue.settlement.sent_at"}
+	fieldQueueSettlement_Outcome   = codec.Field{Name: "queue.settlement.outcome"}
+	fieldQueueSettlement_Delay     = codec.Field{Name: "queue.settlement.delay", Bound: "queue_retry_delay_ms_max"}
+	fieldQueueSettlement_Reason    = codec.Field{Name: "queue.settlement.reason", Bound: "queue_reason_bytes_max"}
 )
 
 // Fields of QueueMessageInfo as errors name them.
 var (
-	valueQueueMessageInfo          = codec.Field{Name: "queue.message_info"}
-	fieldQueueMessageInfoID        = codec.Field{Name: "queue.message_info.id"}
-	fieldQueueMessageInfoState     = codec.Field{Name: "queue.message_info.state"}
-	fieldQueueMessageInfoAttempts  = codec.Field{Name: "queue.message_info.attempts"}
-	fieldQueueMessageInfoSentAt    = codec.Field{Name: "queue.message_info.sent_at"}
-	fieldQueueMessageInfoReadyAt   = codec.Field{Name: "queue.message_info.ready_at"}
-	fieldQueueMessageInfoHeaders   = codec.Field{Name: "queue.message_info.headers", Bound: "queue_headers_max", BytesBound: "queue_headers_bytes_max"}
-	fieldQueueMessageInfoLastError = codec.Field{Name: "queue.message_info.last_error", Bound: "queue_reason_bytes_max"}
-	fieldQueueMessageInfoSize      = codec.Field{Name: "queue.message_info.size"}
-	fieldQueueMessageInfoBody      = codec.Field{Name: "queue.message_info.body", Bound: "record_value_max"}
+	valueQueueMessageInfo           = codec.Field{Name: "queue.message_info"}
+	fieldQueueMessageInfo_ID        = codec.Field{Name: "queue.message_info.id"}
+	fieldQueueMessageInfo_State     = codec.Field{Name: "queue.message_info.state"}
+	fieldQueueMessageInfo_Attempts  = codec.Field{Name: "queue.message_info.attempts"}
+	fieldQueueMessageInfo_SentAt    = codec.Field{Name: "queue.message_info.sent_at"}
+	fieldQueueMessageInfo_ReadyAt   = codec.Field{Name: "queue.message_info.ready_at"}
+	fieldQueueMessageInfo_Headers   = codec.Field{Name: "queue.message_info.headers", Bound: "queue_headers_max", BytesBound: "queue_headers_bytes_max"}
+	fieldQueueMessageInfo_LastError = codec.Field{Name: "queue.message_info.last_error", Bound: "queue_reason_bytes_max"}
+	fieldQueueMessageInfo_Size      = codec.Field{Name: "queue.message_info.size"}
+	fieldQueueMessageInfo_Body      = codec.Field{Name: "queue.message_info.body", Bound: "record_value_max"}
 )
 
 // Fields of QueueFile as errors name them.
 var (
-	valueQueueFile       = codec.Field{Name: "queue.file"}
-	fieldQueueFileIndex  = codec.Field{Name: "queue.file.index"}
-	fieldQueueFileIsBody = codec.Field{Name: "queue.file.is_body"}
-	fieldQueueFileID     = codec.Field{Name: "queue.file.id"}
-	fieldQueueFileSize   = codec.Field{Name: "queue.file.size"}
+	valueQueueFile        = codec.Field{Name: "queue.file"}
+	fieldQueueFile_Index  = codec.Field{Name: "queue.file.index"}
+	fieldQueueFile_IsBody = codec.Field{Name: "queue.file.is_body"}
+	fieldQueueFile_ID     = codec.Field{Name: "queue.file.id"}
+	fieldQueueFile_Size   = codec.Field{Name: "queue.file.size"}
 )
 
 const rulesQueueEnqueueRequest = "Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42, Q-54"
 
 // Fields of QueueEnqueueRequest as errors name them.
 var (
-	valueQueueEnqueueRequest             = codec.Field{Name: "queue.enqueue", Clause: rulesQueueEnqueueRequest}
-	fieldQueueEnqueueRequestRoute        = codec.Field{Name: "queue.enqueue.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueEnqueueRequest}
-	fieldQueueEnqueueRequestBody         = codec.Field{Name: "queue.enqueue.body", Bound: "queue_body_max", Shared: "queue_body_max is 65495, shared with route", Clause: rulesQueueEnqueueRequest}
-	fieldQueueEnqueueRequestDelay        = codec.Field{Name: "queue.enqueue.delay", Bound: "queue_delay_secs_max", Clause: rulesQueueEnqueueRequest}
-	fieldQueueEnqueueRequestHeaders      = codec.Field{Name: "queue.enqueue.headers", Bound: "queue_headers_max", BytesBound: "queue_headers_bytes_max", Clause: rulesQueueEnqueueRequest}
-	fieldQueueEnqueueRequestMaxAttempts  = codec.Field{Name: "queue.enqueue.max_attempts", Clause: rulesQueueEnqueueRequest}
-	fieldQueueEnqueueRequestExpiresAfter = codec.Field{Name: "queue.enqueue.expires_after", Bound: "queue_delay_secs_max", Clause: rulesQueueEnqueueRequest}
-	fieldQueueEnqueueRequestKey          = codec.Field{Name: "queue.enqueue.key", Bound: "queue_key_bytes_max", Clause: rulesQueueEnqueueRequest}
-	fieldQueueEnqueueRequestSequence     = codec.Field{Name: "queue.enqueue.sequence", Clause: rulesQueueEnqueueRequest}
-	fieldQueueEnqueueRequestBuffered     = codec.Field{Name: "queue.enqueue.buffered", Clause: rulesQueueEnqueueRequest}
-	fieldQueueEnqueueRequestFiles        = codec.Field{Name: "queue.enqueue.files", Bound: "attachment_list_max", Clause: rulesQueueEnqueueRequest}
-	fieldQueueEnqueueRequestKeyLifetime  = codec.Field{Name: "queue.enqueue.key_lifetime", Bound: "queue_key_lifetime_secs_max", Clause: rulesQueueEnqueueRequest}
+	valueQueueEnqueueRequest              = codec.Field{Name: "queue.enqueue", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequest_Route        = codec.Field{Name: "queue.enqueue.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequest_Body         = codec.Field{Name: "queue.enqueue.body", Bound: "queue_body_max", Shared: "queue_body_max is 65495, shared with route", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequest_Delay        = codec.Field{Name: "queue.enqueue.delay", Bound: "queue_delay_secs_max", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequest_Headers      = codec.Field{Name: "queue.enqueue.headers", Bound: "queue_headers_max", BytesBound: "queue_headers_bytes_max", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequest_MaxAttempts  = codec.Field{Name: "queue.enqueue.max_attempts", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequest_ExpiresAfter = codec.Field{Name: "queue.enqueue.expires_after", Bound: "queue_delay_secs_max", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequest_Key          = codec.Field{Name: "queue.enqueue.key", Bound: "queue_key_bytes_max", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequest_Sequence     = codec.Field{Name: "queue.enqueue.sequence", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequest_Buffered     = codec.Field{Name: "queue.enqueue.buffered", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequest_Files        = codec.Field{Name: "queue.enqueue.files", Bound: "attachment_list_max", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequest_KeyLifetime  = codec.Field{Name: "queue.enqueue.key_lifetime", Bound: "queue_key_lifetime_secs_max", Clause: rulesQueueEnqueueRequest}
 )
 
 const rulesQueueEnqueueReply = "Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42, Q-54"
 
 // Fields of QueueEnqueueReply as errors name them.
 var (
-	valueQueueEnqueueReply          = codec.Field{Name: "queue.enqueue.reply", Clause: rulesQueueEnqueueReply}
-	statusQueueEnqueueReply         = codec.Field{Name: "queue.enqueue.reply.status", Clause: rulesQueueEnqueueReply}
-	fieldQueueEnqueueReplyMessageID = codec.Field{Name: "queue.enqueue.reply.message_id", Clause: rulesQueueEnqueueReply}
+	valueQueueEnqueueReply           = codec.Field{Name: "queue.enqueue.reply", Clause: rulesQueueEnqueueReply}
+	statusQueueEnqueueReply          = codec.Field{Name: "queue.enqueue.reply.status", Clause: rulesQueueEnqueueReply}
+	fieldQueueEnqueueReply_MessageID = codec.Field{Name: "queue.enqueue.reply.message_id", Clause: rulesQueueEnqueueReply}
 )
 
 const rulesQueueReserveRequest = "Q-04, Q-05, Q-06, Q-13"
 
 // Fields of QueueReserveRequest as errors name them.
 var (
-	valueQueueReserveRequest            = codec.Field{Name: "queue.reserve", Clause: rulesQueueReserveRequest}
-	fieldQueueReserveRequestSelector    = codec.Field{Name: "queue.reserve.selector", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueReserveRequest}
-	fieldQueueReserveRequestReservation = codec.Field{Name: "queue.reserve.reservation", Bound: "queue_reservation_secs_max", Clause: rulesQueueReserveRequest}
-	fieldQueueReserveRequestBatch       = codec.Field{Name: "queue.reserve.batch", Bound: "queue_batch_max", Clause: rulesQueueReserveRequest}
-	fieldQueueReserveRequestWait        = codec.Field{Name: "queue.reserve.wait", Bound: "queue_wait_secs_max", Clause: rulesQueueReserveRequest}
+	valueQueueReserveRequest             = codec.Field{Name: "queue.reserve", Clause: rulesQueueReserveRequest}
+	fieldQueueReserveRequest_Selector    = codec.Field{Name: "queue.reserve.selector", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueReserveRequest}
+	fieldQueueReserveRequest_Reservation = codec.Field{Name: "queue.reserve.reservation", Bound: "queue_reservation_secs_max", Clause: rulesQueueReserveRequest}
+	fieldQueueReserveRequest_Batch       = codec.Field{Name: "queue.reserve.batch", Bound: "queue_batch_max", Clause: rulesQueueReserveRequest}
+	fieldQueueReserveRequest_Wait        = codec.Field{Name: "queue.reserve.wait", Bound: "queue_wait_secs_max", Clause: rulesQueueReserveRequest}
 )
 
 const rulesQueueReserveReply = "Q-04, Q-05, Q-06, Q-13"
 
 // Fields of QueueReserveReply as errors name them.
 var (
-	valueQueueReserveReply         = codec.Field{Name: "queue.reserve.reply", Clause: rulesQueueReserveReply}
-	statusQueueReserveReply        = codec.Field{Name: "queue.reserve.reply.status", Clause: rulesQueueReserveReply}
-	fieldQueueReserveReplyMessages = codec.Field{Name: "queue.reserve.reply.messages", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueReserveReply}
+	valueQueueReserveReply          = codec.Field{Name: "queue.reserve.reply", Clause: rulesQueueReserveReply}
+	statusQueueReserveReply         = codec.Field{Name: "queue.reserve.reply.status", Clause: rulesQueueReserveReply}
+	fieldQueueReserveReply_Messages = codec.Field{Name: "queue.reserve.reply.messages", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueReserveReply}
 )
 
 const rulesQueueReserveRoutedRequest = "Q-04, Q-05, Q-06, Q-13"
 
 // Fields of QueueReserveRoutedRequest as errors name them.
 var (
-	valueQueueReserveRoutedRequest            = codec.Field{Name: "queue.reserve_routed", Clause: rulesQueueReserveRoutedRequest}
-	fieldQueueReserveRoutedRequestSelector    = codec.Field{Name: "queue.reserve_routed.selector", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueReserveRoutedRequest}
-	fieldQueueReserveRoutedRequestReservation = codec.Field{Name: "queue.reserve_routed.reservation", Bound: "queue_reservation_secs_max", Clause: rulesQueueReserveRoutedRequest}
-	fieldQueueReserveRoutedRequestBatch       = codec.Field{Name: "queue.reserve_routed.batch", Bound: "queue_batch_max", Clause: rulesQueueReserveRoutedRequest}
-	fieldQueueReserveRoutedRequestWait        = codec.Field{Name: "queue.reserve_routed.wait", Bound: "queue_wait_secs_max", Clause: rulesQueueReserveRoutedRequest}
+	valueQueueReserveRoutedRequest             = codec.Field{Name: "queue.reserve_routed", Clause: rulesQueueReserveRoutedRequest}
+	fieldQueueReserveRoutedRequest_Selector    = codec.Field{Name: "queue.reserve_routed.selector", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueReserveRoutedRequest}
+	fieldQueueReserveRoutedRequest_Reservation = codec.Field{Name: "queue.reserve_routed.reservation", Bound: "queue_reservation_secs_max", Clause: rulesQueueReserveRoutedRequest}
+	fieldQueueReserveRoutedRequest_Batch       = codec.Field{Name: "queue.reserve_routed.batch", Bound: "queue_batch_max", Clause: rulesQueueReserveRoutedRequest}
+	fieldQueueReserveRoutedRequest_Wait        = codec.Field{Name: "queue.reserve_routed.wait", Bound: "queue_wait_secs_max", Clause: rulesQueueReserveRoutedRequest}
 )
 
 const rulesQueueReserveRoutedReply = "Q-04, Q-05, Q-06, Q-13"
 
 // Fields of QueueReserveRoutedReply as errors name them.
 var (
-	valueQueueReserveRoutedReply         = codec.Field{Name: "queue.reserve_routed.reply", Clause: rulesQueueReserveRoutedReply}
-	statusQueueReserveRoutedReply        = codec.Field{Name: "queue.reserve_routed.reply.status", Clause: rulesQueueReserveRoutedReply}
-	fieldQueueReserveRoutedReplyMessages = codec.Field{Name: "queue.reserve_routed.reply.messages", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueReserveRoutedReply}
+	valueQueueReserveRoutedReply          = codec.Field{Name: "queue.reserve_routed.reply", Clause: rulesQueueReserveRoutedReply}
+	statusQueueReserveRoutedReply         = codec.Field{Name: "queue.reserve_routed.reply.status", Clause: rulesQueueReserveRoutedReply}
+	fieldQueueReserveRoutedReply_Messages = codec.Field{Name: "queue.reserve_routed.reply.messages", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueReserveRoutedReply}
 )
 
 const rulesQueueExtendRequest = "Q-09, Q-21"
 
 // Fields of QueueExtendRequest as errors name them.
 var (
-	valueQueueExtendRequest            = codec.Field{Name: "queue.extend", Clause: rulesQueueExtendRequest}
-	fieldQueueExtendRequestRoute       = codec.Field{Name: "queue.extend.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueExtendRequest}
-	fieldQueueExtendRequestMessageID   = codec.Field{Name: "queue.extend.message_id", Clause: rulesQueueExtendRequest}
-	fieldQueueExtendRequestToken       = codec.Field{Name: "queue.extend.token", Clause: rulesQueueExtendRequest}
-	fieldQueueExtendRequestReservation = codec.Field{Name: "queue.extend.reservation", Bound: "queue_reservation_secs_max", Clause: rulesQueueExtendRequest}
+	valueQueueExtendRequest             = codec.Field{Name: "queue.extend", Clause: rulesQueueExtendRequest}
+	fieldQueueExtendRequest_Route       = codec.Field{Name: "queue.extend.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueExtendRequest}
+	fieldQueueExtendRequest_MessageID   = codec.Field{Name: "queue.extend.message_id", Clause: rulesQueueExtendRequest}
+	fieldQueueExtendRequest_Token       = codec.Field{Name: "queue.extend.token", Clause: rulesQueueExtendRequest}
+	fieldQueueExtendRequest_Reservation = codec.Field{Name: "queue.extend.reservation", Bound: "queue_reservation_secs_max", Clause: rulesQueueExtendRequest}
 )
 
 const rulesQueueExtendReply = "Q-09, Q-21"
@@ -175,10 +175,10 @@ const rulesQueueCompleteRequest = "Q-08, Q-17, Q-21"
 
 // Fields of QueueCompleteRequest as errors name them.
 var (
-	valueQueueCompleteRequest          = codec.Field{Name: "queue.complete", Clause: rulesQueueCompleteRequest}
-	fieldQueueCompleteRequestRoute     = codec.Field{Name: "queue.complete.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueCompleteRequest}
-	fieldQueueCompleteRequestMessageID = codec.Field{Name: "queue.complete.message_id", Clause: rulesQueueCompleteRequest}
-	fieldQueueCompleteRequestToken     = codec.Field{Name: "queue.complete.token", Clause: rulesQueueCompleteRequest}
+	valueQueueCompleteRequest           = codec.Field{Name: "queue.complete", Clause: rulesQueueCompleteRequest}
+	fieldQueueCompleteRequest_Route     = codec.Field{Name: "queue.complete.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueCompleteRequest}
+	fieldQueueCompleteRequest_MessageID = codec.Field{Name: "queue.complete.message_id", Clause: rulesQueueCompleteRequest}
+	fieldQueueCompleteRequest_Token     = codec.Field{Name: "queue.complete.token", Clause: rulesQueueCompleteRequest}
 )
 
 const rulesQueueCompleteReply = "Q-08, Q-17, Q-21"
@@ -193,26 +193,26 @@ const rulesQueueSubscribeRequest = "W-91, W-93"
 
 // Fields of QueueSubscribeRequest as errors name them.
 var (
-	valueQueueSubscribeRequest        = codec.Field{Name: "queue.subscribe", Clause: rulesQueueSubscribeRequest}
-	fieldQueueSubscribeRequestPattern = codec.Field{Name: "queue.subscribe.pattern", Bound: "route_bytes_max", Code: uint32(CodeQueueInvalidSubscriptionPattern), Clause: rulesQueueSubscribeRequest}
+	valueQueueSubscribeRequest         = codec.Field{Name: "queue.subscribe", Clause: rulesQueueSubscribeRequest}
+	fieldQueueSubscribeRequest_Pattern = codec.Field{Name: "queue.subscribe.pattern", Bound: "route_bytes_max", Code: uint32(CodeQueueInvalidSubscriptionPattern), Clause: rulesQueueSubscribeRequest}
 )
 
 const rulesQueueSubscribeReply = "W-91, W-93"
 
 // Fields of QueueSubscribeReply as errors name them.
 var (
-	valueQueueSubscribeReply               = codec.Field{Name: "queue.subscribe.reply", Clause: rulesQueueSubscribeReply}
-	statusQueueSubscribeReply              = codec.Field{Name: "queue.subscribe.reply.status", Clause: rulesQueueSubscribeReply}
-	fieldQueueSubscribeReplyForm           = codec.Field{Name: "queue.subscribe.reply.form", Clause: rulesQueueSubscribeReply}
-	fieldQueueSubscribeReplySubscriptionID = codec.Field{Name: "queue.subscribe.reply.subscription_id", Clause: rulesQueueSubscribeReply}
+	valueQueueSubscribeReply                = codec.Field{Name: "queue.subscribe.reply", Clause: rulesQueueSubscribeReply}
+	statusQueueSubscribeReply               = codec.Field{Name: "queue.subscribe.reply.status", Clause: rulesQueueSubscribeReply}
+	fieldQueueSubscribeReply_Form           = codec.Field{Name: "queue.subscribe.reply.form", Clause: rulesQueueSubscribeReply}
+	fieldQueueSubscribeReply_SubscriptionID = codec.Field{Name: "queue.subscribe.reply.subscription_id", Clause: rulesQueueSubscribeReply}
 )
 
 const rulesQueueUnsubscribeRequest = "W-95"
 
 // Fields of QueueUnsubscribeRequest as errors name them.
 var (
-	valueQueueUnsubscribeRequest        = codec.Field{Name: "queue.unsubscribe", Clause: rulesQueueUnsubscribeRequest}
-	fieldQueueUnsubscribeRequestPattern = codec.Field{Name: "queue.unsubscribe.pattern", Bound: "route_bytes_max", Code: uint32(CodeQueueInvalidSubscriptionPattern), Clause: rulesQueueUnsubscribeRequest}
+	valueQueueUnsubscribeRequest         = codec.Field{Name: "queue.unsubscribe", Clause: rulesQueueUnsubscribeRequest}
+	fieldQueueUnsubscribeRequest_Pattern = codec.Field{Name: "queue.unsubscribe.pattern", Bound: "route_bytes_max", Code: uint32(CodeQueueInvalidSubscriptionPattern), Clause: rulesQueueUnsubscribeRequest}
 )
 
 const rulesQueueUnsubscribeReply = "W-95"
@@ -227,118 +227,118 @@ const rulesQueueEnqueueBatchRequest = "Q-01, Q-16, Q-17, Q-40, Q-41, Q-42, Q-43,
 
 // Fields of QueueEnqueueBatchRequest as errors name them.
 var (
-	valueQueueEnqueueBatchRequest            = codec.Field{Name: "queue.enqueue_batch", Clause: rulesQueueEnqueueBatchRequest}
-	fieldQueueEnqueueBatchRequestRoute       = codec.Field{Name: "queue.enqueue_batch.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueEnqueueBatchRequest}
-	fieldQueueEnqueueBatchRequestEntries     = codec.Field{Name: "queue.enqueue_batch.entries", Bound: "queue_batch_max", BytesBound: "record_value_max", Clause: rulesQueueEnqueueBatchRequest}
-	fieldQueueEnqueueBatchRequestKey         = codec.Field{Name: "queue.enqueue_batch.key", Bound: "queue_key_bytes_max", Clause: rulesQueueEnqueueBatchRequest}
-	fieldQueueEnqueueBatchRequestSequence    = codec.Field{Name: "queue.enqueue_batch.sequence", Clause: rulesQueueEnqueueBatchRequest}
-	fieldQueueEnqueueBatchRequestBuffered    = codec.Field{Name: "queue.enqueue_batch.buffered", Clause: rulesQueueEnqueueBatchRequest}
-	fieldQueueEnqueueBatchRequestFiles       = codec.Field{Name: "queue.enqueue_batch.files", Bound: "attachment_list_max", Clause: rulesQueueEnqueueBatchRequest}
-	fieldQueueEnqueueBatchRequestUpload      = codec.Field{Name: "queue.enqueue_batch.upload", Clause: rulesQueueEnqueueBatchRequest}
-	fieldQueueEnqueueBatchRequestKeyLifetime = codec.Field{Name: "queue.enqueue_batch.key_lifetime", Bound: "queue_key_lifetime_secs_max", Clause: rulesQueueEnqueueBatchRequest}
+	valueQueueEnqueueBatchRequest             = codec.Field{Name: "queue.enqueue_batch", Clause: rulesQueueEnqueueBatchRequest}
+	fieldQueueEnqueueBatchRequest_Route       = codec.Field{Name: "queue.enqueue_batch.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueEnqueueBatchRequest}
+	fieldQueueEnqueueBatchRequest_Entries     = codec.Field{Name: "queue.enqueue_batch.entries", Bound: "queue_batch_max", BytesBound: "record_value_max", Clause: rulesQueueEnqueueBatchRequest}
+	fieldQueueEnqueueBatchRequest_Key         = codec.Field{Name: "queue.enqueue_batch.key", Bound: "queue_key_bytes_max", Clause: rulesQueueEnqueueBatchRequest}
+	fieldQueueEnqueueBatchRequest_Sequence    = codec.Field{Name: "queue.enqueue_batch.sequence", Clause: rulesQueueEnqueueBatchRequest}
+	fieldQueueEnqueueBatchRequest_Buffered    = codec.Field{Name: "queue.enqueue_batch.buffered", Clause: rulesQueueEnqueueBatchRequest}
+	fieldQueueEnqueueBatchRequest_Files       = codec.Field{Name: "queue.enqueue_batch.files", Bound: "attachment_list_max", Clause: rulesQueueEnqueueBatchRequest}
+	fieldQueueEnqueueBatchRequest_Upload      = codec.Field{Name: "queue.enqueue_batch.upload", Clause: rulesQueueEnqueueBatchRequest}
+	fieldQueueEnqueueBatchRequest_KeyLifetime = codec.Field{Name: "queue.enqueue_batch.key_lifetime", Bound: "queue_key_lifetime_secs_max", Clause: rulesQueueEnqueueBatchRequest}
 )
 
 const rulesQueueEnqueueBatchReply = "Q-01, Q-16, Q-17, Q-40, Q-41, Q-42, Q-43, Q-54"
 
 // Fields of QueueEnqueueBatchReply as errors name them.
 var (
-	valueQueueEnqueueBatchReply          = codec.Field{Name: "queue.enqueue_batch.reply", Clause: rulesQueueEnqueueBatchReply}
-	statusQueueEnqueueBatchReply         = codec.Field{Name: "queue.enqueue_batch.reply.status", Clause: rulesQueueEnqueueBatchReply}
-	fieldQueueEnqueueBatchReplyFirstID   = codec.Field{Name: "queue.enqueue_batch.reply.first_id", Clause: rulesQueueEnqueueBatchReply}
-	fieldQueueEnqueueBatchReplyDuplicate = codec.Field{Name: "queue.enqueue_batch.reply.duplicate", Clause: rulesQueueEnqueueBatchReply}
+	valueQueueEnqueueBatchReply           = codec.Field{Name: "queue.enqueue_batch.reply", Clause: rulesQueueEnqueueBatchReply}
+	statusQueueEnqueueBatchReply          = codec.Field{Name: "queue.enqueue_batch.reply.status", Clause: rulesQueueEnqueueBatchReply}
+	fieldQueueEnqueueBatchReply_FirstID   = codec.Field{Name: "queue.enqueue_batch.reply.first_id", Clause: rulesQueueEnqueueBatchReply}
+	fieldQueueEnqueueBatchReply_Duplicate = codec.Field{Name: "queue.enqueue_batch.reply.duplicate", Clause: rulesQueueEnqueueBatchReply}
 )
 
 const rulesQueueTakeRequest = "Q-04, Q-06, Q-13, Q-44, Q-49, Q-50"
 
 // Fields of QueueTakeRequest as errors name them.
 var (
-	valueQueueTakeRequest            = codec.Field{Name: "queue.take", Clause: rulesQueueTakeRequest}
-	fieldQueueTakeRequestSelector    = codec.Field{Name: "queue.take.selector", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueTakeRequest}
-	fieldQueueTakeRequestReservation = codec.Field{Name: "queue.take.reservation", Bound: "queue_reservation_secs_max", Clause: rulesQueueTakeRequest}
-	fieldQueueTakeRequestBatch       = codec.Field{Name: "queue.take.batch", Bound: "queue_batch_max", Clause: rulesQueueTakeRequest}
-	fieldQueueTakeRequestWait        = codec.Field{Name: "queue.take.wait", Bound: "queue_wait_secs_max", Clause: rulesQueueTakeRequest}
-	fieldQueueTakeRequestSettles     = codec.Field{Name: "queue.take.settles", Clause: rulesQueueTakeRequest}
-	fieldQueueTakeRequestAttachments = codec.Field{Name: "queue.take.attachments", Clause: rulesQueueTakeRequest}
+	valueQueueTakeRequest             = codec.Field{Name: "queue.take", Clause: rulesQueueTakeRequest}
+	fieldQueueTakeRequest_Selector    = codec.Field{Name: "queue.take.selector", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueTakeRequest}
+	fieldQueueTakeRequest_Reservation = codec.Field{Name: "queue.take.reservation", Bound: "queue_reservation_secs_max", Clause: rulesQueueTakeRequest}
+	fieldQueueTakeRequest_Batch       = codec.Field{Name: "queue.take.batch", Bound: "queue_batch_max", Clause: rulesQueueTakeRequest}
+	fieldQueueTakeRequest_Wait        = codec.Field{Name: "queue.take.wait", Bound: "queue_wait_secs_max", Clause: rulesQueueTakeRequest}
+	fieldQueueTakeRequest_Settles     = codec.Field{Name: "queue.take.settles", Clause: rulesQueueTakeRequest}
+	fieldQueueTakeRequest_Attachments = codec.Field{Name: "queue.take.attachments", Clause: rulesQueueTakeRequest}
 )
 
 const rulesQueueTakeReply = "Q-04, Q-06, Q-13, Q-44, Q-49, Q-50"
 
 // Fields of QueueTakeReply as errors name them.
 var (
-	valueQueueTakeReply           = codec.Field{Name: "queue.take.reply", Clause: rulesQueueTakeReply}
-	statusQueueTakeReply          = codec.Field{Name: "queue.take.reply.status", Clause: rulesQueueTakeReply}
-	fieldQueueTakeReplyWaited     = codec.Field{Name: "queue.take.reply.waited", Clause: rulesQueueTakeReply}
-	fieldQueueTakeReplyDeliveries = codec.Field{Name: "queue.take.reply.deliveries", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueTakeReply}
-	fieldQueueTakeReplyFiles      = codec.Field{Name: "queue.take.reply.files", Bound: "attachment_list_max", Clause: rulesQueueTakeReply}
+	valueQueueTakeReply            = codec.Field{Name: "queue.take.reply", Clause: rulesQueueTakeReply}
+	statusQueueTakeReply           = codec.Field{Name: "queue.take.reply.status", Clause: rulesQueueTakeReply}
+	fieldQueueTakeReply_Waited     = codec.Field{Name: "queue.take.reply.waited", Clause: rulesQueueTakeReply}
+	fieldQueueTakeReply_Deliveries = codec.Field{Name: "queue.take.reply.deliveries", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueTakeReply}
+	fieldQueueTakeReply_Files      = codec.Field{Name: "queue.take.reply.files", Bound: "attachment_list_max", Clause: rulesQueueTakeReply}
 )
 
 const rulesQueueKeepRequest = "Q-45, Q-46"
 
 // Fields of QueueKeepRequest as errors name them.
 var (
-	valueQueueKeepRequest            = codec.Field{Name: "queue.keep", Clause: rulesQueueKeepRequest}
-	fieldQueueKeepRequestRoute       = codec.Field{Name: "queue.keep.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueKeepRequest}
-	fieldQueueKeepRequestMessageID   = codec.Field{Name: "queue.keep.message_id", Clause: rulesQueueKeepRequest}
-	fieldQueueKeepRequestToken       = codec.Field{Name: "queue.keep.token", Clause: rulesQueueKeepRequest}
-	fieldQueueKeepRequestReservation = codec.Field{Name: "queue.keep.reservation", Bound: "queue_reservation_secs_max", Clause: rulesQueueKeepRequest}
+	valueQueueKeepRequest             = codec.Field{Name: "queue.keep", Clause: rulesQueueKeepRequest}
+	fieldQueueKeepRequest_Route       = codec.Field{Name: "queue.keep.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueKeepRequest}
+	fieldQueueKeepRequest_MessageID   = codec.Field{Name: "queue.keep.message_id", Clause: rulesQueueKeepRequest}
+	fieldQueueKeepRequest_Token       = codec.Field{Name: "queue.keep.token", Clause: rulesQueueKeepRequest}
+	fieldQueueKeepRequest_Reservation = codec.Field{Name: "queue.keep.reservation", Bound: "queue_reservation_secs_max", Clause: rulesQueueKeepRequest}
 )
 
 const rulesQueueKeepReply = "Q-45, Q-46"
 
 // Fields of QueueKeepReply as errors name them.
 var (
-	valueQueueKeepReply        = codec.Field{Name: "queue.keep.reply", Clause: rulesQueueKeepReply}
-	statusQueueKeepReply       = codec.Field{Name: "queue.keep.reply.status", Clause: rulesQueueKeepReply}
-	fieldQueueKeepReplyGranted = codec.Field{Name: "queue.keep.reply.granted", Clause: rulesQueueKeepReply}
+	valueQueueKeepReply         = codec.Field{Name: "queue.keep.reply", Clause: rulesQueueKeepReply}
+	statusQueueKeepReply        = codec.Field{Name: "queue.keep.reply.status", Clause: rulesQueueKeepReply}
+	fieldQueueKeepReply_Granted = codec.Field{Name: "queue.keep.reply.granted", Clause: rulesQueueKeepReply}
 )
 
 const rulesQueueSettleRequest = "Q-17, Q-47, Q-48"
 
 // Fields of QueueSettleRequest as errors name them.
 var (
-	valueQueueSettleRequest            = codec.Field{Name: "queue.settle", Clause: rulesQueueSettleRequest}
-	fieldQueueSettleRequestRoute       = codec.Field{Name: "queue.settle.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueSettleRequest}
-	fieldQueueSettleRequestSettlements = codec.Field{Name: "queue.settle.settlements", Bound: "queue_batch_max", BytesBound: "record_value_max", Clause: rulesQueueSettleRequest}
-	fieldQueueSettleRequestUnconfirmed = codec.Field{Name: "queue.settle.unconfirmed", Bound: "queue_batch_max", Clause: rulesQueueSettleRequest}
+	valueQueueSettleRequest             = codec.Field{Name: "queue.settle", Clause: rulesQueueSettleRequest}
+	fieldQueueSettleRequest_Route       = codec.Field{Name: "queue.settle.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueSettleRequest}
+	fieldQueueSettleRequest_Settlements = codec.Field{Name: "queue.settle.settlements", Bound: "queue_batch_max", BytesBound: "record_value_max", Clause: rulesQueueSettleRequest}
+	fieldQueueSettleRequest_Unconfirmed = codec.Field{Name: "queue.settle.unconfirmed", Bound: "queue_batch_max", Clause: rulesQueueSettleRequest}
 )
 
 const rulesQueueSettleReply = "Q-17, Q-47, Q-48"
 
 // Fields of QueueSettleReply as errors name them.
 var (
-	valueQueueSettleReply      = codec.Field{Name: "queue.settle.reply", Clause: rulesQueueSettleReply}
-	statusQueueSettleReply     = codec.Field{Name: "queue.settle.reply.status", Clause: rulesQueueSettleReply}
-	fieldQueueSettleReplyStale = codec.Field{Name: "queue.settle.reply.stale", Bound: "queue_batch_max", Clause: rulesQueueSettleReply}
+	valueQueueSettleReply       = codec.Field{Name: "queue.settle.reply", Clause: rulesQueueSettleReply}
+	statusQueueSettleReply      = codec.Field{Name: "queue.settle.reply.status", Clause: rulesQueueSettleReply}
+	fieldQueueSettleReply_Stale = codec.Field{Name: "queue.settle.reply.stale", Bound: "queue_batch_max", Clause: rulesQueueSettleReply}
 )
 
 const rulesQueuePeekRequest = "Q-51"
 
 // Fields of QueuePeekRequest as errors name them.
 var (
-	valueQueuePeekRequest         = codec.Field{Name: "queue.peek", Clause: rulesQueuePeekRequest}
-	fieldQueuePeekRequestRoute    = codec.Field{Name: "queue.peek.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueuePeekRequest}
-	fieldQueuePeekRequestAfter    = codec.Field{Name: "queue.peek.after", Clause: rulesQueuePeekRequest}
-	fieldQueuePeekRequestState    = codec.Field{Name: "queue.peek.state", Clause: rulesQueuePeekRequest}
-	fieldQueuePeekRequestPageSize = codec.Field{Name: "queue.peek.page_size", Bound: "queue_batch_max", Clause: rulesQueuePeekRequest}
+	valueQueuePeekRequest          = codec.Field{Name: "queue.peek", Clause: rulesQueuePeekRequest}
+	fieldQueuePeekRequest_Route    = codec.Field{Name: "queue.peek.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueuePeekRequest}
+	fieldQueuePeekRequest_After    = codec.Field{Name: "queue.peek.after", Clause: rulesQueuePeekRequest}
+	fieldQueuePeekRequest_State    = codec.Field{Name: "queue.peek.state", Clause: rulesQueuePeekRequest}
+	fieldQueuePeekRequest_PageSize = codec.Field{Name: "queue.peek.page_size", Bound: "queue_batch_max", Clause: rulesQueuePeekRequest}
 )
 
 const rulesQueuePeekReply = "Q-51"
 
 // Fields of QueuePeekReply as errors name them.
 var (
-	valueQueuePeekReply         = codec.Field{Name: "queue.peek.reply", Clause: rulesQueuePeekReply}
-	statusQueuePeekReply        = codec.Field{Name: "queue.peek.reply.status", Clause: rulesQueuePeekReply}
-	fieldQueuePeekReplyNext     = codec.Field{Name: "queue.peek.reply.next", Clause: rulesQueuePeekReply}
-	fieldQueuePeekReplyMessages = codec.Field{Name: "queue.peek.reply.messages", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueuePeekReply}
+	valueQueuePeekReply          = codec.Field{Name: "queue.peek.reply", Clause: rulesQueuePeekReply}
+	statusQueuePeekReply         = codec.Field{Name: "queue.peek.reply.status", Clause: rulesQueuePeekReply}
+	fieldQueuePeekReply_Next     = codec.Field{Name: "queue.peek.reply.next", Clause: rulesQueuePeekReply}
+	fieldQueuePeekReply_Messages = codec.Field{Name: "queue.peek.reply.messages", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueuePeekReply}
 )
 
 const rulesQueueRemoveRequest = "Q-17, Q-52"
 
 // Fields of QueueRemoveRequest as errors name them.
 var (
-	valueQueueRemoveRequest          = codec.Field{Name: "queue.remove", Clause: rulesQueueRemoveRequest}
-	fieldQueueRemoveRequestRoute     = codec.Field{Name: "queue.remove.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueRemoveRequest}
-	fieldQueueRemoveRequestMessageID = codec.Field{Name: "queue.remove.message_id", Clause: rulesQueueRemoveRequest}
+	valueQueueRemoveRequest           = codec.Field{Name: "queue.remove", Clause: rulesQueueRemoveRequest}
+	fieldQueueRemoveRequest_Route     = codec.Field{Name: "queue.remove.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueRemoveRequest}
+	fieldQueueRemoveRequest_MessageID = codec.Field{Name: "queue.remove.message_id", Clause: rulesQueueRemoveRequest}
 )
 
 const rulesQueueRemoveReply = "Q-17, Q-52"
@@ -353,47 +353,47 @@ const rulesQueueReadBodyRequest = "Q-51"
 
 // Fields of QueueReadBodyRequest as errors name them.
 var (
-	valueQueueReadBodyRequest          = codec.Field{Name: "queue.read_body", Clause: rulesQueueReadBodyRequest}
-	fieldQueueReadBodyRequestRoute     = codec.Field{Name: "queue.read_body.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueReadBodyRequest}
-	fieldQueueReadBodyRequestMessageID = codec.Field{Name: "queue.read_body.message_id", Clause: rulesQueueReadBodyRequest}
+	valueQueueReadBodyRequest           = codec.Field{Name: "queue.read_body", Clause: rulesQueueReadBodyRequest}
+	fieldQueueReadBodyRequest_Route     = codec.Field{Name: "queue.read_body.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueReadBodyRequest}
+	fieldQueueReadBodyRequest_MessageID = codec.Field{Name: "queue.read_body.message_id", Clause: rulesQueueReadBodyRequest}
 )
 
 const rulesQueueReadBodyReply = "Q-51"
 
 // Fields of QueueReadBodyReply as errors name them.
 var (
-	valueQueueReadBodyReply      = codec.Field{Name: "queue.read_body.reply", Clause: rulesQueueReadBodyReply}
-	statusQueueReadBodyReply     = codec.Field{Name: "queue.read_body.reply.status", Clause: rulesQueueReadBodyReply}
-	fieldQueueReadBodyReplyBody  = codec.Field{Name: "queue.read_body.reply.body", Bound: "reply_value_max", Clause: rulesQueueReadBodyReply}
-	fieldQueueReadBodyReplyFiles = codec.Field{Name: "queue.read_body.reply.files", Bound: "attachment_list_max", Clause: rulesQueueReadBodyReply}
+	valueQueueReadBodyReply       = codec.Field{Name: "queue.read_body.reply", Clause: rulesQueueReadBodyReply}
+	statusQueueReadBodyReply      = codec.Field{Name: "queue.read_body.reply.status", Clause: rulesQueueReadBodyReply}
+	fieldQueueReadBodyReply_Body  = codec.Field{Name: "queue.read_body.reply.body", Bound: "reply_value_max", Clause: rulesQueueReadBodyReply}
+	fieldQueueReadBodyReply_Files = codec.Field{Name: "queue.read_body.reply.files", Bound: "attachment_list_max", Clause: rulesQueueReadBodyReply}
 )
 
 const rulesQueueKeyLimitsRequest = "Q-55"
 
 // Fields of QueueKeyLimitsRequest as errors name them.
 var (
-	valueQueueKeyLimitsRequest      = codec.Field{Name: "queue.key_limits", Clause: rulesQueueKeyLimitsRequest}
-	fieldQueueKeyLimitsRequestRoute = codec.Field{Name: "queue.key_limits.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueKeyLimitsRequest}
+	valueQueueKeyLimitsRequest       = codec.Field{Name: "queue.key_limits", Clause: rulesQueueKeyLimitsRequest}
+	fieldQueueKeyLimitsRequest_Route = codec.Field{Name: "queue.key_limits.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueKeyLimitsRequest}
 )
 
 const rulesQueueKeyLimitsReply = "Q-55"
 
 // Fields of QueueKeyLimitsReply as errors name them.
 var (
-	valueQueueKeyLimitsReply                = codec.Field{Name: "queue.key_limits.reply", Clause: rulesQueueKeyLimitsReply}
-	statusQueueKeyLimitsReply               = codec.Field{Name: "queue.key_limits.reply.status", Clause: rulesQueueKeyLimitsReply}
-	fieldQueueKeyLimitsReplyWindow          = codec.Field{Name: "queue.key_limits.reply.window", Clause: rulesQueueKeyLimitsReply}
-	fieldQueueKeyLimitsReplyLongestLifetime = codec.Field{Name: "queue.key_limits.reply.longest_lifetime", Clause: rulesQueueKeyLimitsReply}
+	valueQueueKeyLimitsReply                 = codec.Field{Name: "queue.key_limits.reply", Clause: rulesQueueKeyLimitsReply}
+	statusQueueKeyLimitsReply                = codec.Field{Name: "queue.key_limits.reply.status", Clause: rulesQueueKeyLimitsReply}
+	fieldQueueKeyLimitsReply_Window          = codec.Field{Name: "queue.key_limits.reply.window", Clause: rulesQueueKeyLimitsReply}
+	fieldQueueKeyLimitsReply_LongestLifetime = codec.Field{Name: "queue.key_limits.reply.longest_lifetime", Clause: rulesQueueKeyLimitsReply}
 )
 
 const rulesQueueNotify = "Q-19"
 
 // Fields of QueueNotify as errors name them.
 var (
-	valueQueueNotify               = codec.Field{Name: "queue.notify", Clause: rulesQueueNotify}
-	fieldQueueNotifySubscriptionID = codec.Field{Name: "queue.notify.subscription_id", Clause: rulesQueueNotify}
-	fieldQueueNotifyConcreteRoute  = codec.Field{Name: "queue.notify.concrete_route", Bound: "route_bytes_max", Clause: rulesQueueNotify}
-	fieldQueueNotifyReady          = codec.Field{Name: "queue.notify.ready", Clause: rulesQueueNotify}
-	fieldQueueNotifyDelayed        = codec.Field{Name: "queue.notify.delayed", Clause: rulesQueueNotify}
-	fieldQueueNotifyInflight       = codec.Field{Name: "queue.notify.inflight", Clause: rulesQueueNotify}
+	valueQueueNotify                = codec.Field{Name: "queue.notify", Clause: rulesQueueNotify}
+	fieldQueueNotify_SubscriptionID = codec.Field{Name: "queue.notify.subscription_id", Clause: rulesQueueNotify}
+	fieldQueueNotify_ConcreteRoute  = codec.Field{Name: "queue.notify.concrete_route", Bound: "route_bytes_max", Clause: rulesQueueNotify}
+	fieldQueueNotify_Ready          = codec.Field{Name: "queue.notify.ready", Clause: rulesQueueNotify}
+	fieldQueueNotify_Delayed        = codec.Field{Name: "queue.notify.delayed", Clause: rulesQueueNotify}
+	fieldQueueNotify_Inflight       = codec.Field{Name: "queue.notify.inflight", Clause: rulesQueueNotify}
 )

@@ -171,8 +171,8 @@ func (v *RPCWorkerExtView) Owned() RPCWorkerExt {
 }
 
 func (v *RPCWorkerExtView) read(r *codec.Reader) {
-	r.Const(&fieldRPCWorkerExtVersion, uint64(r.U8(&fieldRPCWorkerExtVersion)), 1)
-	v.Cancellation = r.Bool(&fieldRPCWorkerExtCancellation)
+	r.Const(&fieldRPCWorkerExt_Version, uint64(r.U8(&fieldRPCWorkerExt_Version)), 1)
+	v.Cancellation = r.Bool(&fieldRPCWorkerExt_Cancellation)
 }
 
 // RPCBudgetExt is a part of other values. How long a call may take.
@@ -208,7 +208,7 @@ func (m *RPCBudgetExt) write(w *codec.Writer) {
 	w.U8(1)
 	w.U8(1)
 	w.U32(m.Budget)
-	w.Range(&fieldRPCBudgetExtBudget, uint64(m.Budget), 0, bounds.RPCBudgetMsMax)
+	w.Range(&fieldRPCBudgetExt_Budget, uint64(m.Budget), 0, bounds.RPCBudgetMsMax)
 }
 
 // RPCBudgetExtView is a RPCBudgetExt whose text, bytes and lists alias the value that it was read from.
@@ -233,10 +233,10 @@ func (v *RPCBudgetExtView) Owned() RPCBudgetExt {
 }
 
 func (v *RPCBudgetExtView) read(r *codec.Reader) {
-	r.Const(&fieldRPCBudgetExtVersion, uint64(r.U8(&fieldRPCBudgetExtVersion)), 1)
-	r.Const(&fieldRPCBudgetExtFlags, uint64(r.U8(&fieldRPCBudgetExtFlags)), 1)
-	v.Budget = r.U32(&fieldRPCBudgetExtBudget)
-	r.Range(&fieldRPCBudgetExtBudget, uint64(v.Budget), 0, bounds.RPCBudgetMsMax)
+	r.Const(&fieldRPCBudgetExt_Version, uint64(r.U8(&fieldRPCBudgetExt_Version)), 1)
+	r.Const(&fieldRPCBudgetExt_Flags, uint64(r.U8(&fieldRPCBudgetExt_Flags)), 1)
+	v.Budget = r.U32(&fieldRPCBudgetExt_Budget)
+	r.Range(&fieldRPCBudgetExt_Budget, uint64(v.Budget), 0, bounds.RPCBudgetMsMax)
 }
 
 // RPCFile is a part of other values. A payload that travels in blocks and belongs to an item of this message.
@@ -309,10 +309,10 @@ func (v *RPCFileView) Owned() RPCFile {
 }
 
 func (v *RPCFileView) read(r *codec.Reader) {
-	v.Index = r.U32(&fieldRPCFileIndex)
-	v.IsBody = r.Bool(&fieldRPCFileIsBody)
-	v.ID = r.UUID(&fieldRPCFileID)
-	v.Size = r.U64(&fieldRPCFileSize)
+	v.Index = r.U32(&fieldRPCFile_Index)
+	v.IsBody = r.Bool(&fieldRPCFile_IsBody)
+	v.ID = r.UUID(&fieldRPCFile_ID)
+	v.Size = r.U64(&fieldRPCFile_Size)
 }
 
 // RPCNoteGiveUp is a part of other values. The caller cancels.
@@ -349,7 +349,7 @@ func (m *RPCNoteGiveUp) DecodeValue(value []byte) error {
 func (m *RPCNoteGiveUp) write(w *codec.Writer) {
 	w.UUID(m.CallID)
 	w.U8(uint8(m.Reason))
-	w.Known(&fieldRPCNoteGiveUpReason, m.Reason.Known())
+	w.Known(&fieldRPCNoteGiveUp_Reason, m.Reason.Known())
 }
 
 // RPCNoteGiveUpView is a RPCNoteGiveUp whose text, bytes and lists alias the value that it was read from.
@@ -376,9 +376,9 @@ func (v *RPCNoteGiveUpView) Owned() RPCNoteGiveUp {
 }
 
 func (v *RPCNoteGiveUpView) read(r *codec.Reader) {
-	v.CallID = r.UUID(&fieldRPCNoteGiveUpCallID)
-	v.Reason = RPCCallerReason(r.U8(&fieldRPCNoteGiveUpReason))
-	r.Known(&fieldRPCNoteGiveUpReason, v.Reason.Known())
+	v.CallID = r.UUID(&fieldRPCNoteGiveUp_CallID)
+	v.Reason = RPCCallerReason(r.U8(&fieldRPCNoteGiveUp_Reason))
+	r.Known(&fieldRPCNoteGiveUp_Reason, v.Reason.Known())
 }
 
 // RPCNoteDone is a part of other values. The worker has cleaned up.
@@ -436,7 +436,7 @@ func (v *RPCNoteDoneView) Owned() RPCNoteDone {
 }
 
 func (v *RPCNoteDoneView) read(r *codec.Reader) {
-	v.CallID = r.UUID(&fieldRPCNoteDoneCallID)
+	v.CallID = r.UUID(&fieldRPCNoteDone_CallID)
 }
 
 // RPCNoteKind is the form of RPCNote that is on the wire; unknown numbers are malformed (D-6).
@@ -581,7 +581,7 @@ func (m *RPCSignalStop) DecodeValue(value []byte) error {
 func (m *RPCSignalStop) write(w *codec.Writer) {
 	w.UUID(m.CallID)
 	w.U8(uint8(m.Reason))
-	w.Known(&fieldRPCSignalStopReason, m.Reason.Known())
+	w.Known(&fieldRPCSignalStop_Reason, m.Reason.Known())
 }
 
 // RPCSignalStopView is a RPCSignalStop whose text, bytes and lists alias the value that it was read from.
@@ -608,9 +608,9 @@ func (v *RPCSignalStopView) Owned() RPCSignalStop {
 }
 
 func (v *RPCSignalStopView) read(r *codec.Reader) {
-	v.CallID = r.UUID(&fieldRPCSignalStopCallID)
-	v.Reason = RPCStopReason(r.U8(&fieldRPCSignalStopReason))
-	r.Known(&fieldRPCSignalStopReason, v.Reason.Known())
+	v.CallID = r.UUID(&fieldRPCSignalStop_CallID)
+	v.Reason = RPCStopReason(r.U8(&fieldRPCSignalStop_Reason))
+	r.Known(&fieldRPCSignalStop_Reason, v.Reason.Known())
 }
 
 // RPCSignalOutcome is a part of other values. The answer to a cancellation.
@@ -647,7 +647,7 @@ func (m *RPCSignalOutcome) DecodeValue(value []byte) error {
 func (m *RPCSignalOutcome) write(w *codec.Writer) {
 	w.UUID(m.CallID)
 	w.U8(uint8(m.Status))
-	w.Known(&fieldRPCSignalOutcomeStatus, m.Status.Known())
+	w.Known(&fieldRPCSignalOutcome_Status, m.Status.Known())
 }
 
 // RPCSignalOutcomeView is a RPCSignalOutcome whose text, bytes and lists alias the value that it was read from.
@@ -674,9 +674,9 @@ func (v *RPCSignalOutcomeView) Owned() RPCSignalOutcome {
 }
 
 func (v *RPCSignalOutcomeView) read(r *codec.Reader) {
-	v.CallID = r.UUID(&fieldRPCSignalOutcomeCallID)
-	v.Status = RPCCancelStatus(r.U8(&fieldRPCSignalOutcomeStatus))
-	r.Known(&fieldRPCSignalOutcomeStatus, v.Status.Known())
+	v.CallID = r.UUID(&fieldRPCSignalOutcome_CallID)
+	v.Status = RPCCancelStatus(r.U8(&fieldRPCSignalOutcome_Status))
+	r.Known(&fieldRPCSignalOutcome_Status, v.Status.Known())
 }
 
 // RPCSignalKind is the form of RPCSignal that is on the wire; unknown numbers are malformed (D-6).
@@ -827,9 +827,9 @@ func (m *RPCSubscribeWorkerRequest) DecodeValue(value []byte) error {
 }
 
 func (m *RPCSubscribeWorkerRequest) write(w *codec.Writer) {
-	w.Route(&fieldRPCSubscribeWorkerRequestPattern, m.Pattern, bounds.RouteBytesMax)
+	w.Route(&fieldRPCSubscribeWorkerRequest_Pattern, m.Pattern, bounds.RouteBytesMax)
 	w.U32(m.MaxConcurrent)
-	w.Range(&fieldRPCSubscribeWorkerRequestMaxConcurrent, uint64(m.MaxConcurrent), 1, bounds.RPCWorkerCreditMax)
+	w.Range(&fieldRPCSubscribeWorkerRequest_MaxConcurrent, uint64(m.MaxConcurrent), 1, bounds.RPCWorkerCreditMax)
 	if m.HasExt || m.HasAttachments {
 		m.Ext.write(w)
 	}
@@ -874,17 +874,17 @@ func (v *RPCSubscribeWorkerRequestView) Owned() RPCSubscribeWorkerRequest {
 }
 
 func (v *RPCSubscribeWorkerRequestView) read(r *codec.Reader) {
-	v.Pattern = r.Route(&fieldRPCSubscribeWorkerRequestPattern, bounds.RouteBytesMax)
-	v.MaxConcurrent = r.U32(&fieldRPCSubscribeWorkerRequestMaxConcurrent)
-	r.Range(&fieldRPCSubscribeWorkerRequestMaxConcurrent, uint64(v.MaxConcurrent), 1, bounds.RPCWorkerCreditMax)
+	v.Pattern = r.Route(&fieldRPCSubscribeWorkerRequest_Pattern, bounds.RouteBytesMax)
+	v.MaxConcurrent = r.U32(&fieldRPCSubscribeWorkerRequest_MaxConcurrent)
+	r.Range(&fieldRPCSubscribeWorkerRequest_MaxConcurrent, uint64(v.MaxConcurrent), 1, bounds.RPCWorkerCreditMax)
 	if v.HasExt = r.More(); v.HasExt {
 		v.Ext.read(r)
 	}
 	if r.More() {
-		v.HasAttachments = r.Bool(&fieldRPCSubscribeWorkerRequestAttachments)
+		v.HasAttachments = r.Bool(&fieldRPCSubscribeWorkerRequest_Attachments)
 	}
 	if v.HasAttachments {
-		v.Attachments = r.Bool(&fieldRPCSubscribeWorkerRequestAttachments)
+		v.Attachments = r.Bool(&fieldRPCSubscribeWorkerRequest_Attachments)
 	}
 }
 
@@ -941,7 +941,7 @@ func (v *RPCSubscribeWorkerReplyView) Owned() RPCSubscribeWorkerReply {
 
 func (*RPCSubscribeWorkerReplyView) read(r *codec.Reader) {
 	r.Const(&statusRPCSubscribeWorkerReply, uint64(r.U8(&statusRPCSubscribeWorkerReply)), statusSuccess)
-	r.Const(&fieldRPCSubscribeWorkerReplyEmpty, uint64(r.U32(&fieldRPCSubscribeWorkerReplyEmpty)), 0)
+	r.Const(&fieldRPCSubscribeWorkerReply_Empty, uint64(r.U32(&fieldRPCSubscribeWorkerReply_Empty)), 0)
 }
 
 // RPCUnsubscribeWorkerRequest asks for rpc.unsubscribe_worker (message 301). Stop receiving calls for a pattern.
@@ -977,7 +977,7 @@ func (m *RPCUnsubscribeWorkerRequest) DecodeValue(value []byte) error {
 }
 
 func (m *RPCUnsubscribeWorkerRequest) write(w *codec.Writer) {
-	w.Route(&fieldRPCUnsubscribeWorkerRequestPattern, m.Pattern, bounds.RouteBytesMax)
+	w.Route(&fieldRPCUnsubscribeWorkerRequest_Pattern, m.Pattern, bounds.RouteBytesMax)
 }
 
 // RPCUnsubscribeWorkerRequestView is a RPCUnsubscribeWorkerRequest whose text, bytes and lists alias the value that it
@@ -1003,7 +1003,7 @@ func (v *RPCUnsubscribeWorkerRequestView) Owned() RPCUnsubscribeWorkerRequest {
 }
 
 func (v *RPCUnsubscribeWorkerRequestView) read(r *codec.Reader) {
-	v.Pattern = r.Route(&fieldRPCUnsubscribeWorkerRequestPattern, bounds.RouteBytesMax)
+	v.Pattern = r.Route(&fieldRPCUnsubscribeWorkerRequest_Pattern, bounds.RouteBytesMax)
 }
 
 // RPCUnsubscribeWorkerReply is the success of rpc.unsubscribe_worker (message 301).
@@ -1059,7 +1059,7 @@ func (v *RPCUnsubscribeWorkerReplyView) Owned() RPCUnsubscribeWorkerReply {
 
 func (*RPCUnsubscribeWorkerReplyView) read(r *codec.Reader) {
 	r.Const(&statusRPCUnsubscribeWorkerReply, uint64(r.U8(&statusRPCUnsubscribeWorkerReply)), statusSuccess)
-	r.Const(&fieldRPCUnsubscribeWorkerReplyEmpty, uint64(r.U32(&fieldRPCUnsubscribeWorkerReplyEmpty)), 0)
+	r.Const(&fieldRPCUnsubscribeWorkerReply_Empty, uint64(r.U32(&fieldRPCUnsubscribeWorkerReply_Empty)), 0)
 }
 
 // RPCCallRequest asks for rpc.call (message 302). Call one of the workers of a route.
@@ -1108,8 +1108,8 @@ func (m *RPCCallRequest) DecodeValue(value []byte) error {
 
 func (m *RPCCallRequest) write(w *codec.Writer) {
 	w.UUID(m.CallID)
-	w.Route(&fieldRPCCallRequestRoute, m.Route, bounds.RouteBytesMax)
-	w.Bytes(&fieldRPCCallRequestBody, m.Body, bounds.RPCRequestBodyMax-len(m.Route))
+	w.Route(&fieldRPCCallRequest_Route, m.Route, bounds.RouteBytesMax)
+	w.Bytes(&fieldRPCCallRequest_Body, m.Body, bounds.RPCRequestBodyMax-len(m.Route))
 	if m.HasExt || m.HasAttachments || m.HasFiles {
 		m.Ext.write(w)
 	}
@@ -1123,7 +1123,7 @@ func (m *RPCCallRequest) write(w *codec.Writer) {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
-		writeRPCFileList(w, &fieldRPCCallRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+		writeRPCFileList(w, &fieldRPCCallRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
 }
 
@@ -1165,23 +1165,23 @@ func (v *RPCCallRequestView) Owned() RPCCallRequest {
 }
 
 func (v *RPCCallRequestView) read(r *codec.Reader) {
-	v.CallID = r.UUID(&fieldRPCCallRequestCallID)
-	v.Route = r.Route(&fieldRPCCallRequestRoute, bounds.RouteBytesMax)
-	v.Body = r.Bytes(&fieldRPCCallRequestBody, bounds.RPCRequestBodyMax-len(v.Route))
+	v.CallID = r.UUID(&fieldRPCCallRequest_CallID)
+	v.Route = r.Route(&fieldRPCCallRequest_Route, bounds.RouteBytesMax)
+	v.Body = r.Bytes(&fieldRPCCallRequest_Body, bounds.RPCRequestBodyMax-len(v.Route))
 	if v.HasExt = r.More(); v.HasExt {
 		v.Ext.read(r)
 	}
 	if r.More() {
-		v.HasAttachments = r.Bool(&fieldRPCCallRequestAttachments)
+		v.HasAttachments = r.Bool(&fieldRPCCallRequest_Attachments)
 	}
 	if v.HasAttachments {
-		v.Attachments = r.Bool(&fieldRPCCallRequestAttachments)
+		v.Attachments = r.Bool(&fieldRPCCallRequest_Attachments)
 	}
 	if r.More() {
-		v.HasFiles = r.Bool(&fieldRPCCallRequestFiles)
+		v.HasFiles = r.Bool(&fieldRPCCallRequest_Files)
 	}
 	if v.HasFiles {
-		v.Files.read(r, &fieldRPCCallRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+		v.Files.read(r, &fieldRPCCallRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
 	}
 }
 
@@ -1230,8 +1230,8 @@ func (m *RPCInvoke) DecodeValue(value []byte) error {
 
 func (m *RPCInvoke) write(w *codec.Writer) {
 	w.UUID(m.CallID)
-	w.Route(&fieldRPCInvokeRoute, m.Route, bounds.RouteBytesMax)
-	w.Bytes(&fieldRPCInvokeBody, m.Body, bounds.RecordValueMax)
+	w.Route(&fieldRPCInvoke_Route, m.Route, bounds.RouteBytesMax)
+	w.Bytes(&fieldRPCInvoke_Body, m.Body, bounds.RecordValueMax)
 	if m.HasExt || m.HasFiles {
 		m.Ext.write(w)
 	}
@@ -1239,7 +1239,7 @@ func (m *RPCInvoke) write(w *codec.Writer) {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
-		writeRPCFileList(w, &fieldRPCInvokeFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+		writeRPCFileList(w, &fieldRPCInvoke_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
 }
 
@@ -1277,17 +1277,17 @@ func (v *RPCInvokeView) Owned() RPCInvoke {
 }
 
 func (v *RPCInvokeView) read(r *codec.Reader) {
-	v.CallID = r.UUID(&fieldRPCInvokeCallID)
-	v.Route = r.Route(&fieldRPCInvokeRoute, bounds.RouteBytesMax)
-	v.Body = r.Bytes(&fieldRPCInvokeBody, bounds.RecordValueMax)
+	v.CallID = r.UUID(&fieldRPCInvoke_CallID)
+	v.Route = r.Route(&fieldRPCInvoke_Route, bounds.RouteBytesMax)
+	v.Body = r.Bytes(&fieldRPCInvoke_Body, bounds.RecordValueMax)
 	if v.HasExt = r.More(); v.HasExt {
 		v.Ext.read(r)
 	}
 	if r.More() {
-		v.HasFiles = r.Bool(&fieldRPCInvokeFiles)
+		v.HasFiles = r.Bool(&fieldRPCInvoke_Files)
 	}
 	if v.HasFiles {
-		v.Files.read(r, &fieldRPCInvokeFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+		v.Files.read(r, &fieldRPCInvoke_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
 	}
 }
 
@@ -1338,12 +1338,12 @@ func (m *RPCResponse) write(w *codec.Writer) {
 	w.UUID(m.CallID)
 	w.U64(m.Sequence)
 	w.Bool(m.Last)
-	w.Bytes(&fieldRPCResponseBody, m.Body, bounds.RPCResponseBodyMax)
+	w.Bytes(&fieldRPCResponse_Body, m.Body, bounds.RPCResponseBodyMax)
 	if m.HasFiles {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
-		writeRPCFileList(w, &fieldRPCResponseFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+		writeRPCFileList(w, &fieldRPCResponse_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
 }
 
@@ -1379,15 +1379,15 @@ func (v *RPCResponseView) Owned() RPCResponse {
 }
 
 func (v *RPCResponseView) read(r *codec.Reader) {
-	v.CallID = r.UUID(&fieldRPCResponseCallID)
-	v.Sequence = r.U64(&fieldRPCResponseSequence)
-	v.Last = r.Bool(&fieldRPCResponseLast)
-	v.Body = r.Bytes(&fieldRPCResponseBody, bounds.RPCResponseBodyMax)
+	v.CallID = r.UUID(&fieldRPCResponse_CallID)
+	v.Sequence = r.U64(&fieldRPCResponse_Sequence)
+	v.Last = r.Bool(&fieldRPCResponse_Last)
+	v.Body = r.Bytes(&fieldRPCResponse_Body, bounds.RPCResponseBodyMax)
 	if r.More() {
-		v.HasFiles = r.Bool(&fieldRPCResponseFiles)
+		v.HasFiles = r.Bool(&fieldRPCResponse_Files)
 	}
 	if v.HasFiles {
-		v.Files.read(r, &fieldRPCResponseFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+		v.Files.read(r, &fieldRPCResponse_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
 	}
 }
 

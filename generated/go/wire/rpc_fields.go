@@ -6,39 +6,39 @@ import "github.com/fitzwire/fitz/generated/go/codec"
 
 // Fields of RPCWorkerExt as errors name them.
 var (
-	valueRPCWorkerExt             = codec.Field{Name: "rpc.worker_ext"}
-	fieldRPCWorkerExtVersion      = codec.Field{Name: "rpc.worker_ext.version"}
-	fieldRPCWorkerExtCancellation = codec.Field{Name: "rpc.worker_ext.cancellation"}
+	valueRPCWorkerExt              = codec.Field{Name: "rpc.worker_ext"}
+	fieldRPCWorkerExt_Version      = codec.Field{Name: "rpc.worker_ext.version"}
+	fieldRPCWorkerExt_Cancellation = codec.Field{Name: "rpc.worker_ext.cancellation"}
 )
 
 // Fields of RPCBudgetExt as errors name them.
 var (
-	valueRPCBudgetExt        = codec.Field{Name: "rpc.budget_ext"}
-	fieldRPCBudgetExtVersion = codec.Field{Name: "rpc.budget_ext.version"}
-	fieldRPCBudgetExtFlags   = codec.Field{Name: "rpc.budget_ext.flags"}
-	fieldRPCBudgetExtBudget  = codec.Field{Name: "rpc.budget_ext.budget", Bound: "rpc_budget_ms_max"}
+	valueRPCBudgetExt         = codec.Field{Name: "rpc.budget_ext"}
+	fieldRPCBudgetExt_Version = codec.Field{Name: "rpc.budget_ext.version"}
+	fieldRPCBudgetExt_Flags   = codec.Field{Name: "rpc.budget_ext.flags"}
+	fieldRPCBudgetExt_Budget  = codec.Field{Name: "rpc.budget_ext.budget", Bound: "rpc_budget_ms_max"}
 )
 
 // Fields of RPCFile as errors name them.
 var (
-	valueRPCFile       = codec.Field{Name: "rpc.file"}
-	fieldRPCFileIndex  = codec.Field{Name: "rpc.file.index"}
-	fieldRPCFileIsBody = codec.Field{Name: "rpc.file.is_body"}
-	fieldRPCFileID     = codec.Field{Name: "rpc.file.id"}
-	fieldRPCFileSize   = codec.Field{Name: "rpc.file.size"}
+	valueRPCFile        = codec.Field{Name: "rpc.file"}
+	fieldRPCFile_Index  = codec.Field{Name: "rpc.file.index"}
+	fieldRPCFile_IsBody = codec.Field{Name: "rpc.file.is_body"}
+	fieldRPCFile_ID     = codec.Field{Name: "rpc.file.id"}
+	fieldRPCFile_Size   = codec.Field{Name: "rpc.file.size"}
 )
 
 // Fields of RPCNoteGiveUp as errors name them.
 var (
-	valueRPCNoteGiveUp       = codec.Field{Name: "rpc.note.give_up"}
-	fieldRPCNoteGiveUpCallID = codec.Field{Name: "rpc.note.give_up.call_id"}
-	fieldRPCNoteGiveUpReason = codec.Field{Name: "rpc.note.give_up.reason"}
+	valueRPCNoteGiveUp        = codec.Field{Name: "rpc.note.give_up"}
+	fieldRPCNoteGiveUp_CallID = codec.Field{Name: "rpc.note.give_up.call_id"}
+	fieldRPCNoteGiveUp_Reason = codec.Field{Name: "rpc.note.give_up.reason"}
 )
 
 // Fields of RPCNoteDone as errors name them.
 var (
-	valueRPCNoteDone       = codec.Field{Name: "rpc.note.done"}
-	fieldRPCNoteDoneCallID = codec.Field{Name: "rpc.note.done.call_id"}
+	valueRPCNoteDone        = codec.Field{Name: "rpc.note.done"}
+	fieldRPCNoteDone_CallID = codec.Field{Name: "rpc.note.done.call_id"}
 )
 
 // Fields of RPCNote as errors name them.
@@ -48,16 +48,16 @@ var (
 
 // Fields of RPCSignalStop as errors name them.
 var (
-	valueRPCSignalStop       = codec.Field{Name: "rpc.signal.stop"}
-	fieldRPCSignalStopCallID = codec.Field{Name: "rpc.signal.stop.call_id"}
-	fieldRPCSignalStopReason = codec.Field{Name: "rpc.signal.stop.reason"}
+	valueRPCSignalStop        = codec.Field{Name: "rpc.signal.stop"}
+	fieldRPCSignalStop_CallID = codec.Field{Name: "rpc.signal.stop.call_id"}
+	fieldRPCSignalStop_Reason = codec.Field{Name: "rpc.signal.stop.reason"}
 )
 
 // Fields of RPCSignalOutcome as errors name them.
 var (
-	valueRPCSignalOutcome       = codec.Field{Name: "rpc.signal.outcome"}
-	fieldRPCSignalOutcomeCallID = codec.Field{Name: "rpc.signal.outcome.call_id"}
-	fieldRPCSignalOutcomeStatus = codec.Field{Name: "rpc.signal.outcome.status"}
+	valueRPCSignalOutcome        = codec.Field{Name: "rpc.signal.outcome"}
+	fieldRPCSignalOutcome_CallID = codec.Field{Name: "rpc.signal.outcome.call_id"}
+	fieldRPCSignalOutcome_Status = codec.Field{Name: "rpc.signal.outcome.status"}
 )
 
 // Fields of RPCSignal as errors name them.
@@ -69,88 +69,88 @@ const rulesRPCSubscribeWorkerRequest = "P-04, W-93"
 
 // Fields of RPCSubscribeWorkerRequest as errors name them.
 var (
-	valueRPCSubscribeWorkerRequest              = codec.Field{Name: "rpc.subscribe_worker", Clause: rulesRPCSubscribeWorkerRequest}
-	fieldRPCSubscribeWorkerRequestPattern       = codec.Field{Name: "rpc.subscribe_worker.pattern", Bound: "route_bytes_max", Code: uint32(CodeRPCInvalidSubscriptionPattern), Clause: rulesRPCSubscribeWorkerRequest}
-	fieldRPCSubscribeWorkerRequestMaxConcurrent = codec.Field{Name: "rpc.subscribe_worker.max_concurrent", Bound: "rpc_worker_credit_max", Clause: rulesRPCSubscribeWorkerRequest}
-	fieldRPCSubscribeWorkerRequestExt           = codec.Field{Name: "rpc.subscribe_worker.ext", Clause: rulesRPCSubscribeWorkerRequest}
-	fieldRPCSubscribeWorkerRequestAttachments   = codec.Field{Name: "rpc.subscribe_worker.attachments", Clause: rulesRPCSubscribeWorkerRequest}
+	valueRPCSubscribeWorkerRequest               = codec.Field{Name: "rpc.subscribe_worker", Clause: rulesRPCSubscribeWorkerRequest}
+	fieldRPCSubscribeWorkerRequest_Pattern       = codec.Field{Name: "rpc.subscribe_worker.pattern", Bound: "route_bytes_max", Code: uint32(CodeRPCInvalidSubscriptionPattern), Clause: rulesRPCSubscribeWorkerRequest}
+	fieldRPCSubscribeWorkerRequest_MaxConcurrent = codec.Field{Name: "rpc.subscribe_worker.max_concurrent", Bound: "rpc_worker_credit_max", Clause: rulesRPCSubscribeWorkerRequest}
+	fieldRPCSubscribeWorkerRequest_Ext           = codec.Field{Name: "rpc.subscribe_worker.ext", Clause: rulesRPCSubscribeWorkerRequest}
+	fieldRPCSubscribeWorkerRequest_Attachments   = codec.Field{Name: "rpc.subscribe_worker.attachments", Clause: rulesRPCSubscribeWorkerRequest}
 )
 
 const rulesRPCSubscribeWorkerReply = "P-04, W-93"
 
 // Fields of RPCSubscribeWorkerReply as errors name them.
 var (
-	valueRPCSubscribeWorkerReply      = codec.Field{Name: "rpc.subscribe_worker.reply", Clause: rulesRPCSubscribeWorkerReply}
-	statusRPCSubscribeWorkerReply     = codec.Field{Name: "rpc.subscribe_worker.reply.status", Clause: rulesRPCSubscribeWorkerReply}
-	fieldRPCSubscribeWorkerReplyEmpty = codec.Field{Name: "rpc.subscribe_worker.reply.empty", Clause: rulesRPCSubscribeWorkerReply}
+	valueRPCSubscribeWorkerReply       = codec.Field{Name: "rpc.subscribe_worker.reply", Clause: rulesRPCSubscribeWorkerReply}
+	statusRPCSubscribeWorkerReply      = codec.Field{Name: "rpc.subscribe_worker.reply.status", Clause: rulesRPCSubscribeWorkerReply}
+	fieldRPCSubscribeWorkerReply_Empty = codec.Field{Name: "rpc.subscribe_worker.reply.empty", Clause: rulesRPCSubscribeWorkerReply}
 )
 
 const rulesRPCUnsubscribeWorkerRequest = "P-13, W-95"
 
 // Fields of RPCUnsubscribeWorkerRequest as errors name them.
 var (
-	valueRPCUnsubscribeWorkerRequest        = codec.Field{Name: "rpc.unsubscribe_worker", Clause: rulesRPCUnsubscribeWorkerRequest}
-	fieldRPCUnsubscribeWorkerRequestPattern = codec.Field{Name: "rpc.unsubscribe_worker.pattern", Bound: "route_bytes_max", Code: uint32(CodeRPCInvalidSubscriptionPattern), Clause: rulesRPCUnsubscribeWorkerRequest}
+	valueRPCUnsubscribeWorkerRequest         = codec.Field{Name: "rpc.unsubscribe_worker", Clause: rulesRPCUnsubscribeWorkerRequest}
+	fieldRPCUnsubscribeWorkerRequest_Pattern = codec.Field{Name: "rpc.unsubscribe_worker.pattern", Bound: "route_bytes_max", Code: uint32(CodeRPCInvalidSubscriptionPattern), Clause: rulesRPCUnsubscribeWorkerRequest}
 )
 
 const rulesRPCUnsubscribeWorkerReply = "P-13, W-95"
 
 // Fields of RPCUnsubscribeWorkerReply as errors name them.
 var (
-	valueRPCUnsubscribeWorkerReply      = codec.Field{Name: "rpc.unsubscribe_worker.reply", Clause: rulesRPCUnsubscribeWorkerReply}
-	statusRPCUnsubscribeWorkerReply     = codec.Field{Name: "rpc.unsubscribe_worker.reply.status", Clause: rulesRPCUnsubscribeWorkerReply}
-	fieldRPCUnsubscribeWorkerReplyEmpty = codec.Field{Name: "rpc.unsubscribe_worker.reply.empty", Clause: rulesRPCUnsubscribeWorkerReply}
+	valueRPCUnsubscribeWorkerReply       = codec.Field{Name: "rpc.unsubscribe_worker.reply", Clause: rulesRPCUnsubscribeWorkerReply}
+	statusRPCUnsubscribeWorkerReply      = codec.Field{Name: "rpc.unsubscribe_worker.reply.status", Clause: rulesRPCUnsubscribeWorkerReply}
+	fieldRPCUnsubscribeWorkerReply_Empty = codec.Field{Name: "rpc.unsubscribe_worker.reply.empty", Clause: rulesRPCUnsubscribeWorkerReply}
 )
 
 const rulesRPCCallRequest = "P-01, P-02, P-03, P-06, P-16, P-21"
 
 // Fields of RPCCallRequest as errors name them.
 var (
-	valueRPCCallRequest            = codec.Field{Name: "rpc.call", Clause: rulesRPCCallRequest}
-	fieldRPCCallRequestCallID      = codec.Field{Name: "rpc.call.call_id", Clause: rulesRPCCallRequest}
-	fieldRPCCallRequestRoute       = codec.Field{Name: "rpc.call.route", Bound: "route_bytes_max", Code: uint32(CodeRPCInvalidRoute), Clause: rulesRPCCallRequest}
-	fieldRPCCallRequestBody        = codec.Field{Name: "rpc.call.body", Bound: "rpc_request_body_max", Shared: "rpc_request_body_max is 65505, shared with route", Clause: rulesRPCCallRequest}
-	fieldRPCCallRequestExt         = codec.Field{Name: "rpc.call.ext", Clause: rulesRPCCallRequest}
-	fieldRPCCallRequestAttachments = codec.Field{Name: "rpc.call.attachments", Clause: rulesRPCCallRequest}
-	fieldRPCCallRequestFiles       = codec.Field{Name: "rpc.call.files", Bound: "attachment_list_max", Clause: rulesRPCCallRequest}
+	valueRPCCallRequest             = codec.Field{Name: "rpc.call", Clause: rulesRPCCallRequest}
+	fieldRPCCallRequest_CallID      = codec.Field{Name: "rpc.call.call_id", Clause: rulesRPCCallRequest}
+	fieldRPCCallRequest_Route       = codec.Field{Name: "rpc.call.route", Bound: "route_bytes_max", Code: uint32(CodeRPCInvalidRoute), Clause: rulesRPCCallRequest}
+	fieldRPCCallRequest_Body        = codec.Field{Name: "rpc.call.body", Bound: "rpc_request_body_max", Shared: "rpc_request_body_max is 65505, shared with route", Clause: rulesRPCCallRequest}
+	fieldRPCCallRequest_Ext         = codec.Field{Name: "rpc.call.ext", Clause: rulesRPCCallRequest}
+	fieldRPCCallRequest_Attachments = codec.Field{Name: "rpc.call.attachments", Clause: rulesRPCCallRequest}
+	fieldRPCCallRequest_Files       = codec.Field{Name: "rpc.call.files", Bound: "attachment_list_max", Clause: rulesRPCCallRequest}
 )
 
 const rulesRPCInvoke = "P-10, P-22"
 
 // Fields of RPCInvoke as errors name them.
 var (
-	valueRPCInvoke       = codec.Field{Name: "rpc.invoke", Clause: rulesRPCInvoke}
-	fieldRPCInvokeCallID = codec.Field{Name: "rpc.invoke.call_id", Clause: rulesRPCInvoke}
-	fieldRPCInvokeRoute  = codec.Field{Name: "rpc.invoke.route", Bound: "route_bytes_max", Clause: rulesRPCInvoke}
-	fieldRPCInvokeBody   = codec.Field{Name: "rpc.invoke.body", Bound: "record_value_max", Clause: rulesRPCInvoke}
-	fieldRPCInvokeExt    = codec.Field{Name: "rpc.invoke.ext", Clause: rulesRPCInvoke}
-	fieldRPCInvokeFiles  = codec.Field{Name: "rpc.invoke.files", Bound: "attachment_list_max", Clause: rulesRPCInvoke}
+	valueRPCInvoke        = codec.Field{Name: "rpc.invoke", Clause: rulesRPCInvoke}
+	fieldRPCInvoke_CallID = codec.Field{Name: "rpc.invoke.call_id", Clause: rulesRPCInvoke}
+	fieldRPCInvoke_Route  = codec.Field{Name: "rpc.invoke.route", Bound: "route_bytes_max", Clause: rulesRPCInvoke}
+	fieldRPCInvoke_Body   = codec.Field{Name: "rpc.invoke.body", Bound: "record_value_max", Clause: rulesRPCInvoke}
+	fieldRPCInvoke_Ext    = codec.Field{Name: "rpc.invoke.ext", Clause: rulesRPCInvoke}
+	fieldRPCInvoke_Files  = codec.Field{Name: "rpc.invoke.files", Bound: "attachment_list_max", Clause: rulesRPCInvoke}
 )
 
 const rulesRPCResponse = "P-08, P-09, P-11, P-12"
 
 // Fields of RPCResponse as errors name them.
 var (
-	valueRPCResponse         = codec.Field{Name: "rpc.response", Clause: rulesRPCResponse}
-	fieldRPCResponseCallID   = codec.Field{Name: "rpc.response.call_id", Clause: rulesRPCResponse}
-	fieldRPCResponseSequence = codec.Field{Name: "rpc.response.sequence", Clause: rulesRPCResponse}
-	fieldRPCResponseLast     = codec.Field{Name: "rpc.response.last", Clause: rulesRPCResponse}
-	fieldRPCResponseBody     = codec.Field{Name: "rpc.response.body", Bound: "rpc_response_body_max", Clause: rulesRPCResponse}
-	fieldRPCResponseFiles    = codec.Field{Name: "rpc.response.files", Bound: "attachment_list_max", Clause: rulesRPCResponse}
+	valueRPCResponse          = codec.Field{Name: "rpc.response", Clause: rulesRPCResponse}
+	fieldRPCResponse_CallID   = codec.Field{Name: "rpc.response.call_id", Clause: rulesRPCResponse}
+	fieldRPCResponse_Sequence = codec.Field{Name: "rpc.response.sequence", Clause: rulesRPCResponse}
+	fieldRPCResponse_Last     = codec.Field{Name: "rpc.response.last", Clause: rulesRPCResponse}
+	fieldRPCResponse_Body     = codec.Field{Name: "rpc.response.body", Bound: "rpc_response_body_max", Clause: rulesRPCResponse}
+	fieldRPCResponse_Files    = codec.Field{Name: "rpc.response.files", Bound: "attachment_list_max", Clause: rulesRPCResponse}
 )
 
 const rulesRPCCancel = "P-30, P-38, P-39"
 
 // Fields of RPCCancel as errors name them.
 var (
-	valueRPCCancel     = codec.Field{Name: "rpc.cancel", Clause: rulesRPCCancel}
-	fieldRPCCancelNote = codec.Field{Name: "rpc.cancel.note", Clause: rulesRPCCancel}
+	valueRPCCancel      = codec.Field{Name: "rpc.cancel", Clause: rulesRPCCancel}
+	fieldRPCCancel_Note = codec.Field{Name: "rpc.cancel.note", Clause: rulesRPCCancel}
 )
 
 const rulesRPCLifecycle = "P-14, P-24, P-31"
 
 // Fields of RPCLifecycle as errors name them.
 var (
-	valueRPCLifecycle       = codec.Field{Name: "rpc.lifecycle", Clause: rulesRPCLifecycle}
-	fieldRPCLifecycleSignal = codec.Field{Name: "rpc.lifecycle.signal", Clause: rulesRPCLifecycle}
+	valueRPCLifecycle        = codec.Field{Name: "rpc.lifecycle", Clause: rulesRPCLifecycle}
+	fieldRPCLifecycle_Signal = codec.Field{Name: "rpc.lifecycle.signal", Clause: rulesRPCLifecycle}
 )

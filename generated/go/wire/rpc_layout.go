@@ -14,7 +14,7 @@ var layoutRPCWorkerExt = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "version",
-			Field: &fieldRPCWorkerExtVersion,
+			Field: &fieldRPCWorkerExt_Version,
 			Type:  codec.TypeU8,
 			Doc:   "Always 1.",
 			Fixed: true,
@@ -22,7 +22,7 @@ var layoutRPCWorkerExt = codec.Layout{
 		},
 		{
 			Name:  "cancellation",
-			Field: &fieldRPCWorkerExtCancellation,
+			Field: &fieldRPCWorkerExt_Cancellation,
 			Type:  codec.TypeBool,
 			Doc:   "It can be asked to stop a call.",
 		},
@@ -36,7 +36,7 @@ var layoutRPCBudgetExt = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "version",
-			Field: &fieldRPCBudgetExtVersion,
+			Field: &fieldRPCBudgetExt_Version,
 			Type:  codec.TypeU8,
 			Doc:   "Always 1.",
 			Fixed: true,
@@ -44,7 +44,7 @@ var layoutRPCBudgetExt = codec.Layout{
 		},
 		{
 			Name:  "flags",
-			Field: &fieldRPCBudgetExtFlags,
+			Field: &fieldRPCBudgetExt_Flags,
 			Type:  codec.TypeU8,
 			Doc:   "A budget follows.",
 			Fixed: true,
@@ -52,7 +52,7 @@ var layoutRPCBudgetExt = codec.Layout{
 		},
 		{
 			Name:   "budget",
-			Field:  &fieldRPCBudgetExtBudget,
+			Field:  &fieldRPCBudgetExt_Budget,
 			Type:   codec.TypeU32,
 			Doc:    "Time that is left.",
 			Unit:   "ms",
@@ -69,25 +69,25 @@ var layoutRPCFile = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "index",
-			Field: &fieldRPCFileIndex,
+			Field: &fieldRPCFile_Index,
 			Type:  codec.TypeU32,
 			Doc:   "The item, from 0.",
 		},
 		{
 			Name:  "is_body",
-			Field: &fieldRPCFileIsBody,
+			Field: &fieldRPCFile_IsBody,
 			Type:  codec.TypeBool,
 			Doc:   "It is the item's body, whose own field is then empty. Otherwise it is the item's attachment.",
 		},
 		{
 			Name:  "id",
-			Field: &fieldRPCFileID,
+			Field: &fieldRPCFile_ID,
 			Type:  codec.TypeUUID,
 			Doc:   "The ID from CREATE.",
 		},
 		{
 			Name:  "size",
-			Field: &fieldRPCFileSize,
+			Field: &fieldRPCFile_Size,
 			Type:  codec.TypeU64,
 			Doc:   "Its length, or 0 for an attachment in a pipe.",
 			Unit:  "bytes",
@@ -102,13 +102,13 @@ var layoutRPCNoteGiveUp = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "call_id",
-			Field: &fieldRPCNoteGiveUpCallID,
+			Field: &fieldRPCNoteGiveUp_CallID,
 			Type:  codec.TypeUUID,
 			Doc:   "The call.",
 		},
 		{
 			Name:   "reason",
-			Field:  &fieldRPCNoteGiveUpReason,
+			Field:  &fieldRPCNoteGiveUp_Reason,
 			Type:   codec.TypeU8,
 			Doc:    "Why.",
 			Closed: true,
@@ -124,7 +124,7 @@ var layoutRPCNoteDone = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "call_id",
-			Field: &fieldRPCNoteDoneCallID,
+			Field: &fieldRPCNoteDone_CallID,
 			Type:  codec.TypeUUID,
 			Doc:   "The call as the worker knows it.",
 		},
@@ -138,13 +138,13 @@ var layoutRPCSignalStop = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "call_id",
-			Field: &fieldRPCSignalStopCallID,
+			Field: &fieldRPCSignalStop_CallID,
 			Type:  codec.TypeUUID,
 			Doc:   "The call as the worker knows it.",
 		},
 		{
 			Name:   "reason",
-			Field:  &fieldRPCSignalStopReason,
+			Field:  &fieldRPCSignalStop_Reason,
 			Type:   codec.TypeU8,
 			Doc:    "Why.",
 			Closed: true,
@@ -160,13 +160,13 @@ var layoutRPCSignalOutcome = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "call_id",
-			Field: &fieldRPCSignalOutcomeCallID,
+			Field: &fieldRPCSignalOutcome_CallID,
 			Type:  codec.TypeUUID,
 			Doc:   "The call.",
 		},
 		{
 			Name:   "status",
-			Field:  &fieldRPCSignalOutcomeStatus,
+			Field:  &fieldRPCSignalOutcome_Status,
 			Type:   codec.TypeU8,
 			Doc:    "What became of it.",
 			Closed: true,
@@ -183,14 +183,14 @@ var layoutRPCSubscribeWorkerRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "pattern",
-			Field:    &fieldRPCSubscribeWorkerRequestPattern,
+			Field:    &fieldRPCSubscribeWorkerRequest_Pattern,
 			Type:     codec.TypeSelector,
 			Doc:      "The pattern; its exact string identifies the registration.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:   "max_concurrent",
-			Field:  &fieldRPCSubscribeWorkerRequestMaxConcurrent,
+			Field:  &fieldRPCSubscribeWorkerRequest_MaxConcurrent,
 			Type:   codec.TypeU32,
 			Doc:    "The number of concurrent calls that the worker accepts.",
 			Ranged: true,
@@ -199,7 +199,7 @@ var layoutRPCSubscribeWorkerRequest = codec.Layout{
 		},
 		{
 			Name:     "ext",
-			Field:    &fieldRPCSubscribeWorkerRequestExt,
+			Field:    &fieldRPCSubscribeWorkerRequest_Ext,
 			Type:     codec.TypePart,
 			Doc:      "Only after rpc_cancellation was announced.",
 			Part:     &layoutRPCWorkerExt,
@@ -207,7 +207,7 @@ var layoutRPCSubscribeWorkerRequest = codec.Layout{
 		},
 		{
 			Name:     "attachments",
-			Field:    &fieldRPCSubscribeWorkerRequestAttachments,
+			Field:    &fieldRPCSubscribeWorkerRequest_Attachments,
 			Type:     codec.TypeBool,
 			Doc:      "The worker also takes calls that have an attachment.",
 			Presence: codec.TailFlagged,
@@ -229,7 +229,7 @@ var layoutRPCSubscribeWorkerReply = codec.Layout{
 		},
 		{
 			Name:  "empty",
-			Field: &fieldRPCSubscribeWorkerReplyEmpty,
+			Field: &fieldRPCSubscribeWorkerReply_Empty,
 			Type:  codec.TypeU32,
 			Doc:   "Always 0.",
 			Fixed: true,
@@ -246,7 +246,7 @@ var layoutRPCUnsubscribeWorkerRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "pattern",
-			Field:    &fieldRPCUnsubscribeWorkerRequestPattern,
+			Field:    &fieldRPCUnsubscribeWorkerRequest_Pattern,
 			Type:     codec.TypeSelector,
 			Doc:      "The pattern string that was subscribed.",
 			MaxBytes: bounds.RouteBytesMax,
@@ -268,7 +268,7 @@ var layoutRPCUnsubscribeWorkerReply = codec.Layout{
 		},
 		{
 			Name:  "empty",
-			Field: &fieldRPCUnsubscribeWorkerReplyEmpty,
+			Field: &fieldRPCUnsubscribeWorkerReply_Empty,
 			Type:  codec.TypeU32,
 			Doc:   "Always 0.",
 			Fixed: true,
@@ -285,20 +285,20 @@ var layoutRPCCallRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "call_id",
-			Field: &fieldRPCCallRequestCallID,
+			Field: &fieldRPCCallRequest_CallID,
 			Type:  codec.TypeUUID,
 			Doc:   "Unique among the live calls of the session.",
 		},
 		{
 			Name:     "route",
-			Field:    &fieldRPCCallRequestRoute,
+			Field:    &fieldRPCCallRequest_Route,
 			Type:     codec.TypeRoute,
 			Doc:      "Concrete route of the call.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:     "body",
-			Field:    &fieldRPCCallRequestBody,
+			Field:    &fieldRPCCallRequest_Body,
 			Type:     codec.TypeBytes,
 			Doc:      "The request body.",
 			MaxBytes: bounds.RPCRequestBodyMax,
@@ -306,7 +306,7 @@ var layoutRPCCallRequest = codec.Layout{
 		},
 		{
 			Name:     "ext",
-			Field:    &fieldRPCCallRequestExt,
+			Field:    &fieldRPCCallRequest_Ext,
 			Type:     codec.TypePart,
 			Doc:      "Only after rpc_cancellation was announced.",
 			Part:     &layoutRPCBudgetExt,
@@ -314,18 +314,18 @@ var layoutRPCCallRequest = codec.Layout{
 		},
 		{
 			Name:     "attachments",
-			Field:    &fieldRPCCallRequestAttachments,
+			Field:    &fieldRPCCallRequest_Attachments,
 			Type:     codec.TypeBool,
 			Doc:      "The caller takes frames that have an attachment.",
 			Presence: codec.TailFlagged,
 		},
 		{
 			Name:     "files",
-			Field:    &fieldRPCCallRequestFiles,
+			Field:    &fieldRPCCallRequest_Files,
 			Type:     codec.TypeList,
 			Doc:      "Its large body and its attachment.",
 			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
-			Elem:     &codec.LayoutField{Name: "files", Field: &fieldRPCCallRequestFiles, Type: codec.TypePart, Doc: "Its large body and its attachment.", Part: &layoutRPCFile},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldRPCCallRequest_Files, Type: codec.TypePart, Doc: "Its large body and its attachment.", Part: &layoutRPCFile},
 			Presence: codec.TailFlagged,
 		},
 	},
@@ -338,27 +338,27 @@ var layoutRPCInvoke = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "call_id",
-			Field: &fieldRPCInvokeCallID,
+			Field: &fieldRPCInvoke_CallID,
 			Type:  codec.TypeUUID,
 			Doc:   "The call as the worker knows it.",
 		},
 		{
 			Name:     "route",
-			Field:    &fieldRPCInvokeRoute,
+			Field:    &fieldRPCInvoke_Route,
 			Type:     codec.TypeRoute,
 			Doc:      "Concrete route of the call.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:     "body",
-			Field:    &fieldRPCInvokeBody,
+			Field:    &fieldRPCInvoke_Body,
 			Type:     codec.TypeBytes,
 			Doc:      "The request body.",
 			MaxBytes: bounds.RecordValueMax,
 		},
 		{
 			Name:     "ext",
-			Field:    &fieldRPCInvokeExt,
+			Field:    &fieldRPCInvoke_Ext,
 			Type:     codec.TypePart,
 			Doc:      "Only to workers with cancellation.",
 			Part:     &layoutRPCBudgetExt,
@@ -366,11 +366,11 @@ var layoutRPCInvoke = codec.Layout{
 		},
 		{
 			Name:     "files",
-			Field:    &fieldRPCInvokeFiles,
+			Field:    &fieldRPCInvoke_Files,
 			Type:     codec.TypeList,
 			Doc:      "Its large body and its attachment.",
 			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
-			Elem:     &codec.LayoutField{Name: "files", Field: &fieldRPCInvokeFiles, Type: codec.TypePart, Doc: "Its large body and its attachment.", Part: &layoutRPCFile},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldRPCInvoke_Files, Type: codec.TypePart, Doc: "Its large body and its attachment.", Part: &layoutRPCFile},
 			Presence: codec.TailFlagged,
 		},
 	},
@@ -383,36 +383,36 @@ var layoutRPCResponse = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "call_id",
-			Field: &fieldRPCResponseCallID,
+			Field: &fieldRPCResponse_CallID,
 			Type:  codec.TypeUUID,
 			Doc:   "The call.",
 		},
 		{
 			Name:  "sequence",
-			Field: &fieldRPCResponseSequence,
+			Field: &fieldRPCResponse_Sequence,
 			Type:  codec.TypeU64,
 			Doc:   "Number of the frame, from 0.",
 		},
 		{
 			Name:  "last",
-			Field: &fieldRPCResponseLast,
+			Field: &fieldRPCResponse_Last,
 			Type:  codec.TypeBool,
 			Doc:   "This is the call's last frame.",
 		},
 		{
 			Name:     "body",
-			Field:    &fieldRPCResponseBody,
+			Field:    &fieldRPCResponse_Body,
 			Type:     codec.TypeBytes,
 			Doc:      "Content; in a last frame a coded envelope is a failure.",
 			MaxBytes: bounds.RPCResponseBodyMax,
 		},
 		{
 			Name:     "files",
-			Field:    &fieldRPCResponseFiles,
+			Field:    &fieldRPCResponse_Files,
 			Type:     codec.TypeList,
 			Doc:      "Its large body and its attachment.",
 			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
-			Elem:     &codec.LayoutField{Name: "files", Field: &fieldRPCResponseFiles, Type: codec.TypePart, Doc: "Its large body and its attachment.", Part: &layoutRPCFile},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldRPCResponse_Files, Type: codec.TypePart, Doc: "Its large body and its attachment.", Part: &layoutRPCFile},
 			Presence: codec.TailFlagged,
 		},
 	},
@@ -425,7 +425,7 @@ var layoutRPCCancel = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:   "note",
-			Field:  &fieldRPCCancelNote,
+			Field:  &fieldRPCCancel_Note,
 			Type:   codec.TypeChoice,
 			Doc:    "Which of the two.",
 			Width:  1,
@@ -442,7 +442,7 @@ var layoutRPCLifecycle = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:   "signal",
-			Field:  &fieldRPCLifecycleSignal,
+			Field:  &fieldRPCLifecycle_Signal,
 			Type:   codec.TypeChoice,
 			Doc:    "Which of the two.",
 			Width:  1,

@@ -106,11 +106,11 @@ func (m *ScheduleEntry) DecodeValue(value []byte) error {
 }
 
 func (m *ScheduleEntry) write(w *codec.Writer) {
-	w.Route(&fieldScheduleEntryRoute, m.Route, bounds.RouteBytesMax)
-	w.String(&fieldScheduleEntryCron, m.Cron, bounds.ScheduleCronBytesMax)
+	w.Route(&fieldScheduleEntry_Route, m.Route, bounds.RouteBytesMax)
+	w.String(&fieldScheduleEntry_Cron, m.Cron, bounds.ScheduleCronBytesMax)
 	w.U8(uint8(m.Mode))
-	w.Known(&fieldScheduleEntryMode, m.Mode.Known())
-	w.Bytes(&fieldScheduleEntryPayload, m.Payload, bounds.ScheduleEntryBytesMax)
+	w.Known(&fieldScheduleEntry_Mode, m.Mode.Known())
+	w.Bytes(&fieldScheduleEntry_Payload, m.Payload, bounds.ScheduleEntryBytesMax)
 }
 
 // ScheduleEntryView is a ScheduleEntry whose text, bytes and lists alias the value that it was read from.
@@ -141,11 +141,11 @@ func (v *ScheduleEntryView) Owned() ScheduleEntry {
 }
 
 func (v *ScheduleEntryView) read(r *codec.Reader) {
-	v.Route = r.Route(&fieldScheduleEntryRoute, bounds.RouteBytesMax)
-	v.Cron = r.String(&fieldScheduleEntryCron, bounds.ScheduleCronBytesMax)
-	v.Mode = ScheduleDeliveryMode(r.U8(&fieldScheduleEntryMode))
-	r.Known(&fieldScheduleEntryMode, v.Mode.Known())
-	v.Payload = r.Bytes(&fieldScheduleEntryPayload, bounds.ScheduleEntryBytesMax)
+	v.Route = r.Route(&fieldScheduleEntry_Route, bounds.RouteBytesMax)
+	v.Cron = r.String(&fieldScheduleEntry_Cron, bounds.ScheduleCronBytesMax)
+	v.Mode = ScheduleDeliveryMode(r.U8(&fieldScheduleEntry_Mode))
+	r.Known(&fieldScheduleEntry_Mode, v.Mode.Known())
+	v.Payload = r.Bytes(&fieldScheduleEntry_Payload, bounds.ScheduleEntryBytesMax)
 }
 
 // ScheduleInfo is a part of other values. A definition with its options and its state.
@@ -196,19 +196,19 @@ func (m *ScheduleInfo) DecodeValue(value []byte) error {
 }
 
 func (m *ScheduleInfo) write(w *codec.Writer) {
-	w.Route(&fieldScheduleInfoRoute, m.Route, bounds.RouteBytesMax)
-	w.String(&fieldScheduleInfoCron, m.Cron, bounds.ScheduleCronBytesMax)
-	w.Bytes(&fieldScheduleInfoPayload, m.Payload, bounds.ScheduleEntryBytesMax)
-	w.String(&fieldScheduleInfoTimeZone, m.TimeZone, bounds.ScheduleCronBytesMax)
+	w.Route(&fieldScheduleInfo_Route, m.Route, bounds.RouteBytesMax)
+	w.String(&fieldScheduleInfo_Cron, m.Cron, bounds.ScheduleCronBytesMax)
+	w.Bytes(&fieldScheduleInfo_Payload, m.Payload, bounds.ScheduleEntryBytesMax)
+	w.String(&fieldScheduleInfo_TimeZone, m.TimeZone, bounds.ScheduleCronBytesMax)
 	w.Bool(m.Single)
 	w.Bool(m.HasQueue)
 	if m.HasQueue {
-		w.String(&fieldScheduleInfoQueue, m.Queue, bounds.RouteBytesMax)
+		w.String(&fieldScheduleInfo_Queue, m.Queue, bounds.RouteBytesMax)
 	}
 	w.Bool(m.HasMissed)
 	if m.HasMissed {
 		w.U8(uint8(m.Missed))
-		w.Known(&fieldScheduleInfoMissed, m.Missed.Known())
+		w.Known(&fieldScheduleInfo_Missed, m.Missed.Known())
 	}
 	w.U64(m.Misses)
 	w.U64(m.NextAt)
@@ -256,20 +256,20 @@ func (v *ScheduleInfoView) Owned() ScheduleInfo {
 }
 
 func (v *ScheduleInfoView) read(r *codec.Reader) {
-	v.Route = r.Route(&fieldScheduleInfoRoute, bounds.RouteBytesMax)
-	v.Cron = r.String(&fieldScheduleInfoCron, bounds.ScheduleCronBytesMax)
-	v.Payload = r.Bytes(&fieldScheduleInfoPayload, bounds.ScheduleEntryBytesMax)
-	v.TimeZone = r.String(&fieldScheduleInfoTimeZone, bounds.ScheduleCronBytesMax)
-	v.Single = r.Bool(&fieldScheduleInfoSingle)
-	if v.HasQueue = r.Bool(&fieldScheduleInfoQueue); v.HasQueue {
-		v.Queue = r.String(&fieldScheduleInfoQueue, bounds.RouteBytesMax)
+	v.Route = r.Route(&fieldScheduleInfo_Route, bounds.RouteBytesMax)
+	v.Cron = r.String(&fieldScheduleInfo_Cron, bounds.ScheduleCronBytesMax)
+	v.Payload = r.Bytes(&fieldScheduleInfo_Payload, bounds.ScheduleEntryBytesMax)
+	v.TimeZone = r.String(&fieldScheduleInfo_TimeZone, bounds.ScheduleCronBytesMax)
+	v.Single = r.Bool(&fieldScheduleInfo_Single)
+	if v.HasQueue = r.Bool(&fieldScheduleInfo_Queue); v.HasQueue {
+		v.Queue = r.String(&fieldScheduleInfo_Queue, bounds.RouteBytesMax)
 	}
-	if v.HasMissed = r.Bool(&fieldScheduleInfoMissed); v.HasMissed {
-		v.Missed = ScheduleMissedPolicy(r.U8(&fieldScheduleInfoMissed))
-		r.Known(&fieldScheduleInfoMissed, v.Missed.Known())
+	if v.HasMissed = r.Bool(&fieldScheduleInfo_Missed); v.HasMissed {
+		v.Missed = ScheduleMissedPolicy(r.U8(&fieldScheduleInfo_Missed))
+		r.Known(&fieldScheduleInfo_Missed, v.Missed.Known())
 	}
-	v.Misses = r.U64(&fieldScheduleInfoMisses)
-	v.NextAt = r.U64(&fieldScheduleInfoNextAt)
+	v.Misses = r.U64(&fieldScheduleInfo_Misses)
+	v.NextAt = r.U64(&fieldScheduleInfo_NextAt)
 }
 
 // ScheduleCreateRequest asks for schedule.create (message 700). Store a definition, in place of one with the same
@@ -311,11 +311,11 @@ func (m *ScheduleCreateRequest) DecodeValue(value []byte) error {
 }
 
 func (m *ScheduleCreateRequest) write(w *codec.Writer) {
-	w.Route(&fieldScheduleCreateRequestRoute, m.Route, bounds.RouteBytesMax)
-	w.String(&fieldScheduleCreateRequestCron, m.Cron, bounds.ScheduleCronBytesMax)
+	w.Route(&fieldScheduleCreateRequest_Route, m.Route, bounds.RouteBytesMax)
+	w.String(&fieldScheduleCreateRequest_Cron, m.Cron, bounds.ScheduleCronBytesMax)
 	w.U8(uint8(m.Mode))
-	w.Known(&fieldScheduleCreateRequestMode, m.Mode.Known())
-	w.Bytes(&fieldScheduleCreateRequestPayload, m.Payload, bounds.ScheduleEntryBytesMax)
+	w.Known(&fieldScheduleCreateRequest_Mode, m.Mode.Known())
+	w.Bytes(&fieldScheduleCreateRequest_Payload, m.Payload, bounds.ScheduleEntryBytesMax)
 }
 
 // ScheduleCreateRequestView is a ScheduleCreateRequest whose text, bytes and lists alias the value that it was read
@@ -347,11 +347,11 @@ func (v *ScheduleCreateRequestView) Owned() ScheduleCreateRequest {
 }
 
 func (v *ScheduleCreateRequestView) read(r *codec.Reader) {
-	v.Route = r.Route(&fieldScheduleCreateRequestRoute, bounds.RouteBytesMax)
-	v.Cron = r.String(&fieldScheduleCreateRequestCron, bounds.ScheduleCronBytesMax)
-	v.Mode = ScheduleDeliveryMode(r.U8(&fieldScheduleCreateRequestMode))
-	r.Known(&fieldScheduleCreateRequestMode, v.Mode.Known())
-	v.Payload = r.Bytes(&fieldScheduleCreateRequestPayload, bounds.ScheduleEntryBytesMax)
+	v.Route = r.Route(&fieldScheduleCreateRequest_Route, bounds.RouteBytesMax)
+	v.Cron = r.String(&fieldScheduleCreateRequest_Cron, bounds.ScheduleCronBytesMax)
+	v.Mode = ScheduleDeliveryMode(r.U8(&fieldScheduleCreateRequest_Mode))
+	r.Known(&fieldScheduleCreateRequest_Mode, v.Mode.Known())
+	v.Payload = r.Bytes(&fieldScheduleCreateRequest_Payload, bounds.ScheduleEntryBytesMax)
 }
 
 // ScheduleCreateReply is the success of schedule.create (message 700).
@@ -440,7 +440,7 @@ func (m *ScheduleCancelRequest) DecodeValue(value []byte) error {
 }
 
 func (m *ScheduleCancelRequest) write(w *codec.Writer) {
-	w.Route(&fieldScheduleCancelRequestRoute, m.Route, bounds.RouteBytesMax)
+	w.Route(&fieldScheduleCancelRequest_Route, m.Route, bounds.RouteBytesMax)
 }
 
 // ScheduleCancelRequestView is a ScheduleCancelRequest whose text, bytes and lists alias the value that it was read
@@ -466,7 +466,7 @@ func (v *ScheduleCancelRequestView) Owned() ScheduleCancelRequest {
 }
 
 func (v *ScheduleCancelRequestView) read(r *codec.Reader) {
-	v.Route = r.Route(&fieldScheduleCancelRequestRoute, bounds.RouteBytesMax)
+	v.Route = r.Route(&fieldScheduleCancelRequest_Route, bounds.RouteBytesMax)
 }
 
 // ScheduleCancelReply is the success of schedule.cancel (message 701).
@@ -601,16 +601,16 @@ func (v *ScheduleListRequestView) Owned() ScheduleListRequest {
 
 func (v *ScheduleListRequestView) read(r *codec.Reader) {
 	if r.More() {
-		v.HasOffset = r.Bool(&fieldScheduleListRequestOffset)
+		v.HasOffset = r.Bool(&fieldScheduleListRequest_Offset)
 	}
 	if v.HasOffset {
-		v.Offset = r.U64(&fieldScheduleListRequestOffset)
+		v.Offset = r.U64(&fieldScheduleListRequest_Offset)
 	}
 	if r.More() {
-		v.HasLimit = r.Bool(&fieldScheduleListRequestLimit)
+		v.HasLimit = r.Bool(&fieldScheduleListRequest_Limit)
 	}
 	if v.HasLimit {
-		v.Limit = r.U64(&fieldScheduleListRequestLimit)
+		v.Limit = r.U64(&fieldScheduleListRequest_Limit)
 	}
 }
 
@@ -660,7 +660,7 @@ func (m *ScheduleListReply) DecodeValue(value []byte) error {
 func (m *ScheduleListReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
 	w.U64(m.Total)
-	writeScheduleEntryList(w, &fieldScheduleListReplyEntries, codec.ListShape{Form: codec.ListFlagged, Most: bounds.ScheduleListPageMax, MostBytes: bounds.ReplyValueMax}, m.Entries)
+	writeScheduleEntryList(w, &fieldScheduleListReply_Entries, codec.ListShape{Form: codec.ListFlagged, Most: bounds.ScheduleListPageMax, MostBytes: bounds.ReplyValueMax}, m.Entries)
 }
 
 // ScheduleListReplyView is a ScheduleListReply whose text, bytes and lists alias the value that it was read from.
@@ -688,8 +688,8 @@ func (v *ScheduleListReplyView) Owned() ScheduleListReply {
 
 func (v *ScheduleListReplyView) read(r *codec.Reader) {
 	r.Const(&statusScheduleListReply, uint64(r.U8(&statusScheduleListReply)), statusSuccess)
-	v.Total = r.U64(&fieldScheduleListReplyTotal)
-	v.Entries.read(r, &fieldScheduleListReplyEntries, codec.ListShape{Form: codec.ListFlagged, Most: bounds.ScheduleListPageMax, MostBytes: bounds.ReplyValueMax})
+	v.Total = r.U64(&fieldScheduleListReply_Total)
+	v.Entries.read(r, &fieldScheduleListReply_Entries, codec.ListShape{Form: codec.ListFlagged, Most: bounds.ScheduleListPageMax, MostBytes: bounds.ReplyValueMax})
 }
 
 // ScheduleSubscribeRequest asks for schedule.subscribe (message 703). Receive the occurrences whose routes match.
@@ -724,7 +724,7 @@ func (m *ScheduleSubscribeRequest) DecodeValue(value []byte) error {
 }
 
 func (m *ScheduleSubscribeRequest) write(w *codec.Writer) {
-	w.Route(&fieldScheduleSubscribeRequestSelector, m.Selector, bounds.RouteBytesMax)
+	w.Route(&fieldScheduleSubscribeRequest_Selector, m.Selector, bounds.RouteBytesMax)
 }
 
 // ScheduleSubscribeRequestView is a ScheduleSubscribeRequest whose text, bytes and lists alias the value that it was
@@ -750,7 +750,7 @@ func (v *ScheduleSubscribeRequestView) Owned() ScheduleSubscribeRequest {
 }
 
 func (v *ScheduleSubscribeRequestView) read(r *codec.Reader) {
-	v.Selector = r.Route(&fieldScheduleSubscribeRequestSelector, bounds.RouteBytesMax)
+	v.Selector = r.Route(&fieldScheduleSubscribeRequest_Selector, bounds.RouteBytesMax)
 }
 
 // ScheduleSubscribeReply is the success of schedule.subscribe (message 703).
@@ -788,7 +788,7 @@ func (m *ScheduleSubscribeReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
 	w.U8(1)
 	w.U64(m.SubscriptionID)
-	w.NonZero(&fieldScheduleSubscribeReplySubscriptionID, m.SubscriptionID)
+	w.NonZero(&fieldScheduleSubscribeReply_SubscriptionID, m.SubscriptionID)
 }
 
 // ScheduleSubscribeReplyView is a ScheduleSubscribeReply whose text, bytes and lists alias the value that it was read
@@ -815,9 +815,9 @@ func (v *ScheduleSubscribeReplyView) Owned() ScheduleSubscribeReply {
 
 func (v *ScheduleSubscribeReplyView) read(r *codec.Reader) {
 	r.Const(&statusScheduleSubscribeReply, uint64(r.U8(&statusScheduleSubscribeReply)), statusSuccess)
-	r.Const(&fieldScheduleSubscribeReplyForm, uint64(r.U8(&fieldScheduleSubscribeReplyForm)), 1)
-	v.SubscriptionID = r.U64(&fieldScheduleSubscribeReplySubscriptionID)
-	r.NonZero(&fieldScheduleSubscribeReplySubscriptionID, v.SubscriptionID)
+	r.Const(&fieldScheduleSubscribeReply_Form, uint64(r.U8(&fieldScheduleSubscribeReply_Form)), 1)
+	v.SubscriptionID = r.U64(&fieldScheduleSubscribeReply_SubscriptionID)
+	r.NonZero(&fieldScheduleSubscribeReply_SubscriptionID, v.SubscriptionID)
 }
 
 // ScheduleUnsubscribeRequest asks for schedule.unsubscribe (message 704). Remove a registration of this session.
@@ -853,7 +853,7 @@ func (m *ScheduleUnsubscribeRequest) DecodeValue(value []byte) error {
 }
 
 func (m *ScheduleUnsubscribeRequest) write(w *codec.Writer) {
-	w.Route(&fieldScheduleUnsubscribeRequestSelector, m.Selector, bounds.RouteBytesMax)
+	w.Route(&fieldScheduleUnsubscribeRequest_Selector, m.Selector, bounds.RouteBytesMax)
 }
 
 // ScheduleUnsubscribeRequestView is a ScheduleUnsubscribeRequest whose text, bytes and lists alias the value that it
@@ -879,7 +879,7 @@ func (v *ScheduleUnsubscribeRequestView) Owned() ScheduleUnsubscribeRequest {
 }
 
 func (v *ScheduleUnsubscribeRequestView) read(r *codec.Reader) {
-	v.Selector = r.Route(&fieldScheduleUnsubscribeRequestSelector, bounds.RouteBytesMax)
+	v.Selector = r.Route(&fieldScheduleUnsubscribeRequest_Selector, bounds.RouteBytesMax)
 }
 
 // ScheduleUnsubscribeReply is the success of schedule.unsubscribe (message 704).
@@ -969,7 +969,7 @@ func (m *ScheduleCreateBatchRequest) DecodeValue(value []byte) error {
 }
 
 func (m *ScheduleCreateBatchRequest) write(w *codec.Writer) {
-	writeScheduleEntryList(w, &fieldScheduleCreateBatchRequestEntries, codec.ListShape{Most: bounds.ScheduleBatchMax, MostBytes: bounds.RecordValueMax}, m.Entries)
+	writeScheduleEntryList(w, &fieldScheduleCreateBatchRequest_Entries, codec.ListShape{Most: bounds.ScheduleBatchMax, MostBytes: bounds.RecordValueMax}, m.Entries)
 }
 
 // ScheduleCreateBatchRequestView is a ScheduleCreateBatchRequest whose text, bytes and lists alias the value that it
@@ -995,7 +995,7 @@ func (v *ScheduleCreateBatchRequestView) Owned() ScheduleCreateBatchRequest {
 }
 
 func (v *ScheduleCreateBatchRequestView) read(r *codec.Reader) {
-	v.Entries.read(r, &fieldScheduleCreateBatchRequestEntries, codec.ListShape{Most: bounds.ScheduleBatchMax, MostBytes: bounds.RecordValueMax})
+	v.Entries.read(r, &fieldScheduleCreateBatchRequest_Entries, codec.ListShape{Most: bounds.ScheduleBatchMax, MostBytes: bounds.RecordValueMax})
 }
 
 // ScheduleCreateBatchReply is the success of schedule.create_batch (message 706).
@@ -1090,7 +1090,7 @@ func (m *ScheduleListV2Request) DecodeValue(value []byte) error {
 func (m *ScheduleListV2Request) write(w *codec.Writer) {
 	w.Bool(m.HasContinuation)
 	if m.HasContinuation {
-		w.String(&fieldScheduleListV2RequestContinuation, m.Continuation, bounds.ScheduleCursorBytesMax)
+		w.String(&fieldScheduleListV2Request_Continuation, m.Continuation, bounds.ScheduleCursorBytesMax)
 	}
 	w.Bool(m.HasLimit)
 	if m.HasLimit {
@@ -1127,11 +1127,11 @@ func (v *ScheduleListV2RequestView) Owned() ScheduleListV2Request {
 }
 
 func (v *ScheduleListV2RequestView) read(r *codec.Reader) {
-	if v.HasContinuation = r.Bool(&fieldScheduleListV2RequestContinuation); v.HasContinuation {
-		v.Continuation = r.String(&fieldScheduleListV2RequestContinuation, bounds.ScheduleCursorBytesMax)
+	if v.HasContinuation = r.Bool(&fieldScheduleListV2Request_Continuation); v.HasContinuation {
+		v.Continuation = r.String(&fieldScheduleListV2Request_Continuation, bounds.ScheduleCursorBytesMax)
 	}
-	if v.HasLimit = r.Bool(&fieldScheduleListV2RequestLimit); v.HasLimit {
-		v.Limit = r.U64(&fieldScheduleListV2RequestLimit)
+	if v.HasLimit = r.Bool(&fieldScheduleListV2Request_Limit); v.HasLimit {
+		v.Limit = r.U64(&fieldScheduleListV2Request_Limit)
 	}
 }
 
@@ -1187,9 +1187,9 @@ func (m *ScheduleListV2Reply) write(w *codec.Writer) {
 	w.Bool(m.HasMore)
 	w.Bool(m.HasContinuation)
 	if m.HasContinuation {
-		w.String(&fieldScheduleListV2ReplyContinuation, m.Continuation, bounds.ScheduleCursorBytesMax)
+		w.String(&fieldScheduleListV2Reply_Continuation, m.Continuation, bounds.ScheduleCursorBytesMax)
 	}
-	writeScheduleEntryList(w, &fieldScheduleListV2ReplyEntries, codec.ListShape{Form: codec.ListFlagged, Most: bounds.ScheduleListPageMax, MostBytes: bounds.ReplyValueMax}, m.Entries)
+	writeScheduleEntryList(w, &fieldScheduleListV2Reply_Entries, codec.ListShape{Form: codec.ListFlagged, Most: bounds.ScheduleListPageMax, MostBytes: bounds.ReplyValueMax}, m.Entries)
 }
 
 // ScheduleListV2ReplyView is a ScheduleListV2Reply whose text, bytes and lists alias the value that it was read from.
@@ -1221,12 +1221,12 @@ func (v *ScheduleListV2ReplyView) Owned() ScheduleListV2Reply {
 
 func (v *ScheduleListV2ReplyView) read(r *codec.Reader) {
 	r.Const(&statusScheduleListV2Reply, uint64(r.U8(&statusScheduleListV2Reply)), statusSuccess)
-	r.Const(&fieldScheduleListV2ReplyVersion, uint64(r.U8(&fieldScheduleListV2ReplyVersion)), 1)
-	v.HasMore = r.Bool(&fieldScheduleListV2ReplyHasMore)
-	if v.HasContinuation = r.Bool(&fieldScheduleListV2ReplyContinuation); v.HasContinuation {
-		v.Continuation = r.String(&fieldScheduleListV2ReplyContinuation, bounds.ScheduleCursorBytesMax)
+	r.Const(&fieldScheduleListV2Reply_Version, uint64(r.U8(&fieldScheduleListV2Reply_Version)), 1)
+	v.HasMore = r.Bool(&fieldScheduleListV2Reply_HasMore)
+	if v.HasContinuation = r.Bool(&fieldScheduleListV2Reply_Continuation); v.HasContinuation {
+		v.Continuation = r.String(&fieldScheduleListV2Reply_Continuation, bounds.ScheduleCursorBytesMax)
 	}
-	v.Entries.read(r, &fieldScheduleListV2ReplyEntries, codec.ListShape{Form: codec.ListFlagged, Most: bounds.ScheduleListPageMax, MostBytes: bounds.ReplyValueMax})
+	v.Entries.read(r, &fieldScheduleListV2Reply_Entries, codec.ListShape{Form: codec.ListFlagged, Most: bounds.ScheduleListPageMax, MostBytes: bounds.ReplyValueMax})
 }
 
 // ScheduleDefineRequest asks for schedule.define (message 708). Store a definition with its options, in place of any
@@ -1283,21 +1283,21 @@ func (m *ScheduleDefineRequest) DecodeValue(value []byte) error {
 }
 
 func (m *ScheduleDefineRequest) write(w *codec.Writer) {
-	w.Route(&fieldScheduleDefineRequestRoute, m.Route, bounds.RouteBytesMax)
-	w.String(&fieldScheduleDefineRequestCron, m.Cron, bounds.ScheduleCronBytesMax)
-	w.Bytes(&fieldScheduleDefineRequestPayload, m.Payload, bounds.RecordValueMax)
+	w.Route(&fieldScheduleDefineRequest_Route, m.Route, bounds.RouteBytesMax)
+	w.String(&fieldScheduleDefineRequest_Cron, m.Cron, bounds.ScheduleCronBytesMax)
+	w.Bytes(&fieldScheduleDefineRequest_Payload, m.Payload, bounds.RecordValueMax)
 	w.Bool(m.HasQueue)
 	if m.HasQueue {
-		w.String(&fieldScheduleDefineRequestQueue, m.Queue, bounds.RouteBytesMax)
+		w.String(&fieldScheduleDefineRequest_Queue, m.Queue, bounds.RouteBytesMax)
 	}
 	w.Bool(m.HasMissed)
 	if m.HasMissed {
 		w.U8(uint8(m.Missed))
-		w.Known(&fieldScheduleDefineRequestMissed, m.Missed.Known())
+		w.Known(&fieldScheduleDefineRequest_Missed, m.Missed.Known())
 	}
 	w.Bool(m.HasTimeZone)
 	if m.HasTimeZone {
-		w.String(&fieldScheduleDefineRequestTimeZone, m.TimeZone, bounds.ScheduleCronBytesMax)
+		w.String(&fieldScheduleDefineRequest_TimeZone, m.TimeZone, bounds.ScheduleCronBytesMax)
 	}
 	w.Bool(m.HasSingle)
 	if m.HasSingle {
@@ -1348,21 +1348,21 @@ func (v *ScheduleDefineRequestView) Owned() ScheduleDefineRequest {
 }
 
 func (v *ScheduleDefineRequestView) read(r *codec.Reader) {
-	v.Route = r.Route(&fieldScheduleDefineRequestRoute, bounds.RouteBytesMax)
-	v.Cron = r.String(&fieldScheduleDefineRequestCron, bounds.ScheduleCronBytesMax)
-	v.Payload = r.Bytes(&fieldScheduleDefineRequestPayload, bounds.RecordValueMax)
-	if v.HasQueue = r.Bool(&fieldScheduleDefineRequestQueue); v.HasQueue {
-		v.Queue = r.String(&fieldScheduleDefineRequestQueue, bounds.RouteBytesMax)
+	v.Route = r.Route(&fieldScheduleDefineRequest_Route, bounds.RouteBytesMax)
+	v.Cron = r.String(&fieldScheduleDefineRequest_Cron, bounds.ScheduleCronBytesMax)
+	v.Payload = r.Bytes(&fieldScheduleDefineRequest_Payload, bounds.RecordValueMax)
+	if v.HasQueue = r.Bool(&fieldScheduleDefineRequest_Queue); v.HasQueue {
+		v.Queue = r.String(&fieldScheduleDefineRequest_Queue, bounds.RouteBytesMax)
 	}
-	if v.HasMissed = r.Bool(&fieldScheduleDefineRequestMissed); v.HasMissed {
-		v.Missed = ScheduleMissedPolicy(r.U8(&fieldScheduleDefineRequestMissed))
-		r.Known(&fieldScheduleDefineRequestMissed, v.Missed.Known())
+	if v.HasMissed = r.Bool(&fieldScheduleDefineRequest_Missed); v.HasMissed {
+		v.Missed = ScheduleMissedPolicy(r.U8(&fieldScheduleDefineRequest_Missed))
+		r.Known(&fieldScheduleDefineRequest_Missed, v.Missed.Known())
 	}
-	if v.HasTimeZone = r.Bool(&fieldScheduleDefineRequestTimeZone); v.HasTimeZone {
-		v.TimeZone = r.String(&fieldScheduleDefineRequestTimeZone, bounds.ScheduleCronBytesMax)
+	if v.HasTimeZone = r.Bool(&fieldScheduleDefineRequest_TimeZone); v.HasTimeZone {
+		v.TimeZone = r.String(&fieldScheduleDefineRequest_TimeZone, bounds.ScheduleCronBytesMax)
 	}
-	if v.HasSingle = r.Bool(&fieldScheduleDefineRequestSingle); v.HasSingle {
-		v.Single = r.Bool(&fieldScheduleDefineRequestSingle)
+	if v.HasSingle = r.Bool(&fieldScheduleDefineRequest_Single); v.HasSingle {
+		v.Single = r.Bool(&fieldScheduleDefineRequest_Single)
 	}
 }
 
@@ -1403,7 +1403,7 @@ func (m *ScheduleDefineReply) DecodeValue(value []byte) error {
 func (m *ScheduleDefineReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
 	w.U64(m.NextAt)
-	w.String(&fieldScheduleDefineReplyWarning, m.Warning, bounds.ScheduleCronBytesMax)
+	w.String(&fieldScheduleDefineReply_Warning, m.Warning, bounds.ScheduleCronBytesMax)
 }
 
 // ScheduleDefineReplyView is a ScheduleDefineReply whose text, bytes and lists alias the value that it was read from.
@@ -1431,8 +1431,8 @@ func (v *ScheduleDefineReplyView) Owned() ScheduleDefineReply {
 
 func (v *ScheduleDefineReplyView) read(r *codec.Reader) {
 	r.Const(&statusScheduleDefineReply, uint64(r.U8(&statusScheduleDefineReply)), statusSuccess)
-	v.NextAt = r.U64(&fieldScheduleDefineReplyNextAt)
-	v.Warning = r.String(&fieldScheduleDefineReplyWarning, bounds.ScheduleCronBytesMax)
+	v.NextAt = r.U64(&fieldScheduleDefineReply_NextAt)
+	v.Warning = r.String(&fieldScheduleDefineReply_Warning, bounds.ScheduleCronBytesMax)
 }
 
 // ScheduleDescribeRequest asks for schedule.describe (message 709). Read one page of definitions with their options and
@@ -1471,7 +1471,7 @@ func (m *ScheduleDescribeRequest) DecodeValue(value []byte) error {
 func (m *ScheduleDescribeRequest) write(w *codec.Writer) {
 	w.Bool(m.HasAfter)
 	if m.HasAfter {
-		w.String(&fieldScheduleDescribeRequestAfter, m.After, bounds.RouteBytesMax)
+		w.String(&fieldScheduleDescribeRequest_After, m.After, bounds.RouteBytesMax)
 	}
 }
 
@@ -1500,8 +1500,8 @@ func (v *ScheduleDescribeRequestView) Owned() ScheduleDescribeRequest {
 }
 
 func (v *ScheduleDescribeRequestView) read(r *codec.Reader) {
-	if v.HasAfter = r.Bool(&fieldScheduleDescribeRequestAfter); v.HasAfter {
-		v.After = r.String(&fieldScheduleDescribeRequestAfter, bounds.RouteBytesMax)
+	if v.HasAfter = r.Bool(&fieldScheduleDescribeRequest_After); v.HasAfter {
+		v.After = r.String(&fieldScheduleDescribeRequest_After, bounds.RouteBytesMax)
 	}
 }
 
@@ -1543,9 +1543,9 @@ func (m *ScheduleDescribeReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
 	w.Bool(m.HasNext)
 	if m.HasNext {
-		w.String(&fieldScheduleDescribeReplyNext, m.Next, bounds.RouteBytesMax)
+		w.String(&fieldScheduleDescribeReply_Next, m.Next, bounds.RouteBytesMax)
 	}
-	writeScheduleInfoList(w, &fieldScheduleDescribeReplySchedules, codec.ListShape{Most: bounds.ScheduleListPageMax, MostBytes: bounds.ReplyValueMax}, m.Schedules)
+	writeScheduleInfoList(w, &fieldScheduleDescribeReply_Schedules, codec.ListShape{Most: bounds.ScheduleListPageMax, MostBytes: bounds.ReplyValueMax}, m.Schedules)
 }
 
 // ScheduleDescribeReplyView is a ScheduleDescribeReply whose text, bytes and lists alias the value that it was read
@@ -1576,10 +1576,10 @@ func (v *ScheduleDescribeReplyView) Owned() ScheduleDescribeReply {
 
 func (v *ScheduleDescribeReplyView) read(r *codec.Reader) {
 	r.Const(&statusScheduleDescribeReply, uint64(r.U8(&statusScheduleDescribeReply)), statusSuccess)
-	if v.HasNext = r.Bool(&fieldScheduleDescribeReplyNext); v.HasNext {
-		v.Next = r.String(&fieldScheduleDescribeReplyNext, bounds.RouteBytesMax)
+	if v.HasNext = r.Bool(&fieldScheduleDescribeReply_Next); v.HasNext {
+		v.Next = r.String(&fieldScheduleDescribeReply_Next, bounds.RouteBytesMax)
 	}
-	v.Schedules.read(r, &fieldScheduleDescribeReplySchedules, codec.ListShape{Most: bounds.ScheduleListPageMax, MostBytes: bounds.ReplyValueMax})
+	v.Schedules.read(r, &fieldScheduleDescribeReply_Schedules, codec.ListShape{Most: bounds.ScheduleListPageMax, MostBytes: bounds.ReplyValueMax})
 }
 
 // ScheduleNotify is the value of schedule.notify (message 705). One occurrence.
@@ -1621,8 +1621,8 @@ func (m *ScheduleNotify) DecodeValue(value []byte) error {
 
 func (m *ScheduleNotify) write(w *codec.Writer) {
 	w.U64(m.SubscriptionID)
-	w.Route(&fieldScheduleNotifyConcreteRoute, m.ConcreteRoute, bounds.RouteBytesMax)
-	w.Bytes(&fieldScheduleNotifyPayload, m.Payload, bounds.RecordValueMax)
+	w.Route(&fieldScheduleNotify_ConcreteRoute, m.ConcreteRoute, bounds.RouteBytesMax)
+	w.Bytes(&fieldScheduleNotify_Payload, m.Payload, bounds.RecordValueMax)
 }
 
 // ScheduleNotifyView is a ScheduleNotify whose text, bytes and lists alias the value that it was read from.
@@ -1651,9 +1651,9 @@ func (v *ScheduleNotifyView) Owned() ScheduleNotify {
 }
 
 func (v *ScheduleNotifyView) read(r *codec.Reader) {
-	v.SubscriptionID = r.U64(&fieldScheduleNotifySubscriptionID)
-	v.ConcreteRoute = r.Route(&fieldScheduleNotifyConcreteRoute, bounds.RouteBytesMax)
-	v.Payload = r.Bytes(&fieldScheduleNotifyPayload, bounds.RecordValueMax)
+	v.SubscriptionID = r.U64(&fieldScheduleNotify_SubscriptionID)
+	v.ConcreteRoute = r.Route(&fieldScheduleNotify_ConcreteRoute, bounds.RouteBytesMax)
+	v.Payload = r.Bytes(&fieldScheduleNotify_Payload, bounds.RecordValueMax)
 }
 
 // ScheduleDue is the value of schedule.due (message 710). One occurrence with its due time; replaces notify in sessions
@@ -1698,9 +1698,9 @@ func (m *ScheduleDue) DecodeValue(value []byte) error {
 
 func (m *ScheduleDue) write(w *codec.Writer) {
 	w.U64(m.SubscriptionID)
-	w.Route(&fieldScheduleDueConcreteRoute, m.ConcreteRoute, bounds.RouteBytesMax)
+	w.Route(&fieldScheduleDue_ConcreteRoute, m.ConcreteRoute, bounds.RouteBytesMax)
 	w.U64(m.DueAt)
-	w.Bytes(&fieldScheduleDuePayload, m.Payload, bounds.RecordValueMax)
+	w.Bytes(&fieldScheduleDue_Payload, m.Payload, bounds.RecordValueMax)
 }
 
 // ScheduleDueView is a ScheduleDue whose text, bytes and lists alias the value that it was read from.
@@ -1731,10 +1731,10 @@ func (v *ScheduleDueView) Owned() ScheduleDue {
 }
 
 func (v *ScheduleDueView) read(r *codec.Reader) {
-	v.SubscriptionID = r.U64(&fieldScheduleDueSubscriptionID)
-	v.ConcreteRoute = r.Route(&fieldScheduleDueConcreteRoute, bounds.RouteBytesMax)
-	v.DueAt = r.U64(&fieldScheduleDueDueAt)
-	v.Payload = r.Bytes(&fieldScheduleDuePayload, bounds.RecordValueMax)
+	v.SubscriptionID = r.U64(&fieldScheduleDue_SubscriptionID)
+	v.ConcreteRoute = r.Route(&fieldScheduleDue_ConcreteRoute, bounds.RouteBytesMax)
+	v.DueAt = r.U64(&fieldScheduleDue_DueAt)
+	v.Payload = r.Bytes(&fieldScheduleDue_Payload, bounds.RecordValueMax)
 }
 
 // ScheduleEntryList is a list inside a received value. It was checked when it was read.

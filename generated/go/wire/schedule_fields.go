@@ -6,36 +6,36 @@ import "github.com/fitzwire/fitz/generated/go/codec"
 
 // Fields of ScheduleEntry as errors name them.
 var (
-	valueScheduleEntry        = codec.Field{Name: "schedule.entry"}
-	fieldScheduleEntryRoute   = codec.Field{Name: "schedule.entry.route", Bound: "route_bytes_max"}
-	fieldScheduleEntryCron    = codec.Field{Name: "schedule.entry.cron", Bound: "schedule_cron_bytes_max", Code: uint32(CodeScheduleInvalidCron)}
-	fieldScheduleEntryMode    = codec.Field{Name: "schedule.entry.mode", Code: uint32(CodeScheduleInvalidDeliveryMode)}
-	fieldScheduleEntryPayload = codec.Field{Name: "schedule.entry.payload", Bound: "schedule_entry_bytes_max"}
+	valueScheduleEntry         = codec.Field{Name: "schedule.entry"}
+	fieldScheduleEntry_Route   = codec.Field{Name: "schedule.entry.route", Bound: "route_bytes_max"}
+	fieldScheduleEntry_Cron    = codec.Field{Name: "schedule.entry.cron", Bound: "schedule_cron_bytes_max", Code: uint32(CodeScheduleInvalidCron)}
+	fieldScheduleEntry_Mode    = codec.Field{Name: "schedule.entry.mode", Code: uint32(CodeScheduleInvalidDeliveryMode)}
+	fieldScheduleEntry_Payload = codec.Field{Name: "schedule.entry.payload", Bound: "schedule_entry_bytes_max"}
 )
 
 // Fields of ScheduleInfo as errors name them.
 var (
-	valueScheduleInfo         = codec.Field{Name: "schedule.info"}
-	fieldScheduleInfoRoute    = codec.Field{Name: "schedule.info.route", Bound: "route_bytes_max"}
-	fieldScheduleInfoCron     = codec.Field{Name: "schedule.info.cron", Bound: "schedule_cron_bytes_max"}
-	fieldScheduleInfoPayload  = codec.Field{Name: "schedule.info.payload", Bound: "schedule_entry_bytes_max"}
-	fieldScheduleInfoTimeZone = codec.Field{Name: "schedule.info.time_zone", Bound: "schedule_cron_bytes_max"}
-	fieldScheduleInfoSingle   = codec.Field{Name: "schedule.info.single"}
-	fieldScheduleInfoQueue    = codec.Field{Name: "schedule.info.queue", Bound: "route_bytes_max"}
-	fieldScheduleInfoMissed   = codec.Field{Name: "schedule.info.missed"}
-	fieldScheduleInfoMisses   = codec.Field{Name: "schedule.info.misses"}
-	fieldScheduleInfoNextAt   = codec.Field{Name: "schedule.info.next_at"}
+	valueScheduleInfo          = codec.Field{Name: "schedule.info"}
+	fieldScheduleInfo_Route    = codec.Field{Name: "schedule.info.route", Bound: "route_bytes_max"}
+	fieldScheduleInfo_Cron     = codec.Field{Name: "schedule.info.cron", Bound: "schedule_cron_bytes_max"}
+	fieldScheduleInfo_Payload  = codec.Field{Name: "schedule.info.payload", Bound: "schedule_entry_bytes_max"}
+	fieldScheduleInfo_TimeZone = codec.Field{Name: "schedule.info.time_zone", Bound: "schedule_cron_bytes_max"}
+	fieldScheduleInfo_Single   = codec.Field{Name: "schedule.info.single"}
+	fieldScheduleInfo_Queue    = codec.Field{Name: "schedule.info.queue", Bound: "route_bytes_max"}
+	fieldScheduleInfo_Missed   = codec.Field{Name: "schedule.info.missed"}
+	fieldScheduleInfo_Misses   = codec.Field{Name: "schedule.info.misses"}
+	fieldScheduleInfo_NextAt   = codec.Field{Name: "schedule.info.next_at"}
 )
 
 const rulesScheduleCreateRequest = "H-01, H-06, H-13"
 
 // Fields of ScheduleCreateRequest as errors name them.
 var (
-	valueScheduleCreateRequest        = codec.Field{Name: "schedule.create", Clause: rulesScheduleCreateRequest}
-	fieldScheduleCreateRequestRoute   = codec.Field{Name: "schedule.create.route", Bound: "route_bytes_max", Code: uint32(CodeScheduleParseError), Clause: rulesScheduleCreateRequest}
-	fieldScheduleCreateRequestCron    = codec.Field{Name: "schedule.create.cron", Bound: "schedule_cron_bytes_max", Code: uint32(CodeScheduleInvalidCron), Clause: rulesScheduleCreateRequest}
-	fieldScheduleCreateRequestMode    = codec.Field{Name: "schedule.create.mode", Code: uint32(CodeScheduleInvalidDeliveryMode), Clause: rulesScheduleCreateRequest}
-	fieldScheduleCreateRequestPayload = codec.Field{Name: "schedule.create.payload", Bound: "schedule_entry_bytes_max", Clause: rulesScheduleCreateRequest}
+	valueScheduleCreateRequest         = codec.Field{Name: "schedule.create", Clause: rulesScheduleCreateRequest}
+	fieldScheduleCreateRequest_Route   = codec.Field{Name: "schedule.create.route", Bound: "route_bytes_max", Code: uint32(CodeScheduleParseError), Clause: rulesScheduleCreateRequest}
+	fieldScheduleCreateRequest_Cron    = codec.Field{Name: "schedule.create.cron", Bound: "schedule_cron_bytes_max", Code: uint32(CodeScheduleInvalidCron), Clause: rulesScheduleCreateRequest}
+	fieldScheduleCreateRequest_Mode    = codec.Field{Name: "schedule.create.mode", Code: uint32(CodeScheduleInvalidDeliveryMode), Clause: rulesScheduleCreateRequest}
+	fieldScheduleCreateRequest_Payload = codec.Field{Name: "schedule.create.payload", Bound: "schedule_entry_bytes_max", Clause: rulesScheduleCreateRequest}
 )
 
 const rulesScheduleCreateReply = "H-01, H-06, H-13"
@@ -50,8 +50,8 @@ const rulesScheduleCancelRequest = "H-02"
 
 // Fields of ScheduleCancelRequest as errors name them.
 var (
-	valueScheduleCancelRequest      = codec.Field{Name: "schedule.cancel", Clause: rulesScheduleCancelRequest}
-	fieldScheduleCancelRequestRoute = codec.Field{Name: "schedule.cancel.route", Bound: "route_bytes_max", Code: uint32(CodeScheduleParseError), Clause: rulesScheduleCancelRequest}
+	valueScheduleCancelRequest       = codec.Field{Name: "schedule.cancel", Clause: rulesScheduleCancelRequest}
+	fieldScheduleCancelRequest_Route = codec.Field{Name: "schedule.cancel.route", Bound: "route_bytes_max", Code: uint32(CodeScheduleParseError), Clause: rulesScheduleCancelRequest}
 )
 
 const rulesScheduleCancelReply = "H-02"
@@ -66,45 +66,45 @@ const rulesScheduleListRequest = "H-04"
 
 // Fields of ScheduleListRequest as errors name them.
 var (
-	valueScheduleListRequest       = codec.Field{Name: "schedule.list", Clause: rulesScheduleListRequest}
-	fieldScheduleListRequestOffset = codec.Field{Name: "schedule.list.offset", Clause: rulesScheduleListRequest}
-	fieldScheduleListRequestLimit  = codec.Field{Name: "schedule.list.limit", Bound: "schedule_list_page_max", Clause: rulesScheduleListRequest}
+	valueScheduleListRequest        = codec.Field{Name: "schedule.list", Clause: rulesScheduleListRequest}
+	fieldScheduleListRequest_Offset = codec.Field{Name: "schedule.list.offset", Clause: rulesScheduleListRequest}
+	fieldScheduleListRequest_Limit  = codec.Field{Name: "schedule.list.limit", Bound: "schedule_list_page_max", Clause: rulesScheduleListRequest}
 )
 
 const rulesScheduleListReply = "H-04"
 
 // Fields of ScheduleListReply as errors name them.
 var (
-	valueScheduleListReply        = codec.Field{Name: "schedule.list.reply", Clause: rulesScheduleListReply}
-	statusScheduleListReply       = codec.Field{Name: "schedule.list.reply.status", Clause: rulesScheduleListReply}
-	fieldScheduleListReplyTotal   = codec.Field{Name: "schedule.list.reply.total", Clause: rulesScheduleListReply}
-	fieldScheduleListReplyEntries = codec.Field{Name: "schedule.list.reply.entries", Bound: "schedule_list_page_max", BytesBound: "reply_value_max", Clause: rulesScheduleListReply}
+	valueScheduleListReply         = codec.Field{Name: "schedule.list.reply", Clause: rulesScheduleListReply}
+	statusScheduleListReply        = codec.Field{Name: "schedule.list.reply.status", Clause: rulesScheduleListReply}
+	fieldScheduleListReply_Total   = codec.Field{Name: "schedule.list.reply.total", Clause: rulesScheduleListReply}
+	fieldScheduleListReply_Entries = codec.Field{Name: "schedule.list.reply.entries", Bound: "schedule_list_page_max", BytesBound: "reply_value_max", Clause: rulesScheduleListReply}
 )
 
 const rulesScheduleSubscribeRequest = "W-91, W-93"
 
 // Fields of ScheduleSubscribeRequest as errors name them.
 var (
-	valueScheduleSubscribeRequest         = codec.Field{Name: "schedule.subscribe", Clause: rulesScheduleSubscribeRequest}
-	fieldScheduleSubscribeRequestSelector = codec.Field{Name: "schedule.subscribe.selector", Bound: "route_bytes_max", Code: uint32(CodeScheduleInvalidSubscriptionPattern), Clause: rulesScheduleSubscribeRequest}
+	valueScheduleSubscribeRequest          = codec.Field{Name: "schedule.subscribe", Clause: rulesScheduleSubscribeRequest}
+	fieldScheduleSubscribeRequest_Selector = codec.Field{Name: "schedule.subscribe.selector", Bound: "route_bytes_max", Code: uint32(CodeScheduleInvalidSubscriptionPattern), Clause: rulesScheduleSubscribeRequest}
 )
 
 const rulesScheduleSubscribeReply = "W-91, W-93"
 
 // Fields of ScheduleSubscribeReply as errors name them.
 var (
-	valueScheduleSubscribeReply               = codec.Field{Name: "schedule.subscribe.reply", Clause: rulesScheduleSubscribeReply}
-	statusScheduleSubscribeReply              = codec.Field{Name: "schedule.subscribe.reply.status", Clause: rulesScheduleSubscribeReply}
-	fieldScheduleSubscribeReplyForm           = codec.Field{Name: "schedule.subscribe.reply.form", Clause: rulesScheduleSubscribeReply}
-	fieldScheduleSubscribeReplySubscriptionID = codec.Field{Name: "schedule.subscribe.reply.subscription_id", Clause: rulesScheduleSubscribeReply}
+	valueScheduleSubscribeReply                = codec.Field{Name: "schedule.subscribe.reply", Clause: rulesScheduleSubscribeReply}
+	statusScheduleSubscribeReply               = codec.Field{Name: "schedule.subscribe.reply.status", Clause: rulesScheduleSubscribeReply}
+	fieldScheduleSubscribeReply_Form           = codec.Field{Name: "schedule.subscribe.reply.form", Clause: rulesScheduleSubscribeReply}
+	fieldScheduleSubscribeReply_SubscriptionID = codec.Field{Name: "schedule.subscribe.reply.subscription_id", Clause: rulesScheduleSubscribeReply}
 )
 
 const rulesScheduleUnsubscribeRequest = "W-95"
 
 // Fields of ScheduleUnsubscribeRequest as errors name them.
 var (
-	valueScheduleUnsubscribeRequest         = codec.Field{Name: "schedule.unsubscribe", Clause: rulesScheduleUnsubscribeRequest}
-	fieldScheduleUnsubscribeRequestSelector = codec.Field{Name: "schedule.unsubscribe.selector", Bound: "route_bytes_max", Code: uint32(CodeScheduleInvalidSubscriptionPattern), Clause: rulesScheduleUnsubscribeRequest}
+	valueScheduleUnsubscribeRequest          = codec.Field{Name: "schedule.unsubscribe", Clause: rulesScheduleUnsubscribeRequest}
+	fieldScheduleUnsubscribeRequest_Selector = codec.Field{Name: "schedule.unsubscribe.selector", Bound: "route_bytes_max", Code: uint32(CodeScheduleInvalidSubscriptionPattern), Clause: rulesScheduleUnsubscribeRequest}
 )
 
 const rulesScheduleUnsubscribeReply = "W-95"
@@ -119,8 +119,8 @@ const rulesScheduleCreateBatchRequest = "H-03"
 
 // Fields of ScheduleCreateBatchRequest as errors name them.
 var (
-	valueScheduleCreateBatchRequest        = codec.Field{Name: "schedule.create_batch", Clause: rulesScheduleCreateBatchRequest}
-	fieldScheduleCreateBatchRequestEntries = codec.Field{Name: "schedule.create_batch.entries", Bound: "schedule_batch_max", BytesBound: "record_value_max", Clause: rulesScheduleCreateBatchRequest}
+	valueScheduleCreateBatchRequest         = codec.Field{Name: "schedule.create_batch", Clause: rulesScheduleCreateBatchRequest}
+	fieldScheduleCreateBatchRequest_Entries = codec.Field{Name: "schedule.create_batch.entries", Bound: "schedule_batch_max", BytesBound: "record_value_max", Clause: rulesScheduleCreateBatchRequest}
 )
 
 const rulesScheduleCreateBatchReply = "H-03"
@@ -135,82 +135,82 @@ const rulesScheduleListV2Request = "H-05"
 
 // Fields of ScheduleListV2Request as errors name them.
 var (
-	valueScheduleListV2Request             = codec.Field{Name: "schedule.list_v2", Clause: rulesScheduleListV2Request}
-	fieldScheduleListV2RequestContinuation = codec.Field{Name: "schedule.list_v2.continuation", Bound: "schedule_cursor_bytes_max", Clause: rulesScheduleListV2Request}
-	fieldScheduleListV2RequestLimit        = codec.Field{Name: "schedule.list_v2.limit", Bound: "schedule_list_page_max", Clause: rulesScheduleListV2Request}
+	valueScheduleListV2Request              = codec.Field{Name: "schedule.list_v2", Clause: rulesScheduleListV2Request}
+	fieldScheduleListV2Request_Continuation = codec.Field{Name: "schedule.list_v2.continuation", Bound: "schedule_cursor_bytes_max", Clause: rulesScheduleListV2Request}
+	fieldScheduleListV2Request_Limit        = codec.Field{Name: "schedule.list_v2.limit", Bound: "schedule_list_page_max", Clause: rulesScheduleListV2Request}
 )
 
 const rulesScheduleListV2Reply = "H-05"
 
 // Fields of ScheduleListV2Reply as errors name them.
 var (
-	valueScheduleListV2Reply             = codec.Field{Name: "schedule.list_v2.reply", Clause: rulesScheduleListV2Reply}
-	statusScheduleListV2Reply            = codec.Field{Name: "schedule.list_v2.reply.status", Clause: rulesScheduleListV2Reply}
-	fieldScheduleListV2ReplyVersion      = codec.Field{Name: "schedule.list_v2.reply.version", Clause: rulesScheduleListV2Reply}
-	fieldScheduleListV2ReplyHasMore      = codec.Field{Name: "schedule.list_v2.reply.has_more", Clause: rulesScheduleListV2Reply}
-	fieldScheduleListV2ReplyContinuation = codec.Field{Name: "schedule.list_v2.reply.continuation", Bound: "schedule_cursor_bytes_max", Clause: rulesScheduleListV2Reply}
-	fieldScheduleListV2ReplyEntries      = codec.Field{Name: "schedule.list_v2.reply.entries", Bound: "schedule_list_page_max", BytesBound: "reply_value_max", Clause: rulesScheduleListV2Reply}
+	valueScheduleListV2Reply              = codec.Field{Name: "schedule.list_v2.reply", Clause: rulesScheduleListV2Reply}
+	statusScheduleListV2Reply             = codec.Field{Name: "schedule.list_v2.reply.status", Clause: rulesScheduleListV2Reply}
+	fieldScheduleListV2Reply_Version      = codec.Field{Name: "schedule.list_v2.reply.version", Clause: rulesScheduleListV2Reply}
+	fieldScheduleListV2Reply_HasMore      = codec.Field{Name: "schedule.list_v2.reply.has_more", Clause: rulesScheduleListV2Reply}
+	fieldScheduleListV2Reply_Continuation = codec.Field{Name: "schedule.list_v2.reply.continuation", Bound: "schedule_cursor_bytes_max", Clause: rulesScheduleListV2Reply}
+	fieldScheduleListV2Reply_Entries      = codec.Field{Name: "schedule.list_v2.reply.entries", Bound: "schedule_list_page_max", BytesBound: "reply_value_max", Clause: rulesScheduleListV2Reply}
 )
 
 const rulesScheduleDefineRequest = "H-14, H-15, H-16, H-17"
 
 // Fields of ScheduleDefineRequest as errors name them.
 var (
-	valueScheduleDefineRequest         = codec.Field{Name: "schedule.define", Clause: rulesScheduleDefineRequest}
-	fieldScheduleDefineRequestRoute    = codec.Field{Name: "schedule.define.route", Bound: "route_bytes_max", Code: uint32(CodeScheduleParseError), Clause: rulesScheduleDefineRequest}
-	fieldScheduleDefineRequestCron     = codec.Field{Name: "schedule.define.cron", Bound: "schedule_cron_bytes_max", Code: uint32(CodeScheduleInvalidCron), Clause: rulesScheduleDefineRequest}
-	fieldScheduleDefineRequestPayload  = codec.Field{Name: "schedule.define.payload", Bound: "record_value_max", Clause: rulesScheduleDefineRequest}
-	fieldScheduleDefineRequestQueue    = codec.Field{Name: "schedule.define.queue", Bound: "route_bytes_max", Clause: rulesScheduleDefineRequest}
-	fieldScheduleDefineRequestMissed   = codec.Field{Name: "schedule.define.missed", Code: uint32(CodeScheduleInvalidTarget), Clause: rulesScheduleDefineRequest}
-	fieldScheduleDefineRequestTimeZone = codec.Field{Name: "schedule.define.time_zone", Bound: "schedule_cron_bytes_max", Code: uint32(CodeScheduleInvalidCron), Clause: rulesScheduleDefineRequest}
-	fieldScheduleDefineRequestSingle   = codec.Field{Name: "schedule.define.single", Clause: rulesScheduleDefineRequest}
+	valueScheduleDefineRequest          = codec.Field{Name: "schedule.define", Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_Route    = codec.Field{Name: "schedule.define.route", Bound: "route_bytes_max", Code: uint32(CodeScheduleParseError), Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_Cron     = codec.Field{Name: "schedule.define.cron", Bound: "schedule_cron_bytes_max", Code: uint32(CodeScheduleInvalidCron), Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_Payload  = codec.Field{Name: "schedule.define.payload", Bound: "record_value_max", Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_Queue    = codec.Field{Name: "schedule.define.queue", Bound: "route_bytes_max", Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_Missed   = codec.Field{Name: "schedule.define.missed", Code: uint32(CodeScheduleInvalidTarget), Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_TimeZone = codec.Field{Name: "schedule.define.time_zone", Bound: "schedule_cron_bytes_max", Code: uint32(CodeScheduleInvalidCron), Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_Single   = codec.Field{Name: "schedule.define.single", Clause: rulesScheduleDefineRequest}
 )
 
 const rulesScheduleDefineReply = "H-14, H-15, H-16, H-17"
 
 // Fields of ScheduleDefineReply as errors name them.
 var (
-	valueScheduleDefineReply        = codec.Field{Name: "schedule.define.reply", Clause: rulesScheduleDefineReply}
-	statusScheduleDefineReply       = codec.Field{Name: "schedule.define.reply.status", Clause: rulesScheduleDefineReply}
-	fieldScheduleDefineReplyNextAt  = codec.Field{Name: "schedule.define.reply.next_at", Clause: rulesScheduleDefineReply}
-	fieldScheduleDefineReplyWarning = codec.Field{Name: "schedule.define.reply.warning", Bound: "schedule_cron_bytes_max", Clause: rulesScheduleDefineReply}
+	valueScheduleDefineReply         = codec.Field{Name: "schedule.define.reply", Clause: rulesScheduleDefineReply}
+	statusScheduleDefineReply        = codec.Field{Name: "schedule.define.reply.status", Clause: rulesScheduleDefineReply}
+	fieldScheduleDefineReply_NextAt  = codec.Field{Name: "schedule.define.reply.next_at", Clause: rulesScheduleDefineReply}
+	fieldScheduleDefineReply_Warning = codec.Field{Name: "schedule.define.reply.warning", Bound: "schedule_cron_bytes_max", Clause: rulesScheduleDefineReply}
 )
 
 const rulesScheduleDescribeRequest = "H-18"
 
 // Fields of ScheduleDescribeRequest as errors name them.
 var (
-	valueScheduleDescribeRequest      = codec.Field{Name: "schedule.describe", Clause: rulesScheduleDescribeRequest}
-	fieldScheduleDescribeRequestAfter = codec.Field{Name: "schedule.describe.after", Bound: "route_bytes_max", Clause: rulesScheduleDescribeRequest}
+	valueScheduleDescribeRequest       = codec.Field{Name: "schedule.describe", Clause: rulesScheduleDescribeRequest}
+	fieldScheduleDescribeRequest_After = codec.Field{Name: "schedule.describe.after", Bound: "route_bytes_max", Clause: rulesScheduleDescribeRequest}
 )
 
 const rulesScheduleDescribeReply = "H-18"
 
 // Fields of ScheduleDescribeReply as errors name them.
 var (
-	valueScheduleDescribeReply          = codec.Field{Name: "schedule.describe.reply", Clause: rulesScheduleDescribeReply}
-	statusScheduleDescribeReply         = codec.Field{Name: "schedule.describe.reply.status", Clause: rulesScheduleDescribeReply}
-	fieldScheduleDescribeReplyNext      = codec.Field{Name: "schedule.describe.reply.next", Bound: "route_bytes_max", Clause: rulesScheduleDescribeReply}
-	fieldScheduleDescribeReplySchedules = codec.Field{Name: "schedule.describe.reply.schedules", Bound: "schedule_list_page_max", BytesBound: "reply_value_max", Clause: rulesScheduleDescribeReply}
+	valueScheduleDescribeReply           = codec.Field{Name: "schedule.describe.reply", Clause: rulesScheduleDescribeReply}
+	statusScheduleDescribeReply          = codec.Field{Name: "schedule.describe.reply.status", Clause: rulesScheduleDescribeReply}
+	fieldScheduleDescribeReply_Next      = codec.Field{Name: "schedule.describe.reply.next", Bound: "route_bytes_max", Clause: rulesScheduleDescribeReply}
+	fieldScheduleDescribeReply_Schedules = codec.Field{Name: "schedule.describe.reply.schedules", Bound: "schedule_list_page_max", BytesBound: "reply_value_max", Clause: rulesScheduleDescribeReply}
 )
 
 const rulesScheduleNotify = "H-08, H-09"
 
 // Fields of ScheduleNotify as errors name them.
 var (
-	valueScheduleNotify               = codec.Field{Name: "schedule.notify", Clause: rulesScheduleNotify}
-	fieldScheduleNotifySubscriptionID = codec.Field{Name: "schedule.notify.subscription_id", Clause: rulesScheduleNotify}
-	fieldScheduleNotifyConcreteRoute  = codec.Field{Name: "schedule.notify.concrete_route", Bound: "route_bytes_max", Clause: rulesScheduleNotify}
-	fieldScheduleNotifyPayload        = codec.Field{Name: "schedule.notify.payload", Bound: "record_value_max", Clause: rulesScheduleNotify}
+	valueScheduleNotify                = codec.Field{Name: "schedule.notify", Clause: rulesScheduleNotify}
+	fieldScheduleNotify_SubscriptionID = codec.Field{Name: "schedule.notify.subscription_id", Clause: rulesScheduleNotify}
+	fieldScheduleNotify_ConcreteRoute  = codec.Field{Name: "schedule.notify.concrete_route", Bound: "route_bytes_max", Clause: rulesScheduleNotify}
+	fieldScheduleNotify_Payload        = codec.Field{Name: "schedule.notify.payload", Bound: "record_value_max", Clause: rulesScheduleNotify}
 )
 
 const rulesScheduleDue = "H-19"
 
 // Fields of ScheduleDue as errors name them.
 var (
-	valueScheduleDue               = codec.Field{Name: "schedule.due", Clause: rulesScheduleDue}
-	fieldScheduleDueSubscriptionID = codec.Field{Name: "schedule.due.subscription_id", Clause: rulesScheduleDue}
-	fieldScheduleDueConcreteRoute  = codec.Field{Name: "schedule.due.concrete_route", Bound: "route_bytes_max", Clause: rulesScheduleDue}
-	fieldScheduleDueDueAt          = codec.Field{Name: "schedule.due.due_at", Clause: rulesScheduleDue}
-	fieldScheduleDuePayload        = codec.Field{Name: "schedule.due.payload", Bound: "record_value_max", Clause: rulesScheduleDue}
+	valueScheduleDue                = codec.Field{Name: "schedule.due", Clause: rulesScheduleDue}
+	fieldScheduleDue_SubscriptionID = codec.Field{Name: "schedule.due.subscription_id", Clause: rulesScheduleDue}
+	fieldScheduleDue_ConcreteRoute  = codec.Field{Name: "schedule.due.concrete_route", Bound: "route_bytes_max", Clause: rulesScheduleDue}
+	fieldScheduleDue_DueAt          = codec.Field{Name: "schedule.due.due_at", Clause: rulesScheduleDue}
+	fieldScheduleDue_Payload        = codec.Field{Name: "schedule.due.payload", Bound: "record_value_max", Clause: rulesScheduleDue}
 )

@@ -14,21 +14,21 @@ var layoutScheduleEntry = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "route",
-			Field:    &fieldScheduleEntryRoute,
+			Field:    &fieldScheduleEntry_Route,
 			Type:     codec.TypeRoute,
 			Doc:      "The identity of the definition, such as schedule://acme/ops/report/run.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:     "cron",
-			Field:    &fieldScheduleEntryCron,
+			Field:    &fieldScheduleEntry_Cron,
 			Type:     codec.TypeString,
 			Doc:      "When it is due: minute, hour, day, month and weekday. It is read in UTC unless it starts with a prefix such as CRON_TZ=Europe/Berlin.",
 			MaxBytes: bounds.ScheduleCronBytesMax,
 		},
 		{
 			Name:   "mode",
-			Field:  &fieldScheduleEntryMode,
+			Field:  &fieldScheduleEntry_Mode,
 			Type:   codec.TypeU8,
 			Doc:    "Who receives it.",
 			Closed: true,
@@ -36,7 +36,7 @@ var layoutScheduleEntry = codec.Layout{
 		},
 		{
 			Name:     "payload",
-			Field:    &fieldScheduleEntryPayload,
+			Field:    &fieldScheduleEntry_Payload,
 			Type:     codec.TypeBytes,
 			Doc:      "The body of every occurrence.",
 			MaxBytes: bounds.ScheduleEntryBytesMax,
@@ -51,41 +51,41 @@ var layoutScheduleInfo = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "route",
-			Field:    &fieldScheduleInfoRoute,
+			Field:    &fieldScheduleInfo_Route,
 			Type:     codec.TypeRoute,
 			Doc:      "The identity of the definition.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:     "cron",
-			Field:    &fieldScheduleInfoCron,
+			Field:    &fieldScheduleInfo_Cron,
 			Type:     codec.TypeString,
 			Doc:      "The cron expression, including any time zone prefix.",
 			MaxBytes: bounds.ScheduleCronBytesMax,
 		},
 		{
 			Name:     "payload",
-			Field:    &fieldScheduleInfoPayload,
+			Field:    &fieldScheduleInfo_Payload,
 			Type:     codec.TypeBytes,
 			Doc:      "The body of every occurrence.",
 			MaxBytes: bounds.ScheduleEntryBytesMax,
 		},
 		{
 			Name:     "time_zone",
-			Field:    &fieldScheduleInfoTimeZone,
+			Field:    &fieldScheduleInfo_TimeZone,
 			Type:     codec.TypeString,
 			Doc:      "The zone in which the expression is read.",
 			MaxBytes: bounds.ScheduleCronBytesMax,
 		},
 		{
 			Name:  "single",
-			Field: &fieldScheduleInfoSingle,
+			Field: &fieldScheduleInfo_Single,
 			Type:  codec.TypeBool,
 			Doc:   "Whether each occurrence goes to only one subscriber.",
 		},
 		{
 			Name:     "queue",
-			Field:    &fieldScheduleInfoQueue,
+			Field:    &fieldScheduleInfo_Queue,
 			Type:     codec.TypeString,
 			Doc:      "The queue that gets the jobs, if there is one.",
 			MaxBytes: bounds.RouteBytesMax,
@@ -93,7 +93,7 @@ var layoutScheduleInfo = codec.Layout{
 		},
 		{
 			Name:     "missed",
-			Field:    &fieldScheduleInfoMissed,
+			Field:    &fieldScheduleInfo_Missed,
 			Type:     codec.TypeU8,
 			Doc:      "The policy after downtime, if there is a queue.",
 			Closed:   true,
@@ -102,13 +102,13 @@ var layoutScheduleInfo = codec.Layout{
 		},
 		{
 			Name:  "misses",
-			Field: &fieldScheduleInfoMisses,
+			Field: &fieldScheduleInfo_Misses,
 			Type:  codec.TypeU64,
 			Doc:   "With a queue, how many occurrences got no job. Without one, how many no subscriber took since the broker started.",
 		},
 		{
 			Name:  "next_at",
-			Field: &fieldScheduleInfoNextAt,
+			Field: &fieldScheduleInfo_NextAt,
 			Type:  codec.TypeU64,
 			Doc:   "When it is next due.",
 		},
@@ -123,21 +123,21 @@ var layoutScheduleCreateRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "route",
-			Field:    &fieldScheduleCreateRequestRoute,
+			Field:    &fieldScheduleCreateRequest_Route,
 			Type:     codec.TypeRoute,
 			Doc:      "Identity of the definition.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:     "cron",
-			Field:    &fieldScheduleCreateRequestCron,
+			Field:    &fieldScheduleCreateRequest_Cron,
 			Type:     codec.TypeString,
 			Doc:      "When it is due.",
 			MaxBytes: bounds.ScheduleCronBytesMax,
 		},
 		{
 			Name:   "mode",
-			Field:  &fieldScheduleCreateRequestMode,
+			Field:  &fieldScheduleCreateRequest_Mode,
 			Type:   codec.TypeU8,
 			Doc:    "Who receives it.",
 			Closed: true,
@@ -145,7 +145,7 @@ var layoutScheduleCreateRequest = codec.Layout{
 		},
 		{
 			Name:     "payload",
-			Field:    &fieldScheduleCreateRequestPayload,
+			Field:    &fieldScheduleCreateRequest_Payload,
 			Type:     codec.TypeBytes,
 			Doc:      "What is delivered.",
 			MaxBytes: bounds.ScheduleEntryBytesMax,
@@ -176,7 +176,7 @@ var layoutScheduleCancelRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "route",
-			Field:    &fieldScheduleCancelRequestRoute,
+			Field:    &fieldScheduleCancelRequest_Route,
 			Type:     codec.TypeRoute,
 			Doc:      "Identity of the definition.",
 			MaxBytes: bounds.RouteBytesMax,
@@ -207,14 +207,14 @@ var layoutScheduleListRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "offset",
-			Field:    &fieldScheduleListRequestOffset,
+			Field:    &fieldScheduleListRequest_Offset,
 			Type:     codec.TypeU64,
 			Doc:      "How many to pass over.",
 			Presence: codec.TailFlagged,
 		},
 		{
 			Name:     "limit",
-			Field:    &fieldScheduleListRequestLimit,
+			Field:    &fieldScheduleListRequest_Limit,
 			Type:     codec.TypeU64,
 			Doc:      "Most definitions.",
 			Unit:     "items",
@@ -237,17 +237,17 @@ var layoutScheduleListReply = codec.Layout{
 		},
 		{
 			Name:  "total",
-			Field: &fieldScheduleListReplyTotal,
+			Field: &fieldScheduleListReply_Total,
 			Type:  codec.TypeU64,
 			Doc:   "How many there are.",
 		},
 		{
 			Name:  "entries",
-			Field: &fieldScheduleListReplyEntries,
+			Field: &fieldScheduleListReply_Entries,
 			Type:  codec.TypeList,
 			Doc:   "The definitions.",
 			List:  codec.ListShape{Form: codec.ListFlagged, Most: bounds.ScheduleListPageMax, MostBytes: bounds.ReplyValueMax},
-			Elem:  &codec.LayoutField{Name: "entries", Field: &fieldScheduleListReplyEntries, Type: codec.TypePart, Doc: "The definitions.", Part: &layoutScheduleEntry},
+			Elem:  &codec.LayoutField{Name: "entries", Field: &fieldScheduleListReply_Entries, Type: codec.TypePart, Doc: "The definitions.", Part: &layoutScheduleEntry},
 		},
 	},
 }
@@ -260,7 +260,7 @@ var layoutScheduleSubscribeRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "selector",
-			Field:    &fieldScheduleSubscribeRequestSelector,
+			Field:    &fieldScheduleSubscribeRequest_Selector,
 			Type:     codec.TypeSelector,
 			Doc:      "The pattern; its exact string identifies the registration.",
 			MaxBytes: bounds.RouteBytesMax,
@@ -282,7 +282,7 @@ var layoutScheduleSubscribeReply = codec.Layout{
 		},
 		{
 			Name:  "form",
-			Field: &fieldScheduleSubscribeReplyForm,
+			Field: &fieldScheduleSubscribeReply_Form,
 			Type:  codec.TypeU8,
 			Doc:   "Always 1.",
 			Fixed: true,
@@ -290,7 +290,7 @@ var layoutScheduleSubscribeReply = codec.Layout{
 		},
 		{
 			Name:    "subscription_id",
-			Field:   &fieldScheduleSubscribeReplySubscriptionID,
+			Field:   &fieldScheduleSubscribeReply_SubscriptionID,
 			Type:    codec.TypeU64,
 			Doc:     "The registration.",
 			NonZero: true,
@@ -306,7 +306,7 @@ var layoutScheduleUnsubscribeRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "selector",
-			Field:    &fieldScheduleUnsubscribeRequestSelector,
+			Field:    &fieldScheduleUnsubscribeRequest_Selector,
 			Type:     codec.TypeSelector,
 			Doc:      "The pattern string that was subscribed.",
 			MaxBytes: bounds.RouteBytesMax,
@@ -337,11 +337,11 @@ var layoutScheduleCreateBatchRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "entries",
-			Field: &fieldScheduleCreateBatchRequestEntries,
+			Field: &fieldScheduleCreateBatchRequest_Entries,
 			Type:  codec.TypeList,
 			Doc:   "The definitions.",
 			List:  codec.ListShape{Most: bounds.ScheduleBatchMax, MostBytes: bounds.RecordValueMax},
-			Elem:  &codec.LayoutField{Name: "entries", Field: &fieldScheduleCreateBatchRequestEntries, Type: codec.TypePart, Doc: "The definitions.", Part: &layoutScheduleEntry},
+			Elem:  &codec.LayoutField{Name: "entries", Field: &fieldScheduleCreateBatchRequest_Entries, Type: codec.TypePart, Doc: "The definitions.", Part: &layoutScheduleEntry},
 		},
 	},
 }
@@ -369,7 +369,7 @@ var layoutScheduleListV2Request = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "continuation",
-			Field:    &fieldScheduleListV2RequestContinuation,
+			Field:    &fieldScheduleListV2Request_Continuation,
 			Type:     codec.TypeString,
 			Doc:      "Of the page before.",
 			MaxBytes: bounds.ScheduleCursorBytesMax,
@@ -377,7 +377,7 @@ var layoutScheduleListV2Request = codec.Layout{
 		},
 		{
 			Name:     "limit",
-			Field:    &fieldScheduleListV2RequestLimit,
+			Field:    &fieldScheduleListV2Request_Limit,
 			Type:     codec.TypeU64,
 			Doc:      "Most definitions.",
 			Unit:     "items",
@@ -400,7 +400,7 @@ var layoutScheduleListV2Reply = codec.Layout{
 		},
 		{
 			Name:  "version",
-			Field: &fieldScheduleListV2ReplyVersion,
+			Field: &fieldScheduleListV2Reply_Version,
 			Type:  codec.TypeU8,
 			Doc:   "Always 1.",
 			Fixed: true,
@@ -408,13 +408,13 @@ var layoutScheduleListV2Reply = codec.Layout{
 		},
 		{
 			Name:  "has_more",
-			Field: &fieldScheduleListV2ReplyHasMore,
+			Field: &fieldScheduleListV2Reply_HasMore,
 			Type:  codec.TypeBool,
 			Doc:   "Whether a further definition exists.",
 		},
 		{
 			Name:     "continuation",
-			Field:    &fieldScheduleListV2ReplyContinuation,
+			Field:    &fieldScheduleListV2Reply_Continuation,
 			Type:     codec.TypeString,
 			Doc:      "For the next page.",
 			MaxBytes: bounds.ScheduleCursorBytesMax,
@@ -422,11 +422,11 @@ var layoutScheduleListV2Reply = codec.Layout{
 		},
 		{
 			Name:  "entries",
-			Field: &fieldScheduleListV2ReplyEntries,
+			Field: &fieldScheduleListV2Reply_Entries,
 			Type:  codec.TypeList,
 			Doc:   "The definitions.",
 			List:  codec.ListShape{Form: codec.ListFlagged, Most: bounds.ScheduleListPageMax, MostBytes: bounds.ReplyValueMax},
-			Elem:  &codec.LayoutField{Name: "entries", Field: &fieldScheduleListV2ReplyEntries, Type: codec.TypePart, Doc: "The definitions.", Part: &layoutScheduleEntry},
+			Elem:  &codec.LayoutField{Name: "entries", Field: &fieldScheduleListV2Reply_Entries, Type: codec.TypePart, Doc: "The definitions.", Part: &layoutScheduleEntry},
 		},
 	},
 }
@@ -439,28 +439,28 @@ var layoutScheduleDefineRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "route",
-			Field:    &fieldScheduleDefineRequestRoute,
+			Field:    &fieldScheduleDefineRequest_Route,
 			Type:     codec.TypeRoute,
 			Doc:      "The identity of the definition, such as schedule://acme/ops/report/run.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:     "cron",
-			Field:    &fieldScheduleDefineRequestCron,
+			Field:    &fieldScheduleDefineRequest_Cron,
 			Type:     codec.TypeString,
 			Doc:      "When it is due, as in a crontab: 0 9 * * MON-FRI, or @daily.",
 			MaxBytes: bounds.ScheduleCronBytesMax,
 		},
 		{
 			Name:     "payload",
-			Field:    &fieldScheduleDefineRequestPayload,
+			Field:    &fieldScheduleDefineRequest_Payload,
 			Type:     codec.TypeBytes,
 			Doc:      "The body of every occurrence. Together with route, cron and queue it must fit schedule_entry_bytes_max.",
 			MaxBytes: bounds.RecordValueMax,
 		},
 		{
 			Name:     "queue",
-			Field:    &fieldScheduleDefineRequestQueue,
+			Field:    &fieldScheduleDefineRequest_Queue,
 			Type:     codec.TypeString,
 			Doc:      "The queue that gets a job for each occurrence, instead of the subscribers. It needs write access to that queue.",
 			MaxBytes: bounds.RouteBytesMax,
@@ -468,7 +468,7 @@ var layoutScheduleDefineRequest = codec.Layout{
 		},
 		{
 			Name:     "missed",
-			Field:    &fieldScheduleDefineRequestMissed,
+			Field:    &fieldScheduleDefineRequest_Missed,
 			Type:     codec.TypeU8,
 			Doc:      "Which occurrences get a job after downtime or a full queue. It needs a queue, and the default is once.",
 			Closed:   true,
@@ -477,7 +477,7 @@ var layoutScheduleDefineRequest = codec.Layout{
 		},
 		{
 			Name:     "time_zone",
-			Field:    &fieldScheduleDefineRequestTimeZone,
+			Field:    &fieldScheduleDefineRequest_TimeZone,
 			Type:     codec.TypeString,
 			Doc:      "An IANA name such as Europe/Berlin, which the broker adds to the expression as a CRON_TZ prefix. The default is UTC.",
 			MaxBytes: bounds.ScheduleCronBytesMax,
@@ -485,7 +485,7 @@ var layoutScheduleDefineRequest = codec.Layout{
 		},
 		{
 			Name:     "single",
-			Field:    &fieldScheduleDefineRequestSingle,
+			Field:    &fieldScheduleDefineRequest_Single,
 			Type:     codec.TypeBool,
 			Doc:      "Whether each occurrence goes to only one of the matching subscribers. It cannot be combined with a queue.",
 			Presence: codec.Flagged,
@@ -507,13 +507,13 @@ var layoutScheduleDefineReply = codec.Layout{
 		},
 		{
 			Name:  "next_at",
-			Field: &fieldScheduleDefineReplyNextAt,
+			Field: &fieldScheduleDefineReply_NextAt,
 			Type:  codec.TypeU64,
 			Doc:   "When the schedule is next due.",
 		},
 		{
 			Name:     "warning",
-			Field:    &fieldScheduleDefineReplyWarning,
+			Field:    &fieldScheduleDefineReply_Warning,
 			Type:     codec.TypeString,
 			Doc:      "What is valid in the expression but probably not meant, such as a step larger than its range. It is usually empty.",
 			MaxBytes: bounds.ScheduleCronBytesMax,
@@ -529,7 +529,7 @@ var layoutScheduleDescribeRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "after",
-			Field:    &fieldScheduleDescribeRequestAfter,
+			Field:    &fieldScheduleDescribeRequest_After,
 			Type:     codec.TypeString,
 			Doc:      "Start after this route.",
 			MaxBytes: bounds.RouteBytesMax,
@@ -552,7 +552,7 @@ var layoutScheduleDescribeReply = codec.Layout{
 		},
 		{
 			Name:     "next",
-			Field:    &fieldScheduleDescribeReplyNext,
+			Field:    &fieldScheduleDescribeReply_Next,
 			Type:     codec.TypeString,
 			Doc:      "The last route of this page, if another page follows.",
 			MaxBytes: bounds.RouteBytesMax,
@@ -560,11 +560,11 @@ var layoutScheduleDescribeReply = codec.Layout{
 		},
 		{
 			Name:  "schedules",
-			Field: &fieldScheduleDescribeReplySchedules,
+			Field: &fieldScheduleDescribeReply_Schedules,
 			Type:  codec.TypeList,
 			Doc:   "The definitions.",
 			List:  codec.ListShape{Most: bounds.ScheduleListPageMax, MostBytes: bounds.ReplyValueMax},
-			Elem:  &codec.LayoutField{Name: "schedules", Field: &fieldScheduleDescribeReplySchedules, Type: codec.TypePart, Doc: "The definitions.", Part: &layoutScheduleInfo},
+			Elem:  &codec.LayoutField{Name: "schedules", Field: &fieldScheduleDescribeReply_Schedules, Type: codec.TypePart, Doc: "The definitions.", Part: &layoutScheduleInfo},
 		},
 	},
 }
@@ -576,20 +576,20 @@ var layoutScheduleNotify = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "subscription_id",
-			Field: &fieldScheduleNotifySubscriptionID,
+			Field: &fieldScheduleNotify_SubscriptionID,
 			Type:  codec.TypeU64,
 			Doc:   "The registration that matched.",
 		},
 		{
 			Name:     "concrete_route",
-			Field:    &fieldScheduleNotifyConcreteRoute,
+			Field:    &fieldScheduleNotify_ConcreteRoute,
 			Type:     codec.TypeRoute,
 			Doc:      "The definition.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:     "payload",
-			Field:    &fieldScheduleNotifyPayload,
+			Field:    &fieldScheduleNotify_Payload,
 			Type:     codec.TypeBytes,
 			Doc:      "Its payload.",
 			MaxBytes: bounds.RecordValueMax,
@@ -604,26 +604,26 @@ var layoutScheduleDue = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "subscription_id",
-			Field: &fieldScheduleDueSubscriptionID,
+			Field: &fieldScheduleDue_SubscriptionID,
 			Type:  codec.TypeU64,
 			Doc:   "The registration that matched.",
 		},
 		{
 			Name:     "concrete_route",
-			Field:    &fieldScheduleDueConcreteRoute,
+			Field:    &fieldScheduleDue_ConcreteRoute,
 			Type:     codec.TypeRoute,
 			Doc:      "The definition.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:  "due_at",
-			Field: &fieldScheduleDueDueAt,
+			Field: &fieldScheduleDue_DueAt,
 			Type:  codec.TypeU64,
 			Doc:   "The start of the minute for which it fires.",
 		},
 		{
 			Name:     "payload",
-			Field:    &fieldScheduleDuePayload,
+			Field:    &fieldScheduleDue_Payload,
 			Type:     codec.TypeBytes,
 			Doc:      "Its payload.",
 			MaxBytes: bounds.RecordValueMax,

@@ -83,7 +83,7 @@ func (m *LifecycleHello) DecodeValue(value []byte) error {
 func (m *LifecycleHello) write(w *codec.Writer) {
 	w.UUID(m.BrokerLifetimeID)
 	w.U64(m.SessionIncarnation)
-	w.NonZero(&fieldLifecycleHelloSessionIncarnation, m.SessionIncarnation)
+	w.NonZero(&fieldLifecycleHello_SessionIncarnation, m.SessionIncarnation)
 	w.U32(m.MaxFrameBytes)
 	w.U32(m.HeartbeatMs)
 	w.U64(m.SpecFingerprint)
@@ -124,14 +124,14 @@ func (v *LifecycleHelloView) Owned() LifecycleHello {
 }
 
 func (v *LifecycleHelloView) read(r *codec.Reader) {
-	v.BrokerLifetimeID = r.UUID(&fieldLifecycleHelloBrokerLifetimeID)
-	v.SessionIncarnation = r.U64(&fieldLifecycleHelloSessionIncarnation)
-	r.NonZero(&fieldLifecycleHelloSessionIncarnation, v.SessionIncarnation)
-	v.MaxFrameBytes = r.U32(&fieldLifecycleHelloMaxFrameBytes)
-	v.HeartbeatMs = r.U32(&fieldLifecycleHelloHeartbeatMs)
-	v.SpecFingerprint = r.U64(&fieldLifecycleHelloSpecFingerprint)
+	v.BrokerLifetimeID = r.UUID(&fieldLifecycleHello_BrokerLifetimeID)
+	v.SessionIncarnation = r.U64(&fieldLifecycleHello_SessionIncarnation)
+	r.NonZero(&fieldLifecycleHello_SessionIncarnation, v.SessionIncarnation)
+	v.MaxFrameBytes = r.U32(&fieldLifecycleHello_MaxFrameBytes)
+	v.HeartbeatMs = r.U32(&fieldLifecycleHello_HeartbeatMs)
+	v.SpecFingerprint = r.U64(&fieldLifecycleHello_SpecFingerprint)
 	if r.More() {
-		v.MoreCapabilities = r.U32(&fieldLifecycleHelloMoreCapabilities)
+		v.MoreCapabilities = r.U32(&fieldLifecycleHello_MoreCapabilities)
 	}
 }
 
@@ -181,7 +181,7 @@ func (m *Connect) DecodeValueWithin(value []byte, limits *bounds.Limits) error {
 }
 
 func (m *Connect) write(w *codec.Writer, limits *bounds.Limits) {
-	w.RestString(&fieldConnectToken, m.Token, int(limits.TokenBytesMax))
+	w.RestString(&fieldConnect_Token, m.Token, int(limits.TokenBytesMax))
 }
 
 // ConnectView is a Connect whose text, bytes and lists alias the value that it was read from.
@@ -211,7 +211,7 @@ func (v *ConnectView) Owned() Connect {
 }
 
 func (v *ConnectView) read(r *codec.Reader, limits *bounds.Limits) {
-	v.Token = r.RestString(&fieldConnectToken, int(limits.TokenBytesMax))
+	v.Token = r.RestString(&fieldConnect_Token, int(limits.TokenBytesMax))
 }
 
 // Correlate is the value of session.correlate (message 2). Gives a correlation ID to the next record in the same
@@ -250,7 +250,7 @@ func (m *Correlate) DecodeValue(value []byte) error {
 
 func (m *Correlate) write(w *codec.Writer) {
 	w.U64(m.ID)
-	w.NonZero(&fieldCorrelateID, m.ID)
+	w.NonZero(&fieldCorrelate_ID, m.ID)
 }
 
 // CorrelateView is a Correlate whose text, bytes and lists alias the value that it was read from.
@@ -275,8 +275,8 @@ func (v *CorrelateView) Owned() Correlate {
 }
 
 func (v *CorrelateView) read(r *codec.Reader) {
-	v.ID = r.U64(&fieldCorrelateID)
-	r.NonZero(&fieldCorrelateID, v.ID)
+	v.ID = r.U64(&fieldCorrelate_ID)
+	r.NonZero(&fieldCorrelate_ID, v.ID)
 }
 
 // Correlated is the value of session.correlated (message 3). Gives the correlation ID of the next reply in the same
@@ -315,7 +315,7 @@ func (m *Correlated) DecodeValue(value []byte) error {
 
 func (m *Correlated) write(w *codec.Writer) {
 	w.U64(m.ID)
-	w.NonZero(&fieldCorrelatedID, m.ID)
+	w.NonZero(&fieldCorrelated_ID, m.ID)
 }
 
 // CorrelatedView is a Correlated whose text, bytes and lists alias the value that it was read from.
@@ -340,8 +340,8 @@ func (v *CorrelatedView) Owned() Correlated {
 }
 
 func (v *CorrelatedView) read(r *codec.Reader) {
-	v.ID = r.U64(&fieldCorrelatedID)
-	r.NonZero(&fieldCorrelatedID, v.ID)
+	v.ID = r.U64(&fieldCorrelated_ID)
+	r.NonZero(&fieldCorrelated_ID, v.ID)
 }
 
 // ServerHello is the value of session.server_hello (message 4). The broker's capabilities. Sent once, before any other
@@ -389,7 +389,7 @@ func (m *ServerHello) write(w *codec.Writer) {
 	if m.Capabilities.Has(CapLifecycle) {
 		lifecycleStart := w.Enter(2)
 		m.Lifecycle.write(w)
-		w.Leave(&fieldServerHelloLifecycle, lifecycleStart, 2, bounds.HelloExtMax)
+		w.Leave(&fieldServerHello_Lifecycle, lifecycleStart, 2, bounds.HelloExtMax)
 	}
 }
 
@@ -419,10 +419,10 @@ func (v *ServerHelloView) Owned() ServerHello {
 }
 
 func (v *ServerHelloView) read(r *codec.Reader) {
-	v.Version = r.U16(&fieldServerHelloVersion)
-	v.Capabilities = Capabilities(r.U32(&fieldServerHelloCapabilities))
+	v.Version = r.U16(&fieldServerHello_Version)
+	v.Capabilities = Capabilities(r.U32(&fieldServerHello_Capabilities))
 	if v.Capabilities.Has(CapLifecycle) {
-		lifecycleEnd := r.Enter(&fieldServerHelloLifecycle, 2, bounds.HelloExtMax)
+		lifecycleEnd := r.Enter(&fieldServerHello_Lifecycle, 2, bounds.HelloExtMax)
 		v.Lifecycle.read(r)
 		r.LeaveOpen(lifecycleEnd)
 	}
@@ -479,7 +479,7 @@ func (m *SessionMetadata) DecodeValue(value []byte) error {
 }
 
 func (m *SessionMetadata) write(w *codec.Writer) {
-	w.String(&fieldSessionMetadataServiceName, m.ServiceName, bounds.ServiceNameMax)
+	w.String(&fieldSessionMetadata_ServiceName, m.ServiceName, bounds.ServiceNameMax)
 }
 
 // SessionMetadataView is a SessionMetadata whose text, bytes and lists alias the value that it was read from.
@@ -504,7 +504,7 @@ func (v *SessionMetadataView) Owned() SessionMetadata {
 }
 
 func (v *SessionMetadataView) read(r *codec.Reader) {
-	v.ServiceName = r.String(&fieldSessionMetadataServiceName, bounds.ServiceNameMax)
+	v.ServiceName = r.String(&fieldSessionMetadata_ServiceName, bounds.ServiceNameMax)
 }
 
 // ClientHello is the value of session.client_hello (message 240). The announced capabilities that the client wants.
@@ -550,8 +550,8 @@ func (m *ClientHello) DecodeValue(value []byte) error {
 
 func (m *ClientHello) write(w *codec.Writer) {
 	w.U32(uint32(m.Capabilities))
-	w.String(&fieldClientHelloSDKName, m.SDKName, bounds.SDKNameMax)
-	w.String(&fieldClientHelloSDKVersion, m.SDKVersion, bounds.SDKVersionMax)
+	w.String(&fieldClientHello_SDKName, m.SDKName, bounds.SDKNameMax)
+	w.String(&fieldClientHello_SDKVersion, m.SDKVersion, bounds.SDKVersionMax)
 	w.U64(m.SpecFingerprint)
 	if m.MoreCapabilities != 0 {
 		w.U32(m.MoreCapabilities)
@@ -588,12 +588,12 @@ func (v *ClientHelloView) Owned() ClientHello {
 }
 
 func (v *ClientHelloView) read(r *codec.Reader) {
-	v.Capabilities = Capabilities(r.U32(&fieldClientHelloCapabilities))
-	v.SDKName = r.String(&fieldClientHelloSDKName, bounds.SDKNameMax)
-	v.SDKVersion = r.String(&fieldClientHelloSDKVersion, bounds.SDKVersionMax)
-	v.SpecFingerprint = r.U64(&fieldClientHelloSpecFingerprint)
+	v.Capabilities = Capabilities(r.U32(&fieldClientHello_Capabilities))
+	v.SDKName = r.String(&fieldClientHello_SDKName, bounds.SDKNameMax)
+	v.SDKVersion = r.String(&fieldClientHello_SDKVersion, bounds.SDKVersionMax)
+	v.SpecFingerprint = r.U64(&fieldClientHello_SpecFingerprint)
 	if r.More() {
-		v.MoreCapabilities = r.U32(&fieldClientHelloMoreCapabilities)
+		v.MoreCapabilities = r.U32(&fieldClientHello_MoreCapabilities)
 	}
 }
 
@@ -672,7 +672,7 @@ func (v *PingView) Owned() Ping {
 }
 
 func (v *PingView) read(r *codec.Reader) {
-	v.Nonce = r.U64(&fieldPingNonce)
+	v.Nonce = r.U64(&fieldPing_Nonce)
 }
 
 // Pong is the value of session.pong (message 242). Answers a PING.
@@ -734,7 +734,7 @@ func (v *PongView) Owned() Pong {
 }
 
 func (v *PongView) read(r *codec.Reader) {
-	v.Nonce = r.U64(&fieldPongNonce)
+	v.Nonce = r.U64(&fieldPong_Nonce)
 }
 
 // Goaway is the value of session.goaway (message 243). The broker will close this session, which works until then.
@@ -778,7 +778,7 @@ func (m *Goaway) DecodeValue(value []byte) error {
 func (m *Goaway) write(w *codec.Writer) {
 	w.U32(m.GraceMs)
 	w.U32(uint32(m.Code))
-	w.Cut(&fieldGoawayReason, m.Reason, bounds.ReasonTextMax)
+	w.Cut(&fieldGoaway_Reason, m.Reason, bounds.ReasonTextMax)
 }
 
 // GoawayView is a Goaway whose text, bytes and lists alias the value that it was read from.
@@ -807,9 +807,9 @@ func (v *GoawayView) Owned() Goaway {
 }
 
 func (v *GoawayView) read(r *codec.Reader) {
-	v.GraceMs = r.U32(&fieldGoawayGraceMs)
-	v.Code = Code(r.U32(&fieldGoawayCode))
-	v.Reason = r.String(&fieldGoawayReason, bounds.ReasonTextMax)
+	v.GraceMs = r.U32(&fieldGoaway_GraceMs)
+	v.Code = Code(r.U32(&fieldGoaway_Code))
+	v.Reason = r.String(&fieldGoaway_Reason, bounds.ReasonTextMax)
 }
 
 // SubEnded is the value of session.sub_ended (message 244). A registration was removed by the broker.
@@ -858,7 +858,7 @@ func (m *SubEnded) write(w *codec.Writer) {
 	w.U64(m.SubscriptionID)
 	w.U32(uint32(m.Code))
 	w.U64(m.Dropped)
-	w.Cut(&fieldSubEndedReason, m.Reason, bounds.ReasonTextMax)
+	w.Cut(&fieldSubEnded_Reason, m.Reason, bounds.ReasonTextMax)
 }
 
 // SubEndedView is a SubEnded whose text, bytes and lists alias the value that it was read from.
@@ -891,11 +891,11 @@ func (v *SubEndedView) Owned() SubEnded {
 }
 
 func (v *SubEndedView) read(r *codec.Reader) {
-	v.Domain = r.U8(&fieldSubEndedDomain)
-	v.SubscriptionID = r.U64(&fieldSubEndedSubscriptionID)
-	v.Code = Code(r.U32(&fieldSubEndedCode))
-	v.Dropped = r.U64(&fieldSubEndedDropped)
-	v.Reason = r.String(&fieldSubEndedReason, bounds.ReasonTextMax)
+	v.Domain = r.U8(&fieldSubEnded_Domain)
+	v.SubscriptionID = r.U64(&fieldSubEnded_SubscriptionID)
+	v.Code = Code(r.U32(&fieldSubEnded_Code))
+	v.Dropped = r.U64(&fieldSubEnded_Dropped)
+	v.Reason = r.String(&fieldSubEnded_Reason, bounds.ReasonTextMax)
 }
 
 // Cancel is the value of session.cancel (message 245). Cancels a correlated request that is waiting.
@@ -957,7 +957,7 @@ func (v *CancelView) Owned() Cancel {
 }
 
 func (v *CancelView) read(r *codec.Reader) {
-	v.CorrelationID = r.U64(&fieldCancelCorrelationID)
+	v.CorrelationID = r.U64(&fieldCancel_CorrelationID)
 }
 
 // Cancelled is the value of session.cancelled (message 246). Answers a CANCEL. No frame with that correlation ID
@@ -999,7 +999,7 @@ func (m *Cancelled) DecodeValue(value []byte) error {
 func (m *Cancelled) write(w *codec.Writer) {
 	w.U64(m.CorrelationID)
 	w.U8(uint8(m.Outcome))
-	w.Known(&fieldCancelledOutcome, m.Outcome.Known())
+	w.Known(&fieldCancelled_Outcome, m.Outcome.Known())
 }
 
 // CancelledView is a Cancelled whose text, bytes and lists alias the value that it was read from.
@@ -1026,9 +1026,9 @@ func (v *CancelledView) Owned() Cancelled {
 }
 
 func (v *CancelledView) read(r *codec.Reader) {
-	v.CorrelationID = r.U64(&fieldCancelledCorrelationID)
-	v.Outcome = CancelOutcome(r.U8(&fieldCancelledOutcome))
-	r.Known(&fieldCancelledOutcome, v.Outcome.Known())
+	v.CorrelationID = r.U64(&fieldCancelled_CorrelationID)
+	v.Outcome = CancelOutcome(r.U8(&fieldCancelled_Outcome))
+	r.Known(&fieldCancelled_Outcome, v.Outcome.Known())
 }
 
 // Parked is the value of session.parked (message 247). A write waits for another writer of its route. Its reply follows
@@ -1091,5 +1091,5 @@ func (v *ParkedView) Owned() Parked {
 }
 
 func (v *ParkedView) read(r *codec.Reader) {
-	v.CorrelationID = r.U64(&fieldParkedCorrelationID)
+	v.CorrelationID = r.U64(&fieldParked_CorrelationID)
 }

@@ -6,128 +6,128 @@ import "github.com/fitzwire/fitz/generated/go/codec"
 
 // Fields of LifecycleHello as errors name them.
 var (
-	valueLifecycleHello                   = codec.Field{Name: "session.lifecycle_hello"}
-	fieldLifecycleHelloBrokerLifetimeID   = codec.Field{Name: "session.lifecycle_hello.broker_lifetime_id"}
-	fieldLifecycleHelloSessionIncarnation = codec.Field{Name: "session.lifecycle_hello.session_incarnation"}
-	fieldLifecycleHelloMaxFrameBytes      = codec.Field{Name: "session.lifecycle_hello.max_frame_bytes"}
-	fieldLifecycleHelloHeartbeatMs        = codec.Field{Name: "session.lifecycle_hello.heartbeat_ms"}
-	fieldLifecycleHelloSpecFingerprint    = codec.Field{Name: "session.lifecycle_hello.spec_fingerprint"}
-	fieldLifecycleHelloMoreCapabilities   = codec.Field{Name: "session.lifecycle_hello.more_capabilities"}
+	valueLifecycleHello                    = codec.Field{Name: "session.lifecycle_hello"}
+	fieldLifecycleHello_BrokerLifetimeID   = codec.Field{Name: "session.lifecycle_hello.broker_lifetime_id"}
+	fieldLifecycleHello_SessionIncarnation = codec.Field{Name: "session.lifecycle_hello.session_incarnation"}
+	fieldLifecycleHello_MaxFrameBytes      = codec.Field{Name: "session.lifecycle_hello.max_frame_bytes"}
+	fieldLifecycleHello_HeartbeatMs        = codec.Field{Name: "session.lifecycle_hello.heartbeat_ms"}
+	fieldLifecycleHello_SpecFingerprint    = codec.Field{Name: "session.lifecycle_hello.spec_fingerprint"}
+	fieldLifecycleHello_MoreCapabilities   = codec.Field{Name: "session.lifecycle_hello.more_capabilities"}
 )
 
 const rulesConnect = "A-01, A-02, A-03, W-31, W-32"
 
 // Fields of Connect as errors name them.
 var (
-	valueConnect      = codec.Field{Name: "session.connect", Clause: rulesConnect}
-	fieldConnectToken = codec.Field{Name: "session.connect.token", Bound: "token_bytes_max", Clause: rulesConnect}
+	valueConnect       = codec.Field{Name: "session.connect", Clause: rulesConnect}
+	fieldConnect_Token = codec.Field{Name: "session.connect.token", Bound: "token_bytes_max", Clause: rulesConnect}
 )
 
 const rulesCorrelate = "W-50, W-54, W-55"
 
 // Fields of Correlate as errors name them.
 var (
-	valueCorrelate   = codec.Field{Name: "session.correlate", Clause: rulesCorrelate}
-	fieldCorrelateID = codec.Field{Name: "session.correlate.id", Clause: rulesCorrelate}
+	valueCorrelate    = codec.Field{Name: "session.correlate", Clause: rulesCorrelate}
+	fieldCorrelate_ID = codec.Field{Name: "session.correlate.id", Clause: rulesCorrelate}
 )
 
 const rulesCorrelated = "W-51"
 
 // Fields of Correlated as errors name them.
 var (
-	valueCorrelated   = codec.Field{Name: "session.correlated", Clause: rulesCorrelated}
-	fieldCorrelatedID = codec.Field{Name: "session.correlated.id", Clause: rulesCorrelated}
+	valueCorrelated    = codec.Field{Name: "session.correlated", Clause: rulesCorrelated}
+	fieldCorrelated_ID = codec.Field{Name: "session.correlated.id", Clause: rulesCorrelated}
 )
 
 const rulesServerHello = "W-33"
 
 // Fields of ServerHello as errors name them.
 var (
-	valueServerHello             = codec.Field{Name: "session.server_hello", Clause: rulesServerHello}
-	fieldServerHelloVersion      = codec.Field{Name: "session.server_hello.version", Clause: rulesServerHello}
-	fieldServerHelloCapabilities = codec.Field{Name: "session.server_hello.capabilities", Clause: rulesServerHello}
-	fieldServerHelloLifecycle    = codec.Field{Name: "session.server_hello.lifecycle", Bound: "hello_ext_max", Clause: rulesServerHello}
+	valueServerHello              = codec.Field{Name: "session.server_hello", Clause: rulesServerHello}
+	fieldServerHello_Version      = codec.Field{Name: "session.server_hello.version", Clause: rulesServerHello}
+	fieldServerHello_Capabilities = codec.Field{Name: "session.server_hello.capabilities", Clause: rulesServerHello}
+	fieldServerHello_Lifecycle    = codec.Field{Name: "session.server_hello.lifecycle", Bound: "hello_ext_max", Clause: rulesServerHello}
 )
 
 const rulesSessionMetadata = "W-07"
 
 // Fields of SessionMetadata as errors name them.
 var (
-	valueSessionMetadata            = codec.Field{Name: "session.session_metadata", Clause: rulesSessionMetadata}
-	fieldSessionMetadataServiceName = codec.Field{Name: "session.session_metadata.service_name", Bound: "service_name_max", Clause: rulesSessionMetadata}
+	valueSessionMetadata             = codec.Field{Name: "session.session_metadata", Clause: rulesSessionMetadata}
+	fieldSessionMetadata_ServiceName = codec.Field{Name: "session.session_metadata.service_name", Bound: "service_name_max", Clause: rulesSessionMetadata}
 )
 
 const rulesClientHello = "W-60, W-61, W-62, W-63"
 
 // Fields of ClientHello as errors name them.
 var (
-	valueClientHello                 = codec.Field{Name: "session.client_hello", Clause: rulesClientHello}
-	fieldClientHelloCapabilities     = codec.Field{Name: "session.client_hello.capabilities", Clause: rulesClientHello}
-	fieldClientHelloSDKName          = codec.Field{Name: "session.client_hello.sdk_name", Bound: "sdk_name_max", Clause: rulesClientHello}
-	fieldClientHelloSDKVersion       = codec.Field{Name: "session.client_hello.sdk_version", Bound: "sdk_version_max", Clause: rulesClientHello}
-	fieldClientHelloSpecFingerprint  = codec.Field{Name: "session.client_hello.spec_fingerprint", Clause: rulesClientHello}
-	fieldClientHelloMoreCapabilities = codec.Field{Name: "session.client_hello.more_capabilities", Clause: rulesClientHello}
+	valueClientHello                  = codec.Field{Name: "session.client_hello", Clause: rulesClientHello}
+	fieldClientHello_Capabilities     = codec.Field{Name: "session.client_hello.capabilities", Clause: rulesClientHello}
+	fieldClientHello_SDKName          = codec.Field{Name: "session.client_hello.sdk_name", Bound: "sdk_name_max", Clause: rulesClientHello}
+	fieldClientHello_SDKVersion       = codec.Field{Name: "session.client_hello.sdk_version", Bound: "sdk_version_max", Clause: rulesClientHello}
+	fieldClientHello_SpecFingerprint  = codec.Field{Name: "session.client_hello.spec_fingerprint", Clause: rulesClientHello}
+	fieldClientHello_MoreCapabilities = codec.Field{Name: "session.client_hello.more_capabilities", Clause: rulesClientHello}
 )
 
 const rulesPing = "W-65, W-66"
 
 // Fields of Ping as errors name them.
 var (
-	valuePing      = codec.Field{Name: "session.ping", Clause: rulesPing}
-	fieldPingNonce = codec.Field{Name: "session.ping.nonce", Clause: rulesPing}
+	valuePing       = codec.Field{Name: "session.ping", Clause: rulesPing}
+	fieldPing_Nonce = codec.Field{Name: "session.ping.nonce", Clause: rulesPing}
 )
 
 const rulesPong = "W-65"
 
 // Fields of Pong as errors name them.
 var (
-	valuePong      = codec.Field{Name: "session.pong", Clause: rulesPong}
-	fieldPongNonce = codec.Field{Name: "session.pong.nonce", Clause: rulesPong}
+	valuePong       = codec.Field{Name: "session.pong", Clause: rulesPong}
+	fieldPong_Nonce = codec.Field{Name: "session.pong.nonce", Clause: rulesPong}
 )
 
 const rulesGoaway = "W-34, W-37, W-67"
 
 // Fields of Goaway as errors name them.
 var (
-	valueGoaway        = codec.Field{Name: "session.goaway", Clause: rulesGoaway}
-	fieldGoawayGraceMs = codec.Field{Name: "session.goaway.grace_ms", Clause: rulesGoaway}
-	fieldGoawayCode    = codec.Field{Name: "session.goaway.code", Clause: rulesGoaway}
-	fieldGoawayReason  = codec.Field{Name: "session.goaway.reason", Bound: "reason_text_max", Clause: rulesGoaway}
+	valueGoaway         = codec.Field{Name: "session.goaway", Clause: rulesGoaway}
+	fieldGoaway_GraceMs = codec.Field{Name: "session.goaway.grace_ms", Clause: rulesGoaway}
+	fieldGoaway_Code    = codec.Field{Name: "session.goaway.code", Clause: rulesGoaway}
+	fieldGoaway_Reason  = codec.Field{Name: "session.goaway.reason", Bound: "reason_text_max", Clause: rulesGoaway}
 )
 
 const rulesSubEnded = "W-68, W-83"
 
 // Fields of SubEnded as errors name them.
 var (
-	valueSubEnded               = codec.Field{Name: "session.sub_ended", Clause: rulesSubEnded}
-	fieldSubEndedDomain         = codec.Field{Name: "session.sub_ended.domain", Clause: rulesSubEnded}
-	fieldSubEndedSubscriptionID = codec.Field{Name: "session.sub_ended.subscription_id", Clause: rulesSubEnded}
-	fieldSubEndedCode           = codec.Field{Name: "session.sub_ended.code", Clause: rulesSubEnded}
-	fieldSubEndedDropped        = codec.Field{Name: "session.sub_ended.dropped", Clause: rulesSubEnded}
-	fieldSubEndedReason         = codec.Field{Name: "session.sub_ended.reason", Bound: "reason_text_max", Clause: rulesSubEnded}
+	valueSubEnded                = codec.Field{Name: "session.sub_ended", Clause: rulesSubEnded}
+	fieldSubEnded_Domain         = codec.Field{Name: "session.sub_ended.domain", Clause: rulesSubEnded}
+	fieldSubEnded_SubscriptionID = codec.Field{Name: "session.sub_ended.subscription_id", Clause: rulesSubEnded}
+	fieldSubEnded_Code           = codec.Field{Name: "session.sub_ended.code", Clause: rulesSubEnded}
+	fieldSubEnded_Dropped        = codec.Field{Name: "session.sub_ended.dropped", Clause: rulesSubEnded}
+	fieldSubEnded_Reason         = codec.Field{Name: "session.sub_ended.reason", Bound: "reason_text_max", Clause: rulesSubEnded}
 )
 
 const rulesCancel = "W-70, W-71, W-73, W-74, W-75, W-76"
 
 // Fields of Cancel as errors name them.
 var (
-	valueCancel              = codec.Field{Name: "session.cancel", Clause: rulesCancel}
-	fieldCancelCorrelationID = codec.Field{Name: "session.cancel.correlation_id", Clause: rulesCancel}
+	valueCancel               = codec.Field{Name: "session.cancel", Clause: rulesCancel}
+	fieldCancel_CorrelationID = codec.Field{Name: "session.cancel.correlation_id", Clause: rulesCancel}
 )
 
 const rulesCancelled = "W-77, W-78"
 
 // Fields of Cancelled as errors name them.
 var (
-	valueCancelled              = codec.Field{Name: "session.cancelled", Clause: rulesCancelled}
-	fieldCancelledCorrelationID = codec.Field{Name: "session.cancelled.correlation_id", Clause: rulesCancelled}
-	fieldCancelledOutcome       = codec.Field{Name: "session.cancelled.outcome", Clause: rulesCancelled}
+	valueCancelled               = codec.Field{Name: "session.cancelled", Clause: rulesCancelled}
+	fieldCancelled_CorrelationID = codec.Field{Name: "session.cancelled.correlation_id", Clause: rulesCancelled}
+	fieldCancelled_Outcome       = codec.Field{Name: "session.cancelled.outcome", Clause: rulesCancelled}
 )
 
 const rulesParked = "W-57, W-59"
 
 // Fields of Parked as errors name them.
 var (
-	valueParked              = codec.Field{Name: "session.parked", Clause: rulesParked}
-	fieldParkedCorrelationID = codec.Field{Name: "session.parked.correlation_id", Clause: rulesParked}
+	valueParked               = codec.Field{Name: "session.parked", Clause: rulesParked}
+	fieldParked_CorrelationID = codec.Field{Name: "session.parked.correlation_id", Clause: rulesParked}
 )

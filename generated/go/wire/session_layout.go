@@ -14,40 +14,40 @@ var layoutLifecycleHello = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "broker_lifetime_id",
-			Field: &fieldLifecycleHelloBrokerLifetimeID,
+			Field: &fieldLifecycleHello_BrokerLifetimeID,
 			Type:  codec.TypeUUID,
 			Doc:   "Random for each run of a broker process; another value means that everything before is gone.",
 		},
 		{
 			Name:    "session_incarnation",
-			Field:   &fieldLifecycleHelloSessionIncarnation,
+			Field:   &fieldLifecycleHello_SessionIncarnation,
 			Type:    codec.TypeU64,
 			Doc:     "Opaque; equals the holder_incarnation of this session's leases.",
 			NonZero: true,
 		},
 		{
 			Name:  "max_frame_bytes",
-			Field: &fieldLifecycleHelloMaxFrameBytes,
+			Field: &fieldLifecycleHello_MaxFrameBytes,
 			Type:  codec.TypeU32,
 			Doc:   "Largest transport message that the broker accepts.",
 			Unit:  "bytes",
 		},
 		{
 			Name:  "heartbeat_ms",
-			Field: &fieldLifecycleHelloHeartbeatMs,
+			Field: &fieldLifecycleHello_HeartbeatMs,
 			Type:  codec.TypeU32,
 			Doc:   "A client that is silent for so long sends PING; 0 means no heartbeat.",
 			Unit:  "ms",
 		},
 		{
 			Name:  "spec_fingerprint",
-			Field: &fieldLifecycleHelloSpecFingerprint,
+			Field: &fieldLifecycleHello_SpecFingerprint,
 			Type:  codec.TypeU64,
 			Doc:   "First eight bytes of SHA-256 over the canonical spec; a difference is only reported.",
 		},
 		{
 			Name:     "more_capabilities",
-			Field:    &fieldLifecycleHelloMoreCapabilities,
+			Field:    &fieldLifecycleHello_MoreCapabilities,
 			Type:     codec.TypeU32,
 			Doc:      "Bits 32 to 63 of the announced capabilities.",
 			Presence: codec.Tail,
@@ -62,7 +62,7 @@ var layoutConnect = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "token",
-			Field:    &fieldConnectToken,
+			Field:    &fieldConnect_Token,
 			Type:     codec.TypeString,
 			Doc:      "Compact token as UTF-8 without an inner length.",
 			Secret:   true,
@@ -79,7 +79,7 @@ var layoutCorrelate = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:    "id",
-			Field:   &fieldCorrelateID,
+			Field:   &fieldCorrelate_ID,
 			Type:    codec.TypeU64,
 			Doc:     "The correlation ID that every reply to the next record carries.",
 			NonZero: true,
@@ -94,7 +94,7 @@ var layoutCorrelated = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:    "id",
-			Field:   &fieldCorrelatedID,
+			Field:   &fieldCorrelated_ID,
 			Type:    codec.TypeU64,
 			Doc:     "The correlation ID of the request being answered.",
 			NonZero: true,
@@ -110,20 +110,20 @@ var layoutServerHello = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "version",
-			Field: &fieldServerHelloVersion,
+			Field: &fieldServerHello_Version,
 			Type:  codec.TypeU16,
 			Doc:   "Version of the hello.",
 		},
 		{
 			Name:  "capabilities",
-			Field: &fieldServerHelloCapabilities,
+			Field: &fieldServerHello_Capabilities,
 			Type:  codec.TypeU32,
 			Doc:   "Bits of wire.yaml.",
 			Flags: capabilityNames,
 		},
 		{
 			Name:     "lifecycle",
-			Field:    &fieldServerHelloLifecycle,
+			Field:    &fieldServerHello_Lifecycle,
 			Type:     codec.TypePart,
 			Doc:      "Preceded by its length; a receiver reads the fields it knows and skips the rest.",
 			Length:   2,
@@ -144,7 +144,7 @@ var layoutSessionMetadata = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "service_name",
-			Field:    &fieldSessionMetadataServiceName,
+			Field:    &fieldSessionMetadata_ServiceName,
 			Type:     codec.TypeString,
 			Doc:      "Name of the service; trimmed it has 1 to 128 bytes and no control characters.",
 			MaxBytes: bounds.ServiceNameMax,
@@ -160,34 +160,34 @@ var layoutClientHello = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "capabilities",
-			Field: &fieldClientHelloCapabilities,
+			Field: &fieldClientHello_Capabilities,
 			Type:  codec.TypeU32,
 			Doc:   "Bits that the client wants; bits that were not announced are ignored.",
 			Flags: capabilityNames,
 		},
 		{
 			Name:     "sdk_name",
-			Field:    &fieldClientHelloSDKName,
+			Field:    &fieldClientHello_SDKName,
 			Type:     codec.TypeString,
 			Doc:      "Display only.",
 			MaxBytes: bounds.SDKNameMax,
 		},
 		{
 			Name:     "sdk_version",
-			Field:    &fieldClientHelloSDKVersion,
+			Field:    &fieldClientHello_SDKVersion,
 			Type:     codec.TypeString,
 			Doc:      "Display only.",
 			MaxBytes: bounds.SDKVersionMax,
 		},
 		{
 			Name:  "spec_fingerprint",
-			Field: &fieldClientHelloSpecFingerprint,
+			Field: &fieldClientHello_SpecFingerprint,
 			Type:  codec.TypeU64,
 			Doc:   "Fingerprint of the specification that the client was made from.",
 		},
 		{
 			Name:     "more_capabilities",
-			Field:    &fieldClientHelloMoreCapabilities,
+			Field:    &fieldClientHello_MoreCapabilities,
 			Type:     codec.TypeU32,
 			Doc:      "Bits 32 to 63 of the capabilities that the client wants.",
 			Presence: codec.Tail,
@@ -202,7 +202,7 @@ var layoutPing = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "nonce",
-			Field: &fieldPingNonce,
+			Field: &fieldPing_Nonce,
 			Type:  codec.TypeU64,
 			Doc:   "Echoed unchanged.",
 		},
@@ -216,7 +216,7 @@ var layoutPong = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "nonce",
-			Field: &fieldPongNonce,
+			Field: &fieldPong_Nonce,
 			Type:  codec.TypeU64,
 			Doc:   "Nonce of the PING.",
 		},
@@ -231,21 +231,21 @@ var layoutGoaway = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "grace_ms",
-			Field: &fieldGoawayGraceMs,
+			Field: &fieldGoaway_GraceMs,
 			Type:  codec.TypeU32,
 			Doc:   "Time until the session is closed.",
 			Unit:  "ms",
 		},
 		{
 			Name:  "code",
-			Field: &fieldGoawayCode,
+			Field: &fieldGoaway_Code,
 			Type:  codec.TypeU32,
 			Doc:   "GOAWAY_SHUTDOWN or GOAWAY_DRAIN, or TOKEN_… before the hello; unknown ones are kept.",
 			Names: codeNames,
 		},
 		{
 			Name:     "reason",
-			Field:    &fieldGoawayReason,
+			Field:    &fieldGoaway_Reason,
 			Type:     codec.TypeString,
 			Doc:      "A human-readable message.",
 			MaxBytes: bounds.ReasonTextMax,
@@ -261,33 +261,33 @@ var layoutSubEnded = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "domain",
-			Field: &fieldSubEndedDomain,
+			Field: &fieldSubEnded_Domain,
 			Type:  codec.TypeU8,
 			Doc:   "Domain whose registration ended.",
 			Names: domainNames,
 		},
 		{
 			Name:  "subscription_id",
-			Field: &fieldSubEndedSubscriptionID,
+			Field: &fieldSubEnded_SubscriptionID,
 			Type:  codec.TypeU64,
 			Doc:   "The registration; its id is never used again.",
 		},
 		{
 			Name:  "code",
-			Field: &fieldSubEndedCode,
+			Field: &fieldSubEnded_Code,
 			Type:  codec.TypeU32,
 			Doc:   "SUB_SLOW_CONSUMER or SUB_BROKER_ERROR; unknown ones are kept.",
 			Names: codeNames,
 		},
 		{
 			Name:  "dropped",
-			Field: &fieldSubEndedDropped,
+			Field: &fieldSubEnded_Dropped,
 			Type:  codec.TypeU64,
 			Doc:   "Number of NOTIFY frames of it that were not enqueued.",
 		},
 		{
 			Name:     "reason",
-			Field:    &fieldSubEndedReason,
+			Field:    &fieldSubEnded_Reason,
 			Type:     codec.TypeString,
 			Doc:      "A human-readable message.",
 			MaxBytes: bounds.ReasonTextMax,
@@ -302,7 +302,7 @@ var layoutCancel = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "correlation_id",
-			Field: &fieldCancelCorrelationID,
+			Field: &fieldCancel_CorrelationID,
 			Type:  codec.TypeU64,
 			Doc:   "The request's correlation ID.",
 		},
@@ -316,13 +316,13 @@ var layoutCancelled = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "correlation_id",
-			Field: &fieldCancelledCorrelationID,
+			Field: &fieldCancelled_CorrelationID,
 			Type:  codec.TypeU64,
 			Doc:   "The request's correlation ID.",
 		},
 		{
 			Name:   "outcome",
-			Field:  &fieldCancelledOutcome,
+			Field:  &fieldCancelled_Outcome,
 			Type:   codec.TypeU8,
 			Doc:    "What became of it.",
 			Closed: true,
@@ -338,7 +338,7 @@ var layoutParked = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "correlation_id",
-			Field: &fieldParkedCorrelationID,
+			Field: &fieldParked_CorrelationID,
 			Type:  codec.TypeU64,
 			Doc:   "The request's correlation ID.",
 		},

@@ -98,10 +98,10 @@ func (m *StreamEntry) write(w *codec.Writer) {
 	if m.HasRealmOffset {
 		w.U64(m.RealmOffset)
 	}
-	w.Bytes(&fieldStreamEntryBody, m.Body, bounds.RecordValueMax)
+	w.Bytes(&fieldStreamEntry_Body, m.Body, bounds.RecordValueMax)
 	w.Bool(m.HasMetadata)
 	if m.HasMetadata {
-		w.Bytes(&fieldStreamEntryMetadata, m.Metadata, bounds.RecordValueMax)
+		w.Bytes(&fieldStreamEntry_Metadata, m.Metadata, bounds.RecordValueMax)
 	}
 	w.U64(m.CreatedAt)
 }
@@ -144,18 +144,18 @@ func (v *StreamEntryView) Owned() StreamEntry {
 }
 
 func (v *StreamEntryView) read(r *codec.Reader) {
-	v.ResourceOffset = r.U64(&fieldStreamEntryResourceOffset)
-	if v.HasAreaOffset = r.Bool(&fieldStreamEntryAreaOffset); v.HasAreaOffset {
-		v.AreaOffset = r.U64(&fieldStreamEntryAreaOffset)
+	v.ResourceOffset = r.U64(&fieldStreamEntry_ResourceOffset)
+	if v.HasAreaOffset = r.Bool(&fieldStreamEntry_AreaOffset); v.HasAreaOffset {
+		v.AreaOffset = r.U64(&fieldStreamEntry_AreaOffset)
 	}
-	if v.HasRealmOffset = r.Bool(&fieldStreamEntryRealmOffset); v.HasRealmOffset {
-		v.RealmOffset = r.U64(&fieldStreamEntryRealmOffset)
+	if v.HasRealmOffset = r.Bool(&fieldStreamEntry_RealmOffset); v.HasRealmOffset {
+		v.RealmOffset = r.U64(&fieldStreamEntry_RealmOffset)
 	}
-	v.Body = r.Bytes(&fieldStreamEntryBody, bounds.RecordValueMax)
-	if v.HasMetadata = r.Bool(&fieldStreamEntryMetadata); v.HasMetadata {
-		v.Metadata = r.Bytes(&fieldStreamEntryMetadata, bounds.RecordValueMax)
+	v.Body = r.Bytes(&fieldStreamEntry_Body, bounds.RecordValueMax)
+	if v.HasMetadata = r.Bool(&fieldStreamEntry_Metadata); v.HasMetadata {
+		v.Metadata = r.Bytes(&fieldStreamEntry_Metadata, bounds.RecordValueMax)
 	}
-	v.CreatedAt = r.U64(&fieldStreamEntryCreatedAt)
+	v.CreatedAt = r.U64(&fieldStreamEntry_CreatedAt)
 }
 
 // StreamPageItem is a part of other values. One item of a page.
@@ -190,7 +190,7 @@ func (m *StreamPageItem) DecodeValue(value []byte) error {
 }
 
 func (m *StreamPageItem) write(w *codec.Writer) {
-	w.Route(&fieldStreamPageItemConcreteRoute, m.ConcreteRoute, bounds.RouteBytesMax)
+	w.Route(&fieldStreamPageItem_ConcreteRoute, m.ConcreteRoute, bounds.RouteBytesMax)
 	m.Content.write(w)
 }
 
@@ -218,7 +218,7 @@ func (v *StreamPageItemView) Owned() StreamPageItem {
 }
 
 func (v *StreamPageItemView) read(r *codec.Reader) {
-	v.ConcreteRoute = r.Route(&fieldStreamPageItemConcreteRoute, bounds.RouteBytesMax)
+	v.ConcreteRoute = r.Route(&fieldStreamPageItem_ConcreteRoute, bounds.RouteBytesMax)
 	v.Content.read(r)
 }
 
@@ -262,7 +262,7 @@ func (m *StreamPage) DecodeValue(value []byte) error {
 }
 
 func (m *StreamPage) write(w *codec.Writer) {
-	writeStreamPageItemList(w, &fieldStreamPageItems, codec.ListShape{Most: bounds.StreamReadItemsMax, MostBytes: bounds.RecordValueMax}, m.Items)
+	writeStreamPageItemList(w, &fieldStreamPage_Items, codec.ListShape{Most: bounds.StreamReadItemsMax, MostBytes: bounds.RecordValueMax}, m.Items)
 	w.U64(m.LastResource)
 	w.Bool(m.HasLastArea)
 	if m.HasLastArea {
@@ -309,15 +309,15 @@ func (v *StreamPageView) Owned() StreamPage {
 }
 
 func (v *StreamPageView) read(r *codec.Reader) {
-	v.Items.read(r, &fieldStreamPageItems, codec.ListShape{Most: bounds.StreamReadItemsMax, MostBytes: bounds.RecordValueMax})
-	v.LastResource = r.U64(&fieldStreamPageLastResource)
-	if v.HasLastArea = r.Bool(&fieldStreamPageLastArea); v.HasLastArea {
-		v.LastArea = r.U64(&fieldStreamPageLastArea)
+	v.Items.read(r, &fieldStreamPage_Items, codec.ListShape{Most: bounds.StreamReadItemsMax, MostBytes: bounds.RecordValueMax})
+	v.LastResource = r.U64(&fieldStreamPage_LastResource)
+	if v.HasLastArea = r.Bool(&fieldStreamPage_LastArea); v.HasLastArea {
+		v.LastArea = r.U64(&fieldStreamPage_LastArea)
 	}
-	if v.HasLastRealm = r.Bool(&fieldStreamPageLastRealm); v.HasLastRealm {
-		v.LastRealm = r.U64(&fieldStreamPageLastRealm)
+	if v.HasLastRealm = r.Bool(&fieldStreamPage_LastRealm); v.HasLastRealm {
+		v.LastRealm = r.U64(&fieldStreamPage_LastRealm)
 	}
-	v.HasMore = r.Bool(&fieldStreamPageHasMore)
+	v.HasMore = r.Bool(&fieldStreamPage_HasMore)
 }
 
 // StreamGlobalEntry is a part of other values. One record of the global scope.
@@ -379,10 +379,10 @@ func (m *StreamGlobalEntry) write(w *codec.Writer) {
 	if m.HasGlobalOffset {
 		w.U64(m.GlobalOffset)
 	}
-	w.Bytes(&fieldStreamGlobalEntryBody, m.Body, bounds.RecordValueMax)
+	w.Bytes(&fieldStreamGlobalEntry_Body, m.Body, bounds.RecordValueMax)
 	w.Bool(m.HasMetadata)
 	if m.HasMetadata {
-		w.Bytes(&fieldStreamGlobalEntryMetadata, m.Metadata, bounds.RecordValueMax)
+		w.Bytes(&fieldStreamGlobalEntry_Metadata, m.Metadata, bounds.RecordValueMax)
 	}
 	w.U64(m.CreatedAt)
 }
@@ -429,21 +429,21 @@ func (v *StreamGlobalEntryView) Owned() StreamGlobalEntry {
 }
 
 func (v *StreamGlobalEntryView) read(r *codec.Reader) {
-	v.ResourceOffset = r.U64(&fieldStreamGlobalEntryResourceOffset)
-	if v.HasAreaOffset = r.Bool(&fieldStreamGlobalEntryAreaOffset); v.HasAreaOffset {
-		v.AreaOffset = r.U64(&fieldStreamGlobalEntryAreaOffset)
+	v.ResourceOffset = r.U64(&fieldStreamGlobalEntry_ResourceOffset)
+	if v.HasAreaOffset = r.Bool(&fieldStreamGlobalEntry_AreaOffset); v.HasAreaOffset {
+		v.AreaOffset = r.U64(&fieldStreamGlobalEntry_AreaOffset)
 	}
-	if v.HasRealmOffset = r.Bool(&fieldStreamGlobalEntryRealmOffset); v.HasRealmOffset {
-		v.RealmOffset = r.U64(&fieldStreamGlobalEntryRealmOffset)
+	if v.HasRealmOffset = r.Bool(&fieldStreamGlobalEntry_RealmOffset); v.HasRealmOffset {
+		v.RealmOffset = r.U64(&fieldStreamGlobalEntry_RealmOffset)
 	}
-	if v.HasGlobalOffset = r.Bool(&fieldStreamGlobalEntryGlobalOffset); v.HasGlobalOffset {
-		v.GlobalOffset = r.U64(&fieldStreamGlobalEntryGlobalOffset)
+	if v.HasGlobalOffset = r.Bool(&fieldStreamGlobalEntry_GlobalOffset); v.HasGlobalOffset {
+		v.GlobalOffset = r.U64(&fieldStreamGlobalEntry_GlobalOffset)
 	}
-	v.Body = r.Bytes(&fieldStreamGlobalEntryBody, bounds.RecordValueMax)
-	if v.HasMetadata = r.Bool(&fieldStreamGlobalEntryMetadata); v.HasMetadata {
-		v.Metadata = r.Bytes(&fieldStreamGlobalEntryMetadata, bounds.RecordValueMax)
+	v.Body = r.Bytes(&fieldStreamGlobalEntry_Body, bounds.RecordValueMax)
+	if v.HasMetadata = r.Bool(&fieldStreamGlobalEntry_Metadata); v.HasMetadata {
+		v.Metadata = r.Bytes(&fieldStreamGlobalEntry_Metadata, bounds.RecordValueMax)
 	}
-	v.CreatedAt = r.U64(&fieldStreamGlobalEntryCreatedAt)
+	v.CreatedAt = r.U64(&fieldStreamGlobalEntry_CreatedAt)
 }
 
 // StreamGlobalPageItem is a part of other values. One item of a page of the global scope.
@@ -478,7 +478,7 @@ func (m *StreamGlobalPageItem) DecodeValue(value []byte) error {
 }
 
 func (m *StreamGlobalPageItem) write(w *codec.Writer) {
-	w.Route(&fieldStreamGlobalPageItemConcreteRoute, m.ConcreteRoute, bounds.RouteBytesMax)
+	w.Route(&fieldStreamGlobalPageItem_ConcreteRoute, m.ConcreteRoute, bounds.RouteBytesMax)
 	m.Content.write(w)
 }
 
@@ -506,7 +506,7 @@ func (v *StreamGlobalPageItemView) Owned() StreamGlobalPageItem {
 }
 
 func (v *StreamGlobalPageItemView) read(r *codec.Reader) {
-	v.ConcreteRoute = r.Route(&fieldStreamGlobalPageItemConcreteRoute, bounds.RouteBytesMax)
+	v.ConcreteRoute = r.Route(&fieldStreamGlobalPageItem_ConcreteRoute, bounds.RouteBytesMax)
 	v.Content.read(r)
 }
 
@@ -559,7 +559,7 @@ func (m *StreamGlobalPage) DecodeValue(value []byte) error {
 }
 
 func (m *StreamGlobalPage) write(w *codec.Writer) {
-	writeStreamGlobalPageItemList(w, &fieldStreamGlobalPageItems, codec.ListShape{Most: bounds.StreamReadItemsMax, MostBytes: bounds.RecordValueMax}, m.Items)
+	writeStreamGlobalPageItemList(w, &fieldStreamGlobalPage_Items, codec.ListShape{Most: bounds.StreamReadItemsMax, MostBytes: bounds.RecordValueMax}, m.Items)
 	w.U64(m.LastResource)
 	w.Bool(m.HasLastArea)
 	if m.HasLastArea {
@@ -630,23 +630,23 @@ func (v *StreamGlobalPageView) Owned() StreamGlobalPage {
 }
 
 func (v *StreamGlobalPageView) read(r *codec.Reader) {
-	v.Items.read(r, &fieldStreamGlobalPageItems, codec.ListShape{Most: bounds.StreamReadItemsMax, MostBytes: bounds.RecordValueMax})
-	v.LastResource = r.U64(&fieldStreamGlobalPageLastResource)
-	if v.HasLastArea = r.Bool(&fieldStreamGlobalPageLastArea); v.HasLastArea {
-		v.LastArea = r.U64(&fieldStreamGlobalPageLastArea)
+	v.Items.read(r, &fieldStreamGlobalPage_Items, codec.ListShape{Most: bounds.StreamReadItemsMax, MostBytes: bounds.RecordValueMax})
+	v.LastResource = r.U64(&fieldStreamGlobalPage_LastResource)
+	if v.HasLastArea = r.Bool(&fieldStreamGlobalPage_LastArea); v.HasLastArea {
+		v.LastArea = r.U64(&fieldStreamGlobalPage_LastArea)
 	}
-	if v.HasLastRealm = r.Bool(&fieldStreamGlobalPageLastRealm); v.HasLastRealm {
-		v.LastRealm = r.U64(&fieldStreamGlobalPageLastRealm)
+	if v.HasLastRealm = r.Bool(&fieldStreamGlobalPage_LastRealm); v.HasLastRealm {
+		v.LastRealm = r.U64(&fieldStreamGlobalPage_LastRealm)
 	}
-	if v.HasLastGlobal = r.Bool(&fieldStreamGlobalPageLastGlobal); v.HasLastGlobal {
-		v.LastGlobal = r.U64(&fieldStreamGlobalPageLastGlobal)
+	if v.HasLastGlobal = r.Bool(&fieldStreamGlobalPage_LastGlobal); v.HasLastGlobal {
+		v.LastGlobal = r.U64(&fieldStreamGlobalPage_LastGlobal)
 	}
-	v.HasMore = r.Bool(&fieldStreamGlobalPageHasMore)
-	if v.HasFingerprint = r.Bool(&fieldStreamGlobalPageFingerprint); v.HasFingerprint {
-		v.Fingerprint = r.U64(&fieldStreamGlobalPageFingerprint)
+	v.HasMore = r.Bool(&fieldStreamGlobalPage_HasMore)
+	if v.HasFingerprint = r.Bool(&fieldStreamGlobalPage_Fingerprint); v.HasFingerprint {
+		v.Fingerprint = r.U64(&fieldStreamGlobalPage_Fingerprint)
 	}
-	if v.HasWatermark = r.Bool(&fieldStreamGlobalPageWatermark); v.HasWatermark {
-		v.Watermark = r.U64(&fieldStreamGlobalPageWatermark)
+	if v.HasWatermark = r.Bool(&fieldStreamGlobalPage_Watermark); v.HasWatermark {
+		v.Watermark = r.U64(&fieldStreamGlobalPage_Watermark)
 	}
 }
 
@@ -758,20 +758,20 @@ func (v *StreamMetadataView) Owned() StreamMetadata {
 }
 
 func (v *StreamMetadataView) read(r *codec.Reader) {
-	if v.HasFirst = r.Bool(&fieldStreamMetadataFirst); v.HasFirst {
-		v.First = r.U64(&fieldStreamMetadataFirst)
+	if v.HasFirst = r.Bool(&fieldStreamMetadata_First); v.HasFirst {
+		v.First = r.U64(&fieldStreamMetadata_First)
 	}
-	if v.HasLast = r.Bool(&fieldStreamMetadataLast); v.HasLast {
-		v.Last = r.U64(&fieldStreamMetadataLast)
+	if v.HasLast = r.Bool(&fieldStreamMetadata_Last); v.HasLast {
+		v.Last = r.U64(&fieldStreamMetadata_Last)
 	}
-	v.RecordCount = r.U64(&fieldStreamMetadataRecordCount)
-	v.MaxBatchEvents = r.U64(&fieldStreamMetadataMaxBatchEvents)
-	v.MaxBatchBytes = r.U64(&fieldStreamMetadataMaxBatchBytes)
-	if v.HasTTLSeconds = r.Bool(&fieldStreamMetadataTTLSeconds); v.HasTTLSeconds {
-		v.TTLSeconds = r.U64(&fieldStreamMetadataTTLSeconds)
+	v.RecordCount = r.U64(&fieldStreamMetadata_RecordCount)
+	v.MaxBatchEvents = r.U64(&fieldStreamMetadata_MaxBatchEvents)
+	v.MaxBatchBytes = r.U64(&fieldStreamMetadata_MaxBatchBytes)
+	if v.HasTTLSeconds = r.Bool(&fieldStreamMetadata_TTLSeconds); v.HasTTLSeconds {
+		v.TTLSeconds = r.U64(&fieldStreamMetadata_TTLSeconds)
 	}
-	v.AreaWatermark = r.U64(&fieldStreamMetadataAreaWatermark)
-	v.RealmWatermark = r.U64(&fieldStreamMetadataRealmWatermark)
+	v.AreaWatermark = r.U64(&fieldStreamMetadata_AreaWatermark)
+	v.RealmWatermark = r.U64(&fieldStreamMetadata_RealmWatermark)
 }
 
 // StreamConditions is a part of other values. A READ filter.
@@ -806,7 +806,7 @@ func (m *StreamConditions) DecodeValue(value []byte) error {
 func (m *StreamConditions) write(w *codec.Writer) {
 	w.U8(0)
 	w.U8(241)
-	writeStreamConditionList(w, &fieldStreamConditionsClauses, codec.ListShape{Most: bounds.StreamFilterClausesMax, MostBytes: bounds.StreamFilterBytesMax}, m.Clauses)
+	writeStreamConditionList(w, &fieldStreamConditions_Clauses, codec.ListShape{Most: bounds.StreamFilterClausesMax, MostBytes: bounds.StreamFilterBytesMax}, m.Clauses)
 }
 
 // StreamConditionsView is a StreamConditions whose text, bytes and lists alias the value that it was read from.
@@ -831,9 +831,9 @@ func (v *StreamConditionsView) Owned() StreamConditions {
 }
 
 func (v *StreamConditionsView) read(r *codec.Reader) {
-	r.Const(&fieldStreamConditionsVersion, uint64(r.U8(&fieldStreamConditionsVersion)), 0)
-	r.Const(&fieldStreamConditionsMarker, uint64(r.U8(&fieldStreamConditionsMarker)), 241)
-	v.Clauses.read(r, &fieldStreamConditionsClauses, codec.ListShape{Most: bounds.StreamFilterClausesMax, MostBytes: bounds.StreamFilterBytesMax})
+	r.Const(&fieldStreamConditions_Version, uint64(r.U8(&fieldStreamConditions_Version)), 0)
+	r.Const(&fieldStreamConditions_Marker, uint64(r.U8(&fieldStreamConditions_Marker)), 241)
+	v.Clauses.read(r, &fieldStreamConditions_Clauses, codec.ListShape{Most: bounds.StreamFilterClausesMax, MostBytes: bounds.StreamFilterBytesMax})
 }
 
 // StreamChoice is a part of other values. One discriminator.
@@ -866,7 +866,7 @@ func (m *StreamChoice) DecodeValue(value []byte) error {
 }
 
 func (m *StreamChoice) write(w *codec.Writer) {
-	w.String(&fieldStreamChoiceText, m.Text, bounds.StreamDiscriminatorBytesMax)
+	w.String(&fieldStreamChoice_Text, m.Text, bounds.StreamDiscriminatorBytesMax)
 }
 
 // StreamChoiceView is a StreamChoice whose text, bytes and lists alias the value that it was read from.
@@ -891,7 +891,7 @@ func (v *StreamChoiceView) Owned() StreamChoice {
 }
 
 func (v *StreamChoiceView) read(r *codec.Reader) {
-	v.Text = r.String(&fieldStreamChoiceText, bounds.StreamDiscriminatorBytesMax)
+	v.Text = r.String(&fieldStreamChoice_Text, bounds.StreamDiscriminatorBytesMax)
 }
 
 // StreamNewRecord is a part of other values. One record to append.
@@ -928,9 +928,9 @@ func (m *StreamNewRecord) DecodeValue(value []byte) error {
 }
 
 func (m *StreamNewRecord) write(w *codec.Writer) {
-	w.Bytes(&fieldStreamNewRecordBody, m.Body, bounds.RecordValueMax)
-	w.Bytes(&fieldStreamNewRecordMetadata, m.Metadata, bounds.RecordValueMax)
-	w.String(&fieldStreamNewRecordDiscriminator, m.Discriminator, bounds.StreamDiscriminatorBytesMax)
+	w.Bytes(&fieldStreamNewRecord_Body, m.Body, bounds.RecordValueMax)
+	w.Bytes(&fieldStreamNewRecord_Metadata, m.Metadata, bounds.RecordValueMax)
+	w.String(&fieldStreamNewRecord_Discriminator, m.Discriminator, bounds.StreamDiscriminatorBytesMax)
 }
 
 // StreamNewRecordView is a StreamNewRecord whose text, bytes and lists alias the value that it was read from.
@@ -959,9 +959,9 @@ func (v *StreamNewRecordView) Owned() StreamNewRecord {
 }
 
 func (v *StreamNewRecordView) read(r *codec.Reader) {
-	v.Body = r.Bytes(&fieldStreamNewRecordBody, bounds.RecordValueMax)
-	v.Metadata = r.Bytes(&fieldStreamNewRecordMetadata, bounds.RecordValueMax)
-	v.Discriminator = r.String(&fieldStreamNewRecordDiscriminator, bounds.StreamDiscriminatorBytesMax)
+	v.Body = r.Bytes(&fieldStreamNewRecord_Body, bounds.RecordValueMax)
+	v.Metadata = r.Bytes(&fieldStreamNewRecord_Metadata, bounds.RecordValueMax)
+	v.Discriminator = r.String(&fieldStreamNewRecord_Discriminator, bounds.StreamDiscriminatorBytesMax)
 }
 
 // StreamFetchedRecord is a part of other values. One record with all its offsets.
@@ -1009,7 +1009,7 @@ func (m *StreamFetchedRecord) DecodeValue(value []byte) error {
 }
 
 func (m *StreamFetchedRecord) write(w *codec.Writer) {
-	w.Route(&fieldStreamFetchedRecordConcreteRoute, m.ConcreteRoute, bounds.RouteBytesMax)
+	w.Route(&fieldStreamFetchedRecord_ConcreteRoute, m.ConcreteRoute, bounds.RouteBytesMax)
 	w.U64(m.ResourceOffset)
 	w.U64(m.AreaOffset)
 	w.U64(m.RealmOffset)
@@ -1018,8 +1018,8 @@ func (m *StreamFetchedRecord) write(w *codec.Writer) {
 		w.U64(m.GlobalOffset)
 	}
 	w.U64(m.CreatedAt)
-	w.Bytes(&fieldStreamFetchedRecordBody, m.Body, bounds.RecordValueMax)
-	w.Bytes(&fieldStreamFetchedRecordMetadata, m.Metadata, bounds.RecordValueMax)
+	w.Bytes(&fieldStreamFetchedRecord_Body, m.Body, bounds.RecordValueMax)
+	w.Bytes(&fieldStreamFetchedRecord_Metadata, m.Metadata, bounds.RecordValueMax)
 }
 
 // StreamFetchedRecordView is a StreamFetchedRecord whose text, bytes and lists alias the value that it was read from.
@@ -1060,16 +1060,16 @@ func (v *StreamFetchedRecordView) Owned() StreamFetchedRecord {
 }
 
 func (v *StreamFetchedRecordView) read(r *codec.Reader) {
-	v.ConcreteRoute = r.Route(&fieldStreamFetchedRecordConcreteRoute, bounds.RouteBytesMax)
-	v.ResourceOffset = r.U64(&fieldStreamFetchedRecordResourceOffset)
-	v.AreaOffset = r.U64(&fieldStreamFetchedRecordAreaOffset)
-	v.RealmOffset = r.U64(&fieldStreamFetchedRecordRealmOffset)
-	if v.HasGlobalOffset = r.Bool(&fieldStreamFetchedRecordGlobalOffset); v.HasGlobalOffset {
-		v.GlobalOffset = r.U64(&fieldStreamFetchedRecordGlobalOffset)
+	v.ConcreteRoute = r.Route(&fieldStreamFetchedRecord_ConcreteRoute, bounds.RouteBytesMax)
+	v.ResourceOffset = r.U64(&fieldStreamFetchedRecord_ResourceOffset)
+	v.AreaOffset = r.U64(&fieldStreamFetchedRecord_AreaOffset)
+	v.RealmOffset = r.U64(&fieldStreamFetchedRecord_RealmOffset)
+	if v.HasGlobalOffset = r.Bool(&fieldStreamFetchedRecord_GlobalOffset); v.HasGlobalOffset {
+		v.GlobalOffset = r.U64(&fieldStreamFetchedRecord_GlobalOffset)
 	}
-	v.CreatedAt = r.U64(&fieldStreamFetchedRecordCreatedAt)
-	v.Body = r.Bytes(&fieldStreamFetchedRecordBody, bounds.RecordValueMax)
-	v.Metadata = r.Bytes(&fieldStreamFetchedRecordMetadata, bounds.RecordValueMax)
+	v.CreatedAt = r.U64(&fieldStreamFetchedRecord_CreatedAt)
+	v.Body = r.Bytes(&fieldStreamFetchedRecord_Body, bounds.RecordValueMax)
+	v.Metadata = r.Bytes(&fieldStreamFetchedRecord_Metadata, bounds.RecordValueMax)
 }
 
 // StreamFile is a part of other values. A payload that travels in blocks and belongs to an item of this message.
@@ -1142,10 +1142,10 @@ func (v *StreamFileView) Owned() StreamFile {
 }
 
 func (v *StreamFileView) read(r *codec.Reader) {
-	v.Index = r.U32(&fieldStreamFileIndex)
-	v.IsBody = r.Bool(&fieldStreamFileIsBody)
-	v.ID = r.UUID(&fieldStreamFileID)
-	v.Size = r.U64(&fieldStreamFileSize)
+	v.Index = r.U32(&fieldStreamFile_Index)
+	v.IsBody = r.Bool(&fieldStreamFile_IsBody)
+	v.ID = r.UUID(&fieldStreamFile_ID)
+	v.Size = r.U64(&fieldStreamFile_Size)
 }
 
 // StreamItemContentStored is a part of other values. A record.
@@ -1268,8 +1268,8 @@ func (v *StreamItemContentSkippedView) Owned() StreamItemContentSkipped {
 }
 
 func (v *StreamItemContentSkippedView) read(r *codec.Reader) {
-	v.Offset = r.U64(&fieldStreamItemContentSkippedOffset)
-	v.Reason = StreamSkipReason(r.U8(&fieldStreamItemContentSkippedReason))
+	v.Offset = r.U64(&fieldStreamItemContentSkipped_Offset)
+	v.Reason = StreamSkipReason(r.U8(&fieldStreamItemContentSkipped_Reason))
 }
 
 // StreamItemContentSkippedRange is a part of other values. Consecutive offsets that are left out.
@@ -1338,9 +1338,9 @@ func (v *StreamItemContentSkippedRangeView) Owned() StreamItemContentSkippedRang
 }
 
 func (v *StreamItemContentSkippedRangeView) read(r *codec.Reader) {
-	v.First = r.U64(&fieldStreamItemContentSkippedRangeFirst)
-	v.Last = r.U64(&fieldStreamItemContentSkippedRangeLast)
-	v.Reason = StreamSkipReason(r.U8(&fieldStreamItemContentSkippedRangeReason))
+	v.First = r.U64(&fieldStreamItemContentSkippedRange_First)
+	v.Last = r.U64(&fieldStreamItemContentSkippedRange_Last)
+	v.Reason = StreamSkipReason(r.U8(&fieldStreamItemContentSkippedRange_Reason))
 }
 
 // StreamItemContentKind is the form of StreamItemContent that is on the wire; unknown numbers are malformed (D-6).
@@ -1582,8 +1582,8 @@ func (v *StreamGlobalItemContentSkippedView) Owned() StreamGlobalItemContentSkip
 }
 
 func (v *StreamGlobalItemContentSkippedView) read(r *codec.Reader) {
-	v.Offset = r.U64(&fieldStreamGlobalItemContentSkippedOffset)
-	v.Reason = StreamSkipReason(r.U8(&fieldStreamGlobalItemContentSkippedReason))
+	v.Offset = r.U64(&fieldStreamGlobalItemContentSkipped_Offset)
+	v.Reason = StreamSkipReason(r.U8(&fieldStreamGlobalItemContentSkipped_Reason))
 }
 
 // StreamGlobalItemContentSkippedRange is a part of other values. Consecutive offsets that are left out.
@@ -1652,9 +1652,9 @@ func (v *StreamGlobalItemContentSkippedRangeView) Owned() StreamGlobalItemConten
 }
 
 func (v *StreamGlobalItemContentSkippedRangeView) read(r *codec.Reader) {
-	v.First = r.U64(&fieldStreamGlobalItemContentSkippedRangeFirst)
-	v.Last = r.U64(&fieldStreamGlobalItemContentSkippedRangeLast)
-	v.Reason = StreamSkipReason(r.U8(&fieldStreamGlobalItemContentSkippedRangeReason))
+	v.First = r.U64(&fieldStreamGlobalItemContentSkippedRange_First)
+	v.Last = r.U64(&fieldStreamGlobalItemContentSkippedRange_Last)
+	v.Reason = StreamSkipReason(r.U8(&fieldStreamGlobalItemContentSkippedRange_Reason))
 }
 
 // StreamGlobalItemContentKind is the form of StreamGlobalItemContent that is on the wire; unknown numbers are malformed
@@ -1808,7 +1808,7 @@ func (m *StreamConditionSame) DecodeValue(value []byte) error {
 }
 
 func (m *StreamConditionSame) write(w *codec.Writer) {
-	w.String(&fieldStreamConditionSameText, m.Text, bounds.StreamDiscriminatorBytesMax)
+	w.String(&fieldStreamConditionSame_Text, m.Text, bounds.StreamDiscriminatorBytesMax)
 }
 
 // StreamConditionSameView is a StreamConditionSame whose text, bytes and lists alias the value that it was read from.
@@ -1833,7 +1833,7 @@ func (v *StreamConditionSameView) Owned() StreamConditionSame {
 }
 
 func (v *StreamConditionSameView) read(r *codec.Reader) {
-	v.Text = r.String(&fieldStreamConditionSameText, bounds.StreamDiscriminatorBytesMax)
+	v.Text = r.String(&fieldStreamConditionSame_Text, bounds.StreamDiscriminatorBytesMax)
 }
 
 // StreamConditionDifferent is a part of other values. The discriminator does not equal the string.
@@ -1866,7 +1866,7 @@ func (m *StreamConditionDifferent) DecodeValue(value []byte) error {
 }
 
 func (m *StreamConditionDifferent) write(w *codec.Writer) {
-	w.String(&fieldStreamConditionDifferentText, m.Text, bounds.StreamDiscriminatorBytesMax)
+	w.String(&fieldStreamConditionDifferent_Text, m.Text, bounds.StreamDiscriminatorBytesMax)
 }
 
 // StreamConditionDifferentView is a StreamConditionDifferent whose text, bytes and lists alias the value that it was
@@ -1892,7 +1892,7 @@ func (v *StreamConditionDifferentView) Owned() StreamConditionDifferent {
 }
 
 func (v *StreamConditionDifferentView) read(r *codec.Reader) {
-	v.Text = r.String(&fieldStreamConditionDifferentText, bounds.StreamDiscriminatorBytesMax)
+	v.Text = r.String(&fieldStreamConditionDifferent_Text, bounds.StreamDiscriminatorBytesMax)
 }
 
 // StreamConditionStartsWith is a part of other values. The discriminator starts with the string.
@@ -1925,7 +1925,7 @@ func (m *StreamConditionStartsWith) DecodeValue(value []byte) error {
 }
 
 func (m *StreamConditionStartsWith) write(w *codec.Writer) {
-	w.String(&fieldStreamConditionStartsWithText, m.Text, bounds.StreamDiscriminatorBytesMax)
+	w.String(&fieldStreamConditionStartsWith_Text, m.Text, bounds.StreamDiscriminatorBytesMax)
 }
 
 // StreamConditionStartsWithView is a StreamConditionStartsWith whose text, bytes and lists alias the value that it was
@@ -1951,7 +1951,7 @@ func (v *StreamConditionStartsWithView) Owned() StreamConditionStartsWith {
 }
 
 func (v *StreamConditionStartsWithView) read(r *codec.Reader) {
-	v.Text = r.String(&fieldStreamConditionStartsWithText, bounds.StreamDiscriminatorBytesMax)
+	v.Text = r.String(&fieldStreamConditionStartsWith_Text, bounds.StreamDiscriminatorBytesMax)
 }
 
 // StreamConditionAnyOf is a part of other values. The discriminator equals one of the strings.
@@ -1984,7 +1984,7 @@ func (m *StreamConditionAnyOf) DecodeValue(value []byte) error {
 }
 
 func (m *StreamConditionAnyOf) write(w *codec.Writer) {
-	writeStreamChoiceList(w, &fieldStreamConditionAnyOfChoices, codec.ListShape{Most: bounds.StreamFilterValuesMax, MostBytes: bounds.StreamFilterBytesMax}, m.Choices)
+	writeStreamChoiceList(w, &fieldStreamConditionAnyOf_Choices, codec.ListShape{Most: bounds.StreamFilterValuesMax, MostBytes: bounds.StreamFilterBytesMax}, m.Choices)
 }
 
 // StreamConditionAnyOfView is a StreamConditionAnyOf whose text, bytes and lists alias the value that it was read from.
@@ -2009,7 +2009,7 @@ func (v *StreamConditionAnyOfView) Owned() StreamConditionAnyOf {
 }
 
 func (v *StreamConditionAnyOfView) read(r *codec.Reader) {
-	v.Choices.read(r, &fieldStreamConditionAnyOfChoices, codec.ListShape{Most: bounds.StreamFilterValuesMax, MostBytes: bounds.StreamFilterBytesMax})
+	v.Choices.read(r, &fieldStreamConditionAnyOf_Choices, codec.ListShape{Most: bounds.StreamFilterValuesMax, MostBytes: bounds.StreamFilterBytesMax})
 }
 
 // StreamConditionKind is the form of StreamCondition that is on the wire; unknown numbers are malformed (D-6).
@@ -2189,10 +2189,10 @@ func (m *StreamBeginRequest) DecodeValueWithin(value []byte, limits *bounds.Limi
 }
 
 func (m *StreamBeginRequest) write(w *codec.Writer, limits *bounds.Limits) {
-	w.Route(&fieldStreamBeginRequestRoute, m.Route, bounds.RouteBytesMax)
+	w.Route(&fieldStreamBeginRequest_Route, m.Route, bounds.RouteBytesMax)
 	w.Bool(m.HasIngestMetadata)
 	if m.HasIngestMetadata {
-		w.Bytes(&fieldStreamBeginRequestIngestMetadata, m.IngestMetadata, int(limits.StreamIngestMetadataMax))
+		w.Bytes(&fieldStreamBeginRequest_IngestMetadata, m.IngestMetadata, int(limits.StreamIngestMetadataMax))
 	}
 }
 
@@ -2227,9 +2227,9 @@ func (v *StreamBeginRequestView) Owned() StreamBeginRequest {
 }
 
 func (v *StreamBeginRequestView) read(r *codec.Reader, limits *bounds.Limits) {
-	v.Route = r.Route(&fieldStreamBeginRequestRoute, bounds.RouteBytesMax)
-	if v.HasIngestMetadata = r.Bool(&fieldStreamBeginRequestIngestMetadata); v.HasIngestMetadata {
-		v.IngestMetadata = r.Bytes(&fieldStreamBeginRequestIngestMetadata, int(limits.StreamIngestMetadataMax))
+	v.Route = r.Route(&fieldStreamBeginRequest_Route, bounds.RouteBytesMax)
+	if v.HasIngestMetadata = r.Bool(&fieldStreamBeginRequest_IngestMetadata); v.HasIngestMetadata {
+		v.IngestMetadata = r.Bytes(&fieldStreamBeginRequest_IngestMetadata, int(limits.StreamIngestMetadataMax))
 	}
 }
 
@@ -2269,7 +2269,7 @@ func (m *StreamBeginReply) DecodeValue(value []byte) error {
 func (m *StreamBeginReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
 	w.U64(m.AppendSession)
-	w.Bytes(&fieldStreamBeginReplyData, m.Data, bounds.ReplyValueMax)
+	w.Bytes(&fieldStreamBeginReply_Data, m.Data, bounds.ReplyValueMax)
 }
 
 // StreamBeginReplyView is a StreamBeginReply whose text, bytes and lists alias the value that it was read from.
@@ -2297,8 +2297,8 @@ func (v *StreamBeginReplyView) Owned() StreamBeginReply {
 
 func (v *StreamBeginReplyView) read(r *codec.Reader) {
 	r.Const(&statusStreamBeginReply, uint64(r.U8(&statusStreamBeginReply)), statusSuccess)
-	v.AppendSession = r.U64(&fieldStreamBeginReplyAppendSession)
-	v.Data = r.Bytes(&fieldStreamBeginReplyData, bounds.ReplyValueMax)
+	v.AppendSession = r.U64(&fieldStreamBeginReply_AppendSession)
+	v.Data = r.Bytes(&fieldStreamBeginReply_Data, bounds.ReplyValueMax)
 }
 
 // StreamAppendRequest asks for stream.append (message 601). Add a record to an append session. Its route counts for
@@ -2349,20 +2349,20 @@ func (m *StreamAppendRequest) DecodeValue(value []byte) error {
 func (m *StreamAppendRequest) write(w *codec.Writer) {
 	w.U64(m.AppendSession)
 	w.U64(m.ExpectedOffset)
-	w.Bytes(&fieldStreamAppendRequestBody, m.Body, bounds.RecordValueMax)
+	w.Bytes(&fieldStreamAppendRequest_Body, m.Body, bounds.RecordValueMax)
 	w.Bool(m.HasMetadata)
 	if m.HasMetadata {
-		w.Bytes(&fieldStreamAppendRequestMetadata, m.Metadata, bounds.RecordValueMax)
+		w.Bytes(&fieldStreamAppendRequest_Metadata, m.Metadata, bounds.RecordValueMax)
 	}
 	w.Bool(m.HasDiscriminator)
 	if m.HasDiscriminator {
-		w.String(&fieldStreamAppendRequestDiscriminator, m.Discriminator, bounds.StreamDiscriminatorBytesMax)
+		w.String(&fieldStreamAppendRequest_Discriminator, m.Discriminator, bounds.StreamDiscriminatorBytesMax)
 	}
 	if m.HasFiles {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
-		writeStreamFileList(w, &fieldStreamAppendRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+		writeStreamFileList(w, &fieldStreamAppendRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
 }
 
@@ -2404,20 +2404,20 @@ func (v *StreamAppendRequestView) Owned() StreamAppendRequest {
 }
 
 func (v *StreamAppendRequestView) read(r *codec.Reader) {
-	v.AppendSession = r.U64(&fieldStreamAppendRequestAppendSession)
-	v.ExpectedOffset = r.U64(&fieldStreamAppendRequestExpectedOffset)
-	v.Body = r.Bytes(&fieldStreamAppendRequestBody, bounds.RecordValueMax)
-	if v.HasMetadata = r.Bool(&fieldStreamAppendRequestMetadata); v.HasMetadata {
-		v.Metadata = r.Bytes(&fieldStreamAppendRequestMetadata, bounds.RecordValueMax)
+	v.AppendSession = r.U64(&fieldStreamAppendRequest_AppendSession)
+	v.ExpectedOffset = r.U64(&fieldStreamAppendRequest_ExpectedOffset)
+	v.Body = r.Bytes(&fieldStreamAppendRequest_Body, bounds.RecordValueMax)
+	if v.HasMetadata = r.Bool(&fieldStreamAppendRequest_Metadata); v.HasMetadata {
+		v.Metadata = r.Bytes(&fieldStreamAppendRequest_Metadata, bounds.RecordValueMax)
 	}
-	if v.HasDiscriminator = r.Bool(&fieldStreamAppendRequestDiscriminator); v.HasDiscriminator {
-		v.Discriminator = r.String(&fieldStreamAppendRequestDiscriminator, bounds.StreamDiscriminatorBytesMax)
+	if v.HasDiscriminator = r.Bool(&fieldStreamAppendRequest_Discriminator); v.HasDiscriminator {
+		v.Discriminator = r.String(&fieldStreamAppendRequest_Discriminator, bounds.StreamDiscriminatorBytesMax)
 	}
 	if r.More() {
-		v.HasFiles = r.Bool(&fieldStreamAppendRequestFiles)
+		v.HasFiles = r.Bool(&fieldStreamAppendRequest_Files)
 	}
 	if v.HasFiles {
-		v.Files.read(r, &fieldStreamAppendRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+		v.Files.read(r, &fieldStreamAppendRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
 	}
 }
 
@@ -2481,8 +2481,8 @@ func (v *StreamAppendReplyView) Owned() StreamAppendReply {
 
 func (v *StreamAppendReplyView) read(r *codec.Reader) {
 	r.Const(&statusStreamAppendReply, uint64(r.U8(&statusStreamAppendReply)), statusSuccess)
-	r.Const(&fieldStreamAppendReplySize, uint64(r.U32(&fieldStreamAppendReplySize)), 8)
-	v.AssignedOffset = r.U64(&fieldStreamAppendReplyAssignedOffset)
+	r.Const(&fieldStreamAppendReply_Size, uint64(r.U32(&fieldStreamAppendReply_Size)), 8)
+	v.AssignedOffset = r.U64(&fieldStreamAppendReply_AssignedOffset)
 }
 
 // StreamCommitRequest asks for stream.commit (message 602). Commit an append session's records.
@@ -2547,8 +2547,8 @@ func (v *StreamCommitRequestView) Owned() StreamCommitRequest {
 }
 
 func (v *StreamCommitRequestView) read(r *codec.Reader) {
-	v.AppendSession = r.U64(&fieldStreamCommitRequestAppendSession)
-	v.Sync = r.Bool(&fieldStreamCommitRequestSync)
+	v.AppendSession = r.U64(&fieldStreamCommitRequest_AppendSession)
+	v.Sync = r.Bool(&fieldStreamCommitRequest_Sync)
 }
 
 // StreamCommitReply is the success of stream.commit (message 602).
@@ -2584,7 +2584,7 @@ func (m *StreamCommitReply) DecodeValue(value []byte) error {
 
 func (m *StreamCommitReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
-	w.Bytes(&fieldStreamCommitReplyData, m.Data, bounds.ReplyValueMax)
+	w.Bytes(&fieldStreamCommitReply_Data, m.Data, bounds.ReplyValueMax)
 }
 
 // StreamCommitReplyView is a StreamCommitReply whose text, bytes and lists alias the value that it was read from.
@@ -2610,7 +2610,7 @@ func (v *StreamCommitReplyView) Owned() StreamCommitReply {
 
 func (v *StreamCommitReplyView) read(r *codec.Reader) {
 	r.Const(&statusStreamCommitReply, uint64(r.U8(&statusStreamCommitReply)), statusSuccess)
-	v.Data = r.Bytes(&fieldStreamCommitReplyData, bounds.ReplyValueMax)
+	v.Data = r.Bytes(&fieldStreamCommitReply_Data, bounds.ReplyValueMax)
 }
 
 // StreamRollbackRequest asks for stream.rollback (message 603). Discard an append session's records.
@@ -2671,7 +2671,7 @@ func (v *StreamRollbackRequestView) Owned() StreamRollbackRequest {
 }
 
 func (v *StreamRollbackRequestView) read(r *codec.Reader) {
-	v.AppendSession = r.U64(&fieldStreamRollbackRequestAppendSession)
+	v.AppendSession = r.U64(&fieldStreamRollbackRequest_AppendSession)
 }
 
 // StreamRollbackReply is the success of stream.rollback (message 603).
@@ -2776,7 +2776,7 @@ func (m *StreamReadRequest) DecodeValue(value []byte) error {
 }
 
 func (m *StreamReadRequest) write(w *codec.Writer) {
-	w.Route(&fieldStreamReadRequestSelector, m.Selector, bounds.RouteBytesMax)
+	w.Route(&fieldStreamReadRequest_Selector, m.Selector, bounds.RouteBytesMax)
 	w.U64(m.FromOffset)
 	w.U64(m.Limit)
 	w.Bool(m.HasMaxBytes)
@@ -2785,7 +2785,7 @@ func (m *StreamReadRequest) write(w *codec.Writer) {
 	}
 	w.Bool(m.HasFilter)
 	if m.HasFilter {
-		w.Bytes(&fieldStreamReadRequestFilter, m.Filter, bounds.StreamFilterBytesMax)
+		w.Bytes(&fieldStreamReadRequest_Filter, m.Filter, bounds.StreamFilterBytesMax)
 	}
 	if m.HasFingerprint || m.HasWatermark {
 		w.Bool(m.HasFingerprint)
@@ -2843,26 +2843,26 @@ func (v *StreamReadRequestView) Owned() StreamReadRequest {
 }
 
 func (v *StreamReadRequestView) read(r *codec.Reader) {
-	v.Selector = r.Route(&fieldStreamReadRequestSelector, bounds.RouteBytesMax)
-	v.FromOffset = r.U64(&fieldStreamReadRequestFromOffset)
-	v.Limit = r.U64(&fieldStreamReadRequestLimit)
-	if v.HasMaxBytes = r.Bool(&fieldStreamReadRequestMaxBytes); v.HasMaxBytes {
-		v.MaxBytes = r.U64(&fieldStreamReadRequestMaxBytes)
+	v.Selector = r.Route(&fieldStreamReadRequest_Selector, bounds.RouteBytesMax)
+	v.FromOffset = r.U64(&fieldStreamReadRequest_FromOffset)
+	v.Limit = r.U64(&fieldStreamReadRequest_Limit)
+	if v.HasMaxBytes = r.Bool(&fieldStreamReadRequest_MaxBytes); v.HasMaxBytes {
+		v.MaxBytes = r.U64(&fieldStreamReadRequest_MaxBytes)
 	}
-	if v.HasFilter = r.Bool(&fieldStreamReadRequestFilter); v.HasFilter {
-		v.Filter = r.Bytes(&fieldStreamReadRequestFilter, bounds.StreamFilterBytesMax)
+	if v.HasFilter = r.Bool(&fieldStreamReadRequest_Filter); v.HasFilter {
+		v.Filter = r.Bytes(&fieldStreamReadRequest_Filter, bounds.StreamFilterBytesMax)
 	}
 	if r.More() {
-		v.HasFingerprint = r.Bool(&fieldStreamReadRequestFingerprint)
+		v.HasFingerprint = r.Bool(&fieldStreamReadRequest_Fingerprint)
 	}
 	if v.HasFingerprint {
-		v.Fingerprint = r.U64(&fieldStreamReadRequestFingerprint)
+		v.Fingerprint = r.U64(&fieldStreamReadRequest_Fingerprint)
 	}
 	if r.More() {
-		v.HasWatermark = r.Bool(&fieldStreamReadRequestWatermark)
+		v.HasWatermark = r.Bool(&fieldStreamReadRequest_Watermark)
 	}
 	if v.HasWatermark {
-		v.Watermark = r.U64(&fieldStreamReadRequestWatermark)
+		v.Watermark = r.U64(&fieldStreamReadRequest_Watermark)
 	}
 }
 
@@ -2916,12 +2916,12 @@ func (m *StreamReadReply) write(w *codec.Writer) {
 	w.U8(0)
 	pageStart := w.Enter(4)
 	m.Page.write(w)
-	w.Leave(&fieldStreamReadReplyPage, pageStart, 4, bounds.RecordValueMax)
+	w.Leave(&fieldStreamReadReply_Page, pageStart, 4, bounds.RecordValueMax)
 	if m.HasFiles {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
-		writeStreamFileList(w, &fieldStreamReadReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+		writeStreamFileList(w, &fieldStreamReadReply_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
 }
 
@@ -2952,15 +2952,15 @@ func (v *StreamReadReplyView) Owned() StreamReadReply {
 
 func (v *StreamReadReplyView) read(r *codec.Reader) {
 	r.Const(&statusStreamReadReply, uint64(r.U8(&statusStreamReadReply)), statusSuccess)
-	r.Const(&fieldStreamReadReplyVersion, uint64(r.U8(&fieldStreamReadReplyVersion)), 0)
-	pageEnd := r.Enter(&fieldStreamReadReplyPage, 4, bounds.RecordValueMax)
+	r.Const(&fieldStreamReadReply_Version, uint64(r.U8(&fieldStreamReadReply_Version)), 0)
+	pageEnd := r.Enter(&fieldStreamReadReply_Page, 4, bounds.RecordValueMax)
 	v.Page.read(r)
-	r.Leave(&fieldStreamReadReplyPage, pageEnd)
+	r.Leave(&fieldStreamReadReply_Page, pageEnd)
 	if r.More() {
-		v.HasFiles = r.Bool(&fieldStreamReadReplyFiles)
+		v.HasFiles = r.Bool(&fieldStreamReadReply_Files)
 	}
 	if v.HasFiles {
-		v.Files.read(r, &fieldStreamReadReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+		v.Files.read(r, &fieldStreamReadReply_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
 	}
 }
 
@@ -3013,7 +3013,7 @@ func (m *StreamReadGlobalRequest) DecodeValue(value []byte) error {
 }
 
 func (m *StreamReadGlobalRequest) write(w *codec.Writer) {
-	w.Route(&fieldStreamReadGlobalRequestSelector, m.Selector, bounds.RouteBytesMax)
+	w.Route(&fieldStreamReadGlobalRequest_Selector, m.Selector, bounds.RouteBytesMax)
 	w.U64(m.FromOffset)
 	w.U64(m.Limit)
 	w.Bool(m.HasMaxBytes)
@@ -3022,7 +3022,7 @@ func (m *StreamReadGlobalRequest) write(w *codec.Writer) {
 	}
 	w.Bool(m.HasFilter)
 	if m.HasFilter {
-		w.Bytes(&fieldStreamReadGlobalRequestFilter, m.Filter, bounds.StreamFilterBytesMax)
+		w.Bytes(&fieldStreamReadGlobalRequest_Filter, m.Filter, bounds.StreamFilterBytesMax)
 	}
 	if m.HasFingerprint || m.HasWatermark {
 		w.Bool(m.HasFingerprint)
@@ -3081,26 +3081,26 @@ func (v *StreamReadGlobalRequestView) Owned() StreamReadGlobalRequest {
 }
 
 func (v *StreamReadGlobalRequestView) read(r *codec.Reader) {
-	v.Selector = r.Route(&fieldStreamReadGlobalRequestSelector, bounds.RouteBytesMax)
-	v.FromOffset = r.U64(&fieldStreamReadGlobalRequestFromOffset)
-	v.Limit = r.U64(&fieldStreamReadGlobalRequestLimit)
-	if v.HasMaxBytes = r.Bool(&fieldStreamReadGlobalRequestMaxBytes); v.HasMaxBytes {
-		v.MaxBytes = r.U64(&fieldStreamReadGlobalRequestMaxBytes)
+	v.Selector = r.Route(&fieldStreamReadGlobalRequest_Selector, bounds.RouteBytesMax)
+	v.FromOffset = r.U64(&fieldStreamReadGlobalRequest_FromOffset)
+	v.Limit = r.U64(&fieldStreamReadGlobalRequest_Limit)
+	if v.HasMaxBytes = r.Bool(&fieldStreamReadGlobalRequest_MaxBytes); v.HasMaxBytes {
+		v.MaxBytes = r.U64(&fieldStreamReadGlobalRequest_MaxBytes)
 	}
-	if v.HasFilter = r.Bool(&fieldStreamReadGlobalRequestFilter); v.HasFilter {
-		v.Filter = r.Bytes(&fieldStreamReadGlobalRequestFilter, bounds.StreamFilterBytesMax)
+	if v.HasFilter = r.Bool(&fieldStreamReadGlobalRequest_Filter); v.HasFilter {
+		v.Filter = r.Bytes(&fieldStreamReadGlobalRequest_Filter, bounds.StreamFilterBytesMax)
 	}
 	if r.More() {
-		v.HasFingerprint = r.Bool(&fieldStreamReadGlobalRequestFingerprint)
+		v.HasFingerprint = r.Bool(&fieldStreamReadGlobalRequest_Fingerprint)
 	}
 	if v.HasFingerprint {
-		v.Fingerprint = r.U64(&fieldStreamReadGlobalRequestFingerprint)
+		v.Fingerprint = r.U64(&fieldStreamReadGlobalRequest_Fingerprint)
 	}
 	if r.More() {
-		v.HasWatermark = r.Bool(&fieldStreamReadGlobalRequestWatermark)
+		v.HasWatermark = r.Bool(&fieldStreamReadGlobalRequest_Watermark)
 	}
 	if v.HasWatermark {
-		v.Watermark = r.U64(&fieldStreamReadGlobalRequestWatermark)
+		v.Watermark = r.U64(&fieldStreamReadGlobalRequest_Watermark)
 	}
 }
 
@@ -3154,12 +3154,12 @@ func (m *StreamReadGlobalReply) write(w *codec.Writer) {
 	w.U8(0)
 	pageStart := w.Enter(4)
 	m.Page.write(w)
-	w.Leave(&fieldStreamReadGlobalReplyPage, pageStart, 4, bounds.RecordValueMax)
+	w.Leave(&fieldStreamReadGlobalReply_Page, pageStart, 4, bounds.RecordValueMax)
 	if m.HasFiles {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
-		writeStreamFileList(w, &fieldStreamReadGlobalReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+		writeStreamFileList(w, &fieldStreamReadGlobalReply_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
 }
 
@@ -3191,15 +3191,15 @@ func (v *StreamReadGlobalReplyView) Owned() StreamReadGlobalReply {
 
 func (v *StreamReadGlobalReplyView) read(r *codec.Reader) {
 	r.Const(&statusStreamReadGlobalReply, uint64(r.U8(&statusStreamReadGlobalReply)), statusSuccess)
-	r.Const(&fieldStreamReadGlobalReplyVersion, uint64(r.U8(&fieldStreamReadGlobalReplyVersion)), 0)
-	pageEnd := r.Enter(&fieldStreamReadGlobalReplyPage, 4, bounds.RecordValueMax)
+	r.Const(&fieldStreamReadGlobalReply_Version, uint64(r.U8(&fieldStreamReadGlobalReply_Version)), 0)
+	pageEnd := r.Enter(&fieldStreamReadGlobalReply_Page, 4, bounds.RecordValueMax)
 	v.Page.read(r)
-	r.Leave(&fieldStreamReadGlobalReplyPage, pageEnd)
+	r.Leave(&fieldStreamReadGlobalReply_Page, pageEnd)
 	if r.More() {
-		v.HasFiles = r.Bool(&fieldStreamReadGlobalReplyFiles)
+		v.HasFiles = r.Bool(&fieldStreamReadGlobalReply_Files)
 	}
 	if v.HasFiles {
-		v.Files.read(r, &fieldStreamReadGlobalReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+		v.Files.read(r, &fieldStreamReadGlobalReply_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
 	}
 }
 
@@ -3235,7 +3235,7 @@ func (m *StreamLastRequest) DecodeValue(value []byte) error {
 }
 
 func (m *StreamLastRequest) write(w *codec.Writer) {
-	w.Route(&fieldStreamLastRequestRoute, m.Route, bounds.RouteBytesMax)
+	w.Route(&fieldStreamLastRequest_Route, m.Route, bounds.RouteBytesMax)
 }
 
 // StreamLastRequestView is a StreamLastRequest whose text, bytes and lists alias the value that it was read from.
@@ -3260,7 +3260,7 @@ func (v *StreamLastRequestView) Owned() StreamLastRequest {
 }
 
 func (v *StreamLastRequestView) read(r *codec.Reader) {
-	v.Route = r.Route(&fieldStreamLastRequestRoute, bounds.RouteBytesMax)
+	v.Route = r.Route(&fieldStreamLastRequest_Route, bounds.RouteBytesMax)
 }
 
 // StreamLastReply is the success of stream.last (message 605).
@@ -3307,7 +3307,7 @@ func (m *StreamLastReply) write(w *codec.Writer) {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
-		writeStreamFileList(w, &fieldStreamLastReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+		writeStreamFileList(w, &fieldStreamLastReply_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
 }
 
@@ -3344,10 +3344,10 @@ func (v *StreamLastReplyView) read(r *codec.Reader) {
 		v.Entry.read(r)
 	}
 	if r.More() {
-		v.HasFiles = r.Bool(&fieldStreamLastReplyFiles)
+		v.HasFiles = r.Bool(&fieldStreamLastReply_Files)
 	}
 	if v.HasFiles {
-		v.Files.read(r, &fieldStreamLastReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+		v.Files.read(r, &fieldStreamLastReply_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
 	}
 }
 
@@ -3383,7 +3383,7 @@ func (m *StreamGetMetadataRequest) DecodeValue(value []byte) error {
 }
 
 func (m *StreamGetMetadataRequest) write(w *codec.Writer) {
-	w.Route(&fieldStreamGetMetadataRequestRoute, m.Route, bounds.RouteBytesMax)
+	w.Route(&fieldStreamGetMetadataRequest_Route, m.Route, bounds.RouteBytesMax)
 }
 
 // StreamGetMetadataRequestView is a StreamGetMetadataRequest whose text, bytes and lists alias the value that it was
@@ -3409,7 +3409,7 @@ func (v *StreamGetMetadataRequestView) Owned() StreamGetMetadataRequest {
 }
 
 func (v *StreamGetMetadataRequestView) read(r *codec.Reader) {
-	v.Route = r.Route(&fieldStreamGetMetadataRequestRoute, bounds.RouteBytesMax)
+	v.Route = r.Route(&fieldStreamGetMetadataRequest_Route, bounds.RouteBytesMax)
 }
 
 // StreamGetMetadataReply is the success of stream.get_metadata (message 606).
@@ -3515,7 +3515,7 @@ func (m *StreamSubscribeRequest) DecodeValue(value []byte) error {
 }
 
 func (m *StreamSubscribeRequest) write(w *codec.Writer) {
-	w.Route(&fieldStreamSubscribeRequestSelector, m.Selector, bounds.RouteBytesMax)
+	w.Route(&fieldStreamSubscribeRequest_Selector, m.Selector, bounds.RouteBytesMax)
 }
 
 // StreamSubscribeRequestView is a StreamSubscribeRequest whose text, bytes and lists alias the value that it was read
@@ -3541,7 +3541,7 @@ func (v *StreamSubscribeRequestView) Owned() StreamSubscribeRequest {
 }
 
 func (v *StreamSubscribeRequestView) read(r *codec.Reader) {
-	v.Selector = r.Route(&fieldStreamSubscribeRequestSelector, bounds.RouteBytesMax)
+	v.Selector = r.Route(&fieldStreamSubscribeRequest_Selector, bounds.RouteBytesMax)
 }
 
 // StreamSubscribeReply is the success of stream.subscribe (message 607).
@@ -3579,7 +3579,7 @@ func (m *StreamSubscribeReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
 	w.U8(1)
 	w.U64(m.SubscriptionID)
-	w.NonZero(&fieldStreamSubscribeReplySubscriptionID, m.SubscriptionID)
+	w.NonZero(&fieldStreamSubscribeReply_SubscriptionID, m.SubscriptionID)
 }
 
 // StreamSubscribeReplyView is a StreamSubscribeReply whose text, bytes and lists alias the value that it was read from.
@@ -3605,9 +3605,9 @@ func (v *StreamSubscribeReplyView) Owned() StreamSubscribeReply {
 
 func (v *StreamSubscribeReplyView) read(r *codec.Reader) {
 	r.Const(&statusStreamSubscribeReply, uint64(r.U8(&statusStreamSubscribeReply)), statusSuccess)
-	r.Const(&fieldStreamSubscribeReplyForm, uint64(r.U8(&fieldStreamSubscribeReplyForm)), 1)
-	v.SubscriptionID = r.U64(&fieldStreamSubscribeReplySubscriptionID)
-	r.NonZero(&fieldStreamSubscribeReplySubscriptionID, v.SubscriptionID)
+	r.Const(&fieldStreamSubscribeReply_Form, uint64(r.U8(&fieldStreamSubscribeReply_Form)), 1)
+	v.SubscriptionID = r.U64(&fieldStreamSubscribeReply_SubscriptionID)
+	r.NonZero(&fieldStreamSubscribeReply_SubscriptionID, v.SubscriptionID)
 }
 
 // StreamUnsubscribeRequest asks for stream.unsubscribe (message 608). Remove a registration of this session. Removing
@@ -3643,7 +3643,7 @@ func (m *StreamUnsubscribeRequest) DecodeValue(value []byte) error {
 }
 
 func (m *StreamUnsubscribeRequest) write(w *codec.Writer) {
-	w.Route(&fieldStreamUnsubscribeRequestSelector, m.Selector, bounds.RouteBytesMax)
+	w.Route(&fieldStreamUnsubscribeRequest_Selector, m.Selector, bounds.RouteBytesMax)
 }
 
 // StreamUnsubscribeRequestView is a StreamUnsubscribeRequest whose text, bytes and lists alias the value that it was
@@ -3669,7 +3669,7 @@ func (v *StreamUnsubscribeRequestView) Owned() StreamUnsubscribeRequest {
 }
 
 func (v *StreamUnsubscribeRequestView) read(r *codec.Reader) {
-	v.Selector = r.Route(&fieldStreamUnsubscribeRequestSelector, bounds.RouteBytesMax)
+	v.Selector = r.Route(&fieldStreamUnsubscribeRequest_Selector, bounds.RouteBytesMax)
 }
 
 // StreamUnsubscribeReply is the success of stream.unsubscribe (message 608).
@@ -3771,8 +3771,8 @@ func (m *StreamAppendBatchRequest) DecodeValue(value []byte) error {
 }
 
 func (m *StreamAppendBatchRequest) write(w *codec.Writer) {
-	w.Route(&fieldStreamAppendBatchRequestRoute, m.Route, bounds.RouteBytesMax)
-	writeStreamNewRecordList(w, &fieldStreamAppendBatchRequestRecords, codec.ListShape{Most: bounds.StreamAppendRecordsMax, MostBytes: bounds.RecordValueMax}, m.Records)
+	w.Route(&fieldStreamAppendBatchRequest_Route, m.Route, bounds.RouteBytesMax)
+	writeStreamNewRecordList(w, &fieldStreamAppendBatchRequest_Records, codec.ListShape{Most: bounds.StreamAppendRecordsMax, MostBytes: bounds.RecordValueMax}, m.Records)
 	w.Bool(m.HasExpectedOffset)
 	if m.HasExpectedOffset {
 		w.U64(m.ExpectedOffset)
@@ -3783,7 +3783,7 @@ func (m *StreamAppendBatchRequest) write(w *codec.Writer) {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
-		writeStreamFileList(w, &fieldStreamAppendBatchRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+		writeStreamFileList(w, &fieldStreamAppendBatchRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
 }
 
@@ -3824,18 +3824,18 @@ func (v *StreamAppendBatchRequestView) Owned() StreamAppendBatchRequest {
 }
 
 func (v *StreamAppendBatchRequestView) read(r *codec.Reader) {
-	v.Route = r.Route(&fieldStreamAppendBatchRequestRoute, bounds.RouteBytesMax)
-	v.Records.read(r, &fieldStreamAppendBatchRequestRecords, codec.ListShape{Most: bounds.StreamAppendRecordsMax, MostBytes: bounds.RecordValueMax})
-	if v.HasExpectedOffset = r.Bool(&fieldStreamAppendBatchRequestExpectedOffset); v.HasExpectedOffset {
-		v.ExpectedOffset = r.U64(&fieldStreamAppendBatchRequestExpectedOffset)
+	v.Route = r.Route(&fieldStreamAppendBatchRequest_Route, bounds.RouteBytesMax)
+	v.Records.read(r, &fieldStreamAppendBatchRequest_Records, codec.ListShape{Most: bounds.StreamAppendRecordsMax, MostBytes: bounds.RecordValueMax})
+	if v.HasExpectedOffset = r.Bool(&fieldStreamAppendBatchRequest_ExpectedOffset); v.HasExpectedOffset {
+		v.ExpectedOffset = r.U64(&fieldStreamAppendBatchRequest_ExpectedOffset)
 	}
-	v.Sync = r.Bool(&fieldStreamAppendBatchRequestSync)
-	v.Wait = r.U32(&fieldStreamAppendBatchRequestWait)
+	v.Sync = r.Bool(&fieldStreamAppendBatchRequest_Sync)
+	v.Wait = r.U32(&fieldStreamAppendBatchRequest_Wait)
 	if r.More() {
-		v.HasFiles = r.Bool(&fieldStreamAppendBatchRequestFiles)
+		v.HasFiles = r.Bool(&fieldStreamAppendBatchRequest_Files)
 	}
 	if v.HasFiles {
-		v.Files.read(r, &fieldStreamAppendBatchRequestFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+		v.Files.read(r, &fieldStreamAppendBatchRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
 	}
 }
 
@@ -3909,7 +3909,7 @@ func (v *StreamAppendBatchReplyView) Owned() StreamAppendBatchReply {
 
 func (v *StreamAppendBatchReplyView) read(r *codec.Reader) {
 	r.Const(&statusStreamAppendBatchReply, uint64(r.U8(&statusStreamAppendBatchReply)), statusSuccess)
-	v.FirstOffset = r.U64(&fieldStreamAppendBatchReplyFirstOffset)
+	v.FirstOffset = r.U64(&fieldStreamAppendBatchReply_FirstOffset)
 }
 
 // StreamFetchRequest asks for stream.fetch (message 611). Read one page of the logs that match, and wait if there is
@@ -3964,17 +3964,17 @@ func (m *StreamFetchRequest) DecodeValue(value []byte) error {
 }
 
 func (m *StreamFetchRequest) write(w *codec.Writer) {
-	w.Route(&fieldStreamFetchRequestSelector, m.Selector, bounds.RouteBytesMax)
+	w.Route(&fieldStreamFetchRequest_Selector, m.Selector, bounds.RouteBytesMax)
 	w.U64(m.Position)
 	w.Bool(m.HasUntil)
 	if m.HasUntil {
 		w.U64(m.Until)
 	}
 	w.U32(m.Limit)
-	w.Range(&fieldStreamFetchRequestLimit, uint64(m.Limit), 1, math.MaxUint64)
+	w.Range(&fieldStreamFetchRequest_Limit, uint64(m.Limit), 1, math.MaxUint64)
 	w.Bool(m.HasFilter)
 	if m.HasFilter {
-		w.Bytes(&fieldStreamFetchRequestFilter, m.Filter, bounds.StreamFilterBytesMax)
+		w.Bytes(&fieldStreamFetchRequest_Filter, m.Filter, bounds.StreamFilterBytesMax)
 	}
 	w.U32(m.Wait)
 	w.Bool(m.HasDataID)
@@ -4029,22 +4029,22 @@ func (v *StreamFetchRequestView) Owned() StreamFetchRequest {
 }
 
 func (v *StreamFetchRequestView) read(r *codec.Reader) {
-	v.Selector = r.Route(&fieldStreamFetchRequestSelector, bounds.RouteBytesMax)
-	v.Position = r.U64(&fieldStreamFetchRequestPosition)
-	if v.HasUntil = r.Bool(&fieldStreamFetchRequestUntil); v.HasUntil {
-		v.Until = r.U64(&fieldStreamFetchRequestUntil)
+	v.Selector = r.Route(&fieldStreamFetchRequest_Selector, bounds.RouteBytesMax)
+	v.Position = r.U64(&fieldStreamFetchRequest_Position)
+	if v.HasUntil = r.Bool(&fieldStreamFetchRequest_Until); v.HasUntil {
+		v.Until = r.U64(&fieldStreamFetchRequest_Until)
 	}
-	v.Limit = r.U32(&fieldStreamFetchRequestLimit)
-	r.Range(&fieldStreamFetchRequestLimit, uint64(v.Limit), 1, math.MaxUint64)
-	if v.HasFilter = r.Bool(&fieldStreamFetchRequestFilter); v.HasFilter {
-		v.Filter = r.Bytes(&fieldStreamFetchRequestFilter, bounds.StreamFilterBytesMax)
+	v.Limit = r.U32(&fieldStreamFetchRequest_Limit)
+	r.Range(&fieldStreamFetchRequest_Limit, uint64(v.Limit), 1, math.MaxUint64)
+	if v.HasFilter = r.Bool(&fieldStreamFetchRequest_Filter); v.HasFilter {
+		v.Filter = r.Bytes(&fieldStreamFetchRequest_Filter, bounds.StreamFilterBytesMax)
 	}
-	v.Wait = r.U32(&fieldStreamFetchRequestWait)
-	if v.HasDataID = r.Bool(&fieldStreamFetchRequestDataID); v.HasDataID {
-		v.DataID = r.U64(&fieldStreamFetchRequestDataID)
+	v.Wait = r.U32(&fieldStreamFetchRequest_Wait)
+	if v.HasDataID = r.Bool(&fieldStreamFetchRequest_DataID); v.HasDataID {
+		v.DataID = r.U64(&fieldStreamFetchRequest_DataID)
 	}
-	v.KnownEnd = r.U64(&fieldStreamFetchRequestKnownEnd)
-	v.FailOnRemoved = r.Bool(&fieldStreamFetchRequestFailOnRemoved)
+	v.KnownEnd = r.U64(&fieldStreamFetchRequest_KnownEnd)
+	v.FailOnRemoved = r.Bool(&fieldStreamFetchRequest_FailOnRemoved)
 }
 
 // EffectiveLimit is the Limit that counts: more than stream_read_items_max is stream_read_items_max.
@@ -4112,16 +4112,16 @@ func (m *StreamFetchReply) DecodeValue(value []byte) error {
 func (m *StreamFetchReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
 	w.U64(m.DataID)
-	w.NonZero(&fieldStreamFetchReplyDataID, m.DataID)
+	w.NonZero(&fieldStreamFetchReply_DataID, m.DataID)
 	w.U64(m.Next)
 	w.U64(m.End)
 	w.U64(m.Removed)
-	writeStreamFetchedRecordList(w, &fieldStreamFetchReplyRecords, codec.ListShape{Most: bounds.StreamReadItemsMax, MostBytes: bounds.ReplyValueMax}, m.Records)
+	writeStreamFetchedRecordList(w, &fieldStreamFetchReply_Records, codec.ListShape{Most: bounds.StreamReadItemsMax, MostBytes: bounds.ReplyValueMax}, m.Records)
 	if m.HasFiles {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
-		writeStreamFileList(w, &fieldStreamFetchReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+		writeStreamFileList(w, &fieldStreamFetchReply_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
 }
 
@@ -4160,17 +4160,17 @@ func (v *StreamFetchReplyView) Owned() StreamFetchReply {
 
 func (v *StreamFetchReplyView) read(r *codec.Reader) {
 	r.Const(&statusStreamFetchReply, uint64(r.U8(&statusStreamFetchReply)), statusSuccess)
-	v.DataID = r.U64(&fieldStreamFetchReplyDataID)
-	r.NonZero(&fieldStreamFetchReplyDataID, v.DataID)
-	v.Next = r.U64(&fieldStreamFetchReplyNext)
-	v.End = r.U64(&fieldStreamFetchReplyEnd)
-	v.Removed = r.U64(&fieldStreamFetchReplyRemoved)
-	v.Records.read(r, &fieldStreamFetchReplyRecords, codec.ListShape{Most: bounds.StreamReadItemsMax, MostBytes: bounds.ReplyValueMax})
+	v.DataID = r.U64(&fieldStreamFetchReply_DataID)
+	r.NonZero(&fieldStreamFetchReply_DataID, v.DataID)
+	v.Next = r.U64(&fieldStreamFetchReply_Next)
+	v.End = r.U64(&fieldStreamFetchReply_End)
+	v.Removed = r.U64(&fieldStreamFetchReply_Removed)
+	v.Records.read(r, &fieldStreamFetchReply_Records, codec.ListShape{Most: bounds.StreamReadItemsMax, MostBytes: bounds.ReplyValueMax})
 	if r.More() {
-		v.HasFiles = r.Bool(&fieldStreamFetchReplyFiles)
+		v.HasFiles = r.Bool(&fieldStreamFetchReply_Files)
 	}
 	if v.HasFiles {
-		v.Files.read(r, &fieldStreamFetchReplyFiles, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+		v.Files.read(r, &fieldStreamFetchReply_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
 	}
 }
 
@@ -4206,7 +4206,7 @@ func (m *StreamDeleteRequest) DecodeValue(value []byte) error {
 }
 
 func (m *StreamDeleteRequest) write(w *codec.Writer) {
-	w.Route(&fieldStreamDeleteRequestRoute, m.Route, bounds.RouteBytesMax)
+	w.Route(&fieldStreamDeleteRequest_Route, m.Route, bounds.RouteBytesMax)
 }
 
 // StreamDeleteRequestView is a StreamDeleteRequest whose text, bytes and lists alias the value that it was read from.
@@ -4231,7 +4231,7 @@ func (v *StreamDeleteRequestView) Owned() StreamDeleteRequest {
 }
 
 func (v *StreamDeleteRequestView) read(r *codec.Reader) {
-	v.Route = r.Route(&fieldStreamDeleteRequestRoute, bounds.RouteBytesMax)
+	v.Route = r.Route(&fieldStreamDeleteRequest_Route, bounds.RouteBytesMax)
 }
 
 // StreamDeleteReply is the success of stream.delete (message 612).
@@ -4322,7 +4322,7 @@ func (m *StreamBeginWaitRequest) DecodeValue(value []byte) error {
 }
 
 func (m *StreamBeginWaitRequest) write(w *codec.Writer) {
-	w.Route(&fieldStreamBeginWaitRequestRoute, m.Route, bounds.RouteBytesMax)
+	w.Route(&fieldStreamBeginWaitRequest_Route, m.Route, bounds.RouteBytesMax)
 	w.U32(m.Wait)
 }
 
@@ -4351,8 +4351,8 @@ func (v *StreamBeginWaitRequestView) Owned() StreamBeginWaitRequest {
 }
 
 func (v *StreamBeginWaitRequestView) read(r *codec.Reader) {
-	v.Route = r.Route(&fieldStreamBeginWaitRequestRoute, bounds.RouteBytesMax)
-	v.Wait = r.U32(&fieldStreamBeginWaitRequestWait)
+	v.Route = r.Route(&fieldStreamBeginWaitRequest_Route, bounds.RouteBytesMax)
+	v.Wait = r.U32(&fieldStreamBeginWaitRequest_Wait)
 }
 
 // EffectiveWait is the Wait that counts: more than writer_wait_ms_max is writer_wait_ms_max.
@@ -4429,8 +4429,8 @@ func (v *StreamBeginWaitReplyView) Owned() StreamBeginWaitReply {
 
 func (v *StreamBeginWaitReplyView) read(r *codec.Reader) {
 	r.Const(&statusStreamBeginWaitReply, uint64(r.U8(&statusStreamBeginWaitReply)), statusSuccess)
-	v.AppendSession = r.U64(&fieldStreamBeginWaitReplyAppendSession)
-	v.NextOffset = r.U64(&fieldStreamBeginWaitReplyNextOffset)
+	v.AppendSession = r.U64(&fieldStreamBeginWaitReply_AppendSession)
+	v.NextOffset = r.U64(&fieldStreamBeginWaitReply_NextOffset)
 }
 
 // StreamLocateRequest asks for stream.locate (message 614). Find the position of the end, or of a time.
@@ -4468,7 +4468,7 @@ func (m *StreamLocateRequest) DecodeValue(value []byte) error {
 }
 
 func (m *StreamLocateRequest) write(w *codec.Writer) {
-	w.Route(&fieldStreamLocateRequestSelector, m.Selector, bounds.RouteBytesMax)
+	w.Route(&fieldStreamLocateRequest_Selector, m.Selector, bounds.RouteBytesMax)
 	w.Bool(m.HasSince)
 	if m.HasSince {
 		w.U64(m.Since)
@@ -4501,9 +4501,9 @@ func (v *StreamLocateRequestView) Owned() StreamLocateRequest {
 }
 
 func (v *StreamLocateRequestView) read(r *codec.Reader) {
-	v.Selector = r.Route(&fieldStreamLocateRequestSelector, bounds.RouteBytesMax)
-	if v.HasSince = r.Bool(&fieldStreamLocateRequestSince); v.HasSince {
-		v.Since = r.U64(&fieldStreamLocateRequestSince)
+	v.Selector = r.Route(&fieldStreamLocateRequest_Selector, bounds.RouteBytesMax)
+	if v.HasSince = r.Bool(&fieldStreamLocateRequest_Since); v.HasSince {
+		v.Since = r.U64(&fieldStreamLocateRequest_Since)
 	}
 }
 
@@ -4544,7 +4544,7 @@ func (m *StreamLocateReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
 	w.U64(m.Position)
 	w.U64(m.DataID)
-	w.NonZero(&fieldStreamLocateReplyDataID, m.DataID)
+	w.NonZero(&fieldStreamLocateReply_DataID, m.DataID)
 }
 
 // StreamLocateReplyView is a StreamLocateReply whose text, bytes and lists alias the value that it was read from.
@@ -4572,9 +4572,9 @@ func (v *StreamLocateReplyView) Owned() StreamLocateReply {
 
 func (v *StreamLocateReplyView) read(r *codec.Reader) {
 	r.Const(&statusStreamLocateReply, uint64(r.U8(&statusStreamLocateReply)), statusSuccess)
-	v.Position = r.U64(&fieldStreamLocateReplyPosition)
-	v.DataID = r.U64(&fieldStreamLocateReplyDataID)
-	r.NonZero(&fieldStreamLocateReplyDataID, v.DataID)
+	v.Position = r.U64(&fieldStreamLocateReply_Position)
+	v.DataID = r.U64(&fieldStreamLocateReply_DataID)
+	r.NonZero(&fieldStreamLocateReply_DataID, v.DataID)
 }
 
 // StreamNotify is the value of stream.notify (message 609). Records have become readable.
@@ -4616,8 +4616,8 @@ func (m *StreamNotify) DecodeValue(value []byte) error {
 
 func (m *StreamNotify) write(w *codec.Writer) {
 	w.U64(m.SubscriptionID)
-	w.Route(&fieldStreamNotifyConcreteRoute, m.ConcreteRoute, bounds.RouteBytesMax)
-	w.String(&fieldStreamNotifyJSON, m.JSON, bounds.StreamNotifyBytesMax)
+	w.Route(&fieldStreamNotify_ConcreteRoute, m.ConcreteRoute, bounds.RouteBytesMax)
+	w.String(&fieldStreamNotify_JSON, m.JSON, bounds.StreamNotifyBytesMax)
 }
 
 // StreamNotifyView is a StreamNotify whose text, bytes and lists alias the value that it was read from.
@@ -4646,9 +4646,9 @@ func (v *StreamNotifyView) Owned() StreamNotify {
 }
 
 func (v *StreamNotifyView) read(r *codec.Reader) {
-	v.SubscriptionID = r.U64(&fieldStreamNotifySubscriptionID)
-	v.ConcreteRoute = r.Route(&fieldStreamNotifyConcreteRoute, bounds.RouteBytesMax)
-	v.JSON = r.String(&fieldStreamNotifyJSON, bounds.StreamNotifyBytesMax)
+	v.SubscriptionID = r.U64(&fieldStreamNotify_SubscriptionID)
+	v.ConcreteRoute = r.Route(&fieldStreamNotify_ConcreteRoute, bounds.RouteBytesMax)
+	v.JSON = r.String(&fieldStreamNotify_JSON, bounds.StreamNotifyBytesMax)
 }
 
 // StreamPageItemList is a list inside a received value. It was checked when it was read.

@@ -6,140 +6,140 @@ import "github.com/fitzwire/fitz/generated/go/codec"
 
 // Fields of StreamEntry as errors name them.
 var (
-	valueStreamEntry               = codec.Field{Name: "stream.entry"}
-	fieldStreamEntryResourceOffset = codec.Field{Name: "stream.entry.resource_offset"}
-	fieldStreamEntryAreaOffset     = codec.Field{Name: "stream.entry.area_offset"}
-	fieldStreamEntryRealmOffset    = codec.Field{Name: "stream.entry.realm_offset"}
-	fieldStreamEntryBody           = codec.Field{Name: "stream.entry.body", Bound: "record_value_max"}
-	fieldStreamEntryMetadata       = codec.Field{Name: "stream.entry.metadata", Bound: "record_value_max"}
-	fieldStreamEntryCreatedAt      = codec.Field{Name: "stream.entry.created_at"}
+	valueStreamEntry                = codec.Field{Name: "stream.entry"}
+	fieldStreamEntry_ResourceOffset = codec.Field{Name: "stream.entry.resource_offset"}
+	fieldStreamEntry_AreaOffset     = codec.Field{Name: "stream.entry.area_offset"}
+	fieldStreamEntry_RealmOffset    = codec.Field{Name: "stream.entry.realm_offset"}
+	fieldStreamEntry_Body           = codec.Field{Name: "stream.entry.body", Bound: "record_value_max"}
+	fieldStreamEntry_Metadata       = codec.Field{Name: "stream.entry.metadata", Bound: "record_value_max"}
+	fieldStreamEntry_CreatedAt      = codec.Field{Name: "stream.entry.created_at"}
 )
 
 // Fields of StreamPageItem as errors name them.
 var (
-	valueStreamPageItem              = codec.Field{Name: "stream.page_item"}
-	fieldStreamPageItemConcreteRoute = codec.Field{Name: "stream.page_item.concrete_route", Bound: "route_bytes_max"}
-	fieldStreamPageItemContent       = codec.Field{Name: "stream.page_item.content"}
+	valueStreamPageItem               = codec.Field{Name: "stream.page_item"}
+	fieldStreamPageItem_ConcreteRoute = codec.Field{Name: "stream.page_item.concrete_route", Bound: "route_bytes_max"}
+	fieldStreamPageItem_Content       = codec.Field{Name: "stream.page_item.content"}
 )
 
 // Fields of StreamPage as errors name them.
 var (
-	valueStreamPage             = codec.Field{Name: "stream.page"}
-	fieldStreamPageItems        = codec.Field{Name: "stream.page.items", Bound: "stream_read_items_max", BytesBound: "record_value_max"}
-	fieldStreamPageLastResource = codec.Field{Name: "stream.page.last_resource"}
-	fieldStreamPageLastArea     = codec.Field{Name: "stream.page.last_area"}
-	fieldStreamPageLastRealm    = codec.Field{Name: "stream.page.last_realm"}
-	fieldStreamPageHasMore      = codec.Field{Name: "stream.page.has_more"}
+	valueStreamPage              = codec.Field{Name: "stream.page"}
+	fieldStreamPage_Items        = codec.Field{Name: "stream.page.items", Bound: "stream_read_items_max", BytesBound: "record_value_max"}
+	fieldStreamPage_LastResource = codec.Field{Name: "stream.page.last_resource"}
+	fieldStreamPage_LastArea     = codec.Field{Name: "stream.page.last_area"}
+	fieldStreamPage_LastRealm    = codec.Field{Name: "stream.page.last_realm"}
+	fieldStreamPage_HasMore      = codec.Field{Name: "stream.page.has_more"}
 )
 
 // Fields of StreamGlobalEntry as errors name them.
 var (
-	valueStreamGlobalEntry               = codec.Field{Name: "stream.global_entry"}
-	fieldStreamGlobalEntryResourceOffset = codec.Field{Name: "stream.global_entry.resource_offset"}
-	fieldStreamGlobalEntryAreaOffset     = codec.Field{Name: "stream.global_entry.area_offset"}
-	fieldStreamGlobalEntryRealmOffset    = codec.Field{Name: "stream.global_entry.realm_offset"}
-	fieldStreamGlobalEntryGlobalOffset   = codec.Field{Name: "stream.global_entry.global_offset"}
-	fieldStreamGlobalEntryBody           = codec.Field{Name: "stream.global_entry.body", Bound: "record_value_max"}
-	fieldStreamGlobalEntryMetadata       = codec.Field{Name: "stream.global_entry.metadata", Bound: "record_value_max"}
-	fieldStreamGlobalEntryCreatedAt      = codec.Field{Name: "stream.global_entry.created_at"}
+	valueStreamGlobalEntry                = codec.Field{Name: "stream.global_entry"}
+	fieldStreamGlobalEntry_ResourceOffset = codec.Field{Name: "stream.global_entry.resource_offset"}
+	fieldStreamGlobalEntry_AreaOffset     = codec.Field{Name: "stream.global_entry.area_offset"}
+	fieldStreamGlobalEntry_RealmOffset    = codec.Field{Name: "stream.global_entry.realm_offset"}
+	fieldStreamGlobalEntry_GlobalOffset   = codec.Field{Name: "stream.global_entry.global_offset"}
+	fieldStreamGlobalEntry_Body           = codec.Field{Name: "stream.global_entry.body", Bound: "record_value_max"}
+	fieldStreamGlobalEntry_Metadata       = codec.Field{Name: "stream.global_entry.metadata", Bound: "record_value_max"}
+	fieldStreamGlobalEntry_CreatedAt      = codec.Field{Name: "stream.global_entry.created_at"}
 )
 
 // Fields of StreamGlobalPageItem as errors name them.
 var (
-	valueStreamGlobalPageItem              = codec.Field{Name: "stream.global_page_item"}
-	fieldStreamGlobalPageItemConcreteRoute = codec.Field{Name: "stream.global_page_item.concrete_route", Bound: "route_bytes_max"}
-	fieldStreamGlobalPageItemContent       = codec.Field{Name: "stream.global_page_item.content"}
+	valueStreamGlobalPageItem               = codec.Field{Name: "stream.global_page_item"}
+	fieldStreamGlobalPageItem_ConcreteRoute = codec.Field{Name: "stream.global_page_item.concrete_route", Bound: "route_bytes_max"}
+	fieldStreamGlobalPageItem_Content       = codec.Field{Name: "stream.global_page_item.content"}
 )
 
 // Fields of StreamGlobalPage as errors name them.
 var (
-	valueStreamGlobalPage             = codec.Field{Name: "stream.global_page"}
-	fieldStreamGlobalPageItems        = codec.Field{Name: "stream.global_page.items", Bound: "stream_read_items_max", BytesBound: "record_value_max"}
-	fieldStreamGlobalPageLastResource = codec.Field{Name: "stream.global_page.last_resource"}
-	fieldStreamGlobalPageLastArea     = codec.Field{Name: "stream.global_page.last_area"}
-	fieldStreamGlobalPageLastRealm    = codec.Field{Name: "stream.global_page.last_realm"}
-	fieldStreamGlobalPageLastGlobal   = codec.Field{Name: "stream.global_page.last_global"}
-	fieldStreamGlobalPageHasMore      = codec.Field{Name: "stream.global_page.has_more"}
-	fieldStreamGlobalPageFingerprint  = codec.Field{Name: "stream.global_page.fingerprint"}
-	fieldStreamGlobalPageWatermark    = codec.Field{Name: "stream.global_page.watermark"}
+	valueStreamGlobalPage              = codec.Field{Name: "stream.global_page"}
+	fieldStreamGlobalPage_Items        = codec.Field{Name: "stream.global_page.items", Bound: "stream_read_items_max", BytesBound: "record_value_max"}
+	fieldStreamGlobalPage_LastResource = codec.Field{Name: "stream.global_page.last_resource"}
+	fieldStreamGlobalPage_LastArea     = codec.Field{Name: "stream.global_page.last_area"}
+	fieldStreamGlobalPage_LastRealm    = codec.Field{Name: "stream.global_page.last_realm"}
+	fieldStreamGlobalPage_LastGlobal   = codec.Field{Name: "stream.global_page.last_global"}
+	fieldStreamGlobalPage_HasMore      = codec.Field{Name: "stream.global_page.has_more"}
+	fieldStreamGlobalPage_Fingerprint  = codec.Field{Name: "stream.global_page.fingerprint"}
+	fieldStreamGlobalPage_Watermark    = codec.Field{Name: "stream.global_page.watermark"}
 )
 
 // Fields of StreamMetadata as errors name them.
 var (
-	valueStreamMetadata               = codec.Field{Name: "stream.metadata"}
-	fieldStreamMetadataFirst          = codec.Field{Name: "stream.metadata.first"}
-	fieldStreamMetadataLast           = codec.Field{Name: "stream.metadata.last"}
-	fieldStreamMetadataRecordCount    = codec.Field{Name: "stream.metadata.record_count"}
-	fieldStreamMetadataMaxBatchEvents = codec.Field{Name: "stream.metadata.max_batch_events"}
-	fieldStreamMetadataMaxBatchBytes  = codec.Field{Name: "stream.metadata.max_batch_bytes"}
-	fieldStreamMetadataTTLSeconds     = codec.Field{Name: "stream.metadata.ttl_seconds"}
-	fieldStreamMetadataAreaWatermark  = codec.Field{Name: "stream.metadata.area_watermark"}
-	fieldStreamMetadataRealmWatermark = codec.Field{Name: "stream.metadata.realm_watermark"}
+	valueStreamMetadata                = codec.Field{Name: "stream.metadata"}
+	fieldStreamMetadata_First          = codec.Field{Name: "stream.metadata.first"}
+	fieldStreamMetadata_Last           = codec.Field{Name: "stream.metadata.last"}
+	fieldStreamMetadata_RecordCount    = codec.Field{Name: "stream.metadata.record_count"}
+	fieldStreamMetadata_MaxBatchEvents = codec.Field{Name: "stream.metadata.max_batch_events"}
+	fieldStreamMetadata_MaxBatchBytes  = codec.Field{Name: "stream.metadata.max_batch_bytes"}
+	fieldStreamMetadata_TTLSeconds     = codec.Field{Name: "stream.metadata.ttl_seconds"}
+	fieldStreamMetadata_AreaWatermark  = codec.Field{Name: "stream.metadata.area_watermark"}
+	fieldStreamMetadata_RealmWatermark = codec.Field{Name: "stream.metadata.realm_watermark"}
 )
 
 // Fields of StreamConditions as errors name them.
 var (
-	valueStreamConditions        = codec.Field{Name: "stream.conditions"}
-	fieldStreamConditionsVersion = codec.Field{Name: "stream.conditions.version"}
-	fieldStreamConditionsMarker  = codec.Field{Name: "stream.conditions.marker"}
-	fieldStreamConditionsClauses = codec.Field{Name: "stream.conditions.clauses", Bound: "stream_filter_clauses_max", BytesBound: "stream_filter_bytes_max"}
+	valueStreamConditions         = codec.Field{Name: "stream.conditions"}
+	fieldStreamConditions_Version = codec.Field{Name: "stream.conditions.version"}
+	fieldStreamConditions_Marker  = codec.Field{Name: "stream.conditions.marker"}
+	fieldStreamConditions_Clauses = codec.Field{Name: "stream.conditions.clauses", Bound: "stream_filter_clauses_max", BytesBound: "stream_filter_bytes_max"}
 )
 
 // Fields of StreamChoice as errors name them.
 var (
-	valueStreamChoice     = codec.Field{Name: "stream.choice"}
-	fieldStreamChoiceText = codec.Field{Name: "stream.choice.text", Bound: "stream_discriminator_bytes_max"}
+	valueStreamChoice      = codec.Field{Name: "stream.choice"}
+	fieldStreamChoice_Text = codec.Field{Name: "stream.choice.text", Bound: "stream_discriminator_bytes_max"}
 )
 
 // Fields of StreamNewRecord as errors name them.
 var (
-	valueStreamNewRecord              = codec.Field{Name: "stream.new_record"}
-	fieldStreamNewRecordBody          = codec.Field{Name: "stream.new_record.body", Bound: "record_value_max"}
-	fieldStreamNewRecordMetadata      = codec.Field{Name: "stream.new_record.metadata", Bound: "record_value_max"}
-	fieldStreamNewRecordDiscriminator = codec.Field{Name: "stream.new_record.discriminator", Bound: "stream_discriminator_bytes_max"}
+	valueStreamNewRecord               = codec.Field{Name: "stream.new_record"}
+	fieldStreamNewRecord_Body          = codec.Field{Name: "stream.new_record.body", Bound: "record_value_max"}
+	fieldStreamNewRecord_Metadata      = codec.Field{Name: "stream.new_record.metadata", Bound: "record_value_max"}
+	fieldStreamNewRecord_Discriminator = codec.Field{Name: "stream.new_record.discriminator", Bound: "stream_discriminator_bytes_max"}
 )
 
 // Fields of StreamFetchedRecord as errors name them.
 var (
-	valueStreamFetchedRecord               = codec.Field{Name: "stream.fetched_record"}
-	fieldStreamFetchedRecordConcreteRoute  = codec.Field{Name: "stream.fetched_record.concrete_route", Bound: "route_bytes_max"}
-	fieldStreamFetchedRecordResourceOffset = codec.Field{Name: "stream.fetched_record.resource_offset"}
-	fieldStreamFetchedRecordAreaOffset     = codec.Field{Name: "stream.fetched_record.area_offset"}
-	fieldStreamFetchedRecordRealmOffset    = codec.Field{Name: "stream.fetched_record.realm_offset"}
-	fieldStreamFetchedRecordGlobalOffset   = codec.Field{Name: "stream.fetched_record.global_offset"}
-	fieldStreamFetchedRecordCreatedAt      = codec.Field{Name: "stream.fetched_record.created_at"}
-	fieldStreamFetchedRecordBody           = codec.Field{Name: "stream.fetched_record.body", Bound: "record_value_max"}
-	fieldStreamFetchedRecordMetadata       = codec.Field{Name: "stream.fetched_record.metadata", Bound: "record_value_max"}
+	valueStreamFetchedRecord                = codec.Field{Name: "stream.fetched_record"}
+	fieldStreamFetchedRecord_ConcreteRoute  = codec.Field{Name: "stream.fetched_record.concrete_route", Bound: "route_bytes_max"}
+	fieldStreamFetchedRecord_ResourceOffset = codec.Field{Name: "stream.fetched_record.resource_offset"}
+	fieldStreamFetchedRecord_AreaOffset     = codec.Field{Name: "stream.fetched_record.area_offset"}
+	fieldStreamFetchedRecord_RealmOffset    = codec.Field{Name: "stream.fetched_record.realm_offset"}
+	fieldStreamFetchedRecord_GlobalOffset   = codec.Field{Name: "stream.fetched_record.global_offset"}
+	fieldStreamFetchedRecord_CreatedAt      = codec.Field{Name: "stream.fetched_record.created_at"}
+	fieldStreamFetchedRecord_Body           = codec.Field{Name: "stream.fetched_record.body", Bound: "record_value_max"}
+	fieldStreamFetchedRecord_Metadata       = codec.Field{Name: "stream.fetched_record.metadata", Bound: "record_value_max"}
 )
 
 // Fields of StreamFile as errors name them.
 var (
-	valueStreamFile       = codec.Field{Name: "stream.file"}
-	fieldStreamFileIndex  = codec.Field{Name: "stream.file.index"}
-	fieldStreamFileIsBody = codec.Field{Name: "stream.file.is_body"}
-	fieldStreamFileID     = codec.Field{Name: "stream.file.id"}
-	fieldStreamFileSize   = codec.Field{Name: "stream.file.size"}
+	valueStreamFile        = codec.Field{Name: "stream.file"}
+	fieldStreamFile_Index  = codec.Field{Name: "stream.file.index"}
+	fieldStreamFile_IsBody = codec.Field{Name: "stream.file.is_body"}
+	fieldStreamFile_ID     = codec.Field{Name: "stream.file.id"}
+	fieldStreamFile_Size   = codec.Field{Name: "stream.file.size"}
 )
 
 // Fields of StreamItemContentStored as errors name them.
 var (
-	valueStreamItemContentStored      = codec.Field{Name: "stream.item_content.stored"}
-	fieldStreamItemContentStoredEntry = codec.Field{Name: "stream.item_content.stored.entry"}
+	valueStreamItemContentStored       = codec.Field{Name: "stream.item_content.stored"}
+	fieldStreamItemContentStored_Entry = codec.Field{Name: "stream.item_content.stored.entry"}
 )
 
 // Fields of StreamItemContentSkipped as errors name them.
 var (
-	valueStreamItemContentSkipped       = codec.Field{Name: "stream.item_content.skipped"}
-	fieldStreamItemContentSkippedOffset = codec.Field{Name: "stream.item_content.skipped.offset"}
-	fieldStreamItemContentSkippedReason = codec.Field{Name: "stream.item_content.skipped.reason"}
+	valueStreamItemContentSkipped        = codec.Field{Name: "stream.item_content.skipped"}
+	fieldStreamItemContentSkipped_Offset = codec.Field{Name: "stream.item_content.skipped.offset"}
+	fieldStreamItemContentSkipped_Reason = codec.Field{Name: "stream.item_content.skipped.reason"}
 )
 
 // Fields of StreamItemContentSkippedRange as errors name them.
 var (
-	valueStreamItemContentSkippedRange       = codec.Field{Name: "stream.item_content.skipped_range"}
-	fieldStreamItemContentSkippedRangeFirst  = codec.Field{Name: "stream.item_content.skipped_range.first"}
-	fieldStreamItemContentSkippedRangeLast   = codec.Field{Name: "stream.item_content.skipped_range.last"}
-	fieldStreamItemContentSkippedRangeReason = codec.Field{Name: "stream.item_content.skipped_range.reason"}
+	valueStreamItemContentSkippedRange        = codec.Field{Name: "stream.item_content.skipped_range"}
+	fieldStreamItemContentSkippedRange_First  = codec.Field{Name: "stream.item_content.skipped_range.first"}
+	fieldStreamItemContentSkippedRange_Last   = codec.Field{Name: "stream.item_content.skipped_range.last"}
+	fieldStreamItemContentSkippedRange_Reason = codec.Field{Name: "stream.item_content.skipped_range.reason"}
 )
 
 // Fields of StreamItemContent as errors name them.
@@ -149,23 +149,23 @@ var (
 
 // Fields of StreamGlobalItemContentStored as errors name them.
 var (
-	valueStreamGlobalItemContentStored      = codec.Field{Name: "stream.global_item_content.stored"}
-	fieldStreamGlobalItemContentStoredEntry = codec.Field{Name: "stream.global_item_content.stored.entry"}
+	valueStreamGlobalItemContentStored       = codec.Field{Name: "stream.global_item_content.stored"}
+	fieldStreamGlobalItemContentStored_Entry = codec.Field{Name: "stream.global_item_content.stored.entry"}
 )
 
 // Fields of StreamGlobalItemContentSkipped as errors name them.
 var (
-	valueStreamGlobalItemContentSkipped       = codec.Field{Name: "stream.global_item_content.skipped"}
-	fieldStreamGlobalItemContentSkippedOffset = codec.Field{Name: "stream.global_item_content.skipped.offset"}
-	fieldStreamGlobalItemContentSkippedReason = codec.Field{Name: "stream.global_item_content.skipped.reason"}
+	valueStreamGlobalItemContentSkipped        = codec.Field{Name: "stream.global_item_content.skipped"}
+	fieldStreamGlobalItemContentSkipped_Offset = codec.Field{Name: "stream.global_item_content.skipped.offset"}
+	fieldStreamGlobalItemContentSkipped_Reason = codec.Field{Name: "stream.global_item_content.skipped.reason"}
 )
 
 // Fields of StreamGlobalItemContentSkippedRange as errors name them.
 var (
-	valueStreamGlobalItemContentSkippedRange       = codec.Field{Name: "stream.global_item_content.skipped_range"}
-	fieldStreamGlobalItemContentSkippedRangeFirst  = codec.Field{Name: "stream.global_item_content.skipped_range.first"}
-	fieldStreamGlobalItemContentSkippedRangeLast   = codec.Field{Name: "stream.global_item_content.skipped_range.last"}
-	fieldStreamGlobalItemContentSkippedRangeReason = codec.Field{Name: "stream.global_item_content.skipped_range.reason"}
+	valueStreamGlobalItemContentSkippedRange        = codec.Field{Name: "stream.global_item_content.skipped_range"}
+	fieldStreamGlobalItemContentSkippedRange_First  = codec.Field{Name: "stream.global_item_content.skipped_range.first"}
+	fieldStreamGlobalItemContentSkippedRange_Last   = codec.Field{Name: "stream.global_item_content.skipped_range.last"}
+	fieldStreamGlobalItemContentSkippedRange_Reason = codec.Field{Name: "stream.global_item_content.skipped_range.reason"}
 )
 
 // Fields of StreamGlobalItemContent as errors name them.
@@ -175,26 +175,26 @@ var (
 
 // Fields of StreamConditionSame as errors name them.
 var (
-	valueStreamConditionSame     = codec.Field{Name: "stream.condition.same"}
-	fieldStreamConditionSameText = codec.Field{Name: "stream.condition.same.text", Bound: "stream_discriminator_bytes_max"}
+	valueStreamConditionSame      = codec.Field{Name: "stream.condition.same"}
+	fieldStreamConditionSame_Text = codec.Field{Name: "stream.condition.same.text", Bound: "stream_discriminator_bytes_max"}
 )
 
 // Fields of StreamConditionDifferent as errors name them.
 var (
-	valueStreamConditionDifferent     = codec.Field{Name: "stream.condition.different"}
-	fieldStreamConditionDifferentText = codec.Field{Name: "stream.condition.different.text", Bound: "stream_discriminator_bytes_max"}
+	valueStreamConditionDifferent      = codec.Field{Name: "stream.condition.different"}
+	fieldStreamConditionDifferent_Text = codec.Field{Name: "stream.condition.different.text", Bound: "stream_discriminator_bytes_max"}
 )
 
 // Fields of StreamConditionStartsWith as errors name them.
 var (
-	valueStreamConditionStartsWith     = codec.Field{Name: "stream.condition.starts_with"}
-	fieldStreamConditionStartsWithText = codec.Field{Name: "stream.condition.starts_with.text", Bound: "stream_discriminator_bytes_max"}
+	valueStreamConditionStartsWith      = codec.Field{Name: "stream.condition.starts_with"}
+	fieldStreamConditionStartsWith_Text = codec.Field{Name: "stream.condition.starts_with.text", Bound: "stream_discriminator_bytes_max"}
 )
 
 // Fields of StreamConditionAnyOf as errors name them.
 var (
-	valueStreamConditionAnyOf        = codec.Field{Name: "stream.condition.any_of"}
-	fieldStreamConditionAnyOfChoices = codec.Field{Name: "stream.condition.any_of.choices", Bound: "stream_filter_values_max", BytesBound: "stream_filter_bytes_max"}
+	valueStreamConditionAnyOf         = codec.Field{Name: "stream.condition.any_of"}
+	fieldStreamConditionAnyOf_Choices = codec.Field{Name: "stream.condition.any_of.choices", Bound: "stream_filter_values_max", BytesBound: "stream_filter_bytes_max"}
 )
 
 // Fields of StreamCondition as errors name them.
@@ -206,68 +206,68 @@ const rulesStreamBeginRequest = "S-10, S-19, S-35"
 
 // Fields of StreamBeginRequest as errors name them.
 var (
-	valueStreamBeginRequest               = codec.Field{Name: "stream.begin", Clause: rulesStreamBeginRequest}
-	fieldStreamBeginRequestRoute          = codec.Field{Name: "stream.begin.route", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamBeginRequest}
-	fieldStreamBeginRequestIngestMetadata = codec.Field{Name: "stream.begin.ingest_metadata", Bound: "stream_ingest_metadata_max", Clause: rulesStreamBeginRequest}
+	valueStreamBeginRequest                = codec.Field{Name: "stream.begin", Clause: rulesStreamBeginRequest}
+	fieldStreamBeginRequest_Route          = codec.Field{Name: "stream.begin.route", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamBeginRequest}
+	fieldStreamBeginRequest_IngestMetadata = codec.Field{Name: "stream.begin.ingest_metadata", Bound: "stream_ingest_metadata_max", Clause: rulesStreamBeginRequest}
 )
 
 const rulesStreamBeginReply = "S-10, S-19, S-35"
 
 // Fields of StreamBeginReply as errors name them.
 var (
-	valueStreamBeginReply              = codec.Field{Name: "stream.begin.reply", Clause: rulesStreamBeginReply}
-	statusStreamBeginReply             = codec.Field{Name: "stream.begin.reply.status", Clause: rulesStreamBeginReply}
-	fieldStreamBeginReplyAppendSession = codec.Field{Name: "stream.begin.reply.append_session", Clause: rulesStreamBeginReply}
-	fieldStreamBeginReplyData          = codec.Field{Name: "stream.begin.reply.data", Bound: "reply_value_max", Clause: rulesStreamBeginReply}
+	valueStreamBeginReply               = codec.Field{Name: "stream.begin.reply", Clause: rulesStreamBeginReply}
+	statusStreamBeginReply              = codec.Field{Name: "stream.begin.reply.status", Clause: rulesStreamBeginReply}
+	fieldStreamBeginReply_AppendSession = codec.Field{Name: "stream.begin.reply.append_session", Clause: rulesStreamBeginReply}
+	fieldStreamBeginReply_Data          = codec.Field{Name: "stream.begin.reply.data", Bound: "reply_value_max", Clause: rulesStreamBeginReply}
 )
 
 const rulesStreamAppendRequest = "S-11, S-12, S-13, S-36"
 
 // Fields of StreamAppendRequest as errors name them.
 var (
-	valueStreamAppendRequest               = codec.Field{Name: "stream.append", Clause: rulesStreamAppendRequest}
-	fieldStreamAppendRequestAppendSession  = codec.Field{Name: "stream.append.append_session", Clause: rulesStreamAppendRequest}
-	fieldStreamAppendRequestExpectedOffset = codec.Field{Name: "stream.append.expected_offset", Clause: rulesStreamAppendRequest}
-	fieldStreamAppendRequestBody           = codec.Field{Name: "stream.append.body", Bound: "record_value_max", Clause: rulesStreamAppendRequest}
-	fieldStreamAppendRequestMetadata       = codec.Field{Name: "stream.append.metadata", Bound: "record_value_max", Clause: rulesStreamAppendRequest}
-	fieldStreamAppendRequestDiscriminator  = codec.Field{Name: "stream.append.discriminator", Bound: "stream_discriminator_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamAppendRequest}
-	fieldStreamAppendRequestFiles          = codec.Field{Name: "stream.append.files", Bound: "attachment_list_max", Clause: rulesStreamAppendRequest}
+	valueStreamAppendRequest                = codec.Field{Name: "stream.append", Clause: rulesStreamAppendRequest}
+	fieldStreamAppendRequest_AppendSession  = codec.Field{Name: "stream.append.append_session", Clause: rulesStreamAppendRequest}
+	fieldStreamAppendRequest_ExpectedOffset = codec.Field{Name: "stream.append.expected_offset", Clause: rulesStreamAppendRequest}
+	fieldStreamAppendRequest_Body           = codec.Field{Name: "stream.append.body", Bound: "record_value_max", Clause: rulesStreamAppendRequest}
+	fieldStreamAppendRequest_Metadata       = codec.Field{Name: "stream.append.metadata", Bound: "record_value_max", Clause: rulesStreamAppendRequest}
+	fieldStreamAppendRequest_Discriminator  = codec.Field{Name: "stream.append.discriminator", Bound: "stream_discriminator_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamAppendRequest}
+	fieldStreamAppendRequest_Files          = codec.Field{Name: "stream.append.files", Bound: "attachment_list_max", Clause: rulesStreamAppendRequest}
 )
 
 const rulesStreamAppendReply = "S-11, S-12, S-13, S-36"
 
 // Fields of StreamAppendReply as errors name them.
 var (
-	valueStreamAppendReply               = codec.Field{Name: "stream.append.reply", Clause: rulesStreamAppendReply}
-	statusStreamAppendReply              = codec.Field{Name: "stream.append.reply.status", Clause: rulesStreamAppendReply}
-	fieldStreamAppendReplySize           = codec.Field{Name: "stream.append.reply.size", Clause: rulesStreamAppendReply}
-	fieldStreamAppendReplyAssignedOffset = codec.Field{Name: "stream.append.reply.assigned_offset", Clause: rulesStreamAppendReply}
+	valueStreamAppendReply                = codec.Field{Name: "stream.append.reply", Clause: rulesStreamAppendReply}
+	statusStreamAppendReply               = codec.Field{Name: "stream.append.reply.status", Clause: rulesStreamAppendReply}
+	fieldStreamAppendReply_Size           = codec.Field{Name: "stream.append.reply.size", Clause: rulesStreamAppendReply}
+	fieldStreamAppendReply_AssignedOffset = codec.Field{Name: "stream.append.reply.assigned_offset", Clause: rulesStreamAppendReply}
 )
 
 const rulesStreamCommitRequest = "S-14, S-17"
 
 // Fields of StreamCommitRequest as errors name them.
 var (
-	valueStreamCommitRequest              = codec.Field{Name: "stream.commit", Clause: rulesStreamCommitRequest}
-	fieldStreamCommitRequestAppendSession = codec.Field{Name: "stream.commit.append_session", Clause: rulesStreamCommitRequest}
-	fieldStreamCommitRequestSync          = codec.Field{Name: "stream.commit.sync", Clause: rulesStreamCommitRequest}
+	valueStreamCommitRequest               = codec.Field{Name: "stream.commit", Clause: rulesStreamCommitRequest}
+	fieldStreamCommitRequest_AppendSession = codec.Field{Name: "stream.commit.append_session", Clause: rulesStreamCommitRequest}
+	fieldStreamCommitRequest_Sync          = codec.Field{Name: "stream.commit.sync", Clause: rulesStreamCommitRequest}
 )
 
 const rulesStreamCommitReply = "S-14, S-17"
 
 // Fields of StreamCommitReply as errors name them.
 var (
-	valueStreamCommitReply     = codec.Field{Name: "stream.commit.reply", Clause: rulesStreamCommitReply}
-	statusStreamCommitReply    = codec.Field{Name: "stream.commit.reply.status", Clause: rulesStreamCommitReply}
-	fieldStreamCommitReplyData = codec.Field{Name: "stream.commit.reply.data", Bound: "reply_value_max", Clause: rulesStreamCommitReply}
+	valueStreamCommitReply      = codec.Field{Name: "stream.commit.reply", Clause: rulesStreamCommitReply}
+	statusStreamCommitReply     = codec.Field{Name: "stream.commit.reply.status", Clause: rulesStreamCommitReply}
+	fieldStreamCommitReply_Data = codec.Field{Name: "stream.commit.reply.data", Bound: "reply_value_max", Clause: rulesStreamCommitReply}
 )
 
 const rulesStreamRollbackRequest = "S-15"
 
 // Fields of StreamRollbackRequest as errors name them.
 var (
-	valueStreamRollbackRequest              = codec.Field{Name: "stream.rollback", Clause: rulesStreamRollbackRequest}
-	fieldStreamRollbackRequestAppendSession = codec.Field{Name: "stream.rollback.append_session", Clause: rulesStreamRollbackRequest}
+	valueStreamRollbackRequest               = codec.Field{Name: "stream.rollback", Clause: rulesStreamRollbackRequest}
+	fieldStreamRollbackRequest_AppendSession = codec.Field{Name: "stream.rollback.append_session", Clause: rulesStreamRollbackRequest}
 )
 
 const rulesStreamRollbackReply = "S-15"
@@ -282,111 +282,111 @@ const rulesStreamReadRequest = "S-20, S-21, S-32, S-33"
 
 // Fields of StreamReadRequest as errors name them.
 var (
-	valueStreamReadRequest            = codec.Field{Name: "stream.read", Clause: rulesStreamReadRequest}
-	fieldStreamReadRequestSelector    = codec.Field{Name: "stream.read.selector", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamReadRequest}
-	fieldStreamReadRequestFromOffset  = codec.Field{Name: "stream.read.from_offset", Clause: rulesStreamReadRequest}
-	fieldStreamReadRequestLimit       = codec.Field{Name: "stream.read.limit", Bound: "stream_read_items_max", Clause: rulesStreamReadRequest}
-	fieldStreamReadRequestMaxBytes    = codec.Field{Name: "stream.read.max_bytes", Clause: rulesStreamReadRequest}
-	fieldStreamReadRequestFilter      = codec.Field{Name: "stream.read.filter", Bound: "stream_filter_bytes_max", Code: uint32(CodeStreamFilterInvalidPayload), Clause: rulesStreamReadRequest}
-	fieldStreamReadRequestFingerprint = codec.Field{Name: "stream.read.fingerprint", Clause: rulesStreamReadRequest}
-	fieldStreamReadRequestWatermark   = codec.Field{Name: "stream.read.watermark", Clause: rulesStreamReadRequest}
+	valueStreamReadRequest             = codec.Field{Name: "stream.read", Clause: rulesStreamReadRequest}
+	fieldStreamReadRequest_Selector    = codec.Field{Name: "stream.read.selector", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamReadRequest}
+	fieldStreamReadRequest_FromOffset  = codec.Field{Name: "stream.read.from_offset", Clause: rulesStreamReadRequest}
+	fieldStreamReadRequest_Limit       = codec.Field{Name: "stream.read.limit", Bound: "stream_read_items_max", Clause: rulesStreamReadRequest}
+	fieldStreamReadRequest_MaxBytes    = codec.Field{Name: "stream.read.max_bytes", Clause: rulesStreamReadRequest}
+	fieldStreamReadRequest_Filter      = codec.Field{Name: "stream.read.filter", Bound: "stream_filter_bytes_max", Code: uint32(CodeStreamFilterInvalidPayload), Clause: rulesStreamReadRequest}
+	fieldStreamReadRequest_Fingerprint = codec.Field{Name: "stream.read.fingerprint", Clause: rulesStreamReadRequest}
+	fieldStreamReadRequest_Watermark   = codec.Field{Name: "stream.read.watermark", Clause: rulesStreamReadRequest}
 )
 
 const rulesStreamReadReply = "S-20, S-21, S-32, S-33"
 
 // Fields of StreamReadReply as errors name them.
 var (
-	valueStreamReadReply        = codec.Field{Name: "stream.read.reply", Clause: rulesStreamReadReply}
-	statusStreamReadReply       = codec.Field{Name: "stream.read.reply.status", Clause: rulesStreamReadReply}
-	fieldStreamReadReplyVersion = codec.Field{Name: "stream.read.reply.version", Clause: rulesStreamReadReply}
-	fieldStreamReadReplyPage    = codec.Field{Name: "stream.read.reply.page", Bound: "record_value_max", Clause: rulesStreamReadReply}
-	fieldStreamReadReplyFiles   = codec.Field{Name: "stream.read.reply.files", Bound: "attachment_list_max", Clause: rulesStreamReadReply}
+	valueStreamReadReply         = codec.Field{Name: "stream.read.reply", Clause: rulesStreamReadReply}
+	statusStreamReadReply        = codec.Field{Name: "stream.read.reply.status", Clause: rulesStreamReadReply}
+	fieldStreamReadReply_Version = codec.Field{Name: "stream.read.reply.version", Clause: rulesStreamReadReply}
+	fieldStreamReadReply_Page    = codec.Field{Name: "stream.read.reply.page", Bound: "record_value_max", Clause: rulesStreamReadReply}
+	fieldStreamReadReply_Files   = codec.Field{Name: "stream.read.reply.files", Bound: "attachment_list_max", Clause: rulesStreamReadReply}
 )
 
 const rulesStreamReadGlobalRequest = "S-20, S-21, S-32, S-33"
 
 // Fields of StreamReadGlobalRequest as errors name them.
 var (
-	valueStreamReadGlobalRequest            = codec.Field{Name: "stream.read_global", Clause: rulesStreamReadGlobalRequest}
-	fieldStreamReadGlobalRequestSelector    = codec.Field{Name: "stream.read_global.selector", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamReadGlobalRequest}
-	fieldStreamReadGlobalRequestFromOffset  = codec.Field{Name: "stream.read_global.from_offset", Clause: rulesStreamReadGlobalRequest}
-	fieldStreamReadGlobalRequestLimit       = codec.Field{Name: "stream.read_global.limit", Bound: "stream_read_items_max", Clause: rulesStreamReadGlobalRequest}
-	fieldStreamReadGlobalRequestMaxBytes    = codec.Field{Name: "stream.read_global.max_bytes", Clause: rulesStreamReadGlobalRequest}
-	fieldStreamReadGlobalRequestFilter      = codec.Field{Name: "stream.read_global.filter", Bound: "stream_filter_bytes_max", Code: uint32(CodeStreamFilterInvalidPayload), Clause: rulesStreamReadGlobalRequest}
-	fieldStreamReadGlobalRequestFingerprint = codec.Field{Name: "stream.read_global.fingerprint", Clause: rulesStreamReadGlobalRequest}
-	fieldStreamReadGlobalRequestWatermark   = codec.Field{Name: "stream.read_global.watermark", Clause: rulesStreamReadGlobalRequest}
+	valueStreamReadGlobalRequest             = codec.Field{Name: "stream.read_global", Clause: rulesStreamReadGlobalRequest}
+	fieldStreamReadGlobalRequest_Selector    = codec.Field{Name: "stream.read_global.selector", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamReadGlobalRequest}
+	fieldStreamReadGlobalRequest_FromOffset  = codec.Field{Name: "stream.read_global.from_offset", Clause: rulesStreamReadGlobalRequest}
+	fieldStreamReadGlobalRequest_Limit       = codec.Field{Name: "stream.read_global.limit", Bound: "stream_read_items_max", Clause: rulesStreamReadGlobalRequest}
+	fieldStreamReadGlobalRequest_MaxBytes    = codec.Field{Name: "stream.read_global.max_bytes", Clause: rulesStreamReadGlobalRequest}
+	fieldStreamReadGlobalRequest_Filter      = codec.Field{Name: "stream.read_global.filter", Bound: "stream_filter_bytes_max", Code: uint32(CodeStreamFilterInvalidPayload), Clause: rulesStreamReadGlobalRequest}
+	fieldStreamReadGlobalRequest_Fingerprint = codec.Field{Name: "stream.read_global.fingerprint", Clause: rulesStreamReadGlobalRequest}
+	fieldStreamReadGlobalRequest_Watermark   = codec.Field{Name: "stream.read_global.watermark", Clause: rulesStreamReadGlobalRequest}
 )
 
 const rulesStreamReadGlobalReply = "S-20, S-21, S-32, S-33"
 
 // Fields of StreamReadGlobalReply as errors name them.
 var (
-	valueStreamReadGlobalReply        = codec.Field{Name: "stream.read_global.reply", Clause: rulesStreamReadGlobalReply}
-	statusStreamReadGlobalReply       = codec.Field{Name: "stream.read_global.reply.status", Clause: rulesStreamReadGlobalReply}
-	fieldStreamReadGlobalReplyVersion = codec.Field{Name: "stream.read_global.reply.version", Clause: rulesStreamReadGlobalReply}
-	fieldStreamReadGlobalReplyPage    = codec.Field{Name: "stream.read_global.reply.page", Bound: "record_value_max", Clause: rulesStreamReadGlobalReply}
-	fieldStreamReadGlobalReplyFiles   = codec.Field{Name: "stream.read_global.reply.files", Bound: "attachment_list_max", Clause: rulesStreamReadGlobalReply}
+	valueStreamReadGlobalReply         = codec.Field{Name: "stream.read_global.reply", Clause: rulesStreamReadGlobalReply}
+	statusStreamReadGlobalReply        = codec.Field{Name: "stream.read_global.reply.status", Clause: rulesStreamReadGlobalReply}
+	fieldStreamReadGlobalReply_Version = codec.Field{Name: "stream.read_global.reply.version", Clause: rulesStreamReadGlobalReply}
+	fieldStreamReadGlobalReply_Page    = codec.Field{Name: "stream.read_global.reply.page", Bound: "record_value_max", Clause: rulesStreamReadGlobalReply}
+	fieldStreamReadGlobalReply_Files   = codec.Field{Name: "stream.read_global.reply.files", Bound: "attachment_list_max", Clause: rulesStreamReadGlobalReply}
 )
 
 const rulesStreamLastRequest = "S-40, S-41"
 
 // Fields of StreamLastRequest as errors name them.
 var (
-	valueStreamLastRequest      = codec.Field{Name: "stream.last", Clause: rulesStreamLastRequest}
-	fieldStreamLastRequestRoute = codec.Field{Name: "stream.last.route", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamLastRequest}
+	valueStreamLastRequest       = codec.Field{Name: "stream.last", Clause: rulesStreamLastRequest}
+	fieldStreamLastRequest_Route = codec.Field{Name: "stream.last.route", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamLastRequest}
 )
 
 const rulesStreamLastReply = "S-40, S-41"
 
 // Fields of StreamLastReply as errors name them.
 var (
-	valueStreamLastReply      = codec.Field{Name: "stream.last.reply", Clause: rulesStreamLastReply}
-	statusStreamLastReply     = codec.Field{Name: "stream.last.reply.status", Clause: rulesStreamLastReply}
-	fieldStreamLastReplyEntry = codec.Field{Name: "stream.last.reply.entry", Clause: rulesStreamLastReply}
-	fieldStreamLastReplyFiles = codec.Field{Name: "stream.last.reply.files", Bound: "attachment_list_max", Clause: rulesStreamLastReply}
+	valueStreamLastReply       = codec.Field{Name: "stream.last.reply", Clause: rulesStreamLastReply}
+	statusStreamLastReply      = codec.Field{Name: "stream.last.reply.status", Clause: rulesStreamLastReply}
+	fieldStreamLastReply_Entry = codec.Field{Name: "stream.last.reply.entry", Clause: rulesStreamLastReply}
+	fieldStreamLastReply_Files = codec.Field{Name: "stream.last.reply.files", Bound: "attachment_list_max", Clause: rulesStreamLastReply}
 )
 
 const rulesStreamGetMetadataRequest = "S-40, S-41, S-42"
 
 // Fields of StreamGetMetadataRequest as errors name them.
 var (
-	valueStreamGetMetadataRequest      = codec.Field{Name: "stream.get_metadata", Clause: rulesStreamGetMetadataRequest}
-	fieldStreamGetMetadataRequestRoute = codec.Field{Name: "stream.get_metadata.route", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamGetMetadataRequest}
+	valueStreamGetMetadataRequest       = codec.Field{Name: "stream.get_metadata", Clause: rulesStreamGetMetadataRequest}
+	fieldStreamGetMetadataRequest_Route = codec.Field{Name: "stream.get_metadata.route", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamGetMetadataRequest}
 )
 
 const rulesStreamGetMetadataReply = "S-40, S-41, S-42"
 
 // Fields of StreamGetMetadataReply as errors name them.
 var (
-	valueStreamGetMetadataReply         = codec.Field{Name: "stream.get_metadata.reply", Clause: rulesStreamGetMetadataReply}
-	statusStreamGetMetadataReply        = codec.Field{Name: "stream.get_metadata.reply.status", Clause: rulesStreamGetMetadataReply}
-	fieldStreamGetMetadataReplyMetadata = codec.Field{Name: "stream.get_metadata.reply.metadata", Clause: rulesStreamGetMetadataReply}
+	valueStreamGetMetadataReply          = codec.Field{Name: "stream.get_metadata.reply", Clause: rulesStreamGetMetadataReply}
+	statusStreamGetMetadataReply         = codec.Field{Name: "stream.get_metadata.reply.status", Clause: rulesStreamGetMetadataReply}
+	fieldStreamGetMetadataReply_Metadata = codec.Field{Name: "stream.get_metadata.reply.metadata", Clause: rulesStreamGetMetadataReply}
 )
 
 const rulesStreamSubscribeRequest = "W-91, W-93"
 
 // Fields of StreamSubscribeRequest as errors name them.
 var (
-	valueStreamSubscribeRequest         = codec.Field{Name: "stream.subscribe", Clause: rulesStreamSubscribeRequest}
-	fieldStreamSubscribeRequestSelector = codec.Field{Name: "stream.subscribe.selector", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamSubscribeRequest}
+	valueStreamSubscribeRequest          = codec.Field{Name: "stream.subscribe", Clause: rulesStreamSubscribeRequest}
+	fieldStreamSubscribeRequest_Selector = codec.Field{Name: "stream.subscribe.selector", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamSubscribeRequest}
 )
 
 const rulesStreamSubscribeReply = "W-91, W-93"
 
 // Fields of StreamSubscribeReply as errors name them.
 var (
-	valueStreamSubscribeReply               = codec.Field{Name: "stream.subscribe.reply", Clause: rulesStreamSubscribeReply}
-	statusStreamSubscribeReply              = codec.Field{Name: "stream.subscribe.reply.status", Clause: rulesStreamSubscribeReply}
-	fieldStreamSubscribeReplyForm           = codec.Field{Name: "stream.subscribe.reply.form", Clause: rulesStreamSubscribeReply}
-	fieldStreamSubscribeReplySubscriptionID = codec.Field{Name: "stream.subscribe.reply.subscription_id", Clause: rulesStreamSubscribeReply}
+	valueStreamSubscribeReply                = codec.Field{Name: "stream.subscribe.reply", Clause: rulesStreamSubscribeReply}
+	statusStreamSubscribeReply               = codec.Field{Name: "stream.subscribe.reply.status", Clause: rulesStreamSubscribeReply}
+	fieldStreamSubscribeReply_Form           = codec.Field{Name: "stream.subscribe.reply.form", Clause: rulesStreamSubscribeReply}
+	fieldStreamSubscribeReply_SubscriptionID = codec.Field{Name: "stream.subscribe.reply.subscription_id", Clause: rulesStreamSubscribeReply}
 )
 
 const rulesStreamUnsubscribeRequest = "W-95"
 
 // Fields of StreamUnsubscribeRequest as errors name them.
 var (
-	valueStreamUnsubscribeRequest         = codec.Field{Name: "stream.unsubscribe", Clause: rulesStreamUnsubscribeRequest}
-	fieldStreamUnsubscribeRequestSelector = codec.Field{Name: "stream.unsubscribe.selector", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamUnsubscribeRequest}
+	valueStreamUnsubscribeRequest          = codec.Field{Name: "stream.unsubscribe", Clause: rulesStreamUnsubscribeRequest}
+	fieldStreamUnsubscribeRequest_Selector = codec.Field{Name: "stream.unsubscribe.selector", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamUnsubscribeRequest}
 )
 
 const rulesStreamUnsubscribeReply = "W-95"
@@ -401,60 +401,60 @@ const rulesStreamAppendBatchRequest = "S-70, S-71, S-72"
 
 // Fields of StreamAppendBatchRequest as errors name them.
 var (
-	valueStreamAppendBatchRequest               = codec.Field{Name: "stream.append_batch", Clause: rulesStreamAppendBatchRequest}
-	fieldStreamAppendBatchRequestRoute          = codec.Field{Name: "stream.append_batch.route", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamAppendBatchRequest}
-	fieldStreamAppendBatchRequestRecords        = codec.Field{Name: "stream.append_batch.records", Bound: "stream_append_records_max", BytesBound: "record_value_max", Code: uint32(CodeStreamRecordTooLarge), Clause: rulesStreamAppendBatchRequest}
-	fieldStreamAppendBatchRequestExpectedOffset = codec.Field{Name: "stream.append_batch.expected_offset", Clause: rulesStreamAppendBatchRequest}
-	fieldStreamAppendBatchRequestSync           = codec.Field{Name: "stream.append_batch.sync", Clause: rulesStreamAppendBatchRequest}
-	fieldStreamAppendBatchRequestWait           = codec.Field{Name: "stream.append_batch.wait", Bound: "writer_wait_ms_max", Clause: rulesStreamAppendBatchRequest}
-	fieldStreamAppendBatchRequestFiles          = codec.Field{Name: "stream.append_batch.files", Bound: "attachment_list_max", Clause: rulesStreamAppendBatchRequest}
+	valueStreamAppendBatchRequest                = codec.Field{Name: "stream.append_batch", Clause: rulesStreamAppendBatchRequest}
+	fieldStreamAppendBatchRequest_Route          = codec.Field{Name: "stream.append_batch.route", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamAppendBatchRequest}
+	fieldStreamAppendBatchRequest_Records        = codec.Field{Name: "stream.append_batch.records", Bound: "stream_append_records_max", BytesBound: "record_value_max", Code: uint32(CodeStreamRecordTooLarge), Clause: rulesStreamAppendBatchRequest}
+	fieldStreamAppendBatchRequest_ExpectedOffset = codec.Field{Name: "stream.append_batch.expected_offset", Clause: rulesStreamAppendBatchRequest}
+	fieldStreamAppendBatchRequest_Sync           = codec.Field{Name: "stream.append_batch.sync", Clause: rulesStreamAppendBatchRequest}
+	fieldStreamAppendBatchRequest_Wait           = codec.Field{Name: "stream.append_batch.wait", Bound: "writer_wait_ms_max", Clause: rulesStreamAppendBatchRequest}
+	fieldStreamAppendBatchRequest_Files          = codec.Field{Name: "stream.append_batch.files", Bound: "attachment_list_max", Clause: rulesStreamAppendBatchRequest}
 )
 
 const rulesStreamAppendBatchReply = "S-70, S-71, S-72"
 
 // Fields of StreamAppendBatchReply as errors name them.
 var (
-	valueStreamAppendBatchReply            = codec.Field{Name: "stream.append_batch.reply", Clause: rulesStreamAppendBatchReply}
-	statusStreamAppendBatchReply           = codec.Field{Name: "stream.append_batch.reply.status", Clause: rulesStreamAppendBatchReply}
-	fieldStreamAppendBatchReplyFirstOffset = codec.Field{Name: "stream.append_batch.reply.first_offset", Clause: rulesStreamAppendBatchReply}
+	valueStreamAppendBatchReply             = codec.Field{Name: "stream.append_batch.reply", Clause: rulesStreamAppendBatchReply}
+	statusStreamAppendBatchReply            = codec.Field{Name: "stream.append_batch.reply.status", Clause: rulesStreamAppendBatchReply}
+	fieldStreamAppendBatchReply_FirstOffset = codec.Field{Name: "stream.append_batch.reply.first_offset", Clause: rulesStreamAppendBatchReply}
 )
 
 const rulesStreamFetchRequest = "S-73, S-74, S-75, S-79"
 
 // Fields of StreamFetchRequest as errors name them.
 var (
-	valueStreamFetchRequest              = codec.Field{Name: "stream.fetch", Clause: rulesStreamFetchRequest}
-	fieldStreamFetchRequestSelector      = codec.Field{Name: "stream.fetch.selector", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamFetchRequest}
-	fieldStreamFetchRequestPosition      = codec.Field{Name: "stream.fetch.position", Clause: rulesStreamFetchRequest}
-	fieldStreamFetchRequestUntil         = codec.Field{Name: "stream.fetch.until", Clause: rulesStreamFetchRequest}
-	fieldStreamFetchRequestLimit         = codec.Field{Name: "stream.fetch.limit", Bound: "stream_read_items_max", Clause: rulesStreamFetchRequest}
-	fieldStreamFetchRequestFilter        = codec.Field{Name: "stream.fetch.filter", Bound: "stream_filter_bytes_max", Code: uint32(CodeStreamFilterInvalidPayload), Clause: rulesStreamFetchRequest}
-	fieldStreamFetchRequestWait          = codec.Field{Name: "stream.fetch.wait", Bound: "stream_fetch_wait_ms_max", Clause: rulesStreamFetchRequest}
-	fieldStreamFetchRequestDataID        = codec.Field{Name: "stream.fetch.data_id", Clause: rulesStreamFetchRequest}
-	fieldStreamFetchRequestKnownEnd      = codec.Field{Name: "stream.fetch.known_end", Clause: rulesStreamFetchRequest}
-	fieldStreamFetchRequestFailOnRemoved = codec.Field{Name: "stream.fetch.fail_on_removed", Clause: rulesStreamFetchRequest}
+	valueStreamFetchRequest               = codec.Field{Name: "stream.fetch", Clause: rulesStreamFetchRequest}
+	fieldStreamFetchRequest_Selector      = codec.Field{Name: "stream.fetch.selector", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamFetchRequest}
+	fieldStreamFetchRequest_Position      = codec.Field{Name: "stream.fetch.position", Clause: rulesStreamFetchRequest}
+	fieldStreamFetchRequest_Until         = codec.Field{Name: "stream.fetch.until", Clause: rulesStreamFetchRequest}
+	fieldStreamFetchRequest_Limit         = codec.Field{Name: "stream.fetch.limit", Bound: "stream_read_items_max", Clause: rulesStreamFetchRequest}
+	fieldStreamFetchRequest_Filter        = codec.Field{Name: "stream.fetch.filter", Bound: "stream_filter_bytes_max", Code: uint32(CodeStreamFilterInvalidPayload), Clause: rulesStreamFetchRequest}
+	fieldStreamFetchRequest_Wait          = codec.Field{Name: "stream.fetch.wait", Bound: "stream_fetch_wait_ms_max", Clause: rulesStreamFetchRequest}
+	fieldStreamFetchRequest_DataID        = codec.Field{Name: "stream.fetch.data_id", Clause: rulesStreamFetchRequest}
+	fieldStreamFetchRequest_KnownEnd      = codec.Field{Name: "stream.fetch.known_end", Clause: rulesStreamFetchRequest}
+	fieldStreamFetchRequest_FailOnRemoved = codec.Field{Name: "stream.fetch.fail_on_removed", Clause: rulesStreamFetchRequest}
 )
 
 const rulesStreamFetchReply = "S-73, S-74, S-75, S-79"
 
 // Fields of StreamFetchReply as errors name them.
 var (
-	valueStreamFetchReply        = codec.Field{Name: "stream.fetch.reply", Clause: rulesStreamFetchReply}
-	statusStreamFetchReply       = codec.Field{Name: "stream.fetch.reply.status", Clause: rulesStreamFetchReply}
-	fieldStreamFetchReplyDataID  = codec.Field{Name: "stream.fetch.reply.data_id", Clause: rulesStreamFetchReply}
-	fieldStreamFetchReplyNext    = codec.Field{Name: "stream.fetch.reply.next", Clause: rulesStreamFetchReply}
-	fieldStreamFetchReplyEnd     = codec.Field{Name: "stream.fetch.reply.end", Clause: rulesStreamFetchReply}
-	fieldStreamFetchReplyRemoved = codec.Field{Name: "stream.fetch.reply.removed", Clause: rulesStreamFetchReply}
-	fieldStreamFetchReplyRecords = codec.Field{Name: "stream.fetch.reply.records", Bound: "stream_read_items_max", BytesBound: "reply_value_max", Clause: rulesStreamFetchReply}
-	fieldStreamFetchReplyFiles   = codec.Field{Name: "stream.fetch.reply.files", Bound: "attachment_list_max", Clause: rulesStreamFetchReply}
+	valueStreamFetchReply         = codec.Field{Name: "stream.fetch.reply", Clause: rulesStreamFetchReply}
+	statusStreamFetchReply        = codec.Field{Name: "stream.fetch.reply.status", Clause: rulesStreamFetchReply}
+	fieldStreamFetchReply_DataID  = codec.Field{Name: "stream.fetch.reply.data_id", Clause: rulesStreamFetchReply}
+	fieldStreamFetchReply_Next    = codec.Field{Name: "stream.fetch.reply.next", Clause: rulesStreamFetchReply}
+	fieldStreamFetchReply_End     = codec.Field{Name: "stream.fetch.reply.end", Clause: rulesStreamFetchReply}
+	fieldStreamFetchReply_Removed = codec.Field{Name: "stream.fetch.reply.removed", Clause: rulesStreamFetchReply}
+	fieldStreamFetchReply_Records = codec.Field{Name: "stream.fetch.reply.records", Bound: "stream_read_items_max", BytesBound: "reply_value_max", Clause: rulesStreamFetchReply}
+	fieldStreamFetchReply_Files   = codec.Field{Name: "stream.fetch.reply.files", Bound: "attachment_list_max", Clause: rulesStreamFetchReply}
 )
 
 const rulesStreamDeleteRequest = "S-76"
 
 // Fields of StreamDeleteRequest as errors name them.
 var (
-	valueStreamDeleteRequest      = codec.Field{Name: "stream.delete", Clause: rulesStreamDeleteRequest}
-	fieldStreamDeleteRequestRoute = codec.Field{Name: "stream.delete.route", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamDeleteRequest}
+	valueStreamDeleteRequest       = codec.Field{Name: "stream.delete", Clause: rulesStreamDeleteRequest}
+	fieldStreamDeleteRequest_Route = codec.Field{Name: "stream.delete.route", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamDeleteRequest}
 )
 
 const rulesStreamDeleteReply = "S-76"
@@ -469,46 +469,46 @@ const rulesStreamBeginWaitRequest = "S-10, S-19, S-72"
 
 // Fields of StreamBeginWaitRequest as errors name them.
 var (
-	valueStreamBeginWaitRequest      = codec.Field{Name: "stream.begin_wait", Clause: rulesStreamBeginWaitRequest}
-	fieldStreamBeginWaitRequestRoute = codec.Field{Name: "stream.begin_wait.route", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamBeginWaitRequest}
-	fieldStreamBeginWaitRequestWait  = codec.Field{Name: "stream.begin_wait.wait", Bound: "writer_wait_ms_max", Clause: rulesStreamBeginWaitRequest}
+	valueStreamBeginWaitRequest       = codec.Field{Name: "stream.begin_wait", Clause: rulesStreamBeginWaitRequest}
+	fieldStreamBeginWaitRequest_Route = codec.Field{Name: "stream.begin_wait.route", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamBeginWaitRequest}
+	fieldStreamBeginWaitRequest_Wait  = codec.Field{Name: "stream.begin_wait.wait", Bound: "writer_wait_ms_max", Clause: rulesStreamBeginWaitRequest}
 )
 
 const rulesStreamBeginWaitReply = "S-10, S-19, S-72"
 
 // Fields of StreamBeginWaitReply as errors name them.
 var (
-	valueStreamBeginWaitReply              = codec.Field{Name: "stream.begin_wait.reply", Clause: rulesStreamBeginWaitReply}
-	statusStreamBeginWaitReply             = codec.Field{Name: "stream.begin_wait.reply.status", Clause: rulesStreamBeginWaitReply}
-	fieldStreamBeginWaitReplyAppendSession = codec.Field{Name: "stream.begin_wait.reply.append_session", Clause: rulesStreamBeginWaitReply}
-	fieldStreamBeginWaitReplyNextOffset    = codec.Field{Name: "stream.begin_wait.reply.next_offset", Clause: rulesStreamBeginWaitReply}
+	valueStreamBeginWaitReply               = codec.Field{Name: "stream.begin_wait.reply", Clause: rulesStreamBeginWaitReply}
+	statusStreamBeginWaitReply              = codec.Field{Name: "stream.begin_wait.reply.status", Clause: rulesStreamBeginWaitReply}
+	fieldStreamBeginWaitReply_AppendSession = codec.Field{Name: "stream.begin_wait.reply.append_session", Clause: rulesStreamBeginWaitReply}
+	fieldStreamBeginWaitReply_NextOffset    = codec.Field{Name: "stream.begin_wait.reply.next_offset", Clause: rulesStreamBeginWaitReply}
 )
 
 const rulesStreamLocateRequest = "S-78, S-79"
 
 // Fields of StreamLocateRequest as errors name them.
 var (
-	valueStreamLocateRequest         = codec.Field{Name: "stream.locate", Clause: rulesStreamLocateRequest}
-	fieldStreamLocateRequestSelector = codec.Field{Name: "stream.locate.selector", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamLocateRequest}
-	fieldStreamLocateRequestSince    = codec.Field{Name: "stream.locate.since", Clause: rulesStreamLocateRequest}
+	valueStreamLocateRequest          = codec.Field{Name: "stream.locate", Clause: rulesStreamLocateRequest}
+	fieldStreamLocateRequest_Selector = codec.Field{Name: "stream.locate.selector", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamLocateRequest}
+	fieldStreamLocateRequest_Since    = codec.Field{Name: "stream.locate.since", Clause: rulesStreamLocateRequest}
 )
 
 const rulesStreamLocateReply = "S-78, S-79"
 
 // Fields of StreamLocateReply as errors name them.
 var (
-	valueStreamLocateReply         = codec.Field{Name: "stream.locate.reply", Clause: rulesStreamLocateReply}
-	statusStreamLocateReply        = codec.Field{Name: "stream.locate.reply.status", Clause: rulesStreamLocateReply}
-	fieldStreamLocateReplyPosition = codec.Field{Name: "stream.locate.reply.position", Clause: rulesStreamLocateReply}
-	fieldStreamLocateReplyDataID   = codec.Field{Name: "stream.locate.reply.data_id", Clause: rulesStreamLocateReply}
+	valueStreamLocateReply          = codec.Field{Name: "stream.locate.reply", Clause: rulesStreamLocateReply}
+	statusStreamLocateReply         = codec.Field{Name: "stream.locate.reply.status", Clause: rulesStreamLocateReply}
+	fieldStreamLocateReply_Position = codec.Field{Name: "stream.locate.reply.position", Clause: rulesStreamLocateReply}
+	fieldStreamLocateReply_DataID   = codec.Field{Name: "stream.locate.reply.data_id", Clause: rulesStreamLocateReply}
 )
 
 const rulesStreamNotify = "S-50, S-51"
 
 // Fields of StreamNotify as errors name them.
 var (
-	valueStreamNotify               = codec.Field{Name: "stream.notify", Clause: rulesStreamNotify}
-	fieldStreamNotifySubscriptionID = codec.Field{Name: "stream.notify.subscription_id", Clause: rulesStreamNotify}
-	fieldStreamNotifyConcreteRoute  = codec.Field{Name: "stream.notify.concrete_route", Bound: "route_bytes_max", Clause: rulesStreamNotify}
-	fieldStreamNotifyJSON           = codec.Field{Name: "stream.notify.json", Bound: "stream_notify_bytes_max", Clause: rulesStreamNotify}
+	valueStreamNotify                = codec.Field{Name: "stream.notify", Clause: rulesStreamNotify}
+	fieldStreamNotify_SubscriptionID = codec.Field{Name: "stream.notify.subscription_id", Clause: rulesStreamNotify}
+	fieldStreamNotify_ConcreteRoute  = codec.Field{Name: "stream.notify.concrete_route", Bound: "route_bytes_max", Clause: rulesStreamNotify}
+	fieldStreamNotify_JSON           = codec.Field{Name: "stream.notify.json", Bound: "stream_notify_bytes_max", Clause: rulesStreamNotify}
 )

@@ -16,34 +16,34 @@ var layoutStreamEntry = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "resource_offset",
-			Field: &fieldStreamEntryResourceOffset,
+			Field: &fieldStreamEntry_ResourceOffset,
 			Type:  codec.TypeU64,
 			Doc:   "Offset in its resource.",
 		},
 		{
 			Name:     "area_offset",
-			Field:    &fieldStreamEntryAreaOffset,
+			Field:    &fieldStreamEntry_AreaOffset,
 			Type:     codec.TypeU64,
 			Doc:      "Offset in its area.",
 			Presence: codec.Flagged,
 		},
 		{
 			Name:     "realm_offset",
-			Field:    &fieldStreamEntryRealmOffset,
+			Field:    &fieldStreamEntry_RealmOffset,
 			Type:     codec.TypeU64,
 			Doc:      "Offset in its realm.",
 			Presence: codec.Flagged,
 		},
 		{
 			Name:     "body",
-			Field:    &fieldStreamEntryBody,
+			Field:    &fieldStreamEntry_Body,
 			Type:     codec.TypeBytes,
 			Doc:      "The body.",
 			MaxBytes: bounds.RecordValueMax,
 		},
 		{
 			Name:     "metadata",
-			Field:    &fieldStreamEntryMetadata,
+			Field:    &fieldStreamEntry_Metadata,
 			Type:     codec.TypeBytes,
 			Doc:      "The metadata.",
 			MaxBytes: bounds.RecordValueMax,
@@ -51,7 +51,7 @@ var layoutStreamEntry = codec.Layout{
 		},
 		{
 			Name:  "created_at",
-			Field: &fieldStreamEntryCreatedAt,
+			Field: &fieldStreamEntry_CreatedAt,
 			Type:  codec.TypeU64,
 			Doc:   "Time of its commit.",
 		},
@@ -65,14 +65,14 @@ var layoutStreamPageItem = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "concrete_route",
-			Field:    &fieldStreamPageItemConcreteRoute,
+			Field:    &fieldStreamPageItem_ConcreteRoute,
 			Type:     codec.TypeRoute,
 			Doc:      "The resource.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:   "content",
-			Field:  &fieldStreamPageItemContent,
+			Field:  &fieldStreamPageItem_Content,
 			Type:   codec.TypeChoice,
 			Doc:    "What is there.",
 			Width:  1,
@@ -89,35 +89,35 @@ var layoutStreamPage = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "items",
-			Field: &fieldStreamPageItems,
+			Field: &fieldStreamPage_Items,
 			Type:  codec.TypeList,
 			Doc:   "Its items.",
 			List:  codec.ListShape{Most: bounds.StreamReadItemsMax, MostBytes: bounds.RecordValueMax},
-			Elem:  &codec.LayoutField{Name: "items", Field: &fieldStreamPageItems, Type: codec.TypePart, Doc: "Its items.", Part: &layoutStreamPageItem},
+			Elem:  &codec.LayoutField{Name: "items", Field: &fieldStreamPage_Items, Type: codec.TypePart, Doc: "Its items.", Part: &layoutStreamPageItem},
 		},
 		{
 			Name:  "last_resource",
-			Field: &fieldStreamPageLastResource,
+			Field: &fieldStreamPage_LastResource,
 			Type:  codec.TypeU64,
 			Doc:   "Offset of the last examined record in its resource.",
 		},
 		{
 			Name:     "last_area",
-			Field:    &fieldStreamPageLastArea,
+			Field:    &fieldStreamPage_LastArea,
 			Type:     codec.TypeU64,
 			Doc:      "The same in its area.",
 			Presence: codec.Flagged,
 		},
 		{
 			Name:     "last_realm",
-			Field:    &fieldStreamPageLastRealm,
+			Field:    &fieldStreamPage_LastRealm,
 			Type:     codec.TypeU64,
 			Doc:      "The same in its realm.",
 			Presence: codec.Flagged,
 		},
 		{
 			Name:  "has_more",
-			Field: &fieldStreamPageHasMore,
+			Field: &fieldStreamPage_HasMore,
 			Type:  codec.TypeBool,
 			Doc:   "Whether more may remain.",
 		},
@@ -131,41 +131,41 @@ var layoutStreamGlobalEntry = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "resource_offset",
-			Field: &fieldStreamGlobalEntryResourceOffset,
+			Field: &fieldStreamGlobalEntry_ResourceOffset,
 			Type:  codec.TypeU64,
 			Doc:   "Offset in its resource.",
 		},
 		{
 			Name:     "area_offset",
-			Field:    &fieldStreamGlobalEntryAreaOffset,
+			Field:    &fieldStreamGlobalEntry_AreaOffset,
 			Type:     codec.TypeU64,
 			Doc:      "Offset in its area.",
 			Presence: codec.Flagged,
 		},
 		{
 			Name:     "realm_offset",
-			Field:    &fieldStreamGlobalEntryRealmOffset,
+			Field:    &fieldStreamGlobalEntry_RealmOffset,
 			Type:     codec.TypeU64,
 			Doc:      "Offset in its realm.",
 			Presence: codec.Flagged,
 		},
 		{
 			Name:     "global_offset",
-			Field:    &fieldStreamGlobalEntryGlobalOffset,
+			Field:    &fieldStreamGlobalEntry_GlobalOffset,
 			Type:     codec.TypeU64,
 			Doc:      "Offset in its family.",
 			Presence: codec.Flagged,
 		},
 		{
 			Name:     "body",
-			Field:    &fieldStreamGlobalEntryBody,
+			Field:    &fieldStreamGlobalEntry_Body,
 			Type:     codec.TypeBytes,
 			Doc:      "The body.",
 			MaxBytes: bounds.RecordValueMax,
 		},
 		{
 			Name:     "metadata",
-			Field:    &fieldStreamGlobalEntryMetadata,
+			Field:    &fieldStreamGlobalEntry_Metadata,
 			Type:     codec.TypeBytes,
 			Doc:      "The metadata.",
 			MaxBytes: bounds.RecordValueMax,
@@ -173,7 +173,7 @@ var layoutStreamGlobalEntry = codec.Layout{
 		},
 		{
 			Name:  "created_at",
-			Field: &fieldStreamGlobalEntryCreatedAt,
+			Field: &fieldStreamGlobalEntry_CreatedAt,
 			Type:  codec.TypeU64,
 			Doc:   "Time of its commit.",
 		},
@@ -187,14 +187,14 @@ var layoutStreamGlobalPageItem = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "concrete_route",
-			Field:    &fieldStreamGlobalPageItemConcreteRoute,
+			Field:    &fieldStreamGlobalPageItem_ConcreteRoute,
 			Type:     codec.TypeRoute,
 			Doc:      "The resource.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:   "content",
-			Field:  &fieldStreamGlobalPageItemContent,
+			Field:  &fieldStreamGlobalPageItem_Content,
 			Type:   codec.TypeChoice,
 			Doc:    "What is there.",
 			Width:  1,
@@ -211,55 +211,55 @@ var layoutStreamGlobalPage = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "items",
-			Field: &fieldStreamGlobalPageItems,
+			Field: &fieldStreamGlobalPage_Items,
 			Type:  codec.TypeList,
 			Doc:   "Its items.",
 			List:  codec.ListShape{Most: bounds.StreamReadItemsMax, MostBytes: bounds.RecordValueMax},
-			Elem:  &codec.LayoutField{Name: "items", Field: &fieldStreamGlobalPageItems, Type: codec.TypePart, Doc: "Its items.", Part: &layoutStreamGlobalPageItem},
+			Elem:  &codec.LayoutField{Name: "items", Field: &fieldStreamGlobalPage_Items, Type: codec.TypePart, Doc: "Its items.", Part: &layoutStreamGlobalPageItem},
 		},
 		{
 			Name:  "last_resource",
-			Field: &fieldStreamGlobalPageLastResource,
+			Field: &fieldStreamGlobalPage_LastResource,
 			Type:  codec.TypeU64,
 			Doc:   "Offset of the last examined record in its resource.",
 		},
 		{
 			Name:     "last_area",
-			Field:    &fieldStreamGlobalPageLastArea,
+			Field:    &fieldStreamGlobalPage_LastArea,
 			Type:     codec.TypeU64,
 			Doc:      "The same in its area.",
 			Presence: codec.Flagged,
 		},
 		{
 			Name:     "last_realm",
-			Field:    &fieldStreamGlobalPageLastRealm,
+			Field:    &fieldStreamGlobalPage_LastRealm,
 			Type:     codec.TypeU64,
 			Doc:      "The same in its realm.",
 			Presence: codec.Flagged,
 		},
 		{
 			Name:     "last_global",
-			Field:    &fieldStreamGlobalPageLastGlobal,
+			Field:    &fieldStreamGlobalPage_LastGlobal,
 			Type:     codec.TypeU64,
 			Doc:      "The same in its family.",
 			Presence: codec.Flagged,
 		},
 		{
 			Name:  "has_more",
-			Field: &fieldStreamGlobalPageHasMore,
+			Field: &fieldStreamGlobalPage_HasMore,
 			Type:  codec.TypeBool,
 			Doc:   "Whether more may remain.",
 		},
 		{
 			Name:     "fingerprint",
-			Field:    &fieldStreamGlobalPageFingerprint,
+			Field:    &fieldStreamGlobalPage_Fingerprint,
 			Type:     codec.TypeU64,
 			Doc:      "For the next page.",
 			Presence: codec.Flagged,
 		},
 		{
 			Name:     "watermark",
-			Field:    &fieldStreamGlobalPageWatermark,
+			Field:    &fieldStreamGlobalPage_Watermark,
 			Type:     codec.TypeU64,
 			Doc:      "Offset at which the read ends.",
 			Presence: codec.Flagged,
@@ -274,52 +274,52 @@ var layoutStreamMetadata = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "first",
-			Field:    &fieldStreamMetadataFirst,
+			Field:    &fieldStreamMetadata_First,
 			Type:     codec.TypeU64,
 			Doc:      "Offset of the oldest record that is kept.",
 			Presence: codec.Flagged,
 		},
 		{
 			Name:     "last",
-			Field:    &fieldStreamMetadataLast,
+			Field:    &fieldStreamMetadata_Last,
 			Type:     codec.TypeU64,
 			Doc:      "Offset of the latest record, also when it is gone.",
 			Presence: codec.Flagged,
 		},
 		{
 			Name:  "record_count",
-			Field: &fieldStreamMetadataRecordCount,
+			Field: &fieldStreamMetadata_RecordCount,
 			Type:  codec.TypeU64,
 			Doc:   "Records that are kept.",
 		},
 		{
 			Name:  "max_batch_events",
-			Field: &fieldStreamMetadataMaxBatchEvents,
+			Field: &fieldStreamMetadata_MaxBatchEvents,
 			Type:  codec.TypeU64,
 			Doc:   "Most records of a commit.",
 		},
 		{
 			Name:  "max_batch_bytes",
-			Field: &fieldStreamMetadataMaxBatchBytes,
+			Field: &fieldStreamMetadata_MaxBatchBytes,
 			Type:  codec.TypeU64,
 			Doc:   "Most bytes of a commit.",
 		},
 		{
 			Name:     "ttl_seconds",
-			Field:    &fieldStreamMetadataTTLSeconds,
+			Field:    &fieldStreamMetadata_TTLSeconds,
 			Type:     codec.TypeU64,
 			Doc:      "Age at which records are removed.",
 			Presence: codec.Flagged,
 		},
 		{
 			Name:  "area_watermark",
-			Field: &fieldStreamMetadataAreaWatermark,
+			Field: &fieldStreamMetadata_AreaWatermark,
 			Type:  codec.TypeU64,
 			Doc:   "The area's last readable offset plus one.",
 		},
 		{
 			Name:  "realm_watermark",
-			Field: &fieldStreamMetadataRealmWatermark,
+			Field: &fieldStreamMetadata_RealmWatermark,
 			Type:  codec.TypeU64,
 			Doc:   "The same of its realm.",
 		},
@@ -333,7 +333,7 @@ var layoutStreamConditions = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "version",
-			Field: &fieldStreamConditionsVersion,
+			Field: &fieldStreamConditions_Version,
 			Type:  codec.TypeU8,
 			Doc:   "Always 0.",
 			Fixed: true,
@@ -341,7 +341,7 @@ var layoutStreamConditions = codec.Layout{
 		},
 		{
 			Name:  "marker",
-			Field: &fieldStreamConditionsMarker,
+			Field: &fieldStreamConditions_Marker,
 			Type:  codec.TypeU8,
 			Doc:   "Always 241.",
 			Fixed: true,
@@ -349,11 +349,11 @@ var layoutStreamConditions = codec.Layout{
 		},
 		{
 			Name:  "clauses",
-			Field: &fieldStreamConditionsClauses,
+			Field: &fieldStreamConditions_Clauses,
 			Type:  codec.TypeList,
 			Doc:   "All of them hold.",
 			List:  codec.ListShape{Most: bounds.StreamFilterClausesMax, MostBytes: bounds.StreamFilterBytesMax},
-			Elem:  &codec.LayoutField{Name: "clauses", Field: &fieldStreamConditionsClauses, Type: codec.TypeChoice, Doc: "All of them hold.", Width: 1, Choice: &valueStreamCondition, Forms: []codec.Form{{Number: uint64(StreamConditionKindSame), Layout: &layoutStreamConditionSame}, {Number: uint64(StreamConditionKindDifferent), Layout: &layoutStreamConditionDifferent}, {Number: uint64(StreamConditionKindStartsWith), Layout: &layoutStreamConditionStartsWith}, {Number: uint64(StreamConditionKindAnyOf), Layout: &layoutStreamConditionAnyOf}}},
+			Elem:  &codec.LayoutField{Name: "clauses", Field: &fieldStreamConditions_Clauses, Type: codec.TypeChoice, Doc: "All of them hold.", Width: 1, Choice: &valueStreamCondition, Forms: []codec.Form{{Number: uint64(StreamConditionKindSame), Layout: &layoutStreamConditionSame}, {Number: uint64(StreamConditionKindDifferent), Layout: &layoutStreamConditionDifferent}, {Number: uint64(StreamConditionKindStartsWith), Layout: &layoutStreamConditionStartsWith}, {Number: uint64(StreamConditionKindAnyOf), Layout: &layoutStreamConditionAnyOf}}},
 		},
 	},
 }
@@ -365,7 +365,7 @@ var layoutStreamChoice = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "text",
-			Field:    &fieldStreamChoiceText,
+			Field:    &fieldStreamChoice_Text,
 			Type:     codec.TypeString,
 			Doc:      "The string to compare with.",
 			MaxBytes: bounds.StreamDiscriminatorBytesMax,
@@ -380,21 +380,21 @@ var layoutStreamNewRecord = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "body",
-			Field:    &fieldStreamNewRecordBody,
+			Field:    &fieldStreamNewRecord_Body,
 			Type:     codec.TypeBytes,
 			Doc:      "The body.",
 			MaxBytes: bounds.RecordValueMax,
 		},
 		{
 			Name:     "metadata",
-			Field:    &fieldStreamNewRecordMetadata,
+			Field:    &fieldStreamNewRecord_Metadata,
 			Type:     codec.TypeBytes,
 			Doc:      "The metadata, or nothing.",
 			MaxBytes: bounds.RecordValueMax,
 		},
 		{
 			Name:     "discriminator",
-			Field:    &fieldStreamNewRecordDiscriminator,
+			Field:    &fieldStreamNewRecord_Discriminator,
 			Type:     codec.TypeString,
 			Doc:      "What filters look at, or nothing.",
 			MaxBytes: bounds.StreamDiscriminatorBytesMax,
@@ -409,52 +409,52 @@ var layoutStreamFetchedRecord = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "concrete_route",
-			Field:    &fieldStreamFetchedRecordConcreteRoute,
+			Field:    &fieldStreamFetchedRecord_ConcreteRoute,
 			Type:     codec.TypeRoute,
 			Doc:      "The resource.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:  "resource_offset",
-			Field: &fieldStreamFetchedRecordResourceOffset,
+			Field: &fieldStreamFetchedRecord_ResourceOffset,
 			Type:  codec.TypeU64,
 			Doc:   "Offset in its resource.",
 		},
 		{
 			Name:  "area_offset",
-			Field: &fieldStreamFetchedRecordAreaOffset,
+			Field: &fieldStreamFetchedRecord_AreaOffset,
 			Type:  codec.TypeU64,
 			Doc:   "Offset in its area.",
 		},
 		{
 			Name:  "realm_offset",
-			Field: &fieldStreamFetchedRecordRealmOffset,
+			Field: &fieldStreamFetchedRecord_RealmOffset,
 			Type:  codec.TypeU64,
 			Doc:   "Offset in its realm.",
 		},
 		{
 			Name:     "global_offset",
-			Field:    &fieldStreamFetchedRecordGlobalOffset,
+			Field:    &fieldStreamFetchedRecord_GlobalOffset,
 			Type:     codec.TypeU64,
 			Doc:      "Offset in its family, if the scope is global.",
 			Presence: codec.Flagged,
 		},
 		{
 			Name:  "created_at",
-			Field: &fieldStreamFetchedRecordCreatedAt,
+			Field: &fieldStreamFetchedRecord_CreatedAt,
 			Type:  codec.TypeU64,
 			Doc:   "Time of its commit.",
 		},
 		{
 			Name:     "body",
-			Field:    &fieldStreamFetchedRecordBody,
+			Field:    &fieldStreamFetchedRecord_Body,
 			Type:     codec.TypeBytes,
 			Doc:      "The body.",
 			MaxBytes: bounds.RecordValueMax,
 		},
 		{
 			Name:     "metadata",
-			Field:    &fieldStreamFetchedRecordMetadata,
+			Field:    &fieldStreamFetchedRecord_Metadata,
 			Type:     codec.TypeBytes,
 			Doc:      "The metadata, or nothing.",
 			MaxBytes: bounds.RecordValueMax,
@@ -469,25 +469,25 @@ var layoutStreamFile = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "index",
-			Field: &fieldStreamFileIndex,
+			Field: &fieldStreamFile_Index,
 			Type:  codec.TypeU32,
 			Doc:   "The item, from 0.",
 		},
 		{
 			Name:  "is_body",
-			Field: &fieldStreamFileIsBody,
+			Field: &fieldStreamFile_IsBody,
 			Type:  codec.TypeBool,
 			Doc:   "It is the item's body, whose own field is then empty. Otherwise it is the item's attachment.",
 		},
 		{
 			Name:  "id",
-			Field: &fieldStreamFileID,
+			Field: &fieldStreamFile_ID,
 			Type:  codec.TypeUUID,
 			Doc:   "The ID from CREATE.",
 		},
 		{
 			Name:  "size",
-			Field: &fieldStreamFileSize,
+			Field: &fieldStreamFile_Size,
 			Type:  codec.TypeU64,
 			Doc:   "Its length, or 0 for an attachment in a pipe.",
 			Unit:  "bytes",
@@ -502,7 +502,7 @@ var layoutStreamItemContentStored = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "entry",
-			Field: &fieldStreamItemContentStoredEntry,
+			Field: &fieldStreamItemContentStored_Entry,
 			Type:  codec.TypePart,
 			Doc:   "The record.",
 			Part:  &layoutStreamEntry,
@@ -517,13 +517,13 @@ var layoutStreamItemContentSkipped = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "offset",
-			Field: &fieldStreamItemContentSkippedOffset,
+			Field: &fieldStreamItemContentSkipped_Offset,
 			Type:  codec.TypeU64,
 			Doc:   "The offset.",
 		},
 		{
 			Name:  "reason",
-			Field: &fieldStreamItemContentSkippedReason,
+			Field: &fieldStreamItemContentSkipped_Reason,
 			Type:  codec.TypeU8,
 			Doc:   "Why.",
 			Names: []codec.Name{{Number: uint64(StreamSkipReasonUnspecified), Name: "unspecified"}, {Number: uint64(StreamSkipReasonServerFilter), Name: "server_filter"}, {Number: uint64(StreamSkipReasonPermission), Name: "permission"}, {Number: uint64(StreamSkipReasonProjection), Name: "projection"}},
@@ -538,19 +538,19 @@ var layoutStreamItemContentSkippedRange = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "first",
-			Field: &fieldStreamItemContentSkippedRangeFirst,
+			Field: &fieldStreamItemContentSkippedRange_First,
 			Type:  codec.TypeU64,
 			Doc:   "The first offset.",
 		},
 		{
 			Name:  "last",
-			Field: &fieldStreamItemContentSkippedRangeLast,
+			Field: &fieldStreamItemContentSkippedRange_Last,
 			Type:  codec.TypeU64,
 			Doc:   "The last offset.",
 		},
 		{
 			Name:  "reason",
-			Field: &fieldStreamItemContentSkippedRangeReason,
+			Field: &fieldStreamItemContentSkippedRange_Reason,
 			Type:  codec.TypeU8,
 			Doc:   "Why.",
 			Names: []codec.Name{{Number: uint64(StreamSkipReasonUnspecified), Name: "unspecified"}, {Number: uint64(StreamSkipReasonServerFilter), Name: "server_filter"}, {Number: uint64(StreamSkipReasonPermission), Name: "permission"}, {Number: uint64(StreamSkipReasonProjection), Name: "projection"}},
@@ -565,7 +565,7 @@ var layoutStreamGlobalItemContentStored = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "entry",
-			Field: &fieldStreamGlobalItemContentStoredEntry,
+			Field: &fieldStreamGlobalItemContentStored_Entry,
 			Type:  codec.TypePart,
 			Doc:   "The record.",
 			Part:  &layoutStreamGlobalEntry,
@@ -580,13 +580,13 @@ var layoutStreamGlobalItemContentSkipped = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "offset",
-			Field: &fieldStreamGlobalItemContentSkippedOffset,
+			Field: &fieldStreamGlobalItemContentSkipped_Offset,
 			Type:  codec.TypeU64,
 			Doc:   "The offset.",
 		},
 		{
 			Name:  "reason",
-			Field: &fieldStreamGlobalItemContentSkippedReason,
+			Field: &fieldStreamGlobalItemContentSkipped_Reason,
 			Type:  codec.TypeU8,
 			Doc:   "Why.",
 			Names: []codec.Name{{Number: uint64(StreamSkipReasonUnspecified), Name: "unspecified"}, {Number: uint64(StreamSkipReasonServerFilter), Name: "server_filter"}, {Number: uint64(StreamSkipReasonPermission), Name: "permission"}, {Number: uint64(StreamSkipReasonProjection), Name: "projection"}},
@@ -601,19 +601,19 @@ var layoutStreamGlobalItemContentSkippedRange = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "first",
-			Field: &fieldStreamGlobalItemContentSkippedRangeFirst,
+			Field: &fieldStreamGlobalItemContentSkippedRange_First,
 			Type:  codec.TypeU64,
 			Doc:   "The first offset.",
 		},
 		{
 			Name:  "last",
-			Field: &fieldStreamGlobalItemContentSkippedRangeLast,
+			Field: &fieldStreamGlobalItemContentSkippedRange_Last,
 			Type:  codec.TypeU64,
 			Doc:   "The last offset.",
 		},
 		{
 			Name:  "reason",
-			Field: &fieldStreamGlobalItemContentSkippedRangeReason,
+			Field: &fieldStreamGlobalItemContentSkippedRange_Reason,
 			Type:  codec.TypeU8,
 			Doc:   "Why.",
 			Names: []codec.Name{{Number: uint64(StreamSkipReasonUnspecified), Name: "unspecified"}, {Number: uint64(StreamSkipReasonServerFilter), Name: "server_filter"}, {Number: uint64(StreamSkipReasonPermission), Name: "permission"}, {Number: uint64(StreamSkipReasonProjection), Name: "projection"}},
@@ -628,7 +628,7 @@ var layoutStreamConditionSame = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "text",
-			Field:    &fieldStreamConditionSameText,
+			Field:    &fieldStreamConditionSame_Text,
 			Type:     codec.TypeString,
 			Doc:      "The string to compare with.",
 			MaxBytes: bounds.StreamDiscriminatorBytesMax,
@@ -643,7 +643,7 @@ var layoutStreamConditionDifferent = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "text",
-			Field:    &fieldStreamConditionDifferentText,
+			Field:    &fieldStreamConditionDifferent_Text,
 			Type:     codec.TypeString,
 			Doc:      "The string to compare with.",
 			MaxBytes: bounds.StreamDiscriminatorBytesMax,
@@ -658,7 +658,7 @@ var layoutStreamConditionStartsWith = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "text",
-			Field:    &fieldStreamConditionStartsWithText,
+			Field:    &fieldStreamConditionStartsWith_Text,
 			Type:     codec.TypeString,
 			Doc:      "The string to compare with.",
 			MaxBytes: bounds.StreamDiscriminatorBytesMax,
@@ -673,11 +673,11 @@ var layoutStreamConditionAnyOf = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "choices",
-			Field: &fieldStreamConditionAnyOfChoices,
+			Field: &fieldStreamConditionAnyOf_Choices,
 			Type:  codec.TypeList,
 			Doc:   "The strings to compare with.",
 			List:  codec.ListShape{Most: bounds.StreamFilterValuesMax, MostBytes: bounds.StreamFilterBytesMax},
-			Elem:  &codec.LayoutField{Name: "choices", Field: &fieldStreamConditionAnyOfChoices, Type: codec.TypePart, Doc: "The strings to compare with.", Part: &layoutStreamChoice},
+			Elem:  &codec.LayoutField{Name: "choices", Field: &fieldStreamConditionAnyOf_Choices, Type: codec.TypePart, Doc: "The strings to compare with.", Part: &layoutStreamChoice},
 		},
 	},
 }
@@ -690,14 +690,14 @@ var layoutStreamBeginRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "route",
-			Field:    &fieldStreamBeginRequestRoute,
+			Field:    &fieldStreamBeginRequest_Route,
 			Type:     codec.TypeRoute,
 			Doc:      "The resource.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:     "ingest_metadata",
-			Field:    &fieldStreamBeginRequestIngestMetadata,
+			Field:    &fieldStreamBeginRequest_IngestMetadata,
 			Type:     codec.TypeBytes,
 			Doc:      "Ignored.",
 			MaxBytes: bounds.StreamIngestMetadataMax,
@@ -720,13 +720,13 @@ var layoutStreamBeginReply = codec.Layout{
 		},
 		{
 			Name:  "append_session",
-			Field: &fieldStreamBeginReplyAppendSession,
+			Field: &fieldStreamBeginReply_AppendSession,
 			Type:  codec.TypeU64,
 			Doc:   "The append session.",
 		},
 		{
 			Name:     "data",
-			Field:    &fieldStreamBeginReplyData,
+			Field:    &fieldStreamBeginReply_Data,
 			Type:     codec.TypeBytes,
 			Doc:      "In a negotiated session the next offset as u64, else empty.",
 			MaxBytes: bounds.ReplyValueMax,
@@ -742,26 +742,26 @@ var layoutStreamAppendRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "append_session",
-			Field: &fieldStreamAppendRequestAppendSession,
+			Field: &fieldStreamAppendRequest_AppendSession,
 			Type:  codec.TypeU64,
 			Doc:   "The append session.",
 		},
 		{
 			Name:  "expected_offset",
-			Field: &fieldStreamAppendRequestExpectedOffset,
+			Field: &fieldStreamAppendRequest_ExpectedOffset,
 			Type:  codec.TypeU64,
 			Doc:   "The next offset of the resource.",
 		},
 		{
 			Name:     "body",
-			Field:    &fieldStreamAppendRequestBody,
+			Field:    &fieldStreamAppendRequest_Body,
 			Type:     codec.TypeBytes,
 			Doc:      "The body.",
 			MaxBytes: bounds.RecordValueMax,
 		},
 		{
 			Name:     "metadata",
-			Field:    &fieldStreamAppendRequestMetadata,
+			Field:    &fieldStreamAppendRequest_Metadata,
 			Type:     codec.TypeBytes,
 			Doc:      "The metadata.",
 			MaxBytes: bounds.RecordValueMax,
@@ -769,7 +769,7 @@ var layoutStreamAppendRequest = codec.Layout{
 		},
 		{
 			Name:     "discriminator",
-			Field:    &fieldStreamAppendRequestDiscriminator,
+			Field:    &fieldStreamAppendRequest_Discriminator,
 			Type:     codec.TypeString,
 			Doc:      "What filters look at.",
 			MaxBytes: bounds.StreamDiscriminatorBytesMax,
@@ -777,11 +777,11 @@ var layoutStreamAppendRequest = codec.Layout{
 		},
 		{
 			Name:     "files",
-			Field:    &fieldStreamAppendRequestFiles,
+			Field:    &fieldStreamAppendRequest_Files,
 			Type:     codec.TypeList,
 			Doc:      "Its large body and its attachment.",
 			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
-			Elem:     &codec.LayoutField{Name: "files", Field: &fieldStreamAppendRequestFiles, Type: codec.TypePart, Doc: "Its large body and its attachment.", Part: &layoutStreamFile},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldStreamAppendRequest_Files, Type: codec.TypePart, Doc: "Its large body and its attachment.", Part: &layoutStreamFile},
 			Presence: codec.TailFlagged,
 		},
 	},
@@ -801,7 +801,7 @@ var layoutStreamAppendReply = codec.Layout{
 		},
 		{
 			Name:  "size",
-			Field: &fieldStreamAppendReplySize,
+			Field: &fieldStreamAppendReply_Size,
 			Type:  codec.TypeU32,
 			Doc:   "Always 8.",
 			Fixed: true,
@@ -809,7 +809,7 @@ var layoutStreamAppendReply = codec.Layout{
 		},
 		{
 			Name:  "assigned_offset",
-			Field: &fieldStreamAppendReplyAssignedOffset,
+			Field: &fieldStreamAppendReply_AssignedOffset,
 			Type:  codec.TypeU64,
 			Doc:   "Offset of the record.",
 		},
@@ -824,13 +824,13 @@ var layoutStreamCommitRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "append_session",
-			Field: &fieldStreamCommitRequestAppendSession,
+			Field: &fieldStreamCommitRequest_AppendSession,
 			Type:  codec.TypeU64,
 			Doc:   "The append session.",
 		},
 		{
 			Name:  "sync",
-			Field: &fieldStreamCommitRequestSync,
+			Field: &fieldStreamCommitRequest_Sync,
 			Type:  codec.TypeBool,
 			Doc:   "Reply after the fsync.",
 		},
@@ -851,7 +851,7 @@ var layoutStreamCommitReply = codec.Layout{
 		},
 		{
 			Name:     "data",
-			Field:    &fieldStreamCommitReplyData,
+			Field:    &fieldStreamCommitReply_Data,
 			Type:     codec.TypeBytes,
 			Doc:      "Sent empty.",
 			MaxBytes: bounds.ReplyValueMax,
@@ -867,7 +867,7 @@ var layoutStreamRollbackRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "append_session",
-			Field: &fieldStreamRollbackRequestAppendSession,
+			Field: &fieldStreamRollbackRequest_AppendSession,
 			Type:  codec.TypeU64,
 			Doc:   "The append session.",
 		},
@@ -897,27 +897,27 @@ var layoutStreamReadRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "selector",
-			Field:    &fieldStreamReadRequestSelector,
+			Field:    &fieldStreamReadRequest_Selector,
 			Type:     codec.TypeSelector,
 			Doc:      "Which logs.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:  "from_offset",
-			Field: &fieldStreamReadRequestFromOffset,
+			Field: &fieldStreamReadRequest_FromOffset,
 			Type:  codec.TypeU64,
 			Doc:   "First offset to examine.",
 		},
 		{
 			Name:  "limit",
-			Field: &fieldStreamReadRequestLimit,
+			Field: &fieldStreamReadRequest_Limit,
 			Type:  codec.TypeU64,
 			Doc:   "Most items.",
 			Unit:  "items",
 		},
 		{
 			Name:     "max_bytes",
-			Field:    &fieldStreamReadRequestMaxBytes,
+			Field:    &fieldStreamReadRequest_MaxBytes,
 			Type:     codec.TypeU64,
 			Doc:      "Most bytes of the items.",
 			Unit:     "bytes",
@@ -925,7 +925,7 @@ var layoutStreamReadRequest = codec.Layout{
 		},
 		{
 			Name:     "filter",
-			Field:    &fieldStreamReadRequestFilter,
+			Field:    &fieldStreamReadRequest_Filter,
 			Type:     codec.TypeBytes,
 			Doc:      "The record filter. A malformed one has its own error codes.",
 			MaxBytes: bounds.StreamFilterBytesMax,
@@ -933,14 +933,14 @@ var layoutStreamReadRequest = codec.Layout{
 		},
 		{
 			Name:     "fingerprint",
-			Field:    &fieldStreamReadRequestFingerprint,
+			Field:    &fieldStreamReadRequest_Fingerprint,
 			Type:     codec.TypeU64,
 			Doc:      "Of the page before.",
 			Presence: codec.TailFlagged,
 		},
 		{
 			Name:     "watermark",
-			Field:    &fieldStreamReadRequestWatermark,
+			Field:    &fieldStreamReadRequest_Watermark,
 			Type:     codec.TypeU64,
 			Doc:      "Of the page before.",
 			Presence: codec.TailFlagged,
@@ -962,7 +962,7 @@ var layoutStreamReadReply = codec.Layout{
 		},
 		{
 			Name:  "version",
-			Field: &fieldStreamReadReplyVersion,
+			Field: &fieldStreamReadReply_Version,
 			Type:  codec.TypeU8,
 			Doc:   "Always 0.",
 			Fixed: true,
@@ -970,7 +970,7 @@ var layoutStreamReadReply = codec.Layout{
 		},
 		{
 			Name:     "page",
-			Field:    &fieldStreamReadReplyPage,
+			Field:    &fieldStreamReadReply_Page,
 			Type:     codec.TypePart,
 			Doc:      "The page.",
 			Length:   4,
@@ -979,11 +979,11 @@ var layoutStreamReadReply = codec.Layout{
 		},
 		{
 			Name:     "files",
-			Field:    &fieldStreamReadReplyFiles,
+			Field:    &fieldStreamReadReply_Files,
 			Type:     codec.TypeList,
 			Doc:      "The large bodies and attachments of the page's items.",
 			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
-			Elem:     &codec.LayoutField{Name: "files", Field: &fieldStreamReadReplyFiles, Type: codec.TypePart, Doc: "The large bodies and attachments of the page's items.", Part: &layoutStreamFile},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldStreamReadReply_Files, Type: codec.TypePart, Doc: "The large bodies and attachments of the page's items.", Part: &layoutStreamFile},
 			Presence: codec.TailFlagged,
 		},
 	},
@@ -997,27 +997,27 @@ var layoutStreamReadGlobalRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "selector",
-			Field:    &fieldStreamReadGlobalRequestSelector,
+			Field:    &fieldStreamReadGlobalRequest_Selector,
 			Type:     codec.TypeSelector,
 			Doc:      "Which logs.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:  "from_offset",
-			Field: &fieldStreamReadGlobalRequestFromOffset,
+			Field: &fieldStreamReadGlobalRequest_FromOffset,
 			Type:  codec.TypeU64,
 			Doc:   "First offset to examine.",
 		},
 		{
 			Name:  "limit",
-			Field: &fieldStreamReadGlobalRequestLimit,
+			Field: &fieldStreamReadGlobalRequest_Limit,
 			Type:  codec.TypeU64,
 			Doc:   "Most items.",
 			Unit:  "items",
 		},
 		{
 			Name:     "max_bytes",
-			Field:    &fieldStreamReadGlobalRequestMaxBytes,
+			Field:    &fieldStreamReadGlobalRequest_MaxBytes,
 			Type:     codec.TypeU64,
 			Doc:      "Most bytes of the items.",
 			Unit:     "bytes",
@@ -1025,7 +1025,7 @@ var layoutStreamReadGlobalRequest = codec.Layout{
 		},
 		{
 			Name:     "filter",
-			Field:    &fieldStreamReadGlobalRequestFilter,
+			Field:    &fieldStreamReadGlobalRequest_Filter,
 			Type:     codec.TypeBytes,
 			Doc:      "The record filter. A malformed one has its own error codes.",
 			MaxBytes: bounds.StreamFilterBytesMax,
@@ -1033,14 +1033,14 @@ var layoutStreamReadGlobalRequest = codec.Layout{
 		},
 		{
 			Name:     "fingerprint",
-			Field:    &fieldStreamReadGlobalRequestFingerprint,
+			Field:    &fieldStreamReadGlobalRequest_Fingerprint,
 			Type:     codec.TypeU64,
 			Doc:      "Of the page before.",
 			Presence: codec.TailFlagged,
 		},
 		{
 			Name:     "watermark",
-			Field:    &fieldStreamReadGlobalRequestWatermark,
+			Field:    &fieldStreamReadGlobalRequest_Watermark,
 			Type:     codec.TypeU64,
 			Doc:      "Of the page before.",
 			Presence: codec.TailFlagged,
@@ -1062,7 +1062,7 @@ var layoutStreamReadGlobalReply = codec.Layout{
 		},
 		{
 			Name:  "version",
-			Field: &fieldStreamReadGlobalReplyVersion,
+			Field: &fieldStreamReadGlobalReply_Version,
 			Type:  codec.TypeU8,
 			Doc:   "Always 0.",
 			Fixed: true,
@@ -1070,7 +1070,7 @@ var layoutStreamReadGlobalReply = codec.Layout{
 		},
 		{
 			Name:     "page",
-			Field:    &fieldStreamReadGlobalReplyPage,
+			Field:    &fieldStreamReadGlobalReply_Page,
 			Type:     codec.TypePart,
 			Doc:      "The page.",
 			Length:   4,
@@ -1079,11 +1079,11 @@ var layoutStreamReadGlobalReply = codec.Layout{
 		},
 		{
 			Name:     "files",
-			Field:    &fieldStreamReadGlobalReplyFiles,
+			Field:    &fieldStreamReadGlobalReply_Files,
 			Type:     codec.TypeList,
 			Doc:      "The large bodies and attachments of the page's items.",
 			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
-			Elem:     &codec.LayoutField{Name: "files", Field: &fieldStreamReadGlobalReplyFiles, Type: codec.TypePart, Doc: "The large bodies and attachments of the page's items.", Part: &layoutStreamFile},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldStreamReadGlobalReply_Files, Type: codec.TypePart, Doc: "The large bodies and attachments of the page's items.", Part: &layoutStreamFile},
 			Presence: codec.TailFlagged,
 		},
 	},
@@ -1097,7 +1097,7 @@ var layoutStreamLastRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "route",
-			Field:    &fieldStreamLastRequestRoute,
+			Field:    &fieldStreamLastRequest_Route,
 			Type:     codec.TypeSelector,
 			Doc:      "The resource.",
 			MaxBytes: bounds.RouteBytesMax,
@@ -1119,7 +1119,7 @@ var layoutStreamLastReply = codec.Layout{
 		},
 		{
 			Name:     "entry",
-			Field:    &fieldStreamLastReplyEntry,
+			Field:    &fieldStreamLastReply_Entry,
 			Type:     codec.TypePart,
 			Doc:      "The record, when there is one.",
 			Part:     &layoutStreamEntry,
@@ -1127,11 +1127,11 @@ var layoutStreamLastReply = codec.Layout{
 		},
 		{
 			Name:     "files",
-			Field:    &fieldStreamLastReplyFiles,
+			Field:    &fieldStreamLastReply_Files,
 			Type:     codec.TypeList,
 			Doc:      "Its large body and its attachment.",
 			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
-			Elem:     &codec.LayoutField{Name: "files", Field: &fieldStreamLastReplyFiles, Type: codec.TypePart, Doc: "Its large body and its attachment.", Part: &layoutStreamFile},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldStreamLastReply_Files, Type: codec.TypePart, Doc: "Its large body and its attachment.", Part: &layoutStreamFile},
 			Presence: codec.TailFlagged,
 		},
 	},
@@ -1145,7 +1145,7 @@ var layoutStreamGetMetadataRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "route",
-			Field:    &fieldStreamGetMetadataRequestRoute,
+			Field:    &fieldStreamGetMetadataRequest_Route,
 			Type:     codec.TypeSelector,
 			Doc:      "The resource.",
 			MaxBytes: bounds.RouteBytesMax,
@@ -1167,7 +1167,7 @@ var layoutStreamGetMetadataReply = codec.Layout{
 		},
 		{
 			Name:     "metadata",
-			Field:    &fieldStreamGetMetadataReplyMetadata,
+			Field:    &fieldStreamGetMetadataReply_Metadata,
 			Type:     codec.TypePart,
 			Doc:      "Absent for an unknown resource.",
 			Part:     &layoutStreamMetadata,
@@ -1184,7 +1184,7 @@ var layoutStreamSubscribeRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "selector",
-			Field:    &fieldStreamSubscribeRequestSelector,
+			Field:    &fieldStreamSubscribeRequest_Selector,
 			Type:     codec.TypeSelector,
 			Doc:      "The pattern; its exact string identifies the registration.",
 			MaxBytes: bounds.RouteBytesMax,
@@ -1206,7 +1206,7 @@ var layoutStreamSubscribeReply = codec.Layout{
 		},
 		{
 			Name:  "form",
-			Field: &fieldStreamSubscribeReplyForm,
+			Field: &fieldStreamSubscribeReply_Form,
 			Type:  codec.TypeU8,
 			Doc:   "Always 1.",
 			Fixed: true,
@@ -1214,7 +1214,7 @@ var layoutStreamSubscribeReply = codec.Layout{
 		},
 		{
 			Name:    "subscription_id",
-			Field:   &fieldStreamSubscribeReplySubscriptionID,
+			Field:   &fieldStreamSubscribeReply_SubscriptionID,
 			Type:    codec.TypeU64,
 			Doc:     "The registration.",
 			NonZero: true,
@@ -1230,7 +1230,7 @@ var layoutStreamUnsubscribeRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "selector",
-			Field:    &fieldStreamUnsubscribeRequestSelector,
+			Field:    &fieldStreamUnsubscribeRequest_Selector,
 			Type:     codec.TypeSelector,
 			Doc:      "The pattern string that was subscribed.",
 			MaxBytes: bounds.RouteBytesMax,
@@ -1261,46 +1261,46 @@ var layoutStreamAppendBatchRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "route",
-			Field:    &fieldStreamAppendBatchRequestRoute,
+			Field:    &fieldStreamAppendBatchRequest_Route,
 			Type:     codec.TypeRoute,
 			Doc:      "The resource.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:  "records",
-			Field: &fieldStreamAppendBatchRequestRecords,
+			Field: &fieldStreamAppendBatchRequest_Records,
 			Type:  codec.TypeList,
 			Doc:   "The records. With none, nothing is stored.",
 			List:  codec.ListShape{Most: bounds.StreamAppendRecordsMax, MostBytes: bounds.RecordValueMax},
-			Elem:  &codec.LayoutField{Name: "records", Field: &fieldStreamAppendBatchRequestRecords, Type: codec.TypePart, Doc: "The records. With none, nothing is stored.", Part: &layoutStreamNewRecord},
+			Elem:  &codec.LayoutField{Name: "records", Field: &fieldStreamAppendBatchRequest_Records, Type: codec.TypePart, Doc: "The records. With none, nothing is stored.", Part: &layoutStreamNewRecord},
 		},
 		{
 			Name:     "expected_offset",
-			Field:    &fieldStreamAppendBatchRequestExpectedOffset,
+			Field:    &fieldStreamAppendBatchRequest_ExpectedOffset,
 			Type:     codec.TypeU64,
 			Doc:      "What the next offset of the resource must be.",
 			Presence: codec.Flagged,
 		},
 		{
 			Name:  "sync",
-			Field: &fieldStreamAppendBatchRequestSync,
+			Field: &fieldStreamAppendBatchRequest_Sync,
 			Type:  codec.TypeBool,
 			Doc:   "Reply after the fsync.",
 		},
 		{
 			Name:  "wait",
-			Field: &fieldStreamAppendBatchRequestWait,
+			Field: &fieldStreamAppendBatchRequest_Wait,
 			Type:  codec.TypeU32,
 			Doc:   "How long to wait for an open append session to end.",
 			Unit:  "ms",
 		},
 		{
 			Name:     "files",
-			Field:    &fieldStreamAppendBatchRequestFiles,
+			Field:    &fieldStreamAppendBatchRequest_Files,
 			Type:     codec.TypeList,
 			Doc:      "The large bodies and attachments of the records.",
 			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
-			Elem:     &codec.LayoutField{Name: "files", Field: &fieldStreamAppendBatchRequestFiles, Type: codec.TypePart, Doc: "The large bodies and attachments of the records.", Part: &layoutStreamFile},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldStreamAppendBatchRequest_Files, Type: codec.TypePart, Doc: "The large bodies and attachments of the records.", Part: &layoutStreamFile},
 			Presence: codec.TailFlagged,
 		},
 	},
@@ -1320,7 +1320,7 @@ var layoutStreamAppendBatchReply = codec.Layout{
 		},
 		{
 			Name:  "first_offset",
-			Field: &fieldStreamAppendBatchReplyFirstOffset,
+			Field: &fieldStreamAppendBatchReply_FirstOffset,
 			Type:  codec.TypeU64,
 			Doc:   "Offset of the first record, or the next offset if there is none.",
 		},
@@ -1335,27 +1335,27 @@ var layoutStreamFetchRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "selector",
-			Field:    &fieldStreamFetchRequestSelector,
+			Field:    &fieldStreamFetchRequest_Selector,
 			Type:     codec.TypeSelector,
 			Doc:      "Which logs.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:  "position",
-			Field: &fieldStreamFetchRequestPosition,
+			Field: &fieldStreamFetchRequest_Position,
 			Type:  codec.TypeU64,
 			Doc:   "First offset to examine, in the selector's scope.",
 		},
 		{
 			Name:     "until",
-			Field:    &fieldStreamFetchRequestUntil,
+			Field:    &fieldStreamFetchRequest_Until,
 			Type:     codec.TypeU64,
 			Doc:      "First offset not to examine.",
 			Presence: codec.Flagged,
 		},
 		{
 			Name:   "limit",
-			Field:  &fieldStreamFetchRequestLimit,
+			Field:  &fieldStreamFetchRequest_Limit,
 			Type:   codec.TypeU32,
 			Doc:    "Most records.",
 			Unit:   "items",
@@ -1365,7 +1365,7 @@ var layoutStreamFetchRequest = codec.Layout{
 		},
 		{
 			Name:     "filter",
-			Field:    &fieldStreamFetchRequestFilter,
+			Field:    &fieldStreamFetchRequest_Filter,
 			Type:     codec.TypeBytes,
 			Doc:      "The record filter.",
 			MaxBytes: bounds.StreamFilterBytesMax,
@@ -1373,27 +1373,27 @@ var layoutStreamFetchRequest = codec.Layout{
 		},
 		{
 			Name:  "wait",
-			Field: &fieldStreamFetchRequestWait,
+			Field: &fieldStreamFetchRequest_Wait,
 			Type:  codec.TypeU32,
 			Doc:   "How long to wait for the first record.",
 			Unit:  "ms",
 		},
 		{
 			Name:     "data_id",
-			Field:    &fieldStreamFetchRequestDataID,
+			Field:    &fieldStreamFetchRequest_DataID,
 			Type:     codec.TypeU64,
 			Doc:      "The identity of the data that the position belongs to.",
 			Presence: codec.Flagged,
 		},
 		{
 			Name:  "known_end",
-			Field: &fieldStreamFetchRequestKnownEnd,
+			Field: &fieldStreamFetchRequest_KnownEnd,
 			Type:  codec.TypeU64,
 			Doc:   "An end that the scope is known to have reached, or 0.",
 		},
 		{
 			Name:  "fail_on_removed",
-			Field: &fieldStreamFetchRequestFailOnRemoved,
+			Field: &fieldStreamFetchRequest_FailOnRemoved,
 			Type:  codec.TypeBool,
 			Doc:   "Whether removed offsets are an error.",
 		},
@@ -1414,44 +1414,44 @@ var layoutStreamFetchReply = codec.Layout{
 		},
 		{
 			Name:    "data_id",
-			Field:   &fieldStreamFetchReplyDataID,
+			Field:   &fieldStreamFetchReply_DataID,
 			Type:    codec.TypeU64,
 			Doc:     "The identity of the broker's data.",
 			NonZero: true,
 		},
 		{
 			Name:  "next",
-			Field: &fieldStreamFetchReplyNext,
+			Field: &fieldStreamFetchReply_Next,
 			Type:  codec.TypeU64,
 			Doc:   "The position after everything that was examined.",
 		},
 		{
 			Name:  "end",
-			Field: &fieldStreamFetchReplyEnd,
+			Field: &fieldStreamFetchReply_End,
 			Type:  codec.TypeU64,
 			Doc:   "The position after the scope's last readable record.",
 		},
 		{
 			Name:  "removed",
-			Field: &fieldStreamFetchReplyRemoved,
+			Field: &fieldStreamFetchReply_Removed,
 			Type:  codec.TypeU64,
 			Doc:   "How many of the offsets before next were removed by retention or deletion.",
 		},
 		{
 			Name:  "records",
-			Field: &fieldStreamFetchReplyRecords,
+			Field: &fieldStreamFetchReply_Records,
 			Type:  codec.TypeList,
 			Doc:   "The records.",
 			List:  codec.ListShape{Most: bounds.StreamReadItemsMax, MostBytes: bounds.ReplyValueMax},
-			Elem:  &codec.LayoutField{Name: "records", Field: &fieldStreamFetchReplyRecords, Type: codec.TypePart, Doc: "The records.", Part: &layoutStreamFetchedRecord},
+			Elem:  &codec.LayoutField{Name: "records", Field: &fieldStreamFetchReply_Records, Type: codec.TypePart, Doc: "The records.", Part: &layoutStreamFetchedRecord},
 		},
 		{
 			Name:     "files",
-			Field:    &fieldStreamFetchReplyFiles,
+			Field:    &fieldStreamFetchReply_Files,
 			Type:     codec.TypeList,
 			Doc:      "The large bodies and attachments of the records.",
 			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
-			Elem:     &codec.LayoutField{Name: "files", Field: &fieldStreamFetchReplyFiles, Type: codec.TypePart, Doc: "The large bodies and attachments of the records.", Part: &layoutStreamFile},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldStreamFetchReply_Files, Type: codec.TypePart, Doc: "The large bodies and attachments of the records.", Part: &layoutStreamFile},
 			Presence: codec.TailFlagged,
 		},
 	},
@@ -1465,7 +1465,7 @@ var layoutStreamDeleteRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "route",
-			Field:    &fieldStreamDeleteRequestRoute,
+			Field:    &fieldStreamDeleteRequest_Route,
 			Type:     codec.TypeRoute,
 			Doc:      "The stream.",
 			MaxBytes: bounds.RouteBytesMax,
@@ -1496,14 +1496,14 @@ var layoutStreamBeginWaitRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "route",
-			Field:    &fieldStreamBeginWaitRequestRoute,
+			Field:    &fieldStreamBeginWaitRequest_Route,
 			Type:     codec.TypeRoute,
 			Doc:      "The resource.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:  "wait",
-			Field: &fieldStreamBeginWaitRequestWait,
+			Field: &fieldStreamBeginWaitRequest_Wait,
 			Type:  codec.TypeU32,
 			Doc:   "How long to wait for the resource.",
 			Unit:  "ms",
@@ -1525,13 +1525,13 @@ var layoutStreamBeginWaitReply = codec.Layout{
 		},
 		{
 			Name:  "append_session",
-			Field: &fieldStreamBeginWaitReplyAppendSession,
+			Field: &fieldStreamBeginWaitReply_AppendSession,
 			Type:  codec.TypeU64,
 			Doc:   "The append session.",
 		},
 		{
 			Name:  "next_offset",
-			Field: &fieldStreamBeginWaitReplyNextOffset,
+			Field: &fieldStreamBeginWaitReply_NextOffset,
 			Type:  codec.TypeU64,
 			Doc:   "The next offset of the resource.",
 		},
@@ -1546,14 +1546,14 @@ var layoutStreamLocateRequest = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:     "selector",
-			Field:    &fieldStreamLocateRequestSelector,
+			Field:    &fieldStreamLocateRequest_Selector,
 			Type:     codec.TypeSelector,
 			Doc:      "The streams.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:     "since",
-			Field:    &fieldStreamLocateRequestSince,
+			Field:    &fieldStreamLocateRequest_Since,
 			Type:     codec.TypeU64,
 			Doc:      "Find the first record that was stored at or after this time.",
 			Presence: codec.Flagged,
@@ -1575,13 +1575,13 @@ var layoutStreamLocateReply = codec.Layout{
 		},
 		{
 			Name:  "position",
-			Field: &fieldStreamLocateReplyPosition,
+			Field: &fieldStreamLocateReply_Position,
 			Type:  codec.TypeU64,
 			Doc:   "Where to start reading.",
 		},
 		{
 			Name:    "data_id",
-			Field:   &fieldStreamLocateReplyDataID,
+			Field:   &fieldStreamLocateReply_DataID,
 			Type:    codec.TypeU64,
 			Doc:     "The identity of the broker's data, which a restore changes. The position is valid only with it.",
 			NonZero: true,
@@ -1596,20 +1596,20 @@ var layoutStreamNotify = codec.Layout{
 	Fields: []codec.LayoutField{
 		{
 			Name:  "subscription_id",
-			Field: &fieldStreamNotifySubscriptionID,
+			Field: &fieldStreamNotify_SubscriptionID,
 			Type:  codec.TypeU64,
 			Doc:   "The registration that matched.",
 		},
 		{
 			Name:     "concrete_route",
-			Field:    &fieldStreamNotifyConcreteRoute,
+			Field:    &fieldStreamNotify_ConcreteRoute,
 			Type:     codec.TypeRoute,
 			Doc:      "The resource.",
 			MaxBytes: bounds.RouteBytesMax,
 		},
 		{
 			Name:     "json",
-			Field:    &fieldStreamNotifyJSON,
+			Field:    &fieldStreamNotify_JSON,
 			Type:     codec.TypeString,
 			Doc:      "Their offsets.",
 			MaxBytes: bounds.StreamNotifyBytesMax,

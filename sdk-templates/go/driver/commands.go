@@ -143,6 +143,9 @@ func init() {
 		"obs.changes.read":  on(reading("changes")),
 		"obs.changes.close": on(closeStream),
 	}
+	for name := range methods.Subscriptions {
+		commands[name] = on(subscribeGenerated)
+	}
 }
 
 // act is a method of a handle that returns nothing.

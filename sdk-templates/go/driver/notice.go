@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/generated/go/fitz/cmd/fitz-driver/methods"
 )
 
 func publish(ctx context.Context, c *call, x *fitz.Client) (result, error) {
@@ -42,6 +43,21 @@ func subscribe(ctx context.Context, c *call, x *fitz.Client) (result, error) {
 			out["due_ms"] = n.Due.UnixMilli()
 		}
 		return out
+	})
+	return nil, nil
+}
+
+// subscribeGenerated opens the subscription of a generated client.
+func subscribeGenerated(ctx context.Context, c *call, x *fitz.Client) (result, error) {
+	items, err := methods.Subscriptions[c.Cmd](ctx, x, c.Args.Selector, &fitz.SubscribeOptions{Buffer: c.Args.Buffer})
+	if err != nil {
+		return nil, err
+	}
+	readSubscription(c, items, func(item methods.Item) result {
+		if item.Gap != nil {
+			return result{"gap": fields(*item.Gap)}
+		}
+		return result{"values": item.Values}
 	})
 	return nil, nil
 }

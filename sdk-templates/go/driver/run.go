@@ -156,8 +156,8 @@ func (d *driver) command(line []byte) error {
 		bad = json.Unmarshal(line, &exact)
 		c.Args.Values = exact.Args.Values
 	}
-	if bad == nil && (c.Args.Parts != nil || c.Args.Headers != nil) { // and so do the names of headers
-		bad = exactHeaders(line, &c.Args)
+	if bad == nil && (c.Args.Parts != nil || c.Args.Headers != nil || c.Args.Options != nil) { // and so do headers and options
+		bad = exactKeys(line, &c.Args)
 	}
 	if c.ID == 0 {
 		return fmt.Errorf("not a command: %w", cmp.Or(bad, errors.New("no id")))
@@ -291,7 +291,7 @@ type args struct {
 	TokenFile, CAFile, ServerName, ClientCert, ClientKey      string
 	OwnerID, Token                                            *string // nil: not given
 	Method                                                    string
-	Values                                                    map[string]any
+	Values, Options                                           map[string]any
 	Tokens                                                    []any
 	WaitForBroker, ManualRenew, Heed, Paused, IncludeRenewals bool
 	ID, Request                                               uint64

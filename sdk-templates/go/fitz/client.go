@@ -60,6 +60,10 @@ func Connect(ctx context.Context, url string, opts ...Option) (*Client, error) {
 	return c, nil
 }
 
+// generatedClients returns the clients of the domains that have the key client in the spec. If there are any, the
+// generated file clients.go replaces it.
+var generatedClients = func(baseService) []service { return nil }
+
 // newClient puts the domains on an engine. Leases come first, so that their holders are the first to learn of a loss.
 func newClient(e *engine) *Client {
 	base := baseService{e}
@@ -68,8 +72,10 @@ func newClient(e *engine) *Client {
 		rpc: &RPCClient{baseService: base}, kv: &KVClient{base}, stream: &StreamClient{base},
 		schedule: &ScheduleClient{base}, queues: newQueueClient(base),
 	}
-	e.setServices(c.lease, c.notice, c.rpc, c.kv, c.stream, c.schedule, c.queues,
-		&unsynced{baseService: base}, &link{baseService: base})
+	services := []service{
+		c.lease, c.notice, c.rpc, c.kv, c.stream, c.schedule, c.queues, &unsynced{baseService: base}, &link{baseService: base},
+	}
+	e.setServices(append(services, generatedClients(base)...)...)
 	e.leave, e.barrier = c.leave, noticeBarrier
 	return c
 }

@@ -33,7 +33,7 @@ func (c *engine) commit(ctx context.Context, commit *Commit) (_ []uint64, err er
 	}
 	reply := commitReply{parts: request.Parts}
 	err = c.resend(ctx, op, d.size, func(s *session) error {
-		if err := s.require(uploadNeeds(d.message)); err != nil {
+		if err := s.require(sdk.CommitApplyOperation.NeedsOf(request) | uploadNeeds(d.message)); err != nil {
 			return err
 		}
 		if err := s.write(ctx, op.Type, d, &reply); err != nil {

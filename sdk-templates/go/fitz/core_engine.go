@@ -362,7 +362,7 @@ func (c *engine) exchange(
 		}
 		if err == nil {
 			r := d.request(op.Type)
-			r.wait = wait
+			r.wait, r.parks = min(wait, math.MaxInt64/2), wait > 0
 			err = s.exchange(ctx, r, reply)
 		}
 		if isUnsent(err) {

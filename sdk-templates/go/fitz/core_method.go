@@ -17,7 +17,8 @@ import (
 // encoder converts the arguments of a generated method to their wire form, and keeps the first error.
 type encoder struct {
 	op    *sdk.Operation
-	route string // that errors name
+	route string        // that errors name
+	wait  time.Duration // for which the broker may park the request
 	err   error
 }
 
@@ -39,7 +40,7 @@ func (b baseService) ask(ctx context.Context, e *encoder, request sdk.Message, r
 	if e.err != nil {
 		return e.err
 	}
-	return b.engine.ask(ctx, e.op, e.route, request, reply)
+	return b.engine.poll(ctx, e.op, e.route, request, reply, e.wait)
 }
 
 // encodeRoute checks a route or selector that the connection core does not check.
@@ -89,21 +90,9 @@ func decodeWord[Word ~string, Enum comparable](number Enum, numbers map[Word]Enu
 	return ""
 }
 
-func encodeItems[From, To any](items []From, convert func(From) To) []To {
-	out := make([]To, len(items))
-	for i, item := range items {
-		out[i] = convert(item)
-	}
-	return out
-}
-
-func decodeItems[From, To any](items []From, convert func(From) To) []To {
-	return encodeItems(items, convert)
-}
-
 // encodePairs lists the entries of a map by key, so that equal maps give equal requests.
 func encodePairs[Pair any](entries map[string]string, pair func(key, value string) Pair) []Pair {
-	return encodeItems(slices.Sorted(maps.Keys(entries)), func(key string) Pair { return pair(key, entries[key]) })
+	return sdk.Convert(slices.Sorted(maps.Keys(entries)), func(key string) Pair { return pair(key, entries[key]) })
 }
 
 func decodePairs[Pair any](pairs []Pair, split func(Pair) (key, value string)) map[string]string {

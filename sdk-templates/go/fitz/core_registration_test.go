@@ -10,10 +10,10 @@ import (
 // OB-18: a watcher that subscribes again at once must not find the registration that has ended.
 func TestAllWatchersLeaveBeforeOneEnds(t *testing.T) {
 	r := &registration{feed: &sdk.LeaseFeed, selector: "lease://a/b/*", over: true}
-	s := &session{registrations: map[string]*registration{r.selector: r}}
+	s := &session{registrations: map[interest]*registration{{r.feed, r.selector}: r}}
 	ended := 0
 	for range 2 {
-		r.watchers = append(r.watchers, &watcher{active: true, ended: func(*SubscriptionLost) {
+		r.watchers = append(r.watchers, &watcher{feed: r.feed, active: true, ended: func(*SubscriptionLost) {
 			if ended++; len(s.registrations) > 0 {
 				t.Error("the registration is still there")
 			}
@@ -28,7 +28,7 @@ func TestAllWatchersLeaveBeforeOneEnds(t *testing.T) {
 func TestSessionEndsBehindTheReply(t *testing.T) {
 	o, _ := newOptions(nil)
 	s := &session{engine: &engine{options: o, clock: o.clock}, done: make(chan struct{}), wake: make(chan struct{}, 1),
-		slots: make(chan struct{}, 1), pending: map[uint64]*request{}, registrations: map[string]*registration{}}
+		slots: make(chan struct{}, 1), pending: map[uint64]*request{}, registrations: map[interest]*registration{}}
 	result := make(chan error)
 	go func() { result <- s.watch(t.Context(), &sdk.LeaseFeed, "lease://**", &watcher{}) }()
 	<-s.wake

@@ -51,7 +51,7 @@ type session struct {
 	nonce             uint64              // of it
 	keeper            Timer
 	window            window
-	registrations     map[string]*registration // by selector
+	registrations     map[interest]*registration // by selector
 	watched           map[registrationID]*registration
 	states            []any // of the domains; see stateOf
 	listeners         int   // how many things besides registrations expect pushes
@@ -63,6 +63,7 @@ type request struct {
 	typ   wire.MessageType
 	value []byte
 	wait  time.Duration // how long the broker may hold the last reply back, besides the request timeout
+	parks bool          // it waits in the broker, and is cancelled when it is given up
 	// queued reports whether another reply follows this one. A request with it is cancelled when it is given up.
 	queued func(reply []byte) bool
 	// arrived is called with the last reply in the goroutine that reads, before anything that came later is looked at;
@@ -99,7 +100,7 @@ const wanted = wire.CapCorrelation | wire.CapLifecycle | wire.CapLiveInventory
 
 // understood are the capabilities that the SDK asks for, but can connect without.
 const understood = wire.CapScheduleJobs | wire.CapSlowHandlers | wire.CapOneRequest | wire.CapCommits |
-	wire.CapTransfer | wire.CapLevels | wire.CapWorkers | wire.CapTickets
+	wire.CapTransfer | wire.CapLevels | wire.CapWorkers | wire.CapTickets | sdk.Understood
 
 // openSession sends the first transport message, which holds CONNECT and directly behind it CLIENT_HELLO, and reads the
 // answer (W-31). On an error nothing of the session is left.
@@ -108,7 +109,7 @@ func (c *engine) openSession(t transport, token string) (*session, error) {
 		engine: c, transport: t, token: token, done: make(chan struct{}), wake: make(chan struct{}, 1),
 		slots:   make(chan struct{}, c.options.limits.InFlight),
 		keeping: make(chan struct{}, c.options.limits.InFlight), leaving: make(chan wire.Goaway, 1),
-		pending: map[uint64]*request{}, registrations: map[string]*registration{},
+		pending: map[uint64]*request{}, registrations: map[interest]*registration{},
 		watched: map[registrationID]*registration{}, answered: c.clock.Now(),
 		window: window{turn: make(chan struct{}, 1), room: make(chan struct{}, 1)},
 	}

@@ -4,13 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"iter"
 	"runtime"
-	"slices"
 	"sync"
-	"time"
 
-	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/sdk"
 )
 
@@ -40,20 +36,6 @@ func (o *SubscribeOptions) check(op *sdk.Operation, selector string) (int, error
 	return buffer, nil
 }
 
-// Notice is one item of a NoticeSubscription: something that has happened on a route, or a gap.
-type Notice struct {
-	Route   string
-	Body    []byte        // of a notice, or the payload of a schedule; a hint of KV or of a queue has none
-	Backlog *QueueBacklog // of a hint of a queue, else nil
-	Gap     *NoticeGap    // not nil: this is no notice, but the place where some are or may be missing
-	Due     time.Time     // the minute for which a schedule fired; zero for other notices and from a 0.1.0 broker
-}
-
-// QueueBacklog counts the messages of a queue at one moment.
-type QueueBacklog struct {
-	Ready, Delayed, Reserved uint64
-}
-
 // NoticeGap describes notices that a subscription has missed (N-14).
 type NoticeGap struct {
 	Reason SubscriptionLostReason
@@ -72,10 +54,12 @@ func (g *NoticeGap) join(other NoticeGap) *NoticeGap {
 	return &other
 }
 
-// NoticeSubscription is a stream of notices that is restored after a reconnect, and has gaps where notices are missing.
-// The hints of KV and of queues and the occurrences of schedules come as notices, too. All methods may be called from
-// any goroutine.
-type NoticeSubscription struct {
+// subscription is a stream of a feed's items that is restored after a reconnect, and has gaps where items are missing.
+// Each public type of such a stream wraps one.
+type subscription[T any] struct {
+	// own copies what the feed's decoder has read, which all watchers share, or returns the gap that it reports.
+	own func(pushed any) (T, *NoticeGap)
+
 	engine  *engine
 	feed    *sdk.Feed
 	pattern string
@@ -87,50 +71,53 @@ type NoticeSubscription struct {
 
 	mu      sync.Mutex
 	dropped *NoticeGap // in front of items
-	items   []Notice
+	items   []itemOrGap[T]
 }
 
-func (c *engine) subscribe(
-	ctx context.Context, feed *sdk.Feed, pattern string, o *SubscribeOptions, merged bool,
-) (_ *NoticeSubscription, err error) {
+// itemOrGap is one place in a subscription's buffer.
+type itemOrGap[T any] struct {
+	value T
+	gap   *NoticeGap
+}
+
+// open subscribes, and keeps the subscription registered from then on.
+func (n *subscription[T]) open(
+	ctx context.Context, c *engine, feed *sdk.Feed, pattern string, o *SubscribeOptions,
+) (err error) {
 	op := feed.Subscribe
 	ctx, done := c.begin(ctx, op, pattern)
 	defer func() { done(err) }()
-	sub := &NoticeSubscription{engine: c, feed: feed, pattern: pattern, merged: merged, wake: make(chan struct{}, 1)}
-	if sub.buffer, err = o.check(op, pattern); err != nil {
-		return nil, err
+	n.engine, n.feed, n.pattern, n.wake = c, feed, pattern, make(chan struct{}, 1)
+	if n.buffer, err = o.check(op, pattern); err != nil {
+		return err
 	}
-	sub.life, sub.end = context.WithCancelCause(context.Background())
+	n.life, n.end = context.WithCancelCause(context.Background())
 	var hold func(context.Context) *SubscriptionLost
 	for err = errOver; isUnsent(err); {
 		var s *session
 		if s, err = c.ready(ctx, 0, 0); err == nil {
-			hold, err = sub.register(ctx, s, nil)
+			hold, err = n.register(ctx, s, nil)
 		}
 	}
-	if err == nil && !c.background(func() { sub.end(sub.keep(hold)) }) {
+	if err == nil && !c.background(func() { n.end(n.keep(hold)) }) {
 		err = errClosed
 	}
-	if err != nil {
-		return nil, in(op.Name, pattern, err)
-	}
-	return sub, nil
+	return in(op.Name, pattern, err)
 }
 
-// register subscribes in one session; the gap, if any, comes in front of its notices. hold returns why that
+// register subscribes in one session; the gap, if any, comes in front of its items. hold returns why that
 // registration has ended, or leaves it and returns nil when its context ends.
-func (n *NoticeSubscription) register(
+func (n *subscription[T]) register(
 	ctx context.Context, s *session, gap *NoticeGap,
 ) (hold func(context.Context) *SubscriptionLost, err error) {
 	ended := make(chan *SubscriptionLost, 1)
 	w := &watcher{unread: n.unread, ended: func(lost *SubscriptionLost) { ended <- lost }}
-	w.pushed = func(item any) {
-		notice := item.(Notice)
-		notice.Body = slices.Clone(notice.Body)
-		n.add(notice)
+	w.pushed = func(pushed any) {
+		value, gap := n.own(pushed)
+		n.add(itemOrGap[T]{value, gap})
 	}
 	if gap != nil {
-		w.began = func() { n.add(Notice{Gap: gap}) }
+		w.began = func() { n.add(itemOrGap[T]{gap: gap}) }
 	}
 	return func(ctx context.Context) *SubscriptionLost {
 		select {
@@ -144,7 +131,7 @@ func (n *NoticeSubscription) register(
 }
 
 // keep registers again whenever the registration ends (N-15). It returns why the stream ends.
-func (n *NoticeSubscription) keep(hold func(context.Context) *SubscriptionLost) error {
+func (n *subscription[T]) keep(hold func(context.Context) *SubscriptionLost) error {
 	c := n.engine
 	ctx, cancel := context.WithCancel(c.life)
 	defer cancel()
@@ -176,7 +163,7 @@ func (n *NoticeSubscription) keep(hold func(context.Context) *SubscriptionLost) 
 }
 
 // add keeps an item for the reader, in place of the oldest when the buffer is full.
-func (n *NoticeSubscription) add(item Notice) {
+func (n *subscription[T]) add(item itemOrGap[T]) {
 	n.mu.Lock()
 	if n.merged && len(n.items) > 0 {
 		n.mu.Unlock()
@@ -184,8 +171,8 @@ func (n *NoticeSubscription) add(item Notice) {
 	}
 	if len(n.items) == n.buffer {
 		gap := NoticeGap{sdk.SubscriptionLostOverflow, 1}
-		if oldest := n.shift(); oldest.Gap != nil {
-			gap = *oldest.Gap
+		if oldest := n.shift(); oldest.gap != nil {
+			gap = *oldest.gap
 		}
 		n.dropped = n.dropped.join(gap)
 	}
@@ -199,50 +186,48 @@ func (n *NoticeSubscription) add(item Notice) {
 }
 
 // shift takes the oldest item. The lock is held.
-func (n *NoticeSubscription) shift() (item Notice) {
+func (n *subscription[T]) shift() (item itemOrGap[T]) {
 	item, n.items[0], n.items = n.items[0], item, n.items[1:]
 	return item
 }
 
-func (n *NoticeSubscription) unread() int {
+func (n *subscription[T]) unread() int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return len(n.items)
 }
 
-func (n *NoticeSubscription) take() (item Notice, ok bool) {
+func (n *subscription[T]) take() (item itemOrGap[T], ok bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if len(n.items) == 0 {
 		return item, false
 	}
-	if item.Gap, n.dropped = n.dropped, nil; item.Gap == nil {
+	if item.gap, n.dropped = n.dropped, nil; item.gap == nil {
 		item = n.shift()
 	}
 	if len(n.items) > 0 {
 		notify(n.wake) // for another reader
 	}
-	if gap := item.Gap; gap != nil {
+	if gap := item.gap; gap != nil {
 		n.engine.event(Event{Name: sdk.EventSubscriptionLost, Route: n.pattern, Count: gap.Lost,
 			Err: &SubscriptionLost{Selector: n.pattern, Reason: gap.Reason, Dropped: gap.Lost}})
 	}
 	return item, true
 }
 
-// Next returns the next notice or gap, or waits for it. Behind the last one it returns *SubscriptionLost when the
-// client was closed, or the refusal that keeps the subscription from coming back; after Close, conn.closed. When ctx
-// ends first its error is returned, and nothing is consumed.
-func (n *NoticeSubscription) Next(ctx context.Context) (Notice, error) {
+// next returns the next item or gap, as NoticeSubscription.Next documents it.
+func (n *subscription[T]) next(ctx context.Context) (none T, _ *NoticeGap, _ error) {
 	for ctx.Err() == nil {
 		end := context.Cause(n.life)
 		if end != nil && CodeOf(end) == sdk.CodeConnClosed {
-			return Notice{}, end // whatever is left
+			return none, nil, end // whatever is left
 		}
 		if item, ok := n.take(); ok {
-			return item, nil
+			return item.value, item.gap, nil
 		}
 		if end != nil {
-			return Notice{}, end
+			return none, nil, end
 		}
 		select {
 		case <-n.wake:
@@ -251,30 +236,13 @@ func (n *NoticeSubscription) Next(ctx context.Context) (Notice, error) {
 		}
 	}
 	notify(n.wake) // this call may have taken it from another reader
-	return Notice{}, ctx.Err()
+	return none, nil, ctx.Err()
 }
 
-// All yields notices and gaps until the subscription ends; the error comes once and last. The subscription is closed
-// when the loop ends.
-func (n *NoticeSubscription) All(ctx context.Context) iter.Seq2[Notice, error] {
-	return stream(ctx, n.Next, n.Close)
-}
-
-// Close ends the subscription at once. It is idempotent.
-func (n *NoticeSubscription) Close() error {
+// close ends the subscription at once.
+func (n *subscription[T]) close() error {
 	n.end(subscriptionClosed(n.pattern))
 	return nil
-}
-
-// Pattern returns the text that was subscribed to.
-func (n *NoticeSubscription) Pattern() string { return n.pattern }
-
-// routed gives a push its route, which must be one of its domain.
-func routed(grammar *pattern.Grammar, id uint64, text []byte, notice Notice, err error) (uint64, any, error) {
-	if notice.Route = string(text); err == nil {
-		_, err = grammar.ParseRoute(notice.Route)
-	}
-	return id, notice, err
 }
 
 func subscriptionClosed(selector string) error {

@@ -28,7 +28,7 @@ func (q *QueueClient) askWith(
 	case *wire.QueueEnqueueBatchRequest:
 		return c.enqueue(ctx, e, m, nil, m.HasKey, reply)
 	}
-	err := c.ask(ctx, e.op, e.route, request, reply)
+	err := c.poll(ctx, e.op, e.route, request, reply, e.wait)
 	if read, ok := reply.(*wire.QueueReadBodyReply); ok && err == nil {
 		read.Body, err = c.storedBody(ctx, e.route, read.Body, payloadsOf(read.Files, 0))
 	}

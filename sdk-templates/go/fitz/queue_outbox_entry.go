@@ -10,7 +10,7 @@ import (
 // PutEntry is Put for a message with headers or other options.
 func (b *Outbox) PutEntry(ctx context.Context, entry QueueEntry) (uint64, error) {
 	e := encoder{op: outboxOperation, route: b.route}
-	encoded := encodeQueueEntry(&e, entry)
+	encoded := entry.encode(&e)
 	if entry.ExpiresAfter != 0 && entry.ExpiresAfter <= entry.Delay { // the broker's rejection would end the outbox
 		e.check(errors.New("expires_after must be longer than the delay"))
 	}

@@ -167,24 +167,18 @@ func (b *Outbox) room(valueMax int) int {
 	return valueMax - wire.QueueEnqueueBatchRequestMinSize - len(b.route) - options
 }
 
-// entrySize returns at least the size of an entry on the wire.
-func entrySize(entry wire.QueueEntry) int {
-	const options = 8 + 4 + 4 + 8 // delay, the number of headers, max_attempts and expires_after
-	return wire.QueueEntryMinSize + options + len(entry.Headers)*wire.QueueHeaderMinSize + int(heldBytes(entry))
-}
-
 // travelsInBlocks reports whether an entry may be too large for a request of its own.
 func (b *Outbox) travelsInBlocks(entry wire.QueueEntry) bool {
-	return entrySize(entry) > b.room(bounds.RecordValueMax)
+	return sdk.EntrySize(&entry) > b.room(bounds.RecordValueMax)
 }
 
 // formBatches puts the loose messages into batches. A message that fits no request is a batch of its own. The lock is
 // held.
 func (b *Outbox) formBatches(valueMax int) {
 	for len(b.loose) > 0 {
-		count, room := 1, b.room(valueMax)-entrySize(b.loose[0])
-		for count < min(len(b.loose), bounds.QueueBatchMax) && entrySize(b.loose[count]) <= room {
-			room -= entrySize(b.loose[count])
+		count, room := 1, b.room(valueMax)-sdk.EntrySize(&b.loose[0])
+		for count < min(len(b.loose), bounds.QueueBatchMax) && sdk.EntrySize(&b.loose[count]) <= room {
+			room -= sdk.EntrySize(&b.loose[count])
 			count++
 		}
 		entries := slices.Clone(b.loose[:count])
@@ -199,6 +193,9 @@ func (b *Outbox) send(ctx context.Context, s *session, batch *outboxBatch, key s
 	m := &wire.QueueEnqueueBatchRequest{
 		Route: b.route, Entries: batch.entries, Key: key, HasKey: true, Sequence: sequence, HasSequence: true,
 		Buffered: true, HasBuffered: true,
+	}
+	if err := s.require(sdk.QueueEnqueueBatchOperation.NeedsOf(m)); err != nil {
+		return err
 	}
 	d, err := b.engine.draftBatch(ctx, outboxOperation, m)
 	if err != nil {

@@ -116,7 +116,7 @@ func (s *StreamClient) appendBatch(
 	batch := &wire.StreamAppendBatchRequest{Route: route, Sync: o.sync(), Wait: c.writerWaitMs()}
 	batch.ExpectedOffset, batch.HasExpectedOffset = optional(expected)
 	batch.Files, batch.HasFiles = listFiles[wire.StreamFile](files)
-	batch.Records = encodeItems(entries, func(e StreamEntry) wire.StreamNewRecord {
+	batch.Records = sdk.Convert(entries, func(e StreamEntry) wire.StreamNewRecord {
 		return wire.StreamNewRecord{Body: e.Body, Metadata: e.Metadata, Discriminator: e.Type}
 	})
 	d, err := newDraft(op, route, batch)

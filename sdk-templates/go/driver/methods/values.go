@@ -26,6 +26,26 @@ func Call(ctx context.Context, c *fitz.Client, name string, v []string) ([]any, 
 	return out, err
 }
 
+// Item is an item of a generated subscription in the form of a method's result, or a gap.
+type Item struct {
+	Values any
+	Gap    *fitz.NoticeGap
+}
+
+// Items reads a generated subscription, and closes it at the end.
+type Items = func(context.Context) iter.Seq2[Item, error]
+
+// Subscribe opens a generated subscription.
+type Subscribe func(ctx context.Context, c *fitz.Client, selector string, o *fitz.SubscribeOptions) (Items, error)
+
+func shown[T any](all func(context.Context) iter.Seq2[T, error], show func(T) Item) Items {
+	return func(ctx context.Context) iter.Seq2[Item, error] {
+		return func(yield func(Item, error) bool) {
+			all(ctx)(func(item T, err error) bool { return yield(show(item), err) })
+		}
+	}
+}
+
 // parser reads the values of the driver protocol, and keeps an error about one that has the wrong form.
 type parser struct{ err error }
 

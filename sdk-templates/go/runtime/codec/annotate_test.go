@@ -22,8 +22,8 @@ var toy = Layout{
 		{Name: "ext", Field: &two, Type: TypePart, Length: 1, MaxBytes: 4, Open: true, Part: &Layout{Fields: []LayoutField{{Name: "n", Field: &one, Type: TypeU8}}}},
 		{Name: "items", Field: &two, Type: TypeList, List: ListShape{Form: ListFlagged, Most: 2, MostBytes: 9}, Elem: &LayoutField{Name: "items", Field: &two, Type: TypeU8}},
 		{Name: "choice", Field: &two, Type: TypeChoice, Width: 1, Choice: &one, Forms: []Form{
-			{4, &Layout{Name: "toy.four", Fields: []LayoutField{{Name: "id", Field: &one, Type: TypeUUID}}}},
-			{5, &Layout{Name: "toy.five", Fields: []LayoutField{{Name: "yes", Field: &one, Type: TypeBool}}}},
+			{Number: 4, Layout: &Layout{Name: "toy.four", Fields: []LayoutField{{Name: "id", Field: &one, Type: TypeUUID}}}},
+			{Number: 5, Layout: &Layout{Name: "toy.five", Fields: []LayoutField{{Name: "yes", Field: &one, Type: TypeBool}}}},
 		}},
 		{Name: "late", Field: &two, Type: TypeU8, Presence: TailFlagged},
 	},

@@ -18,6 +18,12 @@ func AppendU32(dst []byte, v uint32) []byte { return binary.BigEndian.AppendUint
 // AppendU64 appends eight bytes.
 func AppendU64(dst []byte, v uint64) []byte { return binary.BigEndian.AppendUint64(dst, v) }
 
+// AppendI32 appends four bytes in two's complement.
+func AppendI32(dst []byte, v int32) []byte { return AppendU32(dst, uint32(v)) }
+
+// AppendI64 appends eight bytes in two's complement.
+func AppendI64(dst []byte, v int64) []byte { return AppendU64(dst, uint64(v)) }
+
 // AppendBool appends a bool8.
 func AppendBool(dst []byte, v bool) []byte {
 	if v {

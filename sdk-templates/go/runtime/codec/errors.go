@@ -21,7 +21,7 @@ const (
 	BadConst                   // not the constant that the field must hold
 	Zero                       // zero where zero is not allowed
 	OverBound                  // a length, count or size above its named bound
-	OutOfRange                 // a number outside its smallest and largest value
+	OutOfRange                 // a number outside its range, or an element of a carrier that fits no item
 	RouteText                  // a route or selector too long or not UTF-8; the grammar of routes tells which (D-3)
 	kindEnd
 )
@@ -99,6 +99,8 @@ const (
 	listBytes
 	recordBytes
 	numberValue
+	signedValue // least and most are in two's complement
+	carriedItems
 )
 
 // recordBound is the name of the bound MaxRecordValue.
@@ -112,12 +114,17 @@ func (x excess) describe(f *Field) string {
 		unit = "items"
 	case listBytes:
 		limit = f.BytesBound
+	case carriedItems:
+		return "names an item that is missing, out of order, or without such a field"
 	case recordBytes:
 		limit = recordBound
 	}
 	text := fmt.Sprintf("%d %s, but at most %d %[2]s fit", x.got, unit, x.most)
-	if x.of == numberValue {
+	switch x.of {
+	case numberValue:
 		text = fmt.Sprintf("must be from %d to %d", x.least, x.most)
+	case signedValue:
+		text = fmt.Sprintf("must be from %d to %d", int64(x.least), int64(x.most))
 	}
 	if limit != "" {
 		text += " (" + limit + ")"

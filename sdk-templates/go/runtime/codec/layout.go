@@ -24,6 +24,7 @@ type LayoutField struct {
 
 	Least, Most uint64 // range of a number, when Ranged
 	Ranged      bool
+	Signed      bool // the number, Least and Most are in two's complement
 	NonZero     bool
 	Fixed       bool   // the number must be Const
 	Const       uint64 // see Fixed
@@ -36,6 +37,9 @@ type LayoutField struct {
 	Minus    []int // indexes of fields whose lengths are taken off MaxBytes
 	Length   int   // bytes of the length in front of a part; 0: no length
 	Open     bool  // later bytes of a part with a length are ignored
+
+	Carrier bool // the list holds the later fields of another list's items, and is no member of the Go type
+	Extends int  // index of that other list
 
 	List   ListShape    // of a list
 	Elem   *LayoutField // of a list
@@ -55,6 +59,7 @@ type Name struct {
 type Form struct {
 	Number uint64
 	Layout *Layout
+	Later  []string // names of its fields that travel in a carrier
 }
 
 // Type is what a field is on the wire.

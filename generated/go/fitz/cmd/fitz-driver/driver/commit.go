@@ -43,10 +43,11 @@ func (c *call) buildCommit() (*fitz.Commit, error) {
 			commit.Append(p.Route, fitz.StreamEntry{Body: p.Bytes, Metadata: p.Metadata, Type: p.Type},
 				&fitz.CommitAppendOptions{ExpectedOffset: (*uint64)(p.ExpectedOffset)})
 		case "send":
-			commit.Send(p.Route, fitz.QueueEntry{
-				Body: p.Bytes, Delay: p.DelayMs.duration(), Headers: p.Headers, MaxAttempts: p.MaxAttempts,
-				ExpiresAfter: p.ExpiresAfterMs.duration(),
-			})
+			entry, err := p.entry()
+			if err != nil {
+				return nil, err
+			}
+			commit.Send(p.Route, entry)
 		default:
 			return nil, mistake("there is no such kind of part: %q", p.Kind)
 		}
@@ -69,18 +70,22 @@ func (c *call) buildCommit() (*fitz.Commit, error) {
 	return commit, nil
 }
 
-// exactHeaders reads the headers of a command and its parts from the line as it was sent.
-func exactHeaders(line []byte, a *args) error {
+// exactKeys reads the headers and options of a command and its parts from the line as it was sent.
+func exactKeys(line []byte, a *args) error {
 	var exact struct {
 		Args struct {
 			Headers map[string]string
-			Parts   []struct{ Headers map[string]string }
+			Options map[string]any
+			Parts   []struct {
+				Headers map[string]string
+				Options map[string]any
+			}
 		}
 	}
 	err := json.Unmarshal(line, &exact)
-	a.Headers = exact.Args.Headers
+	a.Headers, a.Options = exact.Args.Headers, exact.Args.Options
 	for i, p := range exact.Args.Parts {
-		a.Parts[i].Headers = p.Headers
+		a.Parts[i].Headers, a.Parts[i].Options = p.Headers, p.Options
 	}
 	return err
 }

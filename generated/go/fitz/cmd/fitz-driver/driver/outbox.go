@@ -20,13 +20,17 @@ func openOutbox(_ context.Context, c *call, x *fitz.Client) (result, error) {
 	return nil, nil
 }
 
-func putMessage(ctx context.Context, c *call, b *fitz.Outbox) (_ result, err error) {
-	var number uint64
-	if a := &c.Args; a.DelayMs != 0 {
-		number, err = b.PutEntry(ctx, fitz.QueueEntry{Body: a.Bytes, Delay: a.DelayMs.duration()})
-	} else {
-		number, err = b.Put(ctx, a.Bytes)
+func putMessage(ctx context.Context, c *call, b *fitz.Outbox) (result, error) {
+	a := &c.Args
+	if a.DelayMs == 0 && a.Options == nil {
+		number, err := b.Put(ctx, a.Bytes)
+		return result{"number": number}, err
 	}
+	entry, err := a.entry()
+	if err != nil {
+		return nil, err
+	}
+	number, err := b.PutEntry(ctx, entry)
 	return result{"number": number}, err
 }
 

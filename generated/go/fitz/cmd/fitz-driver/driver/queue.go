@@ -8,12 +8,25 @@ import (
 	"sync"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/generated/go/fitz/cmd/fitz-driver/methods"
 )
 
 func send(ctx context.Context, c *call, x *fitz.Client) (result, error) {
 	id, err := x.Queue().Send(ctx, c.Args.Route, c.Args.Bytes,
 		&fitz.SendOptions{Delay: c.Args.DelayMs.duration(), Attachment: c.Args.Attachment.value()})
 	return result{"message": id}, err
+}
+
+// entry returns the message that an outbox or a commit sends.
+func (a *args) entry() (fitz.QueueEntry, error) {
+	entry := fitz.QueueEntry{
+		Body: a.Bytes, Delay: a.DelayMs.duration(), Headers: a.Headers, MaxAttempts: a.MaxAttempts,
+		ExpiresAfter: a.ExpiresAfterMs.duration(),
+	}
+	if err := methods.SetJobOptions(&entry, a.Options); err != nil {
+		return entry, mistake("options: %v", err)
+	}
+	return entry, nil
 }
 
 // keepMessage keeps the latest delivery of a message under its id.

@@ -21,7 +21,7 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 			return nil, p.err
 		}
 		r, err := c.Lease().Query(ctx, argRoute)
-		return showLeaseInfo(r), err
+		return _showLeaseInfo(r), err
 	case "queue.send":
 		argRoute := parseAs[string](p, v["route"])
 		argBody := []byte(parseAs[string](p, v["body"]))
@@ -59,7 +59,7 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		return out, err
 	case "queue.send_many":
 		argRoute := parseAs[string](p, v["route"])
-		argEntries := convert(parseAs[[]any](p, v["entries"]), func(one any) fitz.QueueEntry { return parseQueueEntry(p, one) })
+		argEntries := convert(parseAs[[]any](p, v["entries"]), func(one any) fitz.QueueEntry { return _parseQueueEntry(p, one) })
 		o := &fitz.SendManyOptions{}
 		if x, ok := v["key"]; ok {
 			o.Key = parseAs[string](p, x)
@@ -77,7 +77,7 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 			return nil, p.err
 		}
 		r, err := c.Queue().SendMany(ctx, argRoute, argEntries, o)
-		return showQueueReceipt(r), err
+		return _showQueueReceipt(r), err
 	case "queue.peek":
 		argRoute := parseAs[string](p, v["route"])
 		o := &fitz.PeekOptions{}
@@ -91,7 +91,7 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 			return nil, p.err
 		}
 		r, err := collect(c.Queue().Peek(ctx, argRoute, o))
-		return convert(r, func(one fitz.QueueMessageInfo) any { return showQueueMessageInfo(one) }), err
+		return convert(r, func(one fitz.QueueMessageInfo) any { return _showQueueMessageInfo(one) }), err
 	case "queue.cancel":
 		argRoute := parseAs[string](p, v["route"])
 		argMessageID := scan[uint64](p, v["message_id"])
@@ -118,7 +118,7 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 			return nil, p.err
 		}
 		r, err := c.Queue().KeyLimits(ctx, argRoute, o)
-		return showQueueKeyLimits(r), err
+		return _showQueueKeyLimits(r), err
 	case "stream.delete":
 		argRoute := parseAs[string](p, v["route"])
 		o := &fitz.StreamDeleteOptions{}
@@ -136,9 +136,9 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 			return nil, p.err
 		}
 		r, err := c.Stream().Locate(ctx, argSelector, o)
-		return showStreamLocation(r), err
+		return _showStreamLocation(r), err
 	case "schedule.create":
-		argEntry := parseScheduleEntry(p, v["entry"])
+		argEntry := _parseScheduleEntry(p, v["entry"])
 		if p.err != nil {
 			return nil, p.err
 		}
@@ -150,7 +150,7 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		}
 		return nil, c.Schedule().Cancel(ctx, argRoute)
 	case "schedule.create_many":
-		argEntries := convert(parseAs[[]any](p, v["entries"]), func(one any) fitz.ScheduleEntry { return parseScheduleEntry(p, one) })
+		argEntries := convert(parseAs[[]any](p, v["entries"]), func(one any) fitz.ScheduleEntry { return _parseScheduleEntry(p, one) })
 		if p.err != nil {
 			return nil, p.err
 		}
@@ -160,7 +160,7 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 			return nil, p.err
 		}
 		r, err := collect(c.Schedule().List(ctx))
-		return convert(r, func(one fitz.ScheduleEntry) any { return showScheduleEntry(one) }), err
+		return convert(r, func(one fitz.ScheduleEntry) any { return _showScheduleEntry(one) }), err
 	case "schedule.define":
 		argRoute := parseAs[string](p, v["route"])
 		argCron := parseAs[string](p, v["cron"])
@@ -182,19 +182,28 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 			return nil, p.err
 		}
 		r, err := c.Schedule().Define(ctx, argRoute, argCron, argPayload, o)
-		return showScheduleReceipt(r), err
+		return _showScheduleReceipt(r), err
 	case "schedule.describe":
 		o := &fitz.DescribeOptions{}
 		if p.err != nil {
 			return nil, p.err
 		}
 		r, err := collect(c.Schedule().Describe(ctx, o))
-		return convert(r, func(one fitz.ScheduleInfo) any { return showScheduleInfo(one) }), err
+		return convert(r, func(one fitz.ScheduleInfo) any { return _showScheduleInfo(one) }), err
 	}
 	return nil, fmt.Errorf("there is no method %s", name)
 }
 
-func showLeaseInfo(r fitz.LeaseInfo) any {
+// Subscriptions has the generated subscriptions by the names of their commands.
+var Subscriptions = map[string]Subscribe{}
+
+// SetJobOptions sets those fields of the set job_options that v has.
+func SetJobOptions(entry *fitz.QueueEntry, v map[string]any) error {
+	p := &parser{}
+	return p.err
+}
+
+func _showLeaseInfo(r fitz.LeaseInfo) any {
 	out := map[string]any{}
 	out["held"] = fmt.Sprint(r.Held)
 	out["owner_id"] = nil
@@ -209,14 +218,14 @@ func showLeaseInfo(r fitz.LeaseInfo) any {
 	return out
 }
 
-func showQueueReceipt(r fitz.QueueReceipt) any {
+func _showQueueReceipt(r fitz.QueueReceipt) any {
 	out := map[string]any{}
 	out["first_id"] = fmt.Sprint(r.FirstID)
 	out["duplicate"] = fmt.Sprint(r.Duplicate)
 	return out
 }
 
-func parseQueueEntry(p *parser, x any) (out fitz.QueueEntry) {
+func _parseQueueEntry(p *parser, x any) (out fitz.QueueEntry) {
 	v := parseAs[map[string]any](p, x)
 	if x, ok := v["body"]; ok {
 		out.Body = []byte(parseAs[string](p, x))
@@ -236,7 +245,7 @@ func parseQueueEntry(p *parser, x any) (out fitz.QueueEntry) {
 	return out
 }
 
-func showQueueMessageInfo(r fitz.QueueMessageInfo) any {
+func _showQueueMessageInfo(r fitz.QueueMessageInfo) any {
 	out := map[string]any{}
 	out["id"] = fmt.Sprint(r.ID)
 	out["state"] = string(r.State)
@@ -253,21 +262,21 @@ func showQueueMessageInfo(r fitz.QueueMessageInfo) any {
 	return out
 }
 
-func showQueueKeyLimits(r fitz.QueueKeyLimits) any {
+func _showQueueKeyLimits(r fitz.QueueKeyLimits) any {
 	out := map[string]any{}
 	out["window"] = fmt.Sprint(r.Window.Milliseconds())
 	out["longest_lifetime"] = fmt.Sprint(r.LongestLifetime.Milliseconds())
 	return out
 }
 
-func showStreamLocation(r fitz.StreamLocation) any {
+func _showStreamLocation(r fitz.StreamLocation) any {
 	out := map[string]any{}
 	out["position"] = fmt.Sprint(r.Position)
 	out["data_id"] = fmt.Sprint(r.DataID)
 	return out
 }
 
-func parseScheduleEntry(p *parser, x any) (out fitz.ScheduleEntry) {
+func _parseScheduleEntry(p *parser, x any) (out fitz.ScheduleEntry) {
 	v := parseAs[map[string]any](p, x)
 	if x, ok := v["route"]; ok {
 		out.Route = parseAs[string](p, x)
@@ -284,7 +293,7 @@ func parseScheduleEntry(p *parser, x any) (out fitz.ScheduleEntry) {
 	return out
 }
 
-func showScheduleEntry(r fitz.ScheduleEntry) any {
+func _showScheduleEntry(r fitz.ScheduleEntry) any {
 	out := map[string]any{}
 	out["route"] = r.Route
 	out["cron"] = r.Cron
@@ -293,14 +302,14 @@ func showScheduleEntry(r fitz.ScheduleEntry) any {
 	return out
 }
 
-func showScheduleReceipt(r fitz.ScheduleReceipt) any {
+func _showScheduleReceipt(r fitz.ScheduleReceipt) any {
 	out := map[string]any{}
 	out["next_at"] = fmt.Sprint(r.NextAt.UnixMilli())
 	out["warning"] = r.Warning
 	return out
 }
 
-func showScheduleInfo(r fitz.ScheduleInfo) any {
+func _showScheduleInfo(r fitz.ScheduleInfo) any {
 	out := map[string]any{}
 	out["route"] = r.Route
 	out["cron"] = r.Cron
