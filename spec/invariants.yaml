@@ -1,11 +1,14 @@
 # yaml-language-server: $schema=schema/invariants.schema.json
 # The fourteen rules that every change keeps, each with its reason in front. One that is wrong is amended here first, and only then is code changed.
+# Each has a mutant that violates it and that one of its checks catches: for a rule in codegen/selftest/invariants.go, and for a test in
+# conformance/invariant-mutants.yaml. left_to_review names the violations that no check detects.
 invariants:
   # A broker that reads meaning out of a path gives two layers the chance to read it differently.
   - number: 1
     name: opaque_endpoints
     doc: "Endpoint paths are opaque identifiers: dispatch is an exact map. Only the route types inside a message have a grammar, and there is one grammar."
     state: enforced
+    left_to_review: "The rules see only the spec, and dispatch_exact only finds the switch over message numbers. A handler could still parse a field of type string."
     checks:
       - rule: ENDPOINT_OPAQUE
       - rule: ROUTE_GRAMMAR
@@ -37,6 +40,7 @@ invariants:
     name: reply_is_no_acknowledgement
     doc: "A reply and an acknowledgement are different things and never share a message."
     state: enforced
+    left_to_review: "The rules trust the class of a message and the role of a field. They do not see an acknowledgement that is not declared as one."
     checks:
       - rule: MESSAGE_CLASS
       - rule: ANSWERED_BY
@@ -52,6 +56,7 @@ invariants:
     name: next_hop_only
     doc: "Every guarantee is about the next hop and names who issues it."
     state: enforced
+    left_to_review: "Only a word list guards it: WORD_PROMISE looks for four phrases in the spec's docs. It sees no promise in other words, in a method's doc or in the manual, and not whether a guarantee names its issuer."
     checks:
       - rule: WORD_PROMISE
   # A program must not be rewritten because its topology changes.
@@ -68,6 +73,7 @@ invariants:
     name: one_logical_broker
     doc: "A cluster looks like one broker: no client-visible message reveals its nodes."
     state: enforced
+    left_to_review: "Only a word list guards it: WORD_TOPOLOGY looks for node, shard, leader, replica and follower in the names of the spec. It sees no field with another name, and no value or error text."
     checks:
       - rule: WORD_TOPOLOGY
   # A log on which all parts agree is the slowest path there is. Raft orders every write, but its entries are descriptors of a fixed size:
@@ -92,16 +98,19 @@ invariants:
     name: off_costs_nothing
     doc: "A guarantee that is off costs nothing on the hot path: no state, no allocation, no bytes."
     state: enforced
+    left_to_review: "The tests cover the codecs and the matching of routes. No check finds state that a domain keeps for a guarantee that is off."
     checks:
       - rule: CAPABILITY_NEEDED
       - rule: TAIL_DEFAULT
       - test: codegen/golang/wiretest TestAllocations
+      - test: codegen/golang/wiretest TestUnsetOptionsAreNotSent
       - test: broker/subscription TestMatchAllocatesNothing
   # One peer must not be able to end the work of all others.
   - number: 13
     name: bounded_memory
     doc: "A peer cannot make memory grow without limit: every variable-size field and every table keyed by peer input has a named limit."
     state: enforced
+    left_to_review: "The rules cover every field. A new table in the broker has no check until someone writes its test."
     checks:
       - rule: BOUND_MISSING
       - rule: BOUND_UNKNOWN

@@ -104,9 +104,11 @@ func TestStalledTransfersHoldUpNothingElse(t *testing.T) {
 		began := time.Now()
 		w.must(lease.Extend(background, 4*time.Second))
 		other := w.upload(c, payload("other", 3*block))
-		w.must(w.download(c, other))
-		var echoed bytes.Buffer
-		_, err = c.RPC().Call(background, echoRoute, nil, &fitz.CallOptions{Upload: bytes.NewReader(other.data), Download: &echoed})
+		var downloaded, echoed bytes.Buffer
+		if err := c.Download(w.within(time.Minute), other.Attachment, &downloaded); err != nil || !bytes.Equal(downloaded.Bytes(), other.data) {
+			w.Fatalf("a download waits for the stalled transfers, or differs: %d bytes, %v", downloaded.Len(), err)
+		}
+		_, err = c.RPC().Call(w.within(time.Minute), echoRoute, nil, &fitz.CallOptions{Upload: bytes.NewReader(other.data), Download: &echoed})
 		if took := time.Since(began); err != nil || !bytes.Equal(echoed.Bytes(), other.data) || took > time.Second {
 			w.Fatalf("after %v a call has %d bytes and the error %v", took, echoed.Len(), err)
 		}

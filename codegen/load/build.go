@@ -422,6 +422,8 @@ func (l *loader) invariants() []*model.Invariant {
 			State:    v.get("state").str(),
 			WaitsFor: v.get("waits_for").str(),
 			Checks:   list(v.get("checks"), proof),
+
+			LeftToReview: v.get("left_to_review").str(),
 		}
 	})
 }

@@ -632,6 +632,8 @@ type Invariant struct {
 	State    string // enforced, waits
 	WaitsFor string
 	Checks   []*Proof
+
+	LeftToReview string // the violations that no check detects
 }
 
 // Clause is one rule id of the reference with its proof.

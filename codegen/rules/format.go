@@ -16,6 +16,7 @@ var introducedIn = map[string]int{
 	"BOUND_SHARE": 2,
 	"SPEC_FORMAT": 2,
 
+	"INVARIANT_REVIEW": 3,
 	"OPERATION_TRAITS": 3,
 	"LATER_FIELD":      3,
 }

@@ -220,6 +220,7 @@ func (c *checker) keyed() []model.Named {
 		take(&s, d.Operations, func(x *model.Operation) model.Named { return x.Named })
 		take(&s, d.Messages, func(x *model.Message) model.Named { return x.Named })
 		take(&s, d.Reasons, func(x *model.ReasonTable) model.Named { return x.Named })
+		take(&s, d.Sets, func(x *model.FieldSet) model.Named { return x.Named })
 		for _, e := range d.Enums {
 			take(&s, e.Values, func(x *model.EnumValue) model.Named { return x.Named })
 		}

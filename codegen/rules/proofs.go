@@ -28,6 +28,7 @@ var proofRules = []Rule{
 	{"PROOF_UNKNOWN", "Every check that is named exists.", proofUnknown},
 	{Generated, "Every check that the generator should write is in its output.", proofGenerated},
 	{"INVARIANT_STATE", "Invariants are numbered; one that is enforced names its checks, one that waits names for what.", invariantStates},
+	{"INVARIANT_REVIEW", "An invariant that only word lists guard says what is left to review.", invariantReviews},
 }
 
 // inTree is the place of a file of the source tree.
@@ -303,12 +304,6 @@ var generatedChecks = map[string]generatedCheck{
 	"dispatch_exact": {"generated/go/dispatch", regexp.MustCompile(`case wire\.Type\w+:`)},
 }
 
-// GeneratedCheck returns where a check that the generator writes can be seen: a folder below the root of the source tree, and a text in its files.
-func GeneratedCheck(name string) (folder string, text *regexp.Regexp, ok bool) {
-	check, ok := generatedChecks[name]
-	return check.folder, check.text, ok
-}
-
 func (c *checker) generates(check generatedCheck) bool {
 	entries, err := fs.ReadDir(c.fsys, c.inTree(check.folder))
 	if err != nil {
@@ -333,6 +328,16 @@ func invariantStates(c *checker) {
 			c.add(x.Pos, fmt.Sprintf("the invariant %s is enforced by nothing", x.Name), "name its checks, or name what it waits for")
 		case x.State == "enforced" && x.WaitsFor != "", x.State == "waits" && x.WaitsFor == "":
 			c.add(x.Pos, fmt.Sprintf("the invariant %s has the state %s and waits for %q", x.Name, x.State, x.WaitsFor), "give waits_for exactly when it waits")
+		}
+	}
+}
+
+func invariantReviews(c *checker) {
+	beyondWords := func(p *model.Proof) bool { return p.Kind != "rule" || !strings.HasPrefix(p.Target, "WORD_") }
+	for _, x := range c.spec.Invariants {
+		if len(x.Checks) > 0 && !slices.ContainsFunc(x.Checks, beyondWords) && x.LeftToReview == "" {
+			c.add(x.Pos, fmt.Sprintf("only a word list guards the invariant %s", x.Name),
+				"say in left_to_review what the list cannot detect, or add a test")
 		}
 	}
 }

@@ -1,10 +1,8 @@
 package selftest
 
 import (
-	"errors"
 	"fmt"
 	"io/fs"
-	"path"
 	"regexp"
 	"strings"
 
@@ -12,14 +10,13 @@ import (
 	"github.com/fitzwire/fitz/codegen/load"
 	"github.com/fitzwire/fitz/codegen/model"
 	"github.com/fitzwire/fitz/codegen/overlay"
-	"github.com/fitzwire/fitz/codegen/rules"
 )
 
-// Result is what came of breaking the subject of one check of an enforced invariant in a copy.
+// Result is the outcome of one mutant of the specification, which a rule of an enforced invariant must catch.
 type Result struct {
 	Invariant int
 	Name      string
-	Check     string        // rule BOUND_MISSING, test broker/lease TestX
+	Check     string        // rule BOUND_MISSING
 	Broken    string        // what was done to the copy
 	Found     []string      // findings about it, empty when nothing failed
 	All       findings.List // every finding of the copy
@@ -29,8 +26,8 @@ type Result struct {
 // Failed reports whether the check did not notice.
 func (r *Result) Failed() bool { return r.Err != nil || len(r.Found) == 0 }
 
-// Invariants breaks, for each check that an enforced invariant names, the subject of the check in a copy of the specification and its source
-// tree, and expects a finding. A check of a rule is broken by the mistake that the rule is for, a check of a test by renaming the test.
+// Invariants makes, for each rule that an enforced invariant names, the error that the rule is for in a copy of the
+// specification, and expects a finding. The tests of invariants have their mutants in conformance/invariant-mutants.yaml.
 func Invariants(fsys fs.FS, index string) ([]*Result, error) {
 	spec, list, err := load.FS(fsys, index)
 	if err != nil {
@@ -45,42 +42,21 @@ func Invariants(fsys fs.FS, index string) ([]*Result, error) {
 			continue
 		}
 		for _, p := range x.Checks {
+			if p.Kind != "rule" {
+				continue
+			}
 			r := &Result{Invariant: x.Number, Name: x.Name, Check: p.Kind + " " + p.Target}
-			r.run(fsys, index, spec, p)
+			r.run(fsys, index, spec, p.Target)
 			out = append(out, r)
 		}
 	}
 	return out, nil
 }
 
-// run breaks the subject of one check and looks for the finding.
-func (r *Result) run(fsys fs.FS, index string, spec *model.Spec, p *model.Proof) {
+// run breaks one rule and looks for the finding.
+func (r *Result) run(fsys fs.FS, index string, spec *model.Spec, rule string) {
 	o := overlay.New(fsys)
-	rule := "PROOF_UNKNOWN"
-	tree := path.Join(spec.Dir, spec.Tree)
-	switch p.Kind {
-	case "rule":
-		rule = p.Target
-		r.Broken, r.Err = breakRule(o, spec, p.Target)
-	case "test":
-		folder, name, _ := strings.Cut(p.Target, " ")
-		expr := regexp.MustCompile(`(?m)^func ` + regexp.QuoteMeta(name) + `\(`)
-		r.Broken, r.Err = replaceIn(o, path.Join(tree, folder), "_test.go", expr, "func renamed"+name+"(")
-	case "scenario":
-		file := path.Join(tree, "conformance/scenarios", p.Target+".yaml")
-		o.Remove(file)
-		r.Broken = "removed " + file
-	case "generated":
-		rule = rules.Generated
-		folder, expr, ok := rules.GeneratedCheck(p.Target)
-		if !ok {
-			r.Err = fmt.Errorf("the generator writes no check %s", p.Target)
-			return
-		}
-		r.Broken, r.Err = removeFrom(o, path.Join(tree, folder), expr)
-	default:
-		r.Err = fmt.Errorf("no way to break a check of kind %s", p.Kind)
-	}
+	r.Broken, r.Err = breakRule(o, spec, rule)
 	if r.Err != nil {
 		return
 	}
@@ -104,11 +80,11 @@ type breaker struct {
 // breakers is one mistake for each rule that an invariant may name.
 var breakers = map[string]breaker{
 	"ENDPOINT_OPAQUE":   {"domains", `type: route, bound:`, `type: endpoint, bound:`},
-	"ROUTE_GRAMMAR":     {"domains", `(?m)^routes: .*\n`, ``},
+	"ROUTE_GRAMMAR":     {"domains", `(type: route, bound:) \w+`, `${1} record_value_max`},
 	"MESSAGE_NUMBER":    {"domains", `(?s)(message: )(\d+)(.*?message: )\d+`, `${1}${2}${3}${2}`},
 	"MESSAGE_CLASS":     {"domains", `(name: tx, type: u64, role:) capability`, `${1} acknowledgement`},
 	"ANSWERED_BY":       {"domains", `answered_by: \w+`, `answered_by: nobody`},
-	"WORD_PROMISE":      {"domains", `(?m)^    doc: .*$`, `    doc: Delivered exactly once.`},
+	"WORD_PROMISE":      {"domains", `(?m)^(    message: \d+\n    doc:) .*$`, `${1} Delivered exactly once.`},
 	"WORD_TOPOLOGY":     {"domains", `\{name: [a-z_]+, type: u64`, `{name: leader, type: u64`},
 	"CAPABILITY_NEEDED": {"wire", `announced: true,`, `announced: false, waits_for: nothing,`},
 	"TAIL_DEFAULT":      {"domains", `presence: tail, default: \w+`, `presence: tail`},
@@ -150,51 +126,6 @@ func filesOf(spec *model.Spec, kind string) []string {
 		out = append([]string{d.Pos.File}, out...)
 	}
 	return out
-}
-
-// replaceIn replaces the first match in the files of a folder.
-func replaceIn(o *overlay.FS, dir, suffix string, expr *regexp.Regexp, with string) (string, error) {
-	entries, err := fs.ReadDir(o, dir)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return "", err
-	}
-	for _, e := range entries {
-		if e.IsDir() || !strings.HasSuffix(e.Name(), suffix) {
-			continue
-		}
-		done, err := replace(o, path.Join(dir, e.Name()), expr, with)
-		if done != "" || err != nil {
-			return done, err
-		}
-	}
-	return "", fmt.Errorf("no file of %s has %s", dir, expr)
-}
-
-// removeFrom removes the files of a folder that have a match.
-func removeFrom(o *overlay.FS, dir string, expr *regexp.Regexp) (string, error) {
-	var removed []string
-	entries, err := fs.ReadDir(o, dir)
-	if err != nil {
-		return "", err
-	}
-	for _, e := range entries {
-		file := path.Join(dir, e.Name())
-		if e.IsDir() {
-			continue
-		}
-		text, err := fs.ReadFile(o, file)
-		if err != nil {
-			return "", err
-		}
-		if expr.Match(text) {
-			o.Remove(file)
-			removed = append(removed, file)
-		}
-	}
-	if len(removed) == 0 {
-		return "", fmt.Errorf("no file of %s has %s", dir, expr)
-	}
-	return "removed " + strings.Join(removed, ", "), nil
 }
 
 // replace replaces the first match in one file and returns what it did, "" when there is no match.

@@ -81,7 +81,7 @@ func TestSchemaConstraints(t *testing.T) {
 	t.Logf("%d rules, %d schema constraints, %d bad specs", len(RuleIDs())+1, len(violations), len(RuleIDs())+len(violations))
 }
 
-// Every check of an enforced invariant notices when its subject is broken in a copy.
+// Every rule of an enforced invariant catches a mutant of the specification.
 func TestInvariants(t *testing.T) {
 	results, err := Invariants(load.Disk(), "../../spec/fitz.yaml")
 	if err != nil {
@@ -103,7 +103,7 @@ func TestInvariantsReportWhatIsNotNoticed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := o.Edit(".", "@ spec/invariants.yaml\n-       - rule: BOUND_MISSING\n+       - rule: FIXED_TEXT\n+       - rule: SIZE_SENT\n"); err != nil {
+	if err := o.Edit(".", "@ spec/invariants.yaml\n-       - test: lib TestBounded\n+       - rule: FIXED_TEXT\n+       - rule: SIZE_SENT\n"); err != nil {
 		t.Fatal(err)
 	}
 	results, err := Invariants(o, baseIndex)
@@ -116,7 +116,7 @@ func TestInvariantsReportWhatIsNotNoticed(t *testing.T) {
 	}
 	want := map[string]bool{
 		"rule FIXED_TEXT": true, "rule SIZE_SENT": true, // no mistake is known, and none of the base to make
-		"test lib TestBounded": false, "scenario knock": false, "generated handlers_complete": false,
+		"rule BOUND_MISSING": false,
 	}
 	for check, fails := range want {
 		if got, ok := failed[check]; !ok || got != fails {

@@ -28,7 +28,7 @@ tasks:
       - >-
         {{.PARTS}} check:platforms:connectors conformance:mutants sdk:one-edit conformance:ginkgo
         test:race:full test:crate test:unshortened test:long test:disk test:models 'test:simulation -- -seeds 3000'
-        test:names test:cluster test:faults 'conformance:follower -- --language all' fleet conformance:repeat conformance:local
+        test:names test:invariants test:cluster test:faults 'conformance:follower -- --language all' fleet conformance:repeat conformance:local
         'test:fuzz FUZZTIME=5m' bench:smoke 'bench:connectors -- -scale 0.01' test:peers test:connectors
         'conformance:bodies -- --language all' 'conformance:ledger -- --language all --rounds 50' test:install test:release soak
 
@@ -56,6 +56,11 @@ tasks:
     desc: Use every keyword and generated identifier as a name in the spec, and compile all SDKs (-- -languages rust -keep DIR)
     cmds:
       - '{{.GO_TEST}} -count 1 ./codegen/internal/nametest -languages all {{.CLI_ARGS}}'
+
+  test:invariants:
+    desc: Check that the tests of each invariant catch its mutants
+    cmds:
+      - '{{.GO_TEST}} -count 1 -run ^TestInvariantMutantsAreKilled$ ./conformance/mutants -invariants'
 
   test:simulation:
     desc: Simulate clusters under random faults (-- -seeds N -seed FIRST -logs)

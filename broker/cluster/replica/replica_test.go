@@ -202,12 +202,64 @@ func (m *metered) Apply(batches []store.Batch, sync bool) error {
 	return m.Engine.Apply(batches, sync)
 }
 
-// Invariant 11: replication of payloads is a stream.
+// transit counts the bytes of snapshots that a sender has read from its engine and no receiver has stored yet.
+type transit struct {
+	mu                 sync.Mutex
+	read, stored, peak int
+}
+
+// watched is an engine that reports its snapshots and writes to a transit.
+type watched struct {
+	store.Engine
+	*transit
+}
+
+func (m watched) Snapshot() store.Source { return watchedSource{m.Engine.Snapshot(), m.transit} }
+
+func (m watched) Apply(batches []store.Batch, sync bool) error {
+	m.mu.Lock()
+	for _, b := range batches {
+		for _, op := range b {
+			if op.Verb == store.Set && bytes.HasPrefix(op.Key, stagedPrefix) {
+				m.stored += len(op.Value)
+			}
+		}
+	}
+	m.mu.Unlock()
+	return m.Engine.Apply(batches, sync)
+}
+
+type watchedSource struct {
+	store.Source
+	*transit
+}
+
+func (m watchedSource) Scan(low, high []byte, reverse bool, yield func(key, value []byte) bool) error {
+	return m.Source.Scan(low, high, reverse, func(key, value []byte) bool {
+		m.mu.Lock()
+		m.read += len(value)
+		m.peak = max(m.peak, m.read-m.stored)
+		m.mu.Unlock()
+		return yield(key, value)
+	})
+}
+
+// Invariant 11: replication of payloads is a stream. The test's network has no buffer, so whatever was read and is not
+// stored yet is in the memory of the sender or of a receiver.
 func TestSnapshotIsStreamed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		founder, joiner := memory(), &metered{Engine: memory()}
-		must(t, founder.Apply(rows(200, 60_000), true))
-		g, _ := found(t, founder, joiner, memory())
+		const count, size = 200, 60_000
+		founder, joiner, m := memory(), &metered{Engine: memory()}, &transit{}
+		must(t, founder.Apply(rows(count, size), true))
+		g, _ := found(t, watched{founder, m}, watched{joiner, m}, watched{memory(), m})
+		m.mu.Lock()
+		if m.read < 2*count*size || m.stored < 2*count*size {
+			t.Errorf("two snapshots of %d bytes: %d read, %d stored", count*size, m.read, m.stored)
+		}
+		if m.peak > 3*bounds.ClusterEntryBytes { // each receiver may hold one write
+			t.Errorf("%d bytes were read and not yet stored", m.peak)
+		}
+		m.mu.Unlock()
 		g.expectEqualData()
 		g.replicas[1].Close()
 		if joiner.largest > 2*bounds.ClusterEntryBytes {

@@ -7,7 +7,7 @@ import (
 	"github.com/fitzwire/fitz/codegen/selftest"
 )
 
-// selftestCmd proves that the checks find something. It prints one line for each check of an enforced invariant and the size of the rest.
+// selftestCmd proves that the checks find something. It prints one line for each rule of an enforced invariant and the size of the rest.
 type selftestCmd struct {
 	Fixtures string `help:"Directory of deliberately invalid specs." default:"codegen/testdata/badspecs" placeholder:"DIR"`
 }
@@ -46,7 +46,7 @@ func (c *selftestCmd) Run(a *app) error {
 	return nil
 }
 
-// selftestInvariants breaks the subjects of the checks of enforced invariants and returns how many noticed nothing.
+// selftestInvariants breaks the rules of enforced invariants and returns how many noticed nothing.
 func (a *app) selftestInvariants() (failed int, err error) {
 	results, err := selftest.Invariants(load.Disk(), a.Spec)
 	if err != nil {

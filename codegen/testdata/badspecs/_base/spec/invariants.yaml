@@ -13,3 +13,4 @@ invariants:
     doc: Everything may be a stream.
     state: waits
     waits_for: streams
+    left_to_review: Whether anything is buffered.
