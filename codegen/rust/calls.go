@@ -24,6 +24,7 @@ func (f *file) calls() error {
 	f.P(`        _ => Err(%s(format!("there is no method {name}"))),`, f.use("base::error", "invalid"))
 	f.P("    }")
 	f.P("}")
+	f.namedSubscriptions()
 	for _, t := range f.PublicTypes() {
 		if t.Sent {
 			f.parser(t)
@@ -35,6 +36,33 @@ func (f *file) calls() error {
 	return nil
 }
 
+// namedSubscriptions writes the function by which the driver opens the generated subscriptions.
+func (f *file) namedSubscriptions() {
+	var names []string
+	for _, s := range f.Subscriptions() {
+		names = append(names, quoted(s.Text()))
+	}
+	f.P("")
+	f.P("/// The names that [`subscribe_named`] takes.")
+	f.P("pub static NAMED_SUBSCRIPTIONS: &[&str] = &[%s];", strings.Join(names, ", "))
+	f.P("")
+	f.P("/// Opens a generated subscription by its name, for the conformance driver.")
+	if len(names) == 0 {
+		f.P(`#[allow(unused_variables, reason = "the specification has none")]`)
+	}
+	f.P("pub async fn subscribe_named(")
+	f.P("    client: &crate::Client, name: &str, selector: &str, options: crate::SubscribeOptions,")
+	f.P(") -> Result<%s, Error> {", f.use("testing", "NamedSubscription"))
+	f.P("    match name {")
+	for _, s := range f.Subscriptions() {
+		f.P("        %s => Ok(NamedSubscription::new(client.%s().%s(selector, options).await?, show_%s)),",
+			quoted(s.Text()), function(s.Domain.Name), function(s.SDKName), s.Item.Name)
+	}
+	f.P(`        _ => Err(invalid(format!("there is no subscription {name}"))),`)
+	f.P("    }")
+	f.P("}")
+}
+
 func (f *file) call(m *descriptor.Method) {
 	const indent = "            "
 	var arguments []string
@@ -42,11 +70,11 @@ func (f *file) call(m *descriptor.Method) {
 		arguments = append(arguments, parse(v, "v.field("+quoted(v.Name)+")?"))
 	}
 	if m.OptionsName != "" {
-		f.P("%slet out = crate::%s::default();", indent, source.Pascal(m.OptionsName))
+		f.P("%slet out = crate::%s::default();", indent, typeIdentifier(m.OptionsName))
 		f.applySetters(indent, m.Options)
 		arguments = append(arguments, "out")
 	}
-	call := fmt.Sprintf("client.%s().%s(%s)", local(m.Domain.Name), local(m.SDKName), strings.Join(arguments, ", "))
+	call := fmt.Sprintf("client.%s().%s(%s)", function(m.Domain.Name), function(m.SDKName), strings.Join(arguments, ", "))
 	switch {
 	case m.Pager != nil:
 		f.P("%slet (mut items, mut all) = (%s, Vec::new());", indent, call)
@@ -67,19 +95,19 @@ func (f *file) call(m *descriptor.Method) {
 // applySetters writes the statements that hand those values of v that are present to the builder out.
 func (f *file) applySetters(indent string, values []*descriptor.Value) {
 	for _, v := range values {
-		f.P("%slet out = match v.get(%s) { Some(x) => out.%s(%s), None => out };", indent, quoted(v.Name), local(v.Name), parse(v, "x"))
+		f.P("%slet out = match v.get(%s) { Some(x) => out.%s(%s), None => out };", indent, quoted(v.Name), function(v.Name), parse(v, "x"))
 	}
 }
 
 func (f *file) parser(t *descriptor.Type) {
-	name := "crate::" + source.Pascal(t.Name)
+	name := "crate::" + typeIdentifier(t.Name)
 	f.P("")
 	f.P("fn parse_%s(v: &NamedValue) -> Result<%s, Error> {", t.Name, name)
 	switch {
 	case t.Enum != nil:
 		f.P("    let out = match v.parse::<String>()?.as_str() {")
 		for _, word := range t.Enum.Values {
-			f.P("        %s => %s::%s,", quoted(word.Name), name, source.Pascal(word.Name))
+			f.P("        %s => %s::%s,", quoted(word.Name), name, variant(word.Name))
 		}
 		f.P(`        other => return Err(invalid(format!("there is no value {other}"))),`)
 		f.P("    };")
@@ -90,7 +118,7 @@ func (f *file) parser(t *descriptor.Type) {
 			if v.Nullable {
 				value = "Some(" + value + ")"
 			}
-			f.P("        %s: match v.get(%s) { Some(x) => %s, None => Default::default() },", local(v.Name), quoted(v.Name), value)
+			f.P("        %s: match v.get(%s) { Some(x) => %s, None => Default::default() },", member(v.Name), quoted(v.Name), value)
 		}
 		f.P("    };")
 	default:
@@ -99,7 +127,13 @@ func (f *file) parser(t *descriptor.Type) {
 			arguments = append(arguments, parse(v, "v.field("+quoted(v.Name)+")?"))
 		}
 		f.P("    let out = %s::new(%s);", name, strings.Join(arguments, ", "))
-		f.applySetters("    ", t.Omittable())
+		if len(t.Omittable()) > 0 {
+			f.P("    set_%s(out, v)", t.Name)
+			f.P("}")
+			f.P("")
+			f.P("pub(crate) fn set_%s(out: %s, v: &NamedValue) -> Result<%[2]s, Error> {", t.Name, name)
+			f.applySetters("    ", t.Omittable())
+		}
 	}
 	f.P("    Ok(out)")
 	f.P("}")
@@ -125,19 +159,19 @@ func parse(v *descriptor.Value, x string) string {
 }
 
 func (f *file) shower(t *descriptor.Type) {
-	name := "crate::" + source.Pascal(t.Name)
+	name := "crate::" + typeIdentifier(t.Name)
 	f.P("")
 	f.P("fn show_%s(r: %s) -> NamedValue {", t.Name, name)
 	if t.Enum != nil {
 		f.P("    NamedValue::text(match r {")
 		for _, word := range t.Enum.Values {
-			f.P("        %s::%s => %s,", name, source.Pascal(word.Name), quoted(word.Name))
+			f.P("        %s::%s => %s,", name, variant(word.Name), quoted(word.Name))
 		}
 		f.P("    })")
 	} else {
 		f.P("    NamedValue::record([")
 		for _, v := range t.Fields {
-			f.P("        (%s, %s),", quoted(v.Name), showField(v, "r."+local(v.Name)))
+			f.P("        (%s, %s),", quoted(v.Name), showField(v, "r."+member(v.Name)))
 		}
 		f.P("    ])")
 	}

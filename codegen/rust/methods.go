@@ -1,12 +1,9 @@
 package rust
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
-	"github.com/fitzwire/fitz/codegen/source"
 )
 
 // methods writes the generated methods of all clients, and their public types.
@@ -15,14 +12,15 @@ func (f *file) methods() error {
 	for _, t := range f.PublicTypes() {
 		f.declare(t)
 	}
+	f.declareClients()
 	for _, m := range f.Methods() {
 		f.options(m)
 		f.P("")
-		f.P("impl crate::%sClient {", source.Pascal(m.Domain.Name))
+		f.P("impl crate::%s {", clientName(m.Domain))
 		f.method(m)
 		f.P("}")
 	}
-	return nil
+	return f.sendPart()
 }
 
 // options writes a builder with private fields, so that a further option breaks no caller.
@@ -30,13 +28,13 @@ func (f *file) options(m *descriptor.Method) {
 	if m.OptionsName == "" {
 		return
 	}
-	name := source.Pascal(m.OptionsName)
+	name := typeIdentifier(m.OptionsName)
 	f.P("")
 	f.comment("", m.OptionsDoc())
 	f.P("#[derive(Clone, Debug, Default)]")
 	f.P("pub struct %s {", name)
 	for _, v := range m.Options {
-		f.P("    %s: %s,", local(v.Name), fieldType(v))
+		f.P("    %s: %s,", member(v.Name), fieldType(v))
 	}
 	if m.Attaches() {
 		f.P("    attachment: Option<crate::Attachment>,")
@@ -66,7 +64,7 @@ func (f *file) options(m *descriptor.Method) {
 func resultType(m *descriptor.Method) string {
 	switch {
 	case m.Result != nil:
-		return source.Pascal(m.Result.Name)
+		return typeIdentifier(m.Result.Name)
 	case m.Output() != nil:
 		return fieldType(m.Output())
 	}
@@ -75,7 +73,7 @@ func resultType(m *descriptor.Method) string {
 
 // argument returns the type of a method's parameter, and the expression that makes it the value's own type.
 func argument(v *descriptor.Value) (typ, owned string) {
-	name := local(v.Name)
+	name := variable(v.Name)
 	switch v.Shape {
 	case descriptor.String:
 		return "impl AsRef<str>", name + ".as_ref().to_owned()"
@@ -90,43 +88,43 @@ func (f *file) method(m *descriptor.Method) {
 	f.comment("    ", doc[0])
 	for _, v := range m.Arguments {
 		typ, _ := argument(v)
-		parameters += ", " + local(v.Name) + ": " + typ
+		parameters += ", " + variable(v.Name) + ": " + typ
 		f.P("    ///")
-		f.comment("    ", local(v.Name)+": "+v.Documentation())
+		f.comment("    ", variable(v.Name)+": "+v.Documentation())
 	}
 	if len(m.Options) > 0 {
-		parameters += ", options: " + source.Pascal(m.OptionsName)
+		parameters += ", options: " + typeIdentifier(m.OptionsName)
 	} else if m.OptionsName != "" {
-		parameters += ", _options: " + source.Pascal(m.OptionsName)
+		parameters += ", _options: " + typeIdentifier(m.OptionsName)
 	}
 	f.P("    ///\n    /// # Errors\n    ///")
 	f.comment("    ", "config.invalid for an invalid argument, or the error of the request. "+doc[1])
 	if m.Pager != nil {
 		f.P("    #[must_use]")
-		f.P("    pub fn %s(%s) -> crate::Updates<Result<%s, Error>> {", local(m.SDKName), parameters, resultType(m))
+		f.P("    pub fn %s(%s) -> crate::Updates<Result<%s, Error>> {", function(m.SDKName), parameters, resultType(m))
 		f.request(m)
-		f.pages(m.Pager)
+		f.pages(m)
 		f.P("    }")
 		return
 	}
-	f.P("    pub async fn %s(%s) -> Result<%s, Error> {", local(m.SDKName), parameters, resultType(m))
+	f.P("    pub async fn %s(%s) -> Result<%s, Error> {", function(m.SDKName), parameters, resultType(m))
 	f.request(m)
-	ask := "self.0.engine().ask(&request?).await"
+	ask := "crate::core::method::ask(&self.0, " + f.operationName(m) + ", &request?).await"
 	if sendsMessages(m) {
-		ask = "crate::queue::send::ask_traced(self.0.engine(), request?).await"
+		ask = "crate::queue::send::ask_traced(self.0.engine(), " + f.operationName(m) + ", request?).await"
 	}
 	switch {
 	case m.Result != nil:
-		f.P("        %s.map(decode_%s)", ask, m.Result.Name)
+		f.P("        %s.map(self::decode_%s)", ask, m.Result.Name)
 	case m.Returns != nil && slices.ContainsFunc(m.Reply.Fields, (*descriptor.Field).NamesFiles):
 		f.P("        let r = %s?;", ask)
 		f.P("        let files = crate::transfer::bodies::Files::of(r.files.as_ref(), 0);")
-		f.P("        crate::transfer::bodies::whole_body(self.0.engine(), %s.as_ref(), %s, files).await", local(m.Subject().Name), f.decodeField(m.Returns))
+		f.P("        crate::transfer::bodies::whole_body(self.0.engine(), %s.as_ref(), %s, files).await", variable(m.Subject().Name), f.decodeField(m.Returns))
 	case m.Returns != nil:
 		f.P("        let r = %s?;", ask)
 		f.P("        Ok(%s)", f.decodeField(m.Returns))
 	default:
-		f.P("        %s.map(drop)", ask)
+		f.P("        %s.map(|_| ())", ask)
 	}
 	f.P("    }")
 }
@@ -134,45 +132,45 @@ func (f *file) method(m *descriptor.Method) {
 // sendsMessages reports whether a method sends queue messages, whose headers carry the trace context. Its request must
 // implement the hand-written trait Carrier.
 func sendsMessages(m *descriptor.Method) bool {
-	return m.Text() == "queue.send" || m.Text() == "queue.send_many"
+	return m.Domain.Name == "queue" && (m.Name == "enqueue" || m.Name == "enqueue_batch")
+}
+
+// operationName returns the constant by which errors and spans name a method.
+func (f *file) operationName(m *descriptor.Method) string {
+	return f.use("generated", "names") + "::operation::" + constant(m.Domain.Full(m.SDKName))
 }
 
 // request writes the statement that checks the arguments and builds the request, as a Result.
 func (f *file) request(m *descriptor.Method) {
-	subject, operation := `""`, f.use("generated", "names")+"::operation::"+constant(m.Domain.Full(m.SDKName))
+	subject, operation := `""`, f.operationName(m)
 	if m.Subject() != nil && !m.Spread {
-		subject = local(m.Subject().Name) + ".as_ref()"
+		subject = variable(m.Subject().Name) + ".as_ref()"
 	}
 	f.P("        let request = crate::core::method::checked(%s, %s, || {", operation, subject)
 	if m.Spread {
-		f.P("            let one = %s;", f.encode(m.Arguments[0], local(m.Arguments[0].Name), operation))
+		f.P("            let one = %s;", f.encode(m.Arguments[0], variable(m.Arguments[0].Name), operation))
 	}
 	f.P("            Ok(%s {", wire(m.Request))
 	if m.Spread {
 		for _, field := range m.Request.Values() {
-			f.P("                %s: one.%[1]s,", local(field.Name))
+			f.P("                %s: one.%[1]s,", member(field.Name))
 		}
 	} else {
 		for _, v := range m.Arguments {
 			_, owned := argument(v)
-			f.P("                %s: %s,", local(v.Name), f.encodeField(v, owned, operation))
+			f.P("                %s: %s,", member(v.Name), f.encodeField(v, owned, operation))
 		}
 	}
 	for _, v := range m.Options {
-		f.P("                %s: %s,", local(v.Name), f.encodeField(v, "options."+local(v.Name), operation))
+		f.P("                %s: %s,", member(v.Name), f.encodeField(v, "options."+member(v.Name), operation))
 	}
 	if m.Attaches() {
 		f.P("                files: crate::transfer::bodies::attached(options.attachment),")
-	} else if slices.ContainsFunc(m.Request.Fields, (*descriptor.Field).NamesFiles) {
-		f.P("                files: None,")
-	}
-	if slices.ContainsFunc(m.Request.Fields, (*descriptor.Field).NamesUpload) {
-		f.P("                upload: None,")
 	}
 	if m.Pager != nil {
-		f.P("                %s: None,", local(m.Pager.Cursor.Name))
 		f.pageSize(m.Pager.Size)
 	}
+	f.P("                ..Default::default()")
 	f.P("            })")
 	f.P("        });")
 }
@@ -188,37 +186,20 @@ func (f *file) pageSize(size *descriptor.Field) {
 	if size.Optional() {
 		most = "Some(" + most + ")"
 	}
-	f.P("                %s: %s,", local(size.Name), most)
+	f.P("                %s: %s,", member(size.Name), most)
 }
 
-func (f *file) pages(pager *descriptor.Pager) {
-	next := "r." + local(pager.Next.Name)
+func (f *file) pages(m *descriptor.Method) {
+	pager := m.Pager
+	next := "r." + member(pager.Next.Name)
 	more := next + ".is_some()"
 	if pager.More != nil {
-		more = "r." + local(pager.More.Name)
+		more = "r." + member(pager.More.Name)
 	}
-	f.P("        crate::core::method::paged(&self.0, request, |request| &mut request.%s, |r| crate::core::method::Page {",
-		local(pager.Cursor.Name))
+	f.P("        crate::core::method::paged(&self.0, %s, request, |request| &mut request.%s, |r| crate::core::method::Page {",
+		f.operationName(m), member(pager.Cursor.Name))
 	f.P("            more: %s,", more)
 	f.P("            next: %s,", next)
 	f.P("            items: %s,", f.decodeField(pager.Items))
 	f.P("        })")
-}
-
-// needs writes which capabilities a request of an operation needs, if it can need any.
-func (f *file) needs(op *descriptor.Operation) {
-	var terms []string
-	for _, need := range op.RequestNeeds() {
-		term := "crate::generated::session::capability::" + constant(need.Capability)
-		if need.Field != nil {
-			term = fmt.Sprintf("self.%s.as_ref().map_or(0, |_| %s)", local(need.Field.Name), term)
-		}
-		terms = append(terms, term)
-	}
-	if len(terms) > 0 {
-		f.P("")
-		f.P("    fn needs(&self) -> u32 {")
-		f.P("        %s", strings.Join(terms, " | "))
-		f.P("    }")
-	}
 }

@@ -12,9 +12,9 @@ func (f *file) operation(op *descriptor.Operation) {
 	subject, grammar, parse := `""`, "", ""
 	for _, field := range op.Request.Fields {
 		if field.Kind == descriptor.Route {
-			subject, parse = "&self."+local(field.Name), f.use("base::pattern", "parse_"+field.Type)
+			subject, parse = "&self."+member(field.Name), f.use("base::pattern", "parse_"+field.Type)
 			if field.Optional() {
-				subject = "self." + local(field.Name) + `.as_deref().unwrap_or("")`
+				subject = "self." + member(field.Name) + `.as_deref().unwrap_or("")`
 			}
 			grammar = f.use("generated", "routes") + "::" + constant(op.Domain.Scheme)
 			break
@@ -48,6 +48,7 @@ func (f *file) operation(op *descriptor.Operation) {
 	}
 	f.P("    }")
 	f.needs(op)
+	f.wait(op)
 	f.P("}")
 	if op.Reply != nil {
 		f.P("")
@@ -55,6 +56,68 @@ func (f *file) operation(op *descriptor.Operation) {
 		f.P("    type Reply = %s;", typeName(op.Reply))
 		f.P("}")
 	}
+}
+
+// needs writes which capabilities a request of an operation needs, if it can need any.
+func (f *file) needs(op *descriptor.Operation) {
+	needs := op.RequestNeeds()
+	if len(needs) == 0 {
+		return
+	}
+	f.P("")
+	f.P("    fn needs(&self) -> u64 {")
+	for i, need := range needs {
+		term := "super::session::capability::" + constant(need.Capability)
+		if condition := neededIf(need); condition != "" {
+			term = fmt.Sprintf("(if %s { %s } else { 0 })", condition, term)
+		}
+		if len(needs) == 1 {
+			term = strings.TrimSuffix(strings.TrimPrefix(term, "("), ")")
+		}
+		if i > 0 {
+			term = "    | " + term
+		}
+		f.P("        %s", term)
+	}
+	f.P("    }")
+}
+
+// neededIf returns the condition under which a request has a need, or "" if it always has.
+func neededIf(need descriptor.Need) string {
+	isSet := func(owner string) string { return owner + "." + member(need.Field.Name) + ".is_some()" }
+	switch {
+	case need.List == nil && need.Field == nil:
+		return ""
+	case need.List == nil:
+		return isSet("self")
+	case need.Form == nil:
+		return fmt.Sprintf("%s.iter().any(|v| %s)", written(need.List), isSet("v"))
+	}
+	pattern := "(_)"
+	if need.Field != nil {
+		pattern = "(v) if " + isSet("v")
+	}
+	return fmt.Sprintf("%s.iter().any(|v| matches!(v, %s::%s%s))",
+		written(need.List), typeName(need.List.Elem.Record), variant(need.Form.Name), pattern)
+}
+
+// wait writes how long the broker may park the request of a generated long poll.
+func (f *file) wait(op *descriptor.Operation) {
+	if op.API == nil || op.Wait == nil {
+		return
+	}
+	units := "u64::from(" + written(op.Wait) + ")"
+	if op.Wait.Optional() {
+		absent := "0"
+		if op.Wait.Default != nil {
+			absent = f.limit(op.Wait.Default)
+		}
+		units = fmt.Sprintf("%s.map_or(%s, u64::from)", written(op.Wait), absent)
+	}
+	f.P("")
+	f.P("    fn wait(&self) -> %s {", durationType)
+	f.P("        crate::core::options::time(%s, %d)", units, op.Wait.Milliseconds())
+	f.P("    }")
 }
 
 // feed writes what the engine of registrations needs of a domain.
@@ -69,10 +132,10 @@ func (f *file) feed(feed *descriptor.Feed) {
 	f.P("    const FEED: &%s = &Feed {", f.use("base::operation", "Feed"))
 	f.P("        domain: %d,", begin.Domain.Number)
 	f.P("        name: %s,", quoted(begin.Domain.Name))
-	f.P("        id: |v| %s::decode(v).map(|r| r.%s),", typeName(begin.Reply), local(feed.ID.Name))
+	f.P("        id: |v| %s::decode(v).map(|r| r.%s),", typeName(begin.Reply), member(feed.ID.Name))
 	f.P("        by_id: %t,", feed.ByID())
 	f.P("        unsubscribe: %d,", end.Number)
-	f.P("        end: |%s| %s { %s: %s }.encode(),", parameters, typeName(end.Request), local(feed.Key.Name), key)
+	f.P("        end: |%s| %s { %s: %s, %s: () }.encode(),", parameters, typeName(end.Request), member(feed.Key.Name), key, extensible)
 	f.P("    };")
 	f.P("}")
 }
@@ -85,10 +148,10 @@ func (f *file) capabilities() {
 	var names []string
 	for _, c := range f.Wire.Capabilities {
 		f.comment("    ", descriptor.Sentence(c.Doc))
-		f.P("    pub const %s: u32 = 1 << %d;", constant(c.Name), c.Bit)
+		f.P("    pub const %s: u64 = 1 << %d;", constant(c.Name), c.Bit)
 		names = append(names, fmt.Sprintf("(%s, %s)", quoted(c.Name), constant(c.Name)))
 	}
-	f.P("    pub static NAMES: &[(&str, u32)] = &[%s];", strings.Join(names, ", "))
+	f.P("    pub static NAMES: &[(&str, u64)] = &[%s];", strings.Join(names, ", "))
 	f.P("}")
 }
 

@@ -7,7 +7,6 @@ import (
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
 	"github.com/fitzwire/fitz/codegen/model"
-	"github.com/fitzwire/fitz/codegen/source"
 )
 
 // domain writes the enumerations, records, messages and operations of a domain.
@@ -36,6 +35,7 @@ func (f *file) domain(d *descriptor.Domain) error {
 			f.P("}")
 		}
 	}
+	f.laterFields(d)
 	for _, op := range d.Operations {
 		f.operation(op)
 	}
@@ -46,23 +46,24 @@ func (f *file) domain(d *descriptor.Domain) error {
 }
 
 // of imports a name from the module of a domain.
-func (f *file) of(d *descriptor.Domain, name string) string { return f.use("generated::"+d.Name, name) }
-
-func typeName(r *descriptor.Record) string { return source.Pascal(r.Full()) }
-
-func enumName(e *descriptor.Enum) string { return source.Pascal(e.Domain.Full(e.Name)) }
+func (f *file) of(d *descriptor.Domain, name string) string {
+	return f.use("generated::"+module(d), name)
+}
 
 // enum writes an enumeration.
 func (f *file) enum(e *descriptor.Enum) {
 	name := enumName(e)
 	f.P("")
 	f.comment("", descriptor.Sentence(e.Doc))
-	f.P("#[derive(Clone, Copy, Debug, PartialEq, Eq)]")
+	f.P("#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]")
 	f.P("#[repr(u%d)]", e.Bits)
 	f.P("pub enum %s {", name)
-	for _, v := range e.Values {
+	for i, v := range e.Values {
 		f.comment("    ", descriptor.Sentence(v.Doc))
-		f.P("    %s = %d,", source.Pascal(v.Name), v.Value)
+		if i == 0 {
+			f.P("    #[default]")
+		}
+		f.P("    %s = %d,", variant(v.Name), v.Value)
 	}
 	f.P("}")
 	f.P("")
@@ -72,7 +73,7 @@ func (f *file) enum(e *descriptor.Enum) {
 	f.P("    fn known(number: u%d) -> Option<Self> {", e.Bits)
 	f.P("        match number {")
 	for _, v := range e.Values {
-		f.P("            %d => Some(Self::%s),", v.Value, source.Pascal(v.Name))
+		f.P("            %d => Some(Self::%s),", v.Value, variant(v.Name))
 	}
 	f.P("            _ => None,")
 	f.P("        }")
@@ -84,11 +85,15 @@ func (f *file) enum(e *descriptor.Enum) {
 	f.P("}")
 }
 
+// extensible is a field of every wire struct that hand-written code never names. Its literals and patterns must therefore end in "..",
+// and still compile when the specification adds an optional field.
+const extensible = "_extensible"
+
 // record writes the type of a record with what writes and reads its fields.
 func (f *file) record(r *descriptor.Record) {
 	f.P("")
 	f.comment("", descriptor.Sentence(r.Doc), descriptor.Rules(r.Clauses))
-	f.P("#[derive(Clone, Debug, PartialEq, Eq)]")
+	f.P("#[derive(Clone, Debug, Default, PartialEq, Eq)]")
 	f.P("pub struct %s {", typeName(r))
 	for _, field := range r.Values() {
 		kind := f.typeOf(field)
@@ -96,8 +101,9 @@ func (f *file) record(r *descriptor.Record) {
 			kind = "Option<" + kind + ">"
 		}
 		f.comment("    ", field.Comment())
-		f.P("    pub %s: %s,", local(field.Name), kind)
+		f.P("    pub %s: %s,", member(field.Name), kind)
 	}
+	f.P("    pub %s: (),", extensible)
 	f.P("}")
 	f.P("")
 	f.P("impl Record for %s {", typeName(r))
@@ -106,6 +112,7 @@ func (f *file) record(r *descriptor.Record) {
 		f.P("")
 	}
 	f.write(r)
+	f.writeLater(r)
 	f.P("")
 	f.read(r)
 	f.P("}")
@@ -115,7 +122,7 @@ func (f *file) record(r *descriptor.Record) {
 func (f *file) typeOf(field *descriptor.Field) string {
 	switch field.Kind {
 	case descriptor.Number:
-		return fmt.Sprintf("u%d", field.Bits)
+		return numberType(field)
 	case descriptor.Boolean:
 		return "bool"
 	case descriptor.Blob:
@@ -135,6 +142,14 @@ func (f *file) typeOf(field *descriptor.Field) string {
 	return "String"
 }
 
+// numberType is the type of a number, and the name of the methods that read and write it.
+func numberType(field *descriptor.Field) string {
+	if field.Signed {
+		return fmt.Sprintf("i%d", field.Bits)
+	}
+	return fmt.Sprintf("u%d", field.Bits)
+}
+
 // union writes a union as an enumeration of its forms.
 func (f *file) union(r *descriptor.Record) {
 	f.P("")
@@ -143,31 +158,65 @@ func (f *file) union(r *descriptor.Record) {
 	f.P("pub enum %s {", typeName(r))
 	for _, form := range r.Forms {
 		f.comment("    ", descriptor.Sentence(form.Doc))
-		f.P("    %s(%s),", source.Pascal(form.Name), typeName(form.Record))
+		f.P("    %s(%s),", variant(form.Name), typeName(form.Record))
 	}
+	f.P("}")
+	f.P("")
+	f.formRoute(r)
+	f.P("impl Default for %s {", typeName(r))
+	f.P("    fn default() -> Self {")
+	f.P("        Self::%s(Default::default())", variant(r.Forms[0].Name))
+	f.P("    }")
 	f.P("}")
 	f.P("")
 	f.P("impl Record for %s {", typeName(r))
 	f.P("    fn write(&self, w: &mut Writer) {")
 	f.P("        match self {")
 	for _, form := range r.Forms {
-		f.P("            Self::%s(v) => {", source.Pascal(form.Name))
+		f.P("            Self::%s(v) => {", variant(form.Name))
 		f.P("                w.u%d(%d);", r.Tag, form.Value)
 		f.P("                v.write(w);")
 		f.P("            }")
 	}
 	f.P("        }")
 	f.P("    }")
+	f.writeLater(r)
 	f.P("")
 	f.P("    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {")
 	f.P("        match r.u%d()? {", r.Tag)
 	for _, form := range r.Forms {
-		f.P("            %d => Ok(Self::%s(%s::read(r)?)),", form.Value, source.Pascal(form.Name), typeName(form.Record))
+		f.P("            %d => Ok(Self::%s(%s::read(r)?)),", form.Value, variant(form.Name), typeName(form.Record))
 	}
 	f.P("            _ => r.unknown(),")
 	f.P("        }")
 	f.P("    }")
 	f.P("}")
+}
+
+// formRoute writes the function that returns the route of any form, if one has a route, so that hand-written code need not list the forms.
+func (f *file) formRoute(r *descriptor.Record) {
+	routed := func(form *descriptor.Form) bool {
+		route := form.Record.Find("route")
+		return route != nil && !route.Optional() && (route.Kind == descriptor.Text || route.Kind == descriptor.Route)
+	}
+	if !slices.ContainsFunc(r.Forms, routed) {
+		return
+	}
+	f.P("impl %s {", typeName(r))
+	f.P("    /// Returns the route of the form, empty if it has none.")
+	f.P("    pub fn route(&self) -> &str {")
+	f.P("        match self {")
+	for _, form := range r.Forms {
+		if routed(form) {
+			f.P("            Self::%s(v) => &v.route,", variant(form.Name))
+		} else {
+			f.P(`            Self::%s(_) => "",`, variant(form.Name))
+		}
+	}
+	f.P("        }")
+	f.P("    }")
+	f.P("}")
+	f.P("")
 }
 
 // write writes the function that writes the fields of a record.
@@ -180,14 +229,19 @@ func (f *file) write(r *descriptor.Record) {
 	if r.Status != nil {
 		f.P("        w.u8(%d);", r.Status.Status)
 	}
+	for _, field := range r.Fields {
+		if field.Extends != nil {
+			f.P("        let %s = %s::carrier(&%s);", written(field), f.typeOf(field.Elem), written(field.Extends))
+		}
+	}
 	for i, field := range r.Fields {
-		name := "self." + local(field.Name)
+		name := written(field)
 		present := fmt.Sprintf("let Some(v) = &%s", name)
 		switch field.Presence.Kind {
 		case model.Flagged:
 			f.P("        w.flag(%s.is_some());", name)
 		case model.PresentWhen:
-			present = fmt.Sprintf("let Some(v) = w.announced(%s, &%s)", f.when(field, "self."), name)
+			present = fmt.Sprintf("let Some(v) = w.announced(%s, &%s)", f.when(field, written), name)
 		case model.Tail, model.TailFlagged:
 			f.writeTail(r, i)
 		default:
@@ -201,12 +255,23 @@ func (f *file) write(r *descriptor.Record) {
 	f.P("    }")
 }
 
+// written is how the function that writes a record names a field. A carrier is a variable.
+func written(field *descriptor.Field) string {
+	if field.Extends != nil {
+		return "carrier_" + field.Name
+	}
+	return "self." + member(field.Name)
+}
+
+// read is how the function that reads a record names a field.
+func read(field *descriptor.Field) string { return variable(field.Name) }
+
 // writeTail writes what is in front of an optional field at the end, which must also be there when a later one is.
 func (f *file) writeTail(r *descriptor.Record, i int) {
-	field, name := r.Fields[i], "self."+local(r.Fields[i].Name)
+	field, name := r.Fields[i], written(r.Fields[i])
 	later := []string{name + ".is_some()"}
 	for _, other := range r.Fields[i+1:] {
-		later = append(later, "self."+local(other.Name)+".is_some()")
+		later = append(later, written(other)+".is_some()")
 	}
 	switch {
 	case field.Presence.Kind == model.TailFlagged:
@@ -219,11 +284,11 @@ func (f *file) writeTail(r *descriptor.Record, i int) {
 }
 
 // when is the condition of a field that an earlier one decides about. The earlier field is one of a value, or a variable.
-func (f *file) when(field *descriptor.Field, prefix string) string {
-	name := prefix + local(field.When.Name)
+func (f *file) when(field *descriptor.Field, named func(*descriptor.Field) string) string {
+	name := named(field.When)
 	switch {
 	case field.Bit != nil:
-		return fmt.Sprintf("%s & %s::%s != 0", name, f.use("generated::session", "capability"), constant(field.Bit.Name))
+		return fmt.Sprintf("u64::from(%s) & %s::%s != 0", name, f.use("generated::session", "capability"), constant(field.Bit.Name))
 	case field.When.Kind == descriptor.Boolean:
 		return name
 	}
@@ -252,7 +317,7 @@ func (f *file) writingUnnamed(field *descriptor.Field, value string) string {
 	if value == "v" {
 		copied, shared = "*v", "v"
 	}
-	most, rest := f.most(field, "self."), field.Presence.Kind == model.Rest
+	most, rest := f.most(field, written), field.Presence.Kind == model.Rest
 	switch field.Kind {
 	case descriptor.Boolean:
 		return "w.flag(" + copied + ")"
@@ -297,6 +362,12 @@ func (f *file) read(r *descriptor.Record) {
 			f.P("        r.constant::<u%d>(%s)?;", field.Bits, f.limit(field.Const))
 			continue
 		}
+		if field.Extends != nil {
+			f.P("        if r.more() && r.flag()? {")
+			f.P("            r.carrier(&mut %s, |r| %s)?;", read(field.Extends), f.reading(field))
+			f.P("        }")
+			continue
+		}
 		value := f.reading(field) + "?"
 		some := "Some(" + value + ")"
 		switch field.Presence.Kind {
@@ -307,18 +378,28 @@ func (f *file) read(r *descriptor.Record) {
 		case model.TailFlagged:
 			value = "if r.more() && r.flag()? { " + some + " } else { None }"
 		case model.PresentWhen:
-			value = "if " + f.when(field, "") + " { " + some + " } else { None }"
+			value = "if " + f.when(field, read) + " { " + some + " } else { None }"
 		}
-		f.P("        let %s = %s;", local(field.Name), value)
-		names = append(names, local(field.Name))
+		binding, initializer := read(field), member(field.Name)
+		if binding != initializer {
+			initializer += ": " + binding
+		}
+		if slices.ContainsFunc(r.Fields, func(other *descriptor.Field) bool { return other.Extends == field }) {
+			binding = "mut " + binding
+		}
+		f.P("        let %s = %s;", binding, value)
+		names = append(names, initializer)
 	}
-	f.P("        Ok(Self { %s })", strings.Join(names, ", "))
+	for _, field := range r.Later {
+		names = append(names, member(field.Name)+": None")
+	}
+	f.P("        Ok(Self { %s })", strings.Join(append(names, extensible+": ()"), ", "))
 	f.P("    }")
 }
 
 // reading is the expression that reads a value, with its mistake.
 func (f *file) reading(field *descriptor.Field) string {
-	most, rest := f.most(field, ""), field.Presence.Kind == model.Rest
+	most, rest := f.most(field, read), field.Presence.Kind == model.Rest
 	switch field.Kind {
 	case descriptor.Boolean:
 		return "r.flag()"
@@ -360,17 +441,29 @@ func (f *file) checks(field *descriptor.Field) (method string, arguments []strin
 	switch {
 	case field.Enum != nil && field.Enum.Closed:
 		return "known", nil
-	case field.Nonzero:
+	case field.Nonzero && field.Min == nil && field.Ceiling() == nil:
 		return "non_zero", nil
 	case field.Min == nil && field.Ceiling() == nil:
-		return fmt.Sprintf("u%d", field.Bits), nil
+		return numberType(field), nil
 	}
-	least, most := "0", "u64::MAX"
+	least, most := "0", "u64::MAX.into()"
+	if field.Signed {
+		least, most = numberType(field)+"::MIN.into()", numberType(field)+"::MAX.into()"
+	}
+	wide := func(l *descriptor.Limit) string {
+		if l.Bound != nil {
+			return f.limit(l) + ".into()"
+		}
+		return f.limit(l)
+	}
 	if field.Min != nil {
-		least = f.limit(field.Min)
+		least = wide(field.Min)
 	}
 	if field.Ceiling() != nil {
-		most = f.limit(field.Max)
+		most = wide(field.Max)
+	}
+	if field.Nonzero {
+		return "ranged_non_zero", []string{least, most}
 	}
 	return "ranged", []string{least, most}
 }
@@ -379,7 +472,7 @@ func (f *file) limit(l *descriptor.Limit) string {
 	if l.Bound != nil {
 		return f.bound(l.Bound)
 	}
-	return fmt.Sprint(l.Value)
+	return l.Literal()
 }
 
 // bound is the name of a bound. What has none is bounded by the record.
@@ -391,14 +484,14 @@ func (f *file) bound(b *model.Bound) string {
 }
 
 // most is the bound of a field without the fields that share its room.
-func (f *file) most(field *descriptor.Field, prefix string) string {
+func (f *file) most(field *descriptor.Field, named func(*descriptor.Field) string) string {
 	if !slices.Contains([]descriptor.Kind{descriptor.Text, descriptor.Route, descriptor.Blob, descriptor.Structure, descriptor.Choice}, field.Kind) ||
 		field.Record != nil && field.Length == 0 {
 		return ""
 	}
 	most := f.bound(field.Bound)
 	for _, other := range field.Minus {
-		most = fmt.Sprintf("%s.saturating_sub(%s%s.len() as u64)", most, prefix, local(other.Name))
+		most = fmt.Sprintf("%s.saturating_sub(%s.len() as u64)", most, named(other))
 	}
 	return most
 }

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
 	"github.com/fitzwire/fitz/codegen/output"
@@ -36,20 +37,22 @@ func Print(p *descriptor.Protocol) ([]output.File, error) {
 		if name == "calls" {
 			root.P(`#[cfg(feature = "test-util")]`)
 		}
-		if name == "calls" || name == "methods" {
-			root.P(`#[allow(clippy::style, clippy::complexity, reason = "one expression serves every kind of field")]`)
-		}
 		root.P("pub mod %s;", name)
 		files = append(files, f.output())
 	}
+	root.P("#![allow(")
+	root.P("    nonstandard_style, clippy::style, clippy::complexity, clippy::large_enum_variant,")
+	root.P(`    reason = "the specification decides the names, and one expression serves every kind of field"`)
+	root.P(")]")
 	root.P("")
 	for _, d := range p.Domains {
-		add(d.Name, "The messages of "+d.Name+".", func(f *file) error { return f.domain(d) })
+		add(module(d), "The messages of "+d.Name+".", func(f *file) error { return f.domain(d) })
 	}
 	add("bounds", "The bounds, in the units of their names.", (*file).bounds)
 	add("defaults", "The defaults of clients, and where they find a broker.", (*file).defaults)
 	add("errors", "What codes and conditions mean.", (*file).errors)
 	add("methods", "The generated methods and their public types.", (*file).methods)
+	add("clients", "What a client holds for the domains that have no hand-written code.", (*file).clients)
 	add("calls", "The same by name, for the driver.", (*file).calls)
 	add("names", "The texts that programs see.", (*file).names)
 	add("registry", "What a client knows of a record before it reads it.", (*file).registry)
@@ -96,37 +99,31 @@ func (f *file) output() output.File {
 
 // comment writes the documentation of what follows. The paragraphs are literal: no text of the specification is a link or a tag.
 func (f *file) comment(indent string, paragraphs ...string) {
-	literal := strings.NewReplacer(`\`, `\\`, "[", `\[`, "]", `\]`, "<", `\<`, ">", `\>`, "`", "\\`", "*", `\*`)
 	for _, paragraph := range paragraphs {
-		for _, line := range source.Wrap(len(indent)+len("/// "), literal.Replace(paragraph)) {
+		for _, line := range source.Wrap(len(indent)+len("/// "), literal(paragraph)) {
 			f.P("%s/// %s", indent, line)
 		}
 	}
+}
+
+// literal escapes what Markdown would take for a link, a tag or a fence, and the characters that change the direction of text, which the
+// compiler rejects in comments.
+func literal(text string) string {
+	var out strings.Builder
+	for _, r := range text {
+		switch {
+		case strings.ContainsRune("\\[]<>`*~", r):
+			out.WriteString(`\` + string(r))
+		case unicode.Is(unicode.Bidi_Control, r):
+			fmt.Fprintf(&out, "&#%d;", r)
+		default:
+			out.WriteRune(r)
+		}
+	}
+	return out.String()
 }
 
 // quoted is a text as a string.
 func quoted(text string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`, "\r", `\r`).Replace(text) + `"`
 }
-
-// constant is a name of a constant.
-func constant(name string) string { return strings.ToUpper(strings.ReplaceAll(name, ".", "_")) }
-
-// local is a name of a field or variable. Reserved words take a trailing underscore.
-func local(name string) string {
-	if reserved[name] {
-		name += "_"
-	}
-	return name
-}
-
-// reserved is what the name of a field or variable must not be: keywords, and the parameters of printed functions.
-var reserved = func() map[string]bool {
-	words := map[string]bool{}
-	for word := range strings.FieldsSeq(`as async await break const continue crate dyn else enum extern false fn for gen if impl in let loop match
-		mod move mut pub ref return self Self static struct super trait true type unsafe use where while abstract become box do final macro
-		override priv try typeof unsized virtual yield r w v`) {
-		words[word] = true
-	}
-	return words
-}()

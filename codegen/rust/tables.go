@@ -278,7 +278,7 @@ func (f *file) registry() error {
 	f.P("pub static RECORDS: &[%s] = &[", f.use("base::operation", "RecordCodec"))
 	row := func(r *descriptor.Record, number int, up bool, form string) {
 		f.P("    RecordCodec { name: %s, kind: %d, to_broker: %t, form: %s::%s, copy: %s::<%s> },", quoted(r.Domain.Name+"."+r.Name), number, up,
-			f.use("base::operation", "Form"), source.Pascal(form), f.use("base::operation", "copy"), f.of(r.Domain, typeName(r)))
+			f.use("base::operation", "Form"), source.Pascal(form), f.use("base::operation", "copy"), wire(r))
 	}
 	for r := range f.All() {
 		switch {

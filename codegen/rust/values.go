@@ -5,15 +5,14 @@ import (
 	"strings"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
-	"github.com/fitzwire/fitz/codegen/source"
 )
 
 const durationType = "std::time::Duration"
 
 // wire returns the path of a type of the codec, whose name its public form may have too.
-func wire(r *descriptor.Record) string { return "super::" + r.Domain.Name + "::" + typeName(r) }
+func wire(r *descriptor.Record) string { return "super::" + module(r.Domain) + "::" + typeName(r) }
 
-func wireEnum(e *descriptor.Enum) string { return "super::" + e.Domain.Name + "::" + enumName(e) }
+func wireEnum(e *descriptor.Enum) string { return "super::" + module(e.Domain) + "::" + enumName(e) }
 
 // fieldType returns the public type of a value that may be absent.
 func fieldType(v *descriptor.Value) string {
@@ -26,7 +25,7 @@ func fieldType(v *descriptor.Value) string {
 func valueType(v *descriptor.Value) string {
 	switch v.Shape {
 	case descriptor.Integer:
-		return fmt.Sprintf("u%d", v.Bits)
+		return numberType(v.Field)
 	case descriptor.Bool, descriptor.Switch:
 		return "bool"
 	case descriptor.Bytes:
@@ -36,7 +35,7 @@ func valueType(v *descriptor.Value) string {
 	case descriptor.Instant:
 		return "std::time::SystemTime"
 	case descriptor.Word, descriptor.Struct:
-		return source.Pascal(v.Type.Name)
+		return typeIdentifier(v.Type.Name)
 	case descriptor.Sequence:
 		return "Vec<" + valueType(v.Elem) + ">"
 	case descriptor.Map:
@@ -47,7 +46,7 @@ func valueType(v *descriptor.Value) string {
 
 // setterParameter returns the type in which a builder takes a value, and the expression that converts it.
 func setterParameter(v *descriptor.Value) (typ, owned string) {
-	name := local(v.Name)
+	name := variable(v.Name)
 	switch v.Shape {
 	case descriptor.String, descriptor.Bytes:
 		return "impl Into<" + valueType(v) + ">", name + ".into()"
@@ -76,8 +75,8 @@ func (f *file) setters(values []*descriptor.Value) {
 		}
 		f.comment("    ", v.Documentation())
 		f.P("    #[must_use]")
-		f.P("    pub fn %s(mut self, %[1]s: %s) -> Self {", local(v.Name), typ)
-		f.P("        self.%s = %s;", local(v.Name), owned)
+		f.P("    pub fn %s(mut self, %s: %s) -> Self {", function(v.Name), variable(v.Name), typ)
+		f.P("        self.%s = %s;", member(v.Name), owned)
 		f.P("        self")
 		f.P("    }")
 	}
@@ -85,7 +84,7 @@ func (f *file) setters(values []*descriptor.Value) {
 
 // declare writes a public type and its conversions.
 func (f *file) declare(t *descriptor.Type) {
-	name := source.Pascal(t.Name)
+	name := typeIdentifier(t.Name)
 	f.P("")
 	f.comment("", t.Doc)
 	switch {
@@ -101,7 +100,7 @@ func (f *file) declare(t *descriptor.Type) {
 	f.P("pub struct %s {", name)
 	for _, v := range t.Fields {
 		f.comment("    ", v.Documentation())
-		f.P("    pub %s: %s,", local(v.Name), fieldType(v))
+		f.P("    pub %s: %s,", member(v.Name), fieldType(v))
 	}
 	f.P("}")
 	if !t.Frozen && !t.IsResult() {
@@ -112,10 +111,10 @@ func (f *file) declare(t *descriptor.Type) {
 	}
 	if t.Received {
 		f.P("")
-		f.P("fn decode_%s(r: %s) -> %s {", t.Name, wire(t.Record), name)
+		f.P("pub(crate) fn decode_%s(r: %s) -> %s {", t.Name, wire(t.Record), name)
 		f.P("    %s {", name)
 		for _, v := range t.Fields {
-			f.P("        %s: %s,", local(v.Name), f.decodeField(v))
+			f.P("        %s: %s,", member(v.Name), f.decodeField(v))
 		}
 		f.P("    }")
 		f.P("}")
@@ -130,12 +129,12 @@ func (f *file) constructor(t *descriptor.Type) {
 		if v.Omittable {
 			owned = "Default::default()"
 		} else {
-			parameters = append(parameters, local(v.Name)+": "+typ)
+			parameters = append(parameters, variable(v.Name)+": "+typ)
 		}
-		fields = append(fields, local(v.Name)+": "+owned)
+		fields = append(fields, member(v.Name)+": "+owned)
 	}
 	f.P("")
-	f.P("impl %s {", source.Pascal(t.Name))
+	f.P("impl %s {", typeIdentifier(t.Name))
 	f.P("    /// Returns a value with its required fields. The others have their defaults.")
 	f.P("    #[must_use]")
 	f.P("    pub fn new(%s) -> Self {", strings.Join(parameters, ", "))
@@ -149,13 +148,13 @@ func (f *file) constructor(t *descriptor.Type) {
 }
 
 func (f *file) publicEnum(t *descriptor.Type) {
-	name := source.Pascal(t.Name)
+	name := typeIdentifier(t.Name)
 	f.P("#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]")
 	f.P("#[non_exhaustive]")
 	f.P("pub enum %s {", name)
 	for _, word := range t.Enum.Values {
 		f.comment("    ", descriptor.Sentence(word.Doc))
-		f.P("    %s,", source.Pascal(word.Name))
+		f.P("    %s,", variant(word.Name))
 	}
 	f.P("}")
 	conversion := func(function, from, to string) {
@@ -163,7 +162,7 @@ func (f *file) publicEnum(t *descriptor.Type) {
 		f.P("fn %s_%s(v: %s) -> %s {", function, t.Name, from, to)
 		f.P("    match v {")
 		for _, word := range t.Enum.Values {
-			f.P("        %s::%s => %s::%[2]s,", from, source.Pascal(word.Name), to)
+			f.P("        %s::%s => %s::%[2]s,", from, variant(word.Name), to)
 		}
 		f.P("    }")
 		f.P("}")
@@ -177,19 +176,20 @@ func (f *file) publicEnum(t *descriptor.Type) {
 }
 
 func (f *file) encoder(t *descriptor.Type) {
-	parameters, open, end := "v: "+source.Pascal(t.Name), "Ok(", ")"
+	parameters, open, end := "v: "+typeIdentifier(t.Name), "Ok(", ")"
 	if t.NamesErrors() {
 		parameters += ", operation: &'static str"
 	}
 	if subject := t.Subject(); subject != nil {
-		open, end = fmt.Sprintf("crate::core::method::checked(operation, &v.%s.clone(), || Ok(", local(subject.Name)), "))"
+		open, end = fmt.Sprintf("crate::core::method::checked(operation, &v.%s.clone(), || Ok(", member(subject.Name)), "))"
 	}
 	f.P("")
 	f.P("pub(crate) fn encode_%s(%s) -> Result<%s, Error> {", t.Name, parameters, wire(t.Record))
 	f.P("    %s%s {", open, wire(t.Record))
 	for _, v := range t.Fields {
-		f.P("        %s: %s,", local(v.Field.Name), f.encodeField(v, "v."+local(v.Name), "operation"))
+		f.P("        %s: %s,", member(v.Field.Name), f.encodeField(v, "v."+member(v.Name), "operation"))
 	}
+	f.P("        %s: (),", extensible)
 	f.P("    }%s", end)
 	f.P("}")
 }
@@ -214,7 +214,7 @@ func (f *file) encode(v *descriptor.Value, x, operation string) string {
 	switch v.Shape {
 	case descriptor.Switch:
 		off, on := v.Choices()
-		return fmt.Sprintf("if %s { %s::%s } else { %[2]s::%[4]s }", x, wireEnum(v.Enum), source.Pascal(on.Name), source.Pascal(off.Name))
+		return fmt.Sprintf("if %s { %s::%s } else { %[2]s::%[4]s }", x, wireEnum(v.Enum), variant(on.Name), variant(off.Name))
 	case descriptor.String:
 		if v.Kind == descriptor.Route && !v.IsSubject() {
 			return fmt.Sprintf("crate::core::method::encode_%s(&super::routes::%s, %s)?", v.Field.Type, constant(v.Owner.Domain.Scheme), x)
@@ -227,27 +227,27 @@ func (f *file) encode(v *descriptor.Value, x, operation string) string {
 	case descriptor.Instant:
 		return fmt.Sprintf("crate::core::method::encode_instant(%s, %s)?", name, x)
 	case descriptor.Word:
-		return fmt.Sprintf("encode_%s(%s)", v.Type.Name, x)
+		return fmt.Sprintf("self::encode_%s(%s)", v.Type.Name, x)
 	case descriptor.Struct:
 		if v.Type.NamesErrors() {
 			x += ", " + operation
 		}
-		return fmt.Sprintf("encode_%s(%s)?", v.Type.Name, x)
+		return fmt.Sprintf("self::encode_%s(%s)?", v.Type.Name, x)
 	case descriptor.Sequence:
 		if item := f.encode(v.Elem, "one", operation); item != "one" {
 			return fmt.Sprintf("crate::core::method::encode_items(%s, |one| Ok(%s))?", x, item)
 		}
 	case descriptor.Map:
 		pair, key, value := v.Pair()
-		return fmt.Sprintf("%s.into_iter().map(|one| %s { %s: one.0, %s: one.1 }).collect::<Vec<_>>()",
-			x, wire(pair), local(key.Name), local(value.Name))
+		return fmt.Sprintf("%s.into_iter().map(|one| %s { %s: one.0, %s: one.1, %s: () }).collect::<Vec<_>>()",
+			x, wire(pair), member(key.Name), member(value.Name), extensible)
 	}
 	return x
 }
 
 // decodeField is decode for a field of the wire record r, which may be absent.
 func (f *file) decodeField(v *descriptor.Value) string {
-	x := "r." + local(v.Field.Name)
+	x := "r." + member(v.Field.Name)
 	if !v.Optional() {
 		return f.decode(v, x)
 	}
@@ -265,20 +265,20 @@ func (f *file) decode(v *descriptor.Value, x string) string {
 	switch v.Shape {
 	case descriptor.Switch:
 		_, on := v.Choices()
-		return fmt.Sprintf("%s == %s::%s", x, wireEnum(v.Enum), source.Pascal(on.Name))
+		return fmt.Sprintf("%s == %s::%s", x, wireEnum(v.Enum), variant(on.Name))
 	case descriptor.Duration:
 		return fmt.Sprintf("crate::core::options::time(%s, %d)", x, v.Milliseconds())
 	case descriptor.Instant:
 		return "crate::core::method::decode_instant(" + x + ")"
 	case descriptor.Word, descriptor.Struct:
-		return fmt.Sprintf("decode_%s(%s)", v.Type.Name, x)
+		return fmt.Sprintf("self::decode_%s(%s)", v.Type.Name, x)
 	case descriptor.Sequence:
 		if item := f.decode(v.Elem, "one"); item != "one" {
 			return fmt.Sprintf("%s.into_iter().map(|one| %s).collect::<Vec<_>>()", x, item)
 		}
 	case descriptor.Map:
 		_, key, value := v.Pair()
-		return fmt.Sprintf("crate::core::method::map_of(%s.into_iter().map(|one| (one.%s, one.%s)))", x, local(key.Name), local(value.Name))
+		return fmt.Sprintf("crate::core::method::map_of(%s.into_iter().map(|one| (one.%s, one.%s)))", x, member(key.Name), member(value.Name))
 	}
 	return x
 }

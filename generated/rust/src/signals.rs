@@ -56,7 +56,7 @@ impl Client {
     /// If a consumer of this client has stopped with an error, it drains the rest and returns that error.
     /// `conn.closed` if something else closes the client, and `config.invalid` if the signals cannot be caught.
     pub async fn run_until_signal(&self) -> Result<(), Error> {
-        let engine = self.engine();
+        let engine = self.open.engine();
         let mut signals = Signals::catch().map_err(|error| invalid("cannot catch signals").because_io(error))?;
         let result = tokio::select! {
             biased;
@@ -72,7 +72,7 @@ impl Client {
         };
         tokio::select! {
             biased;
-            () = self.report_slow_drain() => {}
+            () = report_slow_drain(self) => {}
             () = self.drain() => {}
             () = second_signal => {}
             _ = engine.ended.wait() => {} // a closed client does not wait for handlers that block
@@ -80,17 +80,17 @@ impl Client {
         self.close().await;
         engine.state::<Consumers>().failed.get().map_or(result, Err)
     }
+}
 
-    /// Logs once what a slow drain is waiting for. It never returns.
-    async fn report_slow_drain(&self) {
-        let engine = self.engine();
-        engine.clock().sleep(SLOW_DRAIN).await;
-        logging::warn(&format!(
-            "still draining (busy consumers: {}, outboxes with messages: {}, connection: {}); a second signal closes",
-            engine.state::<Consumers>().running.receiver_count(),
-            engine.state::<Outboxes>().sending.load(Ordering::Relaxed),
-            self.status().state,
-        ));
-        std::future::pending::<()>().await;
-    }
+/// Logs once what a slow drain is waiting for. It never returns.
+async fn report_slow_drain(client: &Client) {
+    let engine = client.open.engine();
+    engine.clock().sleep(SLOW_DRAIN).await;
+    logging::warn(&format!(
+        "still draining (busy consumers: {}, outboxes with messages: {}, connection: {}); a second signal closes",
+        engine.state::<Consumers>().running.receiver_count(),
+        engine.state::<Outboxes>().sending.load(Ordering::Relaxed),
+        client.status().state,
+    ));
+    std::future::pending::<()>().await;
 }

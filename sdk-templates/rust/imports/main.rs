@@ -34,6 +34,7 @@ fn lowest_user(generated: &str) -> &'static str {
     match generated {
         "bounds" | "defaults" | "errors" | "names" | "registry" | "routes" | "session" => "base",
         "methods" => "commit",
+        "clients" => "client",
         "calls" | "*" | "" => "testing",
         _ => "transfer", // the messages of a domain
     }

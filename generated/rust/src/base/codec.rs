@@ -37,6 +37,9 @@ pub trait Record: Sized {
     /// Writes the fields.
     fn write(&self, w: &mut Writer);
 
+    /// Writes the later fields of a list item, which travel in the carriers of its list.
+    fn write_later(&self, _w: &mut Writer) {}
+
     /// Reads the fields.
     ///
     /// # Errors
@@ -44,7 +47,7 @@ pub trait Record: Sized {
     /// The first structural mistake.
     fn read(r: &mut Reader<'_>) -> Result<Self>;
 
-    /// Returns the value as bytes.
+    /// Returns the value as bytes. Those of a list item include its later fields, so that they are checked and counted.
     ///
     /// # Errors
     ///
@@ -52,6 +55,7 @@ pub trait Record: Sized {
     fn encode(&self) -> std::result::Result<Vec<u8>, EncodeError> {
         let mut w = Writer::default();
         self.write(&mut w);
+        self.write_later(&mut w);
         let size = w.bytes.len();
         w.field("record", "record_value_max").fits(size, RECORD_VALUE_MAX, "bytes");
         w.mistake.map_or(Ok(w.bytes), Err)
@@ -72,8 +76,8 @@ pub trait Record: Sized {
 /// What the length of a record can say.
 const RECORD_VALUE_MAX: u64 = 0xffff;
 
-/// A number of the wire, big-endian.
-pub trait Number: Copy + Into<u64> {
+/// A number of the wire, big-endian, and in two's complement if it has a sign.
+pub trait Number: Copy + Into<i128> {
     /// Reads one.
     ///
     /// # Errors
@@ -94,15 +98,17 @@ macro_rules! numbers {
                 w.bytes.extend(self.to_be_bytes());
             }
         })*
+        #[allow(dead_code, reason = "the specification decides which types fields have")]
         impl Reader<'_> {
             $(pub(crate) fn $name(&mut self) -> Result<$name> { self.number() })*
         }
+        #[allow(dead_code, reason = "the specification decides which types fields have")]
         impl Writer {
             $(pub(crate) fn $name(&mut self, value: $name) { value.put(self); })*
         }
     };
 }
-numbers!(u8, u16, u32, u64);
+numbers!(u8, u16, u32, u64, i32, i64);
 
 /// An enumeration that has no other values.
 pub trait Closed: Copy {
@@ -112,6 +118,26 @@ pub trait Closed: Copy {
     fn known(number: Self::Number) -> Option<Self>;
     /// Returns the number of the value.
     fn number(self) -> Self::Number;
+}
+
+/// An element of a carrier: the later fields that one capability adds to one item of a list.
+#[allow(dead_code, reason = "the specification decides whether a list has later fields")]
+pub(crate) trait Later: Record {
+    type Item;
+
+    /// Returns the element for an item, or None if the item has none of the fields set.
+    fn of(index: u32, item: &Self::Item) -> Option<Self>;
+
+    fn index(&self) -> u32;
+
+    /// Moves the fields into their item. False: the item's variant lacks one of them.
+    fn merge(self, item: &mut Self::Item) -> bool;
+
+    /// Returns the carrier of a list, or None if it would be empty.
+    fn carrier(items: &[Self::Item]) -> Option<Vec<Self>> {
+        let elements: Vec<Self> = items.iter().zip(0..).filter_map(|(item, index)| Self::of(index, item)).collect();
+        (!elements.is_empty()).then_some(elements)
+    }
 }
 
 /// How the end of a list is found.
@@ -174,7 +200,7 @@ impl<'a> Reader<'a> {
         N::take(self)
     }
 
-    pub(crate) fn ranged<N: Number>(&mut self, min: u64, max: u64) -> Result<N> {
+    pub(crate) fn ranged<N: Number>(&mut self, min: i128, max: i128) -> Result<N> {
         let number: N = self.number()?;
         if !(min..=max).contains(&number.into()) {
             self.too_large("out of range", self.at);
@@ -184,6 +210,12 @@ impl<'a> Reader<'a> {
 
     pub(crate) fn non_zero<N: Number>(&mut self) -> Result<N> {
         let number: N = self.number()?;
+        if number.into() == 0 { self.broken("zero") } else { Ok(number) }
+    }
+
+    #[allow(dead_code, reason = "the specification decides which checks fields have")]
+    pub(crate) fn ranged_non_zero<N: Number>(&mut self, min: i128, max: i128) -> Result<N> {
+        let number: N = self.ranged(min, max)?;
         if number.into() == 0 { self.broken("zero") } else { Ok(number) }
     }
 
@@ -311,6 +343,25 @@ impl<'a> Reader<'a> {
         }
         Ok(items)
     }
+
+    /// Reads a carrier and merges it into the items of its list. Its indexes must rise, and name items.
+    #[allow(dead_code, reason = "the specification decides whether a list has later fields")]
+    pub(crate) fn carrier<L: Later>(
+        &mut self,
+        items: &mut [L::Item],
+        read: impl FnOnce(&mut Self) -> Result<Vec<L>>,
+    ) -> Result<()> {
+        let (first, mut previous) = (self.next, None);
+        for element in read(self)? {
+            let index = element.index();
+            let item = items.get_mut(index as usize).filter(|_| previous < Some(index));
+            if !item.is_some_and(|item| element.merge(item)) {
+                self.too_large("out of range", first);
+            }
+            previous = Some(index);
+        }
+        Ok(())
+    }
 }
 
 /// Writes the fields of a value. The first mistake is kept.
@@ -363,7 +414,7 @@ impl Writer {
         self.bytes.extend(bytes);
     }
 
-    pub(crate) fn ranged(&mut self, value: impl Number, min: u64, max: u64) {
+    pub(crate) fn ranged(&mut self, value: impl Number, min: i128, max: i128) {
         if !(min..=max).contains(&value.into()) {
             self.exceeds("out of range", format_args!("must be from {min} to {max}"));
         }
@@ -373,6 +424,12 @@ impl Writer {
     pub(crate) fn non_zero(&mut self, value: impl Number) {
         self.check(value.into() != 0, "zero");
         value.put(self);
+    }
+
+    #[allow(dead_code, reason = "the specification decides which checks fields have")]
+    pub(crate) fn ranged_non_zero(&mut self, value: impl Number, min: i128, max: i128) {
+        self.check(value.into() != 0, "zero");
+        self.ranged(value, min, max);
     }
 
     pub(crate) fn known(&mut self, value: impl Closed) {

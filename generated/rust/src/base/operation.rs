@@ -31,8 +31,13 @@ pub(crate) trait Request: Record {
     fn check(subject: &str) -> Result<(), RouteError>;
 
     /// Returns the capabilities that a broker must have for it.
-    fn needs(&self) -> u32 {
+    fn needs(&self) -> u64 {
         0
+    }
+
+    /// Returns how long the broker may park it, if it is the long poll of a generated method.
+    fn wait(&self) -> Duration {
+        Duration::ZERO
     }
 }
 

@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use super::client::{Commit, check_part, part_body, part_route};
+use super::client::{Commit, check_part, part_body};
 use crate::base::codec::{EncodeError, Refusal};
 use crate::base::error::{Error, invalid, refused, violation};
 use crate::base::operation::Request;
@@ -34,7 +34,7 @@ impl Commit {
             )));
         }
         let (fence, files) = (self.fence.clone().transpose()?, self.attachments.clone());
-        let mut request = CommitApplyRequest { parts, fence, wait: writer_wait(engine), files, upload: None };
+        let mut request = CommitApplyRequest { parts, fence, wait: writer_wait(engine), files, ..Default::default() };
         let large = move_out(engine, &mut request)?;
         for index in 0..request.parts.len() {
             let was_large = large.iter().any(|body| body.index == index);
@@ -45,7 +45,7 @@ impl Commit {
         let prepared = &prepare(engine, request, large).await?;
         let parts = &self.parts.iter().flatten().chain(&complete).collect::<Vec<_>>();
         let attempt = |session: Arc<Session>| async move {
-            session.require(prepared.needs())?;
+            session.require(prepared.needs)?;
             let verdict = write_once(&session, &prepared.request).await?.verdict;
             results(&session, parts, verdict)
         };
@@ -69,7 +69,7 @@ fn results(session: &Session, parts: &[&CommitPart], verdict: CommitVerdict) -> 
             let index = rejected.part as usize;
             let refusal = Refusal { code: Some(rejected.code), message: rejected.message };
             let error = refused(CommitApplyRequest::TYPE, CommitApplyRequest::DOMAIN, refusal);
-            Err(error.of_part(index, part_route(parts[index])))
+            Err(error.of_part(index, parts[index].route()))
         }
         _ => {
             let error = violation("a verdict that does not match the parts of the commit");
@@ -95,15 +95,15 @@ impl Bodies for CommitApplyRequest {
     }
 
     fn blame(&self, index: usize, error: Error) -> Error {
-        error.of_part(index, part_route(&self.parts[index]))
+        error.of_part(index, self.parts[index].route())
     }
 }
 
 impl Packable for CommitApplyRequest {
     fn pack(&mut self) -> Option<Result<Packed, Error>> {
         let written = self.parts.iter().find(|part| !matches!(part, CommitPart::Check(_)));
-        let route = part_route(written.or(self.parts.first())?).to_owned();
-        let alone = |part| Self { parts: vec![part], fence: None, wait: 0, files: None, upload: None };
+        let route = written.or(self.parts.first())?.route().to_owned();
+        let alone = |part| Self { parts: vec![part], ..Self::default() };
         Some(Packed::new(&route, self.parts.drain(..).map(alone)))
     }
 

@@ -24,7 +24,7 @@ pub(crate) trait Carrier: Clone {
 fn add_header(headers: &mut Option<Vec<QueueHeader>>, key: &str, value: &str) {
     let headers = headers.get_or_insert_default();
     if headers.iter().all(|own| own.key != key) {
-        headers.push(QueueHeader { key: key.to_owned(), value: value.to_owned() });
+        headers.push(QueueHeader { key: key.to_owned(), value: value.to_owned(), ..Default::default() });
     }
 }
 
@@ -52,7 +52,7 @@ impl Carrier for CommitApplyRequest {
             let CommitPart::Send(send) = part else { continue };
             let headers = send.headers.get_or_insert_default();
             if headers.iter().all(|own| own.key != key) {
-                headers.push(CommitHeader { key: key.to_owned(), value: value.to_owned() });
+                headers.push(CommitHeader { key: key.to_owned(), value: value.to_owned(), ..Default::default() });
             }
         }
     }

@@ -20,7 +20,7 @@ pub(crate) async fn prepare<R: Packable + Carrier>(
     large: Vec<LargeBody>,
 ) -> Result<Prepared<R>, Error> {
     let traced = inject(engine, &request).and_then(|traced| fit(engine, traced).ok());
-    let traced = traced.filter(|(traced, _)| engine.can_send(traced.size, traced.needs()));
+    let traced = traced.filter(|(traced, _)| engine.can_send(traced.size, traced.needs));
     let (mut prepared, packed) = traced.map_or_else(|| fit(engine, request), Ok)?;
     store_bodies(engine, &mut prepared.request, &large).await?;
     if let Some(Packed { route, bytes }) = packed {

@@ -8,12 +8,13 @@ use crate::generated::{bounds};
 
 /// Start a file or a pipe. It needs write access to the route.
 /// Rules: T-01.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AttachmentCreateRequest {
     /// The queue, keyspace, stream or call that the payload is for; at most route_bytes_max bytes.
     pub route: String,
     /// Hand each block to one reader instead of storing it.
     pub pipe: bool,
+    pub _extensible: (),
 }
 
 impl Record for AttachmentCreateRequest {
@@ -25,18 +26,19 @@ impl Record for AttachmentCreateRequest {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let route = r.text(bounds::ROUTE_BYTES_MAX, false)?;
         let pipe = r.flag()?;
-        Ok(Self { route, pipe })
+        Ok(Self { route, pipe, _extensible: () })
     }
 }
 
 /// Start a file or a pipe. It needs write access to the route.
 /// Rules: T-01.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AttachmentCreateReply {
     /// Names the payload and permits reading it, within the family.
     pub id: [u8; 16],
     /// Permits writing it.
     pub key: [u8; 16],
+    pub _extensible: (),
 }
 
 impl Record for AttachmentCreateReply {
@@ -50,13 +52,13 @@ impl Record for AttachmentCreateReply {
         r.constant(0u8)?;
         let id = r.array()?;
         let key = r.array()?;
-        Ok(Self { id, key })
+        Ok(Self { id, key, _extensible: () })
     }
 }
 
 /// Write one block. A block shorter than attachment_block_bytes is the last.
 /// Rules: T-02.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AttachmentWriteRequest {
     /// From CREATE.
     pub key: [u8; 16],
@@ -66,6 +68,7 @@ pub struct AttachmentWriteRequest {
     pub crc: u32,
     /// The block; at most attachment_block_bytes bytes.
     pub data: Vec<u8>,
+    pub _extensible: (),
 }
 
 impl Record for AttachmentWriteRequest {
@@ -81,14 +84,15 @@ impl Record for AttachmentWriteRequest {
         let block = r.u32()?;
         let crc = r.u32()?;
         let data = r.blob(bounds::ATTACHMENT_BLOCK_BYTES, false)?;
-        Ok(Self { key, block, crc, data })
+        Ok(Self { key, block, crc, data, _extensible: () })
     }
 }
 
 /// Write one block. A block shorter than attachment_block_bytes is the last.
 /// Rules: T-02.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AttachmentWriteReply {
+    pub _extensible: (),
 }
 
 impl Record for AttachmentWriteReply {
@@ -98,18 +102,19 @@ impl Record for AttachmentWriteReply {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
-        Ok(Self {  })
+        Ok(Self { _extensible: () })
     }
 }
 
 /// Read one block. A block after the last one is empty.
 /// Rules: T-03.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AttachmentReadRequest {
     /// The payload.
     pub id: [u8; 16],
     /// The number of the block, from 0.
     pub block: u32,
+    pub _extensible: (),
 }
 
 impl Record for AttachmentReadRequest {
@@ -121,18 +126,19 @@ impl Record for AttachmentReadRequest {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let id = r.array()?;
         let block = r.u32()?;
-        Ok(Self { id, block })
+        Ok(Self { id, block, _extensible: () })
     }
 }
 
 /// Read one block. A block after the last one is empty.
 /// Rules: T-03.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AttachmentReadReply {
     /// As its writer computed it.
     pub crc: u32,
     /// The block; at most attachment_block_bytes bytes.
     pub data: Vec<u8>,
+    pub _extensible: (),
 }
 
 impl Record for AttachmentReadReply {
@@ -146,16 +152,17 @@ impl Record for AttachmentReadReply {
         r.constant(0u8)?;
         let crc = r.u32()?;
         let data = r.blob(bounds::ATTACHMENT_BLOCK_BYTES, false)?;
-        Ok(Self { crc, data })
+        Ok(Self { crc, data, _extensible: () })
     }
 }
 
 /// Cancel a pipe or an unfinished upload. Any other payload stays.
 /// Rules: T-04.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AttachmentDropRequest {
     /// The payload.
     pub id: [u8; 16],
+    pub _extensible: (),
 }
 
 impl Record for AttachmentDropRequest {
@@ -165,14 +172,15 @@ impl Record for AttachmentDropRequest {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let id = r.array()?;
-        Ok(Self { id })
+        Ok(Self { id, _extensible: () })
     }
 }
 
 /// Cancel a pipe or an unfinished upload. Any other payload stays.
 /// Rules: T-04.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AttachmentDropReply {
+    pub _extensible: (),
 }
 
 impl Record for AttachmentDropReply {
@@ -182,14 +190,15 @@ impl Record for AttachmentDropReply {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
-        Ok(Self {  })
+        Ok(Self { _extensible: () })
     }
 }
 
 /// Return this session's ticket, with which a second session moves blocks on its behalf.
 /// Rules: T-50.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AttachmentTicketRequest {
+    pub _extensible: (),
 }
 
 impl Record for AttachmentTicketRequest {
@@ -197,16 +206,17 @@ impl Record for AttachmentTicketRequest {
     }
 
     fn read(_: &mut Reader<'_>) -> Result<Self, CodecError> {
-        Ok(Self {  })
+        Ok(Self { _extensible: () })
     }
 }
 
 /// Return this session's ticket, with which a second session moves blocks on its behalf.
 /// Rules: T-50.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AttachmentTicketReply {
     /// Presented in CONNECT in place of a token. It ends with this session; at most ticket_bytes_max bytes.
     pub ticket: String,
+    pub _extensible: (),
 }
 
 impl Record for AttachmentTicketReply {
@@ -218,7 +228,7 @@ impl Record for AttachmentTicketReply {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
         let ticket = r.text(bounds::TICKET_BYTES_MAX, false)?;
-        Ok(Self { ticket })
+        Ok(Self { ticket, _extensible: () })
     }
 }
 
@@ -236,8 +246,8 @@ impl Request for AttachmentCreateRequest {
         Ok(())
     }
 
-    fn needs(&self) -> u32 {
-        crate::generated::session::capability::TRANSFER
+    fn needs(&self) -> u64 {
+        super::session::capability::TRANSFER
     }
 }
 
@@ -259,8 +269,8 @@ impl Request for AttachmentWriteRequest {
         Ok(())
     }
 
-    fn needs(&self) -> u32 {
-        crate::generated::session::capability::TRANSFER
+    fn needs(&self) -> u64 {
+        super::session::capability::TRANSFER
     }
 }
 
@@ -282,8 +292,8 @@ impl Request for AttachmentReadRequest {
         Ok(())
     }
 
-    fn needs(&self) -> u32 {
-        crate::generated::session::capability::TRANSFER
+    fn needs(&self) -> u64 {
+        super::session::capability::TRANSFER
     }
 }
 
@@ -305,8 +315,8 @@ impl Request for AttachmentDropRequest {
         Ok(())
     }
 
-    fn needs(&self) -> u32 {
-        crate::generated::session::capability::TRANSFER
+    fn needs(&self) -> u64 {
+        super::session::capability::TRANSFER
     }
 }
 
@@ -328,8 +338,8 @@ impl Request for AttachmentTicketRequest {
         Ok(())
     }
 
-    fn needs(&self) -> u32 {
-        crate::generated::session::capability::TICKETS
+    fn needs(&self) -> u64 {
+        super::session::capability::TICKETS
     }
 }
 

@@ -2,7 +2,7 @@
 //! The same by name, for the driver.
 
 use crate::base::error::{Error, invalid};
-use crate::testing::{NamedValue};
+use crate::testing::{NamedSubscription, NamedValue};
 
 /// Calls a generated method by its name, for the conformance driver. Arguments and results have the form that the
 /// driver protocol gives them.
@@ -100,6 +100,19 @@ pub async fn call_named(client: &crate::Client, name: &str, v: &NamedValue) -> R
     }
 }
 
+/// The names that [`subscribe_named`] takes.
+pub static NAMED_SUBSCRIPTIONS: &[&str] = &[];
+
+/// Opens a generated subscription by its name, for the conformance driver.
+#[allow(unused_variables, reason = "the specification has none")]
+pub async fn subscribe_named(
+    client: &crate::Client, name: &str, selector: &str, options: crate::SubscribeOptions,
+) -> Result<NamedSubscription, Error> {
+    match name {
+        _ => Err(invalid(format!("there is no subscription {name}"))),
+    }
+}
+
 fn show_lease_info(r: crate::LeaseInfo) -> NamedValue {
     NamedValue::record([
         ("held", NamedValue::text(r.held)),
@@ -118,6 +131,10 @@ fn show_queue_receipt(r: crate::QueueReceipt) -> NamedValue {
 
 fn parse_queue_entry(v: &NamedValue) -> Result<crate::QueueEntry, Error> {
     let out = crate::QueueEntry::new(v.field("body")?.parse::<String>()?.into_bytes());
+    set_queue_entry(out, v)
+}
+
+pub(crate) fn set_queue_entry(out: crate::QueueEntry, v: &NamedValue) -> Result<crate::QueueEntry, Error> {
     let out = match v.get("delay") { Some(x) => out.delay(std::time::Duration::from_millis(x.parse()?)), None => out };
     let out = match v.get("headers") { Some(x) => out.headers(x.entries()?), None => out };
     let out = match v.get("max_attempts") { Some(x) => out.max_attempts(x.parse::<u32>()?), None => out };

@@ -7,10 +7,11 @@ use crate::base::pattern::{RouteError};
 use crate::generated::{bounds};
 
 /// How far a change has come.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[repr(u8)]
 pub enum CommitLevel {
     /// The broker has applied it and can still lose it in a crash.
+    #[default]
     Accepted = 0,
     /// It is flushed to disk.
     Stored = 1,
@@ -36,7 +37,7 @@ impl Closed for CommitLevel {
 }
 
 /// A grant of a lease.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CommitFence {
     /// The lease; at most route_bytes_max bytes.
     pub route: String,
@@ -44,6 +45,7 @@ pub struct CommitFence {
     pub fencing_token: u64,
     /// The broker lifetime in which it was granted.
     pub broker_lifetime_id: [u8; 16],
+    pub _extensible: (),
 }
 
 impl Record for CommitFence {
@@ -57,17 +59,18 @@ impl Record for CommitFence {
         let route = r.text(bounds::ROUTE_BYTES_MAX, false)?;
         let fencing_token = r.u64()?;
         let broker_lifetime_id = r.array()?;
-        Ok(Self { route, fencing_token, broker_lifetime_id })
+        Ok(Self { route, fencing_token, broker_lifetime_id, _extensible: () })
     }
 }
 
 /// One header of a message.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CommitHeader {
     /// The name; at most queue_header_name_bytes_max bytes.
     pub key: String,
     /// The value; at most queue_headers_bytes_max bytes.
     pub value: String,
+    pub _extensible: (),
 }
 
 impl Record for CommitHeader {
@@ -79,12 +82,12 @@ impl Record for CommitHeader {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let key = r.text(bounds::QUEUE_HEADER_NAME_BYTES_MAX, false)?;
         let value = r.text(bounds::QUEUE_HEADERS_BYTES_MAX, false)?;
-        Ok(Self { key, value })
+        Ok(Self { key, value, _extensible: () })
     }
 }
 
 /// A payload that travels in blocks and belongs to an item of this message.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CommitFile {
     /// The item, from 0.
     pub index: u32,
@@ -94,6 +97,7 @@ pub struct CommitFile {
     pub id: [u8; 16],
     /// Its length, or 0 for an attachment in a pipe; in bytes.
     pub size: u64,
+    pub _extensible: (),
 }
 
 impl Record for CommitFile {
@@ -109,12 +113,12 @@ impl Record for CommitFile {
         let is_body = r.flag()?;
         let id = r.array()?;
         let size = r.u64()?;
-        Ok(Self { index, is_body, id, size })
+        Ok(Self { index, is_body, id, size, _extensible: () })
     }
 }
 
 /// Set the value of a key. The result is its version.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CommitPartPut {
     /// The keyspace; at most route_bytes_max bytes.
     pub route: String,
@@ -126,6 +130,7 @@ pub struct CommitPartPut {
     pub ttl: Option<u64>,
     /// The version that the key must have, or 0 if it must be absent.
     pub if_version: Option<u64>,
+    pub _extensible: (),
 }
 
 impl Record for CommitPartPut {
@@ -135,7 +140,7 @@ impl Record for CommitPartPut {
         w.field("value", "record_value_max").blob(&self.value, bounds::RECORD_VALUE_MAX, false);
         w.flag(self.ttl.is_some());
         if let Some(v) = &self.ttl {
-            w.field("ttl", "").ranged(*v, 1, u64::MAX);
+            w.field("ttl", "").ranged(*v, 1, u64::MAX.into());
         }
         w.flag(self.if_version.is_some());
         if let Some(v) = &self.if_version {
@@ -147,14 +152,14 @@ impl Record for CommitPartPut {
         let route = r.text(bounds::ROUTE_BYTES_MAX, false)?;
         let key = r.blob(bounds::RECORD_VALUE_MAX, false)?;
         let value = r.blob(bounds::RECORD_VALUE_MAX, false)?;
-        let ttl = if r.flag()? { Some(r.ranged(1, u64::MAX)?) } else { None };
+        let ttl = if r.flag()? { Some(r.ranged(1, u64::MAX.into())?) } else { None };
         let if_version = if r.flag()? { Some(r.u64()?) } else { None };
-        Ok(Self { route, key, value, ttl, if_version })
+        Ok(Self { route, key, value, ttl, if_version, _extensible: () })
     }
 }
 
 /// Set the value of a key that is absent. The result is its version.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CommitPartInsert {
     /// The keyspace; at most route_bytes_max bytes.
     pub route: String,
@@ -164,6 +169,7 @@ pub struct CommitPartInsert {
     pub value: Vec<u8>,
     /// How long the key lives; in milliseconds, at least 1.
     pub ttl: Option<u64>,
+    pub _extensible: (),
 }
 
 impl Record for CommitPartInsert {
@@ -173,7 +179,7 @@ impl Record for CommitPartInsert {
         w.field("value", "record_value_max").blob(&self.value, bounds::RECORD_VALUE_MAX, false);
         w.flag(self.ttl.is_some());
         if let Some(v) = &self.ttl {
-            w.field("ttl", "").ranged(*v, 1, u64::MAX);
+            w.field("ttl", "").ranged(*v, 1, u64::MAX.into());
         }
     }
 
@@ -181,13 +187,13 @@ impl Record for CommitPartInsert {
         let route = r.text(bounds::ROUTE_BYTES_MAX, false)?;
         let key = r.blob(bounds::RECORD_VALUE_MAX, false)?;
         let value = r.blob(bounds::RECORD_VALUE_MAX, false)?;
-        let ttl = if r.flag()? { Some(r.ranged(1, u64::MAX)?) } else { None };
-        Ok(Self { route, key, value, ttl })
+        let ttl = if r.flag()? { Some(r.ranged(1, u64::MAX.into())?) } else { None };
+        Ok(Self { route, key, value, ttl, _extensible: () })
     }
 }
 
 /// Remove a key. The result is 0.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CommitPartRemove {
     /// The keyspace; at most route_bytes_max bytes.
     pub route: String,
@@ -195,6 +201,7 @@ pub struct CommitPartRemove {
     pub key: Vec<u8>,
     /// The version that the key must have, or 0 if it must be absent.
     pub if_version: Option<u64>,
+    pub _extensible: (),
 }
 
 impl Record for CommitPartRemove {
@@ -211,12 +218,12 @@ impl Record for CommitPartRemove {
         let route = r.text(bounds::ROUTE_BYTES_MAX, false)?;
         let key = r.blob(bounds::RECORD_VALUE_MAX, false)?;
         let if_version = if r.flag()? { Some(r.u64()?) } else { None };
-        Ok(Self { route, key, if_version })
+        Ok(Self { route, key, if_version, _extensible: () })
     }
 }
 
 /// Require a version of a key. The result is that version.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CommitPartCheck {
     /// The keyspace; at most route_bytes_max bytes.
     pub route: String,
@@ -224,6 +231,7 @@ pub struct CommitPartCheck {
     pub key: Vec<u8>,
     /// The version, or 0 if the key must be absent.
     pub version: u64,
+    pub _extensible: (),
 }
 
 impl Record for CommitPartCheck {
@@ -237,12 +245,12 @@ impl Record for CommitPartCheck {
         let route = r.text(bounds::ROUTE_BYTES_MAX, false)?;
         let key = r.blob(bounds::RECORD_VALUE_MAX, false)?;
         let version = r.u64()?;
-        Ok(Self { route, key, version })
+        Ok(Self { route, key, version, _extensible: () })
     }
 }
 
 /// Append one record. The result is its offset.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CommitPartAppend {
     /// The stream; at most route_bytes_max bytes.
     pub route: String,
@@ -254,6 +262,7 @@ pub struct CommitPartAppend {
     pub discriminator: String,
     /// The offset that the record must get, counting earlier parts.
     pub expected_offset: Option<u64>,
+    pub _extensible: (),
 }
 
 impl Record for CommitPartAppend {
@@ -274,12 +283,12 @@ impl Record for CommitPartAppend {
         let metadata = r.blob(bounds::RECORD_VALUE_MAX, false)?;
         let discriminator = r.text(bounds::STREAM_DISCRIMINATOR_BYTES_MAX, false)?;
         let expected_offset = if r.flag()? { Some(r.u64()?) } else { None };
-        Ok(Self { route, body, metadata, discriminator, expected_offset })
+        Ok(Self { route, body, metadata, discriminator, expected_offset, _extensible: () })
     }
 }
 
 /// Store one message. The result is its ID.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CommitPartSend {
     /// The queue; at most route_bytes_max bytes.
     pub route: String,
@@ -293,6 +302,7 @@ pub struct CommitPartSend {
     pub max_attempts: Option<u32>,
     /// How long after sending the message becomes a dead letter; in seconds, at least 1.
     pub expires_after: Option<u64>,
+    pub _extensible: (),
 }
 
 impl Record for CommitPartSend {
@@ -309,11 +319,11 @@ impl Record for CommitPartSend {
         }
         w.flag(self.max_attempts.is_some());
         if let Some(v) = &self.max_attempts {
-            w.field("max_attempts", "").ranged(*v, 1, u64::MAX);
+            w.field("max_attempts", "").ranged(*v, 1, u64::MAX.into());
         }
         w.flag(self.expires_after.is_some());
         if let Some(v) = &self.expires_after {
-            w.field("expires_after", "").ranged(*v, 1, u64::MAX);
+            w.field("expires_after", "").ranged(*v, 1, u64::MAX.into());
         }
     }
 
@@ -322,14 +332,14 @@ impl Record for CommitPartSend {
         let body = r.blob(bounds::RECORD_VALUE_MAX, false)?;
         let delay = if r.flag()? { Some(r.u64()?) } else { None };
         let headers = if r.flag()? { Some(r.list(Ends::Count(32), 8, bounds::QUEUE_HEADERS_MAX, bounds::QUEUE_HEADERS_BYTES_MAX, |r| CommitHeader::read(r))?) } else { None };
-        let max_attempts = if r.flag()? { Some(r.ranged(1, u64::MAX)?) } else { None };
-        let expires_after = if r.flag()? { Some(r.ranged(1, u64::MAX)?) } else { None };
-        Ok(Self { route, body, delay, headers, max_attempts, expires_after })
+        let max_attempts = if r.flag()? { Some(r.ranged(1, u64::MAX.into())?) } else { None };
+        let expires_after = if r.flag()? { Some(r.ranged(1, u64::MAX.into())?) } else { None };
+        Ok(Self { route, body, delay, headers, max_attempts, expires_after, _extensible: () })
     }
 }
 
 /// Remove a message in any state, and fail if it is gone. The result is 0.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CommitPartComplete {
     /// The queue; at most route_bytes_max bytes.
     pub route: String,
@@ -337,6 +347,7 @@ pub struct CommitPartComplete {
     pub message_id: u64,
     /// From its delivery.
     pub sent_at: u64,
+    pub _extensible: (),
 }
 
 impl Record for CommitPartComplete {
@@ -350,7 +361,7 @@ impl Record for CommitPartComplete {
         let route = r.text(bounds::ROUTE_BYTES_MAX, false)?;
         let message_id = r.u64()?;
         let sent_at = r.u64()?;
-        Ok(Self { route, message_id, sent_at })
+        Ok(Self { route, message_id, sent_at, _extensible: () })
     }
 }
 
@@ -371,6 +382,27 @@ pub enum CommitPart {
     Send(CommitPartSend),
     /// Remove a message in any state, and fail if it is gone. The result is 0.
     Complete(CommitPartComplete),
+}
+
+impl CommitPart {
+    /// Returns the route of the form, empty if it has none.
+    pub fn route(&self) -> &str {
+        match self {
+            Self::Put(v) => &v.route,
+            Self::Insert(v) => &v.route,
+            Self::Remove(v) => &v.route,
+            Self::Check(v) => &v.route,
+            Self::Append(v) => &v.route,
+            Self::Send(v) => &v.route,
+            Self::Complete(v) => &v.route,
+        }
+    }
+}
+
+impl Default for CommitPart {
+    fn default() -> Self {
+        Self::Put(Default::default())
+    }
 }
 
 impl Record for CommitPart {
@@ -422,10 +454,11 @@ impl Record for CommitPart {
 }
 
 /// All parts are durable.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CommitVerdictCommitted {
     /// One result for each part; at most commit_parts_max items, at most reply_value_max bytes.
     pub results: Vec<u64>,
+    pub _extensible: (),
 }
 
 impl Record for CommitVerdictCommitted {
@@ -435,12 +468,12 @@ impl Record for CommitVerdictCommitted {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let results = r.list(Ends::Count(32), 8, bounds::COMMIT_PARTS_MAX, bounds::REPLY_VALUE_MAX, |r| r.u64())?;
-        Ok(Self { results })
+        Ok(Self { results, _extensible: () })
     }
 }
 
 /// One part was refused, and nothing has changed.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CommitVerdictRejected {
     /// Its index, from 0.
     pub part: u32,
@@ -448,6 +481,7 @@ pub struct CommitVerdictRejected {
     pub code: u32,
     /// A human-readable message; at most error_message_max bytes, longer text is cut when it is sent.
     pub message: String,
+    pub _extensible: (),
 }
 
 impl Record for CommitVerdictRejected {
@@ -461,7 +495,7 @@ impl Record for CommitVerdictRejected {
         let part = r.u32()?;
         let code = r.u32()?;
         let message = r.text(bounds::ERROR_MESSAGE_MAX, false)?;
-        Ok(Self { part, code, message })
+        Ok(Self { part, code, message, _extensible: () })
     }
 }
 
@@ -472,6 +506,12 @@ pub enum CommitVerdict {
     Committed(CommitVerdictCommitted),
     /// One part was refused, and nothing has changed.
     Rejected(CommitVerdictRejected),
+}
+
+impl Default for CommitVerdict {
+    fn default() -> Self {
+        Self::Committed(Default::default())
+    }
 }
 
 impl Record for CommitVerdict {
@@ -499,7 +539,7 @@ impl Record for CommitVerdict {
 
 /// Apply all parts or none, and reply after the fsync. Each part needs the permission of its own request.
 /// Rules.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CommitApplyRequest {
     /// The parts, at least one; at most commit_parts_max items, at most record_value_max bytes.
     pub parts: Vec<CommitPart>,
@@ -512,6 +552,7 @@ pub struct CommitApplyRequest {
     pub files: Option<Vec<CommitFile>>,
     /// A file that holds the parts, whose own list is then empty.
     pub upload: Option<[u8; 16]>,
+    pub _extensible: (),
 }
 
 impl Record for CommitApplyRequest {
@@ -542,16 +583,17 @@ impl Record for CommitApplyRequest {
         let wait = r.u32()?;
         let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| CommitFile::read(r))?) } else { None };
         let upload = if r.more() && r.flag()? { Some(r.array()?) } else { None };
-        Ok(Self { parts, fence, wait, files, upload })
+        Ok(Self { parts, fence, wait, files, upload, _extensible: () })
     }
 }
 
 /// Apply all parts or none, and reply after the fsync. Each part needs the permission of its own request.
 /// Rules.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CommitApplyReply {
     /// The results or the refused part.
     pub verdict: CommitVerdict,
+    pub _extensible: (),
 }
 
 impl Record for CommitApplyReply {
@@ -563,16 +605,17 @@ impl Record for CommitApplyReply {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
         let verdict = CommitVerdict::read(r)?;
-        Ok(Self { verdict })
+        Ok(Self { verdict, _extensible: () })
     }
 }
 
 /// Reply when every change that this session was answered for has reached a level.
 /// Rules: X-10.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CommitSyncRequest {
     /// The level.
     pub level: CommitLevel,
+    pub _extensible: (),
 }
 
 impl Record for CommitSyncRequest {
@@ -582,14 +625,15 @@ impl Record for CommitSyncRequest {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let level = r.known()?;
-        Ok(Self { level })
+        Ok(Self { level, _extensible: () })
     }
 }
 
 /// Reply when every change that this session was answered for has reached a level.
 /// Rules: X-10.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CommitSyncReply {
+    pub _extensible: (),
 }
 
 impl Record for CommitSyncReply {
@@ -599,7 +643,7 @@ impl Record for CommitSyncReply {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
-        Ok(Self {  })
+        Ok(Self { _extensible: () })
     }
 }
 
@@ -621,8 +665,8 @@ impl Request for CommitApplyRequest {
         Ok(())
     }
 
-    fn needs(&self) -> u32 {
-        crate::generated::session::capability::COMMITS
+    fn needs(&self) -> u64 {
+        super::session::capability::COMMITS
     }
 }
 
@@ -644,8 +688,8 @@ impl Request for CommitSyncRequest {
         Ok(())
     }
 
-    fn needs(&self) -> u32 {
-        crate::generated::session::capability::LEVELS
+    fn needs(&self) -> u64 {
+        super::session::capability::LEVELS
     }
 }
 

@@ -7,10 +7,11 @@ use crate::base::pattern::{RouteError, parse_route, parse_selector};
 use crate::generated::{bounds, routes};
 
 /// A transaction's mode.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[repr(u8)]
 pub enum KvTxMode {
     /// Read.
+    #[default]
     ReadOnly = 0,
     /// Read and write.
     ReadWrite = 1,
@@ -33,10 +34,11 @@ impl Closed for KvTxMode {
 }
 
 /// When a COMMIT is answered.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[repr(u8)]
 pub enum KvPersistence {
     /// Reply before the fsync.
+    #[default]
     Buffered = 0,
     /// Reply after the fsync.
     Sync = 1,
@@ -59,10 +61,11 @@ impl Closed for KvPersistence {
 }
 
 /// What a WRITE does.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[repr(u8)]
 pub enum KvVerb {
     /// Set the value.
+    #[default]
     Put = 0,
     /// Set the value of a key that is absent.
     Insert = 1,
@@ -88,12 +91,13 @@ impl Closed for KvVerb {
 }
 
 /// A value with its version.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvRow {
     /// The version; not 0.
     pub version: u64,
     /// The value; at most record_value_max bytes.
     pub value: Vec<u8>,
+    pub _extensible: (),
 }
 
 impl Record for KvRow {
@@ -105,17 +109,18 @@ impl Record for KvRow {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let version = r.non_zero()?;
         let value = r.blob(bounds::RECORD_VALUE_MAX, false)?;
-        Ok(Self { version, value })
+        Ok(Self { version, value, _extensible: () })
     }
 }
 
 /// One key with its value.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvPair {
     /// The key; at most record_value_max bytes.
     pub key: Vec<u8>,
     /// The value; at most record_value_max bytes.
     pub value: Vec<u8>,
+    pub _extensible: (),
 }
 
 impl Record for KvPair {
@@ -127,15 +132,16 @@ impl Record for KvPair {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let key = r.blob(bounds::RECORD_VALUE_MAX, false)?;
         let value = r.blob(bounds::RECORD_VALUE_MAX, false)?;
-        Ok(Self { key, value })
+        Ok(Self { key, value, _extensible: () })
     }
 }
 
 /// How a transaction is stored.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvCommitExt {
     /// Overrides the persistence given at BEGIN.
     pub persistence: KvPersistence,
+    pub _extensible: (),
 }
 
 impl Record for KvCommitExt {
@@ -145,12 +151,12 @@ impl Record for KvCommitExt {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let persistence = r.known()?;
-        Ok(Self { persistence })
+        Ok(Self { persistence, _extensible: () })
     }
 }
 
 /// A payload that travels in blocks and belongs to an item of this message.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvFile {
     /// The item, from 0.
     pub index: u32,
@@ -160,6 +166,7 @@ pub struct KvFile {
     pub id: [u8; 16],
     /// Its length, or 0 for an attachment in a pipe; in bytes.
     pub size: u64,
+    pub _extensible: (),
 }
 
 impl Record for KvFile {
@@ -175,13 +182,13 @@ impl Record for KvFile {
         let is_body = r.flag()?;
         let id = r.array()?;
         let size = r.u64()?;
-        Ok(Self { index, is_body, id, size })
+        Ok(Self { index, is_body, id, size, _extensible: () })
     }
 }
 
 /// Open a transaction on one route. A read-only one needs read access instead of write access.
 /// Rules: K-01, K-02, K-15, K-21.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvBeginRequest {
     /// The keyspace; at most route_bytes_max bytes.
     pub route: String,
@@ -189,6 +196,7 @@ pub struct KvBeginRequest {
     pub mode: KvTxMode,
     /// The default for a COMMIT that gives none.
     pub persistence: Option<KvPersistence>,
+    pub _extensible: (),
 }
 
 impl Record for KvBeginRequest {
@@ -204,16 +212,17 @@ impl Record for KvBeginRequest {
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let mode = r.known()?;
         let persistence = if r.more() { Some(r.known()?) } else { None };
-        Ok(Self { route, mode, persistence })
+        Ok(Self { route, mode, persistence, _extensible: () })
     }
 }
 
 /// Open a transaction on one route. A read-only one needs read access instead of write access.
 /// Rules: K-01, K-02, K-15, K-21.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvBeginReply {
     /// The transaction.
     pub tx: u64,
+    pub _extensible: (),
 }
 
 impl Record for KvBeginReply {
@@ -225,13 +234,13 @@ impl Record for KvBeginReply {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
         let tx = r.u64()?;
-        Ok(Self { tx })
+        Ok(Self { tx, _extensible: () })
     }
 }
 
 /// Commit a transaction.
 /// Rules: K-01, K-17, K-18, K-22.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvCommitRequest {
     /// The transaction.
     pub tx: u64,
@@ -239,6 +248,7 @@ pub struct KvCommitRequest {
     pub route: String,
     /// Public clients may omit it.
     pub ext: Option<KvCommitExt>,
+    pub _extensible: (),
 }
 
 impl Record for KvCommitRequest {
@@ -254,14 +264,15 @@ impl Record for KvCommitRequest {
         let tx = r.u64()?;
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let ext = if r.more() { Some(KvCommitExt::read(r)?) } else { None };
-        Ok(Self { tx, route, ext })
+        Ok(Self { tx, route, ext, _extensible: () })
     }
 }
 
 /// Commit a transaction.
 /// Rules: K-01, K-17, K-18, K-22.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvCommitReply {
+    pub _extensible: (),
 }
 
 impl Record for KvCommitReply {
@@ -271,18 +282,19 @@ impl Record for KvCommitReply {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
-        Ok(Self {  })
+        Ok(Self { _extensible: () })
     }
 }
 
 /// Roll back a transaction.
 /// Rules: K-05, K-22.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvRollbackRequest {
     /// The transaction.
     pub tx: u64,
     /// Its route; at most route_bytes_max bytes.
     pub route: String,
+    pub _extensible: (),
 }
 
 impl Record for KvRollbackRequest {
@@ -294,14 +306,15 @@ impl Record for KvRollbackRequest {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let tx = r.u64()?;
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
-        Ok(Self { tx, route })
+        Ok(Self { tx, route, _extensible: () })
     }
 }
 
 /// Roll back a transaction.
 /// Rules: K-05, K-22.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvRollbackReply {
+    pub _extensible: (),
 }
 
 impl Record for KvRollbackReply {
@@ -311,13 +324,13 @@ impl Record for KvRollbackReply {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
-        Ok(Self {  })
+        Ok(Self { _extensible: () })
     }
 }
 
 /// Read the value of a key.
 /// Rules: K-03, K-04, K-08.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvGetRequest {
     /// The transaction.
     pub tx: u64,
@@ -325,6 +338,7 @@ pub struct KvGetRequest {
     pub route: String,
     /// The key; at most kv_key_bytes_max bytes.
     pub key: Vec<u8>,
+    pub _extensible: (),
 }
 
 impl Record for KvGetRequest {
@@ -338,18 +352,19 @@ impl Record for KvGetRequest {
         let tx = r.u64()?;
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let key = r.blob(bounds::KV_KEY_BYTES_MAX, false)?;
-        Ok(Self { tx, route, key })
+        Ok(Self { tx, route, key, _extensible: () })
     }
 }
 
 /// Read the value of a key.
 /// Rules: K-03, K-04, K-08.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvGetReply {
     /// The value of a key that is present; at most record_value_max bytes.
     pub value: Option<Vec<u8>>,
     /// The large value and the attachment; at most attachment_list_max items.
     pub files: Option<Vec<KvFile>>,
+    pub _extensible: (),
 }
 
 impl Record for KvGetReply {
@@ -371,13 +386,13 @@ impl Record for KvGetReply {
         r.constant(0u8)?;
         let value = if r.flag()? { Some(r.blob(bounds::RECORD_VALUE_MAX, false)?) } else { None };
         let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| KvFile::read(r))?) } else { None };
-        Ok(Self { value, files })
+        Ok(Self { value, files, _extensible: () })
     }
 }
 
 /// Set the value of a key.
 /// Rules: K-07, K-16, K-24.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvPutRequest {
     /// The transaction.
     pub tx: u64,
@@ -389,6 +404,7 @@ pub struct KvPutRequest {
     pub value: Vec<u8>,
     /// The large value and the attachment; at most attachment_list_max items.
     pub files: Option<Vec<KvFile>>,
+    pub _extensible: (),
 }
 
 impl Record for KvPutRequest {
@@ -411,14 +427,15 @@ impl Record for KvPutRequest {
         let key = r.blob(bounds::KV_KEY_BYTES_MAX, false)?;
         let value = r.blob(bounds::KV_VALUE_BYTES_MAX.saturating_sub(route.len() as u64).saturating_sub(key.len() as u64), false)?;
         let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| KvFile::read(r))?) } else { None };
-        Ok(Self { tx, route, key, value, files })
+        Ok(Self { tx, route, key, value, files, _extensible: () })
     }
 }
 
 /// Set the value of a key.
 /// Rules: K-07, K-16, K-24.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvPutReply {
+    pub _extensible: (),
 }
 
 impl Record for KvPutReply {
@@ -428,13 +445,13 @@ impl Record for KvPutReply {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
-        Ok(Self {  })
+        Ok(Self { _extensible: () })
     }
 }
 
 /// Set the value of a key that is absent.
 /// Rules: K-08, K-23.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvInsertRequest {
     /// The transaction.
     pub tx: u64,
@@ -446,6 +463,7 @@ pub struct KvInsertRequest {
     pub value: Vec<u8>,
     /// The large value and the attachment; at most attachment_list_max items.
     pub files: Option<Vec<KvFile>>,
+    pub _extensible: (),
 }
 
 impl Record for KvInsertRequest {
@@ -468,14 +486,15 @@ impl Record for KvInsertRequest {
         let key = r.blob(bounds::KV_KEY_BYTES_MAX, false)?;
         let value = r.blob(bounds::KV_VALUE_BYTES_MAX.saturating_sub(route.len() as u64).saturating_sub(key.len() as u64), false)?;
         let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| KvFile::read(r))?) } else { None };
-        Ok(Self { tx, route, key, value, files })
+        Ok(Self { tx, route, key, value, files, _extensible: () })
     }
 }
 
 /// Set the value of a key that is absent.
 /// Rules: K-08, K-23.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvInsertReply {
+    pub _extensible: (),
 }
 
 impl Record for KvInsertReply {
@@ -485,13 +504,13 @@ impl Record for KvInsertReply {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
-        Ok(Self {  })
+        Ok(Self { _extensible: () })
     }
 }
 
 /// Remove a key. One that is absent counts as removed.
 /// Rules: K-08.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvDeleteRequest {
     /// The transaction.
     pub tx: u64,
@@ -499,6 +518,7 @@ pub struct KvDeleteRequest {
     pub route: String,
     /// The key; at most kv_key_bytes_max bytes.
     pub key: Vec<u8>,
+    pub _extensible: (),
 }
 
 impl Record for KvDeleteRequest {
@@ -512,14 +532,15 @@ impl Record for KvDeleteRequest {
         let tx = r.u64()?;
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let key = r.blob(bounds::KV_KEY_BYTES_MAX, false)?;
-        Ok(Self { tx, route, key })
+        Ok(Self { tx, route, key, _extensible: () })
     }
 }
 
 /// Remove a key. One that is absent counts as removed.
 /// Rules: K-08.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvDeleteReply {
+    pub _extensible: (),
 }
 
 impl Record for KvDeleteReply {
@@ -529,13 +550,13 @@ impl Record for KvDeleteReply {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
-        Ok(Self {  })
+        Ok(Self { _extensible: () })
     }
 }
 
 /// Remove the keys of a range.
 /// Rules: K-09.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvDeleteRangeRequest {
     /// The transaction.
     pub tx: u64,
@@ -545,6 +566,7 @@ pub struct KvDeleteRangeRequest {
     pub start: Vec<u8>,
     /// End of the range, exclusive; at most kv_key_bytes_max bytes.
     pub end: Vec<u8>,
+    pub _extensible: (),
 }
 
 impl Record for KvDeleteRangeRequest {
@@ -560,14 +582,15 @@ impl Record for KvDeleteRangeRequest {
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let start = r.blob(bounds::KV_KEY_BYTES_MAX, false)?;
         let end = r.blob(bounds::KV_KEY_BYTES_MAX, false)?;
-        Ok(Self { tx, route, start, end })
+        Ok(Self { tx, route, start, end, _extensible: () })
     }
 }
 
 /// Remove the keys of a range.
 /// Rules: K-09.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvDeleteRangeReply {
+    pub _extensible: (),
 }
 
 impl Record for KvDeleteRangeReply {
@@ -577,13 +600,13 @@ impl Record for KvDeleteRangeReply {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
-        Ok(Self {  })
+        Ok(Self { _extensible: () })
     }
 }
 
 /// Read one page of keys.
 /// Rules: K-10, K-11, K-12, K-13.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvScanRequest {
     /// The transaction.
     pub tx: u64,
@@ -599,6 +622,7 @@ pub struct KvScanRequest {
     pub reverse: bool,
     /// Without start itself.
     pub start_exclusive: Option<bool>,
+    pub _extensible: (),
 }
 
 impl Record for KvScanRequest {
@@ -631,13 +655,13 @@ impl Record for KvScanRequest {
         let limit = if r.flag()? { Some(r.u32()?) } else { None };
         let reverse = r.flag()?;
         let start_exclusive = if r.more() { Some(r.flag()?) } else { None };
-        Ok(Self { tx, route, start, end, limit, reverse, start_exclusive })
+        Ok(Self { tx, route, start, end, limit, reverse, start_exclusive, _extensible: () })
     }
 }
 
 /// Read one page of keys.
 /// Rules: K-10, K-11, K-12, K-13.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvScanReply {
     /// The pairs; at most kv_scan_page_max items, at most reply_value_max bytes.
     pub pairs: Vec<KvPair>,
@@ -645,6 +669,7 @@ pub struct KvScanReply {
     pub has_more: bool,
     /// The large values and attachments of the pairs; at most attachment_list_max items.
     pub files: Option<Vec<KvFile>>,
+    pub _extensible: (),
 }
 
 impl Record for KvScanReply {
@@ -665,16 +690,17 @@ impl Record for KvScanReply {
         let pairs = r.list(Ends::Count(32), 8, bounds::KV_SCAN_PAGE_MAX, bounds::REPLY_VALUE_MAX, |r| KvPair::read(r))?;
         let has_more = r.flag()?;
         let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| KvFile::read(r))?) } else { None };
-        Ok(Self { pairs, has_more, files })
+        Ok(Self { pairs, has_more, files, _extensible: () })
     }
 }
 
 /// Subscribe to commit notifications for matching routes.
 /// Rules: W-91, W-93.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvSubscribeRequest {
     /// The pattern; its exact string identifies the registration; at most route_bytes_max bytes.
     pub pattern: String,
+    pub _extensible: (),
 }
 
 impl Record for KvSubscribeRequest {
@@ -684,16 +710,17 @@ impl Record for KvSubscribeRequest {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let pattern = r.route(bounds::ROUTE_BYTES_MAX)?;
-        Ok(Self { pattern })
+        Ok(Self { pattern, _extensible: () })
     }
 }
 
 /// Subscribe to commit notifications for matching routes.
 /// Rules: W-91, W-93.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvSubscribeReply {
     /// The registration; not 0.
     pub subscription_id: u64,
+    pub _extensible: (),
 }
 
 impl Record for KvSubscribeReply {
@@ -705,16 +732,17 @@ impl Record for KvSubscribeReply {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
         let subscription_id = r.non_zero()?;
-        Ok(Self { subscription_id })
+        Ok(Self { subscription_id, _extensible: () })
     }
 }
 
 /// Remove a registration of this session. Removing an unknown one succeeds.
 /// Rules: W-95.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvUnsubscribeRequest {
     /// The pattern string that was subscribed; at most route_bytes_max bytes.
     pub pattern: String,
+    pub _extensible: (),
 }
 
 impl Record for KvUnsubscribeRequest {
@@ -724,14 +752,15 @@ impl Record for KvUnsubscribeRequest {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let pattern = r.route(bounds::ROUTE_BYTES_MAX)?;
-        Ok(Self { pattern })
+        Ok(Self { pattern, _extensible: () })
     }
 }
 
 /// Remove a registration of this session. Removing an unknown one succeeds.
 /// Rules: W-95.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvUnsubscribeReply {
+    pub _extensible: (),
 }
 
 impl Record for KvUnsubscribeReply {
@@ -741,18 +770,19 @@ impl Record for KvUnsubscribeReply {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
-        Ok(Self {  })
+        Ok(Self { _extensible: () })
     }
 }
 
 /// Read one key without a transaction.
 /// Rules: K-40, K-42, K-44.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvReadRequest {
     /// The keyspace; at most route_bytes_max bytes.
     pub route: String,
     /// The key; at most kv_key_bytes_max bytes.
     pub key: Vec<u8>,
+    pub _extensible: (),
 }
 
 impl Record for KvReadRequest {
@@ -764,13 +794,13 @@ impl Record for KvReadRequest {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let key = r.blob(bounds::KV_KEY_BYTES_MAX, false)?;
-        Ok(Self { route, key })
+        Ok(Self { route, key, _extensible: () })
     }
 }
 
 /// Read one key without a transaction.
 /// Rules: K-40, K-42, K-44.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvReadReply {
     /// Of a key that is present.
     pub row: Option<KvRow>,
@@ -778,6 +808,7 @@ pub struct KvReadReply {
     pub expires_at: Option<u64>,
     /// The large value and the attachment; at most attachment_list_max items.
     pub files: Option<Vec<KvFile>>,
+    pub _extensible: (),
 }
 
 impl Record for KvReadReply {
@@ -804,13 +835,13 @@ impl Record for KvReadReply {
         let row = if r.flag()? { Some(KvRow::read(r)?) } else { None };
         let expires_at = if r.more() { Some(r.u64()?) } else { None };
         let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| KvFile::read(r))?) } else { None };
-        Ok(Self { row, expires_at, files })
+        Ok(Self { row, expires_at, files, _extensible: () })
     }
 }
 
 /// Put, insert or delete one key without a transaction.
 /// Rules: K-41, K-42, K-43, K-44, K-45.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvWriteRequest {
     /// The keyspace; at most route_bytes_max bytes.
     pub route: String,
@@ -830,6 +861,7 @@ pub struct KvWriteRequest {
     pub if_version: Option<u64>,
     /// The large value and the attachment; at most attachment_list_max items.
     pub files: Option<Vec<KvFile>>,
+    pub _extensible: (),
 }
 
 impl Record for KvWriteRequest {
@@ -842,7 +874,7 @@ impl Record for KvWriteRequest {
         w.field("wait", "writer_wait_ms_max").u32(self.wait);
         w.flag(self.ttl.is_some());
         if let Some(v) = &self.ttl {
-            w.field("ttl", "kv_ttl_ms_max").ranged(*v, 1, bounds::KV_TTL_MS_MAX);
+            w.field("ttl", "kv_ttl_ms_max").ranged(*v, 1, bounds::KV_TTL_MS_MAX.into());
         }
         w.flag(self.if_version.is_some());
         if let Some(v) = &self.if_version {
@@ -863,19 +895,20 @@ impl Record for KvWriteRequest {
         let verb = r.known()?;
         let sync = r.flag()?;
         let wait = r.u32()?;
-        let ttl = if r.flag()? { Some(r.ranged(1, bounds::KV_TTL_MS_MAX)?) } else { None };
+        let ttl = if r.flag()? { Some(r.ranged(1, bounds::KV_TTL_MS_MAX.into())?) } else { None };
         let if_version = if r.flag()? { Some(r.u64()?) } else { None };
         let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| KvFile::read(r))?) } else { None };
-        Ok(Self { route, key, value, verb, sync, wait, ttl, if_version, files })
+        Ok(Self { route, key, value, verb, sync, wait, ttl, if_version, files, _extensible: () })
     }
 }
 
 /// Put, insert or delete one key without a transaction.
 /// Rules: K-41, K-42, K-43, K-44, K-45.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvWriteReply {
     /// The key's new version, or 0 after a delete.
     pub version: u64,
+    pub _extensible: (),
 }
 
 impl Record for KvWriteReply {
@@ -887,18 +920,19 @@ impl Record for KvWriteReply {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
         let version = r.u64()?;
-        Ok(Self { version })
+        Ok(Self { version, _extensible: () })
     }
 }
 
 /// Open a read-write transaction, and wait for the keyspace if it has a writer.
 /// Rules: K-15, K-21, K-45, K-46.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvBeginWaitRequest {
     /// The keyspace; at most route_bytes_max bytes.
     pub route: String,
     /// How long to wait for the keyspace; in milliseconds, more than writer_wait_ms_max counts as that.
     pub wait: u32,
+    pub _extensible: (),
 }
 
 impl Record for KvBeginWaitRequest {
@@ -910,16 +944,17 @@ impl Record for KvBeginWaitRequest {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let wait = r.u32()?;
-        Ok(Self { route, wait })
+        Ok(Self { route, wait, _extensible: () })
     }
 }
 
 /// Open a read-write transaction, and wait for the keyspace if it has a writer.
 /// Rules: K-15, K-21, K-45, K-46.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvBeginWaitReply {
     /// The transaction.
     pub tx: u64,
+    pub _extensible: (),
 }
 
 impl Record for KvBeginWaitReply {
@@ -931,13 +966,13 @@ impl Record for KvBeginWaitReply {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
         let tx = r.u64()?;
-        Ok(Self { tx })
+        Ok(Self { tx, _extensible: () })
     }
 }
 
 /// A commit or an expiry has changed a keyspace.
 /// Rules: K-19.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvNotify {
     /// The registration that matched.
     pub subscription_id: u64,
@@ -945,6 +980,7 @@ pub struct KvNotify {
     pub concrete_route: String,
     /// Number of write operations or expired keys.
     pub mutation_count: u64,
+    pub _extensible: (),
 }
 
 impl Record for KvNotify {
@@ -958,7 +994,7 @@ impl Record for KvNotify {
         let subscription_id = r.u64()?;
         let concrete_route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let mutation_count = r.u64()?;
-        Ok(Self { subscription_id, concrete_route, mutation_count })
+        Ok(Self { subscription_id, concrete_route, mutation_count, _extensible: () })
     }
 }
 
@@ -1189,8 +1225,8 @@ impl Request for KvReadRequest {
         parse_route(&routes::KV, subject).map(drop)
     }
 
-    fn needs(&self) -> u32 {
-        crate::generated::session::capability::ONE_REQUEST
+    fn needs(&self) -> u64 {
+        super::session::capability::ONE_REQUEST
     }
 }
 
@@ -1216,8 +1252,8 @@ impl Request for KvWriteRequest {
         parse_route(&routes::KV, subject).map(drop)
     }
 
-    fn needs(&self) -> u32 {
-        crate::generated::session::capability::ONE_REQUEST
+    fn needs(&self) -> u64 {
+        super::session::capability::ONE_REQUEST
     }
 }
 
@@ -1243,8 +1279,8 @@ impl Request for KvBeginWaitRequest {
         parse_route(&routes::KV, subject).map(drop)
     }
 
-    fn needs(&self) -> u32 {
-        crate::generated::session::capability::ONE_REQUEST
+    fn needs(&self) -> u64 {
+        super::session::capability::ONE_REQUEST
     }
 }
 
@@ -1259,6 +1295,6 @@ impl Subscribe for KvSubscribeRequest {
         id: |v| KvSubscribeReply::decode(v).map(|r| r.subscription_id),
         by_id: false,
         unsubscribe: 110,
-        end: |v, _| KvUnsubscribeRequest { pattern: v.to_owned() }.encode(),
+        end: |v, _| KvUnsubscribeRequest { pattern: v.to_owned(), _extensible: () }.encode(),
     };
 }

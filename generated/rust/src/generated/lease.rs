@@ -7,10 +7,11 @@ use crate::base::pattern::{RouteError, parse_route, parse_selector};
 use crate::generated::{bounds, routes};
 
 /// How an ACQUIRE was answered.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[repr(u8)]
 pub enum LeaseGrantKind {
     /// The lease was granted.
+    #[default]
     Acquired = 0,
     /// The same session and owner hold it; nothing changed.
     AlreadyHeld = 1,
@@ -40,7 +41,7 @@ impl Closed for LeaseGrantKind {
 
 /// One held lease, as an observer sees it. It grants no rights.
 /// Rules: L-12, L-13, L-19, L-53, L-60, L-61.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LeaseItem {
     /// Concrete route; at most route_bytes_max bytes.
     pub route: String,
@@ -54,6 +55,7 @@ pub struct LeaseItem {
     pub expires_in: u64,
     /// Number of renewals; saturates at its maximum.
     pub renewals: u32,
+    pub _extensible: (),
 }
 
 impl Record for LeaseItem {
@@ -73,18 +75,19 @@ impl Record for LeaseItem {
         let acquired_at = r.text(bounds::LEASE_ACQUIRED_AT_BYTES_MAX, false)?;
         let expires_in = r.u64()?;
         let renewals = r.u32()?;
-        Ok(Self { route, owner_id, holder_incarnation, acquired_at, expires_in, renewals })
+        Ok(Self { route, owner_id, holder_incarnation, acquired_at, expires_in, renewals, _extensible: () })
     }
 }
 
 /// Where the next page of a listing starts. Opaque.
 /// Rules: L-62, L-63.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LeaseCursor {
     /// The kept snapshot.
     pub snapshot_id: u64,
     /// Number of leases examined so far.
     pub offset: u32,
+    pub _extensible: (),
 }
 
 impl Record for LeaseCursor {
@@ -96,16 +99,17 @@ impl Record for LeaseCursor {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let snapshot_id = r.u64()?;
         let offset = r.u32()?;
-        Ok(Self { snapshot_id, offset })
+        Ok(Self { snapshot_id, offset, _extensible: () })
     }
 }
 
 /// Extra page fields in a session with live inventory.
 /// Rules: LI-01, LI-03.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LeaseLivePage {
     /// Revision of the family at the snapshot.
     pub revision: u64,
+    pub _extensible: (),
 }
 
 impl Record for LeaseLivePage {
@@ -115,15 +119,16 @@ impl Record for LeaseLivePage {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let revision = r.u64()?;
-        Ok(Self { revision })
+        Ok(Self { revision, _extensible: () })
     }
 }
 
 /// The lease is free.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LeaseChangeReleased {
     /// Concrete route; at most route_bytes_max bytes.
     pub route: String,
+    pub _extensible: (),
 }
 
 impl Record for LeaseChangeReleased {
@@ -133,15 +138,16 @@ impl Record for LeaseChangeReleased {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
-        Ok(Self { route })
+        Ok(Self { route, _extensible: () })
     }
 }
 
 /// It was granted.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LeaseChangeHeld {
     /// The lease as it was granted.
     pub item: LeaseItem,
+    pub _extensible: (),
 }
 
 impl Record for LeaseChangeHeld {
@@ -151,7 +157,7 @@ impl Record for LeaseChangeHeld {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let item = LeaseItem::read(r)?;
-        Ok(Self { item })
+        Ok(Self { item, _extensible: () })
     }
 }
 
@@ -163,6 +169,22 @@ pub enum LeaseChange {
     Released(LeaseChangeReleased),
     /// It was granted.
     Held(LeaseChangeHeld),
+}
+
+impl LeaseChange {
+    /// Returns the route of the form, empty if it has none.
+    pub fn route(&self) -> &str {
+        match self {
+            Self::Released(v) => &v.route,
+            Self::Held(_) => "",
+        }
+    }
+}
+
+impl Default for LeaseChange {
+    fn default() -> Self {
+        Self::Released(Default::default())
+    }
 }
 
 impl Record for LeaseChange {
@@ -190,7 +212,7 @@ impl Record for LeaseChange {
 
 /// Acquire the lease on one concrete route, optionally waiting for it.
 /// Rules: L-20, L-21, L-22, L-23, L-24, L-25, L-26.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LeaseAcquireRequest {
     /// What to hold; at most route_bytes_max bytes.
     pub route: String,
@@ -200,35 +222,37 @@ pub struct LeaseAcquireRequest {
     pub ttl: u64,
     /// How long to wait if another owner holds the lease; in seconds, at most lease_wait_secs_max.
     pub wait: Option<u32>,
+    pub _extensible: (),
 }
 
 impl Record for LeaseAcquireRequest {
     fn write(&self, w: &mut Writer) {
         w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
         w.field("owner_id", "lease_owner_bytes_max").text(&self.owner_id, bounds::LEASE_OWNER_BYTES_MAX, false);
-        w.field("ttl", "lease_ttl_secs_max").ranged(self.ttl, 1, bounds::LEASE_TTL_SECS_MAX);
+        w.field("ttl", "lease_ttl_secs_max").ranged(self.ttl, 1, bounds::LEASE_TTL_SECS_MAX.into());
         if let Some(v) = &self.wait {
-            w.field("wait", "lease_wait_secs_max").ranged(*v, 0, bounds::LEASE_WAIT_SECS_MAX);
+            w.field("wait", "lease_wait_secs_max").ranged(*v, 0, bounds::LEASE_WAIT_SECS_MAX.into());
         }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let owner_id = r.text(bounds::LEASE_OWNER_BYTES_MAX, false)?;
-        let ttl = r.ranged(1, bounds::LEASE_TTL_SECS_MAX)?;
-        let wait = if r.more() { Some(r.ranged(0, bounds::LEASE_WAIT_SECS_MAX)?) } else { None };
-        Ok(Self { route, owner_id, ttl, wait })
+        let ttl = r.ranged(1, bounds::LEASE_TTL_SECS_MAX.into())?;
+        let wait = if r.more() { Some(r.ranged(0, bounds::LEASE_WAIT_SECS_MAX.into())?) } else { None };
+        Ok(Self { route, owner_id, ttl, wait, _extensible: () })
     }
 }
 
 /// Acquire the lease on one concrete route, optionally waiting for it.
 /// Rules: L-20, L-21, L-22, L-23, L-24, L-25, L-26.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LeaseAcquireReply {
     /// How it was answered.
     pub kind: LeaseGrantKind,
     /// Increases with every grant; reserved while the request waits.
     pub fencing_token: u64,
+    pub _extensible: (),
 }
 
 impl Record for LeaseAcquireReply {
@@ -242,13 +266,13 @@ impl Record for LeaseAcquireReply {
         r.constant(0u8)?;
         let kind = r.known()?;
         let fencing_token = r.u64()?;
-        Ok(Self { kind, fencing_token })
+        Ok(Self { kind, fencing_token, _extensible: () })
     }
 }
 
 /// Replace the deadline of a held lease.
 /// Rules: L-40, L-41, L-42, L-43, L-44, L-46.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LeaseRenewRequest {
     /// The held route; at most route_bytes_max bytes.
     pub route: String,
@@ -258,6 +282,7 @@ pub struct LeaseRenewRequest {
     pub fencing_token: u64,
     /// The new TTL from now; it may shorten the lease; in seconds, 1 to lease_ttl_secs_max.
     pub ttl: u64,
+    pub _extensible: (),
 }
 
 impl Record for LeaseRenewRequest {
@@ -265,24 +290,25 @@ impl Record for LeaseRenewRequest {
         w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
         w.field("owner_id", "lease_owner_bytes_max").text(&self.owner_id, bounds::LEASE_OWNER_BYTES_MAX, false);
         w.field("fencing_token", "").u64(self.fencing_token);
-        w.field("ttl", "lease_ttl_secs_max").ranged(self.ttl, 1, bounds::LEASE_TTL_SECS_MAX);
+        w.field("ttl", "lease_ttl_secs_max").ranged(self.ttl, 1, bounds::LEASE_TTL_SECS_MAX.into());
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let owner_id = r.text(bounds::LEASE_OWNER_BYTES_MAX, false)?;
         let fencing_token = r.u64()?;
-        let ttl = r.ranged(1, bounds::LEASE_TTL_SECS_MAX)?;
-        Ok(Self { route, owner_id, fencing_token, ttl })
+        let ttl = r.ranged(1, bounds::LEASE_TTL_SECS_MAX.into())?;
+        Ok(Self { route, owner_id, fencing_token, ttl, _extensible: () })
     }
 }
 
 /// Replace the deadline of a held lease.
 /// Rules: L-40, L-41, L-42, L-43, L-44, L-46.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LeaseRenewReply {
     /// Token to use from now on.
     pub fencing_token: u64,
+    pub _extensible: (),
 }
 
 impl Record for LeaseRenewReply {
@@ -294,13 +320,13 @@ impl Record for LeaseRenewReply {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
         let fencing_token = r.u64()?;
-        Ok(Self { fencing_token })
+        Ok(Self { fencing_token, _extensible: () })
     }
 }
 
 /// Release a lease. Releasing a lease that is not held succeeds.
 /// Rules: L-40, L-41, L-42, L-43, L-44.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LeaseReleaseRequest {
     /// The held route; at most route_bytes_max bytes.
     pub route: String,
@@ -308,6 +334,7 @@ pub struct LeaseReleaseRequest {
     pub owner_id: String,
     /// Token of the grant.
     pub fencing_token: u64,
+    pub _extensible: (),
 }
 
 impl Record for LeaseReleaseRequest {
@@ -321,14 +348,15 @@ impl Record for LeaseReleaseRequest {
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let owner_id = r.text(bounds::LEASE_OWNER_BYTES_MAX, false)?;
         let fencing_token = r.u64()?;
-        Ok(Self { route, owner_id, fencing_token })
+        Ok(Self { route, owner_id, fencing_token, _extensible: () })
     }
 }
 
 /// Release a lease. Releasing a lease that is not held succeeds.
 /// Rules: L-40, L-41, L-42, L-43, L-44.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LeaseReleaseReply {
+    pub _extensible: (),
 }
 
 impl Record for LeaseReleaseReply {
@@ -338,16 +366,17 @@ impl Record for LeaseReleaseReply {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
-        Ok(Self {  })
+        Ok(Self { _extensible: () })
     }
 }
 
 /// Who holds one route, and how many wait for it.
 /// Rules: L-35, L-40, L-41, L-48.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LeaseQueryRequest {
     /// The route asked for; at most route_bytes_max bytes.
     pub route: String,
+    pub _extensible: (),
 }
 
 impl Record for LeaseQueryRequest {
@@ -357,13 +386,13 @@ impl Record for LeaseQueryRequest {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
-        Ok(Self { route })
+        Ok(Self { route, _extensible: () })
     }
 }
 
 /// Who holds one route, and how many wait for it.
 /// Rules: L-35, L-40, L-41, L-48.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LeaseQueryReply {
     /// Whether somebody holds it.
     pub held: bool,
@@ -373,6 +402,7 @@ pub struct LeaseQueryReply {
     pub ttl_remaining: Option<u64>,
     /// Number of waiters of the route.
     pub pending_waiters: u32,
+    pub _extensible: (),
 }
 
 impl Record for LeaseQueryReply {
@@ -394,16 +424,17 @@ impl Record for LeaseQueryReply {
         let owner_id = if held { Some(r.text(bounds::LEASE_OWNER_RECV_BYTES_MAX, false)?) } else { None };
         let ttl_remaining = if held { Some(r.u64()?) } else { None };
         let pending_waiters = r.u32()?;
-        Ok(Self { held, owner_id, ttl_remaining, pending_waiters })
+        Ok(Self { held, owner_id, ttl_remaining, pending_waiters, _extensible: () })
     }
 }
 
 /// Subscribe to every grant and release on matching routes.
 /// Rules: L-70, W-91, W-93.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LeaseSubscribeRequest {
     /// The pattern; its exact string identifies the registration; at most route_bytes_max bytes.
     pub selector: String,
+    pub _extensible: (),
 }
 
 impl Record for LeaseSubscribeRequest {
@@ -413,16 +444,17 @@ impl Record for LeaseSubscribeRequest {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let selector = r.route(bounds::ROUTE_BYTES_MAX)?;
-        Ok(Self { selector })
+        Ok(Self { selector, _extensible: () })
     }
 }
 
 /// Subscribe to every grant and release on matching routes.
 /// Rules: L-70, W-91, W-93.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LeaseSubscribeReply {
     /// The id in its NOTIFY frames. Repeating the selector returns the same id.
     pub subscription_id: u64,
+    pub _extensible: (),
 }
 
 impl Record for LeaseSubscribeReply {
@@ -434,16 +466,17 @@ impl Record for LeaseSubscribeReply {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
         let subscription_id = r.u64()?;
-        Ok(Self { subscription_id })
+        Ok(Self { subscription_id, _extensible: () })
     }
 }
 
 /// Remove a registration. Removing an unknown one succeeds.
 /// Rules: W-95.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LeaseUnsubscribeRequest {
     /// The selector string that was subscribed; at most route_bytes_max bytes.
     pub selector: String,
+    pub _extensible: (),
 }
 
 impl Record for LeaseUnsubscribeRequest {
@@ -453,14 +486,15 @@ impl Record for LeaseUnsubscribeRequest {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let selector = r.route(bounds::ROUTE_BYTES_MAX)?;
-        Ok(Self { selector })
+        Ok(Self { selector, _extensible: () })
     }
 }
 
 /// Remove a registration. Removing an unknown one succeeds.
 /// Rules: W-95.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LeaseUnsubscribeReply {
+    pub _extensible: (),
 }
 
 impl Record for LeaseUnsubscribeReply {
@@ -470,13 +504,13 @@ impl Record for LeaseUnsubscribeReply {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
-        Ok(Self {  })
+        Ok(Self { _extensible: () })
     }
 }
 
 /// One page of the leases that match a selector, from one snapshot.
 /// Rules: L-50, L-51, L-56, L-58, L-59.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LeaseListRequest {
     /// Which leases; at most route_bytes_max bytes.
     pub selector: String,
@@ -484,6 +518,7 @@ pub struct LeaseListRequest {
     pub cursor: Option<LeaseCursor>,
     /// Maximum items on the page; 0 means the default; in items, more than lease_list_page_max counts as that.
     pub limit: u32,
+    pub _extensible: (),
 }
 
 impl Record for LeaseListRequest {
@@ -500,13 +535,13 @@ impl Record for LeaseListRequest {
         let selector = r.route(bounds::ROUTE_BYTES_MAX)?;
         let cursor = if r.flag()? { Some(LeaseCursor::read(r)?) } else { None };
         let limit = r.u32()?;
-        Ok(Self { selector, cursor, limit })
+        Ok(Self { selector, cursor, limit, _extensible: () })
     }
 }
 
 /// One page of the leases that match a selector, from one snapshot.
 /// Rules: L-50, L-51, L-56, L-58, L-59.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LeaseListReply {
     /// Leases of this page; at most lease_list_page_max items, at most lease_list_page_bytes_max bytes.
     pub items: Vec<LeaseItem>,
@@ -514,6 +549,7 @@ pub struct LeaseListReply {
     pub next: Option<LeaseCursor>,
     /// Only in sessions with live inventory.
     pub live: Option<LeaseLivePage>,
+    pub _extensible: (),
 }
 
 impl Record for LeaseListReply {
@@ -534,18 +570,19 @@ impl Record for LeaseListReply {
         let items = r.list(Ends::Count(32), 32, bounds::LEASE_LIST_PAGE_MAX, bounds::LEASE_LIST_PAGE_BYTES_MAX, |r| LeaseItem::read(r))?;
         let next = if r.flag()? { Some(LeaseCursor::read(r)?) } else { None };
         let live = if r.more() { Some(LeaseLivePage::read(r)?) } else { None };
-        Ok(Self { items, next, live })
+        Ok(Self { items, next, live, _extensible: () })
     }
 }
 
 /// A hint that the lease on this route was granted or released. It carries no data.
 /// Rules: L-71, L-72, L-74.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LeaseNotify {
     /// The registration that matched.
     pub subscription_id: u64,
     /// Concrete route that changed; at most route_bytes_max bytes.
     pub route: String,
+    pub _extensible: (),
 }
 
 impl Record for LeaseNotify {
@@ -559,7 +596,7 @@ impl Record for LeaseNotify {
         let subscription_id = r.u64()?;
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
         r.constant::<u32>(0)?;
-        Ok(Self { subscription_id, route })
+        Ok(Self { subscription_id, route, _extensible: () })
     }
 }
 
@@ -569,7 +606,7 @@ impl Message for LeaseNotify {
 
 /// One grant or release; replaces notify in sessions with live inventory.
 /// Rules: LI-05, LI-06.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LeaseChanged {
     /// The registration that matched.
     pub subscription_id: u64,
@@ -577,6 +614,7 @@ pub struct LeaseChanged {
     pub revision: u64,
     /// What changed.
     pub change: LeaseChange,
+    pub _extensible: (),
 }
 
 impl Record for LeaseChanged {
@@ -590,7 +628,7 @@ impl Record for LeaseChanged {
         let subscription_id = r.u64()?;
         let revision = r.u64()?;
         let change = LeaseChange::read(r)?;
-        Ok(Self { subscription_id, revision, change })
+        Ok(Self { subscription_id, revision, change, _extensible: () })
     }
 }
 
@@ -748,6 +786,6 @@ impl Subscribe for LeaseSubscribeRequest {
         id: |v| LeaseSubscribeReply::decode(v).map(|r| r.subscription_id),
         by_id: false,
         unsubscribe: 408,
-        end: |v, _| LeaseUnsubscribeRequest { selector: v.to_owned() }.encode(),
+        end: |v, _| LeaseUnsubscribeRequest { selector: v.to_owned(), _extensible: () }.encode(),
     };
 }

@@ -18,7 +18,7 @@ pub struct LeaseInfo {
     pub pending_waiters: u32,
 }
 
-fn decode_lease_info(r: super::lease::LeaseQueryReply) -> LeaseInfo {
+pub(crate) fn decode_lease_info(r: super::lease::LeaseQueryReply) -> LeaseInfo {
     LeaseInfo {
         held: r.held,
         owner_id: r.owner_id,
@@ -37,7 +37,7 @@ pub struct QueueReceipt {
     pub duplicate: bool,
 }
 
-fn decode_queue_receipt(r: super::queue::QueueEnqueueBatchReply) -> QueueReceipt {
+pub(crate) fn decode_queue_receipt(r: super::queue::QueueEnqueueBatchReply) -> QueueReceipt {
     QueueReceipt {
         first_id: r.first_id,
         duplicate: r.duplicate,
@@ -110,9 +110,10 @@ pub(crate) fn encode_queue_entry(v: QueueEntry) -> Result<super::queue::QueueEnt
     Ok(super::queue::QueueEntry {
         body: v.body,
         delay: crate::core::method::unless_zero(crate::core::method::encode_seconds("delay", v.delay, bounds::QUEUE_DELAY_SECS_MAX)?),
-        headers: crate::core::method::unless_zero(v.headers.into_iter().map(|one| super::queue::QueueHeader { key: one.0, value: one.1 }).collect::<Vec<_>>()),
+        headers: crate::core::method::unless_zero(v.headers.into_iter().map(|one| super::queue::QueueHeader { key: one.0, value: one.1, _extensible: () }).collect::<Vec<_>>()),
         max_attempts: crate::core::method::unless_zero(v.max_attempts),
         expires_after: crate::core::method::unless_zero(crate::core::method::encode_seconds("expires_after", v.expires_after, bounds::QUEUE_DELAY_SECS_MAX)?),
+        _extensible: (),
     })
 }
 
@@ -197,10 +198,10 @@ impl QueueMessageInfo {
     }
 }
 
-fn decode_queue_message_info(r: super::queue::QueueMessageInfo) -> QueueMessageInfo {
+pub(crate) fn decode_queue_message_info(r: super::queue::QueueMessageInfo) -> QueueMessageInfo {
     QueueMessageInfo {
         id: r.id,
-        state: decode_queue_message_state(r.state),
+        state: self::decode_queue_message_state(r.state),
         attempts: r.attempts,
         sent_at: crate::core::method::decode_instant(r.sent_at),
         headers: crate::core::method::map_of(r.headers.into_iter().map(|one| (one.key, one.value))),
@@ -221,7 +222,7 @@ pub struct QueueKeyLimits {
     pub longest_lifetime: std::time::Duration,
 }
 
-fn decode_queue_key_limits(r: super::queue::QueueKeyLimitsReply) -> QueueKeyLimits {
+pub(crate) fn decode_queue_key_limits(r: super::queue::QueueKeyLimitsReply) -> QueueKeyLimits {
     QueueKeyLimits {
         window: crate::core::options::time(r.window, 1),
         longest_lifetime: crate::core::options::time(r.longest_lifetime, 1000),
@@ -238,7 +239,7 @@ pub struct StreamLocation {
     pub data_id: u64,
 }
 
-fn decode_stream_location(r: super::stream::StreamLocateReply) -> StreamLocation {
+pub(crate) fn decode_stream_location(r: super::stream::StreamLocateReply) -> StreamLocation {
     StreamLocation {
         position: r.position,
         data_id: r.data_id,
@@ -265,10 +266,11 @@ pub(crate) fn encode_schedule_entry(v: ScheduleEntry, operation: &'static str) -
         cron: v.cron,
         payload: v.payload,
         mode: if v.single { super::schedule::ScheduleDeliveryMode::Single } else { super::schedule::ScheduleDeliveryMode::Broadcast },
+        _extensible: (),
     }))
 }
 
-fn decode_schedule_entry(r: super::schedule::ScheduleEntry) -> ScheduleEntry {
+pub(crate) fn decode_schedule_entry(r: super::schedule::ScheduleEntry) -> ScheduleEntry {
     ScheduleEntry {
         route: r.route,
         cron: r.cron,
@@ -288,7 +290,7 @@ pub struct ScheduleReceipt {
     pub warning: String,
 }
 
-fn decode_schedule_receipt(r: super::schedule::ScheduleDefineReply) -> ScheduleReceipt {
+pub(crate) fn decode_schedule_receipt(r: super::schedule::ScheduleDefineReply) -> ScheduleReceipt {
     ScheduleReceipt {
         next_at: crate::core::method::decode_instant(r.next_at),
         warning: r.warning,
@@ -370,7 +372,7 @@ impl ScheduleInfo {
     }
 }
 
-fn decode_schedule_info(r: super::schedule::ScheduleInfo) -> ScheduleInfo {
+pub(crate) fn decode_schedule_info(r: super::schedule::ScheduleInfo) -> ScheduleInfo {
     ScheduleInfo {
         route: r.route,
         cron: r.cron,
@@ -380,7 +382,7 @@ fn decode_schedule_info(r: super::schedule::ScheduleInfo) -> ScheduleInfo {
         misses: r.misses,
         next_at: crate::core::method::decode_instant(r.next_at),
         queue: r.queue.unwrap_or_default(),
-        missed: r.missed.map(|one| decode_schedule_missed_policy(one)),
+        missed: r.missed.map(|one| self::decode_schedule_missed_policy(one)),
     }
 }
 
@@ -397,9 +399,10 @@ impl crate::LeaseClient {
         let request = crate::core::method::checked(names::operation::LEASE_QUERY, route.as_ref(), || {
             Ok(super::lease::LeaseQueryRequest {
                 route: route.as_ref().to_owned(),
+                ..Default::default()
             })
         });
-        self.0.engine().ask(&request?).await.map(decode_lease_info)
+        crate::core::method::ask(&self.0, names::operation::LEASE_QUERY, &request?).await.map(self::decode_lease_info)
     }
 }
 
@@ -517,7 +520,7 @@ impl crate::QueueClient {
                 route: route.as_ref().to_owned(),
                 body: body.as_ref().to_vec(),
                 delay: crate::core::method::unless_zero(crate::core::method::encode_seconds("delay", options.delay, bounds::QUEUE_DELAY_SECS_MAX)?),
-                headers: crate::core::method::unless_zero(options.headers.into_iter().map(|one| super::queue::QueueHeader { key: one.0, value: one.1 }).collect::<Vec<_>>()),
+                headers: crate::core::method::unless_zero(options.headers.into_iter().map(|one| super::queue::QueueHeader { key: one.0, value: one.1, _extensible: () }).collect::<Vec<_>>()),
                 max_attempts: crate::core::method::unless_zero(options.max_attempts),
                 expires_after: crate::core::method::unless_zero(crate::core::method::encode_seconds("expires_after", options.expires_after, bounds::QUEUE_DELAY_SECS_MAX)?),
                 key: crate::core::method::unless_zero(options.key),
@@ -525,9 +528,10 @@ impl crate::QueueClient {
                 buffered: crate::core::method::unless_zero(options.buffered),
                 key_lifetime: crate::core::method::unless_zero(crate::core::method::encode_seconds("key_lifetime", options.key_lifetime, bounds::QUEUE_KEY_LIFETIME_SECS_MAX)?),
                 files: crate::transfer::bodies::attached(options.attachment),
+                ..Default::default()
             })
         });
-        let r = crate::queue::send::ask_traced(self.0.engine(), request?).await?;
+        let r = crate::queue::send::ask_traced(self.0.engine(), names::operation::QUEUE_SEND, request?).await?;
         Ok(r.message_id)
     }
 }
@@ -595,16 +599,15 @@ impl crate::QueueClient {
         let request = crate::core::method::checked(names::operation::QUEUE_SEND_MANY, route.as_ref(), || {
             Ok(super::queue::QueueEnqueueBatchRequest {
                 route: route.as_ref().to_owned(),
-                entries: crate::core::method::encode_items(Vec::from_iter(entries), |one| Ok(encode_queue_entry(one)?))?,
+                entries: crate::core::method::encode_items(Vec::from_iter(entries), |one| Ok(self::encode_queue_entry(one)?))?,
                 key: crate::core::method::unless_zero(options.key),
                 sequence: crate::core::method::unless_zero(options.sequence),
                 buffered: crate::core::method::unless_zero(options.buffered),
                 key_lifetime: crate::core::method::unless_zero(crate::core::method::encode_seconds("key_lifetime", options.key_lifetime, bounds::QUEUE_KEY_LIFETIME_SECS_MAX)?),
-                files: None,
-                upload: None,
+                ..Default::default()
             })
         });
-        crate::queue::send::ask_traced(self.0.engine(), request?).await.map(decode_queue_receipt)
+        crate::queue::send::ask_traced(self.0.engine(), names::operation::QUEUE_SEND_MANY, request?).await.map(self::decode_queue_receipt)
     }
 }
 
@@ -648,15 +651,15 @@ impl crate::QueueClient {
         let request = crate::core::method::checked(names::operation::QUEUE_PEEK, route.as_ref(), || {
             Ok(super::queue::QueuePeekRequest {
                 route: route.as_ref().to_owned(),
-                state: match options.state { Some(one) => Some(encode_queue_message_state(one)), None => None },
+                state: match options.state { Some(one) => Some(self::encode_queue_message_state(one)), None => None },
                 page_size: crate::core::method::unless_zero(options.page_size),
-                after: None,
+                ..Default::default()
             })
         });
-        crate::core::method::paged(&self.0, request, |request| &mut request.after, |r| crate::core::method::Page {
+        crate::core::method::paged(&self.0, names::operation::QUEUE_PEEK, request, |request| &mut request.after, |r| crate::core::method::Page {
             more: r.next.is_some(),
             next: r.next,
-            items: r.messages.into_iter().map(|one| decode_queue_message_info(one)).collect::<Vec<_>>(),
+            items: r.messages.into_iter().map(|one| self::decode_queue_message_info(one)).collect::<Vec<_>>(),
         })
     }
 }
@@ -686,9 +689,10 @@ impl crate::QueueClient {
             Ok(super::queue::QueueRemoveRequest {
                 route: route.as_ref().to_owned(),
                 message_id: message_id,
+                ..Default::default()
             })
         });
-        self.0.engine().ask(&request?).await.map(drop)
+        crate::core::method::ask(&self.0, names::operation::QUEUE_CANCEL, &request?).await.map(|_| ())
     }
 }
 
@@ -716,9 +720,10 @@ impl crate::QueueClient {
             Ok(super::queue::QueueReadBodyRequest {
                 route: route.as_ref().to_owned(),
                 message_id: message_id,
+                ..Default::default()
             })
         });
-        let r = self.0.engine().ask(&request?).await?;
+        let r = crate::core::method::ask(&self.0, names::operation::QUEUE_READ_BODY, &request?).await?;
         let files = crate::transfer::bodies::Files::of(r.files.as_ref(), 0);
         crate::transfer::bodies::whole_body(self.0.engine(), route.as_ref(), r.body, files).await
     }
@@ -744,9 +749,10 @@ impl crate::QueueClient {
         let request = crate::core::method::checked(names::operation::QUEUE_KEY_LIMITS, route.as_ref(), || {
             Ok(super::queue::QueueKeyLimitsRequest {
                 route: route.as_ref().to_owned(),
+                ..Default::default()
             })
         });
-        self.0.engine().ask(&request?).await.map(decode_queue_key_limits)
+        crate::core::method::ask(&self.0, names::operation::QUEUE_KEY_LIMITS, &request?).await.map(self::decode_queue_key_limits)
     }
 }
 
@@ -772,9 +778,10 @@ impl crate::StreamClient {
         let request = crate::core::method::checked(names::operation::STREAM_DELETE, route.as_ref(), || {
             Ok(super::stream::StreamDeleteRequest {
                 route: route.as_ref().to_owned(),
+                ..Default::default()
             })
         });
-        self.0.engine().ask(&request?).await.map(drop)
+        crate::core::method::ask(&self.0, names::operation::STREAM_DELETE, &request?).await.map(|_| ())
     }
 }
 
@@ -810,9 +817,10 @@ impl crate::StreamClient {
             Ok(super::stream::StreamLocateRequest {
                 selector: selector.as_ref().to_owned(),
                 since: match options.since { Some(one) => Some(crate::core::method::encode_instant("since", one)?), None => None },
+                ..Default::default()
             })
         });
-        self.0.engine().ask(&request?).await.map(decode_stream_location)
+        crate::core::method::ask(&self.0, names::operation::STREAM_LOCATE, &request?).await.map(self::decode_stream_location)
     }
 }
 
@@ -829,15 +837,16 @@ impl crate::ScheduleClient {
     /// schedule.invalid_delivery_mode, schedule.limit, schedule.timeout, schedule.invalid_target.
     pub async fn create(&self, entry: ScheduleEntry) -> Result<(), Error> {
         let request = crate::core::method::checked(names::operation::SCHEDULE_CREATE, "", || {
-            let one = encode_schedule_entry(entry, names::operation::SCHEDULE_CREATE)?;
+            let one = self::encode_schedule_entry(entry, names::operation::SCHEDULE_CREATE)?;
             Ok(super::schedule::ScheduleCreateRequest {
                 route: one.route,
                 cron: one.cron,
                 mode: one.mode,
                 payload: one.payload,
+                ..Default::default()
             })
         });
-        self.0.engine().ask(&request?).await.map(drop)
+        crate::core::method::ask(&self.0, names::operation::SCHEDULE_CREATE, &request?).await.map(|_| ())
     }
 }
 
@@ -854,9 +863,10 @@ impl crate::ScheduleClient {
         let request = crate::core::method::checked(names::operation::SCHEDULE_CANCEL, route.as_ref(), || {
             Ok(super::schedule::ScheduleCancelRequest {
                 route: route.as_ref().to_owned(),
+                ..Default::default()
             })
         });
-        self.0.engine().ask(&request?).await.map(drop)
+        crate::core::method::ask(&self.0, names::operation::SCHEDULE_CANCEL, &request?).await.map(|_| ())
     }
 }
 
@@ -873,10 +883,11 @@ impl crate::ScheduleClient {
     pub async fn create_many(&self, entries: impl IntoIterator<Item = ScheduleEntry>) -> Result<(), Error> {
         let request = crate::core::method::checked(names::operation::SCHEDULE_CREATE_MANY, "", || {
             Ok(super::schedule::ScheduleCreateBatchRequest {
-                entries: crate::core::method::encode_items(Vec::from_iter(entries), |one| Ok(encode_schedule_entry(one, names::operation::SCHEDULE_CREATE_MANY)?))?,
+                entries: crate::core::method::encode_items(Vec::from_iter(entries), |one| Ok(self::encode_schedule_entry(one, names::operation::SCHEDULE_CREATE_MANY)?))?,
+                ..Default::default()
             })
         });
-        self.0.engine().ask(&request?).await.map(drop)
+        crate::core::method::ask(&self.0, names::operation::SCHEDULE_CREATE_MANY, &request?).await.map(|_| ())
     }
 }
 
@@ -892,14 +903,14 @@ impl crate::ScheduleClient {
     pub fn list(&self) -> crate::Updates<Result<ScheduleEntry, Error>> {
         let request = crate::core::method::checked(names::operation::SCHEDULE_LIST, "", || {
             Ok(super::schedule::ScheduleListV2Request {
-                continuation: None,
                 limit: Some(bounds::SCHEDULE_LIST_PAGE_MAX),
+                ..Default::default()
             })
         });
-        crate::core::method::paged(&self.0, request, |request| &mut request.continuation, |r| crate::core::method::Page {
+        crate::core::method::paged(&self.0, names::operation::SCHEDULE_LIST, request, |request| &mut request.continuation, |r| crate::core::method::Page {
             more: r.has_more,
             next: r.continuation,
-            items: r.entries.into_iter().map(|one| decode_schedule_entry(one)).collect::<Vec<_>>(),
+            items: r.entries.into_iter().map(|one| self::decode_schedule_entry(one)).collect::<Vec<_>>(),
         })
     }
 }
@@ -974,12 +985,13 @@ impl crate::ScheduleClient {
                 cron: cron.as_ref().to_owned(),
                 payload: payload.as_ref().to_vec(),
                 queue: crate::core::method::unless_zero(options.queue),
-                missed: match options.missed { Some(one) => Some(encode_schedule_missed_policy(one)), None => None },
+                missed: match options.missed { Some(one) => Some(self::encode_schedule_missed_policy(one)), None => None },
                 time_zone: crate::core::method::unless_zero(options.time_zone),
                 single: crate::core::method::unless_zero(options.single),
+                ..Default::default()
             })
         });
-        self.0.engine().ask(&request?).await.map(decode_schedule_receipt)
+        crate::core::method::ask(&self.0, names::operation::SCHEDULE_DEFINE, &request?).await.map(self::decode_schedule_receipt)
     }
 }
 
@@ -1002,13 +1014,25 @@ impl crate::ScheduleClient {
     pub fn describe(&self, _options: DescribeOptions) -> crate::Updates<Result<ScheduleInfo, Error>> {
         let request = crate::core::method::checked(names::operation::SCHEDULE_DESCRIBE, "", || {
             Ok(super::schedule::ScheduleDescribeRequest {
-                after: None,
+                ..Default::default()
             })
         });
-        crate::core::method::paged(&self.0, request, |request| &mut request.after, |r| crate::core::method::Page {
+        crate::core::method::paged(&self.0, names::operation::SCHEDULE_DESCRIBE, request, |request| &mut request.after, |r| crate::core::method::Page {
             more: r.next.is_some(),
             next: r.next,
-            items: r.schedules.into_iter().map(|one| decode_schedule_info(one)).collect::<Vec<_>>(),
+            items: r.schedules.into_iter().map(|one| self::decode_schedule_info(one)).collect::<Vec<_>>(),
         })
+    }
+}
+
+/// Returns the part of a commit that sends an entry, without its route.
+pub(crate) fn send_part(entry: super::queue::QueueEntry) -> super::commit::CommitPartSend {
+    super::commit::CommitPartSend {
+        body: entry.body,
+        delay: entry.delay,
+        headers: entry.headers.map(|one| one.into_iter().map(|one| super::commit::CommitHeader { key: one.key, value: one.value, ..Default::default() }).collect()),
+        max_attempts: entry.max_attempts,
+        expires_after: entry.expires_after,
+        ..Default::default()
     }
 }

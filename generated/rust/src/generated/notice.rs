@@ -8,12 +8,13 @@ use crate::generated::{bounds, routes};
 
 /// Send a notice to every registration that matches its route now.
 /// Rules: N-01, N-04, N-05, N-07, N-11.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NoticePublishRequest {
     /// Concrete route of the notice; at most route_bytes_max bytes.
     pub route: String,
     /// Content of the notice; at most notice_body_max bytes.
     pub body: Vec<u8>,
+    pub _extensible: (),
 }
 
 impl Record for NoticePublishRequest {
@@ -25,16 +26,17 @@ impl Record for NoticePublishRequest {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let body = r.blob(bounds::NOTICE_BODY_MAX.saturating_sub(route.len() as u64), false)?;
-        Ok(Self { route, body })
+        Ok(Self { route, body, _extensible: () })
     }
 }
 
 /// Receive the notices whose routes match.
 /// Rules: N-06, W-91.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NoticeSubscribeRequest {
     /// The pattern; its exact string identifies the registration; at most route_bytes_max bytes.
     pub pattern: String,
+    pub _extensible: (),
 }
 
 impl Record for NoticeSubscribeRequest {
@@ -44,16 +46,17 @@ impl Record for NoticeSubscribeRequest {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let pattern = r.route(bounds::ROUTE_BYTES_MAX)?;
-        Ok(Self { pattern })
+        Ok(Self { pattern, _extensible: () })
     }
 }
 
 /// Receive the notices whose routes match.
 /// Rules: N-06, W-91.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NoticeSubscribeReply {
     /// The registration; not 0.
     pub subscription_id: u64,
+    pub _extensible: (),
 }
 
 impl Record for NoticeSubscribeReply {
@@ -67,16 +70,17 @@ impl Record for NoticeSubscribeReply {
         r.constant(0u8)?;
         r.constant::<u8>(1)?;
         let subscription_id = r.non_zero()?;
-        Ok(Self { subscription_id })
+        Ok(Self { subscription_id, _extensible: () })
     }
 }
 
 /// Remove a registration of this session. Removing an unknown one succeeds.
 /// Rules: N-09, N-10, W-95.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NoticeUnsubscribeRequest {
     /// The registration. 0 removes nothing and acts as a barrier.
     pub subscription_id: u64,
+    pub _extensible: (),
 }
 
 impl Record for NoticeUnsubscribeRequest {
@@ -86,14 +90,15 @@ impl Record for NoticeUnsubscribeRequest {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let subscription_id = r.u64()?;
-        Ok(Self { subscription_id })
+        Ok(Self { subscription_id, _extensible: () })
     }
 }
 
 /// Remove a registration of this session. Removing an unknown one succeeds.
 /// Rules: N-09, N-10, W-95.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NoticeUnsubscribeReply {
+    pub _extensible: (),
 }
 
 impl Record for NoticeUnsubscribeReply {
@@ -103,14 +108,15 @@ impl Record for NoticeUnsubscribeReply {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
-        Ok(Self {  })
+        Ok(Self { _extensible: () })
     }
 }
 
 /// Remove all registrations of this session.
 /// Rules: N-10, W-95.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NoticeUnsubscribeAllRequest {
+    pub _extensible: (),
 }
 
 impl Record for NoticeUnsubscribeAllRequest {
@@ -118,14 +124,15 @@ impl Record for NoticeUnsubscribeAllRequest {
     }
 
     fn read(_: &mut Reader<'_>) -> Result<Self, CodecError> {
-        Ok(Self {  })
+        Ok(Self { _extensible: () })
     }
 }
 
 /// Remove all registrations of this session.
 /// Rules: N-10, W-95.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NoticeUnsubscribeAllReply {
+    pub _extensible: (),
 }
 
 impl Record for NoticeUnsubscribeAllReply {
@@ -135,13 +142,13 @@ impl Record for NoticeUnsubscribeAllReply {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
-        Ok(Self {  })
+        Ok(Self { _extensible: () })
     }
 }
 
 /// One notice.
 /// Rules: N-02, N-08.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NoticeNotify {
     /// The registration that matched.
     pub subscription_id: u64,
@@ -149,6 +156,7 @@ pub struct NoticeNotify {
     pub concrete_route: String,
     /// Content of the notice; at most record_value_max bytes.
     pub body: Vec<u8>,
+    pub _extensible: (),
 }
 
 impl Record for NoticeNotify {
@@ -162,7 +170,7 @@ impl Record for NoticeNotify {
         let subscription_id = r.u64()?;
         let concrete_route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let body = r.blob(bounds::RECORD_VALUE_MAX, false)?;
-        Ok(Self { subscription_id, concrete_route, body })
+        Ok(Self { subscription_id, concrete_route, body, _extensible: () })
     }
 }
 
@@ -172,12 +180,13 @@ impl Message for NoticeNotify {
 
 /// Notices of a registration found no room. The registration stays.
 /// Rules: N-16.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NoticeLost {
     /// The registration.
     pub subscription_id: u64,
     /// Number of notices dropped at this point.
     pub count: u64,
+    pub _extensible: (),
 }
 
 impl Record for NoticeLost {
@@ -189,7 +198,7 @@ impl Record for NoticeLost {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let subscription_id = r.u64()?;
         let count = r.u64()?;
-        Ok(Self { subscription_id, count })
+        Ok(Self { subscription_id, count, _extensible: () })
     }
 }
 
@@ -276,6 +285,6 @@ impl Subscribe for NoticeSubscribeRequest {
         id: |v| NoticeSubscribeReply::decode(v).map(|r| r.subscription_id),
         by_id: true,
         unsubscribe: 502,
-        end: |_, v| NoticeUnsubscribeRequest { subscription_id: v }.encode(),
+        end: |_, v| NoticeUnsubscribeRequest { subscription_id: v, _extensible: () }.encode(),
     };
 }

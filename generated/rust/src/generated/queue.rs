@@ -7,10 +7,11 @@ use crate::base::pattern::{RouteError, parse_route, parse_selector};
 use crate::generated::{bounds, routes};
 
 /// How a reservation ends.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[repr(u8)]
 pub enum QueueOutcome {
     /// Remove the message, in any state.
+    #[default]
     Complete = 0,
     /// Use an attempt, and redeliver after the delay or the backoff.
     Retry = 1,
@@ -42,10 +43,11 @@ impl Closed for QueueOutcome {
 }
 
 /// Where a message is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[repr(u8)]
 pub enum QueueMessageState {
     /// It waits for a consumer.
+    #[default]
     Ready = 0,
     /// It waits for its delay, backoff or snooze to end.
     Delayed = 1,
@@ -74,7 +76,7 @@ impl Closed for QueueMessageState {
 }
 
 /// A message and its reservation token.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueReservedMessage {
     /// The message.
     pub message_id: u64,
@@ -82,6 +84,7 @@ pub struct QueueReservedMessage {
     pub token: u64,
     /// What was enqueued; at most record_value_max bytes.
     pub body: Vec<u8>,
+    pub _extensible: (),
 }
 
 impl Record for QueueReservedMessage {
@@ -95,12 +98,12 @@ impl Record for QueueReservedMessage {
         let message_id = r.u64()?;
         let token = r.u64()?;
         let body = r.blob(bounds::RECORD_VALUE_MAX, false)?;
-        Ok(Self { message_id, token, body })
+        Ok(Self { message_id, token, body, _extensible: () })
     }
 }
 
 /// A reserved message with its queue.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueRoutedMessage {
     /// The queue; at most route_bytes_max bytes.
     pub concrete_route: String,
@@ -110,6 +113,7 @@ pub struct QueueRoutedMessage {
     pub token: u64,
     /// What was enqueued; at most record_value_max bytes.
     pub body: Vec<u8>,
+    pub _extensible: (),
 }
 
 impl Record for QueueRoutedMessage {
@@ -125,17 +129,18 @@ impl Record for QueueRoutedMessage {
         let message_id = r.u64()?;
         let token = r.u64()?;
         let body = r.blob(bounds::RECORD_VALUE_MAX, false)?;
-        Ok(Self { concrete_route, message_id, token, body })
+        Ok(Self { concrete_route, message_id, token, body, _extensible: () })
     }
 }
 
 /// One header of a message.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueHeader {
     /// The name. It is case-sensitive and not empty; at most queue_header_name_bytes_max bytes.
     pub key: String,
     /// The value; at most queue_headers_bytes_max bytes.
     pub value: String,
+    pub _extensible: (),
 }
 
 impl Record for QueueHeader {
@@ -147,12 +152,12 @@ impl Record for QueueHeader {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let key = r.text(bounds::QUEUE_HEADER_NAME_BYTES_MAX, false)?;
         let value = r.text(bounds::QUEUE_HEADERS_BYTES_MAX, false)?;
-        Ok(Self { key, value })
+        Ok(Self { key, value, _extensible: () })
     }
 }
 
 /// One message to send, with its options.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueEntry {
     /// The message; at most record_value_max bytes.
     pub body: Vec<u8>,
@@ -168,6 +173,7 @@ pub struct QueueEntry {
     /// How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
     /// delay, and does not interrupt a running handler; in seconds, 1 to queue_delay_secs_max.
     pub expires_after: Option<u64>,
+    pub _extensible: (),
 }
 
 impl Record for QueueEntry {
@@ -175,7 +181,7 @@ impl Record for QueueEntry {
         w.field("body", "record_value_max").blob(&self.body, bounds::RECORD_VALUE_MAX, false);
         w.flag(self.delay.is_some());
         if let Some(v) = &self.delay {
-            w.field("delay", "queue_delay_secs_max").ranged(*v, 0, bounds::QUEUE_DELAY_SECS_MAX);
+            w.field("delay", "queue_delay_secs_max").ranged(*v, 0, bounds::QUEUE_DELAY_SECS_MAX.into());
         }
         w.flag(self.headers.is_some());
         if let Some(v) = &self.headers {
@@ -183,26 +189,26 @@ impl Record for QueueEntry {
         }
         w.flag(self.max_attempts.is_some());
         if let Some(v) = &self.max_attempts {
-            w.field("max_attempts", "").ranged(*v, 1, u64::MAX);
+            w.field("max_attempts", "").ranged(*v, 1, u64::MAX.into());
         }
         w.flag(self.expires_after.is_some());
         if let Some(v) = &self.expires_after {
-            w.field("expires_after", "queue_delay_secs_max").ranged(*v, 1, bounds::QUEUE_DELAY_SECS_MAX);
+            w.field("expires_after", "queue_delay_secs_max").ranged(*v, 1, bounds::QUEUE_DELAY_SECS_MAX.into());
         }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let body = r.blob(bounds::RECORD_VALUE_MAX, false)?;
-        let delay = if r.flag()? { Some(r.ranged(0, bounds::QUEUE_DELAY_SECS_MAX)?) } else { None };
+        let delay = if r.flag()? { Some(r.ranged(0, bounds::QUEUE_DELAY_SECS_MAX.into())?) } else { None };
         let headers = if r.flag()? { Some(r.list(Ends::Count(32), 8, bounds::QUEUE_HEADERS_MAX, bounds::QUEUE_HEADERS_BYTES_MAX, |r| QueueHeader::read(r))?) } else { None };
-        let max_attempts = if r.flag()? { Some(r.ranged(1, u64::MAX)?) } else { None };
-        let expires_after = if r.flag()? { Some(r.ranged(1, bounds::QUEUE_DELAY_SECS_MAX)?) } else { None };
-        Ok(Self { body, delay, headers, max_attempts, expires_after })
+        let max_attempts = if r.flag()? { Some(r.ranged(1, u64::MAX.into())?) } else { None };
+        let expires_after = if r.flag()? { Some(r.ranged(1, bounds::QUEUE_DELAY_SECS_MAX.into())?) } else { None };
+        Ok(Self { body, delay, headers, max_attempts, expires_after, _extensible: () })
     }
 }
 
 /// A reserved message with its history.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueDelivery {
     /// The queue, if the selector has a wildcard; at most route_bytes_max bytes.
     pub concrete_route: Option<String>,
@@ -221,6 +227,7 @@ pub struct QueueDelivery {
     /// The message, unless it fits no reply together with the other fields. READ_BODY then returns it; at most
     /// record_value_max bytes.
     pub body: Option<Vec<u8>>,
+    pub _extensible: (),
 }
 
 impl Record for QueueDelivery {
@@ -231,7 +238,7 @@ impl Record for QueueDelivery {
         }
         w.field("message_id", "").u64(self.message_id);
         w.field("token", "").u64(self.token);
-        w.field("attempt", "").ranged(self.attempt, 1, u64::MAX);
+        w.field("attempt", "").ranged(self.attempt, 1, u64::MAX.into());
         w.field("sent_at", "").u64(self.sent_at);
         w.flag(self.headers.is_some());
         if let Some(v) = &self.headers {
@@ -251,17 +258,17 @@ impl Record for QueueDelivery {
         let concrete_route = if r.flag()? { Some(r.route(bounds::ROUTE_BYTES_MAX)?) } else { None };
         let message_id = r.u64()?;
         let token = r.u64()?;
-        let attempt = r.ranged(1, u64::MAX)?;
+        let attempt = r.ranged(1, u64::MAX.into())?;
         let sent_at = r.u64()?;
         let headers = if r.flag()? { Some(r.list(Ends::Count(32), 8, bounds::QUEUE_HEADERS_MAX, bounds::QUEUE_HEADERS_BYTES_MAX, |r| QueueHeader::read(r))?) } else { None };
         let last_error = if r.flag()? { Some(r.text(bounds::QUEUE_REASON_BYTES_MAX, false)?) } else { None };
         let body = if r.flag()? { Some(r.blob(bounds::RECORD_VALUE_MAX, false)?) } else { None };
-        Ok(Self { concrete_route, message_id, token, attempt, sent_at, headers, last_error, body })
+        Ok(Self { concrete_route, message_id, token, attempt, sent_at, headers, last_error, body, _extensible: () })
     }
 }
 
 /// The end of one reservation.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueSettlement {
     /// The message.
     pub message_id: u64,
@@ -275,6 +282,7 @@ pub struct QueueSettlement {
     pub delay: Option<u64>,
     /// For retry and reject; at most queue_reason_bytes_max bytes.
     pub reason: Option<String>,
+    pub _extensible: (),
 }
 
 impl Record for QueueSettlement {
@@ -285,7 +293,7 @@ impl Record for QueueSettlement {
         w.field("outcome", "").known(self.outcome);
         w.flag(self.delay.is_some());
         if let Some(v) = &self.delay {
-            w.field("delay", "queue_retry_delay_ms_max").ranged(*v, 0, bounds::QUEUE_RETRY_DELAY_MS_MAX);
+            w.field("delay", "queue_retry_delay_ms_max").ranged(*v, 0, bounds::QUEUE_RETRY_DELAY_MS_MAX.into());
         }
         w.flag(self.reason.is_some());
         if let Some(v) = &self.reason {
@@ -298,14 +306,14 @@ impl Record for QueueSettlement {
         let token = r.u64()?;
         let sent_at = r.u64()?;
         let outcome = r.known()?;
-        let delay = if r.flag()? { Some(r.ranged(0, bounds::QUEUE_RETRY_DELAY_MS_MAX)?) } else { None };
+        let delay = if r.flag()? { Some(r.ranged(0, bounds::QUEUE_RETRY_DELAY_MS_MAX.into())?) } else { None };
         let reason = if r.flag()? { Some(r.text(bounds::QUEUE_REASON_BYTES_MAX, false)?) } else { None };
-        Ok(Self { message_id, token, sent_at, outcome, delay, reason })
+        Ok(Self { message_id, token, sent_at, outcome, delay, reason, _extensible: () })
     }
 }
 
 /// A message as it was at one moment.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueMessageInfo {
     /// The ID of the message.
     pub id: u64,
@@ -327,6 +335,7 @@ pub struct QueueMessageInfo {
     /// The message. A body that fits no reply together with the other fields is absent, and must be read separately; at
     /// most record_value_max bytes.
     pub body: Option<Vec<u8>>,
+    pub _extensible: (),
 }
 
 impl Record for QueueMessageInfo {
@@ -358,12 +367,12 @@ impl Record for QueueMessageInfo {
         let last_error = r.text(bounds::QUEUE_REASON_BYTES_MAX, false)?;
         let size = r.u32()?;
         let body = if r.flag()? { Some(r.blob(bounds::RECORD_VALUE_MAX, false)?) } else { None };
-        Ok(Self { id, state, attempts, sent_at, ready_at, headers, last_error, size, body })
+        Ok(Self { id, state, attempts, sent_at, ready_at, headers, last_error, size, body, _extensible: () })
     }
 }
 
 /// A payload that travels in blocks and belongs to an item of this message.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueFile {
     /// The item, from 0.
     pub index: u32,
@@ -373,6 +382,7 @@ pub struct QueueFile {
     pub id: [u8; 16],
     /// Its length, or 0 for an attachment in a pipe; in bytes.
     pub size: u64,
+    pub _extensible: (),
 }
 
 impl Record for QueueFile {
@@ -388,13 +398,13 @@ impl Record for QueueFile {
         let is_body = r.flag()?;
         let id = r.array()?;
         let size = r.u64()?;
-        Ok(Self { index, is_body, id, size })
+        Ok(Self { index, is_body, id, size, _extensible: () })
     }
 }
 
 /// Store one message.
 /// Rules.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueEnqueueRequest {
     /// The queue; at most route_bytes_max bytes.
     pub route: String,
@@ -426,6 +436,7 @@ pub struct QueueEnqueueRequest {
     /// How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key; in seconds, 1 to
     /// queue_key_lifetime_secs_max.
     pub key_lifetime: Option<u64>,
+    pub _extensible: (),
 }
 
 impl Record for QueueEnqueueRequest {
@@ -436,7 +447,7 @@ impl Record for QueueEnqueueRequest {
             w.flag(self.delay.is_some());
         }
         if let Some(v) = &self.delay {
-            w.field("delay", "queue_delay_secs_max").ranged(*v, 0, bounds::QUEUE_DELAY_SECS_MAX);
+            w.field("delay", "queue_delay_secs_max").ranged(*v, 0, bounds::QUEUE_DELAY_SECS_MAX.into());
         }
         if self.headers.is_some() || self.max_attempts.is_some() || self.expires_after.is_some() || self.key.is_some() || self.sequence.is_some() || self.buffered.is_some() || self.files.is_some() || self.key_lifetime.is_some() {
             w.flag(self.headers.is_some());
@@ -448,13 +459,13 @@ impl Record for QueueEnqueueRequest {
             w.flag(self.max_attempts.is_some());
         }
         if let Some(v) = &self.max_attempts {
-            w.field("max_attempts", "").ranged(*v, 1, u64::MAX);
+            w.field("max_attempts", "").ranged(*v, 1, u64::MAX.into());
         }
         if self.expires_after.is_some() || self.key.is_some() || self.sequence.is_some() || self.buffered.is_some() || self.files.is_some() || self.key_lifetime.is_some() {
             w.flag(self.expires_after.is_some());
         }
         if let Some(v) = &self.expires_after {
-            w.field("expires_after", "queue_delay_secs_max").ranged(*v, 1, bounds::QUEUE_DELAY_SECS_MAX);
+            w.field("expires_after", "queue_delay_secs_max").ranged(*v, 1, bounds::QUEUE_DELAY_SECS_MAX.into());
         }
         if self.key.is_some() || self.sequence.is_some() || self.buffered.is_some() || self.files.is_some() || self.key_lifetime.is_some() {
             w.flag(self.key.is_some());
@@ -484,32 +495,33 @@ impl Record for QueueEnqueueRequest {
             w.flag(self.key_lifetime.is_some());
         }
         if let Some(v) = &self.key_lifetime {
-            w.field("key_lifetime", "queue_key_lifetime_secs_max").ranged(*v, 1, bounds::QUEUE_KEY_LIFETIME_SECS_MAX);
+            w.field("key_lifetime", "queue_key_lifetime_secs_max").ranged(*v, 1, bounds::QUEUE_KEY_LIFETIME_SECS_MAX.into());
         }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let body = r.blob(bounds::QUEUE_BODY_MAX.saturating_sub(route.len() as u64), false)?;
-        let delay = if r.more() && r.flag()? { Some(r.ranged(0, bounds::QUEUE_DELAY_SECS_MAX)?) } else { None };
+        let delay = if r.more() && r.flag()? { Some(r.ranged(0, bounds::QUEUE_DELAY_SECS_MAX.into())?) } else { None };
         let headers = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 8, bounds::QUEUE_HEADERS_MAX, bounds::QUEUE_HEADERS_BYTES_MAX, |r| QueueHeader::read(r))?) } else { None };
-        let max_attempts = if r.more() && r.flag()? { Some(r.ranged(1, u64::MAX)?) } else { None };
-        let expires_after = if r.more() && r.flag()? { Some(r.ranged(1, bounds::QUEUE_DELAY_SECS_MAX)?) } else { None };
+        let max_attempts = if r.more() && r.flag()? { Some(r.ranged(1, u64::MAX.into())?) } else { None };
+        let expires_after = if r.more() && r.flag()? { Some(r.ranged(1, bounds::QUEUE_DELAY_SECS_MAX.into())?) } else { None };
         let key = if r.more() && r.flag()? { Some(r.text(bounds::QUEUE_KEY_BYTES_MAX, false)?) } else { None };
         let sequence = if r.more() && r.flag()? { Some(r.u64()?) } else { None };
         let buffered = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
         let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| QueueFile::read(r))?) } else { None };
-        let key_lifetime = if r.more() && r.flag()? { Some(r.ranged(1, bounds::QUEUE_KEY_LIFETIME_SECS_MAX)?) } else { None };
-        Ok(Self { route, body, delay, headers, max_attempts, expires_after, key, sequence, buffered, files, key_lifetime })
+        let key_lifetime = if r.more() && r.flag()? { Some(r.ranged(1, bounds::QUEUE_KEY_LIFETIME_SECS_MAX.into())?) } else { None };
+        Ok(Self { route, body, delay, headers, max_attempts, expires_after, key, sequence, buffered, files, key_lifetime, _extensible: () })
     }
 }
 
 /// Store one message.
 /// Rules.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueEnqueueReply {
     /// The message.
     pub message_id: u64,
+    pub _extensible: (),
 }
 
 impl Record for QueueEnqueueReply {
@@ -521,13 +533,13 @@ impl Record for QueueEnqueueReply {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
         let message_id = r.u64()?;
-        Ok(Self { message_id })
+        Ok(Self { message_id, _extensible: () })
     }
 }
 
 /// Reserve messages for a time, optionally waiting for them.
 /// Rules.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueReserveRequest {
     /// The queues; at most route_bytes_max bytes.
     pub selector: String,
@@ -537,15 +549,16 @@ pub struct QueueReserveRequest {
     pub batch: Option<u32>,
     /// How long to wait for the first message; in seconds, more than queue_wait_secs_max counts as that.
     pub wait: Option<u64>,
+    pub _extensible: (),
 }
 
 impl Record for QueueReserveRequest {
     fn write(&self, w: &mut Writer) {
         w.field("selector", "route_bytes_max").text(&self.selector, bounds::ROUTE_BYTES_MAX, false);
-        w.field("reservation", "queue_reservation_secs_max").ranged(self.reservation, 1, bounds::QUEUE_RESERVATION_SECS_MAX);
+        w.field("reservation", "queue_reservation_secs_max").ranged(self.reservation, 1, bounds::QUEUE_RESERVATION_SECS_MAX.into());
         w.flag(self.batch.is_some());
         if let Some(v) = &self.batch {
-            w.field("batch", "queue_batch_max").ranged(*v, 0, bounds::QUEUE_BATCH_MAX);
+            w.field("batch", "queue_batch_max").ranged(*v, 0, bounds::QUEUE_BATCH_MAX.into());
         }
         w.flag(self.wait.is_some());
         if let Some(v) = &self.wait {
@@ -555,19 +568,20 @@ impl Record for QueueReserveRequest {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let selector = r.route(bounds::ROUTE_BYTES_MAX)?;
-        let reservation = r.ranged(1, bounds::QUEUE_RESERVATION_SECS_MAX)?;
-        let batch = if r.flag()? { Some(r.ranged(0, bounds::QUEUE_BATCH_MAX)?) } else { None };
+        let reservation = r.ranged(1, bounds::QUEUE_RESERVATION_SECS_MAX.into())?;
+        let batch = if r.flag()? { Some(r.ranged(0, bounds::QUEUE_BATCH_MAX.into())?) } else { None };
         let wait = if r.flag()? { Some(r.u64()?) } else { None };
-        Ok(Self { selector, reservation, batch, wait })
+        Ok(Self { selector, reservation, batch, wait, _extensible: () })
     }
 }
 
 /// Reserve messages for a time, optionally waiting for them.
 /// Rules.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueReserveReply {
     /// The messages; at most queue_batch_max items, at most reply_value_max bytes.
     pub messages: Vec<QueueReservedMessage>,
+    pub _extensible: (),
 }
 
 impl Record for QueueReserveReply {
@@ -579,13 +593,13 @@ impl Record for QueueReserveReply {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
         let messages = r.list(Ends::Count(32), 20, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |r| QueueReservedMessage::read(r))?;
-        Ok(Self { messages })
+        Ok(Self { messages, _extensible: () })
     }
 }
 
 /// The reply to a RESERVE whose selector has a wildcard.
 /// Rules.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueReserveRoutedRequest {
     /// The queues; at most route_bytes_max bytes.
     pub selector: String,
@@ -595,15 +609,16 @@ pub struct QueueReserveRoutedRequest {
     pub batch: Option<u32>,
     /// How long to wait for the first message; in seconds, more than queue_wait_secs_max counts as that.
     pub wait: Option<u64>,
+    pub _extensible: (),
 }
 
 impl Record for QueueReserveRoutedRequest {
     fn write(&self, w: &mut Writer) {
         w.field("selector", "route_bytes_max").text(&self.selector, bounds::ROUTE_BYTES_MAX, false);
-        w.field("reservation", "queue_reservation_secs_max").ranged(self.reservation, 1, bounds::QUEUE_RESERVATION_SECS_MAX);
+        w.field("reservation", "queue_reservation_secs_max").ranged(self.reservation, 1, bounds::QUEUE_RESERVATION_SECS_MAX.into());
         w.flag(self.batch.is_some());
         if let Some(v) = &self.batch {
-            w.field("batch", "queue_batch_max").ranged(*v, 0, bounds::QUEUE_BATCH_MAX);
+            w.field("batch", "queue_batch_max").ranged(*v, 0, bounds::QUEUE_BATCH_MAX.into());
         }
         w.flag(self.wait.is_some());
         if let Some(v) = &self.wait {
@@ -613,19 +628,20 @@ impl Record for QueueReserveRoutedRequest {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let selector = r.route(bounds::ROUTE_BYTES_MAX)?;
-        let reservation = r.ranged(1, bounds::QUEUE_RESERVATION_SECS_MAX)?;
-        let batch = if r.flag()? { Some(r.ranged(0, bounds::QUEUE_BATCH_MAX)?) } else { None };
+        let reservation = r.ranged(1, bounds::QUEUE_RESERVATION_SECS_MAX.into())?;
+        let batch = if r.flag()? { Some(r.ranged(0, bounds::QUEUE_BATCH_MAX.into())?) } else { None };
         let wait = if r.flag()? { Some(r.u64()?) } else { None };
-        Ok(Self { selector, reservation, batch, wait })
+        Ok(Self { selector, reservation, batch, wait, _extensible: () })
     }
 }
 
 /// The reply to a RESERVE whose selector has a wildcard.
 /// Rules.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueReserveRoutedReply {
     /// The messages; at most queue_batch_max items, at most reply_value_max bytes.
     pub messages: Vec<QueueRoutedMessage>,
+    pub _extensible: (),
 }
 
 impl Record for QueueReserveRoutedReply {
@@ -637,13 +653,13 @@ impl Record for QueueReserveRoutedReply {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
         let messages = r.list(Ends::Count(32), 24, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |r| QueueRoutedMessage::read(r))?;
-        Ok(Self { messages })
+        Ok(Self { messages, _extensible: () })
     }
 }
 
 /// Replace the expiry of a reservation.
 /// Rules.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueExtendRequest {
     /// The queue; at most route_bytes_max bytes.
     pub route: String,
@@ -653,6 +669,7 @@ pub struct QueueExtendRequest {
     pub token: u64,
     /// Time from now until the reservation expires; in seconds, 1 to queue_reservation_secs_max.
     pub reservation: u64,
+    pub _extensible: (),
 }
 
 impl Record for QueueExtendRequest {
@@ -660,22 +677,23 @@ impl Record for QueueExtendRequest {
         w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
         w.field("message_id", "").u64(self.message_id);
         w.field("token", "").u64(self.token);
-        w.field("reservation", "queue_reservation_secs_max").ranged(self.reservation, 1, bounds::QUEUE_RESERVATION_SECS_MAX);
+        w.field("reservation", "queue_reservation_secs_max").ranged(self.reservation, 1, bounds::QUEUE_RESERVATION_SECS_MAX.into());
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let message_id = r.u64()?;
         let token = r.u64()?;
-        let reservation = r.ranged(1, bounds::QUEUE_RESERVATION_SECS_MAX)?;
-        Ok(Self { route, message_id, token, reservation })
+        let reservation = r.ranged(1, bounds::QUEUE_RESERVATION_SECS_MAX.into())?;
+        Ok(Self { route, message_id, token, reservation, _extensible: () })
     }
 }
 
 /// Replace the expiry of a reservation.
 /// Rules.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueExtendReply {
+    pub _extensible: (),
 }
 
 impl Record for QueueExtendReply {
@@ -685,13 +703,13 @@ impl Record for QueueExtendReply {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
-        Ok(Self {  })
+        Ok(Self { _extensible: () })
     }
 }
 
 /// Remove a reserved message.
 /// Rules.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueCompleteRequest {
     /// The queue; at most route_bytes_max bytes.
     pub route: String,
@@ -699,6 +717,7 @@ pub struct QueueCompleteRequest {
     pub message_id: u64,
     /// The reservation.
     pub token: u64,
+    pub _extensible: (),
 }
 
 impl Record for QueueCompleteRequest {
@@ -712,14 +731,15 @@ impl Record for QueueCompleteRequest {
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let message_id = r.u64()?;
         let token = r.u64()?;
-        Ok(Self { route, message_id, token })
+        Ok(Self { route, message_id, token, _extensible: () })
     }
 }
 
 /// Remove a reserved message.
 /// Rules.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueCompleteReply {
+    pub _extensible: (),
 }
 
 impl Record for QueueCompleteReply {
@@ -729,16 +749,17 @@ impl Record for QueueCompleteReply {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
-        Ok(Self {  })
+        Ok(Self { _extensible: () })
     }
 }
 
 /// Subscribe to notifications of ready messages in matching queues.
 /// Rules: W-91, W-93.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueSubscribeRequest {
     /// The pattern; its exact string identifies the registration; at most route_bytes_max bytes.
     pub pattern: String,
+    pub _extensible: (),
 }
 
 impl Record for QueueSubscribeRequest {
@@ -748,16 +769,17 @@ impl Record for QueueSubscribeRequest {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let pattern = r.route(bounds::ROUTE_BYTES_MAX)?;
-        Ok(Self { pattern })
+        Ok(Self { pattern, _extensible: () })
     }
 }
 
 /// Subscribe to notifications of ready messages in matching queues.
 /// Rules: W-91, W-93.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueSubscribeReply {
     /// The registration; not 0.
     pub subscription_id: u64,
+    pub _extensible: (),
 }
 
 impl Record for QueueSubscribeReply {
@@ -771,16 +793,17 @@ impl Record for QueueSubscribeReply {
         r.constant(0u8)?;
         r.constant::<u8>(1)?;
         let subscription_id = r.non_zero()?;
-        Ok(Self { subscription_id })
+        Ok(Self { subscription_id, _extensible: () })
     }
 }
 
 /// Remove a registration of this session. Removing an unknown one succeeds.
 /// Rules: W-95.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueUnsubscribeRequest {
     /// The pattern string that was subscribed; at most route_bytes_max bytes.
     pub pattern: String,
+    pub _extensible: (),
 }
 
 impl Record for QueueUnsubscribeRequest {
@@ -790,14 +813,15 @@ impl Record for QueueUnsubscribeRequest {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let pattern = r.route(bounds::ROUTE_BYTES_MAX)?;
-        Ok(Self { pattern })
+        Ok(Self { pattern, _extensible: () })
     }
 }
 
 /// Remove a registration of this session. Removing an unknown one succeeds.
 /// Rules: W-95.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueUnsubscribeReply {
+    pub _extensible: (),
 }
 
 impl Record for QueueUnsubscribeReply {
@@ -807,13 +831,13 @@ impl Record for QueueUnsubscribeReply {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
-        Ok(Self {  })
+        Ok(Self { _extensible: () })
     }
 }
 
 /// Store several messages in one queue, all or none.
 /// Rules.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueEnqueueBatchRequest {
     /// The queue; at most route_bytes_max bytes.
     pub route: String,
@@ -835,6 +859,7 @@ pub struct QueueEnqueueBatchRequest {
     /// How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key; in seconds, 1 to
     /// queue_key_lifetime_secs_max.
     pub key_lifetime: Option<u64>,
+    pub _extensible: (),
 }
 
 impl Record for QueueEnqueueBatchRequest {
@@ -871,7 +896,7 @@ impl Record for QueueEnqueueBatchRequest {
             w.flag(self.key_lifetime.is_some());
         }
         if let Some(v) = &self.key_lifetime {
-            w.field("key_lifetime", "queue_key_lifetime_secs_max").ranged(*v, 1, bounds::QUEUE_KEY_LIFETIME_SECS_MAX);
+            w.field("key_lifetime", "queue_key_lifetime_secs_max").ranged(*v, 1, bounds::QUEUE_KEY_LIFETIME_SECS_MAX.into());
         }
     }
 
@@ -883,19 +908,20 @@ impl Record for QueueEnqueueBatchRequest {
         let buffered = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
         let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| QueueFile::read(r))?) } else { None };
         let upload = if r.more() && r.flag()? { Some(r.array()?) } else { None };
-        let key_lifetime = if r.more() && r.flag()? { Some(r.ranged(1, bounds::QUEUE_KEY_LIFETIME_SECS_MAX)?) } else { None };
-        Ok(Self { route, entries, key, sequence, buffered, files, upload, key_lifetime })
+        let key_lifetime = if r.more() && r.flag()? { Some(r.ranged(1, bounds::QUEUE_KEY_LIFETIME_SECS_MAX.into())?) } else { None };
+        Ok(Self { route, entries, key, sequence, buffered, files, upload, key_lifetime, _extensible: () })
     }
 }
 
 /// Store several messages in one queue, all or none.
 /// Rules.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueEnqueueBatchReply {
     /// The ID of the first message.
     pub first_id: u64,
     /// Whether the key and sequence were already used, so that nothing was stored.
     pub duplicate: bool,
+    pub _extensible: (),
 }
 
 impl Record for QueueEnqueueBatchReply {
@@ -909,13 +935,13 @@ impl Record for QueueEnqueueBatchReply {
         r.constant(0u8)?;
         let first_id = r.u64()?;
         let duplicate = r.flag()?;
-        Ok(Self { first_id, duplicate })
+        Ok(Self { first_id, duplicate, _extensible: () })
     }
 }
 
 /// Reserve messages as RESERVE does, and return each with its history.
 /// Rules.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueTakeRequest {
     /// The queues; at most route_bytes_max bytes.
     pub selector: String,
@@ -930,13 +956,14 @@ pub struct QueueTakeRequest {
     pub settles: bool,
     /// Also deliver messages that have an attachment.
     pub attachments: Option<bool>,
+    pub _extensible: (),
 }
 
 impl Record for QueueTakeRequest {
     fn write(&self, w: &mut Writer) {
         w.field("selector", "route_bytes_max").text(&self.selector, bounds::ROUTE_BYTES_MAX, false);
-        w.field("reservation", "queue_reservation_secs_max").ranged(self.reservation, 1, bounds::QUEUE_RESERVATION_SECS_MAX);
-        w.field("batch", "queue_batch_max").ranged(self.batch, 1, bounds::QUEUE_BATCH_MAX);
+        w.field("reservation", "queue_reservation_secs_max").ranged(self.reservation, 1, bounds::QUEUE_RESERVATION_SECS_MAX.into());
+        w.field("batch", "queue_batch_max").ranged(self.batch, 1, bounds::QUEUE_BATCH_MAX.into());
         w.field("wait", "queue_wait_secs_max").u64(self.wait);
         w.flag(self.settles);
         if self.attachments.is_some() {
@@ -949,18 +976,18 @@ impl Record for QueueTakeRequest {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let selector = r.route(bounds::ROUTE_BYTES_MAX)?;
-        let reservation = r.ranged(1, bounds::QUEUE_RESERVATION_SECS_MAX)?;
-        let batch = r.ranged(1, bounds::QUEUE_BATCH_MAX)?;
+        let reservation = r.ranged(1, bounds::QUEUE_RESERVATION_SECS_MAX.into())?;
+        let batch = r.ranged(1, bounds::QUEUE_BATCH_MAX.into())?;
         let wait = r.u64()?;
         let settles = r.flag()?;
         let attachments = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
-        Ok(Self { selector, reservation, batch, wait, settles, attachments })
+        Ok(Self { selector, reservation, batch, wait, settles, attachments, _extensible: () })
     }
 }
 
 /// Reserve messages as RESERVE does, and return each with its history.
 /// Rules.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueTakeReply {
     /// How long the request was parked, rounded down. The reservations began after that; in milliseconds.
     pub waited: u64,
@@ -968,6 +995,7 @@ pub struct QueueTakeReply {
     pub deliveries: Vec<QueueDelivery>,
     /// The large bodies and attachments of the deliveries; at most attachment_list_max items.
     pub files: Option<Vec<QueueFile>>,
+    pub _extensible: (),
 }
 
 impl Record for QueueTakeReply {
@@ -988,13 +1016,13 @@ impl Record for QueueTakeReply {
         let waited = r.u64()?;
         let deliveries = r.list(Ends::Count(32), 32, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |r| QueueDelivery::read(r))?;
         let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| QueueFile::read(r))?) } else { None };
-        Ok(Self { waited, deliveries, files })
+        Ok(Self { waited, deliveries, files, _extensible: () })
     }
 }
 
 /// Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
 /// Rules.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueKeepRequest {
     /// The queue; at most route_bytes_max bytes.
     pub route: String,
@@ -1004,6 +1032,7 @@ pub struct QueueKeepRequest {
     pub token: u64,
     /// The time that the client asks for; in seconds, 1 to queue_reservation_secs_max.
     pub reservation: u64,
+    pub _extensible: (),
 }
 
 impl Record for QueueKeepRequest {
@@ -1011,43 +1040,44 @@ impl Record for QueueKeepRequest {
         w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
         w.field("message_id", "").u64(self.message_id);
         w.field("token", "").u64(self.token);
-        w.field("reservation", "queue_reservation_secs_max").ranged(self.reservation, 1, bounds::QUEUE_RESERVATION_SECS_MAX);
+        w.field("reservation", "queue_reservation_secs_max").ranged(self.reservation, 1, bounds::QUEUE_RESERVATION_SECS_MAX.into());
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let message_id = r.u64()?;
         let token = r.u64()?;
-        let reservation = r.ranged(1, bounds::QUEUE_RESERVATION_SECS_MAX)?;
-        Ok(Self { route, message_id, token, reservation })
+        let reservation = r.ranged(1, bounds::QUEUE_RESERVATION_SECS_MAX.into())?;
+        Ok(Self { route, message_id, token, reservation, _extensible: () })
     }
 }
 
 /// Store a reservation so that it outlasts its session and the broker process, or renew a stored one.
 /// Rules.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueKeepReply {
     /// Time from now until the reservation expires: the requested time unless queue_resume_ms limits it, plus the grace
     /// period during a shutdown; in milliseconds, at least 1.
     pub granted: u64,
+    pub _extensible: (),
 }
 
 impl Record for QueueKeepReply {
     fn write(&self, w: &mut Writer) {
         w.u8(0);
-        w.field("granted", "").ranged(self.granted, 1, u64::MAX);
+        w.field("granted", "").ranged(self.granted, 1, u64::MAX.into());
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
-        let granted = r.ranged(1, u64::MAX)?;
-        Ok(Self { granted })
+        let granted = r.ranged(1, u64::MAX.into())?;
+        Ok(Self { granted, _extensible: () })
     }
 }
 
 /// End reservations in one queue, each with its outcome. It is safe to resend.
 /// Rules.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueSettleRequest {
     /// The queue; at most route_bytes_max bytes.
     pub route: String,
@@ -1056,6 +1086,7 @@ pub struct QueueSettleRequest {
     /// The tokens of those retries whose handler returned without an error after it was cancelled; at most
     /// queue_batch_max items.
     pub unconfirmed: Option<Vec<u64>>,
+    pub _extensible: (),
 }
 
 impl Record for QueueSettleRequest {
@@ -1074,17 +1105,18 @@ impl Record for QueueSettleRequest {
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let settlements = r.list(Ends::Count(32), 27, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |r| QueueSettlement::read(r))?;
         let unconfirmed = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 8, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |r| r.u64())?) } else { None };
-        Ok(Self { route, settlements, unconfirmed })
+        Ok(Self { route, settlements, unconfirmed, _extensible: () })
     }
 }
 
 /// End reservations in one queue, each with its outcome. It is safe to resend.
 /// Rules.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueSettleReply {
     /// IDs of the messages that were left as they are, because the message or the reservation no longer exists; at most
     /// queue_batch_max items.
     pub stale: Vec<u64>,
+    pub _extensible: (),
 }
 
 impl Record for QueueSettleReply {
@@ -1096,13 +1128,13 @@ impl Record for QueueSettleReply {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
         let stale = r.list(Ends::Count(32), 8, bounds::QUEUE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |r| r.u64())?;
-        Ok(Self { stale })
+        Ok(Self { stale, _extensible: () })
     }
 }
 
 /// Read one page of a queue's messages without reserving them.
 /// Rules: Q-51.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueuePeekRequest {
     /// The queue; at most route_bytes_max bytes.
     pub route: String,
@@ -1112,6 +1144,7 @@ pub struct QueuePeekRequest {
     pub state: Option<QueueMessageState>,
     /// How many messages one request reads at most; in items, 1 to queue_batch_max.
     pub page_size: Option<u32>,
+    pub _extensible: (),
 }
 
 impl Record for QueuePeekRequest {
@@ -1127,7 +1160,7 @@ impl Record for QueuePeekRequest {
         }
         w.flag(self.page_size.is_some());
         if let Some(v) = &self.page_size {
-            w.field("page_size", "queue_batch_max").ranged(*v, 1, bounds::QUEUE_BATCH_MAX);
+            w.field("page_size", "queue_batch_max").ranged(*v, 1, bounds::QUEUE_BATCH_MAX.into());
         }
     }
 
@@ -1135,20 +1168,21 @@ impl Record for QueuePeekRequest {
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let after = if r.flag()? { Some(r.u64()?) } else { None };
         let state = if r.flag()? { Some(r.known()?) } else { None };
-        let page_size = if r.flag()? { Some(r.ranged(1, bounds::QUEUE_BATCH_MAX)?) } else { None };
-        Ok(Self { route, after, state, page_size })
+        let page_size = if r.flag()? { Some(r.ranged(1, bounds::QUEUE_BATCH_MAX.into())?) } else { None };
+        Ok(Self { route, after, state, page_size, _extensible: () })
     }
 }
 
 /// Read one page of a queue's messages without reserving them.
 /// Rules: Q-51.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueuePeekReply {
     /// Where the next page starts, if there may be one.
     pub next: Option<u64>,
     /// The messages. A page that is not the last may be empty; at most queue_batch_max items, at most reply_value_max
     /// bytes.
     pub messages: Vec<QueueMessageInfo>,
+    pub _extensible: (),
 }
 
 impl Record for QueuePeekReply {
@@ -1165,18 +1199,19 @@ impl Record for QueuePeekReply {
         r.constant(0u8)?;
         let next = if r.flag()? { Some(r.u64()?) } else { None };
         let messages = r.list(Ends::Count(32), 35, bounds::QUEUE_BATCH_MAX, bounds::REPLY_VALUE_MAX, |r| QueueMessageInfo::read(r))?;
-        Ok(Self { next, messages })
+        Ok(Self { next, messages, _extensible: () })
     }
 }
 
 /// Remove a message that is ready or delayed.
 /// Rules.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueRemoveRequest {
     /// The queue; at most route_bytes_max bytes.
     pub route: String,
     /// The ID that sending returned.
     pub message_id: u64,
+    pub _extensible: (),
 }
 
 impl Record for QueueRemoveRequest {
@@ -1188,14 +1223,15 @@ impl Record for QueueRemoveRequest {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let message_id = r.u64()?;
-        Ok(Self { route, message_id })
+        Ok(Self { route, message_id, _extensible: () })
     }
 }
 
 /// Remove a message that is ready or delayed.
 /// Rules.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueRemoveReply {
+    pub _extensible: (),
 }
 
 impl Record for QueueRemoveReply {
@@ -1205,18 +1241,19 @@ impl Record for QueueRemoveReply {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
-        Ok(Self {  })
+        Ok(Self { _extensible: () })
     }
 }
 
 /// Read the body of one message, in any state.
 /// Rules: Q-51.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueReadBodyRequest {
     /// The queue; at most route_bytes_max bytes.
     pub route: String,
     /// The ID of the message.
     pub message_id: u64,
+    pub _extensible: (),
 }
 
 impl Record for QueueReadBodyRequest {
@@ -1228,18 +1265,19 @@ impl Record for QueueReadBodyRequest {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let message_id = r.u64()?;
-        Ok(Self { route, message_id })
+        Ok(Self { route, message_id, _extensible: () })
     }
 }
 
 /// Read the body of one message, in any state.
 /// Rules: Q-51.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueReadBodyReply {
     /// The message; at most reply_value_max bytes.
     pub body: Vec<u8>,
     /// The message's large body and its attachment; at most attachment_list_max items.
     pub files: Option<Vec<QueueFile>>,
+    pub _extensible: (),
 }
 
 impl Record for QueueReadBodyReply {
@@ -1258,16 +1296,17 @@ impl Record for QueueReadBodyReply {
         r.constant(0u8)?;
         let body = r.blob(bounds::REPLY_VALUE_MAX, false)?;
         let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| QueueFile::read(r))?) } else { None };
-        Ok(Self { body, files })
+        Ok(Self { body, files, _extensible: () })
     }
 }
 
 /// Read how long the broker remembers idempotency keys.
 /// Rules: Q-55.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueKeyLimitsRequest {
     /// The queue. It need not exist; at most route_bytes_max bytes.
     pub route: String,
+    pub _extensible: (),
 }
 
 impl Record for QueueKeyLimitsRequest {
@@ -1277,19 +1316,20 @@ impl Record for QueueKeyLimitsRequest {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
-        Ok(Self { route })
+        Ok(Self { route, _extensible: () })
     }
 }
 
 /// Read how long the broker remembers idempotency keys.
 /// Rules: Q-55.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueKeyLimitsReply {
     /// How long a key without a lifetime is remembered: the broker's queue_key_ms; in milliseconds.
     pub window: u64,
     /// The longest key lifetime that a send may name. It is zero until an upgrade of the broker is complete; in
     /// seconds.
     pub longest_lifetime: u64,
+    pub _extensible: (),
 }
 
 impl Record for QueueKeyLimitsReply {
@@ -1303,13 +1343,13 @@ impl Record for QueueKeyLimitsReply {
         r.constant(0u8)?;
         let window = r.u64()?;
         let longest_lifetime = r.u64()?;
-        Ok(Self { window, longest_lifetime })
+        Ok(Self { window, longest_lifetime, _extensible: () })
     }
 }
 
 /// A message has become ready.
 /// Rules: Q-19.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueueNotify {
     /// The registration that matched.
     pub subscription_id: u64,
@@ -1321,6 +1361,7 @@ pub struct QueueNotify {
     pub delayed: u64,
     /// Messages that are reserved.
     pub inflight: u64,
+    pub _extensible: (),
 }
 
 impl Record for QueueNotify {
@@ -1338,7 +1379,7 @@ impl Record for QueueNotify {
         let ready = r.u64()?;
         let delayed = r.u64()?;
         let inflight = r.u64()?;
-        Ok(Self { subscription_id, concrete_route, ready, delayed, inflight })
+        Ok(Self { subscription_id, concrete_route, ready, delayed, inflight, _extensible: () })
     }
 }
 
@@ -1360,8 +1401,14 @@ impl Request for QueueEnqueueRequest {
         parse_route(&routes::QUEUE, subject).map(drop)
     }
 
-    fn needs(&self) -> u32 {
-        self.headers.as_ref().map_or(0, |_| crate::generated::session::capability::JOBS) | self.max_attempts.as_ref().map_or(0, |_| crate::generated::session::capability::JOBS) | self.expires_after.as_ref().map_or(0, |_| crate::generated::session::capability::JOBS) | self.key.as_ref().map_or(0, |_| crate::generated::session::capability::JOBS) | self.sequence.as_ref().map_or(0, |_| crate::generated::session::capability::JOBS) | self.buffered.as_ref().map_or(0, |_| crate::generated::session::capability::LEVELS) | self.key_lifetime.as_ref().map_or(0, |_| crate::generated::session::capability::WORKERS)
+    fn needs(&self) -> u64 {
+        (if self.headers.is_some() { super::session::capability::JOBS } else { 0 })
+            | (if self.max_attempts.is_some() { super::session::capability::JOBS } else { 0 })
+            | (if self.expires_after.is_some() { super::session::capability::JOBS } else { 0 })
+            | (if self.key.is_some() { super::session::capability::JOBS } else { 0 })
+            | (if self.sequence.is_some() { super::session::capability::JOBS } else { 0 })
+            | (if self.buffered.is_some() { super::session::capability::LEVELS } else { 0 })
+            | (if self.key_lifetime.is_some() { super::session::capability::WORKERS } else { 0 })
     }
 }
 
@@ -1514,8 +1561,10 @@ impl Request for QueueEnqueueBatchRequest {
         parse_route(&routes::QUEUE, subject).map(drop)
     }
 
-    fn needs(&self) -> u32 {
-        crate::generated::session::capability::JOBS | self.buffered.as_ref().map_or(0, |_| crate::generated::session::capability::LEVELS) | self.key_lifetime.as_ref().map_or(0, |_| crate::generated::session::capability::WORKERS)
+    fn needs(&self) -> u64 {
+        super::session::capability::JOBS
+            | (if self.buffered.is_some() { super::session::capability::LEVELS } else { 0 })
+            | (if self.key_lifetime.is_some() { super::session::capability::WORKERS } else { 0 })
     }
 }
 
@@ -1541,8 +1590,8 @@ impl Request for QueueTakeRequest {
         parse_selector(&routes::QUEUE, subject).map(drop)
     }
 
-    fn needs(&self) -> u32 {
-        crate::generated::session::capability::JOBS
+    fn needs(&self) -> u64 {
+        super::session::capability::JOBS
     }
 }
 
@@ -1570,8 +1619,8 @@ impl Request for QueueKeepRequest {
         parse_route(&routes::QUEUE, subject).map(drop)
     }
 
-    fn needs(&self) -> u32 {
-        crate::generated::session::capability::JOBS
+    fn needs(&self) -> u64 {
+        super::session::capability::JOBS
     }
 }
 
@@ -1597,8 +1646,8 @@ impl Request for QueueSettleRequest {
         parse_route(&routes::QUEUE, subject).map(drop)
     }
 
-    fn needs(&self) -> u32 {
-        crate::generated::session::capability::JOBS
+    fn needs(&self) -> u64 {
+        super::session::capability::JOBS
     }
 }
 
@@ -1620,8 +1669,8 @@ impl Request for QueuePeekRequest {
         parse_route(&routes::QUEUE, subject).map(drop)
     }
 
-    fn needs(&self) -> u32 {
-        crate::generated::session::capability::JOBS
+    fn needs(&self) -> u64 {
+        super::session::capability::JOBS
     }
 }
 
@@ -1643,8 +1692,8 @@ impl Request for QueueRemoveRequest {
         parse_route(&routes::QUEUE, subject).map(drop)
     }
 
-    fn needs(&self) -> u32 {
-        crate::generated::session::capability::JOBS
+    fn needs(&self) -> u64 {
+        super::session::capability::JOBS
     }
 }
 
@@ -1666,8 +1715,8 @@ impl Request for QueueReadBodyRequest {
         parse_route(&routes::QUEUE, subject).map(drop)
     }
 
-    fn needs(&self) -> u32 {
-        crate::generated::session::capability::JOBS
+    fn needs(&self) -> u64 {
+        super::session::capability::JOBS
     }
 }
 
@@ -1689,8 +1738,8 @@ impl Request for QueueKeyLimitsRequest {
         parse_route(&routes::QUEUE, subject).map(drop)
     }
 
-    fn needs(&self) -> u32 {
-        crate::generated::session::capability::WORKERS
+    fn needs(&self) -> u64 {
+        super::session::capability::WORKERS
     }
 }
 
@@ -1705,6 +1754,6 @@ impl Subscribe for QueueSubscribeRequest {
         id: |v| QueueSubscribeReply::decode(v).map(|r| r.subscription_id),
         by_id: false,
         unsubscribe: 208,
-        end: |v, _| QueueUnsubscribeRequest { pattern: v.to_owned() }.encode(),
+        end: |v, _| QueueUnsubscribeRequest { pattern: v.to_owned(), _extensible: () }.encode(),
     };
 }

@@ -7,10 +7,11 @@ use crate::base::pattern::{RouteError, parse_route, parse_selector};
 use crate::generated::{bounds, routes};
 
 /// Why a caller cancels.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[repr(u8)]
 pub enum RpcCallerReason {
     /// The caller no longer needs the response.
+    #[default]
     Requested = 1,
     /// Its deadline has passed.
     Deadline = 2,
@@ -33,10 +34,11 @@ impl Closed for RpcCallerReason {
 }
 
 /// Why a worker is asked to stop.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[repr(u8)]
 pub enum RpcStopReason {
     /// The caller no longer needs the response.
+    #[default]
     Requested = 1,
     /// The deadline of the caller has passed.
     CallerDeadline = 2,
@@ -65,10 +67,11 @@ impl Closed for RpcStopReason {
 }
 
 /// The result of a cancellation.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[repr(u8)]
 pub enum RpcCancelStatus {
     /// The call was still queued and has been removed.
+    #[default]
     Removed = 1,
     /// The worker is asked to stop; no frame follows.
     Signalled = 2,
@@ -103,10 +106,11 @@ impl Closed for RpcCancelStatus {
 }
 
 /// A worker's capabilities.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RpcWorkerExt {
     /// It can be asked to stop a call.
     pub cancellation: bool,
+    pub _extensible: (),
 }
 
 impl Record for RpcWorkerExt {
@@ -118,34 +122,35 @@ impl Record for RpcWorkerExt {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant::<u8>(1)?;
         let cancellation = r.flag()?;
-        Ok(Self { cancellation })
+        Ok(Self { cancellation, _extensible: () })
     }
 }
 
 /// How long a call may take.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RpcBudgetExt {
     /// Time that is left; in milliseconds, at most rpc_budget_ms_max.
     pub budget: u32,
+    pub _extensible: (),
 }
 
 impl Record for RpcBudgetExt {
     fn write(&self, w: &mut Writer) {
         w.u8(1);
         w.u8(1);
-        w.field("budget", "rpc_budget_ms_max").ranged(self.budget, 0, bounds::RPC_BUDGET_MS_MAX);
+        w.field("budget", "rpc_budget_ms_max").ranged(self.budget, 0, bounds::RPC_BUDGET_MS_MAX.into());
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant::<u8>(1)?;
         r.constant::<u8>(1)?;
-        let budget = r.ranged(0, bounds::RPC_BUDGET_MS_MAX)?;
-        Ok(Self { budget })
+        let budget = r.ranged(0, bounds::RPC_BUDGET_MS_MAX.into())?;
+        Ok(Self { budget, _extensible: () })
     }
 }
 
 /// A payload that travels in blocks and belongs to an item of this message.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RpcFile {
     /// The item, from 0.
     pub index: u32,
@@ -155,6 +160,7 @@ pub struct RpcFile {
     pub id: [u8; 16],
     /// Its length, or 0 for an attachment in a pipe; in bytes.
     pub size: u64,
+    pub _extensible: (),
 }
 
 impl Record for RpcFile {
@@ -170,17 +176,18 @@ impl Record for RpcFile {
         let is_body = r.flag()?;
         let id = r.array()?;
         let size = r.u64()?;
-        Ok(Self { index, is_body, id, size })
+        Ok(Self { index, is_body, id, size, _extensible: () })
     }
 }
 
 /// The caller cancels.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RpcNoteGiveUp {
     /// The call.
     pub call_id: [u8; 16],
     /// Why.
     pub reason: RpcCallerReason,
+    pub _extensible: (),
 }
 
 impl Record for RpcNoteGiveUp {
@@ -192,15 +199,16 @@ impl Record for RpcNoteGiveUp {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let call_id = r.array()?;
         let reason = r.known()?;
-        Ok(Self { call_id, reason })
+        Ok(Self { call_id, reason, _extensible: () })
     }
 }
 
 /// The worker has cleaned up.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RpcNoteDone {
     /// The call as the worker knows it.
     pub call_id: [u8; 16],
+    pub _extensible: (),
 }
 
 impl Record for RpcNoteDone {
@@ -210,7 +218,7 @@ impl Record for RpcNoteDone {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let call_id = r.array()?;
-        Ok(Self { call_id })
+        Ok(Self { call_id, _extensible: () })
     }
 }
 
@@ -221,6 +229,12 @@ pub enum RpcNote {
     GiveUp(RpcNoteGiveUp),
     /// The worker has cleaned up.
     Done(RpcNoteDone),
+}
+
+impl Default for RpcNote {
+    fn default() -> Self {
+        Self::GiveUp(Default::default())
+    }
 }
 
 impl Record for RpcNote {
@@ -247,12 +261,13 @@ impl Record for RpcNote {
 }
 
 /// The worker is asked to stop.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RpcSignalStop {
     /// The call as the worker knows it.
     pub call_id: [u8; 16],
     /// Why.
     pub reason: RpcStopReason,
+    pub _extensible: (),
 }
 
 impl Record for RpcSignalStop {
@@ -264,17 +279,18 @@ impl Record for RpcSignalStop {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let call_id = r.array()?;
         let reason = r.known()?;
-        Ok(Self { call_id, reason })
+        Ok(Self { call_id, reason, _extensible: () })
     }
 }
 
 /// The answer to a cancellation.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RpcSignalOutcome {
     /// The call.
     pub call_id: [u8; 16],
     /// What became of it.
     pub status: RpcCancelStatus,
+    pub _extensible: (),
 }
 
 impl Record for RpcSignalOutcome {
@@ -286,7 +302,7 @@ impl Record for RpcSignalOutcome {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let call_id = r.array()?;
         let status = r.known()?;
-        Ok(Self { call_id, status })
+        Ok(Self { call_id, status, _extensible: () })
     }
 }
 
@@ -297,6 +313,12 @@ pub enum RpcSignal {
     Stop(RpcSignalStop),
     /// The answer to a cancellation.
     Outcome(RpcSignalOutcome),
+}
+
+impl Default for RpcSignal {
+    fn default() -> Self {
+        Self::Stop(Default::default())
+    }
 }
 
 impl Record for RpcSignal {
@@ -324,7 +346,7 @@ impl Record for RpcSignal {
 
 /// Receive calls whose routes match.
 /// Rules: P-04, W-93.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RpcSubscribeWorkerRequest {
     /// The pattern; its exact string identifies the registration; at most route_bytes_max bytes.
     pub pattern: String,
@@ -334,12 +356,13 @@ pub struct RpcSubscribeWorkerRequest {
     pub ext: Option<RpcWorkerExt>,
     /// The worker also takes calls that have an attachment.
     pub attachments: Option<bool>,
+    pub _extensible: (),
 }
 
 impl Record for RpcSubscribeWorkerRequest {
     fn write(&self, w: &mut Writer) {
         w.field("pattern", "route_bytes_max").text(&self.pattern, bounds::ROUTE_BYTES_MAX, false);
-        w.field("max_concurrent", "rpc_worker_credit_max").ranged(self.max_concurrent, 1, bounds::RPC_WORKER_CREDIT_MAX);
+        w.field("max_concurrent", "rpc_worker_credit_max").ranged(self.max_concurrent, 1, bounds::RPC_WORKER_CREDIT_MAX.into());
         w.announced(self.ext.is_some() || self.attachments.is_some(), &self.ext);
         if let Some(v) = &self.ext {
             v.write(w);
@@ -354,17 +377,18 @@ impl Record for RpcSubscribeWorkerRequest {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let pattern = r.route(bounds::ROUTE_BYTES_MAX)?;
-        let max_concurrent = r.ranged(1, bounds::RPC_WORKER_CREDIT_MAX)?;
+        let max_concurrent = r.ranged(1, bounds::RPC_WORKER_CREDIT_MAX.into())?;
         let ext = if r.more() { Some(RpcWorkerExt::read(r)?) } else { None };
         let attachments = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
-        Ok(Self { pattern, max_concurrent, ext, attachments })
+        Ok(Self { pattern, max_concurrent, ext, attachments, _extensible: () })
     }
 }
 
 /// Receive calls whose routes match.
 /// Rules: P-04, W-93.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RpcSubscribeWorkerReply {
+    pub _extensible: (),
 }
 
 impl Record for RpcSubscribeWorkerReply {
@@ -376,16 +400,17 @@ impl Record for RpcSubscribeWorkerReply {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
         r.constant::<u32>(0)?;
-        Ok(Self {  })
+        Ok(Self { _extensible: () })
     }
 }
 
 /// Stop receiving calls for a pattern. Running calls continue.
 /// Rules: P-13, W-95.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RpcUnsubscribeWorkerRequest {
     /// The pattern string that was subscribed; at most route_bytes_max bytes.
     pub pattern: String,
+    pub _extensible: (),
 }
 
 impl Record for RpcUnsubscribeWorkerRequest {
@@ -395,14 +420,15 @@ impl Record for RpcUnsubscribeWorkerRequest {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let pattern = r.route(bounds::ROUTE_BYTES_MAX)?;
-        Ok(Self { pattern })
+        Ok(Self { pattern, _extensible: () })
     }
 }
 
 /// Stop receiving calls for a pattern. Running calls continue.
 /// Rules: P-13, W-95.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RpcUnsubscribeWorkerReply {
+    pub _extensible: (),
 }
 
 impl Record for RpcUnsubscribeWorkerReply {
@@ -414,13 +440,13 @@ impl Record for RpcUnsubscribeWorkerReply {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
         r.constant::<u32>(0)?;
-        Ok(Self {  })
+        Ok(Self { _extensible: () })
     }
 }
 
 /// Call one of the workers of a route.
 /// Rules: P-01, P-02, P-03, P-06, P-16, P-21.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RpcCallRequest {
     /// Unique among the live calls of the session.
     pub call_id: [u8; 16],
@@ -434,6 +460,7 @@ pub struct RpcCallRequest {
     pub attachments: Option<bool>,
     /// Its large body and its attachment; at most attachment_list_max items.
     pub files: Option<Vec<RpcFile>>,
+    pub _extensible: (),
 }
 
 impl Record for RpcCallRequest {
@@ -466,13 +493,13 @@ impl Record for RpcCallRequest {
         let ext = if r.more() { Some(RpcBudgetExt::read(r)?) } else { None };
         let attachments = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
         let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| RpcFile::read(r))?) } else { None };
-        Ok(Self { call_id, route, body, ext, attachments, files })
+        Ok(Self { call_id, route, body, ext, attachments, files, _extensible: () })
     }
 }
 
 /// A call for a worker.
 /// Rules: P-10, P-22.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RpcInvoke {
     /// The call as the worker knows it.
     pub call_id: [u8; 16],
@@ -484,6 +511,7 @@ pub struct RpcInvoke {
     pub ext: Option<RpcBudgetExt>,
     /// Its large body and its attachment; at most attachment_list_max items.
     pub files: Option<Vec<RpcFile>>,
+    pub _extensible: (),
 }
 
 impl Record for RpcInvoke {
@@ -509,7 +537,7 @@ impl Record for RpcInvoke {
         let body = r.blob(bounds::RECORD_VALUE_MAX, false)?;
         let ext = if r.more() { Some(RpcBudgetExt::read(r)?) } else { None };
         let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| RpcFile::read(r))?) } else { None };
-        Ok(Self { call_id, route, body, ext, files })
+        Ok(Self { call_id, route, body, ext, files, _extensible: () })
     }
 }
 
@@ -519,7 +547,7 @@ impl Message for RpcInvoke {
 
 /// One frame of an answer, from the worker to the broker and from there to the caller.
 /// Rules: P-08, P-09, P-11, P-12.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RpcResponse {
     /// The call.
     pub call_id: [u8; 16],
@@ -531,6 +559,7 @@ pub struct RpcResponse {
     pub body: Vec<u8>,
     /// Its large body and its attachment; at most attachment_list_max items.
     pub files: Option<Vec<RpcFile>>,
+    pub _extensible: (),
 }
 
 impl Record for RpcResponse {
@@ -553,7 +582,7 @@ impl Record for RpcResponse {
         let last = r.flag()?;
         let body = r.blob(bounds::RPC_RESPONSE_BODY_MAX, false)?;
         let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| RpcFile::read(r))?) } else { None };
-        Ok(Self { call_id, sequence, last, body, files })
+        Ok(Self { call_id, sequence, last, body, files, _extensible: () })
     }
 }
 
@@ -563,10 +592,11 @@ impl Message for RpcResponse {
 
 /// Cancels a call, or reports that a worker has cleaned up.
 /// Rules: P-30, P-38, P-39.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RpcCancel {
     /// Which of the two.
     pub note: RpcNote,
+    pub _extensible: (),
 }
 
 impl Record for RpcCancel {
@@ -576,7 +606,7 @@ impl Record for RpcCancel {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let note = RpcNote::read(r)?;
-        Ok(Self { note })
+        Ok(Self { note, _extensible: () })
     }
 }
 
@@ -586,10 +616,11 @@ impl Message for RpcCancel {
 
 /// Asks a worker to stop, or answers a caller's cancellation.
 /// Rules: P-14, P-24, P-31.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RpcLifecycle {
     /// Which of the two.
     pub signal: RpcSignal,
+    pub _extensible: (),
 }
 
 impl Record for RpcLifecycle {
@@ -599,7 +630,7 @@ impl Record for RpcLifecycle {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let signal = RpcSignal::read(r)?;
-        Ok(Self { signal })
+        Ok(Self { signal, _extensible: () })
     }
 }
 

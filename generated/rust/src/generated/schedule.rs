@@ -7,10 +7,11 @@ use crate::base::pattern::{RouteError, parse_route, parse_selector};
 use crate::generated::{bounds, routes};
 
 /// Who receives an occurrence.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[repr(u8)]
 pub enum ScheduleDeliveryMode {
     /// Every matching registration.
+    #[default]
     Broadcast = 0,
     /// Each occurrence goes to only one of the matching subscribers.
     Single = 1,
@@ -33,10 +34,11 @@ impl Closed for ScheduleDeliveryMode {
 }
 
 /// Which occurrences get a job after downtime or a full queue. The others count as missed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[repr(u8)]
 pub enum ScheduleMissedPolicy {
     /// Only the latest.
+    #[default]
     Once = 0,
     /// The latest ones up to the broker's schedule_catch_up_max, oldest first.
     All = 1,
@@ -62,7 +64,7 @@ impl Closed for ScheduleMissedPolicy {
 }
 
 /// One definition.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ScheduleEntry {
     /// The identity of the definition, such as schedule://acme/ops/report/run; at most route_bytes_max bytes.
     pub route: String,
@@ -73,6 +75,7 @@ pub struct ScheduleEntry {
     pub mode: ScheduleDeliveryMode,
     /// The body of every occurrence; at most schedule_entry_bytes_max bytes.
     pub payload: Vec<u8>,
+    pub _extensible: (),
 }
 
 impl Record for ScheduleEntry {
@@ -88,12 +91,12 @@ impl Record for ScheduleEntry {
         let cron = r.text(bounds::SCHEDULE_CRON_BYTES_MAX, false)?;
         let mode = r.known()?;
         let payload = r.blob(bounds::SCHEDULE_ENTRY_BYTES_MAX, false)?;
-        Ok(Self { route, cron, mode, payload })
+        Ok(Self { route, cron, mode, payload, _extensible: () })
     }
 }
 
 /// A definition with its options and its state.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ScheduleInfo {
     /// The identity of the definition; at most route_bytes_max bytes.
     pub route: String,
@@ -114,6 +117,7 @@ pub struct ScheduleInfo {
     pub misses: u64,
     /// When it is next due.
     pub next_at: u64,
+    pub _extensible: (),
 }
 
 impl Record for ScheduleInfo {
@@ -145,13 +149,13 @@ impl Record for ScheduleInfo {
         let missed = if r.flag()? { Some(r.known()?) } else { None };
         let misses = r.u64()?;
         let next_at = r.u64()?;
-        Ok(Self { route, cron, payload, time_zone, single, queue, missed, misses, next_at })
+        Ok(Self { route, cron, payload, time_zone, single, queue, missed, misses, next_at, _extensible: () })
     }
 }
 
 /// Store a definition, in place of one with the same route.
 /// Rules: H-01, H-06, H-13.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ScheduleCreateRequest {
     /// Identity of the definition; at most route_bytes_max bytes.
     pub route: String,
@@ -161,6 +165,7 @@ pub struct ScheduleCreateRequest {
     pub mode: ScheduleDeliveryMode,
     /// What is delivered; at most schedule_entry_bytes_max bytes.
     pub payload: Vec<u8>,
+    pub _extensible: (),
 }
 
 impl Record for ScheduleCreateRequest {
@@ -176,14 +181,15 @@ impl Record for ScheduleCreateRequest {
         let cron = r.text(bounds::SCHEDULE_CRON_BYTES_MAX, false)?;
         let mode = r.known()?;
         let payload = r.blob(bounds::SCHEDULE_ENTRY_BYTES_MAX, false)?;
-        Ok(Self { route, cron, mode, payload })
+        Ok(Self { route, cron, mode, payload, _extensible: () })
     }
 }
 
 /// Store a definition, in place of one with the same route.
 /// Rules: H-01, H-06, H-13.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ScheduleCreateReply {
+    pub _extensible: (),
 }
 
 impl Record for ScheduleCreateReply {
@@ -193,16 +199,17 @@ impl Record for ScheduleCreateReply {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
-        Ok(Self {  })
+        Ok(Self { _extensible: () })
     }
 }
 
 /// Remove a definition. One that does not exist counts as removed.
 /// Rules: H-02.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ScheduleCancelRequest {
     /// Identity of the definition; at most route_bytes_max bytes.
     pub route: String,
+    pub _extensible: (),
 }
 
 impl Record for ScheduleCancelRequest {
@@ -212,14 +219,15 @@ impl Record for ScheduleCancelRequest {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
-        Ok(Self { route })
+        Ok(Self { route, _extensible: () })
     }
 }
 
 /// Remove a definition. One that does not exist counts as removed.
 /// Rules: H-02.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ScheduleCancelReply {
+    pub _extensible: (),
 }
 
 impl Record for ScheduleCancelReply {
@@ -229,18 +237,19 @@ impl Record for ScheduleCancelReply {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
-        Ok(Self {  })
+        Ok(Self { _extensible: () })
     }
 }
 
 /// Read one page of definitions by its offset.
 /// Rules: H-04.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ScheduleListRequest {
     /// How many to pass over.
     pub offset: Option<u64>,
     /// Most definitions; in items, more than schedule_list_page_max counts as that.
     pub limit: Option<u64>,
+    pub _extensible: (),
 }
 
 impl Record for ScheduleListRequest {
@@ -262,18 +271,19 @@ impl Record for ScheduleListRequest {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let offset = if r.more() && r.flag()? { Some(r.u64()?) } else { None };
         let limit = if r.more() && r.flag()? { Some(r.u64()?) } else { None };
-        Ok(Self { offset, limit })
+        Ok(Self { offset, limit, _extensible: () })
     }
 }
 
 /// Read one page of definitions by its offset.
 /// Rules: H-04.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ScheduleListReply {
     /// How many there are.
     pub total: u64,
     /// The definitions; at most schedule_list_page_max items, at most reply_value_max bytes.
     pub entries: Vec<ScheduleEntry>,
+    pub _extensible: (),
 }
 
 impl Record for ScheduleListReply {
@@ -287,16 +297,17 @@ impl Record for ScheduleListReply {
         r.constant(0u8)?;
         let total = r.u64()?;
         let entries = r.list(Ends::Flags, 13, bounds::SCHEDULE_LIST_PAGE_MAX, bounds::REPLY_VALUE_MAX, |r| ScheduleEntry::read(r))?;
-        Ok(Self { total, entries })
+        Ok(Self { total, entries, _extensible: () })
     }
 }
 
 /// Receive the occurrences whose routes match.
 /// Rules: W-91, W-93.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ScheduleSubscribeRequest {
     /// The pattern; its exact string identifies the registration; at most route_bytes_max bytes.
     pub selector: String,
+    pub _extensible: (),
 }
 
 impl Record for ScheduleSubscribeRequest {
@@ -306,16 +317,17 @@ impl Record for ScheduleSubscribeRequest {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let selector = r.route(bounds::ROUTE_BYTES_MAX)?;
-        Ok(Self { selector })
+        Ok(Self { selector, _extensible: () })
     }
 }
 
 /// Receive the occurrences whose routes match.
 /// Rules: W-91, W-93.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ScheduleSubscribeReply {
     /// The registration; not 0.
     pub subscription_id: u64,
+    pub _extensible: (),
 }
 
 impl Record for ScheduleSubscribeReply {
@@ -329,16 +341,17 @@ impl Record for ScheduleSubscribeReply {
         r.constant(0u8)?;
         r.constant::<u8>(1)?;
         let subscription_id = r.non_zero()?;
-        Ok(Self { subscription_id })
+        Ok(Self { subscription_id, _extensible: () })
     }
 }
 
 /// Remove a registration of this session. Removing an unknown one succeeds.
 /// Rules: W-95.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ScheduleUnsubscribeRequest {
     /// The pattern string that was subscribed; at most route_bytes_max bytes.
     pub selector: String,
+    pub _extensible: (),
 }
 
 impl Record for ScheduleUnsubscribeRequest {
@@ -348,14 +361,15 @@ impl Record for ScheduleUnsubscribeRequest {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let selector = r.route(bounds::ROUTE_BYTES_MAX)?;
-        Ok(Self { selector })
+        Ok(Self { selector, _extensible: () })
     }
 }
 
 /// Remove a registration of this session. Removing an unknown one succeeds.
 /// Rules: W-95.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ScheduleUnsubscribeReply {
+    pub _extensible: (),
 }
 
 impl Record for ScheduleUnsubscribeReply {
@@ -365,16 +379,17 @@ impl Record for ScheduleUnsubscribeReply {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
-        Ok(Self {  })
+        Ok(Self { _extensible: () })
     }
 }
 
 /// Store several definitions, all or none. Access is needed to every route.
 /// Rules: H-03.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ScheduleCreateBatchRequest {
     /// The definitions; at most schedule_batch_max items, at most record_value_max bytes.
     pub entries: Vec<ScheduleEntry>,
+    pub _extensible: (),
 }
 
 impl Record for ScheduleCreateBatchRequest {
@@ -384,14 +399,15 @@ impl Record for ScheduleCreateBatchRequest {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let entries = r.list(Ends::Count(32), 13, bounds::SCHEDULE_BATCH_MAX, bounds::RECORD_VALUE_MAX, |r| ScheduleEntry::read(r))?;
-        Ok(Self { entries })
+        Ok(Self { entries, _extensible: () })
     }
 }
 
 /// Store several definitions, all or none. Access is needed to every route.
 /// Rules: H-03.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ScheduleCreateBatchReply {
+    pub _extensible: (),
 }
 
 impl Record for ScheduleCreateBatchReply {
@@ -401,18 +417,19 @@ impl Record for ScheduleCreateBatchReply {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
-        Ok(Self {  })
+        Ok(Self { _extensible: () })
     }
 }
 
 /// Read one page of definitions behind another.
 /// Rules: H-05.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ScheduleListV2Request {
     /// Of the page before; at most schedule_cursor_bytes_max bytes.
     pub continuation: Option<String>,
     /// Most definitions; in items, more than schedule_list_page_max counts as that.
     pub limit: Option<u64>,
+    pub _extensible: (),
 }
 
 impl Record for ScheduleListV2Request {
@@ -430,13 +447,13 @@ impl Record for ScheduleListV2Request {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let continuation = if r.flag()? { Some(r.text(bounds::SCHEDULE_CURSOR_BYTES_MAX, false)?) } else { None };
         let limit = if r.flag()? { Some(r.u64()?) } else { None };
-        Ok(Self { continuation, limit })
+        Ok(Self { continuation, limit, _extensible: () })
     }
 }
 
 /// Read one page of definitions behind another.
 /// Rules: H-05.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ScheduleListV2Reply {
     /// Whether a further definition exists.
     pub has_more: bool,
@@ -444,6 +461,7 @@ pub struct ScheduleListV2Reply {
     pub continuation: Option<String>,
     /// The definitions; at most schedule_list_page_max items, at most reply_value_max bytes.
     pub entries: Vec<ScheduleEntry>,
+    pub _extensible: (),
 }
 
 impl Record for ScheduleListV2Reply {
@@ -464,13 +482,13 @@ impl Record for ScheduleListV2Reply {
         let has_more = r.flag()?;
         let continuation = if r.flag()? { Some(r.text(bounds::SCHEDULE_CURSOR_BYTES_MAX, false)?) } else { None };
         let entries = r.list(Ends::Flags, 13, bounds::SCHEDULE_LIST_PAGE_MAX, bounds::REPLY_VALUE_MAX, |r| ScheduleEntry::read(r))?;
-        Ok(Self { has_more, continuation, entries })
+        Ok(Self { has_more, continuation, entries, _extensible: () })
     }
 }
 
 /// Store a definition with its options, in place of any with the same route.
 /// Rules: H-14, H-15, H-16, H-17.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ScheduleDefineRequest {
     /// The identity of the definition, such as schedule://acme/ops/report/run; at most route_bytes_max bytes.
     pub route: String,
@@ -489,6 +507,7 @@ pub struct ScheduleDefineRequest {
     pub time_zone: Option<String>,
     /// Whether each occurrence goes to only one of the matching subscribers. It cannot be combined with a queue.
     pub single: Option<bool>,
+    pub _extensible: (),
 }
 
 impl Record for ScheduleDefineRequest {
@@ -522,19 +541,20 @@ impl Record for ScheduleDefineRequest {
         let missed = if r.flag()? { Some(r.known()?) } else { None };
         let time_zone = if r.flag()? { Some(r.text(bounds::SCHEDULE_CRON_BYTES_MAX, false)?) } else { None };
         let single = if r.flag()? { Some(r.flag()?) } else { None };
-        Ok(Self { route, cron, payload, queue, missed, time_zone, single })
+        Ok(Self { route, cron, payload, queue, missed, time_zone, single, _extensible: () })
     }
 }
 
 /// Store a definition with its options, in place of any with the same route.
 /// Rules: H-14, H-15, H-16, H-17.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ScheduleDefineReply {
     /// When the schedule is next due.
     pub next_at: u64,
     /// What is valid in the expression but probably not meant, such as a step larger than its range. It is usually
     /// empty; at most schedule_cron_bytes_max bytes.
     pub warning: String,
+    pub _extensible: (),
 }
 
 impl Record for ScheduleDefineReply {
@@ -548,16 +568,17 @@ impl Record for ScheduleDefineReply {
         r.constant(0u8)?;
         let next_at = r.u64()?;
         let warning = r.text(bounds::SCHEDULE_CRON_BYTES_MAX, false)?;
-        Ok(Self { next_at, warning })
+        Ok(Self { next_at, warning, _extensible: () })
     }
 }
 
 /// Read one page of definitions with their options and state.
 /// Rules: H-18.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ScheduleDescribeRequest {
     /// Start after this route; at most route_bytes_max bytes.
     pub after: Option<String>,
+    pub _extensible: (),
 }
 
 impl Record for ScheduleDescribeRequest {
@@ -570,18 +591,19 @@ impl Record for ScheduleDescribeRequest {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let after = if r.flag()? { Some(r.text(bounds::ROUTE_BYTES_MAX, false)?) } else { None };
-        Ok(Self { after })
+        Ok(Self { after, _extensible: () })
     }
 }
 
 /// Read one page of definitions with their options and state.
 /// Rules: H-18.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ScheduleDescribeReply {
     /// The last route of this page, if another page follows; at most route_bytes_max bytes.
     pub next: Option<String>,
     /// The definitions; at most schedule_list_page_max items, at most reply_value_max bytes.
     pub schedules: Vec<ScheduleInfo>,
+    pub _extensible: (),
 }
 
 impl Record for ScheduleDescribeReply {
@@ -598,13 +620,13 @@ impl Record for ScheduleDescribeReply {
         r.constant(0u8)?;
         let next = if r.flag()? { Some(r.text(bounds::ROUTE_BYTES_MAX, false)?) } else { None };
         let schedules = r.list(Ends::Count(32), 35, bounds::SCHEDULE_LIST_PAGE_MAX, bounds::REPLY_VALUE_MAX, |r| ScheduleInfo::read(r))?;
-        Ok(Self { next, schedules })
+        Ok(Self { next, schedules, _extensible: () })
     }
 }
 
 /// One occurrence.
 /// Rules: H-08, H-09.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ScheduleNotify {
     /// The registration that matched.
     pub subscription_id: u64,
@@ -612,6 +634,7 @@ pub struct ScheduleNotify {
     pub concrete_route: String,
     /// Its payload; at most record_value_max bytes.
     pub payload: Vec<u8>,
+    pub _extensible: (),
 }
 
 impl Record for ScheduleNotify {
@@ -625,7 +648,7 @@ impl Record for ScheduleNotify {
         let subscription_id = r.u64()?;
         let concrete_route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let payload = r.blob(bounds::RECORD_VALUE_MAX, false)?;
-        Ok(Self { subscription_id, concrete_route, payload })
+        Ok(Self { subscription_id, concrete_route, payload, _extensible: () })
     }
 }
 
@@ -635,7 +658,7 @@ impl Message for ScheduleNotify {
 
 /// One occurrence with its due time; replaces notify in sessions that ask for schedule_jobs.
 /// Rules: H-19.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ScheduleDue {
     /// The registration that matched.
     pub subscription_id: u64,
@@ -645,6 +668,7 @@ pub struct ScheduleDue {
     pub due_at: u64,
     /// Its payload; at most record_value_max bytes.
     pub payload: Vec<u8>,
+    pub _extensible: (),
 }
 
 impl Record for ScheduleDue {
@@ -660,7 +684,7 @@ impl Record for ScheduleDue {
         let concrete_route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let due_at = r.u64()?;
         let payload = r.blob(bounds::RECORD_VALUE_MAX, false)?;
-        Ok(Self { subscription_id, concrete_route, due_at, payload })
+        Ok(Self { subscription_id, concrete_route, due_at, payload, _extensible: () })
     }
 }
 
@@ -815,8 +839,8 @@ impl Request for ScheduleDefineRequest {
         parse_route(&routes::SCHEDULE, subject).map(drop)
     }
 
-    fn needs(&self) -> u32 {
-        crate::generated::session::capability::SCHEDULE_JOBS
+    fn needs(&self) -> u64 {
+        super::session::capability::SCHEDULE_JOBS
     }
 }
 
@@ -838,8 +862,8 @@ impl Request for ScheduleDescribeRequest {
         Ok(())
     }
 
-    fn needs(&self) -> u32 {
-        crate::generated::session::capability::SCHEDULE_JOBS
+    fn needs(&self) -> u64 {
+        super::session::capability::SCHEDULE_JOBS
     }
 }
 
@@ -854,6 +878,6 @@ impl Subscribe for ScheduleSubscribeRequest {
         id: |v| ScheduleSubscribeReply::decode(v).map(|r| r.subscription_id),
         by_id: false,
         unsubscribe: 704,
-        end: |v, _| ScheduleUnsubscribeRequest { selector: v.to_owned() }.encode(),
+        end: |v, _| ScheduleUnsubscribeRequest { selector: v.to_owned(), _extensible: () }.encode(),
     };
 }

@@ -6,10 +6,11 @@ use crate::base::operation::{Message};
 use crate::generated::{bounds};
 
 /// What became of a cancelled request.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[repr(u8)]
 pub enum CancelOutcome {
     /// It was waiting and is no more; its reply is an error.
+    #[default]
     Cancelled = 0,
     /// Its last reply was enqueued before.
     AlreadyCompleted = 1,
@@ -37,38 +38,38 @@ impl Closed for CancelOutcome {
 /// The capabilities, each as the bit that announces it.
 pub mod capability {
     /// CORRELATE and CORRELATED.
-    pub const CORRELATION: u32 = 1 << 0;
+    pub const CORRELATION: u64 = 1 << 0;
     /// SESSION_METADATA is accepted.
-    pub const SESSION_METADATA: u32 = 1 << 1;
+    pub const SESSION_METADATA: u64 = 1 << 1;
     /// Trailing start_exclusive on KV SCAN.
-    pub const KV_SCAN_EXCLUSIVE: u32 = 1 << 2;
+    pub const KV_SCAN_EXCLUSIVE: u64 = 1 << 2;
     /// RPC cancellation and the RPC extensions.
-    pub const RPC_CANCELLATION: u32 = 1 << 3;
+    pub const RPC_CANCELLATION: u64 = 1 << 3;
     /// Lifetime, heartbeat, GOAWAY, SUB_ENDED and CANCEL.
-    pub const LIFECYCLE: u32 = 1 << 16;
+    pub const LIFECYCLE: u64 = 1 << 16;
     /// Changes of the held set come with their lease and a revision.
-    pub const LIVE_INVENTORY: u32 = 1 << 17;
+    pub const LIVE_INVENTORY: u64 = 1 << 17;
     /// Attachments and large bodies, which travel in blocks.
-    pub const TRANSFER: u32 = 1 << 18;
+    pub const TRANSFER: u64 = 1 << 18;
     /// Queue messages with options and history, stored reservations and outcomes.
-    pub const JOBS: u32 = 1 << 19;
+    pub const JOBS: u64 = 1 << 19;
     /// Schedules with a queue, and occurrences with their due time.
-    pub const SCHEDULE_JOBS: u32 = 1 << 20;
+    pub const SCHEDULE_JOBS: u64 = 1 << 20;
     /// A cancelled RPC handler that runs on keeps its credit and does not cost its session.
-    pub const SLOW_HANDLERS: u32 = 1 << 21;
+    pub const SLOW_HANDLERS: u64 = 1 << 21;
     /// KV and stream operations in one request, with versions, expiry and waiting; heartbeats and renewals overtake
     /// bulk data.
-    pub const ONE_REQUEST: u32 = 1 << 22;
+    pub const ONE_REQUEST: u64 = 1 << 22;
     /// One commit across keyspaces, streams and queues.
-    pub const COMMITS: u32 = 1 << 23;
+    pub const COMMITS: u64 = 1 << 23;
     /// SYNC, and queue messages that are answered once they are accepted.
-    pub const LEVELS: u32 = 1 << 24;
+    pub const LEVELS: u64 = 1 << 24;
     /// Unconfirmed retries, reservations as long as requested, key lifetimes, and batches and commits that exceed one
     /// record.
-    pub const WORKERS: u32 = 1 << 25;
+    pub const WORKERS: u64 = 1 << 25;
     /// TICKET, with which a second session gets the authority of the main one.
-    pub const TICKETS: u32 = 1 << 26;
-    pub static NAMES: &[(&str, u32)] = &[("correlation", CORRELATION), ("session_metadata", SESSION_METADATA), ("kv_scan_exclusive", KV_SCAN_EXCLUSIVE), ("rpc_cancellation", RPC_CANCELLATION), ("lifecycle", LIFECYCLE), ("live_inventory", LIVE_INVENTORY), ("transfer", TRANSFER), ("jobs", JOBS), ("schedule_jobs", SCHEDULE_JOBS), ("slow_handlers", SLOW_HANDLERS), ("one_request", ONE_REQUEST), ("commits", COMMITS), ("levels", LEVELS), ("workers", WORKERS), ("tickets", TICKETS)];
+    pub const TICKETS: u64 = 1 << 26;
+    pub static NAMES: &[(&str, u64)] = &[("correlation", CORRELATION), ("session_metadata", SESSION_METADATA), ("kv_scan_exclusive", KV_SCAN_EXCLUSIVE), ("rpc_cancellation", RPC_CANCELLATION), ("lifecycle", LIFECYCLE), ("live_inventory", LIVE_INVENTORY), ("transfer", TRANSFER), ("jobs", JOBS), ("schedule_jobs", SCHEDULE_JOBS), ("slow_handlers", SLOW_HANDLERS), ("one_request", ONE_REQUEST), ("commits", COMMITS), ("levels", LEVELS), ("workers", WORKERS), ("tickets", TICKETS)];
 }
 
 /// First byte of a coded envelope.
@@ -80,7 +81,7 @@ pub fn decode_refusal(value: &[u8]) -> Option<Refusal> {
 }
 
 /// The broker's details, sent with the lifecycle capability.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LifecycleHello {
     /// Random for each run of a broker process; another value means that everything before is gone.
     pub broker_lifetime_id: [u8; 16],
@@ -94,6 +95,7 @@ pub struct LifecycleHello {
     pub spec_fingerprint: u64,
     /// Bits 32 to 63 of the announced capabilities.
     pub more_capabilities: Option<u32>,
+    pub _extensible: (),
 }
 
 impl Record for LifecycleHello {
@@ -115,16 +117,17 @@ impl Record for LifecycleHello {
         let heartbeat_ms = r.u32()?;
         let spec_fingerprint = r.u64()?;
         let more_capabilities = if r.more() { Some(r.u32()?) } else { None };
-        Ok(Self { broker_lifetime_id, session_incarnation, max_frame_bytes, heartbeat_ms, spec_fingerprint, more_capabilities })
+        Ok(Self { broker_lifetime_id, session_incarnation, max_frame_bytes, heartbeat_ms, spec_fingerprint, more_capabilities, _extensible: () })
     }
 }
 
 /// Opens a session. An empty token means anonymous.
 /// Rules, W-31, W-32.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Connect {
     /// Compact token as UTF-8 without an inner length; at most token_bytes_max bytes.
     pub token: String,
+    pub _extensible: (),
 }
 
 impl Record for Connect {
@@ -134,7 +137,7 @@ impl Record for Connect {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let token = r.text(bounds::TOKEN_BYTES_MAX, true)?;
-        Ok(Self { token })
+        Ok(Self { token, _extensible: () })
     }
 }
 
@@ -144,10 +147,11 @@ impl Message for Connect {
 
 /// Gives a correlation ID to the next record in the same transport message.
 /// Rules: W-50, W-54, W-55.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Correlate {
     /// The correlation ID that every reply to the next record carries; not 0.
     pub id: u64,
+    pub _extensible: (),
 }
 
 impl Record for Correlate {
@@ -157,7 +161,7 @@ impl Record for Correlate {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let id = r.non_zero()?;
-        Ok(Self { id })
+        Ok(Self { id, _extensible: () })
     }
 }
 
@@ -167,10 +171,11 @@ impl Message for Correlate {
 
 /// Gives the correlation ID of the next reply in the same transport message.
 /// Rules: W-51.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Correlated {
     /// The correlation ID of the request being answered; not 0.
     pub id: u64,
+    pub _extensible: (),
 }
 
 impl Record for Correlated {
@@ -180,7 +185,7 @@ impl Record for Correlated {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let id = r.non_zero()?;
-        Ok(Self { id })
+        Ok(Self { id, _extensible: () })
     }
 }
 
@@ -190,7 +195,7 @@ impl Message for Correlated {
 
 /// The broker's capabilities. Sent once, before any other frame of the session.
 /// Rules: W-33.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ServerHello {
     /// Version of the hello.
     pub version: u16,
@@ -198,6 +203,7 @@ pub struct ServerHello {
     pub capabilities: u32,
     /// Preceded by its length; a receiver reads the fields it knows and skips the rest; at most hello_ext_max bytes.
     pub lifecycle: Option<LifecycleHello>,
+    pub _extensible: (),
 }
 
 impl Record for ServerHello {
@@ -206,7 +212,7 @@ impl Record for ServerHello {
     fn write(&self, w: &mut Writer) {
         w.field("version", "").u16(self.version);
         w.field("capabilities", "").u32(self.capabilities);
-        if let Some(v) = w.announced(self.capabilities & capability::LIFECYCLE != 0, &self.lifecycle) {
+        if let Some(v) = w.announced(u64::from(self.capabilities) & capability::LIFECYCLE != 0, &self.lifecycle) {
             w.field("lifecycle", "hello_ext_max").part(16, bounds::HELLO_EXT_MAX, v);
         }
     }
@@ -214,8 +220,8 @@ impl Record for ServerHello {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let version = r.u16()?;
         let capabilities = r.u32()?;
-        let lifecycle = if capabilities & capability::LIFECYCLE != 0 { Some(r.part(16, bounds::HELLO_EXT_MAX, true)?) } else { None };
-        Ok(Self { version, capabilities, lifecycle })
+        let lifecycle = if u64::from(capabilities) & capability::LIFECYCLE != 0 { Some(r.part(16, bounds::HELLO_EXT_MAX, true)?) } else { None };
+        Ok(Self { version, capabilities, lifecycle, _extensible: () })
     }
 }
 
@@ -225,10 +231,11 @@ impl Message for ServerHello {
 
 /// A name for people to see. Display only, never identity.
 /// Rules: W-07.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SessionMetadata {
     /// Name of the service; trimmed it has 1 to 128 bytes and no control characters; at most service_name_max bytes.
     pub service_name: String,
+    pub _extensible: (),
 }
 
 impl Record for SessionMetadata {
@@ -238,7 +245,7 @@ impl Record for SessionMetadata {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let service_name = r.text(bounds::SERVICE_NAME_MAX, false)?;
-        Ok(Self { service_name })
+        Ok(Self { service_name, _extensible: () })
     }
 }
 
@@ -248,7 +255,7 @@ impl Message for SessionMetadata {
 
 /// The announced capabilities that the client wants.
 /// Rules: W-60, W-61, W-62, W-63.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ClientHello {
     /// Bits that the client wants; bits that were not announced are ignored.
     pub capabilities: u32,
@@ -260,6 +267,7 @@ pub struct ClientHello {
     pub spec_fingerprint: u64,
     /// Bits 32 to 63 of the capabilities that the client wants.
     pub more_capabilities: Option<u32>,
+    pub _extensible: (),
 }
 
 impl Record for ClientHello {
@@ -281,7 +289,7 @@ impl Record for ClientHello {
         let sdk_version = r.text(bounds::SDK_VERSION_MAX, false)?;
         let spec_fingerprint = r.u64()?;
         let more_capabilities = if r.more() { Some(r.u32()?) } else { None };
-        Ok(Self { capabilities, sdk_name, sdk_version, spec_fingerprint, more_capabilities })
+        Ok(Self { capabilities, sdk_name, sdk_version, spec_fingerprint, more_capabilities, _extensible: () })
     }
 }
 
@@ -291,10 +299,11 @@ impl Message for ClientHello {
 
 /// Asks the other side for a sign of life.
 /// Rules: W-65, W-66.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Ping {
     /// Echoed unchanged.
     pub nonce: u64,
+    pub _extensible: (),
 }
 
 impl Record for Ping {
@@ -304,7 +313,7 @@ impl Record for Ping {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let nonce = r.u64()?;
-        Ok(Self { nonce })
+        Ok(Self { nonce, _extensible: () })
     }
 }
 
@@ -314,10 +323,11 @@ impl Message for Ping {
 
 /// Answers a PING.
 /// Rules: W-65.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Pong {
     /// Nonce of the PING.
     pub nonce: u64,
+    pub _extensible: (),
 }
 
 impl Record for Pong {
@@ -327,7 +337,7 @@ impl Record for Pong {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let nonce = r.u64()?;
-        Ok(Self { nonce })
+        Ok(Self { nonce, _extensible: () })
     }
 }
 
@@ -337,7 +347,7 @@ impl Message for Pong {
 
 /// The broker will close this session, which works until then. Before the hello, it means that the JWT was rejected.
 /// Rules: W-34, W-37, W-67.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Goaway {
     /// Time until the session is closed; in milliseconds.
     pub grace_ms: u32,
@@ -345,6 +355,7 @@ pub struct Goaway {
     pub code: u32,
     /// A human-readable message; at most reason_text_max bytes, longer text is cut when it is sent.
     pub reason: String,
+    pub _extensible: (),
 }
 
 impl Record for Goaway {
@@ -360,7 +371,7 @@ impl Record for Goaway {
         let grace_ms = r.u32()?;
         let code = r.u32()?;
         let reason = r.text(bounds::REASON_TEXT_MAX, false)?;
-        Ok(Self { grace_ms, code, reason })
+        Ok(Self { grace_ms, code, reason, _extensible: () })
     }
 }
 
@@ -370,7 +381,7 @@ impl Message for Goaway {
 
 /// A registration was removed by the broker.
 /// Rules: W-68, W-83.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SubEnded {
     /// Domain whose registration ended.
     pub domain: u8,
@@ -382,6 +393,7 @@ pub struct SubEnded {
     pub dropped: u64,
     /// A human-readable message; at most reason_text_max bytes, longer text is cut when it is sent.
     pub reason: String,
+    pub _extensible: (),
 }
 
 impl Record for SubEnded {
@@ -401,7 +413,7 @@ impl Record for SubEnded {
         let code = r.u32()?;
         let dropped = r.u64()?;
         let reason = r.text(bounds::REASON_TEXT_MAX, false)?;
-        Ok(Self { domain, subscription_id, code, dropped, reason })
+        Ok(Self { domain, subscription_id, code, dropped, reason, _extensible: () })
     }
 }
 
@@ -411,10 +423,11 @@ impl Message for SubEnded {
 
 /// Cancels a correlated request that is waiting.
 /// Rules: W-70, W-71, W-73, W-74, W-75, W-76.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Cancel {
     /// The request's correlation ID.
     pub correlation_id: u64,
+    pub _extensible: (),
 }
 
 impl Record for Cancel {
@@ -424,7 +437,7 @@ impl Record for Cancel {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let correlation_id = r.u64()?;
-        Ok(Self { correlation_id })
+        Ok(Self { correlation_id, _extensible: () })
     }
 }
 
@@ -434,12 +447,13 @@ impl Message for Cancel {
 
 /// Answers a CANCEL. No frame with that correlation ID follows.
 /// Rules: W-77, W-78.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Cancelled {
     /// The request's correlation ID.
     pub correlation_id: u64,
     /// What became of it.
     pub outcome: CancelOutcome,
+    pub _extensible: (),
 }
 
 impl Record for Cancelled {
@@ -451,7 +465,7 @@ impl Record for Cancelled {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let correlation_id = r.u64()?;
         let outcome = r.known()?;
-        Ok(Self { correlation_id, outcome })
+        Ok(Self { correlation_id, outcome, _extensible: () })
     }
 }
 
@@ -461,10 +475,11 @@ impl Message for Cancelled {
 
 /// A write waits for another writer of its route. Its reply follows later.
 /// Rules: W-57, W-59.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Parked {
     /// The request's correlation ID.
     pub correlation_id: u64,
+    pub _extensible: (),
 }
 
 impl Record for Parked {
@@ -474,7 +489,7 @@ impl Record for Parked {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let correlation_id = r.u64()?;
-        Ok(Self { correlation_id })
+        Ok(Self { correlation_id, _extensible: () })
     }
 }
 

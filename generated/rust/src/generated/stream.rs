@@ -7,10 +7,11 @@ use crate::base::pattern::{RouteError, parse_route, parse_selector};
 use crate::generated::{bounds, routes};
 
 /// Why offsets are left out.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[repr(u8)]
 pub enum StreamSkipReason {
     /// No reason is given.
+    #[default]
     Unspecified = 0,
     /// The filter of the request.
     ServerFilter = 1,
@@ -39,7 +40,7 @@ impl Closed for StreamSkipReason {
 }
 
 /// One record.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamEntry {
     /// Offset in its resource.
     pub resource_offset: u64,
@@ -53,6 +54,7 @@ pub struct StreamEntry {
     pub metadata: Option<Vec<u8>>,
     /// Time of its commit.
     pub created_at: u64,
+    pub _extensible: (),
 }
 
 impl Record for StreamEntry {
@@ -81,17 +83,18 @@ impl Record for StreamEntry {
         let body = r.blob(bounds::RECORD_VALUE_MAX, false)?;
         let metadata = if r.flag()? { Some(r.blob(bounds::RECORD_VALUE_MAX, false)?) } else { None };
         let created_at = r.u64()?;
-        Ok(Self { resource_offset, area_offset, realm_offset, body, metadata, created_at })
+        Ok(Self { resource_offset, area_offset, realm_offset, body, metadata, created_at, _extensible: () })
     }
 }
 
 /// One item of a page.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamPageItem {
     /// The resource; at most route_bytes_max bytes.
     pub concrete_route: String,
     /// What is there.
     pub content: StreamItemContent,
+    pub _extensible: (),
 }
 
 impl Record for StreamPageItem {
@@ -103,12 +106,12 @@ impl Record for StreamPageItem {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let concrete_route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let content = StreamItemContent::read(r)?;
-        Ok(Self { concrete_route, content })
+        Ok(Self { concrete_route, content, _extensible: () })
     }
 }
 
 /// One page.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamPage {
     /// Its items; at most stream_read_items_max items, at most record_value_max bytes.
     pub items: Vec<StreamPageItem>,
@@ -120,6 +123,7 @@ pub struct StreamPage {
     pub last_realm: Option<u64>,
     /// Whether more may remain.
     pub has_more: bool,
+    pub _extensible: (),
 }
 
 impl Record for StreamPage {
@@ -143,12 +147,12 @@ impl Record for StreamPage {
         let last_area = if r.flag()? { Some(r.u64()?) } else { None };
         let last_realm = if r.flag()? { Some(r.u64()?) } else { None };
         let has_more = r.flag()?;
-        Ok(Self { items, last_resource, last_area, last_realm, has_more })
+        Ok(Self { items, last_resource, last_area, last_realm, has_more, _extensible: () })
     }
 }
 
 /// One record of the global scope.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamGlobalEntry {
     /// Offset in its resource.
     pub resource_offset: u64,
@@ -164,6 +168,7 @@ pub struct StreamGlobalEntry {
     pub metadata: Option<Vec<u8>>,
     /// Time of its commit.
     pub created_at: u64,
+    pub _extensible: (),
 }
 
 impl Record for StreamGlobalEntry {
@@ -197,17 +202,18 @@ impl Record for StreamGlobalEntry {
         let body = r.blob(bounds::RECORD_VALUE_MAX, false)?;
         let metadata = if r.flag()? { Some(r.blob(bounds::RECORD_VALUE_MAX, false)?) } else { None };
         let created_at = r.u64()?;
-        Ok(Self { resource_offset, area_offset, realm_offset, global_offset, body, metadata, created_at })
+        Ok(Self { resource_offset, area_offset, realm_offset, global_offset, body, metadata, created_at, _extensible: () })
     }
 }
 
 /// One item of a page of the global scope.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamGlobalPageItem {
     /// The resource; at most route_bytes_max bytes.
     pub concrete_route: String,
     /// What is there.
     pub content: StreamGlobalItemContent,
+    pub _extensible: (),
 }
 
 impl Record for StreamGlobalPageItem {
@@ -219,12 +225,12 @@ impl Record for StreamGlobalPageItem {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let concrete_route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let content = StreamGlobalItemContent::read(r)?;
-        Ok(Self { concrete_route, content })
+        Ok(Self { concrete_route, content, _extensible: () })
     }
 }
 
 /// One page of the global scope.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamGlobalPage {
     /// Its items; at most stream_read_items_max items, at most record_value_max bytes.
     pub items: Vec<StreamGlobalPageItem>,
@@ -242,6 +248,7 @@ pub struct StreamGlobalPage {
     pub fingerprint: Option<u64>,
     /// Offset at which the read ends.
     pub watermark: Option<u64>,
+    pub _extensible: (),
 }
 
 impl Record for StreamGlobalPage {
@@ -280,12 +287,12 @@ impl Record for StreamGlobalPage {
         let has_more = r.flag()?;
         let fingerprint = if r.flag()? { Some(r.u64()?) } else { None };
         let watermark = if r.flag()? { Some(r.u64()?) } else { None };
-        Ok(Self { items, last_resource, last_area, last_realm, last_global, has_more, fingerprint, watermark })
+        Ok(Self { items, last_resource, last_area, last_realm, last_global, has_more, fingerprint, watermark, _extensible: () })
     }
 }
 
 /// A resource's metadata.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamMetadata {
     /// Offset of the oldest record that is kept.
     pub first: Option<u64>,
@@ -303,6 +310,7 @@ pub struct StreamMetadata {
     pub area_watermark: u64,
     /// The same of its realm.
     pub realm_watermark: u64,
+    pub _extensible: (),
 }
 
 impl Record for StreamMetadata {
@@ -335,15 +343,16 @@ impl Record for StreamMetadata {
         let ttl_seconds = if r.flag()? { Some(r.u64()?) } else { None };
         let area_watermark = r.u64()?;
         let realm_watermark = r.u64()?;
-        Ok(Self { first, last, record_count, max_batch_events, max_batch_bytes, ttl_seconds, area_watermark, realm_watermark })
+        Ok(Self { first, last, record_count, max_batch_events, max_batch_bytes, ttl_seconds, area_watermark, realm_watermark, _extensible: () })
     }
 }
 
 /// A READ filter.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamConditions {
     /// All of them hold; at most stream_filter_clauses_max items, at most stream_filter_bytes_max bytes.
     pub clauses: Vec<StreamCondition>,
+    pub _extensible: (),
 }
 
 impl Record for StreamConditions {
@@ -357,15 +366,16 @@ impl Record for StreamConditions {
         r.constant::<u8>(0)?;
         r.constant::<u8>(241)?;
         let clauses = r.list(Ends::Count(32), 5, bounds::STREAM_FILTER_CLAUSES_MAX, bounds::STREAM_FILTER_BYTES_MAX, |r| StreamCondition::read(r))?;
-        Ok(Self { clauses })
+        Ok(Self { clauses, _extensible: () })
     }
 }
 
 /// One discriminator.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamChoice {
     /// The string to compare with; at most stream_discriminator_bytes_max bytes.
     pub text: String,
+    pub _extensible: (),
 }
 
 impl Record for StreamChoice {
@@ -375,12 +385,12 @@ impl Record for StreamChoice {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let text = r.text(bounds::STREAM_DISCRIMINATOR_BYTES_MAX, false)?;
-        Ok(Self { text })
+        Ok(Self { text, _extensible: () })
     }
 }
 
 /// One record to append.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamNewRecord {
     /// The body; at most record_value_max bytes.
     pub body: Vec<u8>,
@@ -388,6 +398,7 @@ pub struct StreamNewRecord {
     pub metadata: Vec<u8>,
     /// What filters look at, or nothing; at most stream_discriminator_bytes_max bytes.
     pub discriminator: String,
+    pub _extensible: (),
 }
 
 impl Record for StreamNewRecord {
@@ -401,12 +412,12 @@ impl Record for StreamNewRecord {
         let body = r.blob(bounds::RECORD_VALUE_MAX, false)?;
         let metadata = r.blob(bounds::RECORD_VALUE_MAX, false)?;
         let discriminator = r.text(bounds::STREAM_DISCRIMINATOR_BYTES_MAX, false)?;
-        Ok(Self { body, metadata, discriminator })
+        Ok(Self { body, metadata, discriminator, _extensible: () })
     }
 }
 
 /// One record with all its offsets.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamFetchedRecord {
     /// The resource; at most route_bytes_max bytes.
     pub concrete_route: String,
@@ -424,6 +435,7 @@ pub struct StreamFetchedRecord {
     pub body: Vec<u8>,
     /// The metadata, or nothing; at most record_value_max bytes.
     pub metadata: Vec<u8>,
+    pub _extensible: (),
 }
 
 impl Record for StreamFetchedRecord {
@@ -450,12 +462,12 @@ impl Record for StreamFetchedRecord {
         let created_at = r.u64()?;
         let body = r.blob(bounds::RECORD_VALUE_MAX, false)?;
         let metadata = r.blob(bounds::RECORD_VALUE_MAX, false)?;
-        Ok(Self { concrete_route, resource_offset, area_offset, realm_offset, global_offset, created_at, body, metadata })
+        Ok(Self { concrete_route, resource_offset, area_offset, realm_offset, global_offset, created_at, body, metadata, _extensible: () })
     }
 }
 
 /// A payload that travels in blocks and belongs to an item of this message.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamFile {
     /// The item, from 0.
     pub index: u32,
@@ -465,6 +477,7 @@ pub struct StreamFile {
     pub id: [u8; 16],
     /// Its length, or 0 for an attachment in a pipe; in bytes.
     pub size: u64,
+    pub _extensible: (),
 }
 
 impl Record for StreamFile {
@@ -480,15 +493,16 @@ impl Record for StreamFile {
         let is_body = r.flag()?;
         let id = r.array()?;
         let size = r.u64()?;
-        Ok(Self { index, is_body, id, size })
+        Ok(Self { index, is_body, id, size, _extensible: () })
     }
 }
 
 /// A record.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamItemContentStored {
     /// The record.
     pub entry: StreamEntry,
+    pub _extensible: (),
 }
 
 impl Record for StreamItemContentStored {
@@ -498,17 +512,18 @@ impl Record for StreamItemContentStored {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let entry = StreamEntry::read(r)?;
-        Ok(Self { entry })
+        Ok(Self { entry, _extensible: () })
     }
 }
 
 /// One offset that is left out.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamItemContentSkipped {
     /// The offset.
     pub offset: u64,
     /// Why.
     pub reason: u8,
+    pub _extensible: (),
 }
 
 impl Record for StreamItemContentSkipped {
@@ -520,12 +535,12 @@ impl Record for StreamItemContentSkipped {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let offset = r.u64()?;
         let reason = r.u8()?;
-        Ok(Self { offset, reason })
+        Ok(Self { offset, reason, _extensible: () })
     }
 }
 
 /// Consecutive offsets that are left out.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamItemContentSkippedRange {
     /// The first offset.
     pub first: u64,
@@ -533,6 +548,7 @@ pub struct StreamItemContentSkippedRange {
     pub last: u64,
     /// Why.
     pub reason: u8,
+    pub _extensible: (),
 }
 
 impl Record for StreamItemContentSkippedRange {
@@ -546,7 +562,7 @@ impl Record for StreamItemContentSkippedRange {
         let first = r.u64()?;
         let last = r.u64()?;
         let reason = r.u8()?;
-        Ok(Self { first, last, reason })
+        Ok(Self { first, last, reason, _extensible: () })
     }
 }
 
@@ -559,6 +575,12 @@ pub enum StreamItemContent {
     Skipped(StreamItemContentSkipped),
     /// Consecutive offsets that are left out.
     SkippedRange(StreamItemContentSkippedRange),
+}
+
+impl Default for StreamItemContent {
+    fn default() -> Self {
+        Self::Stored(Default::default())
+    }
 }
 
 impl Record for StreamItemContent {
@@ -590,10 +612,11 @@ impl Record for StreamItemContent {
 }
 
 /// A record.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamGlobalItemContentStored {
     /// The record.
     pub entry: StreamGlobalEntry,
+    pub _extensible: (),
 }
 
 impl Record for StreamGlobalItemContentStored {
@@ -603,17 +626,18 @@ impl Record for StreamGlobalItemContentStored {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let entry = StreamGlobalEntry::read(r)?;
-        Ok(Self { entry })
+        Ok(Self { entry, _extensible: () })
     }
 }
 
 /// One offset that is left out.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamGlobalItemContentSkipped {
     /// The offset.
     pub offset: u64,
     /// Why.
     pub reason: u8,
+    pub _extensible: (),
 }
 
 impl Record for StreamGlobalItemContentSkipped {
@@ -625,12 +649,12 @@ impl Record for StreamGlobalItemContentSkipped {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let offset = r.u64()?;
         let reason = r.u8()?;
-        Ok(Self { offset, reason })
+        Ok(Self { offset, reason, _extensible: () })
     }
 }
 
 /// Consecutive offsets that are left out.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamGlobalItemContentSkippedRange {
     /// The first offset.
     pub first: u64,
@@ -638,6 +662,7 @@ pub struct StreamGlobalItemContentSkippedRange {
     pub last: u64,
     /// Why.
     pub reason: u8,
+    pub _extensible: (),
 }
 
 impl Record for StreamGlobalItemContentSkippedRange {
@@ -651,7 +676,7 @@ impl Record for StreamGlobalItemContentSkippedRange {
         let first = r.u64()?;
         let last = r.u64()?;
         let reason = r.u8()?;
-        Ok(Self { first, last, reason })
+        Ok(Self { first, last, reason, _extensible: () })
     }
 }
 
@@ -664,6 +689,12 @@ pub enum StreamGlobalItemContent {
     Skipped(StreamGlobalItemContentSkipped),
     /// Consecutive offsets that are left out.
     SkippedRange(StreamGlobalItemContentSkippedRange),
+}
+
+impl Default for StreamGlobalItemContent {
+    fn default() -> Self {
+        Self::Stored(Default::default())
+    }
 }
 
 impl Record for StreamGlobalItemContent {
@@ -695,10 +726,11 @@ impl Record for StreamGlobalItemContent {
 }
 
 /// The discriminator equals the string.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamConditionSame {
     /// The string to compare with; at most stream_discriminator_bytes_max bytes.
     pub text: String,
+    pub _extensible: (),
 }
 
 impl Record for StreamConditionSame {
@@ -708,15 +740,16 @@ impl Record for StreamConditionSame {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let text = r.text(bounds::STREAM_DISCRIMINATOR_BYTES_MAX, false)?;
-        Ok(Self { text })
+        Ok(Self { text, _extensible: () })
     }
 }
 
 /// The discriminator does not equal the string.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamConditionDifferent {
     /// The string to compare with; at most stream_discriminator_bytes_max bytes.
     pub text: String,
+    pub _extensible: (),
 }
 
 impl Record for StreamConditionDifferent {
@@ -726,15 +759,16 @@ impl Record for StreamConditionDifferent {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let text = r.text(bounds::STREAM_DISCRIMINATOR_BYTES_MAX, false)?;
-        Ok(Self { text })
+        Ok(Self { text, _extensible: () })
     }
 }
 
 /// The discriminator starts with the string.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamConditionStartsWith {
     /// The string to compare with; at most stream_discriminator_bytes_max bytes.
     pub text: String,
+    pub _extensible: (),
 }
 
 impl Record for StreamConditionStartsWith {
@@ -744,15 +778,16 @@ impl Record for StreamConditionStartsWith {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let text = r.text(bounds::STREAM_DISCRIMINATOR_BYTES_MAX, false)?;
-        Ok(Self { text })
+        Ok(Self { text, _extensible: () })
     }
 }
 
 /// The discriminator equals one of the strings.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamConditionAnyOf {
     /// The strings to compare with; at most stream_filter_values_max items, at most stream_filter_bytes_max bytes.
     pub choices: Vec<StreamChoice>,
+    pub _extensible: (),
 }
 
 impl Record for StreamConditionAnyOf {
@@ -762,7 +797,7 @@ impl Record for StreamConditionAnyOf {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let choices = r.list(Ends::Count(32), 4, bounds::STREAM_FILTER_VALUES_MAX, bounds::STREAM_FILTER_BYTES_MAX, |r| StreamChoice::read(r))?;
-        Ok(Self { choices })
+        Ok(Self { choices, _extensible: () })
     }
 }
 
@@ -777,6 +812,12 @@ pub enum StreamCondition {
     StartsWith(StreamConditionStartsWith),
     /// The discriminator equals one of the strings.
     AnyOf(StreamConditionAnyOf),
+}
+
+impl Default for StreamCondition {
+    fn default() -> Self {
+        Self::Same(Default::default())
+    }
 }
 
 impl Record for StreamCondition {
@@ -814,12 +855,13 @@ impl Record for StreamCondition {
 
 /// Open an append session on one resource.
 /// Rules: S-10, S-19, S-35.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamBeginRequest {
     /// The resource; at most route_bytes_max bytes.
     pub route: String,
     /// Ignored; at most stream_ingest_metadata_max bytes.
     pub ingest_metadata: Option<Vec<u8>>,
+    pub _extensible: (),
 }
 
 impl Record for StreamBeginRequest {
@@ -834,18 +876,19 @@ impl Record for StreamBeginRequest {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let ingest_metadata = if r.flag()? { Some(r.blob(bounds::STREAM_INGEST_METADATA_MAX, false)?) } else { None };
-        Ok(Self { route, ingest_metadata })
+        Ok(Self { route, ingest_metadata, _extensible: () })
     }
 }
 
 /// Open an append session on one resource.
 /// Rules: S-10, S-19, S-35.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamBeginReply {
     /// The append session.
     pub append_session: u64,
     /// In a negotiated session the next offset as u64, else empty; at most reply_value_max bytes.
     pub data: Vec<u8>,
+    pub _extensible: (),
 }
 
 impl Record for StreamBeginReply {
@@ -859,13 +902,13 @@ impl Record for StreamBeginReply {
         r.constant(0u8)?;
         let append_session = r.u64()?;
         let data = r.blob(bounds::REPLY_VALUE_MAX, false)?;
-        Ok(Self { append_session, data })
+        Ok(Self { append_session, data, _extensible: () })
     }
 }
 
 /// Add a record to an append session. Its route counts for stream_record_bytes_max.
 /// Rules: S-11, S-12, S-13, S-36.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamAppendRequest {
     /// The append session.
     pub append_session: u64,
@@ -879,6 +922,7 @@ pub struct StreamAppendRequest {
     pub discriminator: Option<String>,
     /// Its large body and its attachment; at most attachment_list_max items.
     pub files: Option<Vec<StreamFile>>,
+    pub _extensible: (),
 }
 
 impl Record for StreamAppendRequest {
@@ -909,16 +953,17 @@ impl Record for StreamAppendRequest {
         let metadata = if r.flag()? { Some(r.blob(bounds::RECORD_VALUE_MAX, false)?) } else { None };
         let discriminator = if r.flag()? { Some(r.text(bounds::STREAM_DISCRIMINATOR_BYTES_MAX, false)?) } else { None };
         let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| StreamFile::read(r))?) } else { None };
-        Ok(Self { append_session, expected_offset, body, metadata, discriminator, files })
+        Ok(Self { append_session, expected_offset, body, metadata, discriminator, files, _extensible: () })
     }
 }
 
 /// Add a record to an append session. Its route counts for stream_record_bytes_max.
 /// Rules: S-11, S-12, S-13, S-36.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamAppendReply {
     /// Offset of the record.
     pub assigned_offset: u64,
+    pub _extensible: (),
 }
 
 impl Record for StreamAppendReply {
@@ -932,18 +977,19 @@ impl Record for StreamAppendReply {
         r.constant(0u8)?;
         r.constant::<u32>(8)?;
         let assigned_offset = r.u64()?;
-        Ok(Self { assigned_offset })
+        Ok(Self { assigned_offset, _extensible: () })
     }
 }
 
 /// Commit an append session's records.
 /// Rules: S-14, S-17.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamCommitRequest {
     /// The append session.
     pub append_session: u64,
     /// Reply after the fsync.
     pub sync: bool,
+    pub _extensible: (),
 }
 
 impl Record for StreamCommitRequest {
@@ -955,16 +1001,17 @@ impl Record for StreamCommitRequest {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let append_session = r.u64()?;
         let sync = r.flag()?;
-        Ok(Self { append_session, sync })
+        Ok(Self { append_session, sync, _extensible: () })
     }
 }
 
 /// Commit an append session's records.
 /// Rules: S-14, S-17.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamCommitReply {
     /// Sent empty; at most reply_value_max bytes.
     pub data: Vec<u8>,
+    pub _extensible: (),
 }
 
 impl Record for StreamCommitReply {
@@ -976,16 +1023,17 @@ impl Record for StreamCommitReply {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
         let data = r.blob(bounds::REPLY_VALUE_MAX, false)?;
-        Ok(Self { data })
+        Ok(Self { data, _extensible: () })
     }
 }
 
 /// Discard an append session's records.
 /// Rules: S-15.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamRollbackRequest {
     /// The append session.
     pub append_session: u64,
+    pub _extensible: (),
 }
 
 impl Record for StreamRollbackRequest {
@@ -995,14 +1043,15 @@ impl Record for StreamRollbackRequest {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let append_session = r.u64()?;
-        Ok(Self { append_session })
+        Ok(Self { append_session, _extensible: () })
     }
 }
 
 /// Discard an append session's records.
 /// Rules: S-15.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamRollbackReply {
+    pub _extensible: (),
 }
 
 impl Record for StreamRollbackReply {
@@ -1012,13 +1061,13 @@ impl Record for StreamRollbackReply {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
-        Ok(Self {  })
+        Ok(Self { _extensible: () })
     }
 }
 
 /// Read one page of the logs that match.
 /// Rules: S-20, S-21, S-32, S-33.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamReadRequest {
     /// Which logs; at most route_bytes_max bytes.
     pub selector: String,
@@ -1034,6 +1083,7 @@ pub struct StreamReadRequest {
     pub fingerprint: Option<u64>,
     /// Of the page before.
     pub watermark: Option<u64>,
+    pub _extensible: (),
 }
 
 impl Record for StreamReadRequest {
@@ -1071,18 +1121,19 @@ impl Record for StreamReadRequest {
         let filter = if r.flag()? { Some(r.blob(bounds::STREAM_FILTER_BYTES_MAX, false)?) } else { None };
         let fingerprint = if r.more() && r.flag()? { Some(r.u64()?) } else { None };
         let watermark = if r.more() && r.flag()? { Some(r.u64()?) } else { None };
-        Ok(Self { selector, from_offset, limit, max_bytes, filter, fingerprint, watermark })
+        Ok(Self { selector, from_offset, limit, max_bytes, filter, fingerprint, watermark, _extensible: () })
     }
 }
 
 /// Read one page of the logs that match.
 /// Rules: S-20, S-21, S-32, S-33.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamReadReply {
     /// The page; at most record_value_max bytes.
     pub page: StreamPage,
     /// The large bodies and attachments of the page's items; at most attachment_list_max items.
     pub files: Option<Vec<StreamFile>>,
+    pub _extensible: (),
 }
 
 impl Record for StreamReadReply {
@@ -1103,13 +1154,13 @@ impl Record for StreamReadReply {
         r.constant::<u8>(0)?;
         let page = r.part(32, bounds::RECORD_VALUE_MAX, false)?;
         let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| StreamFile::read(r))?) } else { None };
-        Ok(Self { page, files })
+        Ok(Self { page, files, _extensible: () })
     }
 }
 
 /// READ with a selector whose realm is a wildcard.
 /// Rules: S-20, S-21, S-32, S-33.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamReadGlobalRequest {
     /// Which logs; at most route_bytes_max bytes.
     pub selector: String,
@@ -1125,6 +1176,7 @@ pub struct StreamReadGlobalRequest {
     pub fingerprint: Option<u64>,
     /// Of the page before.
     pub watermark: Option<u64>,
+    pub _extensible: (),
 }
 
 impl Record for StreamReadGlobalRequest {
@@ -1162,18 +1214,19 @@ impl Record for StreamReadGlobalRequest {
         let filter = if r.flag()? { Some(r.blob(bounds::STREAM_FILTER_BYTES_MAX, false)?) } else { None };
         let fingerprint = if r.more() && r.flag()? { Some(r.u64()?) } else { None };
         let watermark = if r.more() && r.flag()? { Some(r.u64()?) } else { None };
-        Ok(Self { selector, from_offset, limit, max_bytes, filter, fingerprint, watermark })
+        Ok(Self { selector, from_offset, limit, max_bytes, filter, fingerprint, watermark, _extensible: () })
     }
 }
 
 /// READ with a selector whose realm is a wildcard.
 /// Rules: S-20, S-21, S-32, S-33.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamReadGlobalReply {
     /// The page; at most record_value_max bytes.
     pub page: StreamGlobalPage,
     /// The large bodies and attachments of the page's items; at most attachment_list_max items.
     pub files: Option<Vec<StreamFile>>,
+    pub _extensible: (),
 }
 
 impl Record for StreamReadGlobalReply {
@@ -1194,16 +1247,17 @@ impl Record for StreamReadGlobalReply {
         r.constant::<u8>(0)?;
         let page = r.part(32, bounds::RECORD_VALUE_MAX, false)?;
         let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| StreamFile::read(r))?) } else { None };
-        Ok(Self { page, files })
+        Ok(Self { page, files, _extensible: () })
     }
 }
 
 /// Read the latest record of a resource.
 /// Rules: S-40, S-41.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamLastRequest {
     /// The resource; at most route_bytes_max bytes.
     pub route: String,
+    pub _extensible: (),
 }
 
 impl Record for StreamLastRequest {
@@ -1213,18 +1267,19 @@ impl Record for StreamLastRequest {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
-        Ok(Self { route })
+        Ok(Self { route, _extensible: () })
     }
 }
 
 /// Read the latest record of a resource.
 /// Rules: S-40, S-41.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamLastReply {
     /// The record, when there is one.
     pub entry: Option<StreamEntry>,
     /// Its large body and its attachment; at most attachment_list_max items.
     pub files: Option<Vec<StreamFile>>,
+    pub _extensible: (),
 }
 
 impl Record for StreamLastReply {
@@ -1246,16 +1301,17 @@ impl Record for StreamLastReply {
         r.constant(0u8)?;
         let entry = if r.more() { Some(StreamEntry::read(r)?) } else { None };
         let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| StreamFile::read(r))?) } else { None };
-        Ok(Self { entry, files })
+        Ok(Self { entry, files, _extensible: () })
     }
 }
 
 /// Describe a resource.
 /// Rules: S-40, S-41, S-42.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamGetMetadataRequest {
     /// The resource; at most route_bytes_max bytes.
     pub route: String,
+    pub _extensible: (),
 }
 
 impl Record for StreamGetMetadataRequest {
@@ -1265,16 +1321,17 @@ impl Record for StreamGetMetadataRequest {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
-        Ok(Self { route })
+        Ok(Self { route, _extensible: () })
     }
 }
 
 /// Describe a resource.
 /// Rules: S-40, S-41, S-42.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamGetMetadataReply {
     /// Absent for an unknown resource.
     pub metadata: Option<StreamMetadata>,
+    pub _extensible: (),
 }
 
 impl Record for StreamGetMetadataReply {
@@ -1288,16 +1345,17 @@ impl Record for StreamGetMetadataReply {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
         let metadata = if r.more() { Some(StreamMetadata::read(r)?) } else { None };
-        Ok(Self { metadata })
+        Ok(Self { metadata, _extensible: () })
     }
 }
 
 /// Subscribe to commit notifications for matching routes.
 /// Rules: W-91, W-93.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamSubscribeRequest {
     /// The pattern; its exact string identifies the registration; at most route_bytes_max bytes.
     pub selector: String,
+    pub _extensible: (),
 }
 
 impl Record for StreamSubscribeRequest {
@@ -1307,16 +1365,17 @@ impl Record for StreamSubscribeRequest {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let selector = r.route(bounds::ROUTE_BYTES_MAX)?;
-        Ok(Self { selector })
+        Ok(Self { selector, _extensible: () })
     }
 }
 
 /// Subscribe to commit notifications for matching routes.
 /// Rules: W-91, W-93.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamSubscribeReply {
     /// The registration; not 0.
     pub subscription_id: u64,
+    pub _extensible: (),
 }
 
 impl Record for StreamSubscribeReply {
@@ -1330,16 +1389,17 @@ impl Record for StreamSubscribeReply {
         r.constant(0u8)?;
         r.constant::<u8>(1)?;
         let subscription_id = r.non_zero()?;
-        Ok(Self { subscription_id })
+        Ok(Self { subscription_id, _extensible: () })
     }
 }
 
 /// Remove a registration of this session. Removing an unknown one succeeds.
 /// Rules: W-95.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamUnsubscribeRequest {
     /// The pattern string that was subscribed; at most route_bytes_max bytes.
     pub selector: String,
+    pub _extensible: (),
 }
 
 impl Record for StreamUnsubscribeRequest {
@@ -1349,14 +1409,15 @@ impl Record for StreamUnsubscribeRequest {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let selector = r.route(bounds::ROUTE_BYTES_MAX)?;
-        Ok(Self { selector })
+        Ok(Self { selector, _extensible: () })
     }
 }
 
 /// Remove a registration of this session. Removing an unknown one succeeds.
 /// Rules: W-95.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamUnsubscribeReply {
+    pub _extensible: (),
 }
 
 impl Record for StreamUnsubscribeReply {
@@ -1366,13 +1427,13 @@ impl Record for StreamUnsubscribeReply {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
-        Ok(Self {  })
+        Ok(Self { _extensible: () })
     }
 }
 
 /// Append records to one resource, all or none, without an append session.
 /// Rules: S-70, S-71, S-72.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamAppendBatchRequest {
     /// The resource; at most route_bytes_max bytes.
     pub route: String,
@@ -1388,6 +1449,7 @@ pub struct StreamAppendBatchRequest {
     pub wait: u32,
     /// The large bodies and attachments of the records; at most attachment_list_max items.
     pub files: Option<Vec<StreamFile>>,
+    pub _extensible: (),
 }
 
 impl Record for StreamAppendBatchRequest {
@@ -1415,16 +1477,17 @@ impl Record for StreamAppendBatchRequest {
         let sync = r.flag()?;
         let wait = r.u32()?;
         let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| StreamFile::read(r))?) } else { None };
-        Ok(Self { route, records, expected_offset, sync, wait, files })
+        Ok(Self { route, records, expected_offset, sync, wait, files, _extensible: () })
     }
 }
 
 /// Append records to one resource, all or none, without an append session.
 /// Rules: S-70, S-71, S-72.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamAppendBatchReply {
     /// Offset of the first record, or the next offset if there is none.
     pub first_offset: u64,
+    pub _extensible: (),
 }
 
 impl Record for StreamAppendBatchReply {
@@ -1436,13 +1499,13 @@ impl Record for StreamAppendBatchReply {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
         let first_offset = r.u64()?;
-        Ok(Self { first_offset })
+        Ok(Self { first_offset, _extensible: () })
     }
 }
 
 /// Read one page of the logs that match, and wait if there is nothing to read.
 /// Rules: S-73, S-74, S-75, S-79.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamFetchRequest {
     /// Which logs; at most route_bytes_max bytes.
     pub selector: String,
@@ -1462,6 +1525,7 @@ pub struct StreamFetchRequest {
     pub known_end: u64,
     /// Whether removed offsets are an error.
     pub fail_on_removed: bool,
+    pub _extensible: (),
 }
 
 impl Record for StreamFetchRequest {
@@ -1472,7 +1536,7 @@ impl Record for StreamFetchRequest {
         if let Some(v) = &self.until {
             w.field("until", "").u64(*v);
         }
-        w.field("limit", "stream_read_items_max").ranged(self.limit, 1, u64::MAX);
+        w.field("limit", "stream_read_items_max").ranged(self.limit, 1, u64::MAX.into());
         w.flag(self.filter.is_some());
         if let Some(v) = &self.filter {
             w.field("filter", "stream_filter_bytes_max").blob(v, bounds::STREAM_FILTER_BYTES_MAX, false);
@@ -1490,19 +1554,19 @@ impl Record for StreamFetchRequest {
         let selector = r.route(bounds::ROUTE_BYTES_MAX)?;
         let position = r.u64()?;
         let until = if r.flag()? { Some(r.u64()?) } else { None };
-        let limit = r.ranged(1, u64::MAX)?;
+        let limit = r.ranged(1, u64::MAX.into())?;
         let filter = if r.flag()? { Some(r.blob(bounds::STREAM_FILTER_BYTES_MAX, false)?) } else { None };
         let wait = r.u32()?;
         let data_id = if r.flag()? { Some(r.u64()?) } else { None };
         let known_end = r.u64()?;
         let fail_on_removed = r.flag()?;
-        Ok(Self { selector, position, until, limit, filter, wait, data_id, known_end, fail_on_removed })
+        Ok(Self { selector, position, until, limit, filter, wait, data_id, known_end, fail_on_removed, _extensible: () })
     }
 }
 
 /// Read one page of the logs that match, and wait if there is nothing to read.
 /// Rules: S-73, S-74, S-75, S-79.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamFetchReply {
     /// The identity of the broker's data; not 0.
     pub data_id: u64,
@@ -1516,6 +1580,7 @@ pub struct StreamFetchReply {
     pub records: Vec<StreamFetchedRecord>,
     /// The large bodies and attachments of the records; at most attachment_list_max items.
     pub files: Option<Vec<StreamFile>>,
+    pub _extensible: (),
 }
 
 impl Record for StreamFetchReply {
@@ -1542,16 +1607,17 @@ impl Record for StreamFetchReply {
         let removed = r.u64()?;
         let records = r.list(Ends::Count(32), 45, bounds::STREAM_READ_ITEMS_MAX, bounds::REPLY_VALUE_MAX, |r| StreamFetchedRecord::read(r))?;
         let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| StreamFile::read(r))?) } else { None };
-        Ok(Self { data_id, next, end, removed, records, files })
+        Ok(Self { data_id, next, end, removed, records, files, _extensible: () })
     }
 }
 
 /// Remove a resource with all its records.
 /// Rules: S-76.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamDeleteRequest {
     /// The stream; at most route_bytes_max bytes.
     pub route: String,
+    pub _extensible: (),
 }
 
 impl Record for StreamDeleteRequest {
@@ -1561,14 +1627,15 @@ impl Record for StreamDeleteRequest {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
-        Ok(Self { route })
+        Ok(Self { route, _extensible: () })
     }
 }
 
 /// Remove a resource with all its records.
 /// Rules: S-76.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamDeleteReply {
+    pub _extensible: (),
 }
 
 impl Record for StreamDeleteReply {
@@ -1578,18 +1645,19 @@ impl Record for StreamDeleteReply {
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         r.constant(0u8)?;
-        Ok(Self {  })
+        Ok(Self { _extensible: () })
     }
 }
 
 /// Open an append session, and wait for the resource if it has one.
 /// Rules: S-10, S-19, S-72.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamBeginWaitRequest {
     /// The resource; at most route_bytes_max bytes.
     pub route: String,
     /// How long to wait for the resource; in milliseconds, more than writer_wait_ms_max counts as that.
     pub wait: u32,
+    pub _extensible: (),
 }
 
 impl Record for StreamBeginWaitRequest {
@@ -1601,18 +1669,19 @@ impl Record for StreamBeginWaitRequest {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let wait = r.u32()?;
-        Ok(Self { route, wait })
+        Ok(Self { route, wait, _extensible: () })
     }
 }
 
 /// Open an append session, and wait for the resource if it has one.
 /// Rules: S-10, S-19, S-72.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamBeginWaitReply {
     /// The append session.
     pub append_session: u64,
     /// The next offset of the resource.
     pub next_offset: u64,
+    pub _extensible: (),
 }
 
 impl Record for StreamBeginWaitReply {
@@ -1626,18 +1695,19 @@ impl Record for StreamBeginWaitReply {
         r.constant(0u8)?;
         let append_session = r.u64()?;
         let next_offset = r.u64()?;
-        Ok(Self { append_session, next_offset })
+        Ok(Self { append_session, next_offset, _extensible: () })
     }
 }
 
 /// Find the position of the end, or of a time.
 /// Rules: S-78, S-79.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamLocateRequest {
     /// The streams; at most route_bytes_max bytes.
     pub selector: String,
     /// Find the first record that was stored at or after this time.
     pub since: Option<u64>,
+    pub _extensible: (),
 }
 
 impl Record for StreamLocateRequest {
@@ -1652,18 +1722,19 @@ impl Record for StreamLocateRequest {
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let selector = r.route(bounds::ROUTE_BYTES_MAX)?;
         let since = if r.flag()? { Some(r.u64()?) } else { None };
-        Ok(Self { selector, since })
+        Ok(Self { selector, since, _extensible: () })
     }
 }
 
 /// Find the position of the end, or of a time.
 /// Rules: S-78, S-79.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamLocateReply {
     /// Where to start reading.
     pub position: u64,
     /// The identity of the broker's data, which a restore changes. The position is valid only with it; not 0.
     pub data_id: u64,
+    pub _extensible: (),
 }
 
 impl Record for StreamLocateReply {
@@ -1677,13 +1748,13 @@ impl Record for StreamLocateReply {
         r.constant(0u8)?;
         let position = r.u64()?;
         let data_id = r.non_zero()?;
-        Ok(Self { position, data_id })
+        Ok(Self { position, data_id, _extensible: () })
     }
 }
 
 /// Records have become readable.
 /// Rules: S-50, S-51.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamNotify {
     /// The registration that matched.
     pub subscription_id: u64,
@@ -1691,6 +1762,7 @@ pub struct StreamNotify {
     pub concrete_route: String,
     /// Their offsets; at most stream_notify_bytes_max bytes.
     pub json: String,
+    pub _extensible: (),
 }
 
 impl Record for StreamNotify {
@@ -1704,7 +1776,7 @@ impl Record for StreamNotify {
         let subscription_id = r.u64()?;
         let concrete_route = r.route(bounds::ROUTE_BYTES_MAX)?;
         let json = r.text(bounds::STREAM_NOTIFY_BYTES_MAX, false)?;
-        Ok(Self { subscription_id, concrete_route, json })
+        Ok(Self { subscription_id, concrete_route, json, _extensible: () })
     }
 }
 
@@ -1920,8 +1992,8 @@ impl Request for StreamAppendBatchRequest {
         parse_route(&routes::STREAM, subject).map(drop)
     }
 
-    fn needs(&self) -> u32 {
-        crate::generated::session::capability::ONE_REQUEST
+    fn needs(&self) -> u64 {
+        super::session::capability::ONE_REQUEST
     }
 }
 
@@ -1947,8 +2019,8 @@ impl Request for StreamFetchRequest {
         parse_selector(&routes::STREAM, subject).map(drop)
     }
 
-    fn needs(&self) -> u32 {
-        crate::generated::session::capability::ONE_REQUEST
+    fn needs(&self) -> u64 {
+        super::session::capability::ONE_REQUEST
     }
 }
 
@@ -1970,8 +2042,8 @@ impl Request for StreamDeleteRequest {
         parse_route(&routes::STREAM, subject).map(drop)
     }
 
-    fn needs(&self) -> u32 {
-        crate::generated::session::capability::ONE_REQUEST
+    fn needs(&self) -> u64 {
+        super::session::capability::ONE_REQUEST
     }
 }
 
@@ -1997,8 +2069,8 @@ impl Request for StreamBeginWaitRequest {
         parse_route(&routes::STREAM, subject).map(drop)
     }
 
-    fn needs(&self) -> u32 {
-        crate::generated::session::capability::ONE_REQUEST
+    fn needs(&self) -> u64 {
+        super::session::capability::ONE_REQUEST
     }
 }
 
@@ -2020,8 +2092,8 @@ impl Request for StreamLocateRequest {
         parse_selector(&routes::STREAM, subject).map(drop)
     }
 
-    fn needs(&self) -> u32 {
-        crate::generated::session::capability::ONE_REQUEST
+    fn needs(&self) -> u64 {
+        super::session::capability::ONE_REQUEST
     }
 }
 
@@ -2036,6 +2108,6 @@ impl Subscribe for StreamSubscribeRequest {
         id: |v| StreamSubscribeReply::decode(v).map(|r| r.subscription_id),
         by_id: false,
         unsubscribe: 608,
-        end: |v, _| StreamUnsubscribeRequest { selector: v.to_owned() }.encode(),
+        end: |v, _| StreamUnsubscribeRequest { selector: v.to_owned(), _extensible: () }.encode(),
     };
 }

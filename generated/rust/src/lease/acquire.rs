@@ -33,7 +33,12 @@ pub(crate) struct Key {
 
 impl Key {
     pub fn release(&self, fencing_token: u64) -> LeaseReleaseRequest {
-        LeaseReleaseRequest { route: self.route.clone(), owner_id: self.owner.clone(), fencing_token }
+        LeaseReleaseRequest {
+            route: self.route.clone(),
+            owner_id: self.owner.clone(),
+            fencing_token,
+            ..Default::default()
+        }
     }
 }
 
@@ -149,6 +154,7 @@ pub(crate) async fn grant(engine: &Arc<Engine>, terms: Terms, turn: Turn) -> Res
             owner_id: key.owner.clone(),
             ttl: ttl.as_secs(),
             wait: Some(u32::try_from(step.as_secs()).unwrap_or(u32::MAX)),
+            ..Default::default()
         };
         let follow = Follow::Staged(acquire.clone());
         let reply = session.exchange_with(&request, follow, step).await;
@@ -217,7 +223,7 @@ fn is_lost(error: &Error) -> bool {
 /// Sends RENEW, and returns the fencing token to use from then on (L-46).
 pub(crate) async fn renew(session: &Arc<Session>, key: &Key, fencing_token: u64, ttl: Duration) -> Result<u64, Error> {
     let (route, owner_id) = (key.route.clone(), key.owner.clone());
-    let request = LeaseRenewRequest { route, owner_id, fencing_token, ttl: ttl.as_secs() };
+    let request = LeaseRenewRequest { route, owner_id, fencing_token, ttl: ttl.as_secs(), ..Default::default() };
     Ok(session.exchange(&request).await?.fencing_token)
 }
 

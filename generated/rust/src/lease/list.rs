@@ -199,7 +199,7 @@ impl Listing {
                 self.place = Arc::clone(&engine.state::<Leases>().listings).acquire_owned().await.ok();
             }
             let (selector, cursor) = (self.selector.clone(), self.after.clone());
-            let request = LeaseListRequest { selector, cursor, limit };
+            let request = LeaseListRequest { selector, cursor, limit, ..Default::default() };
             let reply = match &self.session {
                 Some(session) => session.exchange(&request).await?,
                 None => engine.exchange(&request).await?,

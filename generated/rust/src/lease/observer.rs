@@ -420,7 +420,7 @@ impl Observed {
         let gap = Arc::new(Once::new());
         let source: Arc<dyn Watcher> = Arc::new(Source { observed: Arc::clone(self), number, gap: Arc::clone(&gap) });
         let keep = async {
-            let request = LeaseSubscribeRequest { selector: self.selector.as_str().to_owned() };
+            let request = LeaseSubscribeRequest { selector: self.selector.as_str().to_owned(), ..Default::default() };
             let _watching = session.watch(&request, source).await?;
             let mut failures = 0;
             loop {

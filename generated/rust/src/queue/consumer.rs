@@ -222,6 +222,7 @@ impl Consumer {
             wait,
             settles: true,
             attachments: self.options.attachments.then_some(true),
+            ..Default::default()
         }
     }
 }

@@ -125,7 +125,7 @@ fn release(session: &Session, selector: &str, deliveries: &[(QueueDelivery, File
             session.insist(&QueueSettleRequest {
                 route: route.to_owned(),
                 settlements: settlements.collect(),
-                unconfirmed: None,
+                ..Default::default()
             });
         }
     }
@@ -142,7 +142,11 @@ impl Unseen<'_> {
     async fn read_bodies(&mut self) -> Result<(), Error> {
         for (delivery, files) in self.deliveries.iter_mut().filter(|one| !has_body(one)) {
             let route = route(self.selector, delivery).to_owned();
-            let read = self.session.engine.ask(&QueueReadBodyRequest { route, message_id: delivery.message_id }).await;
+            let read = self
+                .session
+                .engine
+                .ask(&QueueReadBodyRequest { route, message_id: delivery.message_id, ..Default::default() })
+                .await;
             // The read is retried across sessions, but the reservations end with theirs.
             self.session.reason().map_or(Ok(()), Err)?;
             match read {
@@ -170,7 +174,13 @@ impl Unseen<'_> {
         release(session, selector, &surplus.collect::<Vec<_>>());
         let extension = |(one, _): &(QueueDelivery, Files)| {
             let route = route(selector, one).to_owned();
-            QueueExtendRequest { route, message_id: one.message_id, token: one.token, reservation }
+            QueueExtendRequest {
+                route,
+                message_id: one.message_id,
+                token: one.token,
+                reservation,
+                ..Default::default()
+            }
         };
         let extensions: Vec<_> = self.deliveries.iter().map(extension).collect();
         let extend = async {
@@ -201,7 +211,11 @@ impl Unseen<'_> {
                 Err(error) => {
                     let (failed, _) = self.deliveries.remove(index);
                     let outcome = Verdict::unfetched(&error).of(failed.message_id, failed.token, failed.sent_at);
-                    self.session.insist(&QueueSettleRequest { route, settlements: vec![outcome], unconfirmed: None });
+                    self.session.insist(&QueueSettleRequest {
+                        route,
+                        settlements: vec![outcome],
+                        ..Default::default()
+                    });
                     return Err(error);
                 }
             }

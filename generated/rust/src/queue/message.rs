@@ -249,7 +249,15 @@ impl Verdict {
     }
 
     pub(super) fn of(self, message_id: u64, token: u64, sent_at: u64) -> QueueSettlement {
-        QueueSettlement { message_id, token, sent_at, outcome: self.outcome, delay: self.delay, reason: self.reason }
+        QueueSettlement {
+            message_id,
+            token,
+            sent_at,
+            outcome: self.outcome,
+            delay: self.delay,
+            reason: self.reason,
+            ..Default::default()
+        }
     }
 }
 
@@ -293,24 +301,46 @@ impl Reservation {
 
     /// Returns a SETTLE for this message alone.
     pub fn request(&self, verdict: Verdict) -> QueueSettleRequest {
-        QueueSettleRequest { route: self.route.clone(), settlements: vec![self.settlement(verdict)], unconfirmed: None }
+        QueueSettleRequest {
+            route: self.route.clone(),
+            settlements: vec![self.settlement(verdict)],
+            ..Default::default()
+        }
     }
 
     fn completion(&self) -> CommitPartComplete {
-        CommitPartComplete { route: self.route.clone(), message_id: self.id, sent_at: self.sent_at }
+        CommitPartComplete {
+            route: self.route.clone(),
+            message_id: self.id,
+            sent_at: self.sent_at,
+            ..Default::default()
+        }
     }
 
     async fn extend(&self, time: Duration) -> Result<(), Error> {
         let (route, message_id, token) = (self.route.clone(), self.id, self.token);
         let run = async {
             check_reservation(time)?;
-            self.session.exchange(&QueueExtendRequest { route, message_id, token, reservation: time.as_secs() }).await
+            self.session
+                .exchange(&QueueExtendRequest {
+                    route,
+                    message_id,
+                    token,
+                    reservation: time.as_secs(),
+                    ..Default::default()
+                })
+                .await
         };
         self.session.engine.operation(operation::QUEUE_EXTEND, &self.route, run).await.map(drop)
     }
 
     async fn complete(&self) -> Result<(), Error> {
-        let request = QueueCompleteRequest { route: self.route.clone(), message_id: self.id, token: self.token };
+        let request = QueueCompleteRequest {
+            route: self.route.clone(),
+            message_id: self.id,
+            token: self.token,
+            ..Default::default()
+        };
         self.session.engine.operation(operation::QUEUE_COMPLETE, &self.route, self.session.exchange(&request)).await?;
         self.settled.store(true, Ordering::Relaxed);
         Ok(())

@@ -261,7 +261,7 @@ impl Shared {
         let bytes = body + headers.map(|header| header.key.len() + header.value.len()).sum::<usize>();
         let size = alone.encode().map_err(invalid)?.len();
         if let Some(session) = self.engine.latest() {
-            session.require(capability::LEVELS | capability::JOBS)?;
+            session.require(capability::LEVELS | capability::JOBS | alone.needs())?;
             if size > session.value_max() {
                 return Err(invalid(format!("a message of {size} bytes does not fit the broker's frame_recv_max")));
             }

@@ -73,9 +73,7 @@ pub(super) fn request(route: &str, key: u128, sequence: u64, entries: Vec<QueueE
         key,
         sequence,
         buffered: Some(true),
-        files: None,
-        upload: None,
-        key_lifetime: None,
+        ..Default::default()
     }
 }
 

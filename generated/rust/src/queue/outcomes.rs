@@ -64,7 +64,7 @@ struct Batch {
 impl Batch {
     fn new(route: &str, now: Duration) -> Self {
         // A cancelled handler is dropped and cannot return, so no retry is ever unconfirmed.
-        let request = QueueSettleRequest { route: route.to_owned(), settlements: Vec::new(), unconfirmed: None };
+        let request = QueueSettleRequest { route: route.to_owned(), settlements: Vec::new(), ..Default::default() };
         let bytes = SETTLE_BYTES + route.len();
         Self { request, answers: Vec::new(), bytes, since: now, sends: 0, progress: Progress::Due(now) }
     }

@@ -111,7 +111,7 @@ impl RpcClient {
         body: impl AsRef<[u8]>,
         options: CallOptions,
     ) -> Result<Vec<u8>, Error> {
-        let mut answer = self.start(route.as_ref(), body.as_ref().to_vec(), options, true)?;
+        let mut answer = start(self, route.as_ref(), body.as_ref().to_vec(), options, true)?;
         let mut joined = Vec::new();
         while let Some(frame) = answer.next().await? {
             joined.extend(frame);
@@ -131,7 +131,7 @@ impl RpcClient {
         body: impl AsRef<[u8]>,
         options: CallOptions,
     ) -> Updates<Result<Vec<u8>, Error>> {
-        let started = self.start(route.as_ref(), body.as_ref().to_vec(), options, false);
+        let started = start(self, route.as_ref(), body.as_ref().to_vec(), options, false);
         Updates::lazy(|out| async move {
             let mut answer = started?;
             while let Some(frame) = answer.next().await? {
@@ -140,40 +140,40 @@ impl RpcClient {
             Ok(())
         })
     }
+}
 
-    /// Starts a call in a task, so that it keeps no turn at the window and its timeout holds while nothing reads.
-    fn start(&self, route: &str, body: Vec<u8>, options: CallOptions, joined: bool) -> Result<Answer, Error> {
-        let (engine, named) = (self.0.engine(), |error: Error| error.named(operation::RPC_CALL, route));
-        let source = options.upload.map(Lent::take).transpose().map_err(named)?;
-        let sink = options.download.map(Lent::take).transpose().map_err(named)?;
-        let default = (joined && source.is_none() && sink.is_none()).then_some(engine.options.request_timeout);
-        let call = Arc::new(Call {
-            engine: Arc::clone(engine),
-            route: route.to_owned(),
-            due: options.timeout.or(default).map(|timeout| engine.clock().now().saturating_add(timeout)),
-            frames: Frames::new(usize::MAX), // the session bounds their bytes
-            joined,
-            downloads: sink.is_some(),
-        });
-        let (frames, running) = (call.frames.clone(), engine.tasks.subscribe());
-        let (reader, dropped) = oneshot::channel::<()>();
-        let stream = Updates::new(&frames, Some(Box::new((reader, self.clone()))));
-        let answer = Answer { call: Arc::clone(&call), frames: stream, sink, fetched: 0 };
-        let task = async move {
-            let _running = running;
-            tokio::select! {
-                biased;
-                _ = dropped => {}
-                result = call.run(body, source) => call.frames.end(result.err().map(Err)),
-            }
-        };
-        engine.spawn(task.in_current_span(), move || {
-            if !frames.ended() {
-                frames.end(Some(Err(closed().but(Outcome::Unknown))));
-            }
-        });
-        Ok(answer)
-    }
+/// Starts a call in a task, so that it keeps no turn at the window and its timeout holds while nothing reads.
+fn start(rpc: &RpcClient, route: &str, body: Vec<u8>, options: CallOptions, joined: bool) -> Result<Answer, Error> {
+    let (engine, named) = (rpc.0.engine(), |error: Error| error.named(operation::RPC_CALL, route));
+    let source = options.upload.map(Lent::take).transpose().map_err(named)?;
+    let sink = options.download.map(Lent::take).transpose().map_err(named)?;
+    let default = (joined && source.is_none() && sink.is_none()).then_some(engine.options.request_timeout);
+    let call = Arc::new(Call {
+        engine: Arc::clone(engine),
+        route: route.to_owned(),
+        due: options.timeout.or(default).map(|timeout| engine.clock().now().saturating_add(timeout)),
+        frames: Frames::new(usize::MAX), // the session bounds their bytes
+        joined,
+        downloads: sink.is_some(),
+    });
+    let (frames, running) = (call.frames.clone(), engine.tasks.subscribe());
+    let (reader, dropped) = oneshot::channel::<()>();
+    let stream = Updates::new(&frames, Some(Box::new((reader, rpc.clone()))));
+    let answer = Answer { call: Arc::clone(&call), frames: stream, sink, fetched: 0 };
+    let task = async move {
+        let _running = running;
+        tokio::select! {
+            biased;
+            _ = dropped => {}
+            result = call.run(body, source) => call.frames.end(result.err().map(Err)),
+        }
+    };
+    engine.spawn(task.in_current_span(), move || {
+        if !frames.ended() {
+            frames.end(Some(Err(closed().but(Outcome::Unknown))));
+        }
+    });
+    Ok(answer)
 }
 
 pub(super) struct Call {
@@ -252,9 +252,10 @@ impl Call {
             call_id: [0; 16],
             route: self.route.clone(),
             body,
-            ext: Some(RpcBudgetExt { budget: 0 }), // takes its room until the call is sent
+            ext: Some(RpcBudgetExt { budget: 0, ..Default::default() }), // takes its room until the call is sent
             attachments: self.downloads.then_some(true),
             files: attached(source.as_ref().map(|_| Attachment { id: [0; 16], size: 0 })),
+            ..Default::default()
         };
         let large = move_out(engine, &mut request)?.pop();
         if request.files.is_none() {
@@ -324,7 +325,7 @@ impl Call {
 
 fn budget(left: Duration) -> RpcBudgetExt {
     let ms = left.as_nanos().div_ceil(1_000_000).min(RPC_BUDGET_MS_MAX.into());
-    RpcBudgetExt { budget: u32::try_from(ms).unwrap_or(u32::MAX) }
+    RpcBudgetExt { budget: u32::try_from(ms).unwrap_or(u32::MAX), ..Default::default() }
 }
 
 pub(crate) fn late() -> Error {

@@ -89,8 +89,11 @@ impl<'a> Reading<'a> {
             return Err(invalid("only one of from, from_end and since can be set"));
         }
         let since = options.since.map(|since| encode_instant("since", since)).transpose()?;
-        let locate =
-            (options.from_end || since.is_some()).then(|| StreamLocateRequest { selector: selector.to_owned(), since });
+        let locate = (options.from_end || since.is_some()).then(|| StreamLocateRequest {
+            selector: selector.to_owned(),
+            since,
+            ..Default::default()
+        });
         let limit = options.page_size.map_or(STREAM_READ_ITEMS_MAX, u64::from);
         let limit = check_range("page_size", limit, 1, STREAM_READ_ITEMS_MAX)?;
         let wait = if follow { STREAM_FETCH_WAIT_MS_MAX } else { 0 };
@@ -98,13 +101,13 @@ impl<'a> Reading<'a> {
         let fetch = StreamFetchRequest {
             selector: selector.to_owned(),
             position: options.from,
-            until: None,
             limit: u32::try_from(limit).unwrap_or(u32::MAX),
             wait: u32::try_from(wait).unwrap_or(u32::MAX),
             data_id,
             known_end: data_id.map_or(0, |_| options.from),
             fail_on_removed: options.fail_on_removed,
             filter: options.filter()?,
+            ..Default::default()
         };
         Ok(Self { engine, follow, axis, locate, fetch })
     }

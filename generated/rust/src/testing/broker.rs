@@ -15,6 +15,7 @@ use crate::base::clock::{Clock, Once, random};
 use crate::base::codec::{CodecError, Record, push_record, split_records};
 use crate::base::operation::Message;
 use crate::core::options::ConnectOptions;
+use crate::core::session::split_capabilities;
 use crate::generated::bounds::{FRAME_RECV_MAX, HEARTBEAT_MS, RECORDS_PER_FRAME_MAX, SESSION_IDLE_MS};
 use crate::generated::defaults::SPEC_FINGERPRINT;
 use crate::generated::session::{
@@ -284,14 +285,20 @@ impl Broker {
                         max_frame_bytes: u32::try_from(FRAME_RECV_MAX).unwrap_or(u32::MAX),
                         heartbeat_ms: u32::try_from(HEARTBEAT_MS).unwrap_or(u32::MAX),
                         spec_fingerprint: SPEC_FINGERPRINT,
-                        more_capabilities: None,
+                        ..Default::default()
                     };
                     // Frozen: an SDK must never need a later capability to connect, or for an ordinary call.
                     let capabilities = capability::CORRELATION
                         | capability::LIFECYCLE
                         | capability::LIVE_INVENTORY
                         | capability::RPC_CANCELLATION;
-                    link.peer.push(&ServerHello { version: 1, capabilities, lifecycle: Some(lifecycle) });
+                    let (capabilities, _) = split_capabilities(capabilities);
+                    link.peer.push(&ServerHello {
+                        version: 1,
+                        capabilities,
+                        lifecycle: Some(lifecycle),
+                        ..Default::default()
+                    });
                 }
                 Correlate::TYPE => label = Correlate::decode(value)?.id,
                 Ping::TYPE => {

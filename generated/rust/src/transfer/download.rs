@@ -74,7 +74,7 @@ async fn copy(
         while window.has_room()
             && let Some(block) = requests.next()
         {
-            window.send(AttachmentReadRequest { id: payload.id, block });
+            window.send(AttachmentReadRequest { id: payload.id, block, ..Default::default() });
         }
         let data = checked(payload, block, window.next().await?)?;
         sink.write_all(&data).await.map_err(|error| aborted("sink", error))?;

@@ -178,7 +178,7 @@ impl Drop for Transfer {
         if let Some(id) = self.unfinished
             && let Some(session) = transfers.session()
         {
-            session.insist(&AttachmentDropRequest { id });
+            session.insist(&AttachmentDropRequest { id, ..Default::default() });
         }
         let mut state = lock(&transfers.state);
         state.running -= 1;

@@ -54,18 +54,11 @@ impl Packable for QueueEnqueueRequest {}
 
 impl Packable for QueueEnqueueBatchRequest {
     fn pack(&mut self) -> Option<Result<Packed, Error>> {
-        let empty = Self {
-            route: String::new(),
-            entries: Vec::new(),
-            key: None,
-            sequence: None,
-            buffered: None,
-            files: None,
-            upload: None,
-            key_lifetime: None,
-        };
         let entries = (self.entries.len() as u64 <= QUEUE_BATCH_MAX).then(|| std::mem::take(&mut self.entries))?;
-        Some(Packed::new(&self.route, entries.into_iter().map(|entry| Self { entries: vec![entry], ..empty.clone() })))
+        Some(Packed::new(
+            &self.route,
+            entries.into_iter().map(|entry| Self { entries: vec![entry], ..Self::default() }),
+        ))
     }
 
     fn set_upload(&mut self, id: [u8; 16]) {
@@ -78,19 +71,14 @@ pub(crate) struct Prepared<R> {
     pub request: R,
     /// Its encoded size.
     pub size: usize,
-    has_upload: bool,
-}
-
-impl<R: Packable> Prepared<R> {
-    /// Returns the capabilities that a broker must have for it.
-    pub fn needs(&self) -> u32 {
-        self.request.needs() | if self.has_upload { capability::WORKERS } else { 0 }
-    }
+    /// The capabilities that a broker must have for it, and for its items in an upload.
+    pub needs: u64,
 }
 
 pub(crate) fn fit<R: Packable>(engine: &Engine, mut request: R) -> Result<(Prepared<R>, Option<Packed>), Error> {
+    let needs = request.needs();
     let error = match request.encode() {
-        Ok(value) => return Ok((Prepared { request, size: value.len(), has_upload: false }, None)),
+        Ok(value) => return Ok((Prepared { request, size: value.len(), needs }, None)),
         Err(error) => error,
     };
     engine.refused()?;
@@ -99,5 +87,5 @@ pub(crate) fn fit<R: Packable>(engine: &Engine, mut request: R) -> Result<(Prepa
     let packed = packed.ok_or_else(|| R::unfit(error))??;
     request.set_upload([0; 16]);
     let size = request.encode().map_err(invalid)?.len();
-    Ok((Prepared { request, size, has_upload: true }, Some(packed)))
+    Ok((Prepared { request, size, needs: needs | capability::WORKERS }, Some(packed)))
 }

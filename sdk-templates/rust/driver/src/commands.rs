@@ -1,7 +1,7 @@
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex};
 
-use fitzwire::testing::NamedValue;
+use fitzwire::testing::NAMED_SUBSCRIPTIONS;
 use fitzwire::{
     AcquireOptions, CallOptions, Client, ClientStats, ConnectOptions, InventoryObserver, Lease, LeaseState,
     ListOptions, ObserveOptions, ServeOptions, SubscribeOptions,
@@ -17,7 +17,7 @@ use crate::values::{
     observer_status, read_vector, snapshot, status, whole_ms,
 };
 use crate::workers::Handlers;
-use crate::{attachments, commits, kv, logs, outboxes, queues, schedules, telemetry};
+use crate::{attachments, commits, kv, logs, named, outboxes, queues, schedules, telemetry};
 
 /// How many changes of a subscription are read ahead, so that a runner that reads none loses none to an overflow.
 const SUBSCRIPTION_AHEAD: usize = 1 << 12;
@@ -52,13 +52,10 @@ pub async fn run(command: &str, call: &Call) -> Outcome {
             driver.time.seed(call.number("seed")?.unwrap_or_default());
             Ok(Value::Null)
         }
-        "method.call" => {
-            let values = named_value(call.args.get("values").unwrap_or(&Value::Null));
-            let values = fitzwire::testing::call_named(&client(call)?, &call.word("method"), &values).await?;
-            Ok(json!({ "values": json_of(values) }))
-        }
+        "method.call" => named::call_method(call).await,
         "commit.apply" => commits::apply(call).await,
         "vector.read" => read_vector(&call.word("bytes"), &call.word("dir")),
+        _ if NAMED_SUBSCRIPTIONS.contains(&command) => named::subscribe(command, call).await,
         _ => match command.split_once('.') {
             Some(("client", act)) => client_command(act, call).await,
             Some(("lease", act)) => lease_command(act, call).await,
@@ -512,23 +509,4 @@ async fn rpc_command(act: &str, call: &Call) -> Outcome {
         _ => return unsupported(act),
     }
     Ok(Value::Null)
-}
-
-fn named_value(json: &Value) -> NamedValue {
-    match json {
-        Value::Null => NamedValue::Null,
-        Value::String(text) => NamedValue::Text(text.clone()),
-        Value::Array(items) => NamedValue::List(items.iter().map(named_value).collect()),
-        Value::Object(fields) => NamedValue::Record(fields.iter().map(|(k, v)| (k.clone(), named_value(v))).collect()),
-        other => NamedValue::Text(other.to_string()),
-    }
-}
-
-fn json_of(value: NamedValue) -> Value {
-    match value {
-        NamedValue::Null => Value::Null,
-        NamedValue::Text(text) => text.into(),
-        NamedValue::List(items) => items.into_iter().map(json_of).collect(),
-        NamedValue::Record(fields) => fields.into_iter().map(|(name, value)| (name, json_of(value))).collect(),
-    }
 }

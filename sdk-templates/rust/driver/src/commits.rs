@@ -9,6 +9,7 @@ use crate::commands::{client, mistake};
 use crate::driver::{Handle, lock};
 use crate::failure::{Failure, Outcome};
 use crate::logs;
+use crate::named::with_job_options;
 
 pub async fn apply(call: &Call) -> Outcome {
     let mut commit = Commit::new();
@@ -56,7 +57,7 @@ fn with_part(commit: Commit, part: &Call) -> Result<Commit, Failure> {
                 .headers(headers.map(|(key, value)| (key, value.as_str().unwrap_or_default())))
                 .max_attempts(part.number("max_attempts")?.unwrap_or_default())
                 .expires_after(part.ms("expires_after_ms")?.unwrap_or_default());
-            commit.send(route, entry)
+            commit.send(route, with_job_options(entry, part)?)
         }
         kind => return Err(Failure::Mistake(format!("no part has the kind {kind:?}"))),
     })

@@ -9,6 +9,7 @@ mod driver;
 mod failure;
 mod kv;
 mod logs;
+mod named;
 mod outboxes;
 mod queues;
 mod schedules;

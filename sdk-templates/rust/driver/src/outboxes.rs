@@ -7,6 +7,7 @@ use crate::call::Call;
 use crate::commands::{client, mistake, set, unsupported};
 use crate::driver::Handle;
 use crate::failure::{Failure, Outcome};
+use crate::named::with_job_options;
 
 /// Returns the value that an argument names.
 fn choice<T: ToString, const N: usize>(call: &Call, name: &str, values: [T; N]) -> Result<Option<T>, Failure> {
@@ -38,9 +39,11 @@ pub async fn command(act: &str, call: &Call) -> Outcome {
     let Handle::Outbox(outbox) = call.handle(&call.of)? else { return mistake(call) };
     match act {
         "put" => {
-            let number = match call.ms("delay_ms")? {
-                Some(delay) => outbox.put_entry(QueueEntry::new(call.bytes("bytes")?).delay(delay)).await?,
-                None => outbox.put(call.bytes("bytes")?).await?,
+            let number = if call.args.contains_key("delay_ms") || call.args.contains_key("options") {
+                let entry = QueueEntry::new(call.bytes("bytes")?).delay(call.ms("delay_ms")?.unwrap_or_default());
+                outbox.put_entry(with_job_options(entry, call)?).await?
+            } else {
+                outbox.put(call.bytes("bytes")?).await?
             };
             Ok(json!({ "number": number }))
         }

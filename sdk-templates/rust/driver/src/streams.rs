@@ -1,6 +1,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use fitzwire::testing::{NamedEvent, NamedSubscription};
 use fitzwire::{Error, NoticeEvent, NoticeSubscription, Updates};
 use serde_json::{Value, json};
 use tokio::sync::watch;
@@ -21,6 +22,12 @@ impl<T: Send + 'static> Items<T> for Updates<Result<T, Error>> {
 impl Items<NoticeEvent> for NoticeSubscription {
     async fn next(&mut self) -> Option<Result<NoticeEvent, Error>> {
         NoticeSubscription::next(self).await
+    }
+}
+
+impl Items<NamedEvent> for NamedSubscription {
+    async fn next(&mut self) -> Option<Result<NamedEvent, Error>> {
+        NamedSubscription::next(self).await
     }
 }
 

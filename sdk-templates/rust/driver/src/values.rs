@@ -2,8 +2,8 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use fitzwire::testing::{Form, RECORDS, decode_refusal, push_record, split_records};
 use fitzwire::{
-    Class, ConnStatus, Inventory, InventoryChange, Lease, LeaseChange, LeaseEntry, NoticeEvent, NoticeRefusal,
-    ObserverStatus, QueueBacklog,
+    Class, ConnStatus, Inventory, InventoryChange, Lease, LeaseChange, LeaseEntry, NoticeEvent, NoticeGap,
+    NoticeRefusal, ObserverStatus, QueueBacklog,
 };
 use serde_json::{Value, json};
 
@@ -174,9 +174,13 @@ pub fn notice_event(event: NoticeEvent) -> Value {
                 "due_ms": due.map(|since| since.as_secs() * 1000 + u64::from(since.subsec_millis())),
             })
         }
-        NoticeEvent::Gap(gap) => json!({ "gap": { "reason": gap.reason.as_str(), "lost": gap.lost } }),
+        NoticeEvent::Gap(missed) => gap(missed),
         _ => Value::Null,
     }
+}
+
+pub fn gap(gap: NoticeGap) -> Value {
+    json!({ "gap": { "reason": gap.reason.as_str(), "lost": gap.lost } })
 }
 
 pub fn notice_refusal(refusal: &NoticeRefusal) -> Value {

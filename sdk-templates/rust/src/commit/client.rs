@@ -5,14 +5,13 @@ use std::time::Duration;
 use crate::base::codec::Record;
 use crate::base::error::{Error, invalid};
 use crate::base::pattern::Grammar;
-use crate::core::method::{encode_route, encode_seconds, unless_zero};
+use crate::core::method::encode_route;
 use crate::core::options::options;
-use crate::generated::bounds::QUEUE_DELAY_SECS_MAX;
 use crate::generated::commit::{
-    CommitFence, CommitFile, CommitHeader, CommitPart, CommitPartAppend, CommitPartCheck, CommitPartInsert,
-    CommitPartPut, CommitPartRemove, CommitPartSend,
+    CommitFence, CommitFile, CommitPart, CommitPartAppend, CommitPartCheck, CommitPartInsert, CommitPartPut,
+    CommitPartRemove, CommitPartSend,
 };
-use crate::generated::methods::QueueEntry;
+use crate::generated::methods::{QueueEntry, encode_queue_entry, send_part};
 use crate::generated::routes;
 use crate::kv::entry::{check_sizes, encode_ttl};
 use crate::lease::handle::Lease;
@@ -99,7 +98,14 @@ impl Commit {
         let (key, value) = (key.as_ref().to_vec(), value.as_ref().to_vec());
         self.with_part(&routes::KV, route.as_ref(), |route| {
             let ttl = encode_ttl(options.ttl)?;
-            Ok(CommitPart::Put(CommitPartPut { route, key, value, ttl, if_version: options.if_version }))
+            Ok(CommitPart::Put(CommitPartPut {
+                route,
+                key,
+                value,
+                ttl,
+                if_version: options.if_version,
+                ..Default::default()
+            }))
         })
     }
 
@@ -114,7 +120,13 @@ impl Commit {
     ) -> Self {
         let (key, value) = (key.as_ref().to_vec(), value.as_ref().to_vec());
         self.with_part(&routes::KV, route.as_ref(), |route| {
-            Ok(CommitPart::Insert(CommitPartInsert { route, key, value, ttl: encode_ttl(options.ttl)? }))
+            Ok(CommitPart::Insert(CommitPartInsert {
+                route,
+                key,
+                value,
+                ttl: encode_ttl(options.ttl)?,
+                ..Default::default()
+            }))
         })
     }
 
@@ -123,7 +135,12 @@ impl Commit {
     pub fn delete(self, route: impl AsRef<str>, key: impl AsRef<[u8]>, options: CommitDeleteOptions) -> Self {
         let key = key.as_ref().to_vec();
         self.with_part(&routes::KV, route.as_ref(), |route| {
-            Ok(CommitPart::Remove(CommitPartRemove { route, key, if_version: options.if_version }))
+            Ok(CommitPart::Remove(CommitPartRemove {
+                route,
+                key,
+                if_version: options.if_version,
+                ..Default::default()
+            }))
         })
     }
 
@@ -132,7 +149,7 @@ impl Commit {
     pub fn check(self, route: impl AsRef<str>, key: impl AsRef<[u8]>, version: u64) -> Self {
         let key = key.as_ref().to_vec();
         self.with_part(&routes::KV, route.as_ref(), |route| {
-            Ok(CommitPart::Check(CommitPartCheck { route, key, version }))
+            Ok(CommitPart::Check(CommitPartCheck { route, key, version, ..Default::default() }))
         })
     }
 
@@ -146,6 +163,7 @@ impl Commit {
                 metadata: entry.metadata,
                 discriminator: entry.r#type,
                 expected_offset: options.expected_offset,
+                ..Default::default()
             }))
         })
     }
@@ -154,15 +172,7 @@ impl Commit {
     #[must_use]
     pub fn send(self, route: impl AsRef<str>, entry: QueueEntry) -> Self {
         self.with_part(&routes::QUEUE, route.as_ref(), |route| {
-            let headers = entry.headers.into_iter().map(|(key, value)| CommitHeader { key, value });
-            Ok(CommitPart::Send(CommitPartSend {
-                route,
-                body: entry.body,
-                delay: unless_zero(encode_seconds("delay", entry.delay, QUEUE_DELAY_SECS_MAX)?),
-                headers: unless_zero(headers.collect()),
-                max_attempts: unless_zero(entry.max_attempts),
-                expires_after: unless_zero(encode_seconds("expires_after", entry.expires_after, QUEUE_DELAY_SECS_MAX)?),
-            }))
+            Ok(CommitPart::Send(CommitPartSend { route, ..send_part(encode_queue_entry(entry)?) }))
         })
     }
 
@@ -178,7 +188,7 @@ impl Commit {
             self.attachments.get_or_insert_default().push(File::new(index, false, attachment));
         } else {
             let error = invalid("only a put, insert, append or send takes an attachment, and only one");
-            self.parts[index] = Err(error.of_part(index, part_route(part)));
+            self.parts[index] = Err(error.of_part(index, part.route()));
         }
         self
     }
@@ -195,7 +205,12 @@ impl Commit {
     #[must_use]
     pub fn fence_token(mut self, route: impl AsRef<str>, fencing_token: u64, broker_lifetime: impl AsRef<str>) -> Self {
         let fence = encode_route(&routes::LEASE, route.as_ref().to_owned()).and_then(|route| {
-            Ok(CommitFence { route, fencing_token, broker_lifetime_id: encode_lifetime(broker_lifetime.as_ref())? })
+            Ok(CommitFence {
+                route,
+                fencing_token,
+                broker_lifetime_id: encode_lifetime(broker_lifetime.as_ref())?,
+                ..Default::default()
+            })
         });
         self.fence = Some(fence.map_err(|error| invalid(format!("fence: {}", error.text()))));
         self
@@ -226,7 +241,7 @@ pub(super) fn check_part(part: &CommitPart) -> Result<(), Error> {
         CommitPart::Insert(part) => check_sizes(&part.route, &part.key, &part.value)?,
         CommitPart::Remove(part) => check_sizes(&part.route, &part.key, &[])?,
         CommitPart::Check(part) => check_sizes(&part.route, &part.key, &[])?,
-        CommitPart::Append(_) | CommitPart::Send(_) | CommitPart::Complete(_) => {}
+        _ => {}
     }
     part.encode().map(drop).map_err(invalid)
 }
@@ -237,19 +252,7 @@ pub(super) fn part_body(part: &mut CommitPart) -> Option<Item<'_>> {
         CommitPart::Insert(part) => Some(Item::value(&part.route, &part.key, &mut part.value)),
         CommitPart::Append(part) => Some(Item::record(&part.route, &part.metadata, &mut part.body)),
         CommitPart::Send(part) => Some(Item::message(&part.route, &mut part.body)),
-        CommitPart::Remove(_) | CommitPart::Check(_) | CommitPart::Complete(_) => None,
-    }
-}
-
-pub(super) fn part_route(part: &CommitPart) -> &str {
-    match part {
-        CommitPart::Put(part) => &part.route,
-        CommitPart::Insert(part) => &part.route,
-        CommitPart::Remove(part) => &part.route,
-        CommitPart::Check(part) => &part.route,
-        CommitPart::Append(part) => &part.route,
-        CommitPart::Send(part) => &part.route,
-        CommitPart::Complete(part) => &part.route,
+        _ => None,
     }
 }
 

@@ -353,7 +353,7 @@ impl Engine {
     }
 
     /// Whether the latest session takes a request of a size that needs some capabilities.
-    pub fn can_send(&self, size: usize, needs: u32) -> bool {
+    pub fn can_send(&self, size: usize, needs: u64) -> bool {
         lock(&self.latest).as_ref().is_some_and(|session| size <= session.value_max() && session.require(needs).is_ok())
     }
 

@@ -1,4 +1,5 @@
-//! What generated methods are made of: conversions between public and wire values, and the pager.
+//! What generated methods are made of: conversions between public and wire values, the pager, and the
+//! service of a generated subscription.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -6,9 +7,12 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use super::engine::Open;
 use super::options::check_seconds;
+use super::service::{Service, Then};
+use super::session::{Session, State};
+use super::subscription::SubscriptionEvent;
 use crate::base::channel::Updates;
 use crate::base::error::{Error, invalid, violation};
-use crate::base::operation::Operation;
+use crate::base::operation::{Message, Operation};
 use crate::base::pattern::{Grammar, parse_route, parse_selector};
 
 /// Converts the arguments of an operation that has not begun, and names the operation in an error.
@@ -73,6 +77,11 @@ pub(crate) fn map_of(
     pairs.into_iter().map(|(key, value)| (key.into(), value.into())).collect()
 }
 
+/// Sends the request of a method, whose name its span and errors get.
+pub(crate) async fn ask<R: Operation>(client: &Open, name: &'static str, request: &R) -> Result<R::Reply, Error> {
+    client.engine().ask_as(name, request, request.wait()).await
+}
+
 /// One reply of a paged method.
 pub(crate) struct Page<Item, Cursor> {
     pub more: bool,
@@ -83,6 +92,7 @@ pub(crate) struct Page<Item, Cursor> {
 /// Yields the items of a listing, and requests each page when the reader reaches it. An error comes once and last.
 pub(crate) fn paged<R, Item, Cursor>(
     client: &Arc<Open>,
+    name: &'static str,
     first: Result<R, Error>,
     cursor: fn(&mut R) -> &mut Option<Cursor>,
     read: fn(R::Reply) -> Page<Item, Cursor>,
@@ -96,7 +106,7 @@ where
     Updates::lazy(|out| async move {
         let mut request = first?;
         loop {
-            let Page { more, next, items } = read(client.engine().ask(&request).await?);
+            let Page { more, next, items } = read(ask(&client, name, &request).await?);
             for item in items {
                 out.give(item).await;
             }
@@ -104,9 +114,31 @@ where
                 return Ok(());
             }
             if next.is_none() || next == *cursor(&mut request) {
-                return Err(violation("the page cursor does not advance").named(R::NAME, request.subject()));
+                return Err(violation("the page cursor does not advance").named(name, request.subject()));
             }
             *cursor(&mut request) = next;
         }
     })
+}
+
+/// Hands a domain's pushes to its generated subscriptions.
+pub(crate) struct Pushes<M, T> {
+    pub domain: u8,
+    /// Checks a push and makes an item of it.
+    pub read: fn(M) -> Result<T, Error>,
+}
+
+impl<M: Message + 'static, T: Send + 'static> Service for Pushes<M, T> {
+    fn pushes(&self) -> &'static [u16] {
+        const { &[M::TYPE] }
+    }
+
+    fn received(&self, session: &Arc<Session>, state: &mut State, _kind: u16, value: &[u8]) -> Result<Then, Error> {
+        Ok(session.pushed(state, self.domain, value, |push| (self.read)(push).map(SubscriptionEvent::Item)))
+    }
+}
+
+/// Checks the route of a push.
+pub(crate) fn check_pushed_route(grammar: &Grammar, route: &str) -> Result<(), Error> {
+    parse_route(grammar, route).map(drop).map_err(violation)
 }

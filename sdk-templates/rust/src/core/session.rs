@@ -26,17 +26,11 @@ use crate::generated::session::{
 };
 
 /// The capabilities that the SDK needs.
-const WANTED: u32 = capability::CORRELATION | capability::LIFECYCLE | capability::LIVE_INVENTORY;
+const WANTED: u64 = capability::CORRELATION | capability::LIFECYCLE | capability::LIVE_INVENTORY;
 
-/// The capabilities that the SDK asks for, and that only some calls need.
-const OPTIONAL: u32 = capability::SCHEDULE_JOBS
-    | capability::SLOW_HANDLERS
-    | capability::ONE_REQUEST
-    | capability::COMMITS
-    | capability::TRANSFER
-    | capability::LEVELS
-    | capability::WORKERS
-    | capability::TICKETS;
+/// The capabilities that the SDK uses without asking for them. It asks for all others of the specification.
+const UNASKED: u64 =
+    capability::SESSION_METADATA | capability::KV_SCAN_EXCLUSIVE | capability::RPC_CANCELLATION | capability::JOBS;
 
 /// What a session is for.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -117,7 +111,7 @@ pub(crate) struct Session {
     pub issues_tickets: bool,
     /// Identity of the broker process.
     pub lifetime: String,
-    capabilities: u32,
+    capabilities: u64,
     incarnation: u64,
     /// How many IDs were handed out.
     ids: AtomicU64,
@@ -152,13 +146,16 @@ impl Session {
     ) -> Result<Arc<Self>, Error> {
         let (mut incoming, mut outgoing) = connection;
         let mut first = Vec::new();
-        push(&mut first, &Connect { token: token.to_owned() })?;
+        push(&mut first, &Connect { token: token.to_owned(), ..Default::default() })?;
+        let asked = capability::NAMES.iter().fold(0, |all, (_, bit)| all | bit) & !UNASKED;
+        let (capabilities, more_capabilities) = split_capabilities(asked);
         let hello = ClientHello {
-            capabilities: WANTED | OPTIONAL,
+            capabilities,
+            more_capabilities,
             sdk_name: format!("{SCHEME}/rust"),
             sdk_version: SPEC_VERSION.to_owned(),
             spec_fingerprint: SPEC_FINGERPRINT,
-            more_capabilities: None,
+            ..Default::default()
         };
         push(&mut first, &hello)?;
         let answered = engine.clock().now();
@@ -189,7 +186,7 @@ impl Session {
         });
         if let Some(name) = engine.options.service_name.as_ref().filter(|_| session.can(capability::SESSION_METADATA)) {
             let mut message = Vec::new();
-            push(&mut message, &SessionMetadata { service_name: name.clone() })?;
+            push(&mut message, &SessionMetadata { service_name: name.clone(), ..Default::default() })?;
             session.write_message(&mut session.lock(), message);
         }
         session.take(&records[1..]).await?;
@@ -212,7 +209,7 @@ impl Session {
     }
 
     /// Fails with `conn.unsupported` unless the broker has all the capabilities.
-    pub fn require(&self, capabilities: u32) -> Result<(), Error> {
+    pub fn require(&self, capabilities: u64) -> Result<(), Error> {
         if self.engine.options.is_in_memory() {
             return Ok(()); // the in-memory broker rejects what it lacks, with an error that names the alternative
         }
@@ -231,7 +228,7 @@ impl Session {
     }
 
     /// Whether the broker has announced a capability.
-    pub fn can(&self, capability: u32) -> bool {
+    pub fn can(&self, capability: u64) -> bool {
         self.capabilities & capability != 0
     }
 
@@ -326,8 +323,15 @@ pub(super) fn stale() -> Error {
     failure(Code::HandleStale, "the session has ended")
 }
 
+/// Returns capabilities as a hello carries them: bits 0 to 31, and the higher ones if any is set.
+pub(crate) fn split_capabilities(all: u64) -> (u32, Option<u32>) {
+    #[allow(clippy::cast_possible_truncation, reason = "the rest is in the other half")]
+    let (low, high) = (all as u32, (all >> u32::BITS) as u32);
+    (low, (high != 0).then_some(high))
+}
+
 /// Reads the first record of the broker: a hello, or the reason why there is none (W-34).
-fn greeted((kind, value): (u16, &[u8]), token: &str) -> Result<(u32, LifecycleHello), Error> {
+fn greeted((kind, value): (u16, &[u8]), token: &str) -> Result<(u64, LifecycleHello), Error> {
     if kind == Goaway::TYPE {
         let Goaway { code, reason, .. } = decode(value)?;
         let refusal = Refusal { code: Some(code), message: hide(reason, token) };
@@ -337,6 +341,8 @@ fn greeted((kind, value): (u16, &[u8]), token: &str) -> Result<(u32, LifecycleHe
         return Err(violation("the first record is neither a hello nor a rejection"));
     }
     let ServerHello { capabilities, lifecycle, .. } = decode(value)?;
+    let more = lifecycle.as_ref().and_then(|lifecycle| lifecycle.more_capabilities).unwrap_or_default();
+    let capabilities = u64::from(more) << u32::BITS | u64::from(capabilities);
     match lifecycle {
         Some(lifecycle) if capabilities & WANTED == WANTED => Ok((capabilities, lifecycle)),
         _ => {

@@ -53,7 +53,7 @@ impl Session {
                     state.nonce += 1;
                     due = now + self.heartbeat;
                     let mut message = Vec::new();
-                    let _ = push(&mut message, &Ping { nonce: state.nonce });
+                    let _ = push(&mut message, &Ping { nonce: state.nonce, ..Default::default() });
                     self.write_message(&mut state, message);
                 }
                 due.min(silent_at)

@@ -134,7 +134,7 @@ impl Session {
                     return Err(violation("pings whose answers are not read"));
                 }
                 let mut message = Vec::new();
-                push(&mut message, &Pong { nonce: decode::<Ping>(value)?.nonce })?;
+                push(&mut message, &Pong { nonce: decode::<Ping>(value)?.nonce, ..Default::default() })?;
                 self.write_message(state, message);
             }
             Pong::TYPE if decode::<Pong>(value)?.nonce == state.nonce => {

@@ -175,7 +175,7 @@ impl Session {
         state.labels += 1;
         let label = state.labels;
         let mut message = Vec::new();
-        push(&mut message, &Correlate { id: label })?;
+        push(&mut message, &Correlate { id: label, ..Default::default() })?;
         push_record(&mut message, kind.number, value);
         self.check_length(&message)?;
         let at_once = self.purpose == Purpose::Transfers || follow.is_urgent();
@@ -279,7 +279,7 @@ impl Session {
         self.fewer.notify_waiters();
         if cancellable {
             let mut message = Vec::new();
-            let _ = push(&mut message, &Cancel { correlation_id: label });
+            let _ = push(&mut message, &Cancel { correlation_id: label, ..Default::default() });
             self.write_message(&mut state, message);
         }
         let too_many = state.given_up > SDK_CANCELLED_MAX;

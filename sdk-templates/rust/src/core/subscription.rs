@@ -1,4 +1,4 @@
-//! Subscriptions that are restored after a reconnect, for every domain whose pushes are notices.
+//! Subscriptions that are restored after a reconnect, and the notices that most of them yield.
 
 use std::any::Any;
 use std::future::poll_fn;
@@ -88,8 +88,8 @@ pub struct NoticeGap {
 
 impl NoticeGap {
     /// Adds an item that is dropped. Only the count of an overflow is complete, so that any other reason wins.
-    fn join(self, item: NoticeEvent) -> Self {
-        let other = if let NoticeEvent::Gap(gap) = item { gap } else { Self { lost: 1, ..self } };
+    fn join<T>(self, item: SubscriptionEvent<T>) -> Self {
+        let other = if let SubscriptionEvent::Gap(gap) = item { gap } else { Self { lost: 1, ..self } };
         let reason = if self.reason == Reason::Overflow { other.reason } else { self.reason };
         Self { reason, lost: self.lost.saturating_add(other.lost) }
     }
@@ -113,32 +113,42 @@ impl Notice {
     }
 }
 
-/// A stream of notices and gaps that comes back by itself after a reconnect. Dropping it ends it. Otherwise its last
-/// item is an error: `sub.lost` when the client was closed, or the refusal that keeps it from coming back.
-pub struct NoticeSubscription {
-    pattern: String,
-    items: Updates<Result<NoticeEvent, Error>>,
+/// One item of a [`Subscription`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum SubscriptionEvent<T> {
+    /// The broker has pushed an item.
+    Item(T),
+    /// Items are or may be missing at this place.
+    Gap(NoticeGap),
 }
 
-impl NoticeSubscription {
-    /// The text that was subscribed to.
+/// A stream of a domain's pushes and of gaps, which is restored after a reconnect. Dropping it ends it. Otherwise its
+/// last item is an error: `sub.lost` when the client was closed, or the error response that prevents its restoration.
+pub struct Subscription<T> {
+    pattern: String,
+    items: Updates<Result<SubscriptionEvent<T>, Error>>,
+}
+
+impl<T> Subscription<T> {
+    /// The selector that was subscribed to.
     #[must_use]
     pub fn pattern(&self) -> &str {
         &self.pattern
     }
 
-    /// Returns the next item, or waits for it; None behind the last one. A call that is given up takes nothing.
-    pub async fn next(&mut self) -> Option<Result<NoticeEvent, Error>> {
+    /// Returns the next item, or waits for it; None after the last one. A call that is cancelled takes nothing.
+    pub async fn next(&mut self) -> Option<Result<SubscriptionEvent<T>, Error>> {
         poll_fn(|context| Pin::new(&mut *self).poll_next(context)).await
     }
 }
 
-impl Stream for NoticeSubscription {
-    type Item = Result<NoticeEvent, Error>;
+impl<T> Stream for Subscription<T> {
+    type Item = Result<SubscriptionEvent<T>, Error>;
 
     fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
         let item = ready!(Pin::new(&mut self.items).poll_next(context));
-        if let Some(Ok(NoticeEvent::Gap(gap))) = &item {
+        if let Some(Ok(SubscriptionEvent::Gap(gap))) = &item {
             // Not earlier, because a gap grows until it is read.
             let lost = subscription_lost(&self.pattern, gap.reason, gap.lost, None);
             event(name::SUBSCRIPTION_LOST, &self.pattern, gap.lost, Some(&lost));
@@ -147,13 +157,58 @@ impl Stream for NoticeSubscription {
     }
 }
 
-/// Subscribes in any domain whose pushes are notices. Without options they are merged: one that is unread stands for
-/// all behind it, because the reader only wants to know when to read again.
+impl NoticeEvent {
+    fn of(event: SubscriptionEvent<Notice>) -> Self {
+        match event {
+            SubscriptionEvent::Item(notice) => Self::Notice(notice),
+            SubscriptionEvent::Gap(gap) => Self::Gap(gap),
+        }
+    }
+}
+
+/// A stream of notices and gaps that comes back by itself after a reconnect. Dropping it ends it. Otherwise its last
+/// item is an error: `sub.lost` when the client was closed, or the refusal that keeps it from coming back.
+pub struct NoticeSubscription {
+    notices: Subscription<Notice>,
+}
+
+impl NoticeSubscription {
+    /// The text that was subscribed to.
+    #[must_use]
+    pub fn pattern(&self) -> &str {
+        self.notices.pattern()
+    }
+
+    /// Returns the next item, or waits for it; None behind the last one. A call that is given up takes nothing.
+    pub async fn next(&mut self) -> Option<Result<NoticeEvent, Error>> {
+        self.notices.next().await.map(|item| item.map(NoticeEvent::of))
+    }
+}
+
+impl Stream for NoticeSubscription {
+    type Item = Result<NoticeEvent, Error>;
+
+    fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
+        Pin::new(&mut self.notices).poll_next(context).map_ok(NoticeEvent::of)
+    }
+}
+
+/// As [`subscribe_items`], in a domain whose pushes are notices.
 pub(crate) async fn subscribe<R: Subscribe + Send + Sync + 'static>(
     client: &Arc<Open>,
     request: R,
     options: Option<SubscribeOptions>,
 ) -> Result<NoticeSubscription, Error> {
+    Ok(NoticeSubscription { notices: subscribe_items(client, request, options).await? })
+}
+
+/// Subscribes in a domain whose service makes a `SubscriptionEvent<T>` of each push. Without options the items are
+/// merged: an unread one stands for all later ones, because the reader only wants to know when to read again.
+pub(crate) async fn subscribe_items<R: Subscribe + Send + Sync + 'static, T: Clone + Send + 'static>(
+    client: &Arc<Open>,
+    request: R,
+    options: Option<SubscribeOptions>,
+) -> Result<Subscription<T>, Error> {
     let (pattern, engine, merged) = (request.subject().to_owned(), client.engine(), options.is_none());
     let run = async {
         let buffer = options.unwrap_or_default().checked_buffer()?;
@@ -168,34 +223,35 @@ pub(crate) async fn subscribe<R: Subscribe + Send + Sync + 'static>(
         let (reader, dropped) = oneshot::channel();
         let items = Updates::new(&inbox.items, Some(Box::new((reader, Arc::clone(client)))));
         inbox.start(engine, first, dropped);
-        Ok(NoticeSubscription { pattern: pattern.clone(), items })
+        Ok(Subscription { pattern: pattern.clone(), items })
     };
     engine.operation(R::NAME, &pattern, Box::pin(run)).await // keeps futures of callers small
 }
 
 /// The part of a subscription that outlasts its registrations.
-struct Inbox<R> {
+struct Inbox<R, T> {
     request: R,
     buffer: usize,
     merged: bool,
-    items: Queue<Result<NoticeEvent, Error>>,
+    items: Queue<Result<SubscriptionEvent<T>, Error>>,
 }
 
-type Registered<R> = (Watching, Arc<Source<R>>);
+type Registered<R, T> = (Watching, Arc<Source<R, T>>);
 
-impl<R: Subscribe + Send + Sync + 'static> Inbox<R> {
-    /// Subscribes in one session. The gap, if any, comes in front of its notices.
+impl<R: Subscribe + Send + Sync + 'static, T: Clone + Send + 'static> Inbox<R, T> {
+    /// Subscribes in one session. The gap, if any, comes in front of its items.
     async fn register(
         self: &Arc<Self>,
         session: &Arc<Session>,
         gap: Option<NoticeGap>,
-    ) -> Result<Registered<R>, Error> {
+    ) -> Result<Registered<R, T>, Error> {
+        session.require(self.request.needs())?;
         let source = Arc::new(Source { inbox: Arc::clone(self), gap, lost: Once::new() });
         Ok((session.watch(&self.request, source.clone()).await?, source))
     }
 
     /// Keeps the subscription until its reader is dropped or the client ends, also with its runtime.
-    fn start(self: Arc<Self>, engine: &Arc<Engine>, first: Registered<R>, dropped: oneshot::Receiver<()>) {
+    fn start(self: Arc<Self>, engine: &Arc<Engine>, first: Registered<R, T>, dropped: oneshot::Receiver<()>) {
         let (inbox, client, ending) = (Arc::clone(&self), Arc::clone(engine), Arc::clone(engine));
         let running = engine.tasks.subscribe();
         let task = async move {
@@ -214,7 +270,7 @@ impl<R: Subscribe + Send + Sync + 'static> Inbox<R> {
     }
 
     /// Registers again whenever the registration ends, until that is refused for good (N-15).
-    async fn keep(self: &Arc<Self>, engine: &Engine, mut registered: Registered<R>) -> Error {
+    async fn keep(self: &Arc<Self>, engine: &Engine, mut registered: Registered<R, T>) -> Error {
         let mut attempts = 0_u32;
         loop {
             let since = engine.clock().now();
@@ -240,7 +296,7 @@ impl<R: Subscribe + Send + Sync + 'static> Inbox<R> {
     }
 
     /// Keeps an item for the reader. One gap in front of a full buffer stands for all that was dropped.
-    fn add(&self, item: NoticeEvent) {
+    fn add(&self, item: SubscriptionEvent<T>) {
         if self.merged && self.items.unread() > 0 {
             return;
         }
@@ -248,27 +304,27 @@ impl<R: Subscribe + Send + Sync + 'static> Inbox<R> {
             unread.extend(items);
             let dropped = unread.drain(..unread.len() - self.buffer).flatten();
             let gap = dropped.fold(NoticeGap { reason: Reason::Overflow, lost: 0 }, NoticeGap::join);
-            unread.push_front(Ok(NoticeEvent::Gap(gap)));
+            unread.push_front(Ok(SubscriptionEvent::Gap(gap)));
         });
     }
 }
 
-/// Hands the notices of one registration to a subscription.
-struct Source<R> {
-    inbox: Arc<Inbox<R>>,
+/// Hands the items of one registration to a subscription.
+struct Source<R, T> {
+    inbox: Arc<Inbox<R, T>>,
     gap: Option<NoticeGap>,
     lost: Once<Error>,
 }
 
-impl<R: Subscribe + Send + Sync + 'static> Watcher for Source<R> {
+impl<R: Subscribe + Send + Sync + 'static, T: Clone + Send + 'static> Watcher for Source<R, T> {
     fn began(&self) {
         if let Some(gap) = self.gap {
-            self.inbox.add(NoticeEvent::Gap(gap));
+            self.inbox.add(SubscriptionEvent::Gap(gap));
         }
     }
 
     fn pushed(&self, item: &dyn Any) -> bool {
-        let event: &NoticeEvent = item.downcast_ref().expect("the domain decides the type");
+        let event: &SubscriptionEvent<T> = item.downcast_ref().expect("the domain decides the type");
         self.inbox.add(event.clone());
         true
     }

@@ -33,7 +33,7 @@ impl Level {
             Self::Stored => CommitLevel::Stored,
             Self::Replicated => CommitLevel::Replicated,
         };
-        CommitSyncRequest { level }
+        CommitSyncRequest { level, ..Default::default() }
     }
 
     pub(crate) fn is_above(self, other: Self) -> bool {

@@ -12,7 +12,7 @@ use crate::core::engine::Open;
 use crate::core::options::{check_range, options};
 use crate::core::service::{Service, Then};
 use crate::core::session::{Session, State};
-use crate::core::subscription::{Notice, NoticeEvent, NoticeSubscription, SubscribeOptions, subscribe};
+use crate::core::subscription::{Notice, NoticeSubscription, SubscribeOptions, SubscriptionEvent, subscribe};
 use crate::durable::transaction::{Scope, Transaction, WriteOptions};
 use crate::durable::writing::writer_wait;
 use crate::generated::bounds::{KV_SCAN_PAGE_MAX, OBS_VIEW_ITEMS_MAX};
@@ -110,7 +110,7 @@ impl KvClient {
         route: impl AsRef<str>,
         work: impl FnOnce(KvTransaction) -> F,
     ) -> Result<T, E> {
-        self.transact(route.as_ref(), None, work).await
+        transact(self, route.as_ref(), None, work).await
     }
 
     /// Does work in a read-write transaction, and commits it unless the work fails, panics or is dropped. A route has
@@ -127,50 +127,7 @@ impl KvClient {
         options: WriteOptions,
         work: impl FnOnce(KvTransaction) -> F,
     ) -> Result<T, E> {
-        self.transact(route.as_ref(), Some(options), work).await
-    }
-
-    /// Runs an update, or without options a view (K-30).
-    async fn transact<T, E: From<Error> + 'static, F: Future<Output = Result<T, E>>>(
-        &self,
-        route: &str,
-        options: Option<WriteOptions>,
-        work: impl FnOnce(KvTransaction) -> F,
-    ) -> Result<T, E> {
-        let name = if options.is_some() { operation::KV_UPDATE } else { operation::KV_VIEW };
-        let (engine, named) = (self.0.engine(), |error: Error| error.named(name, route));
-        let run = async {
-            options.map_or(Ok(()), WriteOptions::check_unattached).map_err(named)?;
-            let (scope, tx) = self.begin(route, options.is_some()).await.map_err(named)?;
-            let (transaction, route) = (Arc::clone(&scope.transaction), route.to_owned());
-            let result = work(KvTransaction { transaction, tx, name, route: route.clone() }).await?;
-            if let Some(WriteOptions { buffered, .. }) = options {
-                let persistence = if buffered { KvPersistence::Buffered } else { KvPersistence::Sync };
-                let commit = KvCommitRequest { tx, route, ext: Some(KvCommitExt { persistence }) };
-                scope.commit(&commit).await.map_err(named)?;
-            } else {
-                scope.transaction.flush().await.map_err(named)?; // for the refusal of a write
-            }
-            Ok(result)
-        };
-        let span = engine.span(name, route);
-        let result = Box::pin(run).instrument(span.clone()).await; // keeps futures of callers small
-        result.inspect_err(|error: &E| mark_failed(&span, (error as &dyn Any).downcast_ref()))
-    }
-
-    /// Opens a transaction and returns its ID. A writer waits in the broker for its turn.
-    async fn begin(&self, route: &str, writes: bool) -> Result<(Scope<KvRollbackRequest>, u64), Error> {
-        let (engine, route, kept) = (self.0.engine(), route.to_owned(), route.to_owned());
-        let rollback = move |tx| KvRollbackRequest { tx, route: kept.clone() };
-        if writes {
-            let request = KvBeginWaitRequest { route, wait: writer_wait(engine) };
-            let (scope, reply) = Scope::begin(engine, &request, move |reply| rollback(reply.tx)).await?;
-            Ok((scope, reply.tx))
-        } else {
-            let request = KvBeginRequest { route, mode: KvTxMode::ReadOnly, persistence: None };
-            let (scope, reply) = Scope::begin(engine, &request, move |reply| rollback(reply.tx)).await?;
-            Ok((scope, reply.tx))
-        }
+        transact(self, route.as_ref(), Some(options), work).await
     }
 
     /// [`KvTransaction::scan`] in a view of its own: what others write meanwhile is not seen. The view lasts from the
@@ -192,7 +149,12 @@ impl KvClient {
         pattern: impl AsRef<str>,
         options: SubscribeOptions,
     ) -> Result<NoticeSubscription, Error> {
-        subscribe(&self.0, KvSubscribeRequest { pattern: pattern.as_ref().to_owned() }, Some(options)).await
+        subscribe(
+            &self.0,
+            KvSubscribeRequest { pattern: pattern.as_ref().to_owned(), ..Default::default() },
+            Some(options),
+        )
+        .await
     }
 
     /// Yields the keys of a route that have a prefix: first all of them, then after a commit those that differ, in the
@@ -210,8 +172,9 @@ impl KvClient {
         let options = ScanOptions::default().prefix(prefix.as_ref());
         Updates::lazy(|out| async move {
             KvBeginRequest::check(&route).map_err(|error| invalid(error).named(operation::KV_SUBSCRIBE, &route))?;
-            let mut hints = subscribe(&kv.0, KvSubscribeRequest { pattern: route.clone() }, None).await?;
-            let load = || kv.load(&route, &options);
+            let mut hints =
+                subscribe(&kv.0, KvSubscribeRequest { pattern: route.clone(), ..Default::default() }, None).await?;
+            let load = || load(&kv, &route, &options);
             let mut before = kv.0.engine().persist(load).await?;
             out.give(changed(&Values::new(), &before)).await;
             while let Some(hint) = hints.next().await {
@@ -226,24 +189,72 @@ impl KvClient {
             Ok(())
         })
     }
+}
 
-    /// Reads all keys of a watched prefix (K-34).
-    async fn load(&self, route: &str, options: &ScanOptions) -> Result<Values, Error> {
-        let mut pairs = self.scan(route, options.clone());
-        let load = async move {
-            let mut values = Values::new();
-            while let Some(KvPair { key, value, attachment }) = pairs.next().await.transpose()? {
-                if values.len() as u64 == OBS_VIEW_ITEMS_MAX {
-                    return Err(failure(Code::ObsViewTooLarge, "the prefix has too many keys"));
-                }
-                values.insert(key, (value, attachment));
-            }
-            Ok(values)
-        };
-        // A read that is given up must not leave a view open, for which a client that drains would wait.
-        let loaded = self.0.engine().apart(load).await.ok_or_else(closed).and_then(|result| result);
-        loaded.map_err(|error| error.named(operation::KV_VIEW, route))
+/// Runs an update, or without options a view (K-30).
+async fn transact<T, E: From<Error> + 'static, F: Future<Output = Result<T, E>>>(
+    kv: &KvClient,
+    route: &str,
+    options: Option<WriteOptions>,
+    work: impl FnOnce(KvTransaction) -> F,
+) -> Result<T, E> {
+    let name = if options.is_some() { operation::KV_UPDATE } else { operation::KV_VIEW };
+    let (engine, named) = (kv.0.engine(), |error: Error| error.named(name, route));
+    let run = async {
+        options.map_or(Ok(()), WriteOptions::check_unattached).map_err(named)?;
+        let (scope, tx) = begin(kv, route, options.is_some()).await.map_err(named)?;
+        let (transaction, route) = (Arc::clone(&scope.transaction), route.to_owned());
+        let result = work(KvTransaction { transaction, tx, name, route: route.clone() }).await?;
+        if let Some(WriteOptions { buffered, .. }) = options {
+            let persistence = if buffered { KvPersistence::Buffered } else { KvPersistence::Sync };
+            let commit = KvCommitRequest {
+                tx,
+                route,
+                ext: Some(KvCommitExt { persistence, ..Default::default() }),
+                ..Default::default()
+            };
+            scope.commit(&commit).await.map_err(named)?;
+        } else {
+            scope.transaction.flush().await.map_err(named)?; // for the refusal of a write
+        }
+        Ok(result)
+    };
+    let span = engine.span(name, route);
+    let result = Box::pin(run).instrument(span.clone()).await; // keeps futures of callers small
+    result.inspect_err(|error: &E| mark_failed(&span, (error as &dyn Any).downcast_ref()))
+}
+
+/// Opens a transaction and returns its ID. A writer waits in the broker for its turn.
+async fn begin(kv: &KvClient, route: &str, writes: bool) -> Result<(Scope<KvRollbackRequest>, u64), Error> {
+    let (engine, route, kept) = (kv.0.engine(), route.to_owned(), route.to_owned());
+    let rollback = move |tx| KvRollbackRequest { tx, route: kept.clone(), ..Default::default() };
+    if writes {
+        let request = KvBeginWaitRequest { route, wait: writer_wait(engine), ..Default::default() };
+        let (scope, reply) = Scope::begin(engine, &request, move |reply| rollback(reply.tx)).await?;
+        Ok((scope, reply.tx))
+    } else {
+        let request = KvBeginRequest { route, mode: KvTxMode::ReadOnly, ..Default::default() };
+        let (scope, reply) = Scope::begin(engine, &request, move |reply| rollback(reply.tx)).await?;
+        Ok((scope, reply.tx))
     }
+}
+
+/// Reads all keys of a watched prefix (K-34).
+async fn load(kv: &KvClient, route: &str, options: &ScanOptions) -> Result<Values, Error> {
+    let mut pairs = kv.scan(route, options.clone());
+    let load = async move {
+        let mut values = Values::new();
+        while let Some(KvPair { key, value, attachment }) = pairs.next().await.transpose()? {
+            if values.len() as u64 == OBS_VIEW_ITEMS_MAX {
+                return Err(failure(Code::ObsViewTooLarge, "the prefix has too many keys"));
+            }
+            values.insert(key, (value, attachment));
+        }
+        Ok(values)
+    };
+    // A read that is given up must not leave a view open, for which a client that drains would wait.
+    let loaded = kv.0.engine().apart(load).await.ok_or_else(closed).and_then(|result| result);
+    loaded.map_err(|error| error.named(operation::KV_VIEW, route))
 }
 
 type Values = BTreeMap<Vec<u8>, (Vec<u8>, Option<Attachment>)>;
@@ -285,7 +296,7 @@ impl KvTransaction {
     ///
     /// What the request or an earlier write has failed with.
     pub async fn get(&self, key: impl AsRef<[u8]>) -> Result<Option<Vec<u8>>, Error> {
-        let KvGetReply { value, files } = self.read(key.as_ref()).await?;
+        let KvGetReply { value, files, .. } = self.read(key.as_ref()).await?;
         let Some(inline) = value else { return Ok(None) };
         whole_body(&self.transaction.session.engine, &self.route, inline, Files::of(files.as_ref(), 0)).await.map(Some)
     }
@@ -300,7 +311,7 @@ impl KvTransaction {
     }
 
     async fn read(&self, key: &[u8]) -> Result<KvGetReply, Error> {
-        let get = KvGetRequest { tx: self.tx, route: self.route.clone(), key: key.to_vec() };
+        let get = KvGetRequest { tx: self.tx, route: self.route.clone(), key: key.to_vec(), ..Default::default() };
         self.named(self.transaction.read(&get).await)
     }
 
@@ -328,7 +339,14 @@ impl KvTransaction {
     }
 
     async fn write(&self, key: Vec<u8>, value: Vec<u8>, attachment: Option<Attachment>) -> Result<(), Error> {
-        let put = KvPutRequest { tx: self.tx, route: self.route.clone(), key, value, files: attached(attachment) };
+        let put = KvPutRequest {
+            tx: self.tx,
+            route: self.route.clone(),
+            key,
+            value,
+            files: attached(attachment),
+            ..Default::default()
+        };
         self.named(self.transaction.put(put).await)
     }
 
@@ -339,7 +357,7 @@ impl KvTransaction {
     /// `kv.key_exists`, after which the transaction goes on; or what the request or an earlier write has failed with.
     pub async fn insert(&self, key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) -> Result<(), Error> {
         let (key, value) = (key.as_ref().to_vec(), value.as_ref().to_vec());
-        let insert = KvInsertRequest { tx: self.tx, route: self.route.clone(), key, value, files: None };
+        let insert = KvInsertRequest { tx: self.tx, route: self.route.clone(), key, value, ..Default::default() };
         self.named(self.transaction.insert(insert).await)
     }
 
@@ -349,7 +367,12 @@ impl KvTransaction {
     ///
     /// As [`put`](Self::put).
     pub async fn delete(&self, key: impl AsRef<[u8]>) -> Result<(), Error> {
-        let delete = KvDeleteRequest { tx: self.tx, route: self.route.clone(), key: key.as_ref().to_vec() };
+        let delete = KvDeleteRequest {
+            tx: self.tx,
+            route: self.route.clone(),
+            key: key.as_ref().to_vec(),
+            ..Default::default()
+        };
         self.named(self.transaction.write(&delete).await)
     }
 
@@ -360,7 +383,7 @@ impl KvTransaction {
     /// As [`put`](Self::put).
     pub async fn delete_range(&self, start: impl AsRef<[u8]>, end: impl AsRef<[u8]>) -> Result<(), Error> {
         let (start, end) = (start.as_ref().to_vec(), end.as_ref().to_vec());
-        let delete = KvDeleteRangeRequest { tx: self.tx, route: self.route.clone(), start, end };
+        let delete = KvDeleteRangeRequest { tx: self.tx, route: self.route.clone(), start, end, ..Default::default() };
         self.named(self.transaction.write(&delete).await)
     }
 
@@ -385,7 +408,8 @@ impl KvTransaction {
         // In reverse there is no end, which would leave out low itself.
         let (start, end) = if reverse { (high, None) } else { (Some(low.clone()).filter(|low| !low.is_empty()), high) };
         let (tx, route, start_exclusive) = (self.tx, self.route.clone(), Some(reverse && start.is_some()));
-        let mut request = KvScanRequest { tx, route, start, end, limit, reverse, start_exclusive };
+        let mut request =
+            KvScanRequest { tx, route, start, end, limit, reverse, start_exclusive, ..Default::default() };
         loop {
             // A read that is given up must not keep the other operations of the transaction waiting.
             let (transaction, asked) = (Arc::clone(&self.transaction), request.clone());
@@ -420,7 +444,7 @@ impl Service for KvHints {
 
     fn received(&self, session: &Arc<Session>, state: &mut State, _: u16, value: &[u8]) -> Result<Then, Error> {
         Ok(session.pushed(state, domain::KV, value, |push: KvNotify| {
-            Notice::routed(&routes::KV, push.concrete_route, Vec::new()).map(NoticeEvent::Notice)
+            Notice::routed(&routes::KV, push.concrete_route, Vec::new()).map(SubscriptionEvent::Item)
         }))
     }
 }

@@ -64,7 +64,7 @@ pub(crate) fn encode_ttl(ttl: Duration) -> Result<Option<u64>, Error> {
 /// Rejects a key or value that is too large, with the error that it gets in a transaction.
 pub(crate) fn check_sizes(route: &str, key: &[u8], value: &[u8]) -> Result<(), Error> {
     if key.len() as u64 > KV_KEY_BYTES_MAX || (route.len() + key.len() + value.len()) as u64 > KV_VALUE_BYTES_MAX {
-        KvPutRequest { tx: 0, route: route.to_owned(), key: key.to_vec(), value: value.to_vec(), files: None }
+        KvPutRequest { tx: 0, route: route.to_owned(), key: key.to_vec(), value: value.to_vec(), ..Default::default() }
             .encode()
             .map_err(invalid)?;
     }
@@ -87,7 +87,8 @@ impl KvClient {
     ///
     /// As [`get`](Self::get).
     pub async fn get_entry(&self, route: impl AsRef<str>, key: impl AsRef<[u8]>) -> Result<Option<KvEntry>, Error> {
-        let request = KvReadRequest { route: route.as_ref().to_owned(), key: key.as_ref().to_vec() };
+        let request =
+            KvReadRequest { route: route.as_ref().to_owned(), key: key.as_ref().to_vec(), ..Default::default() };
         let reply = Box::pin(self.0.engine().ask_as(operation::KV_GET, &request, Duration::ZERO)).await?;
         let expires_at = reply.expires_at.and_then(unless_zero).map(decode_instant);
         let Some(row) = reply.row else { return Ok(None) };
@@ -126,7 +127,7 @@ impl KvClient {
         value: impl AsRef<[u8]>,
         options: SetOptions,
     ) -> Result<u64, Error> {
-        self.write(KvVerb::Put, route.as_ref(), key.as_ref(), value.as_ref(), options).await
+        write(self, KvVerb::Put, route.as_ref(), key.as_ref(), value.as_ref(), options).await
     }
 
     /// Sets the value of a key that is absent.
@@ -141,7 +142,9 @@ impl KvClient {
         value: impl AsRef<[u8]>,
         options: WriteOptions,
     ) -> Result<(), Error> {
-        self.write(KvVerb::Insert, route.as_ref(), key.as_ref(), value.as_ref(), unconditional(options)).await.map(drop)
+        write(self, KvVerb::Insert, route.as_ref(), key.as_ref(), value.as_ref(), unconditional(options))
+            .await
+            .map(drop)
     }
 
     /// Removes a key, if it is present.
@@ -156,7 +159,7 @@ impl KvClient {
         options: WriteOptions,
     ) -> Result<(), Error> {
         checked(operation::KV_DELETE, route.as_ref(), || options.check_unattached())?;
-        self.write(KvVerb::Remove, route.as_ref(), key.as_ref(), &[], unconditional(options)).await.map(drop)
+        write(self, KvVerb::Remove, route.as_ref(), key.as_ref(), &[], unconditional(options)).await.map(drop)
     }
 
     /// Removes a key only if it has a version. Version 0 requires that the key is absent.
@@ -173,45 +176,45 @@ impl KvClient {
     ) -> Result<(), Error> {
         checked(operation::KV_DELETE, route.as_ref(), || options.check_unattached())?;
         let options = unconditional(options).if_version(version);
-        self.write(KvVerb::Remove, route.as_ref(), key.as_ref(), &[], options).await.map(drop)
+        write(self, KvVerb::Remove, route.as_ref(), key.as_ref(), &[], options).await.map(drop)
     }
+}
 
-    async fn write(
-        &self,
-        verb: KvVerb,
-        route: &str,
-        key: &[u8],
-        value: &[u8],
-        options: SetOptions,
-    ) -> Result<u64, Error> {
-        let engine = self.0.engine();
-        let name = match verb {
-            KvVerb::Put => operation::KV_PUT,
-            KvVerb::Insert => operation::KV_INSERT,
-            KvVerb::Remove => operation::KV_DELETE,
+async fn write(
+    kv: &KvClient,
+    verb: KvVerb,
+    route: &str,
+    key: &[u8],
+    value: &[u8],
+    options: SetOptions,
+) -> Result<u64, Error> {
+    let engine = kv.0.engine();
+    let name = match verb {
+        KvVerb::Put => operation::KV_PUT,
+        KvVerb::Insert => operation::KV_INSERT,
+        KvVerb::Remove => operation::KV_DELETE,
+    };
+    let run = async {
+        KvWriteRequest::check(route).map_err(invalid)?;
+        let mut request = KvWriteRequest {
+            route: route.to_owned(),
+            key: key.to_vec(),
+            value: value.to_vec(),
+            verb,
+            sync: !options.buffered,
+            wait: writer_wait(engine),
+            ttl: encode_ttl(options.ttl)?,
+            if_version: options.if_version,
+            files: attached(options.attachment),
+            ..Default::default()
         };
-        let run = async {
-            KvWriteRequest::check(route).map_err(invalid)?;
-            let mut request = KvWriteRequest {
-                route: route.to_owned(),
-                key: key.to_vec(),
-                value: value.to_vec(),
-                verb,
-                sync: !options.buffered,
-                wait: writer_wait(engine),
-                ttl: encode_ttl(options.ttl)?,
-                if_version: options.if_version,
-                files: attached(options.attachment),
-            };
-            let large = move_out(engine, &mut request)?;
-            check_sizes(route, key, &request.value)?;
-            store_bodies(engine, &mut request, &large).await?;
-            drop(large);
-            let request = &request;
-            let reply =
-                until_accepted(engine, route, |session| async move { write_once(&session, request).await }).await?;
-            Ok(reply.version)
-        };
-        engine.operation(name, route, Box::pin(run)).await // keeps futures of callers small
-    }
+        let large = move_out(engine, &mut request)?;
+        check_sizes(route, key, &request.value)?;
+        store_bodies(engine, &mut request, &large).await?;
+        drop(large);
+        let request = &request;
+        let reply = until_accepted(engine, route, |session| async move { write_once(&session, request).await }).await?;
+        Ok(reply.version)
+    };
+    engine.operation(name, route, Box::pin(run)).await // keeps futures of callers small
 }

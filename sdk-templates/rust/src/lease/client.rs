@@ -155,7 +155,7 @@ impl LeaseClient {
             .operation(operation::LEASE_SUBSCRIBE, selector, async {
                 let changes = Queue::new(options.checked_buffer()?);
                 LeaseSubscribeRequest::check(selector).map_err(invalid)?;
-                let request = LeaseSubscribeRequest { selector: selector.to_owned() };
+                let request = LeaseSubscribeRequest { selector: selector.to_owned(), ..Default::default() };
                 loop {
                     let source = Arc::new(Source { selector: selector.to_owned(), changes: changes.clone() });
                     match engine.ready(0, Duration::ZERO).await?.watch(&request, source).await {

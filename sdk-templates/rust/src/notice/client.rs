@@ -7,7 +7,9 @@ use crate::base::operation::Message;
 use crate::core::engine::Open;
 use crate::core::service::{Service, Then};
 use crate::core::session::{Session, State};
-use crate::core::subscription::{Notice, NoticeEvent, NoticeGap, NoticeSubscription, SubscribeOptions, subscribe};
+use crate::core::subscription::{
+    Notice, NoticeGap, NoticeSubscription, SubscribeOptions, SubscriptionEvent, subscribe,
+};
 use crate::generated::names::SubscriptionLostReason;
 use crate::generated::notice::{NoticeLost, NoticeNotify, NoticeSubscribeRequest};
 use crate::generated::registry::domain;
@@ -31,7 +33,12 @@ impl NoticeClient {
         pattern: impl AsRef<str>,
         options: SubscribeOptions,
     ) -> Result<NoticeSubscription, Error> {
-        subscribe(&self.0, NoticeSubscribeRequest { pattern: pattern.as_ref().to_owned() }, Some(options)).await
+        subscribe(
+            &self.0,
+            NoticeSubscribeRequest { pattern: pattern.as_ref().to_owned(), ..Default::default() },
+            Some(options),
+        )
+        .await
     }
 }
 
@@ -46,11 +53,14 @@ impl Service for Notices {
     fn received(&self, session: &Arc<Session>, state: &mut State, kind: u16, value: &[u8]) -> Result<Then, Error> {
         Ok(if kind == NoticeLost::TYPE {
             session.pushed(state, domain::NOTICE, value, |push: NoticeLost| {
-                Ok(NoticeEvent::Gap(NoticeGap { reason: SubscriptionLostReason::Overflow, lost: push.count }))
+                Ok(SubscriptionEvent::<Notice>::Gap(NoticeGap {
+                    reason: SubscriptionLostReason::Overflow,
+                    lost: push.count,
+                }))
             })
         } else {
             session.pushed(state, domain::NOTICE, value, |push: NoticeNotify| {
-                Notice::routed(&routes::NOTICE, push.concrete_route, push.body).map(NoticeEvent::Notice)
+                Notice::routed(&routes::NOTICE, push.concrete_route, push.body).map(SubscriptionEvent::Item)
             })
         })
     }

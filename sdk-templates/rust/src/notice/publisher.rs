@@ -63,7 +63,7 @@ impl Service for Publisher {
 
 /// Returns the request with which a session confirms its window: the end of a subscription that never exists (N-10).
 pub(crate) fn barrier() -> Result<Barrier, Error> {
-    Barrier::new(&NoticeUnsubscribeRequest { subscription_id: 0 })
+    Barrier::new(&NoticeUnsubscribeRequest { subscription_id: 0, ..Default::default() })
 }
 
 /// What the next flush reports.
@@ -105,44 +105,19 @@ impl NoticeClient {
         let (route, body, engine) = (route.as_ref(), body.as_ref(), self.0.engine());
         engine
             .operation(operation::NOTICE_PUBLISH, route, async {
-                let message = encode(NoticePublishRequest { route: route.to_owned(), body: body.to_vec() })?;
+                let message = encode(NoticePublishRequest {
+                    route: route.to_owned(),
+                    body: body.to_vec(),
+                    ..Default::default()
+                })?;
                 // It must get in line now, and select! polls nothing in a task that has used up its budget.
-                let mut send = pin!(self.send(message));
+                let mut send = pin!(send(self, message));
                 if let Poll::Ready(sent) = poll_fn(|context| Poll::Ready(send.as_mut().poll(context))).await {
                     return sent;
                 }
                 engine.in_time(send).await
             })
             .await
-    }
-
-    /// Sends a PUBLISH behind those that wait, as soon as a session has room for it (N-12).
-    async fn send(&self, mut message: Vec<u8>) -> Result<(), Error> {
-        let engine = self.0.engine();
-        let (line, mut place) = (&engine.state::<Publisher>().line, None);
-        let _turn = if let Ok(turn) = line.try_lock() {
-            turn
-        } else {
-            place = match engine.session() {
-                Some(_) => engine.enqueue_connected(message.len())?,
-                None => Some(engine.enqueue(message.len())?),
-            };
-            engine.wait_for_turn(place.as_ref(), engine.clock().now(), line.lock()).await?
-        };
-        consume_budget().await; // a loop that never has to wait would keep other tasks from running
-        loop {
-            engine.refused()?;
-            if let Some(session) = engine.session() {
-                match write(&session, &mut message, &mut place).await {
-                    Err(error) if error.is_unsent() => continue,
-                    result => return result,
-                }
-            }
-            if place.is_none() {
-                place = Some(engine.enqueue(message.len())?);
-            }
-            engine.next_session().await;
-        }
     }
 
     /// Waits until the broker has taken or refused every notice whose [`publish`](Self::publish) has returned, and
@@ -168,6 +143,35 @@ impl NoticeClient {
                 Ok(std::mem::take(&mut report.refusals))
             })
             .await
+    }
+}
+
+/// Sends a PUBLISH behind those that wait, as soon as a session has room for it (N-12).
+async fn send(notices: &NoticeClient, mut message: Vec<u8>) -> Result<(), Error> {
+    let engine = notices.0.engine();
+    let (line, mut place) = (&engine.state::<Publisher>().line, None);
+    let _turn = if let Ok(turn) = line.try_lock() {
+        turn
+    } else {
+        place = match engine.session() {
+            Some(_) => engine.enqueue_connected(message.len())?,
+            None => Some(engine.enqueue(message.len())?),
+        };
+        engine.wait_for_turn(place.as_ref(), engine.clock().now(), line.lock()).await?
+    };
+    consume_budget().await; // a loop that never has to wait would keep other tasks from running
+    loop {
+        engine.refused()?;
+        if let Some(session) = engine.session() {
+            match write(&session, &mut message, &mut place).await {
+                Err(error) if error.is_unsent() => continue,
+                result => return result,
+            }
+        }
+        if place.is_none() {
+            place = Some(engine.enqueue(message.len())?);
+        }
+        engine.next_session().await;
     }
 }
 

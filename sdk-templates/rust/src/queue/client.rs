@@ -77,6 +77,7 @@ impl QueueClient {
                     wait: left.min(QUEUE_WAIT_SECS_MAX),
                     settles: false,
                     attachments: options.attachments.then_some(true),
+                    ..Default::default()
                 };
                 match take(&session, &request).await {
                     Err(error) if error.is_unsent() => {}
@@ -104,7 +105,12 @@ impl QueueClient {
         pattern: impl AsRef<str>,
         options: SubscribeOptions,
     ) -> Result<NoticeSubscription, Error> {
-        subscribe(&self.0, QueueSubscribeRequest { pattern: pattern.as_ref().to_owned() }, Some(options)).await
+        subscribe(
+            &self.0,
+            QueueSubscribeRequest { pattern: pattern.as_ref().to_owned(), ..Default::default() },
+            Some(options),
+        )
+        .await
     }
 }
 

@@ -151,7 +151,8 @@ impl Renewal {
     async fn renew(&mut self, job: &Job) -> bool {
         let (engine, held, reservation) = (job.engine(), &job.reservation, job.consumer.reservation());
         let (route, message_id, token) = (held.route.clone(), held.id, held.token);
-        let request = QueueKeepRequest { route, message_id, token, reservation: reservation.as_secs() };
+        let request =
+            QueueKeepRequest { route, message_id, token, reservation: reservation.as_secs(), ..Default::default() };
         let (mut failures, mut leaving) = (0_u32, self.busy.is_none());
         loop {
             tokio::select! {

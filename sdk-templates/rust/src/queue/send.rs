@@ -35,11 +35,15 @@ fn is_lost(error: &Error) -> bool {
     matches!(error.code(), Code::ConnLost | Code::ConnGoaway)
 }
 
-/// As [`Engine::ask`], with the headers of the `inject` hook, and after uploading whatever exceeds a record.
-pub(crate) async fn ask_traced<R: Enqueue>(engine: &Arc<Engine>, mut request: R) -> Result<R::Reply, Error> {
+/// As [`Engine::ask_as`], with the headers of the `inject` hook, and after uploading whatever exceeds a record.
+pub(crate) async fn ask_traced<R: Enqueue>(
+    engine: &Arc<Engine>,
+    name: &'static str,
+    mut request: R,
+) -> Result<R::Reply, Error> {
     let route = request.subject().to_owned();
     engine
-        .operation(R::NAME, &route, async {
+        .operation(name, &route, async {
             R::check(&route).map_err(invalid)?;
             let large = move_out(engine, &mut request)?;
             let prepared = prepare(engine, request, large).await?;
@@ -64,7 +68,7 @@ pub(crate) async fn ask_traced<R: Enqueue>(engine: &Arc<Engine>, mut request: R)
 async fn submit<R: Enqueue>(engine: &Arc<Engine>, prepared: &Prepared<R>) -> Result<Pending, Error> {
     loop {
         let session = engine.ready(prepared.size, Duration::ZERO).await?;
-        session.require(prepared.needs())?;
+        session.require(prepared.needs)?;
         match session.submit(&prepared.request, Follow::Plain).await {
             Err(error) if error.is_unsent() => {}
             result => return result,

@@ -9,7 +9,7 @@ use crate::base::error::Error;
 use crate::base::operation::{Message, Request};
 use crate::core::service::{Service, Then};
 use crate::core::session::{Session, State, Work};
-use crate::core::subscription::{Notice, NoticeEvent, QueueBacklog};
+use crate::core::subscription::{Notice, QueueBacklog, SubscriptionEvent};
 use crate::generated::queue::{QueueNotify, QueueSettleRequest, QueueTakeRequest};
 use crate::generated::registry::domain;
 use crate::generated::routes;
@@ -54,7 +54,7 @@ impl Service for QueueHints {
         Ok(session.pushed(state, domain::QUEUE, value, |push: QueueNotify| {
             let backlog = Some(QueueBacklog { ready: push.ready, delayed: push.delayed, reserved: push.inflight });
             let hint = Notice::routed(&routes::QUEUE, push.concrete_route, Vec::new())?;
-            Ok(NoticeEvent::Notice(Notice { backlog, ..hint }))
+            Ok(SubscriptionEvent::Item(Notice { backlog, ..hint }))
         }))
     }
 }

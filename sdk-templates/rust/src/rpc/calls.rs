@@ -116,7 +116,11 @@ impl Drop for Calling {
     fn drop(&mut self) {
         let state = &mut *self.session.lock();
         if rpc(state).calls.remove(&self.id).is_some() {
-            note(&self.session, state, RpcNote::GiveUp(RpcNoteGiveUp { call_id: self.id, reason: self.reason }));
+            note(
+                &self.session,
+                state,
+                RpcNote::GiveUp(RpcNoteGiveUp { call_id: self.id, reason: self.reason, ..Default::default() }),
+            );
             self.session.fewer.notify_waiters();
         }
     }
@@ -139,7 +143,8 @@ pub(crate) struct Invocation {
 impl Invocation {
     /// Sends a frame. It gets its number only when it is written, so that one that is given up leaves no gap.
     pub async fn send(&self, body: Vec<u8>, files: Files) -> Result<(), Error> {
-        let mut frame = RpcResponse { call_id: self.id, sequence: 0, last: false, body, files: files.list() };
+        let mut frame =
+            RpcResponse { call_id: self.id, sequence: 0, last: false, body, files: files.list(), ..Default::default() };
         let mut message = Vec::new();
         push(&mut message, &frame)?;
         self.session.check_length(&message)?;
@@ -165,8 +170,10 @@ impl Invocation {
     /// The largest body of a frame that the broker accepts.
     pub fn body_max(&self) -> u64 {
         let mut empty = Vec::new();
-        let _ =
-            push(&mut empty, &RpcResponse { call_id: self.id, sequence: 0, last: true, body: Vec::new(), files: None });
+        let _ = push(
+            &mut empty,
+            &RpcResponse { call_id: self.id, sequence: 0, last: true, body: Vec::new(), ..Default::default() },
+        );
         let room = self.session.max_frame.checked_sub(empty.len()); // none: the broker names no bound
         room.map_or(RPC_RESPONSE_BODY_MAX, |room| RPC_RESPONSE_BODY_MAX.min(room as u64))
     }
@@ -192,7 +199,7 @@ fn check_rpc(session: &Session) -> Result<(), Error> {
 
 fn note(session: &Session, state: &mut State, note: RpcNote) {
     let mut message = Vec::new();
-    let _ = push(&mut message, &RpcCancel { note }); // it has no bound
+    let _ = push(&mut message, &RpcCancel { note, ..Default::default() }); // it has no bound
     session.write_message(state, message);
 }
 
@@ -229,7 +236,7 @@ pub(crate) async fn call(
 
 /// Hands a 303 to its call.
 pub(super) fn responded(session: &Session, state: &mut State, value: &[u8]) -> Result<(), Error> {
-    let RpcResponse { call_id, sequence, last, body, files } = decode(value)?;
+    let RpcResponse { call_id, sequence, last, body, files, .. } = decode(value)?;
     let pipes =
         files.map(|files| Box::new(Pipes { engine: Arc::clone(&session.engine), files: Files::of(Some(&files), 0) }));
     let Some(answer) = rpc(state).calls.get_mut(&call_id) else { return Ok(()) }; // it was cancelled
@@ -240,7 +247,11 @@ pub(super) fn responded(session: &Session, state: &mut State, value: &[u8]) -> R
     } else if last && body.is_empty() && pipes.is_none() {
         Ok(())
     } else if !answer.add(Frame { body, pipes }) {
-        note(session, state, RpcNote::GiveUp(RpcNoteGiveUp { call_id, reason: RpcCallerReason::Requested }));
+        note(
+            session,
+            state,
+            RpcNote::GiveUp(RpcNoteGiveUp { call_id, reason: RpcCallerReason::Requested, ..Default::default() }),
+        );
         Err(failure(Code::RequestOverload, "too much of the response is unread").but(Outcome::Unknown))
     } else if last {
         Ok(())
@@ -279,7 +290,7 @@ pub(super) fn withdraw(session: &Session, label: u64) {
     if let Some(one) = rpc(state).workers.get_mut(&label)
         && !std::mem::replace(&mut one.withdrawn, true)
     {
-        let request = RpcUnsubscribeWorkerRequest { pattern: one.worker.request.pattern.clone() };
+        let request = RpcUnsubscribeWorkerRequest { pattern: one.worker.request.pattern.clone(), ..Default::default() };
         let unlist = move |state: &mut State| -> Then {
             let worker = rpc(state).workers.remove(&label);
             vec![Box::new(move || drop(worker))] // what its handler owns may need the lock
@@ -340,9 +351,9 @@ fn conclude(session: &Session, state: &mut State, call_id: Id, first: u64, frame
     let end = first + frames.len() as u64;
     for (sequence, body) in (first..).zip(frames) {
         let mut message = Vec::new();
-        let frame = RpcResponse { call_id, sequence, last: sequence + 1 == end, body, files: None };
+        let frame = RpcResponse { call_id, sequence, last: sequence + 1 == end, body, ..Default::default() };
         let _ = push(&mut message, &frame); // it fits
         session.charge(state, message);
     }
-    note(session, state, RpcNote::Done(RpcNoteDone { call_id }));
+    note(session, state, RpcNote::Done(RpcNoteDone { call_id, ..Default::default() }));
 }

@@ -211,8 +211,10 @@ impl RpcClient {
                 if !(1..=RPC_WORKER_CREDIT_MAX).contains(&max_concurrent.into()) {
                     return Err(invalid(format!("a worker needs a concurrency from 1 to {RPC_WORKER_CREDIT_MAX}")));
                 }
-                let (ext, attachments) =
-                    (Some(RpcWorkerExt { cancellation: true }), options.attachments.then_some(true));
+                let (ext, attachments) = (
+                    Some(RpcWorkerExt { cancellation: true, ..Default::default() }),
+                    options.attachments.then_some(true),
+                );
                 let worker = Arc::new(Worker {
                     engine: Arc::clone(engine),
                     request: RpcSubscribeWorkerRequest {
@@ -220,6 +222,7 @@ impl RpcClient {
                         max_concurrent,
                         ext,
                         attachments,
+                        ..Default::default()
                     },
                     handler: Box::new(move |request| {
                         let result = handler(request);

@@ -6,7 +6,7 @@ use crate::core::engine::Open;
 use crate::core::method::decode_instant;
 use crate::core::service::{Service, Then};
 use crate::core::session::{Session, State};
-use crate::core::subscription::{Notice, NoticeEvent, NoticeSubscription, SubscribeOptions, subscribe};
+use crate::core::subscription::{Notice, NoticeSubscription, SubscribeOptions, SubscriptionEvent, subscribe};
 use crate::generated::registry::domain;
 use crate::generated::routes;
 use crate::generated::schedule::{ScheduleDue, ScheduleNotify, ScheduleSubscribeRequest};
@@ -29,7 +29,12 @@ impl ScheduleClient {
         selector: impl AsRef<str>,
         options: SubscribeOptions,
     ) -> Result<NoticeSubscription, Error> {
-        subscribe(&self.0, ScheduleSubscribeRequest { selector: selector.as_ref().to_owned() }, Some(options)).await
+        subscribe(
+            &self.0,
+            ScheduleSubscribeRequest { selector: selector.as_ref().to_owned(), ..Default::default() },
+            Some(options),
+        )
+        .await
     }
 }
 
@@ -43,7 +48,7 @@ impl Service for Occurrences {
 
     fn received(&self, session: &Arc<Session>, state: &mut State, kind: u16, value: &[u8]) -> Result<Then, Error> {
         let occurrence = |route, payload, due| {
-            Ok(NoticeEvent::Notice(Notice { due, ..Notice::routed(&routes::SCHEDULE, route, payload)? }))
+            Ok(SubscriptionEvent::Item(Notice { due, ..Notice::routed(&routes::SCHEDULE, route, payload)? }))
         };
         Ok(if kind == ScheduleDue::TYPE {
             session.pushed(state, domain::SCHEDULE, value, |push: ScheduleDue| {

@@ -7,7 +7,7 @@ use crate::base::operation::{Message, Operation, Request};
 use crate::core::engine::Open;
 use crate::core::service::{Service, Then};
 use crate::core::session::{Session, State};
-use crate::core::subscription::{Notice, NoticeEvent};
+use crate::core::subscription::{Notice, SubscriptionEvent};
 use crate::durable::transaction::{Scope, WriteOptions};
 use crate::durable::writing::{until_accepted, write_once, writer_wait};
 use crate::generated::bounds::STREAM_APPEND_RECORDS_MAX;
@@ -38,7 +38,7 @@ pub struct StreamEntry {
 
 impl StreamEntry {
     fn into_record(self) -> StreamNewRecord {
-        StreamNewRecord { body: self.body, metadata: self.metadata, discriminator: self.r#type }
+        StreamNewRecord { body: self.body, metadata: self.metadata, discriminator: self.r#type, ..Default::default() }
     }
 }
 
@@ -96,70 +96,7 @@ impl StreamClient {
         options: WriteOptions,
         entries: &[StreamEntry],
     ) -> Result<u64, Error> {
-        self.append_at(route.as_ref(), None, options, entries).await
-    }
-
-    /// Appends in one request if the records fit, and otherwise in an append session (S-60).
-    async fn append_at(
-        &self,
-        route: &str,
-        expected: Option<u64>,
-        options: WriteOptions,
-        entries: &[StreamEntry],
-    ) -> Result<u64, Error> {
-        let engine = self.0.engine();
-        let run = async {
-            StreamAppendBatchRequest::check(route).map_err(invalid)?;
-            if expected.is_some() || entries.len() != 1 {
-                options.check_unattached()?;
-            }
-            let mut request = StreamAppendBatchRequest {
-                route: route.to_owned(),
-                records: entries.iter().cloned().map(StreamEntry::into_record).collect(),
-                expected_offset: expected,
-                sync: !options.buffered,
-                wait: writer_wait(engine),
-                files: attached(options.attachment),
-            };
-            upload_large_bodies(engine, &mut request).await?;
-            let whole = &request;
-            let batch = until_accepted(engine, route, |session| async move {
-                if !fits_batch(whole, session.value_max()) {
-                    return Ok(None);
-                }
-                write_once(&session, whole).await.map(Some)
-            });
-            match batch.await? {
-                Some(reply) => Ok(reply.first_offset),
-                None => Box::pin(self.append_in_session(request)).await,
-            }
-        };
-        engine.operation(operation::STREAM_APPEND, route, Box::pin(run)).await // keeps futures of callers small
-    }
-
-    async fn append_in_session(&self, batch: StreamAppendBatchRequest) -> Result<u64, Error> {
-        let StreamAppendBatchRequest { route, records, expected_offset: expected, sync, wait, files } = batch;
-        let (engine, begin) = (self.0.engine(), StreamBeginWaitRequest { route, wait });
-        let rollback = |reply: &StreamBeginWaitReply| StreamRollbackRequest { append_session: reply.append_session };
-        let (scope, reply) = Scope::begin(engine, &begin, rollback).await?;
-        let (append_session, first) = (reply.append_session, reply.next_offset);
-        if let Some(expected) = expected.filter(|&expected| expected != first) {
-            let text = format!("the next offset is {first}, not {expected}");
-            return Err(failure(Code::StreamConcurrencyConflict, text));
-        }
-        for (index, record) in records.into_iter().enumerate() {
-            let append = StreamAppendRequest {
-                append_session,
-                expected_offset: first.wrapping_add(index as u64),
-                body: record.body,
-                metadata: Some(record.metadata).filter(|metadata| !metadata.is_empty()),
-                discriminator: Some(record.discriminator).filter(|text| !text.is_empty()),
-                files: Files::of(files.as_ref(), index).list(),
-            };
-            scope.transaction.write(&append).await?;
-        }
-        scope.commit(&StreamCommitRequest { append_session, sync }).await?;
-        Ok(first)
+        append_at(self, route.as_ref(), None, options, entries).await
     }
 
     /// Returns a writer that expects an offset to be the next one of a log: 0 for a new log. Nothing is sent.
@@ -174,8 +111,8 @@ impl StreamClient {
     ///
     /// What the request has failed with.
     pub async fn last(&self, route: impl AsRef<str>) -> Result<Option<StreamRecord>, Error> {
-        let request = StreamLastRequest { route: route.as_ref().to_owned() };
-        let reply = self.describe(&request).await?;
+        let request = StreamLastRequest { route: route.as_ref().to_owned(), ..Default::default() };
+        let reply = describe(self, &request).await?;
         let Some(mut entry) = reply.entry else { return Ok(None) };
         let files = Files::of(reply.files.as_ref(), 0);
         entry.body = whole_body(self.0.engine(), &request.route, entry.body, files).await?;
@@ -188,7 +125,9 @@ impl StreamClient {
     ///
     /// What the request has failed with.
     pub async fn info(&self, route: impl AsRef<str>) -> Result<StreamInfo, Error> {
-        let reply = self.describe(&StreamGetMetadataRequest { route: route.as_ref().to_owned() }).await?;
+        let reply =
+            describe(self, &StreamGetMetadataRequest { route: route.as_ref().to_owned(), ..Default::default() })
+                .await?;
         let Some(log) = reply.metadata else { return Ok(StreamInfo::default()) };
         let next = log.last.map_or(0, |last| last.saturating_add(1));
         Ok(StreamInfo {
@@ -201,13 +140,81 @@ impl StreamClient {
             max_batch_bytes: log.max_batch_bytes,
         })
     }
+}
 
-    /// Asks for something about one log. The wire would also take a pattern, and answer nothing.
-    async fn describe<R: Operation>(&self, request: &R) -> Result<R::Reply, Error> {
-        let route = request.subject();
-        StreamAppendBatchRequest::check(route).map_err(|error| invalid(error).named(R::NAME, route))?;
-        self.0.engine().ask(request).await
+/// Appends in one request if the records fit, and otherwise in an append session (S-60).
+async fn append_at(
+    streams: &StreamClient,
+    route: &str,
+    expected: Option<u64>,
+    options: WriteOptions,
+    entries: &[StreamEntry],
+) -> Result<u64, Error> {
+    let engine = streams.0.engine();
+    let run = async {
+        StreamAppendBatchRequest::check(route).map_err(invalid)?;
+        if expected.is_some() || entries.len() != 1 {
+            options.check_unattached()?;
+        }
+        let mut request = StreamAppendBatchRequest {
+            route: route.to_owned(),
+            records: entries.iter().cloned().map(StreamEntry::into_record).collect(),
+            expected_offset: expected,
+            sync: !options.buffered,
+            wait: writer_wait(engine),
+            files: attached(options.attachment),
+            ..Default::default()
+        };
+        upload_large_bodies(engine, &mut request).await?;
+        let whole = &request;
+        let batch = until_accepted(engine, route, |session| async move {
+            if !fits_batch(whole, session.value_max()) {
+                return Ok(None);
+            }
+            write_once(&session, whole).await.map(Some)
+        });
+        match batch.await? {
+            Some(reply) => Ok(reply.first_offset),
+            None => Box::pin(append_in_session(streams, request)).await,
+        }
+    };
+    engine.operation(operation::STREAM_APPEND, route, Box::pin(run)).await // keeps futures of callers small
+}
+
+async fn append_in_session(streams: &StreamClient, batch: StreamAppendBatchRequest) -> Result<u64, Error> {
+    let StreamAppendBatchRequest { route, records, expected_offset: expected, sync, wait, files, .. } = batch;
+    let (engine, begin) = (streams.0.engine(), StreamBeginWaitRequest { route, wait, ..Default::default() });
+    let rollback = |reply: &StreamBeginWaitReply| StreamRollbackRequest {
+        append_session: reply.append_session,
+        ..Default::default()
+    };
+    let (scope, reply) = Scope::begin(engine, &begin, rollback).await?;
+    let (append_session, first) = (reply.append_session, reply.next_offset);
+    if let Some(expected) = expected.filter(|&expected| expected != first) {
+        let text = format!("the next offset is {first}, not {expected}");
+        return Err(failure(Code::StreamConcurrencyConflict, text));
     }
+    for (index, record) in records.into_iter().enumerate() {
+        let append = StreamAppendRequest {
+            append_session,
+            expected_offset: first.wrapping_add(index as u64),
+            body: record.body,
+            metadata: Some(record.metadata).filter(|metadata| !metadata.is_empty()),
+            discriminator: Some(record.discriminator).filter(|text| !text.is_empty()),
+            files: Files::of(files.as_ref(), index).list(),
+            ..Default::default()
+        };
+        scope.transaction.write(&append).await?;
+    }
+    scope.commit(&StreamCommitRequest { append_session, sync, ..Default::default() }).await?;
+    Ok(first)
+}
+
+/// Asks for something about one log. The wire would also take a pattern, and answer nothing.
+async fn describe<R: Operation>(streams: &StreamClient, request: &R) -> Result<R::Reply, Error> {
+    let route = request.subject();
+    StreamAppendBatchRequest::check(route).map_err(|error| invalid(error).named(R::NAME, route))?;
+    streams.0.engine().ask(request).await
 }
 
 /// Appends to a log only at the offset that it expects.
@@ -227,7 +234,7 @@ impl StreamWriter {
     ///
     /// `stream.concurrency_conflict` unless the log is where the writer expects it, or as [`StreamClient::append`].
     pub async fn append(&mut self, entries: &[StreamEntry]) -> Result<u64, Error> {
-        let first = self.streams.append_at(&self.route, Some(self.offset), self.options, entries).await?;
+        let first = append_at(&self.streams, &self.route, Some(self.offset), self.options, entries).await?;
         self.offset = first.saturating_add(entries.len() as u64);
         Ok(first)
     }
@@ -249,7 +256,7 @@ impl Service for StreamHints {
 
     fn received(&self, session: &Arc<Session>, state: &mut State, _: u16, value: &[u8]) -> Result<Then, Error> {
         Ok(session.pushed(state, domain::STREAM, value, |push: StreamNotify| {
-            Notice::routed(&routes::STREAM, push.concrete_route, Vec::new()).map(NoticeEvent::Notice)
+            Notice::routed(&routes::STREAM, push.concrete_route, Vec::new()).map(SubscriptionEvent::Item)
         }))
     }
 }

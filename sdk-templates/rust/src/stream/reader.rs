@@ -116,16 +116,21 @@ impl ReadOptions {
     pub(super) fn filter(self) -> Result<Option<Vec<u8>>, Error> {
         let mut clauses = Vec::new();
         if !self.types.is_empty() {
-            let choices = self.types.into_iter().map(|text| StreamChoice { text }).collect();
-            clauses.push(StreamCondition::AnyOf(StreamConditionAnyOf { choices }));
+            let choices = self.types.into_iter().map(|text| StreamChoice { text, ..Default::default() }).collect();
+            clauses.push(StreamCondition::AnyOf(StreamConditionAnyOf { choices, ..Default::default() }));
         }
         for text in self.except_types {
-            clauses.push(StreamCondition::Different(StreamConditionDifferent { text }));
+            clauses.push(StreamCondition::Different(StreamConditionDifferent { text, ..Default::default() }));
         }
         if !self.type_prefix.is_empty() {
-            clauses.push(StreamCondition::StartsWith(StreamConditionStartsWith { text: self.type_prefix }));
+            clauses.push(StreamCondition::StartsWith(StreamConditionStartsWith {
+                text: self.type_prefix,
+                ..Default::default()
+            }));
         }
-        (!clauses.is_empty()).then(|| StreamConditions { clauses }.encode().map_err(invalid)).transpose()
+        (!clauses.is_empty())
+            .then(|| StreamConditions { clauses, ..Default::default() }.encode().map_err(invalid))
+            .transpose()
     }
 }
 
@@ -178,7 +183,7 @@ impl StreamClient {
     /// `stream://acme/orders/*`. Nothing is sent before it is read.
     #[must_use]
     pub fn read(&self, selector: impl AsRef<str>, options: ReadOptions) -> StreamReader {
-        self.reader(selector.as_ref().to_owned(), options, false)
+        reader(self, selector.as_ref().to_owned(), options, false)
     }
 
     /// As [`read`](Self::read), with a reader that waits for further records. It misses and repeats none, also over
@@ -186,17 +191,17 @@ impl StreamClient {
     /// restore.
     #[must_use]
     pub fn follow(&self, selector: impl AsRef<str>, options: ReadOptions) -> StreamReader {
-        self.reader(selector.as_ref().to_owned(), options, true)
+        reader(self, selector.as_ref().to_owned(), options, true)
     }
+}
 
-    fn reader(&self, selector: String, options: ReadOptions, follow: bool) -> StreamReader {
-        let data_id = options.data_id.unwrap_or_default();
-        let progress = Arc::new(Progress { position: options.from.into(), data_id: data_id.into() });
-        let (client, moved) = (Arc::clone(&self.0), Arc::clone(&progress));
-        let records = Updates::lazy(|out| async move {
-            let read = super::reading::run(client.engine(), &selector, options, follow, &moved, &out).await;
-            read.map_err(|error| error.named(operation::STREAM_READ, &selector))
-        });
-        StreamReader { records, progress }
-    }
+fn reader(streams: &StreamClient, selector: String, options: ReadOptions, follow: bool) -> StreamReader {
+    let data_id = options.data_id.unwrap_or_default();
+    let progress = Arc::new(Progress { position: options.from.into(), data_id: data_id.into() });
+    let (client, moved) = (Arc::clone(&streams.0), Arc::clone(&progress));
+    let records = Updates::lazy(|out| async move {
+        let read = super::reading::run(client.engine(), &selector, options, follow, &moved, &out).await;
+        read.map_err(|error| error.named(operation::STREAM_READ, &selector))
+    });
+    StreamReader { records, progress }
 }

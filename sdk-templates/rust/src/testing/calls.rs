@@ -34,7 +34,13 @@ struct Caller {
 impl Caller {
     fn fail(&self, code: Code) {
         let body = coded(code, "no worker");
-        self.peer.push(&RpcResponse { call_id: self.request.call_id, sequence: 0, last: true, body, files: None });
+        self.peer.push(&RpcResponse {
+            call_id: self.request.call_id,
+            sequence: 0,
+            last: true,
+            body,
+            ..Default::default()
+        });
     }
 }
 
@@ -62,14 +68,14 @@ impl Calls {
             RpcSubscribeWorkerRequest::TYPE => {
                 let RpcSubscribeWorkerRequest { pattern, max_concurrent, .. } = Record::decode(value)?;
                 let pattern = parse_selector(&routes::RPC, &pattern).or(Err(BAD_ROUTE))?;
-                call.reply(&RpcSubscribeWorkerReply {});
+                call.reply(&RpcSubscribeWorkerReply::default());
                 let credit = max_concurrent as usize;
                 self.workers.push(Arc::new(Worker { peer: call.peer, pattern, label, credit }));
             }
             RpcUnsubscribeWorkerRequest::TYPE => {
-                let RpcUnsubscribeWorkerRequest { pattern } = Record::decode(value)?;
+                let RpcUnsubscribeWorkerRequest { pattern, .. } = Record::decode(value)?;
                 self.workers.retain(|one| !Arc::ptr_eq(&one.peer, peer) || one.pattern.text != pattern);
-                call.reply(&RpcUnsubscribeWorkerReply {});
+                call.reply(&RpcUnsubscribeWorkerReply::default());
             }
             RpcCallRequest::TYPE => {
                 let caller = Caller { peer: call.peer, request: Record::decode(value)? };
@@ -111,7 +117,7 @@ impl Calls {
             self.ids += 1;
             let id = (u128::from(worker.label) << u64::BITS | u128::from(self.ids)).to_be_bytes();
             let RpcCallRequest { route, body, ext, .. } = caller.request.clone();
-            worker.peer.push(&RpcInvoke { call_id: id, route, body, ext, files: None });
+            worker.peer.push(&RpcInvoke { call_id: id, route, body, ext, ..Default::default() });
             self.running.push(Running { id, worker, caller: Some(caller) });
         }
     }
@@ -121,8 +127,8 @@ impl Calls {
         self.line.retain(|caller| !which(caller));
         for one in &mut self.running {
             if one.caller.take_if(|caller| which(caller)).is_some() {
-                let stop = RpcSignalStop { call_id: one.id, reason: RpcStopReason::Requested };
-                one.worker.peer.push(&RpcLifecycle { signal: RpcSignal::Stop(stop) });
+                let stop = RpcSignalStop { call_id: one.id, reason: RpcStopReason::Requested, ..Default::default() };
+                one.worker.peer.push(&RpcLifecycle { signal: RpcSignal::Stop(stop), ..Default::default() });
             }
         }
     }

@@ -48,7 +48,7 @@ pub(super) struct Call {
 
 impl Call {
     fn send(&self, value: &[u8]) {
-        let mut message = record(Correlated::TYPE, &Correlated { id: self.label });
+        let mut message = record(Correlated::TYPE, &Correlated { id: self.label, ..Default::default() });
         push_record(&mut message, self.kind, value);
         (self.peer.send)(message);
     }
@@ -156,25 +156,25 @@ impl Leases {
         match kind {
             LeaseAcquireRequest::TYPE => self.acquire(call, LeaseAcquireRequest::decode(value)?),
             LeaseRenewRequest::TYPE => {
-                let LeaseRenewRequest { route, owner_id, fencing_token, ttl } = Record::decode(value)?;
+                let LeaseRenewRequest { route, owner_id, fencing_token, ttl, .. } = Record::decode(value)?;
                 let expiry = self.now + Duration::from_secs(ttl);
                 if let Some(held) = self.named(&call, &route, &owner_id, fencing_token) {
                     held.expiry = expiry;
                     held.item.renewals += 1;
-                    call.reply(&LeaseRenewReply { fencing_token });
+                    call.reply(&LeaseRenewReply { fencing_token, ..Default::default() });
                 }
             }
             LeaseReleaseRequest::TYPE => {
-                let LeaseReleaseRequest { route, owner_id, fencing_token } = Record::decode(value)?;
+                let LeaseReleaseRequest { route, owner_id, fencing_token, .. } = Record::decode(value)?;
                 if !self.held.contains_key(&route) {
-                    call.reply(&LeaseReleaseReply {});
+                    call.reply(&LeaseReleaseReply::default());
                 } else if self.named(&call, &route, &owner_id, fencing_token).is_some() {
-                    call.reply(&LeaseReleaseReply {});
+                    call.reply(&LeaseReleaseReply::default());
                     self.end(&route);
                 }
             }
             LeaseQueryRequest::TYPE => {
-                let LeaseQueryRequest { route } = Record::decode(value)?;
+                let LeaseQueryRequest { route, .. } = Record::decode(value)?;
                 let held = self.held.get(&route);
                 let waiting = self.waiters.iter().filter(|waiter| waiter.route == route).count();
                 call.reply(&LeaseQueryReply {
@@ -182,22 +182,23 @@ impl Leases {
                     owner_id: held.map(|held| held.owner.id.clone()),
                     ttl_remaining: held.map(|held| held.expiry.saturating_sub(self.now).as_secs()),
                     pending_waiters: u32::try_from(waiting).unwrap_or_default(),
+                    ..Default::default()
                 });
             }
             LeaseSubscribeRequest::TYPE => {
-                let LeaseSubscribeRequest { selector } = Record::decode(value)?;
+                let LeaseSubscribeRequest { selector, .. } = Record::decode(value)?;
                 let id = self.number();
                 let mine = |one: &&Registration| Arc::ptr_eq(&one.peer, peer) && one.pattern.text == selector;
                 let subscription_id = self.registrations.iter().find(mine).map_or(id, |one| one.id);
                 if let (true, Ok(pattern)) = (subscription_id == id, parse_selector(&routes::LEASE, &selector)) {
                     self.registrations.push(Registration { peer: Arc::clone(peer), pattern, id });
                 }
-                call.reply(&LeaseSubscribeReply { subscription_id });
+                call.reply(&LeaseSubscribeReply { subscription_id, ..Default::default() });
             }
             LeaseUnsubscribeRequest::TYPE => {
-                let LeaseUnsubscribeRequest { selector } = Record::decode(value)?;
+                let LeaseUnsubscribeRequest { selector, .. } = Record::decode(value)?;
                 self.registrations.retain(|one| !Arc::ptr_eq(&one.peer, peer) || one.pattern.text != selector);
-                call.reply(&LeaseUnsubscribeReply {});
+                call.reply(&LeaseUnsubscribeReply::default());
             }
             LeaseListRequest::TYPE => self.list(&call, LeaseListRequest::decode(value)?),
             _ if label == 0 => return Err(CodecError { problem: "unknown type", offset: 0 }),
@@ -219,7 +220,7 @@ impl Leases {
             });
         }
         self.waiters.retain(|waiter| !waiter.calls.is_empty());
-        peer.push(&Cancelled { correlation_id, outcome });
+        peer.push(&Cancelled { correlation_id, outcome, ..Default::default() });
     }
 
     /// Ends everything that belongs to a session (L-80).
@@ -239,21 +240,32 @@ impl Leases {
             let hit = Arc::ptr_eq(&one.peer, peer);
             if hit {
                 let (code, reason) = (number_of(Code::SubSlowConsumer), String::new());
-                peer.push(&SubEnded { domain: domain::LEASE, subscription_id: one.id, code, dropped: 0, reason });
+                peer.push(&SubEnded {
+                    domain: domain::LEASE,
+                    subscription_id: one.id,
+                    code,
+                    dropped: 0,
+                    reason,
+                    ..Default::default()
+                });
             }
             !hit
         });
     }
 
     fn acquire(&mut self, call: Call, request: LeaseAcquireRequest) {
-        let LeaseAcquireRequest { route, owner_id, ttl, wait } = request;
+        let LeaseAcquireRequest { route, owner_id, ttl, wait, .. } = request;
         let owner = Owner { peer: Arc::clone(&call.peer), id: owner_id };
         let Some(held) = self.held.get(&route) else {
             let token = self.number();
             return self.grant(route, owner, ttl, token, &[call]);
         };
         if held.owner.is(&call, &owner.id) {
-            return call.reply(&LeaseAcquireReply { kind: LeaseGrantKind::AlreadyHeld, fencing_token: held.token });
+            return call.reply(&LeaseAcquireReply {
+                kind: LeaseGrantKind::AlreadyHeld,
+                fencing_token: held.token,
+                ..Default::default()
+            });
         }
         let wait = Duration::from_secs(wait.unwrap_or_default().into());
         if wait.is_zero() {
@@ -261,11 +273,15 @@ impl Leases {
         }
         let joined = self.waiters.iter_mut().find(|waiter| waiter.route == route && waiter.owner.is(&call, &owner.id));
         if let Some(waiter) = joined {
-            call.reply(&LeaseAcquireReply { kind: LeaseGrantKind::AlreadyQueued, fencing_token: waiter.token });
+            call.reply(&LeaseAcquireReply {
+                kind: LeaseGrantKind::AlreadyQueued,
+                fencing_token: waiter.token,
+                ..Default::default()
+            });
             return waiter.calls.push(call);
         }
         let token = self.number();
-        call.reply(&LeaseAcquireReply { kind: LeaseGrantKind::Queued, fencing_token: token });
+        call.reply(&LeaseAcquireReply { kind: LeaseGrantKind::Queued, fencing_token: token, ..Default::default() });
         self.waiters.push(Waiter { owner, route, ttl, token, deadline: self.now + wait, calls: vec![call] });
     }
 
@@ -277,20 +293,21 @@ impl Leases {
             acquired_at: date(self.wall.unwrap_or(UNIX_EPOCH)),
             expires_in: ttl,
             renewals: 0,
+            ..Default::default()
         };
         let expiry = self.now + Duration::from_secs(ttl);
         self.held.insert(route, Holding { owner, item: item.clone(), token, expiry });
-        let reply = LeaseAcquireReply { kind: LeaseGrantKind::Acquired, fencing_token: token };
+        let reply = LeaseAcquireReply { kind: LeaseGrantKind::Acquired, fencing_token: token, ..Default::default() };
         for call in calls {
             call.reply(&reply);
         }
-        self.notify(LeaseChange::Held(LeaseChangeHeld { item }));
+        self.notify(LeaseChange::Held(LeaseChangeHeld { item, ..Default::default() }));
     }
 
     /// Ends a lease, and gives its route to the next in line (L-31, L-45).
     fn end(&mut self, route: &str) {
         self.held.remove(route);
-        self.notify(LeaseChange::Released(LeaseChangeReleased { route: route.to_owned() }));
+        self.notify(LeaseChange::Released(LeaseChangeReleased { route: route.to_owned(), ..Default::default() }));
         if let Some(place) = self.waiters.iter().position(|waiter| waiter.route == route) {
             let Waiter { owner, route, ttl, token, calls, .. } = self.waiters.remove(place);
             self.grant(route, owner, ttl, token, &calls);
@@ -319,13 +336,18 @@ impl Leases {
         };
         let segments = parse_route(&routes::LEASE, route).unwrap_or_default();
         for one in self.registrations.iter().filter(|one| one.pattern.matches(&segments)) {
-            one.peer.push(&LeaseChanged { subscription_id: one.id, revision: self.revision, change: change.clone() });
+            one.peer.push(&LeaseChanged {
+                subscription_id: one.id,
+                revision: self.revision,
+                change: change.clone(),
+                ..Default::default()
+            });
         }
     }
 
     /// Sends a page of what was held when the first page was asked for (L-51, L-53, L-58).
     fn list(&mut self, call: &Call, request: LeaseListRequest) {
-        let LeaseListRequest { selector, cursor, limit } = request;
+        let LeaseListRequest { selector, cursor, limit, .. } = request;
         let id = cursor.as_ref().map_or_else(|| self.number(), |cursor| cursor.snapshot_id);
         let listing =
             if cursor.is_none() { Some(self.capture(call, selector.clone())) } else { self.listings.remove(&id) };
@@ -338,14 +360,17 @@ impl Leases {
         let limit = if limit == 0 { LEASE_LIST_PAGE_DEFAULT } else { u64::from(limit).min(LEASE_LIST_PAGE_MAX) };
         let end = listing.items.len().min(offset + usize::try_from(limit).unwrap_or_default());
         let items = listing.items[offset..end].to_vec();
-        let live = Some(LeaseLivePage { revision: listing.revision });
-        let next = (end < listing.items.len())
-            .then(|| LeaseCursor { snapshot_id: id, offset: u32::try_from(end).unwrap_or_default() });
+        let live = Some(LeaseLivePage { revision: listing.revision, ..Default::default() });
+        let next = (end < listing.items.len()).then(|| LeaseCursor {
+            snapshot_id: id,
+            offset: u32::try_from(end).unwrap_or_default(),
+            ..Default::default()
+        });
         if next.is_some() {
             listing.offset = end;
             self.listings.insert(id, listing);
         }
-        call.reply(&LeaseListReply { items, next, live });
+        call.reply(&LeaseListReply { items, next, live, ..Default::default() });
     }
 
     fn capture(&self, call: &Call, selector: String) -> Listing {

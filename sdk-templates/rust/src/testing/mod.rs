@@ -8,12 +8,12 @@ mod notices;
 mod process;
 
 pub use self::broker::{Garble, TestBroker};
-pub use self::named::{NamedValue, call_method};
+pub use self::named::{NamedEvent, NamedSubscription, NamedValue, call_method, with_named_options};
 pub use self::process::BrokerProcess;
 pub use crate::base::codec::{CodecError, Refusal, push_record, split_records};
 pub use crate::base::manual_clock::ManualClock;
 pub use crate::base::operation::{Form, RecordCodec};
-pub use crate::generated::calls::call_named;
+pub use crate::generated::calls::{NAMED_SUBSCRIPTIONS, call_named, subscribe_named};
 pub use crate::generated::defaults::SPEC_VERSION;
 pub use crate::generated::registry::RECORDS;
 pub use crate::generated::session::decode_refusal;

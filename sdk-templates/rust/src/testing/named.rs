@@ -1,9 +1,16 @@
 use std::collections::BTreeMap;
 use std::fmt::Display;
+use std::future::poll_fn;
+use std::pin::Pin;
 use std::str::FromStr;
+use std::task::{Context, Poll};
+
+use futures_core::Stream;
 
 use crate::base::error::{Error, invalid};
-use crate::generated::calls::call_named;
+use crate::core::subscription::{NoticeGap, Subscription, SubscriptionEvent};
+use crate::generated::calls::{call_named, set_queue_entry};
+use crate::generated::methods::QueueEntry;
 
 /// An argument or result of [`call_named`]: JSON in which every number and bool is a string.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -58,6 +65,47 @@ impl NamedValue {
             Self::Record(fields) => fields.iter().map(|(key, value)| Ok((key.clone(), value.parse()?))).collect(),
             other => Err(invalid(format!("want a map, not {other:?}"))),
         }
+    }
+}
+
+/// Sets those options of an entry that a record of named values has.
+///
+/// # Errors
+///
+/// `config.invalid` for a value that does not fit the type of its option.
+pub fn with_named_options(entry: QueueEntry, options: &NamedValue) -> Result<QueueEntry, Error> {
+    set_queue_entry(entry, options)
+}
+
+/// An item of a [`NamedSubscription`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum NamedEvent {
+    /// The fields of a push.
+    Values(NamedValue),
+    /// Items are or may be missing at this place.
+    Gap(NoticeGap),
+}
+
+type NamedItem = Option<Result<NamedEvent, Error>>;
+type PollNamed = dyn FnMut(&mut Context<'_>) -> Poll<NamedItem> + Send;
+
+/// A generated subscription, as [`subscribe_named`](super::subscribe_named) returns it. Dropping it ends it.
+pub struct NamedSubscription(Box<PollNamed>);
+
+impl NamedSubscription {
+    #[allow(dead_code, reason = "the specification decides whether there is a generated subscription")]
+    pub(crate) fn new<T: Send + 'static>(mut items: Subscription<T>, show: fn(T) -> NamedValue) -> Self {
+        Self(Box::new(move |context| {
+            Pin::new(&mut items).poll_next(context).map_ok(|event| match event {
+                SubscriptionEvent::Item(item) => NamedEvent::Values(show(item)),
+                SubscriptionEvent::Gap(gap) => NamedEvent::Gap(gap),
+            })
+        }))
+    }
+
+    /// Returns the next item, or waits for it; None after the last one.
+    pub async fn next(&mut self) -> Option<Result<NamedEvent, Error>> {
+        poll_fn(&mut self.0).await
     }
 }
 

@@ -35,16 +35,17 @@ impl Notices {
         let call = Call { peer: Arc::clone(peer), label, kind };
         match kind {
             NoticePublishRequest::TYPE => {
-                let NoticePublishRequest { route, body } = Record::decode(value)?;
+                let NoticePublishRequest { route, body, .. } = Record::decode(value)?;
                 let segments = parse_route(&routes::NOTICE, &route).or(Err(BAD_ROUTE))?;
-                let mut notice = NoticeNotify { subscription_id: 0, concrete_route: route.clone(), body };
+                let mut notice =
+                    NoticeNotify { subscription_id: 0, concrete_route: route.clone(), body, ..Default::default() };
                 for one in self.registrations.iter().filter(|one| one.pattern.matches(&segments)) {
                     notice.subscription_id = one.id;
                     one.peer.push(&notice);
                 }
             }
             NoticeSubscribeRequest::TYPE => {
-                let NoticeSubscribeRequest { pattern } = Record::decode(value)?;
+                let NoticeSubscribeRequest { pattern, .. } = Record::decode(value)?;
                 let pattern = parse_selector(&routes::NOTICE, &pattern).or(Err(BAD_ROUTE))?;
                 let mine = |one: &&Registration| Arc::ptr_eq(&one.peer, peer) && one.pattern.text == pattern.text;
                 let known = self.registrations.iter().find(mine).map(|one| one.id);
@@ -52,12 +53,12 @@ impl Notices {
                     self.ids += 1;
                     self.registrations.push(Registration { peer: Arc::clone(peer), pattern, id: self.ids });
                 }
-                call.reply(&NoticeSubscribeReply { subscription_id: known.unwrap_or(self.ids) });
+                call.reply(&NoticeSubscribeReply { subscription_id: known.unwrap_or(self.ids), ..Default::default() });
             }
             NoticeUnsubscribeRequest::TYPE => {
-                let NoticeUnsubscribeRequest { subscription_id } = Record::decode(value)?;
+                let NoticeUnsubscribeRequest { subscription_id, .. } = Record::decode(value)?;
                 self.registrations.retain(|one| !Arc::ptr_eq(&one.peer, peer) || one.id != subscription_id);
-                call.reply(&NoticeUnsubscribeReply {});
+                call.reply(&NoticeUnsubscribeReply::default());
             }
             _ => return Ok(false),
         }
@@ -68,7 +69,14 @@ impl Notices {
     pub fn end_registrations(&mut self, peer: &Arc<Peer>) {
         for one in self.registrations.iter().filter(|one| Arc::ptr_eq(&one.peer, peer)) {
             let (code, reason) = (number_of(Code::SubSlowConsumer), String::new());
-            peer.push(&SubEnded { domain: domain::NOTICE, subscription_id: one.id, code, dropped: 0, reason });
+            peer.push(&SubEnded {
+                domain: domain::NOTICE,
+                subscription_id: one.id,
+                code,
+                dropped: 0,
+                reason,
+                ..Default::default()
+            });
         }
         self.leave(peer);
     }

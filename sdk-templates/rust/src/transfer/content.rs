@@ -18,7 +18,7 @@ macro_rules! files {
     ($($name:ident),*) => {
         $(impl File for $name {
             fn new(index: usize, is_body: bool, Attachment { id, size }: Attachment) -> Self {
-                Self { index: u32::try_from(index).unwrap_or(u32::MAX), is_body, id, size }
+                Self { index: u32::try_from(index).unwrap_or(u32::MAX), is_body, id, size, ..Default::default() }
             }
 
             fn place(&self) -> (usize, bool) {

@@ -27,7 +27,7 @@ async fn dial_with_ticket(engine: &Arc<Engine>, main: &Arc<Session>) -> Result<A
     let ticket = async {
         let reply = async {
             // Nothing holds a TICKET back: the requests in flight may wait for a transfer. There is one at a time.
-            let pending = main.start(&AttachmentTicketRequest {}, Follow::Urgent)?;
+            let pending = main.start(&AttachmentTicketRequest::default(), Follow::Urgent)?;
             pending.reply::<AttachmentTicketRequest>(Duration::ZERO).await
         };
         reply

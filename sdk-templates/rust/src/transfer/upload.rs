@@ -66,9 +66,10 @@ impl Upload {
     }
 
     async fn create(mut transfer: Transfer, route: &str, medium: Medium) -> Result<Self, Error> {
-        let request = AttachmentCreateRequest { route: route.to_owned(), pipe: medium == Medium::Pipe };
+        let request =
+            AttachmentCreateRequest { route: route.to_owned(), pipe: medium == Medium::Pipe, ..Default::default() };
         let undo = |session: &Session, late: AttachmentCreateReply| {
-            session.insist(&AttachmentDropRequest { id: late.id });
+            session.insist(&AttachmentDropRequest { id: late.id, ..Default::default() });
         };
         let (engine, until, mut failures) = (Arc::clone(&transfer.engine), transfer.deadline(), 0_u32);
         loop {
@@ -116,7 +117,7 @@ impl Upload {
                     more = data.len() == BLOCK;
                     size += data.len() as u64;
                     let crc = checksum(block, &data);
-                    window.send(AttachmentWriteRequest { key: self.created.key, block, crc, data });
+                    window.send(AttachmentWriteRequest { key: self.created.key, block, crc, data, ..Default::default() });
                     block = block.wrapping_add(1);
                 }
             }
