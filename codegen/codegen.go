@@ -42,7 +42,7 @@ func generateWith(spec *model.Spec, templates fs.FS, vectors func(*model.Spec) (
 	files, err := output.Run(
 		func() ([]output.File, error) { return golang.Copies(templates) },
 		func() ([]output.File, error) { return golang.Print(p) },
-		func() ([]output.File, error) { return typescript.Package.Copies(p, templates) },
+		func() ([]output.File, error) { return typescript.Copies(p, templates) },
 		func() ([]output.File, error) { return typescript.Print(p) },
 		func() ([]output.File, error) { return python.Package.Copies(p, templates) },
 		func() ([]output.File, error) { return python.Print(p) },

@@ -23,6 +23,7 @@ func (f *file) calls() error {
 	}
 	f.P("  throw new RangeError(`there is no method ${name}`);")
 	f.P("}")
+	f.subscriptions()
 	for _, t := range f.PublicTypes() {
 		if t.Record != nil && t.Sent {
 			f.P("")
@@ -38,17 +39,43 @@ func (f *file) calls() error {
 	return nil
 }
 
+// subscriptions writes the table by which the driver opens the generated subscriptions.
+func (f *file) subscriptions() {
+	f.P("")
+	f.doc("", "Opens a generated subscription. Its items have the form that the driver protocol gives them.")
+	f.P("export interface NamedSubscription {")
+	f.P("  open(client: %s, selector: string, options: %s): Promise<AsyncIterable<{ readonly kind: 'notice' } | %s>>;",
+		f.useType("../client.js", "Client"), f.useType("../core/options.js", "SubscribeOptions"),
+		f.useType("../core/subscription.js", "NoticeGap"))
+	f.P("  show(item: { readonly kind: 'notice' }): unknown;")
+	f.P("}")
+	f.P("")
+	f.doc("", "The generated subscriptions by name, for the conformance driver.")
+	f.P("export const namedSubscriptions: Readonly<Record<string, NamedSubscription>> = {")
+	for _, s := range f.Subscriptions() {
+		f.P("  %s: {", quoted(s.Text()))
+		f.P("    open: (client, selector, options) => %s.%s(selector, options),", f.accessor(s.Domain), methodName(s.Operation))
+		f.P("    show: show%s,", source.Pascal(s.Item.Name))
+		f.P("  },")
+	}
+	f.P("};")
+}
+
+// accessor is the expression for a domain's client. Every domain but lease is an import of its own.
+func (f *file) accessor(d *descriptor.Domain) string {
+	if d.Name == "lease" {
+		return "client.lease"
+	}
+	return f.importAs("", entryModule(d), variable(d.Name), "$"+source.Camel(d.Name)) + "(client)"
+}
+
 func (f *file) call(m *descriptor.Method) {
 	var arguments []string
 	for _, v := range m.Arguments {
 		arguments = append(arguments, f.parse(v, "v["+quoted(v.Name)+"]"))
 	}
 	arguments = append(arguments, "{ "+f.parseFields(m.Options)+"signal }")
-	client := "client.lease" // every other domain is an import of its own
-	if name := m.Domain.Name; name != "lease" {
-		client = f.importAs("", "../"+name+".js", variable(name), "$"+source.Camel(name)) + "(client)"
-	}
-	call := fmt.Sprintf("%s.%s(%s)", client, methodName(m.Operation), strings.Join(arguments, ", "))
+	call := fmt.Sprintf("%s.%s(%s)", f.accessor(m.Domain), methodName(m.Operation), strings.Join(arguments, ", "))
 	switch {
 	case m.Pager != nil:
 		f.P("    const all: unknown[] = [];")

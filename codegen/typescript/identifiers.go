@@ -42,7 +42,7 @@ func variable(name string) string {
 // field of a set has one name wherever it is included, so that a struct can be spread into a form.
 func property(field *descriptor.Field) string {
 	name := source.Camel(field.Name)
-	return escapeIf(slices.Contains(inherited, name) || name == "kind" && formOf(field.Owner) != "", name)
+	return escapeIf(slices.Contains(inherited, name) || name == "kind" && (field.Set != "" || formOf(field.Owner) != ""), name)
 }
 
 // decoded is the variable that holds a field while its record is read.

@@ -181,23 +181,3 @@ func (f *file) pages(pager *descriptor.Pager, operation, subject string) {
 	f.P("      cursor: %s,", quoted(property(pager.Cursor)))
 	f.P("    });")
 }
-
-// needs writes which capabilities a request of an operation needs, if it can need any.
-func (f *file) needs(op *descriptor.Operation) {
-	parameter, terms := "", []string{}
-	needs := op.Requirements()
-	if op.API == nil && op.Needs != "" {
-		needs = []descriptor.Need{{Capability: op.Needs}}
-	}
-	for _, need := range needs {
-		term := f.use("./session.js", "Capability") + "." + source.Camel(need.Capability)
-		if need.Field != nil {
-			parameter = "request"
-			term = fmt.Sprintf("(request.%s === undefined ? 0n : %s)", property(need.Field), term)
-		}
-		terms = append(terms, term)
-	}
-	if len(terms) > 0 {
-		f.P("  needs: (%s) => %s,", parameter, strings.Join(terms, " | "))
-	}
-}

@@ -1,7 +1,9 @@
 package typescript
 
 import (
+	"cmp"
 	"fmt"
+	"strings"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
 	"github.com/fitzwire/fitz/codegen/source"
@@ -10,8 +12,15 @@ import (
 // pure marks a call that a bundler leaves out when nobody needs its result.
 const pure = "/* @__PURE__ */"
 
-// operationName is the name of the constant that describes an operation.
-func operationName(op *descriptor.Operation) string { return constantName(op.Domain, op.Name) }
+// operationName is the name of the constant that describes an operation. Each of its other methods has its
+// own, because errors and spans name the method.
+func operationName(op *descriptor.Operation) string {
+	name := constantName(op.Domain, op.Name)
+	if op.API != nil && op.API.Other {
+		name += "_" + source.Camel(op.SDKName)
+	}
+	return name
+}
 
 // operation writes what is known of a request.
 func (f *file) operation(op *descriptor.Operation) {
@@ -45,11 +54,61 @@ func (f *file) operation(op *descriptor.Operation) {
 	f.P("  subject: %s,", subject)
 	f.P("  check: %s,", check)
 	f.needs(op)
+	f.wait(op)
 	f.P("  request: %s,", f.codec(op.Request))
 	if op.Reply != nil {
 		f.P("  reply: %s,", f.codec(op.Reply))
 	}
 	f.P("};")
+}
+
+// needs writes which capabilities a request of an operation needs, if it can need any.
+func (f *file) needs(op *descriptor.Operation) {
+	parameter, terms := "", []string{}
+	for _, need := range op.RequestNeeds() {
+		term := f.use("./session.js", "Capability") + "." + source.Camel(need.Capability)
+		if condition := needCondition(need); condition != "" {
+			parameter, term = "request", fmt.Sprintf("(%s ? %s : 0n)", condition, term)
+		}
+		terms = append(terms, term)
+	}
+	if len(terms) > 0 {
+		f.P("  needs: (%s) => %s,", parameter, strings.Join(terms, " | "))
+	}
+}
+
+// needCondition is the expression that tells whether a request has a need. It is empty if every request does.
+func needCondition(need descriptor.Need) string {
+	switch {
+	case need.List == nil && need.Field == nil:
+		return ""
+	case need.List == nil:
+		return "request." + property(need.Field) + " !== undefined"
+	}
+	var conditions []string
+	if need.Form != nil {
+		conditions = append(conditions, isForm(need.Form))
+	}
+	if need.Field != nil {
+		conditions = append(conditions, "item."+property(need.Field)+" !== undefined")
+	}
+	list := "request." + property(need.List)
+	if need.List.Optional() {
+		list += "?"
+	}
+	return list + ".some((item) => " + strings.Join(conditions, " && ") + ")"
+}
+
+// wait writes how long the broker may hold back the reply to a generated long poll.
+func (f *file) wait(op *descriptor.Operation) {
+	if op.API == nil || op.Wait == nil {
+		return
+	}
+	wait := "$request." + property(op.Wait)
+	if op.Wait.Optional() {
+		wait += " ?? " + f.limit(cmp.Or(op.Wait.Default, &descriptor.Limit{}))
+	}
+	f.P("  waitMs: ($request) => Number(%s) * %d,", wait, op.Wait.Milliseconds())
 }
 
 // feed writes how the registrations of a domain are made and ended.

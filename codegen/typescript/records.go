@@ -27,6 +27,11 @@ func (f *file) domain(d *descriptor.Domain) error {
 	for _, op := range d.Operations {
 		f.operation(op)
 	}
+	for _, m := range d.Methods() {
+		if m.Other {
+			f.operation(m.Operation)
+		}
+	}
 	if feed := d.Feed(); feed != nil {
 		f.feed(feed)
 	}
@@ -139,7 +144,7 @@ func (f *file) union(r *descriptor.Record) {
 	for _, form := range r.Forms {
 		f.P("    case %s:", quoted(source.Camel(form.Name)))
 		f.P("      w.u%d(%d);", r.Tag, form.Value)
-		f.P("      return write%s(w, v);", typeName(form.Record))
+		f.P("      return write%s(w%s);", typeName(form.Record), ifWritten(form.Record, ", v"))
 	}
 	f.P("  }")
 	f.P("}")
@@ -173,19 +178,30 @@ func unused(r *descriptor.Record) string {
 	return ""
 }
 
+// ifWritten returns the text if the record's writer takes a value, which it does unless all its fields are constants.
+func ifWritten(r *descriptor.Record, text string) string {
+	varies := func(field *descriptor.Field) bool { return field.Const == nil }
+	if r.Part == descriptor.UnionPart || slices.ContainsFunc(r.Fields, varies) {
+		return text
+	}
+	return ""
+}
+
 // write writes the function that writes the fields of a record.
 func (f *file) write(r *descriptor.Record) {
-	value := ""
-	if len(r.Values()) > 0 {
-		value = ", v: " + typeName(r)
-	}
+	value := ifWritten(r, ", v: "+typeName(r))
 	f.P("")
 	f.P("%sfunction write%s(%sw: %s%s): void {", export(r), typeName(r), unused(r), f.codecType("Writer"), value)
 	if r.Status != nil {
 		f.P("  w.u8(%d);", r.Status.Status)
 	}
+	for _, field := range r.Fields {
+		if field.Extends != nil {
+			f.buildCarrier(field)
+		}
+	}
 	for i, field := range r.Fields {
-		value := "v." + property(field)
+		value := written(field)
 		condition := ""
 		switch field.Presence.Kind {
 		case model.Flagged:
@@ -207,12 +223,20 @@ func (f *file) write(r *descriptor.Record) {
 	f.P("}")
 }
 
+// written is the expression for the value of a field while its record is written.
+func written(field *descriptor.Field) string {
+	if field.Extends != nil {
+		return decoded(field)
+	}
+	return "v." + property(field)
+}
+
 // writeTail writes an optional field at the end, which must also be there when a later one is.
 func (f *file) writeTail(r *descriptor.Record, i int) {
-	field, value := r.Fields[i], "v."+property(r.Fields[i])
+	field, value := r.Fields[i], written(r.Fields[i])
 	var any []string
 	for _, later := range r.Fields[i:] {
-		any = append(any, "v."+property(later)+" !== undefined")
+		any = append(any, written(later)+" !== undefined")
 	}
 	f.P("  if (%s) {", strings.Join(any, " || "))
 	switch {
@@ -291,6 +315,10 @@ func (f *file) writingUnnamed(field *descriptor.Field, value string) string {
 		if field.Const != nil {
 			return fmt.Sprintf("w.u%d(%s)", field.Bits, f.constant(field))
 		}
+		if field.Signed {
+			value = fmt.Sprintf("%s(w, %s)", f.use("../base/signed.js", fmt.Sprint("bitsOfI", field.Bits)), f.checked(field, "w", value))
+			return fmt.Sprintf("w.u%d(%s)", field.Bits, value)
+		}
 		return fmt.Sprintf("w.u%d(%s)", field.Bits, f.checked(field, "w", value))
 	case descriptor.Text:
 		if field.Above == "cut" {
@@ -306,7 +334,7 @@ func (f *file) writingUnnamed(field *descriptor.Field, value string) string {
 	if field.Length > 0 {
 		return fmt.Sprintf("w.part(%d, %s, %s, %s)", field.Length/8, max, function, value)
 	}
-	return fmt.Sprintf("%s(w, %s)", function, value)
+	return fmt.Sprintf("%s(w%s)", function, ifWritten(field.Record, ", "+value))
 }
 
 func (f *file) writeList(indent string, field *descriptor.Field, value string) {
@@ -356,7 +384,14 @@ func (f *file) read(r *descriptor.Record, kind string) {
 			value = f.when(field, "") + " ? " + value + " : undefined"
 		}
 		f.P("  const %s = %s;", decoded(field), value)
+		if field.Extends != nil {
+			f.mergeCarrier(field)
+			continue
+		}
 		properties = append(properties, property(field)+": "+decoded(field))
+	}
+	for _, field := range r.Later {
+		properties = append(properties, property(field)+": undefined")
 	}
 	if len(properties) == 0 {
 		f.P("  return {};")
@@ -379,6 +414,9 @@ func (f *file) reading(field *descriptor.Field) string {
 	case descriptor.UUID:
 		return "r.uuid()"
 	case descriptor.Number, descriptor.Enumeration:
+		if field.Signed {
+			return f.checked(field, "r", f.use("../base/signed.js", fmt.Sprint("readI", field.Bits))+"(r)")
+		}
 		return f.checked(field, "r", fmt.Sprintf("r.u%d()", field.Bits))
 	case descriptor.Text:
 		return fmt.Sprintf("r.text(%s%s)", max, rest)
@@ -429,6 +467,9 @@ func (f *file) checked(field *descriptor.Field, rw, number string) string {
 		return number
 	}
 	least, most := "0", "Infinity"
+	if field.Signed {
+		least = "-Infinity"
+	}
 	if field.Min != nil {
 		least = f.exactLimit(field.Min)
 	}
@@ -451,7 +492,7 @@ func (f *file) limit(l *descriptor.Limit) string {
 	if l.Bound != nil {
 		return f.bound(l.Bound)
 	}
-	return fmt.Sprint(l.Value)
+	return l.Literal()
 }
 
 // exactLimit is limit, but a bigint if a number would lose digits.

@@ -91,16 +91,21 @@ func (f *file) declare(t *descriptor.Type) {
 	}
 	f.doc("", t.Doc)
 	f.P("export interface %s%s {", name, parameter)
+	pushed := t.Record.Part == descriptor.MessagePart
+	if pushed {
+		f.doc("  ", "Tells an item from a gap.")
+		f.P("  readonly kind: 'notice';")
+	}
 	for _, v := range t.Fields {
-		property, typ := publicName(v), f.publicType(v, at)
+		member, typ := publicName(v), f.publicType(v, at)
 		if v.Omittable {
-			property += "?"
+			member += "?"
 		}
 		if v.Nullable {
 			typ += " | undefined"
 		}
 		f.doc("  ", v.Documentation())
-		f.P("  readonly %s: %s;", property, typ)
+		f.P("  readonly %s: %s;", member, typ)
 	}
 	f.P("}")
 	if t.Sent {
@@ -111,6 +116,9 @@ func (f *file) declare(t *descriptor.Type) {
 		f.P("/** @internal */")
 		f.P("export function decode%s($r: %s): %s {", name, f.wire(t.Record), f.structType(t, asOutput))
 		f.P("  return {")
+		if pushed {
+			f.P("    kind: 'notice',")
+		}
 		for _, v := range t.Fields {
 			f.P("    %s: %s,", publicName(v), f.decodeField(v))
 		}

@@ -818,7 +818,8 @@ var Reader = class extends Checks {
     if (counted2 && count2 > Math.floor((this.#end - start) / min)) this.mistake("bad count");
     const items = [];
     while (counted2 ? items.length < count2 : count2()) items.push(read2(this));
-    if (items.length > max || this.#next - start > maxBytes) this.mistake("too large", true, at);
+    this.#at = at;
+    if (items.length > max || this.#next - start > maxBytes) this.mistake("too large", true);
     return items;
   }
 };
@@ -2358,7 +2359,7 @@ var Session = class {
     else this.#vacate(call);
     call.settle(reason);
     const { op, queued } = call.request;
-    if (op.waitsForWriter || op.waitsForData || queued !== void 0) {
+    if (op.waitsForWriter || op.waitsForData || op.waitMs || queued !== void 0) {
       this.#write(record(cancel, { correlationId: BigInt(call.label) }));
     }
     if (this.#givenUp > sdkCancelledMax) this.end(failure("conn.lost", "too many cancelled requests await a reply"));
@@ -2387,7 +2388,7 @@ var Session = class {
     const { lane } = call;
     call.lane = void 0;
     call.parked = true;
-    call.extend(waitOf(this.engine) + this.engine.limits.requestTimeoutMs);
+    call.extend((call.request.waitMs || waitOf(this.engine)) + this.engine.limits.requestTimeoutMs);
     this.#confirm(call);
     this.#free(lane);
   }
@@ -2447,7 +2448,10 @@ var Session = class {
       if (op.needs !== void 0) this.require(op.needs(request));
       const encoded = encode(op, request);
       const again = this.engine.isFull(encoded.length) ? () => encode(op, request) : void 0;
-      const value = await this.call({ op, value: encoded, encode: again, ...more }, signal);
+      const value = await this.call(
+        { op, value: encoded, encode: again, waitMs: op.waitMs?.(request) ?? 0, ...more },
+        signal
+      );
       const refusal = decodeRefusal(value);
       if (refusal !== void 0) throw refused(op, refusal);
       try {

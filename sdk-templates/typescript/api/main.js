@@ -83,7 +83,8 @@ const api = new API({ cwd: folder });
 try {
   execFileSync('tar', ['-xf', process.argv[2], '-C', folder]);
   symlinkSync(resolve('node_modules'), join(folder, 'node_modules'));
-  const compared = ['node', 'notice', 'rpc', 'kv', 'queue', 'stream', 'schedule', 'commit'];
+  const generated = readdirSync(built('gen')).flatMap((file) => /^.*_client(?=\.js$)/.exec(`gen/${file}`) ?? []);
+  const compared = ['node', 'notice', 'rpc', 'kv', 'queue', 'stream', 'schedule', 'commit', ...generated];
   const entries = [...compared, 'browser', 'testing/index'];
   const files = entries.map((entry) => built(`${entry}.d.ts`));
   const config = join(folder, 'tsconfig.json');

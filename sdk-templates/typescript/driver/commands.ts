@@ -27,7 +27,7 @@ import { queueCommands } from './queue.js';
 import { callOf, handlerOf, serve } from './rpc.js';
 import { scheduleCommands } from './schedule.js';
 import { streamCommands } from './stream.js';
-import { Ahead, subscribe, subscribeToNotices, subscriptionAhead } from './streams.js';
+import { Ahead, subscribe, subscribeToNotices, subscriptionAhead, subscriptionCommands } from './streams.js';
 import { readVector } from './vector.js';
 
 /** What the driver can do. */
@@ -152,6 +152,7 @@ export const commands: Commands = {
   ...scheduleCommands,
   ...attachmentCommands,
   ...outboxCommands,
+  ...subscriptionCommands,
 
   'obs.open': openObserver,
   'obs.ready': (call) => call.handle('observer').ready(call),

@@ -1,7 +1,8 @@
 import type { Cursor, LeaseClient, SubscribeOptions } from '@fitzwire/client';
-import type { NoticeEvent } from '@fitzwire/client/notice';
+import type { NoticeEvent, NoticeGap } from '@fitzwire/client/notice';
+import { namedSubscriptions } from '@fitzwire/client/testing';
 import { given, hex } from './arguments.js';
-import type { Call, Result } from './call.js';
+import type { Call, Commands, Result } from './call.js';
 import { describe } from './failure.js';
 
 /** A listing that is read page by page. */
@@ -137,9 +138,26 @@ export async function subscribe<T>(call: Call, open: Open<T>, write: (item: T) =
 /** Opens a subscription to notices, hints or occurrences. */
 export function subscribeToNotices(call: Call, open: Open<NoticeEvent>): Promise<void> {
   return subscribe(call, open, (item) => {
-    if (item.kind === 'gap') return { gap: { reason: item.reason, lost: item.lost } };
+    if (item.kind === 'gap') return gap(item);
     return { route: item.route, bytes: hex(item.body), backlog: item.backlog, due_ms: item.due?.getTime() };
   });
+}
+
+/** The commands that open generated subscriptions. */
+export const subscriptionCommands: Commands = Object.fromEntries(
+  Object.entries(namedSubscriptions).map(([name, { open, show }]) => [
+    name,
+    (call: Call) =>
+      subscribe(
+        call,
+        (...all) => open(call.handle('client'), ...all),
+        (item) => (item.kind === 'gap' ? gap(item) : { values: show(item) }),
+      ),
+  ]),
+);
+
+function gap({ reason, lost }: NoticeGap): Result {
+  return { gap: { reason, lost } };
 }
 
 /** Returns the items of a loop, and leaves it behind the nth. */

@@ -40,7 +40,7 @@ const samples = messages.map((message) => {
 /** Makes values of the same shape as a sample: those of its parts, and any other of their types. */
 function like(sample: unknown): fc.Arbitrary<unknown> {
   const same = fc.constant(sample);
-  if (typeof sample === 'bigint') return fc.oneof(same, fc.bigInt(0n, 2n ** 64n));
+  if (typeof sample === 'bigint') return fc.oneof(same, fc.bigInt(0n, 2n ** 64n), fc.bigInt(-(2n ** 63n), 0n));
   if (typeof sample === 'number') return fc.oneof(same, fc.nat(), fc.integer({ min: -1, max: 300 }));
   if (typeof sample === 'boolean') return fc.boolean();
   if (typeof sample === 'string') return fc.oneof(same, fc.string({ unit: 'binary' }));

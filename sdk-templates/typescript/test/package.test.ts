@@ -173,7 +173,11 @@ test('the manifest that npm reads from a git URL describes the same package', ()
     assert.deepEqual(fromGit[key], packed[key], key);
   }
   const moved = JSON.stringify(packed.exports).replaceAll('./dist/', './generated/typescript/dist/');
-  assert.equal(JSON.stringify(fromGit.exports), moved);
+  const { './*': anyClient, ...exports } = fromGit.exports;
+  for (const subpath of Object.keys(packed.exports)) {
+    exports[subpath] ??= JSON.parse(JSON.stringify(anyClient).replaceAll('*', subpath.slice('./'.length)));
+  }
+  assert.equal(JSON.stringify(exports), moved);
   for (const [name, version] of Object.entries(fromGit.devDependencies)) {
     assert.equal(version, packed.devDependencies[name], name);
   }

@@ -26,6 +26,7 @@ export async function world(t: TestContext, options: ConnectOptions = {}, moreCa
   const clock = new ManualClock();
   const broker = new TestBroker({ clock });
   const sent: string[] = [];
+  const types: number[] = []; // of all records that the client has sent
   const answers = new Map<number, (request: Uint8Array, label: Uint8Array, send: (m: Uint8Array) => void) => void>();
   /** Answers with a success, a refusal, or not at once. */
   const on = <Q, A extends object>(
@@ -53,6 +54,7 @@ export async function world(t: TestContext, options: ConnectOptions = {}, moreCa
     const transport = await broker.dial(address, { received, closed: (cause) => receiver.closed(cause) }, dialling);
     const send = (message: Uint8Array): void => {
       const [label, request] = splitRecords(message, recordsPerFrameMax);
+      for (const record of [label, request]) if (record) types.push(record.type);
       if (label?.type !== correlate.type || !request || !answers.has(request.type)) return transport.send([message]);
       answers.get(request.type)?.(request.value, label.value, (reply) =>
         queueMicrotask(() => receiver.received(reply)),
@@ -73,7 +75,7 @@ export async function world(t: TestContext, options: ConnectOptions = {}, moreCa
     await client.drain(); // which never ends while a transaction is counted
     assert.equal(clock.pending, 0);
   });
-  return { clock, client, on, sent };
+  return { clock, client, on, sent, types };
 }
 
 /** The reply to a TAKE with so many messages. */

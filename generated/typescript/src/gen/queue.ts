@@ -1320,7 +1320,7 @@ export const queueEnqueue: Operation<QueueEnqueueRequest, QueueEnqueueReply> = {
   readOnly: false,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: (request) => (request.headers === undefined ? 0n : Capability.jobs) | (request.maxAttempts === undefined ? 0n : Capability.jobs) | (request.expiresAfter === undefined ? 0n : Capability.jobs) | (request.key === undefined ? 0n : Capability.jobs) | (request.sequence === undefined ? 0n : Capability.jobs) | (request.buffered === undefined ? 0n : Capability.levels) | (request.keyLifetime === undefined ? 0n : Capability.workers),
+  needs: (request) => (request.headers !== undefined ? Capability.jobs : 0n) | (request.maxAttempts !== undefined ? Capability.jobs : 0n) | (request.expiresAfter !== undefined ? Capability.jobs : 0n) | (request.key !== undefined ? Capability.jobs : 0n) | (request.sequence !== undefined ? Capability.jobs : 0n) | (request.buffered !== undefined ? Capability.levels : 0n) | (request.keyLifetime !== undefined ? Capability.workers : 0n),
   request: /* @__PURE__ */ codec(writeQueueEnqueueRequest, readQueueEnqueueRequest),
   reply: /* @__PURE__ */ codec(writeQueueEnqueueReply, readQueueEnqueueReply),
 };
@@ -1442,7 +1442,7 @@ export const queueEnqueueBatch: Operation<QueueEnqueueBatchRequest, QueueEnqueue
   readOnly: false,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: (request) => Capability.jobs | (request.buffered === undefined ? 0n : Capability.levels) | (request.keyLifetime === undefined ? 0n : Capability.workers),
+  needs: (request) => Capability.jobs | (request.buffered !== undefined ? Capability.levels : 0n) | (request.keyLifetime !== undefined ? Capability.workers : 0n),
   request: /* @__PURE__ */ codec(writeQueueEnqueueBatchRequest, readQueueEnqueueBatchRequest),
   reply: /* @__PURE__ */ codec(writeQueueEnqueueBatchReply, readQueueEnqueueBatchReply),
 };

@@ -7,7 +7,7 @@
  * @module
  */
 export { CodecError, encodeRecord, splitRecords, type WireRecord } from '../base/codec.js';
-export { callNamed, parseQueueEntry } from '../gen/calls.js';
+export { callNamed, type NamedSubscription, namedSubscriptions, parseQueueEntry } from '../gen/calls.js';
 export { specVersion } from '../gen/defaults.js';
 export { messages, type RecordCodec } from '../gen/messages.js';
 export { decodeRefusal, type Refusal } from '../gen/session.js';

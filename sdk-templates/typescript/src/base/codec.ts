@@ -40,7 +40,7 @@ abstract class Checks {
   protected abstract mistake(problem: string, ofSize?: boolean): void;
 
   /** Acts on a number that is not in its range. */
-  protected outOfRange(_min: number | bigint, _max: number | bigint): void {
+  outOfRange(_min: number | bigint, _max: number | bigint): void {
     this.mistake('out of range', true);
   }
 
@@ -229,7 +229,8 @@ export class Reader extends Checks {
     if (counted && count > Math.floor((this.#end - start) / min)) this.mistake('bad count');
     const items: T[] = [];
     while (counted ? items.length < count : count()) items.push(read(this));
-    if (items.length > max || this.#next - start > maxBytes) this.mistake('too large', true, at);
+    this.#at = at;
+    if (items.length > max || this.#next - start > maxBytes) this.mistake('too large', true);
     return items;
   }
 }
@@ -264,7 +265,7 @@ export class Writer extends Checks {
     throw error;
   }
 
-  protected override outOfRange(min: number | bigint, max: number | bigint): void {
+  override outOfRange(min: number | bigint, max: number | bigint): void {
     this.#exceeds(`must be from ${min} to ${max}`);
   }
 

@@ -19,6 +19,8 @@ export interface Traits {
   readonly waitsForWriter?: boolean;
   /** It may wait in the broker while there is nothing to read. */
   readonly waitsForData?: boolean;
+  /** Returns how long the broker may park a long poll. The time limit grows by that, and giving up sends CANCEL. */
+  waitMs?(request: never): number;
   /** Unless it is false, a client that drains or leaves a session waits for the reply (W-67). */
   readonly delaysDrain?: boolean;
 }
@@ -32,6 +34,7 @@ export interface OneWay<Request> extends Named, Traits {
   /** Checks a route or selector. Throws RouteError. */
   readonly check: (subject: string) => void;
   readonly request: Codec<Request>;
+  waitMs?(request: Request): number;
   /** Returns the capabilities that a broker must have for a request. */
   readonly needs?: (request: Request) => bigint;
 }

@@ -4,7 +4,7 @@ import { textBytes, Writer } from '../base/codec.js';
 import { FitzError } from '../base/error.js';
 import { changed, invalid, refused, textOf, violation } from '../base/failures.js';
 import { needsOf } from '../base/operation.js';
-import { parseRoute } from '../base/pattern.js';
+import { type Grammar, parseRoute } from '../base/pattern.js';
 import type { Engine } from '../core/engine.js';
 import { encode, waitOf } from '../core/session.js';
 import { sendTraced, withHeaders } from '../durable/propagation.js';
@@ -27,7 +27,10 @@ import type { Attachment } from '../transfer/attachment.js';
 import { type Draft, type Item, mayNeedFiles, noBytes, uploadLargeBodies, whenUploaded } from '../transfer/bodies.js';
 import { type Bulk, pack, sendBulk } from '../transfer/packing.js';
 
-export type Part = CommitPart & { readonly attachment?: Attachment };
+/** The kinds of parts that a `Commit` builds. The specification may have more. */
+type Kind = 'put' | 'insert' | 'remove' | 'check' | 'append' | 'send' | 'complete';
+
+export type Part = Extract<CommitPart, { kind: Kind }> & { readonly attachment?: Attachment };
 
 /** A part as it was added. `part` throws what was wrong with its arguments. */
 export interface PartDraft {
@@ -38,7 +41,7 @@ export interface PartDraft {
 /** COMMIT under the name that errors and spans have for it. */
 const op: typeof commitApply = { ...commitApply, name: 'commit' satisfies OperationName };
 
-const grammars = {
+const grammars: Readonly<Record<Kind, Grammar>> = {
   put: kvRoutes,
   insert: kvRoutes,
   remove: kvRoutes,
@@ -46,7 +49,7 @@ const grammars = {
   append: streamRoutes,
   send: queueRoutes,
   complete: queueRoutes,
-} as const;
+};
 
 /** The most that a COMMIT takes besides its parts and its fence. */
 const requestBytes = 9;
@@ -116,7 +119,7 @@ function isWrite(part: CommitPart): part is Extract<CommitPart, { kind: 'put' | 
 }
 
 function bodyIn(part: CommitPart): Uint8Array {
-  return isWrite(part) ? part.value : 'body' in part ? part.body : noBytes;
+  return isWrite(part) ? part.value : part.kind === 'append' || part.kind === 'send' ? part.body : noBytes;
 }
 
 function itemOf(part: Part): Item {
@@ -130,7 +133,7 @@ function bulkOf(drafts: readonly PartDraft[]): Bulk<CommitApplyRequest> {
   return {
     op,
     // An upload needs write access, which a check does not prove.
-    route: ({ parts }) => (parts.find(({ kind }) => kind !== 'check') ?? (parts[0] as CommitPart)).route,
+    route: ({ parts }) => ((parts.find(({ kind }) => kind !== 'check') ?? parts[0]) as Part).route,
     values: ({ parts }) => eachPart(drafts, (_, i) => encode(op, { parts: parts.slice(i, i + 1), wait: 0 })),
     naming: (request, upload) => ({ ...request, parts: [], upload }),
   };
@@ -138,7 +141,7 @@ function bulkOf(drafts: readonly PartDraft[]): Bulk<CommitApplyRequest> {
 
 function draftOf(engine: Engine, drafts: readonly PartDraft[], request: CommitApplyRequest): Draft<CommitApplyRequest> {
   return {
-    items: request.parts.map(itemOf),
+    items: (request.parts as readonly Part[]).map(itemOf),
     needs: needsOf(op, request),
     build: (bodies, files) => {
       const parts = request.parts.map((part, i) => ({ ...part, [isWrite(part) ? 'value' : 'body']: bodies[i] }));

@@ -335,7 +335,7 @@ export class Session implements Receiver {
     else this.#vacate(call);
     call.settle(reason);
     const { op, queued } = call.request;
-    if (op.waitsForWriter || op.waitsForData || queued !== undefined) {
+    if (op.waitsForWriter || op.waitsForData || op.waitMs || queued !== undefined) {
       this.#write(record(cancel, { correlationId: BigInt(call.label) }));
     }
     if (this.#givenUp > sdkCancelledMax) this.end(failure('conn.lost', 'too many cancelled requests await a reply'));
@@ -367,7 +367,7 @@ export class Session implements Receiver {
     const { lane } = call;
     call.lane = undefined;
     call.parked = true;
-    call.extend(waitOf(this.engine) + this.engine.limits.requestTimeoutMs);
+    call.extend((call.request.waitMs || waitOf(this.engine)) + this.engine.limits.requestTimeoutMs);
     this.#confirm(call);
     this.#free(lane);
   }
@@ -433,7 +433,10 @@ export class Session implements Receiver {
       const encoded = encode(op, request);
       // Other calls do not refer to their request: keeping the entries of every batch alive is costly.
       const again = this.engine.isFull(encoded.length) ? () => encode(op, request) : undefined;
-      const value = await this.call({ op, value: encoded, encode: again, ...more }, signal);
+      const value = await this.call(
+        { op, value: encoded, encode: again, waitMs: op.waitMs?.(request) ?? 0, ...more },
+        signal,
+      );
       const refusal = decodeRefusal(value);
       if (refusal !== undefined) throw refused(op, refusal);
       try {

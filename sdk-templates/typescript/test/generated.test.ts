@@ -1,0 +1,118 @@
+// The hand-written code under generated methods, for the kinds of fields and methods that a specification can add.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Client } from '@fitzwire/client';
+import { notice } from '@fitzwire/client/notice';
+import { codec, Reader, Writer } from '../src/base/codec.js';
+import { carry, merge } from '../src/base/later.js';
+import { bitsOfI32, bitsOfI64, readI32, readI64 } from '../src/base/signed.js';
+import type { Engine } from '../src/core/engine.js';
+import { ask } from '../src/core/method.js';
+import { subscribeTo } from '../src/core/subscription.js';
+import { requestTimeoutMs } from '../src/gen/defaults.js';
+import { noticeFeed, noticeNotify, noticeSubscribe, noticeUnsubscribe } from '../src/gen/notice.js';
+import { queueKeyLimits } from '../src/gen/queue.js';
+import { Capability, cancel } from '../src/gen/session.js';
+import { world } from './scripted.js';
+
+/** The package's declarations hide the engine. */
+function engineOf(client: Client): Engine {
+  return (client as unknown as { engine: Engine }).engine;
+}
+
+test("signed integers are in two's complement, and one that does not fit is rejected", () => {
+  const { encode, decode } = codec<[number, bigint]>(
+    (w, [small, large]) => {
+      w.field('small').u32(bitsOfI32(w, small));
+      w.field('large').u64(bitsOfI64(w, large));
+    },
+    (r) => [readI32(r), readI64(r)],
+  );
+  for (const [hex, ...value] of [
+    ['ffffffff' + 'fffffffffffffffe', -1, -2n],
+    ['80000000' + '8000000000000000', -(2 ** 31), -(2n ** 63n)],
+    ['7fffffff' + '7fffffffffffffff', 2 ** 31 - 1, 2n ** 63n - 1n],
+  ] as const) {
+    assert.equal(Buffer.from(encode(value)).toString('hex'), hex);
+    assert.deepEqual(decode(Buffer.from(hex, 'hex')), value);
+  }
+  for (const small of [2 ** 31, -(2 ** 31) - 1, 0.5, Number.NaN]) {
+    assert.throws(() => encode([small, 0n]), { message: 'small: must be from -2147483648 to 2147483647' });
+  }
+  for (const large of [2n ** 63n, -(2n ** 63n) - 1n]) assert.throws(() => encode([0, large]), /large: must be from -9/);
+});
+
+test('a carrier has an element for each item with a later field, even one that is zero', () => {
+  const pick = (rank: number | undefined) => ({ rank });
+  assert.equal(carry([undefined, undefined], pick), undefined);
+  assert.deepEqual(carry([undefined, 0, 7], pick), [
+    { index: 1, rank: 0 },
+    { index: 2, rank: 7 },
+  ]);
+});
+
+test('a carrier is merged by rising index, and is otherwise out of range at its count', () => {
+  const merged = (...indexes: number[]): string[] => {
+    const w = new Writer();
+    w.bool(true);
+    w.u32(indexes.length);
+    for (const index of indexes) w.u32(index);
+    const [r, items] = [new Reader(w.finish()), ['a', 'b', 'lacking']];
+    r.bool();
+    const carrier = r.list(r.u32(), 4, 10, 100, (r) => ({ index: r.u32() }));
+    merge(r, items, carrier, (item) => (item === 'lacking' ? undefined : item.toUpperCase()));
+    r.finish();
+    return items;
+  };
+  assert.deepEqual(merged(0, 1), ['A', 'B', 'lacking']);
+  assert.deepEqual(merged(1), ['a', 'B', 'lacking']);
+  for (const indexes of [[1, 0], [0, 0], [3], [2]]) {
+    assert.throws(() => merged(...indexes), { message: 'out of range at byte 1' }, `${indexes}`);
+  }
+});
+
+test('a long poll outlasts the request timeout by its wait, and is then cancelled', async (t) => {
+  const { client, clock, on, types } = await world(t, {}, Capability.workers);
+  const [route, waitMs] = ['queue://a/b/c', 60_000];
+  on(queueKeyLimits, () => undefined);
+  const poll = ask(engineOf(client), { ...queueKeyLimits, waitMs: () => waitMs }, route, () => ({ route }), undefined);
+  const failed = assert.rejects(poll, { code: 'request.timeout' });
+  await clock.pass(waitMs + requestTimeoutMs - 1);
+  assert(!types.includes(cancel.type));
+  await clock.pass(2);
+  assert(types.includes(cancel.type));
+  await clock.until(failed);
+});
+
+/** The source of a generated subscription, which takes its pushes from notices. */
+const source = {
+  feed: noticeFeed,
+  decoders: {
+    [noticeNotify.type](value: Uint8Array) {
+      const { subscriptionId, body } = noticeNotify.decode(value);
+      return [subscriptionId, { kind: 'notice', parts: [body] }] as const;
+    },
+  },
+};
+
+test('generated subscriptions share a registration, but not the memory of their items', async (t) => {
+  const { client } = await world(t);
+  const open = () => subscribeTo(engineOf(client), source, 'notice://a/*', {});
+  const [first, second] = [await open(), await open()];
+  assert.equal(client.stats().registrations, 1);
+  await notice(client).publish('notice://a/b', Uint8Array.of(1));
+  const { value } = await first.next();
+  assert(value?.kind === 'notice');
+  value.parts[0].fill(0);
+  assert.deepEqual((await second.next()).value, { kind: 'notice', parts: [Uint8Array.of(1)] });
+});
+
+test('a generated subscription sends nothing to a broker without its capability', async (t) => {
+  const { client, clock, types } = await world(t);
+  const feed = { ...noticeFeed, byId: false, subscribe: { ...noticeSubscribe, needs: () => Capability.tickets } };
+  await assert.rejects(subscribeTo(engineOf(client), { ...source, feed }, 'notice://a/*', {}), {
+    code: 'conn.unsupported',
+  });
+  await clock.pass(0);
+  assert(!types.includes(noticeSubscribe.type) && !types.includes(noticeUnsubscribe.type));
+});
