@@ -71,6 +71,12 @@ test('a carrier is merged by rising index, and is otherwise out of range at its 
   }
 });
 
+test('capabilities above bit 31 come from the second word of the hello', async (t) => {
+  const { client } = await world(t, {}, (1n << 63n) | (1n << 47n));
+  const offered = [31n, 32n, 47n, 62n, 63n].filter((bit) => engineOf(client).offers(1n << bit));
+  assert.deepEqual(offered, [47n, 63n]);
+});
+
 test('a long poll outlasts the request timeout by its wait, and is then cancelled', async (t) => {
   const { client, clock, on, types } = await world(t, {}, Capability.workers);
   const [route, waitMs] = ['queue://a/b/c', 60_000];

@@ -195,6 +195,7 @@ export class Session implements Receiver {
         record(connect, { token: this.#token }),
         record(clientHello, {
           capabilities: Number(asked & 0xffffffffn),
+          moreCapabilities: Number(asked >> 32n) || undefined,
           sdkName: `${scheme}/typescript`,
           sdkVersion: specVersion,
           specFingerprint,
@@ -501,7 +502,7 @@ export class Session implements Receiver {
     if (type !== serverHello.type) throw violation('the first record is neither a hello nor a rejection');
     this.hello = decode(serverHello, value, 'hello');
     const { capabilities, lifecycle } = this.hello;
-    this.capabilities = BigInt(capabilities);
+    this.capabilities = BigInt(capabilities) | (BigInt(lifecycle?.moreCapabilities ?? 0) << 32n);
     for (const [name, bit] of Object.entries(Capability)) {
       if (!this.offers(wanted & bit)) {
         throw failure('conn.unsupported', `the broker lacks ${name}, which this SDK needs`);
