@@ -1,8 +1,6 @@
 package typescript
 
 import (
-	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
@@ -20,6 +18,9 @@ func (f *file) methods(d *descriptor.Domain) error {
 		f.declare(t)
 	}
 	for _, m := range d.Methods() {
+		if err := checkBodies(m); err != nil {
+			return err
+		}
 		f.options(m)
 	}
 	engine := f.useType("../core/engine.js", "Engine")
@@ -105,11 +106,12 @@ func (f *file) method(m *descriptor.Method) {
 	}
 	f.P("  async %s(%s): Promise<%s> {", name, parameters, f.resultType(m))
 	f.request(m)
-	options := "options.signal"
-	if m.Attaches() {
-		options += ", options.attachment"
+	asker, more := f.asker(m)
+	arguments := append([]string{"this.#engine", operation, subject, "$request", "options.signal"}, more...)
+	ask := "await " + asker + "(" + strings.Join(arguments, ", ") + ")"
+	if m.Stores && !sendsMessages(m) {
+		ask = f.use("../durable/levels.js", "stored") + "(this.#engine, " + ask + ")"
 	}
-	ask := fmt.Sprintf("await %s(this.#engine, %s, %s, $request, %s)", f.asker(m), operation, subject, options)
 	switch {
 	case m.Result != nil:
 		f.P("    return %s(%s);", f.converter("decode", m.Result), ask)
@@ -120,17 +122,6 @@ func (f *file) method(m *descriptor.Method) {
 		f.P("    %s;", ask)
 	}
 	f.P("  }")
-}
-
-// asker returns the function that carries out a method. The list files never shows: that function fills or reads it.
-func (f *file) asker(m *descriptor.Method) string {
-	switch {
-	case slices.ContainsFunc(m.Request.Fields, (*descriptor.Field).NamesFiles):
-		return f.use("../durable/sending.js", "askSending")
-	case m.Reply != nil && slices.ContainsFunc(m.Reply.Fields, (*descriptor.Field).NamesFiles):
-		return f.use("../transfer/bodies.js", "askBody")
-	}
-	return f.use("../core/method.js", "ask")
 }
 
 // request writes the check for unknown options, and the function that checks the arguments and builds the request.

@@ -2,6 +2,7 @@ package typescript
 
 import (
 	"bytes"
+	"encoding/json"
 	"os"
 	"strings"
 	"testing"
@@ -107,6 +108,45 @@ func TestTakenNamesAreEscaped(t *testing.T) {
 		if !strings.Contains(text, want) {
 			t.Errorf("the output lacks %q", want)
 		}
+	}
+}
+
+// A method whose operation stores counts its write, so that a sync after a restart of the broker reports it.
+func TestStoringMethodCountsItsWrite(t *testing.T) {
+	spec := project(t)
+	spec.Domain("queue").Operation("remove").Stores = true
+	text, err := printed(t, spec)
+	if err != nil || !strings.Contains(text, "stored(this.#engine, await ask(this.#engine, queueRemove,") {
+		t.Errorf("the write is not counted: %v", err)
+	}
+}
+
+// The template and the git manifest export every generated client by a wildcard, and the package by name.
+func TestPackageExportsGeneratedClients(t *testing.T) {
+	spec := project(t)
+	p, err := descriptor.New(spec)
+	if err != nil {
+		t.Fatal(err)
+	}
+	manifest := func() (string, error) {
+		files, err := Copies(p, os.DirFS("../../sdk-templates"))
+		for _, f := range files {
+			if f.Path == "typescript/package.json" {
+				return string(f.Content), err
+			}
+		}
+		return "", err
+	}
+	d := &descriptor.Domain{Named: model.Named{Name: "ledger"}, Client: &descriptor.Client{Client: &model.Client{}}}
+	p.Domains = append(p.Domains, d)
+	text, err := manifest()
+	if err != nil || !json.Valid([]byte(text)) || strings.Contains(text, `"./*"`) ||
+		!strings.Contains(text, `"./ledger": {`) || !strings.Contains(text, `"./dist/cjs/gen/ledger_client.js"`) {
+		t.Errorf("%v\n%s", err, text)
+	}
+	d.Name = "testing"
+	if _, err := manifest(); err == nil || !strings.Contains(err.Error(), "has a subpath testing already") {
+		t.Errorf("a second subpath testing: %v", err)
 	}
 }
 

@@ -1,24 +1,17 @@
 // The hand-written code under generated methods, for the kinds of fields and methods that a specification can add.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Client } from '@fitzwire/client';
 import { notice } from '@fitzwire/client/notice';
 import { codec, Reader, Writer } from '../src/base/codec.js';
 import { carry, merge } from '../src/base/later.js';
 import { bitsOfI32, bitsOfI64, readI32, readI64 } from '../src/base/signed.js';
-import type { Engine } from '../src/core/engine.js';
 import { ask } from '../src/core/method.js';
 import { subscribeTo } from '../src/core/subscription.js';
 import { requestTimeoutMs } from '../src/gen/defaults.js';
 import { noticeFeed, noticeNotify, noticeSubscribe, noticeUnsubscribe } from '../src/gen/notice.js';
 import { queueKeyLimits } from '../src/gen/queue.js';
 import { Capability, cancel } from '../src/gen/session.js';
-import { world } from './scripted.js';
-
-/** The package's declarations hide the engine. */
-function engineOf(client: Client): Engine {
-  return (client as unknown as { engine: Engine }).engine;
-}
+import { engineOf, world } from './scripted.js';
 
 test("signed integers are in two's complement, and one that does not fit is rejected", () => {
   const { encode, decode } = codec<[number, bigint]>(

@@ -1,11 +1,12 @@
 // A client whose requests to the durable domains are answered by the test.
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
-import { type ConnectOptions, connect, type Dial } from '@fitzwire/client';
+import { type Client, type ConnectOptions, connect, type Dial } from '@fitzwire/client';
 import { ManualClock, TestBroker } from '@fitzwire/client/testing';
 import { concat, encodeRecord, splitRecords } from '../src/base/codec.js';
 import { coded } from '../src/base/failures.js';
 import type { Operation } from '../src/base/operation.js';
+import type { Engine } from '../src/core/engine.js';
 import { recordsPerFrameMax } from '../src/gen/bounds.js';
 import type { ErrorCode } from '../src/gen/errors.js';
 import { kvBegin, kvBeginWait, kvCommit, kvGet, kvPut, kvRollback, kvSubscribe, kvUnsubscribe } from '../src/gen/kv.js';
@@ -14,6 +15,11 @@ import { Capability, correlate, correlated, parked, serverHello } from '../src/g
 import type { StreamFetchReply } from '../src/gen/stream.js';
 
 const empty = new Uint8Array();
+
+/** The package's declarations hide the engine. */
+export function engineOf(client: Client): Engine {
+  return (client as unknown as { engine: Engine }).engine;
+}
 
 /** What a test can do later with a request that it has not answered. */
 export interface Unanswered<A> {

@@ -11,8 +11,11 @@ import { type Attachment, type AttachmentSource, connect, type FitzError } from 
 import { queue } from '@fitzwire/client/queue';
 import { rpc } from '@fitzwire/client/rpc';
 import { attachmentBlockBytes, attachmentWindowMax } from '../src/gen/bounds.js';
+import { type QueueEnqueueRequest, queueEnqueue } from '../src/gen/queue.js';
+import { askAttaching } from '../src/transfer/bodies.js';
 import { crc32 } from '../src/transfer/crc.js';
 import { startBroker } from './fitzd.js';
+import { engineOf } from './scripted.js';
 
 const broker = await startBroker('fitzd');
 // With one slot, a transfer that keeps its slot stops the next.
@@ -129,4 +132,17 @@ test('an invalid entry does not end an outbox', async () => {
   }
   await outbox.put('valid');
   assert.equal((await outbox.drain()).accepted, 1);
+});
+
+test('a generated method with a list of files moves its large body, and names its attachment', async () => {
+  const route = 'queue://acme/video/generated';
+  const attachment = await client.upload(route, Uint8Array.of(7));
+  const make = (): QueueEnqueueRequest => ({ route, body: content });
+  await askAttaching(engineOf(client), queueEnqueue, route, make, undefined, attachment, {
+    inlineMax: () => 1024,
+    named: (request, files) => ({ ...request, files }),
+  });
+  const [message] = await queue(client).receive(route, { attachments: true });
+  assert(message?.attachment && content.equals(message.body));
+  assert.deepEqual([...(await contentOf(message.attachment))], [7]);
 });

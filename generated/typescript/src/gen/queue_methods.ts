@@ -375,7 +375,7 @@ export class QueueMethods {
       route: route,
       messageId: messageId,
     });
-    const $r = await askBody(this.#engine, queueReadBody, route, $request, options.signal);
+    const $r = await askBody(this.#engine, queueReadBody, route, $request, options.signal, ($r) => $r.files);
     return $r.body;
   }
 

@@ -4,9 +4,10 @@
 
 import type { FitzError } from '../base/error.js';
 import { invalid, ownRefusal } from '../base/failures.js';
-import type { Operation } from '../base/operation.js';
+import { needsOf, type Operation } from '../base/operation.js';
 import type { Engine } from '../core/engine.js';
 import { ask } from '../core/method.js';
+import { encode } from '../core/session.js';
 import { attachmentListBytes } from '../gen/bounds.js';
 import { Capability } from '../gen/session.js';
 import { type Attachment, checkAttachment } from './attachment.js';
@@ -178,14 +179,45 @@ export function bodyOf(
   return file === undefined ? inline : fetchBody(engine, route, file, signal);
 }
 
-/** Is `ask` for a reply with one body, which may be large. */
-export async function askBody<Q, A extends { readonly body: Uint8Array; readonly files?: Files }>(
+/** How the body of a request is moved into a file. */
+interface Moving<Q> {
+  /** Returns the longest body that the request takes inline. */
+  readonly inlineMax: (request: Q) => number;
+  /** Returns the request with its list of files. */
+  readonly named: (request: Q, files: Files) => NoInfer<Q>;
+}
+
+/** Is `ask` for a request with one body, which may be large and have an attachment. */
+export function askAttaching<Q extends { readonly body: Uint8Array }, A>(
   engine: Engine,
   op: Operation<Q, A>,
   route: string,
   make: () => Q,
   signal: AbortSignal | undefined,
+  attachment: Attachment | undefined,
+  { inlineMax, named }: Moving<Q>,
+): Promise<A> {
+  return engine.operation(op, route, () => {
+    const request = make();
+    const draft: Draft<Q> = {
+      items: [{ route, body: request.body, inlineMax: inlineMax(request), attachment }],
+      needs: needsOf(op, request),
+      build: ([body], files) => named({ ...request, body }, files),
+      check: (built) => encode(op, built),
+    };
+    return whenUploaded(uploadLargeBodies(engine, draft, signal), (built) => engine.exchange(op, built, signal));
+  });
+}
+
+/** Is `ask` for a reply with one body, which may be large. */
+export async function askBody<Q, A extends { readonly body: Uint8Array }>(
+  engine: Engine,
+  op: Operation<Q, A>,
+  route: string,
+  make: () => Q,
+  signal: AbortSignal | undefined,
+  filesOf: (reply: A) => Files,
 ): Promise<A> {
   const reply = await ask(engine, op, route, make, signal);
-  return { ...reply, body: await bodyOf(engine, route, reply.body, reply.files, signal) };
+  return { ...reply, body: await bodyOf(engine, route, reply.body, filesOf(reply), signal) };
 }

@@ -52,3 +52,9 @@ export class Writes implements Service {
     });
   }
 }
+
+/** Counts a write that has succeeded, and returns its reply. */
+export function stored<A>(engine: Engine, reply: A): A {
+  engine.service(Writes).count++;
+  return reply;
+}

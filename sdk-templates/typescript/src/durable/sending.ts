@@ -10,7 +10,7 @@ import { type QueueEnqueueBatchRequest, type QueueEnqueueRequest, queueEnqueueBa
 import type { Attachment } from '../transfer/attachment.js';
 import { type Draft, mayNeedFiles, uploadLargeBodies, whenUploaded } from '../transfer/bodies.js';
 import { type Bulk, pack, sendBulk } from '../transfer/packing.js';
-import { Writes } from './levels.js';
+import { stored } from './levels.js';
 import { sendTraced, withHeaders } from './propagation.js';
 import { exchangeKeyed } from './resend.js';
 
@@ -77,7 +77,6 @@ export function askSending<Q extends Sending, A>(
       if (engine.hooks?.inject === undefined) return send(request);
       return sendTraced(engine, info, (added) => send(added === undefined ? request : withHeaders(request, added)));
     });
-    engine.service(Writes).count++;
-    return reply;
+    return stored(engine, reply);
   });
 }

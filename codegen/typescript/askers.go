@@ -1,0 +1,58 @@
+package typescript
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/fitzwire/fitz/codegen/descriptor"
+)
+
+// filesOf returns the list that names the large bodies and attachments of a record, or nil.
+func filesOf(r *descriptor.Record) *descriptor.Field {
+	if i := slices.IndexFunc(r.Fields, (*descriptor.Field).NamesFiles); i >= 0 {
+		return r.Fields[i]
+	}
+	return nil
+}
+
+// bodyOf returns the field of a record that can travel as a file, or nil.
+func bodyOf(r *descriptor.Record) *descriptor.Field {
+	if filesOf(r) == nil {
+		return nil
+	}
+	return r.Find("body")
+}
+
+// checkBodies reports a body that the SDK could not move into a file or fetch from one.
+func checkBodies(m *descriptor.Method) error {
+	for _, body := range []*descriptor.Field{bodyOf(m.Request), bodyOf(m.Reply)} {
+		if body != nil && (body.Kind != descriptor.Blob || body.Optional()) {
+			return descriptor.Errorf(body.Pos, "a body beside a list of files is bytes that are always present")
+		}
+	}
+	return nil
+}
+
+// sendsMessages reports whether a method sends queue messages, whose keys, trace context and batches need more than ask.
+func sendsMessages(m *descriptor.Method) bool {
+	return m.Domain.Name == "queue" && (m.Name == "enqueue" || m.Name == "enqueue_batch")
+}
+
+// asker returns the function that carries out a method, and its arguments after the signal. The list of files never
+// shows: that function fills or reads it.
+func (f *file) asker(m *descriptor.Method) (function string, arguments []string) {
+	if m.Attaches() {
+		arguments = append(arguments, "options.attachment")
+	}
+	switch body := bodyOf(m.Request); {
+	case sendsMessages(m):
+		return f.use("../durable/sending.js", "askSending"), arguments
+	case body != nil:
+		moving := fmt.Sprintf("{ inlineMax: ($r) => %s, named: ($r, $files) => ({ ...$r, %s: $files }) }",
+			f.max(body, "$r."), property(filesOf(m.Request)))
+		return f.use("../transfer/bodies.js", "askAttaching"), append(arguments, moving)
+	case bodyOf(m.Reply) != nil:
+		return f.use("../transfer/bodies.js", "askBody"), []string{"($r) => $r." + property(filesOf(m.Reply))}
+	}
+	return f.use("../core/method.js", "ask"), nil
+}
