@@ -7,9 +7,6 @@ import (
 	"github.com/fitzwire/fitz/codegen/source"
 )
 
-// blockingModule is the module with the generated methods of a domain for fitzwire.sync.
-func blockingModule(d *descriptor.Domain) string { return d.Name + "_blocking" }
-
 // blocking writes the base class of a domain's blocking client. Each method has the signature and the documentation of
 // the async one, and calls it on the background event loop.
 func (f *file) blocking(d *descriptor.Domain) error {
@@ -41,7 +38,6 @@ func (f *file) blockingMethod(m *descriptor.Method) {
 	if m.Attaches() {
 		arguments = append(arguments, "attachment=attachment")
 	}
-	// No field name begins with an underscore, so _client hides no parameter.
 	f.P("        return self._connection.%s(lambda _client: _client.%s.%s(%s))",
 		bridge, local(m.Domain.Name), local(m.SDKName), strings.Join(arguments, ", "))
 }

@@ -14,7 +14,7 @@ func (f *file) calls() error {
 		if t.Record == nil {
 			continue
 		}
-		name := f.public(t.Record.Domain, t)
+		name := f.public(t)
 		if t.Sent {
 			f.section()
 			f.P("def parse_%s(v: %s) -> %s:", t.Name, json, name)
@@ -84,7 +84,7 @@ func (f *file) parse(v *descriptor.Value, x string) string {
 	case descriptor.Duration:
 		return "int(" + x + ") / 1000"
 	case descriptor.Instant:
-		return fmt.Sprintf("%s(int(%s))", f.use(".._core.method", "decode_instant"), x)
+		return fmt.Sprintf("%s(int(%s))", f.helper(".._core.method", "decode_instant"), x)
 	case descriptor.Struct:
 		return fmt.Sprintf("parse_%s(%s)", v.Type.Name, x)
 	case descriptor.Sequence:
@@ -112,7 +112,7 @@ func (f *file) show(v *descriptor.Value, x string) string {
 	case descriptor.Duration:
 		return "str(round(" + x + " * 1000))"
 	case descriptor.Instant:
-		return fmt.Sprintf("str(%s(%s, %s))", f.use(".._core.method", "encode_instant"), quoted(v.Name), x)
+		return fmt.Sprintf("str(%s(%s, %s))", f.helper(".._core.method", "encode_instant"), quoted(v.Name), x)
 	case descriptor.Struct:
 		return fmt.Sprintf("show_%s(%s)", v.Type.Name, x)
 	case descriptor.Sequence:

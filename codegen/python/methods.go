@@ -9,9 +9,6 @@ import (
 	"github.com/fitzwire/fitz/codegen/source"
 )
 
-// methodsModule is the module with the generated methods of a domain.
-func methodsModule(d *descriptor.Domain) string { return d.Name + "_methods" }
-
 // exports writes the module from which the package takes the public types of all generated methods.
 func (f *file) exports() error {
 	f.P("")
@@ -68,7 +65,7 @@ func (f *file) parameters(m *descriptor.Method) string {
 func (f *file) resultType(m *descriptor.Method) string {
 	switch {
 	case m.Result != nil:
-		return f.public(m.Domain, m.Result)
+		return f.public(m.Result)
 	case m.Output() != nil:
 		return f.annotation(m.Output(), asField)
 	}
@@ -89,21 +86,21 @@ func methodDoc(m *descriptor.Method) []string {
 
 // ask returns the expression that carries out a method. The list files never shows: the called function fills or reads it.
 func (f *file) ask(m *descriptor.Method, operation string) string {
-	arguments := operation + ", request"
+	arguments := operation + ", _request"
 	if m.Attaches() {
 		arguments += ", attachment"
 	}
 	switch {
 	case slices.ContainsFunc(m.Request.Fields, (*descriptor.Field).NamesFiles):
-		return fmt.Sprintf("await %s(self._engine, %s)", f.use(".._durable.sending", "ask_sending"), arguments)
+		return fmt.Sprintf("await %s(self._engine, %s)", f.helper(".._durable.sending", "ask_sending"), arguments)
 	case m.Reply != nil && slices.ContainsFunc(m.Reply.Fields, (*descriptor.Field).NamesFiles):
-		return fmt.Sprintf("await %s(self._engine, %s)", f.use(".._transfer.bodies", "ask_body"), arguments)
+		return fmt.Sprintf("await %s(self._engine, %s)", f.helper(".._transfer.bodies", "ask_body"), arguments)
 	}
 	return fmt.Sprintf("await self._engine.ask(%s)", arguments)
 }
 
 func (f *file) method(m *descriptor.Method) {
-	operation, result := f.of(m.Domain, constant(m.Domain.Full(m.Name))), f.resultType(m)
+	operation, result := f.of(m.Domain, operationConstant(m.Operation)), f.resultType(m)
 	if m.Pager != nil {
 		result = f.use("collections.abc", "AsyncGenerator") + "[" + result + ", None]"
 	}
@@ -115,10 +112,10 @@ func (f *file) method(m *descriptor.Method) {
 	case m.Pager != nil:
 		f.pages(m.Pager, operation)
 	case m.Result != nil:
-		f.P("        return decode_%s(%s)", m.Result.Name, f.ask(m, operation))
+		f.P("        return %s(%s)", f.converter("decode", m.Result), f.ask(m, operation))
 	case m.Returns != nil:
-		f.P("        r = %s", f.ask(m, operation))
-		f.P("        return %s", f.decodeField(m.Returns, "r"))
+		f.P("        _reply = %s", f.ask(m, operation))
+		f.P("        return %s", f.decodeField(m.Returns, "_reply"))
 	default:
 		f.P("        %s", f.ask(m, operation))
 	}
@@ -130,14 +127,14 @@ func (f *file) request(m *descriptor.Method, operation string) {
 	if m.Subject() != nil && !m.Spread {
 		subject = local(m.Subject().Name)
 	}
-	f.P("        with %s(%s, %s):", f.use(".._base.failures", "naming"), operation, subject)
+	f.P("        with %s(%s, %s):", f.helper(".._base.failures", "naming"), operation, subject)
 	if m.Spread {
-		f.P("            one = %s", f.encode(m.Arguments[0], local(m.Arguments[0].Name), operation))
+		f.P("            _one = %s", f.encode(m.Arguments[0], local(m.Arguments[0].Name), operation))
 	}
-	f.P("            request = %s(", f.of(m.Domain, typeName(m.Request)))
+	f.P("            _request = %s(", f.wire(m.Domain, typeName(m.Request)))
 	if m.Spread {
 		for _, field := range m.Request.Values() {
-			f.P("                %s=one.%[1]s,", local(field.Name))
+			f.P("                %s=_one.%[1]s,", local(field.Name))
 		}
 	} else {
 		for _, v := range m.Inputs() {
@@ -157,16 +154,16 @@ func (f *file) pages(pager *descriptor.Pager, operation string) {
 	if pager.More != nil {
 		more = "r." + local(pager.More.Name)
 	}
-	f.P("        async for page in %s(", f.use(".._core.method", "Pages"))
+	f.P("        async for _page in %s(", f.use(".._core.method", "Pages"))
 	f.P("            self._engine,")
 	f.P("            %s,", operation)
-	f.P("            request,")
+	f.P("            _request,")
 	f.P("            cursor=%s,", quoted(local(pager.Cursor.Name)))
 	f.P("            more=lambda r: %s,", more)
 	f.P("            following=lambda r: %s,", next)
 	f.P("        ):")
-	f.P("            for one in page.%s:", local(pager.Items.Name))
-	f.P("                yield %s", f.decode(pager.Items.Elem, "one"))
+	f.P("            for _one in _page.%s:", local(pager.Items.Name))
+	f.P("                yield %s", f.decode(pager.Items.Elem, "_one"))
 }
 
 // needs writes which capabilities a request of an operation needs, if it can need any.

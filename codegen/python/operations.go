@@ -22,7 +22,7 @@ func (f *file) operation(op *descriptor.Operation) {
 		}
 	}
 	f.P("")
-	f.P("%s: %s[%s[%s]] = %s(", constant(op.Domain.Full(op.Name)), f.use("typing", "Final"), f.use(".._base.operation", class), types, class)
+	f.P("%s: %s[%s[%s]] = %s(", operationConstant(op), f.use("typing", "Final"), f.use(".._base.operation", class), types, class)
 	f.P("    name=%s,", quoted(op.Text()))
 	f.P("    domain=%s,", quoted(op.Domain.Name))
 	f.P("    type=%d,", op.Number)
@@ -41,6 +41,9 @@ func (f *file) operation(op *descriptor.Operation) {
 	f.docstring("", descriptor.Sentence(op.Doc), op.Refusals(), descriptor.Rules(op.Clauses))
 }
 
+// feedConstant is the name of the constant that feed writes.
+func feedConstant(d *descriptor.Domain) string { return constant(d.Name) + "_FEED" }
+
 // feed writes how the registrations of a domain are made and ended.
 func (f *file) feed(feed *descriptor.Feed) {
 	d, begin, end := feed.Subscribe.Domain, feed.Subscribe, feed.Unsubscribe
@@ -49,11 +52,11 @@ func (f *file) feed(feed *descriptor.Feed) {
 		key = "id"
 	}
 	f.P("")
-	f.P("%s: %s[%s[%s, %s, %s]] = Feed(", constant(d.Full("feed")), f.use("typing", "Final"),
+	f.P("%s: %s[%s[%s, %s, %s]] = Feed(", feedConstant(d), f.use("typing", "Final"),
 		f.use(".._base.operation", "Feed"), typeName(begin.Request), typeName(begin.Reply), typeName(end.Request))
 	f.P("    domain=%d,", d.Number)
-	f.P("    subscribe=%s,", constant(d.Full(begin.Name)))
-	f.P("    unsubscribe=%s,", constant(d.Full(end.Name)))
+	f.P("    subscribe=%s,", operationConstant(begin))
+	f.P("    unsubscribe=%s,", operationConstant(end))
 	f.P("    by_id=%s,", boolean(feed.ByID()))
 	f.P("    begin=lambda selector: %s(%s=selector),", typeName(begin.Request), local(feed.Selector.Name))
 	f.P("    end=lambda selector, id: %s(%s=%s),", typeName(end.Request), local(feed.Key.Name), key)
@@ -79,7 +82,7 @@ func functions(r *descriptor.Record) string {
 // message writes a message that is no request.
 func (f *file) message(r *descriptor.Record) {
 	f.P("")
-	f.P("%s: %s[%s[%s]] = Message(type=%d, %s)", constant(r.Full()), f.use("typing", "Final"), f.use(".._base.operation", "Message"), typeName(r),
+	f.P("%s: %s[%s[%s]] = Message(type=%d, %s)", exchangeConstant(r.Full()), f.use("typing", "Final"), f.use(".._base.operation", "Message"), typeName(r),
 		r.Message.Number, functions(r))
 	f.docstring("", descriptor.Sentence(r.Doc), descriptor.Rules(r.Clauses))
 }

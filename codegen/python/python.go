@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
 	"github.com/fitzwire/fitz/codegen/output"
@@ -120,7 +121,7 @@ func byOrigin(a, b string) int {
 // docstring writes a text behind a declaration. No text of the specification ends it.
 func (f *file) docstring(indent string, paragraphs ...string) {
 	for i, p := range paragraphs {
-		paragraphs[i] = strings.NewReplacer(`\`, `\\`, `"""`, `""\"`).Replace(p)
+		paragraphs[i] = strings.ReplaceAll(escaped(strings.Join(strings.Fields(p), " ")), `"""`, `""\"`)
 	}
 	lines := source.Wrap(len(indent)+len(`"""`), paragraphs...)
 	text := strings.Join(lines, "\n"+indent)
@@ -134,28 +135,20 @@ func (f *file) docstring(indent string, paragraphs ...string) {
 }
 
 // quoted is a text as a string.
-func quoted(text string) string {
-	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`, "\r", `\r`).Replace(text) + `"`
-}
+func quoted(text string) string { return `"` + strings.ReplaceAll(escaped(text), `"`, `\"`) + `"` }
 
-// constant is a name of a constant.
-func constant(name string) string { return strings.ToUpper(strings.ReplaceAll(name, ".", "_")) }
-
-// local is a name of an attribute or variable. Reserved words take a trailing underscore.
-func local(name string) string {
-	if reserved[name] {
-		name += "_"
+// escaped writes backslashes, and characters that source code cannot hold or show, as escape sequences.
+func escaped(text string) string {
+	var b strings.Builder
+	for _, r := range text {
+		switch {
+		case r == '\\':
+			b.WriteString(`\\`)
+		case unicode.IsGraphic(r):
+			b.WriteRune(r)
+		default:
+			fmt.Fprintf(&b, `\U%08x`, r)
+		}
 	}
-	return name
+	return b.String()
 }
-
-// reserved is what the name of an attribute or variable must not be: keywords, the parameters of printed functions, and the types that
-// annotations beside it name.
-var reserved = func() map[string]bool {
-	words := map[string]bool{}
-	for word := range strings.FieldsSeq(`False None True and as assert async await break class continue def del elif else except finally for from
-		global if import in is lambda nonlocal not or pass raise return try while with yield r v w bool bytes int str tuple len`) {
-		words[word] = true
-	}
-	return words
-}()

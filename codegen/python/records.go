@@ -40,9 +40,6 @@ func (f *file) domain(d *descriptor.Domain) error {
 	return nil
 }
 
-// module is the file of a domain.
-func module(d *descriptor.Domain) string { return d.Name }
-
 // of imports a name from the module of a domain.
 func (f *file) of(d *descriptor.Domain, name string) string { return f.use("."+module(d), name) }
 
@@ -150,6 +147,9 @@ func (f *file) union(r *descriptor.Record) {
 	f.P(`    r.mistake("bad enum")`)
 }
 
+// attribute is the expression by which the function that writes a record gets a field.
+func attribute(field *descriptor.Field) string { return "v." + local(field.Name) }
+
 // write writes the function that writes the fields of a record.
 func (f *file) write(r *descriptor.Record) {
 	f.section()
@@ -158,21 +158,21 @@ func (f *file) write(r *descriptor.Record) {
 		f.P("    w.u8(%d)", r.Status.Status)
 	}
 	for i, field := range r.Fields {
-		attribute := "v." + local(field.Name)
+		value := attribute(field)
 		switch field.Presence.Kind {
 		case model.Flagged:
-			f.P("    w.flag(%s is not None)", attribute)
+			f.P("    w.flag(%s is not None)", value)
 		case model.PresentWhen:
-			f.P("    w.announced(%s, %s)", f.when(field, "v."), attribute)
+			f.P("    w.announced(%s, %s)", f.when(field, attribute), value)
 		case model.Tail, model.TailFlagged:
 			f.writeTail(r, i)
 			continue
 		default:
-			f.writeValue("    ", field, attribute)
+			f.writeValue("    ", field, value)
 			continue
 		}
-		f.P("    if %s is not None:", attribute)
-		f.writeValue("        ", field, attribute)
+		f.P("    if %s is not None:", value)
+		f.writeValue("        ", field, value)
 	}
 	if r.Status == nil && len(r.Fields) == 0 {
 		f.P("    pass")
@@ -181,20 +181,20 @@ func (f *file) write(r *descriptor.Record) {
 
 // writeTail writes an optional field at the end, which must also be there when a later one is.
 func (f *file) writeTail(r *descriptor.Record, i int) {
-	field, attribute := r.Fields[i], "v."+local(r.Fields[i].Name)
+	field, value := r.Fields[i], attribute(r.Fields[i])
 	var later []string
 	for _, other := range r.Fields[i+1:] {
-		later = append(later, "v."+local(other.Name)+" is not None")
+		later = append(later, attribute(other)+" is not None")
 	}
 	if len(later) > 0 && field.Presence.Kind == model.Tail {
-		f.P("    w.announced(%s is not None or %s, %s)", attribute, strings.Join(later, " or "), attribute)
+		f.P("    w.announced(%s is not None or %s, %s)", value, strings.Join(later, " or "), value)
 	}
 	flagged := field.Presence.Kind == model.TailFlagged
-	f.P("    if %s is not None:", attribute)
+	f.P("    if %s is not None:", value)
 	if flagged {
 		f.P("        w.flag(True)")
 	}
-	f.writeValue("        ", field, attribute)
+	f.writeValue("        ", field, value)
 	if flagged && len(later) > 0 {
 		f.P("    elif %s:", strings.Join(later, " or "))
 		f.P("        w.flag(False)")
@@ -202,8 +202,8 @@ func (f *file) writeTail(r *descriptor.Record, i int) {
 }
 
 // when is the condition of a field that an earlier one decides about. The earlier field is an attribute of a value, or a variable.
-func (f *file) when(field *descriptor.Field, prefix string) string {
-	name := prefix + local(field.When.Name)
+func (f *file) when(field *descriptor.Field, spell func(*descriptor.Field) string) string {
+	name := spell(field.When)
 	switch {
 	case field.Bit != nil:
 		return fmt.Sprintf("%s & %s.%s != 0", name, f.use(".session", "Capability"), constant(field.Bit.Name))
@@ -253,7 +253,7 @@ func naming(field *descriptor.Field) string {
 
 // writingUnnamed is the call of the writer that writes a value.
 func (f *file) writingUnnamed(field *descriptor.Field, value string) string {
-	most, rest := f.most(field, "v."), ""
+	most, rest := f.most(field, attribute), ""
 	if field.Presence.Kind == model.Rest {
 		rest = ", rest=True"
 	}
@@ -306,11 +306,10 @@ func (f *file) read(r *descriptor.Record) {
 		case model.TailFlagged:
 			value += " if r.more and r.flag() else None"
 		case model.PresentWhen:
-			value += " if " + f.when(field, "") + " else None"
+			value += " if " + f.when(field, variable) + " else None"
 		}
-		name := local(field.Name)
-		f.P("    %s = %s", name, value)
-		arguments = append(arguments, name+"="+name)
+		f.P("    %s = %s", variable(field), value)
+		arguments = append(arguments, local(field.Name)+"="+variable(field))
 	}
 	call := "    return " + typeName(r) + "(" + strings.Join(arguments, ", ") + ")"
 	if len(call) > source.Width {
@@ -321,7 +320,7 @@ func (f *file) read(r *descriptor.Record) {
 
 // reading is the expression that reads a value.
 func (f *file) reading(field *descriptor.Field) string {
-	most, rest := f.most(field, ""), ""
+	most, rest := f.most(field, variable), ""
 	if field.Presence.Kind == model.Rest {
 		rest = ", rest=True"
 	}
@@ -406,14 +405,14 @@ func (f *file) bound(b *model.Bound) string {
 }
 
 // most is the bound of a field without the fields that share its room.
-func (f *file) most(field *descriptor.Field, prefix string) string {
+func (f *file) most(field *descriptor.Field, spell func(*descriptor.Field) string) string {
 	if !slices.Contains([]descriptor.Kind{descriptor.Text, descriptor.Route, descriptor.Blob, descriptor.Structure, descriptor.Choice}, field.Kind) ||
 		field.Record != nil && field.Length == 0 {
 		return ""
 	}
 	most := f.bound(field.Bound)
 	for _, other := range field.Minus {
-		name := prefix + local(other.Name)
+		name := spell(other)
 		if other.Kind != descriptor.Blob {
 			name += ".encode()"
 		}

@@ -157,7 +157,7 @@ func (f *file) capabilities() {
 	f.docstring("    ", "The capabilities, each as the bit that announces it.")
 	f.P("")
 	for _, c := range f.Wire.Capabilities {
-		f.P("    %s = 0x%X", constant(c.Name), uint32(1)<<c.Bit)
+		f.P("    %s = 0x%X", constant(c.Name), uint64(1)<<c.Bit)
 		f.docstring("    ", descriptor.Sentence(c.Doc))
 	}
 }
@@ -214,7 +214,7 @@ func (f *file) messages() error {
 	}
 	for _, d := range f.Domains {
 		for _, op := range d.Requests() {
-			name := f.of(d, constant(d.Full(op.Name)))
+			name := f.of(d, operationConstant(op))
 			row(op.Request, op.Number, "up", "request", name+".request")
 			if op.Reply != nil {
 				row(op.Reply, op.Number, "down", "reply", name+".reply")
@@ -224,7 +224,7 @@ func (f *file) messages() error {
 			if r.Message == nil {
 				continue
 			}
-			name := f.of(d, constant(r.Full()))
+			name := f.of(d, exchangeConstant(r.Full()))
 			if r.Message.Direction != "to_client" {
 				row(r, r.Message.Number, "up", r.Message.Class, name)
 			}

@@ -16,9 +16,28 @@ const (
 	asField     position = false
 )
 
-// public imports a public type of a domain.
-func (f *file) public(d *descriptor.Domain, t *descriptor.Type) string {
-	return f.use("."+methodsModule(d), source.Pascal(t.Name))
+// home returns the module that declares a public type. A field of a shared set can have a type of another domain.
+func home(t *descriptor.Type) string {
+	if t.Enum != nil {
+		return methodsModule(t.Enum.Domain)
+	}
+	return methodsModule(t.Record.Domain)
+}
+
+// public imports a public type.
+func (f *file) public(t *descriptor.Type) string { return f.use("."+home(t), source.Pascal(t.Name)) }
+
+// converter imports the function that encodes or decodes a struct or result, under a name that no parameter can hide.
+func (f *file) converter(verb string, t *descriptor.Type) string {
+	hidden := "_" + t.Name + "_" + verb
+	f.use("."+home(t), verb+"_"+t.Name+" as "+hidden)
+	return hidden
+}
+
+// alias gives a converter the same name in its own module as in those that import it.
+func (f *file) alias(verb string, t *descriptor.Type) {
+	f.section()
+	f.P("%s = %s_%s", f.converter(verb, t), verb, t.Name)
 }
 
 // wire imports a type of the codec under a name that cannot collide with its public form.
@@ -46,7 +65,7 @@ func (f *file) annotation(v *descriptor.Value, at position) string {
 	case descriptor.Instant:
 		typ = f.use(".._core.method", "Instant")
 	case descriptor.Word, descriptor.Struct:
-		typ = f.public(v.Owner.Domain, v.Type)
+		typ = f.public(v.Type)
 	case descriptor.Sequence:
 		container := "Sequence"
 		if at == asParameter {
@@ -101,15 +120,15 @@ func (f *file) declare(t *descriptor.Type) {
 	if t.IsResult() {
 		keywords = ", kw_only=True"
 	}
-	f.P("@%s(frozen=True, slots=True%s)", f.use("dataclasses", "dataclass"), keywords)
+	f.P("@%s(frozen=True, slots=True%s)", f.helper("dataclasses", "dataclass"), keywords)
 	f.P("class %s:", name)
 	f.docstring("    ", t.Doc)
 	f.P("")
 	for _, v := range t.Fields {
 		initial := ""
 		switch {
-		case v.Omittable && v.Shape == descriptor.Map:
-			initial = fmt.Sprintf(" = %s(default_factory=dict[str, str])", f.use("dataclasses", "field"))
+		case v.Omittable && v.Shape == descriptor.Map && !v.Nullable:
+			initial = fmt.Sprintf(" = %s(default_factory=%s[str, str])", f.helper("dataclasses", "field"), f.helper("builtins", "dict"))
 		case v.Omittable:
 			initial = " = " + f.unset(v)
 		}
@@ -122,9 +141,11 @@ func (f *file) declare(t *descriptor.Type) {
 	}
 	if t.Sent {
 		f.encoder(t)
+		f.alias("encode", t)
 	}
 	if t.Received {
 		f.decoder(t)
+		f.alias("decode", t)
 	}
 }
 
@@ -132,9 +153,9 @@ func (f *file) encoder(t *descriptor.Type) {
 	name, wire, indent := source.Pascal(t.Name), f.wire(t.Record.Domain, typeName(t.Record)), "    "
 	f.section()
 	f.P("def encode_%s(operation: %s, v: %s) -> %s:", t.Name, f.use(".._base.operation", "Named"), name, wire)
-	f.P("    %s(%s, v, %s)", f.use(".._core.options", "check_type"), quoted(t.Record.Name), name)
+	f.P("    %s(%s, v, %s)", f.helper(".._core.options", "check_type"), quoted(t.Record.Name), name)
 	if subject := t.Subject(); subject != nil {
-		f.P("    with %s(operation, v.%s):", f.use(".._base.failures", "naming"), local(subject.Name))
+		f.P("    with %s(operation, v.%s):", f.helper(".._base.failures", "naming"), local(subject.Name))
 		indent += "    "
 	}
 	f.P("%sreturn %s(", indent, wire)
@@ -172,29 +193,29 @@ func (f *file) encode(v *descriptor.Value, x, operation string) string {
 	switch v.Shape {
 	case descriptor.Switch:
 		off, on := v.Choices()
-		return fmt.Sprintf("%s.%s if %s else %[1]s.%[4]s", f.wire(d, enumName(v.Enum)), constant(on.Name), x, constant(off.Name))
+		return fmt.Sprintf("%s.%s if %s else %[1]s.%[4]s", f.wire(v.Enum.Domain, enumName(v.Enum)), constant(on.Name), x, constant(off.Name))
 	case descriptor.String:
 		if v.Kind == descriptor.Route && !v.IsSubject() {
-			return fmt.Sprintf("%s(%s, %s, %s)", f.use(".._core.method", "encode_route"),
-				f.use(".._base.pattern", "parse_"+v.Field.Type), f.use(".routes", constant(d.Scheme)+"_ROUTES"), x)
+			return fmt.Sprintf("%s(%s, %s, %s)", f.helper(".._core.method", "encode_route"),
+				f.helper(".._base.pattern", "parse_"+v.Field.Type), f.use(".routes", constant(d.Scheme)+"_ROUTES"), x)
 		}
 	case descriptor.Bytes:
-		return fmt.Sprintf("%s(%s, %s)", f.use(".._core.window", "bytes_of"), x, name)
+		return fmt.Sprintf("%s(%s, %s)", f.helper(".._core.window", "bytes_of"), x, name)
 	case descriptor.Duration:
-		return fmt.Sprintf("%s(%s, %s, %d)", f.use(".._core.method", "encode_duration"), name, x, v.Milliseconds())
+		return fmt.Sprintf("%s(%s, %s, %d)", f.helper(".._core.method", "encode_duration"), name, x, v.Milliseconds())
 	case descriptor.Instant:
-		return fmt.Sprintf("%s(%s, %s)", f.use(".._core.method", "encode_instant"), name, x)
+		return fmt.Sprintf("%s(%s, %s)", f.helper(".._core.method", "encode_instant"), name, x)
 	case descriptor.Word:
-		return fmt.Sprintf("%s(%s, %s, %s)", f.use(".._core.method", "encode_word"), name, x, f.wire(d, enumName(v.Enum)))
+		return fmt.Sprintf("%s(%s, %s, %s)", f.helper(".._core.method", "encode_word"), name, x, f.wire(v.Enum.Domain, enumName(v.Enum)))
 	case descriptor.Struct:
-		return fmt.Sprintf("encode_%s(%s, %s)", v.Type.Name, operation, x)
+		return fmt.Sprintf("%s(%s, %s)", f.converter("encode", v.Type), operation, x)
 	case descriptor.Sequence:
-		return fmt.Sprintf("tuple(%s for one in %s(%s, %s))",
-			f.encode(v.Elem, "one", operation), f.use(".._core.method", "encode_items"), name, x)
+		return fmt.Sprintf("tuple(%s for _one in %s(%s, %s))",
+			f.encode(v.Elem, "_one", operation), f.helper(".._core.method", "encode_items"), name, x)
 	case descriptor.Map:
 		pair, key, value := v.Pair()
-		return fmt.Sprintf("tuple(%s(%s=one[0], %s=one[1]) for one in %s(%s, %s))", f.wire(d, typeName(pair)),
-			local(key.Name), local(value.Name), f.use(".._core.method", "encode_pairs"), name, x)
+		return fmt.Sprintf("tuple(%s(%s=_one[0], %s=_one[1]) for _one in %s(%s, %s))", f.wire(pair.Domain, typeName(pair)),
+			local(key.Name), local(value.Name), f.helper(".._core.method", "encode_pairs"), name, x)
 	}
 	return x
 }
@@ -214,24 +235,24 @@ func (f *file) decode(v *descriptor.Value, x string) string {
 	switch v.Shape {
 	case descriptor.Switch:
 		_, on := v.Choices()
-		return fmt.Sprintf("%s == %s.%s", x, f.wire(v.Owner.Domain, enumName(v.Enum)), constant(on.Name))
+		return fmt.Sprintf("%s == %s.%s", x, f.wire(v.Enum.Domain, enumName(v.Enum)), constant(on.Name))
 	case descriptor.Duration:
 		if v.Unit == "ms" {
 			return x + " / 1000"
 		}
 	case descriptor.Instant:
-		return fmt.Sprintf("%s(%s)", f.use(".._core.method", "decode_instant"), x)
+		return fmt.Sprintf("%s(%s)", f.helper(".._core.method", "decode_instant"), x)
 	case descriptor.Word:
-		return fmt.Sprintf("%s(%s)", f.use(".._core.method", "decode_word"), x)
+		return fmt.Sprintf("%s(%s)", f.helper(".._core.method", "decode_word"), x)
 	case descriptor.Struct:
-		return fmt.Sprintf("decode_%s(%s)", v.Type.Name, x)
+		return fmt.Sprintf("%s(%s)", f.converter("decode", v.Type), x)
 	case descriptor.Sequence:
-		if item := f.decode(v.Elem, "one"); item != "one" {
-			return fmt.Sprintf("tuple(%s for one in %s)", item, x)
+		if item := f.decode(v.Elem, "_one"); item != "_one" {
+			return fmt.Sprintf("tuple(%s for _one in %s)", item, x)
 		}
 	case descriptor.Map:
 		_, key, value := v.Pair()
-		return fmt.Sprintf("{one.%s: one.%s for one in %s}", local(key.Name), local(value.Name), x)
+		return fmt.Sprintf("{_one.%s: _one.%s for _one in %s}", local(key.Name), local(value.Name), x)
 	}
 	return x
 }

@@ -14,6 +14,7 @@ import pytest
 
 import fitzwire
 from fitzwire._commit.client import contents
+from fitzwire._gen.commit import CommitPartSend
 
 RELEASES = {file.stem: json.loads(file.read_text()) for file in Path(__file__).with_name("released").glob("*.json")}
 
@@ -40,7 +41,9 @@ def test_fields_keep_their_values_and_newer_ones_get_their_defaults(release: str
             loaded = kind.__new__(kind)
             loaded.__setstate__(names)  # each field holds its own name
             for field in dataclasses.fields(kind):
-                assert getattr(loaded, field.name) == (field.name if field.name in names else field.default)
+                default = field.default if field.default_factory is dataclasses.MISSING else field.default_factory()
+                default = None if default is dataclasses.MISSING and "None" in str(field.type) else default
+                assert getattr(loaded, field.name) == (field.name if field.name in names else default)
                 assert getattr(loaded, field.name) is not dataclasses.MISSING
 
 
@@ -59,6 +62,14 @@ def test_a_commit_and_an_entry_of_0_2_0_load() -> None:
     commit = fitzwire.Commit().put("kv://a/b/c", "key", "value").attach(fitzwire.Attachment("0" * 32, 1))
     assert contents(load("0.2.0", "commit")) == contents(commit)
     assert load("0.2.0", "kv_entry") == fitzwire.KvEntry(value=b"value", version=1)
+
+
+def test_a_message_in_a_commit_lacks_the_options_that_are_newer_than_its_pickle() -> None:
+    loaded: Any = CommitPartSend.__new__(CommitPartSend)
+    loaded.__setstate__((None, {"route": "queue://a/b/c", "body": b"job"}))
+    assert loaded == CommitPartSend(route="queue://a/b/c", body=b"job")
+    commit = fitzwire.Commit().send("queue://a/b/c", fitzwire.QueueEntry("job", delay=1, headers={"a": "b"}))
+    assert contents(pickle.loads(pickle.dumps(commit))) == contents(commit)
 
 
 def test_a_released_module_has_no_other_names() -> None:

@@ -232,7 +232,7 @@ async def test_a_broker_without_jobs_is_not_sent_a_take(monkeypatch: pytest.Monk
     broker = TestBroker()
     async with connect(broker.url, dial=broker.dial) as client:
         session: Any = client._engine.latest  # pyright: ignore[reportPrivateUsage]
-        monkeypatch.setattr(session.hello, "capabilities", session.hello.capabilities & ~int(Capability.JOBS))
+        monkeypatch.setattr(session, "capabilities", session.capabilities & ~int(Capability.JOBS))
         with pytest.raises(
             FitzError, match=r"queue\.receive .*conn\.unsupported: the broker lacks the capability jobs"
         ):

@@ -5,15 +5,17 @@
 from __future__ import annotations
 
 import sys
-from dataclasses import fields
+from dataclasses import MISSING, Field, fields, is_dataclass
 from functools import partial
 from importlib import import_module
 from types import ModuleType
-from typing import Any, Final
+from typing import Any, Final, cast
 
 from ._client import ClientStats
 from ._core.address import Address
 from ._core.subscription import Notice
+from ._gen import methods
+from ._gen.commit import CommitPartSend
 from ._kv.client import KvChange, KvPair
 from ._queue.outbox import OutboxCounts
 from ._stream.reader import StreamRecord
@@ -70,15 +72,29 @@ def find(released: str, name: str) -> object:
     raise AttributeError(f"module '{__package__}.{released}' has no attribute {name!r}")
 
 
+def default_of(field: Field[Any]) -> object:
+    """Returns the value of a field that a pickle lacks. An addition to a result has no default, and may be None."""
+    if field.default_factory is not MISSING:
+        return field.default_factory()
+    return None if field.default is MISSING else field.default
+
+
 def set_state(self: Any, values: list[object]) -> None:
     for index, field in enumerate(fields(self)):
-        object.__setattr__(self, field.name, values[index] if index < len(values) else field.default)
+        object.__setattr__(self, field.name, values[index] if index < len(values) else default_of(field))
+
+
+def set_slots(self: Any, state: tuple[None, dict[str, object]]) -> None:
+    """Loads a record of the protocol, whose pickle names its fields. Later ones are absent."""
+    self.__init__(**state[1])
 
 
 def install() -> None:
     """Call it after the packages are imported, because some have the name of a released module."""
-    for kind in GROWN:
+    generated: list[Any] = [one for name in methods.__all__ if is_dataclass(one := getattr(methods, name))]
+    for kind in (*GROWN, *generated):  # the spec can add a field to any generated class
         kind.__setstate__ = set_state
+    cast(Any, CommitPartSend).__setstate__ = set_slots  # a Commit holds it, and job options extend it
     for released in MOVED:
         name = f"{__package__}.{released}"
         vars(sys.modules.setdefault(name, ModuleType(name)))["__getattr__"] = partial(find, released)

@@ -7,12 +7,12 @@ from __future__ import annotations
 import re
 from collections.abc import Generator
 from contextlib import contextmanager
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, fields, replace
 from datetime import timedelta
 from typing import Any, Final, Protocol, Self
 
 from .._base.clock import Seconds
-from .._base.codec import Codec, Refusal
+from .._base.codec import Refusal
 from .._base.error import FitzError, changed
 from .._base.failures import invalid, naming, refused, violation
 from .._core.engine import Engine
@@ -38,7 +38,6 @@ from .._transfer.packing import may_pack, pack
 COMMIT: Final = replace(wire.COMMIT_APPLY, name="commit")
 """The request under the name by which errors and hooks know it."""
 
-PART: Final = Codec(write=wire.write_commit_part, read=wire.read_commit_part)
 LIFETIME: Final = re.compile("[0-9a-fA-F]{32}")
 
 
@@ -155,15 +154,11 @@ class Commit:
         with self._adding(route):
             check(QUEUE_ENQUEUE, route)
             message = encode_queue_entry(COMMIT, entry)
-            part = wire.CommitPartSend(
-                route=route,
-                body=message.body,
-                delay=message.delay,
-                headers=tuple(wire.CommitHeader(key=one.key, value=one.value) for one in message.headers or ()) or None,
-                max_attempts=message.max_attempts,
-                expires_after=message.expires_after,
-            )
-            return self._add(part)
+            # The part has every field of an entry, under the same name.
+            values = {field.name: getattr(message, field.name) for field in fields(message)}
+            if message.headers is not None:
+                values["headers"] = tuple(wire.CommitHeader(key=one.key, value=one.value) for one in message.headers)
+            return self._add(wire.CommitPartSend(route=route, **values))
 
     def attach(self, attachment: Attachment) -> Self:
         """Gives a payload from `Client.upload` to the part that was added last: a put, insert, append or send."""
@@ -214,10 +209,7 @@ def check_part(part: wire.CommitPart) -> None:
     """Checks a part on its own, so that a field above its limit is blamed on its part."""
     if (key := getattr(part, "key", None)) is not None:
         check_sizes(part.route, key, getattr(part, "value", b""))
-    try:
-        PART.encode(part)
-    except ValueError as error:
-        raise invalid(error) from None
+    encode(COMMIT, wire.CommitApplyRequest(parts=(part,), wait=0))  # only a request has the later fields
 
 
 def checked_pair(route: str, key: Data, value: Data) -> tuple[bytes, bytes]:

@@ -329,7 +329,7 @@ class Engine:
 
     def offers(self, capability: int) -> bool:
         """Whether the broker of the latest session has a capability."""
-        return self.latest is not None and int(self.latest.hello.capabilities) & int(capability) != 0
+        return self.latest is not None and self.latest.capabilities & int(capability) != 0
 
     def require(self, capability: int) -> None:
         """Fails unless the broker of the latest session has a capability."""

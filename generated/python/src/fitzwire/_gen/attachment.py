@@ -30,9 +30,9 @@ def write_attachment_create_request(w: Writer, v: AttachmentCreateRequest) -> No
 
 
 def read_attachment_create_request(r: Reader) -> AttachmentCreateRequest:
-    route = r.text(ROUTE_BYTES_MAX)
-    pipe = r.flag()
-    return AttachmentCreateRequest(route=route, pipe=pipe)
+    _route = r.text(ROUTE_BYTES_MAX)
+    _pipe = r.flag()
+    return AttachmentCreateRequest(route=_route, pipe=_pipe)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -55,9 +55,9 @@ def write_attachment_create_reply(w: Writer, v: AttachmentCreateReply) -> None:
 
 def read_attachment_create_reply(r: Reader) -> AttachmentCreateReply:
     r.constant(r.u8(), 0)
-    id = r.uuid()
-    key = r.uuid()
-    return AttachmentCreateReply(id=id, key=key)
+    _id = r.uuid()
+    _key = r.uuid()
+    return AttachmentCreateReply(id=_id, key=_key)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -84,11 +84,11 @@ def write_attachment_write_request(w: Writer, v: AttachmentWriteRequest) -> None
 
 
 def read_attachment_write_request(r: Reader) -> AttachmentWriteRequest:
-    key = r.uuid()
-    block = r.u32()
-    crc = r.u32()
-    data = r.blob(ATTACHMENT_BLOCK_BYTES)
-    return AttachmentWriteRequest(key=key, block=block, crc=crc, data=data)
+    _key = r.uuid()
+    _block = r.u32()
+    _crc = r.u32()
+    _data = r.blob(ATTACHMENT_BLOCK_BYTES)
+    return AttachmentWriteRequest(key=_key, block=_block, crc=_crc, data=_data)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -125,9 +125,9 @@ def write_attachment_read_request(w: Writer, v: AttachmentReadRequest) -> None:
 
 
 def read_attachment_read_request(r: Reader) -> AttachmentReadRequest:
-    id = r.uuid()
-    block = r.u32()
-    return AttachmentReadRequest(id=id, block=block)
+    _id = r.uuid()
+    _block = r.u32()
+    return AttachmentReadRequest(id=_id, block=_block)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -150,9 +150,9 @@ def write_attachment_read_reply(w: Writer, v: AttachmentReadReply) -> None:
 
 def read_attachment_read_reply(r: Reader) -> AttachmentReadReply:
     r.constant(r.u8(), 0)
-    crc = r.u32()
-    data = r.blob(ATTACHMENT_BLOCK_BYTES)
-    return AttachmentReadReply(crc=crc, data=data)
+    _crc = r.u32()
+    _data = r.blob(ATTACHMENT_BLOCK_BYTES)
+    return AttachmentReadReply(crc=_crc, data=_data)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -170,8 +170,8 @@ def write_attachment_drop_request(w: Writer, v: AttachmentDropRequest) -> None:
 
 
 def read_attachment_drop_request(r: Reader) -> AttachmentDropRequest:
-    id = r.uuid()
-    return AttachmentDropRequest(id=id)
+    _id = r.uuid()
+    return AttachmentDropRequest(id=_id)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -222,8 +222,8 @@ def write_attachment_ticket_reply(w: Writer, v: AttachmentTicketReply) -> None:
 
 def read_attachment_ticket_reply(r: Reader) -> AttachmentTicketReply:
     r.constant(r.u8(), 0)
-    ticket = r.text(TICKET_BYTES_MAX)
-    return AttachmentTicketReply(ticket=ticket)
+    _ticket = r.text(TICKET_BYTES_MAX)
+    return AttachmentTicketReply(ticket=_ticket)
 
 ATTACHMENT_CREATE: Final[Operation[AttachmentCreateRequest, AttachmentCreateReply]] = Operation(
     name="attachment.create",

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from .._core.method import decode_instant, encode_instant
+from .._core.method import decode_instant as _decode_instant, encode_instant as _encode_instant
 from .._client import Client
 from .lease_methods import LeaseInfo
 from .queue_methods import QueueEntry, QueueKeyLimits, QueueMessageInfo, QueueReceipt
@@ -49,11 +49,11 @@ def show_queue_message_info(r: QueueMessageInfo) -> Any:
         "id": str(r.id),
         "state": r.state,
         "attempts": str(r.attempts),
-        "sent_at": str(encode_instant("sent_at", r.sent_at)),
+        "sent_at": str(_encode_instant("sent_at", r.sent_at)),
         "headers": dict(r.headers),
         "last_error": r.last_error,
         "size": str(r.size),
-        "ready_at": None if r.ready_at is None else str(encode_instant("ready_at", r.ready_at)),
+        "ready_at": None if r.ready_at is None else str(_encode_instant("ready_at", r.ready_at)),
         "body": r.body.decode(),
     }
 
@@ -96,7 +96,7 @@ def show_schedule_entry(r: ScheduleEntry) -> Any:
 
 def show_schedule_receipt(r: ScheduleReceipt) -> Any:
     return {
-        "next_at": str(encode_instant("next_at", r.next_at)),
+        "next_at": str(_encode_instant("next_at", r.next_at)),
         "warning": r.warning,
     }
 
@@ -109,7 +109,7 @@ def show_schedule_info(r: ScheduleInfo) -> Any:
         "time_zone": r.time_zone,
         "single": str(r.single).lower(),
         "misses": str(r.misses),
-        "next_at": str(encode_instant("next_at", r.next_at)),
+        "next_at": str(_encode_instant("next_at", r.next_at)),
         "queue": r.queue,
         "missed": None if r.missed is None else r.missed,
     }
@@ -251,7 +251,7 @@ async def call_stream_locate(client: Client, v: dict[str, Any]) -> Any:
     if "selector" in v:
         given["selector"] = v["selector"]
     if "since" in v:
-        given["since"] = decode_instant(int(v["since"]))
+        given["since"] = _decode_instant(int(v["since"]))
     return show_stream_location(await client.stream.locate(**given))
 
 

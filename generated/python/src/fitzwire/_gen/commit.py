@@ -55,10 +55,10 @@ def write_commit_fence(w: Writer, v: CommitFence) -> None:
 
 
 def read_commit_fence(r: Reader) -> CommitFence:
-    route = r.text(ROUTE_BYTES_MAX)
-    fencing_token = r.u64()
-    broker_lifetime_id = r.uuid()
-    return CommitFence(route=route, fencing_token=fencing_token, broker_lifetime_id=broker_lifetime_id)
+    _route = r.text(ROUTE_BYTES_MAX)
+    _fencing_token = r.u64()
+    _broker_lifetime_id = r.uuid()
+    return CommitFence(route=_route, fencing_token=_fencing_token, broker_lifetime_id=_broker_lifetime_id)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -77,9 +77,9 @@ def write_commit_header(w: Writer, v: CommitHeader) -> None:
 
 
 def read_commit_header(r: Reader) -> CommitHeader:
-    key = r.text(QUEUE_HEADER_NAME_BYTES_MAX)
-    value = r.text(QUEUE_HEADERS_BYTES_MAX)
-    return CommitHeader(key=key, value=value)
+    _key = r.text(QUEUE_HEADER_NAME_BYTES_MAX)
+    _value = r.text(QUEUE_HEADERS_BYTES_MAX)
+    return CommitHeader(key=_key, value=_value)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -104,11 +104,11 @@ def write_commit_file(w: Writer, v: CommitFile) -> None:
 
 
 def read_commit_file(r: Reader) -> CommitFile:
-    index = r.u32()
-    is_body = r.flag()
-    id = r.uuid()
-    size = r.u64()
-    return CommitFile(index=index, is_body=is_body, id=id, size=size)
+    _index = r.u32()
+    _is_body = r.flag()
+    _id = r.uuid()
+    _size = r.u64()
+    return CommitFile(index=_index, is_body=_is_body, id=_id, size=_size)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -140,12 +140,12 @@ def write_commit_part_put(w: Writer, v: CommitPartPut) -> None:
 
 
 def read_commit_part_put(r: Reader) -> CommitPartPut:
-    route = r.text(ROUTE_BYTES_MAX)
-    key = r.blob(RECORD_VALUE_MAX)
-    value = r.blob(RECORD_VALUE_MAX)
-    ttl = r.within(r.u64(), 1, inf) if r.flag() else None
-    if_version = r.u64() if r.flag() else None
-    return CommitPartPut(route=route, key=key, value=value, ttl=ttl, if_version=if_version)
+    _route = r.text(ROUTE_BYTES_MAX)
+    _key = r.blob(RECORD_VALUE_MAX)
+    _value = r.blob(RECORD_VALUE_MAX)
+    _ttl = r.within(r.u64(), 1, inf) if r.flag() else None
+    _if_version = r.u64() if r.flag() else None
+    return CommitPartPut(route=_route, key=_key, value=_value, ttl=_ttl, if_version=_if_version)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -172,11 +172,11 @@ def write_commit_part_insert(w: Writer, v: CommitPartInsert) -> None:
 
 
 def read_commit_part_insert(r: Reader) -> CommitPartInsert:
-    route = r.text(ROUTE_BYTES_MAX)
-    key = r.blob(RECORD_VALUE_MAX)
-    value = r.blob(RECORD_VALUE_MAX)
-    ttl = r.within(r.u64(), 1, inf) if r.flag() else None
-    return CommitPartInsert(route=route, key=key, value=value, ttl=ttl)
+    _route = r.text(ROUTE_BYTES_MAX)
+    _key = r.blob(RECORD_VALUE_MAX)
+    _value = r.blob(RECORD_VALUE_MAX)
+    _ttl = r.within(r.u64(), 1, inf) if r.flag() else None
+    return CommitPartInsert(route=_route, key=_key, value=_value, ttl=_ttl)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -200,10 +200,10 @@ def write_commit_part_remove(w: Writer, v: CommitPartRemove) -> None:
 
 
 def read_commit_part_remove(r: Reader) -> CommitPartRemove:
-    route = r.text(ROUTE_BYTES_MAX)
-    key = r.blob(RECORD_VALUE_MAX)
-    if_version = r.u64() if r.flag() else None
-    return CommitPartRemove(route=route, key=key, if_version=if_version)
+    _route = r.text(ROUTE_BYTES_MAX)
+    _key = r.blob(RECORD_VALUE_MAX)
+    _if_version = r.u64() if r.flag() else None
+    return CommitPartRemove(route=_route, key=_key, if_version=_if_version)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -225,10 +225,10 @@ def write_commit_part_check(w: Writer, v: CommitPartCheck) -> None:
 
 
 def read_commit_part_check(r: Reader) -> CommitPartCheck:
-    route = r.text(ROUTE_BYTES_MAX)
-    key = r.blob(RECORD_VALUE_MAX)
-    version = r.u64()
-    return CommitPartCheck(route=route, key=key, version=version)
+    _route = r.text(ROUTE_BYTES_MAX)
+    _key = r.blob(RECORD_VALUE_MAX)
+    _version = r.u64()
+    return CommitPartCheck(route=_route, key=_key, version=_version)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -258,17 +258,17 @@ def write_commit_part_append(w: Writer, v: CommitPartAppend) -> None:
 
 
 def read_commit_part_append(r: Reader) -> CommitPartAppend:
-    route = r.text(ROUTE_BYTES_MAX)
-    body = r.blob(RECORD_VALUE_MAX)
-    metadata = r.blob(RECORD_VALUE_MAX)
-    discriminator = r.text(STREAM_DISCRIMINATOR_BYTES_MAX)
-    expected_offset = r.u64() if r.flag() else None
+    _route = r.text(ROUTE_BYTES_MAX)
+    _body = r.blob(RECORD_VALUE_MAX)
+    _metadata = r.blob(RECORD_VALUE_MAX)
+    _discriminator = r.text(STREAM_DISCRIMINATOR_BYTES_MAX)
+    _expected_offset = r.u64() if r.flag() else None
     return CommitPartAppend(
-        route=route,
-        body=body,
-        metadata=metadata,
-        discriminator=discriminator,
-        expected_offset=expected_offset,
+        route=_route,
+        body=_body,
+        metadata=_metadata,
+        discriminator=_discriminator,
+        expected_offset=_expected_offset,
     )
 
 
@@ -310,19 +310,19 @@ def write_commit_part_send(w: Writer, v: CommitPartSend) -> None:
 
 
 def read_commit_part_send(r: Reader) -> CommitPartSend:
-    route = r.text(ROUTE_BYTES_MAX)
-    body = r.blob(RECORD_VALUE_MAX)
-    delay = r.u64() if r.flag() else None
-    headers = r.items(r.u32(), 8, QUEUE_HEADERS_MAX, QUEUE_HEADERS_BYTES_MAX, read_commit_header) if r.flag() else None
-    max_attempts = r.within(r.u32(), 1, inf) if r.flag() else None
-    expires_after = r.within(r.u64(), 1, inf) if r.flag() else None
+    _route = r.text(ROUTE_BYTES_MAX)
+    _body = r.blob(RECORD_VALUE_MAX)
+    _delay = r.u64() if r.flag() else None
+    _headers = r.items(r.u32(), 8, QUEUE_HEADERS_MAX, QUEUE_HEADERS_BYTES_MAX, read_commit_header) if r.flag() else None
+    _max_attempts = r.within(r.u32(), 1, inf) if r.flag() else None
+    _expires_after = r.within(r.u64(), 1, inf) if r.flag() else None
     return CommitPartSend(
-        route=route,
-        body=body,
-        delay=delay,
-        headers=headers,
-        max_attempts=max_attempts,
-        expires_after=expires_after,
+        route=_route,
+        body=_body,
+        delay=_delay,
+        headers=_headers,
+        max_attempts=_max_attempts,
+        expires_after=_expires_after,
     )
 
 
@@ -345,10 +345,10 @@ def write_commit_part_complete(w: Writer, v: CommitPartComplete) -> None:
 
 
 def read_commit_part_complete(r: Reader) -> CommitPartComplete:
-    route = r.text(ROUTE_BYTES_MAX)
-    message_id = r.u64()
-    sent_at = r.u64()
-    return CommitPartComplete(route=route, message_id=message_id, sent_at=sent_at)
+    _route = r.text(ROUTE_BYTES_MAX)
+    _message_id = r.u64()
+    _sent_at = r.u64()
+    return CommitPartComplete(route=_route, message_id=_message_id, sent_at=_sent_at)
 
 
 CommitPart: TypeAlias = "CommitPartPut | CommitPartInsert | CommitPartRemove | CommitPartCheck | CommitPartAppend | CommitPartSend | CommitPartComplete"
@@ -413,8 +413,8 @@ def write_commit_verdict_committed(w: Writer, v: CommitVerdictCommitted) -> None
 
 
 def read_commit_verdict_committed(r: Reader) -> CommitVerdictCommitted:
-    results = r.items(r.u32(), 8, COMMIT_PARTS_MAX, REPLY_VALUE_MAX, lambda r: r.u64())
-    return CommitVerdictCommitted(results=results)
+    _results = r.items(r.u32(), 8, COMMIT_PARTS_MAX, REPLY_VALUE_MAX, lambda r: r.u64())
+    return CommitVerdictCommitted(results=_results)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -436,10 +436,10 @@ def write_commit_verdict_rejected(w: Writer, v: CommitVerdictRejected) -> None:
 
 
 def read_commit_verdict_rejected(r: Reader) -> CommitVerdictRejected:
-    part = r.u32()
-    code = r.u32()
-    message = r.text(ERROR_MESSAGE_MAX)
-    return CommitVerdictRejected(part=part, code=code, message=message)
+    _part = r.u32()
+    _code = r.u32()
+    _message = r.text(ERROR_MESSAGE_MAX)
+    return CommitVerdictRejected(part=_part, code=_code, message=_message)
 
 
 CommitVerdict: TypeAlias = "CommitVerdictCommitted | CommitVerdictRejected"
@@ -505,12 +505,12 @@ def write_commit_apply_request(w: Writer, v: CommitApplyRequest) -> None:
 
 
 def read_commit_apply_request(r: Reader) -> CommitApplyRequest:
-    parts = r.items(r.u32(), 10, COMMIT_PARTS_MAX, RECORD_VALUE_MAX, read_commit_part)
-    fence = read_commit_fence(r) if r.flag() else None
-    wait = r.u32()
-    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_commit_file) if r.more and r.flag() else None
-    upload = r.uuid() if r.more and r.flag() else None
-    return CommitApplyRequest(parts=parts, fence=fence, wait=wait, files=files, upload=upload)
+    _parts = r.items(r.u32(), 10, COMMIT_PARTS_MAX, RECORD_VALUE_MAX, read_commit_part)
+    _fence = read_commit_fence(r) if r.flag() else None
+    _wait = r.u32()
+    _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_commit_file) if r.more and r.flag() else None
+    _upload = r.uuid() if r.more and r.flag() else None
+    return CommitApplyRequest(parts=_parts, fence=_fence, wait=_wait, files=_files, upload=_upload)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -530,8 +530,8 @@ def write_commit_apply_reply(w: Writer, v: CommitApplyReply) -> None:
 
 def read_commit_apply_reply(r: Reader) -> CommitApplyReply:
     r.constant(r.u8(), 0)
-    verdict = read_commit_verdict(r)
-    return CommitApplyReply(verdict=verdict)
+    _verdict = read_commit_verdict(r)
+    return CommitApplyReply(verdict=_verdict)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -549,8 +549,8 @@ def write_commit_sync_request(w: Writer, v: CommitSyncRequest) -> None:
 
 
 def read_commit_sync_request(r: Reader) -> CommitSyncRequest:
-    level = r.known(r.u8(), CommitLevel)
-    return CommitSyncRequest(level=level)
+    _level = r.known(r.u8(), CommitLevel)
+    return CommitSyncRequest(level=_level)
 
 
 @dataclass(slots=True, kw_only=True)

@@ -69,9 +69,9 @@ def write_kv_row(w: Writer, v: KvRow) -> None:
 
 
 def read_kv_row(r: Reader) -> KvRow:
-    version = r.non_zero(r.u64())
-    value = r.blob(RECORD_VALUE_MAX)
-    return KvRow(version=version, value=value)
+    _version = r.non_zero(r.u64())
+    _value = r.blob(RECORD_VALUE_MAX)
+    return KvRow(version=_version, value=_value)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -90,9 +90,9 @@ def write_kv_pair(w: Writer, v: KvPair) -> None:
 
 
 def read_kv_pair(r: Reader) -> KvPair:
-    key = r.blob(RECORD_VALUE_MAX)
-    value = r.blob(RECORD_VALUE_MAX)
-    return KvPair(key=key, value=value)
+    _key = r.blob(RECORD_VALUE_MAX)
+    _value = r.blob(RECORD_VALUE_MAX)
+    return KvPair(key=_key, value=_value)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -108,8 +108,8 @@ def write_kv_commit_ext(w: Writer, v: KvCommitExt) -> None:
 
 
 def read_kv_commit_ext(r: Reader) -> KvCommitExt:
-    persistence = r.known(r.u8(), KvPersistence)
-    return KvCommitExt(persistence=persistence)
+    _persistence = r.known(r.u8(), KvPersistence)
+    return KvCommitExt(persistence=_persistence)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -134,11 +134,11 @@ def write_kv_file(w: Writer, v: KvFile) -> None:
 
 
 def read_kv_file(r: Reader) -> KvFile:
-    index = r.u32()
-    is_body = r.flag()
-    id = r.uuid()
-    size = r.u64()
-    return KvFile(index=index, is_body=is_body, id=id, size=size)
+    _index = r.u32()
+    _is_body = r.flag()
+    _id = r.uuid()
+    _size = r.u64()
+    return KvFile(index=_index, is_body=_is_body, id=_id, size=_size)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -163,10 +163,10 @@ def write_kv_begin_request(w: Writer, v: KvBeginRequest) -> None:
 
 
 def read_kv_begin_request(r: Reader) -> KvBeginRequest:
-    route = r.route(ROUTE_BYTES_MAX)
-    mode = r.known(r.u8(), KvTxMode)
-    persistence = r.known(r.u8(), KvPersistence) if r.more else None
-    return KvBeginRequest(route=route, mode=mode, persistence=persistence)
+    _route = r.route(ROUTE_BYTES_MAX)
+    _mode = r.known(r.u8(), KvTxMode)
+    _persistence = r.known(r.u8(), KvPersistence) if r.more else None
+    return KvBeginRequest(route=_route, mode=_mode, persistence=_persistence)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -186,8 +186,8 @@ def write_kv_begin_reply(w: Writer, v: KvBeginReply) -> None:
 
 def read_kv_begin_reply(r: Reader) -> KvBeginReply:
     r.constant(r.u8(), 0)
-    tx = r.u64()
-    return KvBeginReply(tx=tx)
+    _tx = r.u64()
+    return KvBeginReply(tx=_tx)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -212,10 +212,10 @@ def write_kv_commit_request(w: Writer, v: KvCommitRequest) -> None:
 
 
 def read_kv_commit_request(r: Reader) -> KvCommitRequest:
-    tx = r.u64()
-    route = r.route(ROUTE_BYTES_MAX)
-    ext = read_kv_commit_ext(r) if r.more else None
-    return KvCommitRequest(tx=tx, route=route, ext=ext)
+    _tx = r.u64()
+    _route = r.route(ROUTE_BYTES_MAX)
+    _ext = read_kv_commit_ext(r) if r.more else None
+    return KvCommitRequest(tx=_tx, route=_route, ext=_ext)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -252,9 +252,9 @@ def write_kv_rollback_request(w: Writer, v: KvRollbackRequest) -> None:
 
 
 def read_kv_rollback_request(r: Reader) -> KvRollbackRequest:
-    tx = r.u64()
-    route = r.route(ROUTE_BYTES_MAX)
-    return KvRollbackRequest(tx=tx, route=route)
+    _tx = r.u64()
+    _route = r.route(ROUTE_BYTES_MAX)
+    return KvRollbackRequest(tx=_tx, route=_route)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -294,10 +294,10 @@ def write_kv_get_request(w: Writer, v: KvGetRequest) -> None:
 
 
 def read_kv_get_request(r: Reader) -> KvGetRequest:
-    tx = r.u64()
-    route = r.route(ROUTE_BYTES_MAX)
-    key = r.blob(KV_KEY_BYTES_MAX)
-    return KvGetRequest(tx=tx, route=route, key=key)
+    _tx = r.u64()
+    _route = r.route(ROUTE_BYTES_MAX)
+    _key = r.blob(KV_KEY_BYTES_MAX)
+    return KvGetRequest(tx=_tx, route=_route, key=_key)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -326,9 +326,9 @@ def write_kv_get_reply(w: Writer, v: KvGetReply) -> None:
 
 def read_kv_get_reply(r: Reader) -> KvGetReply:
     r.constant(r.u8(), 0)
-    value = r.blob(RECORD_VALUE_MAX) if r.flag() else None
-    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_kv_file) if r.more and r.flag() else None
-    return KvGetReply(value=value, files=files)
+    _value = r.blob(RECORD_VALUE_MAX) if r.flag() else None
+    _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_kv_file) if r.more and r.flag() else None
+    return KvGetReply(value=_value, files=_files)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -362,12 +362,12 @@ def write_kv_put_request(w: Writer, v: KvPutRequest) -> None:
 
 
 def read_kv_put_request(r: Reader) -> KvPutRequest:
-    tx = r.u64()
-    route = r.route(ROUTE_BYTES_MAX)
-    key = r.blob(KV_KEY_BYTES_MAX)
-    value = r.blob(KV_VALUE_BYTES_MAX - len(route.encode()) - len(key))
-    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_kv_file) if r.more and r.flag() else None
-    return KvPutRequest(tx=tx, route=route, key=key, value=value, files=files)
+    _tx = r.u64()
+    _route = r.route(ROUTE_BYTES_MAX)
+    _key = r.blob(KV_KEY_BYTES_MAX)
+    _value = r.blob(KV_VALUE_BYTES_MAX - len(_route.encode()) - len(_key))
+    _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_kv_file) if r.more and r.flag() else None
+    return KvPutRequest(tx=_tx, route=_route, key=_key, value=_value, files=_files)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -417,12 +417,12 @@ def write_kv_insert_request(w: Writer, v: KvInsertRequest) -> None:
 
 
 def read_kv_insert_request(r: Reader) -> KvInsertRequest:
-    tx = r.u64()
-    route = r.route(ROUTE_BYTES_MAX)
-    key = r.blob(KV_KEY_BYTES_MAX)
-    value = r.blob(KV_VALUE_BYTES_MAX - len(route.encode()) - len(key))
-    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_kv_file) if r.more and r.flag() else None
-    return KvInsertRequest(tx=tx, route=route, key=key, value=value, files=files)
+    _tx = r.u64()
+    _route = r.route(ROUTE_BYTES_MAX)
+    _key = r.blob(KV_KEY_BYTES_MAX)
+    _value = r.blob(KV_VALUE_BYTES_MAX - len(_route.encode()) - len(_key))
+    _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_kv_file) if r.more and r.flag() else None
+    return KvInsertRequest(tx=_tx, route=_route, key=_key, value=_value, files=_files)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -462,10 +462,10 @@ def write_kv_delete_request(w: Writer, v: KvDeleteRequest) -> None:
 
 
 def read_kv_delete_request(r: Reader) -> KvDeleteRequest:
-    tx = r.u64()
-    route = r.route(ROUTE_BYTES_MAX)
-    key = r.blob(KV_KEY_BYTES_MAX)
-    return KvDeleteRequest(tx=tx, route=route, key=key)
+    _tx = r.u64()
+    _route = r.route(ROUTE_BYTES_MAX)
+    _key = r.blob(KV_KEY_BYTES_MAX)
+    return KvDeleteRequest(tx=_tx, route=_route, key=_key)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -508,11 +508,11 @@ def write_kv_delete_range_request(w: Writer, v: KvDeleteRangeRequest) -> None:
 
 
 def read_kv_delete_range_request(r: Reader) -> KvDeleteRangeRequest:
-    tx = r.u64()
-    route = r.route(ROUTE_BYTES_MAX)
-    start = r.blob(KV_KEY_BYTES_MAX)
-    end = r.blob(KV_KEY_BYTES_MAX)
-    return KvDeleteRangeRequest(tx=tx, route=route, start=start, end=end)
+    _tx = r.u64()
+    _route = r.route(ROUTE_BYTES_MAX)
+    _start = r.blob(KV_KEY_BYTES_MAX)
+    _end = r.blob(KV_KEY_BYTES_MAX)
+    return KvDeleteRangeRequest(tx=_tx, route=_route, start=_start, end=_end)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -571,21 +571,21 @@ def write_kv_scan_request(w: Writer, v: KvScanRequest) -> None:
 
 
 def read_kv_scan_request(r: Reader) -> KvScanRequest:
-    tx = r.u64()
-    route = r.route(ROUTE_BYTES_MAX)
-    start = r.blob(KV_KEY_BYTES_MAX) if r.flag() else None
-    end = r.blob(KV_KEY_BYTES_MAX) if r.flag() else None
-    limit = r.u32() if r.flag() else None
-    reverse = r.flag()
-    start_exclusive = r.flag() if r.more else None
+    _tx = r.u64()
+    _route = r.route(ROUTE_BYTES_MAX)
+    _start = r.blob(KV_KEY_BYTES_MAX) if r.flag() else None
+    _end = r.blob(KV_KEY_BYTES_MAX) if r.flag() else None
+    _limit = r.u32() if r.flag() else None
+    _reverse = r.flag()
+    _start_exclusive = r.flag() if r.more else None
     return KvScanRequest(
-        tx=tx,
-        route=route,
-        start=start,
-        end=end,
-        limit=limit,
-        reverse=reverse,
-        start_exclusive=start_exclusive,
+        tx=_tx,
+        route=_route,
+        start=_start,
+        end=_end,
+        limit=_limit,
+        reverse=_reverse,
+        start_exclusive=_start_exclusive,
     )
 
 
@@ -618,10 +618,10 @@ def write_kv_scan_reply(w: Writer, v: KvScanReply) -> None:
 
 def read_kv_scan_reply(r: Reader) -> KvScanReply:
     r.constant(r.u8(), 0)
-    pairs = r.items(r.u32(), 8, KV_SCAN_PAGE_MAX, REPLY_VALUE_MAX, read_kv_pair)
-    has_more = r.flag()
-    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_kv_file) if r.more and r.flag() else None
-    return KvScanReply(pairs=pairs, has_more=has_more, files=files)
+    _pairs = r.items(r.u32(), 8, KV_SCAN_PAGE_MAX, REPLY_VALUE_MAX, read_kv_pair)
+    _has_more = r.flag()
+    _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_kv_file) if r.more and r.flag() else None
+    return KvScanReply(pairs=_pairs, has_more=_has_more, files=_files)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -639,8 +639,8 @@ def write_kv_subscribe_request(w: Writer, v: KvSubscribeRequest) -> None:
 
 
 def read_kv_subscribe_request(r: Reader) -> KvSubscribeRequest:
-    pattern = r.route(ROUTE_BYTES_MAX)
-    return KvSubscribeRequest(pattern=pattern)
+    _pattern = r.route(ROUTE_BYTES_MAX)
+    return KvSubscribeRequest(pattern=_pattern)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -660,8 +660,8 @@ def write_kv_subscribe_reply(w: Writer, v: KvSubscribeReply) -> None:
 
 def read_kv_subscribe_reply(r: Reader) -> KvSubscribeReply:
     r.constant(r.u8(), 0)
-    subscription_id = r.non_zero(r.u64())
-    return KvSubscribeReply(subscription_id=subscription_id)
+    _subscription_id = r.non_zero(r.u64())
+    return KvSubscribeReply(subscription_id=_subscription_id)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -679,8 +679,8 @@ def write_kv_unsubscribe_request(w: Writer, v: KvUnsubscribeRequest) -> None:
 
 
 def read_kv_unsubscribe_request(r: Reader) -> KvUnsubscribeRequest:
-    pattern = r.route(ROUTE_BYTES_MAX)
-    return KvUnsubscribeRequest(pattern=pattern)
+    _pattern = r.route(ROUTE_BYTES_MAX)
+    return KvUnsubscribeRequest(pattern=_pattern)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -717,9 +717,9 @@ def write_kv_read_request(w: Writer, v: KvReadRequest) -> None:
 
 
 def read_kv_read_request(r: Reader) -> KvReadRequest:
-    route = r.route(ROUTE_BYTES_MAX)
-    key = r.blob(KV_KEY_BYTES_MAX)
-    return KvReadRequest(route=route, key=key)
+    _route = r.route(ROUTE_BYTES_MAX)
+    _key = r.blob(KV_KEY_BYTES_MAX)
+    return KvReadRequest(route=_route, key=_key)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -753,10 +753,10 @@ def write_kv_read_reply(w: Writer, v: KvReadReply) -> None:
 
 def read_kv_read_reply(r: Reader) -> KvReadReply:
     r.constant(r.u8(), 0)
-    row = read_kv_row(r) if r.flag() else None
-    expires_at = r.u64() if r.more else None
-    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_kv_file) if r.more and r.flag() else None
-    return KvReadReply(row=row, expires_at=expires_at, files=files)
+    _row = read_kv_row(r) if r.flag() else None
+    _expires_at = r.u64() if r.more else None
+    _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_kv_file) if r.more and r.flag() else None
+    return KvReadReply(row=_row, expires_at=_expires_at, files=_files)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -806,25 +806,25 @@ def write_kv_write_request(w: Writer, v: KvWriteRequest) -> None:
 
 
 def read_kv_write_request(r: Reader) -> KvWriteRequest:
-    route = r.route(ROUTE_BYTES_MAX)
-    key = r.blob(KV_KEY_BYTES_MAX)
-    value = r.blob(RECORD_VALUE_MAX)
-    verb = r.known(r.u8(), KvVerb)
-    sync = r.flag()
-    wait = r.u32()
-    ttl = r.within(r.u64(), 1, KV_TTL_MS_MAX) if r.flag() else None
-    if_version = r.u64() if r.flag() else None
-    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_kv_file) if r.more and r.flag() else None
+    _route = r.route(ROUTE_BYTES_MAX)
+    _key = r.blob(KV_KEY_BYTES_MAX)
+    _value = r.blob(RECORD_VALUE_MAX)
+    _verb = r.known(r.u8(), KvVerb)
+    _sync = r.flag()
+    _wait = r.u32()
+    _ttl = r.within(r.u64(), 1, KV_TTL_MS_MAX) if r.flag() else None
+    _if_version = r.u64() if r.flag() else None
+    _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_kv_file) if r.more and r.flag() else None
     return KvWriteRequest(
-        route=route,
-        key=key,
-        value=value,
-        verb=verb,
-        sync=sync,
-        wait=wait,
-        ttl=ttl,
-        if_version=if_version,
-        files=files,
+        route=_route,
+        key=_key,
+        value=_value,
+        verb=_verb,
+        sync=_sync,
+        wait=_wait,
+        ttl=_ttl,
+        if_version=_if_version,
+        files=_files,
     )
 
 
@@ -845,8 +845,8 @@ def write_kv_write_reply(w: Writer, v: KvWriteReply) -> None:
 
 def read_kv_write_reply(r: Reader) -> KvWriteReply:
     r.constant(r.u8(), 0)
-    version = r.u64()
-    return KvWriteReply(version=version)
+    _version = r.u64()
+    return KvWriteReply(version=_version)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -867,9 +867,9 @@ def write_kv_begin_wait_request(w: Writer, v: KvBeginWaitRequest) -> None:
 
 
 def read_kv_begin_wait_request(r: Reader) -> KvBeginWaitRequest:
-    route = r.route(ROUTE_BYTES_MAX)
-    wait = r.u32()
-    return KvBeginWaitRequest(route=route, wait=wait)
+    _route = r.route(ROUTE_BYTES_MAX)
+    _wait = r.u32()
+    return KvBeginWaitRequest(route=_route, wait=_wait)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -889,8 +889,8 @@ def write_kv_begin_wait_reply(w: Writer, v: KvBeginWaitReply) -> None:
 
 def read_kv_begin_wait_reply(r: Reader) -> KvBeginWaitReply:
     r.constant(r.u8(), 0)
-    tx = r.u64()
-    return KvBeginWaitReply(tx=tx)
+    _tx = r.u64()
+    return KvBeginWaitReply(tx=_tx)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -914,10 +914,10 @@ def write_kv_notify(w: Writer, v: KvNotify) -> None:
 
 
 def read_kv_notify(r: Reader) -> KvNotify:
-    subscription_id = r.u64()
-    concrete_route = r.route(ROUTE_BYTES_MAX)
-    mutation_count = r.u64()
-    return KvNotify(subscription_id=subscription_id, concrete_route=concrete_route, mutation_count=mutation_count)
+    _subscription_id = r.u64()
+    _concrete_route = r.route(ROUTE_BYTES_MAX)
+    _mutation_count = r.u64()
+    return KvNotify(subscription_id=_subscription_id, concrete_route=_concrete_route, mutation_count=_mutation_count)
 
 KV_BEGIN: Final[Operation[KvBeginRequest, KvBeginReply]] = Operation(
     name="kv.begin",

@@ -66,19 +66,19 @@ def write_lease_item(w: Writer, v: LeaseItem) -> None:
 
 
 def read_lease_item(r: Reader) -> LeaseItem:
-    route = r.route(ROUTE_BYTES_MAX)
-    owner_id = r.text(LEASE_OWNER_RECV_BYTES_MAX)
-    holder_incarnation = r.u64()
-    acquired_at = r.text(LEASE_ACQUIRED_AT_BYTES_MAX)
-    expires_in = r.u64()
-    renewals = r.u32()
+    _route = r.route(ROUTE_BYTES_MAX)
+    _owner_id = r.text(LEASE_OWNER_RECV_BYTES_MAX)
+    _holder_incarnation = r.u64()
+    _acquired_at = r.text(LEASE_ACQUIRED_AT_BYTES_MAX)
+    _expires_in = r.u64()
+    _renewals = r.u32()
     return LeaseItem(
-        route=route,
-        owner_id=owner_id,
-        holder_incarnation=holder_incarnation,
-        acquired_at=acquired_at,
-        expires_in=expires_in,
-        renewals=renewals,
+        route=_route,
+        owner_id=_owner_id,
+        holder_incarnation=_holder_incarnation,
+        acquired_at=_acquired_at,
+        expires_in=_expires_in,
+        renewals=_renewals,
     )
 
 
@@ -100,9 +100,9 @@ def write_lease_cursor(w: Writer, v: LeaseCursor) -> None:
 
 
 def read_lease_cursor(r: Reader) -> LeaseCursor:
-    snapshot_id = r.u64()
-    offset = r.u32()
-    return LeaseCursor(snapshot_id=snapshot_id, offset=offset)
+    _snapshot_id = r.u64()
+    _offset = r.u32()
+    return LeaseCursor(snapshot_id=_snapshot_id, offset=_offset)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -120,8 +120,8 @@ def write_lease_live_page(w: Writer, v: LeaseLivePage) -> None:
 
 
 def read_lease_live_page(r: Reader) -> LeaseLivePage:
-    revision = r.u64()
-    return LeaseLivePage(revision=revision)
+    _revision = r.u64()
+    return LeaseLivePage(revision=_revision)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -137,8 +137,8 @@ def write_lease_change_released(w: Writer, v: LeaseChangeReleased) -> None:
 
 
 def read_lease_change_released(r: Reader) -> LeaseChangeReleased:
-    route = r.route(ROUTE_BYTES_MAX)
-    return LeaseChangeReleased(route=route)
+    _route = r.route(ROUTE_BYTES_MAX)
+    return LeaseChangeReleased(route=_route)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -154,8 +154,8 @@ def write_lease_change_held(w: Writer, v: LeaseChangeHeld) -> None:
 
 
 def read_lease_change_held(r: Reader) -> LeaseChangeHeld:
-    item = read_lease_item(r)
-    return LeaseChangeHeld(item=item)
+    _item = read_lease_item(r)
+    return LeaseChangeHeld(item=_item)
 
 
 LeaseChange: TypeAlias = "LeaseChangeReleased | LeaseChangeHeld"
@@ -207,11 +207,11 @@ def write_lease_acquire_request(w: Writer, v: LeaseAcquireRequest) -> None:
 
 
 def read_lease_acquire_request(r: Reader) -> LeaseAcquireRequest:
-    route = r.route(ROUTE_BYTES_MAX)
-    owner_id = r.text(LEASE_OWNER_BYTES_MAX)
-    ttl = r.within(r.u64(), 1, LEASE_TTL_SECS_MAX)
-    wait = r.within(r.u32(), 0, LEASE_WAIT_SECS_MAX) if r.more else None
-    return LeaseAcquireRequest(route=route, owner_id=owner_id, ttl=ttl, wait=wait)
+    _route = r.route(ROUTE_BYTES_MAX)
+    _owner_id = r.text(LEASE_OWNER_BYTES_MAX)
+    _ttl = r.within(r.u64(), 1, LEASE_TTL_SECS_MAX)
+    _wait = r.within(r.u32(), 0, LEASE_WAIT_SECS_MAX) if r.more else None
+    return LeaseAcquireRequest(route=_route, owner_id=_owner_id, ttl=_ttl, wait=_wait)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -234,9 +234,9 @@ def write_lease_acquire_reply(w: Writer, v: LeaseAcquireReply) -> None:
 
 def read_lease_acquire_reply(r: Reader) -> LeaseAcquireReply:
     r.constant(r.u8(), 0)
-    kind = r.known(r.u8(), LeaseGrantKind)
-    fencing_token = r.u64()
-    return LeaseAcquireReply(kind=kind, fencing_token=fencing_token)
+    _kind = r.known(r.u8(), LeaseGrantKind)
+    _fencing_token = r.u64()
+    return LeaseAcquireReply(kind=_kind, fencing_token=_fencing_token)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -263,11 +263,11 @@ def write_lease_renew_request(w: Writer, v: LeaseRenewRequest) -> None:
 
 
 def read_lease_renew_request(r: Reader) -> LeaseRenewRequest:
-    route = r.route(ROUTE_BYTES_MAX)
-    owner_id = r.text(LEASE_OWNER_BYTES_MAX)
-    fencing_token = r.u64()
-    ttl = r.within(r.u64(), 1, LEASE_TTL_SECS_MAX)
-    return LeaseRenewRequest(route=route, owner_id=owner_id, fencing_token=fencing_token, ttl=ttl)
+    _route = r.route(ROUTE_BYTES_MAX)
+    _owner_id = r.text(LEASE_OWNER_BYTES_MAX)
+    _fencing_token = r.u64()
+    _ttl = r.within(r.u64(), 1, LEASE_TTL_SECS_MAX)
+    return LeaseRenewRequest(route=_route, owner_id=_owner_id, fencing_token=_fencing_token, ttl=_ttl)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -287,8 +287,8 @@ def write_lease_renew_reply(w: Writer, v: LeaseRenewReply) -> None:
 
 def read_lease_renew_reply(r: Reader) -> LeaseRenewReply:
     r.constant(r.u8(), 0)
-    fencing_token = r.u64()
-    return LeaseRenewReply(fencing_token=fencing_token)
+    _fencing_token = r.u64()
+    return LeaseRenewReply(fencing_token=_fencing_token)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -312,10 +312,10 @@ def write_lease_release_request(w: Writer, v: LeaseReleaseRequest) -> None:
 
 
 def read_lease_release_request(r: Reader) -> LeaseReleaseRequest:
-    route = r.route(ROUTE_BYTES_MAX)
-    owner_id = r.text(LEASE_OWNER_BYTES_MAX)
-    fencing_token = r.u64()
-    return LeaseReleaseRequest(route=route, owner_id=owner_id, fencing_token=fencing_token)
+    _route = r.route(ROUTE_BYTES_MAX)
+    _owner_id = r.text(LEASE_OWNER_BYTES_MAX)
+    _fencing_token = r.u64()
+    return LeaseReleaseRequest(route=_route, owner_id=_owner_id, fencing_token=_fencing_token)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -349,8 +349,8 @@ def write_lease_query_request(w: Writer, v: LeaseQueryRequest) -> None:
 
 
 def read_lease_query_request(r: Reader) -> LeaseQueryRequest:
-    route = r.route(ROUTE_BYTES_MAX)
-    return LeaseQueryRequest(route=route)
+    _route = r.route(ROUTE_BYTES_MAX)
+    return LeaseQueryRequest(route=_route)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -383,11 +383,16 @@ def write_lease_query_reply(w: Writer, v: LeaseQueryReply) -> None:
 
 def read_lease_query_reply(r: Reader) -> LeaseQueryReply:
     r.constant(r.u8(), 0)
-    held = r.flag()
-    owner_id = r.text(LEASE_OWNER_RECV_BYTES_MAX) if held else None
-    ttl_remaining = r.u64() if held else None
-    pending_waiters = r.u32()
-    return LeaseQueryReply(held=held, owner_id=owner_id, ttl_remaining=ttl_remaining, pending_waiters=pending_waiters)
+    _held = r.flag()
+    _owner_id = r.text(LEASE_OWNER_RECV_BYTES_MAX) if _held else None
+    _ttl_remaining = r.u64() if _held else None
+    _pending_waiters = r.u32()
+    return LeaseQueryReply(
+        held=_held,
+        owner_id=_owner_id,
+        ttl_remaining=_ttl_remaining,
+        pending_waiters=_pending_waiters,
+    )
 
 
 @dataclass(slots=True, kw_only=True)
@@ -405,8 +410,8 @@ def write_lease_subscribe_request(w: Writer, v: LeaseSubscribeRequest) -> None:
 
 
 def read_lease_subscribe_request(r: Reader) -> LeaseSubscribeRequest:
-    selector = r.route(ROUTE_BYTES_MAX)
-    return LeaseSubscribeRequest(selector=selector)
+    _selector = r.route(ROUTE_BYTES_MAX)
+    return LeaseSubscribeRequest(selector=_selector)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -426,8 +431,8 @@ def write_lease_subscribe_reply(w: Writer, v: LeaseSubscribeReply) -> None:
 
 def read_lease_subscribe_reply(r: Reader) -> LeaseSubscribeReply:
     r.constant(r.u8(), 0)
-    subscription_id = r.u64()
-    return LeaseSubscribeReply(subscription_id=subscription_id)
+    _subscription_id = r.u64()
+    return LeaseSubscribeReply(subscription_id=_subscription_id)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -445,8 +450,8 @@ def write_lease_unsubscribe_request(w: Writer, v: LeaseUnsubscribeRequest) -> No
 
 
 def read_lease_unsubscribe_request(r: Reader) -> LeaseUnsubscribeRequest:
-    selector = r.route(ROUTE_BYTES_MAX)
-    return LeaseUnsubscribeRequest(selector=selector)
+    _selector = r.route(ROUTE_BYTES_MAX)
+    return LeaseUnsubscribeRequest(selector=_selector)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -488,10 +493,10 @@ def write_lease_list_request(w: Writer, v: LeaseListRequest) -> None:
 
 
 def read_lease_list_request(r: Reader) -> LeaseListRequest:
-    selector = r.route(ROUTE_BYTES_MAX)
-    cursor = read_lease_cursor(r) if r.flag() else None
-    limit = r.u32()
-    return LeaseListRequest(selector=selector, cursor=cursor, limit=limit)
+    _selector = r.route(ROUTE_BYTES_MAX)
+    _cursor = read_lease_cursor(r) if r.flag() else None
+    _limit = r.u32()
+    return LeaseListRequest(selector=_selector, cursor=_cursor, limit=_limit)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -522,10 +527,10 @@ def write_lease_list_reply(w: Writer, v: LeaseListReply) -> None:
 
 def read_lease_list_reply(r: Reader) -> LeaseListReply:
     r.constant(r.u8(), 0)
-    items = r.items(r.u32(), 32, LEASE_LIST_PAGE_MAX, LEASE_LIST_PAGE_BYTES_MAX, read_lease_item)
-    next = read_lease_cursor(r) if r.flag() else None
-    live = read_lease_live_page(r) if r.more else None
-    return LeaseListReply(items=items, next=next, live=live)
+    _items = r.items(r.u32(), 32, LEASE_LIST_PAGE_MAX, LEASE_LIST_PAGE_BYTES_MAX, read_lease_item)
+    _next = read_lease_cursor(r) if r.flag() else None
+    _live = read_lease_live_page(r) if r.more else None
+    return LeaseListReply(items=_items, next=_next, live=_live)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -547,10 +552,10 @@ def write_lease_notify(w: Writer, v: LeaseNotify) -> None:
 
 
 def read_lease_notify(r: Reader) -> LeaseNotify:
-    subscription_id = r.u64()
-    route = r.route(ROUTE_BYTES_MAX)
+    _subscription_id = r.u64()
+    _route = r.route(ROUTE_BYTES_MAX)
     r.constant(r.u32(), 0)
-    return LeaseNotify(subscription_id=subscription_id, route=route)
+    return LeaseNotify(subscription_id=_subscription_id, route=_route)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -574,10 +579,10 @@ def write_lease_changed(w: Writer, v: LeaseChanged) -> None:
 
 
 def read_lease_changed(r: Reader) -> LeaseChanged:
-    subscription_id = r.u64()
-    revision = r.u64()
-    change = read_lease_change(r)
-    return LeaseChanged(subscription_id=subscription_id, revision=revision, change=change)
+    _subscription_id = r.u64()
+    _revision = r.u64()
+    _change = read_lease_change(r)
+    return LeaseChanged(subscription_id=_subscription_id, revision=_revision, change=_change)
 
 LEASE_ACQUIRE: Final[Operation[LeaseAcquireRequest, LeaseAcquireReply]] = Operation(
     name="lease.acquire",

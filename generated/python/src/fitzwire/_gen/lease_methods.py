@@ -3,18 +3,18 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass as _dataclass
 from typing import TYPE_CHECKING
 
 from .._base.clock import Seconds
-from .._base.failures import naming
-from .lease import LEASE_QUERY, LeaseQueryReply as WireLeaseQueryReply, LeaseQueryRequest
+from .._base.failures import naming as _naming
+from .lease import LEASE_QUERY, LeaseQueryReply as WireLeaseQueryReply, LeaseQueryRequest as WireLeaseQueryRequest
 
 if TYPE_CHECKING:
     from .._core.engine import Engine
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@_dataclass(frozen=True, slots=True, kw_only=True)
 class LeaseInfo:
     """The result of lease.query."""
 
@@ -37,6 +37,9 @@ def decode_lease_info(r: WireLeaseQueryReply) -> LeaseInfo:
     )
 
 
+_lease_info_decode = decode_lease_info
+
+
 class LeaseMethods:
     """The generated methods of the lease client."""
 
@@ -48,8 +51,8 @@ class LeaseMethods:
         The broker may reject it with lease.queue_full, lease.bad_request, lease.unauthorized.
         route: The route asked for.
         """
-        with naming(LEASE_QUERY, route):
-            request = LeaseQueryRequest(
+        with _naming(LEASE_QUERY, route):
+            _request = WireLeaseQueryRequest(
                 route=route,
             )
-        return decode_lease_info(await self._engine.ask(LEASE_QUERY, request))
+        return _lease_info_decode(await self._engine.ask(LEASE_QUERY, _request))

@@ -31,9 +31,9 @@ def write_notice_publish_request(w: Writer, v: NoticePublishRequest) -> None:
 
 
 def read_notice_publish_request(r: Reader) -> NoticePublishRequest:
-    route = r.route(ROUTE_BYTES_MAX)
-    body = r.blob(NOTICE_BODY_MAX - len(route.encode()))
-    return NoticePublishRequest(route=route, body=body)
+    _route = r.route(ROUTE_BYTES_MAX)
+    _body = r.blob(NOTICE_BODY_MAX - len(_route.encode()))
+    return NoticePublishRequest(route=_route, body=_body)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -51,8 +51,8 @@ def write_notice_subscribe_request(w: Writer, v: NoticeSubscribeRequest) -> None
 
 
 def read_notice_subscribe_request(r: Reader) -> NoticeSubscribeRequest:
-    pattern = r.route(ROUTE_BYTES_MAX)
-    return NoticeSubscribeRequest(pattern=pattern)
+    _pattern = r.route(ROUTE_BYTES_MAX)
+    return NoticeSubscribeRequest(pattern=_pattern)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -74,8 +74,8 @@ def write_notice_subscribe_reply(w: Writer, v: NoticeSubscribeReply) -> None:
 def read_notice_subscribe_reply(r: Reader) -> NoticeSubscribeReply:
     r.constant(r.u8(), 0)
     r.constant(r.u8(), 1)
-    subscription_id = r.non_zero(r.u64())
-    return NoticeSubscribeReply(subscription_id=subscription_id)
+    _subscription_id = r.non_zero(r.u64())
+    return NoticeSubscribeReply(subscription_id=_subscription_id)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -93,8 +93,8 @@ def write_notice_unsubscribe_request(w: Writer, v: NoticeUnsubscribeRequest) -> 
 
 
 def read_notice_unsubscribe_request(r: Reader) -> NoticeUnsubscribeRequest:
-    subscription_id = r.u64()
-    return NoticeUnsubscribeRequest(subscription_id=subscription_id)
+    _subscription_id = r.u64()
+    return NoticeUnsubscribeRequest(subscription_id=_subscription_id)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -165,10 +165,10 @@ def write_notice_notify(w: Writer, v: NoticeNotify) -> None:
 
 
 def read_notice_notify(r: Reader) -> NoticeNotify:
-    subscription_id = r.u64()
-    concrete_route = r.route(ROUTE_BYTES_MAX)
-    body = r.blob(RECORD_VALUE_MAX)
-    return NoticeNotify(subscription_id=subscription_id, concrete_route=concrete_route, body=body)
+    _subscription_id = r.u64()
+    _concrete_route = r.route(ROUTE_BYTES_MAX)
+    _body = r.blob(RECORD_VALUE_MAX)
+    return NoticeNotify(subscription_id=_subscription_id, concrete_route=_concrete_route, body=_body)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -189,9 +189,9 @@ def write_notice_lost(w: Writer, v: NoticeLost) -> None:
 
 
 def read_notice_lost(r: Reader) -> NoticeLost:
-    subscription_id = r.u64()
-    count = r.u64()
-    return NoticeLost(subscription_id=subscription_id, count=count)
+    _subscription_id = r.u64()
+    _count = r.u64()
+    return NoticeLost(subscription_id=_subscription_id, count=_count)
 
 NOTICE_PUBLISH: Final[OneWay[NoticePublishRequest]] = OneWay(
     name="notice.publish",

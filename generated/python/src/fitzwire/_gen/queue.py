@@ -79,10 +79,10 @@ def write_queue_reserved_message(w: Writer, v: QueueReservedMessage) -> None:
 
 
 def read_queue_reserved_message(r: Reader) -> QueueReservedMessage:
-    message_id = r.u64()
-    token = r.u64()
-    body = r.blob(RECORD_VALUE_MAX)
-    return QueueReservedMessage(message_id=message_id, token=token, body=body)
+    _message_id = r.u64()
+    _token = r.u64()
+    _body = r.blob(RECORD_VALUE_MAX)
+    return QueueReservedMessage(message_id=_message_id, token=_token, body=_body)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -107,11 +107,11 @@ def write_queue_routed_message(w: Writer, v: QueueRoutedMessage) -> None:
 
 
 def read_queue_routed_message(r: Reader) -> QueueRoutedMessage:
-    concrete_route = r.route(ROUTE_BYTES_MAX)
-    message_id = r.u64()
-    token = r.u64()
-    body = r.blob(RECORD_VALUE_MAX)
-    return QueueRoutedMessage(concrete_route=concrete_route, message_id=message_id, token=token, body=body)
+    _concrete_route = r.route(ROUTE_BYTES_MAX)
+    _message_id = r.u64()
+    _token = r.u64()
+    _body = r.blob(RECORD_VALUE_MAX)
+    return QueueRoutedMessage(concrete_route=_concrete_route, message_id=_message_id, token=_token, body=_body)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -130,9 +130,9 @@ def write_queue_header(w: Writer, v: QueueHeader) -> None:
 
 
 def read_queue_header(r: Reader) -> QueueHeader:
-    key = r.text(QUEUE_HEADER_NAME_BYTES_MAX)
-    value = r.text(QUEUE_HEADERS_BYTES_MAX)
-    return QueueHeader(key=key, value=value)
+    _key = r.text(QUEUE_HEADER_NAME_BYTES_MAX)
+    _value = r.text(QUEUE_HEADERS_BYTES_MAX)
+    return QueueHeader(key=_key, value=_value)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -178,12 +178,18 @@ def write_queue_entry(w: Writer, v: QueueEntry) -> None:
 
 
 def read_queue_entry(r: Reader) -> QueueEntry:
-    body = r.blob(RECORD_VALUE_MAX)
-    delay = r.within(r.u64(), 0, QUEUE_DELAY_SECS_MAX) if r.flag() else None
-    headers = r.items(r.u32(), 8, QUEUE_HEADERS_MAX, QUEUE_HEADERS_BYTES_MAX, read_queue_header) if r.flag() else None
-    max_attempts = r.within(r.u32(), 1, inf) if r.flag() else None
-    expires_after = r.within(r.u64(), 1, QUEUE_DELAY_SECS_MAX) if r.flag() else None
-    return QueueEntry(body=body, delay=delay, headers=headers, max_attempts=max_attempts, expires_after=expires_after)
+    _body = r.blob(RECORD_VALUE_MAX)
+    _delay = r.within(r.u64(), 0, QUEUE_DELAY_SECS_MAX) if r.flag() else None
+    _headers = r.items(r.u32(), 8, QUEUE_HEADERS_MAX, QUEUE_HEADERS_BYTES_MAX, read_queue_header) if r.flag() else None
+    _max_attempts = r.within(r.u32(), 1, inf) if r.flag() else None
+    _expires_after = r.within(r.u64(), 1, QUEUE_DELAY_SECS_MAX) if r.flag() else None
+    return QueueEntry(
+        body=_body,
+        delay=_delay,
+        headers=_headers,
+        max_attempts=_max_attempts,
+        expires_after=_expires_after,
+    )
 
 
 @dataclass(slots=True, kw_only=True)
@@ -232,23 +238,23 @@ def write_queue_delivery(w: Writer, v: QueueDelivery) -> None:
 
 
 def read_queue_delivery(r: Reader) -> QueueDelivery:
-    concrete_route = r.route(ROUTE_BYTES_MAX) if r.flag() else None
-    message_id = r.u64()
-    token = r.u64()
-    attempt = r.within(r.u32(), 1, inf)
-    sent_at = r.u64()
-    headers = r.items(r.u32(), 8, QUEUE_HEADERS_MAX, QUEUE_HEADERS_BYTES_MAX, read_queue_header) if r.flag() else None
-    last_error = r.text(QUEUE_REASON_BYTES_MAX) if r.flag() else None
-    body = r.blob(RECORD_VALUE_MAX) if r.flag() else None
+    _concrete_route = r.route(ROUTE_BYTES_MAX) if r.flag() else None
+    _message_id = r.u64()
+    _token = r.u64()
+    _attempt = r.within(r.u32(), 1, inf)
+    _sent_at = r.u64()
+    _headers = r.items(r.u32(), 8, QUEUE_HEADERS_MAX, QUEUE_HEADERS_BYTES_MAX, read_queue_header) if r.flag() else None
+    _last_error = r.text(QUEUE_REASON_BYTES_MAX) if r.flag() else None
+    _body = r.blob(RECORD_VALUE_MAX) if r.flag() else None
     return QueueDelivery(
-        concrete_route=concrete_route,
-        message_id=message_id,
-        token=token,
-        attempt=attempt,
-        sent_at=sent_at,
-        headers=headers,
-        last_error=last_error,
-        body=body,
+        concrete_route=_concrete_route,
+        message_id=_message_id,
+        token=_token,
+        attempt=_attempt,
+        sent_at=_sent_at,
+        headers=_headers,
+        last_error=_last_error,
+        body=_body,
     )
 
 
@@ -284,19 +290,19 @@ def write_queue_settlement(w: Writer, v: QueueSettlement) -> None:
 
 
 def read_queue_settlement(r: Reader) -> QueueSettlement:
-    message_id = r.u64()
-    token = r.u64()
-    sent_at = r.u64()
-    outcome = r.known(r.u8(), QueueOutcome)
-    delay = r.within(r.u64(), 0, QUEUE_RETRY_DELAY_MS_MAX) if r.flag() else None
-    reason = r.text(QUEUE_REASON_BYTES_MAX) if r.flag() else None
+    _message_id = r.u64()
+    _token = r.u64()
+    _sent_at = r.u64()
+    _outcome = r.known(r.u8(), QueueOutcome)
+    _delay = r.within(r.u64(), 0, QUEUE_RETRY_DELAY_MS_MAX) if r.flag() else None
+    _reason = r.text(QUEUE_REASON_BYTES_MAX) if r.flag() else None
     return QueueSettlement(
-        message_id=message_id,
-        token=token,
-        sent_at=sent_at,
-        outcome=outcome,
-        delay=delay,
-        reason=reason,
+        message_id=_message_id,
+        token=_token,
+        sent_at=_sent_at,
+        outcome=_outcome,
+        delay=_delay,
+        reason=_reason,
     )
 
 
@@ -347,25 +353,25 @@ def write_queue_message_info(w: Writer, v: QueueMessageInfo) -> None:
 
 
 def read_queue_message_info(r: Reader) -> QueueMessageInfo:
-    id = r.u64()
-    state = r.known(r.u8(), QueueMessageState)
-    attempts = r.u32()
-    sent_at = r.u64()
-    ready_at = r.u64() if r.flag() else None
-    headers = r.items(r.u32(), 8, QUEUE_HEADERS_MAX, QUEUE_HEADERS_BYTES_MAX, read_queue_header)
-    last_error = r.text(QUEUE_REASON_BYTES_MAX)
-    size = r.u32()
-    body = r.blob(RECORD_VALUE_MAX) if r.flag() else None
+    _id = r.u64()
+    _state = r.known(r.u8(), QueueMessageState)
+    _attempts = r.u32()
+    _sent_at = r.u64()
+    _ready_at = r.u64() if r.flag() else None
+    _headers = r.items(r.u32(), 8, QUEUE_HEADERS_MAX, QUEUE_HEADERS_BYTES_MAX, read_queue_header)
+    _last_error = r.text(QUEUE_REASON_BYTES_MAX)
+    _size = r.u32()
+    _body = r.blob(RECORD_VALUE_MAX) if r.flag() else None
     return QueueMessageInfo(
-        id=id,
-        state=state,
-        attempts=attempts,
-        sent_at=sent_at,
-        ready_at=ready_at,
-        headers=headers,
-        last_error=last_error,
-        size=size,
-        body=body,
+        id=_id,
+        state=_state,
+        attempts=_attempts,
+        sent_at=_sent_at,
+        ready_at=_ready_at,
+        headers=_headers,
+        last_error=_last_error,
+        size=_size,
+        body=_body,
     )
 
 
@@ -391,11 +397,11 @@ def write_queue_file(w: Writer, v: QueueFile) -> None:
 
 
 def read_queue_file(r: Reader) -> QueueFile:
-    index = r.u32()
-    is_body = r.flag()
-    id = r.uuid()
-    size = r.u64()
-    return QueueFile(index=index, is_body=is_body, id=id, size=size)
+    _index = r.u32()
+    _is_body = r.flag()
+    _id = r.uuid()
+    _size = r.u64()
+    return QueueFile(index=_index, is_body=_is_body, id=_id, size=_size)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -497,29 +503,29 @@ def write_queue_enqueue_request(w: Writer, v: QueueEnqueueRequest) -> None:
 
 
 def read_queue_enqueue_request(r: Reader) -> QueueEnqueueRequest:
-    route = r.route(ROUTE_BYTES_MAX)
-    body = r.blob(QUEUE_BODY_MAX - len(route.encode()))
-    delay = r.within(r.u64(), 0, QUEUE_DELAY_SECS_MAX) if r.more and r.flag() else None
-    headers = r.items(r.u32(), 8, QUEUE_HEADERS_MAX, QUEUE_HEADERS_BYTES_MAX, read_queue_header) if r.more and r.flag() else None
-    max_attempts = r.within(r.u32(), 1, inf) if r.more and r.flag() else None
-    expires_after = r.within(r.u64(), 1, QUEUE_DELAY_SECS_MAX) if r.more and r.flag() else None
-    key = r.text(QUEUE_KEY_BYTES_MAX) if r.more and r.flag() else None
-    sequence = r.u64() if r.more and r.flag() else None
-    buffered = r.flag() if r.more and r.flag() else None
-    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_queue_file) if r.more and r.flag() else None
-    key_lifetime = r.within(r.u64(), 1, QUEUE_KEY_LIFETIME_SECS_MAX) if r.more and r.flag() else None
+    _route = r.route(ROUTE_BYTES_MAX)
+    _body = r.blob(QUEUE_BODY_MAX - len(_route.encode()))
+    _delay = r.within(r.u64(), 0, QUEUE_DELAY_SECS_MAX) if r.more and r.flag() else None
+    _headers = r.items(r.u32(), 8, QUEUE_HEADERS_MAX, QUEUE_HEADERS_BYTES_MAX, read_queue_header) if r.more and r.flag() else None
+    _max_attempts = r.within(r.u32(), 1, inf) if r.more and r.flag() else None
+    _expires_after = r.within(r.u64(), 1, QUEUE_DELAY_SECS_MAX) if r.more and r.flag() else None
+    _key = r.text(QUEUE_KEY_BYTES_MAX) if r.more and r.flag() else None
+    _sequence = r.u64() if r.more and r.flag() else None
+    _buffered = r.flag() if r.more and r.flag() else None
+    _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_queue_file) if r.more and r.flag() else None
+    _key_lifetime = r.within(r.u64(), 1, QUEUE_KEY_LIFETIME_SECS_MAX) if r.more and r.flag() else None
     return QueueEnqueueRequest(
-        route=route,
-        body=body,
-        delay=delay,
-        headers=headers,
-        max_attempts=max_attempts,
-        expires_after=expires_after,
-        key=key,
-        sequence=sequence,
-        buffered=buffered,
-        files=files,
-        key_lifetime=key_lifetime,
+        route=_route,
+        body=_body,
+        delay=_delay,
+        headers=_headers,
+        max_attempts=_max_attempts,
+        expires_after=_expires_after,
+        key=_key,
+        sequence=_sequence,
+        buffered=_buffered,
+        files=_files,
+        key_lifetime=_key_lifetime,
     )
 
 
@@ -540,8 +546,8 @@ def write_queue_enqueue_reply(w: Writer, v: QueueEnqueueReply) -> None:
 
 def read_queue_enqueue_reply(r: Reader) -> QueueEnqueueReply:
     r.constant(r.u8(), 0)
-    message_id = r.u64()
-    return QueueEnqueueReply(message_id=message_id)
+    _message_id = r.u64()
+    return QueueEnqueueReply(message_id=_message_id)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -572,11 +578,11 @@ def write_queue_reserve_request(w: Writer, v: QueueReserveRequest) -> None:
 
 
 def read_queue_reserve_request(r: Reader) -> QueueReserveRequest:
-    selector = r.route(ROUTE_BYTES_MAX)
-    reservation = r.within(r.u64(), 1, QUEUE_RESERVATION_SECS_MAX)
-    batch = r.within(r.u32(), 0, QUEUE_BATCH_MAX) if r.flag() else None
-    wait = r.u64() if r.flag() else None
-    return QueueReserveRequest(selector=selector, reservation=reservation, batch=batch, wait=wait)
+    _selector = r.route(ROUTE_BYTES_MAX)
+    _reservation = r.within(r.u64(), 1, QUEUE_RESERVATION_SECS_MAX)
+    _batch = r.within(r.u32(), 0, QUEUE_BATCH_MAX) if r.flag() else None
+    _wait = r.u64() if r.flag() else None
+    return QueueReserveRequest(selector=_selector, reservation=_reservation, batch=_batch, wait=_wait)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -598,8 +604,8 @@ def write_queue_reserve_reply(w: Writer, v: QueueReserveReply) -> None:
 
 def read_queue_reserve_reply(r: Reader) -> QueueReserveReply:
     r.constant(r.u8(), 0)
-    messages = r.items(r.u32(), 20, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, read_queue_reserved_message)
-    return QueueReserveReply(messages=messages)
+    _messages = r.items(r.u32(), 20, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, read_queue_reserved_message)
+    return QueueReserveReply(messages=_messages)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -630,11 +636,11 @@ def write_queue_reserve_routed_request(w: Writer, v: QueueReserveRoutedRequest) 
 
 
 def read_queue_reserve_routed_request(r: Reader) -> QueueReserveRoutedRequest:
-    selector = r.route(ROUTE_BYTES_MAX)
-    reservation = r.within(r.u64(), 1, QUEUE_RESERVATION_SECS_MAX)
-    batch = r.within(r.u32(), 0, QUEUE_BATCH_MAX) if r.flag() else None
-    wait = r.u64() if r.flag() else None
-    return QueueReserveRoutedRequest(selector=selector, reservation=reservation, batch=batch, wait=wait)
+    _selector = r.route(ROUTE_BYTES_MAX)
+    _reservation = r.within(r.u64(), 1, QUEUE_RESERVATION_SECS_MAX)
+    _batch = r.within(r.u32(), 0, QUEUE_BATCH_MAX) if r.flag() else None
+    _wait = r.u64() if r.flag() else None
+    return QueueReserveRoutedRequest(selector=_selector, reservation=_reservation, batch=_batch, wait=_wait)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -656,8 +662,8 @@ def write_queue_reserve_routed_reply(w: Writer, v: QueueReserveRoutedReply) -> N
 
 def read_queue_reserve_routed_reply(r: Reader) -> QueueReserveRoutedReply:
     r.constant(r.u8(), 0)
-    messages = r.items(r.u32(), 24, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, read_queue_routed_message)
-    return QueueReserveRoutedReply(messages=messages)
+    _messages = r.items(r.u32(), 24, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, read_queue_routed_message)
+    return QueueReserveRoutedReply(messages=_messages)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -684,11 +690,11 @@ def write_queue_extend_request(w: Writer, v: QueueExtendRequest) -> None:
 
 
 def read_queue_extend_request(r: Reader) -> QueueExtendRequest:
-    route = r.route(ROUTE_BYTES_MAX)
-    message_id = r.u64()
-    token = r.u64()
-    reservation = r.within(r.u64(), 1, QUEUE_RESERVATION_SECS_MAX)
-    return QueueExtendRequest(route=route, message_id=message_id, token=token, reservation=reservation)
+    _route = r.route(ROUTE_BYTES_MAX)
+    _message_id = r.u64()
+    _token = r.u64()
+    _reservation = r.within(r.u64(), 1, QUEUE_RESERVATION_SECS_MAX)
+    return QueueExtendRequest(route=_route, message_id=_message_id, token=_token, reservation=_reservation)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -728,10 +734,10 @@ def write_queue_complete_request(w: Writer, v: QueueCompleteRequest) -> None:
 
 
 def read_queue_complete_request(r: Reader) -> QueueCompleteRequest:
-    route = r.route(ROUTE_BYTES_MAX)
-    message_id = r.u64()
-    token = r.u64()
-    return QueueCompleteRequest(route=route, message_id=message_id, token=token)
+    _route = r.route(ROUTE_BYTES_MAX)
+    _message_id = r.u64()
+    _token = r.u64()
+    return QueueCompleteRequest(route=_route, message_id=_message_id, token=_token)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -765,8 +771,8 @@ def write_queue_subscribe_request(w: Writer, v: QueueSubscribeRequest) -> None:
 
 
 def read_queue_subscribe_request(r: Reader) -> QueueSubscribeRequest:
-    pattern = r.route(ROUTE_BYTES_MAX)
-    return QueueSubscribeRequest(pattern=pattern)
+    _pattern = r.route(ROUTE_BYTES_MAX)
+    return QueueSubscribeRequest(pattern=_pattern)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -788,8 +794,8 @@ def write_queue_subscribe_reply(w: Writer, v: QueueSubscribeReply) -> None:
 def read_queue_subscribe_reply(r: Reader) -> QueueSubscribeReply:
     r.constant(r.u8(), 0)
     r.constant(r.u8(), 1)
-    subscription_id = r.non_zero(r.u64())
-    return QueueSubscribeReply(subscription_id=subscription_id)
+    _subscription_id = r.non_zero(r.u64())
+    return QueueSubscribeReply(subscription_id=_subscription_id)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -807,8 +813,8 @@ def write_queue_unsubscribe_request(w: Writer, v: QueueUnsubscribeRequest) -> No
 
 
 def read_queue_unsubscribe_request(r: Reader) -> QueueUnsubscribeRequest:
-    pattern = r.route(ROUTE_BYTES_MAX)
-    return QueueUnsubscribeRequest(pattern=pattern)
+    _pattern = r.route(ROUTE_BYTES_MAX)
+    return QueueUnsubscribeRequest(pattern=_pattern)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -893,23 +899,23 @@ def write_queue_enqueue_batch_request(w: Writer, v: QueueEnqueueBatchRequest) ->
 
 
 def read_queue_enqueue_batch_request(r: Reader) -> QueueEnqueueBatchRequest:
-    route = r.route(ROUTE_BYTES_MAX)
-    entries = r.items(r.u32(), 8, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, read_queue_entry)
-    key = r.text(QUEUE_KEY_BYTES_MAX) if r.flag() else None
-    sequence = r.u64() if r.flag() else None
-    buffered = r.flag() if r.more and r.flag() else None
-    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_queue_file) if r.more and r.flag() else None
-    upload = r.uuid() if r.more and r.flag() else None
-    key_lifetime = r.within(r.u64(), 1, QUEUE_KEY_LIFETIME_SECS_MAX) if r.more and r.flag() else None
+    _route = r.route(ROUTE_BYTES_MAX)
+    _entries = r.items(r.u32(), 8, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, read_queue_entry)
+    _key = r.text(QUEUE_KEY_BYTES_MAX) if r.flag() else None
+    _sequence = r.u64() if r.flag() else None
+    _buffered = r.flag() if r.more and r.flag() else None
+    _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_queue_file) if r.more and r.flag() else None
+    _upload = r.uuid() if r.more and r.flag() else None
+    _key_lifetime = r.within(r.u64(), 1, QUEUE_KEY_LIFETIME_SECS_MAX) if r.more and r.flag() else None
     return QueueEnqueueBatchRequest(
-        route=route,
-        entries=entries,
-        key=key,
-        sequence=sequence,
-        buffered=buffered,
-        files=files,
-        upload=upload,
-        key_lifetime=key_lifetime,
+        route=_route,
+        entries=_entries,
+        key=_key,
+        sequence=_sequence,
+        buffered=_buffered,
+        files=_files,
+        upload=_upload,
+        key_lifetime=_key_lifetime,
     )
 
 
@@ -933,9 +939,9 @@ def write_queue_enqueue_batch_reply(w: Writer, v: QueueEnqueueBatchReply) -> Non
 
 def read_queue_enqueue_batch_reply(r: Reader) -> QueueEnqueueBatchReply:
     r.constant(r.u8(), 0)
-    first_id = r.u64()
-    duplicate = r.flag()
-    return QueueEnqueueBatchReply(first_id=first_id, duplicate=duplicate)
+    _first_id = r.u64()
+    _duplicate = r.flag()
+    return QueueEnqueueBatchReply(first_id=_first_id, duplicate=_duplicate)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -972,19 +978,19 @@ def write_queue_take_request(w: Writer, v: QueueTakeRequest) -> None:
 
 
 def read_queue_take_request(r: Reader) -> QueueTakeRequest:
-    selector = r.route(ROUTE_BYTES_MAX)
-    reservation = r.within(r.u64(), 1, QUEUE_RESERVATION_SECS_MAX)
-    batch = r.within(r.u32(), 1, QUEUE_BATCH_MAX)
-    wait = r.u64()
-    settles = r.flag()
-    attachments = r.flag() if r.more and r.flag() else None
+    _selector = r.route(ROUTE_BYTES_MAX)
+    _reservation = r.within(r.u64(), 1, QUEUE_RESERVATION_SECS_MAX)
+    _batch = r.within(r.u32(), 1, QUEUE_BATCH_MAX)
+    _wait = r.u64()
+    _settles = r.flag()
+    _attachments = r.flag() if r.more and r.flag() else None
     return QueueTakeRequest(
-        selector=selector,
-        reservation=reservation,
-        batch=batch,
-        wait=wait,
-        settles=settles,
-        attachments=attachments,
+        selector=_selector,
+        reservation=_reservation,
+        batch=_batch,
+        wait=_wait,
+        settles=_settles,
+        attachments=_attachments,
     )
 
 
@@ -1017,10 +1023,10 @@ def write_queue_take_reply(w: Writer, v: QueueTakeReply) -> None:
 
 def read_queue_take_reply(r: Reader) -> QueueTakeReply:
     r.constant(r.u8(), 0)
-    waited = r.u64()
-    deliveries = r.items(r.u32(), 32, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, read_queue_delivery)
-    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_queue_file) if r.more and r.flag() else None
-    return QueueTakeReply(waited=waited, deliveries=deliveries, files=files)
+    _waited = r.u64()
+    _deliveries = r.items(r.u32(), 32, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, read_queue_delivery)
+    _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_queue_file) if r.more and r.flag() else None
+    return QueueTakeReply(waited=_waited, deliveries=_deliveries, files=_files)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1047,11 +1053,11 @@ def write_queue_keep_request(w: Writer, v: QueueKeepRequest) -> None:
 
 
 def read_queue_keep_request(r: Reader) -> QueueKeepRequest:
-    route = r.route(ROUTE_BYTES_MAX)
-    message_id = r.u64()
-    token = r.u64()
-    reservation = r.within(r.u64(), 1, QUEUE_RESERVATION_SECS_MAX)
-    return QueueKeepRequest(route=route, message_id=message_id, token=token, reservation=reservation)
+    _route = r.route(ROUTE_BYTES_MAX)
+    _message_id = r.u64()
+    _token = r.u64()
+    _reservation = r.within(r.u64(), 1, QUEUE_RESERVATION_SECS_MAX)
+    return QueueKeepRequest(route=_route, message_id=_message_id, token=_token, reservation=_reservation)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1073,8 +1079,8 @@ def write_queue_keep_reply(w: Writer, v: QueueKeepReply) -> None:
 
 def read_queue_keep_reply(r: Reader) -> QueueKeepReply:
     r.constant(r.u8(), 0)
-    granted = r.within(r.u64(), 1, inf)
-    return QueueKeepReply(granted=granted)
+    _granted = r.within(r.u64(), 1, inf)
+    return QueueKeepReply(granted=_granted)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1106,10 +1112,10 @@ def write_queue_settle_request(w: Writer, v: QueueSettleRequest) -> None:
 
 
 def read_queue_settle_request(r: Reader) -> QueueSettleRequest:
-    route = r.route(ROUTE_BYTES_MAX)
-    settlements = r.items(r.u32(), 27, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, read_queue_settlement)
-    unconfirmed = r.items(r.u32(), 8, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, lambda r: r.u64()) if r.more and r.flag() else None
-    return QueueSettleRequest(route=route, settlements=settlements, unconfirmed=unconfirmed)
+    _route = r.route(ROUTE_BYTES_MAX)
+    _settlements = r.items(r.u32(), 27, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, read_queue_settlement)
+    _unconfirmed = r.items(r.u32(), 8, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, lambda r: r.u64()) if r.more and r.flag() else None
+    return QueueSettleRequest(route=_route, settlements=_settlements, unconfirmed=_unconfirmed)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1133,8 +1139,8 @@ def write_queue_settle_reply(w: Writer, v: QueueSettleReply) -> None:
 
 def read_queue_settle_reply(r: Reader) -> QueueSettleReply:
     r.constant(r.u8(), 0)
-    stale = r.items(r.u32(), 8, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, lambda r: r.u64())
-    return QueueSettleReply(stale=stale)
+    _stale = r.items(r.u32(), 8, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, lambda r: r.u64())
+    return QueueSettleReply(stale=_stale)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1167,11 +1173,11 @@ def write_queue_peek_request(w: Writer, v: QueuePeekRequest) -> None:
 
 
 def read_queue_peek_request(r: Reader) -> QueuePeekRequest:
-    route = r.route(ROUTE_BYTES_MAX)
-    after = r.u64() if r.flag() else None
-    state = r.known(r.u8(), QueueMessageState) if r.flag() else None
-    page_size = r.within(r.u32(), 1, QUEUE_BATCH_MAX) if r.flag() else None
-    return QueuePeekRequest(route=route, after=after, state=state, page_size=page_size)
+    _route = r.route(ROUTE_BYTES_MAX)
+    _after = r.u64() if r.flag() else None
+    _state = r.known(r.u8(), QueueMessageState) if r.flag() else None
+    _page_size = r.within(r.u32(), 1, QUEUE_BATCH_MAX) if r.flag() else None
+    return QueuePeekRequest(route=_route, after=_after, state=_state, page_size=_page_size)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1200,9 +1206,9 @@ def write_queue_peek_reply(w: Writer, v: QueuePeekReply) -> None:
 
 def read_queue_peek_reply(r: Reader) -> QueuePeekReply:
     r.constant(r.u8(), 0)
-    next = r.u64() if r.flag() else None
-    messages = r.items(r.u32(), 35, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, read_queue_message_info)
-    return QueuePeekReply(next=next, messages=messages)
+    _next = r.u64() if r.flag() else None
+    _messages = r.items(r.u32(), 35, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, read_queue_message_info)
+    return QueuePeekReply(next=_next, messages=_messages)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1223,9 +1229,9 @@ def write_queue_remove_request(w: Writer, v: QueueRemoveRequest) -> None:
 
 
 def read_queue_remove_request(r: Reader) -> QueueRemoveRequest:
-    route = r.route(ROUTE_BYTES_MAX)
-    message_id = r.u64()
-    return QueueRemoveRequest(route=route, message_id=message_id)
+    _route = r.route(ROUTE_BYTES_MAX)
+    _message_id = r.u64()
+    return QueueRemoveRequest(route=_route, message_id=_message_id)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1262,9 +1268,9 @@ def write_queue_read_body_request(w: Writer, v: QueueReadBodyRequest) -> None:
 
 
 def read_queue_read_body_request(r: Reader) -> QueueReadBodyRequest:
-    route = r.route(ROUTE_BYTES_MAX)
-    message_id = r.u64()
-    return QueueReadBodyRequest(route=route, message_id=message_id)
+    _route = r.route(ROUTE_BYTES_MAX)
+    _message_id = r.u64()
+    return QueueReadBodyRequest(route=_route, message_id=_message_id)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1291,9 +1297,9 @@ def write_queue_read_body_reply(w: Writer, v: QueueReadBodyReply) -> None:
 
 def read_queue_read_body_reply(r: Reader) -> QueueReadBodyReply:
     r.constant(r.u8(), 0)
-    body = r.blob(REPLY_VALUE_MAX)
-    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_queue_file) if r.more and r.flag() else None
-    return QueueReadBodyReply(body=body, files=files)
+    _body = r.blob(REPLY_VALUE_MAX)
+    _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_queue_file) if r.more and r.flag() else None
+    return QueueReadBodyReply(body=_body, files=_files)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1311,8 +1317,8 @@ def write_queue_key_limits_request(w: Writer, v: QueueKeyLimitsRequest) -> None:
 
 
 def read_queue_key_limits_request(r: Reader) -> QueueKeyLimitsRequest:
-    route = r.route(ROUTE_BYTES_MAX)
-    return QueueKeyLimitsRequest(route=route)
+    _route = r.route(ROUTE_BYTES_MAX)
+    return QueueKeyLimitsRequest(route=_route)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1335,9 +1341,9 @@ def write_queue_key_limits_reply(w: Writer, v: QueueKeyLimitsReply) -> None:
 
 def read_queue_key_limits_reply(r: Reader) -> QueueKeyLimitsReply:
     r.constant(r.u8(), 0)
-    window = r.u64()
-    longest_lifetime = r.u64()
-    return QueueKeyLimitsReply(window=window, longest_lifetime=longest_lifetime)
+    _window = r.u64()
+    _longest_lifetime = r.u64()
+    return QueueKeyLimitsReply(window=_window, longest_lifetime=_longest_lifetime)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1367,17 +1373,17 @@ def write_queue_notify(w: Writer, v: QueueNotify) -> None:
 
 
 def read_queue_notify(r: Reader) -> QueueNotify:
-    subscription_id = r.u64()
-    concrete_route = r.route(ROUTE_BYTES_MAX)
-    ready = r.u64()
-    delayed = r.u64()
-    inflight = r.u64()
+    _subscription_id = r.u64()
+    _concrete_route = r.route(ROUTE_BYTES_MAX)
+    _ready = r.u64()
+    _delayed = r.u64()
+    _inflight = r.u64()
     return QueueNotify(
-        subscription_id=subscription_id,
-        concrete_route=concrete_route,
-        ready=ready,
-        delayed=delayed,
-        inflight=inflight,
+        subscription_id=_subscription_id,
+        concrete_route=_concrete_route,
+        ready=_ready,
+        delayed=_delayed,
+        inflight=_inflight,
     )
 
 QUEUE_ENQUEUE: Final[Operation[QueueEnqueueRequest, QueueEnqueueReply]] = Operation(

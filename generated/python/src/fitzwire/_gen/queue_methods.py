@@ -3,30 +3,31 @@
 
 from __future__ import annotations
 
+from builtins import dict as _dict
 from collections.abc import AsyncGenerator, Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass as _dataclass, field as _field
 from datetime import timedelta
 from typing import Literal, TYPE_CHECKING, TypeAlias
 
 from .._base.clock import Seconds
-from .._base.failures import naming
+from .._base.failures import naming as _naming
 from .._base.operation import Named
 from .._core.method import (
     Instant,
     NO_ENTRIES,
     Pages,
-    decode_instant,
-    decode_word,
-    encode_duration,
-    encode_items,
-    encode_pairs,
-    encode_word,
+    decode_instant as _decode_instant,
+    decode_word as _decode_word,
+    encode_duration as _encode_duration,
+    encode_items as _encode_items,
+    encode_pairs as _encode_pairs,
+    encode_word as _encode_word,
 )
-from .._core.options import check_type
-from .._core.window import Data, bytes_of
-from .._durable.sending import ask_sending
+from .._core.options import check_type as _check_type
+from .._core.window import Data, bytes_of as _bytes_of
+from .._durable.sending import ask_sending as _ask_sending
 from .._transfer.attachment import Attachment
-from .._transfer.bodies import ask_body
+from .._transfer.bodies import ask_body as _ask_body
 from .queue import (
     QUEUE_ENQUEUE,
     QUEUE_ENQUEUE_BATCH,
@@ -35,24 +36,24 @@ from .queue import (
     QUEUE_READ_BODY,
     QUEUE_REMOVE,
     QueueEnqueueBatchReply as WireQueueEnqueueBatchReply,
-    QueueEnqueueBatchRequest,
-    QueueEnqueueRequest,
+    QueueEnqueueBatchRequest as WireQueueEnqueueBatchRequest,
+    QueueEnqueueRequest as WireQueueEnqueueRequest,
     QueueEntry as WireQueueEntry,
     QueueHeader as WireQueueHeader,
     QueueKeyLimitsReply as WireQueueKeyLimitsReply,
-    QueueKeyLimitsRequest,
+    QueueKeyLimitsRequest as WireQueueKeyLimitsRequest,
     QueueMessageInfo as WireQueueMessageInfo,
     QueueMessageState as WireQueueMessageState,
-    QueuePeekRequest,
-    QueueReadBodyRequest,
-    QueueRemoveRequest,
+    QueuePeekRequest as WireQueuePeekRequest,
+    QueueReadBodyRequest as WireQueueReadBodyRequest,
+    QueueRemoveRequest as WireQueueRemoveRequest,
 )
 
 if TYPE_CHECKING:
     from .._core.engine import Engine
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@_dataclass(frozen=True, slots=True, kw_only=True)
 class QueueReceipt:
     """The result of queue.send_many."""
 
@@ -69,7 +70,10 @@ def decode_queue_receipt(r: WireQueueEnqueueBatchReply) -> QueueReceipt:
     )
 
 
-@dataclass(frozen=True, slots=True)
+_queue_receipt_decode = decode_queue_receipt
+
+
+@_dataclass(frozen=True, slots=True)
 class QueueEntry:
     """One message to send, with its options."""
 
@@ -79,7 +83,7 @@ class QueueEntry:
     """How long the broker holds the message back before a consumer can receive it. It is a whole number of seconds and
     is never rounded. The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
     """
-    headers: Mapping[str, str] = field(default_factory=dict[str, str])
+    headers: Mapping[str, str] = _field(default_factory=_dict[str, str])
     """Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max). The default is
     empty.
     """
@@ -95,14 +99,17 @@ class QueueEntry:
 
 
 def encode_queue_entry(operation: Named, v: QueueEntry) -> WireQueueEntry:
-    check_type("entry", v, QueueEntry)
+    _check_type("entry", v, QueueEntry)
     return WireQueueEntry(
-        body=bytes_of(v.body, "body"),
-        delay=encode_duration("delay", v.delay, 1000) or None,
-        headers=tuple(WireQueueHeader(key=one[0], value=one[1]) for one in encode_pairs("headers", v.headers)) or None,
+        body=_bytes_of(v.body, "body"),
+        delay=_encode_duration("delay", v.delay, 1000) or None,
+        headers=tuple(WireQueueHeader(key=_one[0], value=_one[1]) for _one in _encode_pairs("headers", v.headers)) or None,
         max_attempts=v.max_attempts or None,
-        expires_after=encode_duration("expires_after", v.expires_after, 1000) or None,
+        expires_after=_encode_duration("expires_after", v.expires_after, 1000) or None,
     )
+
+
+_queue_entry_encode = encode_queue_entry
 
 
 QueueMessageState: TypeAlias = Literal["ready", "delayed", "reserved", "dead"]
@@ -114,7 +121,7 @@ dead: It is a dead letter.
 """
 
 
-@dataclass(frozen=True, slots=True)
+@_dataclass(frozen=True, slots=True)
 class QueueMessageInfo:
     """A message as it was at one moment."""
 
@@ -145,18 +152,21 @@ class QueueMessageInfo:
 def decode_queue_message_info(r: WireQueueMessageInfo) -> QueueMessageInfo:
     return QueueMessageInfo(
         id=r.id,
-        state=decode_word(r.state),
+        state=_decode_word(r.state),
         attempts=r.attempts,
-        sent_at=decode_instant(r.sent_at),
-        headers={one.key: one.value for one in r.headers},
+        sent_at=_decode_instant(r.sent_at),
+        headers={_one.key: _one.value for _one in r.headers},
         last_error=r.last_error,
         size=r.size,
-        ready_at=None if r.ready_at is None else decode_instant(r.ready_at),
+        ready_at=None if r.ready_at is None else _decode_instant(r.ready_at),
         body=b"" if r.body is None else r.body,
     )
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+_queue_message_info_decode = decode_queue_message_info
+
+
+@_dataclass(frozen=True, slots=True, kw_only=True)
 class QueueKeyLimits:
     """The result of queue.key_limits."""
 
@@ -171,6 +181,9 @@ def decode_queue_key_limits(r: WireQueueKeyLimitsReply) -> QueueKeyLimits:
         window=r.window / 1000,
         longest_lifetime=r.longest_lifetime,
     )
+
+
+_queue_key_limits_decode = decode_queue_key_limits
 
 
 class QueueMethods:
@@ -214,21 +227,21 @@ class QueueMethods:
         attachment: A payload from `Client.upload` that the message carries. Only a consumer that asks for
         attachments gets it.
         """
-        with naming(QUEUE_ENQUEUE, route):
-            request = QueueEnqueueRequest(
+        with _naming(QUEUE_ENQUEUE, route):
+            _request = WireQueueEnqueueRequest(
                 route=route,
-                body=bytes_of(body, "body"),
-                delay=encode_duration("delay", delay, 1000) or None,
-                headers=tuple(WireQueueHeader(key=one[0], value=one[1]) for one in encode_pairs("headers", headers)) or None,
+                body=_bytes_of(body, "body"),
+                delay=_encode_duration("delay", delay, 1000) or None,
+                headers=tuple(WireQueueHeader(key=_one[0], value=_one[1]) for _one in _encode_pairs("headers", headers)) or None,
                 max_attempts=max_attempts or None,
-                expires_after=encode_duration("expires_after", expires_after, 1000) or None,
+                expires_after=_encode_duration("expires_after", expires_after, 1000) or None,
                 key=key or None,
                 sequence=sequence or None,
                 buffered=buffered or None,
-                key_lifetime=encode_duration("key_lifetime", key_lifetime, 1000) or None,
+                key_lifetime=_encode_duration("key_lifetime", key_lifetime, 1000) or None,
             )
-        r = await ask_sending(self._engine, QUEUE_ENQUEUE, request, attachment)
-        return r.message_id
+        _reply = await _ask_sending(self._engine, QUEUE_ENQUEUE, _request, attachment)
+        return _reply.message_id
 
     async def send_many(self, route: str, entries: Iterable[QueueEntry], *, key: str = "", sequence: int = 0, buffered: bool = False, key_lifetime: Seconds | timedelta = 0) -> QueueReceipt:
         """Stores messages in one queue, all or none, and returns once they are durable. They get consecutive IDs. Apart
@@ -250,16 +263,16 @@ class QueueMethods:
         (queue_key_lifetime_secs_max). The default is unset, and zero selects it. Setting it fails with
         conn.unsupported if the broker lacks the capability workers.
         """
-        with naming(QUEUE_ENQUEUE_BATCH, route):
-            request = QueueEnqueueBatchRequest(
+        with _naming(QUEUE_ENQUEUE_BATCH, route):
+            _request = WireQueueEnqueueBatchRequest(
                 route=route,
-                entries=tuple(encode_queue_entry(QUEUE_ENQUEUE_BATCH, one) for one in encode_items("entries", entries)),
+                entries=tuple(_queue_entry_encode(QUEUE_ENQUEUE_BATCH, _one) for _one in _encode_items("entries", entries)),
                 key=key or None,
                 sequence=sequence or None,
                 buffered=buffered or None,
-                key_lifetime=encode_duration("key_lifetime", key_lifetime, 1000) or None,
+                key_lifetime=_encode_duration("key_lifetime", key_lifetime, 1000) or None,
             )
-        return decode_queue_receipt(await ask_sending(self._engine, QUEUE_ENQUEUE_BATCH, request))
+        return _queue_receipt_decode(await _ask_sending(self._engine, QUEUE_ENQUEUE_BATCH, _request))
 
     async def peek(self, route: str, *, state: QueueMessageState | None = None, page_size: int = 0) -> AsyncGenerator[QueueMessageInfo, None]:
         """Yields the messages of a queue in the order of sending, without reserving them. Each page is read at another
@@ -271,22 +284,22 @@ class QueueMethods:
         page_size: How many messages one request reads at most. The range is 1 to 1024 (queue_batch_max). The default
         is unset, and zero selects it.
         """
-        with naming(QUEUE_PEEK, route):
-            request = QueuePeekRequest(
+        with _naming(QUEUE_PEEK, route):
+            _request = WireQueuePeekRequest(
                 route=route,
-                state=None if state is None else encode_word("state", state, WireQueueMessageState),
+                state=None if state is None else _encode_word("state", state, WireQueueMessageState),
                 page_size=page_size or None,
             )
-        async for page in Pages(
+        async for _page in Pages(
             self._engine,
             QUEUE_PEEK,
-            request,
+            _request,
             cursor="after",
             more=lambda r: r.next is not None,
             following=lambda r: r.next,
         ):
-            for one in page.messages:
-                yield decode_queue_message_info(one)
+            for _one in _page.messages:
+                yield _queue_message_info_decode(_one)
 
     async def cancel(self, route: str, message_id: int) -> None:
         """Removes a message that is ready or delayed, and returns once that is durable. A reserved message or a dead
@@ -297,12 +310,12 @@ class QueueMethods:
         route: The queue.
         message_id: The ID that sending returned.
         """
-        with naming(QUEUE_REMOVE, route):
-            request = QueueRemoveRequest(
+        with _naming(QUEUE_REMOVE, route):
+            _request = WireQueueRemoveRequest(
                 route=route,
                 message_id=message_id,
             )
-        await self._engine.ask(QUEUE_REMOVE, request)
+        await self._engine.ask(QUEUE_REMOVE, _request)
 
     async def read_body(self, route: str, message_id: int) -> bytes:
         """Returns the body of a message without reserving it. Use it for a large body that peeking left out. It fails
@@ -312,13 +325,13 @@ class QueueMethods:
         route: The queue.
         message_id: The ID of the message.
         """
-        with naming(QUEUE_READ_BODY, route):
-            request = QueueReadBodyRequest(
+        with _naming(QUEUE_READ_BODY, route):
+            _request = WireQueueReadBodyRequest(
                 route=route,
                 message_id=message_id,
             )
-        r = await ask_body(self._engine, QUEUE_READ_BODY, request)
-        return r.body
+        _reply = await _ask_body(self._engine, QUEUE_READ_BODY, _request)
+        return _reply.body
 
     async def key_limits(self, route: str) -> QueueKeyLimits:
         """Returns how long the broker remembers the idempotency keys of a queue, by default and at most. It fails with
@@ -326,8 +339,8 @@ class QueueMethods:
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
         route: The queue. It need not exist.
         """
-        with naming(QUEUE_KEY_LIMITS, route):
-            request = QueueKeyLimitsRequest(
+        with _naming(QUEUE_KEY_LIMITS, route):
+            _request = WireQueueKeyLimitsRequest(
                 route=route,
             )
-        return decode_queue_key_limits(await self._engine.ask(QUEUE_KEY_LIMITS, request))
+        return _queue_key_limits_decode(await self._engine.ask(QUEUE_KEY_LIMITS, _request))

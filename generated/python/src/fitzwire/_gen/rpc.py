@@ -76,8 +76,8 @@ def write_rpc_worker_ext(w: Writer, v: RpcWorkerExt) -> None:
 
 def read_rpc_worker_ext(r: Reader) -> RpcWorkerExt:
     r.constant(r.u8(), 1)
-    cancellation = r.flag()
-    return RpcWorkerExt(cancellation=cancellation)
+    _cancellation = r.flag()
+    return RpcWorkerExt(cancellation=_cancellation)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -97,8 +97,8 @@ def write_rpc_budget_ext(w: Writer, v: RpcBudgetExt) -> None:
 def read_rpc_budget_ext(r: Reader) -> RpcBudgetExt:
     r.constant(r.u8(), 1)
     r.constant(r.u8(), 1)
-    budget = r.within(r.u32(), 0, RPC_BUDGET_MS_MAX)
-    return RpcBudgetExt(budget=budget)
+    _budget = r.within(r.u32(), 0, RPC_BUDGET_MS_MAX)
+    return RpcBudgetExt(budget=_budget)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -123,11 +123,11 @@ def write_rpc_file(w: Writer, v: RpcFile) -> None:
 
 
 def read_rpc_file(r: Reader) -> RpcFile:
-    index = r.u32()
-    is_body = r.flag()
-    id = r.uuid()
-    size = r.u64()
-    return RpcFile(index=index, is_body=is_body, id=id, size=size)
+    _index = r.u32()
+    _is_body = r.flag()
+    _id = r.uuid()
+    _size = r.u64()
+    return RpcFile(index=_index, is_body=_is_body, id=_id, size=_size)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -146,9 +146,9 @@ def write_rpc_note_give_up(w: Writer, v: RpcNoteGiveUp) -> None:
 
 
 def read_rpc_note_give_up(r: Reader) -> RpcNoteGiveUp:
-    call_id = r.uuid()
-    reason = r.known(r.u8(), RpcCallerReason)
-    return RpcNoteGiveUp(call_id=call_id, reason=reason)
+    _call_id = r.uuid()
+    _reason = r.known(r.u8(), RpcCallerReason)
+    return RpcNoteGiveUp(call_id=_call_id, reason=_reason)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -164,8 +164,8 @@ def write_rpc_note_done(w: Writer, v: RpcNoteDone) -> None:
 
 
 def read_rpc_note_done(r: Reader) -> RpcNoteDone:
-    call_id = r.uuid()
-    return RpcNoteDone(call_id=call_id)
+    _call_id = r.uuid()
+    return RpcNoteDone(call_id=_call_id)
 
 
 RpcNote: TypeAlias = "RpcNoteGiveUp | RpcNoteDone"
@@ -206,9 +206,9 @@ def write_rpc_signal_stop(w: Writer, v: RpcSignalStop) -> None:
 
 
 def read_rpc_signal_stop(r: Reader) -> RpcSignalStop:
-    call_id = r.uuid()
-    reason = r.known(r.u8(), RpcStopReason)
-    return RpcSignalStop(call_id=call_id, reason=reason)
+    _call_id = r.uuid()
+    _reason = r.known(r.u8(), RpcStopReason)
+    return RpcSignalStop(call_id=_call_id, reason=_reason)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -227,9 +227,9 @@ def write_rpc_signal_outcome(w: Writer, v: RpcSignalOutcome) -> None:
 
 
 def read_rpc_signal_outcome(r: Reader) -> RpcSignalOutcome:
-    call_id = r.uuid()
-    status = r.known(r.u8(), RpcCancelStatus)
-    return RpcSignalOutcome(call_id=call_id, status=status)
+    _call_id = r.uuid()
+    _status = r.known(r.u8(), RpcCancelStatus)
+    return RpcSignalOutcome(call_id=_call_id, status=_status)
 
 
 RpcSignal: TypeAlias = "RpcSignalStop | RpcSignalOutcome"
@@ -282,11 +282,16 @@ def write_rpc_subscribe_worker_request(w: Writer, v: RpcSubscribeWorkerRequest) 
 
 
 def read_rpc_subscribe_worker_request(r: Reader) -> RpcSubscribeWorkerRequest:
-    pattern = r.route(ROUTE_BYTES_MAX)
-    max_concurrent = r.within(r.u32(), 1, RPC_WORKER_CREDIT_MAX)
-    ext = read_rpc_worker_ext(r) if r.more else None
-    attachments = r.flag() if r.more and r.flag() else None
-    return RpcSubscribeWorkerRequest(pattern=pattern, max_concurrent=max_concurrent, ext=ext, attachments=attachments)
+    _pattern = r.route(ROUTE_BYTES_MAX)
+    _max_concurrent = r.within(r.u32(), 1, RPC_WORKER_CREDIT_MAX)
+    _ext = read_rpc_worker_ext(r) if r.more else None
+    _attachments = r.flag() if r.more and r.flag() else None
+    return RpcSubscribeWorkerRequest(
+        pattern=_pattern,
+        max_concurrent=_max_concurrent,
+        ext=_ext,
+        attachments=_attachments,
+    )
 
 
 @dataclass(slots=True, kw_only=True)
@@ -322,8 +327,8 @@ def write_rpc_unsubscribe_worker_request(w: Writer, v: RpcUnsubscribeWorkerReque
 
 
 def read_rpc_unsubscribe_worker_request(r: Reader) -> RpcUnsubscribeWorkerRequest:
-    pattern = r.route(ROUTE_BYTES_MAX)
-    return RpcUnsubscribeWorkerRequest(pattern=pattern)
+    _pattern = r.route(ROUTE_BYTES_MAX)
+    return RpcUnsubscribeWorkerRequest(pattern=_pattern)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -384,13 +389,13 @@ def write_rpc_call_request(w: Writer, v: RpcCallRequest) -> None:
 
 
 def read_rpc_call_request(r: Reader) -> RpcCallRequest:
-    call_id = r.uuid()
-    route = r.route(ROUTE_BYTES_MAX)
-    body = r.blob(RPC_REQUEST_BODY_MAX - len(route.encode()))
-    ext = read_rpc_budget_ext(r) if r.more else None
-    attachments = r.flag() if r.more and r.flag() else None
-    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_rpc_file) if r.more and r.flag() else None
-    return RpcCallRequest(call_id=call_id, route=route, body=body, ext=ext, attachments=attachments, files=files)
+    _call_id = r.uuid()
+    _route = r.route(ROUTE_BYTES_MAX)
+    _body = r.blob(RPC_REQUEST_BODY_MAX - len(_route.encode()))
+    _ext = read_rpc_budget_ext(r) if r.more else None
+    _attachments = r.flag() if r.more and r.flag() else None
+    _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_rpc_file) if r.more and r.flag() else None
+    return RpcCallRequest(call_id=_call_id, route=_route, body=_body, ext=_ext, attachments=_attachments, files=_files)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -426,12 +431,12 @@ def write_rpc_invoke(w: Writer, v: RpcInvoke) -> None:
 
 
 def read_rpc_invoke(r: Reader) -> RpcInvoke:
-    call_id = r.uuid()
-    route = r.route(ROUTE_BYTES_MAX)
-    body = r.blob(RECORD_VALUE_MAX)
-    ext = read_rpc_budget_ext(r) if r.more else None
-    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_rpc_file) if r.more and r.flag() else None
-    return RpcInvoke(call_id=call_id, route=route, body=body, ext=ext, files=files)
+    _call_id = r.uuid()
+    _route = r.route(ROUTE_BYTES_MAX)
+    _body = r.blob(RECORD_VALUE_MAX)
+    _ext = read_rpc_budget_ext(r) if r.more else None
+    _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_rpc_file) if r.more and r.flag() else None
+    return RpcInvoke(call_id=_call_id, route=_route, body=_body, ext=_ext, files=_files)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -465,12 +470,12 @@ def write_rpc_response(w: Writer, v: RpcResponse) -> None:
 
 
 def read_rpc_response(r: Reader) -> RpcResponse:
-    call_id = r.uuid()
-    sequence = r.u64()
-    last = r.flag()
-    body = r.blob(RPC_RESPONSE_BODY_MAX)
-    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_rpc_file) if r.more and r.flag() else None
-    return RpcResponse(call_id=call_id, sequence=sequence, last=last, body=body, files=files)
+    _call_id = r.uuid()
+    _sequence = r.u64()
+    _last = r.flag()
+    _body = r.blob(RPC_RESPONSE_BODY_MAX)
+    _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_rpc_file) if r.more and r.flag() else None
+    return RpcResponse(call_id=_call_id, sequence=_sequence, last=_last, body=_body, files=_files)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -488,8 +493,8 @@ def write_rpc_cancel(w: Writer, v: RpcCancel) -> None:
 
 
 def read_rpc_cancel(r: Reader) -> RpcCancel:
-    note = read_rpc_note(r)
-    return RpcCancel(note=note)
+    _note = read_rpc_note(r)
+    return RpcCancel(note=_note)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -507,8 +512,8 @@ def write_rpc_lifecycle(w: Writer, v: RpcLifecycle) -> None:
 
 
 def read_rpc_lifecycle(r: Reader) -> RpcLifecycle:
-    signal = read_rpc_signal(r)
-    return RpcLifecycle(signal=signal)
+    _signal = read_rpc_signal(r)
+    return RpcLifecycle(signal=_signal)
 
 RPC_SUBSCRIBE_WORKER: Final[Operation[RpcSubscribeWorkerRequest, RpcSubscribeWorkerReply]] = Operation(
     name="rpc.subscribe_worker",

@@ -68,11 +68,11 @@ def write_schedule_entry(w: Writer, v: ScheduleEntry) -> None:
 
 
 def read_schedule_entry(r: Reader) -> ScheduleEntry:
-    route = r.route(ROUTE_BYTES_MAX)
-    cron = r.text(SCHEDULE_CRON_BYTES_MAX)
-    mode = r.known(r.u8(), ScheduleDeliveryMode)
-    payload = r.blob(SCHEDULE_ENTRY_BYTES_MAX)
-    return ScheduleEntry(route=route, cron=cron, mode=mode, payload=payload)
+    _route = r.route(ROUTE_BYTES_MAX)
+    _cron = r.text(SCHEDULE_CRON_BYTES_MAX)
+    _mode = r.known(r.u8(), ScheduleDeliveryMode)
+    _payload = r.blob(SCHEDULE_ENTRY_BYTES_MAX)
+    return ScheduleEntry(route=_route, cron=_cron, mode=_mode, payload=_payload)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -116,25 +116,25 @@ def write_schedule_info(w: Writer, v: ScheduleInfo) -> None:
 
 
 def read_schedule_info(r: Reader) -> ScheduleInfo:
-    route = r.route(ROUTE_BYTES_MAX)
-    cron = r.text(SCHEDULE_CRON_BYTES_MAX)
-    payload = r.blob(SCHEDULE_ENTRY_BYTES_MAX)
-    time_zone = r.text(SCHEDULE_CRON_BYTES_MAX)
-    single = r.flag()
-    queue = r.text(ROUTE_BYTES_MAX) if r.flag() else None
-    missed = r.known(r.u8(), ScheduleMissedPolicy) if r.flag() else None
-    misses = r.u64()
-    next_at = r.u64()
+    _route = r.route(ROUTE_BYTES_MAX)
+    _cron = r.text(SCHEDULE_CRON_BYTES_MAX)
+    _payload = r.blob(SCHEDULE_ENTRY_BYTES_MAX)
+    _time_zone = r.text(SCHEDULE_CRON_BYTES_MAX)
+    _single = r.flag()
+    _queue = r.text(ROUTE_BYTES_MAX) if r.flag() else None
+    _missed = r.known(r.u8(), ScheduleMissedPolicy) if r.flag() else None
+    _misses = r.u64()
+    _next_at = r.u64()
     return ScheduleInfo(
-        route=route,
-        cron=cron,
-        payload=payload,
-        time_zone=time_zone,
-        single=single,
-        queue=queue,
-        missed=missed,
-        misses=misses,
-        next_at=next_at,
+        route=_route,
+        cron=_cron,
+        payload=_payload,
+        time_zone=_time_zone,
+        single=_single,
+        queue=_queue,
+        missed=_missed,
+        misses=_misses,
+        next_at=_next_at,
     )
 
 
@@ -162,11 +162,11 @@ def write_schedule_create_request(w: Writer, v: ScheduleCreateRequest) -> None:
 
 
 def read_schedule_create_request(r: Reader) -> ScheduleCreateRequest:
-    route = r.route(ROUTE_BYTES_MAX)
-    cron = r.text(SCHEDULE_CRON_BYTES_MAX)
-    mode = r.known(r.u8(), ScheduleDeliveryMode)
-    payload = r.blob(SCHEDULE_ENTRY_BYTES_MAX)
-    return ScheduleCreateRequest(route=route, cron=cron, mode=mode, payload=payload)
+    _route = r.route(ROUTE_BYTES_MAX)
+    _cron = r.text(SCHEDULE_CRON_BYTES_MAX)
+    _mode = r.known(r.u8(), ScheduleDeliveryMode)
+    _payload = r.blob(SCHEDULE_ENTRY_BYTES_MAX)
+    return ScheduleCreateRequest(route=_route, cron=_cron, mode=_mode, payload=_payload)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -200,8 +200,8 @@ def write_schedule_cancel_request(w: Writer, v: ScheduleCancelRequest) -> None:
 
 
 def read_schedule_cancel_request(r: Reader) -> ScheduleCancelRequest:
-    route = r.route(ROUTE_BYTES_MAX)
-    return ScheduleCancelRequest(route=route)
+    _route = r.route(ROUTE_BYTES_MAX)
+    return ScheduleCancelRequest(route=_route)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -244,9 +244,9 @@ def write_schedule_list_request(w: Writer, v: ScheduleListRequest) -> None:
 
 
 def read_schedule_list_request(r: Reader) -> ScheduleListRequest:
-    offset = r.u64() if r.more and r.flag() else None
-    limit = r.u64() if r.more and r.flag() else None
-    return ScheduleListRequest(offset=offset, limit=limit)
+    _offset = r.u64() if r.more and r.flag() else None
+    _limit = r.u64() if r.more and r.flag() else None
+    return ScheduleListRequest(offset=_offset, limit=_limit)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -270,9 +270,9 @@ def write_schedule_list_reply(w: Writer, v: ScheduleListReply) -> None:
 
 def read_schedule_list_reply(r: Reader) -> ScheduleListReply:
     r.constant(r.u8(), 0)
-    total = r.u64()
-    entries = r.items(r.flag, 13, SCHEDULE_LIST_PAGE_MAX, REPLY_VALUE_MAX, read_schedule_entry)
-    return ScheduleListReply(total=total, entries=entries)
+    _total = r.u64()
+    _entries = r.items(r.flag, 13, SCHEDULE_LIST_PAGE_MAX, REPLY_VALUE_MAX, read_schedule_entry)
+    return ScheduleListReply(total=_total, entries=_entries)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -290,8 +290,8 @@ def write_schedule_subscribe_request(w: Writer, v: ScheduleSubscribeRequest) -> 
 
 
 def read_schedule_subscribe_request(r: Reader) -> ScheduleSubscribeRequest:
-    selector = r.route(ROUTE_BYTES_MAX)
-    return ScheduleSubscribeRequest(selector=selector)
+    _selector = r.route(ROUTE_BYTES_MAX)
+    return ScheduleSubscribeRequest(selector=_selector)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -313,8 +313,8 @@ def write_schedule_subscribe_reply(w: Writer, v: ScheduleSubscribeReply) -> None
 def read_schedule_subscribe_reply(r: Reader) -> ScheduleSubscribeReply:
     r.constant(r.u8(), 0)
     r.constant(r.u8(), 1)
-    subscription_id = r.non_zero(r.u64())
-    return ScheduleSubscribeReply(subscription_id=subscription_id)
+    _subscription_id = r.non_zero(r.u64())
+    return ScheduleSubscribeReply(subscription_id=_subscription_id)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -332,8 +332,8 @@ def write_schedule_unsubscribe_request(w: Writer, v: ScheduleUnsubscribeRequest)
 
 
 def read_schedule_unsubscribe_request(r: Reader) -> ScheduleUnsubscribeRequest:
-    selector = r.route(ROUTE_BYTES_MAX)
-    return ScheduleUnsubscribeRequest(selector=selector)
+    _selector = r.route(ROUTE_BYTES_MAX)
+    return ScheduleUnsubscribeRequest(selector=_selector)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -369,8 +369,8 @@ def write_schedule_create_batch_request(w: Writer, v: ScheduleCreateBatchRequest
 
 
 def read_schedule_create_batch_request(r: Reader) -> ScheduleCreateBatchRequest:
-    entries = r.items(r.u32(), 13, SCHEDULE_BATCH_MAX, RECORD_VALUE_MAX, read_schedule_entry)
-    return ScheduleCreateBatchRequest(entries=entries)
+    _entries = r.items(r.u32(), 13, SCHEDULE_BATCH_MAX, RECORD_VALUE_MAX, read_schedule_entry)
+    return ScheduleCreateBatchRequest(entries=_entries)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -411,9 +411,9 @@ def write_schedule_list_v2_request(w: Writer, v: ScheduleListV2Request) -> None:
 
 
 def read_schedule_list_v2_request(r: Reader) -> ScheduleListV2Request:
-    continuation = r.text(SCHEDULE_CURSOR_BYTES_MAX) if r.flag() else None
-    limit = r.u64() if r.flag() else None
-    return ScheduleListV2Request(continuation=continuation, limit=limit)
+    _continuation = r.text(SCHEDULE_CURSOR_BYTES_MAX) if r.flag() else None
+    _limit = r.u64() if r.flag() else None
+    return ScheduleListV2Request(continuation=_continuation, limit=_limit)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -444,10 +444,10 @@ def write_schedule_list_v2_reply(w: Writer, v: ScheduleListV2Reply) -> None:
 def read_schedule_list_v2_reply(r: Reader) -> ScheduleListV2Reply:
     r.constant(r.u8(), 0)
     r.constant(r.u8(), 1)
-    has_more = r.flag()
-    continuation = r.text(SCHEDULE_CURSOR_BYTES_MAX) if r.flag() else None
-    entries = r.items(r.flag, 13, SCHEDULE_LIST_PAGE_MAX, REPLY_VALUE_MAX, read_schedule_entry)
-    return ScheduleListV2Reply(has_more=has_more, continuation=continuation, entries=entries)
+    _has_more = r.flag()
+    _continuation = r.text(SCHEDULE_CURSOR_BYTES_MAX) if r.flag() else None
+    _entries = r.items(r.flag, 13, SCHEDULE_LIST_PAGE_MAX, REPLY_VALUE_MAX, read_schedule_entry)
+    return ScheduleListV2Reply(has_more=_has_more, continuation=_continuation, entries=_entries)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -497,21 +497,21 @@ def write_schedule_define_request(w: Writer, v: ScheduleDefineRequest) -> None:
 
 
 def read_schedule_define_request(r: Reader) -> ScheduleDefineRequest:
-    route = r.route(ROUTE_BYTES_MAX)
-    cron = r.text(SCHEDULE_CRON_BYTES_MAX)
-    payload = r.blob(RECORD_VALUE_MAX)
-    queue = r.text(ROUTE_BYTES_MAX) if r.flag() else None
-    missed = r.known(r.u8(), ScheduleMissedPolicy) if r.flag() else None
-    time_zone = r.text(SCHEDULE_CRON_BYTES_MAX) if r.flag() else None
-    single = r.flag() if r.flag() else None
+    _route = r.route(ROUTE_BYTES_MAX)
+    _cron = r.text(SCHEDULE_CRON_BYTES_MAX)
+    _payload = r.blob(RECORD_VALUE_MAX)
+    _queue = r.text(ROUTE_BYTES_MAX) if r.flag() else None
+    _missed = r.known(r.u8(), ScheduleMissedPolicy) if r.flag() else None
+    _time_zone = r.text(SCHEDULE_CRON_BYTES_MAX) if r.flag() else None
+    _single = r.flag() if r.flag() else None
     return ScheduleDefineRequest(
-        route=route,
-        cron=cron,
-        payload=payload,
-        queue=queue,
-        missed=missed,
-        time_zone=time_zone,
-        single=single,
+        route=_route,
+        cron=_cron,
+        payload=_payload,
+        queue=_queue,
+        missed=_missed,
+        time_zone=_time_zone,
+        single=_single,
     )
 
 
@@ -537,9 +537,9 @@ def write_schedule_define_reply(w: Writer, v: ScheduleDefineReply) -> None:
 
 def read_schedule_define_reply(r: Reader) -> ScheduleDefineReply:
     r.constant(r.u8(), 0)
-    next_at = r.u64()
-    warning = r.text(SCHEDULE_CRON_BYTES_MAX)
-    return ScheduleDefineReply(next_at=next_at, warning=warning)
+    _next_at = r.u64()
+    _warning = r.text(SCHEDULE_CRON_BYTES_MAX)
+    return ScheduleDefineReply(next_at=_next_at, warning=_warning)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -559,8 +559,8 @@ def write_schedule_describe_request(w: Writer, v: ScheduleDescribeRequest) -> No
 
 
 def read_schedule_describe_request(r: Reader) -> ScheduleDescribeRequest:
-    after = r.text(ROUTE_BYTES_MAX) if r.flag() else None
-    return ScheduleDescribeRequest(after=after)
+    _after = r.text(ROUTE_BYTES_MAX) if r.flag() else None
+    return ScheduleDescribeRequest(after=_after)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -587,9 +587,9 @@ def write_schedule_describe_reply(w: Writer, v: ScheduleDescribeReply) -> None:
 
 def read_schedule_describe_reply(r: Reader) -> ScheduleDescribeReply:
     r.constant(r.u8(), 0)
-    next = r.text(ROUTE_BYTES_MAX) if r.flag() else None
-    schedules = r.items(r.u32(), 35, SCHEDULE_LIST_PAGE_MAX, REPLY_VALUE_MAX, read_schedule_info)
-    return ScheduleDescribeReply(next=next, schedules=schedules)
+    _next = r.text(ROUTE_BYTES_MAX) if r.flag() else None
+    _schedules = r.items(r.u32(), 35, SCHEDULE_LIST_PAGE_MAX, REPLY_VALUE_MAX, read_schedule_info)
+    return ScheduleDescribeReply(next=_next, schedules=_schedules)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -613,10 +613,10 @@ def write_schedule_notify(w: Writer, v: ScheduleNotify) -> None:
 
 
 def read_schedule_notify(r: Reader) -> ScheduleNotify:
-    subscription_id = r.u64()
-    concrete_route = r.route(ROUTE_BYTES_MAX)
-    payload = r.blob(RECORD_VALUE_MAX)
-    return ScheduleNotify(subscription_id=subscription_id, concrete_route=concrete_route, payload=payload)
+    _subscription_id = r.u64()
+    _concrete_route = r.route(ROUTE_BYTES_MAX)
+    _payload = r.blob(RECORD_VALUE_MAX)
+    return ScheduleNotify(subscription_id=_subscription_id, concrete_route=_concrete_route, payload=_payload)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -643,11 +643,16 @@ def write_schedule_due(w: Writer, v: ScheduleDue) -> None:
 
 
 def read_schedule_due(r: Reader) -> ScheduleDue:
-    subscription_id = r.u64()
-    concrete_route = r.route(ROUTE_BYTES_MAX)
-    due_at = r.u64()
-    payload = r.blob(RECORD_VALUE_MAX)
-    return ScheduleDue(subscription_id=subscription_id, concrete_route=concrete_route, due_at=due_at, payload=payload)
+    _subscription_id = r.u64()
+    _concrete_route = r.route(ROUTE_BYTES_MAX)
+    _due_at = r.u64()
+    _payload = r.blob(RECORD_VALUE_MAX)
+    return ScheduleDue(
+        subscription_id=_subscription_id,
+        concrete_route=_concrete_route,
+        due_at=_due_at,
+        payload=_payload,
+    )
 
 SCHEDULE_CREATE: Final[Operation[ScheduleCreateRequest, ScheduleCreateReply]] = Operation(
     name="schedule.create",

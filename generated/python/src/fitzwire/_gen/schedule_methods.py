@@ -4,15 +4,23 @@
 from __future__ import annotations
 
 from collections.abc import AsyncGenerator, Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass as _dataclass
 from typing import Literal, TYPE_CHECKING, TypeAlias
 
-from .._base.failures import naming
+from .._base.failures import naming as _naming
 from .._base.operation import Named
-from .._base.pattern import parse_route
-from .._core.method import Instant, Pages, decode_instant, decode_word, encode_items, encode_route, encode_word
-from .._core.options import check_type
-from .._core.window import Data, bytes_of
+from .._base.pattern import parse_route as _parse_route
+from .._core.method import (
+    Instant,
+    Pages,
+    decode_instant as _decode_instant,
+    decode_word as _decode_word,
+    encode_items as _encode_items,
+    encode_route as _encode_route,
+    encode_word as _encode_word,
+)
+from .._core.options import check_type as _check_type
+from .._core.window import Data, bytes_of as _bytes_of
 from .bounds import SCHEDULE_LIST_PAGE_MAX
 from .routes import SCHEDULE_ROUTES
 from .schedule import (
@@ -22,16 +30,16 @@ from .schedule import (
     SCHEDULE_DEFINE,
     SCHEDULE_DESCRIBE,
     SCHEDULE_LIST_V2,
-    ScheduleCancelRequest,
-    ScheduleCreateBatchRequest,
-    ScheduleCreateRequest,
+    ScheduleCancelRequest as WireScheduleCancelRequest,
+    ScheduleCreateBatchRequest as WireScheduleCreateBatchRequest,
+    ScheduleCreateRequest as WireScheduleCreateRequest,
     ScheduleDefineReply as WireScheduleDefineReply,
-    ScheduleDefineRequest,
+    ScheduleDefineRequest as WireScheduleDefineRequest,
     ScheduleDeliveryMode as WireScheduleDeliveryMode,
-    ScheduleDescribeRequest,
+    ScheduleDescribeRequest as WireScheduleDescribeRequest,
     ScheduleEntry as WireScheduleEntry,
     ScheduleInfo as WireScheduleInfo,
-    ScheduleListV2Request,
+    ScheduleListV2Request as WireScheduleListV2Request,
     ScheduleMissedPolicy as WireScheduleMissedPolicy,
 )
 
@@ -39,7 +47,7 @@ if TYPE_CHECKING:
     from .._core.engine import Engine
 
 
-@dataclass(frozen=True, slots=True)
+@_dataclass(frozen=True, slots=True)
 class ScheduleEntry:
     """One definition."""
 
@@ -56,14 +64,17 @@ class ScheduleEntry:
 
 
 def encode_schedule_entry(operation: Named, v: ScheduleEntry) -> WireScheduleEntry:
-    check_type("entry", v, ScheduleEntry)
-    with naming(operation, v.route):
+    _check_type("entry", v, ScheduleEntry)
+    with _naming(operation, v.route):
         return WireScheduleEntry(
-            route=encode_route(parse_route, SCHEDULE_ROUTES, v.route),
+            route=_encode_route(_parse_route, SCHEDULE_ROUTES, v.route),
             cron=v.cron,
-            payload=bytes_of(v.payload, "payload"),
+            payload=_bytes_of(v.payload, "payload"),
             mode=WireScheduleDeliveryMode.SINGLE if v.single else WireScheduleDeliveryMode.BROADCAST,
         )
+
+
+_schedule_entry_encode = encode_schedule_entry
 
 
 def decode_schedule_entry(r: WireScheduleEntry) -> ScheduleEntry:
@@ -75,7 +86,10 @@ def decode_schedule_entry(r: WireScheduleEntry) -> ScheduleEntry:
     )
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+_schedule_entry_decode = decode_schedule_entry
+
+
+@_dataclass(frozen=True, slots=True, kw_only=True)
 class ScheduleReceipt:
     """The result of schedule.define."""
 
@@ -89,9 +103,12 @@ class ScheduleReceipt:
 
 def decode_schedule_receipt(r: WireScheduleDefineReply) -> ScheduleReceipt:
     return ScheduleReceipt(
-        next_at=decode_instant(r.next_at),
+        next_at=_decode_instant(r.next_at),
         warning=r.warning,
     )
+
+
+_schedule_receipt_decode = decode_schedule_receipt
 
 
 ScheduleMissedPolicy: TypeAlias = Literal["once", "all", "skip"]
@@ -102,7 +119,7 @@ skip: Only one that is less than a minute old.
 """
 
 
-@dataclass(frozen=True, slots=True)
+@_dataclass(frozen=True, slots=True)
 class ScheduleInfo:
     """A definition with its options and its state."""
 
@@ -134,10 +151,13 @@ def decode_schedule_info(r: WireScheduleInfo) -> ScheduleInfo:
         time_zone=r.time_zone,
         single=r.single,
         misses=r.misses,
-        next_at=decode_instant(r.next_at),
+        next_at=_decode_instant(r.next_at),
         queue="" if r.queue is None else r.queue,
-        missed=None if r.missed is None else decode_word(r.missed),
+        missed=None if r.missed is None else _decode_word(r.missed),
     )
+
+
+_schedule_info_decode = decode_schedule_info
 
 
 class ScheduleMethods:
@@ -154,15 +174,15 @@ class ScheduleMethods:
         schedule.invalid_target.
         entry: One definition.
         """
-        with naming(SCHEDULE_CREATE, ""):
-            one = encode_schedule_entry(SCHEDULE_CREATE, entry)
-            request = ScheduleCreateRequest(
-                route=one.route,
-                cron=one.cron,
-                mode=one.mode,
-                payload=one.payload,
+        with _naming(SCHEDULE_CREATE, ""):
+            _one = _schedule_entry_encode(SCHEDULE_CREATE, entry)
+            _request = WireScheduleCreateRequest(
+                route=_one.route,
+                cron=_one.cron,
+                mode=_one.mode,
+                payload=_one.payload,
             )
-        await self._engine.ask(SCHEDULE_CREATE, request)
+        await self._engine.ask(SCHEDULE_CREATE, _request)
 
     async def cancel(self, route: str) -> None:
         """Removes a definition. Cancelling one that does not exist succeeds.
@@ -170,11 +190,11 @@ class ScheduleMethods:
         schedule.timeout.
         route: Identity of the definition.
         """
-        with naming(SCHEDULE_CANCEL, route):
-            request = ScheduleCancelRequest(
+        with _naming(SCHEDULE_CANCEL, route):
+            _request = WireScheduleCancelRequest(
                 route=route,
             )
-        await self._engine.ask(SCHEDULE_CANCEL, request)
+        await self._engine.ask(SCHEDULE_CANCEL, _request)
 
     async def create_many(self, entries: Iterable[ScheduleEntry]) -> None:
         """Stores one or more definitions with distinct routes, all or none.
@@ -183,31 +203,31 @@ class ScheduleMethods:
         schedule.invalid_target.
         entries: The definitions. It holds at most 256 items (schedule_batch_max).
         """
-        with naming(SCHEDULE_CREATE_BATCH, ""):
-            request = ScheduleCreateBatchRequest(
-                entries=tuple(encode_schedule_entry(SCHEDULE_CREATE_BATCH, one) for one in encode_items("entries", entries)),
+        with _naming(SCHEDULE_CREATE_BATCH, ""):
+            _request = WireScheduleCreateBatchRequest(
+                entries=tuple(_schedule_entry_encode(SCHEDULE_CREATE_BATCH, _one) for _one in _encode_items("entries", entries)),
             )
-        await self._engine.ask(SCHEDULE_CREATE_BATCH, request)
+        await self._engine.ask(SCHEDULE_CREATE_BATCH, _request)
 
     async def list(self) -> AsyncGenerator[ScheduleEntry, None]:
         """Yields every definition, ordered by route. It needs read access to schedule://**. It requests each page when
         the iteration reaches it, and stops at the first error.
         The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
         """
-        with naming(SCHEDULE_LIST_V2, ""):
-            request = ScheduleListV2Request(
+        with _naming(SCHEDULE_LIST_V2, ""):
+            _request = WireScheduleListV2Request(
                 limit=SCHEDULE_LIST_PAGE_MAX,
             )
-        async for page in Pages(
+        async for _page in Pages(
             self._engine,
             SCHEDULE_LIST_V2,
-            request,
+            _request,
             cursor="continuation",
             more=lambda r: r.has_more,
             following=lambda r: r.continuation,
         ):
-            for one in page.entries:
-                yield decode_schedule_entry(one)
+            for _one in _page.entries:
+                yield _schedule_entry_decode(_one)
 
     async def define(self, route: str, cron: str, payload: Data, *, queue: str = "", missed: ScheduleMissedPolicy | None = None, time_zone: str = "", single: bool = False) -> ScheduleReceipt:
         """Stores a definition, replacing any with the same route. With a queue, each occurrence becomes one message in
@@ -231,17 +251,17 @@ class ScheduleMethods:
         single: Whether each occurrence goes to only one of the matching subscribers. It cannot be combined with a
         queue. The default is false.
         """
-        with naming(SCHEDULE_DEFINE, route):
-            request = ScheduleDefineRequest(
+        with _naming(SCHEDULE_DEFINE, route):
+            _request = WireScheduleDefineRequest(
                 route=route,
                 cron=cron,
-                payload=bytes_of(payload, "payload"),
+                payload=_bytes_of(payload, "payload"),
                 queue=queue or None,
-                missed=None if missed is None else encode_word("missed", missed, WireScheduleMissedPolicy),
+                missed=None if missed is None else _encode_word("missed", missed, WireScheduleMissedPolicy),
                 time_zone=time_zone or None,
                 single=single or None,
             )
-        return decode_schedule_receipt(await self._engine.ask(SCHEDULE_DEFINE, request))
+        return _schedule_receipt_decode(await self._engine.ask(SCHEDULE_DEFINE, _request))
 
     async def describe(self) -> AsyncGenerator[ScheduleInfo, None]:
         """Yields every definition with its queue, time zone, misses and next due time, ordered by route. It needs read
@@ -249,16 +269,16 @@ class ScheduleMethods:
         It fails with conn.unsupported if the broker lacks the capability schedule_jobs.
         The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error.
         """
-        with naming(SCHEDULE_DESCRIBE, ""):
-            request = ScheduleDescribeRequest(
+        with _naming(SCHEDULE_DESCRIBE, ""):
+            _request = WireScheduleDescribeRequest(
             )
-        async for page in Pages(
+        async for _page in Pages(
             self._engine,
             SCHEDULE_DESCRIBE,
-            request,
+            _request,
             cursor="after",
             more=lambda r: r.next is not None,
             following=lambda r: r.next,
         ):
-            for one in page.schedules:
-                yield decode_schedule_info(one)
+            for _one in _page.schedules:
+                yield _schedule_info_decode(_one)

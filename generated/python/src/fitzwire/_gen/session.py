@@ -93,8 +93,6 @@ class LifecycleHello:
     """A client that is silent for so long sends PING; 0 means no heartbeat; in milliseconds."""
     spec_fingerprint: int
     """First eight bytes of SHA-256 over the canonical spec; a difference is only reported."""
-    more_capabilities: int | None = None
-    """Bits 32 to 63 of the announced capabilities."""
 
 
 def write_lifecycle_hello(w: Writer, v: LifecycleHello) -> None:
@@ -103,24 +101,20 @@ def write_lifecycle_hello(w: Writer, v: LifecycleHello) -> None:
     w.field("max_frame_bytes", "").u32(v.max_frame_bytes)
     w.field("heartbeat_ms", "").u32(v.heartbeat_ms)
     w.field("spec_fingerprint", "").u64(v.spec_fingerprint)
-    if v.more_capabilities is not None:
-        w.field("more_capabilities", "").u32(v.more_capabilities)
 
 
 def read_lifecycle_hello(r: Reader) -> LifecycleHello:
-    broker_lifetime_id = r.uuid()
-    session_incarnation = r.non_zero(r.u64())
-    max_frame_bytes = r.u32()
-    heartbeat_ms = r.u32()
-    spec_fingerprint = r.u64()
-    more_capabilities = r.u32() if r.more else None
+    _broker_lifetime_id = r.uuid()
+    _session_incarnation = r.non_zero(r.u64())
+    _max_frame_bytes = r.u32()
+    _heartbeat_ms = r.u32()
+    _spec_fingerprint = r.u64()
     return LifecycleHello(
-        broker_lifetime_id=broker_lifetime_id,
-        session_incarnation=session_incarnation,
-        max_frame_bytes=max_frame_bytes,
-        heartbeat_ms=heartbeat_ms,
-        spec_fingerprint=spec_fingerprint,
-        more_capabilities=more_capabilities,
+        broker_lifetime_id=_broker_lifetime_id,
+        session_incarnation=_session_incarnation,
+        max_frame_bytes=_max_frame_bytes,
+        heartbeat_ms=_heartbeat_ms,
+        spec_fingerprint=_spec_fingerprint,
     )
 
 
@@ -139,8 +133,8 @@ def write_connect(w: Writer, v: Connect) -> None:
 
 
 def read_connect(r: Reader) -> Connect:
-    token = r.text(TOKEN_BYTES_MAX, rest=True)
-    return Connect(token=token)
+    _token = r.text(TOKEN_BYTES_MAX, rest=True)
+    return Connect(token=_token)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -158,8 +152,8 @@ def write_correlate(w: Writer, v: Correlate) -> None:
 
 
 def read_correlate(r: Reader) -> Correlate:
-    id = r.non_zero(r.u64())
-    return Correlate(id=id)
+    _id = r.non_zero(r.u64())
+    return Correlate(id=_id)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -177,8 +171,8 @@ def write_correlated(w: Writer, v: Correlated) -> None:
 
 
 def read_correlated(r: Reader) -> Correlated:
-    id = r.non_zero(r.u64())
-    return Correlated(id=id)
+    _id = r.non_zero(r.u64())
+    return Correlated(id=_id)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -204,10 +198,10 @@ def write_server_hello(w: Writer, v: ServerHello) -> None:
 
 
 def read_server_hello(r: Reader) -> ServerHello:
-    version = r.u16()
-    capabilities = r.u32()
-    lifecycle = r.part(r.u16(), HELLO_EXT_MAX, read_lifecycle_hello, open=True) if capabilities & Capability.LIFECYCLE != 0 else None
-    return ServerHello(version=version, capabilities=capabilities, lifecycle=lifecycle)
+    _version = r.u16()
+    _capabilities = r.u32()
+    _lifecycle = r.part(r.u16(), HELLO_EXT_MAX, read_lifecycle_hello, open=True) if _capabilities & Capability.LIFECYCLE != 0 else None
+    return ServerHello(version=_version, capabilities=_capabilities, lifecycle=_lifecycle)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -225,8 +219,8 @@ def write_session_metadata(w: Writer, v: SessionMetadata) -> None:
 
 
 def read_session_metadata(r: Reader) -> SessionMetadata:
-    service_name = r.text(SERVICE_NAME_MAX)
-    return SessionMetadata(service_name=service_name)
+    _service_name = r.text(SERVICE_NAME_MAX)
+    return SessionMetadata(service_name=_service_name)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -243,8 +237,6 @@ class ClientHello:
     """Display only; at most sdk_version_max bytes."""
     spec_fingerprint: int
     """Fingerprint of the specification that the client was made from."""
-    more_capabilities: int | None = None
-    """Bits 32 to 63 of the capabilities that the client wants."""
 
 
 def write_client_hello(w: Writer, v: ClientHello) -> None:
@@ -252,22 +244,18 @@ def write_client_hello(w: Writer, v: ClientHello) -> None:
     w.field("sdk_name", "sdk_name_max").text(v.sdk_name, SDK_NAME_MAX)
     w.field("sdk_version", "sdk_version_max").text(v.sdk_version, SDK_VERSION_MAX)
     w.field("spec_fingerprint", "").u64(v.spec_fingerprint)
-    if v.more_capabilities is not None:
-        w.field("more_capabilities", "").u32(v.more_capabilities)
 
 
 def read_client_hello(r: Reader) -> ClientHello:
-    capabilities = r.u32()
-    sdk_name = r.text(SDK_NAME_MAX)
-    sdk_version = r.text(SDK_VERSION_MAX)
-    spec_fingerprint = r.u64()
-    more_capabilities = r.u32() if r.more else None
+    _capabilities = r.u32()
+    _sdk_name = r.text(SDK_NAME_MAX)
+    _sdk_version = r.text(SDK_VERSION_MAX)
+    _spec_fingerprint = r.u64()
     return ClientHello(
-        capabilities=capabilities,
-        sdk_name=sdk_name,
-        sdk_version=sdk_version,
-        spec_fingerprint=spec_fingerprint,
-        more_capabilities=more_capabilities,
+        capabilities=_capabilities,
+        sdk_name=_sdk_name,
+        sdk_version=_sdk_version,
+        spec_fingerprint=_spec_fingerprint,
     )
 
 
@@ -286,8 +274,8 @@ def write_ping(w: Writer, v: Ping) -> None:
 
 
 def read_ping(r: Reader) -> Ping:
-    nonce = r.u64()
-    return Ping(nonce=nonce)
+    _nonce = r.u64()
+    return Ping(nonce=_nonce)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -305,8 +293,8 @@ def write_pong(w: Writer, v: Pong) -> None:
 
 
 def read_pong(r: Reader) -> Pong:
-    nonce = r.u64()
-    return Pong(nonce=nonce)
+    _nonce = r.u64()
+    return Pong(nonce=_nonce)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -330,10 +318,10 @@ def write_goaway(w: Writer, v: Goaway) -> None:
 
 
 def read_goaway(r: Reader) -> Goaway:
-    grace_ms = r.u32()
-    code = r.u32()
-    reason = r.text(REASON_TEXT_MAX)
-    return Goaway(grace_ms=grace_ms, code=code, reason=reason)
+    _grace_ms = r.u32()
+    _code = r.u32()
+    _reason = r.text(REASON_TEXT_MAX)
+    return Goaway(grace_ms=_grace_ms, code=_code, reason=_reason)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -363,12 +351,12 @@ def write_sub_ended(w: Writer, v: SubEnded) -> None:
 
 
 def read_sub_ended(r: Reader) -> SubEnded:
-    domain = r.u8()
-    subscription_id = r.u64()
-    code = r.u32()
-    dropped = r.u64()
-    reason = r.text(REASON_TEXT_MAX)
-    return SubEnded(domain=domain, subscription_id=subscription_id, code=code, dropped=dropped, reason=reason)
+    _domain = r.u8()
+    _subscription_id = r.u64()
+    _code = r.u32()
+    _dropped = r.u64()
+    _reason = r.text(REASON_TEXT_MAX)
+    return SubEnded(domain=_domain, subscription_id=_subscription_id, code=_code, dropped=_dropped, reason=_reason)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -386,8 +374,8 @@ def write_cancel(w: Writer, v: Cancel) -> None:
 
 
 def read_cancel(r: Reader) -> Cancel:
-    correlation_id = r.u64()
-    return Cancel(correlation_id=correlation_id)
+    _correlation_id = r.u64()
+    return Cancel(correlation_id=_correlation_id)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -408,9 +396,9 @@ def write_cancelled(w: Writer, v: Cancelled) -> None:
 
 
 def read_cancelled(r: Reader) -> Cancelled:
-    correlation_id = r.u64()
-    outcome = r.known(r.u8(), CancelOutcome)
-    return Cancelled(correlation_id=correlation_id, outcome=outcome)
+    _correlation_id = r.u64()
+    _outcome = r.known(r.u8(), CancelOutcome)
+    return Cancelled(correlation_id=_correlation_id, outcome=_outcome)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -428,8 +416,8 @@ def write_parked(w: Writer, v: Parked) -> None:
 
 
 def read_parked(r: Reader) -> Parked:
-    correlation_id = r.u64()
-    return Parked(correlation_id=correlation_id)
+    _correlation_id = r.u64()
+    return Parked(correlation_id=_correlation_id)
 
 CONNECT: Final[Message[Connect]] = Message(type=1, write=write_connect, read=read_connect)
 """Opens a session. An empty token means anonymous.

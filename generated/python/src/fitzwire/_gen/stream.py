@@ -76,19 +76,19 @@ def write_stream_entry(w: Writer, v: StreamEntry) -> None:
 
 
 def read_stream_entry(r: Reader) -> StreamEntry:
-    resource_offset = r.u64()
-    area_offset = r.u64() if r.flag() else None
-    realm_offset = r.u64() if r.flag() else None
-    body = r.blob(RECORD_VALUE_MAX)
-    metadata = r.blob(RECORD_VALUE_MAX) if r.flag() else None
-    created_at = r.u64()
+    _resource_offset = r.u64()
+    _area_offset = r.u64() if r.flag() else None
+    _realm_offset = r.u64() if r.flag() else None
+    _body = r.blob(RECORD_VALUE_MAX)
+    _metadata = r.blob(RECORD_VALUE_MAX) if r.flag() else None
+    _created_at = r.u64()
     return StreamEntry(
-        resource_offset=resource_offset,
-        area_offset=area_offset,
-        realm_offset=realm_offset,
-        body=body,
-        metadata=metadata,
-        created_at=created_at,
+        resource_offset=_resource_offset,
+        area_offset=_area_offset,
+        realm_offset=_realm_offset,
+        body=_body,
+        metadata=_metadata,
+        created_at=_created_at,
     )
 
 
@@ -108,9 +108,9 @@ def write_stream_page_item(w: Writer, v: StreamPageItem) -> None:
 
 
 def read_stream_page_item(r: Reader) -> StreamPageItem:
-    concrete_route = r.route(ROUTE_BYTES_MAX)
-    content = read_stream_item_content(r)
-    return StreamPageItem(concrete_route=concrete_route, content=content)
+    _concrete_route = r.route(ROUTE_BYTES_MAX)
+    _content = read_stream_item_content(r)
+    return StreamPageItem(concrete_route=_concrete_route, content=_content)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -144,17 +144,17 @@ def write_stream_page(w: Writer, v: StreamPage) -> None:
 
 
 def read_stream_page(r: Reader) -> StreamPage:
-    items = r.items(r.u32(), 14, STREAM_READ_ITEMS_MAX, RECORD_VALUE_MAX, read_stream_page_item)
-    last_resource = r.u64()
-    last_area = r.u64() if r.flag() else None
-    last_realm = r.u64() if r.flag() else None
-    has_more = r.flag()
+    _items = r.items(r.u32(), 14, STREAM_READ_ITEMS_MAX, RECORD_VALUE_MAX, read_stream_page_item)
+    _last_resource = r.u64()
+    _last_area = r.u64() if r.flag() else None
+    _last_realm = r.u64() if r.flag() else None
+    _has_more = r.flag()
     return StreamPage(
-        items=items,
-        last_resource=last_resource,
-        last_area=last_area,
-        last_realm=last_realm,
-        has_more=has_more,
+        items=_items,
+        last_resource=_last_resource,
+        last_area=_last_area,
+        last_realm=_last_realm,
+        has_more=_has_more,
     )
 
 
@@ -197,21 +197,21 @@ def write_stream_global_entry(w: Writer, v: StreamGlobalEntry) -> None:
 
 
 def read_stream_global_entry(r: Reader) -> StreamGlobalEntry:
-    resource_offset = r.u64()
-    area_offset = r.u64() if r.flag() else None
-    realm_offset = r.u64() if r.flag() else None
-    global_offset = r.u64() if r.flag() else None
-    body = r.blob(RECORD_VALUE_MAX)
-    metadata = r.blob(RECORD_VALUE_MAX) if r.flag() else None
-    created_at = r.u64()
+    _resource_offset = r.u64()
+    _area_offset = r.u64() if r.flag() else None
+    _realm_offset = r.u64() if r.flag() else None
+    _global_offset = r.u64() if r.flag() else None
+    _body = r.blob(RECORD_VALUE_MAX)
+    _metadata = r.blob(RECORD_VALUE_MAX) if r.flag() else None
+    _created_at = r.u64()
     return StreamGlobalEntry(
-        resource_offset=resource_offset,
-        area_offset=area_offset,
-        realm_offset=realm_offset,
-        global_offset=global_offset,
-        body=body,
-        metadata=metadata,
-        created_at=created_at,
+        resource_offset=_resource_offset,
+        area_offset=_area_offset,
+        realm_offset=_realm_offset,
+        global_offset=_global_offset,
+        body=_body,
+        metadata=_metadata,
+        created_at=_created_at,
     )
 
 
@@ -231,9 +231,9 @@ def write_stream_global_page_item(w: Writer, v: StreamGlobalPageItem) -> None:
 
 
 def read_stream_global_page_item(r: Reader) -> StreamGlobalPageItem:
-    concrete_route = r.route(ROUTE_BYTES_MAX)
-    content = read_stream_global_item_content(r)
-    return StreamGlobalPageItem(concrete_route=concrete_route, content=content)
+    _concrete_route = r.route(ROUTE_BYTES_MAX)
+    _content = read_stream_global_item_content(r)
+    return StreamGlobalPageItem(concrete_route=_concrete_route, content=_content)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -282,23 +282,23 @@ def write_stream_global_page(w: Writer, v: StreamGlobalPage) -> None:
 
 
 def read_stream_global_page(r: Reader) -> StreamGlobalPage:
-    items = r.items(r.u32(), 14, STREAM_READ_ITEMS_MAX, RECORD_VALUE_MAX, read_stream_global_page_item)
-    last_resource = r.u64()
-    last_area = r.u64() if r.flag() else None
-    last_realm = r.u64() if r.flag() else None
-    last_global = r.u64() if r.flag() else None
-    has_more = r.flag()
-    fingerprint = r.u64() if r.flag() else None
-    watermark = r.u64() if r.flag() else None
+    _items = r.items(r.u32(), 14, STREAM_READ_ITEMS_MAX, RECORD_VALUE_MAX, read_stream_global_page_item)
+    _last_resource = r.u64()
+    _last_area = r.u64() if r.flag() else None
+    _last_realm = r.u64() if r.flag() else None
+    _last_global = r.u64() if r.flag() else None
+    _has_more = r.flag()
+    _fingerprint = r.u64() if r.flag() else None
+    _watermark = r.u64() if r.flag() else None
     return StreamGlobalPage(
-        items=items,
-        last_resource=last_resource,
-        last_area=last_area,
-        last_realm=last_realm,
-        last_global=last_global,
-        has_more=has_more,
-        fingerprint=fingerprint,
-        watermark=watermark,
+        items=_items,
+        last_resource=_last_resource,
+        last_area=_last_area,
+        last_realm=_last_realm,
+        last_global=_last_global,
+        has_more=_has_more,
+        fingerprint=_fingerprint,
+        watermark=_watermark,
     )
 
 
@@ -342,23 +342,23 @@ def write_stream_metadata(w: Writer, v: StreamMetadata) -> None:
 
 
 def read_stream_metadata(r: Reader) -> StreamMetadata:
-    first = r.u64() if r.flag() else None
-    last = r.u64() if r.flag() else None
-    record_count = r.u64()
-    max_batch_events = r.u64()
-    max_batch_bytes = r.u64()
-    ttl_seconds = r.u64() if r.flag() else None
-    area_watermark = r.u64()
-    realm_watermark = r.u64()
+    _first = r.u64() if r.flag() else None
+    _last = r.u64() if r.flag() else None
+    _record_count = r.u64()
+    _max_batch_events = r.u64()
+    _max_batch_bytes = r.u64()
+    _ttl_seconds = r.u64() if r.flag() else None
+    _area_watermark = r.u64()
+    _realm_watermark = r.u64()
     return StreamMetadata(
-        first=first,
-        last=last,
-        record_count=record_count,
-        max_batch_events=max_batch_events,
-        max_batch_bytes=max_batch_bytes,
-        ttl_seconds=ttl_seconds,
-        area_watermark=area_watermark,
-        realm_watermark=realm_watermark,
+        first=_first,
+        last=_last,
+        record_count=_record_count,
+        max_batch_events=_max_batch_events,
+        max_batch_bytes=_max_batch_bytes,
+        ttl_seconds=_ttl_seconds,
+        area_watermark=_area_watermark,
+        realm_watermark=_realm_watermark,
     )
 
 
@@ -381,8 +381,8 @@ def write_stream_conditions(w: Writer, v: StreamConditions) -> None:
 def read_stream_conditions(r: Reader) -> StreamConditions:
     r.constant(r.u8(), 0)
     r.constant(r.u8(), 241)
-    clauses = r.items(r.u32(), 5, STREAM_FILTER_CLAUSES_MAX, STREAM_FILTER_BYTES_MAX, read_stream_condition)
-    return StreamConditions(clauses=clauses)
+    _clauses = r.items(r.u32(), 5, STREAM_FILTER_CLAUSES_MAX, STREAM_FILTER_BYTES_MAX, read_stream_condition)
+    return StreamConditions(clauses=_clauses)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -398,8 +398,8 @@ def write_stream_choice(w: Writer, v: StreamChoice) -> None:
 
 
 def read_stream_choice(r: Reader) -> StreamChoice:
-    text = r.text(STREAM_DISCRIMINATOR_BYTES_MAX)
-    return StreamChoice(text=text)
+    _text = r.text(STREAM_DISCRIMINATOR_BYTES_MAX)
+    return StreamChoice(text=_text)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -421,10 +421,10 @@ def write_stream_new_record(w: Writer, v: StreamNewRecord) -> None:
 
 
 def read_stream_new_record(r: Reader) -> StreamNewRecord:
-    body = r.blob(RECORD_VALUE_MAX)
-    metadata = r.blob(RECORD_VALUE_MAX)
-    discriminator = r.text(STREAM_DISCRIMINATOR_BYTES_MAX)
-    return StreamNewRecord(body=body, metadata=metadata, discriminator=discriminator)
+    _body = r.blob(RECORD_VALUE_MAX)
+    _metadata = r.blob(RECORD_VALUE_MAX)
+    _discriminator = r.text(STREAM_DISCRIMINATOR_BYTES_MAX)
+    return StreamNewRecord(body=_body, metadata=_metadata, discriminator=_discriminator)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -463,23 +463,23 @@ def write_stream_fetched_record(w: Writer, v: StreamFetchedRecord) -> None:
 
 
 def read_stream_fetched_record(r: Reader) -> StreamFetchedRecord:
-    concrete_route = r.route(ROUTE_BYTES_MAX)
-    resource_offset = r.u64()
-    area_offset = r.u64()
-    realm_offset = r.u64()
-    global_offset = r.u64() if r.flag() else None
-    created_at = r.u64()
-    body = r.blob(RECORD_VALUE_MAX)
-    metadata = r.blob(RECORD_VALUE_MAX)
+    _concrete_route = r.route(ROUTE_BYTES_MAX)
+    _resource_offset = r.u64()
+    _area_offset = r.u64()
+    _realm_offset = r.u64()
+    _global_offset = r.u64() if r.flag() else None
+    _created_at = r.u64()
+    _body = r.blob(RECORD_VALUE_MAX)
+    _metadata = r.blob(RECORD_VALUE_MAX)
     return StreamFetchedRecord(
-        concrete_route=concrete_route,
-        resource_offset=resource_offset,
-        area_offset=area_offset,
-        realm_offset=realm_offset,
-        global_offset=global_offset,
-        created_at=created_at,
-        body=body,
-        metadata=metadata,
+        concrete_route=_concrete_route,
+        resource_offset=_resource_offset,
+        area_offset=_area_offset,
+        realm_offset=_realm_offset,
+        global_offset=_global_offset,
+        created_at=_created_at,
+        body=_body,
+        metadata=_metadata,
     )
 
 
@@ -505,11 +505,11 @@ def write_stream_file(w: Writer, v: StreamFile) -> None:
 
 
 def read_stream_file(r: Reader) -> StreamFile:
-    index = r.u32()
-    is_body = r.flag()
-    id = r.uuid()
-    size = r.u64()
-    return StreamFile(index=index, is_body=is_body, id=id, size=size)
+    _index = r.u32()
+    _is_body = r.flag()
+    _id = r.uuid()
+    _size = r.u64()
+    return StreamFile(index=_index, is_body=_is_body, id=_id, size=_size)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -525,8 +525,8 @@ def write_stream_item_content_stored(w: Writer, v: StreamItemContentStored) -> N
 
 
 def read_stream_item_content_stored(r: Reader) -> StreamItemContentStored:
-    entry = read_stream_entry(r)
-    return StreamItemContentStored(entry=entry)
+    _entry = read_stream_entry(r)
+    return StreamItemContentStored(entry=_entry)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -545,9 +545,9 @@ def write_stream_item_content_skipped(w: Writer, v: StreamItemContentSkipped) ->
 
 
 def read_stream_item_content_skipped(r: Reader) -> StreamItemContentSkipped:
-    offset = r.u64()
-    reason = r.u8()
-    return StreamItemContentSkipped(offset=offset, reason=reason)
+    _offset = r.u64()
+    _reason = r.u8()
+    return StreamItemContentSkipped(offset=_offset, reason=_reason)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -569,10 +569,10 @@ def write_stream_item_content_skipped_range(w: Writer, v: StreamItemContentSkipp
 
 
 def read_stream_item_content_skipped_range(r: Reader) -> StreamItemContentSkippedRange:
-    first = r.u64()
-    last = r.u64()
-    reason = r.u8()
-    return StreamItemContentSkippedRange(first=first, last=last, reason=reason)
+    _first = r.u64()
+    _last = r.u64()
+    _reason = r.u8()
+    return StreamItemContentSkippedRange(first=_first, last=_last, reason=_reason)
 
 
 StreamItemContent: TypeAlias = "StreamItemContentStored | StreamItemContentSkipped | StreamItemContentSkippedRange"
@@ -615,8 +615,8 @@ def write_stream_global_item_content_stored(w: Writer, v: StreamGlobalItemConten
 
 
 def read_stream_global_item_content_stored(r: Reader) -> StreamGlobalItemContentStored:
-    entry = read_stream_global_entry(r)
-    return StreamGlobalItemContentStored(entry=entry)
+    _entry = read_stream_global_entry(r)
+    return StreamGlobalItemContentStored(entry=_entry)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -635,9 +635,9 @@ def write_stream_global_item_content_skipped(w: Writer, v: StreamGlobalItemConte
 
 
 def read_stream_global_item_content_skipped(r: Reader) -> StreamGlobalItemContentSkipped:
-    offset = r.u64()
-    reason = r.u8()
-    return StreamGlobalItemContentSkipped(offset=offset, reason=reason)
+    _offset = r.u64()
+    _reason = r.u8()
+    return StreamGlobalItemContentSkipped(offset=_offset, reason=_reason)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -659,10 +659,10 @@ def write_stream_global_item_content_skipped_range(w: Writer, v: StreamGlobalIte
 
 
 def read_stream_global_item_content_skipped_range(r: Reader) -> StreamGlobalItemContentSkippedRange:
-    first = r.u64()
-    last = r.u64()
-    reason = r.u8()
-    return StreamGlobalItemContentSkippedRange(first=first, last=last, reason=reason)
+    _first = r.u64()
+    _last = r.u64()
+    _reason = r.u8()
+    return StreamGlobalItemContentSkippedRange(first=_first, last=_last, reason=_reason)
 
 
 StreamGlobalItemContent: TypeAlias = "StreamGlobalItemContentStored | StreamGlobalItemContentSkipped | StreamGlobalItemContentSkippedRange"
@@ -705,8 +705,8 @@ def write_stream_condition_same(w: Writer, v: StreamConditionSame) -> None:
 
 
 def read_stream_condition_same(r: Reader) -> StreamConditionSame:
-    text = r.text(STREAM_DISCRIMINATOR_BYTES_MAX)
-    return StreamConditionSame(text=text)
+    _text = r.text(STREAM_DISCRIMINATOR_BYTES_MAX)
+    return StreamConditionSame(text=_text)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -722,8 +722,8 @@ def write_stream_condition_different(w: Writer, v: StreamConditionDifferent) -> 
 
 
 def read_stream_condition_different(r: Reader) -> StreamConditionDifferent:
-    text = r.text(STREAM_DISCRIMINATOR_BYTES_MAX)
-    return StreamConditionDifferent(text=text)
+    _text = r.text(STREAM_DISCRIMINATOR_BYTES_MAX)
+    return StreamConditionDifferent(text=_text)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -739,8 +739,8 @@ def write_stream_condition_starts_with(w: Writer, v: StreamConditionStartsWith) 
 
 
 def read_stream_condition_starts_with(r: Reader) -> StreamConditionStartsWith:
-    text = r.text(STREAM_DISCRIMINATOR_BYTES_MAX)
-    return StreamConditionStartsWith(text=text)
+    _text = r.text(STREAM_DISCRIMINATOR_BYTES_MAX)
+    return StreamConditionStartsWith(text=_text)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -758,8 +758,8 @@ def write_stream_condition_any_of(w: Writer, v: StreamConditionAnyOf) -> None:
 
 
 def read_stream_condition_any_of(r: Reader) -> StreamConditionAnyOf:
-    choices = r.items(r.u32(), 4, STREAM_FILTER_VALUES_MAX, STREAM_FILTER_BYTES_MAX, read_stream_choice)
-    return StreamConditionAnyOf(choices=choices)
+    _choices = r.items(r.u32(), 4, STREAM_FILTER_VALUES_MAX, STREAM_FILTER_BYTES_MAX, read_stream_choice)
+    return StreamConditionAnyOf(choices=_choices)
 
 
 StreamCondition: TypeAlias = "StreamConditionSame | StreamConditionDifferent | StreamConditionStartsWith | StreamConditionAnyOf"
@@ -814,9 +814,9 @@ def write_stream_begin_request(w: Writer, v: StreamBeginRequest) -> None:
 
 
 def read_stream_begin_request(r: Reader) -> StreamBeginRequest:
-    route = r.route(ROUTE_BYTES_MAX)
-    ingest_metadata = r.blob(STREAM_INGEST_METADATA_MAX) if r.flag() else None
-    return StreamBeginRequest(route=route, ingest_metadata=ingest_metadata)
+    _route = r.route(ROUTE_BYTES_MAX)
+    _ingest_metadata = r.blob(STREAM_INGEST_METADATA_MAX) if r.flag() else None
+    return StreamBeginRequest(route=_route, ingest_metadata=_ingest_metadata)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -839,9 +839,9 @@ def write_stream_begin_reply(w: Writer, v: StreamBeginReply) -> None:
 
 def read_stream_begin_reply(r: Reader) -> StreamBeginReply:
     r.constant(r.u8(), 0)
-    append_session = r.u64()
-    data = r.blob(REPLY_VALUE_MAX)
-    return StreamBeginReply(append_session=append_session, data=data)
+    _append_session = r.u64()
+    _data = r.blob(REPLY_VALUE_MAX)
+    return StreamBeginReply(append_session=_append_session, data=_data)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -882,19 +882,19 @@ def write_stream_append_request(w: Writer, v: StreamAppendRequest) -> None:
 
 
 def read_stream_append_request(r: Reader) -> StreamAppendRequest:
-    append_session = r.u64()
-    expected_offset = r.u64()
-    body = r.blob(RECORD_VALUE_MAX)
-    metadata = r.blob(RECORD_VALUE_MAX) if r.flag() else None
-    discriminator = r.text(STREAM_DISCRIMINATOR_BYTES_MAX) if r.flag() else None
-    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_stream_file) if r.more and r.flag() else None
+    _append_session = r.u64()
+    _expected_offset = r.u64()
+    _body = r.blob(RECORD_VALUE_MAX)
+    _metadata = r.blob(RECORD_VALUE_MAX) if r.flag() else None
+    _discriminator = r.text(STREAM_DISCRIMINATOR_BYTES_MAX) if r.flag() else None
+    _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_stream_file) if r.more and r.flag() else None
     return StreamAppendRequest(
-        append_session=append_session,
-        expected_offset=expected_offset,
-        body=body,
-        metadata=metadata,
-        discriminator=discriminator,
-        files=files,
+        append_session=_append_session,
+        expected_offset=_expected_offset,
+        body=_body,
+        metadata=_metadata,
+        discriminator=_discriminator,
+        files=_files,
     )
 
 
@@ -917,8 +917,8 @@ def write_stream_append_reply(w: Writer, v: StreamAppendReply) -> None:
 def read_stream_append_reply(r: Reader) -> StreamAppendReply:
     r.constant(r.u8(), 0)
     r.constant(r.u32(), 8)
-    assigned_offset = r.u64()
-    return StreamAppendReply(assigned_offset=assigned_offset)
+    _assigned_offset = r.u64()
+    return StreamAppendReply(assigned_offset=_assigned_offset)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -939,9 +939,9 @@ def write_stream_commit_request(w: Writer, v: StreamCommitRequest) -> None:
 
 
 def read_stream_commit_request(r: Reader) -> StreamCommitRequest:
-    append_session = r.u64()
-    sync = r.flag()
-    return StreamCommitRequest(append_session=append_session, sync=sync)
+    _append_session = r.u64()
+    _sync = r.flag()
+    return StreamCommitRequest(append_session=_append_session, sync=_sync)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -961,8 +961,8 @@ def write_stream_commit_reply(w: Writer, v: StreamCommitReply) -> None:
 
 def read_stream_commit_reply(r: Reader) -> StreamCommitReply:
     r.constant(r.u8(), 0)
-    data = r.blob(REPLY_VALUE_MAX)
-    return StreamCommitReply(data=data)
+    _data = r.blob(REPLY_VALUE_MAX)
+    return StreamCommitReply(data=_data)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -980,8 +980,8 @@ def write_stream_rollback_request(w: Writer, v: StreamRollbackRequest) -> None:
 
 
 def read_stream_rollback_request(r: Reader) -> StreamRollbackRequest:
-    append_session = r.u64()
-    return StreamRollbackRequest(append_session=append_session)
+    _append_session = r.u64()
+    return StreamRollbackRequest(append_session=_append_session)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1043,21 +1043,21 @@ def write_stream_read_request(w: Writer, v: StreamReadRequest) -> None:
 
 
 def read_stream_read_request(r: Reader) -> StreamReadRequest:
-    selector = r.route(ROUTE_BYTES_MAX)
-    from_offset = r.u64()
-    limit = r.u64()
-    max_bytes = r.u64() if r.flag() else None
-    filter = r.blob(STREAM_FILTER_BYTES_MAX) if r.flag() else None
-    fingerprint = r.u64() if r.more and r.flag() else None
-    watermark = r.u64() if r.more and r.flag() else None
+    _selector = r.route(ROUTE_BYTES_MAX)
+    _from_offset = r.u64()
+    _limit = r.u64()
+    _max_bytes = r.u64() if r.flag() else None
+    _filter = r.blob(STREAM_FILTER_BYTES_MAX) if r.flag() else None
+    _fingerprint = r.u64() if r.more and r.flag() else None
+    _watermark = r.u64() if r.more and r.flag() else None
     return StreamReadRequest(
-        selector=selector,
-        from_offset=from_offset,
-        limit=limit,
-        max_bytes=max_bytes,
-        filter=filter,
-        fingerprint=fingerprint,
-        watermark=watermark,
+        selector=_selector,
+        from_offset=_from_offset,
+        limit=_limit,
+        max_bytes=_max_bytes,
+        filter=_filter,
+        fingerprint=_fingerprint,
+        watermark=_watermark,
     )
 
 
@@ -1087,9 +1087,9 @@ def write_stream_read_reply(w: Writer, v: StreamReadReply) -> None:
 def read_stream_read_reply(r: Reader) -> StreamReadReply:
     r.constant(r.u8(), 0)
     r.constant(r.u8(), 0)
-    page = r.part(r.u32(), RECORD_VALUE_MAX, read_stream_page)
-    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_stream_file) if r.more and r.flag() else None
-    return StreamReadReply(page=page, files=files)
+    _page = r.part(r.u32(), RECORD_VALUE_MAX, read_stream_page)
+    _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_stream_file) if r.more and r.flag() else None
+    return StreamReadReply(page=_page, files=_files)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1135,21 +1135,21 @@ def write_stream_read_global_request(w: Writer, v: StreamReadGlobalRequest) -> N
 
 
 def read_stream_read_global_request(r: Reader) -> StreamReadGlobalRequest:
-    selector = r.route(ROUTE_BYTES_MAX)
-    from_offset = r.u64()
-    limit = r.u64()
-    max_bytes = r.u64() if r.flag() else None
-    filter = r.blob(STREAM_FILTER_BYTES_MAX) if r.flag() else None
-    fingerprint = r.u64() if r.more and r.flag() else None
-    watermark = r.u64() if r.more and r.flag() else None
+    _selector = r.route(ROUTE_BYTES_MAX)
+    _from_offset = r.u64()
+    _limit = r.u64()
+    _max_bytes = r.u64() if r.flag() else None
+    _filter = r.blob(STREAM_FILTER_BYTES_MAX) if r.flag() else None
+    _fingerprint = r.u64() if r.more and r.flag() else None
+    _watermark = r.u64() if r.more and r.flag() else None
     return StreamReadGlobalRequest(
-        selector=selector,
-        from_offset=from_offset,
-        limit=limit,
-        max_bytes=max_bytes,
-        filter=filter,
-        fingerprint=fingerprint,
-        watermark=watermark,
+        selector=_selector,
+        from_offset=_from_offset,
+        limit=_limit,
+        max_bytes=_max_bytes,
+        filter=_filter,
+        fingerprint=_fingerprint,
+        watermark=_watermark,
     )
 
 
@@ -1179,9 +1179,9 @@ def write_stream_read_global_reply(w: Writer, v: StreamReadGlobalReply) -> None:
 def read_stream_read_global_reply(r: Reader) -> StreamReadGlobalReply:
     r.constant(r.u8(), 0)
     r.constant(r.u8(), 0)
-    page = r.part(r.u32(), RECORD_VALUE_MAX, read_stream_global_page)
-    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_stream_file) if r.more and r.flag() else None
-    return StreamReadGlobalReply(page=page, files=files)
+    _page = r.part(r.u32(), RECORD_VALUE_MAX, read_stream_global_page)
+    _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_stream_file) if r.more and r.flag() else None
+    return StreamReadGlobalReply(page=_page, files=_files)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1199,8 +1199,8 @@ def write_stream_last_request(w: Writer, v: StreamLastRequest) -> None:
 
 
 def read_stream_last_request(r: Reader) -> StreamLastRequest:
-    route = r.route(ROUTE_BYTES_MAX)
-    return StreamLastRequest(route=route)
+    _route = r.route(ROUTE_BYTES_MAX)
+    return StreamLastRequest(route=_route)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1229,9 +1229,9 @@ def write_stream_last_reply(w: Writer, v: StreamLastReply) -> None:
 
 def read_stream_last_reply(r: Reader) -> StreamLastReply:
     r.constant(r.u8(), 0)
-    entry = read_stream_entry(r) if r.more else None
-    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_stream_file) if r.more and r.flag() else None
-    return StreamLastReply(entry=entry, files=files)
+    _entry = read_stream_entry(r) if r.more else None
+    _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_stream_file) if r.more and r.flag() else None
+    return StreamLastReply(entry=_entry, files=_files)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1249,8 +1249,8 @@ def write_stream_get_metadata_request(w: Writer, v: StreamGetMetadataRequest) ->
 
 
 def read_stream_get_metadata_request(r: Reader) -> StreamGetMetadataRequest:
-    route = r.route(ROUTE_BYTES_MAX)
-    return StreamGetMetadataRequest(route=route)
+    _route = r.route(ROUTE_BYTES_MAX)
+    return StreamGetMetadataRequest(route=_route)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1271,8 +1271,8 @@ def write_stream_get_metadata_reply(w: Writer, v: StreamGetMetadataReply) -> Non
 
 def read_stream_get_metadata_reply(r: Reader) -> StreamGetMetadataReply:
     r.constant(r.u8(), 0)
-    metadata = read_stream_metadata(r) if r.more else None
-    return StreamGetMetadataReply(metadata=metadata)
+    _metadata = read_stream_metadata(r) if r.more else None
+    return StreamGetMetadataReply(metadata=_metadata)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1290,8 +1290,8 @@ def write_stream_subscribe_request(w: Writer, v: StreamSubscribeRequest) -> None
 
 
 def read_stream_subscribe_request(r: Reader) -> StreamSubscribeRequest:
-    selector = r.route(ROUTE_BYTES_MAX)
-    return StreamSubscribeRequest(selector=selector)
+    _selector = r.route(ROUTE_BYTES_MAX)
+    return StreamSubscribeRequest(selector=_selector)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1313,8 +1313,8 @@ def write_stream_subscribe_reply(w: Writer, v: StreamSubscribeReply) -> None:
 def read_stream_subscribe_reply(r: Reader) -> StreamSubscribeReply:
     r.constant(r.u8(), 0)
     r.constant(r.u8(), 1)
-    subscription_id = r.non_zero(r.u64())
-    return StreamSubscribeReply(subscription_id=subscription_id)
+    _subscription_id = r.non_zero(r.u64())
+    return StreamSubscribeReply(subscription_id=_subscription_id)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1332,8 +1332,8 @@ def write_stream_unsubscribe_request(w: Writer, v: StreamUnsubscribeRequest) -> 
 
 
 def read_stream_unsubscribe_request(r: Reader) -> StreamUnsubscribeRequest:
-    selector = r.route(ROUTE_BYTES_MAX)
-    return StreamUnsubscribeRequest(selector=selector)
+    _selector = r.route(ROUTE_BYTES_MAX)
+    return StreamUnsubscribeRequest(selector=_selector)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1392,19 +1392,19 @@ def write_stream_append_batch_request(w: Writer, v: StreamAppendBatchRequest) ->
 
 
 def read_stream_append_batch_request(r: Reader) -> StreamAppendBatchRequest:
-    route = r.route(ROUTE_BYTES_MAX)
-    records = r.items(r.u32(), 12, STREAM_APPEND_RECORDS_MAX, RECORD_VALUE_MAX, read_stream_new_record)
-    expected_offset = r.u64() if r.flag() else None
-    sync = r.flag()
-    wait = r.u32()
-    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_stream_file) if r.more and r.flag() else None
+    _route = r.route(ROUTE_BYTES_MAX)
+    _records = r.items(r.u32(), 12, STREAM_APPEND_RECORDS_MAX, RECORD_VALUE_MAX, read_stream_new_record)
+    _expected_offset = r.u64() if r.flag() else None
+    _sync = r.flag()
+    _wait = r.u32()
+    _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_stream_file) if r.more and r.flag() else None
     return StreamAppendBatchRequest(
-        route=route,
-        records=records,
-        expected_offset=expected_offset,
-        sync=sync,
-        wait=wait,
-        files=files,
+        route=_route,
+        records=_records,
+        expected_offset=_expected_offset,
+        sync=_sync,
+        wait=_wait,
+        files=_files,
     )
 
 
@@ -1425,8 +1425,8 @@ def write_stream_append_batch_reply(w: Writer, v: StreamAppendBatchReply) -> Non
 
 def read_stream_append_batch_reply(r: Reader) -> StreamAppendBatchReply:
     r.constant(r.u8(), 0)
-    first_offset = r.u64()
-    return StreamAppendBatchReply(first_offset=first_offset)
+    _first_offset = r.u64()
+    return StreamAppendBatchReply(first_offset=_first_offset)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1474,25 +1474,25 @@ def write_stream_fetch_request(w: Writer, v: StreamFetchRequest) -> None:
 
 
 def read_stream_fetch_request(r: Reader) -> StreamFetchRequest:
-    selector = r.route(ROUTE_BYTES_MAX)
-    position = r.u64()
-    until = r.u64() if r.flag() else None
-    limit = r.within(r.u32(), 1, inf)
-    filter = r.blob(STREAM_FILTER_BYTES_MAX) if r.flag() else None
-    wait = r.u32()
-    data_id = r.u64() if r.flag() else None
-    known_end = r.u64()
-    fail_on_removed = r.flag()
+    _selector = r.route(ROUTE_BYTES_MAX)
+    _position = r.u64()
+    _until = r.u64() if r.flag() else None
+    _limit = r.within(r.u32(), 1, inf)
+    _filter = r.blob(STREAM_FILTER_BYTES_MAX) if r.flag() else None
+    _wait = r.u32()
+    _data_id = r.u64() if r.flag() else None
+    _known_end = r.u64()
+    _fail_on_removed = r.flag()
     return StreamFetchRequest(
-        selector=selector,
-        position=position,
-        until=until,
-        limit=limit,
-        filter=filter,
-        wait=wait,
-        data_id=data_id,
-        known_end=known_end,
-        fail_on_removed=fail_on_removed,
+        selector=_selector,
+        position=_position,
+        until=_until,
+        limit=_limit,
+        filter=_filter,
+        wait=_wait,
+        data_id=_data_id,
+        known_end=_known_end,
+        fail_on_removed=_fail_on_removed,
     )
 
 
@@ -1534,13 +1534,13 @@ def write_stream_fetch_reply(w: Writer, v: StreamFetchReply) -> None:
 
 def read_stream_fetch_reply(r: Reader) -> StreamFetchReply:
     r.constant(r.u8(), 0)
-    data_id = r.non_zero(r.u64())
-    next = r.u64()
-    end = r.u64()
-    removed = r.u64()
-    records = r.items(r.u32(), 45, STREAM_READ_ITEMS_MAX, REPLY_VALUE_MAX, read_stream_fetched_record)
-    files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_stream_file) if r.more and r.flag() else None
-    return StreamFetchReply(data_id=data_id, next=next, end=end, removed=removed, records=records, files=files)
+    _data_id = r.non_zero(r.u64())
+    _next = r.u64()
+    _end = r.u64()
+    _removed = r.u64()
+    _records = r.items(r.u32(), 45, STREAM_READ_ITEMS_MAX, REPLY_VALUE_MAX, read_stream_fetched_record)
+    _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_stream_file) if r.more and r.flag() else None
+    return StreamFetchReply(data_id=_data_id, next=_next, end=_end, removed=_removed, records=_records, files=_files)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1558,8 +1558,8 @@ def write_stream_delete_request(w: Writer, v: StreamDeleteRequest) -> None:
 
 
 def read_stream_delete_request(r: Reader) -> StreamDeleteRequest:
-    route = r.route(ROUTE_BYTES_MAX)
-    return StreamDeleteRequest(route=route)
+    _route = r.route(ROUTE_BYTES_MAX)
+    return StreamDeleteRequest(route=_route)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1596,9 +1596,9 @@ def write_stream_begin_wait_request(w: Writer, v: StreamBeginWaitRequest) -> Non
 
 
 def read_stream_begin_wait_request(r: Reader) -> StreamBeginWaitRequest:
-    route = r.route(ROUTE_BYTES_MAX)
-    wait = r.u32()
-    return StreamBeginWaitRequest(route=route, wait=wait)
+    _route = r.route(ROUTE_BYTES_MAX)
+    _wait = r.u32()
+    return StreamBeginWaitRequest(route=_route, wait=_wait)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1621,9 +1621,9 @@ def write_stream_begin_wait_reply(w: Writer, v: StreamBeginWaitReply) -> None:
 
 def read_stream_begin_wait_reply(r: Reader) -> StreamBeginWaitReply:
     r.constant(r.u8(), 0)
-    append_session = r.u64()
-    next_offset = r.u64()
-    return StreamBeginWaitReply(append_session=append_session, next_offset=next_offset)
+    _append_session = r.u64()
+    _next_offset = r.u64()
+    return StreamBeginWaitReply(append_session=_append_session, next_offset=_next_offset)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1646,9 +1646,9 @@ def write_stream_locate_request(w: Writer, v: StreamLocateRequest) -> None:
 
 
 def read_stream_locate_request(r: Reader) -> StreamLocateRequest:
-    selector = r.route(ROUTE_BYTES_MAX)
-    since = r.u64() if r.flag() else None
-    return StreamLocateRequest(selector=selector, since=since)
+    _selector = r.route(ROUTE_BYTES_MAX)
+    _since = r.u64() if r.flag() else None
+    return StreamLocateRequest(selector=_selector, since=_since)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1671,9 +1671,9 @@ def write_stream_locate_reply(w: Writer, v: StreamLocateReply) -> None:
 
 def read_stream_locate_reply(r: Reader) -> StreamLocateReply:
     r.constant(r.u8(), 0)
-    position = r.u64()
-    data_id = r.non_zero(r.u64())
-    return StreamLocateReply(position=position, data_id=data_id)
+    _position = r.u64()
+    _data_id = r.non_zero(r.u64())
+    return StreamLocateReply(position=_position, data_id=_data_id)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1697,10 +1697,10 @@ def write_stream_notify(w: Writer, v: StreamNotify) -> None:
 
 
 def read_stream_notify(r: Reader) -> StreamNotify:
-    subscription_id = r.u64()
-    concrete_route = r.route(ROUTE_BYTES_MAX)
-    json = r.text(STREAM_NOTIFY_BYTES_MAX)
-    return StreamNotify(subscription_id=subscription_id, concrete_route=concrete_route, json=json)
+    _subscription_id = r.u64()
+    _concrete_route = r.route(ROUTE_BYTES_MAX)
+    _json = r.text(STREAM_NOTIFY_BYTES_MAX)
+    return StreamNotify(subscription_id=_subscription_id, concrete_route=_concrete_route, json=_json)
 
 STREAM_BEGIN: Final[Operation[StreamBeginRequest, StreamBeginReply]] = Operation(
     name="stream.begin",

@@ -3,24 +3,24 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass as _dataclass
 from typing import TYPE_CHECKING
 
-from .._base.failures import naming
-from .._core.method import Instant, encode_instant
+from .._base.failures import naming as _naming
+from .._core.method import Instant, encode_instant as _encode_instant
 from .stream import (
     STREAM_DELETE,
     STREAM_LOCATE,
-    StreamDeleteRequest,
+    StreamDeleteRequest as WireStreamDeleteRequest,
     StreamLocateReply as WireStreamLocateReply,
-    StreamLocateRequest,
+    StreamLocateRequest as WireStreamLocateRequest,
 )
 
 if TYPE_CHECKING:
     from .._core.engine import Engine
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@_dataclass(frozen=True, slots=True, kw_only=True)
 class StreamLocation:
     """The result of stream.locate."""
 
@@ -37,6 +37,9 @@ def decode_stream_location(r: WireStreamLocateReply) -> StreamLocation:
     )
 
 
+_stream_location_decode = decode_stream_location
+
+
 class StreamMethods:
     """The generated methods of the stream client."""
 
@@ -51,11 +54,11 @@ class StreamMethods:
         stream.session_already_active, stream.backend_error, storage.corrupt.
         route: The stream.
         """
-        with naming(STREAM_DELETE, route):
-            request = StreamDeleteRequest(
+        with _naming(STREAM_DELETE, route):
+            _request = WireStreamDeleteRequest(
                 route=route,
             )
-        await self._engine.ask(STREAM_DELETE, request)
+        await self._engine.ask(STREAM_DELETE, _request)
 
     async def locate(self, selector: str, *, since: Instant | None = None) -> StreamLocation:
         """Returns the position after the last record of the streams that match a selector, or the position of a time. A
@@ -66,9 +69,9 @@ class StreamMethods:
         since: Find the first record that was stored at or after this time. It is truncated to milliseconds. The
         default is unset.
         """
-        with naming(STREAM_LOCATE, selector):
-            request = StreamLocateRequest(
+        with _naming(STREAM_LOCATE, selector):
+            _request = WireStreamLocateRequest(
                 selector=selector,
-                since=None if since is None else encode_instant("since", since),
+                since=None if since is None else _encode_instant("since", since),
             )
-        return decode_stream_location(await self._engine.ask(STREAM_LOCATE, request))
+        return _stream_location_decode(await self._engine.ask(STREAM_LOCATE, _request))

@@ -142,7 +142,7 @@ class KvTransaction:
         with naming(self._tx.op, self._route):
             if page_size is not None:
                 check_number("page_size", page_size, 1, KV_SCAN_PAGE_MAX)
-            if not self._tx.session.hello.capabilities & Capability.KV_SCAN_EXCLUSIVE:
+            if not self._tx.session.capabilities & Capability.KV_SCAN_EXCLUSIVE:
                 raise failure("conn.unsupported", "the broker cannot resume a scan after a key")
             low, high = limits(
                 bytes_of(prefix or b"", "prefix"), bytes_of(start or b"", "start"), bytes_of(end or b"", "end")

@@ -101,6 +101,7 @@ class OutboxBatches:
         if any(not one.key for one in entry.headers or ()):
             raise invalid("the name of a header must not be empty")
         request = self._request(entry)
+        engine.require(OUTBOX.needs(request))
         large = may_need_files(entry.body, None) and plan(engine, draft_of(OUTBOX, request))
         wire_size = inf if large else len(encode(OUTBOX, request)) - self._empty_size
         frame_max = inf if engine.latest is None else engine.latest.frame_max

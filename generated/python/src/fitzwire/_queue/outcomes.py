@@ -71,7 +71,7 @@ def batches(session: Session, outcomes: Iterable[Outcome]) -> Iterator[tuple[Que
         for part in parts:
             request = QueueSettleRequest(route=route, settlements=tuple([one.settlement for one in part]))
             tokens = [one.settlement.token for one in part if one.unconfirmed]
-            if tokens and session.hello.capabilities & Capability.WORKERS:
+            if tokens and session.capabilities & Capability.WORKERS:
                 request.unconfirmed = tuple(tokens)
             yield request, part
 
@@ -113,7 +113,7 @@ class Outcomes:
     def flush(self) -> None:
         """Writes the outcomes that are ready. They wait while there is no session, or its broker lacks SETTLE."""
         session = self._engine.connected if self._ready else None
-        if session is None or not session.hello.capabilities & Capability.JOBS:
+        if session is None or not session.capabilities & Capability.JOBS:
             return
         ready, self._ready = self._ready, []
         for request, part in batches(session, [one for one in ready if one in self.unanswered]):

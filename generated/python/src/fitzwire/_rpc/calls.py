@@ -145,7 +145,7 @@ class Calls:
         self._count = 0
 
     def check_support(self) -> None:
-        if not self._session.hello.capabilities & Capability.RPC_CANCELLATION:
+        if not self._session.capabilities & Capability.RPC_CANCELLATION:
             raise failure("conn.unsupported", "the broker does not support RPC cancellation")
 
     def next_id(self) -> str:

@@ -37,6 +37,7 @@ async def pack(engine: Engine, draft: RequestDraft[Q], error: FitzError) -> Q:
     if len(draft.items) > QUEUE_BATCH_MAX:
         raise invalid(f"a batch has at most {QUEUE_BATCH_MAX} entries (queue_batch_max), not {len(draft.items)}")
     draft.check(emptied(unpacked, NO_ID))
+    engine.require(needs(unpacked))  # the request that names the upload no longer shows what its items need
     content = bytearray()
     for index, item in enumerate(draft.items):
         try:
@@ -58,6 +59,13 @@ def is_valid(draft: RequestDraft[Q], request: Q) -> bool:
     except FitzError:
         return False
     return True
+
+
+def needs(request: QueueEnqueueBatchRequest | CommitApplyRequest) -> int:
+    """Returns the capabilities that a request and its items need."""
+    if isinstance(request, CommitApplyRequest):
+        return COMMIT_APPLY.needs(request)
+    return QUEUE_ENQUEUE_BATCH.needs(request)
 
 
 def encode_item(request: QueueEnqueueBatchRequest | CommitApplyRequest, index: int) -> bytes:

@@ -54,8 +54,8 @@ class OneWay(Named, Generic[Request]):
     check: Callable[[str], object]
     """Checks a route or selector. Raises RouteError."""
     request: Codec[Request]
-    needs: Callable[[Request], int] | None = None
-    """Returns the capabilities that a broker must have for a request. None: it never needs any."""
+    needs: Callable[[Request], int] = lambda _: 0
+    """Returns the capabilities that a broker must have for a request."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

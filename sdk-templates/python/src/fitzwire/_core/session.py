@@ -149,6 +149,8 @@ class Session:
     """
 
     hello: ServerHello
+    capabilities: int
+    """What the broker has announced, as a set of 64 bits."""
 
     def __init__(self, engine: Engine, token: str, second: bool) -> None:
         """A second session carries the blocks of transfers. It has no part in the byte window or the stats."""
@@ -211,7 +213,7 @@ class Session:
         if self.over is not None:
             raise changed(self.over)
         name = self.engine.options.service_name
-        if name is not None and self.hello.capabilities & Capability.SESSION_METADATA:
+        if name is not None and self.capabilities & Capability.SESSION_METADATA:
             self._write(record(SESSION_METADATA, SessionMetadata(service_name=name.strip())))
 
     # Requests.
@@ -475,11 +477,10 @@ class Session:
 
     def require(self, op: OneWay[Q], request: Q) -> None:
         """Fails unless the broker has the capabilities that a request needs."""
-        if op.needs is not None:
-            self.require_all(op.needs(request))
+        self.require_all(op.needs(request))
 
     def require_all(self, capabilities: int) -> None:
-        if missing := int(capabilities) & ~int(self.hello.capabilities):
+        if missing := int(capabilities) & ~self.capabilities:
             names = ", ".join(str(one.name).lower() for one in Capability(missing))
             raise failure("conn.unsupported", f"the broker lacks the capability {names}")
 
@@ -529,7 +530,8 @@ class Session:
         if type != SERVER_HELLO.type:
             raise violation("the first record is neither a hello nor a rejection")
         self.hello = decode(SERVER_HELLO, value, "hello")
-        missing = WANTED & ~self.hello.capabilities
+        self.capabilities = self.hello.capabilities
+        missing = WANTED & ~self.capabilities
         if missing:
             lacks = " and ".join(str(bit.name).lower() for bit in Capability if bit & missing)
             raise failure("conn.unsupported", f"the broker lacks {lacks}, which this SDK needs")

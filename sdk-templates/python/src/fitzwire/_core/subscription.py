@@ -1,4 +1,4 @@
-"""The subscription that is restored after a reconnect. Notices, hints and schedules all come through it."""
+"""The subscription that is restored after a reconnect. Every domain but that of leases uses it."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import AsyncIterator, Callable
 from dataclasses import dataclass
 from datetime import datetime
-from typing import Any, Final, Literal, TypeAlias
+from typing import Any, Final, Generic, Literal, Self, TypeAlias, TypeVar
 
 from .._base.channel import Channel
 from .._base.clock import sleep
@@ -22,6 +22,9 @@ from .engine import Engine
 from .options import check_number
 from .registration import Source, Watcher
 from .session import Session, check
+
+T = TypeVar("T")
+S = TypeVar("S")
 
 BUFFER_MAX: Final = 1 << 16
 """Largest buffer of a subscription."""
@@ -68,38 +71,44 @@ async def subscribe(
     engine: Engine, source: Source[NoticeEvent], pattern: str, buffer: int = SUBSCRIPTION_BUFFER, merged: bool = False
 ) -> NoticeSubscription:
     """Merged: one unread item stands for all behind it, because the reader only wants to know when to read again."""
+    return await subscribe_as(NoticeSubscription, engine, source, pattern, buffer, merged)
+
+
+async def subscribe_as(
+    kind: Callable[[Engine, str, Channel[T | NoticeGap]], S],
+    engine: Engine,
+    source: Source[T | NoticeGap],
+    pattern: str,
+    buffer: int,
+    merged: bool = False,
+) -> S:
+    """Is `subscribe` for any kind of RestoredSubscription."""
     with engine.operating(source.feed.subscribe, pattern):
         check(source.feed.subscribe, pattern)
         check_number("buffer", buffer, 1, BUFFER_MAX)
-        keeper = Keeper(engine, source, pattern, buffer, merged)
+        keeper = Keeper[T](engine, source, pattern, buffer, merged)
         while True:
             try:
                 await keeper.register(await engine.ready())
-                return NoticeSubscription(engine, pattern, keeper.items)
+                return kind(engine, pattern, keeper.items)
             except BaseException as error:
                 if not is_unsent(error):
                     keeper.items.close()
                     raise
 
 
-class NoticeSubscription(AsyncIterator[NoticeEvent]):
-    """A stream of notices that is restored after a reconnect, and has gaps where notices are missing.
+class RestoredSubscription(AsyncIterator[T | NoticeGap]):
+    """A stream of items that is restored after a reconnect, and has gaps where items are missing."""
 
-    The hints of KV and of queues and the occurrences of schedules come as notices, too.
-
-    Behind its last item it raises SubscriptionLost when the client was closed, or the refusal that keeps it from coming
-    back. It ends when it is closed or when the program has no reference to it any more.
-    """
-
-    def __init__(self, engine: Engine, pattern: str, items: Channel[NoticeEvent]) -> None:
+    def __init__(self, engine: Engine, pattern: str, items: Channel[T | NoticeGap]) -> None:
         self.pattern = pattern
         """What was subscribed to."""
         self._engine = engine
         self._items = items
         self._loop = asyncio.get_running_loop()
 
-    async def __anext__(self) -> NoticeEvent:
-        """Returns the next notice or gap, or waits for it. A call that is cancelled takes nothing."""
+    async def __anext__(self) -> T | NoticeGap:
+        """Returns the next item or gap, or waits for it. A call that is cancelled takes nothing."""
         item = await anext(self._items)
         if isinstance(item, NoticeGap):
             lost = subscription_lost(self.pattern, item.reason, item.lost)
@@ -111,7 +120,7 @@ class NoticeSubscription(AsyncIterator[NoticeEvent]):
         """Ends the subscription at once."""
         await self._items.aclose()
 
-    async def __aenter__(self) -> NoticeSubscription:
+    async def __aenter__(self) -> Self:
         return self
 
     async def __aexit__(self, *_: object) -> None:
@@ -122,11 +131,30 @@ class NoticeSubscription(AsyncIterator[NoticeEvent]):
             self._loop.call_soon_threadsafe(self._items.close)
 
 
-class Keeper:
+class NoticeSubscription(RestoredSubscription[Notice]):
+    """A stream of notices that is restored after a reconnect, and has gaps where notices are missing.
+
+    The hints of KV and of queues and the occurrences of schedules come as notices, too.
+
+    Behind its last item it raises SubscriptionLost when the client was closed, or the refusal that keeps it from coming
+    back. It ends when it is closed or when the program has no reference to it any more.
+    """
+
+    # These two keep their released signatures.
+
+    async def __anext__(self) -> NoticeEvent:
+        """Returns the next notice or gap, or waits for it. A call that is cancelled takes nothing."""
+        return await super().__anext__()
+
+    async def __aenter__(self) -> NoticeSubscription:
+        return self
+
+
+class Keeper(Generic[T]):
     """Keeps a registration for a subscription (N-15), to which it has no reference, so that a dropped one ends."""
 
-    def __init__(self, engine: Engine, source: Source[NoticeEvent], pattern: str, buffer: int, merged: bool) -> None:
-        self.items: Channel[NoticeEvent] = Channel(engine.check_process, buffer, gap_for, self._stop)
+    def __init__(self, engine: Engine, source: Source[T | NoticeGap], pattern: str, buffer: int, merged: bool) -> None:
+        self.items: Channel[T | NoticeGap] = Channel(engine.check_process, buffer, gap_for, self._stop)
         self._engine = engine
         self._source = source
         self._pattern = pattern
@@ -138,7 +166,7 @@ class Keeper:
         engine.life.add_done_callback(self._client_closed)
 
     async def register(self, session: Session, gap: NoticeGap | None = None) -> None:
-        """Subscribes in one session. The gap comes in front of its notices."""
+        """Subscribes in one session. The gap comes in front of its items."""
 
         def began() -> None:
             self._since = self._engine.clock.now()
@@ -149,7 +177,7 @@ class Keeper:
         self._leave = lambda: session.registrations.unwatch(self._pattern, watcher)
         await session.registrations.watch(self._pattern, watcher)
 
-    def _offer(self, item: NoticeEvent) -> None:
+    def _offer(self, item: T | NoticeGap) -> None:
         if not (self._merged and self.items.unread):
             self.items.offer(item)
 
@@ -184,7 +212,7 @@ class Keeper:
             self._restoring.cancel()
 
 
-def gap_for(dropped: list[NoticeEvent], _: object) -> list[NoticeEvent]:
+def gap_for(dropped: list[T | NoticeGap], _: object) -> list[T | NoticeGap]:
     """Returns one gap for items. Only the count of an overflow is complete, so that any other reason wins."""
     gaps = [item if isinstance(item, NoticeGap) else NoticeGap("overflow", 1) for item in dropped]
     leading = next((gap for gap in gaps if gap.reason != "overflow"), gaps[0])
