@@ -7,14 +7,26 @@ import (
 	"github.com/fitzwire/fitz/codegen/source"
 )
 
-// blocking writes the base class of a domain's blocking client. Each method has the signature and the documentation of
-// the async one, and calls it on the background event loop.
+// blocking writes a domain's blocking client, or the base class of the hand-written one. Each method has the signature
+// and the documentation of the async one, and calls it on the background event loop.
 func (f *file) blocking(d *descriptor.Domain) error {
+	s, base := subscription(d), f.use("..sync._connection", "Domain")
+	if s != nil {
+		f.declareBlockingSubscription(s)
+	}
 	f.section()
-	f.P("class Blocking%sMethods(%s):", source.Pascal(d.Name), f.use("..sync._connection", "Domain"))
-	f.docstring("    ", "The generated methods of the blocking "+d.Name+" client.")
+	if d.Client != nil {
+		f.P("class %s(%s):", clientName(d), base)
+		f.docstring("    ", "The blocking form of `fitzwire."+clientName(d)+"`.")
+	} else {
+		f.P("class Blocking%sMethods(%s):", source.Pascal(d.Name), base)
+		f.docstring("    ", "The generated methods of the blocking "+d.Name+" client.")
+	}
 	for _, m := range d.Methods() {
 		f.blockingMethod(m)
+	}
+	if s != nil {
+		f.blockingSubscribeMethod(s)
 	}
 	return nil
 }

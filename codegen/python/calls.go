@@ -31,23 +31,41 @@ func (f *file) calls() error {
 			f.P("    }")
 		}
 	}
-	f.section()
-	f.P("async def call_named(client: %s, name: str, v: dict[str, %s]) -> %[2]s:", f.use(".._client", "Client"), json)
-	f.docstring("    ", source.CallComment)
-	for _, m := range f.Methods() {
-		f.P("    if name == %s:", quoted(m.Text()))
-		f.P("        return await call_%s(client, v)", m.Domain.Full(m.SDKName))
-	}
-	f.P(`    raise ValueError(f"there is no method {name}")`)
+	f.use(".._client", "Client")
 	for _, m := range f.Methods() {
 		f.call(m)
 	}
+	f.section()
+	f.P("METHODS: Final[Mapping[str, Callable[[Client, dict[str, Any]], %s[Any]]]] = {", f.use("collections.abc", "Awaitable"))
+	for _, m := range f.Methods() {
+		f.P("    %s: %s,", quoted(m.Text()), caller(m))
+	}
+	f.P("}")
+	f.section()
+	f.P("async def call_named(client: Client, name: str, v: dict[str, Any]) -> Any:")
+	f.docstring("    ", source.CallComment)
+	f.P("    if name not in METHODS:")
+	f.P(`        raise ValueError(f"there is no method {name}")`)
+	f.P("    return await METHODS[name](client, v)")
+	f.section()
+	f.P("SUBSCRIPTIONS: %s[%s[str, tuple[%s[[Client], Any], %[3]s[[Any], Any]]]] = {",
+		f.use("typing", "Final"), f.use("collections.abc", "Mapping"), f.use("collections.abc", "Callable"))
+	for _, s := range f.Subscriptions() {
+		f.P("    %s: (lambda client: client.%s.%s, show_%s),", quoted(s.Text()), local(s.Domain.Name), local(s.SDKName), s.Item.Name)
+	}
+	f.P("}")
+	f.docstring("", "The generated subscriptions by name: a function that returns the method, and one that shows an item.")
 	return nil
+}
+
+// caller is the name of the function that calls a method.
+func caller(m *descriptor.Method) string {
+	return "call_" + source.Pascal(m.Domain.Name) + "_" + m.SDKName
 }
 
 func (f *file) call(m *descriptor.Method) {
 	f.section()
-	f.P("async def call_%s(client: Client, v: dict[str, Any]) -> Any:", m.Domain.Full(m.SDKName))
+	f.P("async def %s(client: Client, v: dict[str, Any]) -> Any:", caller(m))
 	f.arguments("    ", m.Inputs())
 	call := fmt.Sprintf("client.%s.%s(**given)", local(m.Domain.Name), local(m.SDKName))
 	switch {

@@ -64,6 +64,14 @@ func operationConstant(op *descriptor.Operation) string {
 	return exchangeConstant(op.Domain.Full(op.Name))
 }
 
+// methodConstant is the name of the constant that describes a method's operation under the method's name.
+func methodConstant(m *descriptor.Method) string {
+	if m.Other {
+		return operationConstant(m.Operation) + "_as_" + constant(m.SDKName) // no other constant has lower case
+	}
+	return operationConstant(m.Operation)
+}
+
 // sharedModules are the generated modules that belong to no domain.
 var sharedModules = strings.Fields("blocking bounds calls clients defaults errors messages methods names registry routes telemetry")
 

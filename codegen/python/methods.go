@@ -11,19 +11,31 @@ import (
 
 // exports writes the module from which the package takes the public types of all generated methods.
 func (f *file) exports() error {
-	f.P("")
-	f.P("__all__ = [")
+	var names []string
 	for _, d := range f.Domains {
 		for _, t := range d.Types {
-			f.P("    %s,", quoted(f.use("."+methodsModule(d), source.Pascal(t.Name))))
+			names = append(names, f.public(t))
+		}
+		for _, name := range clientClasses(d) {
+			names = append(names, f.use("."+methodsModule(d), name))
 		}
 	}
-	f.P("]")
+	f.all(names)
 	return nil
 }
 
-// methods writes the public types of a domain and the base class of its client. The class exists even without methods,
-// so that the first one needs no change to hand-written code.
+// all writes the list of a module's exports.
+func (f *file) all(names []string) {
+	f.P("")
+	f.P("__all__: list[str] = [")
+	for _, name := range names {
+		f.P("    %s,", quoted(name))
+	}
+	f.P("]")
+}
+
+// methods writes the public types of a domain, and its client or the base class of the hand-written one. That class
+// exists even without methods, so that the first one needs no change to hand-written code.
 func (f *file) methods(d *descriptor.Domain) error {
 	f.P("")
 	f.P("if %s:", f.use("typing", "TYPE_CHECKING"))
@@ -31,14 +43,26 @@ func (f *file) methods(d *descriptor.Domain) error {
 	for _, t := range d.Types {
 		f.declare(t)
 	}
+	s := subscription(d)
+	if s != nil {
+		f.declareSubscription(s)
+	}
 	f.section()
-	f.P("class %sMethods:", source.Pascal(d.Name))
-	f.docstring("    ", "The generated methods of the "+d.Name+" client.")
+	if d.Client != nil {
+		f.P("class %s:", clientName(d))
+		f.docstring("    ", descriptor.Sentence(d.Client.Doc))
+	} else {
+		f.P("class %sMethods:", source.Pascal(d.Name))
+		f.docstring("    ", "The generated methods of the "+d.Name+" client.")
+	}
 	f.P("")
 	f.P("    def __init__(self, engine: Engine) -> None:")
 	f.P("        self._engine = engine")
 	for _, m := range d.Methods() {
 		f.method(m)
+	}
+	if s != nil {
+		f.subscribeMethod(s)
 	}
 	return nil
 }
@@ -90,6 +114,9 @@ func (f *file) ask(m *descriptor.Method, operation string) string {
 	if m.Attaches() {
 		arguments += ", attachment"
 	}
+	if m.Wait != nil {
+		arguments += ", wait=" + f.waitSeconds(m.Wait)
+	}
 	switch {
 	case slices.ContainsFunc(m.Request.Fields, (*descriptor.Field).NamesFiles):
 		return fmt.Sprintf("await %s(self._engine, %s)", f.helper(".._durable.sending", "ask_sending"), arguments)
@@ -99,8 +126,24 @@ func (f *file) ask(m *descriptor.Method, operation string) string {
 	return fmt.Sprintf("await self._engine.ask(%s)", arguments)
 }
 
+// waitSeconds returns the expression for how long the broker may park the request of a long poll.
+func (f *file) waitSeconds(wait *descriptor.Field) string {
+	value := "_request." + local(wait.Name)
+	if wait.Optional() {
+		absent := "0"
+		if wait.Default != nil {
+			absent = f.limit(wait.Default)
+		}
+		value = fmt.Sprintf("(%s if %s is None else %[2]s)", absent, value)
+	}
+	if wait.Unit == "ms" {
+		value += " / 1000"
+	}
+	return value
+}
+
 func (f *file) method(m *descriptor.Method) {
-	operation, result := f.of(m.Domain, operationConstant(m.Operation)), f.resultType(m)
+	operation, result := f.of(m.Domain, methodConstant(m)), f.resultType(m)
 	if m.Pager != nil {
 		result = f.use("collections.abc", "AsyncGenerator") + "[" + result + ", None]"
 	}
@@ -164,23 +207,4 @@ func (f *file) pages(pager *descriptor.Pager, operation string) {
 	f.P("        ):")
 	f.P("            for _one in _page.%s:", local(pager.Items.Name))
 	f.P("                yield %s", f.decode(pager.Items.Elem, "_one"))
-}
-
-// needs writes which capabilities a request of an operation needs, if it can need any.
-func (f *file) needs(op *descriptor.Operation) {
-	requirements := op.Requirements()
-	if op.API == nil && op.Needs != "" { // a hand-written method sends it
-		requirements = []descriptor.Need{{Capability: op.Needs}}
-	}
-	var terms []string
-	for _, need := range requirements {
-		term := f.use(".session", "Capability") + "." + constant(need.Capability)
-		if need.Field != nil {
-			term = fmt.Sprintf("(0 if request.%s is None else %s)", local(need.Field.Name), term)
-		}
-		terms = append(terms, term)
-	}
-	if len(terms) > 0 {
-		f.P("    needs=lambda request: %s,", strings.Join(terms, " | "))
-	}
 }

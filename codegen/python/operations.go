@@ -41,6 +41,12 @@ func (f *file) operation(op *descriptor.Operation) {
 	f.docstring("", descriptor.Sentence(op.Doc), op.Refusals(), descriptor.Rules(op.Clauses))
 }
 
+// otherMethod writes the copy of an operation by whose name errors and hooks know one of its other methods.
+func (f *file) otherMethod(m *descriptor.Method) {
+	f.P("")
+	f.P("%s: Final = %s(%s, name=%s)", methodConstant(m), f.use("dataclasses", "replace"), operationConstant(m.Operation), quoted(m.Text()))
+}
+
 // feedConstant is the name of the constant that feed writes.
 func feedConstant(d *descriptor.Domain) string { return constant(d.Name) + "_FEED" }
 

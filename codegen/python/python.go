@@ -44,13 +44,15 @@ func Print(p *descriptor.Protocol) ([]output.File, error) {
 	add("errors", "The classes of errors, and what codes and conditions mean.", (*file).errors)
 	add("messages", "The table of all records, for tests and the driver.", (*file).messages)
 	for _, d := range p.ClientDomains() {
-		if d.Scheme == "" && len(d.Methods()) == 0 {
+		if d.Scheme == "" && len(d.Methods()) == 0 && d.Client == nil {
 			continue // a domain without routes, such as commit, has no client of its own
 		}
 		add(methodsModule(d), "The generated methods of "+d.Name+".", func(f *file) error { return f.methods(d) })
 		add(blockingModule(d), "The generated blocking methods of "+d.Name+".", func(f *file) error { return f.blocking(d) })
 	}
 	add("methods", "The public types of all generated methods.", (*file).exports)
+	add("clients", "The generated clients of domains.", (*file).clients)
+	add("blocking", "The generated blocking clients of domains.", (*file).blockingClients)
 	add("calls", "The generated methods by name, for the driver.", (*file).calls)
 	add("names", "The texts that programs see.", (*file).names)
 	add("registry", "What a client knows of a record before it reads it.", (*file).registry)

@@ -29,6 +29,11 @@ func (f *file) domain(d *descriptor.Domain) error {
 	for _, op := range d.Operations {
 		f.operation(op)
 	}
+	for _, m := range d.Methods() {
+		if m.Other {
+			f.otherMethod(m)
+		}
+	}
 	if feed := d.Feed(); feed != nil {
 		f.feed(feed)
 	}
@@ -148,12 +153,22 @@ func (f *file) union(r *descriptor.Record) {
 }
 
 // attribute is the expression by which the function that writes a record gets a field.
-func attribute(field *descriptor.Field) string { return "v." + local(field.Name) }
+func attribute(field *descriptor.Field) string {
+	if field.Extends != nil {
+		return variable(field)
+	}
+	return "v." + local(field.Name)
+}
 
 // write writes the function that writes the fields of a record.
 func (f *file) write(r *descriptor.Record) {
 	f.section()
 	f.P("def %s(w: %s, v: %s) -> None:", writer(r), f.use(".._base.codec", "Writer"), typeName(r))
+	for _, field := range r.Fields {
+		if field.Extends != nil {
+			f.collect(field)
+		}
+	}
 	if r.Status != nil {
 		f.P("    w.u8(%d)", r.Status.Status)
 	}
@@ -266,7 +281,7 @@ func (f *file) writingUnnamed(field *descriptor.Field, value string) string {
 		if field.Const != nil {
 			return fmt.Sprintf("w.u%d(%s)", field.Bits, f.limit(field.Const))
 		}
-		return fmt.Sprintf("w.u%d(%s)", field.Bits, f.checked(field, "w", value))
+		return fmt.Sprintf("w.%s(%s)", numberType(field), f.checked(field, "w", value))
 	case descriptor.Text:
 		if field.Above == "cut" {
 			value = fmt.Sprintf("%s(%s, %s)", f.use(".._base.codec", "cut_text"), value, most)
@@ -295,6 +310,10 @@ func (f *file) read(r *descriptor.Record) {
 	for _, field := range r.Fields {
 		if field.Const != nil {
 			f.P("    r.constant(r.u%d(), %s)", field.Bits, f.limit(field.Const))
+			continue
+		}
+		if field.Extends != nil {
+			f.merge(field)
 			continue
 		}
 		value := f.reading(field)
@@ -330,7 +349,7 @@ func (f *file) reading(field *descriptor.Field) string {
 	case descriptor.UUID:
 		return "r.uuid()"
 	case descriptor.Number, descriptor.Enumeration:
-		return f.checked(field, "r", fmt.Sprintf("r.u%d()", field.Bits))
+		return f.checked(field, "r", "r."+numberType(field)+"()")
 	case descriptor.Text:
 		return fmt.Sprintf("r.text(%s%s)", most, rest)
 	case descriptor.Route:
@@ -366,6 +385,14 @@ func (f *file) readingList(field *descriptor.Field) string {
 	return fmt.Sprintf("r.items(%s, %d, %s, %s, %s)", count, field.Elem.Smallest, f.bound(field.Bound), f.bound(field.Bytes), element)
 }
 
+// numberType is the method of the reader and the writer for a number.
+func numberType(field *descriptor.Field) string {
+	if field.Signed {
+		return fmt.Sprint("i", field.Bits)
+	}
+	return fmt.Sprint("u", field.Bits)
+}
+
 // checked is a number with the checks of its field.
 func (f *file) checked(field *descriptor.Field, rw, number string) string {
 	if field.Enum != nil && field.Enum.Closed {
@@ -380,10 +407,15 @@ func (f *file) checked(field *descriptor.Field, rw, number string) string {
 	least, most := "0", ""
 	if field.Min != nil {
 		least = f.limit(field.Min)
+	} else if field.Signed {
+		least = fmt.Sprint(int64(-1) << (field.Bits - 1))
 	}
-	if field.Ceiling() != nil {
+	switch {
+	case field.Ceiling() != nil:
 		most = f.limit(field.Max)
-	} else {
+	case field.Signed:
+		most = fmt.Sprint(uint64(1)<<(field.Bits-1) - 1)
+	default:
 		most = f.use("math", "inf")
 	}
 	return fmt.Sprintf("%s.within(%s, %s, %s)", rw, number, least, most)
@@ -393,7 +425,7 @@ func (f *file) limit(l *descriptor.Limit) string {
 	if l.Bound != nil {
 		return f.bound(l.Bound)
 	}
-	return fmt.Sprint(l.Value)
+	return l.Literal()
 }
 
 // bound is the name of a bound. What has none is bounded by the record.

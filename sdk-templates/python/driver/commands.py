@@ -10,6 +10,7 @@ import math
 import random
 import ssl
 from collections.abc import AsyncIterator, Callable, Coroutine
+from functools import partial
 from typing import Any, TypeAlias
 
 from call import Call, Handle, Result
@@ -30,13 +31,14 @@ from fitzwire import (
     NoticeEvent,
     NoticeGap,
     NoticeSubscription,
+    QueueEntry,
     Reset,
     RpcRequest,
     Stale,
     Subscription,
     connect,
 )
-from fitzwire.testing import SPEC_VERSION, call_named
+from fitzwire.testing import SPEC_VERSION, SUBSCRIPTIONS, call_named, parse_queue_entry
 
 Command: TypeAlias = Callable[[Call], Coroutine[Any, Any, Result | None]]
 
@@ -66,7 +68,7 @@ ARGUMENTS = set(
     offset entries follow from types except_types type_prefix cron single
     if_version version from_end since_ms data_id fail_on_removed parts lease fence
     body_max transfers source hold zeros discard download attachment attachments level full max_messages max_bytes
-    number complete_on_return stop_when_stuck naive jump in_doubt service_name headers events
+    number complete_on_return stop_when_stuck naive jump in_doubt service_name headers events options
     """.split()
 )
 """The arguments of all commands."""
@@ -439,6 +441,24 @@ def notice_event(item: NoticeEvent) -> Result:
     backlog = {} if item.backlog is None else {"backlog": dataclasses.asdict(item.backlog)}
     due = {} if item.due is None else {"due_ms": round(item.due.timestamp() * 1000)}
     return {"route": item.route, "bytes": item.body.hex(), **backlog, **due}
+
+
+async def subscribe_named(name: str, call: Call) -> None:
+    """Opens a generated subscription."""
+    method, show = SUBSCRIPTIONS[name]
+    items = await method(call.client)(call.args.get("selector") or "", **call.given("buffer"))
+    keep_subscription(
+        call, items, lambda item: notice_event(item) if isinstance(item, NoticeGap) else {"values": show(item)}
+    )
+
+
+COMMANDS.update({name: partial(subscribe_named, name) for name in SUBSCRIPTIONS})
+
+
+def entry_of(args: Result, **given: Any) -> QueueEntry:
+    """Returns a message with the job options of a command, which are in the form of `method.call`."""
+    options: Result = args.get("options") or {}
+    return dataclasses.replace(parse_queue_entry({"body": "", **options}), body=body_of(args), **given)
 
 
 # Calls.

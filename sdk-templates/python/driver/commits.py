@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from call import Call, Result
-from commands import body_of, command
+from commands import body_of, command, entry_of
 from durable import binary, integers, message_of, stream_entry
 from failure import Failure
 from payloads import attaching
 
-from fitzwire import Commit, QueueEntry
+from fitzwire import Commit
 
 
 def add_part(commit: Commit, part: Result) -> None:
@@ -28,7 +28,7 @@ def add_part(commit: Commit, part: Result) -> None:
             commit.append(route, stream_entry(part), **integers(part, "expected_offset"))
         case "send":
             headers: dict[str, str] = part.get("headers") or {}
-            commit.send(route, QueueEntry(body, headers=headers, **times, **integers(part, "max_attempts")))
+            commit.send(route, entry_of(part, headers=headers, **times, **integers(part, "max_attempts")))
         case kind:
             raise Failure(f"there is no such kind of part: {kind}")
 

@@ -5,11 +5,9 @@ from __future__ import annotations
 import dataclasses
 
 from call import Call, Handle, Result
-from commands import body_of, command, handler_of
+from commands import body_of, command, entry_of, handler_of
 from durable import binary, integers
 from payloads import Source, attached, attaching
-
-from fitzwire import QueueEntry
 
 
 @command("source.open")
@@ -61,8 +59,10 @@ async def outbox_open(call: Call) -> None:
 
 @command("outbox.put")
 async def outbox_put(call: Call) -> Result:
-    outbox, body, delay = call.handle("outbox"), body_of(call.args), call.given("delay_ms")
-    return {"number": await (outbox.put_entry(QueueEntry(body, **delay)) if delay else outbox.put(body))}
+    outbox, delay = call.handle("outbox"), call.given("delay_ms")
+    if delay or "options" in call.args:
+        return {"number": await outbox.put_entry(entry_of(call.args, **delay))}
+    return {"number": await outbox.put(body_of(call.args))}
 
 
 @command("outbox.wait")

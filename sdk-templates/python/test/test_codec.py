@@ -99,6 +99,11 @@ def read_message(dir: str, raw: bytes) -> Found | Mistake:
     return Found(records)
 
 
+def attribute(record: object, name: str) -> str:
+    """Returns how a record spells a field. A name that Python needs, such as `from`, has an underscore."""
+    return f"{name}_" if not hasattr(record, name) and hasattr(record, f"{name}_") else name
+
+
 def same(want: Any, got: Any, where: str) -> None:
     """Compares what was read with a value of a vector. Constants are no attributes: the codec has compared them."""
     if isinstance(got, bytes):
@@ -113,9 +118,9 @@ def same(want: Any, got: Any, where: str) -> None:
         variant = fields.get("$variant")
         assert variant is None or type(got).__name__.lower().endswith(variant.replace("_", "")), where
         present = {field.name for field in dataclasses.fields(got) if getattr(got, field.name) is not None}
-        assert present <= {f"{name}_" if hasattr(got, f"{name}_") else name for name in fields}, where
+        assert present <= {attribute(got, name) for name in fields}, where
         for name, value in fields.items():
-            if hasattr(got, name):
+            if hasattr(got, name := attribute(got, name)):
                 same(value, getattr(got, name), f"{where}.{name}")
             else:
                 assert isinstance(value, int) or name in ("$variant", "envelope"), f"{where} lacks {name}"

@@ -62,7 +62,7 @@ def test_every_public_member_has_a_blocking_form_with_the_same_parameters(name: 
 
 
 def test_the_comparison_covers_every_blocking_class() -> None:
-    assert set(fitzwire.sync.__all__) - set(CLASSES) == {"Items", "QueueHandler", "RpcHandler", "connect"}
+    assert set(vars(fitzwire.sync)["__all__"]) - set(CLASSES) == {"Items", "QueueHandler", "RpcHandler", "connect"}
 
 
 def test_connect_takes_the_same_options() -> None:

@@ -8,13 +8,22 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from enum import IntEnum
 from struct import Struct
-from typing import Final, Generic, NoReturn, TypeVar
+from typing import Final, Generic, NoReturn, Protocol, TypeVar
 
 T = TypeVar("T")
 E = TypeVar("E", bound=IntEnum)
 
 UNPACK_U32: Final = Struct(">I").unpack_from
 UNPACK_U64: Final = Struct(">Q").unpack_from
+
+
+class Indexed(Protocol):
+    """An element of a carrier: the later fields of one item of a list."""
+
+    index: int
+
+
+L = TypeVar("L", bound=Indexed)
 
 
 class CodecError(ValueError):
@@ -110,6 +119,12 @@ class Reader(Checks):
 
     def u16(self) -> int:
         return int.from_bytes(self._take(2), "big")
+
+    def i32(self) -> int:
+        return int.from_bytes(self._take(4), "big", signed=True)
+
+    def i64(self) -> int:
+        return int.from_bytes(self._take(8), "big", signed=True)
 
     # The three most frequent fields are read without `_take`, whose call and slice would double their cost.
 
@@ -219,6 +234,23 @@ class Reader(Checks):
             self.oversize("too large")
         return tuple(items)
 
+    def later(self, items: Sequence[T], read: Callable[[], Sequence[L]]) -> list[tuple[L, T]]:
+        """Reads a carrier, and returns each element with the item that it names. The indexes must rise."""
+        at = self._next
+        carrier = read()
+        self._at, least = at, 0
+        for element in carrier:
+            if not least <= element.index < len(items):
+                self.out_of_range(least, len(items) - 1)
+                return []
+            least = element.index + 1
+        return [(element, items[element.index]) for element in carrier]
+
+    def absent(self, value: object) -> None:
+        """Checks that the carrier which was read last has no value for a field that an item's variant lacks."""
+        if value is not None:
+            self.oversize("out of range")
+
 
 class Writer(Checks):
     """Writes the fields of a value in wire order. The first mistake is raised."""
@@ -267,6 +299,18 @@ class Writer(Checks):
 
     def u16(self, value: int) -> None:
         self._number(value, 2)
+
+    def _signed(self, value: int, size: int) -> None:
+        try:
+            self._out += value.to_bytes(size, "big", signed=True)
+        except OverflowError:
+            self.out_of_range(-(256**size) // 2, 256**size // 2 - 1)
+
+    def i32(self, value: int) -> None:
+        self._signed(value, 4)
+
+    def i64(self, value: int) -> None:
+        self._signed(value, 8)
 
     # The two most frequent fields are written without a call of `_number`.
 

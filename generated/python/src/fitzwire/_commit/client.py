@@ -62,13 +62,17 @@ class Draft:
     attachment: Attachment | None = None
 
     @property
+    def _body_field(self) -> str:
+        return "value" if isinstance(self.part, wire.CommitPartPut | wire.CommitPartInsert) else "body"
+
+    @property
     def body(self) -> bytes:
-        return getattr(self.part, "value", None) or getattr(self.part, "body", b"")
+        return getattr(self.part, self._body_field, b"")
 
     def with_body(self, body: bytes) -> wire.CommitPart:
         if body is self.body or not self.body:
             return self.part
-        return replace(self.part, **{"value" if hasattr(self.part, "value") else "body": body})
+        return replace(self.part, **{self._body_field: body})
 
     def item(self) -> Item:
         match part := self.part:

@@ -414,10 +414,10 @@ class Engine:
             await self.pause(self.delay(RETRY_BACKOFF, attempt - 1))
             attempt += 1
 
-    async def ask(self, op: Operation[Q, A], request: Q) -> A:
-        """Carries out an operation that is one request."""
+    async def ask(self, op: Operation[Q, A], request: Q, wait: Seconds = 0) -> A:
+        """Carries out an operation that is one request. wait is for how long the broker may park it."""
         with self.operating(op, op.subject(request)):
-            return await self.exchange(op, request)
+            return await self.exchange(op, request, wait)
 
     async def persist(self, op: Named, route: str, read: Callable[[], Awaitable[T]]) -> T:
         """Repeats a read while it fails for a reason that passes, which no mistake of the broker does (K-34, S-62)."""

@@ -3,7 +3,8 @@
 
 from __future__ import annotations
 
-from typing import Any
+from collections.abc import Awaitable, Callable, Mapping
+from typing import Any, Final
 
 from .._core.method import decode_instant as _decode_instant, encode_instant as _encode_instant
 from .._client import Client
@@ -115,51 +116,14 @@ def show_schedule_info(r: ScheduleInfo) -> Any:
     }
 
 
-async def call_named(client: Client, name: str, v: dict[str, Any]) -> Any:
-    """Calls a generated method by its name, for the conformance driver. Arguments and results have the form that the
-    driver protocol gives them.
-    """
-    if name == "lease.query":
-        return await call_lease_query(client, v)
-    if name == "queue.send":
-        return await call_queue_send(client, v)
-    if name == "queue.send_many":
-        return await call_queue_send_many(client, v)
-    if name == "queue.peek":
-        return await call_queue_peek(client, v)
-    if name == "queue.cancel":
-        return await call_queue_cancel(client, v)
-    if name == "queue.read_body":
-        return await call_queue_read_body(client, v)
-    if name == "queue.key_limits":
-        return await call_queue_key_limits(client, v)
-    if name == "stream.delete":
-        return await call_stream_delete(client, v)
-    if name == "stream.locate":
-        return await call_stream_locate(client, v)
-    if name == "schedule.create":
-        return await call_schedule_create(client, v)
-    if name == "schedule.cancel":
-        return await call_schedule_cancel(client, v)
-    if name == "schedule.create_many":
-        return await call_schedule_create_many(client, v)
-    if name == "schedule.list":
-        return await call_schedule_list(client, v)
-    if name == "schedule.define":
-        return await call_schedule_define(client, v)
-    if name == "schedule.describe":
-        return await call_schedule_describe(client, v)
-    raise ValueError(f"there is no method {name}")
-
-
-async def call_lease_query(client: Client, v: dict[str, Any]) -> Any:
+async def call_Lease_query(client: Client, v: dict[str, Any]) -> Any:
     given: dict[str, Any] = {}
     if "route" in v:
         given["route"] = v["route"]
     return show_lease_info(await client.lease.query(**given))
 
 
-async def call_queue_send(client: Client, v: dict[str, Any]) -> Any:
+async def call_Queue_send(client: Client, v: dict[str, Any]) -> Any:
     given: dict[str, Any] = {}
     if "route" in v:
         given["route"] = v["route"]
@@ -185,7 +149,7 @@ async def call_queue_send(client: Client, v: dict[str, Any]) -> Any:
     return str(r)
 
 
-async def call_queue_send_many(client: Client, v: dict[str, Any]) -> Any:
+async def call_Queue_send_many(client: Client, v: dict[str, Any]) -> Any:
     given: dict[str, Any] = {}
     if "route" in v:
         given["route"] = v["route"]
@@ -202,7 +166,7 @@ async def call_queue_send_many(client: Client, v: dict[str, Any]) -> Any:
     return show_queue_receipt(await client.queue.send_many(**given))
 
 
-async def call_queue_peek(client: Client, v: dict[str, Any]) -> Any:
+async def call_Queue_peek(client: Client, v: dict[str, Any]) -> Any:
     given: dict[str, Any] = {}
     if "route" in v:
         given["route"] = v["route"]
@@ -213,7 +177,7 @@ async def call_queue_peek(client: Client, v: dict[str, Any]) -> Any:
     return [show_queue_message_info(one) async for one in client.queue.peek(**given)]
 
 
-async def call_queue_cancel(client: Client, v: dict[str, Any]) -> Any:
+async def call_Queue_cancel(client: Client, v: dict[str, Any]) -> Any:
     given: dict[str, Any] = {}
     if "route" in v:
         given["route"] = v["route"]
@@ -222,7 +186,7 @@ async def call_queue_cancel(client: Client, v: dict[str, Any]) -> Any:
     await client.queue.cancel(**given)
 
 
-async def call_queue_read_body(client: Client, v: dict[str, Any]) -> Any:
+async def call_Queue_read_body(client: Client, v: dict[str, Any]) -> Any:
     given: dict[str, Any] = {}
     if "route" in v:
         given["route"] = v["route"]
@@ -232,21 +196,21 @@ async def call_queue_read_body(client: Client, v: dict[str, Any]) -> Any:
     return r.decode()
 
 
-async def call_queue_key_limits(client: Client, v: dict[str, Any]) -> Any:
+async def call_Queue_key_limits(client: Client, v: dict[str, Any]) -> Any:
     given: dict[str, Any] = {}
     if "route" in v:
         given["route"] = v["route"]
     return show_queue_key_limits(await client.queue.key_limits(**given))
 
 
-async def call_stream_delete(client: Client, v: dict[str, Any]) -> Any:
+async def call_Stream_delete(client: Client, v: dict[str, Any]) -> Any:
     given: dict[str, Any] = {}
     if "route" in v:
         given["route"] = v["route"]
     await client.stream.delete(**given)
 
 
-async def call_stream_locate(client: Client, v: dict[str, Any]) -> Any:
+async def call_Stream_locate(client: Client, v: dict[str, Any]) -> Any:
     given: dict[str, Any] = {}
     if "selector" in v:
         given["selector"] = v["selector"]
@@ -255,33 +219,33 @@ async def call_stream_locate(client: Client, v: dict[str, Any]) -> Any:
     return show_stream_location(await client.stream.locate(**given))
 
 
-async def call_schedule_create(client: Client, v: dict[str, Any]) -> Any:
+async def call_Schedule_create(client: Client, v: dict[str, Any]) -> Any:
     given: dict[str, Any] = {}
     if "entry" in v:
         given["entry"] = parse_schedule_entry(v["entry"])
     await client.schedule.create(**given)
 
 
-async def call_schedule_cancel(client: Client, v: dict[str, Any]) -> Any:
+async def call_Schedule_cancel(client: Client, v: dict[str, Any]) -> Any:
     given: dict[str, Any] = {}
     if "route" in v:
         given["route"] = v["route"]
     await client.schedule.cancel(**given)
 
 
-async def call_schedule_create_many(client: Client, v: dict[str, Any]) -> Any:
+async def call_Schedule_create_many(client: Client, v: dict[str, Any]) -> Any:
     given: dict[str, Any] = {}
     if "entries" in v:
         given["entries"] = [parse_schedule_entry(one) for one in v["entries"]]
     await client.schedule.create_many(**given)
 
 
-async def call_schedule_list(client: Client, v: dict[str, Any]) -> Any:
+async def call_Schedule_list(client: Client, v: dict[str, Any]) -> Any:
     given: dict[str, Any] = {}
     return [show_schedule_entry(one) async for one in client.schedule.list(**given)]
 
 
-async def call_schedule_define(client: Client, v: dict[str, Any]) -> Any:
+async def call_Schedule_define(client: Client, v: dict[str, Any]) -> Any:
     given: dict[str, Any] = {}
     if "route" in v:
         given["route"] = v["route"]
@@ -300,6 +264,39 @@ async def call_schedule_define(client: Client, v: dict[str, Any]) -> Any:
     return show_schedule_receipt(await client.schedule.define(**given))
 
 
-async def call_schedule_describe(client: Client, v: dict[str, Any]) -> Any:
+async def call_Schedule_describe(client: Client, v: dict[str, Any]) -> Any:
     given: dict[str, Any] = {}
     return [show_schedule_info(one) async for one in client.schedule.describe(**given)]
+
+
+METHODS: Final[Mapping[str, Callable[[Client, dict[str, Any]], Awaitable[Any]]]] = {
+    "lease.query": call_Lease_query,
+    "queue.send": call_Queue_send,
+    "queue.send_many": call_Queue_send_many,
+    "queue.peek": call_Queue_peek,
+    "queue.cancel": call_Queue_cancel,
+    "queue.read_body": call_Queue_read_body,
+    "queue.key_limits": call_Queue_key_limits,
+    "stream.delete": call_Stream_delete,
+    "stream.locate": call_Stream_locate,
+    "schedule.create": call_Schedule_create,
+    "schedule.cancel": call_Schedule_cancel,
+    "schedule.create_many": call_Schedule_create_many,
+    "schedule.list": call_Schedule_list,
+    "schedule.define": call_Schedule_define,
+    "schedule.describe": call_Schedule_describe,
+}
+
+
+async def call_named(client: Client, name: str, v: dict[str, Any]) -> Any:
+    """Calls a generated method by its name, for the conformance driver. Arguments and results have the form that the
+    driver protocol gives them.
+    """
+    if name not in METHODS:
+        raise ValueError(f"there is no method {name}")
+    return await METHODS[name](client, v)
+
+
+SUBSCRIPTIONS: Final[Mapping[str, tuple[Callable[[Client], Any], Callable[[Any], Any]]]] = {
+}
+"""The generated subscriptions by name: a function that returns the method, and one that shows an item."""

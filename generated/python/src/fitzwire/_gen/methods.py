@@ -8,7 +8,7 @@ from .queue_methods import QueueEntry, QueueKeyLimits, QueueMessageInfo, QueueMe
 from .schedule_methods import ScheduleEntry, ScheduleInfo, ScheduleMissedPolicy, ScheduleReceipt
 from .stream_methods import StreamLocation
 
-__all__ = [
+__all__: list[str] = [
     "LeaseInfo",
     "QueueReceipt",
     "QueueEntry",

@@ -93,6 +93,8 @@ class LifecycleHello:
     """A client that is silent for so long sends PING; 0 means no heartbeat; in milliseconds."""
     spec_fingerprint: int
     """First eight bytes of SHA-256 over the canonical spec; a difference is only reported."""
+    more_capabilities: int | None = None
+    """Bits 32 to 63 of the announced capabilities."""
 
 
 def write_lifecycle_hello(w: Writer, v: LifecycleHello) -> None:
@@ -101,6 +103,8 @@ def write_lifecycle_hello(w: Writer, v: LifecycleHello) -> None:
     w.field("max_frame_bytes", "").u32(v.max_frame_bytes)
     w.field("heartbeat_ms", "").u32(v.heartbeat_ms)
     w.field("spec_fingerprint", "").u64(v.spec_fingerprint)
+    if v.more_capabilities is not None:
+        w.field("more_capabilities", "").u32(v.more_capabilities)
 
 
 def read_lifecycle_hello(r: Reader) -> LifecycleHello:
@@ -109,12 +113,14 @@ def read_lifecycle_hello(r: Reader) -> LifecycleHello:
     _max_frame_bytes = r.u32()
     _heartbeat_ms = r.u32()
     _spec_fingerprint = r.u64()
+    _more_capabilities = r.u32() if r.more else None
     return LifecycleHello(
         broker_lifetime_id=_broker_lifetime_id,
         session_incarnation=_session_incarnation,
         max_frame_bytes=_max_frame_bytes,
         heartbeat_ms=_heartbeat_ms,
         spec_fingerprint=_spec_fingerprint,
+        more_capabilities=_more_capabilities,
     )
 
 
@@ -237,6 +243,8 @@ class ClientHello:
     """Display only; at most sdk_version_max bytes."""
     spec_fingerprint: int
     """Fingerprint of the specification that the client was made from."""
+    more_capabilities: int | None = None
+    """Bits 32 to 63 of the capabilities that the client wants."""
 
 
 def write_client_hello(w: Writer, v: ClientHello) -> None:
@@ -244,6 +252,8 @@ def write_client_hello(w: Writer, v: ClientHello) -> None:
     w.field("sdk_name", "sdk_name_max").text(v.sdk_name, SDK_NAME_MAX)
     w.field("sdk_version", "sdk_version_max").text(v.sdk_version, SDK_VERSION_MAX)
     w.field("spec_fingerprint", "").u64(v.spec_fingerprint)
+    if v.more_capabilities is not None:
+        w.field("more_capabilities", "").u32(v.more_capabilities)
 
 
 def read_client_hello(r: Reader) -> ClientHello:
@@ -251,11 +261,13 @@ def read_client_hello(r: Reader) -> ClientHello:
     _sdk_name = r.text(SDK_NAME_MAX)
     _sdk_version = r.text(SDK_VERSION_MAX)
     _spec_fingerprint = r.u64()
+    _more_capabilities = r.u32() if r.more else None
     return ClientHello(
         capabilities=_capabilities,
         sdk_name=_sdk_name,
         sdk_version=_sdk_version,
         spec_fingerprint=_spec_fingerprint,
+        more_capabilities=_more_capabilities,
     )
 
 

@@ -8,6 +8,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, Final, Generic, Protocol, TypeVar, cast
 
+from .._base.clock import Seconds
 from .._base.error import FitzError
 from .._base.failures import invalid, own_refusal
 from .._base.operation import Operation
@@ -163,9 +164,9 @@ async def body_of(engine: Engine, route: str, inline: bytes, payloads: Payloads)
     return inline if payloads.body is None else await fetch_body(engine, route, payloads.body)
 
 
-async def ask_body(engine: Engine, op: Operation[Q, A], request: Q) -> A:
+async def ask_body(engine: Engine, op: Operation[Q, A], request: Q, wait: Seconds = 0) -> A:
     """Is `Engine.ask` for a reply with one body, which may be large."""
     route = op.subject(request)
     with engine.operating(op, route):
-        reply = cast(Any, await engine.exchange(op, request))
+        reply = cast(Any, await engine.exchange(op, request, wait))
         return replace(reply, body=await body_of(engine, route, reply.body, payloads_of(reply.files)))

@@ -6,6 +6,8 @@ It has the methods of the async client, which documents them in full, with `clos
 classes are those of `fitzwire`. Ctrl-C cancels a call, as cancelling its task does in the async client.
 """
 
+from .._gen import blocking as _blocking
+from .._gen.blocking import *  # noqa: F403
 from ._client import Client, connect
 from ._items import Items
 from ._kv import KvClient, KvTransaction
@@ -45,3 +47,4 @@ __all__ = [
     "Subscription",
     "connect",
 ]
+__all__ += _blocking.__all__

@@ -4,22 +4,19 @@ from __future__ import annotations
 
 import fitzwire
 
-from .._core.subscription import NoticeEvent
+from .._core.subscription import Notice
 from .._core.window import Data
 from .._gen.defaults import SUBSCRIPTION_BUFFER
 from .._gen.notice_blocking import BlockingNoticeMethods
 from .._notice.publisher import NoticeRefusal
-from ._items import Items
-from ._loop import Background
+from ._subscription import RestoredSubscription
 
 
-class NoticeSubscription(Items[NoticeEvent]):
+class NoticeSubscription(RestoredSubscription[Notice]):
     """Yields notices, and gaps where some may be missing. It resumes after a reconnect."""
 
     def __init__(self, inner: fitzwire.NoticeSubscription) -> None:
-        super().__init__(Background.current(), inner)
-        self.pattern: str = inner.pattern
-        """What was subscribed to."""
+        super().__init__(inner)
 
 
 class NoticeClient(BlockingNoticeMethods):

@@ -4,7 +4,7 @@
 
 from .._base.codec import Codec, CodecError, Record, Refusal, encode_record, split_records
 from .._base.operation import RecordCodec
-from .._gen.calls import call_named
+from .._gen.calls import SUBSCRIPTIONS, call_named, parse_queue_entry
 from .._gen.defaults import SPEC_VERSION
 from .._gen.messages import MESSAGES
 from .._gen.session import decode_refusal
@@ -16,6 +16,7 @@ from ._process import BrokerProcess
 __all__ = [
     "MESSAGES",
     "SPEC_VERSION",
+    "SUBSCRIPTIONS",
     "BrokerProcess",
     "Codec",
     "CodecError",
@@ -28,6 +29,7 @@ __all__ = [
     "call_named",
     "decode_refusal",
     "encode_record",
+    "parse_queue_entry",
     "settle",
     "split_records",
 ]

@@ -64,17 +64,16 @@ A = TypeVar("A")
 WANTED: Final = Capability.CORRELATION | Capability.LIFECYCLE | Capability.LIVE_INVENTORY
 """The capabilities that the SDK needs."""
 
-WELCOME: Final = (
-    Capability.SCHEDULE_JOBS
-    | Capability.SLOW_HANDLERS
-    | Capability.ONE_REQUEST
-    | Capability.COMMITS
-    | Capability.TRANSFER
-    | Capability.LEVELS
-    | Capability.WORKERS
-    | Capability.TICKETS
+UNASKED: Final = (
+    Capability.SESSION_METADATA | Capability.KV_SCAN_EXCLUSIVE | Capability.RPC_CANCELLATION | Capability.JOBS
 )
-"""The capabilities that it also asks for, but connects without."""
+"""The capabilities that a client uses without asking for them."""
+
+ASKED: Final = sum(int(one) for one in Capability if one not in UNASKED)
+"""It asks for every other one in the spec, so that it gets later fields. It connects with only those that it needs."""
+
+HALF_BITS: Final = 32
+"""A hello has the lower half of a set of capabilities in `capabilities`, and the upper half in `more_capabilities`."""
 
 SILENCE: Final = SDK_PEER_TIMEOUT_MS / HEARTBEAT_MS
 """How many heartbeats may pass without an answer."""
@@ -126,7 +125,7 @@ class Call:
     @property
     def cancellable(self) -> bool:
         """Whether the broker may be keeping it waiting, which a CANCEL ends."""
-        return self.queued is not None or self.op.waits_for_data or self.op.waits_for_writer
+        return self.parks or self.queued is not None or self.op.waits_for_data or self.op.waits_for_writer
 
     def fail(self, error: FitzError) -> None:
         self.leave()
@@ -202,8 +201,10 @@ class Session:
     async def greet(self, transport: Transport) -> None:
         """Sends the first message, which holds CONNECT and directly behind it CLIENT_HELLO, and awaits the answer."""
         self._transport = transport
+        upper, lower = divmod(ASKED, 1 << HALF_BITS)
         hello = ClientHello(
-            capabilities=WANTED | WELCOME,
+            capabilities=lower,
+            more_capabilities=upper or None,
             sdk_name=f"{SCHEME}/python",
             sdk_version=SPEC_VERSION,
             spec_fingerprint=SPEC_FINGERPRINT,
@@ -530,8 +531,9 @@ class Session:
         if type != SERVER_HELLO.type:
             raise violation("the first record is neither a hello nor a rejection")
         self.hello = decode(SERVER_HELLO, value, "hello")
-        self.capabilities = self.hello.capabilities
-        missing = WANTED & ~self.capabilities
+        upper = self.hello.lifecycle.more_capabilities if self.hello.lifecycle else None
+        self.capabilities = self.hello.capabilities | (upper or 0) << HALF_BITS
+        missing = int(WANTED) & ~self.capabilities
         if missing:
             lacks = " and ".join(str(bit.name).lower() for bit in Capability if bit & missing)
             raise failure("conn.unsupported", f"the broker lacks {lacks}, which this SDK needs")

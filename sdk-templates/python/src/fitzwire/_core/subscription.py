@@ -12,7 +12,7 @@ from .._base.channel import Channel
 from .._base.clock import sleep
 from .._base.error import FitzError, SubscriptionLost
 from .._base.failures import is_unsent, subscription_lost
-from .._base.operation import Message
+from .._base.operation import Feed, Message
 from .._base.pattern import Grammar, parse_route
 from .._base.telemetry import FitzEvent
 from .._gen.defaults import GAP_BACKOFF, GAP_BACKOFF_RESET, SUBSCRIPTION_BUFFER
@@ -25,6 +25,7 @@ from .session import Session, check
 
 T = TypeVar("T")
 S = TypeVar("S")
+P = TypeVar("P")
 
 BUFFER_MAX: Final = 1 << 16
 """Largest buffer of a subscription."""
@@ -226,9 +227,24 @@ def decoders(
 ) -> dict[int, Callable[[bytes], tuple[int, NoticeEvent]]]:
     """Returns what reads the NOTIFY of a domain, whose route must be one of that domain."""
 
-    def decode(value: bytes) -> tuple[int, NoticeEvent]:
+    return reading(notify, routes, lambda push: (push.subscription_id, notice(push)))
+
+
+def reading(
+    notify: Message[Any], routes: Grammar, convert: Callable[[Any], tuple[int, T]]
+) -> dict[int, Callable[[bytes], tuple[int, T | NoticeGap]]]:
+    """Is `decoders` for any item. convert returns the ID of a push's registration, and its item."""
+
+    def decode(value: bytes) -> tuple[int, T | NoticeGap]:
         push = notify.decode(value)
         parse_route(routes, push.concrete_route)
-        return push.subscription_id, notice(push)
+        return convert(push)
 
     return {notify.type: decode}
+
+
+def pushes(
+    feed: Feed[Any, Any, Any], notify: Message[P], routes: Grammar, convert: Callable[[P], tuple[int, T]]
+) -> Source[T | NoticeGap]:
+    """Returns the source of a generated subscription."""
+    return Source(feed, reading(notify, routes, convert))
