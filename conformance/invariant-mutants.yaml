@@ -194,9 +194,9 @@
   fails_with: a message without options has
   edits:
     - file: generated/go/wire/queue.go
-      find: w.Bytes(&fieldQueueEnqueueRequestBody, m.Body, bounds.QueueBodyMax-len(m.Route))
+      find: w.Bytes(&fieldQueueEnqueueRequest_Body, m.Body, bounds.QueueBodyMax-len(m.Route))
       put: |-
-        w.Bytes(&fieldQueueEnqueueRequestBody, m.Body, bounds.QueueBodyMax-len(m.Route))
+        w.Bytes(&fieldQueueEnqueueRequest_Body, m.Body, bounds.QueueBodyMax-len(m.Route))
         if fault("cost.unset-option-is-sent") && !m.HasDelay {
           w.Bool(false)
         }

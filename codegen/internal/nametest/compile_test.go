@@ -13,6 +13,8 @@ import (
 	"github.com/fitzwire/fitz/internal/dev/languages"
 )
 
+const module = "github.com/fitzwire/fitz"
+
 // write puts the probes' specification and the generated packages into a folder.
 func write(t *testing.T, dir string, tree fs.FS, files []output.File) {
 	if _, err := output.Write(filepath.Join(dir, "generated"), files); err != nil {
@@ -44,7 +46,9 @@ func compile(t *testing.T, l *languages.Language, dir string, files []output.Fil
 		}
 		overlay := filepath.Join(dir, "overlay.json")
 		putJSON(t, overlay, map[string]any{"Replace": replace})
-		run(t, source, "go", "build", "-overlay", overlay, "-gcflags", "-e -N -l", "./generated/go/...")
+		// These two import all code that has the probes' names. The driver also links the broker, which lacks their handlers.
+		run(t, source, "go", "build", "-overlay", overlay, "-gcflags", module+"/generated/go/...=-e -N -l",
+			"./generated/go/dispatch", "./generated/go/fitz/cmd/fitz-driver/methods")
 	case "typescript":
 		modules := filepath.Join(pkg, "node_modules")
 		if err := os.Symlink(filepath.Join(sdk, "node_modules"), modules); err != nil && !os.IsExist(err) {
