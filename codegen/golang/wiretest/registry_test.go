@@ -125,7 +125,11 @@ func TestGrammars(t *testing.T) {
 // Capabilities: what is announced, names of known and unknown bits.
 // Clauses: D-6.
 func TestCapabilities(t *testing.T) {
-	c := wire.AnnouncedCapabilities | 1<<31
+	const own = 0xffff << 48 // a test's copy of the spec may use these
+	if got := wire.Capabilities(1 << 47).Names(); len(got) != 1 || got[0] != "bit 47" {
+		t.Error(got)
+	}
+	c := wire.AnnouncedCapabilities&^own | 1<<31
 	if got := strings.Join(c.Names(), " "); got != "correlation session_metadata kv_scan_exclusive rpc_cancellation lifecycle live_inventory transfer jobs schedule_jobs slow_handlers one_request commits levels workers tickets bit 31" {
 		t.Error(got)
 	}
