@@ -2119,9 +2119,9 @@
   edits:
   - file: generated/go/fitz/core_subscription.go
     find: |-
-      func() { n.add(Notice{Gap: gap}) }
+      func() { n.add(itemOrGap[T]{gap: gap}) }
     put: |-
-      func() { if !fault("sdk.notice-gap-unreported") { n.add(Notice{Gap: gap}) } }
+      func() { if !fault("sdk.notice-gap-unreported") { n.add(itemOrGap[T]{gap: gap}) } }
 
 - id: notice.lost-for-all
   side: broker
@@ -4465,4 +4465,4 @@
     find: |-
       if n.merged && len(n.items) > 0 {
     put: |-
-      if n.merged && (len(n.items) > 0 || item.Gap != nil && fault("sdk.stream-follower-waits-after-gap")) {
+      if n.merged && (len(n.items) > 0 || item.gap != nil && fault("sdk.stream-follower-waits-after-gap")) {

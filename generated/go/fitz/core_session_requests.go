@@ -278,7 +278,7 @@ func (s *session) giveUp(r *request) bool {
 		s.vacate(r)
 	}
 	s.settle()
-	if r.queued != nil || r.parks || r.typ.WaitsForWriter() || r.typ.WaitsForData() {
+	if r.queued != nil || r.typ.WaitsForWriter() || r.typ.WaitsForData() || r.parks {
 		s.enqueue(appendControl(nil, wire.TypeCancel, &wire.Cancel{CorrelationID: r.label}))
 	}
 	tooMany := s.givenUp > bounds.SDKCancelledMax
