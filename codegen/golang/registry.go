@@ -4,6 +4,7 @@ import (
 	"github.com/dave/jennifer/jen"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
+	"github.com/fitzwire/fitz/codegen/model"
 	"github.com/fitzwire/fitz/codegen/output"
 )
 
@@ -11,6 +12,9 @@ const (
 	registryPath = generatedPath + "registry"
 	domainPath   = modulePath + "/broker/domain"
 )
+
+// Exported returns the Go name of a name of the specification, for code that uses generated packages.
+func Exported(spec *model.Spec, name string) string { return newNamer(spec).exported(name) }
 
 // registryFiles makes package registry, through which the broker creates every domain whose file names a handler.
 func registryFiles(p *descriptor.Protocol) ([]output.File, error) {

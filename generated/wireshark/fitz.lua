@@ -245,7 +245,7 @@ layouts["session.lifecycle_hello"] = {
     doc = "A client that is silent for so long sends PING; 0 means no heartbeat."},
   {name = "spec_fingerprint", kind = "number", size = 8,
     doc = "First eight bytes of SHA-256 over the canonical spec; a difference is only reported."},
-  {name = "more_capabilities", kind = "number", size = 4, presence = "tail",
+  {name = "more_capabilities", kind = "number", size = 4, bits = "capabilities", first_bit = 32, presence = "tail",
     doc = "Bits 32 to 63 of the announced capabilities."},
 }
 layouts["session.connect"] = {
@@ -283,7 +283,7 @@ layouts["session.client_hello"] = {
     doc = "Display only."},
   {name = "spec_fingerprint", kind = "number", size = 8,
     doc = "Fingerprint of the specification that the client was made from."},
-  {name = "more_capabilities", kind = "number", size = 4, presence = "tail",
+  {name = "more_capabilities", kind = "number", size = 4, bits = "capabilities", first_bit = 32, presence = "tail",
     doc = "Bits 32 to 63 of the capabilities that the client wants."},
 }
 layouts["session.ping"] = {
@@ -2449,7 +2449,8 @@ end
 local function bit_names(node)
   local set = {}
   for bit = 0, 8 * node.size - 1 do
-    if has_bit(node.value, bit) then set[#set + 1] = names[node.field.bits][bit] or "bit " .. bit end
+    local number = bit + (node.field.first_bit or 0)
+    if has_bit(node.value, bit) then set[#set + 1] = names[node.field.bits][number] or "bit " .. number end
   end
   return table.concat(set, ", ")
 end

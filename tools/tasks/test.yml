@@ -30,7 +30,8 @@ tasks:
         test:race:full test:crate test:unshortened test:long test:disk test:models 'test:simulation -- -seeds 3000'
         test:names test:invariants test:cluster test:faults 'conformance:follower -- --language all' fleet conformance:repeat conformance:local
         'test:fuzz FUZZTIME=5m' bench:smoke 'bench:connectors -- -scale 0.01' test:peers test:connectors
-        'conformance:bodies -- --language all' 'conformance:ledger -- --language all --rounds 50' test:install test:release soak
+        'conformance:bodies -- --language all' 'conformance:ledger -- --language all --rounds 50' test:install test:release
+        test:tutorial soak
 
   test:crate:
     desc: Run the ignored Rust tests, which use the crate from an empty project
@@ -82,6 +83,11 @@ tasks:
     desc: Install the programs and each SDK from a git URL of the last commit as the manual says, and run the quick starts
     cmds:
       - go test -count 1 -timeout 60m -run '^TestInstallFromGit$' -v ./internal/dev/doctest -install
+
+  test:tutorial:
+    desc: Follow docs/development/add-a-domain.md in a copy of the source tree, with all its commands
+    cmds:
+      - go test -vet=off -count 1 -timeout 60m -run '^TestDomainTutorial$' -v ./internal/dev/doctest -tutorial
 
   test:release:
     desc: Build a release for this Linux platform into .task/release, install its packages and run the quick starts; -- -dist DIR tests an existing release

@@ -47,6 +47,7 @@ func commands() []command {
 		{"breaking", "Find changes that break released clients or brokers.", &breakingCmd{}},
 		{"gen", "Generate everything from the specification.", &genCmd{}},
 		{"drift", "Check that the generated files are up to date.", &driftCmd{}},
+		{"new", "Write a starting point.", &newCmd{}},
 		{"selftest", "Verify that each check fails on a deliberately broken copy.", &selftestCmd{}},
 		{"version", "Print version, commit and fingerprint of the specification.", &versionCmd{}},
 	}

@@ -318,7 +318,8 @@ end
 local function bit_names(node)
   local set = {}
   for bit = 0, 8 * node.size - 1 do
-    if has_bit(node.value, bit) then set[#set + 1] = names[node.field.bits][bit] or "bit " .. bit end
+    local number = bit + (node.field.first_bit or 0)
+    if has_bit(node.value, bit) then set[#set + 1] = names[node.field.bits][number] or "bit " .. number end
   end
   return table.concat(set, ", ")
 end

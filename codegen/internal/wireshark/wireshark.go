@@ -177,7 +177,9 @@ func kind(p *descriptor.Protocol, f *descriptor.Field) (a attributes) {
 	case descriptor.Number:
 		a.add(true, "size", f.Bits/8)
 		a.add(f.Format == "error_code" || f.Format == "domain_number", "names", f.Format)
-		a.add(f.Format == "capabilities", "bits", f.Format)
+		upperHalf := f.Name == "more_capabilities"
+		a.add(f.Format == "capabilities" || upperHalf, "bits", "capabilities")
+		a.add(upperHalf, "first_bit", 32)
 		a.add(f.Signed, "signed", true)
 		a.add(f.Nonzero, "nonzero", true)
 		a.add(f.Unit != "", "unit", f.Unit)

@@ -338,3 +338,15 @@ func TestFiltersAndSummary(t *testing.T) {
 		t.Errorf("got  %q\nwant %q", got, want)
 	}
 }
+
+func TestBitsOfTheSecondWordOfCapabilitiesCountFrom32(t *testing.T) {
+	c := newCapture(8080, true)
+	c.send(oracle.Up, encode(t, loadOracle(t), "session.client_hello", oracle.Control, oracle.Value{
+		"capabilities": 1 << 16, "sdk_name": "", "sdk_version": "", "spec_fingerprint": 0, "more_capabilities": 1 << 15}))
+	hello := dissect(t, c, "-o", "fitz.websocket_port:8080")[0]
+	for field, want := range map[string]string{"capabilities": "(lifecycle)", "more_capabilities": "(bit 47)"} {
+		if got := hello.all("fitz.session.client_hello." + field); len(got) != 1 || !strings.HasSuffix(got[0].Label, want) {
+			t.Errorf("%s is shown as %v, want %s", field, got, want)
+		}
+	}
+}

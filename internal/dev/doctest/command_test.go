@@ -116,8 +116,8 @@ func (p *programs) task(args []string) string {
 		return "there is no such task"
 	}
 	rest := args[1:]
-	if len(rest) == 0 {
-		return ""
+	if len(rest) == 0 || !strings.HasPrefix(rest[0], "-") {
+		return p.task(rest) // further tasks
 	}
 	if rest[0] != "--" || !strings.Contains(task.Definition, "{{.CLI_ARGS") {
 		return "it takes no arguments, or they stand behind --"
@@ -206,13 +206,16 @@ func TestCommands(t *testing.T) {
 		commands = append(commands, found...)
 	}
 	for _, c := range commands {
+		if c.File == tutorialPage && c.Words[0] == "go" {
+			continue // TestDomainTutorial runs it, once the package exists
+		}
 		if problem := p.check(t, c.Words); problem != "" {
 			t.Errorf("%v: %s", c, problem)
 		}
 	}
 	for _, wrong := range []string{
 		"bin/fitz lease acquire lease://a/b/c --tll 3s", "fitz lease steal lease://a/b/c", "fitzd --tcpp localhost:1", "fitzd --limit no_such_bound=1", "fitzgen bake", "bin/fitz-conformance run --drivers x", "fitz-conformance judge",
-		"./task upp", "./task up -- --no-such-flag", "./task test -- -v", "grep -rn no_such_word_in_it spec", "rm -r spec", "go get example.org/other",
+		"./task upp", "./task gen biuld", "./task up -- --no-such-flag", "./task test -- -v", "grep -rn no_such_word_in_it spec", "rm -r spec", "go get example.org/other",
 		"go test -run TestNoSuch ./internal/dev/doctest", "go test -bench BenchmarkNoSuch ./broker/lease", "go vet ./internal/dev/doctest",
 	} {
 		words, err := Split(wrong)

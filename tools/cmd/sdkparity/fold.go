@@ -1,16 +1,23 @@
 package main
 
 import (
+	"maps"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/fitzwire/fitz/generated/go/route"
 )
 
 var (
 	behindAcronym = regexp.MustCompile(`([A-Z])([A-Z][a-z])`)
 	behindWord    = regexp.MustCompile(`([a-z0-9])([A-Z])`)
 )
+
+// anyScheme matches the name of a domain that has routes.
+var anyScheme = strings.Join(slices.Sorted(maps.Keys(route.ByScheme)), "|")
 
 // snake returns a name in the casing of the specification.
 func snake(name string) string {
@@ -53,7 +60,7 @@ var idioms = []idiom{
 	{"go", re(`^parse_(\w+)$`), "$1.parse"},
 	{"", re(`^(client|connect_options)\.connect$`), "connect"},
 	{"", re(`^try_(\w+_options)`), "$1"},
-	{"", re(`^(lease|notice|rpc|kv|queue|stream|schedule)_(\w+_options)\b`), "$2"}, // Python has only the method's name
+	{"", re(`^(` + anyScheme + `)_(\w+_options)\b`), "$2"}, // Python has only the method's name
 	{"python", re(`^stream_options\b`), "call_options"},
 	{"", re(`^(update|put|insert|delete|append|writer)_options\b`), "write_options"},
 	{"python", re(`^follow_options\b`), "read_options"},

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -57,6 +58,16 @@ func readYAML(file string, into any) error {
 	return nil
 }
 
+// readRows reads a shared file of the spec, and adds to its maps the rows that domain files declare.
+func readRows[T any](file string, into *T) error {
+	domains, err := filepath.Glob("spec/domains/*.yaml")
+	err = errors.Join(err, readYAML(file, into))
+	for _, domain := range domains {
+		err = errors.Join(err, readYAML(domain, &struct{ Declares *T }{into}))
+	}
+	return err
+}
+
 func (s *surface) settings() error {
 	var spec struct {
 		Listeners, Settings map[string]struct {
@@ -96,7 +107,7 @@ func (s *surface) limits() error {
 			Least    string
 		}
 	}
-	err := readYAML("spec/bounds.yaml", &spec)
+	err := readRows("spec/bounds.yaml", &spec)
 	for name, bound := range spec.Bounds {
 		if bound.Settable {
 			s.add("limit", "", name)
@@ -129,7 +140,7 @@ func (s *surface) metrics() error {
 			Labels     []string
 		}
 	}
-	err := readYAML("spec/metrics.yaml", &spec)
+	err := readRows("spec/metrics.yaml", &spec)
 	for _, group := range spec.Metrics {
 		for _, metric := range group {
 			s.add("metric", metric.Type, metric.Name)

@@ -2,10 +2,12 @@ package main
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/fstest"
 )
 
 func TestRenamedDeclarationsAreFound(t *testing.T) {
@@ -128,5 +130,23 @@ func writeFile(t *testing.T, file, text string) {
 	}
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
+	}
+}
+
+func TestSurfaceHasTheRowsThatADomainFileDeclares(t *testing.T) {
+	t.Chdir(t.TempDir())
+	err := os.CopyFS("spec", fstest.MapFS{
+		"bounds.yaml":    {Data: []byte("bounds: {shared_max: {default: 1}}")},
+		"domains/a.yaml": {Data: []byte("declares: {bounds: {own_max: {default: 2}}}")},
+		"domains/b.yaml": {Data: []byte("domain: b")},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var rows struct {
+		Bounds map[string]struct{ Default int }
+	}
+	if err := readRows("spec/bounds.yaml", &rows); err != nil || fmt.Sprint(rows.Bounds) != "map[own_max:{2} shared_max:{1}]" {
+		t.Errorf("%v, %v", rows.Bounds, err)
 	}
 }
