@@ -15,15 +15,23 @@ func (f *file) calls() error {
 	f.P("")
 	f.comment("", source.CallComment)
 	f.P("pub async fn call_named(client: &crate::Client, name: &str, v: &NamedValue) -> Result<NamedValue, Error> {")
-	f.P("    match name {")
-	for _, m := range f.Methods() {
-		f.P("        %s => {", quoted(m.Text()))
-		f.call(m)
-		f.P("        }")
-	}
-	f.P(`        _ => Err(%s(format!("there is no method {name}"))),`, f.use("base::error", "invalid"))
-	f.P("    }")
+	f.P("    begin(client, name, v)?.await")
 	f.P("}")
+	f.P("")
+	f.P("type Call<'a> = std::pin::Pin<Box<dyn Future<Output = Result<NamedValue, Error>> + Send + 'a>>;")
+	f.P("")
+	// Each method has a future of its own, because the time and memory to compile one grow steeply with its await points.
+	f.P("fn begin<'a>(client: &'a crate::Client, name: &str, v: &'a NamedValue) -> Result<Call<'a>, Error> {")
+	f.P("    Ok(match name {")
+	for _, m := range f.Methods() {
+		f.P("        %s => Box::pin(method_%s(client, v)),", quoted(m.Text()), m.Domain.Full(m.SDKName))
+	}
+	f.P(`        _ => return Err(%s(format!("there is no method {name}"))),`, f.use("base::error", "invalid"))
+	f.P("    })")
+	f.P("}")
+	for _, m := range f.Methods() {
+		f.call(m)
+	}
 	f.namedSubscriptions()
 	for _, t := range f.PublicTypes() {
 		if t.Sent {
@@ -64,7 +72,13 @@ func (f *file) namedSubscriptions() {
 }
 
 func (f *file) call(m *descriptor.Method) {
-	const indent = "            "
+	const indent = "    "
+	values := "v"
+	if len(m.Inputs()) == 0 {
+		values = "_"
+	}
+	f.P("")
+	f.P("async fn method_%s(client: &crate::Client, %s: &NamedValue) -> Result<NamedValue, Error> {", m.Domain.Full(m.SDKName), values)
 	var arguments []string
 	for _, v := range m.Arguments {
 		arguments = append(arguments, parse(v, "v.field("+quoted(v.Name)+")?"))
@@ -90,6 +104,7 @@ func (f *file) call(m *descriptor.Method) {
 	default:
 		f.P("%s%s.await.map(|()| NamedValue::Null)", indent, call)
 	}
+	f.P("}")
 }
 
 // applySetters writes the statements that hand those values of v that are present to the builder out.

@@ -1,8 +1,6 @@
 package rust
 
 import (
-	"slices"
-
 	"github.com/fitzwire/fitz/codegen/descriptor"
 )
 
@@ -116,9 +114,9 @@ func (f *file) method(m *descriptor.Method) {
 	switch {
 	case m.Result != nil:
 		f.P("        %s.map(self::decode_%s)", ask, m.Result.Name)
-	case m.Returns != nil && slices.ContainsFunc(m.Reply.Fields, (*descriptor.Field).NamesFiles):
+	case m.Returns != nil && filesOf(m.Reply) != nil:
 		f.P("        let r = %s?;", ask)
-		f.P("        let files = crate::transfer::bodies::Files::of(r.files.as_ref(), 0);")
+		f.P("        let files = crate::transfer::bodies::Files::of(r.%s.as_ref(), 0);", member(filesOf(m.Reply).Name))
 		f.P("        crate::transfer::bodies::whole_body(self.0.engine(), %s.as_ref(), %s, files).await", variable(m.Subject().Name), f.decodeField(m.Returns))
 	case m.Returns != nil:
 		f.P("        let r = %s?;", ask)
@@ -165,7 +163,7 @@ func (f *file) request(m *descriptor.Method) {
 		f.P("                %s: %s,", member(v.Name), f.encodeField(v, "options."+member(v.Name), operation))
 	}
 	if m.Attaches() {
-		f.P("                files: crate::transfer::bodies::attached(options.attachment),")
+		f.P("                %s: crate::transfer::bodies::attached(options.attachment),", member(filesOf(m.Request).Name))
 	}
 	if m.Pager != nil {
 		f.pageSize(m.Pager.Size)

@@ -36,6 +36,7 @@ func (f *file) domain(d *descriptor.Domain) error {
 		}
 	}
 	f.laterFields(d)
+	f.files(d)
 	for _, op := range d.Operations {
 		f.operation(op)
 	}

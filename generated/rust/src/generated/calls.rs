@@ -7,97 +7,133 @@ use crate::testing::{NamedSubscription, NamedValue};
 /// Calls a generated method by its name, for the conformance driver. Arguments and results have the form that the
 /// driver protocol gives them.
 pub async fn call_named(client: &crate::Client, name: &str, v: &NamedValue) -> Result<NamedValue, Error> {
-    match name {
-        "lease.query" => {
-            client.lease().query(v.field("route")?.parse::<String>()?).await.map(show_lease_info)
-        }
-        "queue.send" => {
-            let out = crate::SendOptions::default();
-            let out = match v.get("delay") { Some(x) => out.delay(std::time::Duration::from_millis(x.parse()?)), None => out };
-            let out = match v.get("headers") { Some(x) => out.headers(x.entries()?), None => out };
-            let out = match v.get("max_attempts") { Some(x) => out.max_attempts(x.parse::<u32>()?), None => out };
-            let out = match v.get("expires_after") { Some(x) => out.expires_after(std::time::Duration::from_millis(x.parse()?)), None => out };
-            let out = match v.get("key") { Some(x) => out.key(x.parse::<String>()?), None => out };
-            let out = match v.get("sequence") { Some(x) => out.sequence(x.parse::<u64>()?), None => out };
-            let out = match v.get("buffered") { Some(x) => out.buffered(x.parse::<bool>()?), None => out };
-            let out = match v.get("key_lifetime") { Some(x) => out.key_lifetime(std::time::Duration::from_millis(x.parse()?)), None => out };
-            let r = client.queue().send(v.field("route")?.parse::<String>()?, v.field("body")?.parse::<String>()?.into_bytes(), out).await?;
-            Ok(NamedValue::text(r))
-        }
-        "queue.send_many" => {
-            let out = crate::SendManyOptions::default();
-            let out = match v.get("key") { Some(x) => out.key(x.parse::<String>()?), None => out };
-            let out = match v.get("sequence") { Some(x) => out.sequence(x.parse::<u64>()?), None => out };
-            let out = match v.get("buffered") { Some(x) => out.buffered(x.parse::<bool>()?), None => out };
-            let out = match v.get("key_lifetime") { Some(x) => out.key_lifetime(std::time::Duration::from_millis(x.parse()?)), None => out };
-            client.queue().send_many(v.field("route")?.parse::<String>()?, crate::core::method::encode_items(v.field("entries")?.items()?, |one| Ok(parse_queue_entry(one)?))?, out).await.map(show_queue_receipt)
-        }
-        "queue.peek" => {
-            let out = crate::PeekOptions::default();
-            let out = match v.get("state") { Some(x) => out.state(parse_queue_message_state(x)?), None => out };
-            let out = match v.get("page_size") { Some(x) => out.page_size(x.parse::<u32>()?), None => out };
-            let (mut items, mut all) = (client.queue().peek(v.field("route")?.parse::<String>()?, out), Vec::new());
-            while let Some(one) = items.next().await.transpose()? {
-                all.push(show_queue_message_info(one));
-            }
-            Ok(NamedValue::List(all))
-        }
-        "queue.cancel" => {
-            let out = crate::QueueCancelOptions::default();
-            client.queue().cancel(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, out).await.map(|()| NamedValue::Null)
-        }
-        "queue.read_body" => {
-            let out = crate::QueueReadBodyOptions::default();
-            let r = client.queue().read_body(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, out).await?;
-            Ok(NamedValue::text(String::from_utf8_lossy(&r)))
-        }
-        "queue.key_limits" => {
-            let out = crate::QueueKeyLimitsOptions::default();
-            client.queue().key_limits(v.field("route")?.parse::<String>()?, out).await.map(show_queue_key_limits)
-        }
-        "stream.delete" => {
-            let out = crate::StreamDeleteOptions::default();
-            client.stream().delete(v.field("route")?.parse::<String>()?, out).await.map(|()| NamedValue::Null)
-        }
-        "stream.locate" => {
-            let out = crate::LocateOptions::default();
-            let out = match v.get("since") { Some(x) => out.since(crate::core::method::decode_instant(x.parse()?)), None => out };
-            client.stream().locate(v.field("selector")?.parse::<String>()?, out).await.map(show_stream_location)
-        }
-        "schedule.create" => {
-            client.schedule().create(parse_schedule_entry(v.field("entry")?)?).await.map(|()| NamedValue::Null)
-        }
-        "schedule.cancel" => {
-            client.schedule().cancel(v.field("route")?.parse::<String>()?).await.map(|()| NamedValue::Null)
-        }
-        "schedule.create_many" => {
-            client.schedule().create_many(crate::core::method::encode_items(v.field("entries")?.items()?, |one| Ok(parse_schedule_entry(one)?))?).await.map(|()| NamedValue::Null)
-        }
-        "schedule.list" => {
-            let (mut items, mut all) = (client.schedule().list(), Vec::new());
-            while let Some(one) = items.next().await.transpose()? {
-                all.push(show_schedule_entry(one));
-            }
-            Ok(NamedValue::List(all))
-        }
-        "schedule.define" => {
-            let out = crate::DefineOptions::default();
-            let out = match v.get("queue") { Some(x) => out.queue(x.parse::<String>()?), None => out };
-            let out = match v.get("missed") { Some(x) => out.missed(parse_schedule_missed_policy(x)?), None => out };
-            let out = match v.get("time_zone") { Some(x) => out.time_zone(x.parse::<String>()?), None => out };
-            let out = match v.get("single") { Some(x) => out.single(x.parse::<bool>()?), None => out };
-            client.schedule().define(v.field("route")?.parse::<String>()?, v.field("cron")?.parse::<String>()?, v.field("payload")?.parse::<String>()?.into_bytes(), out).await.map(show_schedule_receipt)
-        }
-        "schedule.describe" => {
-            let out = crate::DescribeOptions::default();
-            let (mut items, mut all) = (client.schedule().describe(out), Vec::new());
-            while let Some(one) = items.next().await.transpose()? {
-                all.push(show_schedule_info(one));
-            }
-            Ok(NamedValue::List(all))
-        }
-        _ => Err(invalid(format!("there is no method {name}"))),
+    begin(client, name, v)?.await
+}
+
+type Call<'a> = std::pin::Pin<Box<dyn Future<Output = Result<NamedValue, Error>> + Send + 'a>>;
+
+fn begin<'a>(client: &'a crate::Client, name: &str, v: &'a NamedValue) -> Result<Call<'a>, Error> {
+    Ok(match name {
+        "lease.query" => Box::pin(method_lease_query(client, v)),
+        "queue.send" => Box::pin(method_queue_send(client, v)),
+        "queue.send_many" => Box::pin(method_queue_send_many(client, v)),
+        "queue.peek" => Box::pin(method_queue_peek(client, v)),
+        "queue.cancel" => Box::pin(method_queue_cancel(client, v)),
+        "queue.read_body" => Box::pin(method_queue_read_body(client, v)),
+        "queue.key_limits" => Box::pin(method_queue_key_limits(client, v)),
+        "stream.delete" => Box::pin(method_stream_delete(client, v)),
+        "stream.locate" => Box::pin(method_stream_locate(client, v)),
+        "schedule.create" => Box::pin(method_schedule_create(client, v)),
+        "schedule.cancel" => Box::pin(method_schedule_cancel(client, v)),
+        "schedule.create_many" => Box::pin(method_schedule_create_many(client, v)),
+        "schedule.list" => Box::pin(method_schedule_list(client, v)),
+        "schedule.define" => Box::pin(method_schedule_define(client, v)),
+        "schedule.describe" => Box::pin(method_schedule_describe(client, v)),
+        _ => return Err(invalid(format!("there is no method {name}"))),
+    })
+}
+
+async fn method_lease_query(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
+    client.lease().query(v.field("route")?.parse::<String>()?).await.map(show_lease_info)
+}
+
+async fn method_queue_send(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
+    let out = crate::SendOptions::default();
+    let out = match v.get("delay") { Some(x) => out.delay(std::time::Duration::from_millis(x.parse()?)), None => out };
+    let out = match v.get("headers") { Some(x) => out.headers(x.entries()?), None => out };
+    let out = match v.get("max_attempts") { Some(x) => out.max_attempts(x.parse::<u32>()?), None => out };
+    let out = match v.get("expires_after") { Some(x) => out.expires_after(std::time::Duration::from_millis(x.parse()?)), None => out };
+    let out = match v.get("key") { Some(x) => out.key(x.parse::<String>()?), None => out };
+    let out = match v.get("sequence") { Some(x) => out.sequence(x.parse::<u64>()?), None => out };
+    let out = match v.get("buffered") { Some(x) => out.buffered(x.parse::<bool>()?), None => out };
+    let out = match v.get("key_lifetime") { Some(x) => out.key_lifetime(std::time::Duration::from_millis(x.parse()?)), None => out };
+    let r = client.queue().send(v.field("route")?.parse::<String>()?, v.field("body")?.parse::<String>()?.into_bytes(), out).await?;
+    Ok(NamedValue::text(r))
+}
+
+async fn method_queue_send_many(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
+    let out = crate::SendManyOptions::default();
+    let out = match v.get("key") { Some(x) => out.key(x.parse::<String>()?), None => out };
+    let out = match v.get("sequence") { Some(x) => out.sequence(x.parse::<u64>()?), None => out };
+    let out = match v.get("buffered") { Some(x) => out.buffered(x.parse::<bool>()?), None => out };
+    let out = match v.get("key_lifetime") { Some(x) => out.key_lifetime(std::time::Duration::from_millis(x.parse()?)), None => out };
+    client.queue().send_many(v.field("route")?.parse::<String>()?, crate::core::method::encode_items(v.field("entries")?.items()?, |one| Ok(parse_queue_entry(one)?))?, out).await.map(show_queue_receipt)
+}
+
+async fn method_queue_peek(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
+    let out = crate::PeekOptions::default();
+    let out = match v.get("state") { Some(x) => out.state(parse_queue_message_state(x)?), None => out };
+    let out = match v.get("page_size") { Some(x) => out.page_size(x.parse::<u32>()?), None => out };
+    let (mut items, mut all) = (client.queue().peek(v.field("route")?.parse::<String>()?, out), Vec::new());
+    while let Some(one) = items.next().await.transpose()? {
+        all.push(show_queue_message_info(one));
     }
+    Ok(NamedValue::List(all))
+}
+
+async fn method_queue_cancel(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
+    let out = crate::QueueCancelOptions::default();
+    client.queue().cancel(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, out).await.map(|()| NamedValue::Null)
+}
+
+async fn method_queue_read_body(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
+    let out = crate::QueueReadBodyOptions::default();
+    let r = client.queue().read_body(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, out).await?;
+    Ok(NamedValue::text(String::from_utf8_lossy(&r)))
+}
+
+async fn method_queue_key_limits(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
+    let out = crate::QueueKeyLimitsOptions::default();
+    client.queue().key_limits(v.field("route")?.parse::<String>()?, out).await.map(show_queue_key_limits)
+}
+
+async fn method_stream_delete(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
+    let out = crate::StreamDeleteOptions::default();
+    client.stream().delete(v.field("route")?.parse::<String>()?, out).await.map(|()| NamedValue::Null)
+}
+
+async fn method_stream_locate(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
+    let out = crate::LocateOptions::default();
+    let out = match v.get("since") { Some(x) => out.since(crate::core::method::decode_instant(x.parse()?)), None => out };
+    client.stream().locate(v.field("selector")?.parse::<String>()?, out).await.map(show_stream_location)
+}
+
+async fn method_schedule_create(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
+    client.schedule().create(parse_schedule_entry(v.field("entry")?)?).await.map(|()| NamedValue::Null)
+}
+
+async fn method_schedule_cancel(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
+    client.schedule().cancel(v.field("route")?.parse::<String>()?).await.map(|()| NamedValue::Null)
+}
+
+async fn method_schedule_create_many(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
+    client.schedule().create_many(crate::core::method::encode_items(v.field("entries")?.items()?, |one| Ok(parse_schedule_entry(one)?))?).await.map(|()| NamedValue::Null)
+}
+
+async fn method_schedule_list(client: &crate::Client, _: &NamedValue) -> Result<NamedValue, Error> {
+    let (mut items, mut all) = (client.schedule().list(), Vec::new());
+    while let Some(one) = items.next().await.transpose()? {
+        all.push(show_schedule_entry(one));
+    }
+    Ok(NamedValue::List(all))
+}
+
+async fn method_schedule_define(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
+    let out = crate::DefineOptions::default();
+    let out = match v.get("queue") { Some(x) => out.queue(x.parse::<String>()?), None => out };
+    let out = match v.get("missed") { Some(x) => out.missed(parse_schedule_missed_policy(x)?), None => out };
+    let out = match v.get("time_zone") { Some(x) => out.time_zone(x.parse::<String>()?), None => out };
+    let out = match v.get("single") { Some(x) => out.single(x.parse::<bool>()?), None => out };
+    client.schedule().define(v.field("route")?.parse::<String>()?, v.field("cron")?.parse::<String>()?, v.field("payload")?.parse::<String>()?.into_bytes(), out).await.map(show_schedule_receipt)
+}
+
+async fn method_schedule_describe(client: &crate::Client, _: &NamedValue) -> Result<NamedValue, Error> {
+    let out = crate::DescribeOptions::default();
+    let (mut items, mut all) = (client.schedule().describe(out), Vec::new());
+    while let Some(one) = items.next().await.transpose()? {
+        all.push(show_schedule_info(one));
+    }
+    Ok(NamedValue::List(all))
 }
 
 /// The names that [`subscribe_named`] takes.

@@ -647,6 +647,20 @@ impl Record for CommitSyncReply {
     }
 }
 
+impl crate::transfer::bodies::File for CommitFile {
+    fn new(index: usize, is_body: bool, crate::Attachment { id, size }: crate::Attachment) -> Self {
+        Self { index: u32::try_from(index).unwrap_or(u32::MAX), is_body, id, size, ..Self::default() }
+    }
+
+    fn place(&self) -> (usize, bool) {
+        (self.index as usize, self.is_body)
+    }
+
+    fn payload(&self) -> crate::Attachment {
+        crate::Attachment { id: self.id, size: self.size }
+    }
+}
+
 impl Request for CommitApplyRequest {
     const TYPE: u16 = 800;
     const NAME: &str = "commit.apply";

@@ -1002,6 +1002,20 @@ impl Message for KvNotify {
     const TYPE: u16 = 111;
 }
 
+impl crate::transfer::bodies::File for KvFile {
+    fn new(index: usize, is_body: bool, crate::Attachment { id, size }: crate::Attachment) -> Self {
+        Self { index: u32::try_from(index).unwrap_or(u32::MAX), is_body, id, size, ..Self::default() }
+    }
+
+    fn place(&self) -> (usize, bool) {
+        (self.index as usize, self.is_body)
+    }
+
+    fn payload(&self) -> crate::Attachment {
+        crate::Attachment { id: self.id, size: self.size }
+    }
+}
+
 impl Request for KvBeginRequest {
     const TYPE: u16 = 100;
     const NAME: &str = "kv.begin";

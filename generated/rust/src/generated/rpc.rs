@@ -638,6 +638,20 @@ impl Message for RpcLifecycle {
     const TYPE: u16 = 305;
 }
 
+impl crate::transfer::bodies::File for RpcFile {
+    fn new(index: usize, is_body: bool, crate::Attachment { id, size }: crate::Attachment) -> Self {
+        Self { index: u32::try_from(index).unwrap_or(u32::MAX), is_body, id, size, ..Self::default() }
+    }
+
+    fn place(&self) -> (usize, bool) {
+        (self.index as usize, self.is_body)
+    }
+
+    fn payload(&self) -> crate::Attachment {
+        crate::Attachment { id: self.id, size: self.size }
+    }
+}
+
 impl Request for RpcSubscribeWorkerRequest {
     const TYPE: u16 = 300;
     const NAME: &str = "rpc.subscribe_worker";

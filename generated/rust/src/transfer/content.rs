@@ -2,38 +2,17 @@
 
 //! Where each domain's requests have their bodies, and how large these may be inline.
 
-use super::attachment::Attachment;
-use super::bodies::{Bodies, File, Item};
+use super::bodies::{Bodies, Item};
 use crate::base::codec::Record;
 use crate::base::error::{Error, invalid};
 use crate::generated::bounds::{
     ATTACHMENT_LIST_BYTES, KV_VALUE_BYTES_MAX, QUEUE_BODY_MAX, RECORD_VALUE_MAX, RPC_REQUEST_BODY_MAX,
     STREAM_RECORD_BYTES_MAX,
 };
-use crate::generated::commit::CommitFile;
 use crate::generated::kv::{KvFile, KvInsertRequest, KvPutRequest, KvWriteRequest};
 use crate::generated::queue::{QueueEnqueueBatchRequest, QueueEnqueueRequest, QueueFile};
 use crate::generated::rpc::{RpcCallRequest, RpcFile};
 use crate::generated::stream::{StreamAppendBatchRequest, StreamFile};
-
-macro_rules! files {
-    ($($name:ident),*) => {
-        $(impl File for $name {
-            fn new(index: usize, is_body: bool, Attachment { id, size }: Attachment) -> Self {
-                Self { index: u32::try_from(index).unwrap_or(u32::MAX), is_body, id, size, ..Default::default() }
-            }
-
-            fn place(&self) -> (usize, bool) {
-                (self.index as usize, self.is_body)
-            }
-
-            fn payload(&self) -> Attachment {
-                Attachment { id: self.id, size: self.size }
-            }
-        })*
-    };
-}
-files!(CommitFile, KvFile, QueueFile, RpcFile, StreamFile);
 
 impl<'a> Item<'a> {
     /// Returns a body that shares a limit with its route and with so many further bytes.
