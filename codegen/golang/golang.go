@@ -28,7 +28,7 @@ var printers = []struct {
 	{"metrics", metricsFiles}, {"operations", operationFiles}, {"route", routeFiles}, {"settings", settingsFiles},
 	{"wire fields", wireFields}, {"wire fuzz targets", wireFuzz}, {"wire layouts", wireLayouts}, {"wire messages", wireMessages},
 	{"wire registry", wireRegistry},
-	{"registry", registryFiles},
+	{"plain", plainFiles}, {"registry", registryFiles},
 }
 
 // Print makes every Go file of a protocol but the copies. It is safe for concurrent use.

@@ -130,8 +130,9 @@ type grammar struct {
 	Connector struct {
 		Ls connectorLsCmd `cmd:"" help:"List connectors with their guarantee, lag and counts."`
 	} `cmd:"" help:"Inspect the connectors that fitz-connect runs."`
-	Commit commitCmd `cmd:"" help:"Change keys, streams and queues, all or nothing."`
-	Token  struct {
+	Commit  commitCmd  `cmd:"" help:"Change keys, streams and queues, all or nothing."`
+	Request requestCmd `cmd:"" help:"Call any plain operation of the specification with JSON."`
+	Token   struct {
 		Mint    mintCmd       `cmd:"" help:"Create a JWT for development."`
 		Inspect inspectCmd    `cmd:"" help:"Show a JWT's claims, and optionally verify it."`
 		Check   checkTokenCmd `cmd:"" help:"Say whether a JWT permits an action on a route, and which permission is missing."`
@@ -197,7 +198,7 @@ func usage(format string, args ...any) error {
 // newParser returns the parser that fills a grammar.
 func newParser(g *grammar, options ...kong.Option) (*kong.Kong, error) {
 	return kong.New(g, append(options,
-		kong.Name("fitz"), kong.Description(description), input.Flags(),
+		kong.Name("fitz"), kong.Description(description), input.Flags(), kong.Help(printHelp),
 		kong.ConfigureHelp(kong.HelpOptions{Compact: true, WrapUpperBound: 120}),
 		kong.Vars{"shells": cliref.Shells, "env_url": fitz.EnvURL, "default_url": fitz.DefaultURL, "longest_turn": fitz.DefaultAcquireWait.String(),
 			"concurrency": strconv.Itoa(fitz.DefaultRPCConcurrency), "queue_concurrency": strconv.Itoa(fitz.DefaultQueueConcurrency),
