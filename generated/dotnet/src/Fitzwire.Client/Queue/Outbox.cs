@@ -45,8 +45,8 @@ public sealed record OutboxOptions
     public int MaxMessages { get; init; } = Wire.Defaults.OutboxMessages;
 
     /// <summary>
-    /// How many bytes of bodies and headers it holds. An empty outbox takes one message of any size. The default is
-    /// 8 MiB.
+    /// How many bytes of bodies, headers and other variable-size options it holds. An empty outbox takes one message
+    /// of any size. The default is 8 MiB.
     /// </summary>
     public int MaxBytes { get; init; } = Wire.Defaults.OutboxBytes;
 }
