@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strconv"
@@ -151,16 +152,27 @@ func textReason(field []byte) string {
 func goRoutes(grammar *pattern.Grammar, l *codec.Layout, fields reflect.Value, prefix string) (path string, err error) {
 	for _, f := range l.Fields {
 		path = prefix + f.Name
-		switch inner := goField(fields, f.Name); f.Type {
+		inner := goField(fields, f.Name)
+		if has := goField(fields, "has_"+f.Name); has.IsValid() && !has.Bool() {
+			continue
+		}
+		switch f.Type {
 		case codec.TypeRoute:
 			_, err = grammar.ParseRoute(string(inner.Bytes()))
 		case codec.TypeSelector:
 			_, err = grammar.ParseSelector(string(inner.Bytes()))
 		case codec.TypeList:
-			if f.Elem.Type != codec.TypePart {
+			list := f
+			if f.Carrier {
+				list = l.Fields[f.Extends]
+			}
+			if list.Elem.Type != codec.TypePart {
 				continue // the parts of a commit carry their routes as strings, which their own domains check
 			}
-			members := slices.Collect(inner.MethodByName("All").Call(nil)[0].Seq())
+			members := slices.Collect(goField(fields, list.Name).MethodByName("All").Call(nil)[0].Seq())
+			if f.Carrier {
+				members = slices.DeleteFunc(members, func(item reflect.Value) bool { return len(goLater(f.Elem.Part, item)) == 0 })
+			}
 			for i := 0; i < len(members) && err == nil; i++ {
 				path, err = goRoutes(grammar, f.Elem.Part, members[i], fmt.Sprintf("%s%s[%d].", prefix, f.Name, i))
 			}
@@ -197,6 +209,15 @@ func goObject(l *codec.Layout, v reflect.Value) map[string]any {
 		inner := goField(v, f.Name)
 		has := goField(v, "has_"+f.Name)
 		switch {
+		case f.Carrier:
+			list := &l.Fields[f.Extends]
+			for i, object := range out[list.Name].([]any) {
+				item := goField(v, list.Name).Index(i)
+				if variant, isUnion := object.(map[string]any)[oracle.Variant].(string); isUnion {
+					item = goField(item, variant)
+				}
+				maps.Copy(object.(map[string]any), goLater(f.Elem.Part, item))
+			}
 		case has.IsValid() && !has.Bool():
 		case f.Fixed && !inner.IsValid():
 			if f.Name != "status" {
@@ -205,6 +226,20 @@ func goObject(l *codec.Layout, v reflect.Value) map[string]any {
 		case f.Presence == codec.PresentWhen && !decided(l, f, v):
 		default:
 			out[f.Name] = goJSON(f, inner)
+		}
+	}
+	return out
+}
+
+// goLater returns those fields of a carrier's element that an item has set.
+func goLater(element *codec.Layout, item reflect.Value) map[string]any {
+	out := map[string]any{}
+	for _, f := range element.Fields[1:] {
+		if !item.IsValid() { // a variant without fields has no member
+			break
+		}
+		if has := goField(item, "has_"+f.Name); has.IsValid() && has.Bool() {
+			out[f.Name] = goJSON(&f, goField(item, f.Name))
 		}
 	}
 	return out
@@ -230,6 +265,12 @@ func scalar(f *codec.LayoutField, n uint64) any {
 func goJSON(f *codec.LayoutField, v reflect.Value) any {
 	switch f.Type {
 	case codec.TypeU8, codec.TypeU16, codec.TypeU32, codec.TypeU64:
+		if f.Signed && f.Type == codec.TypeU64 {
+			return strconv.FormatInt(v.Int(), 10)
+		}
+		if f.Signed {
+			return v.Int()
+		}
 		return scalar(f, v.Uint())
 	case codec.TypeBool:
 		return v.Bool()

@@ -109,9 +109,15 @@ tasks:
       - go run ./conformance/cmd/fitz-conformance list {{.CLI_ARGS}}
 
   sdk:one-edit:
-    desc: Check that an operation added to a copy of the spec becomes a documented, conforming method of every SDK
+    desc: Check that operations, options and domains added to a copy of the spec reach every SDK without an edit of it
     env: {FITZ_LANGUAGES: all}
     cmds:
       - go run ./tools/cmd/sdktest --build all
       - go build -o .task/conformance/ ./codegen/cmd/fitzgen ./conformance/cmd/fitz-conformance
       - sh codegen/testdata/one-edit/run.sh
+
+  sdk:one-edit:short:
+    desc: Check that options and domains added to a copy of the spec reach the Go SDK without an edit of it
+    cmds:
+      - go build -o .task/conformance/ ./codegen/cmd/fitzgen ./conformance/cmd/fitz-conformance
+      - sh codegen/testdata/one-edit/run.sh short

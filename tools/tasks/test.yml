@@ -14,7 +14,7 @@ tasks:
     cmds:
       - >-
         {{.PARTS}} {{.SLOW_CHECKS}} check:connectors check:peers check:platforms
-        test:programs test:race test:simulation conformance:follower conformance:browser
+        test:programs test:race test:simulation conformance:follower conformance:browser sdk:one-edit:short
         test:connectors:ci test:peers:ci conformance:mutants:sample
 
   test:stress:
