@@ -50,6 +50,10 @@ func (e *example) add(path, text string, raw []byte) {
 func (e *example) record(r *Record, prefix string) {
 	for _, f := range r.Fields {
 		path := prefix + f.Name
+		if f.Extends != nil && f.Extends.Elem.Kind == Choice { // the example's variant may lack the later fields
+			e.add(path+" present", "no", []byte{0})
+			continue
+		}
 		switch f.Presence.Kind {
 		case model.Flagged, model.TailFlagged:
 			e.add(path+" present", "yes", []byte{1})

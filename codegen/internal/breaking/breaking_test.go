@@ -248,3 +248,33 @@ func TestReleasesAreUnchanged(t *testing.T) {
 		t.Errorf("the recorded releases have the digests %v, want %v", got, want)
 	}
 }
+
+// Later fields, variants with needs and signed ranges are compared as what they are on the wire.
+func TestLaterParts(t *testing.T) {
+	const rpc, token = "domains/rpc.yaml", "doc: The reservation.}\n"
+	later := func(name, needs string) replace {
+		return appendField(queue, token, "{name: "+name+", type: i32, min: -5, presence: flag, needs: "+needs+"}")
+	}
+	variant := func(needs string) replace {
+		return replace{rpc, "    variants:\n", "    variants:\n      pause: {value: 9, fields: [], needs: " + needs + "}\n"}
+	}
+	first, second := []replace(nil), []replace{newCapability, later("rank", "fresh")}
+	for name, test := range map[string]struct {
+		old, current []replace
+		want         string
+	}{
+		"later field behind a new capability":      {first, second, ""},
+		"later field behind a released capability": {first, []replace{later("rank", "lifecycle")}, "not behind a new capability"},
+		"second field in a released carrier":       {second, append(second[:2:2], later("lane", "fresh")), "inserted before rank"},
+		"narrower signed range":                    {second, append(second[:2:2], replace{queue, "min: -5", "min: -4"}), "the value -5"},
+		"variant behind a new capability":          {first, []replace{newCapability, variant("fresh")}, ""},
+		"variant behind a released capability":     {first, []replace{variant("lifecycle")}, "rejects the new variant"},
+		"released variant behind a capability": {
+			first, []replace{newCapability, {rpc, "      give_up:\n", "      give_up:\n        needs: fresh\n"}}, "give_up needs fresh"},
+	} {
+		found := compareVersions(newPeer(t, edited(t, test.old...)).version, newPeer(t, edited(t, test.current...)).version)
+		if (len(found) == 0) != (test.want == "") || !strings.Contains(fmt.Sprint(found), test.want) {
+			t.Errorf("%s: want %q, got %v", name, test.want, found)
+		}
+	}
+}
