@@ -20,12 +20,12 @@ type newCmd struct {
 }
 
 type newDomainCmd struct {
-	Name string `arg:"" help:"The domain's name and route scheme, in lower-case letters and digits."`
+	Name string `arg:"" help:"The domain's name and route scheme, in lower-case letters."`
 }
 
 // Run implements the command.
 func (c *newDomainCmd) Run(a *app) error {
-	spec, list, err := a.checked()
+	spec, list, err := load.FS(a.files, a.Spec)
 	if err != nil {
 		return err
 	}
@@ -34,7 +34,11 @@ func (c *newDomainCmd) Run(a *app) error {
 	}
 	plan, err := scaffold.Domain(a.files, spec, c.Name)
 	if err == nil {
-		err = a.checkPlan(plan)
+		if err = a.checkPlan(plan); err != nil {
+			if _, list, _ := a.checked(); len(list) > 0 {
+				return a.refuse(list) // the name is not to blame
+			}
+		}
 	}
 	if err != nil {
 		return &outcome{exitUsage, fmt.Errorf("cannot add the domain %q: %w", c.Name, err)}

@@ -62,7 +62,7 @@ func ownFiles(t *testing.T) map[string]string {
 func TestNewDomainTakesTheNextFreeNumbers(t *testing.T) {
 	treeWithOwnSpec(t)
 	index := ownFiles(t)["spec/fitz.yaml"]
-	for _, name := range []string{"gauge1", "gauge2"} { // the second must fit beside the first, or it is rejected
+	for _, name := range []string{"gaugeone", "gaugetwo"} { // the second must fit beside the first, or it is rejected
 		fitzgen(t, exitOK, "new", "domain", name)
 		index += "    - domains/" + name + ".yaml\n"
 	}
@@ -71,8 +71,8 @@ func TestNewDomainTakesTheNextFreeNumbers(t *testing.T) {
 		t.Errorf("the index is\n%s", own["spec/fitz.yaml"])
 	}
 	for _, want := range []string{"\nnumber: 2", "message: 2", "{from: 2", "{bit: "} {
-		_, first, _ := strings.Cut(own["spec/domains/gauge1.yaml"], want)
-		_, second, _ := strings.Cut(own["spec/domains/gauge2.yaml"], want)
+		_, first, _ := strings.Cut(own["spec/domains/gaugeone.yaml"], want)
+		_, second, _ := strings.Cut(own["spec/domains/gaugetwo.yaml"], want)
 		if len(first) < 2 || len(second) < 2 || first[:2] >= second[:2] {
 			t.Errorf("after %q the domains have %.6q and %.6q", want, first, second)
 		}
@@ -94,7 +94,7 @@ func TestRejectedDomainChangesNothing(t *testing.T) {
 		}
 	}
 	for name, reason := range map[string]string{
-		"../x": "lower-case letters and digits", "rate_limit": "lower-case letters and digits",
+		"../x": "lower-case letters", "rate_limit": "lower-case letters", "s3": "lower-case letters",
 		"main": "go command has its own meaning", "queue": "has a domain of that name", "store": "broker/store exists",
 		"observer": "conformance/scenarios/observer exists", "lifecycle": "among the capabilities, lifecycle collides",
 	} {
@@ -113,4 +113,15 @@ func TestRejectedDomainChangesNothing(t *testing.T) {
 
 	write("spec/fitz.yaml", strings.Replace(ownFiles(t)["spec/fitz.yaml"], "{from: 48, to: 63}", "{from: 16, to: 17}", 1))
 	reject(exitUsage, "gauge", "no capability bit from 16 to 17 is free")
+}
+
+func TestNewDomainReportsTheFindingsOfTheSpecAsItIs(t *testing.T) {
+	treeWithOwnSpec(t)
+	broken := strings.Replace(ownFiles(t)["spec/errors.yaml"], "code: 3006,", "code: 3005,", 1)
+	if err := os.WriteFile("spec/errors.yaml", []byte(broken), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	if out := fitzgen(t, exitFindings, "new", "domain", "gauge"); !strings.HasPrefix(out, "spec/errors.yaml:") {
+		t.Error(out)
+	}
 }

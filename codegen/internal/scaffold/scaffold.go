@@ -38,7 +38,8 @@ type Plan struct {
 }
 
 // validName has no underscore, because SDKs take the first one in the name of an error code for the end of its domain.
-var validName = regexp.MustCompile(`^[a-z][a-z0-9]{1,23}$`)
+// It has no digit, because a folder of scenarios cannot have one.
+var validName = regexp.MustCompile(`^[a-z]{2,24}$`)
 
 // goFolders are the names that the go command does not treat as an ordinary package.
 var goFolders = []string{"documentation", "internal", "main", "testdata", "vendor"}
@@ -48,7 +49,7 @@ var goFolders = []string{"documentation", "internal", "main", "testdata", "vendo
 func Domain(tree fs.FS, spec *model.Spec, name string) (*Plan, error) {
 	switch {
 	case !validName.MatchString(name):
-		return nil, errors.New("a name has 2 to 24 lower-case letters and digits, and starts with a letter")
+		return nil, errors.New("a name consists of 2 to 24 lower-case letters")
 	case slices.Contains(goFolders, name):
 		return nil, errors.New("the go command has its own meaning for a package of that name")
 	case slices.ContainsFunc(spec.Domains, func(d *model.Domain) bool { return d.Name == name }):

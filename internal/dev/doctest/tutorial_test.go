@@ -95,7 +95,8 @@ func (r *reader) run(b Block) {
 		case *wholeTutorial && line == "bin/fitzd":
 			r.startBroker()
 			continue
-		case *wholeTutorial, strings.HasPrefix(line, "bin/fitzgen "):
+		case *wholeTutorial:
+		case strings.HasPrefix(line, "bin/fitzgen ") && line != "bin/fitzgen check": // gen checks too
 		case strings.HasPrefix(line, "go test "): // compiling takes most of the time
 			line = "bin/fitzgen gen && go test -vet=off -gcflags='./...=-N -l' " + strings.TrimPrefix(line, "go test ")
 		default:
