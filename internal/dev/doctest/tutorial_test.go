@@ -137,9 +137,9 @@ func (r *reader) startBroker() {
 // checkChangedFiles fails if the domain has touched a hand-written file besides its own and the index.
 func (r *reader) checkChangedFiles() {
 	own := regexp.MustCompile(`^(generated/|spec/fitz\.yaml$|spec/domains/counter\.yaml$|(broker|conformance/scenarios)/counter/)`)
-	generatedElsewhere := []string{"broker/page/static/page.js", "package.json"}
+	const bundle = "broker/page/static/page.js" // generated too
 	for line := range strings.Lines(shell(r.T, r.tree, nil, "git status --porcelain")) {
-		if file := strings.TrimSpace(line[3:]); !own.MatchString(file) && !slices.Contains(generatedElsewhere, file) {
+		if file := strings.TrimSpace(line[3:]); !own.MatchString(file) && file != bundle {
 			r.Errorf("the tutorial changes %s", file)
 		}
 	}
