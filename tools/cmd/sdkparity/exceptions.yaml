@@ -132,3 +132,6 @@
       spec.failure_backoff.cap, spec.failure_backoff.factor, spec.failure_backoff.first,
       spec.pass_backoff.cap, spec.pass_backoff.factor, spec.pass_backoff.first,
     ]
+
+- why: The command line is written in Go, and calls operations by name with it.
+  only: {go: [client.request]}
