@@ -17,7 +17,7 @@ type PublicName struct {
 	Pos  model.Pos
 }
 
-// PublicNames returns the names of all types that generated methods add to the SDKs.
+// PublicNames returns the names of all types that generated methods and clients add to the SDKs.
 func (p *Protocol) PublicNames() (names []PublicName) {
 	for _, t := range p.PublicTypes() {
 		if t.Enum != nil {
@@ -28,6 +28,11 @@ func (p *Protocol) PublicNames() (names []PublicName) {
 			continue
 		}
 		names = append(names, PublicName{t.Name, t.Record.Pos})
+	}
+	for _, d := range p.Domains {
+		if d.Client != nil {
+			names = append(names, PublicName{d.Name + "_client", d.Pos})
+		}
 	}
 	for _, m := range p.Methods() {
 		if m.OptionsName != "" {

@@ -3,7 +3,7 @@
 // It adds probes to the project's specification: operations and types with a field of every kind. It generates code
 // for them once and harvests the identifiers which that code uses. These, and the keywords and inherited members of the
 // five languages, then become names in the probes, in every role that a name can have. The result must pass
-// fitzgen check and compile.
+// fitzgen check and compile. Without the flag -languages, the test compiles a sample of the names in Go.
 //
 //	go test ./codegen/internal/nametest -languages rust -keep /tmp/names
 package nametest

@@ -1,6 +1,7 @@
 package nametest
 
 import (
+	"cmp"
 	"errors"
 	"flag"
 	"io/fs"
@@ -14,18 +15,19 @@ import (
 	"github.com/fitzwire/fitz/codegen"
 	"github.com/fitzwire/fitz/codegen/findings"
 	"github.com/fitzwire/fitz/codegen/load"
+	"github.com/fitzwire/fitz/codegen/model"
 	"github.com/fitzwire/fitz/codegen/output"
 	"github.com/fitzwire/fitz/codegen/rules"
 	"github.com/fitzwire/fitz/internal/dev/languages"
 )
 
 var (
-	chosen = flag.String("languages", languages.Go, "the languages to compile, separated by commas, or all")
+	chosen = flag.String("languages", "", "compile every name in these languages, separated by commas, or all; default: a sample in Go")
 	keep   = flag.String("keep", "", "write the specification and the generated code to this absolute path, and keep them")
 )
 
 func TestEveryNameCompiles(t *testing.T) {
-	compiled, missing, err := languages.Choose(t.Context(), strings.Split(*chosen, ","))
+	compiled, missing, err := languages.Choose(t.Context(), strings.Split(cmp.Or(*chosen, languages.Go), ","))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -40,6 +42,9 @@ func TestEveryNameCompiles(t *testing.T) {
 		}
 	}
 	removeDuplicates(t, p, project)
+	if *chosen == "" {
+		p.sample()
+	}
 	for _, role := range roles {
 		t.Logf("%s: %d names", role, len(p[role]))
 	}
@@ -68,7 +73,22 @@ func removeDuplicates(t *testing.T, p probes, project []output.File) {
 	for _, op := range spec.Domain("queue").Operations {
 		queueMethods = append(queueMethods, op.SDKName)
 	}
+	besideJob := []string{"attachment", "index"} // and the fields of the records that include job_options
+	note := func(fields []*model.Field) {
+		for _, f := range fields {
+			besideJob = append(besideJob, f.Name)
+		}
+	}
+	note(spec.Domain("queue").Operation("enqueue").Request)
+	note(spec.Domain("queue").Struct("entry").Fields)
+	note(spec.Domain("schedule").Operation("define").Request)
+	for _, variant := range spec.Domain("commit").Union("part").Variants {
+		if variant.Name == "send" {
+			note(variant.Fields)
+		}
+	}
 	for role, names := range map[string][]string{
+		"job":       besideJob,
 		"method":    queueMethods,
 		"client":    {"subscribe", "unsubscribe"},
 		"operation": {"subscribe", "unsubscribe", "notify"},
@@ -88,6 +108,7 @@ func removeDuplicates(t *testing.T, p probes, project []output.File) {
 	}
 	// These probes have such a field of their own.
 	p.remove("option", "body", "attachment")
+	p.remove("later", "index")
 	p.remove("poll", "wait")
 	p.remove("push", "route")
 }

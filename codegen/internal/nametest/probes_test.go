@@ -28,7 +28,7 @@ const (
 // roles are the places that a name can have, as the templates in testdata call them.
 var roles = []string{
 	"argument", "option", "pager", "poll", "result", "member", "required", "value", "variant", "form", "method",
-	"client", "push", "operation",
+	"later", "job", "client", "push", "operation",
 }
 
 // probes has the names under test for each role.
@@ -55,6 +55,7 @@ var companion = regexp.MustCompile(`(^|_)an?_[a-z]{2}`)
 
 // collect returns the probes for the words of the languages and for the identifiers that placeholders add to the output.
 func collect(t *testing.T, project []output.File) probes {
+	withJob := mustGenerate(t, placeholders().jobTree(t))
 	withQueue := mustGenerate(t, placeholders().queueTree(t))
 	withTrial := mustGenerate(t, placeholders().tree(t))
 	p := probes{}
@@ -79,7 +80,10 @@ func collect(t *testing.T, project []output.File) probes {
 	add(own, "argument", "option", "result", "member", "value", "pager")
 	// The code for these differs from that for arguments and results only in a few local variables.
 	add(slices.DeleteFunc(slices.Clone(own), func(n string) bool { return strings.Contains(n, "_") }), "required", "form", "poll")
-	add(clientMembers(withTrial), "method", "client")
+	add(slices.DeleteFunc(harvest(project, withJob), companion.MatchString), "job", "later")
+	add([]string{"class", "self", "type"}, "job", "later")
+	isProbe := func(name string) bool { return companion.MatchString(name) || strings.Contains(name, "probe_") }
+	add(slices.DeleteFunc(clientMembers(withTrial), isProbe), "method", "client")
 	for _, name := range slices.DeleteFunc(harvest(withQueue, withTrial), companion.MatchString) {
 		// The names of an operation's codec begin with the domain's, as do some of the generator's own.
 		if rest, ok := strings.CutPrefix(name, "trial_"); ok && !strings.Contains(rest, "_") {
@@ -98,6 +102,21 @@ func collect(t *testing.T, project []output.File) probes {
 
 func (p probes) remove(role string, names ...string) {
 	p[role] = slices.DeleteFunc(p[role], func(name string) bool { return slices.Contains(names, name) })
+}
+
+// sample keeps every eighth name of a large role, and starts elsewhere in each.
+func (p probes) sample() {
+	const step, large = 8, 50
+	for offset, role := range roles {
+		if len(p[role]) < large {
+			continue
+		}
+		var kept []string
+		for i := offset % step; i < len(p[role]); i += step {
+			kept = append(kept, p[role][i])
+		}
+		p[role] = kept
+	}
 }
 
 // readWords returns the keywords and inherited members of the languages as names of a specification.
@@ -142,9 +161,24 @@ func (p probes) chunks(roles ...string) (all []*chunk) {
 	return all
 }
 
+// jobTree returns the source tree with probes among the options of a job.
+func (p probes) jobTree(t *testing.T) *overlay.FS {
+	tree := overlay.New(os.DirFS(root))
+	queue := read(t, tree, queueFile)
+	at := jobFields.FindStringSubmatchIndex(queue)
+	if at == nil {
+		t.Fatalf("%s has no field set job_options", queueFile)
+	}
+	tree.Put(queueFile, []byte(queue[:at[2]]+p.render(t, "job_options", 0)+queue[at[3]:]))
+	return tree
+}
+
+// jobFields has the line that starts the fields of job_options as its group.
+var jobFields = regexp.MustCompile(`(?s)\n  job_options:.*?(\n    fields:[^\n]*\n)`)
+
 // queueTree returns the source tree with the probes of the queue domain, whose client is hand-written.
 func (p probes) queueTree(t *testing.T) *overlay.FS {
-	tree := overlay.New(os.DirFS(root))
+	tree := p.jobTree(t)
 	queue := read(t, tree, queueFile) + "\nextra_numbers: [{from: 20000, to: 20999}]\n"
 	for _, section := range []string{"enums", "structs", "unions", "operations"} {
 		head := "\n" + section + ":"
