@@ -48,8 +48,12 @@ func (f *file) asker(m *descriptor.Method) (function string, arguments []string)
 	case sendsMessages(m):
 		return f.use("../durable/sending.js", "askSending"), arguments
 	case body != nil:
-		moving := fmt.Sprintf("{ inlineMax: ($r) => %s, named: ($r, $files) => ({ ...$r, %s: $files }) }",
-			f.max(body, "$r."), property(filesOf(m.Request)))
+		parameter := ""
+		if len(body.Minus) > 0 {
+			parameter = "$r"
+		}
+		moving := fmt.Sprintf("{ inlineMax: (%s) => %s, named: ($r, $files) => ({ ...$r, %s: $files }) }",
+			parameter, f.max(body, "$r."), property(filesOf(m.Request)))
 		return f.use("../transfer/bodies.js", "askAttaching"), append(arguments, moving)
 	case bodyOf(m.Reply) != nil:
 		return f.use("../transfer/bodies.js", "askBody"), []string{"($r) => $r." + property(filesOf(m.Reply))}

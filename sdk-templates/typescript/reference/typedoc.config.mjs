@@ -1,7 +1,9 @@
-import { readdirSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 
-// A glob that matches nothing is a warning, so the generated clients are listed.
-const generated = readdirSync(new URL('../src/gen', import.meta.url)).filter((name) => name.endsWith('_client.ts'));
+// A glob that matches nothing is a warning, and so is an exception that nothing needs.
+const folder = new URL('../src/gen/', import.meta.url);
+const generated = readdirSync(folder).filter((name) => name.endsWith('_client.ts'));
+const subscribes = generated.some((name) => readFileSync(new URL(name, folder), 'utf8').includes('EventSubscription'));
 
 export default {
   name: '@fitzwire/client',
@@ -23,7 +25,13 @@ export default {
   disableSources: true,
   excludeInternal: true,
   excludePrivate: true,
-  intentionallyNotExported: ['Codec', 'ErrorDetails', 'EventSubscription', 'LeaseCursor', 'Values'],
+  intentionallyNotExported: [
+    'Codec',
+    'ErrorDetails',
+    'LeaseCursor',
+    'Values',
+    ...(subscribes ? ['EventSubscription'] : []),
+  ],
   treatWarningsAsErrors: true,
   validation: { notDocumented: false },
 };

@@ -3,14 +3,18 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { notice } from '@fitzwire/client/notice';
 import { codec, Reader, Writer } from '../src/base/codec.js';
+import { invalid } from '../src/base/failures.js';
 import { carry, merge } from '../src/base/later.js';
 import { bitsOfI32, bitsOfI64, readI32, readI64 } from '../src/base/signed.js';
 import { ask } from '../src/core/method.js';
 import { subscribeTo } from '../src/core/subscription.js';
+import { draftOf } from '../src/durable/sending.js';
 import { requestTimeoutMs } from '../src/gen/defaults.js';
 import { noticeFeed, noticeNotify, noticeSubscribe, noticeUnsubscribe } from '../src/gen/notice.js';
-import { queueKeyLimits } from '../src/gen/queue.js';
+import { type QueueEnqueueBatchRequest, queueEnqueueBatch, queueKeyLimits } from '../src/gen/queue.js';
 import { Capability, cancel } from '../src/gen/session.js';
+import { uploadLargeBodies } from '../src/transfer/bodies.js';
+import { type Bulk, sendBulk } from '../src/transfer/packing.js';
 import { engineOf, world } from './scripted.js';
 
 test("signed integers are in two's complement, and one that does not fit is rejected", () => {
@@ -68,6 +72,24 @@ test('capabilities above bit 31 come from the second word of the hello', async (
   const { client } = await world(t, {}, (1n << 63n) | (1n << 47n));
   const offered = [31n, 32n, 47n, 62n, 63n].filter((bit) => engineOf(client).offers(1n << bit));
   assert.deepEqual(offered, [47n, 63n]);
+});
+
+test('nothing is uploaded for a request whose items need a capability that the broker lacks', async (t) => {
+  const engine = engineOf((await world(t, {}, Capability.transfer | Capability.workers)).client);
+  const needs = ({ entries }: QueueEnqueueBatchRequest): bigint => (entries.length > 0 ? Capability.tickets : 0n);
+  const op = { ...queueEnqueueBatch, needs };
+  const request: QueueEnqueueBatchRequest = { route: 'queue://a/b/c', entries: [{ body: new Uint8Array(100_000) }] };
+  const bulk: Bulk<QueueEnqueueBatchRequest> = {
+    op,
+    route: ({ route }) => route,
+    values: () => [Uint8Array.of(0)],
+    naming: (whole, upload) => ({ ...whole, entries: [], upload }),
+  };
+  const lacking = { code: 'conn.unsupported', message: /tickets/ };
+  const signal = AbortSignal.abort(); // an upload would fail with its reason
+  const tooLarge = (): Promise<void> => Promise.reject(invalid('the request does not fit'));
+  await assert.rejects(sendBulk(engine, bulk, request, signal, tooLarge), lacking);
+  await assert.rejects(async () => uploadLargeBodies(engine, draftOf(op, request), signal), lacking);
 });
 
 test('a long poll outlasts the request timeout by its wait, and is then cancelled', async (t) => {
