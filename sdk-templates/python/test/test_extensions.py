@@ -88,6 +88,17 @@ async def test_an_outbox_rejects_a_message_that_the_broker_lacks_a_capability_fo
 
 
 @pytest.mark.asyncio
+async def test_a_batch_is_not_uploaded_to_a_broker_that_lacks_a_capability_for_it(broker: dict[str, str]) -> None:
+    entries = [QueueEntry(bytes(size)) for size in [100_000, *[1000] * 100]]  # too large even without the first body
+    async with faulty(broker) as (client, faults):
+        (await engine_of(client).ready()).capabilities &= ~int(Capability.JOBS)
+        main, sent = faults.tap, len(faults.tap.sent)
+        with pytest.raises(FitzError, match=r"conn\.unsupported: the broker lacks the capability jobs"):
+            await client.queue.send_many("queue://extensions/batch/jobs", entries)
+        assert faults.tap is main and len(main.sent) == sent
+
+
+@pytest.mark.asyncio
 async def test_a_long_poll_outlasts_the_request_timeout_and_is_cancelled_in_the_broker(broker: dict[str, str]) -> None:
     poll = replace(QUEUE_RESERVE, waits_for_data=False)  # the wait alone must be enough
     request = QueueReserveRequest(selector="queue://extensions/poll/empty", reservation=1, wait=60)
