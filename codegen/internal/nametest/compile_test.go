@@ -75,7 +75,7 @@ func compile(t *testing.T, l *languages.Language, dir string, files []output.Fil
 }
 
 const importAll = `
-import importlib, pkgutil, fitzwire
+import importlib, pkgutil, fitzwire.sync
 for module in pkgutil.walk_packages(fitzwire.__path__, "fitzwire."):
     importlib.import_module(module.name)
 `
