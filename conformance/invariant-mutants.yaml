@@ -205,7 +205,7 @@
   invariant: 13
   what: The broker accepts notice subscriptions whatever memory they take
   killed_by: broker/notice TestRegistrationBounds
-  fails_with: "registration "
+  fails_with: bytes exceed the limit
   edits:
     - file: broker/notice/family.go
       find: <= x.limits.NoticeFamilyBytesMax

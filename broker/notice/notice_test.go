@@ -300,6 +300,9 @@ func TestRegistrationBounds(t *testing.T) {
 		s, before := h.session(), heap()
 		for i := 0; s.code != wire.CodeNoticeBusy; i++ {
 			s.subscribe(fmt.Sprint(i, rest))
+			if charged := h.Mailbox(1).Family.index.bytes; charged > h.limits.NoticeFamilyBytesMax {
+				t.Fatalf("after registration %d, %d bytes exceed the limit", i, charged)
+			}
 			if capped := s.code == wire.CodeNoticeSubscriptionLimit; capped != ((i+1)%(bounds.SubsPerSessionMax+1) == 0) || i > 1<<20 {
 				t.Fatalf("registration %d: %v", i, s.code)
 			} else if capped {

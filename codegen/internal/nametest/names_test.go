@@ -43,7 +43,9 @@ func TestEveryNameCompiles(t *testing.T) {
 	}
 	removeDuplicates(t, p, project)
 	if *chosen == "" {
-		p.sample()
+		p.sample(roles...)
+	} else {
+		p.sample("job") // the code for trailing options grows with the square of their number
 	}
 	for _, role := range roles {
 		t.Logf("%s: %d names", role, len(p[role]))

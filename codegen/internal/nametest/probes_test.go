@@ -104,11 +104,11 @@ func (p probes) remove(role string, names ...string) {
 	p[role] = slices.DeleteFunc(p[role], func(name string) bool { return slices.Contains(names, name) })
 }
 
-// sample keeps every eighth name of a large role, and starts elsewhere in each.
-func (p probes) sample() {
+// sample keeps every eighth name of the given roles, unless they have few, and starts elsewhere in each.
+func (p probes) sample(sampled ...string) {
 	const step, large = 8, 50
 	for offset, role := range roles {
-		if len(p[role]) < large {
+		if len(p[role]) < large || !slices.Contains(sampled, role) {
 			continue
 		}
 		var kept []string
