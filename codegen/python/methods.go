@@ -118,8 +118,12 @@ func (f *file) ask(m *descriptor.Method, operation string) string {
 		arguments += ", wait=" + f.waitSeconds(m.Wait)
 	}
 	switch {
-	case slices.ContainsFunc(m.Request.Fields, (*descriptor.Field).NamesFiles):
+	case m.Domain.Name == "queue" && (m.Name == "enqueue" || m.Name == "enqueue_batch"):
 		return fmt.Sprintf("await %s(self._engine, %s)", f.helper(".._durable.sending", "ask_sending"), arguments)
+	case m.Attaches():
+		files := m.Request.Fields[slices.IndexFunc(m.Request.Fields, (*descriptor.Field).NamesFiles)]
+		return fmt.Sprintf("await %s(self._engine, %s, field=%s, file=%s)", f.helper(".._durable.sending", "ask_attaching"),
+			arguments, quoted(local(files.Name)), f.wire(files.Elem.Record.Domain, typeName(files.Elem.Record)))
 	case m.Reply != nil && slices.ContainsFunc(m.Reply.Fields, (*descriptor.Field).NamesFiles):
 		return fmt.Sprintf("await %s(self._engine, %s)", f.helper(".._transfer.bodies", "ask_body"), arguments)
 	}

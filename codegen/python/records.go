@@ -126,6 +126,9 @@ func (f *file) union(r *descriptor.Record) {
 		forms = append(forms, typeName(form.Record))
 	}
 	f.section()
+	if len(r.Forms) == 1 || !slices.ContainsFunc(r.Forms, func(form *descriptor.Form) bool { return len(form.Record.Later) == 0 }) {
+		f.P("# pyright: reportUnnecessaryIsInstance=false") // a test for its last variant is always true
+	}
 	f.P("%s: %s = %s", name, f.use("typing", "TypeAlias"), quoted(strings.Join(forms, " | ")))
 	f.docstring("", descriptor.Sentence(r.Doc), descriptor.Rules(r.Clauses))
 	f.section()

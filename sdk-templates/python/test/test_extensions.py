@@ -14,8 +14,16 @@ from fitzwire._base.codec import Codec, CodecError, Reader, Writer, encode_recor
 from fitzwire._client import engine_of
 from fitzwire._core.session import Session, record
 from fitzwire._core.subscription import RestoredSubscription, pushes, subscribe_as
+from fitzwire._durable.sending import ask_attaching
 from fitzwire._gen.notice import NOTICE_FEED, NOTICE_NOTIFY
-from fitzwire._gen.queue import QUEUE_ENQUEUE_BATCH, QUEUE_RESERVE, QueueReserveRequest
+from fitzwire._gen.queue import (
+    QUEUE_ENQUEUE,
+    QUEUE_ENQUEUE_BATCH,
+    QUEUE_RESERVE,
+    QueueEnqueueRequest,
+    QueueFile,
+    QueueReserveRequest,
+)
 from fitzwire._gen.routes import NOTICE_ROUTES
 from fitzwire._gen.session import CANCEL, CLIENT_HELLO, SERVER_HELLO, Capability
 from fitzwire.testing import ManualClock, TestBroker, settle
@@ -96,6 +104,17 @@ async def test_a_batch_is_not_uploaded_to_a_broker_that_lacks_a_capability_for_i
         with pytest.raises(FitzError, match=r"conn\.unsupported: the broker lacks the capability jobs"):
             await client.queue.send_many("queue://extensions/batch/jobs", entries)
         assert faults.tap is main and len(main.sent) == sent
+
+
+@pytest.mark.asyncio
+async def test_any_request_with_a_body_can_carry_files(broker: dict[str, str]) -> None:
+    route, body = "queue://extensions/files/jobs", bytes(range(256)) * 400
+    async with connect(f"tcp://{broker['tcp']}") as client:
+        attachment, request = await client.upload(route, b"extra"), QueueEnqueueRequest(route=route, body=body)
+        await ask_attaching(engine_of(client), QUEUE_ENQUEUE, request, attachment, field="files", file=QueueFile)
+        [message] = await client.queue.receive(route, attachments=True)
+        assert message.body == body and message.attachment is not None
+        assert b"".join([block async for block in client.download(message.attachment)]) == b"extra"
 
 
 @pytest.mark.asyncio

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import partial
+from math import inf
 from typing import TYPE_CHECKING, Any, Final, TypeVar, cast
 
 from .._base.clock import Seconds, first
@@ -17,7 +18,7 @@ from .._gen.bounds import QUEUE_BODY_MAX
 from .._gen.defaults import QUEUE_KEYED_RESEND
 from .._gen.queue import QueueEnqueueBatchRequest, QueueEnqueueRequest, QueueEntry, QueueFile
 from .._transfer.attachment import Attachment
-from .._transfer.bodies import Item, RequestDraft, may_need_files, upload_large_bodies
+from .._transfer.bodies import Item, RequestDraft, WireFile, may_need_files, upload_large_bodies
 from .._transfer.packing import may_pack, pack
 from .levels import Writes
 from .propagation import traced
@@ -26,6 +27,7 @@ if TYPE_CHECKING:
     from .._core.engine import Engine
 
 Q = TypeVar("Q", bound=QueueEnqueueRequest | QueueEnqueueBatchRequest)
+R = TypeVar("R")
 A = TypeVar("A")
 
 SESSION_LOST: Final = ("conn.lost", "conn.goaway")
@@ -70,6 +72,32 @@ async def ask_sending(engine: Engine, op: Operation[Q, A], request: Q, attachmen
 
     with engine.operating(op, request.route):
         reply = await (send(request) if engine.inject is None else traced(engine, request, send))
+        engine.state(Writes).count += 1
+        return reply
+
+
+async def ask_attaching(
+    engine: Engine,
+    op: Operation[R, A],
+    request: R,
+    attachment: Attachment | None,
+    *,
+    field: str,
+    file: Callable[..., WireFile],
+    wait: Seconds = 0,
+) -> A:
+    """Is `Engine.ask` for any other request with a `body`. field names its list of files, and file is their class."""
+    route, given = op.subject(request), cast(Any, request)
+
+    def build(bodies: list[bytes], files: Any) -> R:
+        return replace(given, **{"body": bodies[0], field: files})
+
+    with engine.operating(op, route):
+        if may_need_files(body := given.body or b"", attachment):
+            items = [Item(route, body, inf, attachment)]
+            draft = RequestDraft(items=items, file=file, build=build, check=partial(encode, op))
+            request = await upload_large_bodies(engine, draft)
+        reply = await engine.exchange(op, request, wait)
         engine.state(Writes).count += 1
         return reply
 
