@@ -950,6 +950,46 @@
     find: if !protectConnectors {
     put: if !protectConnectors || fault("auth.wildcard-writes-connectors") {
 
+- id: auth.expired-session-stays
+  side: broker
+  breaks: [A-60]
+  what: keeps a session whose JWT has expired despite recheck_access
+  killed_by: [A-60-RECHECK]
+  edits:
+  - file: broker/session/recheck.go
+    find: if c.token != nil && !s.hub.clock.Wall().Before(c.Expires) {
+    put: if c.token != nil && !s.hub.clock.Wall().Before(c.Expires) && !fault("auth.expired-session-stays") {
+
+- id: auth.token-asked-for-once
+  side: broker
+  breaks: [A-61]
+  what: does not repeat TOKEN_NEEDED
+  killed_by: [A-62-REFRESH]
+  edits:
+  - file: broker/session/recheck.go
+    find: if !refreshes || now < c.nextAsk ||
+    put: if !refreshes || now < c.nextAsk || c.nextAsk != 0 && fault("auth.token-asked-for-once") ||
+
+- id: auth.refresh-changes-subject
+  side: broker
+  breaks: [A-62]
+  what: accepts a new JWT of another subject
+  killed_by: [A-62-REFRESH]
+  edits:
+  - file: broker/session/recheck.go
+    find: case admission.Identity != c.Identity ||
+    put: case admission.Identity != c.Identity && !fault("auth.refresh-changes-subject") ||
+
+- id: auth.token-not-refreshed
+  side: sdk
+  breaks: [A-63]
+  what: does not answer TOKEN_NEEDED
+  killed_by: [TOKEN-REFRESH]
+  edits:
+  - file: generated/go/fitz/core_refresh.go
+    find: if s.refresh.running.CompareAndSwap(false, true) {
+    put: if !fault("auth.token-not-refreshed") && s.refresh.running.CompareAndSwap(false, true) {
+
 - id: auth.grants-united
   side: broker
   breaks: [A-37, R-33, AC-P04]

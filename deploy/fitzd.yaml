@@ -15,6 +15,7 @@ log_format: json
 # auth: token
 # family_map: {acme: 1} # tokens whose claim "tid" is acme; other tokens are refused
 # protect_connectors: true # kv://** does not reach the definitions of connectors
+# recheck_access: true # a session ends with its JWT, key or principal
 # hmac_secret_file: /run/credentials/fitzd.service/fitz_hmac_secret
 # tls_cert: /run/credentials/fitzd.service/fitz_tls_cert.pem
 # tls_key: /run/credentials/fitzd.service/fitz_tls_key.pem

@@ -257,6 +257,22 @@ bounds:
     {default: 5000, unit: "ms", scope: "nbf of a token", chosen_by: peer, reaction: refuse,
      beyond: "CONNECT is rejected",
      because: "issuer and broker clocks differ, and a new JWT is used at once"}
+  access_check_ms:
+    {default: 1000, unit: "ms", scope: "session with recheck_access", chosen_by: local, reaction: none,
+     beyond: "the session's JWT or principal is checked again",
+     because: "together with the 10 s in which a changed file is noticed and token_grace_ms, it must stay below 15 s"}
+  token_grace_ms:
+    {default: 3000, unit: "ms", scope: "session whose JWT is no longer valid", chosen_by: peer, reaction: close,
+     beyond: "close `access withdrawn`",
+     because: "a client cannot foresee that a key is replaced, and needs time to fetch a JWT"}
+  token_refresh_ahead_ms:
+    {default: 60000, unit: "ms", scope: "JWT of a session with recheck_access", chosen_by: local, reaction: none,
+     beyond: "TOKEN_NEEDED is sent this long before the JWT expires, or after half its remaining life if that is later",
+     because: "an issuer that is down for a moment must not cost a session"}
+  token_refresh_pause_ms:
+    {default: 2000, unit: "ms", scope: "session with recheck_access", chosen_by: local, reaction: none,
+     beyond: "TOKEN_NEEDED is sent again",
+     because: "many token sources return a cached JWT until shortly before it expires"}
   token_json_depth_max:
     {default: 16, unit: "levels", scope: "token", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "CONNECT is rejected",

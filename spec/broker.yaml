@@ -30,6 +30,7 @@ settings:
   role_claim:         {type: text, default: roles, flag: role-claim, env: FITZ_ROLE_CLAIM, aliases: [FITZ_AUTH_ROLE_CLAIM], doc: "Claim that holds roles. Like every claim name it may be nested, such as realm_access.roles."}
   scope_prefixes:     {type: list, flag: scope-prefix, env: FITZ_SCOPE_PREFIXES, doc: "URLs that may precede a scope, such as https://fitz.example.com in https://fitz.example.com/lease.read. A scope with any other URL is ignored."}
   protect_connectors: {type: bool, default: false, flag: protect-connectors, env: FITZ_PROTECT_CONNECTORS, doc: "Let only a permission that names the realm fitz-connect write to kv://fitz-connect/**, so that kv://** cannot define connectors."}
+  recheck_access: {type: bool, default: false, flag: recheck-access, env: FITZ_RECHECK_ACCESS, doc: "End a session within 15 s once its JWT has expired, its key is gone or its principal has lost a permission. The SDKs refresh their JWT before that."}
   tls_cert:           {type: path, flag: tls-cert, env: FITZ_TLS_CERT, doc: "Certificate chain in PEM; enables TLS on listeners without their own setting. Reloaded when it changes."}
   tls_key:            {type: path, flag: tls-key, env: FITZ_TLS_KEY, doc: Private key of the certificate as PEM.}
   tls_client_ca:      {type: path, flag: tls-client-ca, env: FITZ_TLS_CLIENT_CA, doc: CA certificates in PEM for verifying client certificates.}

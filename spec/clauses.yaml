@@ -110,6 +110,10 @@ clauses:
   A-51: {proof: [{test: broker/auth TestFirstMatchingPrincipalDecides}, {test: broker/auth TestPrincipalGetsOnlyTheRowsPermissions}]}
   A-52: {proof: [{test: broker/auth TestPrincipalsAreReloaded}, {test: broker/auth TestInvalidPrincipalsAreNamedWithTheirLine}, {test: broker/internal/e2e TestInvalidTableIsReportedAndThePreviousStays}]}
   A-53: {proof: [{scenario: auth/A-53-CONNECTORS}, {test: broker/internal/e2e TestOnlyANamedRealmWritesConnectors}, {test: broker/auth TestPrincipalsWildcardDoesNotWriteConnectors}]}
+  A-60: {proof: [{scenario: auth/A-60-RECHECK}, {test: broker/internal/e2e TestWithdrawnAccessEndsSessions}]}
+  A-61: {proof: [{scenario: auth/A-60-RECHECK}, {scenario: auth/A-62-REFRESH}]}
+  A-62: {proof: [{scenario: auth/A-62-REFRESH}, {test: broker/auth TestCovers}]}
+  A-63: {proof: [{scenario: auth/TOKEN-REFRESH}, {test: broker/internal/e2e TestFailedRefreshIsReported}]}
   # cluster.md
   CL-01: {proof: [{test: broker/cluster TestBufferedWriteWaitsForAMajority}, {test: broker/internal/e2e TestLossWindowWaitsForTheCommit}, {test: broker/cluster TestLargeWritesAndMessagesPassThroughAFollower}, {test: broker/cluster TestSimulation}, {test: tools/internal/e2e/clustertest TestRandomFaults}]}
   CL-02: {proof: [{test: broker/cluster TestAcknowledgedWriteSurvivesAPowerCutEverywhere}, {test: broker/cluster/replica TestPayloadIsFoundByDescriptorNotByIndex}]}

@@ -148,6 +148,7 @@ telemetry:                          # what traces, metrics and events are called
     queue_handler_failed: {name: fitz.queue.handler_failed, doc: A handler failed or panicked; the error is the handler's.}
     queue_request_failed: {name: fitz.queue.request_failed, doc: A consumer's request failed; any affected message is redelivered.}
     stream_records_removed: {name: fitz.stream.records_removed, doc: A reader passed over records that were removed before it read them; the count is how many.}
+    token_refresh_failed: {name: fitz.token.refresh_failed, doc: "The broker asked for a new JWT, and the token source failed or its JWT was rejected."}
     queue_handler_interrupted: {name: fitz.queue.handler_interrupted, doc: "A handler was cancelled, and its job is not completed."}
     queue_stalled: {name: fitz.queue.stalled, doc: "A blocked event loop or process missed a renewal, and the consumer raises its reservation."}
     queue_stuck: {name: fitz.queue.stuck, doc: Overdue handlers hold every slot of a consumer; the count is how many.}

@@ -45,6 +45,8 @@ type Config struct {
 	ScopePrefixes []string
 	// ProtectConnectors lets only grants that name ConnectorRealm write to it.
 	ProtectConnectors bool
+	// RecheckAccess ends sessions whose JWT or principal no longer admits them.
+	RecheckAccess bool
 }
 
 // HasKeys reports whether there is anything to verify a JWT with.
@@ -108,9 +110,10 @@ type Authority struct {
 	audiences map[string]bool
 	issuers   map[string]bool // of HMAC tokens
 	// secret calls a function with the secret, and again when it returns false and the secret has changed since. nil with JWKS.
-	secret func(func(secret []byte) bool) bool
-	sets   map[string]*keySet
-	shared shared
+	secret     func(func(secret []byte) bool) bool
+	secretFile *reload.Source[[]byte] // nil unless the secret is in a file
+	sets       map[string]*keySet
+	shared     shared
 }
 
 // New loads the keys. Its error names the setting, and the file or URL, that is wrong. Key sets with a URL are fetched, because keys must
@@ -191,8 +194,14 @@ func (a *Authority) loadKeys() error {
 // Connect verifies the token of a CONNECT and returns what its session may do. The error is a *Refusal. It waits for nothing but
 // at times for a file.
 func (a *Authority) Connect(token []byte) (*Access, error) {
-	access, reason := a.connect(token)
-	return access, count(a.metrics, reason)
+	admission, err := a.Admit(Identity{}, token)
+	return admission.Access, err
+}
+
+// Admit is part of Gate.
+func (a *Authority) Admit(proved Identity, token []byte) (Admission, error) {
+	admission, reason := a.Check(proved, token)
+	return admission, count(a.metrics, reason)
 }
 
 // count records the outcome of a CONNECT, and returns its *Refusal or nil.
@@ -205,20 +214,34 @@ func count(m *metrics.Auth, reason Reason) error {
 	return nil
 }
 
-func (a *Authority) connect(token []byte) (*Access, Reason) {
+// Check is part of Gate. Only the JWT counts, and not what the connection has proved.
+func (a *Authority) Check(_ Identity, token []byte) (Admission, Reason) {
 	t, reason := a.Verify(token)
 	if reason != "" {
-		return nil, reason
+		return Admission{}, reason
 	}
+	admission := admissionOf(Identity{}, t)
 	family, ok := a.config.familyOf(t.Claims)
 	if !ok {
-		return nil, ReasonFamily
+		return admission, ReasonFamily
 	}
 	grants, reason := a.config.grantsOf(t.Claims, a.limits.PermissionsMax)
 	if reason != "" {
-		return nil, reason
+		return admission, reason
 	}
-	return a.shared.access(family, grants), ""
+	admission.Access = a.shared.access(family, grants)
+	return admission, ""
+}
+
+// Version is part of Gate.
+func (a *Authority) Version() (version uint64) {
+	if a.secretFile != nil {
+		version = a.secretFile.Version()
+	}
+	for _, set := range a.sets {
+		version += set.version()
+	}
+	return version
 }
 
 // Subject returns the claim sub of a token that Connect has accepted.
@@ -359,7 +382,7 @@ func (a *Authority) openSecret() error {
 	if err != nil {
 		return fmt.Errorf("hmac_secret_file: %w", err)
 	}
-	a.secret = source.Try
+	a.secret, a.secretFile = source.Try, source
 	return nil
 }
 

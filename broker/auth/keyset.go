@@ -36,11 +36,12 @@ const (
 
 // keySet is the key set of one issuer: of a file, or of a URL.
 type keySet struct {
-	issuer string
-	file   *reload.Source[keys] // nil with a URL
-	url    string
-	newest atomic.Pointer[keys] // of the URL
-	asked  chan struct{}        // an unknown key id was met
+	issuer  string
+	file    *reload.Source[keys] // nil with a URL
+	url     string
+	newest  atomic.Pointer[keys] // of the URL
+	fetches atomic.Uint64        // that have replaced newest
+	asked   chan struct{}        // an unknown key id was met
 	// skipped are the unusable keys of the last load. Loads of one set never overlap.
 	skipped []skippedKey
 }
@@ -133,6 +134,14 @@ func (s *keySet) try(f func(keys) bool) {
 		fetched = *newest
 	}
 	f(fetched)
+}
+
+// version rises whenever the keys are loaded again.
+func (s *keySet) version() uint64 {
+	if s.file != nil {
+		return s.file.Version()
+	}
+	return s.fetches.Load()
 }
 
 // ask starts a refresh in the background for a key that is not known, where there is a URL.
@@ -231,6 +240,7 @@ func (a *Authority) fetch(ctx context.Context, set *keySet) error {
 		result = RefreshFailed
 	} else {
 		set.newest.Store(&found)
+		set.fetches.Add(1)
 	}
 	a.metrics.JwksRefreshesTotal.WithLabelValues(result).Inc()
 	return err

@@ -76,34 +76,48 @@ func OpenPrincipals(path string, authority *Authority, o Options) (*Principals, 
 // optional but must be valid, adds its issuer and subject. The whole identity is returned even if no row matches.
 // The error is a *Refusal.
 func (p *Principals) Connect(id Identity, token []byte) (*Access, Identity, error) {
-	access, reason := p.connect(&id, token)
-	return access, id, count(p.metrics, reason)
+	admission, err := p.Admit(id, token)
+	return admission.Access, admission.Identity, err
 }
 
-func (p *Principals) connect(id *Identity, token []byte) (*Access, Reason) {
+// Admit is part of Gate.
+func (p *Principals) Admit(proved Identity, token []byte) (Admission, error) {
+	admission, reason := p.Check(proved, token)
+	return admission, count(p.metrics, reason)
+}
+
+// Check is part of Gate.
+func (p *Principals) Check(proved Identity, token []byte) (Admission, Reason) {
+	admission := Admission{Identity: proved}
 	if len(token) > 0 && p.authority != nil {
 		t, reason := p.authority.Verify(token)
 		if reason != "" {
-			return nil, reason
+			return admission, reason
 		}
-		id.Issuer, _ = text(t.Claims, "iss")
-		id.Subject, _ = text(t.Claims, "sub")
+		admission = admissionOf(proved, t)
 	}
-	if *id == (Identity{}) {
-		return nil, ReasonNoIdentity
+	if admission.Identity == (Identity{}) {
+		return admission, ReasonNoIdentity
 	}
-	var access *Access
 	matched := p.rows.Try(func(rows []principal) bool { // a row may have been added a moment ago
-		at := slices.IndexFunc(rows, func(row principal) bool { return id.satisfies(row.wanted) })
+		at := slices.IndexFunc(rows, func(row principal) bool { return admission.Identity.satisfies(row.wanted) })
 		if at >= 0 {
-			access = rows[at].access
+			admission.Access = rows[at].access
 		}
 		return at >= 0
 	})
 	if !matched {
-		return nil, ReasonNoPrincipal
+		return admission, ReasonNoPrincipal
 	}
-	return access, ""
+	return admission, ""
+}
+
+// Version is part of Gate.
+func (p *Principals) Version() uint64 {
+	if p.authority == nil {
+		return p.rows.Version()
+	}
+	return p.rows.Version() + p.authority.Version()
 }
 
 // acceptsIssuer reports whether a JWT of that issuer can be valid.

@@ -68,6 +68,7 @@ func (b *builder) tokens() {
 		RoleClaim:         b.setting(settings.SettingRoleClaim).text,
 		ScopePrefixes:     b.setting(settings.SettingScopePrefixes).list,
 		ProtectConnectors: b.boolean(settings.SettingProtectConnectors),
+		RecheckAccess:     b.boolean(settings.SettingRecheckAccess),
 	}
 	if warning := input.SecretWarning(c.HMACSecret); warning != "" {
 		b.warn(b.config.secrets[settings.SettingHmacSecret.Name], "%s", warning)

@@ -62,7 +62,8 @@ type Source[T any] struct {
 	paths   []string
 
 	value   atomic.Pointer[T]
-	checked atomic.Int64 // clock.Instant of the last look
+	loads   atomic.Uint64 // that have replaced value
+	checked atomic.Int64  // clock.Instant of the last look
 
 	mu     sync.Mutex    // held while the files are looked at
 	seen   []sight       // of each path, at the last attempt to load
@@ -110,6 +111,12 @@ func (s *Source[T]) Get() T {
 		s.mu.Unlock()
 	}
 	return *s.value.Load()
+}
+
+// Version looks at the files as Get does, and returns a number that rises with every new value.
+func (s *Source[T]) Version() uint64 {
+	s.Get()
+	return s.loads.Load()
 }
 
 // Try calls f with the newest value and reports whether it returned true. When it does not, the files are looked at again at once, and f is
@@ -177,6 +184,7 @@ func (s *Source[T]) load() error {
 		return err
 	}
 	s.value.Store(&value)
+	s.loads.Add(1)
 	report(s.options.Loaded, s.options.Kind)
 	return nil
 }

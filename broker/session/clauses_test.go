@@ -22,7 +22,7 @@ import (
 )
 
 // accepted are the numbers that wire.md section 11 lets a client send to a broker of the domains that are built.
-var accepted = []wire.MessageType{1, 2, 5, 240, 241, 242, 245, 400, 401, 402, 403, 407, 408, 410}
+var accepted = []wire.MessageType{1, 2, 5, 240, 241, 242, 245, 249, 400, 401, 402, 403, 407, 408, 410}
 
 // W-05: every other number ends the session, whether it is unassigned, reserved, of a domain that is not built, of an extension
 // that was not announced, or goes the other way. W-01: the numbers around the escape are among them.

@@ -60,7 +60,7 @@ func (s *Session) control(typ wire.MessageType, value, rest []byte, first bool) 
 		return true, s.metadata(value)
 	case wire.TypeClientHello:
 		return true, s.clientHello(value)
-	case wire.TypePing, wire.TypePong, wire.TypeCancel:
+	case wire.TypePing, wire.TypePong, wire.TypeCancel, wire.TypeNewToken:
 		if !s.Negotiated() { // W-62
 			return true, s.refuse(wire.CloseBadControlRecord)
 		}
@@ -72,6 +72,8 @@ func (s *Session) control(typ wire.MessageType, value, rest []byte, first bool) 
 		return true, s.pong(value)
 	case wire.TypeCancel:
 		return true, s.cancel(value)
+	case wire.TypeNewToken:
+		return true, s.refreshToken(value)
 	default:
 		return false, true
 	}
@@ -120,14 +122,15 @@ func (s *Session) connect(value, rest []byte, first bool) bool {
 
 // authenticate makes the session that of its token. False: the session ends (W-34).
 func (s *Session) authenticate(token []byte, negotiates bool) bool {
-	access, err := s.accessOf(token)
+	gate := s.door.gate()
+	version := s.hub.versionOf(gate) // before the check, so that a reload during it is not missed
+	admission, err := gate.Admit(s.proved(), token)
+	s.recognize(admission.Identity)
 	if err != nil {
 		return s.refuseToken(err.(*auth.Refusal).Reason, negotiates)
 	}
-	s.grant(access)
-	if s.door.Principals == nil {
-		s.remember(&s.profile.subject, s.door.Authority.Subject(token))
-	}
+	s.grant(admission.Access)
+	s.keepCredential(admission, token, version)
 	s.conn.SetMaxMessage(int(s.hub.limits.FrameRecvMax))
 	return s.join()
 }

@@ -38,7 +38,7 @@ type Domains interface {
 	EndRegistrations(s peer.Session)
 }
 
-// Options are what a Hub needs. All fields are required except Families, Connections, Log, Metrics and Auth.
+// Options are what a Hub needs. All fields are required except Families, Connections, RecheckAccess, Log, Metrics and Auth.
 type Options struct {
 	Limits   bounds.Limits
 	Clock    clock.Clock
@@ -49,6 +49,7 @@ type Options struct {
 	Family         uint32 // of anonymous sessions
 	Families       uint32 // that have shares of the broker-wide limits
 	Connections    int64  // the slots that they share; 0 for connections_max
+	RecheckAccess  bool   // ends sessions that would no longer be admitted
 	Metrics        *metrics.Session
 	Auth           *metrics.Auth
 	Log            *slog.Logger
@@ -78,6 +79,7 @@ type Hub struct {
 	outbound    atomic.Int64 // bytes in the queues of all sessions
 
 	otherWire otherWireLog
+	recheck   clock.Timer // nil without RecheckAccess
 
 	mu       sync.Mutex
 	sessions map[uint64]*Session // with a connection, by incarnation
@@ -132,6 +134,9 @@ func NewHub(o Options) *Hub {
 	}
 	if h.auth == nil {
 		h.auth = metrics.NewAuth(nil)
+	}
+	if o.RecheckAccess {
+		h.startRechecks()
 	}
 	return h
 }
@@ -348,6 +353,9 @@ func (s *Session) SentAway() bool {
 func (h *Hub) Disconnect() {
 	h.mu.Lock()
 	h.closed = true
+	if h.recheck != nil {
+		h.recheck.Stop()
+	}
 	h.mu.Unlock()
 	h.Each(func(s *Session) { s.Close(wire.CloseGoingAway) })
 	h.mu.Lock()

@@ -12,20 +12,35 @@ import (
 // authenticates reports whether a session may do nothing until its CONNECT, the first record, is accepted (W-31).
 func (d *Door) authenticates() bool { return d.Authority != nil || d.Principals != nil }
 
-// accessOf returns what a session with that token may do. The error is an *auth.Refusal.
-func (s *Session) accessOf(token []byte) (*auth.Access, error) {
+// gate returns what decides about the sessions of a door that authenticates.
+func (d *Door) gate() auth.Gate {
+	if d.Principals != nil {
+		return d.Principals
+	}
+	return d.Authority
+}
+
+// proved returns what the connection proves to a listener with principals.
+func (s *Session) proved() auth.Identity {
 	if s.door.Principals == nil {
-		return s.door.Authority.Connect(token)
+		return auth.Identity{}
 	}
 	proof := s.conn.Proof()
 	proved := auth.Identity{Key: proof.Key}
 	if c := proof.Credentials; c != nil {
 		proved.UID, proved.GID = strconv.FormatUint(uint64(c.UID), 10), strconv.FormatUint(uint64(c.GID), 10)
 	}
-	access, proved, err := s.door.Principals.Connect(proved, token)
-	shown := proved.String()
+	return proved
+}
+
+// recognize notes who the client is, for operators. A listener with principals does so even if it rejects the client.
+func (s *Session) recognize(id auth.Identity) {
+	if s.door.Principals == nil {
+		s.remember(&s.profile.subject, id.Subject)
+		return
+	}
+	shown := id.String()
 	s.identity.Store(&shown)
-	return access, err
 }
 
 // Identity returns what the client proved to a listener with principals, such as "uid:1001 gid:1001". It is empty on

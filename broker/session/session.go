@@ -60,19 +60,20 @@ type Session struct {
 	access   atomic.Pointer[auth.Access] // nil before the CONNECT of a token listener
 	identity atomic.Pointer[string]      // nil unless the door has principals
 
-	mu        sync.Mutex
-	progress  sync.Cond // the queue shrank, a write ended, or the session ends
-	out       queue
-	bytesOut  int64 // that the socket took
-	ending    bool
-	why       ending
-	labels    labels
-	held      held
-	postponed postponed
-	watch     watch
-	profile   profile
-	ticketing ticketing
-	leaveBy   clock.Instant // the end of the grace of SendAway; 0 without one
+	mu         sync.Mutex
+	progress   sync.Cond // the queue shrank, a write ended, or the session ends
+	out        queue
+	bytesOut   int64 // that the socket took
+	ending     bool
+	why        ending
+	labels     labels
+	held       held
+	postponed  postponed
+	watch      watch
+	profile    profile
+	ticketing  ticketing
+	credential *credential   // nil unless access is rechecked
+	leaveBy    clock.Instant // the end of the grace of SendAway; 0 without one
 	// announced are the capabilities of the hello, once it is enqueued (W-50, W-60).
 	announced wire.Capabilities
 	helloDue  bool
@@ -137,7 +138,7 @@ func (s *Session) LiveInventory() bool { return s.Wants(wire.CapLiveInventory) }
 // Wants is part of peer.Session.
 func (s *Session) Wants(c wire.Capabilities) bool { return wire.Capabilities(s.wanted.Load())&c != 0 }
 
-// Authorize is part of peer.Session. Permissions are those of the CONNECT, however long ago that is (A-38, W-39).
+// Authorize is part of peer.Session. Permissions are those of the latest JWT or principal that was accepted.
 func (s *Session) Authorize(level wire.AccessLevel, sel pattern.Selector) bool {
 	return s.access.Load().Allows(level, sel) || s.denied(sel.Scheme())
 }

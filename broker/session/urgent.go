@@ -25,7 +25,12 @@ func (s *Session) prioritized() bool { return s.Wants(wire.CapOneRequest) }
 // isUrgent reports whether a request or reply is urgent. An uncorrelated renewal is matched by its
 // order, and so is not.
 func isUrgent(typ wire.MessageType, label uint64) bool {
-	return typ == wire.TypePing || typ == wire.TypePong || typ.MayOvertake() && label != 0
+	switch typ {
+	case wire.TypePing, wire.TypePong, wire.TypeTokenNeeded, wire.TypeNewToken:
+		return true
+	default:
+		return typ.MayOvertake() && label != 0
+	}
 }
 
 // limitUnsentLocked keeps the kernel's send buffer short from the first frame that is large or urgent,

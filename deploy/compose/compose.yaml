@@ -30,6 +30,7 @@ x-node: &node
     FITZ_HMAC_SECRET_FILE: /run/secrets/hmac_secret
     FITZ_FAMILY_MAP: acme=1
     FITZ_PROTECT_CONNECTORS: "true"
+    FITZ_RECHECK_ACCESS: "true"
     FITZ_ADMIN_TOKEN_FILE: /run/secrets/admin_token
 
 services:

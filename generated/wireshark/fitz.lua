@@ -156,6 +156,7 @@ names.capabilities = {
   [24] = "levels",
   [25] = "workers",
   [26] = "tickets",
+  [27] = "token_refresh",
 }
 names["session.cancel_outcome"] = {
   [0] = "cancelled",
@@ -329,6 +330,15 @@ layouts["session.cancelled"] = {
 layouts["session.parked"] = {
   {name = "correlation_id", kind = "number", size = 8,
     doc = "The request's correlation ID."},
+}
+layouts["session.token_needed"] = {
+  open = true,
+  {name = "reason", kind = "string",
+    doc = "Why the previous NEW_TOKEN was rejected, or nothing."},
+}
+layouts["session.new_token"] = {
+  {name = "token", kind = "string", presence = "rest",
+    doc = "Compact token as UTF-8 without an inner length."},
 }
 layouts["lease.lease_item"] = {
   {name = "route", kind = "route",
@@ -1971,6 +1981,8 @@ messages.to_client[244] = {name = "session.sub_ended", form = "push", layouts = 
 messages.to_broker[245] = {name = "session.cancel", form = "control", layouts = {"session.cancel"}}
 messages.to_client[246] = {name = "session.cancelled", form = "control", layouts = {"session.cancelled"}}
 messages.to_client[247] = {name = "session.parked", form = "control", layouts = {"session.parked"}}
+messages.to_client[248] = {name = "session.token_needed", form = "control", layouts = {"session.token_needed"}}
+messages.to_broker[249] = {name = "session.new_token", form = "control", layouts = {"session.new_token"}}
 messages.to_broker[400] = {name = "lease.acquire", form = "request", layouts = {"lease.acquire.request"}}
 messages.to_client[400] = {name = "lease.acquire", form = "reply", status = true, layouts = {"lease.acquire.reply"}}
 messages.to_broker[401] = {name = "lease.renew", form = "request", layouts = {"lease.renew.request"}}

@@ -167,6 +167,28 @@ messages:
       - {name: correlation_id, type: u64, role: correlation, doc: The request's correlation ID.}
     clauses: [W-57, W-59]
 
+  token_needed:
+    message: 248
+    class: control
+    direction: to_client
+    needs: token_refresh
+    answered_by: new_token
+    later_bytes: ignored
+    doc: The session's JWT expires soon or is no longer valid, and the session ends without a new one.
+    fields:
+      - {name: reason, type: string, bound: reason_text_max, above: cut, doc: "Why the previous NEW_TOKEN was rejected, or nothing."}
+    clauses: [A-61]
+
+  new_token:
+    message: 249
+    class: control
+    direction: to_broker
+    needs: token_refresh
+    doc: Replaces the JWT of an open session.
+    fields:
+      - {name: token, type: string, bound: token_bytes_max, presence: rest, role: secret, doc: Compact token as UTF-8 without an inner length.}
+    clauses: [A-62]
+
 enums:
   cancel_outcome:
     type: u8

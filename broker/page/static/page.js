@@ -1044,7 +1044,9 @@ var Capability = {
    */
   workers: 33554432n,
   /** TICKET, with which a second session gets the authority of the main one. */
-  tickets: 67108864n
+  tickets: 67108864n,
+  /** TOKEN_NEEDED and NEW_TOKEN, with which an open session gets a new JWT. */
+  tokenRefresh: 134217728n
 };
 function decodeRefusal(value) {
   return readRefusal(value, [[1, true], [1, false], [2, true]], errorMessageMax);
@@ -1189,6 +1191,20 @@ function readParked(r) {
   const $correlationId = r.u64();
   return { correlationId: $correlationId };
 }
+function writeTokenNeeded(w, v) {
+  w.field("reason", "reason_text_max").text(cutText(v.reason, reasonTextMax), reasonTextMax);
+}
+function readTokenNeeded(r) {
+  const $reason = r.text(reasonTextMax);
+  return { reason: $reason };
+}
+function writeNewToken(w, v) {
+  w.field("token", "token_bytes_max").text(v.token, tokenBytesMax, true);
+}
+function readNewToken(r) {
+  const $token = r.text(tokenBytesMax, true);
+  return { token: $token };
+}
 var connect = /* @__PURE__ */ message(1, writeConnect, readConnect);
 var correlate = /* @__PURE__ */ message(2, writeCorrelate, readCorrelate);
 var correlated = /* @__PURE__ */ message(3, writeCorrelated, readCorrelated);
@@ -1202,6 +1218,8 @@ var subEnded = /* @__PURE__ */ message(244, writeSubEnded, readSubEnded, true);
 var cancel = /* @__PURE__ */ message(245, writeCancel, readCancel);
 var cancelled = /* @__PURE__ */ message(246, writeCancelled, readCancelled);
 var parked = /* @__PURE__ */ message(247, writeParked, readParked);
+var tokenNeeded = /* @__PURE__ */ message(248, writeTokenNeeded, readTokenNeeded, true);
+var newToken = /* @__PURE__ */ message(249, writeNewToken, readNewToken);
 
 // ../../generated/typescript/src/base/failures.ts
 function failure(code, text, cause, outcome) {
@@ -1449,7 +1467,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.3.0";
-var specFingerprint = 0x60742d78c8224932n;
+var specFingerprint = 0x65ab4aad7e29a7a5n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -1685,6 +1703,14 @@ function bufferOf({ buffer }) {
   return checkNumber("buffer", buffer ?? subscribeDefaults.buffer, 1, bufferMax);
 }
 
+// ../../generated/typescript/src/base/logging.ts
+function quote(text) {
+  return printable(JSON.stringify(text));
+}
+function printable(text) {
+  return text.replace(/[\p{Cc}\p{Zl}\p{Zp}]/gu, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`);
+}
+
 // ../../generated/typescript/src/gen/registry.ts
 var classes = {};
 function classify(name, types) {
@@ -1703,6 +1729,8 @@ classify("control", [
   245,
   246,
   247,
+  248,
+  249,
   304,
   305
 ]);
@@ -2174,6 +2202,9 @@ var Session = class {
   /** The code of the broker's GOAWAY, or 0 before one has arrived. */
   goaway = 0;
   #token;
+  #refreshing = false;
+  #refreshProblem = "";
+  // the last one that was reported
   #second;
   // it carries the blocks of transfers
   #counts;
@@ -2548,12 +2579,33 @@ var Session = class {
         this.goaway = announced.code;
         return this.leaving.resolve(announced);
       }
+      case tokenNeeded.type:
+        return void this.#refresh(decode(tokenNeeded, value, "the request for a token").reason);
       case subEnded.type:
         return this.registrations.ended(decode(subEnded, value, "the end of a registration"));
     }
     if (this.engine.receivers.get(type)?.received?.(this, type, value)) return;
     if (kind === "push") return this.registrations.pushed(type, value);
     throw violation("a record that only a client may send, or an uncorrelated reply");
+  }
+  /** Answers TOKEN_NEEDED. The broker repeats it, so a failure needs no retry here (A-63). */
+  async #refresh(reason) {
+    if (reason !== "") this.#refreshFailed(failure("auth.rejected", hide(reason, this.#token)));
+    if (this.#refreshing) return;
+    this.#refreshing = true;
+    try {
+      this.#token = await this.engine.newToken();
+      this.#write(record(newToken, { token: this.#token }));
+    } catch (error) {
+      if (this.over === void 0) this.#refreshFailed(error);
+    }
+    this.#refreshing = false;
+  }
+  #refreshFailed(error) {
+    if (error.text === this.#refreshProblem) return;
+    this.#refreshProblem = error.text;
+    if (this.engine.hooks?.event !== void 0) this.engine.event({ name: "fitz.token.refresh_failed", error });
+    else console.warn(`fitz: the token was not refreshed, so the broker will end the session: ${printable(error.text)}`);
   }
   /** A peer that asks and never reads is left. A full window and the results of all handlers are no sign of that. */
   checkBacklog(what) {
@@ -2928,6 +2980,13 @@ var Engine = class {
       throw failure("conn.refused", `${causes}: ${error.text}`, error);
     }
   }
+  /** Asks the source for a token for the open session, within the connect timeout. */
+  async newToken() {
+    const attempt = new AbortController();
+    const stopTimer = this.clock.setTimer(this.limits.connectTimeoutMs, () => attempt.abort());
+    this.#token = await underBoth(this.life, attempt.signal, (either) => this.#askToken(either)).finally(stopTimer);
+    return this.#token;
+  }
   /**
    * Asks the source for the token of the next session. A source that does not answer in time is left alone, and not asked
    * again before it has answered.
@@ -3119,14 +3178,6 @@ var Engine = class {
     return this.#running;
   }
 };
-
-// ../../generated/typescript/src/base/logging.ts
-function quote(text) {
-  return printable(JSON.stringify(text));
-}
-function printable(text) {
-  return text.replace(/[\p{Cc}\p{Zl}\p{Zp}]/gu, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`);
-}
 
 // ../../generated/typescript/src/core/unknown.ts
 var warningsMax = 256;

@@ -158,6 +158,15 @@ const (
 	TokenBytesMax = 16384
 	// TokenNbfLeewayMs: ms, per nbf of a token. Beyond it: CONNECT is rejected.
 	TokenNbfLeewayMs = 5000
+	// AccessCheckMs: ms, per session with recheck_access. Beyond it: the session's JWT or principal is checked again.
+	AccessCheckMs = 1000
+	// TokenGraceMs: ms, per session whose JWT is no longer valid. Beyond it: close `access withdrawn`.
+	TokenGraceMs = 3000
+	// TokenRefreshAheadMs: ms, per JWT of a session with recheck_access. Beyond it: TOKEN_NEEDED is sent this long before
+	// the JWT expires, or after half its remaining life if that is later.
+	TokenRefreshAheadMs = 60000
+	// TokenRefreshPauseMs: ms, per session with recheck_access. Beyond it: TOKEN_NEEDED is sent again.
+	TokenRefreshPauseMs = 2000
 	// TokenJSONDepthMax: levels, per token. An operator may change it. Beyond it: CONNECT is rejected.
 	TokenJSONDepthMax = 16
 	// PermissionsMax: entries, per session. An operator may change it. Beyond it: CONNECT is rejected.
@@ -853,6 +862,10 @@ var All = []Bound{
 	{Name: "hello_ext_max", Default: HelloExtMax, Unit: "bytes", Scope: "SERVER_HELLO extension, SDK", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "protocol.violation", Because: "a broker must not choose how much a client keeps"},
 	{Name: "token_bytes_max", Default: TokenBytesMax, Least: 128, Unit: "bytes", Scope: "CONNECT", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "CONNECT is rejected", Because: "an unauthenticated peer must not choose how much work its JWT costs"},
 	{Name: "token_nbf_leeway_ms", Default: TokenNbfLeewayMs, Unit: "ms", Scope: "nbf of a token", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "CONNECT is rejected", Because: "issuer and broker clocks differ, and a new JWT is used at once"},
+	{Name: "access_check_ms", Default: AccessCheckMs, Unit: "ms", Scope: "session with recheck_access", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "the session's JWT or principal is checked again", Because: "together with the 10 s in which a changed file is noticed and token_grace_ms, it must stay below 15 s"},
+	{Name: "token_grace_ms", Default: TokenGraceMs, Unit: "ms", Scope: "session whose JWT is no longer valid", ChosenBy: ChooserPeer, Reaction: ReactionClose, Beyond: "close `access withdrawn`", Because: "a client cannot foresee that a key is replaced, and needs time to fetch a JWT"},
+	{Name: "token_refresh_ahead_ms", Default: TokenRefreshAheadMs, Unit: "ms", Scope: "JWT of a session with recheck_access", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "TOKEN_NEEDED is sent this long before the JWT expires, or after half its remaining life if that is later", Because: "an issuer that is down for a moment must not cost a session"},
+	{Name: "token_refresh_pause_ms", Default: TokenRefreshPauseMs, Unit: "ms", Scope: "session with recheck_access", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "TOKEN_NEEDED is sent again", Because: "many token sources return a cached JWT until shortly before it expires"},
 	{Name: "token_json_depth_max", Default: TokenJSONDepthMax, Least: 1, Unit: "levels", Scope: "token", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "CONNECT is rejected", Because: "an unauthenticated peer must not choose how much work its JWT costs"},
 	{Name: "permissions_max", Default: PermissionsMax, Least: 1, Unit: "entries", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "CONNECT is rejected", Because: "an unauthenticated peer must not choose how much work its JWT costs"},
 	{Name: "permission_bytes_max", Default: PermissionBytesMax, Unit: "bytes", Scope: "permission entry (pattern + `#write`)", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "CONNECT is rejected", Because: "an unauthenticated peer must not choose how much work its JWT costs"},

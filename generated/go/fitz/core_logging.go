@@ -22,6 +22,7 @@ var alertRecords = map[string]struct {
 	sdk.EventQueueStuck:              {slog.LevelError, "queue consumer is stuck: every handler is overdue"},
 	sdk.EventQueueConsumerFailed:     {slog.LevelError, "queue consumer stopped"},
 	sdk.EventQueueRequestFailed:      {slog.LevelWarn, "queue request failed"},
+	sdk.EventTokenRefreshFailed:      {slog.LevelWarn, "the token was not refreshed, so the broker will end the session"},
 	sdk.EventOutboxResent:            {slog.LevelWarn, "outbox resends messages that may already be stored"},
 	sdk.EventOutboxAbandoned:         {slog.LevelError, "outbox abandoned messages"},
 }

@@ -365,6 +365,7 @@ const (
 	EventQueueHandlerFailed      = "fitz.queue.handler_failed"      // A handler failed or panicked; the error is the handler's.
 	EventQueueRequestFailed      = "fitz.queue.request_failed"      // A consumer's request failed; any affected message is redelivered.
 	EventStreamRecordsRemoved    = "fitz.stream.records_removed"    // A reader passed over records that were removed before it read them; the count is how many.
+	EventTokenRefreshFailed      = "fitz.token.refresh_failed"      // The broker asked for a new JWT, and the token source failed or its JWT was rejected.
 	EventQueueHandlerInterrupted = "fitz.queue.handler_interrupted" // A handler was cancelled, and its job is not completed.
 	EventQueueStalled            = "fitz.queue.stalled"             // A blocked event loop or process missed a renewal, and the consumer raises its reservation.
 	EventQueueStuck              = "fitz.queue.stuck"               // Overdue handlers hold every slot of a consumer; the count is how many.

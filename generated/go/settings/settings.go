@@ -344,6 +344,14 @@ var (
 		Env:     "FITZ_PROTECT_CONNECTORS",
 		Doc:     "Let only a permission that names the realm fitz-connect write to kv://fitz-connect/**, so that kv://** cannot define connectors.",
 	}
+	SettingRecheckAccess = Setting{
+		Name:    "recheck_access",
+		Type:    "bool",
+		Default: "false",
+		Flag:    "recheck-access",
+		Env:     "FITZ_RECHECK_ACCESS",
+		Doc:     "End a session within 15 s once its JWT has expired, its key is gone or its principal has lost a permission. The SDKs refresh their JWT before that.",
+	}
 	SettingTlsCert = Setting{
 		Name: "tls_cert",
 		Type: "path",
@@ -568,6 +576,7 @@ var All = []Setting{
 	SettingRoleClaim,
 	SettingScopePrefixes,
 	SettingProtectConnectors,
+	SettingRecheckAccess,
 	SettingTlsCert,
 	SettingTlsKey,
 	SettingTlsClientCa,

@@ -45,10 +45,12 @@ const (
 	CapWorkers Capabilities = 1 << 25
 	// CapTickets: TICKET, with which a second session gets the authority of the main one.
 	CapTickets Capabilities = 1 << 26
+	// CapTokenRefresh: TOKEN_NEEDED and NEW_TOKEN, with which an open session gets a new JWT.
+	CapTokenRefresh Capabilities = 1 << 27
 )
 
 // AnnouncedCapabilities are the bits that a broker of this specification announces.
-const AnnouncedCapabilities = CapCorrelation | CapSessionMetadata | CapKVScanExclusive | CapRPCCancellation | CapLifecycle | CapLiveInventory | CapTransfer | CapJobs | CapScheduleJobs | CapSlowHandlers | CapOneRequest | CapCommits | CapLevels | CapWorkers | CapTickets
+const AnnouncedCapabilities = CapCorrelation | CapSessionMetadata | CapKVScanExclusive | CapRPCCancellation | CapLifecycle | CapLiveInventory | CapTransfer | CapJobs | CapScheduleJobs | CapSlowHandlers | CapOneRequest | CapCommits | CapLevels | CapWorkers | CapTickets | CapTokenRefresh
 
 // Has reports whether all bits of other are set.
 func (c Capabilities) Has(other Capabilities) bool {
@@ -96,6 +98,8 @@ func capabilityName(bit Capabilities) string {
 		return "workers"
 	case CapTickets:
 		return "tickets"
+	case CapTokenRefresh:
+		return "token_refresh"
 	}
 	return "bit " + strconv.Itoa(bits.TrailingZeros64(uint64(bit)))
 }

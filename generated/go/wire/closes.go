@@ -58,6 +58,8 @@ var (
 	CloseTicketEnded = CloseReason{Name: "ticket_ended", Text: "ticket ended", WebSocket: 1001}
 	// CloseTicketReused: ticket_sessions_max newer sessions have its ticket. (T-52)
 	CloseTicketReused = CloseReason{Name: "ticket_reused", Text: "ticket reused", WebSocket: 1001}
+	// CloseAccessWithdrawn: the JWT or principal no longer gives the session its permissions.
+	CloseAccessWithdrawn = CloseReason{Name: "access_withdrawn", Text: "access withdrawn", WebSocket: 1008}
 )
 
 // CloseReasons are all of them, in the order of the specification.
@@ -82,4 +84,5 @@ var CloseReasons = []CloseReason{
 	CloseGoingAway,
 	CloseTicketEnded,
 	CloseTicketReused,
+	CloseAccessWithdrawn,
 }

@@ -62,6 +62,8 @@ var Messages = []MessageLayout{
 	{Type: TypeCancel, Part: Alone, ToBroker: true, Name: "Cancel", Layout: &layoutCancel, MinSize: CancelMinSize, MaxSize: CancelMaxSize, New: newValue[Cancel], NewView: newView[CancelView]},
 	{Type: TypeCancelled, Part: Alone, ToClient: true, Name: "Cancelled", Layout: &layoutCancelled, MinSize: CancelledMinSize, MaxSize: CancelledMaxSize, New: newValue[Cancelled], NewView: newView[CancelledView]},
 	{Type: TypeParked, Part: Alone, ToClient: true, Name: "Parked", Layout: &layoutParked, MinSize: ParkedMinSize, MaxSize: ParkedMaxSize, New: newValue[Parked], NewView: newView[ParkedView]},
+	{Type: TypeTokenNeeded, Part: Alone, ToClient: true, Name: "TokenNeeded", Layout: &layoutTokenNeeded, MinSize: TokenNeededMinSize, MaxSize: TokenNeededMaxSize, New: newValue[TokenNeeded], NewView: newView[TokenNeededView]},
+	{Type: TypeNewToken, Part: Alone, ToBroker: true, Name: "NewToken", Layout: &layoutNewToken, MinSize: NewTokenMinSize, MaxSize: NewTokenMaxSize, New: newValue[NewToken], NewView: newView[NewTokenView]},
 	{Type: TypeLeaseAcquire, Part: Ask, ToBroker: true, Name: "LeaseAcquireRequest", Layout: &layoutLeaseAcquireRequest, MinSize: LeaseAcquireRequestMinSize, MaxSize: LeaseAcquireRequestMaxSize, New: newValue[LeaseAcquireRequest], NewView: newView[LeaseAcquireRequestView]},
 	{Type: TypeLeaseAcquire, Part: Success, ToClient: true, Name: "LeaseAcquireReply", Layout: &layoutLeaseAcquireReply, MinSize: LeaseAcquireReplyMinSize, MaxSize: LeaseAcquireReplyMaxSize, New: newValue[LeaseAcquireReply], NewView: newView[LeaseAcquireReplyView]},
 	{Type: TypeLeaseRenew, Part: Ask, ToBroker: true, Name: "LeaseRenewRequest", Layout: &layoutLeaseRenewRequest, MinSize: LeaseRenewRequestMinSize, MaxSize: LeaseRenewRequestMaxSize, New: newValue[LeaseRenewRequest], NewView: newView[LeaseRenewRequestView]},
@@ -329,6 +331,7 @@ var capabilityNames = []codec.Name{
 	{Number: uint64(CapLevels), Name: "levels"},
 	{Number: uint64(CapWorkers), Name: "workers"},
 	{Number: uint64(CapTickets), Name: "tickets"},
+	{Number: uint64(CapTokenRefresh), Name: "token_refresh"},
 }
 
 // codeNames are the error codes.

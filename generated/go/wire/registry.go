@@ -54,6 +54,8 @@ const (
 	TypeCancel               MessageType = 245
 	TypeCancelled            MessageType = 246
 	TypeParked               MessageType = 247
+	TypeTokenNeeded          MessageType = 248
+	TypeNewToken             MessageType = 249
 	TypeRPCSubscribeWorker   MessageType = 300
 	TypeRPCUnsubscribeWorker MessageType = 301
 	TypeRPCCall              MessageType = 302
@@ -246,114 +248,118 @@ func LookupMessage(t MessageType) (MessageInfo, bool) {
 		return messageTable[41], true
 	case TypeParked:
 		return messageTable[42], true
-	case TypeRPCSubscribeWorker:
+	case TypeTokenNeeded:
 		return messageTable[43], true
-	case TypeRPCUnsubscribeWorker:
+	case TypeNewToken:
 		return messageTable[44], true
-	case TypeRPCCall:
+	case TypeRPCSubscribeWorker:
 		return messageTable[45], true
-	case TypeRPCResponse:
+	case TypeRPCUnsubscribeWorker:
 		return messageTable[46], true
-	case TypeRPCCancel:
+	case TypeRPCCall:
 		return messageTable[47], true
-	case TypeRPCLifecycle:
+	case TypeRPCResponse:
 		return messageTable[48], true
-	case TypeLeaseAcquire:
+	case TypeRPCCancel:
 		return messageTable[49], true
-	case TypeLeaseRenew:
+	case TypeRPCLifecycle:
 		return messageTable[50], true
-	case TypeLeaseRelease:
+	case TypeLeaseAcquire:
 		return messageTable[51], true
-	case TypeLeaseQuery:
+	case TypeLeaseRenew:
 		return messageTable[52], true
-	case TypeLeaseSubscribe:
+	case TypeLeaseRelease:
 		return messageTable[53], true
-	case TypeLeaseUnsubscribe:
+	case TypeLeaseQuery:
 		return messageTable[54], true
-	case TypeLeaseNotify:
+	case TypeLeaseSubscribe:
 		return messageTable[55], true
-	case TypeLeaseList:
+	case TypeLeaseUnsubscribe:
 		return messageTable[56], true
-	case TypeLeaseChanged:
+	case TypeLeaseNotify:
 		return messageTable[57], true
-	case TypeNoticePublish:
+	case TypeLeaseList:
 		return messageTable[58], true
-	case TypeNoticeSubscribe:
+	case TypeLeaseChanged:
 		return messageTable[59], true
-	case TypeNoticeUnsubscribe:
+	case TypeNoticePublish:
 		return messageTable[60], true
-	case TypeNoticeUnsubscribeAll:
+	case TypeNoticeSubscribe:
 		return messageTable[61], true
-	case TypeNoticeNotify:
+	case TypeNoticeUnsubscribe:
 		return messageTable[62], true
-	case TypeNoticeLost:
+	case TypeNoticeUnsubscribeAll:
 		return messageTable[63], true
-	case TypeStreamBegin:
+	case TypeNoticeNotify:
 		return messageTable[64], true
-	case TypeStreamAppend:
+	case TypeNoticeLost:
 		return messageTable[65], true
-	case TypeStreamCommit:
+	case TypeStreamBegin:
 		return messageTable[66], true
-	case TypeStreamRollback:
+	case TypeStreamAppend:
 		return messageTable[67], true
-	case TypeStreamRead:
+	case TypeStreamCommit:
 		return messageTable[68], true
-	case TypeStreamLast:
+	case TypeStreamRollback:
 		return messageTable[69], true
-	case TypeStreamGetMetadata:
+	case TypeStreamRead:
 		return messageTable[70], true
-	case TypeStreamSubscribe:
+	case TypeStreamLast:
 		return messageTable[71], true
-	case TypeStreamUnsubscribe:
+	case TypeStreamGetMetadata:
 		return messageTable[72], true
-	case TypeStreamNotify:
+	case TypeStreamSubscribe:
 		return messageTable[73], true
-	case TypeStreamAppendBatch:
+	case TypeStreamUnsubscribe:
 		return messageTable[74], true
-	case TypeStreamFetch:
+	case TypeStreamNotify:
 		return messageTable[75], true
-	case TypeStreamDelete:
+	case TypeStreamAppendBatch:
 		return messageTable[76], true
-	case TypeStreamBeginWait:
+	case TypeStreamFetch:
 		return messageTable[77], true
-	case TypeStreamLocate:
+	case TypeStreamDelete:
 		return messageTable[78], true
-	case TypeScheduleCreate:
+	case TypeStreamBeginWait:
 		return messageTable[79], true
-	case TypeScheduleCancel:
+	case TypeStreamLocate:
 		return messageTable[80], true
-	case TypeScheduleList:
+	case TypeScheduleCreate:
 		return messageTable[81], true
-	case TypeScheduleSubscribe:
+	case TypeScheduleCancel:
 		return messageTable[82], true
-	case TypeScheduleUnsubscribe:
+	case TypeScheduleList:
 		return messageTable[83], true
-	case TypeScheduleNotify:
+	case TypeScheduleSubscribe:
 		return messageTable[84], true
-	case TypeScheduleCreateBatch:
+	case TypeScheduleUnsubscribe:
 		return messageTable[85], true
-	case TypeScheduleListV2:
+	case TypeScheduleNotify:
 		return messageTable[86], true
-	case TypeScheduleDefine:
+	case TypeScheduleCreateBatch:
 		return messageTable[87], true
-	case TypeScheduleDescribe:
+	case TypeScheduleListV2:
 		return messageTable[88], true
-	case TypeScheduleDue:
+	case TypeScheduleDefine:
 		return messageTable[89], true
-	case TypeCommitApply:
+	case TypeScheduleDescribe:
 		return messageTable[90], true
-	case TypeCommitSync:
+	case TypeScheduleDue:
 		return messageTable[91], true
-	case TypeAttachmentCreate:
+	case TypeCommitApply:
 		return messageTable[92], true
-	case TypeAttachmentWrite:
+	case TypeCommitSync:
 		return messageTable[93], true
-	case TypeAttachmentRead:
+	case TypeAttachmentCreate:
 		return messageTable[94], true
-	case TypeAttachmentDrop:
+	case TypeAttachmentWrite:
 		return messageTable[95], true
-	case TypeAttachmentTicket:
+	case TypeAttachmentRead:
 		return messageTable[96], true
+	case TypeAttachmentDrop:
+		return messageTable[97], true
+	case TypeAttachmentTicket:
+		return messageTable[98], true
 	}
 	for _, r := range reservedRanges {
 		if t >= r.from && t <= r.to {
@@ -465,6 +471,8 @@ var messageTable = [...]MessageInfo{
 	{Type: TypeCancel, Name: "session.cancel", Domain: "session", Class: Control, ToBroker: true, Needs: CapLifecycle},
 	{Type: TypeCancelled, Name: "session.cancelled", Domain: "session", Class: Control, ToClient: true, Needs: CapLifecycle},
 	{Type: TypeParked, Name: "session.parked", Domain: "session", Class: Control, ToClient: true, Needs: CapOneRequest},
+	{Type: TypeTokenNeeded, Name: "session.token_needed", Domain: "session", Class: Control, ToClient: true, Needs: CapTokenRefresh},
+	{Type: TypeNewToken, Name: "session.new_token", Domain: "session", Class: Control, ToBroker: true, Needs: CapTokenRefresh},
 	{Type: TypeRPCSubscribeWorker, Name: "rpc.subscribe_worker", Domain: "rpc", Class: Request, ToBroker: true, ToClient: true, Form: "coded"},
 	{Type: TypeRPCUnsubscribeWorker, Name: "rpc.unsubscribe_worker", Domain: "rpc", Class: Request, ToBroker: true, ToClient: true, Form: "coded"},
 	{Type: TypeRPCCall, Name: "rpc.call", Domain: "rpc", Class: Request, ToBroker: true, ToClient: true, Form: "terminal"},

@@ -1093,3 +1093,146 @@ func (v *ParkedView) Owned() Parked {
 func (v *ParkedView) read(r *codec.Reader) {
 	v.CorrelationID = r.U64(&fieldParked_CorrelationID)
 }
+
+// TokenNeeded is the value of session.token_needed (message 248). The session's JWT expires soon or is no longer valid,
+// and the session ends without a new one.
+//
+// Sent by the broker; answered by new_token; bytes after the last field are ignored.
+//
+// Rules: A-61.
+type TokenNeeded struct {
+	// Why the previous NEW_TOKEN was rejected, or nothing; at most reason_text_max bytes, longer text is cut when it is
+	// sent.
+	Reason string
+}
+
+// Sizes of a TokenNeeded on the wire, in bytes. The largest is derived from the bounds.
+const (
+	TokenNeededMinSize = 4
+	TokenNeededMaxSize = 260
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *TokenNeeded) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueTokenNeeded)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *TokenNeeded) DecodeValue(value []byte) error {
+	var v TokenNeededView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *TokenNeeded) write(w *codec.Writer) {
+	w.Cut(&fieldTokenNeeded_Reason, m.Reason, bounds.ReasonTextMax)
+}
+
+// TokenNeededView is a TokenNeeded whose text, bytes and lists alias the value that it was read from.
+type TokenNeededView struct {
+	Reason []byte
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *TokenNeededView) DecodeValue(value []byte) error {
+	*v = TokenNeededView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.FinishOpen()
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *TokenNeededView) Owned() TokenNeeded {
+	return TokenNeeded{
+		Reason: string(v.Reason),
+	}
+}
+
+func (v *TokenNeededView) read(r *codec.Reader) {
+	v.Reason = r.String(&fieldTokenNeeded_Reason, bounds.ReasonTextMax)
+}
+
+// NewToken is the value of session.new_token (message 249). Replaces the JWT of an open session.
+//
+// Sent by clients.
+//
+// Rules: A-62.
+type NewToken struct {
+	// Compact token as UTF-8 without an inner length; at most token_bytes_max bytes.
+	Token string
+}
+
+// Sizes of a NewToken on the wire, in bytes. The largest is derived from the bounds.
+const (
+	NewTokenMinSize = 0
+	NewTokenMaxSize = 16384
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was. Bounds have their
+// defaults.
+func (m *NewToken) AppendValue(dst []byte) ([]byte, error) {
+	return m.AppendValueWithin(dst, &defaultLimits)
+}
+
+// AppendValueWithin is AppendValue with the bounds that an operator chose.
+func (m *NewToken) AppendValueWithin(dst []byte, limits *bounds.Limits) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w, limits)
+	return w.Finish(&valueNewToken)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was. Bounds
+// have their defaults.
+func (m *NewToken) DecodeValue(value []byte) error {
+	return m.DecodeValueWithin(value, &defaultLimits)
+}
+
+// DecodeValueWithin is DecodeValue with the bounds that an operator chose.
+func (m *NewToken) DecodeValueWithin(value []byte, limits *bounds.Limits) error {
+	var v NewTokenView
+	if err := v.DecodeValueWithin(value, limits); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *NewToken) write(w *codec.Writer, limits *bounds.Limits) {
+	w.RestString(&fieldNewToken_Token, m.Token, int(limits.TokenBytesMax))
+}
+
+// NewTokenView is a NewToken whose text, bytes and lists alias the value that it was read from.
+type NewTokenView struct {
+	Token []byte
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete. Bounds have their defaults.
+func (v *NewTokenView) DecodeValue(value []byte) error {
+	return v.DecodeValueWithin(value, &defaultLimits)
+}
+
+// DecodeValueWithin is DecodeValue with the bounds that an operator chose.
+func (v *NewTokenView) DecodeValueWithin(value []byte, limits *bounds.Limits) error {
+	*v = NewTokenView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r, limits)
+	return r.Finish(&valueNewToken)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *NewTokenView) Owned() NewToken {
+	return NewToken{
+		Token: string(v.Token),
+	}
+}
+
+func (v *NewTokenView) read(r *codec.Reader, limits *bounds.Limits) {
+	v.Token = r.RestString(&fieldNewToken_Token, int(limits.TokenBytesMax))
+}

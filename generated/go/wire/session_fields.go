@@ -131,3 +131,19 @@ var (
 	valueParked               = codec.Field{Name: "session.parked", Clause: rulesParked}
 	fieldParked_CorrelationID = codec.Field{Name: "session.parked.correlation_id", Clause: rulesParked}
 )
+
+const rulesTokenNeeded = "A-61"
+
+// Fields of TokenNeeded as errors name them.
+var (
+	valueTokenNeeded        = codec.Field{Name: "session.token_needed", Clause: rulesTokenNeeded}
+	fieldTokenNeeded_Reason = codec.Field{Name: "session.token_needed.reason", Bound: "reason_text_max", Clause: rulesTokenNeeded}
+)
+
+const rulesNewToken = "A-62"
+
+// Fields of NewToken as errors name them.
+var (
+	valueNewToken       = codec.Field{Name: "session.new_token", Clause: rulesNewToken}
+	fieldNewToken_Token = codec.Field{Name: "session.new_token.token", Bound: "token_bytes_max", Clause: rulesNewToken}
+)

@@ -344,3 +344,36 @@ var layoutParked = codec.Layout{
 		},
 	},
 }
+
+var layoutTokenNeeded = codec.Layout{
+	Name:  "session.token_needed",
+	Doc:   "The session's JWT expires soon or is no longer valid, and the session ends without a new one.",
+	Open:  true,
+	Value: &valueTokenNeeded,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "reason",
+			Field:    &fieldTokenNeeded_Reason,
+			Type:     codec.TypeString,
+			Doc:      "Why the previous NEW_TOKEN was rejected, or nothing.",
+			MaxBytes: bounds.ReasonTextMax,
+		},
+	},
+}
+
+var layoutNewToken = codec.Layout{
+	Name:  "session.new_token",
+	Doc:   "Replaces the JWT of an open session.",
+	Value: &valueNewToken,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "token",
+			Field:    &fieldNewToken_Token,
+			Type:     codec.TypeString,
+			Doc:      "Compact token as UTF-8 without an inner length.",
+			Secret:   true,
+			MaxBytes: bounds.TokenBytesMax,
+			Presence: codec.Rest,
+		},
+	},
+}

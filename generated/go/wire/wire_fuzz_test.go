@@ -29,7 +29,7 @@ func FuzzCorrelated(f *testing.F) {
 }
 
 func FuzzServerHello(f *testing.F) {
-	fuzzValue(f, &layoutServerHello, newValue[ServerHello], newView[ServerHelloView], "000507ff000f002c000102030405060708090a0b0c0d0e0f00000000000000050010000000002710000000000000000500000005")
+	fuzzValue(f, &layoutServerHello, newValue[ServerHello], newView[ServerHelloView], "00050fff000f002c000102030405060708090a0b0c0d0e0f00000000000000050010000000002710000000000000000500000005")
 }
 
 func FuzzSessionMetadata(f *testing.F) {
@@ -37,7 +37,7 @@ func FuzzSessionMetadata(f *testing.F) {
 }
 
 func FuzzClientHello(f *testing.F) {
-	fuzzValue(f, &layoutClientHello, newValue[ClientHello], newView[ClientHelloView], "07ff000f0000000873646b2d6e616d6500000005312e302e30000000000000000500000005")
+	fuzzValue(f, &layoutClientHello, newValue[ClientHello], newView[ClientHelloView], "0fff000f0000000873646b2d6e616d6500000005312e302e30000000000000000500000005")
 }
 
 func FuzzPing(f *testing.F) {
@@ -66,6 +66,14 @@ func FuzzCancelled(f *testing.F) {
 
 func FuzzParked(f *testing.F) {
 	fuzzValue(f, &layoutParked, newValue[Parked], newView[ParkedView], "0000000000000005")
+}
+
+func FuzzTokenNeeded(f *testing.F) {
+	fuzzValue(f, &layoutTokenNeeded, newValue[TokenNeeded], newView[TokenNeededView], "00000006726561736f6e")
+}
+
+func FuzzNewToken(f *testing.F) {
+	fuzzValue(f, &layoutNewToken, newValue[NewToken], newView[NewTokenView], "")
 }
 
 func FuzzLeaseItem(f *testing.F) {

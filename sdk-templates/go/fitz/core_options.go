@@ -81,7 +81,7 @@ func WithToken(token string) Option {
 // WithTokenSource sets where the token of each session comes from. It is asked before an attempt to connect, never
 // twice at a time, with a context that ends after the connect timeout. When it fails, or when the broker refuses the
 // token, the attempt has failed, and the next one comes with a growing delay. A token that the broker may accept later
-// is sent again without asking.
+// is sent again without asking. A broker with recheck_access also has it asked before the session's token expires.
 func WithTokenSource(source func(context.Context) (string, error)) Option {
 	return func(o *options) { o.token = source }
 }

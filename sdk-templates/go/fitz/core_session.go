@@ -23,6 +23,7 @@ type session struct {
 	target    target
 	second    bool // it carries the blocks of transfers, and counts in no statistic
 	token     string
+	refresh   tokenRefresh
 	hello     wire.ServerHello
 	heartbeat time.Duration // 0: no silence ends the session
 	done      chan struct{} // closed at the end
@@ -100,7 +101,7 @@ const wanted = wire.CapCorrelation | wire.CapLifecycle | wire.CapLiveInventory
 
 // understood are the capabilities that the SDK asks for, but can connect without.
 const understood = wire.CapScheduleJobs | wire.CapSlowHandlers | wire.CapOneRequest | wire.CapCommits |
-	wire.CapTransfer | wire.CapLevels | wire.CapWorkers | wire.CapTickets | sdk.Understood
+	wire.CapTransfer | wire.CapLevels | wire.CapWorkers | wire.CapTickets | wire.CapTokenRefresh | sdk.Understood
 
 // openSession sends the first transport message, which holds CONNECT and directly behind it CLIENT_HELLO, and reads the
 // answer (W-31). On an error nothing of the session is left.

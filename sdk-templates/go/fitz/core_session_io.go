@@ -89,6 +89,8 @@ func (s *session) handleRecord(label uint64, typ wire.MessageType, value []byte)
 		return nil
 	case wire.TypeParked:
 		return s.parked(value)
+	case wire.TypeTokenNeeded:
+		return s.tokenNeeded(value)
 	case wire.TypeGoaway:
 		var m wire.Goaway
 		if err := m.DecodeValue(value); err != nil {

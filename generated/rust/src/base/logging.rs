@@ -42,6 +42,8 @@ pub(crate) const STALLED: Kind = Kind(name::QUEUE_STALLED, Some("queue consumer 
 pub(crate) const STUCK: Kind = Kind(name::QUEUE_STUCK, Some("queue consumer is stuck: every handler is overdue"));
 pub(crate) const CONSUMER_FAILED: Kind = Kind(name::QUEUE_CONSUMER_FAILED, Some("queue consumer stopped"));
 pub(crate) const REQUEST_FAILED: Kind = Kind(name::QUEUE_REQUEST_FAILED, Some("queue request failed"));
+pub(crate) const REFRESH_FAILED: Kind =
+    Kind(name::TOKEN_REFRESH_FAILED, Some("the token was not refreshed, so the broker will end the session"));
 pub(crate) const RESENT: Kind = Kind(name::OUTBOX_RESENT, Some("outbox resends messages that may already be stored"));
 pub(crate) const ABANDONED: Kind = Kind(name::OUTBOX_ABANDONED, Some("outbox abandoned messages"));
 

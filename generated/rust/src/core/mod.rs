@@ -14,6 +14,7 @@ pub(crate) mod service;
 pub(crate) mod session;
 mod session_heartbeat;
 pub(crate) mod session_io;
+mod session_refresh;
 pub(crate) mod session_requests;
 pub(crate) mod status;
 pub(crate) mod subscription;

@@ -13,6 +13,7 @@ use super::engine::Engine;
 use super::registration::Registrations;
 use super::service::Locals;
 use super::session_io::{Connection, decode, push, split};
+use super::session_refresh::Refresh;
 use super::session_requests::{Call, Lane};
 use super::transport::{Incoming, Outgoing};
 use super::window::{Deferred, Window};
@@ -80,6 +81,7 @@ pub(crate) struct State {
     pub(super) pinged: Duration,
     pub(super) nonce: u64,
     pub(super) goaway: u32, // the code of it
+    pub(super) refresh: Refresh,
     pub(super) registrations: Registrations,
     pub(crate) window: Window,
     pub(super) deferred: Deferred,

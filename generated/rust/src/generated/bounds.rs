@@ -190,6 +190,18 @@ pub const TOKEN_BYTES_MAX: u64 = 16384;
 /// Ms, per nbf of a token.
 pub const TOKEN_NBF_LEEWAY_MS: u64 = 5000;
 
+/// Ms, per session with recheck_access.
+pub const ACCESS_CHECK_MS: u64 = 1000;
+
+/// Ms, per session whose JWT is no longer valid.
+pub const TOKEN_GRACE_MS: u64 = 3000;
+
+/// Ms, per JWT of a session with recheck_access.
+pub const TOKEN_REFRESH_AHEAD_MS: u64 = 60000;
+
+/// Ms, per session with recheck_access.
+pub const TOKEN_REFRESH_PAUSE_MS: u64 = 2000;
+
 /// Levels, per token.
 pub const TOKEN_JSON_DEPTH_MAX: u64 = 16;
 

@@ -221,6 +221,8 @@ pub mod event {
     pub const QUEUE_REQUEST_FAILED: &str = "fitz.queue.request_failed";
     /// A reader passed over records that were removed before it read them; the count is how many.
     pub const STREAM_RECORDS_REMOVED: &str = "fitz.stream.records_removed";
+    /// The broker asked for a new JWT, and the token source failed or its JWT was rejected.
+    pub const TOKEN_REFRESH_FAILED: &str = "fitz.token.refresh_failed";
     /// A handler was cancelled, and its job is not completed.
     pub const QUEUE_HANDLER_INTERRUPTED: &str = "fitz.queue.handler_interrupted";
     /// A blocked event loop or process missed a renewal, and the consumer raises its reservation.

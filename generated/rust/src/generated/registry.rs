@@ -36,6 +36,8 @@ pub static RECORDS: &[RecordCodec] = &[
     RecordCodec { name: "session.cancel", kind: 245, to_broker: true, form: Form::Control, copy: copy::<super::session::Cancel> },
     RecordCodec { name: "session.cancelled", kind: 246, to_broker: false, form: Form::Control, copy: copy::<super::session::Cancelled> },
     RecordCodec { name: "session.parked", kind: 247, to_broker: false, form: Form::Control, copy: copy::<super::session::Parked> },
+    RecordCodec { name: "session.token_needed", kind: 248, to_broker: false, form: Form::Control, copy: copy::<super::session::TokenNeeded> },
+    RecordCodec { name: "session.new_token", kind: 249, to_broker: true, form: Form::Control, copy: copy::<super::session::NewToken> },
     RecordCodec { name: "lease.acquire", kind: 400, to_broker: true, form: Form::Request, copy: copy::<super::lease::LeaseAcquireRequest> },
     RecordCodec { name: "lease.acquire", kind: 400, to_broker: false, form: Form::Reply, copy: copy::<super::lease::LeaseAcquireReply> },
     RecordCodec { name: "lease.renew", kind: 401, to_broker: true, form: Form::Request, copy: copy::<super::lease::LeaseRenewRequest> },

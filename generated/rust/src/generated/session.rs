@@ -69,7 +69,9 @@ pub mod capability {
     pub const WORKERS: u64 = 1 << 25;
     /// TICKET, with which a second session gets the authority of the main one.
     pub const TICKETS: u64 = 1 << 26;
-    pub static NAMES: &[(&str, u64)] = &[("correlation", CORRELATION), ("session_metadata", SESSION_METADATA), ("kv_scan_exclusive", KV_SCAN_EXCLUSIVE), ("rpc_cancellation", RPC_CANCELLATION), ("lifecycle", LIFECYCLE), ("live_inventory", LIVE_INVENTORY), ("transfer", TRANSFER), ("jobs", JOBS), ("schedule_jobs", SCHEDULE_JOBS), ("slow_handlers", SLOW_HANDLERS), ("one_request", ONE_REQUEST), ("commits", COMMITS), ("levels", LEVELS), ("workers", WORKERS), ("tickets", TICKETS)];
+    /// TOKEN_NEEDED and NEW_TOKEN, with which an open session gets a new JWT.
+    pub const TOKEN_REFRESH: u64 = 1 << 27;
+    pub static NAMES: &[(&str, u64)] = &[("correlation", CORRELATION), ("session_metadata", SESSION_METADATA), ("kv_scan_exclusive", KV_SCAN_EXCLUSIVE), ("rpc_cancellation", RPC_CANCELLATION), ("lifecycle", LIFECYCLE), ("live_inventory", LIVE_INVENTORY), ("transfer", TRANSFER), ("jobs", JOBS), ("schedule_jobs", SCHEDULE_JOBS), ("slow_handlers", SLOW_HANDLERS), ("one_request", ONE_REQUEST), ("commits", COMMITS), ("levels", LEVELS), ("workers", WORKERS), ("tickets", TICKETS), ("token_refresh", TOKEN_REFRESH)];
 }
 
 /// First byte of a coded envelope.
@@ -495,4 +497,55 @@ impl Record for Parked {
 
 impl Message for Parked {
     const TYPE: u16 = 247;
+}
+
+/// The session's JWT expires soon or is no longer valid, and the session ends without a new one.
+/// Rules: A-61.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct TokenNeeded {
+    /// Why the previous NEW_TOKEN was rejected, or nothing; at most reason_text_max bytes, longer text is cut when it
+    /// is sent.
+    pub reason: String,
+    pub _extensible: (),
+}
+
+impl Record for TokenNeeded {
+    const OPEN: bool = true;
+
+    fn write(&self, w: &mut Writer) {
+        w.field("reason", "reason_text_max").text(cut_text(&self.reason, bounds::REASON_TEXT_MAX), bounds::REASON_TEXT_MAX, false);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let reason = r.text(bounds::REASON_TEXT_MAX, false)?;
+        Ok(Self { reason, _extensible: () })
+    }
+}
+
+impl Message for TokenNeeded {
+    const TYPE: u16 = 248;
+}
+
+/// Replaces the JWT of an open session.
+/// Rules: A-62.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct NewToken {
+    /// Compact token as UTF-8 without an inner length; at most token_bytes_max bytes.
+    pub token: String,
+    pub _extensible: (),
+}
+
+impl Record for NewToken {
+    fn write(&self, w: &mut Writer) {
+        w.field("token", "token_bytes_max").text(&self.token, bounds::TOKEN_BYTES_MAX, true);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let token = r.text(bounds::TOKEN_BYTES_MAX, true)?;
+        Ok(Self { token, _extensible: () })
+    }
+}
+
+impl Message for NewToken {
+    const TYPE: u16 = 249;
 }

@@ -15,6 +15,7 @@ import {
   violation,
   withUnknownOutcome,
 } from '../base/failures.js';
+import { printable } from '../base/logging.js';
 import type { Message, OneWay, Operation, Traits } from '../base/operation.js';
 import {
   heartbeatMs,
@@ -40,6 +41,7 @@ import {
   decodeRefusal,
   type Goaway,
   goaway,
+  newToken,
   parked,
   ping,
   pong,
@@ -47,6 +49,7 @@ import {
   serverHello,
   sessionMetadata,
   subEnded,
+  tokenNeeded,
 } from '../gen/session.js';
 import type { Engine } from './engine.js';
 import { Registrations } from './registration.js';
@@ -146,7 +149,9 @@ export class Session implements Receiver {
   /** The code of the broker's GOAWAY, or 0 before one has arrived. */
   goaway = 0;
 
-  readonly #token: string;
+  #token: string;
+  #refreshing = false;
+  #refreshProblem = ''; // the last one that was reported
   readonly #second: boolean; // it carries the blocks of transfers
   readonly #counts: Engine['counts'];
   #transport: Transport | undefined;
@@ -542,12 +547,35 @@ export class Session implements Receiver {
         this.goaway = announced.code;
         return this.leaving.resolve(announced);
       }
+      case tokenNeeded.type:
+        return void this.#refresh(decode(tokenNeeded, value, 'the request for a token').reason);
       case subEnded.type:
         return this.registrations.ended(decode(subEnded, value, 'the end of a registration'));
     }
     if (this.engine.receivers.get(type)?.received?.(this, type, value)) return;
     if (kind === 'push') return this.registrations.pushed(type, value);
     throw violation('a record that only a client may send, or an uncorrelated reply');
+  }
+
+  /** Answers TOKEN_NEEDED. The broker repeats it, so a failure needs no retry here (A-63). */
+  async #refresh(reason: string): Promise<void> {
+    if (reason !== '') this.#refreshFailed(failure('auth.rejected', hide(reason, this.#token)));
+    if (this.#refreshing) return;
+    this.#refreshing = true;
+    try {
+      this.#token = await this.engine.newToken();
+      this.#write(record(newToken, { token: this.#token }));
+    } catch (error) {
+      if (this.over === undefined) this.#refreshFailed(error as FitzError);
+    }
+    this.#refreshing = false;
+  }
+
+  #refreshFailed(error: FitzError): void {
+    if (error.text === this.#refreshProblem) return;
+    this.#refreshProblem = error.text;
+    if (this.engine.hooks?.event !== undefined) this.engine.event({ name: 'fitz.token.refresh_failed', error });
+    else console.warn(`fitz: the token was not refreshed, so the broker will end the session: ${printable(error.text)}`);
   }
 
   /** A peer that asks and never reads is left. A full window and the results of all handlers are no sign of that. */

@@ -189,6 +189,18 @@ export const tokenBytesMax = 16384;
 /** Ms, per nbf of a token. */
 export const tokenNbfLeewayMs = 5000;
 
+/** Ms, per session with recheck_access. */
+export const accessCheckMs = 1000;
+
+/** Ms, per session whose JWT is no longer valid. */
+export const tokenGraceMs = 3000;
+
+/** Ms, per JWT of a session with recheck_access. */
+export const tokenRefreshAheadMs = 60000;
+
+/** Ms, per session with recheck_access. */
+export const tokenRefreshPauseMs = 2000;
+
 /** Levels, per token. */
 export const tokenJsonDepthMax = 16;
 

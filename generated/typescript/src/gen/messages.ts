@@ -86,12 +86,14 @@ import {
   correlate,
   correlated,
   goaway,
+  newToken,
   parked,
   ping,
   pong,
   serverHello,
   sessionMetadata,
   subEnded,
+  tokenNeeded,
 } from './session.js';
 import {
   streamAppend,
@@ -136,6 +138,8 @@ export const messages: readonly RecordCodec[] = [
   { name: 'session.cancel', type: 245, dir: 'up', form: 'control', codec: cancel },
   { name: 'session.cancelled', type: 246, dir: 'down', form: 'control', codec: cancelled },
   { name: 'session.parked', type: 247, dir: 'down', form: 'control', codec: parked },
+  { name: 'session.token_needed', type: 248, dir: 'down', form: 'control', codec: tokenNeeded },
+  { name: 'session.new_token', type: 249, dir: 'up', form: 'control', codec: newToken },
   { name: 'lease.acquire', type: 400, dir: 'up', form: 'request', codec: leaseAcquire.request },
   { name: 'lease.acquire', type: 400, dir: 'down', form: 'reply', codec: leaseAcquire.reply },
   { name: 'lease.renew', type: 401, dir: 'up', form: 'request', codec: leaseRenew.request },

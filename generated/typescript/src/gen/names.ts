@@ -134,6 +134,7 @@ export type EventName =
   | 'fitz.queue.handler_failed'
   | 'fitz.queue.request_failed'
   | 'fitz.stream.records_removed'
+  | 'fitz.token.refresh_failed'
   | 'fitz.queue.handler_interrupted'
   | 'fitz.queue.stalled'
   | 'fitz.queue.stuck'

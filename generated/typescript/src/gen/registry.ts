@@ -9,7 +9,7 @@ function classify(name: RecordClass, types: readonly number[]): void {
 }
 
 classify('control', [
-  1, 2, 3, 4, 5, 240, 241, 242, 243, 245, 246, 247, 304, 305,
+  1, 2, 3, 4, 5, 240, 241, 242, 243, 245, 246, 247, 248, 249, 304, 305,
 ]);
 
 classify('push', [

@@ -61,6 +61,8 @@ export const Capability = {
   workers: 33554432n,
   /** TICKET, with which a second session gets the authority of the main one. */
   tickets: 67108864n,
+  /** TOKEN_NEEDED and NEW_TOKEN, with which an open session gets a new JWT. */
+  tokenRefresh: 134217728n,
 };
 
 export type { Refusal } from '../base/codec.js';
@@ -401,6 +403,45 @@ function readParked(r: Reader): Parked {
 }
 
 /**
+ * The session's JWT expires soon or is no longer valid, and the session ends without a new one.
+ * Rules: A-61.
+ */
+export interface TokenNeeded {
+  /**
+   * Why the previous NEW_TOKEN was rejected, or nothing; at most reason_text_max bytes, longer text is cut when it is
+   * sent.
+   */
+  readonly reason: string;
+}
+
+function writeTokenNeeded(w: Writer, v: TokenNeeded): void {
+  w.field('reason', 'reason_text_max').text(cutText(v.reason, reasonTextMax), reasonTextMax);
+}
+
+function readTokenNeeded(r: Reader): TokenNeeded {
+  const $reason = r.text(reasonTextMax);
+  return { reason: $reason };
+}
+
+/**
+ * Replaces the JWT of an open session.
+ * Rules: A-62.
+ */
+export interface NewToken {
+  /** Compact token as UTF-8 without an inner length; at most token_bytes_max bytes. */
+  readonly token: string;
+}
+
+function writeNewToken(w: Writer, v: NewToken): void {
+  w.field('token', 'token_bytes_max').text(v.token, tokenBytesMax, true);
+}
+
+function readNewToken(r: Reader): NewToken {
+  const $token = r.text(tokenBytesMax, true);
+  return { token: $token };
+}
+
+/**
  * Opens a session. An empty token means anonymous.
  * Rules: A-01, A-02, A-03, W-31, W-32.
  */
@@ -477,3 +518,15 @@ export const cancelled: Message<Cancelled> = /* @__PURE__ */ message(246, writeC
  * Rules: W-57, W-59.
  */
 export const parked: Message<Parked> = /* @__PURE__ */ message(247, writeParked, readParked);
+
+/**
+ * The session's JWT expires soon or is no longer valid, and the session ends without a new one.
+ * Rules: A-61.
+ */
+export const tokenNeeded: Message<TokenNeeded> = /* @__PURE__ */ message(248, writeTokenNeeded, readTokenNeeded, true);
+
+/**
+ * Replaces the JWT of an open session.
+ * Rules: A-62.
+ */
+export const newToken: Message<NewToken> = /* @__PURE__ */ message(249, writeNewToken, readNewToken);

@@ -337,6 +337,18 @@ impl Engine {
         })
     }
 
+    /// Asks the source for a token for the open session.
+    pub(super) async fn new_token(&self) -> Result<String, Error> {
+        let token = self.ask_token().await?;
+        token.clone_into(&mut lock(&self.tokens).last);
+        Ok(token)
+    }
+
+    /// Returns the error for a new token that the broker has rejected.
+    pub(super) fn token_rejected(&self, reason: &str) -> Error {
+        failure(Code::AuthRejected, hide(reason, &lock(&self.tokens).last))
+    }
+
     /// The session for new calls.
     pub fn session(&self) -> Option<Arc<Session>> {
         self.current.borrow().clone().filter(|session| !session.is_over())

@@ -13,7 +13,7 @@ use crate::base::operation::{Form, Message};
 use crate::generated::bounds::{RECORD_VALUE_MAX, RECORDS_PER_FRAME_MAX};
 use crate::generated::errors::Code;
 use crate::generated::registry::RECORDS;
-use crate::generated::session::{Cancelled, Correlated, Goaway, Parked, Ping, Pong, SubEnded};
+use crate::generated::session::{Cancelled, Correlated, Goaway, Parked, Ping, Pong, SubEnded, TokenNeeded};
 
 /// The connection of a session. Dropping it ends the session before the broker can see the close and free its leases.
 pub(super) struct Connection {
@@ -147,6 +147,7 @@ impl Session {
                 state.goaway = announced.code;
                 self.leaving.set(announced);
             }
+            TokenNeeded::TYPE => self.token_needed(state, decode::<TokenNeeded>(value)?.reason),
             SubEnded::TYPE => return Ok(state.registrations.ended(decode(value)?)),
             _ if known.any(|record| record.form == Form::Push) => {
                 self.count(&self.engine.unknown_records);

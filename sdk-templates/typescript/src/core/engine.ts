@@ -300,6 +300,14 @@ export class Engine {
     }
   }
 
+  /** Asks the source for a token for the open session, within the connect timeout. */
+  async newToken(): Promise<string> {
+    const attempt = new AbortController();
+    const stopTimer = this.clock.setTimer(this.limits.connectTimeoutMs, () => attempt.abort());
+    this.#token = await underBoth(this.life, attempt.signal, (either) => this.#askToken(either)).finally(stopTimer);
+    return this.#token;
+  }
+
   /**
    * Asks the source for the token of the next session. A source that does not answer in time is left alone, and not asked
    * again before it has answered.

@@ -196,6 +196,18 @@ internal static class Bounds
     /// <summary>Ms, per nbf of a token.</summary>
     public const int TokenNbfLeewayMs = 5000;
 
+    /// <summary>Ms, per session with recheck_access.</summary>
+    public const int AccessCheckMs = 1000;
+
+    /// <summary>Ms, per session whose JWT is no longer valid.</summary>
+    public const int TokenGraceMs = 3000;
+
+    /// <summary>Ms, per JWT of a session with recheck_access.</summary>
+    public const int TokenRefreshAheadMs = 60000;
+
+    /// <summary>Ms, per session with recheck_access.</summary>
+    public const int TokenRefreshPauseMs = 2000;
+
     /// <summary>Levels, per token.</summary>
     public const int TokenJsonDepthMax = 16;
 

@@ -22,6 +22,8 @@ internal static class Records
         RecordCodec.Of("session.cancel", 245, false, false, Messages.Cancel),
         RecordCodec.Of("session.cancelled", 246, true, false, Messages.Cancelled),
         RecordCodec.Of("session.parked", 247, true, false, Messages.Parked),
+        RecordCodec.Of("session.token_needed", 248, true, false, Messages.TokenNeeded),
+        RecordCodec.Of("session.new_token", 249, false, false, Messages.NewToken),
         RecordCodec.Of("lease.acquire", 400, false, false, Operations.LeaseAcquire.Request),
         RecordCodec.Of("lease.acquire", 400, true, true, Operations.LeaseAcquire.Reply),
         RecordCodec.Of("lease.renew", 401, false, false, Operations.LeaseRenew.Request),

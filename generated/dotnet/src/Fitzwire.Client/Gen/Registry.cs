@@ -63,6 +63,8 @@ internal static class Registry
         245 => RecordClass.Control,
         246 => RecordClass.Control,
         247 => RecordClass.Control,
+        248 => RecordClass.Control,
+        249 => RecordClass.Control,
         300 => RecordClass.Request,
         301 => RecordClass.Request,
         302 => RecordClass.Push,

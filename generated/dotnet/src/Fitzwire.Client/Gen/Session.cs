@@ -70,12 +70,15 @@ internal enum Capability : ulong
 
     /// <summary>TICKET, with which a second session gets the authority of the main one.</summary>
     Tickets = 0x4000000,
+
+    /// <summary>TOKEN_NEEDED and NEW_TOKEN, with which an open session gets a new JWT.</summary>
+    TokenRefresh = 0x8000000,
 }
 
 internal static class CapabilitySets
 {
     /// <summary>What a broker of this specification announces.</summary>
-    public const Capability Announced = (Capability)0x7ff000f;
+    public const Capability Announced = (Capability)0xfff000f;
 }
 
 internal static class Refusals
@@ -525,6 +528,57 @@ internal static partial class Codecs
     }
 }
 
+/// <summary>
+/// The session's JWT expires soon or is no longer valid, and the session ends without a new one.
+/// Rules: A-61.
+/// </summary>
+internal sealed record TokenNeeded
+{
+    /// <summary>
+    /// Why the previous NEW_TOKEN was rejected, or nothing; at most reason_text_max bytes, longer text is cut when it
+    /// is sent.
+    /// </summary>
+    public required string Reason { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteTokenNeeded(Writer w, TokenNeeded v)
+    {
+        w.Field("reason", "reason_text_max").Text(Texts.Cut(v.Reason, Bounds.ReasonTextMax), Bounds.ReasonTextMax);
+    }
+
+    public static TokenNeeded ReadTokenNeeded(Reader r)
+    {
+        string _reason = r.Text(Bounds.ReasonTextMax);
+        return new() { Reason = _reason };
+    }
+}
+
+/// <summary>
+/// Replaces the JWT of an open session.
+/// Rules: A-62.
+/// </summary>
+internal sealed record NewToken
+{
+    /// <summary>Compact token as UTF-8 without an inner length; at most token_bytes_max bytes.</summary>
+    public required string Token { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteNewToken(Writer w, NewToken v)
+    {
+        w.Field("token", "token_bytes_max").Text(v.Token, Bounds.TokenBytesMax, rest: true);
+    }
+
+    public static NewToken ReadNewToken(Reader r)
+    {
+        string _token = r.Text(Bounds.TokenBytesMax, rest: true);
+        return new() { Token = _token };
+    }
+}
+
 internal static partial class Operations
 {
 }
@@ -609,4 +663,16 @@ internal static partial class Messages
     /// Rules: W-57, W-59.
     /// </summary>
     public static readonly Message<Parked> Parked = new(247, Codecs.WriteParked, Codecs.ReadParked);
+
+    /// <summary>
+    /// The session's JWT expires soon or is no longer valid, and the session ends without a new one.
+    /// Rules: A-61.
+    /// </summary>
+    public static readonly Message<TokenNeeded> TokenNeeded = new(248, Codecs.WriteTokenNeeded, Codecs.ReadTokenNeeded, open: true);
+
+    /// <summary>
+    /// Replaces the JWT of an open session.
+    /// Rules: A-62.
+    /// </summary>
+    public static readonly Message<NewToken> NewToken = new(249, Codecs.WriteNewToken, Codecs.ReadNewToken);
 }

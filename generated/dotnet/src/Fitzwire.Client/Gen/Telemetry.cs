@@ -270,6 +270,9 @@ public static class FitzTelemetry
     /// <summary>A reader passed over records that were removed before it read them; the count is how many.</summary>
     public const string StreamRecordsRemovedEvent = "fitz.stream.records_removed";
 
+    /// <summary>The broker asked for a new JWT, and the token source failed or its JWT was rejected.</summary>
+    public const string TokenRefreshFailedEvent = "fitz.token.refresh_failed";
+
     /// <summary>A handler was cancelled, and its job is not completed.</summary>
     public const string QueueHandlerInterruptedEvent = "fitz.queue.handler_interrupted";
 

@@ -25,6 +25,7 @@ WARNINGS: Final[dict[EventName, str]] = {
     "fitz.queue.stalled": "queue consumer stalled; raising its reservation",
     "fitz.queue.stuck": "queue consumer is stuck: every handler is overdue (count {count})",
     "fitz.queue.consumer_failed": "queue consumer stopped: {error}",
+    "fitz.token.refresh_failed": "the token was not refreshed, so the broker will end the session: {error}",
     "fitz.outbox.resent": "outbox resends messages that may already be stored (count {count})",
     "fitz.outbox.abandoned": "outbox abandoned messages (count {count}): {error}",
 }

@@ -194,6 +194,18 @@ TOKEN_BYTES_MAX: Final = 16384
 TOKEN_NBF_LEEWAY_MS: Final = 5000
 """Ms, per nbf of a token."""
 
+ACCESS_CHECK_MS: Final = 1000
+"""Ms, per session with recheck_access."""
+
+TOKEN_GRACE_MS: Final = 3000
+"""Ms, per session whose JWT is no longer valid."""
+
+TOKEN_REFRESH_AHEAD_MS: Final = 60000
+"""Ms, per JWT of a session with recheck_access."""
+
+TOKEN_REFRESH_PAUSE_MS: Final = 2000
+"""Ms, per session with recheck_access."""
+
 TOKEN_JSON_DEPTH_MAX: Final = 16
 """Levels, per token."""
 

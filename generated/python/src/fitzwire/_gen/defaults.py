@@ -8,7 +8,7 @@ from typing import Final
 from .._base.operation import Backoff
 
 SPEC_VERSION: Final = "0.3.0"
-SPEC_FINGERPRINT: Final = 0x60742D78C8224932
+SPEC_FINGERPRINT: Final = 0x65AB4AAD7E29A7A5
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191

@@ -92,12 +92,14 @@ from .session import (
     CORRELATE,
     CORRELATED,
     GOAWAY,
+    NEW_TOKEN,
     PARKED,
     PING,
     PONG,
     SERVER_HELLO,
     SESSION_METADATA,
     SUB_ENDED,
+    TOKEN_NEEDED,
 )
 from .stream import (
     STREAM_APPEND,
@@ -133,6 +135,8 @@ MESSAGES: Final[Sequence[RecordCodec]] = (
     RecordCodec("session.cancel", 245, "up", "control", CANCEL),
     RecordCodec("session.cancelled", 246, "down", "control", CANCELLED),
     RecordCodec("session.parked", 247, "down", "control", PARKED),
+    RecordCodec("session.token_needed", 248, "down", "control", TOKEN_NEEDED),
+    RecordCodec("session.new_token", 249, "up", "control", NEW_TOKEN),
     RecordCodec("lease.acquire", 400, "up", "request", LEASE_ACQUIRE.request),
     RecordCodec("lease.acquire", 400, "down", "reply", LEASE_ACQUIRE.reply),
     RecordCodec("lease.renew", 401, "up", "request", LEASE_RENEW.request),

@@ -136,6 +136,7 @@ EventName: TypeAlias = Literal[
     "fitz.queue.handler_failed",
     "fitz.queue.request_failed",
     "fitz.stream.records_removed",
+    "fitz.token.refresh_failed",
     "fitz.queue.handler_interrupted",
     "fitz.queue.stalled",
     "fitz.queue.stuck",

@@ -52,6 +52,8 @@ RECORD_CLASSES: Final[Mapping[int, RecordClass]] = {
     245: "control",
     246: "control",
     247: "control",
+    248: "control",
+    249: "control",
     300: "request",
     301: "request",
     302: "push",

@@ -68,6 +68,8 @@ class Capability(IntFlag):
     """
     TICKETS = 0x4000000
     """TICKET, with which a second session gets the authority of the main one."""
+    TOKEN_REFRESH = 0x8000000
+    """TOKEN_NEEDED and NEW_TOKEN, with which an open session gets a new JWT."""
 
 
 CODED_STATUS: Final = 1
@@ -431,6 +433,46 @@ def read_parked(r: Reader) -> Parked:
     _correlation_id = r.u64()
     return Parked(correlation_id=_correlation_id)
 
+
+@dataclass(slots=True, kw_only=True)
+class TokenNeeded:
+    """The session's JWT expires soon or is no longer valid, and the session ends without a new one.
+    Rules: A-61.
+    """
+
+    reason: str
+    """Why the previous NEW_TOKEN was rejected, or nothing; at most reason_text_max bytes, longer text is cut when it is
+    sent.
+    """
+
+
+def write_token_needed(w: Writer, v: TokenNeeded) -> None:
+    w.field("reason", "reason_text_max").text(cut_text(v.reason, REASON_TEXT_MAX), REASON_TEXT_MAX)
+
+
+def read_token_needed(r: Reader) -> TokenNeeded:
+    _reason = r.text(REASON_TEXT_MAX)
+    return TokenNeeded(reason=_reason)
+
+
+@dataclass(slots=True, kw_only=True)
+class NewToken:
+    """Replaces the JWT of an open session.
+    Rules: A-62.
+    """
+
+    token: str
+    """Compact token as UTF-8 without an inner length; at most token_bytes_max bytes."""
+
+
+def write_new_token(w: Writer, v: NewToken) -> None:
+    w.field("token", "token_bytes_max").text(v.token, TOKEN_BYTES_MAX, rest=True)
+
+
+def read_new_token(r: Reader) -> NewToken:
+    _token = r.text(TOKEN_BYTES_MAX, rest=True)
+    return NewToken(token=_token)
+
 CONNECT: Final[Message[Connect]] = Message(type=1, write=write_connect, read=read_connect)
 """Opens a session. An empty token means anonymous.
 Rules: A-01, A-02, A-03, W-31, W-32.
@@ -494,4 +536,14 @@ Rules: W-77, W-78.
 PARKED: Final[Message[Parked]] = Message(type=247, write=write_parked, read=read_parked)
 """A write waits for another writer of its route. Its reply follows later.
 Rules: W-57, W-59.
+"""
+
+TOKEN_NEEDED: Final[Message[TokenNeeded]] = Message(type=248, write=write_token_needed, read=read_token_needed, open=True)
+"""The session's JWT expires soon or is no longer valid, and the session ends without a new one.
+Rules: A-61.
+"""
+
+NEW_TOKEN: Final[Message[NewToken]] = Message(type=249, write=write_new_token, read=read_new_token)
+"""Replaces the JWT of an open session.
+Rules: A-62.
 """

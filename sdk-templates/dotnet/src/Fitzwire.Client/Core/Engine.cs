@@ -339,6 +339,15 @@ internal sealed class Engine
         }
     }
 
+    /// <summary>Asks the source for a token for the open session, within the connect timeout.</summary>
+    public async Task<string> NewTokenAsync()
+    {
+        using var attempt = new CancellationTokenSource();
+        using IDisposable timer = Clock.After(Options.ConnectTimeout, attempt.Cancel);
+        using IDisposable closed = Life.Token.OnCancelled(Loop, attempt.Cancel);
+        return _token = await AskTokenAsync(attempt.Token);
+    }
+
     /// <summary>
     /// Asks the source for the token of the next session. A source that does not answer in time is left alone, and not
     /// asked again before it has answered.

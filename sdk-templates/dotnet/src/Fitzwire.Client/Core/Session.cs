@@ -138,6 +138,7 @@ internal sealed class Session
     private TimeSpan _pinged;
     private ulong _nonce;
     private IDisposable? _keeper;
+    private TokenRefresh? _refresh;
 
     public Session(Engine engine, Transport transport, string token)
     {
@@ -762,6 +763,11 @@ internal sealed class Session
             Goaway announced = Decode(Messages.Goaway, value, "goaway");
             GoawayCode = announced.Code;
             Leaving.TrySetResult(announced);
+        }
+        else if (type == Messages.TokenNeeded.Type)
+        {
+            _refresh ??= new(this, _token);
+            _refresh.Needed(Decode(Messages.TokenNeeded, value, "the request for a token").Reason);
         }
         else if (type == Messages.SubEnded.Type)
         {

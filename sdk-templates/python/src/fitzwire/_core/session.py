@@ -33,24 +33,28 @@ from .._gen.session import (
     CORRELATE,
     CORRELATED,
     GOAWAY,
+    NEW_TOKEN,
     PARKED,
     PING,
     PONG,
     SERVER_HELLO,
     SESSION_METADATA,
     SUB_ENDED,
+    TOKEN_NEEDED,
     Cancel,
     Capability,
     ClientHello,
     Connect,
     Correlate,
     Goaway,
+    NewToken,
     Ping,
     Pong,
     ServerHello,
     SessionMetadata,
     decode_refusal,
 )
+from .refresh import TokenRefresh
 from .registration import Registrations
 from .transport import Transport
 
@@ -166,6 +170,7 @@ class Session:
         """Why the session has ended."""
 
         self._token = token
+        self._refresh = TokenRefresh(engine, token, lambda new: self._write(record(NEW_TOKEN, NewToken(token=new))))
         self._second = second
         self._transport: Transport | None = None
         self._greeted: asyncio.Future[None] = loop.create_future()
@@ -563,6 +568,8 @@ class Session:
             self._goaway = announced.code
             if not self.leaving.done():
                 self.leaving.set_result(announced)
+        elif type == TOKEN_NEEDED.type:
+            self._refresh.needed(decode(TOKEN_NEEDED, value, "the request for a token").reason)
         elif type == SUB_ENDED.type:
             self.registrations.ended(decode(SUB_ENDED, value, "the end of a registration"))
         elif (service := self.engine.receivers.get(type)) is not None:

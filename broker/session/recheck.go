@@ -1,0 +1,197 @@
+package session
+
+import (
+	"bytes"
+	"time"
+
+	"github.com/fitzwire/fitz/broker/auth"
+	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/codec"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// With recheck_access a session lasts only as long as it would be admitted again. The broker asks for a
+// new JWT in time, so that no SDK has to read one or keep a timer.
+
+// credential is what a session was admitted with. A new JWT replaces the whole of it.
+type credential struct {
+	auth.Admission
+	token   []byte
+	askFrom time.Time // zero without a JWT
+
+	// These belong to the session's lock.
+	version uint64        // of the gate, at the last check that it passed
+	endsAt  clock.Instant // when the grace is over; 0 while it is valid
+	nextAsk clock.Instant
+	asked   bool   // a NEW_TOKEN may be sent
+	problem string // why the last NEW_TOKEN was rejected
+}
+
+// startRechecks checks all sessions every access_check_ms until the hub is closed.
+func (h *Hub) startRechecks() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.recheck = h.clock.AfterFunc(milliseconds(bounds.AccessCheckMs), func() {
+		versions := map[auth.Gate]uint64{}
+		h.Each(func(s *Session) { s.recheck(versions) })
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		if !h.closed {
+			h.recheck.Reset(milliseconds(bounds.AccessCheckMs))
+		}
+	})
+}
+
+// versionOf returns the version of a gate, if sessions will be checked against it.
+func (h *Hub) versionOf(gate auth.Gate) uint64 {
+	if h.recheck == nil {
+		return 0
+	}
+	return gate.Version()
+}
+
+// keepCredential stores what later checks need. token points into the receive buffer.
+func (s *Session) keepCredential(admission auth.Admission, token []byte, version uint64) {
+	if s.hub.recheck == nil {
+		return
+	}
+	c := &credential{Admission: admission, version: version}
+	if !admission.Expires.IsZero() {
+		ahead := min(milliseconds(bounds.TokenRefreshAheadMs), admission.Expires.Sub(s.hub.clock.Wall())/2)
+		c.token, c.askFrom = bytes.Clone(token), admission.Expires.Add(-ahead)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.credential = c
+}
+
+// recheck ends the session, or asks it for a new JWT, if that is due. versions caches those of the gates.
+func (s *Session) recheck(versions map[auth.Gate]uint64) {
+	s.mu.Lock()
+	c := s.credential
+	s.mu.Unlock()
+	if c == nil {
+		return
+	}
+	gate := s.door.gate()
+	version, known := versions[gate]
+	if !known {
+		version = gate.Version()
+		versions[gate] = version
+	}
+	why := s.whyNotAdmitted(c, version)
+	if message := s.applyCheck(c, version, why); message != nil {
+		s.sendControl(wire.TypeTokenNeeded, message)
+	}
+}
+
+// reasonNarrowed is why a session ends whose client is still admitted, but with less.
+const reasonNarrowed auth.Reason = "permissions withdrawn"
+
+// whyNotAdmitted returns "" while the credential gives the session its permissions. It verifies a signature only
+// after a reload, and without the session's lock.
+func (s *Session) whyNotAdmitted(c *credential, version uint64) auth.Reason {
+	if c.token != nil && !s.hub.clock.Wall().Before(c.Expires) {
+		return auth.ReasonExpired
+	}
+	s.mu.Lock()
+	unchanged := c.version == version
+	s.mu.Unlock()
+	if unchanged {
+		return ""
+	}
+	now, why := s.door.gate().Check(s.proved(), c.token)
+	if why == "" && !now.Access.Covers(c.Access) {
+		return reasonNarrowed
+	}
+	return why
+}
+
+// applyCheck acts on the result of a check, and returns the TOKEN_NEEDED to send, if any.
+func (s *Session) applyCheck(c *credential, version uint64, why auth.Reason) *wire.TokenNeeded {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.credential != c {
+		return nil // a new JWT has arrived meanwhile
+	}
+	now, refreshes := s.hub.clock.Now(), c.token != nil && s.Wants(wire.CapTokenRefresh)
+	switch {
+	case why == "":
+		c.version, c.endsAt = version, 0
+	case !refreshes || c.endsAt != 0 && now >= c.endsAt:
+		s.endLocked(withdrawn(why))
+		return nil
+	case c.endsAt == 0:
+		c.endsAt, c.nextAsk = now.Add(milliseconds(bounds.TokenGraceMs)), now
+	}
+	if !refreshes || now < c.nextAsk || why == "" && s.hub.clock.Wall().Before(c.askFrom) {
+		return nil
+	}
+	c.asked, c.nextAsk = true, now.Add(milliseconds(bounds.TokenRefreshPauseMs))
+	return &wire.TokenNeeded{Reason: c.problem}
+}
+
+func withdrawn(why auth.Reason) ending {
+	end := because(wire.CloseAccessWithdrawn)
+	end.detail = string(why)
+	return end
+}
+
+// refreshToken is NEW_TOKEN. False: the session ends.
+func (s *Session) refreshToken(value []byte) bool {
+	var message wire.NewTokenView
+	mistake := message.DecodeValueWithin(value, &s.hub.limits)
+	if codec.Malformed(mistake) {
+		return s.refuse(wire.CloseBadControlRecord)
+	}
+	c := s.takeRequestForToken()
+	if c == nil {
+		s.hub.droppedRecord()
+		return true
+	}
+	gate := s.door.gate()
+	version := gate.Version()
+	admission, why := auth.Admission{}, auth.ReasonTokenTooLong
+	if mistake == nil {
+		admission, why = gate.Check(s.proved(), message.Token)
+	}
+	// Many token sources return a cached JWT for a while. That is no problem yet, and the next request finds a new one.
+	if problem := c.problemWith(admission, why); problem != "" || bytes.Equal(message.Token, c.token) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		c.problem = problem
+		return true
+	}
+	if !admission.Access.Covers(c.Access) {
+		s.end(withdrawn(reasonNarrowed))
+		return false
+	}
+	s.grant(admission.Access)
+	s.keepCredential(admission, message.Token, version)
+	return true
+}
+
+// takeRequestForToken returns the credential if TOKEN_NEEDED has been sent since the last NEW_TOKEN.
+func (s *Session) takeRequestForToken() *credential {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	c := s.credential
+	if c == nil || !c.asked {
+		return nil
+	}
+	c.asked = false
+	return c
+}
+
+// problemWith returns why a checked JWT cannot replace the credential, in words for the client, or "".
+func (c *credential) problemWith(admission auth.Admission, why auth.Reason) string {
+	switch {
+	case why != "":
+		_, text := disclosed(why)
+		return text
+	case admission.Identity != c.Identity || admission.Access.Family() != c.Access.Family():
+		return "a new token must have the family, issuer and subject of the session"
+	}
+	return ""
+}
