@@ -239,8 +239,8 @@ func displayable(name string) bool {
 
 // clientHello is CLIENT_HELLO (W-60 to W-62).
 func (s *Session) clientHello(value []byte) bool {
-	var message wire.ClientHelloView
-	if message.DecodeValue(value) != nil {
+	message, err := decodeClientHello(value)
+	if err != nil {
 		return s.refuse(wire.CloseBadControlRecord)
 	}
 	s.mu.Lock()
@@ -261,6 +261,17 @@ func (s *Session) clientHello(value []byte) bool {
 	s.watchAgain()
 	s.hub.warnIfDraining(s)
 	return true
+}
+
+// decodeClientHello ignores later bytes that are too few for more_capabilities, as it does any others (W-61).
+func decodeClientHello(value []byte) (message wire.ClientHelloView, err error) {
+	const wordBytes = 4
+	for ignored := range min(wordBytes, len(value)+1) {
+		if err = message.DecodeValue(value[:len(value)-ignored]); err == nil {
+			break
+		}
+	}
+	return message, err
 }
 
 // ping is PING, which is answered at once and in order (W-65).
