@@ -273,6 +273,10 @@ bounds:
     {default: 2000, unit: "ms", scope: "session with recheck_access", chosen_by: local, reaction: none,
      beyond: "TOKEN_NEEDED is sent again",
      because: "many token sources return a cached JWT until shortly before it expires"}
+  token_refresh_warning_ms:
+    {default: 10000, unit: "ms", scope: "JWT of a session with recheck_access", chosen_by: local, reaction: none,
+     beyond: "with less time left, a NEW_TOKEN that repeats the JWT gets a reason",
+     because: "a program with a fixed JWT must be warned before it loses its leases"}
   token_json_depth_max:
     {default: 16, unit: "levels", scope: "token", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "CONNECT is rejected",

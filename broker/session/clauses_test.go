@@ -328,7 +328,9 @@ func TestClientHelloForms(t *testing.T) {
 			}
 			client := dial()
 			client.Connect()
-			value = codec.AppendU32(value, math.MaxUint32) // more_capabilities
+			if hello.SDKName == "go" { // the others have later bytes in its place
+				value = codec.AppendU32(value, math.MaxUint32) // more_capabilities
+			}
 			client.Send(rawclient.Record(wire.TypeClientHello, append(value, 1, 2, 3)))
 			client.Sync(1)
 			client.Send(rawclient.Record(481, nil)) // W-05: reserved, also with every bit

@@ -156,14 +156,20 @@ func (s *Session) refreshToken(value []byte) bool {
 	if mistake == nil {
 		admission, why = gate.Check(s.proved(), message.Token)
 	}
-	// Many token sources return a cached JWT for a while. That is no problem yet, and the next request finds a new one.
-	if problem := c.problemWith(admission, why); problem != "" || bytes.Equal(message.Token, c.token) {
+	problem, same := c.problemWith(admission, why), bytes.Equal(message.Token, c.token)
+	// Many token sources return a cached JWT for a while, which is a problem only shortly before it expires.
+	if problem == "" && same && c.Expires.Sub(s.hub.clock.Wall()) <= milliseconds(bounds.TokenRefreshWarningMs) {
+		problem = "the token source returns a token that is about to expire"
+	}
+	if problem != "" || same {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		c.problem = problem
 		return true
 	}
 	if !admission.Access.Covers(c.Access) {
+		// A close has no reason on TCP, so the client learns it here.
+		s.sendControl(wire.TypeTokenNeeded, &wire.TokenNeeded{Reason: "the new token lacks a permission of the session"})
 		s.end(withdrawn(reasonNarrowed))
 		return false
 	}

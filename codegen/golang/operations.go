@@ -11,7 +11,7 @@ import (
 func operationFiles(p *descriptor.Protocol) ([]output.File, error) {
 	var files []printer
 	for _, d := range p.Domains {
-		g := sdkGen{newPrinter(p, sdkNamesPath, "operations_"+d.Name+".go")}
+		g := sdkGen{newPrinter(p, sdkNamesPath, d.Name+"_operations.go")} // as a suffix, a name such as test or js would exclude the file
 		checks := map[string]bool{}
 		for _, op := range d.Operations {
 			g.operation(op.Request, op.Reply, op.Text(), op.ReadOnly, g.operationDoc(op), checks)

@@ -124,7 +124,11 @@ func TestFailedRefreshIsReported(t *testing.T) {
 		return token, nil
 	}
 	c, err := fitz.Connect(t.Context(), s.urls()[0], fitz.WithTLSConfig(trusting()), fitz.WithTokenSource(source),
-		fitz.WithHooks(fitz.Hooks{Event: func(e fitz.Event) { events <- e }}))
+		fitz.WithHooks(fitz.Hooks{Event: func(e fitz.Event) {
+			if e.Name == fitz.EventTokenRefreshFailed {
+				events <- e
+			}
+		}}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -134,8 +138,7 @@ func TestFailedRefreshIsReported(t *testing.T) {
 	}
 	s.pass(time.Hour - time.Minute)
 	e := <-events
-	if text := fmt.Sprint(e.Err); e.Name != fitz.EventTokenRefreshFailed || !strings.Contains(text, "cannot renew") ||
-		strings.Contains(text, token) {
-		t.Errorf("got %s: %v", e.Name, e.Err)
+	if text := fmt.Sprint(e.Err); !strings.Contains(text, "cannot renew") || strings.Contains(text, token) {
+		t.Error(text)
 	}
 }

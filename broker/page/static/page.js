@@ -1467,7 +1467,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.3.0";
-var specFingerprint = 0x65ab4aad7e29a7a5n;
+var specFingerprint = 0xdcbb5daec0b6827bn;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";

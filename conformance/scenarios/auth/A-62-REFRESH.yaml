@@ -29,7 +29,7 @@ steps:
         - {token: $stranger, reason: {$contains: subject}}
         - {token: $neighbour, reason: {$contains: family}}
         - {token: $forged, reason: token not accepted}
-        - {token: $first, reason: ""}
+        - {token: $first, reason: {$contains: about to expire}}
       var: row
       steps:
         - {send: p1, message: session.new_token, value: {token: $row.token}}
@@ -44,4 +44,5 @@ steps:
   - advance: {s: 1}
   - {expect: p1, message: session.token_needed, where: {reason: ""}}
   - {send: p1, message: session.new_token, value: {token: $narrower}}
+  - {expect: p1, message: session.token_needed, where: {reason: {$contains: lacks a permission}}}
   - {closed: p1, reason: access_withdrawn}

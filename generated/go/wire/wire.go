@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.3.0"
-	SpecFingerprint uint64 = 0x65ab4aad7e29a7a5
+	SpecFingerprint uint64 = 0xdcbb5daec0b6827b
 	HelloVersion           = 1
 )
 

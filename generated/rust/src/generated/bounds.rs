@@ -202,6 +202,9 @@ pub const TOKEN_REFRESH_AHEAD_MS: u64 = 60000;
 /// Ms, per session with recheck_access.
 pub const TOKEN_REFRESH_PAUSE_MS: u64 = 2000;
 
+/// Ms, per JWT of a session with recheck_access.
+pub const TOKEN_REFRESH_WARNING_MS: u64 = 10000;
+
 /// Levels, per token.
 pub const TOKEN_JSON_DEPTH_MAX: u64 = 16;
 

@@ -201,6 +201,9 @@ export const tokenRefreshAheadMs = 60000;
 /** Ms, per session with recheck_access. */
 export const tokenRefreshPauseMs = 2000;
 
+/** Ms, per JWT of a session with recheck_access. */
+export const tokenRefreshWarningMs = 10000;
+
 /** Levels, per token. */
 export const tokenJsonDepthMax = 16;
 

@@ -83,7 +83,7 @@ func parseObject(path string, layout *codec.Layout, text json.RawMessage, target
 		case object[key] == nil:
 			continue
 		}
-		value, present := member(target, f.Name)
+		value, present := member(target, &f)
 		if err := parseValue(join(path, key), &f, object[key], encoded, value); err != nil {
 			return err
 		}

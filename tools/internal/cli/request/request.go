@@ -64,7 +64,7 @@ func (c Call) Doc() string { return c.request.Doc }
 func (c Call) Route() string {
 	for _, f := range c.request.Fields {
 		if f.Type == codec.TypeRoute || f.Type == codec.TypeSelector {
-			value, _ := member(reflect.ValueOf(c.Request).Elem(), f.Name)
+			value, _ := member(reflect.ValueOf(c.Request).Elem(), &f)
 			return value.String()
 		}
 	}
@@ -75,7 +75,7 @@ func (c Call) Route() string {
 func (c Call) Wait() time.Duration {
 	for _, f := range c.request.Fields {
 		if unit := map[string]int{"s": 1000, "ms": 1}[f.Unit]; f.Name == "wait" && unit > 0 {
-			value, _ := member(reflect.ValueOf(c.Request).Elem(), f.Name)
+			value, _ := member(reflect.ValueOf(c.Request).Elem(), &f)
 			return sdk.Time(min(value.Uint(), waitUnitsMax), unit)
 		}
 	}
@@ -87,21 +87,18 @@ const waitUnitsMax = 1 << 31
 
 // member returns the member of a generated struct that holds a field, and its presence flag if it has one. Go's
 // names differ from the specification's only by case and underscores.
-func member(owner reflect.Value, name string) (value, present reflect.Value) {
-	want := strings.ReplaceAll(name, "_", "")
-	fields := owner.Type()
-	for i := 0; i < fields.NumField(); i++ {
-		own := fields.Field(i).Name
-		value, present = owner.Field(i), reflect.Value{}
-		if i+1 < fields.NumField() && fields.Field(i+1).Name == "Has"+own {
-			i++
-			present = owner.Field(i)
-		}
-		if strings.EqualFold(strings.ReplaceAll(own, "_", ""), want) {
-			return value, present
+func member(owner reflect.Value, f *codec.LayoutField) (value, present reflect.Value) {
+	want, name := strings.ReplaceAll(f.Name, "_", ""), ""
+	for _, candidate := range reflect.VisibleFields(owner.Type()) {
+		// A field has_x beside the flag of x is the one with a trailing underscore.
+		if strings.EqualFold(strings.ReplaceAll(candidate.Name, "_", ""), want) && len(candidate.Name) > len(name) {
+			name = candidate.Name
 		}
 	}
-	panic(fmt.Sprintf("%v has no member for %s", owner.Type(), name))
+	if f.Presence != codec.Always {
+		present = owner.FieldByName("Has" + name)
+	}
+	return owner.FieldByName(name), present
 }
 
 // visible returns the fields of a layout that JSON shows, with the later fields of its lists' items in place.

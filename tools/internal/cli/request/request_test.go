@@ -118,3 +118,21 @@ func TestSignedNumbers(t *testing.T) {
 		t.Errorf("the type is shown as %s", kind)
 	}
 }
+
+// A field may have the name that another's presence flag has, or would have.
+func TestFieldsNamedLikeFlags(t *testing.T) {
+	var value struct {
+		Owner, Size       uint32
+		HasOwner, HasSize bool
+		HasSize_          bool //lint:ignore ST1003 The generator escapes the name like this.
+	}
+	layout := &codec.Layout{Fields: []codec.LayoutField{
+		{Name: "owner", Type: codec.TypeU32}, {Name: "has_owner", Type: codec.TypeBool},
+		{Name: "size", Type: codec.TypeU32, Presence: codec.Flagged}, {Name: "has_size", Type: codec.TypeBool},
+	}}
+	const text = `{"has_owner":false,"has_size":true,"owner":1}`
+	err := parseObject("", layout, []byte(text), reflect.ValueOf(&value).Elem())
+	if got, _ := json.Marshal(showObject(layout, reflect.ValueOf(value))); err != nil || string(got) != text {
+		t.Errorf("got %s, %v", got, err)
+	}
+}

@@ -16,7 +16,7 @@ func (c Call) Result() map[string]any { return showObject(c.reply, reflect.Value
 func showObject(layout *codec.Layout, source reflect.Value) map[string]any {
 	object := map[string]any{}
 	for _, f := range visible(layout) {
-		value, present := member(source, f.Name)
+		value, present := member(source, &f)
 		if present.IsValid() && !present.Bool() || f.Presence == codec.PresentWhen && !announced(layout, &f, source) {
 			continue
 		}
@@ -31,7 +31,7 @@ func showObject(layout *codec.Layout, source reflect.Value) map[string]any {
 
 // announced reports whether the earlier field that decides about a field says that it is present.
 func announced(layout *codec.Layout, f *codec.LayoutField, source reflect.Value) bool {
-	decider, _ := member(source, layout.Fields[f.When].Name)
+	decider, _ := member(source, &layout.Fields[f.When])
 	if f.Bits != 0 {
 		return decider.Uint()&f.Bits != 0
 	}

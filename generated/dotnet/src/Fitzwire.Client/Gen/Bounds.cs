@@ -208,6 +208,9 @@ internal static class Bounds
     /// <summary>Ms, per session with recheck_access.</summary>
     public const int TokenRefreshPauseMs = 2000;
 
+    /// <summary>Ms, per JWT of a session with recheck_access.</summary>
+    public const int TokenRefreshWarningMs = 10000;
+
     /// <summary>Levels, per token.</summary>
     public const int TokenJsonDepthMax = 16;
 

@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.3.0";
-    public const ulong SpecFingerprint = 0x65ab4aad7e29a7a5;
+    public const ulong SpecFingerprint = 0xdcbb5daec0b6827b;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

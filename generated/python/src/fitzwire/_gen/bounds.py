@@ -206,6 +206,9 @@ TOKEN_REFRESH_AHEAD_MS: Final = 60000
 TOKEN_REFRESH_PAUSE_MS: Final = 2000
 """Ms, per session with recheck_access."""
 
+TOKEN_REFRESH_WARNING_MS: Final = 10000
+"""Ms, per JWT of a session with recheck_access."""
+
 TOKEN_JSON_DEPTH_MAX: Final = 16
 """Levels, per token."""
 
