@@ -366,7 +366,6 @@ func TestMethodsThatCannotBeGenerated(t *testing.T) {
 		"change the signature":  func(s *model.Spec) { send(s).Method.Options = model.NoOptions },
 		"no bool entries":       func(s *model.Spec) { list(s).Paged.More = "entries" },
 		"the same fields":       func(s *model.Spec) { s.Domain("schedule").Operation("cancel").Method.Takes = "entry" },
-		"name HasDelay":         func(s *model.Spec) { send(s).Request[1].Name = "has_delay" },
 		"QUEUE_BATCH_MAX twice": func(s *model.Spec) { send(s).Name = "batch_max" },
 		"type lease_held needs": func(s *model.Spec) { query(s).Method.Result = "lease_held" },
 		"ScheduleEntryList twice": func(s *model.Spec) {

@@ -141,9 +141,10 @@ func withdrawn(why auth.Reason) ending {
 // refreshToken is NEW_TOKEN. False: the session ends.
 func (s *Session) refreshToken(value []byte) bool {
 	var message wire.NewTokenView
-	mistake := message.DecodeValueWithin(value, &s.hub.limits)
-	if codec.Malformed(mistake) {
+	if mistake := message.DecodeValueWithin(value, &s.hub.limits); codec.Malformed(mistake) {
 		return s.refuse(wire.CloseBadControlRecord)
+	} else if mistake != nil {
+		return s.refuseToken(auth.ReasonTokenTooLong, false)
 	}
 	c := s.takeRequestForToken()
 	if c == nil {
@@ -152,10 +153,7 @@ func (s *Session) refreshToken(value []byte) bool {
 	}
 	gate := s.door.gate()
 	version := gate.Version()
-	admission, why := auth.Admission{}, auth.ReasonTokenTooLong
-	if mistake == nil {
-		admission, why = gate.Check(s.proved(), message.Token)
-	}
+	admission, why := gate.Check(s.proved(), message.Token)
 	problem, same := c.problemWith(admission, why), bytes.Equal(message.Token, c.token)
 	// Many token sources return a cached JWT for a while, which is a problem only shortly before it expires.
 	if problem == "" && same && c.Expires.Sub(s.hub.clock.Wall()) <= milliseconds(bounds.TokenRefreshWarningMs) {

@@ -180,6 +180,16 @@ func versionOf(e *editor, spec *model.Spec, file string) (*version, error) {
 		if file == session {
 			domains[1] = lease
 		}
+		for i := 0; i < len(domains); i++ { // and those whose field sets they include
+			for _, d := range spec.Domains {
+				included := func(set *model.FieldSet) bool {
+					return strings.Contains(string(spec.Sources[domains[i]]), "include: "+set.Name+"}")
+				}
+				if name := "domains/" + d.Name + ".yaml"; slices.ContainsFunc(d.Sets, included) && !slices.Contains(domains, name) {
+					domains = append(domains, name)
+				}
+			}
+		}
 		edited.set(get(edited.open("fitz.yaml"), "files"), "domains", showSet(domains))
 	}
 	edited.save()

@@ -572,8 +572,9 @@ export class Session implements Receiver {
   #refreshFailed(error: FitzError): void {
     if (error.text === this.#refreshProblem) return;
     this.#refreshProblem = error.text;
+    const warning = 'fitz: the token was not refreshed, so the broker will end the session';
     if (this.engine.hooks?.event !== undefined) this.engine.event({ name: 'fitz.token.refresh_failed', error });
-    else console.warn(`fitz: the token was not refreshed, so the broker will end the session: ${printable(error.text)}`);
+    else console.warn(`${warning}: ${printable(error.text)}`);
   }
 
   /** A peer that asks and never reads is left. A full window and the results of all handlers are no sign of that. */
