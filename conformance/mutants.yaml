@@ -1057,9 +1057,9 @@
   killed_by: [A-02-REFUSED]
   edits:
   - file: broker/session/control.go
-    find: access, err := s.accessOf(token)
+    find: admission, err := gate.Admit(s.proved(), token)
     put: |-
-      access, err := s.accessOf(token)
+      admission, err := gate.Admit(s.proved(), token)
       if err != nil && fault("session.refusal-keeps-connection") {
       	return true
       }
