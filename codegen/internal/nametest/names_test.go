@@ -45,7 +45,9 @@ func TestEveryNameCompiles(t *testing.T) {
 	if *chosen == "" {
 		p.sample(roles...)
 	} else {
-		p.sample("job") // the code for trailing options grows with the square of their number
+		// The code for trailing options grows with the square of their number, and Pyright gives up at about 40.
+		p.sample("job")
+		p["job"] = p["job"][:min(len(p["job"]), 20)]
 	}
 	for _, role := range roles {
 		t.Logf("%s: %d names", role, len(p[role]))
