@@ -5,7 +5,7 @@ proves: [E-02]
 subject: client
 time: virtual
 needs: [methods, transfer]
-budget_ms: 180000   # it grows with the spec, and sdk:one-edit doubles the methods
+budget_ms: 120000   # it grows with the spec, and sdk:one-edit doubles the methods
 steps:
   - {link: c1, announces: $capabilities}
   - {connect: c1, args: {body_max: 1}} # so that a body beyond its limit is invalid, and does not travel in blocks
