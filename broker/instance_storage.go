@@ -40,6 +40,7 @@ type replication struct {
 	replicator      store.Replicator
 	retentionPaused func() bool
 	olderNodes      func() (known, possible bool)
+	format          func() uint64
 }
 
 // newDurable makes domains that refuse every request until open has succeeded.
@@ -62,7 +63,7 @@ func newDurable(
 	d.kv = kv.New(env, metrics.NewKV(registry))
 	d.queue = queue.New(env, metrics.NewQueue(registry), tokenSeed)
 	d.queue.ResumeLimitsAll = c.QueueResumeSet
-	d.queue.OlderNodes = r.olderNodes
+	d.queue.OlderNodes, d.queue.Format = r.olderNodes, r.format
 	if s.standby != nil {
 		d.queue.TakeOver(s.standby.take)
 	}

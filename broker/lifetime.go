@@ -29,6 +29,8 @@ type Term struct {
 	RetentionPaused func() bool
 	// OlderNodes reports whether a voter is known to run release 0.2.0, and whether one may. It may be nil.
 	OlderNodes func() (known, possible bool)
+	// Format returns the data format of the cluster. It may be nil, which stands for the latest.
+	Format func() uint64
 }
 
 // Lifetime is the broker of one term. It has no sockets: its node passes it connections.

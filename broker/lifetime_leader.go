@@ -23,6 +23,7 @@ func (l leader) replication() replication {
 	t := l.term
 	return replication{
 		files: t.Files, replicator: t.Replicator, retentionPaused: t.RetentionPaused, olderNodes: t.OlderNodes,
+		format: t.Format,
 	}
 }
 

@@ -269,7 +269,7 @@ paths:
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
       - {name: route, type: string, required: true, example: "queue://acme/a/b", doc: "The queue."}
-      - {name: state, type: string, example: dead, doc: "Lists only the messages that are ready, delayed, reserved or dead."}
+      - {name: state, type: string, example: dead, doc: "Lists only the messages that are ready, delayed, blocked, reserved or dead."}
       - {name: after, type: string, example: "0", doc: "Lists the messages with a higher ID: the member next of the previous page."}
       - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. A page never has more than admin_page_items_max, which is the default."}
       - {name: max_bytes, type: u32, example: "200", doc: "Cuts each body to this many bytes, at least 1. By default it is complete."}
@@ -284,7 +284,7 @@ paths:
     path: /v1/queues/cancel
     guarded: true
     changes: true
-    doc: "Removes messages that are ready or delayed. Reserved messages and dead letters stay, and are not counted."
+    doc: "Removes messages that are ready, delayed or blocked. Reserved messages and dead letters stay, and are not counted."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
       - {name: route, type: string, required: true, example: "queue://acme/jobs/mail", doc: "The queue."}
@@ -393,7 +393,7 @@ paths:
     path: /v1/queues/purge
     guarded: true
     changes: true
-    doc: "Removes every message of a queue, reserved ones too."
+    doc: "Removes every message of a queue, reserved ones too, and the records of its finished jobs."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
       - {name: route, type: string, required: true, example: "queue://acme/jobs/mail", doc: "The queue."}
@@ -710,6 +710,47 @@ types:
       - {name: sent, type: u64, doc: "Messages that it has accepted. The count restarts with the broker, and when the queue expires after queue_idle_secs."}
       - {name: removed, type: u64, doc: "Messages that were completed, cancelled, dropped or purged, counted like sent."}
       - {name: failing, type: bool, doc: "Whether its last five attempts or more have all failed. It ends when a job is completed, when no job with a failed attempt is left, or with a restart of the broker."}
+      - {name: blocked, type: u64, optional: true, doc: "Messages that wait for another with their group or unique key."}
+      - {name: groups, type: u64, optional: true, doc: "Groups with a message that is due."}
+      - {name: gate, type: string, optional: true, values: [paused, concurrency, rate], doc: "What in its policy keeps it from delivering now."}
+      - {name: policy, type: queue_policy, optional: true, doc: "Its settings, if it has any."}
+      - {name: held_seconds, type: seconds, optional: true, doc: "The longest time for which a group with a blocked message has waited for its first."}
+  queue_policy:
+    doc: The settings of a queue. An absent one has its default.
+    fields:
+      - {name: paused, type: bool, optional: true, doc: "True if nothing is delivered."}
+      - {name: concurrency, type: u32, optional: true, doc: "The most reservations at once."}
+      - {name: rate, type: u32, optional: true, doc: "The most deliveries in each period."}
+      - {name: rate_period_ms, type: u64, optional: true, doc: "The period of the rate. The default is one second."}
+      - {name: burst, type: u32, optional: true, doc: "The most deliveries at once after an idle time."}
+      - {name: group_concurrency, type: u32, optional: true, doc: "The most reservations of one group at once."}
+      - {name: max_attempts, type: u32, optional: true, doc: "The attempts of a message without a limit of its own."}
+      - {name: first_backoff_ms, type: u64, optional: true, doc: "The backoff after the first failed attempt."}
+      - {name: longest_backoff_ms, type: u64, optional: true, doc: "The backoff at which the doubling ends."}
+      - {name: keep_finished_ms, type: u64, optional: true, doc: "How long the record of a finished job stays."}
+      - {name: keep_dead_ms, type: u64, optional: true, doc: "How long a dead letter stays."}
+  held_group:
+    doc: A group whose messages wait for its first.
+    fields:
+      - {name: group, type: string, doc: "Its name."}
+      - {name: head, type: string, doc: "The ID of its first message, in decimal digits."}
+      - {name: attempts, type: u32, doc: "The failed attempts of that message."}
+      - {name: messages, type: u64, doc: "Its messages that are due, including the first."}
+      - {name: seconds, type: seconds, doc: "How long it has finished no message, at most since the broker's start."}
+  queue_job:
+    doc: The record of a job.
+    fields:
+      - {name: id, type: string, doc: "Its ID in decimal digits."}
+      - {name: state, type: string, values: [unknown, ready, delayed, blocked, running, dead, completed, cancelled], doc: "What has become of it."}
+      - {name: attempts, type: u32, doc: "Its failed attempts."}
+      - {name: sent_at, type: string, optional: true, doc: "When the broker accepted it, RFC 3339."}
+      - {name: finished_at, type: string, optional: true, doc: "When it was completed or cancelled, or became a dead letter, RFC 3339."}
+      - {name: group, type: string, optional: true, doc: "Its group."}
+      - {name: unique, type: string, optional: true, doc: "Its unique key."}
+      - {name: last_error, type: string, doc: "Why its last failed attempt failed. It is a worker's text, and may be empty."}
+      - {name: progress, type: string, optional: true, doc: "What its handler has last reported."}
+      - {name: result, type: string, optional: true, doc: "Its result in base64."}
+      - {name: result_dropped, type: bool, optional: true, doc: "True if its result was not stored because storage was full."}
   dead_letter:
     doc: One dead-lettered message.
     fields:
@@ -748,6 +789,8 @@ types:
       - {name: time_zone, type: string, doc: "The zone in which the expression is read."}
       - {name: queue, type: string, optional: true, doc: "The queue that gets its jobs."}
       - {name: missed, type: string, optional: true, doc: "With a queue: once, all or skip."}
+      - {name: group, type: string, optional: true, doc: "The group of its jobs."}
+      - {name: unique, type: string, optional: true, doc: "The unique key of its jobs."}
       - {name: misses, type: u64, doc: "Occurrences that got no job. Without a queue, those that no subscriber took in this lifetime of the broker."}
       - {name: next_at, type: string, doc: "Its next occurrence, RFC 3339."}
       - {name: last_at, type: string, optional: true, doc: "Its last occurrence in this lifetime of the broker, RFC 3339."}
@@ -756,6 +799,7 @@ types:
     fields:
       - {name: count, type: u64, doc: "Messages or records."}
       - {name: bytes, type: u64, doc: "Their bytes."}
+      - {name: skipped, type: u64, optional: true, doc: "Dead letters that were not requeued, because an unfinished job has their unique key."}
   storage:
     doc: State of the store.
     fields:
@@ -788,6 +832,7 @@ types:
       - {name: delayed, type: u64, doc: "Messages that are still delayed."}
       - {name: reserved, type: u64, doc: "Messages that are reserved."}
       - {name: dead, type: u64, doc: "Dead letters."}
+      - {name: blocked, type: u64, optional: true, doc: "Messages that wait for another with their group or unique key."}
       - {name: parked, type: u64, doc: "RESERVE requests that wait."}
       - {name: subscriptions, type: u64, doc: "Registrations."}
   stream_status:
@@ -1006,7 +1051,7 @@ types:
     doc: One message of a queue.
     fields:
       - {name: id, type: string, doc: "Its ID in decimal digits."}
-      - {name: state, type: string, values: [ready, delayed, reserved, dead], doc: "Its state."}
+      - {name: state, type: string, values: [ready, delayed, blocked, reserved, dead], doc: "Its state."}
       - {name: attempts, type: u32, doc: "Its failed attempts."}
       - {name: sent_at, type: string, doc: "When the broker accepted it, RFC 3339."}
       - {name: ready_at, type: string, optional: true, doc: "When the delay of a delayed message ends, RFC 3339."}
@@ -1019,6 +1064,10 @@ types:
       - {name: large_body, type: bool, optional: true, doc: "True if the body is larger than one record. The member body is then empty, and a client can read it."}
       - {name: has_attachment, type: bool, optional: true, doc: "True if it has an attachment."}
       - {name: attachment_size, type: u64, optional: true, doc: "Bytes of its attachment."}
+      - {name: priority, type: string, optional: true, doc: "Its priority in decimal digits, with a sign if it is negative."}
+      - {name: group, type: string, optional: true, doc: "Its group."}
+      - {name: unique, type: string, optional: true, doc: "Its unique key."}
+      - {name: progress, type: string, optional: true, doc: "What the handler of a reserved message has last reported."}
   stream_records:
     doc: One page of a listing.
     fields:

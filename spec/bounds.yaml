@@ -758,6 +758,46 @@ bounds:
     {default: 1000000, unit: "idempotency keys with a lifetime", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
      beyond: "4005 for a new key with a lifetime",
      because: "Keys that live for days must not use up queue_keys_max."}
+  queue_group_bytes_max:
+    {default: 4096, unit: "bytes", scope: "group of a job", chosen_by: peer, reaction: refuse,
+     beyond: "the request's error for a bad value",
+     because: "A route can name a group."}
+  queue_unique_bytes_max:
+    {default: 128, unit: "bytes", scope: "unique key of a job", chosen_by: peer, reaction: refuse,
+     beyond: "the request's error for a bad value",
+     because: "only that request needs to fail"}
+  queue_result_bytes_max:
+    {default: 16384, unit: "bytes", scope: "result of a job", chosen_by: peer, reaction: refuse,
+     beyond: "the request's error for a bad value",
+     because: "A record fits one reply. A larger result belongs in KV, in the commit that completes the job."}
+  queue_progress_bytes_max:
+    {default: 256, unit: "bytes", scope: "progress of a reservation", chosen_by: peer, reaction: refuse, codes: [QUEUE_BAD_REQUEST],
+     beyond: "4006",
+     because: "Progress is in memory."}
+  queue_keep_ms_max:
+    {default: 31536000000, unit: "ms", scope: "keep_finished, keep_dead and the expires_after of a schedule", chosen_by: peer, reaction: refuse,
+     beyond: "the request's error for a bad value",
+     because: "only that request needs to fail"}
+  queue_records_max:
+    {default: 1000000, unit: "records of finished jobs", scope: "family", chosen_by: peer, operator_may_change: true, reaction: evict,
+     beyond: "those that are closest to their expiry are deleted, counted and logged",
+     because: "A job must complete whatever its history costs, and a start counts the records."}
+  queue_rate_max:
+    {default: 1000000, unit: "deliveries", scope: "rate and burst of a queue", chosen_by: peer, reaction: refuse, codes: [QUEUE_BAD_REQUEST],
+     beyond: "4006",
+     because: "only that request needs to fail"}
+  queue_rate_period_ms_max:
+    {default: 3600000, unit: "ms", scope: "period of a queue's rate", chosen_by: peer, reaction: refuse, codes: [QUEUE_BAD_REQUEST],
+     beyond: "4006",
+     because: "The bucket is empty after a restart, which must not stop a queue for longer."}
+  queue_job_wait_ms_max:
+    {default: 86400000, unit: "ms", scope: "222", chosen_by: peer, reaction: refuse, codes: [QUEUE_BAD_REQUEST],
+     beyond: "4006",
+     because: "only that request needs to fail"}
+  queue_job_waits_per_session_max:
+    {default: 1024, unit: "parked WAIT requests", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [QUEUE_FULL],
+     beyond: "4005",
+     because: "only that request needs to fail"}
   queue_resume_ms:
     {default: 30000, least: 1000, unit: "ms", scope: "stored reservation, from its last renewal", chosen_by: peer, operator_may_change: true, reaction: clamp,
      beyond: "KEEP grants this much; a session with the capability workers is limited only if the operator sets it",
@@ -1127,7 +1167,7 @@ bounds:
      beyond: "7002",
      because: "only that request needs to fail"}
   schedule_entry_bytes_max:
-    {default: 61000, unit: "bytes, route + cron + payload + queue", scope: "700, 706, 708", chosen_by: peer, reaction: refuse, codes: [SCHEDULE_PARSE_ERROR],
+    {default: 61000, unit: "bytes, route + cron + payload + queue + group + unique", scope: "700, 706, 708", chosen_by: peer, reaction: refuse, codes: [SCHEDULE_PARSE_ERROR],
      beyond: "7004",
      because: "only that request needs to fail"}
   schedule_batch_max:

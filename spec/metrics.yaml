@@ -111,7 +111,7 @@ metrics:
     - {name: fitz_queue_notify_dropped_total, type: counter, doc: NOTIFY frames dropped because an outbound queue was full.}
     - {name: fitz_queue_sub_ended_total, type: counter, doc: Registrations that the broker ended.}
     - {name: fitz_queue_queues, type: gauge, doc: "Queues."}
-    - {name: fitz_queue_messages, type: gauge, labels: [state], doc: "Messages by state ready, delayed, reserved or dead."}
+    - {name: fitz_queue_messages, type: gauge, labels: [state], doc: "Messages by state ready, delayed, blocked, reserved or dead."}
     - {name: fitz_queue_ready_with_files, type: gauge, labels: [kind], doc: "Ready messages that only some consumers get, by kind attachment (those that ask for attachments) or large_body (those whose SDK can fetch it)."}
     - {name: fitz_queue_parked, type: gauge, doc: "RESERVE and TAKE requests that wait for a message."}
     - {name: fitz_queue_oldest_seconds, type: gauge, doc: "How long the oldest ready message of any queue has been ready."}
@@ -122,9 +122,14 @@ metrics:
     - {name: fitz_queue_dead_letters_total, type: counter, labels: [cause], doc: "Messages that became dead letters, by cause attempts, rejected, expired, corrupt or unconfirmed."}
     - {name: fitz_queue_failing, type: gauge, doc: "Queues whose last five attempts or more have all failed."}
     - {name: fitz_queue_duplicates_total, type: counter, doc: "Requests that stored nothing because their idempotency key and sequence were already used."}
+    - {name: fitz_queue_unique_total, type: counter, labels: [outcome], doc: "Jobs that gave way to another with their unique key, by outcome duplicate (not stored) or replaced (cancelled)."}
+    - {name: fitz_queue_paused, type: gauge, doc: "Queues that are paused."}
+    - {name: fitz_queue_records, type: gauge, doc: "Stored records of finished jobs."}
+    - {name: fitz_queue_records_evicted_total, type: counter, doc: "Records that were deleted before their time because of queue_records_max."}
+    - {name: fitz_queue_dead_letters_expired_total, type: counter, doc: "Dead letters that were deleted because of their queue's keep_dead."}
     - {name: fitz_queue_keys, type: gauge, doc: "Idempotency keys that are remembered."}
     - {name: fitz_queue_kept, type: gauge, doc: "Stored reservations, which outlast their session and a restart."}
-    - {name: fitz_queue_route_messages, type: gauge, labels: [family, route, state], series_max: queue_metrics_series_max, doc: "Messages of a queue that queue_metrics selects, by state ready, delayed, reserved or dead."}
+    - {name: fitz_queue_route_messages, type: gauge, labels: [family, route, state], series_max: queue_metrics_series_max, doc: "Messages of a queue that queue_metrics selects, by state ready, delayed, blocked, reserved or dead."}
     - {name: fitz_queue_route_oldest_seconds, type: gauge, labels: [family, route], series_max: queue_metrics_series_max, doc: "How long the oldest ready message of a selected queue has been ready."}
     - {name: fitz_queue_route_consumers, type: gauge, labels: [family, route], series_max: queue_metrics_series_max, doc: "Sessions that wait for a message of a selected queue or have reserved one."}
     - {name: fitz_queue_route_sent_total, type: counter, labels: [family, route], series_max: queue_metrics_series_max, doc: "Messages that a selected queue has accepted."}

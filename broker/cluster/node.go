@@ -161,7 +161,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 	n.slots = make(chan struct{}, n.front.Relays())
 	oldest := 0
 	if o.Format == 0 {
-		o.Format, oldest = store.Formats().Latest(), store.Formats().OldestWithLatestRows()
+		o.Format, oldest = store.Formats().Latest(), store.Formats().OldestLed()
 	}
 	n.files = filestore.New(&o.Config.Limits, n.front.Clock())
 	if err := n.files.Open(o.Engine.Directory()); err != nil {

@@ -108,7 +108,7 @@ func TestAFileLastsAsLongAsItsOwner(t *testing.T) {
 		"cancel": {message, func(w *storetest.World, _ client, _ uint64) {
 			_, _ = w.Queue.CancelWaiting(t.Context(), 1, queue, everyID)
 		}},
-		"purge": {message, func(w *storetest.World, _ client, _ uint64) { _, _ = w.Queue.Purge(t.Context(), 1, queue) }},
+		"purge": {message, func(w *storetest.World, _ client, _ uint64) { _, _ = w.Queue.PurgeAll(t.Context(), 1, queue) }},
 		"dead letter, requeued and dropped": {message, func(w *storetest.World, c client, _ uint64) {
 			c.settle(c.takeAttached(), wire.QueueOutcomeReject)
 			_, _ = w.Queue.Retry(t.Context(), 1, queue, everyID)

@@ -124,12 +124,21 @@ func (c *commit) queueRoute(text []byte, level wire.AccessLevel) (pattern.Route,
 }
 
 func (c *commit) addSend(p *wire.CommitPartSendView) *domain.Rejection {
-	r, rejection := c.queueRoute(p.Route, wire.AccessSend)
+	level := wire.AccessSend
+	if p.Replace { // it cancels jobs
+		level = wire.AccessWrite
+	}
+	r, rejection := c.queueRoute(p.Route, level)
 	if rejection != nil {
 		return rejection
 	}
-	entry := wire.QueueEntry{Body: p.Body, Delay: p.Delay, MaxAttempts: p.MaxAttempts, ExpiresAfter: p.ExpiresAfter}
-	size := len(p.Route) + len(p.Body)
+	entry := wire.QueueEntry{
+		Body: p.Body, Delay: p.Delay, MaxAttempts: p.MaxAttempts, ExpiresAfter: p.ExpiresAfter,
+		Priority: p.Priority, Group: string(p.Group), Unique: string(p.Unique), Replace: p.Replace,
+		KeepFinished: p.KeepFinished, HasKeepFinished: p.HasKeepFinished, RunAt: p.RunAt, HasRunAt: p.HasRunAt,
+		DelayFraction: p.DelayFraction, ExpiresAfterFraction: p.ExpiresAfterFraction,
+	}
+	size := len(p.Route) + len(p.Body) + len(p.Group) + len(p.Unique)
 	for h := range p.Headers.All() {
 		entry.Headers = append(entry.Headers, wire.QueueHeader(h.Owned()))
 		size += len(h.Key) + len(h.Value)
@@ -146,6 +155,6 @@ func (c *commit) addComplete(p *wire.CommitPartCompleteView) *domain.Rejection {
 	if c.files.Of(c.parts).Any() {
 		return &domain.Rejection{Part: c.parts, Code: wire.CodeAttachmentBadRequest, Text: "a completion takes no files"}
 	}
-	c.count(len(p.Route), false)
-	return c.queue.AddComplete(c.parts, r, p.MessageID, p.SentAt)
+	c.count(len(p.Route)+len(p.Result), false)
+	return c.queue.AddComplete(c.parts, r, c.session, p)
 }

@@ -11,13 +11,13 @@ import (
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
-	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 )
 
 func (q *queue) describe(now time.Time) adminapi.Queue {
 	item := adminapi.Queue{Route: q.route.Text(), Ready: q.counts[ready], Delayed: q.counts[delayed], Reserved: q.counts.inflight(), Dead: q.counts[dead]}
 	item.Sent, item.Removed, item.Failing = q.sent, q.removed, q.failing()
+	q.describeControl(&item)
 	if first := q.firstReady(domain.Attachment); first != nil {
 		item.OldestSeconds = float64(max(now.UnixMilli()-first.lastDueMs(), 0)) / 1000
 	}
@@ -31,7 +31,7 @@ func (d *Domain) Status(status *adminapi.Status) {
 		f := b.Family
 		s.Queues, s.Parked, s.Subscriptions = s.Queues+uint64(f.queues.Len()), s.Parked+f.parked, s.Subscriptions+uint64(f.Len())
 		s.Ready, s.Delayed = s.Ready+f.counts[ready], s.Delayed+f.counts[delayed]
-		s.Reserved, s.Dead = s.Reserved+f.counts.inflight(), s.Dead+f.counts[dead]
+		s.Reserved, s.Dead, s.Blocked = s.Reserved+f.counts.inflight(), s.Dead+f.counts[dead], s.Blocked+f.counts[blocked]
 	}
 }
 
@@ -67,17 +67,22 @@ func (d *Domain) Sample() {
 	d.metrics.Queues.Set(float64(s.Queues))
 	d.metrics.Parked.Set(float64(s.Parked))
 	d.metrics.OldestSeconds.Set(d.oldest())
-	for state, n := range map[string]uint64{"ready": s.Ready, "delayed": s.Delayed, "reserved": s.Reserved, "dead": s.Dead} {
+	for state, n := range map[string]uint64{"ready": s.Ready, "delayed": s.Delayed, "blocked": s.Blocked, "reserved": s.Reserved, "dead": s.Dead} {
 		d.metrics.Messages.WithLabelValues(state).Set(float64(n))
 	}
 	var keys, kept, failing, largeBodies, attachments uint64
+	var paused, records int64
 	for _, b := range d.All {
+		paused += b.Family.paused
+		records += b.Family.records.count
 		keys += uint64(len(b.Family.keys))
 		kept += b.Family.kept
 		failing += b.Family.failing
 		largeBodies += b.Family.readyWith[domain.LargeBody]
 		attachments += b.Family.readyWith[domain.Attachment]
 	}
+	d.metrics.Paused.Set(float64(paused))
+	d.metrics.Records.Set(float64(records))
 	d.metrics.Keys.Set(float64(keys))
 	d.metrics.Failing.Set(float64(failing))
 	d.metrics.Kept.Set(float64(kept))
@@ -93,6 +98,8 @@ func (d *Domain) exportLabels() {
 	for _, label := range []string{deadOfAttempts, deadOfRejection, deadOfExpiry, deadOfCorruption, deadOfUnconfirmed} {
 		d.metrics.DeadLettersTotal.WithLabelValues(label)
 	}
+	d.metrics.UniqueTotal.WithLabelValues(uniqueDuplicate)
+	d.metrics.UniqueTotal.WithLabelValues(uniqueReplaced)
 }
 
 func queuesOf(f *family) domain.Ordered[*queue] { return f.queues }
@@ -173,132 +180,4 @@ func deadLetter(m *message, d *details, c content) adminapi.DeadLetter {
 		Headers: c.adminHeaders(), Size: uint64(m.size) + uint64(d.largeBody),
 		LargeBody: d.largeBody > 0, HasAttachment: d.attached, AttachmentSize: c.files.Attachment.Size,
 	}
-}
-
-// operation is what an operator does to messages of a queue.
-type operation struct {
-	table  func(*queue) *messages
-	chosen func(id uint64) bool
-	to     state // ready or gone; or completing, which cancels those that are ready or delayed
-}
-
-func deadOf(q *queue) *messages { return &q.dead }
-func allOf(q *queue) *messages  { return &q.messages }
-
-// Retry makes the chosen dead letters of a queue ready again.
-func (d *Domain) Retry(ctx context.Context, number uint32, r pattern.Route, chosen func(id uint64) bool) (adminapi.Changed, error) {
-	return d.change(ctx, number, r, operation{deadOf, chosen, ready})
-}
-
-// DropDead removes them.
-func (d *Domain) DropDead(ctx context.Context, number uint32, r pattern.Route, chosen func(id uint64) bool) (adminapi.Changed, error) {
-	return d.change(ctx, number, r, operation{deadOf, chosen, gone})
-}
-
-// Purge removes the messages of a queue.
-func (d *Domain) Purge(ctx context.Context, number uint32, r pattern.Route) (adminapi.Changed, error) {
-	return d.change(ctx, number, r, operation{allOf, func(uint64) bool { return true }, gone})
-}
-
-// CancelWaiting removes the chosen messages of a queue that are ready or delayed.
-func (d *Domain) CancelWaiting(ctx context.Context, number uint32, r pattern.Route, chosen func(id uint64) bool) (adminapi.Changed, error) {
-	return d.change(ctx, number, r, operation{allOf, chosen, completing})
-}
-
-// appliesTo reports whether the operation changes a message.
-func (o operation) appliesTo(m *message) bool {
-	if o.to == completing && m.state != ready && m.state != delayed {
-		return false
-	}
-	return m.state != storing && !m.erased && o.chosen(m.id)
-}
-
-// change applies an operation to the messages that a queue has now, in slices with a flush behind each. One runs at a time.
-func (d *Domain) change(ctx context.Context, number uint32, r pattern.Route, o operation) (total adminapi.Changed, err error) {
-	if err := d.Available(store.Removing); err != nil {
-		return total, err
-	}
-	var from, last uint64
-	var ended error
-	count := func(slice adminapi.Changed) bool {
-		if ended = d.Store.Flush(); ended != nil {
-			return false
-		}
-		total.Count, total.Bytes = total.Count+slice.Count, total.Bytes+slice.Bytes
-		return true
-	}
-	err = domain.Slices(ctx, d.Durable, number, count, func(f *family) (_ []adminapi.Changed, more bool) {
-		q, known := f.queues.Get(r.Path())
-		if !known {
-			return nil, false
-		}
-		if from == 0 {
-			last, _, _ = o.table(q).Max()
-		}
-		var slice []*message
-		var bytes uint64
-		it := o.table(q).Iter()
-		more = it.Seek(from) && it.Key() <= last
-		for seen := 0; more && seen < bounds.StorageSliceMax; seen++ {
-			if m := it.Value(); o.appliesTo(m) {
-				slice, bytes = append(slice, m), bytes+m.bodySize()
-			}
-			from = it.Key() + 1
-			more = it.Next() && it.Key() <= last
-		}
-		if o.to == completing {
-			f.cancelMessages(slice)
-		} else {
-			f.force(slice, o.to)
-		}
-		return []adminapi.Changed{{Count: uint64(len(slice)), Bytes: bytes}}, more
-	})
-	return total, cmp.Or(ended, err)
-}
-
-// force removes messages, or makes dead letters ready. Until that is flushed they are what they were (ST-04).
-func (f *family) force(slice []*message, to state) {
-	var batch store.Batch
-	for _, m := range slice {
-		if to == gone {
-			m.erase(&batch)
-		} else {
-			m.save(&batch, ready, m.revived())
-		}
-	}
-	f.Submit(batch, 0, func() {
-		for _, m := range slice {
-			switch {
-			case m.state >= completing: // a late success has overtaken the operator
-			case to == ready:
-				f.release(m, m.revived())
-			default:
-				f.move(m, gone)
-			}
-		}
-		f.announce()
-	})
-}
-
-// cancelMessages removes messages and hides them at once, so that no worker starts a job that counts as cancelled.
-func (f *family) cancelMessages(slice []*message) {
-	var batch store.Batch
-	for _, m := range slice {
-		m.erase(&batch)
-		f.move(m, completing)
-	}
-	f.Submit(batch, 0, func() {
-		for _, m := range slice {
-			f.move(m, gone)
-		}
-	})
-}
-
-// revived returns the details of a requeued dead letter: at its original position, without attempts,
-// losses and lifetime.
-func (d *details) revived() *details {
-	return share(details{
-		delaySecs: d.delaySecs, maxAttempts: d.maxAttempts, headerBytes: d.headerBytes,
-		reasonBytes: d.reasonBytes, cause: d.cause, largeBody: d.largeBody, attached: d.attached,
-	})
 }

@@ -118,7 +118,7 @@ func TestPurgeRacesWithReservations(t *testing.T) {
 	s.enqueue(jobs, "completed", "expires", "held", "ready")
 	equal(t, s.try(jobs, "delayed", 100), 0)
 	completed, _ := s.reserve(jobs, 1, 0).gets("completed")[0], s.ask(jobs, 1, 1, 0)
-	resume := w.stalled(func() (adminapi.Changed, error) { return w.Queue.Purge(context.Background(), 1, routeOf(jobs)) })
+	resume := w.stalled(func() (adminapi.Changed, error) { return w.Queue.PurgeAll(context.Background(), 1, routeOf(jobs)) })
 	held := s.reserve(jobs, 1, 0).gets("held")[0]
 	complete := s.finish(completed)
 	s.offer(jobs, "new", 0)
@@ -163,7 +163,7 @@ func TestChangesGoThroughSlices(t *testing.T) {
 	w.counts(jobs, 0, 0, 0, n)
 	equal(t, must(w.Queue.Retry(t.Context(), 1, routeOf(jobs), func(id uint64) bool { return id%2 == 1 })).Count, n/2+1)
 	w.counts(jobs, n/2+1, 0, 0, n/2)
-	equal(t, must(w.Queue.Purge(t.Context(), 1, routeOf(jobs))), adminapi.Changed{Count: n, Bytes: 2 * n})
+	equal(t, must(w.Queue.PurgeAll(t.Context(), 1, routeOf(jobs))), adminapi.Changed{Count: n, Bytes: 2 * n})
 	w.counts(jobs, 0, 0, 0, 0)
 	w.Check()
 }

@@ -44,7 +44,7 @@ func (c *cache) get(id uint64) (body []byte, found bool) {
 // leadsBacklog reports whether it pays to read ahead from the first ready message of a queue.
 func (m *message) leadsBacklog() bool {
 	later, _, found := m.queue.ready.inPlace.GetAt(readAhead / 4)
-	return found && m.position == 0 && later < m.id+readAhead && m.size <= bounds.QueueCacheBodyMax
+	return found && !m.moved() && later < m.id+readAhead && m.size <= bounds.QueueCacheBodyMax
 }
 
 // body reads the body without the lock, followed by the headers. False: the message was removed meanwhile. Any other body that is missing

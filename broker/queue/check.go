@@ -5,10 +5,12 @@ import (
 	"unicode/utf8"
 
 	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/pattern"
 )
 
 // Check is part of domain.Stored: every message has an id of its own, its body with valid headers,
-// and the reason and files that its row announces. No body or reason is without its message.
+// and the reason and files that its row announces. No body is without its message, and no
+// reason without its message or record. Records and their expiry entries match.
 func (d *Domain) Check() (string, error) {
 	messages, failed := map[uint64]*message{}, map[uint64]*message{}
 	for _, b := range d.All {
@@ -16,6 +18,9 @@ func (d *Domain) Check() (string, error) {
 			for id, m := range q.messages.Scan {
 				if messages[id] != nil {
 					return "", store.Damage(m.key())
+				}
+				if m.state == stub {
+					continue
 				}
 				messages[id] = m
 				if m.reasonBytes > 0 {
@@ -25,6 +30,9 @@ func (d *Domain) Check() (string, error) {
 		}
 	}
 	summary := fmt.Sprintf("queue: %d messages", len(messages))
+	if err := d.checkRecords(messages, failed); err != nil {
+		return "", err
+	}
 	err := d.checkRows(store.QueueBodies, messages, func(m *message, value []byte) bool {
 		_, headers, ok := splitBody(value, m.size, m.headerBytes)
 		files, err := d.Store.Files(m.bodyKey())
@@ -55,6 +63,43 @@ func (d *Domain) checkRows(t store.Table, messages map[uint64]*message, valid fu
 	}
 	for id, m := range messages {
 		return store.Damage(t.At(m.queue.family.Number, "", id))
+	}
+	return nil
+}
+
+// checkRecords checks that no record has the id of a message, and that each has its expiry entry. It adds those with a
+// reason to failed.
+func (d *Domain) checkRecords(messages, failed map[uint64]*message) error {
+	type place struct {
+		family uint32
+		entry  expiryEntry
+	}
+	expected := map[place]bool{}
+	err := d.Store.Each(store.QueueRecords, func(k store.Key, value []byte) bool {
+		r, ok := decodeRecord(k, value)
+		if !ok || messages[r.ID] != nil || r.ID > d.idLimit {
+			return false
+		}
+		expected[place{k.Family, r.expiry(k.Name, len(value))}] = true
+		if r.reasonBytes > 0 {
+			failed[r.ID] = &message{details: &details{reasonBytes: r.reasonBytes}, queue: detachedQueue(k.Family, pattern.Route{})}
+		}
+		return true
+	})
+	if err != nil {
+		return err
+	}
+	err = d.Store.Each(store.QueueRecordExpiries, func(k store.Key, value []byte) bool {
+		e, _ := decodeExpiry(k, value)
+		found := expected[place{k.Family, e}]
+		delete(expected, place{k.Family, e})
+		return found
+	})
+	if err != nil {
+		return err
+	}
+	for p := range expected {
+		return store.Damage(p.entry.key(p.family))
 	}
 	return nil
 }

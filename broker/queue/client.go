@@ -15,6 +15,7 @@ type client struct {
 	reserved    messages
 	storing     map[*queue]*message // its last ENQUEUE that is not done
 	parked      []*request
+	waiters     []*waiter
 	behind      []*request // not examined yet, in their order (W-40, W-43)
 	skipped     bool       // it had no room, and its parked requests are not in the index
 	busy, ended bool
@@ -140,6 +141,9 @@ func (f *family) dismiss(c *client) {
 	}
 	for _, x := range c.interests {
 		f.forgetInterest(x)
+	}
+	for len(c.waiters) > 0 {
+		f.dropWaiter(c.waiters[0])
 	}
 	for c.behind = nil; len(c.parked) > 0; {
 		f.unpark(c.parked[0])

@@ -55,11 +55,7 @@ func (l *deadLog) expire(f *family) {
 
 // FlushLog logs the counts of dead letters that are still held back. It is for the end of the broker.
 func (d *Domain) FlushLog() {
-	var families []*family
-	for _, b := range d.All {
-		families = append(families, b.Family)
-	}
-	for _, f := range families {
+	for _, f := range d.families() {
 		f.Do(func() { f.deadLog.expire(f) })
 	}
 }

@@ -20,6 +20,10 @@ var (
 	deliveryFrame = len(domain.Encode(&wire.QueueDelivery{Attempt: 1}))
 )
 
+// attemptLimitBytes is the most that a delivery's limit of attempts adds to a reply: its item in the carrier, and the
+// flags and the count in front of that.
+const attemptLimitBytes = 9 + 6
+
 // detailed reports whether the request is a TAKE.
 func (r *request) detailed() bool { return r.call.Type == wire.TypeQueueTake }
 
@@ -40,7 +44,8 @@ func (r *request) room() int {
 
 // size returns the bytes of a message in the reply. A TAKE leaves out a body that would not fit even
 // as the only delivery.
-func (r *request) size(m *message, d *details) (bytes int, withBody bool) {
+func (r *request) size(x reservation) (bytes int, withBody bool) {
+	m, d := x.message, x.details
 	route, body := len(m.queue.route.Text()), int(m.size)
 	switch {
 	case r.detailed():
@@ -55,6 +60,9 @@ func (r *request) size(m *message, d *details) (bytes int, withBody bool) {
 	}
 	if d.payload() != domain.Inline {
 		bytes += domain.ListedBytes
+	}
+	if x.attemptLimit > 0 {
+		bytes += attemptLimitBytes
 	}
 	if bytes+lengthBytes+body > r.room() {
 		return bytes, false
@@ -72,10 +80,11 @@ func optionalBytes(n int) int {
 
 // reservation is a message on its way to a session.
 type reservation struct {
-	message *message
-	details *details // when it was reserved
-	token   uint64
-	ahead   bool // the bodies behind it are read with its own
+	message      *message
+	details      *details // when it was reserved
+	token        uint64
+	attemptLimit uint32 // 0 if there is none to report
+	ahead        bool   // the bodies behind it are read with its own
 }
 
 // delivery is the memory of a reply, which is reused.
@@ -95,8 +104,10 @@ func (f *family) deliver(r *request, taken []reservation, waited time.Duration) 
 	d := deliveries.Get().(*delivery)
 	var corrupt []reservation
 	for _, x := range taken {
-		if err := d.add(r, x); err != nil {
+		if added, err := d.add(r, x); err != nil {
 			corrupt = append(corrupt, x)
+		} else if !added { // nobody will report an outcome
+			f.Do(func() { f.endStubOf(x.message, x.token) })
 		}
 	}
 	if len(corrupt) > 0 {
@@ -122,7 +133,7 @@ func (f *family) deliver(r *request, taken []reservation, waited time.Duration) 
 	deliveries.Put(d)
 }
 
-func (d *delivery) add(r *request, x reservation) error {
+func (d *delivery) add(r *request, x reservation) (added bool, err error) {
 	if r.detailed() {
 		return d.addDetailed(r, x)
 	}
@@ -136,28 +147,29 @@ func (d *delivery) add(r *request, x reservation) error {
 	default:
 		d.plain.Messages = append(d.plain.Messages, wire.QueueReservedMessage{MessageID: m.id, Token: x.token, Body: value[:m.size]})
 	}
-	return err
+	return found, err
 }
 
-func (d *delivery) addDetailed(r *request, x reservation) error {
+func (d *delivery) addDetailed(r *request, x reservation) (added bool, err error) {
 	m := x.message
 	c, found, err := m.read(x.details, x.ahead)
 	if !found || len(c.reason) != x.details.lastErrorBytes() {
-		return err
+		return false, err
 	}
 	item := wire.QueueDelivery{
 		ConcreteRoute: m.queue.route.Text(), HasConcreteRoute: r.routed(), MessageID: m.id, Token: x.token,
 		Attempt: min(x.details.attempts, math.MaxUint32-1) + 1, SentAt: uint64(x.details.sentMs(m.dueMs)),
 		Headers: c.headers, HasHeaders: len(c.headers) > 0, LastError: c.reason, HasLastError: c.reason != "",
+		MaxAttempts: x.attemptLimit, HasMaxAttempts: x.attemptLimit > 0,
 	}
-	if _, withBody := r.size(m, x.details); withBody {
+	if _, withBody := r.size(x); withBody {
 		item.Body, item.HasBody = c.body, true
 	}
 	if c.files.Any() {
 		d.detailed.Files, d.detailed.HasFiles = domain.ListFiles(d.detailed.Files, len(d.detailed.Deliveries), c.files), true
 	}
 	d.detailed.Deliveries = append(d.detailed.Deliveries, item)
-	return nil
+	return true, nil
 }
 
 // emptied keeps the memory of a slice, and none of the bodies to which it points.
@@ -179,7 +191,7 @@ func (f *family) buryCorrupt(corrupt []reservation) {
 // undo returns the reservations of a reply that was not taken.
 func (f *family) undo(taken []reservation) {
 	for _, x := range taken {
-		if m := x.message; m.state == reserved && m.token == x.token {
+		if m := x.message; m.state.held() && m.token == x.token {
 			f.lose(m, noCause, blameless)
 		}
 	}

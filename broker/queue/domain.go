@@ -15,7 +15,6 @@ import (
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/metrics"
 	"github.com/fitzwire/fitz/generated/go/pattern"
-	"github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
@@ -28,6 +27,9 @@ type Domain struct {
 	// OlderNodes reports whether a node of the cluster is known to run a release without key lifetimes, and whether one
 	// may. It is nil outside a cluster, and set before the first request.
 	OlderNodes func() (known, possible bool)
+	// Format returns the data format of the cluster, which is an older one until every node is upgraded. It is nil outside
+	// a cluster, and set before the first request.
+	Format func() uint64
 
 	metrics *metrics.Queue
 	seed    [32]byte // of tokens and jitter
@@ -93,7 +95,7 @@ func (d *Domain) Reserve(s peer.Session, call peer.Call, sel pattern.Selector, r
 // Take is Reserve with a reply that has the history of each message.
 func (d *Domain) Take(s peer.Session, call peer.Call, sel pattern.Selector, req wire.QueueTakeRequestView) {
 	r := newRequest(req.Reservation, req.Batch, req.Wait)
-	r.settles, r.takes = req.Settles, domain.Takes(s, req.Attachments)
+	r.settles, r.takes, r.showsLimit = req.Settles, domain.Takes(s, req.Attachments), s.Wants(wire.CapJobControl)
 	d.request(s, call, sel, r)
 }
 
@@ -110,7 +112,10 @@ func (d *Domain) request(s peer.Session, call peer.Call, sel pattern.Selector, r
 // Cancel is W-72.
 func (d *Domain) Cancel(s peer.Session, call peer.Call) (cancelled bool) {
 	b := d.Mailbox(s.Family())
-	b.Do(func() { cancelled = b.Family.cancel(b.Family.client(s), call.Label) })
+	b.Do(func() {
+		c := b.Family.client(s)
+		cancelled = b.Family.cancel(c, call.Label) || b.Family.cancelWaiter(c, call.Label)
+	})
 	return cancelled
 }
 
@@ -130,19 +135,21 @@ func (d *Domain) Complete(s peer.Session, call peer.Call, r pattern.Route, req w
 	d.Execute(s, call, store.Removing, len(req.Route), func(f *family, now clock.Instant) {
 		if m := f.reserved(s, call, r, req.MessageID, req.Token, now); m != nil {
 			m.queue.clearFailures()
-			f.complete(m, f.Hold(s, call))
+			f.removeFor(f.Hold(s, call), m, ending{state: wire.QueueJobStateCompleted, byHolder: true})
+		} else {
+			f.endStubOf(f.find(r, req.MessageID), req.Token)
 		}
 	})
 }
 
-// Remove removes a message that is ready or delayed.
+// Remove removes a message that waits, or with force one that is reserved.
 func (d *Domain) Remove(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueRemoveRequestView) {
 	d.Execute(s, call, store.Removing, len(req.Route), func(f *family, now clock.Instant) {
 		f.Serve(now)
 		switch m := f.present(s, call, r, req.MessageID); {
 		case m == nil:
-		case m.state == ready || m.state == delayed:
-			f.complete(m, f.Hold(s, call))
+		case m.state.waits(), req.Force && m.state != dead:
+			f.removeFor(f.Hold(s, call), m, ending{state: wire.QueueJobStateCancelled})
 		case m.state == dead:
 			f.Decline(s, call, wire.CodeQueueMessageNotWaiting, "the message is a dead letter")
 		default:
@@ -164,83 +171,3 @@ func (d *Domain) Unsubscribe(s peer.Session, call peer.Call, sel pattern.Selecto
 // Drain announces the end of the broker. Sessions that end from now on are not held against their messages, and KEEP
 // grants the grace period too. It must precede GOAWAY, which clients answer with KEEP.
 func (d *Domain) Drain() { d.draining.Store(true) }
-
-// TakeOver makes Load use the index that take returns instead of reading it, unless that is nil.
-func (d *Domain) TakeOver(take func() *Mirror) { d.standby = take }
-
-// Load is part of domain.Stored.
-func (d *Domain) Load() error {
-	err := d.Store.Each(store.QueueIDs, func(_ store.Key, value []byte) bool {
-		_, ok := store.ReadNumbers(value, &d.idLimit)
-		return ok
-	})
-	if err != nil {
-		return err
-	}
-	d.lastID = d.idLimit
-	if d.standby != nil {
-		if index := d.standby(); index != nil {
-			d.adopt(index)
-			return nil
-		}
-	}
-	now, wall := d.Clock.Now(), clock.Reached(d.Clock, d.Clock.Wall())
-	err = d.Store.Each(store.QueueMessages, func(k store.Key, value []byte) (right bool) {
-		m, right := d.decodeStored(k, value)
-		if !right {
-			return false
-		}
-		b := d.Mailbox(k.Family)
-		b.Do(func() { right = b.Family.load(k.Name, m, now, wall) })
-		return right
-	})
-	if err != nil {
-		return err
-	}
-	return d.loadKeys(now, wall)
-}
-
-// decodeStored is decode for a message whose ids must have been issued.
-func (d *Domain) decodeStored(k store.Key, value []byte) (m *message, ok bool) {
-	m, ok = decode(k, value)
-	return m, ok && m.id <= d.idLimit && m.position <= d.idLimit
-}
-
-// load adds a stored message in the state that it has at a start. A clock that was set back
-// lengthens neither its delay nor its lifetime.
-func (f *family) load(path string, m *message, now clock.Instant, wall time.Time) bool {
-	q, known := f.queues.Get(path)
-	if !known {
-		r, valid := domain.RouteOf(&route.Queue, path)
-		if !valid {
-			return false
-		}
-		q = f.create(r)
-	}
-	until := func(end time.Time, longest time.Duration) clock.Instant { return now.Add(min(end.Sub(wall), longest)) }
-	to, d := m.state, *m.details
-	if lifetime := seconds(d.lifetimeSecs); lifetime > 0 {
-		d.expiry = until(time.UnixMilli(d.sentMs(m.dueMs)).Add(lifetime), lifetime)
-	}
-	switch {
-	case to == reserved:
-		m.at, m.settles = now.Add(domain.Ms(d.holdMs)), true
-		f.setKept(m, true)
-	case to == dead:
-	case d.expired(now):
-		to, m.at = delayed, 0 // out of reach until its timer makes it a dead letter: a start writes nothing
-	case to == delayed && d.position == 0:
-		m.at = until(time.UnixMilli(m.dueMs), seconds(d.delaySecs))
-		if m.at <= now {
-			to = ready
-		}
-	case to == delayed:
-		m.at = until(time.UnixMilli(d.readyMs), domain.Ms(d.holdMs))
-		if m.at <= now {
-			to, d.position = ready, f.domain.highestID()
-		}
-	}
-	f.add(q, m)
-	f.moveWith(m, to, share(d))
-	return true
-}

@@ -1,8 +1,10 @@
 package queue
 
 import (
+	"container/list"
 	"crypto/sha256"
 	"encoding/binary"
+	"math"
 
 	"github.com/tidwall/btree"
 
@@ -11,6 +13,7 @@ import (
 	"github.com/fitzwire/fitz/broker/subscription"
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/pattern"
+	"github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
@@ -33,6 +36,11 @@ type family struct {
 
 	unconfirmed map[*message]unconfirmedRetries
 	failing     uint64 // queues
+
+	waiters     map[*message]*list.List // parked WAIT requests
+	progress    map[*message]string     // of reservations
+	sweeper     sweeper
+	configuring int // changes of policies that are not durable yet
 }
 
 // backlog is the part of a family that follows from the stored rows. A Mirror hands it over whole.
@@ -45,12 +53,19 @@ type backlog struct {
 	sequence   uint64 // orders parked requests, and queues in their groups
 	indexBytes int64
 	keys       map[keyName]*key
-	long       longKeys // among those
-	kept       uint64   // reservations
+	long       longKeys                       // among those
+	duplicates map[*key][]wire.QueueDuplicate // of the few keys that have any
+	kept       uint64                         // reservations
+	paused     int64                          // queues
+	turns      uint64                         // jobs that were unblocked
+	records    recordIndex
 }
 
 func newBacklog() backlog {
-	return backlog{queues: domain.NewTable[*queue](), groups: map[pattern.Mask]*group{}, keys: map[keyName]*key{}}
+	return backlog{
+		queues: domain.NewTable[*queue](), groups: map[pattern.Mask]*group{}, keys: map[keyName]*key{},
+		duplicates: map[*key][]wire.QueueDuplicate{}, records: recordIndex{earliestMs: math.MaxUint64},
+	}
 }
 
 // newFamily is called for one family at a time.
@@ -60,6 +75,7 @@ func (d *Domain) newFamily() *family {
 		domain: d, backlog: newBacklog(), clients: map[uint64]*client{},
 		parkedOn: map[string]int64{}, secret: sha256.Sum256(append(d.seed[:], 0)),
 		keeping: map[*message]int{}, unconfirmed: map[*message]unconfirmedRetries{},
+		waiters: map[*message]*list.List{}, progress: map[*message]string{},
 	}
 	for p := range f.lines {
 		f.lines[p] = subscription.New[*request]()
@@ -74,8 +90,7 @@ func (f *family) token() uint64 {
 	return binary.BigEndian.Uint64(f.secret[:])
 }
 
-// timed is a message, a queue, a key, a request, a client, the log of dead letters or the watch for
-// stranded messages.
+// timed is anything with a deadline in the wheel of a family.
 type timed interface {
 	Due() clock.Instant
 	Links() *domain.WheelLinks[timed]
@@ -99,6 +114,9 @@ type census [states]uint64
 
 func (c *census) inflight() uint64 { return c[reserved] + c[settling] + c[completing] }
 
+// changing reports whether the queue has messages whose write is not done.
+func (q *queue) changing() bool { return q.counts[storing]+q.counts[settling]+q.counts[completing] > 0 }
+
 type queue struct {
 	deadline
 	family         *family
@@ -108,9 +126,12 @@ type queue struct {
 	withFiles      [domain.Payloads - 1]*lane // by payload, from domain.LargeBody on
 	counts         census
 	bytes          int64
-	sent, removed  uint64 // messages so far, for rates
-	failures       uint64 // attempts that have failed since the last completion
-	attempted      uint64 // messages that have used an attempt
+	sent, removed  uint64     // messages so far, for rates
+	failures       uint64     // attempts that have failed since the last completion
+	attempted      uint64     // messages that have used an attempt
+	gate           *gate      // nil without a policy
+	lines          *lineTable // nil until a job has a group or a unique key
+	review         *review    // nil unless a changed policy is being applied
 	aroused        bool
 }
 
@@ -125,9 +146,21 @@ func (f *family) create(r pattern.Route) *queue {
 	return q
 }
 
+// queueAt returns the queue of a stored path, which it creates if needed, or false if the path is invalid.
+func (f *family) queueAt(path string) (*queue, bool) {
+	if q, known := f.queues.Get(path); known {
+		return q, true
+	}
+	r, valid := domain.RouteOf(&route.Queue, path)
+	if !valid {
+		return nil, false
+	}
+	return f.create(r), true
+}
+
 // used begins the idle time of a queue anew.
 func (f *family) used(q *queue) {
-	if q.messages.Len() > 0 {
+	if q.messages.Len() > 0 || q.gate != nil {
 		return
 	}
 	if q.at = f.Clock.Now().Add(seconds(uint64(f.Limits.QueueIdleSecs))); !q.links.Filed() {
@@ -137,7 +170,7 @@ func (f *family) used(q *queue) {
 
 // expire is Q-23.
 func (q *queue) expire(f *family) {
-	if q.messages.Len() == 0 && f.parkedOn[q.route.Path()] == 0 {
+	if q.messages.Len() == 0 && q.gate == nil && f.parkedOn[q.route.Path()] == 0 {
 		f.queues.Delete(q.route.Path())
 		f.indexBytes -= queueCharge(q.route)
 		q.withdraw()
@@ -153,11 +186,15 @@ func (f *family) arouse(q *queue) {
 
 // announce ends a step: parked requests are served, and what they leave is notified.
 func (f *family) announce() {
-	for _, q := range f.aroused {
+	for i := 0; i < len(f.aroused); i++ { // serving may arouse a queue again
+		q := f.aroused[i]
 		q.aroused = false
-		if f.serveParked(q); q.counts[ready] > 0 {
+		if f.serveParked(q); q.counts[ready] > 0 && q.open() {
 			f.Notify(q.route, func() domain.Message {
-				return &wire.QueueNotify{ConcreteRoute: q.route.Text(), Ready: q.counts[ready], Delayed: q.counts[delayed], Inflight: q.counts.inflight()}
+				return &wire.QueueNotify{
+					ConcreteRoute: q.route.Text(), Ready: q.counts[ready],
+					Delayed: q.counts[delayed] + q.counts[blocked], Inflight: q.counts.inflight(),
+				}
 			})
 		}
 	}
@@ -168,9 +205,17 @@ func (f *family) announce() {
 	f.aroused = f.aroused[:0]
 }
 
+// forgetAroused ends a step of loading, which nobody waits for.
+func (f *family) forgetAroused() {
+	for _, q := range f.aroused {
+		q.aroused = false
+	}
+	f.aroused = nil
+}
+
 // Due is part of domain.Family.
 func (f *family) Due() clock.Instant {
-	if f.busy.Len() > 0 {
+	if f.busy.Len() > 0 || len(f.aroused) > 0 {
 		return 0
 	}
 	return min(f.Base.Due(), f.wheel.Next())

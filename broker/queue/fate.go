@@ -66,26 +66,24 @@ func (f *family) requeued(d details, delay time.Duration) fate {
 		return expiredFate(d)
 	}
 	d.position, d.readyMs, d.holdMs = f.domain.highestID(), dueMs(clock.Latest(f.Clock, f.Clock.Wall()), delay), delay.Milliseconds()
+	d.setTurn(f.turns)
 	if delay == 0 {
 		return fate{to: ready, details: &d}
 	}
 	return fate{to: delayed, details: &d, at: now.Add(delay)}
 }
 
-// useAttempt counts a failed attempt with its cause or reason, and reports whether it was the last.
-func (f *family) useAttempt(d *details, why cause, reason string) (last bool) {
+// useAttempt counts a failed attempt in the next details of a message, and reports whether it was the last.
+func (f *family) useAttempt(m *message, d *details, why cause, reason string) (last bool) {
 	d.attempts = min(d.attempts, math.MaxUint32-1) + 1
 	d.cause, d.reasonBytes = why, uint16(len(reason))
-	limit := f.Limits.QueueAttemptsMax
-	if d.maxAttempts > 0 {
-		limit = int64(d.maxAttempts)
-	}
-	return limit > 0 && int64(d.attempts) >= limit
+	limit := f.attemptLimit(m)
+	return limit > 0 && d.attempts >= limit
 }
 
-// backoff returns the delay of a message that has used so many attempts.
-func (f *family) backoff(attempts uint32) time.Duration {
-	delay, longest := domain.Ms(f.Limits.QueueBackoffFirstMs), domain.Ms(f.Limits.QueueBackoffMaxMs)
+// backoff returns the delay of a queue's message that has used so many attempts.
+func (f *family) backoff(q *queue, attempts uint32) time.Duration {
+	delay, longest := f.backoffRange(q)
 	for n := uint32(1); n < attempts && delay < longest; n++ {
 		delay += min(delay, longest-delay)
 	}
@@ -98,12 +96,31 @@ func (f *family) jitter(delay time.Duration) time.Duration {
 	return domain.Ms(ms - int64(f.token()%uint64(ms/2+1)))
 }
 
-// saveFate adds a fate to a batch.
-func (m *message) saveFate(batch *store.Batch, x fate) {
+// saveFate adds a fate to a batch, and returns it with the time of a death.
+func (f *family) saveFate(batch *store.Batch, m *message, x fate) fate {
+	if x.to == dead {
+		m.queue.releaseKey(m)
+		x.details = f.withTimeOfDeath(m, x)
+	}
 	m.save(batch, x.to, x.details)
 	if x.reason != "" && x.details.reasonBytes > 0 && !m.erased {
 		batch.Set(m.reasonKey(), []byte(x.reason))
 	}
+	return x
+}
+
+// withTimeOfDeath returns the details of a new dead letter. One that has expired died then, even if the broker was down.
+func (f *family) withTimeOfDeath(m *message, x fate) *details {
+	if !f.domain.CanControl() {
+		return x.details
+	}
+	d, more := *x.details, *x.details.more()
+	more.deadMs = clock.Latest(f.Clock, f.Clock.Wall()).UnixMilli()
+	if x.deadOf == deadOfExpiry {
+		more.deadMs = min(more.deadMs, d.sentMs(m.dueMs)+d.lifetimeMs)
+	}
+	d.setExtras(more)
+	return &d
 }
 
 // enact moves a message to its fate. The step ends with announce.
@@ -119,16 +136,29 @@ func (f *family) enact(m *message, x fate) {
 	f.moveWith(m, x.to, x.details)
 	if x.to == dead {
 		f.reportDead(m, x)
+		if f.awaited(m) {
+			f.answerWaiters(m, f.recordOf(m))
+		}
 	}
 }
 
-// decide enacts a fate that no request waits for. Its write is buffered, so a crash can forget it.
+// decide enacts a fate that no request waits for. Its write is buffered, so a crash can forget it. Only a death that
+// others in a line or a WAIT would see is synced first: the job could otherwise run again after them.
 func (f *family) decide(m *message, x fate) {
 	x = f.limitUnconfirmed(m, x)
+	if f.syncsDeath(m, x) {
+		changes := &settlements{}
+		f.addFate(changes, m, x)
+		f.Submit(changes.batch, domain.Ms(f.Limits.QueueLossWindowMs), func() { f.publishSettlements(changes) })
+		return
+	}
 	var batch store.Batch
-	m.saveFate(&batch, x)
-	f.enact(m, x)
+	f.enact(m, f.saveFate(&batch, m, x))
 	f.submitBuffered(batch)
+}
+
+func (f *family) syncsDeath(m *message, x fate) bool {
+	return x.to == dead && (m.lined() || f.awaited(m))
 }
 
 func (f *family) submitBuffered(batch store.Batch) {

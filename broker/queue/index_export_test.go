@@ -49,5 +49,11 @@ func (d *Domain) describeMessage(m message) string {
 		details.readyMs <= d.Clock.Wall().UnixMilli() {
 		details.position = 1
 	}
-	return fmt.Sprintf("state %d: id %d due %d size %d token %d at %s %t %t %+v", m.state, m.id, m.dueMs, m.size, m.token, at, m.kept, m.settles, details)
+	more := *details.more()
+	details.extras, more.turn = nil, 0
+	if m.lined() && m.state != delayed { // a start forgets turns
+		details.position = 0
+	}
+	return fmt.Sprintf("state %d: id %d due %d size %d token %d at %s %t %t %+v %+v",
+		m.state, m.id, m.dueMs, m.size, m.token, at, m.kept, m.settles, details, more)
 }

@@ -46,6 +46,7 @@ func (d *Domain) Usage(number uint32, use domain.Use) {
 		useBytes("queue_index_bytes_max", f.indexBytes, d.Limits.QueueIndexBytesMax)
 		use("queue_keys_max", f.ordinaryKeys(), d.Limits.QueueKeysMax)
 		use("queue_long_keys_max", f.long.count, d.Limits.QueueLongKeysMax)
+		use("queue_records_max", f.records.count, d.Limits.QueueRecordsMax)
 		f.Registrations.Usage(use)
 	})
 	var depth, bytes int64
@@ -123,6 +124,7 @@ func (q *queue) describeWith(h holders) (item adminapi.Queue, receivers int) {
 var shownStates = [states]string{
 	ready:    adminapi.QueueMessageStateReady,
 	delayed:  adminapi.QueueMessageStateDelayed,
+	blocked:  adminapi.QueueMessageStateBlocked,
 	dead:     adminapi.QueueMessageStateDead,
 	reserved: adminapi.QueueMessageStateReserved,
 	settling: adminapi.QueueMessageStateReserved,
@@ -190,6 +192,10 @@ func (f *family) glimpse(m *message) glimpse {
 		ID: strconv.FormatUint(m.id, 10), State: shownStates[m.state], Attempts: m.attempts,
 		SentAt: domain.FormatMs(m.sentMs(m.dueMs)), Size: m.bodySize(),
 		LargeBody: m.largeBody > 0, HasAttachment: m.attached,
+		Group: m.more().group, Unique: m.more().unique, Progress: f.progress[m],
+	}
+	if m.priority != 0 {
+		item.Priority = strconv.Itoa(int(m.priority))
 	}
 	if m.state == delayed {
 		item.ReadyAt = domain.FormatMs(m.lastDueMs())

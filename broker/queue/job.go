@@ -3,6 +3,7 @@ package queue
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"unicode/utf8"
 
@@ -18,6 +19,8 @@ type Job struct {
 	value   []byte // as stored: the body, then the headers
 	options details
 	files   store.Files
+	runAtMs int64 // Unix time; 0 for none
+	replace bool
 }
 
 // NewJob validates a message for a queue and copies it. It needs no lock.
@@ -25,15 +28,43 @@ func NewJob(r pattern.Route, e wire.QueueEntry) (Job, error) {
 	if most := bounds.QueueBodyMax - len(r.Text()); len(e.Body) > most {
 		return Job{}, fmt.Errorf("the body has %d bytes, and queue_body_max allows %d on this route", len(e.Body), most)
 	}
-	if e.ExpiresAfter > 0 && e.ExpiresAfter <= e.Delay {
+	d := details{
+		delayMs: int64(e.Delay)*1000 + int64(e.DelayFraction), lifetimeMs: int64(e.ExpiresAfter)*1000 + int64(e.ExpiresAfterFraction),
+		maxAttempts: e.MaxAttempts, priority: int8(e.Priority), headerBytes: uint16(headerBytes(e.Headers)),
+	}
+	d.setExtras(extras{group: e.Group, unique: e.Unique, keepMs: int64(e.KeepFinished), hasKeep: e.HasKeepFinished})
+	switch {
+	case d.lifetimeMs > 0 && d.lifetimeMs <= d.delayMs:
 		return Job{}, errors.New("expires_after must be longer than the delay")
+	case e.HasRunAt && d.delayMs > 0:
+		return Job{}, errors.New("run_at cannot be combined with a delay")
+	case e.Replace && e.Unique == "":
+		return Job{}, errors.New("replace needs a unique key")
 	}
 	if err := checkHeaders(e.Headers); err != nil {
 		return Job{}, err
 	}
-	return Job{value: joinBody(e.Body, e.Headers), options: details{
-		delaySecs: e.Delay, lifetimeSecs: e.ExpiresAfter, maxAttempts: e.MaxAttempts, headerBytes: uint16(headerBytes(e.Headers)),
-	}}, nil
+	return Job{value: joinBody(e.Body, e.Headers), options: d, runAtMs: int64(min(e.RunAt, math.MaxInt64)), replace: e.Replace}, nil
+}
+
+// Controlled reports whether the job has an option that only a domain with CanControl can store.
+func (j *Job) Controlled() bool { return j.runAtMs > 0 || j.options.extended() }
+
+// checkOptions is the part of check that concerns the options of a job.
+func (f *family) checkOptions(j *Job) verdict {
+	if !j.Controlled() {
+		return verdict{}
+	}
+	if !f.domain.CanControl() {
+		return verdict{code: wire.CodeQueueFull, text: TextOldFormat}
+	}
+	switch ahead, longest := j.runAtMs-f.Clock.Wall().UnixMilli(), f.Limits.QueueDelaySecsMax; {
+	case ahead/1000 > longest:
+		return verdict{code: wire.CodeQueueBadRequest, text: fmt.Sprintf("run_at is more than queue_delay_secs_max (%d s) ahead", longest)}
+	case j.options.lifetimeMs > 0 && j.options.lifetimeMs <= ahead:
+		return verdict{code: wire.CodeQueueBadRequest, text: "expires_after counts from sending, and must end after run_at"}
+	}
+	return verdict{}
 }
 
 // attach gives a job its files. It returns why the job cannot have them, or the empty string.

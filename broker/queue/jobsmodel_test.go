@@ -125,7 +125,7 @@ func (m *jobsModel) send(w *worker) {
 		entries, tasks = append(entries, e), append(tasks, j)
 	}
 	if m.sequence > 0 && m.random.IntN(4) == 0 {
-		equal(m.t, w.sendBatch(batchOf("k", m.sequence-1, entries...)), wire.QueueEnqueueBatchReply{FirstID: m.latest, Duplicate: true})
+		equal(m.t, fmt.Sprint(w.sendBatch(batchOf("k", m.sequence-1, entries...))), fmt.Sprint(wire.QueueEnqueueBatchReply{FirstID: m.latest, Duplicate: true}))
 		return
 	}
 	m.latest = w.sendBatch(batchOf("k", m.sequence, entries...)).FirstID

@@ -48,6 +48,19 @@ type key struct {
 	lifetimeSecs      uint32 // the longest that its requests have named, or 0
 }
 
+// duplicateCharge is what each entry of a key's latest request counts for queue_index_bytes_max if it was a duplicate.
+const duplicateCharge = 16
+
+// setDuplicates remembers which entries of a key's latest request were duplicates, for the receipt of a resend.
+func (f *family) setDuplicates(k *key, duplicates []wire.QueueDuplicate) {
+	f.indexBytes += duplicateCharge * int64(len(duplicates)-len(f.duplicates[k]))
+	if len(duplicates) == 0 {
+		delete(f.duplicates, k)
+	} else {
+		f.duplicates[k] = duplicates
+	}
+}
+
 // lifetimeAfter returns the lifetime that a key has after a request. k may be nil. A request never shortens what an
 // earlier one was promised.
 func (k *key) lifetimeAfter(use keyUse, now clock.Instant) uint32 {
@@ -75,7 +88,7 @@ func (f *family) checkKey(r pattern.Route, use keyUse) (v verdict, charge int64)
 	case use.sequence < next:
 		v.duplicate = true
 		if use.sequence == k.sequence {
-			v.firstID = k.firstID
+			v.receipt = receipt{k.firstID, f.duplicates[k]}
 		}
 	case use.lifetimeSecs > 0 && !f.keepsLifetimes():
 		v.code, v.text = wire.CodeQueueFull, lifetimesUnavailable
@@ -105,13 +118,18 @@ func (f *family) keysFull(name keyName, k *key, long bool) string {
 func (f *family) ordinaryKeys() int64 { return int64(len(f.keys)) - f.long.count }
 
 // applyKey records a key in the batch of its messages.
-func (f *family) applyKey(batch *store.Batch, q *queue, use keyUse, firstID uint64) {
+func (f *family) applyKey(batch *store.Batch, q *queue, use keyUse, r receipt) {
 	name, now := keyName{q.route.Path(), use.name}, f.Clock.Now()
 	lifetimeSecs := f.keys[name].lifetimeAfter(use, now)
 	k := f.rememberKey(name, lifetimeSecs, now.Add(f.keyLifetime(lifetimeSecs)))
-	k.sequence, k.firstID = use.sequence, firstID
+	k.sequence, k.firstID = use.sequence, r.firstID
+	f.setDuplicates(k, r.duplicates)
 	stamp := stampOf(clock.Latest(f.Clock, f.Clock.Wall()), lifetimeSecs)
-	batch.Set(k.row(f), store.AppendNumbers(nil, k.sequence, k.firstID, stamp))
+	row := store.AppendNumbers(nil, k.sequence, k.firstID, stamp)
+	for _, x := range r.duplicates {
+		row = store.AppendNumbers(row, uint64(x.Entry), x.MessageID)
+	}
+	batch.Set(k.row(f), row)
 }
 
 func (f *family) rememberKey(name keyName, lifetimeSecs uint32, until clock.Instant) *key {
@@ -132,6 +150,7 @@ func (f *family) rememberKey(name keyName, lifetimeSecs uint32, until clock.Inst
 
 func (f *family) dropKey(k *key) {
 	delete(f.keys, k.keyName)
+	f.setDuplicates(k, nil)
 	f.indexBytes -= k.charge()
 	f.long.add(k, -1)
 }
@@ -145,19 +164,15 @@ func (k *key) expire(f *family) {
 }
 
 // decodeKey reads a row of store.QueueKeys.
-func decodeKey(row store.Key, value []byte) (sequence, firstID, stamp uint64, ok bool) {
-	rest, ok := store.ReadNumbers(value, &sequence, &firstID, &stamp)
-	return sequence, firstID, stamp, ok && len(rest) == 0 && firstID > 0 && row.Suffix != "" && len(row.Suffix) <= bounds.QueueKeyBytesMax
-}
-
-// loadKeys reads the keys at a start. Those whose time has passed are left to their timers.
-func (d *Domain) loadKeys(now clock.Instant, wall time.Time) error {
-	var paths keyPaths
-	return d.Store.Each(store.QueueKeys, func(row store.Key, value []byte) (valid bool) {
-		b := d.Mailbox(row.Family)
-		b.Do(func() { valid = b.Family.loadKey(&paths, row, value, now, wall) })
-		return valid
-	})
+func decodeKey(row store.Key, value []byte) (sequence uint64, r receipt, stamp uint64, ok bool) {
+	rest, ok := store.ReadNumbers(value, &sequence, &r.firstID, &stamp)
+	for ok && len(rest) > 0 {
+		var entry, id uint64
+		rest, ok = store.ReadNumbers(rest, &entry, &id)
+		r.duplicates = append(r.duplicates, wire.QueueDuplicate{Entry: uint32(entry), MessageID: id})
+		ok = ok && entry < bounds.QueueBatchMax && id > 0 && len(r.duplicates) <= bounds.QueueBatchMax
+	}
+	return sequence, r, stamp, ok && r.firstID > 0 && row.Suffix != "" && len(row.Suffix) <= bounds.QueueKeyBytesMax
 }
 
 // keyPaths lets consecutive keys of a queue share its path.
@@ -176,14 +191,15 @@ func (p *keyPaths) of(row store.Key) (path string, valid bool) {
 // loadKey adds a stored key, and reports whether its row is valid.
 func (f *family) loadKey(paths *keyPaths, row store.Key, value []byte, now clock.Instant, wall time.Time) bool {
 	path, valid := paths.of(row)
-	sequence, firstID, stamp, ok := decodeKey(row, value)
-	if !valid || !ok || firstID > f.domain.idLimit {
+	sequence, r, stamp, ok := decodeKey(row, value)
+	if !valid || !ok || r.firstID > f.domain.idLimit {
 		return false
 	}
 	used, lifetimeSecs := readStamp(stamp)
 	lifetime := f.keyLifetime(lifetimeSecs)
 	left := min(used.Add(lifetime).Sub(wall), lifetime)
 	k := f.rememberKey(keyName{path, strings.Clone(row.Suffix)}, lifetimeSecs, now.Add(max(left, 0)))
-	k.sequence, k.firstID = sequence, firstID
+	k.sequence, k.firstID = sequence, r.firstID
+	f.setDuplicates(k, r.duplicates)
 	return true
 }

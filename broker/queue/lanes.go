@@ -8,7 +8,7 @@ import "github.com/fitzwire/fitz/broker/domain"
 // lane has the ready messages of one queue with one kind of payload.
 type lane struct {
 	readyMessages
-	members   [groupsPerQueue]member // in the rings of that kind, while it has a message
+	members   [groupsPerQueue]member // in the rings of that kind, while it has a message and the queue is open
 	joined    uint64                 // when, by family.sequence
 	stranding stranding
 }
@@ -35,7 +35,7 @@ func (q *queue) addReady(m *message) {
 		q.family.readyWith[p]++
 	}
 	l.Add(m)
-	if l.Len() == 1 {
+	if l.Len() == 1 && q.open() {
 		q.joinGroups(p)
 	}
 }
@@ -45,7 +45,7 @@ func (q *queue) deleteReady(m *message) {
 	p := m.payload()
 	l := q.lane(p)
 	l.Delete(m)
-	if l.Len() == 0 {
+	if l.Len() == 0 && q.open() {
 		l.leaveGroups()
 	}
 	if p != domain.Inline {
@@ -56,11 +56,11 @@ func (q *queue) deleteReady(m *message) {
 	}
 }
 
-// hasReady reports whether there is a message for a consumer that takes payloads up to a kind.
+// hasReady reports whether the queue can deliver a message to a consumer that takes payloads up to a kind.
 func (q *queue) hasReady(takes domain.Payload) bool {
 	for p := range takes + 1 {
 		if q.lane(p) != nil {
-			return true
+			return q.open()
 		}
 	}
 	return false
@@ -78,23 +78,10 @@ func (q *queue) firstReady(takes domain.Payload) (first *message) {
 	return first
 }
 
-// deliveredBefore is the order of readyMessages for two messages in different lanes.
-func deliveredBefore(a, b *message) bool {
-	switch {
-	case a.position == 0 && b.position == 0:
-		return a.id < b.id
-	case a.position == 0:
-		return a.id <= b.position
-	case b.position == 0:
-		return a.position < b.id
-	}
-	return requeuedBefore(a, b)
-}
-
 // rotate puts a queue that has served a wildcard request behind the others from which that request can take.
 func (q *queue) rotate(takes domain.Payload) {
 	for p := range takes + 1 {
-		if l := q.lane(p); l != nil {
+		if l := q.lane(p); l != nil && q.open() {
 			l.leaveGroups()
 			q.joinGroups(p)
 		}

@@ -58,6 +58,10 @@ func (f *family) abandon(m *message) {
 
 // lose ends a reservation that its holder has not ended.
 func (f *family) lose(m *message, why cause, b blame) {
+	if m.state == stub {
+		f.endStub(m)
+		return
+	}
 	f.domain.metrics.ReturnedTotal.Inc()
 	if b == blameless || m.erased {
 		var batch store.Batch
@@ -76,7 +80,7 @@ func (f *family) lose(m *message, why cause, b blame) {
 	}
 	last := false
 	if isAttempt {
-		last = f.useAttempt(&d, why, "")
+		last = f.useAttempt(m, &d, why, "")
 	} else if d.lastErrorBytes() == 0 {
 		d.cause = why
 	}
@@ -84,7 +88,7 @@ func (f *family) lose(m *message, why cause, b blame) {
 	case last:
 		f.decide(m, fate{to: dead, details: &d, deadOf: deadOfAttempts})
 	case isLoss && d.suspect():
-		f.decide(m, f.requeued(d, f.backoff(d.attempts)))
+		f.decide(m, f.requeued(d, f.backoff(m.queue, d.attempts)))
 	default:
 		f.decide(m, f.returned(&d))
 	}
@@ -94,8 +98,12 @@ func (f *family) lose(m *message, why cause, b blame) {
 // the message becomes a dead letter.
 func (f *family) putBack(batch *store.Batch, m *message) {
 	x := f.limitUnconfirmed(m, f.returned(m.details))
+	if f.syncsDeath(m, x) {
+		f.decide(m, x)
+		return
+	}
 	if m.kept || x.to == dead {
-		m.saveFate(batch, x)
+		x = f.saveFate(batch, m, x)
 	}
 	f.enact(m, x)
 }

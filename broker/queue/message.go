@@ -20,12 +20,20 @@ const (
 	delayed
 	dead
 	reserved   // stored only if the reservation is kept
+	blocked    // it is stored as ready, and waits for another job in one of its lines
 	storing    // its ENQUEUE is not done, and it cannot be seen (ST-04)
 	settling   // its retry, reject or snooze is not done, and it looks reserved
 	completing // its removal is not done, and it looks reserved
+	stub       // it was removed under its holder, and keeps its places until the reservation ends
 	gone
 	states
 )
+
+// waits reports whether a message in this state is still to be delivered.
+func (s state) waits() bool { return s == ready || s == delayed || s == blocked }
+
+// held reports whether a message in this state has a reservation.
+func (s state) held() bool { return s == reserved || s == stub }
 
 type message struct {
 	deadline // of its delay, reservation or lifetime
@@ -39,13 +47,15 @@ type message struct {
 	erased         bool  // its removal is submitted, and nothing more of it may be
 	settles        bool  // its reservation is to end with SETTLE, so that an expiry is a loss
 	kept           bool  // its reservation is stored, and belongs to the token
+	reviving       bool  // it is a dead letter whose requeueing is not done
 	blame          blame // if its kept reservation expires without a session
 }
 
 // details are the options and the history of a message. They are replaced and never changed, so
 // they can be read without the lock, and all messages that have none share noDetails.
 type details struct {
-	delaySecs, lifetimeSecs  uint64        // from sending; 0 for none
+	extras                   *extras       // nil if it has none
+	delayMs, lifetimeMs      int64         // from sending; 0 for none
 	expiry                   clock.Instant // the end of the lifetime
 	position                 uint64        // the id behind which it was requeued; 0 for its own
 	readyMs                  int64         // Unix time at which it is ready after it was requeued
@@ -55,7 +65,8 @@ type details struct {
 	headerBytes, reasonBytes uint16 // both texts are only in the store
 	losses                   uint8  // counted up to queue_suspect_losses
 	cause                    cause  // replaces the reason
-	attached                 bool   // it has an attachment; the IDs of files are only in the store
+	priority                 int8
+	attached                 bool // it has an attachment; the IDs of files are only in the store
 }
 
 var noDetails = &details{}
@@ -90,10 +101,10 @@ func (d *details) matches(f store.Files) bool {
 	return uint64(d.largeBody) == f.Body.Size && d.attached == f.Attachment.Present()
 }
 
-func (d *details) expired(now clock.Instant) bool { return d.lifetimeSecs > 0 && d.expiry <= now }
+func (d *details) expired(now clock.Instant) bool { return d.lifetimeMs > 0 && d.expiry <= now }
 
 // sentMs returns the Unix time at which the broker accepted a message that was first due at dueMs.
-func (d *details) sentMs(dueMs int64) int64 { return dueMs - seconds(d.delaySecs).Milliseconds() }
+func (d *details) sentMs(dueMs int64) int64 { return dueMs - d.delayMs }
 
 // lastDueMs returns the Unix time at which its latest delay ends.
 func (m *message) lastDueMs() int64 {
@@ -120,7 +131,7 @@ func (f *family) add(q *queue, m *message) {
 	q.counts[storing]++
 	f.counts[storing]++
 	q.bytes += m.charge()
-	f.indexBytes += bounds.QueueMessageOverhead
+	f.indexBytes += m.indexCharge()
 }
 
 // move is moveWith for a message whose details stay.
@@ -129,21 +140,31 @@ func (f *family) move(m *message, to state) { f.moveWith(m, to, m.details) }
 // moveWith changes the state and details of a message, and every table that follows from them. Its
 // deadline and session are set before.
 func (f *family) moveWith(m *message, to state, d *details) {
-	q := m.queue
+	if m.lined() {
+		f.moveInLines(m, to, d)
+	} else {
+		f.changeState(m, to, d)
+	}
+}
+
+// changeState is moveWith without the message's lines.
+func (f *family) changeState(m *message, to state, d *details) {
+	q, wasHeld := m.queue, m.state.held()
 	f.wheel.Remove(m)
 	switch m.state {
 	case ready:
 		q.deleteReady(m)
 	case dead:
 		q.dead.Delete(m.id)
-	case reserved:
+	case reserved, stub:
 		f.detach(m)
-		f.setKept(m, false)
+		f.setKept(m, m.kept && to == stub)
+		delete(f.progress, m)
 	}
 	if m.state < completing && to >= completing { // an ENQUEUE that takes the room is flushed behind the COMPLETE (W-40)
 		q.bytes -= m.charge()
 		q.removed++
-		f.indexBytes -= bounds.QueueMessageOverhead
+		f.indexBytes -= m.indexCharge()
 	}
 	q.counts[m.state]--
 	f.counts[m.state]--
@@ -153,21 +174,24 @@ func (f *family) moveWith(m *message, to state, d *details) {
 	q.trackAttempted(m, to, d)
 	m.state, m.details = to, d
 	switch to {
-	case ready:
-		q.addReady(m)
-		if m.lifetimeSecs > 0 {
+	case ready, blocked:
+		if to == ready {
+			q.addReady(m)
+		}
+		if m.lifetimeMs > 0 {
 			m.at = m.expiry
 			f.wheel.Add(m)
 		}
 	case dead:
 		q.dead.Set(m.id, m)
+		f.timeDeadLetter(m)
 		delete(f.unconfirmed, m)
 	case delayed:
-		if m.lifetimeSecs > 0 {
+		if m.lifetimeMs > 0 {
 			m.at = min(m.at, m.expiry)
 		}
 		f.wheel.Add(m)
-	case reserved:
+	case reserved, stub:
 		f.wheel.Add(m)
 		f.attach(m)
 	case gone:
@@ -175,19 +199,26 @@ func (f *family) moveWith(m *message, to state, d *details) {
 		delete(f.unconfirmed, m)
 		f.used(q)
 	}
+	if q.gate != nil && wasHeld != to.held() {
+		f.updateGate(q.gate)
+	}
 }
 
-// release makes a message ready. The step ends with announce.
+// release makes a message ready, unless a line blocks it. The step ends with announce.
 func (f *family) release(m *message, d *details) {
 	f.moveWith(m, ready, d)
-	f.arouse(m.queue)
+	if m.state == ready {
+		f.arouse(m.queue)
+	}
 }
 
-// expire ends the reservation, the lifetime or the delay of a message.
+// expire ends the reservation, the lifetime or the delay of a message, or the stay of a dead letter.
 func (m *message) expire(f *family) {
 	switch {
-	case m.state == reserved:
+	case m.state.held():
 		f.lose(m, reservationExpired, f.blameFor(m))
+	case m.state == dead:
+		f.expireDeadLetter(m)
 	case m.expired(f.Clock.Now()):
 		f.decide(m, expiredFate(*m.details))
 	default:
@@ -202,6 +233,7 @@ func (f *family) afterDelay(before *details) *details {
 	}
 	d := *before
 	d.position = f.domain.highestID()
+	d.setTurn(f.turns)
 	return &d
 }
 
@@ -248,7 +280,7 @@ func (f *family) reserved(s peer.Session, call peer.Call, r pattern.Route, id, t
 	switch m, _ := q.messages.Get(id); {
 	case m == nil || m.session != s.Number():
 		f.notFound(s, call)
-	case m.state == completing:
+	case m.state >= completing:
 		f.AfterFlush(s, call, func(call peer.Call) { f.notFound(s, call) }) // ST-04
 	case m.state != reserved || m.at <= now:
 		f.Decline(s, call, wire.CodeQueueInflightExpired, wire.TextInflightExpired)
@@ -258,15 +290,4 @@ func (f *family) reserved(s peer.Session, call peer.Call, r pattern.Route, id, t
 		return m
 	}
 	return nil
-}
-
-// complete removes a message, and replies once that is durable.
-func (f *family) complete(m *message, request *domain.Pending) {
-	batch := make(store.Batch, 0, 2)
-	m.erase(&batch)
-	f.move(m, completing)
-	f.Submit(batch, domain.Ms(f.Limits.QueueLossWindowMs), func() {
-		f.move(m, gone)
-		request.Reply(domain.Success)
-	})
 }

@@ -16,7 +16,7 @@ import (
 
 // Mirror is the index as a start would load it now, kept current row by row. It expires delays,
 // because no row records that. It writes nothing, so what a leader would have to decide stays
-// suspended until the takeover: kept reservations, expired lifetimes and expired keys. It is
+// suspended until the takeover: kept reservations, and lifetimes, keys and dead letters that have expired. It is
 // not safe for concurrent use.
 type Mirror struct {
 	shared   domain.Shared
@@ -33,12 +33,9 @@ type mirroredFamily struct {
 	expiredKeys map[*key]bool
 }
 
-// mirroredTables are in the order of loading.
-var mirroredTables = []store.Table{store.QueueIDs, store.QueueMessages, store.QueueKeys}
-
 // Mirrored reports whether an operation may change a row that the index has.
 func Mirrored(op store.Op) bool {
-	return slices.ContainsFunc(mirroredTables, func(t store.Table) bool {
+	return slices.ContainsFunc(indexedTables, func(t store.Table) bool {
 		if op.Verb == store.DeleteRange {
 			return bytes.Compare(op.Key, []byte{byte(t) + 1}) < 0 && bytes.Compare(op.Value, []byte{byte(t)}) > 0
 		}
@@ -76,7 +73,7 @@ func (x *Mirror) now() (clock.Instant, time.Time) {
 // Load reads the rows of one moment, until cancelled reports true.
 func (x *Mirror) Load(from store.Source, cancelled func() bool) (err error) {
 	now, wall := x.now()
-	for _, t := range mirroredTables {
+	for _, t := range indexedTables {
 		failed := from.Scan([]byte{byte(t)}, []byte{byte(t) + 1}, false, func(key, value []byte) bool {
 			err = x.change(store.Op{Verb: store.Set, Key: key, Value: value}, now, wall)
 			return err == nil && !cancelled()
@@ -113,18 +110,17 @@ func (x *Mirror) change(op store.Op, now clock.Instant, wall time.Time) error {
 		return nil
 	}
 	f := x.family(row.Family)
-	var valid bool
-	if store.Table(op.Key[0]) == store.QueueKeys {
-		f.forgetKey(row)
-		valid = op.Verb == store.Delete || f.loadKey(&x.paths, row, op.Value, now, wall)
-	} else {
-		emptied := f.forgetMessage(row)
-		valid = op.Verb == store.Delete || f.loadMessage(row, op.Value, now, wall)
-		if emptied != nil { // a start has no empty queues
-			f.wheel.Remove(emptied)
-			emptied.expire(&f.family)
-		}
+	t := store.Table(op.Key[0])
+	touched := f.forget(t, row, op.Verb == store.Delete)
+	valid := op.Verb == store.Delete || f.loadRow(t, row, op.Value, &x.paths, now, wall)
+	if valid && t == store.QueueMessages {
+		f.noteMessage(row)
 	}
+	if touched != nil { // a start has no empty queues without a policy
+		f.wheel.Remove(touched)
+		touched.expire(&f.family)
+	}
+	f.forgetAroused()
 	if !valid {
 		return store.Damage(op.Key)
 	}
@@ -140,36 +136,41 @@ func (f *mirroredFamily) forgetKey(row store.Key) {
 	}
 }
 
-// forgetMessage removes the message of a row, and returns its queue if that is empty then.
-func (f *mirroredFamily) forgetMessage(row store.Key) (emptied *queue) {
+// forget removes what the index has of a row that is replaced or deleted. It returns the queue of a message or a policy.
+func (f *mirroredFamily) forget(t store.Table, row store.Key, deleted bool) *queue {
 	q, known := f.queues.Get(row.Name)
-	if !known {
-		return nil
+	switch {
+	case t == store.QueueKeys:
+		f.forgetKey(row)
+	case t == store.QueueRecordExpiries && deleted: // such a row is set once and deleted once
+		f.records.count--
+	case t == store.QueuePolicies && known && deleted:
+		f.setPolicy(q, policy{})
+		return q
+	case t == store.QueueMessages && known:
+		id, _ := row.Number()
+		if m := q.find(id); m != nil {
+			f.suspended.Delete(id)
+			f.move(m, gone)
+		}
+		return q
 	}
-	id, _ := row.Number()
-	if m := q.find(id); m != nil {
-		f.suspended.Delete(id)
-		f.move(m, gone)
-	}
-	if q.messages.Len() > 0 {
-		return nil
-	}
-	return q
+	return nil
 }
 
-func (f *mirroredFamily) loadMessage(row store.Key, value []byte, now clock.Instant, wall time.Time) bool {
-	m, valid := f.domain.decodeStored(row, value)
-	if !valid {
-		return false
+// noteMessage follows the loading of a message's row, if that is present.
+func (f *mirroredFamily) noteMessage(row store.Key) {
+	id, _ := row.Number()
+	q, known := f.queues.Get(row.Name)
+	if !known {
+		return
 	}
-	f.domain.lastID = max(f.domain.lastID, m.id, m.position)
-	if !f.load(row.Name, m, now, wall) {
-		return false
+	if m := q.find(id); m != nil {
+		f.domain.lastID = max(f.domain.lastID, m.id, m.position)
+		if m.state.held() {
+			f.suspend(m)
+		}
 	}
-	if m.state == reserved {
-		f.suspend(m)
-	}
-	return true
 }
 
 // Due returns when Advance has something to do, or an earlier instant.
@@ -185,19 +186,25 @@ func (x *Mirror) Advance(now clock.Instant) {
 				f.expiredKeys[item] = true
 			case *message:
 				f.expireMessage(item, now)
+			case *review:
+				item.expire(&f.family)
 			}
 		}
+		f.forgetAroused()
 		x.due = min(x.due, f.wheel.Next())
 	}
 }
 
 func (f *mirroredFamily) expireMessage(m *message, now clock.Instant) {
-	if !m.expired(now) {
+	switch {
+	case m.state == dead:
+		f.suspend(m)
+	case m.expired(now):
+		f.move(m, delayed) // out of reach, as at a start
+		f.suspend(m)
+	default:
 		f.moveWith(m, ready, f.afterDelay(m.details))
-		return
 	}
-	f.move(m, delayed) // out of reach, as at a start
-	f.suspend(m)
 }
 
 func (f *mirroredFamily) suspend(m *message) {
@@ -209,8 +216,9 @@ func (f *mirroredFamily) suspend(m *message) {
 // write nothing.
 func (f *mirroredFamily) resume(now clock.Instant) {
 	for _, m := range f.suspended.Scan {
+		f.wheel.Remove(m) // a changed policy may have timed a dead letter again
 		m.at = 0
-		if m.state == reserved {
+		if m.state.held() {
 			m.at = now.Add(domain.Ms(m.holdMs))
 		}
 		f.wheel.Add(m)
@@ -233,7 +241,10 @@ func (d *Domain) adopt(x *Mirror) {
 			b.Family.backlog = from.backlog
 			for _, q := range b.Family.queues.All {
 				q.family = b.Family
+				b.Family.emptyBucket(q)
 			}
+			b.Family.forgetAroused()
+			b.Family.scheduleSweep()
 		})
 	}
 }

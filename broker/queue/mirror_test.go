@@ -82,7 +82,7 @@ func (c *churn) step() {
 		c.sessions[i], c.held[i] = session{}, nil
 	case roll < 17:
 		must(c.Queue.Retry(c.t.Context(), s.FamilyNumber, routeOf(jobs), all))
-		must(c.Queue.Purge(c.t.Context(), s.FamilyNumber, routeOf(mail)))
+		must(c.Queue.PurgeAll(c.t.Context(), s.FamilyNumber, routeOf(mail)))
 	default:
 		c.Advance(time.Duration(n(6)) * time.Second)
 	}

@@ -293,7 +293,7 @@ func (m *model) operate() {
 	case "drop":
 		count = must(m.Queue.DropDead(m.t.Context(), 1, routeOf(route), chosen)).Count
 	default:
-		count = must(m.Queue.Purge(m.t.Context(), 1, routeOf(route))).Count
+		count = must(m.Queue.PurgeAll(m.t.Context(), 1, routeOf(route))).Count
 	}
 	equal(m.t, count, uint64(len(concerned)))
 	m.seen[kind] += len(concerned)

@@ -36,7 +36,7 @@ func (d *Domain) Peek(s peer.Session, call peer.Call, r pattern.Route, req wire.
 				s.Reply(call, reply)
 			}
 		}
-		if q.counts[storing]+q.counts[settling]+q.counts[completing] > 0 { // they may be this session's (ST-04)
+		if q.changing() || q.counts[stub] > 0 { // they may be this session's (ST-04)
 			f.AfterFlush(s, call, answer)
 		} else {
 			f.Then(func() { answer(call) })
@@ -73,7 +73,7 @@ func (q *queue) page(req *wire.QueuePeekRequestView) (p page) {
 		}
 		seen++
 		last = id
-		if info := m.info(); m.state != storing && (!req.HasState || info.State == req.State) {
+		if info := m.info(); m.state != storing && m.state != stub && (!req.HasState || info.State == req.State) {
 			p.items = append(p.items, pageItem{m, m.details, info})
 		}
 		return true
@@ -88,6 +88,8 @@ func (m *message) info() wire.QueueMessageInfo {
 		info.State = wire.QueueMessageStateReady
 	case delayed:
 		info.State, info.ReadyAt, info.HasReadyAt = wire.QueueMessageStateDelayed, uint64(m.lastDueMs()), true
+	case blocked: // released clients know no such state
+		info.State = wire.QueueMessageStateDelayed
 	case dead:
 		info.State = wire.QueueMessageStateDead
 	default:

@@ -6,57 +6,68 @@ import (
 	"github.com/tidwall/btree"
 )
 
-// readyMessages are the ready messages of a queue in the order of delivery. A message has the
+// readyMessages are the ready messages of a queue in the order of delivery. A message has the
 // position of its id until it is requeued behind the highest id of that moment.
 type readyMessages struct {
-	inPlace  messages
-	requeued *btree.BTreeG[*message] // nil while there is none
+	inPlace messages                // without a priority
+	moved   *btree.BTreeG[*message] // all others; nil while there is none
 }
 
-func requeuedBefore(a, b *message) bool {
-	return cmp.Or(cmp.Compare(a.position, b.position), cmp.Compare(a.readyMs, b.readyMs), cmp.Compare(a.id, b.id)) < 0
+func (d *details) moved() bool { return d.position != 0 || d.priority != 0 }
+
+// deliveredBefore is the order of delivery.
+func deliveredBefore(a, b *message) bool {
+	switch atA, atB := cmp.Or(a.position, a.id), cmp.Or(b.position, b.id); {
+	case a.priority != b.priority:
+		return a.priority > b.priority
+	case atA != atB:
+		return atA < atB
+	case a.position == 0 || b.position == 0: // the other one was requeued behind it
+		return b.position != 0
+	}
+	return cmp.Or(cmp.Compare(a.more().turn, b.more().turn), cmp.Compare(a.readyMs, b.readyMs), cmp.Compare(a.id, b.id)) < 0
 }
 
 // Len returns the number of messages.
 func (r *readyMessages) Len() int {
-	if r.requeued == nil {
+	if r.moved == nil {
 		return r.inPlace.Len()
 	}
-	return r.inPlace.Len() + r.requeued.Len()
+	return r.inPlace.Len() + r.moved.Len()
 }
 
 // First returns the next message to deliver. There must be one.
 func (r *readyMessages) First() *message {
 	_, first, _ := r.inPlace.Min()
-	if r.requeued == nil {
+	if r.moved == nil {
 		return first
 	}
-	if requeued, _ := r.requeued.Min(); first == nil || requeued.position < first.id {
-		return requeued
+	if moved, _ := r.moved.Min(); first == nil || deliveredBefore(moved, first) {
+		return moved
 	}
 	return first
 }
 
 // Add inserts a message, whose details must stay until it is deleted.
 func (r *readyMessages) Add(m *message) {
-	if m.position == 0 {
+	if !m.moved() {
 		r.inPlace.Load(m.id, m)
 		return
 	}
-	if r.requeued == nil {
-		r.requeued = btree.NewBTreeGOptions(requeuedBefore, btree.Options{NoLocks: true})
+	if r.moved == nil {
+		r.moved = btree.NewBTreeGOptions(deliveredBefore, btree.Options{NoLocks: true})
 	}
-	r.requeued.Load(m)
+	r.moved.Load(m)
 }
 
 // Delete undoes Add.
 func (r *readyMessages) Delete(m *message) {
-	if m.position == 0 {
+	if !m.moved() {
 		r.inPlace.Delete(m.id)
 		return
 	}
-	r.requeued.Delete(m)
-	if r.requeued.Len() == 0 {
-		r.requeued = nil
+	r.moved.Delete(m)
+	if r.moved.Len() == 0 {
+		r.moved = nil
 	}
 }

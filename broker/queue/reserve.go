@@ -24,6 +24,7 @@ type request struct {
 	after      *message       // the last ENQUEUE of its session that it must see (ST-04)
 	waited     bool           // it has outlasted its command
 	settles    bool           // of TAKE
+	showsLimit bool           // its deliveries name the limit of attempts
 	takes      domain.Payload // the greatest that it may be given
 }
 
@@ -138,12 +139,18 @@ func (f *family) pick(r *request, only *queue) (taken []reservation, cutShort bo
 			setAside++
 			continue
 		}
-		size, _ := r.size(m, m.details)
+		x := reservation{message: m, details: m.details}
+		if r.showsLimit {
+			x.attemptLimit = f.attemptLimit(m)
+		}
+		size, _ := r.size(x)
 		if room -= size; room < 0 {
 			break
 		}
 		m.session, m.token, m.at, m.settles = r.client.session.Number(), f.token(), now.Add(r.time), r.settles
-		taken = append(taken, reservation{m, m.details, m.token, m.leadsBacklog()})
+		x.token, x.ahead = m.token, m.leadsBacklog()
+		taken = append(taken, x)
+		q.spendToken(now)
 		q.lane(m.payload()).stranding = served
 		f.move(m, reserved)
 		if r.routed() {
@@ -154,13 +161,16 @@ func (f *family) pick(r *request, only *queue) (taken []reservation, cutShort bo
 }
 
 // setAside takes a ready message out of a request's way, if it has expired before its timer has
-// fired, must not be redelivered, or would be the session's second suspect.
+// fired, must not be redelivered, is blocked by a policy that is still being applied, or would be the
+// session's second suspect.
 func (f *family) setAside(r *request, m *message, now clock.Instant) bool {
 	switch {
 	case m.expired(now):
 		f.decide(m, expiredFate(*m.details))
 	case f.unconfirmedTooOften(m): // its last count arrived while another outcome was being stored
 		f.decide(m, unconfirmedFate(*m.details, ""))
+	case m.queue.review != nil && m.lined() && !m.queue.atFront(m):
+		f.refresh(m)
 	case r.settles && m.suspect() && r.client.suspects > 0:
 		f.enact(m, f.requeued(*m.details, f.jitter(domain.Ms(bounds.QueueSuspectDelayMs)))) // not worth a write
 	default:

@@ -18,6 +18,13 @@ func Salvage(r *store.Repair) {
 	s := salvage{Repair: r, kept: map[uint64]keptMessage{}}
 	r.Each(store.QueueMessages, s.message)
 	r.Each(store.QueueBodies, s.body)
+	r.Each(store.QueueRecordExpiries, func(k store.Key, _ []byte) { r.Delete(store.QueueRecordExpiries, k) })
+	r.Each(store.QueueRecords, s.record)
+	r.Each(store.QueuePolicies, func(k store.Key, value []byte) {
+		if _, ok := decodePolicy(k, value); !ok {
+			r.Discard(store.QueuePolicies, k)
+		}
+	})
 	r.Each(store.QueueReasons, func(k store.Key, _ []byte) {
 		if id, _ := k.Number(); s.kept[id] != (keptMessage{k.Family, true}) {
 			r.Delete(store.QueueReasons, k)
@@ -25,8 +32,8 @@ func Salvage(r *store.Repair) {
 	})
 	r.Each(store.QueueKeys, func(k store.Key, value []byte) {
 		_, valid := domain.RouteOf(&route.Queue, k.Name)
-		if _, firstID, _, ok := decodeKey(k, value); ok && valid {
-			s.highestID = max(s.highestID, firstID)
+		if _, sent, _, ok := decodeKey(k, value); ok && valid {
+			s.highestID = max(s.highestID, sent.firstID)
 		} else {
 			r.Discard(store.QueueKeys, k)
 		}
@@ -67,12 +74,15 @@ func (s *salvage) message(k store.Key, value []byte) {
 		return
 	}
 	m.queue, s.highestID = detachedQueue(k.Family, r), max(s.highestID, m.id, m.position)
+	if m.state == stub {
+		return
+	}
 	var batch store.Batch
 	body, found := s.Get(m.bodyKey())
 	found = found && m.matches(domain.SalvagedFiles(s.Repair, m.bodyKey()))
 	if _, headers, whole := splitBody(body, m.size, m.headerBytes); !found || !whole || checkHeaders(headers) != nil {
 		s.Lost(k.Family, "%q message %d", r.Text(), m.id)
-		m.erase(&batch)
+		m.erase(&batch, false)
 		s.Change(batch...)
 		return
 	}
@@ -109,6 +119,23 @@ func (s *salvage) body(k store.Key, value []byte) {
 		}
 		m.save(&batch, dead, &d)
 		s.Change(batch...)
-		s.highestID = max(s.highestID, id)
+		s.kept[id], s.highestID = keptMessage{family: k.Family}, max(s.highestID, id)
 	}
+}
+
+// record keeps a record unless its job is back, and rebuilds its expiry entry.
+func (s *salvage) record(k store.Key, value []byte) {
+	r, ok := decodeRecord(k, value)
+	if !ok || s.kept[r.ID].family != 0 {
+		s.Discard(store.QueueRecords, k)
+		return
+	}
+	if reason, _ := s.Get(store.QueueReasons.At(k.Family, "", r.ID)); r.reasonBytes > 0 && (len(reason) != int(r.reasonBytes) || !utf8.Valid(reason)) {
+		s.Lost(k.Family, "the last error of %q message %d", "queue://"+k.Name, r.ID)
+		r.reasonBytes = 0
+	}
+	var batch store.Batch
+	r.save(&batch, k.Family, k.Name)
+	s.Change(batch...)
+	s.kept[r.ID], s.highestID = keptMessage{k.Family, r.reasonBytes > 0}, max(s.highestID, r.ID)
 }

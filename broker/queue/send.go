@@ -22,6 +22,9 @@ import (
 func (d *Domain) Enqueue(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueEnqueueRequestView) {
 	job, jobErr := NewJob(r, wire.QueueEntry{
 		Body: req.Body, Delay: req.Delay, Headers: req.Headers.Owned(), MaxAttempts: req.MaxAttempts, ExpiresAfter: req.ExpiresAfter,
+		Priority: req.Priority, Group: string(req.Group), Unique: string(req.Unique), Replace: req.Replace,
+		KeepFinished: req.KeepFinished, HasKeepFinished: req.HasKeepFinished, RunAt: req.RunAt, HasRunAt: req.HasRunAt,
+		DelayFraction: req.DelayFraction, ExpiresAfterFraction: req.ExpiresAfterFraction,
 	})
 	key, err := parseKey(req.Key, req.HasKey, req.Sequence, req.HasSequence, req.KeyLifetime)
 	if jobErr != nil {
@@ -62,9 +65,11 @@ func appendJobs(jobs []Job, r pattern.Route, entries wire.QueueEntryList) ([]Job
 	}
 	jobs = slices.Grow(jobs, entries.Len())
 	for e := range entries.All() {
-		job, err := NewJob(r, wire.QueueEntry{
-			Body: e.Body, Delay: e.Delay, Headers: e.Headers.Owned(), MaxAttempts: e.MaxAttempts, ExpiresAfter: e.ExpiresAfter,
-		})
+		body := e.Body
+		e.Body = nil // which NewJob copies itself
+		entry := e.Owned()
+		entry.Body = body
+		job, err := NewJob(r, entry)
 		if err != nil {
 			return nil, fmt.Errorf("entry %d: %w", len(jobs), err)
 		}
@@ -90,6 +95,10 @@ func (d *Domain) syncWithin(buffered bool) time.Duration {
 
 // send executes an ENQUEUE or ENQUEUE_BATCH.
 func (d *Domain) send(s peer.Session, call peer.Call, r pattern.Route, jobs []Job, list wire.QueueFileList, key keyUse, within time.Duration) {
+	if slices.ContainsFunc(jobs, func(j Job) bool { return j.replace }) && !s.AuthorizeRoute(wire.AccessWrite, r) {
+		d.Refuse(s, call, "", wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
+		return
+	}
 	files, code, text := domain.ParseFiles(list.Owned(), len(jobs))
 	for i := 0; code == 0 && i < len(files); i++ {
 		if text = jobs[i].attach(r, files[i]); text != "" {
@@ -123,28 +132,48 @@ func (d *Domain) send(s peer.Session, call peer.Call, r pattern.Route, jobs []Jo
 // answerDuplicate replies to a repeated request, no earlier than to its original.
 func (f *family) answerDuplicate(s peer.Session, call peer.Call, v verdict, within time.Duration) {
 	f.domain.metrics.DuplicatesTotal.Inc()
-	request, firstID := f.Hold(s, call), v.firstID
-	f.Submit(nil, within, func() { receipt(request, firstID, true) })
+	request, original := f.Hold(s, call), v.receipt
+	f.Submit(nil, within, func() { original.answer(request, true) })
 }
 
 func (f *family) submitSent(batch store.Batch, within time.Duration, sent sent, c *client, request *domain.Pending) {
-	c.storing[sent.last.queue] = sent.last
+	if sent.last != nil {
+		c.storing[sent.queue] = sent.last
+	}
 	f.Submit(batch, within, func() {
-		receipt(request, sent.firstID, false)
+		sent.answer(request, false)
 		f.publish(sent)
 		f.announce()
-		if q := sent.last.queue; c.storing[q] == sent.last {
-			delete(c.storing, q)
+		if c.storing[sent.queue] == sent.last {
+			delete(c.storing, sent.queue)
 		}
 		f.advance(c)
 	})
 }
 
-func receipt(request *domain.Pending, firstID uint64, duplicate bool) {
+// receipt has the ids of a request's jobs. They are consecutive, except for those of duplicates.
+type receipt struct {
+	firstID    uint64
+	duplicates []wire.QueueDuplicate
+}
+
+// onlyID returns the id of a request's only job, or that of the job which it duplicates.
+func (r receipt) onlyID() uint64 {
+	if len(r.duplicates) > 0 && r.duplicates[0].Entry == 0 {
+		return r.duplicates[0].MessageID
+	}
+	return r.firstID
+}
+
+// answer replies to a send. With resent, its idempotency key was already used.
+func (r receipt) answer(request *domain.Pending, resent bool) {
+	taken := len(r.duplicates) > 0
 	if request.Call.Type == wire.TypeQueueEnqueue {
-		request.Reply(domain.Encode(&wire.QueueEnqueueReply{MessageID: firstID}))
+		request.Reply(domain.Encode(&wire.QueueEnqueueReply{MessageID: r.onlyID(), Duplicate: true, HasDuplicate: resent || taken}))
 	} else {
-		request.Reply(domain.Encode(&wire.QueueEnqueueBatchReply{FirstID: firstID, Duplicate: duplicate}))
+		request.Reply(domain.Encode(&wire.QueueEnqueueBatchReply{
+			FirstID: r.firstID, Duplicate: resent, Duplicates: r.duplicates, HasDuplicates: taken,
+		}))
 	}
 }
 
@@ -153,78 +182,38 @@ type verdict struct {
 	code      wire.Code // of a rejection
 	text      string
 	duplicate bool
-	firstID   uint64 // of the original, if it was the key's latest request
+	receipt   receipt // of the original, if it was the key's latest request
 }
 
 // check decides whether jobs can be stored in a queue. A duplicate is recognised even if the queue is full.
 func (f *family) check(r pattern.Route, jobs []Job, key keyUse) verdict {
 	v, keyBytes := f.checkKey(r, key)
-	if v != (verdict{}) {
+	if v.code != 0 || v.duplicate {
 		return v
 	}
-	g := f.growthBy(r, jobs, true)
-	g.index += keyBytes
+	for i := range jobs {
+		if v := f.checkOptions(&jobs[i]); v.code != 0 {
+			return v
+		}
+	}
+	var plan keyPlan
+	g := f.growthBy(r, jobs, true, &plan)
+	if key.name != "" {
+		g.index += keyBytes + plan.duplicates*duplicateCharge
+	}
 	if reason := f.full(r, g); reason != "" {
 		return verdict{code: wire.CodeQueueFull, text: reason}
 	}
 	return verdict{}
 }
 
-// growth is what a request adds to a queue (depth, bytes) and to its family (index, queues).
-type growth struct{ depth, bytes, index, queues int64 }
-
-// growthBy returns the growth by jobs. With first, it includes the queue itself if that is new.
-func (f *family) growthBy(r pattern.Route, jobs []Job, first bool) growth {
-	overhead := int64(len(jobs)) * bounds.QueueMessageOverhead
-	g := growth{depth: int64(len(jobs)), bytes: overhead + int64(valueBytes(jobs)), index: overhead}
-	if _, known := f.queues.Get(r.Path()); first && !known {
-		g.index, g.queues = g.index+queueCharge(r), 1
-	}
-	return g
-}
-
-// depth returns how many messages count for queue_depth_max.
-func (q *queue) depth() int64 { return int64(q.messages.Len()) - int64(q.counts[completing]) }
-
-// full returns why there is no room for a growth, or the empty string (Q-16, Q-24). Clients rely on
-// the limit's name coming first.
-func (f *family) full(r pattern.Route, g growth) (reason string) {
-	var deadLetters uint64
-	depth, bytes, index := g.depth, g.bytes, f.indexBytes+g.index
-	if q, known := f.queues.Get(r.Path()); known {
-		depth += q.depth()
-		bytes += q.bytes
-		deadLetters = q.counts[dead]
-	}
-	switch {
-	case g.queues > 0 && int64(f.queues.Len())+g.queues > f.Limits.QueuesPerFamilyMax:
-		return "queues_per_family_max is reached"
-	case depth > f.Limits.QueueDepthMax:
-		return "queue_depth_max is reached" + deadLetterHint("queue", deadLetters)
-	case bytes > f.Limits.QueueBytesMax:
-		return "queue_bytes_max is reached" + deadLetterHint("queue", deadLetters)
-	case index > f.Limits.QueueIndexBytesMax:
-		return "queue_index_bytes_max is reached" + deadLetterHint("family", f.counts[dead])
-	}
-	return ""
-}
-
-// deadLetterHint points to the dead letters of a full queue or family, because no worker frees their room.
-func deadLetterHint(scope string, n uint64) string {
-	if n == 0 {
-		return ""
-	}
-	noun := "dead letters"
-	if n == 1 {
-		noun = "dead letter"
-	}
-	return fmt.Sprintf(`; the %s holds %d %s, which "fitz queue dead drop" deletes`, scope, n, noun)
-}
-
-// sent are the messages of one apply, which have consecutive ids.
+// sent is the result of one apply.
 type sent struct {
-	firstID uint64
-	last    *message
+	receipt
+	queue    *queue
+	last     *message // nil if all jobs were duplicates
+	stored   uint64
+	replaced []removal
 }
 
 // apply takes room for jobs that have passed check, and adds them and their key to a batch.
@@ -234,16 +223,19 @@ func (f *family) apply(batch *store.Batch, r pattern.Route, jobs []Job, key keyU
 		q = f.create(r.Clone())
 	}
 	now, wall := f.Clock.Now(), f.Clock.Wall()
-	s := sent{firstID: f.domain.nextIDs(len(jobs))}
+	s := sent{queue: q, receipt: receipt{firstID: f.domain.nextIDs(len(jobs))}}
 	for i := range jobs {
-		sentAt := wall
-		if o := &jobs[i].options; o.delaySecs > 0 || o.lifetimeSecs > 0 {
-			sentAt = clock.Latest(f.Clock, wall)
+		if original := f.makeWay(batch, &s, &jobs[i]); original != nil {
+			s.duplicates = append(s.duplicates, wire.QueueDuplicate{Entry: uint32(i), MessageID: original.id})
+			continue
 		}
-		m := newMessage(&jobs[i], s.firstID+uint64(i), now, sentAt)
+		m := f.newMessage(&jobs[i], s.firstID+uint64(i), now, wall)
 		f.add(q, m)
+		if m.lined() {
+			q.lineUp(m)
+		}
 		first := ready
-		if m.delaySecs > 0 {
+		if m.delayMs > 0 {
 			first = delayed
 		}
 		m.save(batch, first, m.details)
@@ -251,25 +243,32 @@ func (f *family) apply(batch *store.Batch, r pattern.Route, jobs []Job, key keyU
 		if jobs[i].files.Any() {
 			f.Store.SetFiles(batch, m.bodyKey(), jobs[i].files)
 		}
-		if first == ready && q.counts[ready]+q.counts[storing] <= shortQueue {
+		if first == ready && q.counts[ready]+q.counts[blocked]+q.counts[storing] <= shortQueue {
 			f.domain.bodies.put(m.id, jobs[i].value)
 		}
 		s.last = m
 	}
+	s.stored = uint64(len(jobs) - len(s.duplicates))
 	if key.name != "" {
-		f.applyKey(batch, q, key, s.firstID)
+		f.applyKey(batch, q, key, s.receipt)
 	}
 	return s
 }
 
-func newMessage(job *Job, id uint64, now clock.Instant, wall time.Time) *message {
+func (f *family) newMessage(job *Job, id uint64, now clock.Instant, wall time.Time) *message {
 	d := job.options
-	if d.lifetimeSecs > 0 {
-		d.expiry = now.Add(seconds(d.lifetimeSecs))
+	if d.lifetimeMs > 0 {
+		d.expiry = now.Add(domain.Ms(d.lifetimeMs))
 	}
-	delay := seconds(d.delaySecs)
-	m := &message{details: share(d), id: id, size: uint16(len(job.value) - int(d.headerBytes)), dueMs: dueMs(wall, delay)}
-	m.at = now.Add(delay)
+	due := wall.UnixMilli()
+	switch {
+	case job.runAtMs > due:
+		d.delayMs, due = job.runAtMs-due, job.runAtMs
+	case d.delayMs > 0 || d.lifetimeMs > 0:
+		due = dueMs(clock.Latest(f.Clock, wall), domain.Ms(d.delayMs))
+	}
+	m := &message{details: share(d), id: id, size: uint16(len(job.value) - int(d.headerBytes)), dueMs: due}
+	m.at = now.Add(domain.Ms(d.delayMs))
 	return m
 }
 
@@ -283,16 +282,24 @@ func dueMs(wall time.Time, delay time.Duration) int64 {
 
 // publish makes messages visible whose batch is durable. The step ends with announce.
 func (f *family) publish(s sent) {
+	for _, x := range s.replaced {
+		f.publishRemoval(x)
+	}
+	if s.last == nil {
+		return
+	}
 	now := f.Clock.Now()
-	s.last.queue.sent += s.last.id - s.firstID + 1
+	s.queue.sent += s.stored
 	for id := s.firstID; id <= s.last.id; id++ {
 		m := s.last
 		if id < m.id {
-			m, _ = m.queue.messages.Get(id)
+			m, _ = s.queue.messages.Get(id)
 		}
-		if m.at > now {
+		switch {
+		case m == nil || m.state != storing: // it was a duplicate, or is already replaced
+		case m.at > now:
 			f.move(m, delayed)
-		} else {
+		default:
 			f.release(m, m.details)
 		}
 	}

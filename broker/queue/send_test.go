@@ -142,7 +142,7 @@ func TestKeys(t *testing.T) {
 	}
 	duplicate := func(key string, sequence, id uint64) {
 		t.Helper()
-		equal(t, s.sendBatch(batchOf(key, sequence, plain("duplicate")...)), wire.QueueEnqueueBatchReply{FirstID: id, Duplicate: true})
+		equal(t, fmt.Sprint(s.sendBatch(batchOf(key, sequence, plain("duplicate")...))), fmt.Sprint(wire.QueueEnqueueBatchReply{FirstID: id, Duplicate: true}))
 	}
 	equal(t, try(batchOf("k", 1, entry{})), wire.CodeQueueSequenceGap)
 	duplicate("k", 0, s.sendBatch(batchOf("k", 0, plain("a", "b")...)).FirstID)
@@ -181,21 +181,24 @@ func TestDuplicateIsAnsweredAfterTheOriginal(t *testing.T) {
 	w.Resume()
 	var first, second wire.QueueEnqueueReply
 	equal(t, original.Result(&first)+duplicate.Result(&second), 0)
-	equal(t, first, second)
+	equal(t, first.MessageID, second.MessageID)
 }
 
 func TestStagedJobsAppearWhenPublished(t *testing.T) {
 	w := newWorld(t, func(l *bounds.Limits) { l.QueueDepthMax = 2 })
-	s, staging := w.session(), w.Queue.Stage(1)
+	s := w.session()
 	job := must(queue.NewJob(routeOf(jobs), withHeaders("a", "due", "noon")))
-	var batch store.Batch
-	equal(t, staging.Add(&batch, routeOf(jobs), job), nil)
-	equal(t, staging.Add(&batch, routeOf(jobs), job), nil)
-	equal(t, fmt.Sprint(staging.Add(&batch, routeOf(jobs), job)), "queue_depth_max is reached")
-	equal(t, staging.Add(&batch, routeOf(mail), job), nil)
 	parked := s.request(wire.TypeQueueTake, taking(9, 30))
 	w.Stall()
-	w.Store.Submit(store.Change{Batch: batch, Done: staging.Publish})
+	w.Queue.Stage(1, func(staging *queue.Staging) {
+		var batch store.Batch
+		add := func(route string) string { return fmt.Sprint(staging.Add(&batch, routeOf(route), job)) }
+		equal(t, add(jobs), "true <nil>")
+		equal(t, add(jobs), "true <nil>")
+		equal(t, add(jobs), "false queue_depth_max is reached")
+		equal(t, add(mail), "true <nil>")
+		w.Store.Submit(store.Change{Batch: batch, Done: staging.Publish})
+	})
 	w.Settle()
 	equal(t, parked.Answered(), false)
 	w.Resume()

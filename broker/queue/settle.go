@@ -23,10 +23,10 @@ var settlementLabels = [...]string{
 
 // settlements are the changes of one SETTLE. They become visible when the batch is durable (ST-04).
 type settlements struct {
-	batch       store.Batch
-	completed   []*message
-	failed      []failure
-	dropReasons bool // because storage is full, where workers must still be able to go on (ST-06)
+	batch   store.Batch
+	removed []removal
+	failed  []failure
+	noRoom  bool // for reasons and results; workers must still be able to go on in full storage (ST-06)
 }
 
 type failure struct {
@@ -39,10 +39,10 @@ type failure struct {
 func (d *Domain) Settle(s peer.Session, call peer.Call, r pattern.Route, req wire.QueueSettleRequestView) {
 	n, bytes := req.Settlements.Len(), len(req.Route)
 	for x := range req.Settlements.All() {
-		bytes += wire.QueueSettlementMinSize + len(x.Reason)
+		bytes += wire.QueueSettlementMinSize + len(x.Reason) + len(x.Result)
 	}
 	changes := &settlements{
-		batch: make(store.Batch, 0, 2*n), completed: make([]*message, 0, n), dropReasons: d.Store.For(s.Family()).Refusal(store.Adding) != "",
+		batch: make(store.Batch, 0, 2*n), removed: make([]removal, 0, n), noRoom: d.Store.For(s.Family()).Refusal(store.Adding) != "",
 	}
 	unconfirmed := tokenSet(req.Unconfirmed)
 	var counts [len(settlementLabels)]int
@@ -58,6 +58,9 @@ func (d *Domain) Settle(s peer.Session, call peer.Call, r pattern.Route, req wir
 			if m != nil && x.Outcome == wire.QueueOutcomeRetry && unconfirmed[x.Token] {
 				f.countUnconfirmed(m, &x)
 				f.buryUnconfirmed(changes, m, x.Reason)
+			}
+			if m.isStubOf(x.Token) {
+				changes.removed = append(changes.removed, f.removeStub(&changes.batch, m))
 			}
 			if m == nil || !m.accepts(s, &x, now) {
 				reply.Stale = append(reply.Stale, x.MessageID)
@@ -85,7 +88,7 @@ func (d *Domain) Settle(s peer.Session, call peer.Call, r pattern.Route, req wir
 // since two slow workers could otherwise pass it back and forth forever.
 func (m *message) accepts(s peer.Session, x *wire.QueueSettlementView, now clock.Instant) bool {
 	if x.Outcome == wire.QueueOutcomeComplete {
-		return m.state != completing && x.SentAt == uint64(m.sentMs(m.dueMs))
+		return m.state < completing && x.SentAt == uint64(m.sentMs(m.dueMs))
 	}
 	return m.heldBy(s, x.Token, now)
 }
@@ -93,9 +96,8 @@ func (m *message) accepts(s peer.Session, x *wire.QueueSettlementView, now clock
 // applySettlement adds a settlement that the message accepts to the changes.
 func (f *family) applySettlement(changes *settlements, m *message, x *wire.QueueSettlementView) {
 	if x.Outcome == wire.QueueOutcomeComplete {
-		m.erase(&changes.batch)
-		f.move(m, completing)
-		changes.completed = append(changes.completed, m)
+		e := ending{state: wire.QueueJobStateCompleted, byHolder: x.Token == m.token, result: x.Result, noRoom: changes.noRoom}
+		changes.removed = append(changes.removed, f.remove(&changes.batch, m, e))
 		return
 	}
 	f.domain.metrics.ReturnedTotal.Inc()
@@ -103,19 +105,24 @@ func (f *family) applySettlement(changes *settlements, m *message, x *wire.Queue
 		f.putBack(&changes.batch, m)
 		return
 	}
-	f.addFate(changes, m, f.limitUnconfirmed(m, f.settledFate(*m.details, x, changes.dropReasons)))
+	if x.Outcome != wire.QueueOutcomeReject && m.hasSuccessor() {
+		f.domain.metrics.UniqueTotal.WithLabelValues(uniqueReplaced).Inc()
+		changes.removed = append(changes.removed, f.remove(&changes.batch, m, ending{state: wire.QueueJobStateCancelled, byHolder: true}))
+		return
+	}
+	f.addFate(changes, m, f.limitUnconfirmed(m, f.settledFate(m, x, changes.noRoom)))
 }
 
 // addFate adds a fate to the changes. The message looks reserved until they are durable.
 func (f *family) addFate(changes *settlements, m *message, next fate) {
-	m.saveFate(&changes.batch, next)
+	next = f.saveFate(&changes.batch, m, next)
 	f.move(m, settling)
 	changes.failed = append(changes.failed, failure{m, next})
 }
 
 // settledFate returns the result of a retry, reject or snooze.
-func (f *family) settledFate(d details, x *wire.QueueSettlementView, dropReason bool) (next fate) {
-	delay := domain.Ms(int64(x.Delay))
+func (f *family) settledFate(m *message, x *wire.QueueSettlementView, dropReason bool) (next fate) {
+	d, delay := *m.details, domain.Ms(int64(x.Delay))
 	if x.Outcome == wire.QueueOutcomeSnooze {
 		return f.requeued(d, delay)
 	}
@@ -123,7 +130,7 @@ func (f *family) settledFate(d details, x *wire.QueueSettlementView, dropReason 
 	if dropReason && reason != "" {
 		why, reason = reasonDropped, ""
 	}
-	last := f.useAttempt(&d, why, reason)
+	last := f.useAttempt(m, &d, why, reason)
 	switch {
 	case x.Outcome == wire.QueueOutcomeReject:
 		next = fate{to: dead, details: &d, deadOf: deadOfRejection}
@@ -132,7 +139,7 @@ func (f *family) settledFate(d details, x *wire.QueueSettlementView, dropReason 
 	case x.HasDelay:
 		next = f.requeued(d, delay)
 	default:
-		next = f.requeued(d, f.backoff(d.attempts))
+		next = f.requeued(d, f.backoff(m.queue, d.attempts))
 	}
 	next.reason = reason
 	return next
@@ -144,9 +151,11 @@ func (f *family) publishSettlements(changes *settlements) {
 			f.enact(x.message, x.fate)
 		}
 	}
-	for _, m := range changes.completed {
-		m.queue.clearFailures()
-		f.move(m, gone)
+	for _, x := range changes.removed {
+		if x.completed {
+			x.message.queue.clearFailures()
+		}
+		f.publishRemoval(x)
 	}
 	f.announce()
 }

@@ -93,7 +93,7 @@ func TestOutcomeIsSeenAfterItsFsync(t *testing.T) {
 	w.holds("retried ready 1 why", "purged reserved 0")
 	w.Check()
 
-	resume := w.stalled(func() (adminapi.Changed, error) { return w.Queue.Purge(context.Background(), 1, routeOf(jobs)) })
+	resume := w.stalled(func() (adminapi.Changed, error) { return w.Queue.PurgeAll(context.Background(), 1, routeOf(jobs)) })
 	s.beginKeep(taken[2], 10)
 	s.beginSettle(outcome(taken[2], reject, "why"))
 	equal(t, resume(), 2)

@@ -1,11 +1,12 @@
 package queue
 
 import (
+	"bytes"
 	"slices"
 
 	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/store"
-	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -30,6 +31,7 @@ type completePart struct {
 	index      int
 	route      pattern.Route
 	settlement wire.QueueSettlementView
+	session    uint64   // that stands for the holder if the part has no token; otherwise 0
 	message    *message // that Check has found
 }
 
@@ -53,12 +55,20 @@ func (s *Share) AddSend(index int, r pattern.Route, e wire.QueueEntry, files sto
 }
 
 // AddComplete adds the completion of a message.
-func (s *Share) AddComplete(index int, r pattern.Route, id, sentAt uint64) *domain.Rejection {
-	if slices.ContainsFunc(s.completions, func(p completePart) bool { return p.settlement.MessageID == id }) {
+func (s *Share) AddComplete(index int, r pattern.Route, from peer.Session, part *wire.CommitPartCompleteView) *domain.Rejection {
+	if slices.ContainsFunc(s.completions, func(p completePart) bool { return p.settlement.MessageID == part.MessageID }) {
 		return &domain.Rejection{Part: index, Code: wire.CodeQueueBadRequest, Text: "an earlier part completes the same message"}
 	}
-	settlement := wire.QueueSettlementView{MessageID: id, SentAt: sentAt, Outcome: wire.QueueOutcomeComplete}
-	s.completions = append(s.completions, completePart{index: index, route: r, settlement: settlement})
+	p := completePart{index: index, route: r, settlement: wire.QueueSettlementView{
+		MessageID: part.MessageID, Token: part.Token, SentAt: part.SentAt, Outcome: wire.QueueOutcomeComplete, Result: bytes.Clone(part.Result),
+	}}
+	if !part.HasToken {
+		p.session = from.Number()
+	}
+	if len(part.Result) > 0 {
+		s.completed.noRoom = s.domain.Store.For(from.Family()).Refusal(store.Adding) != ""
+	}
+	s.completions = append(s.completions, p)
 	return nil
 }
 
@@ -72,21 +82,30 @@ func (s *Share) Prepare() *domain.Rejection { return nil }
 func (s *Share) Check() *domain.Rejection {
 	f := s.mailbox.Family
 	var total growth
-	queues := map[string]growth{}
+	queues, plan := map[string]growth{}, keyPlan{completed: map[*message]bool{}}
 	for i := range s.completions {
 		p := &s.completions[i]
-		if p.message = f.find(p.route, p.settlement.MessageID); p.message == nil || !p.message.accepts(nil, &p.settlement, 0) {
+		p.message = f.find(p.route, p.settlement.MessageID)
+		if p.message != nil && p.session != 0 && p.session == p.message.session {
+			p.settlement.Token = p.message.token
+		}
+		if p.message == nil || !p.message.accepts(nil, &p.settlement, 0) {
+			f.endStubOf(p.message, p.settlement.Token) // the one change of a rejected commit: its handler has finished
 			return &domain.Rejection{Part: p.index, Code: wire.CodeQueueMessageNotFound, Text: "the message is already completed or removed"}
 		}
-		g := queues[p.route.Path()]
-		queues[p.route.Path()] = growth{depth: g.depth - 1, bytes: g.bytes - p.message.charge()}
-		total.index -= bounds.QueueMessageOverhead
+		queues[p.route.Path()], total = queues[p.route.Path()].less(p.message.growth()), total.less(p.message.growth())
+		if p.message.lined() {
+			plan.completed[p.message] = true
+		}
 	}
 	for _, p := range s.sends {
+		if v := f.checkOptions(&p.job); v.code != 0 {
+			return &domain.Rejection{Part: p.index, Code: v.code, Text: v.text}
+		}
 		g, counted := queues[p.route.Path()]
-		own := f.growthBy(p.route, []Job{p.job}, !counted)
-		total.index, total.queues = total.index+own.index, total.queues+own.queues
-		g = growth{depth: g.depth + own.depth, bytes: g.bytes + own.bytes, index: total.index, queues: total.queues}
+		own := f.growthBy(p.route, []Job{p.job}, !counted, &plan)
+		g, total = g.plus(own), total.plus(own)
+		g.index, g.queues = total.index, total.queues
 		if reason := f.full(p.route, g); reason != "" {
 			return &domain.Rejection{Part: p.index, Code: wire.CodeQueueFull, Text: reason}
 		}
@@ -100,14 +119,14 @@ func (s *Share) Completes() bool { return len(s.completions) > 0 }
 
 // Freed returns the inline bytes of the completed messages less those of the sent ones, after Check has
 // passed. Both count with queue_message_overhead, so a job cannot pay for several empty ones.
-func (s *Share) Freed() (bytes int64) {
+func (s *Share) Freed() (freed int64) {
 	for _, p := range s.completions {
-		bytes += p.message.charge()
+		freed += p.message.charge()
 	}
 	for _, p := range s.sends {
-		bytes -= int64(len(p.job.value)) + bounds.QueueMessageOverhead
+		freed -= p.job.growth().bytes
 	}
-	return bytes
+	return freed
 }
 
 // Apply is part of domain.Share.
@@ -120,7 +139,7 @@ func (s *Share) Apply(batch *store.Batch, results []uint64) {
 	for i := range s.sends {
 		p := &s.sends[i]
 		p.sent = f.apply(batch, p.route, []Job{p.job}, keyUse{})
-		results[p.index] = p.sent.firstID
+		results[p.index] = p.sent.onlyID()
 	}
 }
 

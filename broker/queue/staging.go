@@ -3,58 +3,60 @@ package queue
 import (
 	"errors"
 
+	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 )
 
 // Staging lets another domain send jobs in a store batch of its own, atomically with its rows:
 //
-//	staging := queues.Stage(family)
-//	err := staging.Add(&batch, route, job) // for each job; an error concerns that job alone
-//	submit(batch, staging.Publish)         // Publish follows the fsync
+//	queues.Stage(family, func(staging *Staging) {
+//		stored, err := staging.Add(&batch, route, job) // for each job; an error concerns that job alone
+//		submit(batch, staging.Publish)                 // Publish follows the fsync
+//	})
 //
-// Its methods take the queue lock of the family. The caller may hold the locks that precede it in
-// the order schedule, KV, stream, queue, lease. The caller asks the store whether it accepts data
-// (store.Adding), and uses a Staging from one goroutine at a time.
+// The caller may hold the locks that precede the queue lock in the order schedule, KV, stream,
+// queue, lease. It asks the store whether it accepts data (store.Adding).
 type Staging struct {
-	domain *Domain
-	family uint32
-	sent   []sent
+	mailbox *domain.Mailbox[*family]
+	sent    []sent
 }
 
-// Stage returns an empty Staging for the queues of a family.
-func (d *Domain) Stage(family uint32) *Staging { return &Staging{domain: d, family: family} }
-
-// Add appends a job, which NewJob has made for this route, to a batch. After a success the batch must
-// be submitted and Publish called, because the job already takes room in its queue. An error names
-// the limit that leaves no room at present, and nothing has changed.
-func (s *Staging) Add(batch *store.Batch, r pattern.Route, job Job) (err error) {
-	b := s.domain.Mailbox(s.family)
-	b.Do(func() {
-		f, jobs := b.Family, []Job{job}
-		if f.Paused() {
-			err = errors.New("storage_fanout_jobs_max is reached")
-		} else if v := f.check(r, jobs, keyUse{}); v.code != 0 {
-			err = errors.New(v.text)
-		} else {
-			s.sent = append(s.sent, f.apply(batch, r, jobs, keyUse{}))
-		}
-	})
-	return err
+// Stage runs fill under the queue lock of a family. fill must also submit its batch, because
+// another request could otherwise delete the row of a replaced job before that is written.
+func (d *Domain) Stage(family uint32, fill func(*Staging)) {
+	b := d.Mailbox(family)
+	b.Do(func() { fill(&Staging{mailbox: b}) })
 }
 
-// Publish delivers the added jobs, whose batch must be durable, and empties the Staging. It reads
-// nothing from the store, so it can run in the store's callback.
+// Add appends a job, which NewJob has made for this route, to a batch. stored is false for a
+// duplicate. After a success the batch must be submitted and Publish called, because the job
+// already takes room in its queue. An error names the limit that leaves no room at present, and
+// nothing has changed.
+func (s *Staging) Add(batch *store.Batch, r pattern.Route, job Job) (stored bool, err error) {
+	f, jobs := s.mailbox.Family, []Job{job}
+	if f.Paused() {
+		return false, errors.New("storage_fanout_jobs_max is reached")
+	}
+	if v := f.check(r, jobs, keyUse{}); v.code != 0 {
+		return false, errors.New(v.text)
+	}
+	sent := f.apply(batch, r, jobs, keyUse{})
+	s.sent = append(s.sent, sent)
+	return sent.last != nil, nil
+}
+
+// Publish delivers the added jobs, whose batch must be durable, and empties the Staging. It takes
+// the queue lock, and reads nothing from the store, so it can run in the store's callback.
 func (s *Staging) Publish() {
 	if len(s.sent) == 0 {
 		return
 	}
-	b := s.domain.Mailbox(s.family)
-	b.Do(func() {
+	s.mailbox.Do(func() {
 		for _, sent := range s.sent {
-			b.Family.publish(sent)
+			s.mailbox.Family.publish(sent)
 		}
-		b.Family.announce()
+		s.mailbox.Family.announce()
 	})
 	s.sent = nil
 }

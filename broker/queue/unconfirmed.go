@@ -76,10 +76,10 @@ func unconfirmedFate(d details, reason string) fate {
 // buryUnconfirmed makes a dead letter of a waiting message whose last allowed retry was stale. A
 // reserved one is left to its holder, who may still complete it.
 func (f *family) buryUnconfirmed(changes *settlements, m *message, reason []byte) {
-	if m.state != ready && m.state != delayed || !f.unconfirmedTooOften(m) {
+	if !m.state.waits() || !f.unconfirmedTooOften(m) {
 		return
 	}
-	if changes.dropReasons {
+	if changes.noRoom {
 		reason = nil
 	}
 	f.addFate(changes, m, unconfirmedFate(*m.details, string(reason)))

@@ -171,7 +171,7 @@ func TestQueueIsFailingUntilAJobSucceedsOrTheFailedJobsAreGone(t *testing.T) {
 			d := s.take(2, "a#6 sound")[1]
 			s.Call(wire.TypeQueueComplete, &wire.QueueCompleteRequest{Route: jobs, MessageID: d.MessageID, Token: d.Token}, nil)
 		},
-		"purge": func(w world, _ session) { must(w.Queue.Purge(w.t.Context(), 1, routeOf(jobs))) },
+		"purge": func(w world, _ session) { must(w.Queue.PurgeAll(w.t.Context(), 1, routeOf(jobs))) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := inMemory(t, nil)
@@ -207,7 +207,10 @@ func TestFullQueueNamesItsDeadLetters(t *testing.T) {
 		w.session().send(expiring("a", 1), expiring("b", 1), expiring("c", 9))
 		w.Advance(time.Second)
 		equal(t, w.Limits.Set(limit, 3), nil)
-		err := w.Queue.Stage(1).Add(new(store.Batch), routeOf(jobs), must(queue.NewJob(routeOf(jobs), entry{})))
+		var err error
+		w.Queue.Stage(1, func(staging *queue.Staging) {
+			_, err = staging.Add(new(store.Batch), routeOf(jobs), must(queue.NewJob(routeOf(jobs), entry{})))
+		})
 		equal(t, fmt.Sprint(err),
 			limit+" is reached; the "+scope+` holds 2 dead letters, which "fitz queue dead drop" deletes`)
 	}

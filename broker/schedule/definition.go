@@ -40,8 +40,9 @@ type definition struct {
 
 // target is the queue of a definition, and how far the definition's jobs have come (H-16).
 type target struct {
-	queue  pattern.Route
-	missed wire.ScheduleMissedPolicy
+	queue   pattern.Route
+	missed  wire.ScheduleMissedPolicy
+	options jobOptions
 
 	claimed minute // every occurrence up to this minute has its job or counts as missed
 	after   minute // the same, but it also passes idle minutes and ignores a claim in the future
@@ -57,7 +58,7 @@ func (t *target) storedIsWrong() bool {
 	return t.stored > t.after || t.stored < t.claimed && t.claimed <= t.after
 }
 
-var errTooLarge = errors.New("route, cron, payload and queue exceed schedule_entry_bytes_max")
+var errTooLarge = errors.New("route, cron, payload, queue and options exceed schedule_entry_bytes_max")
 
 // define checks an entry (H-01, H-06). t is nil for a live definition.
 func define(e wire.ScheduleEntry, t *target) (def *definition, code wire.Code, err error) {
@@ -79,7 +80,10 @@ func define(e wire.ScheduleEntry, t *target) (def *definition, code wire.Code, e
 
 // targetOf checks the options of DEFINE, and returns nil if they name no queue (H-15).
 func targetOf(req *wire.ScheduleDefineRequest) (*target, error) {
+	options, err := optionsOf(req)
 	switch {
+	case err != nil:
+		return nil, err
 	case !req.HasQueue && req.HasMissed:
 		return nil, errors.New("missed needs a queue: live subscribers never get a missed occurrence")
 	case !req.HasQueue:
@@ -91,13 +95,13 @@ func targetOf(req *wire.ScheduleDefineRequest) (*target, error) {
 	if err != nil {
 		return nil, fmt.Errorf("queue: %w", err)
 	}
-	return &target{queue: queue, missed: req.Missed}, nil
+	return &target{queue: queue, missed: req.Missed, options: options}, nil
 }
 
 func (d *definition) size() int {
 	size := len(d.Route) + len(d.Cron) + len(d.Payload)
-	if d.target != nil {
-		size += len(d.target.queue.Text())
+	if t := d.target; t != nil {
+		size += len(t.queue.Text()) + len(t.options.group) + len(t.options.unique)
 	}
 	return size
 }

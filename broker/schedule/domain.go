@@ -29,11 +29,12 @@ import (
 type Domain struct {
 	*domain.Durable[*family]
 	metrics *metrics.Schedule
+	queues  *queue.Domain
 }
 
 // New returns a domain without definitions, whose jobs go to queues.
 func New(env domain.Env, m *metrics.Schedule, queues *queue.Domain) *Domain {
-	d := &Domain{metrics: m}
+	d := &Domain{metrics: m, queues: queues}
 	d.Durable = domain.NewDurable(env, domain.Traits{
 		Notify: wire.TypeScheduleNotify, Subscribed: func(id uint64) domain.Message { return &wire.ScheduleSubscribeReply{SubscriptionID: id} },
 		Cap: wire.CodeScheduleSubscriptionLimit, NotAccepted: wire.CodeScheduleBackendError, Lost: wire.CodeScheduleTimeout,
@@ -111,8 +112,16 @@ func (d *Domain) Define(s peer.Session, call peer.Call, _ pattern.Route, view wi
 		d.Reject(s, call, wire.CodeScheduleInvalidTarget, err.Error())
 		return
 	}
-	if t != nil && !s.AuthorizeRoute(wire.AccessSend, t.queue) {
+	level := wire.AccessSend
+	if req.Replace { // its jobs cancel others
+		level = wire.AccessWrite
+	}
+	if t != nil && !s.AuthorizeRoute(level, t.queue) {
 		d.Refuse(s, call, "", wire.CodeScheduleUnauthorized, wire.TextPermissionDenied)
+		return
+	}
+	if t != nil && t.options.any() && !d.queues.CanControl() {
+		d.Refuse(s, call, "", wire.CodeScheduleBackendError, queue.TextOldFormat)
 		return
 	}
 	e := wire.ScheduleEntry{Route: req.Route, Payload: req.Payload}
@@ -179,10 +188,17 @@ func (d *Domain) Load() error {
 		b.Do(func() { ok = ok && k.Suffix == "" && b.Family.loadTarget(k.Name, t, misses) })
 		return ok
 	})
-	if err == nil && furthest.farAheadOf(now) {
+	if err != nil {
+		return err
+	}
+	if furthest.farAheadOf(now) {
 		d.Steps.Report(now.Sub(furthest.start()))
 	}
-	return err
+	return d.Store.Each(store.ScheduleOptions, func(k store.Key, value []byte) (ok bool) {
+		b := d.Mailbox(k.Family)
+		b.Do(func() { ok = b.Family.loadOptions(k, value) })
+		return ok
+	})
 }
 
 func (d *Domain) loadDefinition(k store.Key, value []byte) bool {

@@ -101,6 +101,11 @@ func (f *family) accept(batch *store.Batch, path string, c *change, present minu
 	} else if old.hasQueue() {
 		batch.Delete(store.ScheduleTargets.Key(f.Number, path, nil))
 	}
+	if c.hasOptions() {
+		batch.Set(store.ScheduleOptions.Key(f.Number, path, nil), c.target.options.encode())
+	} else if old.hasOptions() {
+		batch.Delete(store.ScheduleOptions.Key(f.Number, path, nil))
+	}
 }
 
 // takeOver sets where the jobs of a definition begin. With the same times as the one that it replaces it continues

@@ -21,11 +21,12 @@ const retryEvery = time.Second
 
 // pass is a walk that turns the occurrences of definitions with a queue into jobs. It writes one batch at a time.
 type pass struct {
-	from    string          // path
-	writing bool            // the next slice waits for a batch
-	full    map[string]bool // paths of the queues that had no room; the pass does not try them again
-	reason  string          // the limit that one of them has reached
-	missed  int64
+	from     string          // path
+	writing  bool            // the next slice waits for a batch
+	full     map[string]bool // paths of the queues that had no room; the pass does not try them again
+	reason   string          // the limit that one of them has reached
+	missed   int64
+	overlaps int64 // occurrences whose job was a duplicate
 }
 
 // slice is the work of one batch.
@@ -141,57 +142,67 @@ func (d *definition) applyPolicy(present minute, catchUpMax int64) (missed int64
 
 // write submits the jobs of a slice and their claims as one batch, so that a crash keeps both or neither (H-16).
 func (f *family) write(p *pass, s slice) {
-	var jobs, missed int64
+	var jobs, missed, overlaps int64
 	done := func() {
 		f.metrics.OccurrencesTotal.Add(float64(jobs))
-		f.metrics.MissedTotal.Add(float64(missed))
-		p.writing, p.missed = false, p.missed+missed
+		f.metrics.MissedTotal.Add(float64(missed + overlaps))
+		p.writing, p.missed, p.overlaps = false, p.missed+missed, p.overlaps+overlaps
 		if !s.more {
 			f.endPass(p, len(p.full) > 0)
 		}
 	}
 	var batch store.Batch
-	staging := f.queues.Stage(f.Number)
-	for _, st := range s.steps {
-		added := st.addJobs(p, staging, &batch)
-		if added > 0 || st.missed > 0 || st.def.target.storedIsWrong() {
-			st.def.saveTarget(&batch, f.Number)
+	f.queues.Stage(f.Number, func(staging *queue.Staging) {
+		for _, st := range s.steps {
+			added, duplicates := st.addJobs(p, staging, &batch)
+			if added+duplicates+st.missed > 0 || st.def.target.storedIsWrong() {
+				st.def.saveTarget(&batch, f.Number)
+			}
+			jobs, missed, overlaps = jobs+added, missed+st.missed, overlaps+duplicates
 		}
-		jobs, missed = jobs+added, missed+st.missed
-	}
+		if len(batch) > 0 {
+			f.Submit(batch, 0, func() {
+				staging.Publish()
+				done()
+			})
+		}
+	})
 	if len(batch) == 0 {
 		done()
-		return
 	}
-	f.Submit(batch, 0, func() {
-		staging.Publish()
-		done()
-	})
 }
 
-// addJobs adds the jobs of a step to a batch until its queue is full, and claims their occurrences.
-func (st step) addJobs(p *pass, staging *queue.Staging, batch *store.Batch) (added int64) {
+// addJobs adds the jobs of a step to a batch until its queue is full, and claims their occurrences. One whose job is a
+// duplicate counts as missed (H-21).
+func (st step) addJobs(p *pass, staging *queue.Staging, batch *store.Batch) (added, duplicates int64) {
 	def, t := st.def, st.def.target
 	for _, due := range st.due {
 		if p.full[t.queue.Path()] {
 			break
 		}
-		if err := staging.Add(batch, t.queue, def.job(due)); err != nil {
+		stored, err := staging.Add(batch, t.queue, def.job(due))
+		if err != nil {
 			p.full[t.queue.Path()], p.reason = true, err.Error()
 			break
 		}
-		t.claimed, t.after, def.last = due, due, due
+		t.claimed, t.after = due, due
 		t.owed--
-		added++
+		if stored {
+			def.last = due
+			added++
+		} else {
+			def.misses++
+			duplicates++
+		}
 	}
-	return added
+	return added, duplicates
 }
 
 // job returns the message of an occurrence.
 func (d *definition) job(due minute) queue.Job {
-	job, err := queue.NewJob(d.target.queue, wire.QueueEntry{Body: d.Payload, Headers: []wire.QueueHeader{
+	job, err := queue.NewJob(d.target.queue, d.target.options.entry(d.Payload, []wire.QueueHeader{
 		{Key: dueHeader, Value: due.start().Format(time.RFC3339)}, {Key: routeHeader, Value: d.Route},
-	}})
+	}))
 	if err != nil {
 		panic("schedule: a definition within schedule_entry_bytes_max does not fit a message: " + err.Error())
 	}
@@ -205,6 +216,7 @@ func (f *family) endPass(p *pass, retry bool) {
 		f.retryAt = min(f.retryAt, f.Clock.Now().Add(retryEvery))
 	}
 	f.logMissed(p.missed, "no_job")
+	f.logMissed(p.overlaps, "overlap")
 	if len(p.full) > 0 && f.warnedFull != f.passed {
 		f.warnedFull = f.passed
 		f.Log.Warn("schedules wait for a full queue", "family", f.Number, "queues", len(p.full), "reason", p.reason)

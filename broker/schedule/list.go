@@ -102,6 +102,7 @@ func (f *family) describe(from string) *wire.ScheduleDescribeReply {
 		}
 		if t := def.target; t != nil {
 			info.Queue, info.HasQueue, info.Missed, info.HasMissed = t.queue.Text(), true, t.missed, true
+			room -= t.options.describe(&info)
 		}
 		encoded = domain.Append(encoded[:0], &info)
 		room -= len(encoded)
@@ -128,6 +129,7 @@ func (d *Domain) Schedules(ctx context.Context, number uint32, sel pattern.Selec
 		}
 		if t := def.target; t != nil {
 			item.Mode, item.Queue, item.Missed = "queue", t.queue.Text(), t.missed.String()
+			item.Group, item.Unique = t.options.group, t.options.unique
 		}
 		if def.last != 0 {
 			item.LastAt = def.last.start().Format(domain.MilliTime)

@@ -30,4 +30,17 @@ func Salvage(r *store.Repair) {
 			r.Discard(store.ScheduleTargets, k)
 		}
 	})
+	r.Each(store.ScheduleOptions, func(k store.Key, value []byte) {
+		stored, _ := r.Get(store.Schedules.Join(k))
+		storedTarget, _ := r.Get(store.ScheduleTargets.Join(k))
+		def := decodeDefinition(k, stored)
+		t, _, ok := decodeTarget(storedTarget)
+		if ok = ok && def != nil; ok {
+			def.target = t
+			t.options, ok = decodeOptions(value)
+		}
+		if !ok || def.size() > bounds.ScheduleEntryBytesMax {
+			r.Discard(store.ScheduleOptions, k)
+		}
+	})
 }

@@ -114,27 +114,31 @@ type Table byte
 
 // The tables. The byte 0 belongs to the engine, migrations and the identity of the data.
 const (
-	KVPairs          Table = 'k' // path, key: value of version 1; only formats 1 and 2 wrote it
-	KVRows           Table = 'v' // path, key: version, expiry, value
-	KVExpiries       Table = 'w' // expiry, version: path, key
-	KVVersions       Table = 'u' // the largest version that may be in use
-	QueueBodies      Table = 'b' // id: body, headers
-	QueueMessages    Table = 'q' // path, id: due, size, attempts, state, delay, and optional details
-	QueueReasons     Table = 'e' // id: why its last attempt failed
-	QueueKeys        Table = 'y' // path, idempotency key: sequence, first id, time with any lifetime
-	QueueIDs         Table = 'i' // the largest id that may be in use
-	StreamHeads      Table = 'h' // path: next, first, bytes, oldest, newest, and an unfinished deletion
-	StreamRecords    Table = 'r' // path, offset: record
-	StreamCommits    Table = 'x' // scope, its offset of the last record: where the records are
-	StreamTombstones Table = 'd' // path: the last head of a resource that is not loaded
-	StreamScopes     Table = 'n' // scope: its next offset when a resource last got a tombstone
-	StreamGaps       Table = 'g' // after a salvage. path: the offset before which records are missing; scope: how many of its offsets have no resource
-	Schedules        Table = 's' // path: the value of CREATE
-	ScheduleClaims   Table = 'c' // the last minute
-	ScheduleTargets  Table = 't' // path: claim, misses, policy, path of the queue
-	LeaseHorizons    Table = 'z' // in a cluster: how long a holder may trust a lease without an answer, in milliseconds
-	LeaseTokens      Table = 'f' // in a cluster: the largest fencing token that may be in use
-	FileReferences   Table = 'a' // the table and the rest of an owner's key: its large body and its attachment
+	KVPairs             Table = 'k' // path, key: value of version 1; only formats 1 and 2 wrote it
+	KVRows              Table = 'v' // path, key: version, expiry, value
+	KVExpiries          Table = 'w' // expiry, version: path, key
+	KVVersions          Table = 'u' // the largest version that may be in use
+	QueueBodies         Table = 'b' // id: body, headers
+	QueueMessages       Table = 'q' // path, id: due, size, attempts, state, delay, and optional details
+	QueueReasons        Table = 'e' // id: why its last attempt failed
+	QueueKeys           Table = 'y' // path, idempotency key: sequence, first id, time with any lifetime, and its duplicates
+	QueuePolicies       Table = 'p' // path: its settings
+	QueueRecords        Table = 'o' // path, id: the record of a finished job
+	QueueRecordExpiries Table = 'j' // expiry, id: the sizes of a record and its reason, path
+	QueueIDs            Table = 'i' // the largest id that may be in use
+	StreamHeads         Table = 'h' // path: next, first, bytes, oldest, newest, and an unfinished deletion
+	StreamRecords       Table = 'r' // path, offset: record
+	StreamCommits       Table = 'x' // scope, its offset of the last record: where the records are
+	StreamTombstones    Table = 'd' // path: the last head of a resource that is not loaded
+	StreamScopes        Table = 'n' // scope: its next offset when a resource last got a tombstone
+	StreamGaps          Table = 'g' // after a salvage. path: the offset before which records are missing; scope: how many of its offsets have no resource
+	Schedules           Table = 's' // path: the value of CREATE
+	ScheduleClaims      Table = 'c' // the last minute
+	ScheduleTargets     Table = 't' // path: claim, misses, policy, path of the queue
+	ScheduleOptions     Table = 'l' // path: the options of its jobs
+	LeaseHorizons       Table = 'z' // in a cluster: how long a holder may trust a lease without an answer, in milliseconds
+	LeaseTokens         Table = 'f' // in a cluster: the largest fencing token that may be in use
+	FileReferences      Table = 'a' // the table and the rest of an owner's key: its large body and its attachment
 )
 
 const nameOffset = 5 // behind table and family

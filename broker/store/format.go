@@ -12,9 +12,9 @@ type Format struct {
 	Steps   []Step  // convert data of the previous format, in this order
 	Freezes []Table // tables that are still read, and get no new rows
 	Removes []Table // tables that the steps leave empty
-	// SameRows means that only the files beside the rows differ, so its program can lead a cluster
-	// of the previous format.
-	SameRows bool
+	// LeadsPrevious means that its program can lead a cluster of the previous format, because it
+	// writes nothing new before the cluster has switched.
+	LeadsPrevious bool
 }
 
 // History lists the formats from 1 on.
@@ -33,20 +33,24 @@ func Formats() History {
 		{Adds: []Table{KVRows, KVExpiries, KVVersions, StreamTombstones, StreamScopes, StreamGaps}, Freezes: []Table{KVPairs}}, // 3
 		{Adds: []Table{LeaseHorizons, LeaseTokens}},                                                                            // 4, which also has the state of a cluster node under keys that begin with 0
 		{Adds: []Table{FileReferences}},                                                                                        // 5, which also has the files that those name
-		{SameRows: true},                                                                                                       // 6, in which files of medium size are records of packs
+		{LeadsPrevious: true},                                                                                                  // 6, in which files of medium size are records of packs
+		{Adds: []Table{QueuePolicies, QueueRecords, QueueRecordExpiries, ScheduleOptions}, LeadsPrevious: true},                // 7, which also appends fields to QueueMessages and QueueKeys
 	}
 }
 
 // FirstFormatWithPacks is the first format in whose directories files may share a pack.
 const FirstFormatWithPacks = 6
 
+// FirstFormatWithJobControl is the first format with policies of queues, and options and records of jobs.
+const FirstFormatWithJobControl = 7
+
 // Latest returns the number of the last format.
 func (h History) Latest() int { return len(h) }
 
-// OldestWithLatestRows returns the oldest format whose rows are those of the latest.
-func (h History) OldestWithLatestRows() int {
+// OldestLed returns the oldest format of a cluster that the program of the latest can lead.
+func (h History) OldestLed() int {
 	format := h.Latest()
-	for h[format-1].SameRows {
+	for h[format-1].LeadsPrevious {
 		format--
 	}
 	return format

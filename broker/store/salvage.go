@@ -116,11 +116,17 @@ func Describe(key []byte) string {
 		what = fmt.Sprintf("%q message %d", "queue://"+k.Name, n)
 	case QueueKeys:
 		what = fmt.Sprintf("%q idempotency key %q", "queue://"+k.Name, k.Suffix)
+	case QueuePolicies:
+		what = fmt.Sprintf("the policy of %q", "queue://"+k.Name)
+	case QueueRecords:
+		what = fmt.Sprintf("the record of %q message %d", "queue://"+k.Name, n)
+	case ScheduleOptions:
+		what = fmt.Sprintf("the job options of %q", "schedule://"+k.Name)
 	case StreamHeads, StreamTombstones:
 		what = fmt.Sprintf("the offsets of %q", "stream://"+k.Name)
 	case StreamRecords:
 		what = fmt.Sprintf("%q offset %d", "stream://"+k.Name, n)
-	case StreamCommits, KVExpiries:
+	case StreamCommits, KVExpiries, QueueRecordExpiries:
 		what = "an index entry, which is rebuilt"
 	case Schedules:
 		what = fmt.Sprintf("%q", "schedule://"+k.Name)

@@ -2,6 +2,7 @@ package descriptor
 
 import (
 	"cmp"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -41,7 +42,7 @@ func (op *Operation) resolveSubscription() error {
 	case feed == nil || feed.Subscribe != op || feed.Selector.Type != "selector":
 		return Errorf(op.Where("method"),
 			"a generated subscription is the operation subscribe, which takes only a selector, beside an unsubscribe")
-	case *m != model.Method{Doc: m.Doc, Result: m.Result} || len(op.Others) > 0:
+	case !reflect.DeepEqual(*m, model.Method{Doc: m.Doc, Result: m.Result}) || len(op.Others) > 0:
 		return Errorf(op.Where("method"), "a generated subscription is one method with only result and doc")
 	case !strings.HasPrefix(m.Result, d.Name+"_"):
 		return Errorf(op.Where("method"), "a generated subscription needs a result whose name begins with %s_", d.Name)

@@ -45,7 +45,7 @@ const (
 	Switch         // a bool that is a two-valued enumeration on the wire
 	String         // also a route or selector
 	Bytes          // an argument also accepts a string, where the language allows it
-	Duration       // in the language's own type; never rounded
+	Duration       // in the language's own type; never rounded, unless it has a Fraction
 	Instant        // a point in time; truncated to milliseconds
 	Word           // a value of an enumeration
 	Struct
@@ -63,6 +63,7 @@ type Value struct {
 	Shape     Shape
 	Type      *Type  // of a Word or Struct
 	Elem      *Value // of a Sequence
+	Fraction  *Field // of a Duration in seconds: its milliseconds, to which the duration is rounded up; may be nil
 	Omittable bool   // a caller may leave it out
 	Nullable  bool
 }

@@ -50,7 +50,7 @@ func (v *Value) presenceDoc() []string {
 	switch {
 	case v.When != nil:
 		return []string{"Only set when " + v.When.Name + " is true."}
-	case v.Optional():
+	case v.Nullable:
 		return []string{"The broker may leave it unset."}
 	}
 	return nil
@@ -58,10 +58,19 @@ func (v *Value) presenceDoc() []string {
 
 func (v *Value) limitDoc() (sentences []string) {
 	add := func(format string, args ...any) { sentences = append(sentences, fmt.Sprintf(format, args...)) }
-	switch v.Shape {
-	case Duration:
+	switch {
+	case v.Fraction != nil:
+		add("It is rounded up to milliseconds.")
+		if v.Fraction.Needs != "" {
+			add("Unless it is whole seconds, it needs the broker's capability %s.", v.Fraction.Needs)
+		}
+		if v.Max != nil {
+			add("The maximum is %s.", v.amount(v.Max))
+		}
+		return sentences
+	case v.Shape == Duration:
 		add("It is a whole number of %s and is never rounded.", unitWords[v.Unit])
-	case Instant:
+	case v.Shape == Instant:
 		add("It is truncated to milliseconds.")
 	}
 	switch {

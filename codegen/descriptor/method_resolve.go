@@ -38,6 +38,8 @@ func (op *Operation) resolveMethods() error {
 		return Errorf(op.Where("other_methods"), "other_methods needs method")
 	case op.Method == nil:
 		return nil
+	case op.Method.Needs != "":
+		return Errorf(op.Where("method/needs"), "only one of other_methods has needs; give it to the operation")
 	case op.Registers != "":
 		return op.resolveSubscription()
 	}
@@ -46,6 +48,9 @@ func (op *Operation) resolveMethods() error {
 	}
 	for _, other := range op.Others {
 		own := op.as(other)
+		if needs := other.Method.Needs; needs != "" && !slices.ContainsFunc(op.Reply.Fields, func(f *Field) bool { return f.Needs == needs }) {
+			return Errorf(own.Where("method/needs"), "no field of the reply needs the capability %s", needs)
+		}
 		if err := own.resolveMethod(); err != nil {
 			return err
 		}
@@ -59,6 +64,7 @@ func (op *Operation) resolveMethods() error {
 func (op *Operation) as(other *model.OtherMethod) *Operation {
 	spec := *op.Operation
 	spec.SDKName, spec.Method, spec.Others = other.Name, other.Method, nil
+	spec.Needs = cmp.Or(other.Method.Needs, spec.Needs)
 	spec.At = maps.Clone(op.At)
 	spec.At["method"] = other.Pos
 	for key, pos := range other.At {
@@ -126,10 +132,26 @@ func (m *Method) resolveOutput() (err error) {
 		}
 		m.Returns, err = valueOf(field, received)
 	case m.Method.Result != "":
-		m.Result = &Type{Name: m.Method.Result, Doc: "The result of " + m.Text() + ".", Record: m.Reply, Received: true}
-		m.Result.Fields, err = valuesOf(m.Reply.Values(), received)
-		m.Domain.Types = append(m.Domain.Types, m.Result)
+		return m.resolveResult()
 	}
+	return err
+}
+
+func (m *Method) resolveResult() (err error) {
+	for _, name := range m.Method.Omits {
+		if f := m.Reply.Find(name); f == nil || f.Needs == "" {
+			return Errorf(m.Where("method/omits"), "the reply has no field %s that needs a capability", name)
+		}
+	}
+	fields := slices.DeleteFunc(m.Reply.Values(), func(f *Field) bool { return slices.Contains(m.Method.Omits, f.Name) })
+	m.Result = &Type{Name: m.Method.Result, Doc: "The result of " + m.Text() + ".", Record: m.Reply, Received: true}
+	m.Result.Fields, err = valuesOf(fields, received)
+	for _, v := range m.Result.Fields {
+		if v.Needs != "" && v.Needs == m.Method.Needs && v.zeroMeansAbsent() { // the broker leaves out only a zero value
+			v.Nullable = false
+		}
+	}
+	m.Domain.Types = append(m.Domain.Types, m.Result)
 	return err
 }
 
@@ -214,6 +236,12 @@ func flagged(f *Field) bool {
 
 func valuesOf(fields []*Field, dir direction) (values []*Value, err error) {
 	for _, f := range fields {
+		if f.FractionOf != "" {
+			if err := addFraction(values, f, dir); err != nil {
+				return nil, err
+			}
+			continue
+		}
 		v, err := valueOf(f, dir)
 		if err != nil {
 			return nil, err
@@ -221,6 +249,19 @@ func valuesOf(fields []*Field, dir direction) (values []*Value, err error) {
 		values = append(values, v)
 	}
 	return values, nil
+}
+
+// addFraction makes a field the milliseconds of one of the values before it.
+func addFraction(values []*Value, f *Field, dir direction) error {
+	i := slices.IndexFunc(values, func(v *Value) bool { return v.Name == f.FractionOf })
+	if i < 0 || values[i].Unit != "s" || !values[i].Omittable || values[i].Nullable || values[i].Fraction != nil {
+		return Errorf(f.Where("fraction_of"), "%s: there is no earlier option %s in seconds whose zero means absent", f.Name, f.FractionOf)
+	}
+	if dir != sent || f.Unit != "ms" || !flagged(f) {
+		return Errorf(f.Where("fraction_of"), "%s: a fraction is sent by the client, and has the unit ms and a presence flag", f.Name)
+	}
+	values[i].Fraction = f
+	return nil
 }
 
 // valueOf returns the public form of a field, and adds the types that it needs to its domain.

@@ -35,6 +35,9 @@ func (op *Operation) RequestNeeds() (needs []Need) {
 			if option.Needs != "" {
 				needs = append(needs, Need{Capability: option.Needs, Field: option.Field})
 			}
+			if f := option.Fraction; f != nil && f.Needs != "" {
+				needs = append(needs, Need{Capability: f.Needs, Field: f})
+			}
 		}
 	}
 	for _, f := range op.Request.Fields {

@@ -2,6 +2,7 @@ package golang
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/dave/jennifer/jen"
 
@@ -21,6 +22,9 @@ func adminFiles(p *descriptor.Protocol) ([]output.File, error) {
 				tag := field.Name
 				if field.Optional {
 					tag += ",omitempty"
+				}
+				if field.Optional && slices.ContainsFunc(g.Admin.Types, func(t *model.AdminType) bool { return t.Name == field.Type }) {
+					tag += ",omitzero" // omitempty never leaves out a struct
 				}
 				s.Add(doc(field.Doc))
 				s.Id(g.exported(field.Name)).Add(g.adminType(field)).Tag(map[string]string{"json": tag})

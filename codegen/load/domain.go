@@ -178,7 +178,9 @@ func method(v node) *model.Method {
 		Returns: v.get("returns").str(),
 		Takes:   v.get("takes").str(),
 		Options: v.get("options").str(),
+		Needs:   v.get("needs").str(),
 
+		Omits:      v.get("omits").strings(),
 		Comparable: v.get("comparable").boolean(),
 	}
 }
@@ -247,6 +249,7 @@ func field(v node) *model.Field {
 		LaterIgnored: v.get("later_bytes").str() == "ignored",
 		MaxBytes:     v.get("max_bytes").str(),
 		Needs:        v.get("needs").str(),
+		FractionOf:   v.get("fraction_of").str(),
 		Nullable:     v.get("nullable").boolean(),
 		Presence:     presence(v.get("presence")),
 	}

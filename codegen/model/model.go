@@ -353,8 +353,10 @@ type Method struct {
 	Returns string // the one reply field to return instead, "" for none
 	Takes   string // struct that stands for all request fields as one argument, "" for none
 	Options string // name of the options type: "" for the default name, NoOptions for no such parameter
+	Needs   string // a capability without which this method alone fails, "" for none
 
-	Comparable bool // Go programs may compare the options type with ==
+	Omits      []string // reply fields that the result leaves out
+	Comparable bool     // Go programs may compare the options type with ==
 }
 
 // OtherMethod is a further generated method of an operation.
@@ -454,6 +456,7 @@ type Field struct {
 	Form         string // how the end of a list is known: counted (a count in front), flagged (a bool8 in front of each item), until_end
 	Count        string // integer type of the count of a counted list
 	Needs        string // capability that a broker must have before a client sets this option
+	FractionOf   string // the duration in seconds to which this field adds milliseconds, "" for none
 	Nullable     bool   // absent differs from false, zero and empty
 	Set          string // the field set that it comes from
 	Extends      string // of a carrier: the list whose items' later fields it holds

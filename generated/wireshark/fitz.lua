@@ -157,6 +157,7 @@ names.capabilities = {
   [25] = "workers",
   [26] = "tickets",
   [27] = "token_refresh",
+  [28] = "job_control",
 }
 names["session.cancel_outcome"] = {
   [0] = "cancelled",
@@ -212,6 +213,22 @@ names["queue.message_state"] = {
   [1] = "delayed",
   [2] = "reserved",
   [3] = "dead",
+}
+names["queue.job_state"] = {
+  [0] = "unknown",
+  [1] = "ready",
+  [2] = "delayed",
+  [3] = "blocked",
+  [4] = "running",
+  [5] = "dead",
+  [6] = "completed",
+  [7] = "cancelled",
+}
+names["queue.gate"] = {
+  [0] = "open",
+  [1] = "paused",
+  [2] = "concurrency",
+  [3] = "rate",
 }
 names["stream.skip_reason"] = {
   [0] = "unspecified",
@@ -950,6 +967,100 @@ layouts["queue.file"] = {
   {name = "size", kind = "number", size = 8, unit = "bytes",
     doc = "Its length, or 0 for an attachment in a pipe."},
 }
+layouts["queue.duplicate"] = {
+  {name = "entry", kind = "number", size = 4,
+    doc = "Its index in the batch, from 0."},
+  {name = "message_id", kind = "number", size = 8,
+    doc = "The ID of that job."},
+}
+layouts["queue.policy"] = {
+  {name = "paused", kind = "bool",
+    doc = "Whether nothing is delivered."},
+  {name = "concurrency", kind = "number", size = 4,
+    doc = "The most jobs that run at once."},
+  {name = "rate", kind = "number", size = 4,
+    doc = "The most deliveries in each rate_period."},
+  {name = "rate_period", kind = "number", size = 8, unit = "ms",
+    doc = "The period of the rate."},
+  {name = "burst", kind = "number", size = 4,
+    doc = "The most deliveries at once after an idle time."},
+  {name = "group_concurrency", kind = "number", size = 4,
+    doc = "The most jobs of one group that run at once."},
+  {name = "max_attempts", kind = "number", size = 4,
+    doc = "After this many failed attempts a job becomes a dead letter."},
+  {name = "first_backoff", kind = "number", size = 8, unit = "ms",
+    doc = "The backoff after a job's first failed attempt."},
+  {name = "longest_backoff", kind = "number", size = 8, unit = "ms",
+    doc = "The backoff at which the doubling ends."},
+  {name = "keep_finished", kind = "number", size = 8, unit = "ms",
+    doc = "How long the record of a completed or cancelled job stays."},
+  {name = "keep_dead", kind = "number", size = 8, unit = "ms",
+    doc = "How long a dead letter stays."},
+}
+layouts["queue.job_record"] = {
+  {name = "id", kind = "number", size = 8,
+    doc = "The ID of the job."},
+  {name = "state", kind = "number", size = 1, names = "queue.job_state", closed = true,
+    doc = "What has become of it."},
+  {name = "attempts", kind = "number", size = 4,
+    doc = "How many of its attempts have failed."},
+  {name = "max_attempts", kind = "number", size = 4,
+    doc = "Its limit of attempts, or 0 if there is none."},
+  {name = "priority", kind = "number", size = 4, signed = true,
+    doc = "Its priority."},
+  {name = "group", kind = "string",
+    doc = "Its group, or empty."},
+  {name = "unique", kind = "string",
+    doc = "Its unique key, or empty."},
+  {name = "sent_at", kind = "number", size = 8, presence = "flag",
+    doc = "When the broker accepted it."},
+  {name = "ready_at", kind = "number", size = 8, presence = "flag",
+    doc = "When a delayed job becomes ready."},
+  {name = "expires_at", kind = "number", size = 8, presence = "flag",
+    doc = "When an unfinished job expires."},
+  {name = "finished_at", kind = "number", size = 8, presence = "flag",
+    doc = "When it was completed or cancelled, or became a dead letter."},
+  {name = "last_error", kind = "string",
+    doc = "Why its last failed attempt failed, or why it is a dead letter. It is empty if nothing has failed."},
+  {name = "progress", kind = "string",
+    doc = "What the handler of a running job has last reported, or empty."},
+  {name = "result", kind = "bytes",
+    doc = "The result that its handler has set, or empty."},
+  {name = "result_dropped", kind = "bool",
+    doc = "Whether its result was not stored because storage was full."},
+}
+layouts["queue.entry_job_control"] = {
+  {name = "index", kind = "number", size = 4,
+    doc = "The item, from 0."},
+  {name = "priority", kind = "number", size = 4, signed = true, presence = "flag",
+    doc = "Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group."},
+  {name = "group", kind = "string", presence = "flag",
+    doc = "Jobs of one group run one at a time, in the order of sending, while groups take turns."},
+  {name = "unique", kind = "string", presence = "flag",
+    doc = "While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned."},
+  {name = "replace", kind = "bool", presence = "flag",
+    doc = "Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It needs write access."},
+  {name = "keep_finished", kind = "number", size = 8, unit = "ms", presence = "flag",
+    doc = "How long the job's record stays after it was completed or cancelled. It replaces the queue's policy."},
+  {name = "run_at", kind = "number", size = 8, presence = "flag",
+    doc = "When the job becomes ready, instead of a delay. A time in the past means now."},
+  {name = "delay_fraction", kind = "number", size = 4, unit = "ms", presence = "flag",
+    doc = "Added to the delay."},
+  {name = "expires_after_fraction", kind = "number", size = 4, unit = "ms", presence = "flag",
+    doc = "Added to expires_after."},
+}
+layouts["queue.delivery_job_control"] = {
+  {name = "index", kind = "number", size = 4,
+    doc = "The item, from 0."},
+  {name = "max_attempts", kind = "number", size = 4, presence = "flag",
+    doc = "The attempt whose failure makes the message a dead letter, if there is a limit."},
+}
+layouts["queue.settlement_job_control"] = {
+  {name = "index", kind = "number", size = 4,
+    doc = "The item, from 0."},
+  {name = "result", kind = "bytes", presence = "flag",
+    doc = "For complete. It becomes part of the job's record."},
+}
 layouts["queue.enqueue.request"] = {
   {name = "route", kind = "route",
     doc = "The queue."},
@@ -973,10 +1084,28 @@ layouts["queue.enqueue.request"] = {
     doc = "Its large body and its attachment."},
   {name = "key_lifetime", kind = "number", size = 8, unit = "s", presence = "tail_flag",
     doc = "How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key."},
+  {name = "priority", kind = "number", size = 4, signed = true, presence = "tail_flag",
+    doc = "Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group."},
+  {name = "group", kind = "string", presence = "tail_flag",
+    doc = "Jobs of one group run one at a time, in the order of sending, while groups take turns."},
+  {name = "unique", kind = "string", presence = "tail_flag",
+    doc = "While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned."},
+  {name = "replace", kind = "bool", presence = "tail_flag",
+    doc = "Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It needs write access."},
+  {name = "keep_finished", kind = "number", size = 8, unit = "ms", presence = "tail_flag",
+    doc = "How long the job's record stays after it was completed or cancelled. It replaces the queue's policy."},
+  {name = "run_at", kind = "number", size = 8, presence = "tail_flag",
+    doc = "When the job becomes ready, instead of a delay. A time in the past means now."},
+  {name = "delay_fraction", kind = "number", size = 4, unit = "ms", presence = "tail_flag",
+    doc = "Added to the delay."},
+  {name = "expires_after_fraction", kind = "number", size = 4, unit = "ms", presence = "tail_flag",
+    doc = "Added to expires_after."},
 }
 layouts["queue.enqueue.reply"] = {
   {name = "message_id", kind = "number", size = 8,
-    doc = "The message."},
+    doc = "The ID of the message, or of the one that it duplicates."},
+  {name = "duplicate", kind = "bool", presence = "tail_flag",
+    doc = "Whether nothing was stored because the message is a duplicate."},
 }
 layouts["queue.reserve.request"] = {
   {name = "selector", kind = "route",
@@ -1061,12 +1190,16 @@ layouts["queue.enqueue_batch.request"] = {
     doc = "A file that holds the entries, whose own list is then empty."},
   {name = "key_lifetime", kind = "number", size = 8, unit = "s", presence = "tail_flag",
     doc = "How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key."},
+  {name = "entries_job_control", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.entry_job_control"}, presence = "tail_flag",
+    doc = "The later fields of entries, for each item that has any, by rising index."},
 }
 layouts["queue.enqueue_batch.reply"] = {
   {name = "first_id", kind = "number", size = 8,
     doc = "The ID of the first message."},
   {name = "duplicate", kind = "bool",
     doc = "Whether the key and sequence were already used, so that nothing was stored."},
+  {name = "duplicates", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.duplicate"}, presence = "tail_flag",
+    doc = "The entries that stored nothing because their unique key was taken."},
 }
 layouts["queue.take.request"] = {
   {name = "selector", kind = "route",
@@ -1089,6 +1222,8 @@ layouts["queue.take.reply"] = {
     doc = "The messages."},
   {name = "files", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.file"}, presence = "tail_flag",
     doc = "The large bodies and attachments of the deliveries."},
+  {name = "deliveries_job_control", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.delivery_job_control"}, presence = "tail_flag",
+    doc = "The later fields of deliveries, for each item that has any, by rising index."},
 }
 layouts["queue.keep.request"] = {
   {name = "route", kind = "route",
@@ -1111,6 +1246,8 @@ layouts["queue.settle.request"] = {
     doc = "The reservations."},
   {name = "unconfirmed", kind = "list", form = "counted", count = 4, item = {kind = "number", size = 8}, presence = "tail_flag",
     doc = "The tokens of those retries whose handler returned without an error after it was cancelled."},
+  {name = "settlements_job_control", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "queue.settlement_job_control"}, presence = "tail_flag",
+    doc = "The later fields of settlements, for each item that has any, by rising index."},
 }
 layouts["queue.settle.reply"] = {
   {name = "stale", kind = "list", form = "counted", count = 4, item = {kind = "number", size = 8},
@@ -1137,6 +1274,8 @@ layouts["queue.remove.request"] = {
     doc = "The queue."},
   {name = "message_id", kind = "number", size = 8,
     doc = "The ID that sending returned."},
+  {name = "force", kind = "bool", presence = "tail_flag",
+    doc = "Also remove a reserved message. Its handler is cancelled at its next renewal."},
 }
 layouts["queue.remove.reply"] = {
 }
@@ -1161,6 +1300,104 @@ layouts["queue.key_limits.reply"] = {
     doc = "How long a key without a lifetime is remembered: the broker's queue_key_ms."},
   {name = "longest_lifetime", kind = "number", size = 8, unit = "s",
     doc = "The longest key lifetime that a send may name. It is zero until an upgrade of the broker is complete."},
+}
+layouts["queue.configure.request"] = {
+  {name = "route", kind = "route",
+    doc = "The queue. It need not exist."},
+  {name = "paused", kind = "bool", presence = "flag",
+    doc = "Whether nothing is delivered. Sending, running jobs and expiry go on."},
+  {name = "concurrency", kind = "number", size = 4, presence = "flag",
+    doc = "The most jobs that run at once across all consumers, or 0 for no limit."},
+  {name = "rate", kind = "number", size = 4, presence = "flag",
+    doc = "The most deliveries in each rate_period across all consumers, or 0 for no limit."},
+  {name = "rate_period", kind = "number", size = 8, unit = "ms", presence = "flag",
+    doc = "The period of the rate, or 0 for one second."},
+  {name = "burst", kind = "number", size = 4, presence = "flag",
+    doc = "The most deliveries at once after an idle time, or 0 for those of 100 ms and at least one."},
+  {name = "group_concurrency", kind = "number", size = 4, presence = "flag",
+    doc = "The most jobs of one group that run at once, or 0 for one. Only one keeps their order."},
+  {name = "max_attempts", kind = "number", size = 4, presence = "flag",
+    doc = "After this many failed attempts a job without a limit of its own becomes a dead letter, or 0 for the broker's queue_attempts_max."},
+  {name = "first_backoff", kind = "number", size = 8, unit = "ms", presence = "flag",
+    doc = "The backoff after a job's first failed attempt, or 0 for the broker's queue_backoff_first_ms."},
+  {name = "longest_backoff", kind = "number", size = 8, unit = "ms", presence = "flag",
+    doc = "The backoff at which the doubling ends, or 0 for the broker's queue_backoff_max_ms or first_backoff, whichever is longer."},
+  {name = "keep_finished", kind = "number", size = 8, unit = "ms", presence = "flag",
+    doc = "How long the record of a completed or cancelled job stays, or 0 for no record."},
+  {name = "keep_dead", kind = "number", size = 8, unit = "ms", presence = "flag",
+    doc = "How long a dead letter stays, or 0 for ever."},
+}
+layouts["queue.configure.reply"] = {
+}
+layouts["queue.info.request"] = {
+  {name = "route", kind = "route",
+    doc = "The queue."},
+}
+layouts["queue.info.reply"] = {
+  {name = "ready", kind = "number", size = 8,
+    doc = "Jobs that wait for a consumer."},
+  {name = "delayed", kind = "number", size = 8,
+    doc = "Jobs that wait for a delay, backoff or snooze to end."},
+  {name = "blocked", kind = "number", size = 8,
+    doc = "Jobs that wait for another job with their group or unique key."},
+  {name = "running", kind = "number", size = 8,
+    doc = "Jobs that are reserved."},
+  {name = "dead", kind = "number", size = 8,
+    doc = "Dead letters."},
+  {name = "groups", kind = "number", size = 8,
+    doc = "Groups with a job that is due."},
+  {name = "gate", kind = "number", size = 1, names = "queue.gate", closed = true,
+    doc = "Whether the policy lets it deliver now."},
+  {name = "policy", kind = "struct", of = "queue.policy",
+    doc = "Its settings."},
+  {name = "held_group", kind = "string", presence = "flag",
+    doc = "Of the groups with a blocked job, the one that has gone longest without finishing a job."},
+  {name = "held_by", kind = "number", size = 8, presence = "flag",
+    doc = "The ID of the first job of that group."},
+  {name = "held_for", kind = "number", size = 8, unit = "ms", presence = "flag",
+    doc = "How long that has lasted, at most since the broker's start."},
+}
+layouts["queue.purge.request"] = {
+  {name = "route", kind = "route",
+    doc = "The queue."},
+}
+layouts["queue.purge.reply"] = {
+  {name = "count", kind = "number", size = 8,
+    doc = "How many jobs were removed."},
+}
+layouts["queue.get.request"] = {
+  {name = "route", kind = "route",
+    doc = "The queue."},
+  {name = "message_id", kind = "number", size = 8,
+    doc = "The ID that sending returned."},
+}
+layouts["queue.get.reply"] = {
+  {name = "record", kind = "struct", of = "queue.job_record",
+    doc = "The job."},
+}
+layouts["queue.wait.request"] = {
+  {name = "route", kind = "route",
+    doc = "The queue."},
+  {name = "message_id", kind = "number", size = 8,
+    doc = "The ID that sending returned."},
+  {name = "wait", kind = "number", size = 8, unit = "ms",
+    doc = "How long to wait."},
+}
+layouts["queue.wait.reply"] = {
+  {name = "record", kind = "struct", of = "queue.job_record",
+    doc = "The job."},
+}
+layouts["queue.progress.request"] = {
+  {name = "route", kind = "route",
+    doc = "The queue."},
+  {name = "message_id", kind = "number", size = 8,
+    doc = "The message."},
+  {name = "token", kind = "number", size = 8,
+    doc = "The reservation."},
+  {name = "progress", kind = "string",
+    doc = "Any text, such as a percentage or JSON."},
+}
+layouts["queue.progress.reply"] = {
 }
 layouts["queue.notify"] = {
   {name = "subscription_id", kind = "number", size = 8,
@@ -1630,6 +1867,24 @@ layouts["schedule.info"] = {
   {name = "next_at", kind = "number", size = 8,
     doc = "When it is next due."},
 }
+layouts["schedule.info_job_control"] = {
+  {name = "index", kind = "number", size = 4,
+    doc = "The item, from 0."},
+  {name = "max_attempts", kind = "number", size = 4, presence = "flag",
+    doc = "After this many failed attempts a job becomes a dead letter."},
+  {name = "expires_after", kind = "number", size = 8, unit = "ms", presence = "flag",
+    doc = "How long after it was sent a job becomes a dead letter instead of being delivered."},
+  {name = "priority", kind = "number", size = 4, signed = true, presence = "flag",
+    doc = "Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group."},
+  {name = "group", kind = "string", presence = "flag",
+    doc = "Jobs of one group run one at a time, in the order of sending, while groups take turns."},
+  {name = "unique", kind = "string", presence = "flag",
+    doc = "While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned."},
+  {name = "replace", kind = "bool", presence = "flag",
+    doc = "Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It needs write access."},
+  {name = "keep_finished", kind = "number", size = 8, unit = "ms", presence = "flag",
+    doc = "How long the job's record stays after it was completed or cancelled. It replaces the queue's policy."},
+}
 layouts["schedule.create.request"] = {
   {name = "route", kind = "route",
     doc = "Identity of the definition."},
@@ -1713,6 +1968,20 @@ layouts["schedule.define.request"] = {
     doc = "An IANA name such as Europe/Berlin, which the broker adds to the expression as a CRON_TZ prefix. The default is UTC."},
   {name = "single", kind = "bool", presence = "flag",
     doc = "Whether each occurrence goes to only one of the matching subscribers. It cannot be combined with a queue."},
+  {name = "max_attempts", kind = "number", size = 4, presence = "tail_flag",
+    doc = "After this many failed attempts a job becomes a dead letter."},
+  {name = "expires_after", kind = "number", size = 8, unit = "ms", presence = "tail_flag",
+    doc = "How long after it was sent a job becomes a dead letter instead of being delivered."},
+  {name = "priority", kind = "number", size = 4, signed = true, presence = "tail_flag",
+    doc = "Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group."},
+  {name = "group", kind = "string", presence = "tail_flag",
+    doc = "Jobs of one group run one at a time, in the order of sending, while groups take turns."},
+  {name = "unique", kind = "string", presence = "tail_flag",
+    doc = "While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned."},
+  {name = "replace", kind = "bool", presence = "tail_flag",
+    doc = "Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It needs write access."},
+  {name = "keep_finished", kind = "number", size = 8, unit = "ms", presence = "tail_flag",
+    doc = "How long the job's record stays after it was completed or cancelled. It replaces the queue's policy."},
 }
 layouts["schedule.define.reply"] = {
   {name = "next_at", kind = "number", size = 8,
@@ -1729,6 +1998,8 @@ layouts["schedule.describe.reply"] = {
     doc = "The last route of this page, if another page follows."},
   {name = "schedules", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "schedule.info"},
     doc = "The definitions."},
+  {name = "schedules_job_control", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "schedule.info_job_control"}, presence = "tail_flag",
+    doc = "The later fields of schedules, for each item that has any, by rising index."},
 }
 layouts["schedule.notify"] = {
   {name = "subscription_id", kind = "number", size = 8,
@@ -1771,6 +2042,30 @@ layouts["commit.file"] = {
     doc = "The ID from CREATE."},
   {name = "size", kind = "number", size = 8, unit = "bytes",
     doc = "Its length, or 0 for an attachment in a pipe."},
+}
+layouts["commit.part_job_control"] = {
+  {name = "index", kind = "number", size = 4,
+    doc = "The item, from 0."},
+  {name = "priority", kind = "number", size = 4, signed = true, presence = "flag",
+    doc = "Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group."},
+  {name = "group", kind = "string", presence = "flag",
+    doc = "Jobs of one group run one at a time, in the order of sending, while groups take turns."},
+  {name = "unique", kind = "string", presence = "flag",
+    doc = "While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned."},
+  {name = "replace", kind = "bool", presence = "flag",
+    doc = "Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It needs write access."},
+  {name = "keep_finished", kind = "number", size = 8, unit = "ms", presence = "flag",
+    doc = "How long the job's record stays after it was completed or cancelled. It replaces the queue's policy."},
+  {name = "run_at", kind = "number", size = 8, presence = "flag",
+    doc = "When the job becomes ready, instead of a delay. A time in the past means now."},
+  {name = "delay_fraction", kind = "number", size = 4, unit = "ms", presence = "flag",
+    doc = "Added to the delay."},
+  {name = "expires_after_fraction", kind = "number", size = 4, unit = "ms", presence = "flag",
+    doc = "Added to expires_after."},
+  {name = "token", kind = "number", size = 8, presence = "flag",
+    doc = "The reservation. Without it, the session tells whether the commit comes from the holder."},
+  {name = "result", kind = "bytes", presence = "flag",
+    doc = "It becomes part of the job's record."},
 }
 layouts["commit.part.put"] = {
   {name = "route", kind = "string",
@@ -1880,6 +2175,8 @@ layouts["commit.apply.request"] = {
     doc = "The large bodies and attachments of the parts."},
   {name = "upload", kind = "uuid", presence = "tail_flag",
     doc = "A file that holds the parts, whose own list is then empty."},
+  {name = "parts_job_control", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "commit.part_job_control"}, presence = "tail_flag",
+    doc = "The later fields of parts, for each item that has any, by rising index."},
 }
 layouts["commit.apply.reply"] = {
   {name = "verdict", kind = "union", of = "commit.verdict", size = 1,
@@ -2076,6 +2373,18 @@ messages.to_broker[216] = {name = "queue.read_body", form = "request", layouts =
 messages.to_client[216] = {name = "queue.read_body", form = "reply", status = true, layouts = {"queue.read_body.reply"}}
 messages.to_broker[217] = {name = "queue.key_limits", form = "request", layouts = {"queue.key_limits.request"}}
 messages.to_client[217] = {name = "queue.key_limits", form = "reply", status = true, layouts = {"queue.key_limits.reply"}}
+messages.to_broker[218] = {name = "queue.configure", form = "request", layouts = {"queue.configure.request"}}
+messages.to_client[218] = {name = "queue.configure", form = "reply", status = true, layouts = {"queue.configure.reply"}}
+messages.to_broker[219] = {name = "queue.info", form = "request", layouts = {"queue.info.request"}}
+messages.to_client[219] = {name = "queue.info", form = "reply", status = true, layouts = {"queue.info.reply"}}
+messages.to_broker[220] = {name = "queue.purge", form = "request", layouts = {"queue.purge.request"}}
+messages.to_client[220] = {name = "queue.purge", form = "reply", status = true, layouts = {"queue.purge.reply"}}
+messages.to_broker[221] = {name = "queue.get", form = "request", layouts = {"queue.get.request"}}
+messages.to_client[221] = {name = "queue.get", form = "reply", status = true, layouts = {"queue.get.reply"}}
+messages.to_broker[222] = {name = "queue.wait", form = "request", layouts = {"queue.wait.request"}}
+messages.to_client[222] = {name = "queue.wait", form = "reply", status = true, layouts = {"queue.wait.reply"}}
+messages.to_broker[223] = {name = "queue.progress", form = "request", layouts = {"queue.progress.request"}}
+messages.to_client[223] = {name = "queue.progress", form = "reply", status = true, layouts = {"queue.progress.reply"}}
 messages.to_client[209] = {name = "queue.notify", form = "push", layouts = {"queue.notify"}}
 messages.to_broker[600] = {name = "stream.begin", form = "request", layouts = {"stream.begin.request"}}
 messages.to_client[600] = {name = "stream.begin", form = "reply", status = true, layouts = {"stream.begin.reply"}}

@@ -77,7 +77,7 @@ unions:
           - {name: expected_offset, type: u64, presence: flag, doc: "The offset that the record must get, counting earlier parts."}
       send:
         value: 5
-        doc: Store one message. The result is its ID.
+        doc: "Store one message. The result is its ID, or that of the unfinished job with its unique key."
         fields:
           - {name: route, type: string, bound: route_bytes_max, doc: The queue.}
           - {name: body, type: bytes, bound: record_value_max, doc: The message.}
@@ -86,6 +86,7 @@ unions:
           - {name: max_attempts, type: u32, min: 1, presence: flag, doc: After this many failed attempts the message becomes a dead letter.}
           - {name: expires_after, type: u64, unit: s, min: 1, presence: flag, doc: How long after sending the message becomes a dead letter.}
           - {include: job_options}
+          - {include: job_times}
       complete:
         value: 6
         doc: "Remove a message in any state, and fail if it is gone. The result is 0."
@@ -93,6 +94,8 @@ unions:
           - {name: route, type: string, bound: route_bytes_max, doc: The queue.}
           - {name: message_id, type: u64, role: opaque, doc: The message.}
           - {name: sent_at, type: u64, format: unix_ms, doc: From its delivery.}
+          - {name: token, type: u64, role: capability, needs: job_control, presence: flag, doc: "The reservation. Without it, the session tells whether the commit comes from the holder."}
+          - {name: result, type: bytes, bound: queue_result_bytes_max, needs: job_control, presence: flag, doc: "It becomes part of the job's record."}
   verdict:
     tag: u8
     doc: What became of the parts.

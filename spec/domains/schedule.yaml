@@ -43,6 +43,9 @@ structs:
       - {name: missed, type: missed_policy, presence: flag, doc: "The policy after downtime, if there is a queue."}
       - {name: misses, type: u64, doc: "With a queue, how many occurrences got no job. Without one, how many no subscriber took since the broker started."}
       - {name: next_at, type: u64, format: unix_ms, doc: When it is next due.}
+      - {name: max_attempts, type: u32, min: 1, needs: job_control, presence: flag, doc: After this many failed attempts a job becomes a dead letter.}
+      - {name: expires_after, type: u64, unit: ms, min: 1, max: queue_keep_ms_max, needs: job_control, presence: flag, doc: How long after it was sent a job becomes a dead letter instead of being delivered.}
+      - {include: job_options}
 
 operations:
   create:
@@ -174,7 +177,8 @@ operations:
         Stores a definition, replacing any with the same route. With a queue, each occurrence becomes one message in
         that queue or counts as missed, even across crashes. The message has the payload as its body, and the headers
         fitz-schedule (the route) and fitz-due (the due time, in RFC 3339). Without a queue, occurrences go to live
-        subscribers at most once. Defining a schedule again with the same times loses and repeats nothing.
+        subscribers at most once. Defining a schedule again with the same times loses and repeats nothing. The options of
+        a job need a queue. With unique, an occurrence counts as missed while the job of an earlier one is unfinished.
     request:
       - {name: route, type: route, bound: route_bytes_max, doc: "The identity of the definition, such as schedule://acme/ops/report/run."}
       - {name: cron, type: string, bound: schedule_cron_bytes_max, code: SCHEDULE_INVALID_CRON, doc: "When it is due, as in a crontab: 0 9 * * MON-FRI, or @daily."}
@@ -183,13 +187,15 @@ operations:
       - {name: missed, type: missed_policy, code: SCHEDULE_INVALID_TARGET, presence: flag, doc: "Which occurrences get a job after downtime or a full queue. It needs a queue, and the default is once."}
       - {name: time_zone, type: string, bound: schedule_cron_bytes_max, code: SCHEDULE_INVALID_CRON, presence: flag, doc: "An IANA name such as Europe/Berlin, which the broker adds to the expression as a CRON_TZ prefix. The default is UTC."}
       - {name: single, type: bool, presence: flag, doc: Whether each occurrence goes to only one of the matching subscribers. It cannot be combined with a queue.}
+      - {name: max_attempts, type: u32, min: 1, needs: job_control, presence: tail_flag, doc: After this many failed attempts a job becomes a dead letter.}
+      - {name: expires_after, type: u64, unit: ms, min: 1, max: queue_keep_ms_max, needs: job_control, presence: tail_flag, doc: How long after it was sent a job becomes a dead letter instead of being delivered.}
       - {include: job_options}
     reply:
       - {name: next_at, type: u64, format: unix_ms, doc: When the schedule is next due.}
       - {name: warning, type: string, bound: schedule_cron_bytes_max, doc: "What is valid in the expression but probably not meant, such as a step larger than its range. It is usually empty."}
     errors: [SCHEDULE_PARSE_ERROR, SCHEDULE_UNAUTHORIZED, SCHEDULE_BACKEND_ERROR, SCHEDULE_INVALID_CRON, SCHEDULE_INVALID_TARGET, SCHEDULE_LIMIT, SCHEDULE_TIMEOUT]
     envelope: coded
-    clauses: [H-14, H-15, H-16, H-17]
+    clauses: [H-14, H-15, H-16, H-17, H-21]
 
   describe:
     message: 709

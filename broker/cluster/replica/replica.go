@@ -46,7 +46,7 @@ type Options struct {
 	Names  []string // of all nodes in this node's configuration, sorted
 	Engine store.Engine
 	Format uint64 // the data format that this program writes
-	// OldestFormat is the oldest one with the same rows, in which it can serve too. 0 is Format.
+	// OldestFormat is the oldest one in which it can serve too. 0 is Format.
 	OldestFormat uint64
 	Limits       *bounds.Limits
 	Network      Network

@@ -39,6 +39,13 @@ func newTerm(r *Replica) *Term {
 // Number returns Raft's number of the term.
 func (t *Term) Number() uint64 { return t.number }
 
+// Format returns the data format of the cluster, which may rise during the term.
+func (t *Term) Format() uint64 {
+	t.r.mu.Lock()
+	defer t.r.mu.Unlock()
+	return t.r.members.Format
+}
+
 // OpensIn returns the time until every earlier leader's lease has lapsed. No client may be served
 // before then (CL-07).
 func (t *Term) OpensIn() time.Duration { return max(t.opensAt.Sub(t.r.Clock.Now()), 0) }

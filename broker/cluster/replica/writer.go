@@ -215,11 +215,11 @@ func (w *round) switchFormat(format uint64) {
 		r.must(formatError(format, r.Format))
 	}
 	w.own = append(w.own, store.MigrateFrom(next.Format))
-	sameRows := r.serves(next.Format)
+	serving := r.serves(next.Format)
 	next.Format = format
 	w.setMembers(next)
 	w.write()
-	if sameRows { // a lifetime may be serving them
+	if serving { // a lifetime may be using the rows, which stay as they are
 		r.must(upgrade(r.engine))
 		return
 	}

@@ -1046,7 +1046,9 @@ var Capability = {
   /** TICKET, with which a second session gets the authority of the main one. */
   tickets: 67108864n,
   /** TOKEN_NEEDED and NEW_TOKEN, with which an open session gets a new JWT. */
-  tokenRefresh: 134217728n
+  tokenRefresh: 134217728n,
+  /** Policies of queues; priorities, groups, unique keys and records of jobs; delays in milliseconds. */
+  jobControl: 268435456n
 };
 function decodeRefusal(value) {
   return readRefusal(value, [[1, true], [1, false], [2, true]], errorMessageMax);
@@ -1467,7 +1469,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.3.0";
-var specFingerprint = 0xdcbb5daec0b6827bn;
+var specFingerprint = 0x2854e7607803663an;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -1779,6 +1781,12 @@ classify("request", [
   215,
   216,
   217,
+  218,
+  219,
+  220,
+  221,
+  222,
+  223,
   300,
   301,
   400,

@@ -330,7 +330,102 @@ type Queue struct {
 	// Whether its last five attempts or more have all failed. It ends when a job is completed, when no job with a failed
 	// attempt is left, or with a restart of the broker.
 	Failing bool `json:"failing"`
+	// Messages that wait for another with their group or unique key.
+	Blocked uint64 `json:"blocked,omitempty"`
+	// Groups with a message that is due.
+	Groups uint64 `json:"groups,omitempty"`
+	// What in its policy keeps it from delivering now.
+	Gate string `json:"gate,omitempty"`
+	// Its settings, if it has any.
+	Policy QueuePolicy `json:"policy,omitempty,omitzero"`
+	// The longest time for which a group with a blocked message has waited for its first.
+	HeldSeconds float64 `json:"held_seconds,omitempty"`
 }
+
+// Values of gate of queue.
+const (
+	QueueGatePaused      = "paused"
+	QueueGateConcurrency = "concurrency"
+	QueueGateRate        = "rate"
+)
+
+// QueuePolicy is an object: the settings of a queue. An absent one has its default.
+type QueuePolicy struct {
+	// True if nothing is delivered.
+	Paused bool `json:"paused,omitempty"`
+	// The most reservations at once.
+	Concurrency uint32 `json:"concurrency,omitempty"`
+	// The most deliveries in each period.
+	Rate uint32 `json:"rate,omitempty"`
+	// The period of the rate. The default is one second.
+	RatePeriodMs uint64 `json:"rate_period_ms,omitempty"`
+	// The most deliveries at once after an idle time.
+	Burst uint32 `json:"burst,omitempty"`
+	// The most reservations of one group at once.
+	GroupConcurrency uint32 `json:"group_concurrency,omitempty"`
+	// The attempts of a message without a limit of its own.
+	MaxAttempts uint32 `json:"max_attempts,omitempty"`
+	// The backoff after the first failed attempt.
+	FirstBackoffMs uint64 `json:"first_backoff_ms,omitempty"`
+	// The backoff at which the doubling ends.
+	LongestBackoffMs uint64 `json:"longest_backoff_ms,omitempty"`
+	// How long the record of a finished job stays.
+	KeepFinishedMs uint64 `json:"keep_finished_ms,omitempty"`
+	// How long a dead letter stays.
+	KeepDeadMs uint64 `json:"keep_dead_ms,omitempty"`
+}
+
+// HeldGroup is an object: a group whose messages wait for its first.
+type HeldGroup struct {
+	// Its name.
+	Group string `json:"group"`
+	// The ID of its first message, in decimal digits.
+	Head string `json:"head"`
+	// The failed attempts of that message.
+	Attempts uint32 `json:"attempts"`
+	// Its messages that are due, including the first.
+	Messages uint64 `json:"messages"`
+	// How long it has finished no message, at most since the broker's start.
+	Seconds float64 `json:"seconds"`
+}
+
+// QueueJob is an object: the record of a job.
+type QueueJob struct {
+	// Its ID in decimal digits.
+	ID string `json:"id"`
+	// What has become of it.
+	State string `json:"state"`
+	// Its failed attempts.
+	Attempts uint32 `json:"attempts"`
+	// When the broker accepted it, RFC 3339.
+	SentAt string `json:"sent_at,omitempty"`
+	// When it was completed or cancelled, or became a dead letter, RFC 3339.
+	FinishedAt string `json:"finished_at,omitempty"`
+	// Its group.
+	Group string `json:"group,omitempty"`
+	// Its unique key.
+	Unique string `json:"unique,omitempty"`
+	// Why its last failed attempt failed. It is a worker's text, and may be empty.
+	LastError string `json:"last_error"`
+	// What its handler has last reported.
+	Progress string `json:"progress,omitempty"`
+	// Its result in base64.
+	Result string `json:"result,omitempty"`
+	// True if its result was not stored because storage was full.
+	ResultDropped bool `json:"result_dropped,omitempty"`
+}
+
+// Values of state of queue_job.
+const (
+	QueueJobStateUnknown   = "unknown"
+	QueueJobStateReady     = "ready"
+	QueueJobStateDelayed   = "delayed"
+	QueueJobStateBlocked   = "blocked"
+	QueueJobStateRunning   = "running"
+	QueueJobStateDead      = "dead"
+	QueueJobStateCompleted = "completed"
+	QueueJobStateCancelled = "cancelled"
+)
 
 // DeadLetter is an object: one dead-lettered message.
 type DeadLetter struct {
@@ -399,6 +494,10 @@ type Schedule struct {
 	Queue string `json:"queue,omitempty"`
 	// With a queue: once, all or skip.
 	Missed string `json:"missed,omitempty"`
+	// The group of its jobs.
+	Group string `json:"group,omitempty"`
+	// The unique key of its jobs.
+	Unique string `json:"unique,omitempty"`
 	// Occurrences that got no job. Without a queue, those that no subscriber took in this lifetime of the broker.
 	Misses uint64 `json:"misses"`
 	// Its next occurrence, RFC 3339.
@@ -413,6 +512,8 @@ type Changed struct {
 	Count uint64 `json:"count"`
 	// Their bytes.
 	Bytes uint64 `json:"bytes"`
+	// Dead letters that were not requeued, because an unfinished job has their unique key.
+	Skipped uint64 `json:"skipped,omitempty"`
 }
 
 // Storage is an object: state of the store.
@@ -470,6 +571,8 @@ type QueueStatus struct {
 	Reserved uint64 `json:"reserved"`
 	// Dead letters.
 	Dead uint64 `json:"dead"`
+	// Messages that wait for another with their group or unique key.
+	Blocked uint64 `json:"blocked,omitempty"`
 	// RESERVE requests that wait.
 	Parked uint64 `json:"parked"`
 	// Registrations.
@@ -944,12 +1047,21 @@ type QueueMessage struct {
 	HasAttachment bool `json:"has_attachment,omitempty"`
 	// Bytes of its attachment.
 	AttachmentSize uint64 `json:"attachment_size,omitempty"`
+	// Its priority in decimal digits, with a sign if it is negative.
+	Priority string `json:"priority,omitempty"`
+	// Its group.
+	Group string `json:"group,omitempty"`
+	// Its unique key.
+	Unique string `json:"unique,omitempty"`
+	// What the handler of a reserved message has last reported.
+	Progress string `json:"progress,omitempty"`
 }
 
 // Values of state of queue_message.
 const (
 	QueueMessageStateReady    = "ready"
 	QueueMessageStateDelayed  = "delayed"
+	QueueMessageStateBlocked  = "blocked"
 	QueueMessageStateReserved = "reserved"
 	QueueMessageStateDead     = "dead"
 )

@@ -453,6 +453,28 @@ const (
 	// QueueLongKeysMax: idempotency keys with a lifetime, per family. An operator may change it. Beyond it: 4005 for a new
 	// key with a lifetime.
 	QueueLongKeysMax = 1000000
+	// QueueGroupBytesMax: bytes, per group of a job. Beyond it: the request's error for a bad value.
+	QueueGroupBytesMax = 4096
+	// QueueUniqueBytesMax: bytes, per unique key of a job. Beyond it: the request's error for a bad value.
+	QueueUniqueBytesMax = 128
+	// QueueResultBytesMax: bytes, per result of a job. Beyond it: the request's error for a bad value.
+	QueueResultBytesMax = 16384
+	// QueueProgressBytesMax: bytes, per progress of a reservation. Beyond it: 4006.
+	QueueProgressBytesMax = 256
+	// QueueKeepMsMax: ms, per keep_finished, keep_dead and the expires_after of a schedule. Beyond it: the request's error
+	// for a bad value.
+	QueueKeepMsMax = 31536000000
+	// QueueRecordsMax: records of finished jobs, per family. An operator may change it. Beyond it: those that are closest
+	// to their expiry are deleted, counted and logged.
+	QueueRecordsMax = 1000000
+	// QueueRateMax: deliveries, per rate and burst of a queue. Beyond it: 4006.
+	QueueRateMax = 1000000
+	// QueueRatePeriodMsMax: ms, per period of a queue's rate. Beyond it: 4006.
+	QueueRatePeriodMsMax = 3600000
+	// QueueJobWaitMsMax: ms, per 222. Beyond it: 4006.
+	QueueJobWaitMsMax = 86400000
+	// QueueJobWaitsPerSessionMax: parked WAIT requests, per session. An operator may change it. Beyond it: 4005.
+	QueueJobWaitsPerSessionMax = 1024
 	// QueueResumeMs: ms, per stored reservation, from its last renewal. An operator may change it. Beyond it: KEEP grants
 	// this much; a session with the capability workers is limited only if the operator sets it.
 	QueueResumeMs = 30000
@@ -660,7 +682,7 @@ const (
 	StreamRetentionBytesPerSec = 67108864
 	// ScheduleCronBytesMax: bytes, per 700, 706, 708. Beyond it: 7002.
 	ScheduleCronBytesMax = 256
-	// ScheduleEntryBytesMax: bytes, route + cron + payload + queue, per 700, 706, 708. Beyond it: 7004.
+	// ScheduleEntryBytesMax: bytes, route + cron + payload + queue + group + unique, per 700, 706, 708. Beyond it: 7004.
 	ScheduleEntryBytesMax = 61000
 	// ScheduleBatchMax: entries, per 706. Beyond it: 7004.
 	ScheduleBatchMax = 256
@@ -990,6 +1012,16 @@ var All = []Bound{
 	{Name: "queue_keys_max", Default: QueueKeysMax, Least: 1, Unit: "idempotency keys", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005 for a new key", Because: "A key that is forgotten early would let a duplicate in."},
 	{Name: "queue_key_lifetime_secs_max", Default: QueueKeyLifetimeSecsMax, Least: 1, Unit: "s", Scope: "lifetime that a send names for its idempotency key", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4006; the limit can only be lowered", Because: "A key occupies memory for its whole lifetime."},
 	{Name: "queue_long_keys_max", Default: QueueLongKeysMax, Least: 1, Unit: "idempotency keys with a lifetime", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005 for a new key with a lifetime", Because: "Keys that live for days must not use up queue_keys_max."},
+	{Name: "queue_group_bytes_max", Default: QueueGroupBytesMax, Unit: "bytes", Scope: "group of a job", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the request's error for a bad value", Because: "A route can name a group."},
+	{Name: "queue_unique_bytes_max", Default: QueueUniqueBytesMax, Unit: "bytes", Scope: "unique key of a job", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the request's error for a bad value", Because: "only that request needs to fail"},
+	{Name: "queue_result_bytes_max", Default: QueueResultBytesMax, Unit: "bytes", Scope: "result of a job", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the request's error for a bad value", Because: "A record fits one reply. A larger result belongs in KV, in the commit that completes the job."},
+	{Name: "queue_progress_bytes_max", Default: QueueProgressBytesMax, Unit: "bytes", Scope: "progress of a reservation", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "Progress is in memory."},
+	{Name: "queue_keep_ms_max", Default: QueueKeepMsMax, Unit: "ms", Scope: "keep_finished, keep_dead and the expires_after of a schedule", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the request's error for a bad value", Because: "only that request needs to fail"},
+	{Name: "queue_records_max", Default: QueueRecordsMax, Least: 1, Unit: "records of finished jobs", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "those that are closest to their expiry are deleted, counted and logged", Because: "A job must complete whatever its history costs, and a start counts the records."},
+	{Name: "queue_rate_max", Default: QueueRateMax, Unit: "deliveries", Scope: "rate and burst of a queue", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "only that request needs to fail"},
+	{Name: "queue_rate_period_ms_max", Default: QueueRatePeriodMsMax, Unit: "ms", Scope: "period of a queue's rate", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "The bucket is empty after a restart, which must not stop a queue for longer."},
+	{Name: "queue_job_wait_ms_max", Default: QueueJobWaitMsMax, Unit: "ms", Scope: "222", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "only that request needs to fail"},
+	{Name: "queue_job_waits_per_session_max", Default: QueueJobWaitsPerSessionMax, Least: 1, Unit: "parked WAIT requests", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "only that request needs to fail"},
 	{Name: "queue_resume_ms", Default: QueueResumeMs, Least: 1000, Unit: "ms", Scope: "stored reservation, from its last renewal", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionClamp, Beyond: "KEEP grants this much; a session with the capability workers is limited only if the operator sets it", Because: "The job of a killed worker waits this long."},
 	{Name: "queue_idle_secs", Default: QueueIdleSecs, Least: 1, Unit: "s", Scope: "empty queue", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "forgotten (Q-23)", Because: "Routes that were used once must not use up queues_per_family_max."},
 	{Name: "queue_index_bytes_max", Default: QueueIndexBytesMax, Least: 1, Unit: "bytes incl. overhead", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "4005", Because: "About four million messages."},
@@ -1082,7 +1114,7 @@ var All = []Bound{
 	{Name: "stream_batch_total_bytes_max", Default: StreamBatchTotalBytesMax, Least: 1, Unit: "bytes incl. overhead and routes", Scope: "broker", Share: true, ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014", Because: "The per-session limits alone would allow 256 GiB."},
 	{Name: "stream_retention_bytes_per_sec", Default: StreamRetentionBytesPerSec, Least: 1, Unit: "bytes removed in a second, incl. overhead", Scope: "family", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "retention falls behind", Because: "It shares the disk with commits."},
 	{Name: "schedule_cron_bytes_max", Default: ScheduleCronBytesMax, Unit: "bytes", Scope: "700, 706, 708", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "7002", Because: "only that request needs to fail"},
-	{Name: "schedule_entry_bytes_max", Default: ScheduleEntryBytesMax, Unit: "bytes, route + cron + payload + queue", Scope: "700, 706, 708", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "7004", Because: "only that request needs to fail"},
+	{Name: "schedule_entry_bytes_max", Default: ScheduleEntryBytesMax, Unit: "bytes, route + cron + payload + queue + group + unique", Scope: "700, 706, 708", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "7004", Because: "only that request needs to fail"},
 	{Name: "schedule_batch_max", Default: ScheduleBatchMax, Unit: "entries", Scope: "706", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "7004", Because: "only that request needs to fail"},
 	{Name: "schedule_list_page_max", Default: ScheduleListPageMax, Unit: "entries", Scope: "702, 707, 709", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "treated as 1,000", Because: "returning less than requested is valid"},
 	{Name: "schedule_cursor_bytes_max", Default: ScheduleCursorBytesMax, Unit: "bytes", Scope: "707", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "7004", Because: "only that request needs to fail"},

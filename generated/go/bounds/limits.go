@@ -119,6 +119,8 @@ type Limits struct {
 	QueueKeysMax                   int64 // idempotency keys
 	QueueKeyLifetimeSecsMax        int64 // s
 	QueueLongKeysMax               int64 // idempotency keys with a lifetime
+	QueueRecordsMax                int64 // records of finished jobs
+	QueueJobWaitsPerSessionMax     int64 // parked WAIT requests
 	QueueResumeMs                  int64 // ms
 	QueueIdleSecs                  int64 // s
 	QueueIndexBytesMax             int64 // bytes incl. overhead
@@ -294,6 +296,8 @@ func Default() Limits {
 		QueueKeysMax:                   QueueKeysMax,
 		QueueKeyLifetimeSecsMax:        QueueKeyLifetimeSecsMax,
 		QueueLongKeysMax:               QueueLongKeysMax,
+		QueueRecordsMax:                QueueRecordsMax,
+		QueueJobWaitsPerSessionMax:     QueueJobWaitsPerSessionMax,
 		QueueResumeMs:                  QueueResumeMs,
 		QueueIdleSecs:                  QueueIdleSecs,
 		QueueIndexBytesMax:             QueueIndexBytesMax,
@@ -612,6 +616,10 @@ func (l *Limits) field(name string) *int64 {
 		return &l.QueueKeyLifetimeSecsMax
 	case "queue_long_keys_max":
 		return &l.QueueLongKeysMax
+	case "queue_records_max":
+		return &l.QueueRecordsMax
+	case "queue_job_waits_per_session_max":
+		return &l.QueueJobWaitsPerSessionMax
 	case "queue_resume_ms":
 		return &l.QueueResumeMs
 	case "queue_idle_secs":

@@ -228,6 +228,30 @@ func (t *Table) Dispatch(s peer.Session, call peer.Call, value []byte) Outcome {
 		if t.Queue != nil {
 			return t.queueKeyLimits(s, call, value)
 		}
+	case wire.TypeQueueConfigure:
+		if t.Queue != nil {
+			return t.queueConfigure(s, call, value)
+		}
+	case wire.TypeQueueInfo:
+		if t.Queue != nil {
+			return t.queueInfo(s, call, value)
+		}
+	case wire.TypeQueuePurge:
+		if t.Queue != nil {
+			return t.queuePurge(s, call, value)
+		}
+	case wire.TypeQueueGet:
+		if t.Queue != nil {
+			return t.queueGet(s, call, value)
+		}
+	case wire.TypeQueueWait:
+		if t.Queue != nil {
+			return t.queueWait(s, call, value)
+		}
+	case wire.TypeQueueProgress:
+		if t.Queue != nil {
+			return t.queueProgress(s, call, value)
+		}
 	case wire.TypeStreamBegin:
 		if t.Stream != nil {
 			return t.streamBegin(s, call, value)
@@ -365,6 +389,8 @@ func (t *Table) Cancel(s peer.Session, call peer.Call) bool {
 	case wire.TypeQueueReserve:
 		return t.Queue.Cancel(s, call)
 	case wire.TypeQueueTake:
+		return t.Queue.Cancel(s, call)
+	case wire.TypeQueueWait:
 		return t.Queue.Cancel(s, call)
 	case wire.TypeStreamAppendBatch:
 		return t.Stream.Cancel(s, call)

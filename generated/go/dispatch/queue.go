@@ -35,12 +35,24 @@ type QueueHandler interface {
 	Settle(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueSettleRequestView)
 	// Peek: read one page of a queue's messages without reserving them.
 	Peek(s peer.Session, call peer.Call, route pattern.Route, req wire.QueuePeekRequestView)
-	// Remove: remove a message that is ready or delayed.
+	// Remove: remove a message that is waiting, or with force one that is reserved.
 	Remove(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueRemoveRequestView)
 	// ReadBody: read the body of one message, in any state.
 	ReadBody(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueReadBodyRequestView)
 	// KeyLimits: read how long the broker remembers idempotency keys.
 	KeyLimits(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueKeyLimitsRequestView)
+	// Configure: change the settings of a queue's policy that are given.
+	Configure(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueConfigureRequestView)
+	// Info: read the policy and the counts of a queue.
+	Info(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueInfoRequestView)
+	// Purge: remove every message and every record of a queue.
+	Purge(s peer.Session, call peer.Call, route pattern.Route, req wire.QueuePurgeRequestView)
+	// Get: read the record of a job.
+	Get(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueGetRequestView)
+	// Wait: read the record of a job once it has finished.
+	Wait(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueWaitRequestView)
+	// Progress: report how far a reserved job has come.
+	Progress(s peer.Session, call peer.Call, route pattern.Route, req wire.QueueProgressRequestView)
 	Refuser
 	// Cancel detaches the waiting request call (W-70 to W-76); false when it waits no more: its last reply is enqueued
 	// then.
@@ -422,5 +434,167 @@ func (t *Table) queueKeyLimits(s peer.Session, call peer.Call, value []byte) Out
 		return Done
 	}
 	t.Queue.KeyLimits(s, call, target, req)
+	return Done
+}
+
+// queueConfigure serves message 218.
+func (t *Table) queueConfigure(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.QueueConfigureRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.Queue.ParseRoute(codec.Alias(req.Route))
+	if err != nil {
+		t.Queue.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
+		return Done
+	}
+	if !s.AuthorizeRoute(wire.AccessAll, target) {
+		t.Queue.Refuse(s, call, target.Text(), wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.Queue.Configure(s, call, target, req)
+	return Done
+}
+
+// queueInfo serves message 219.
+func (t *Table) queueInfo(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.QueueInfoRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.Queue.ParseRoute(codec.Alias(req.Route))
+	if err != nil {
+		t.Queue.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
+		return Done
+	}
+	if !s.AuthorizeRoute(wire.AccessRead, target) {
+		t.Queue.Refuse(s, call, target.Text(), wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.Queue.Info(s, call, target, req)
+	return Done
+}
+
+// queuePurge serves message 220.
+func (t *Table) queuePurge(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.QueuePurgeRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.Queue.ParseRoute(codec.Alias(req.Route))
+	if err != nil {
+		t.Queue.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
+		return Done
+	}
+	if !s.AuthorizeRoute(wire.AccessAll, target) {
+		t.Queue.Refuse(s, call, target.Text(), wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.Queue.Purge(s, call, target, req)
+	return Done
+}
+
+// queueGet serves message 221.
+func (t *Table) queueGet(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.QueueGetRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.Queue.ParseRoute(codec.Alias(req.Route))
+	if err != nil {
+		t.Queue.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
+		return Done
+	}
+	if !s.AuthorizeRoute(wire.AccessWrite, target) {
+		t.Queue.Refuse(s, call, target.Text(), wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.Queue.Get(s, call, target, req)
+	return Done
+}
+
+// queueWait serves message 222.
+func (t *Table) queueWait(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.QueueWaitRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.Queue.ParseRoute(codec.Alias(req.Route))
+	if err != nil {
+		t.Queue.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
+		return Done
+	}
+	if !s.AuthorizeRoute(wire.AccessWrite, target) {
+		t.Queue.Refuse(s, call, target.Text(), wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.Queue.Wait(s, call, target, req)
+	return Done
+}
+
+// queueProgress serves message 223.
+func (t *Table) queueProgress(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.QueueProgressRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.Queue.ParseRoute(codec.Alias(req.Route))
+	if err != nil {
+		t.Queue.Refuse(s, call, "", wire.CodeQueueBadRequest, err.Error())
+		return Done
+	}
+	if !s.AuthorizeRoute(wire.AccessConsume, target) {
+		t.Queue.Refuse(s, call, target.Text(), wire.CodeQueueUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.Queue.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.Queue.Progress(s, call, target, req)
 	return Done
 }

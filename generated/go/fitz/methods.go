@@ -38,6 +38,22 @@ func _decodeLeaseInfo(r wire.LeaseQueryReply) (v LeaseInfo) {
 	return v
 }
 
+// QueueSubmission is the result of queue.submit.
+type QueueSubmission struct {
+	// The ID of the message, or of the one that it duplicates.
+	MessageID uint64
+	// Whether nothing was stored because the message is a duplicate.
+	Duplicate bool
+}
+
+func _decodeQueueSubmission(r wire.QueueEnqueueReply) (v QueueSubmission) {
+	v.MessageID = r.MessageID
+	if r.HasDuplicate {
+		v.Duplicate = r.Duplicate
+	}
+	return v
+}
+
 // QueueReceipt is the result of queue.send_many.
 type QueueReceipt struct {
 	// The ID of the first message.
@@ -56,8 +72,9 @@ func _decodeQueueReceipt(r wire.QueueEnqueueBatchReply) (v QueueReceipt) {
 type QueueEntry struct {
 	// The message. The limit is the client's body_max (sdk_body_max by default).
 	Body []byte
-	// How long the broker holds the message back before a consumer can receive it. It is a whole number of seconds and
-	// is never rounded. The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
+	// How long the broker holds the message back before a consumer can receive it. It is rounded up to milliseconds.
+	// Unless it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
+	// (queue_delay_secs_max). The default is 0.
 	Delay time.Duration
 	// Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max). The default is
 	// empty.
@@ -66,9 +83,33 @@ type QueueEntry struct {
 	// The minimum is 1. The default is unset, and zero selects it.
 	MaxAttempts uint32
 	// How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
-	// delay, and does not interrupt a running handler. It is a whole number of seconds and is never rounded. The range
-	// is 1 s to 31536000 s (queue_delay_secs_max). The default is unset, and zero selects it.
+	// delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless it is whole seconds, it
+	// needs the broker's capability job_control. The maximum is 31536000 s (queue_delay_secs_max). The default is
+	// unset, and zero selects it.
 	ExpiresAfter time.Duration
+	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
+	// -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
+	// job_control.
+	Priority int32
+	// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
+	// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
+	// capability job_control.
+	Group string
+	// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit is
+	// 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker
+	// lacks the capability job_control.
+	Unique string
+	// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
+	// needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+	// capability job_control.
+	Replace bool
+	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
+	// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default
+	// is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+	KeepFinished *time.Duration
+	// When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds.
+	// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+	RunAt time.Time
 }
 
 func (v QueueEntry) encode(e *encoder) (w wire.QueueEntry) {
@@ -85,7 +126,58 @@ func (v QueueEntry) encode(e *encoder) (w wire.QueueEntry) {
 	if v.ExpiresAfter != 0 {
 		w.ExpiresAfter, w.HasExpiresAfter = encodeDuration[uint64](e, "expires_after", v.ExpiresAfter, 1000), true
 	}
+	if v.Priority != 0 {
+		w.Priority, w.HasPriority = v.Priority, true
+	}
+	if v.Group != "" {
+		w.Group, w.HasGroup = v.Group, true
+	}
+	if v.Unique != "" {
+		w.Unique, w.HasUnique = v.Unique, true
+	}
+	if v.Replace {
+		w.Replace, w.HasReplace = v.Replace, true
+	}
+	if v.KeepFinished != nil {
+		w.KeepFinished, w.HasKeepFinished = encodeDuration[uint64](e, "keep_finished", *v.KeepFinished, 1), true
+	}
+	if !v.RunAt.IsZero() {
+		w.RunAt, w.HasRunAt = encodeInstant(e, "run_at", v.RunAt), true
+	}
 	return w
+}
+
+// QueueDuplicate is an entry of a batch that stored nothing, because an unfinished job has its unique key.
+type QueueDuplicate struct {
+	// Its index in the batch, from 0.
+	Entry uint32
+	// The ID of that job.
+	MessageID uint64
+}
+
+func _decodeQueueDuplicate(r wire.QueueDuplicate) (v QueueDuplicate) {
+	v.Entry = r.Entry
+	v.MessageID = r.MessageID
+	return v
+}
+
+// QueueBatchSubmission is the result of queue.submit_many.
+type QueueBatchSubmission struct {
+	// The ID of the first message.
+	FirstID uint64
+	// Whether the key and sequence were already used, so that nothing was stored.
+	Duplicate bool
+	// The entries that stored nothing because their unique key was taken.
+	Duplicates []QueueDuplicate
+}
+
+func _decodeQueueBatchSubmission(r wire.QueueEnqueueBatchReply) (v QueueBatchSubmission) {
+	v.FirstID = r.FirstID
+	v.Duplicate = r.Duplicate
+	if r.HasDuplicates {
+		v.Duplicates = sdk.Convert(r.Duplicates, func(one wire.QueueDuplicate) QueueDuplicate { return _decodeQueueDuplicate(one) })
+	}
+	return v
 }
 
 // QueueMessageState is where a message is.
@@ -162,6 +254,215 @@ type QueueKeyLimits struct {
 func _decodeQueueKeyLimits(r wire.QueueKeyLimitsReply) (v QueueKeyLimits) {
 	v.Window = sdk.Time(r.Window, 1)
 	v.LongestLifetime = sdk.Time(r.LongestLifetime, 1000)
+	return v
+}
+
+// QueueGate is whether a queue's policy lets it deliver now.
+type QueueGate string
+
+// The values of QueueGate.
+const (
+	// Ready jobs are delivered.
+	QueueGateOpen QueueGate = "open"
+	// The queue is paused.
+	QueueGatePaused QueueGate = "paused"
+	// As many jobs are running as the concurrency limit allows.
+	QueueGateConcurrency QueueGate = "concurrency"
+	// The rate limit is used up.
+	QueueGateRate QueueGate = "rate"
+)
+
+var _numbersOfQueueGate = map[QueueGate]wire.QueueGate{
+	QueueGateOpen:        0,
+	QueueGatePaused:      1,
+	QueueGateConcurrency: 2,
+	QueueGateRate:        3,
+}
+
+// QueuePolicy is the settings of a queue. Zero stands for the default.
+type QueuePolicy struct {
+	// Whether nothing is delivered.
+	Paused bool
+	// The most jobs that run at once.
+	Concurrency uint32
+	// The most deliveries in each rate_period.
+	Rate uint32
+	// The period of the rate. It is a whole number of milliseconds and is never rounded.
+	RatePeriod time.Duration
+	// The most deliveries at once after an idle time.
+	Burst uint32
+	// The most jobs of one group that run at once.
+	GroupConcurrency uint32
+	// After this many failed attempts a job becomes a dead letter.
+	MaxAttempts uint32
+	// The backoff after a job's first failed attempt. It is a whole number of milliseconds and is never rounded.
+	FirstBackoff time.Duration
+	// The backoff at which the doubling ends. It is a whole number of milliseconds and is never rounded.
+	LongestBackoff time.Duration
+	// How long the record of a completed or cancelled job stays. It is a whole number of milliseconds and is never
+	// rounded.
+	KeepFinished time.Duration
+	// How long a dead letter stays. It is a whole number of milliseconds and is never rounded.
+	KeepDead time.Duration
+}
+
+func _decodeQueuePolicy(r wire.QueuePolicy) (v QueuePolicy) {
+	v.Paused = r.Paused
+	v.Concurrency = r.Concurrency
+	v.Rate = r.Rate
+	v.RatePeriod = sdk.Time(r.RatePeriod, 1)
+	v.Burst = r.Burst
+	v.GroupConcurrency = r.GroupConcurrency
+	v.MaxAttempts = r.MaxAttempts
+	v.FirstBackoff = sdk.Time(r.FirstBackoff, 1)
+	v.LongestBackoff = sdk.Time(r.LongestBackoff, 1)
+	v.KeepFinished = sdk.Time(r.KeepFinished, 1)
+	v.KeepDead = sdk.Time(r.KeepDead, 1)
+	return v
+}
+
+// QueueInfo is the result of queue.info.
+type QueueInfo struct {
+	// Jobs that wait for a consumer.
+	Ready uint64
+	// Jobs that wait for a delay, backoff or snooze to end.
+	Delayed uint64
+	// Jobs that wait for another job with their group or unique key.
+	Blocked uint64
+	// Jobs that are reserved.
+	Running uint64
+	// Dead letters.
+	Dead uint64
+	// Groups with a job that is due.
+	Groups uint64
+	// Whether the policy lets it deliver now.
+	Gate QueueGate
+	// Its settings.
+	Policy QueuePolicy
+	// Of the groups with a blocked job, the one that has gone longest without finishing a job. The broker may leave it
+	// unset.
+	HeldGroup *string
+	// The ID of the first job of that group. The broker may leave it unset.
+	HeldBy *uint64
+	// How long that has lasted, at most since the broker's start. The broker may leave it unset.
+	HeldFor *time.Duration
+}
+
+func _decodeQueueInfo(r wire.QueueInfoReply) (v QueueInfo) {
+	v.Ready = r.Ready
+	v.Delayed = r.Delayed
+	v.Blocked = r.Blocked
+	v.Running = r.Running
+	v.Dead = r.Dead
+	v.Groups = r.Groups
+	v.Gate = decodeWord(r.Gate, _numbersOfQueueGate)
+	v.Policy = _decodeQueuePolicy(r.Policy)
+	if r.HasHeldGroup {
+		v.HeldGroup = decodePresent(r.HeldGroup)
+	}
+	if r.HasHeldBy {
+		v.HeldBy = decodePresent(r.HeldBy)
+	}
+	if r.HasHeldFor {
+		v.HeldFor = decodePresent(sdk.Time(r.HeldFor, 1))
+	}
+	return v
+}
+
+// QueueJobState is what has become of a job.
+type QueueJobState string
+
+// The values of QueueJobState.
+const (
+	// The queue has no such job, or the job has finished and its record was not kept.
+	QueueJobStateUnknown QueueJobState = "unknown"
+	// It waits for a consumer.
+	QueueJobStateReady QueueJobState = "ready"
+	// It waits for its delay, backoff or snooze to end.
+	QueueJobStateDelayed QueueJobState = "delayed"
+	// It waits for another job with its group or unique key.
+	QueueJobStateBlocked QueueJobState = "blocked"
+	// A consumer has reserved it.
+	QueueJobStateRunning QueueJobState = "running"
+	// It is a dead letter.
+	QueueJobStateDead QueueJobState = "dead"
+	// A consumer has completed it.
+	QueueJobStateCompleted QueueJobState = "completed"
+	// It was cancelled, replaced or purged.
+	QueueJobStateCancelled QueueJobState = "cancelled"
+)
+
+var _numbersOfQueueJobState = map[QueueJobState]wire.QueueJobState{
+	QueueJobStateUnknown:   0,
+	QueueJobStateReady:     1,
+	QueueJobStateDelayed:   2,
+	QueueJobStateBlocked:   3,
+	QueueJobStateRunning:   4,
+	QueueJobStateDead:      5,
+	QueueJobStateCompleted: 6,
+	QueueJobStateCancelled: 7,
+}
+
+// QueueJobRecord is a job as it was at one moment, without its body.
+type QueueJobRecord struct {
+	// The ID of the job.
+	ID uint64
+	// What has become of it.
+	State QueueJobState
+	// How many of its attempts have failed.
+	Attempts uint32
+	// Its limit of attempts, or 0 if there is none.
+	MaxAttempts uint32
+	// Its priority.
+	Priority int32
+	// Its group, or empty. The limit is 4096 bytes (queue_group_bytes_max).
+	Group string
+	// Its unique key, or empty. The limit is 128 bytes (queue_unique_bytes_max).
+	Unique string
+	// Why its last failed attempt failed, or why it is a dead letter. It is empty if nothing has failed. The limit is
+	// 1024 bytes (queue_reason_bytes_max).
+	LastError string
+	// What the handler of a running job has last reported, or empty. The limit is 256 bytes (queue_progress_bytes_max).
+	Progress string
+	// The result that its handler has set, or empty. The limit is 16384 bytes (queue_result_bytes_max).
+	Result []byte
+	// Whether its result was not stored because storage was full.
+	ResultDropped bool
+	// When the broker accepted it. It is truncated to milliseconds. The default is unset.
+	SentAt time.Time
+	// When a delayed job becomes ready. It is truncated to milliseconds. The default is unset.
+	ReadyAt time.Time
+	// When an unfinished job expires. It is truncated to milliseconds. The default is unset.
+	ExpiresAt time.Time
+	// When it was completed or cancelled, or became a dead letter. It is truncated to milliseconds. The default is
+	// unset.
+	FinishedAt time.Time
+}
+
+func _decodeQueueJobRecord(r wire.QueueJobRecord) (v QueueJobRecord) {
+	v.ID = r.ID
+	v.State = decodeWord(r.State, _numbersOfQueueJobState)
+	v.Attempts = r.Attempts
+	v.MaxAttempts = r.MaxAttempts
+	v.Priority = r.Priority
+	v.Group = r.Group
+	v.Unique = r.Unique
+	v.LastError = r.LastError
+	v.Progress = r.Progress
+	v.Result = r.Result
+	v.ResultDropped = r.ResultDropped
+	if r.HasSentAt {
+		v.SentAt = decodeInstant(r.SentAt)
+	}
+	if r.HasReadyAt {
+		v.ReadyAt = decodeInstant(r.ReadyAt)
+	}
+	if r.HasExpiresAt {
+		v.ExpiresAt = decodeInstant(r.ExpiresAt)
+	}
+	if r.HasFinishedAt {
+		v.FinishedAt = decodeInstant(r.FinishedAt)
+	}
 	return v
 }
 
@@ -263,6 +564,33 @@ type ScheduleInfo struct {
 	Queue string
 	// The policy after downtime, if there is a queue. The default is unset.
 	Missed ScheduleMissedPolicy
+	// After this many failed attempts a job becomes a dead letter. The minimum is 1. The default is unset, and zero
+	// selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+	MaxAttempts uint32
+	// How long after it was sent a job becomes a dead letter instead of being delivered. It is a whole number of
+	// milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is unset,
+	// and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+	ExpiresAfter time.Duration
+	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
+	// -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
+	// job_control.
+	Priority int32
+	// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
+	// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
+	// capability job_control.
+	Group string
+	// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit is
+	// 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker
+	// lacks the capability job_control.
+	Unique string
+	// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
+	// needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+	// capability job_control.
+	Replace bool
+	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
+	// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default
+	// is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+	KeepFinished *time.Duration
 }
 
 func _decodeScheduleInfo(r wire.ScheduleInfo) (v ScheduleInfo) {
@@ -278,6 +606,27 @@ func _decodeScheduleInfo(r wire.ScheduleInfo) (v ScheduleInfo) {
 	}
 	if r.HasMissed {
 		v.Missed = decodeWord(r.Missed, _numbersOfScheduleMissedPolicy)
+	}
+	if r.HasMaxAttempts {
+		v.MaxAttempts = r.MaxAttempts
+	}
+	if r.HasExpiresAfter {
+		v.ExpiresAfter = sdk.Time(r.ExpiresAfter, 1)
+	}
+	if r.HasPriority {
+		v.Priority = r.Priority
+	}
+	if r.HasGroup {
+		v.Group = r.Group
+	}
+	if r.HasUnique {
+		v.Unique = r.Unique
+	}
+	if r.HasReplace {
+		v.Replace = r.Replace
+	}
+	if r.HasKeepFinished {
+		v.KeepFinished = decodePresent(sdk.Time(r.KeepFinished, 1))
 	}
 	return v
 }
@@ -300,8 +649,9 @@ func (c *LeaseClient) Query(ctx context.Context, route string) (v LeaseInfo, err
 
 // SendOptions are the options of Send. Nil and the zero value mean the defaults.
 type SendOptions struct {
-	// How long the broker holds the message back before a consumer can receive it. It is a whole number of seconds and
-	// is never rounded. The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
+	// How long the broker holds the message back before a consumer can receive it. It is rounded up to milliseconds.
+	// Unless it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
+	// (queue_delay_secs_max). The default is 0.
 	Delay time.Duration
 	// Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max). The default is
 	// empty. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
@@ -311,9 +661,9 @@ type SendOptions struct {
 	// lacks the capability jobs.
 	MaxAttempts uint32
 	// How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
-	// delay, and does not interrupt a running handler. It is a whole number of seconds and is never rounded. The range
-	// is 1 s to 31536000 s (queue_delay_secs_max). The default is unset, and zero selects it. Setting it fails with
-	// conn.unsupported if the broker lacks the capability jobs.
+	// delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless it is whole seconds, it
+	// needs the broker's capability job_control. The maximum is 31536000 s (queue_delay_secs_max). The default is
+	// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
 	ExpiresAfter time.Duration
 	// An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns
 	// the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty. Setting it fails with
@@ -331,6 +681,29 @@ type SendOptions struct {
 	// of seconds and is never rounded. The range is 1 s to 2592000 s (queue_key_lifetime_secs_max). The default is
 	// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability workers.
 	KeyLifetime time.Duration
+	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
+	// -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
+	// job_control.
+	Priority int32
+	// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
+	// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
+	// capability job_control.
+	Group string
+	// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit is
+	// 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker
+	// lacks the capability job_control.
+	Unique string
+	// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
+	// needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+	// capability job_control.
+	Replace bool
+	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
+	// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default
+	// is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+	KeepFinished *time.Duration
+	// When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds.
+	// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+	RunAt time.Time
 	// A payload of any size from Client.Upload, or a received one. Only receivers that ask for attachments get the
 	// message. Setting it fails with conn.unsupported if the broker lacks the capability transfer.
 	Attachment *Attachment
@@ -379,12 +752,157 @@ func (c *QueueClient) Send(ctx context.Context, route string, body []byte, o *Se
 	if o.KeyLifetime != 0 {
 		request.KeyLifetime, request.HasKeyLifetime = encodeDuration[uint64](&e, "key_lifetime", o.KeyLifetime, 1000), true
 	}
+	if o.Priority != 0 {
+		request.Priority, request.HasPriority = o.Priority, true
+	}
+	if o.Group != "" {
+		request.Group, request.HasGroup = o.Group, true
+	}
+	if o.Unique != "" {
+		request.Unique, request.HasUnique = o.Unique, true
+	}
+	if o.Replace {
+		request.Replace, request.HasReplace = o.Replace, true
+	}
+	if o.KeepFinished != nil {
+		request.KeepFinished, request.HasKeepFinished = encodeDuration[uint64](&e, "keep_finished", *o.KeepFinished, 1), true
+	}
+	if !o.RunAt.IsZero() {
+		request.RunAt, request.HasRunAt = encodeInstant(&e, "run_at", o.RunAt), true
+	}
 	var r wire.QueueEnqueueReply
 	if err := c.askWith(ctx, &e, &request, &r, o.Attachment); err != nil {
 		return v, err
 	}
 	v = r.MessageID
 	return v, nil
+}
+
+// QueueSubmitOptions are the options of Submit. Nil and the zero value mean the defaults.
+type QueueSubmitOptions struct {
+	// How long the broker holds the message back before a consumer can receive it. It is rounded up to milliseconds.
+	// Unless it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
+	// (queue_delay_secs_max). The default is 0.
+	Delay time.Duration
+	// Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max). The default is
+	// empty. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+	Headers map[string]string
+	// After this many failed attempts the message becomes a dead letter. It replaces the broker's queue_attempts_max.
+	// The minimum is 1. The default is unset, and zero selects it. Setting it fails with conn.unsupported if the broker
+	// lacks the capability jobs.
+	MaxAttempts uint32
+	// How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
+	// delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless it is whole seconds, it
+	// needs the broker's capability job_control. The maximum is 31536000 s (queue_delay_secs_max). The default is
+	// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+	ExpiresAfter time.Duration
+	// An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns
+	// the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty. Setting it fails with
+	// conn.unsupported if the broker lacks the capability jobs.
+	Key string
+	// Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is
+	// the latest. A skipped number is rejected. The default is 0. Setting it fails with conn.unsupported if the broker
+	// lacks the capability jobs.
+	Sequence uint64
+	// Return when the broker has accepted the message, before it is stored. A crash of the broker can lose it until a
+	// sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
+	// levels.
+	Buffered bool
+	// How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key. It is a whole number
+	// of seconds and is never rounded. The range is 1 s to 2592000 s (queue_key_lifetime_secs_max). The default is
+	// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability workers.
+	KeyLifetime time.Duration
+	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
+	// -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
+	// job_control.
+	Priority int32
+	// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
+	// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
+	// capability job_control.
+	Group string
+	// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit is
+	// 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker
+	// lacks the capability job_control.
+	Unique string
+	// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
+	// needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+	// capability job_control.
+	Replace bool
+	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
+	// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default
+	// is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+	KeepFinished *time.Duration
+	// When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds.
+	// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+	RunAt time.Time
+	// A payload of any size from Client.Upload, or a received one. Only receivers that ask for attachments get the
+	// message. Setting it fails with conn.unsupported if the broker lacks the capability transfer.
+	Attachment *Attachment
+}
+
+// Submit stores a message as send does, and also returns whether it was a duplicate: its idempotency key was
+// already used, or an unfinished job has its unique key. It fails with conn.unsupported if the broker lacks the
+// capability job_control.
+//
+// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
+// queue.sequence_gap, attachment.bad_request, attachment.not_found.
+//
+// route: The queue.
+//
+// body: The message. The limit is the client's body_max (sdk_body_max by default).
+func (c *QueueClient) Submit(ctx context.Context, route string, body []byte, o *QueueSubmitOptions) (v QueueSubmission, err error) {
+	o = cmp.Or(o, &QueueSubmitOptions{})
+	e := encoder{op: sdk.QueueEnqueueOperation.Named("queue.submit"), route: route}
+	var request wire.QueueEnqueueRequest
+	request.Route = route
+	request.Body = body
+	if o.Delay != 0 {
+		request.Delay, request.HasDelay = encodeDuration[uint64](&e, "delay", o.Delay, 1000), true
+	}
+	if len(o.Headers) > 0 {
+		request.Headers, request.HasHeaders = encodePairs(o.Headers, func(_key, _value string) wire.QueueHeader { return wire.QueueHeader{Key: _key, Value: _value} }), true
+	}
+	if o.MaxAttempts != 0 {
+		request.MaxAttempts, request.HasMaxAttempts = o.MaxAttempts, true
+	}
+	if o.ExpiresAfter != 0 {
+		request.ExpiresAfter, request.HasExpiresAfter = encodeDuration[uint64](&e, "expires_after", o.ExpiresAfter, 1000), true
+	}
+	if o.Key != "" {
+		request.Key, request.HasKey = o.Key, true
+	}
+	if o.Sequence != 0 {
+		request.Sequence, request.HasSequence = o.Sequence, true
+	}
+	if o.Buffered {
+		request.Buffered, request.HasBuffered = o.Buffered, true
+	}
+	if o.KeyLifetime != 0 {
+		request.KeyLifetime, request.HasKeyLifetime = encodeDuration[uint64](&e, "key_lifetime", o.KeyLifetime, 1000), true
+	}
+	if o.Priority != 0 {
+		request.Priority, request.HasPriority = o.Priority, true
+	}
+	if o.Group != "" {
+		request.Group, request.HasGroup = o.Group, true
+	}
+	if o.Unique != "" {
+		request.Unique, request.HasUnique = o.Unique, true
+	}
+	if o.Replace {
+		request.Replace, request.HasReplace = o.Replace, true
+	}
+	if o.KeepFinished != nil {
+		request.KeepFinished, request.HasKeepFinished = encodeDuration[uint64](&e, "keep_finished", *o.KeepFinished, 1), true
+	}
+	if !o.RunAt.IsZero() {
+		request.RunAt, request.HasRunAt = encodeInstant(&e, "run_at", o.RunAt), true
+	}
+	var r wire.QueueEnqueueReply
+	if err := c.askWith(ctx, &e, &request, &r, o.Attachment); err != nil {
+		return v, err
+	}
+	return _decodeQueueSubmission(r), nil
 }
 
 // SendManyOptions are the options of SendMany. Nil and the zero value mean the defaults.
@@ -406,8 +924,9 @@ type SendManyOptions struct {
 }
 
 // SendMany stores messages in one queue, all or none, and returns once they are durable. They get consecutive IDs.
-// Apart from bodies above 32 KiB, they may total 4 MiB. It fails with conn.unsupported if the broker lacks the
-// capability jobs.
+// Apart from bodies above 32 KiB, they may total 4 MiB. An entry whose unique key is taken stores nothing and
+// leaves its ID unused; submit_many lists those. It fails with conn.unsupported if the broker lacks the capability
+// jobs.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
 // queue.sequence_gap, attachment.bad_request, attachment.not_found.
@@ -438,6 +957,58 @@ func (c *QueueClient) SendMany(ctx context.Context, route string, entries []Queu
 		return v, err
 	}
 	return _decodeQueueReceipt(r), nil
+}
+
+// QueueSubmitManyOptions are the options of SubmitMany. Nil and the zero value mean the defaults.
+type QueueSubmitManyOptions struct {
+	// An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns
+	// the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty.
+	Key string
+	// Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is
+	// the latest. A skipped number is rejected. The default is 0.
+	Sequence uint64
+	// Return when the broker has accepted the messages, before they are stored. A crash of the broker can lose them
+	// until a sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+	// capability levels.
+	Buffered bool
+	// How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key. It is a whole number
+	// of seconds and is never rounded. The range is 1 s to 2592000 s (queue_key_lifetime_secs_max). The default is
+	// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability workers.
+	KeyLifetime time.Duration
+}
+
+// SubmitMany stores messages as send_many does, and also lists the entries whose unique key was taken. It fails
+// with conn.unsupported if the broker lacks the capability job_control.
+//
+// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
+// queue.sequence_gap, attachment.bad_request, attachment.not_found.
+//
+// route: The queue.
+//
+// entries: The messages, at least one. It holds at most 1024 items (queue_batch_max).
+func (c *QueueClient) SubmitMany(ctx context.Context, route string, entries []QueueEntry, o *QueueSubmitManyOptions) (v QueueBatchSubmission, err error) {
+	o = cmp.Or(o, &QueueSubmitManyOptions{})
+	e := encoder{op: sdk.QueueEnqueueBatchOperation.Named("queue.submit_many"), route: route}
+	var request wire.QueueEnqueueBatchRequest
+	request.Route = route
+	request.Entries = sdk.Convert(entries, func(one QueueEntry) wire.QueueEntry { return QueueEntry.encode(one, &e) })
+	if o.Key != "" {
+		request.Key, request.HasKey = o.Key, true
+	}
+	if o.Sequence != 0 {
+		request.Sequence, request.HasSequence = o.Sequence, true
+	}
+	if o.Buffered {
+		request.Buffered, request.HasBuffered = o.Buffered, true
+	}
+	if o.KeyLifetime != 0 {
+		request.KeyLifetime, request.HasKeyLifetime = encodeDuration[uint64](&e, "key_lifetime", o.KeyLifetime, 1000), true
+	}
+	var r wire.QueueEnqueueBatchReply
+	if err := c.ask(ctx, &e, &request, &r); err != nil {
+		return v, err
+	}
+	return _decodeQueueBatchSubmission(r), nil
 }
 
 // PeekOptions are the options of Peek. Nil and the zero value mean the defaults.
@@ -481,11 +1052,14 @@ func (c *QueueClient) Peek(ctx context.Context, route string, o *PeekOptions) it
 
 // QueueCancelOptions are the options of Cancel. Nil and the zero value mean the defaults.
 type QueueCancelOptions struct {
+	// Also remove a reserved message. Its handler is cancelled at its next renewal. The default is false. Setting it
+	// fails with conn.unsupported if the broker lacks the capability job_control.
+	Force bool
 }
 
-// Cancel removes a message that is ready or delayed, and returns once that is durable. A reserved message or a dead
-// letter is left as it is, and the call fails. It fails with conn.unsupported if the broker lacks the capability
-// jobs.
+// Cancel removes a message that is waiting, and returns once that is durable. A dead letter, and without force a
+// reserved message, is left as it is, and the call fails. It fails with conn.unsupported if the broker lacks the
+// capability jobs.
 //
 // The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
 // queue.message_not_waiting, queue.backend_error.
@@ -494,10 +1068,14 @@ type QueueCancelOptions struct {
 //
 // messageID: The ID that sending returned.
 func (c *QueueClient) Cancel(ctx context.Context, route string, messageID uint64, o *QueueCancelOptions) error {
+	o = cmp.Or(o, &QueueCancelOptions{})
 	e := encoder{op: &sdk.QueueRemoveOperation, route: route}
 	var request wire.QueueRemoveRequest
 	request.Route = route
 	request.MessageID = messageID
+	if o.Force {
+		request.Force, request.HasForce = o.Force, true
+	}
 	return c.ask(ctx, &e, &request, &wire.QueueRemoveReply{})
 }
 
@@ -546,6 +1124,193 @@ func (c *QueueClient) KeyLimits(ctx context.Context, route string, o *QueueKeyLi
 		return v, err
 	}
 	return _decodeQueueKeyLimits(r), nil
+}
+
+// QueueConfigureOptions are the options of Configure. Nil and the zero value mean the defaults.
+type QueueConfigureOptions struct {
+	// Whether nothing is delivered. Sending, running jobs and expiry go on. The default is unset.
+	Paused *bool
+	// The most jobs that run at once across all consumers, or 0 for no limit. The default is unset.
+	Concurrency *uint32
+	// The most deliveries in each rate_period across all consumers, or 0 for no limit. The maximum is 1000000
+	// (queue_rate_max). The default is unset.
+	Rate *uint32
+	// The period of the rate, or 0 for one second. It is a whole number of milliseconds and is never rounded. The
+	// maximum is 3600000 ms (queue_rate_period_ms_max). The default is unset.
+	RatePeriod *time.Duration
+	// The most deliveries at once after an idle time, or 0 for those of 100 ms and at least one. The maximum is 1000000
+	// (queue_rate_max). The default is unset.
+	Burst *uint32
+	// The most jobs of one group that run at once, or 0 for one. Only one keeps their order. The default is unset.
+	GroupConcurrency *uint32
+	// After this many failed attempts a job without a limit of its own becomes a dead letter, or 0 for the broker's
+	// queue_attempts_max. The default is unset.
+	MaxAttempts *uint32
+	// The backoff after a job's first failed attempt, or 0 for the broker's queue_backoff_first_ms. It is a whole
+	// number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_retry_delay_ms_max). The
+	// default is unset.
+	FirstBackoff *time.Duration
+	// The backoff at which the doubling ends, or 0 for the broker's queue_backoff_max_ms or first_backoff, whichever is
+	// longer. It is a whole number of milliseconds and is never rounded. The maximum is 31536000000 ms
+	// (queue_retry_delay_ms_max). The default is unset.
+	LongestBackoff *time.Duration
+	// How long the record of a completed or cancelled job stays, or 0 for no record. It is a whole number of
+	// milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
+	KeepFinished *time.Duration
+	// How long a dead letter stays, or 0 for ever. It is a whole number of milliseconds and is never rounded. The
+	// maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
+	KeepDead *time.Duration
+}
+
+// Configure changes the given settings of a queue's policy, keeps the others, and returns once that is durable.
+// Zero resets a setting to its default. The policy holds for all consumers, and outlasts the empty queue. It needs
+// the grant #*. It fails with conn.unsupported if the broker lacks the capability job_control.
+//
+// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+//
+// route: The queue. It need not exist.
+func (c *QueueClient) Configure(ctx context.Context, route string, o *QueueConfigureOptions) error {
+	o = cmp.Or(o, &QueueConfigureOptions{})
+	e := encoder{op: &sdk.QueueConfigureOperation, route: route}
+	var request wire.QueueConfigureRequest
+	request.Route = route
+	if o.Paused != nil {
+		request.Paused, request.HasPaused = *o.Paused, true
+	}
+	if o.Concurrency != nil {
+		request.Concurrency, request.HasConcurrency = *o.Concurrency, true
+	}
+	if o.Rate != nil {
+		request.Rate, request.HasRate = *o.Rate, true
+	}
+	if o.RatePeriod != nil {
+		request.RatePeriod, request.HasRatePeriod = encodeDuration[uint64](&e, "rate_period", *o.RatePeriod, 1), true
+	}
+	if o.Burst != nil {
+		request.Burst, request.HasBurst = *o.Burst, true
+	}
+	if o.GroupConcurrency != nil {
+		request.GroupConcurrency, request.HasGroupConcurrency = *o.GroupConcurrency, true
+	}
+	if o.MaxAttempts != nil {
+		request.MaxAttempts, request.HasMaxAttempts = *o.MaxAttempts, true
+	}
+	if o.FirstBackoff != nil {
+		request.FirstBackoff, request.HasFirstBackoff = encodeDuration[uint64](&e, "first_backoff", *o.FirstBackoff, 1), true
+	}
+	if o.LongestBackoff != nil {
+		request.LongestBackoff, request.HasLongestBackoff = encodeDuration[uint64](&e, "longest_backoff", *o.LongestBackoff, 1), true
+	}
+	if o.KeepFinished != nil {
+		request.KeepFinished, request.HasKeepFinished = encodeDuration[uint64](&e, "keep_finished", *o.KeepFinished, 1), true
+	}
+	if o.KeepDead != nil {
+		request.KeepDead, request.HasKeepDead = encodeDuration[uint64](&e, "keep_dead", *o.KeepDead, 1), true
+	}
+	return c.ask(ctx, &e, &request, &wire.QueueConfigureReply{})
+}
+
+// QueueInfoOptions are the options of Info. Nil and the zero value mean the defaults.
+type QueueInfoOptions struct {
+}
+
+// Info returns the counts and the policy of a queue, and what holds it up. An unknown queue is empty. It fails with
+// conn.unsupported if the broker lacks the capability job_control.
+//
+// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
+//
+// route: The queue.
+func (c *QueueClient) Info(ctx context.Context, route string, o *QueueInfoOptions) (v QueueInfo, err error) {
+	e := encoder{op: &sdk.QueueInfoOperation, route: route}
+	var request wire.QueueInfoRequest
+	request.Route = route
+	var r wire.QueueInfoReply
+	if err := c.ask(ctx, &e, &request, &r); err != nil {
+		return v, err
+	}
+	return _decodeQueueInfo(r), nil
+}
+
+// QueuePurgeOptions are the options of Purge. Nil and the zero value mean the defaults.
+type QueuePurgeOptions struct {
+}
+
+// Purge removes the jobs of a queue in every state, and the records of its finished jobs. It returns the number of
+// jobs once that is durable. The policy stays. It needs the grant #*. It fails with conn.unsupported if the broker
+// lacks the capability job_control.
+//
+// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+//
+// route: The queue.
+func (c *QueueClient) Purge(ctx context.Context, route string, o *QueuePurgeOptions) (v uint64, err error) {
+	e := encoder{op: &sdk.QueuePurgeOperation, route: route}
+	var request wire.QueuePurgeRequest
+	request.Route = route
+	var r wire.QueuePurgeReply
+	if err := c.ask(ctx, &e, &request, &r); err != nil {
+		return v, err
+	}
+	v = r.Count
+	return v, nil
+}
+
+// QueueGetOptions are the options of Get. Nil and the zero value mean the defaults.
+type QueueGetOptions struct {
+}
+
+// Get returns the state, progress and result of a job. A completed or cancelled job is unknown unless it or its
+// queue has keep_finished. It needs write access. It fails with conn.unsupported if the broker lacks the capability
+// job_control.
+//
+// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
+//
+// route: The queue.
+//
+// messageID: The ID that sending returned.
+func (c *QueueClient) Get(ctx context.Context, route string, messageID uint64, o *QueueGetOptions) (v QueueJobRecord, err error) {
+	e := encoder{op: &sdk.QueueGetOperation, route: route}
+	var request wire.QueueGetRequest
+	request.Route = route
+	request.MessageID = messageID
+	var r wire.QueueGetReply
+	if err := c.ask(ctx, &e, &request, &r); err != nil {
+		return v, err
+	}
+	v = _decodeQueueJobRecord(r.Record)
+	return v, nil
+}
+
+// QueueWaitOptions are the options of Wait. Nil and the zero value mean the defaults.
+type QueueWaitOptions struct {
+}
+
+// Wait waits until a job is completed, cancelled, dead or unknown, and returns its record. When the time is over,
+// it returns the record in its present state. Use keep_finished, or a job that finishes before the call is unknown.
+// It needs write access. Its time limit grows by wait, and cancelling it ends the wait in the broker. It fails with
+// conn.unsupported if the broker lacks the capability job_control.
+//
+// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled,
+// storage.corrupt.
+//
+// route: The queue.
+//
+// messageID: The ID that sending returned.
+//
+// wait: How long to wait. It is a whole number of milliseconds and is never rounded. The maximum is 86400000 ms
+// (queue_job_wait_ms_max).
+func (c *QueueClient) Wait(ctx context.Context, route string, messageID uint64, wait time.Duration, o *QueueWaitOptions) (v QueueJobRecord, err error) {
+	e := encoder{op: &sdk.QueueWaitOperation, route: route}
+	var request wire.QueueWaitRequest
+	request.Route = route
+	request.MessageID = messageID
+	request.Wait = encodeDuration[uint64](&e, "wait", wait, 1)
+	e.wait = sdk.Time(request.Wait, 1)
+	var r wire.QueueWaitReply
+	if err := c.ask(ctx, &e, &request, &r); err != nil {
+		return v, err
+	}
+	v = _decodeQueueJobRecord(r.Record)
+	return v, nil
 }
 
 // StreamDeleteOptions are the options of Delete. Nil and the zero value mean the defaults.
@@ -670,13 +1435,41 @@ type DefineOptions struct {
 	// Whether each occurrence goes to only one of the matching subscribers. It cannot be combined with a queue. The
 	// default is false.
 	Single bool
+	// After this many failed attempts a job becomes a dead letter. The minimum is 1. The default is unset, and zero
+	// selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+	MaxAttempts uint32
+	// How long after it was sent a job becomes a dead letter instead of being delivered. It is a whole number of
+	// milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is unset,
+	// and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+	ExpiresAfter time.Duration
+	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
+	// -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
+	// job_control.
+	Priority int32
+	// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
+	// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
+	// capability job_control.
+	Group string
+	// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit is
+	// 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker
+	// lacks the capability job_control.
+	Unique string
+	// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
+	// needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+	// capability job_control.
+	Replace bool
+	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
+	// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default
+	// is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+	KeepFinished *time.Duration
 }
 
 // Define stores a definition, replacing any with the same route. With a queue, each occurrence becomes one message
 // in that queue or counts as missed, even across crashes. The message has the payload as its body, and the headers
 // fitz-schedule (the route) and fitz-due (the due time, in RFC 3339). Without a queue, occurrences go to live
-// subscribers at most once. Defining a schedule again with the same times loses and repeats nothing. It fails with
-// conn.unsupported if the broker lacks the capability schedule_jobs.
+// subscribers at most once. Defining a schedule again with the same times loses and repeats nothing. The options of
+// a job need a queue. With unique, an occurrence counts as missed while the job of an earlier one is unfinished. It
+// fails with conn.unsupported if the broker lacks the capability schedule_jobs.
 //
 // The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
 // schedule.invalid_cron, schedule.invalid_target, schedule.limit, schedule.timeout.
@@ -706,6 +1499,27 @@ func (c *ScheduleClient) Define(ctx context.Context, route string, cron string, 
 	}
 	if o.Single {
 		request.Single, request.HasSingle = o.Single, true
+	}
+	if o.MaxAttempts != 0 {
+		request.MaxAttempts, request.HasMaxAttempts = o.MaxAttempts, true
+	}
+	if o.ExpiresAfter != 0 {
+		request.ExpiresAfter, request.HasExpiresAfter = encodeDuration[uint64](&e, "expires_after", o.ExpiresAfter, 1), true
+	}
+	if o.Priority != 0 {
+		request.Priority, request.HasPriority = o.Priority, true
+	}
+	if o.Group != "" {
+		request.Group, request.HasGroup = o.Group, true
+	}
+	if o.Unique != "" {
+		request.Unique, request.HasUnique = o.Unique, true
+	}
+	if o.Replace {
+		request.Replace, request.HasReplace = o.Replace, true
+	}
+	if o.KeepFinished != nil {
+		request.KeepFinished, request.HasKeepFinished = encodeDuration[uint64](&e, "keep_finished", *o.KeepFinished, 1), true
 	}
 	var r wire.ScheduleDefineReply
 	if err := c.ask(ctx, &e, &request, &r); err != nil {

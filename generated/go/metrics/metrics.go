@@ -415,7 +415,7 @@ type Queue struct {
 	SubEndedTotal prometheus.Counter
 	// Queues is fitz_queue_queues: queues.
 	Queues prometheus.Gauge
-	// Messages is fitz_queue_messages: messages by state ready, delayed, reserved or dead; labels: state.
+	// Messages is fitz_queue_messages: messages by state ready, delayed, blocked, reserved or dead; labels: state.
 	Messages *prometheus.GaugeVec
 	// ReadyWithFiles is fitz_queue_ready_with_files: ready messages that only some consumers get, by kind attachment (those
 	// that ask for attachments) or large_body (those whose SDK can fetch it); labels: kind.
@@ -442,12 +442,25 @@ type Queue struct {
 	// DuplicatesTotal is fitz_queue_duplicates_total: requests that stored nothing because their idempotency key and
 	// sequence were already used.
 	DuplicatesTotal prometheus.Counter
+	// UniqueTotal is fitz_queue_unique_total: jobs that gave way to another with their unique key, by outcome duplicate
+	// (not stored) or replaced (cancelled); labels: outcome.
+	UniqueTotal *prometheus.CounterVec
+	// Paused is fitz_queue_paused: queues that are paused.
+	Paused prometheus.Gauge
+	// Records is fitz_queue_records: stored records of finished jobs.
+	Records prometheus.Gauge
+	// RecordsEvictedTotal is fitz_queue_records_evicted_total: records that were deleted before their time because of
+	// queue_records_max.
+	RecordsEvictedTotal prometheus.Counter
+	// DeadLettersExpiredTotal is fitz_queue_dead_letters_expired_total: dead letters that were deleted because of their
+	// queue's keep_dead.
+	DeadLettersExpiredTotal prometheus.Counter
 	// Keys is fitz_queue_keys: idempotency keys that are remembered.
 	Keys prometheus.Gauge
 	// Kept is fitz_queue_kept: stored reservations, which outlast their session and a restart.
 	Kept prometheus.Gauge
 	// RouteMessages is fitz_queue_route_messages: messages of a queue that queue_metrics selects, by state ready, delayed,
-	// reserved or dead; labels: family, route, state.
+	// blocked, reserved or dead; labels: family, route, state.
 	RouteMessages *prometheus.GaugeVec
 	// RouteOldestSeconds is fitz_queue_route_oldest_seconds: how long the oldest ready message of a selected queue has been
 	// ready; labels: family, route.
@@ -470,32 +483,37 @@ type Queue struct {
 func NewQueue(reg prometheus.Registerer) *Queue {
 	factory := promauto.With(reg)
 	return &Queue{
-		RequestsTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_requests_total", Help: "Queue requests, including rejected ones."}, []string{"operation"}),
-		FailuresTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_failures_total", Help: "Rejected requests, by error code."}, []string{"operation", "code"}),
-		LatencySeconds:     factory.NewHistogramVec(prometheus.HistogramOpts{Name: "fitz_queue_latency_seconds", Help: "Time from the start of a request in the domain until it releases the family lock, excluding the fsync.", Buckets: []float64{1e-05, 5e-05, 0.0002, 0.001, 0.005, 0.02, 0.1}}, []string{"operation"}),
-		Subscriptions:      factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_subscriptions", Help: "Registrations by kind exact or wildcard."}, []string{"kind"}),
-		NotifyDroppedTotal: factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_notify_dropped_total", Help: "NOTIFY frames dropped because an outbound queue was full."}),
-		SubEndedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_sub_ended_total", Help: "Registrations that the broker ended."}),
-		Queues:             factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_queues", Help: "Queues."}),
-		Messages:           factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_messages", Help: "Messages by state ready, delayed, reserved or dead."}, []string{"state"}),
-		ReadyWithFiles:     factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_ready_with_files", Help: "Ready messages that only some consumers get, by kind attachment (those that ask for attachments) or large_body (those whose SDK can fetch it)."}, []string{"kind"}),
-		Parked:             factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_parked", Help: "RESERVE and TAKE requests that wait for a message."}),
-		OldestSeconds:      factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_oldest_seconds", Help: "How long the oldest ready message of any queue has been ready."}),
-		ReturnedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_returned_total", Help: "Reservations that ended without COMPLETE."}),
-		ExaminedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_examined_total", Help: "Messages examined for RESERVE and TAKE."}),
-		SettledTotal:       factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_settled_total", Help: "Settlements by outcome complete, retry, reject, snooze or release, or stale if nothing changed."}, []string{"outcome"}),
-		LostTotal:          factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_lost_total", Help: "Reservations lost with their worker: its session ended, or a consumer let them expire."}),
-		DeadLettersTotal:   factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_dead_letters_total", Help: "Messages that became dead letters, by cause attempts, rejected, expired, corrupt or unconfirmed."}, []string{"cause"}),
-		Failing:            factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_failing", Help: "Queues whose last five attempts or more have all failed."}),
-		DuplicatesTotal:    factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_duplicates_total", Help: "Requests that stored nothing because their idempotency key and sequence were already used."}),
-		Keys:               factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_keys", Help: "Idempotency keys that are remembered."}),
-		Kept:               factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_kept", Help: "Stored reservations, which outlast their session and a restart."}),
-		RouteMessages:      factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_route_messages", Help: "Messages of a queue that queue_metrics selects, by state ready, delayed, reserved or dead."}, []string{"family", "route", "state"}),
-		RouteOldestSeconds: factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_route_oldest_seconds", Help: "How long the oldest ready message of a selected queue has been ready."}, []string{"family", "route"}),
-		RouteConsumers:     factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_route_consumers", Help: "Sessions that wait for a message of a selected queue or have reserved one."}, []string{"family", "route"}),
-		RouteSentTotal:     factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_route_sent_total", Help: "Messages that a selected queue has accepted."}, []string{"family", "route"}),
-		RouteRemovedTotal:  factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_route_removed_total", Help: "Messages of a selected queue that were completed, cancelled, dropped or purged."}, []string{"family", "route"}),
-		RoutesOmitted:      factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_routes_omitted", Help: "Queues that queue_metrics selects, but that have no metrics because of queue_metrics_series_max."}),
+		RequestsTotal:           factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_requests_total", Help: "Queue requests, including rejected ones."}, []string{"operation"}),
+		FailuresTotal:           factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_failures_total", Help: "Rejected requests, by error code."}, []string{"operation", "code"}),
+		LatencySeconds:          factory.NewHistogramVec(prometheus.HistogramOpts{Name: "fitz_queue_latency_seconds", Help: "Time from the start of a request in the domain until it releases the family lock, excluding the fsync.", Buckets: []float64{1e-05, 5e-05, 0.0002, 0.001, 0.005, 0.02, 0.1}}, []string{"operation"}),
+		Subscriptions:           factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_subscriptions", Help: "Registrations by kind exact or wildcard."}, []string{"kind"}),
+		NotifyDroppedTotal:      factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_notify_dropped_total", Help: "NOTIFY frames dropped because an outbound queue was full."}),
+		SubEndedTotal:           factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_sub_ended_total", Help: "Registrations that the broker ended."}),
+		Queues:                  factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_queues", Help: "Queues."}),
+		Messages:                factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_messages", Help: "Messages by state ready, delayed, blocked, reserved or dead."}, []string{"state"}),
+		ReadyWithFiles:          factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_ready_with_files", Help: "Ready messages that only some consumers get, by kind attachment (those that ask for attachments) or large_body (those whose SDK can fetch it)."}, []string{"kind"}),
+		Parked:                  factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_parked", Help: "RESERVE and TAKE requests that wait for a message."}),
+		OldestSeconds:           factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_oldest_seconds", Help: "How long the oldest ready message of any queue has been ready."}),
+		ReturnedTotal:           factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_returned_total", Help: "Reservations that ended without COMPLETE."}),
+		ExaminedTotal:           factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_examined_total", Help: "Messages examined for RESERVE and TAKE."}),
+		SettledTotal:            factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_settled_total", Help: "Settlements by outcome complete, retry, reject, snooze or release, or stale if nothing changed."}, []string{"outcome"}),
+		LostTotal:               factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_lost_total", Help: "Reservations lost with their worker: its session ended, or a consumer let them expire."}),
+		DeadLettersTotal:        factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_dead_letters_total", Help: "Messages that became dead letters, by cause attempts, rejected, expired, corrupt or unconfirmed."}, []string{"cause"}),
+		Failing:                 factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_failing", Help: "Queues whose last five attempts or more have all failed."}),
+		DuplicatesTotal:         factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_duplicates_total", Help: "Requests that stored nothing because their idempotency key and sequence were already used."}),
+		UniqueTotal:             factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_unique_total", Help: "Jobs that gave way to another with their unique key, by outcome duplicate (not stored) or replaced (cancelled)."}, []string{"outcome"}),
+		Paused:                  factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_paused", Help: "Queues that are paused."}),
+		Records:                 factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_records", Help: "Stored records of finished jobs."}),
+		RecordsEvictedTotal:     factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_records_evicted_total", Help: "Records that were deleted before their time because of queue_records_max."}),
+		DeadLettersExpiredTotal: factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_dead_letters_expired_total", Help: "Dead letters that were deleted because of their queue's keep_dead."}),
+		Keys:                    factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_keys", Help: "Idempotency keys that are remembered."}),
+		Kept:                    factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_kept", Help: "Stored reservations, which outlast their session and a restart."}),
+		RouteMessages:           factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_route_messages", Help: "Messages of a queue that queue_metrics selects, by state ready, delayed, blocked, reserved or dead."}, []string{"family", "route", "state"}),
+		RouteOldestSeconds:      factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_route_oldest_seconds", Help: "How long the oldest ready message of a selected queue has been ready."}, []string{"family", "route"}),
+		RouteConsumers:          factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_route_consumers", Help: "Sessions that wait for a message of a selected queue or have reserved one."}, []string{"family", "route"}),
+		RouteSentTotal:          factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_route_sent_total", Help: "Messages that a selected queue has accepted."}, []string{"family", "route"}),
+		RouteRemovedTotal:       factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_route_removed_total", Help: "Messages of a selected queue that were completed, cancelled, dropped or purged."}, []string{"family", "route"}),
+		RoutesOmitted:           factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_routes_omitted", Help: "Queues that queue_metrics selects, but that have no metrics because of queue_metrics_series_max."}),
 	}
 }
 

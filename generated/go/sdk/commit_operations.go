@@ -17,6 +17,56 @@ var CommitApplyOperation = Operation{
 	Name:   "commit.apply",
 	Needs: func(m Message) (needs wire.Capabilities) {
 		needs |= wire.CapCommits
+		for i := range m.(*wire.CommitApplyRequest).Parts {
+			if item := &m.(*wire.CommitApplyRequest).Parts[i]; item.Kind == wire.CommitPartKindSend && item.Send.HasPriority {
+				needs |= wire.CapJobControl
+			}
+		}
+		for i := range m.(*wire.CommitApplyRequest).Parts {
+			if item := &m.(*wire.CommitApplyRequest).Parts[i]; item.Kind == wire.CommitPartKindSend && item.Send.HasGroup {
+				needs |= wire.CapJobControl
+			}
+		}
+		for i := range m.(*wire.CommitApplyRequest).Parts {
+			if item := &m.(*wire.CommitApplyRequest).Parts[i]; item.Kind == wire.CommitPartKindSend && item.Send.HasUnique {
+				needs |= wire.CapJobControl
+			}
+		}
+		for i := range m.(*wire.CommitApplyRequest).Parts {
+			if item := &m.(*wire.CommitApplyRequest).Parts[i]; item.Kind == wire.CommitPartKindSend && item.Send.HasReplace {
+				needs |= wire.CapJobControl
+			}
+		}
+		for i := range m.(*wire.CommitApplyRequest).Parts {
+			if item := &m.(*wire.CommitApplyRequest).Parts[i]; item.Kind == wire.CommitPartKindSend && item.Send.HasKeepFinished {
+				needs |= wire.CapJobControl
+			}
+		}
+		for i := range m.(*wire.CommitApplyRequest).Parts {
+			if item := &m.(*wire.CommitApplyRequest).Parts[i]; item.Kind == wire.CommitPartKindSend && item.Send.HasRunAt {
+				needs |= wire.CapJobControl
+			}
+		}
+		for i := range m.(*wire.CommitApplyRequest).Parts {
+			if item := &m.(*wire.CommitApplyRequest).Parts[i]; item.Kind == wire.CommitPartKindSend && item.Send.HasDelayFraction {
+				needs |= wire.CapJobControl
+			}
+		}
+		for i := range m.(*wire.CommitApplyRequest).Parts {
+			if item := &m.(*wire.CommitApplyRequest).Parts[i]; item.Kind == wire.CommitPartKindSend && item.Send.HasExpiresAfterFraction {
+				needs |= wire.CapJobControl
+			}
+		}
+		for i := range m.(*wire.CommitApplyRequest).Parts {
+			if item := &m.(*wire.CommitApplyRequest).Parts[i]; item.Kind == wire.CommitPartKindComplete && item.Complete.HasToken {
+				needs |= wire.CapJobControl
+			}
+		}
+		for i := range m.(*wire.CommitApplyRequest).Parts {
+			if item := &m.(*wire.CommitApplyRequest).Parts[i]; item.Kind == wire.CommitPartKindComplete && item.Complete.HasResult {
+				needs |= wire.CapJobControl
+			}
+		}
 		return needs
 	},
 	Type: wire.TypeCommitApply,

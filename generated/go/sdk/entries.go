@@ -15,6 +15,8 @@ func EntryBytes(e *wire.QueueEntry) (size int) {
 		size += len(e.Headers[i0].Key)
 		size += len(e.Headers[i0].Value)
 	}
+	size += len(e.Group)
+	size += len(e.Unique)
 	return size
 }
 
@@ -36,11 +38,69 @@ func EntrySize(e *wire.QueueEntry) (size int) {
 	size += 4
 	size++
 	size += 8
+	if e.HasPriority {
+		size += 25
+		size += 4
+	}
+	if e.HasGroup {
+		size += 25
+		size += len(e.Group)
+		size += 4
+	}
+	if e.HasUnique {
+		size += 25
+		size += len(e.Unique)
+		size += 4
+	}
+	if e.HasReplace {
+		size += 25
+		size += 1
+	}
+	if e.HasKeepFinished {
+		size += 25
+		size += 8
+	}
+	if e.HasRunAt {
+		size += 25
+		size += 8
+	}
+	if e.HasDelayFraction {
+		size += 25
+		size += 4
+	}
+	if e.HasExpiresAfterFraction {
+		size += 25
+		size += 4
+	}
 	return size
 }
 
 // EntryNeeds returns the capabilities that the later fields of an entry need.
 func EntryNeeds(e *wire.QueueEntry) (needs wire.Capabilities) {
+	if e.HasPriority {
+		needs |= wire.CapJobControl
+	}
+	if e.HasGroup {
+		needs |= wire.CapJobControl
+	}
+	if e.HasUnique {
+		needs |= wire.CapJobControl
+	}
+	if e.HasReplace {
+		needs |= wire.CapJobControl
+	}
+	if e.HasKeepFinished {
+		needs |= wire.CapJobControl
+	}
+	if e.HasRunAt {
+		needs |= wire.CapJobControl
+	}
+	if e.HasDelayFraction {
+		needs |= wire.CapJobControl
+	}
+	if e.HasExpiresAfterFraction {
+		needs |= wire.CapJobControl
+	}
 	return needs
 }
 
@@ -56,11 +116,27 @@ func CloneEntry(e *wire.QueueEntry) wire.QueueEntry {
 				Value: one.Value,
 			}
 		}),
-		HasHeaders:      e.HasHeaders,
-		MaxAttempts:     e.MaxAttempts,
-		HasMaxAttempts:  e.HasMaxAttempts,
-		ExpiresAfter:    e.ExpiresAfter,
-		HasExpiresAfter: e.HasExpiresAfter,
+		HasHeaders:              e.HasHeaders,
+		MaxAttempts:             e.MaxAttempts,
+		HasMaxAttempts:          e.HasMaxAttempts,
+		ExpiresAfter:            e.ExpiresAfter,
+		HasExpiresAfter:         e.HasExpiresAfter,
+		Priority:                e.Priority,
+		HasPriority:             e.HasPriority,
+		Group:                   e.Group,
+		HasGroup:                e.HasGroup,
+		Unique:                  e.Unique,
+		HasUnique:               e.HasUnique,
+		Replace:                 e.Replace,
+		HasReplace:              e.HasReplace,
+		KeepFinished:            e.KeepFinished,
+		HasKeepFinished:         e.HasKeepFinished,
+		RunAt:                   e.RunAt,
+		HasRunAt:                e.HasRunAt,
+		DelayFraction:           e.DelayFraction,
+		HasDelayFraction:        e.HasDelayFraction,
+		ExpiresAfterFraction:    e.ExpiresAfterFraction,
+		HasExpiresAfterFraction: e.HasExpiresAfterFraction,
 	}
 }
 
@@ -76,10 +152,26 @@ func SendPart(e *wire.QueueEntry) wire.CommitPartSend {
 				Value: one.Value,
 			}
 		}),
-		HasHeaders:      e.HasHeaders,
-		MaxAttempts:     e.MaxAttempts,
-		HasMaxAttempts:  e.HasMaxAttempts,
-		ExpiresAfter:    e.ExpiresAfter,
-		HasExpiresAfter: e.HasExpiresAfter,
+		HasHeaders:              e.HasHeaders,
+		MaxAttempts:             e.MaxAttempts,
+		HasMaxAttempts:          e.HasMaxAttempts,
+		ExpiresAfter:            e.ExpiresAfter,
+		HasExpiresAfter:         e.HasExpiresAfter,
+		Priority:                e.Priority,
+		HasPriority:             e.HasPriority,
+		Group:                   e.Group,
+		HasGroup:                e.HasGroup,
+		Unique:                  e.Unique,
+		HasUnique:               e.HasUnique,
+		Replace:                 e.Replace,
+		HasReplace:              e.HasReplace,
+		KeepFinished:            e.KeepFinished,
+		HasKeepFinished:         e.HasKeepFinished,
+		RunAt:                   e.RunAt,
+		HasRunAt:                e.HasRunAt,
+		DelayFraction:           e.DelayFraction,
+		HasDelayFraction:        e.HasDelayFraction,
+		ExpiresAfterFraction:    e.ExpiresAfterFraction,
+		HasExpiresAfterFraction: e.HasExpiresAfterFraction,
 	}
 }

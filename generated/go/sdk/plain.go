@@ -176,6 +176,42 @@ func PlainOperations() []PlainOperation {
 			Request:   &wire.QueueKeyLimitsRequest{},
 		},
 		{
+			Operation: &QueueConfigureOperation,
+			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.",
+			Reply:     new(wire.QueueConfigureReply),
+			Request:   &wire.QueueConfigureRequest{},
+		},
+		{
+			Operation: &QueueInfoOperation,
+			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.",
+			Reply:     new(wire.QueueInfoReply),
+			Request:   &wire.QueueInfoRequest{},
+		},
+		{
+			Operation: &QueuePurgeOperation,
+			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.",
+			Reply:     new(wire.QueuePurgeReply),
+			Request:   &wire.QueuePurgeRequest{},
+		},
+		{
+			Operation: &QueueGetOperation,
+			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.",
+			Reply:     new(wire.QueueGetReply),
+			Request:   &wire.QueueGetRequest{},
+		},
+		{
+			Operation: &QueueWaitOperation,
+			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled, storage.corrupt.",
+			Reply:     new(wire.QueueWaitReply),
+			Request:   &wire.QueueWaitRequest{},
+		},
+		{
+			Operation: &QueueProgressOperation,
+			Refusals:  "The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.inflight_expired, queue.message_not_found.",
+			Reply:     new(wire.QueueProgressReply),
+			Request:   &wire.QueueProgressRequest{},
+		},
+		{
 			Operation: &StreamBeginOperation,
 			Refusals:  "The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.session_already_active, storage.corrupt.",
 			Reply:     new(wire.StreamBeginReply),

@@ -20,6 +20,9 @@ var QueueEnqueueOperation = Operation{
 	Domain: "queue",
 	Name:   "queue.send",
 	Needs: func(m Message) (needs wire.Capabilities) {
+		if m.(*wire.QueueEnqueueRequest).HasDelayFraction {
+			needs |= wire.CapJobControl
+		}
 		if m.(*wire.QueueEnqueueRequest).HasHeaders {
 			needs |= wire.CapJobs
 		}
@@ -28,6 +31,9 @@ var QueueEnqueueOperation = Operation{
 		}
 		if m.(*wire.QueueEnqueueRequest).HasExpiresAfter {
 			needs |= wire.CapJobs
+		}
+		if m.(*wire.QueueEnqueueRequest).HasExpiresAfterFraction {
+			needs |= wire.CapJobControl
 		}
 		if m.(*wire.QueueEnqueueRequest).HasKey {
 			needs |= wire.CapJobs
@@ -41,6 +47,24 @@ var QueueEnqueueOperation = Operation{
 		if m.(*wire.QueueEnqueueRequest).HasKeyLifetime {
 			needs |= wire.CapWorkers
 		}
+		if m.(*wire.QueueEnqueueRequest).HasPriority {
+			needs |= wire.CapJobControl
+		}
+		if m.(*wire.QueueEnqueueRequest).HasGroup {
+			needs |= wire.CapJobControl
+		}
+		if m.(*wire.QueueEnqueueRequest).HasUnique {
+			needs |= wire.CapJobControl
+		}
+		if m.(*wire.QueueEnqueueRequest).HasReplace {
+			needs |= wire.CapJobControl
+		}
+		if m.(*wire.QueueEnqueueRequest).HasKeepFinished {
+			needs |= wire.CapJobControl
+		}
+		if m.(*wire.QueueEnqueueRequest).HasRunAt {
+			needs |= wire.CapJobControl
+		}
 		return needs
 	},
 	Type: wire.TypeQueueEnqueue,
@@ -48,7 +72,7 @@ var QueueEnqueueOperation = Operation{
 
 // QueueEnqueue: store one message. The broker may reject it with queue.bad_request, queue.unauthorized, queue.full,
 // queue.backend_error, queue.sequence_gap, attachment.bad_request, attachment.not_found. (Q-01, Q-02, Q-03, Q-16, Q-17,
-//
+//
 func QueueEnqueue(ctx context.Context, c Caller, request *wire.QueueEnqueueRequest) (reply wire.QueueEnqueueReply, err error) {
 	err = c.Exchange(ctx, &QueueEnqueueOperation, request.Route, request, &reply)
 	return reply, err
@@ -164,6 +188,46 @@ var QueueEnqueueBatchOperation = Operation{
 		if m.(*wire.QueueEnqueueBatchRequest).HasKeyLifetime {
 			needs |= wire.CapWorkers
 		}
+		for i := range m.(*wire.QueueEnqueueBatchRequest).Entries {
+			if item := &m.(*wire.QueueEnqueueBatchRequest).Entries[i]; item.HasPriority {
+				needs |= wire.CapJobControl
+			}
+		}
+		for i := range m.(*wire.QueueEnqueueBatchRequest).Entries {
+			if item := &m.(*wire.QueueEnqueueBatchRequest).Entries[i]; item.HasGroup {
+				needs |= wire.CapJobControl
+			}
+		}
+		for i := range m.(*wire.QueueEnqueueBatchRequest).Entries {
+			if item := &m.(*wire.QueueEnqueueBatchRequest).Entries[i]; item.HasUnique {
+				needs |= wire.CapJobControl
+			}
+		}
+		for i := range m.(*wire.QueueEnqueueBatchRequest).Entries {
+			if item := &m.(*wire.QueueEnqueueBatchRequest).Entries[i]; item.HasReplace {
+				needs |= wire.CapJobControl
+			}
+		}
+		for i := range m.(*wire.QueueEnqueueBatchRequest).Entries {
+			if item := &m.(*wire.QueueEnqueueBatchRequest).Entries[i]; item.HasKeepFinished {
+				needs |= wire.CapJobControl
+			}
+		}
+		for i := range m.(*wire.QueueEnqueueBatchRequest).Entries {
+			if item := &m.(*wire.QueueEnqueueBatchRequest).Entries[i]; item.HasRunAt {
+				needs |= wire.CapJobControl
+			}
+		}
+		for i := range m.(*wire.QueueEnqueueBatchRequest).Entries {
+			if item := &m.(*wire.QueueEnqueueBatchRequest).Entries[i]; item.HasDelayFraction {
+				needs |= wire.CapJobControl
+			}
+		}
+		for i := range m.(*wire.QueueEnqueueBatchRequest).Entries {
+			if item := &m.(*wire.QueueEnqueueBatchRequest).Entries[i]; item.HasExpiresAfterFraction {
+				needs |= wire.CapJobControl
+			}
+		}
 		return needs
 	},
 	Type: wire.TypeQueueEnqueueBatch,
@@ -171,7 +235,7 @@ var QueueEnqueueBatchOperation = Operation{
 
 // QueueEnqueueBatch: store several messages in one queue, all or none. The broker may reject it with queue.bad_request,
 // queue.unauthorized, queue.full, queue.backend_error, queue.sequence_gap, attachment.bad_request,
-// attachment.not_found.
+// attachment.not_found.
 func QueueEnqueueBatch(ctx context.Context, c Caller, request *wire.QueueEnqueueBatchRequest) (reply wire.QueueEnqueueBatchReply, err error) {
 	err = c.Exchange(ctx, &QueueEnqueueBatchOperation, request.Route, request, &reply)
 	return reply, err
@@ -224,6 +288,11 @@ var QueueSettleOperation = Operation{
 	Name:   "queue.settle",
 	Needs: func(m Message) (needs wire.Capabilities) {
 		needs |= wire.CapJobs
+		for i := range m.(*wire.QueueSettleRequest).Settlements {
+			if item := &m.(*wire.QueueSettleRequest).Settlements[i]; item.HasResult {
+				needs |= wire.CapJobControl
+			}
+		}
 		return needs
 	},
 	Type: wire.TypeQueueSettle,
@@ -263,13 +332,17 @@ var QueueRemoveOperation = Operation{
 	Name:   "queue.cancel",
 	Needs: func(m Message) (needs wire.Capabilities) {
 		needs |= wire.CapJobs
+		if m.(*wire.QueueRemoveRequest).HasForce {
+			needs |= wire.CapJobControl
+		}
 		return needs
 	},
 	Type: wire.TypeQueueRemove,
 }
 
-// QueueRemove: remove a message that is ready or delayed. The broker may reject it with queue.bad_request,
-// queue.unauthorized, queue.full, queue.message_not_found, queue.message_not_waiting, queue.backend_error.
+// QueueRemove: remove a message that is waiting, or with force one that is reserved. The broker may reject it with
+// queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.message_not_waiting,
+// queue.backend_error.
 func QueueRemove(ctx context.Context, c Caller, request *wire.QueueRemoveRequest) (reply wire.QueueRemoveReply, err error) {
 	err = c.Exchange(ctx, &QueueRemoveOperation, request.Route, request, &reply)
 	return reply, err
@@ -312,6 +385,123 @@ var QueueKeyLimitsOperation = Operation{
 // queue.unauthorized, queue.full.
 func QueueKeyLimits(ctx context.Context, c Caller, request *wire.QueueKeyLimitsRequest) (reply wire.QueueKeyLimitsReply, err error) {
 	err = c.Exchange(ctx, &QueueKeyLimitsOperation, request.Route, request, &reply)
+	return reply, err
+}
+
+// QueueConfigureOperation is what is known of QueueConfigure.
+var QueueConfigureOperation = Operation{
+	Check:  checkQueueRoute,
+	Domain: "queue",
+	Name:   "queue.configure",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapJobControl
+		return needs
+	},
+	Type: wire.TypeQueueConfigure,
+}
+
+// QueueConfigure: change the settings of a queue's policy that are given. The broker may reject it with
+// queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+func QueueConfigure(ctx context.Context, c Caller, request *wire.QueueConfigureRequest) (reply wire.QueueConfigureReply, err error) {
+	err = c.Exchange(ctx, &QueueConfigureOperation, request.Route, request, &reply)
+	return reply, err
+}
+
+// QueueInfoOperation is what is known of QueueInfo.
+var QueueInfoOperation = Operation{
+	Check:  checkQueueRoute,
+	Domain: "queue",
+	Name:   "queue.info",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapJobControl
+		return needs
+	},
+	ReadOnly: true,
+	Type:     wire.TypeQueueInfo,
+}
+
+// QueueInfo: read the policy and the counts of a queue. The broker may reject it with queue.bad_request,
+// queue.unauthorized, queue.full.
+func QueueInfo(ctx context.Context, c Caller, request *wire.QueueInfoRequest) (reply wire.QueueInfoReply, err error) {
+	err = c.Exchange(ctx, &QueueInfoOperation, request.Route, request, &reply)
+	return reply, err
+}
+
+// QueuePurgeOperation is what is known of QueuePurge.
+var QueuePurgeOperation = Operation{
+	Check:  checkQueueRoute,
+	Domain: "queue",
+	Name:   "queue.purge",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapJobControl
+		return needs
+	},
+	Type: wire.TypeQueuePurge,
+}
+
+// QueuePurge: remove every message and every record of a queue. The broker may reject it with queue.bad_request,
+// queue.unauthorized, queue.full, queue.backend_error.
+func QueuePurge(ctx context.Context, c Caller, request *wire.QueuePurgeRequest) (reply wire.QueuePurgeReply, err error) {
+	err = c.Exchange(ctx, &QueuePurgeOperation, request.Route, request, &reply)
+	return reply, err
+}
+
+// QueueGetOperation is what is known of QueueGet.
+var QueueGetOperation = Operation{
+	Check:  checkQueueRoute,
+	Domain: "queue",
+	Name:   "queue.get",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapJobControl
+		return needs
+	},
+	ReadOnly: true,
+	Type:     wire.TypeQueueGet,
+}
+
+// QueueGet: read the record of a job. The broker may reject it with queue.bad_request, queue.unauthorized, queue.full,
+// storage.corrupt.
+func QueueGet(ctx context.Context, c Caller, request *wire.QueueGetRequest) (reply wire.QueueGetReply, err error) {
+	err = c.Exchange(ctx, &QueueGetOperation, request.Route, request, &reply)
+	return reply, err
+}
+
+// QueueWaitOperation is what is known of QueueWait.
+var QueueWaitOperation = Operation{
+	Check:  checkQueueRoute,
+	Domain: "queue",
+	Name:   "queue.wait",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapJobControl
+		return needs
+	},
+	ReadOnly: true,
+	Type:     wire.TypeQueueWait,
+}
+
+// QueueWait: read the record of a job once it has finished. The broker may reject it with queue.bad_request,
+// queue.unauthorized, queue.full, request.cancelled, storage.corrupt.
+func QueueWait(ctx context.Context, c Caller, request *wire.QueueWaitRequest) (reply wire.QueueWaitReply, err error) {
+	err = c.Exchange(ctx, &QueueWaitOperation, request.Route, request, &reply)
+	return reply, err
+}
+
+// QueueProgressOperation is what is known of QueueProgress.
+var QueueProgressOperation = Operation{
+	Check:  checkQueueRoute,
+	Domain: "queue",
+	Name:   "queue.progress",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapJobControl
+		return needs
+	},
+	Type: wire.TypeQueueProgress,
+}
+
+// QueueProgress: report how far a reserved job has come. The broker may reject it with queue.bad_request,
+// queue.unauthorized, queue.full, queue.inflight_expired, queue.message_not_found.
+func QueueProgress(ctx context.Context, c Caller, request *wire.QueueProgressRequest) (reply wire.QueueProgressReply, err error) {
+	err = c.Exchange(ctx, &QueueProgressOperation, request.Route, request, &reply)
 	return reply, err
 }
 

@@ -142,6 +142,27 @@ var ScheduleDefineOperation = Operation{
 	Name:   "schedule.define",
 	Needs: func(m Message) (needs wire.Capabilities) {
 		needs |= wire.CapScheduleJobs
+		if m.(*wire.ScheduleDefineRequest).HasMaxAttempts {
+			needs |= wire.CapJobControl
+		}
+		if m.(*wire.ScheduleDefineRequest).HasExpiresAfter {
+			needs |= wire.CapJobControl
+		}
+		if m.(*wire.ScheduleDefineRequest).HasPriority {
+			needs |= wire.CapJobControl
+		}
+		if m.(*wire.ScheduleDefineRequest).HasGroup {
+			needs |= wire.CapJobControl
+		}
+		if m.(*wire.ScheduleDefineRequest).HasUnique {
+			needs |= wire.CapJobControl
+		}
+		if m.(*wire.ScheduleDefineRequest).HasReplace {
+			needs |= wire.CapJobControl
+		}
+		if m.(*wire.ScheduleDefineRequest).HasKeepFinished {
+			needs |= wire.CapJobControl
+		}
 		return needs
 	},
 	Type: wire.TypeScheduleDefine,
@@ -149,7 +170,7 @@ var ScheduleDefineOperation = Operation{
 
 // ScheduleDefine: store a definition with its options, in place of any with the same route. The broker may reject it
 // with schedule.parse_error, schedule.unauthorized, schedule.backend_error, schedule.invalid_cron,
-// schedule.invalid_target, schedule.limit, schedule.timeout. (H-14, H-15, H-16, H-17)
+// schedule.invalid_target, schedule.limit, schedule.timeout. (H-14, H-15, H-16, H-17, H-21)
 func ScheduleDefine(ctx context.Context, c Caller, request *wire.ScheduleDefineRequest) (reply wire.ScheduleDefineReply, err error) {
 	err = c.Exchange(ctx, &ScheduleDefineOperation, request.Route, request, &reply)
 	return reply, err

@@ -309,11 +309,18 @@ const (
 	OpScheduleSubscribe  = "schedule.subscribe"   // Subscribe to schedule occurrences.
 	OpLeaseQuery         = "lease.query"          // Who holds one route, and how many wait for it.
 	OpQueueSend          = "queue.send"           // Store one message.
+	OpQueueSubmit        = "queue.submit"         // Store one message.
 	OpQueueSendMany      = "queue.send_many"      // Store several messages in one queue, all or none.
+	OpQueueSubmitMany    = "queue.submit_many"    // Store several messages in one queue, all or none.
 	OpQueuePeek          = "queue.peek"           // Read one page of a queue's messages without reserving them.
-	OpQueueCancel        = "queue.cancel"         // Remove a message that is ready or delayed.
+	OpQueueCancel        = "queue.cancel"         // Remove a message that is waiting, or with force one that is reserved.
 	OpQueueReadBody      = "queue.read_body"      // Read the body of one message, in any state.
 	OpQueueKeyLimits     = "queue.key_limits"     // Read how long the broker remembers idempotency keys.
+	OpQueueConfigure     = "queue.configure"      // Change the settings of a queue's policy that are given.
+	OpQueueInfo          = "queue.info"           // Read the policy and the counts of a queue.
+	OpQueuePurge         = "queue.purge"          // Remove every message and every record of a queue.
+	OpQueueGet           = "queue.get"            // Read the record of a job.
+	OpQueueWait          = "queue.wait"           // Read the record of a job once it has finished.
 	OpStreamDelete       = "stream.delete"        // Remove a resource with all its records.
 	OpStreamLocate       = "stream.locate"        // Find the position of the end, or of a time.
 	OpScheduleCreate     = "schedule.create"      // Store a definition, in place of one with the same route.
@@ -604,7 +611,7 @@ const (
 )
 
 // Understood are the capabilities of the generated clients, and of the later fields that generated code reads.
-const Understood wire.Capabilities = wire.CapTransfer
+const Understood wire.Capabilities = wire.CapJobControl | wire.CapTransfer
 
 // Scheme begins an address for TCP. A port and a path that an address leaves out are those of the default listeners.
 const (

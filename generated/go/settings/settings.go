@@ -50,7 +50,7 @@ const (
 	AdminPathHistory             = "/v1/history"              // request counts and latencies of the last admin_history_samples_max intervals of 2 seconds. They are kept in memory
 	AdminPathKVKeys              = "/v1/kv/keys"              // the keys of a keyspace with their values, versions and expiry
 	AdminPathQueueMessages       = "/v1/queues/messages"      // the messages of a queue with their bodies, headers and last errors. Nothing is reserved. One listing runs at a time; others wait for it
-	AdminPathQueueCancel         = "/v1/queues/cancel"        // removes messages that are ready or delayed. Reserved messages and dead letters stay, and are not counted
+	AdminPathQueueCancel         = "/v1/queues/cancel"        // removes messages that are ready, delayed or blocked. Reserved messages and dead letters stay, and are not counted
 	AdminPathStreamRecords       = "/v1/streams/records"      // the records of a stream that are synced to disk
 	AdminPathBackup              = "/v1/backup"               // one consistent copy of all durable data, for fitzd restore
 	AdminPathKVRoutes            = "/v1/kv/routes"            // a family's keyspaces with their sizes. This reads every matching keyspace. One listing runs at a time; others wait for it
@@ -58,7 +58,7 @@ const (
 	AdminPathDeadLetters         = "/v1/queues/dead"          // dead letters with their bodies. One listing runs at a time; others wait for it
 	AdminPathDeadRetry           = "/v1/queues/dead/retry"    // requeues dead letters, resets their attempt counts and removes their expiry
 	AdminPathDeadDrop            = "/v1/queues/dead/drop"     // removes dead letters
-	AdminPathQueuePurge          = "/v1/queues/purge"         // removes every message of a queue, reserved ones too
+	AdminPathQueuePurge          = "/v1/queues/purge"         // removes every message of a queue, reserved ones too, and the records of its finished jobs
 	AdminPathStreams             = "/v1/streams"              // streams of a family with their offsets. One listing runs at a time; others wait for it
 	AdminPathStreamDrop          = "/v1/streams/drop"         // removes records from the front of streams
 	AdminPathSchedules           = "/v1/schedules"            // a family's schedules with their next and last run times. One listing runs at a time; others wait for it

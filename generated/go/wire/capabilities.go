@@ -47,10 +47,12 @@ const (
 	CapTickets Capabilities = 1 << 26
 	// CapTokenRefresh: TOKEN_NEEDED and NEW_TOKEN, with which an open session gets a new JWT.
 	CapTokenRefresh Capabilities = 1 << 27
+	// CapJobControl: policies of queues; priorities, groups, unique keys and records of jobs; delays in milliseconds.
+	CapJobControl Capabilities = 1 << 28
 )
 
 // AnnouncedCapabilities are the bits that a broker of this specification announces.
-const AnnouncedCapabilities = CapCorrelation | CapSessionMetadata | CapKVScanExclusive | CapRPCCancellation | CapLifecycle | CapLiveInventory | CapTransfer | CapJobs | CapScheduleJobs | CapSlowHandlers | CapOneRequest | CapCommits | CapLevels | CapWorkers | CapTickets | CapTokenRefresh
+const AnnouncedCapabilities = CapCorrelation | CapSessionMetadata | CapKVScanExclusive | CapRPCCancellation | CapLifecycle | CapLiveInventory | CapTransfer | CapJobs | CapScheduleJobs | CapSlowHandlers | CapOneRequest | CapCommits | CapLevels | CapWorkers | CapTickets | CapTokenRefresh | CapJobControl
 
 // Has reports whether all bits of other are set.
 func (c Capabilities) Has(other Capabilities) bool {
@@ -100,6 +102,8 @@ func capabilityName(bit Capabilities) string {
 		return "tickets"
 	case CapTokenRefresh:
 		return "token_refresh"
+	case CapJobControl:
+		return "job_control"
 	}
 	return "bit " + strconv.Itoa(bits.TrailingZeros64(uint64(bit)))
 }
@@ -212,6 +216,12 @@ var Permissions = []Permission{
 	{TypeQueueRemove, "queue.cancel", "queue", AccessWrite, false},
 	{TypeQueueReadBody, "queue.read_body", "queue", AccessConsume, false},
 	{TypeQueueKeyLimits, "queue.key_limits", "queue", AccessSend, false},
+	{TypeQueueConfigure, "queue.configure", "queue", AccessAll, false},
+	{TypeQueueInfo, "queue.info", "queue", AccessRead, false},
+	{TypeQueuePurge, "queue.purge", "queue", AccessAll, false},
+	{TypeQueueGet, "queue.get", "queue", AccessWrite, false},
+	{TypeQueueWait, "queue.wait", "queue", AccessWrite, false},
+	{TypeQueueProgress, "queue.progress", "queue", AccessConsume, false},
 	{TypeStreamBegin, "stream.begin", "stream", AccessWrite, false},
 	{TypeStreamRead, "stream.read", "stream", AccessRead, false},
 	{TypeStreamLast, "stream.last", "stream", AccessRead, false},

@@ -252,6 +252,218 @@ func (v *CommitFileView) read(r *codec.Reader) {
 	v.Size = r.U64(&fieldCommitFile_Size)
 }
 
+// CommitPartJobControl is a part of other values. The fields of one part that need job_control.
+type CommitPartJobControl struct {
+	// The item, from 0.
+	Index uint32
+	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100, on
+	// the wire only with HasPriority.
+	Priority    int32
+	HasPriority bool
+	// Jobs of one group run one at a time, in the order of sending, while groups take turns; at most queue_group_bytes_max
+	// bytes, on the wire only with HasGroup.
+	Group    string
+	HasGroup bool
+	// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned; at most
+	// queue_unique_bytes_max bytes, on the wire only with HasUnique.
+	Unique    string
+	HasUnique bool
+	// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It needs
+	// write access; on the wire only with HasReplace.
+	Replace    bool
+	HasReplace bool
+	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in milliseconds,
+	// at most queue_keep_ms_max, on the wire only with HasKeepFinished.
+	KeepFinished    uint64
+	HasKeepFinished bool
+	// When the job becomes ready, instead of a delay. A time in the past means now; on the wire only with HasRunAt.
+	RunAt    uint64
+	HasRunAt bool
+	// Added to the delay; in milliseconds, 1 to 999, on the wire only with HasDelayFraction.
+	DelayFraction    uint32
+	HasDelayFraction bool
+	// Added to expires_after; in milliseconds, 1 to 999, on the wire only with HasExpiresAfterFraction.
+	ExpiresAfterFraction    uint32
+	HasExpiresAfterFraction bool
+	// The reservation. Without it, the session tells whether the commit comes from the holder; on the wire only with
+	// HasToken.
+	Token    uint64
+	HasToken bool
+	// It becomes part of the job's record; at most queue_result_bytes_max bytes, on the wire only with HasResult.
+	Result    []byte
+	HasResult bool
+}
+
+// Sizes of a CommitPartJobControl on the wire, in bytes. The largest is derived from the bounds.
+const (
+	CommitPartJobControlMinSize = 14
+	CommitPartJobControlMaxSize = 20671
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *CommitPartJobControl) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueCommitPartJobControl)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *CommitPartJobControl) DecodeValue(value []byte) error {
+	var v CommitPartJobControlView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *CommitPartJobControl) write(w *codec.Writer) {
+	w.U32(m.Index)
+	w.Bool(m.HasPriority)
+	if m.HasPriority {
+		w.I32(m.Priority)
+		w.SignedRange(&fieldCommitPartJobControl_Priority, int64(m.Priority), -100, 100)
+	}
+	w.Bool(m.HasGroup)
+	if m.HasGroup {
+		w.String(&fieldCommitPartJobControl_Group, m.Group, bounds.QueueGroupBytesMax)
+	}
+	w.Bool(m.HasUnique)
+	if m.HasUnique {
+		w.String(&fieldCommitPartJobControl_Unique, m.Unique, bounds.QueueUniqueBytesMax)
+	}
+	w.Bool(m.HasReplace)
+	if m.HasReplace {
+		w.Bool(m.Replace)
+	}
+	w.Bool(m.HasKeepFinished)
+	if m.HasKeepFinished {
+		w.U64(m.KeepFinished)
+		w.Range(&fieldCommitPartJobControl_KeepFinished, m.KeepFinished, 0, bounds.QueueKeepMsMax)
+	}
+	w.Bool(m.HasRunAt)
+	if m.HasRunAt {
+		w.U64(m.RunAt)
+	}
+	w.Bool(m.HasDelayFraction)
+	if m.HasDelayFraction {
+		w.U32(m.DelayFraction)
+		w.Range(&fieldCommitPartJobControl_DelayFraction, uint64(m.DelayFraction), 1, 999)
+	}
+	w.Bool(m.HasExpiresAfterFraction)
+	if m.HasExpiresAfterFraction {
+		w.U32(m.ExpiresAfterFraction)
+		w.Range(&fieldCommitPartJobControl_ExpiresAfterFraction, uint64(m.ExpiresAfterFraction), 1, 999)
+	}
+	w.Bool(m.HasToken)
+	if m.HasToken {
+		w.U64(m.Token)
+	}
+	w.Bool(m.HasResult)
+	if m.HasResult {
+		w.Bytes(&fieldCommitPartJobControl_Result, m.Result, bounds.QueueResultBytesMax)
+	}
+}
+
+// CommitPartJobControlView is a CommitPartJobControl whose text, bytes and lists alias the value that it was read from.
+type CommitPartJobControlView struct {
+	Index                   uint32
+	Priority                int32
+	HasPriority             bool
+	Group                   []byte
+	HasGroup                bool
+	Unique                  []byte
+	HasUnique               bool
+	Replace                 bool
+	HasReplace              bool
+	KeepFinished            uint64
+	HasKeepFinished         bool
+	RunAt                   uint64
+	HasRunAt                bool
+	DelayFraction           uint32
+	HasDelayFraction        bool
+	ExpiresAfterFraction    uint32
+	HasExpiresAfterFraction bool
+	Token                   uint64
+	HasToken                bool
+	Result                  []byte
+	HasResult               bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *CommitPartJobControlView) DecodeValue(value []byte) error {
+	*v = CommitPartJobControlView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueCommitPartJobControl)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *CommitPartJobControlView) Owned() CommitPartJobControl {
+	return CommitPartJobControl{
+		Index:                   v.Index,
+		Priority:                v.Priority,
+		HasPriority:             v.HasPriority,
+		Group:                   string(v.Group),
+		HasGroup:                v.HasGroup,
+		Unique:                  string(v.Unique),
+		HasUnique:               v.HasUnique,
+		Replace:                 v.Replace,
+		HasReplace:              v.HasReplace,
+		KeepFinished:            v.KeepFinished,
+		HasKeepFinished:         v.HasKeepFinished,
+		RunAt:                   v.RunAt,
+		HasRunAt:                v.HasRunAt,
+		DelayFraction:           v.DelayFraction,
+		HasDelayFraction:        v.HasDelayFraction,
+		ExpiresAfterFraction:    v.ExpiresAfterFraction,
+		HasExpiresAfterFraction: v.HasExpiresAfterFraction,
+		Token:                   v.Token,
+		HasToken:                v.HasToken,
+		Result:                  append([]byte(nil), v.Result...),
+		HasResult:               v.HasResult,
+	}
+}
+
+func (v *CommitPartJobControlView) read(r *codec.Reader) {
+	v.Index = r.U32(&fieldCommitPartJobControl_Index)
+	if v.HasPriority = r.Bool(&fieldCommitPartJobControl_Priority); v.HasPriority {
+		v.Priority = r.I32(&fieldCommitPartJobControl_Priority)
+		r.SignedRange(&fieldCommitPartJobControl_Priority, int64(v.Priority), -100, 100)
+	}
+	if v.HasGroup = r.Bool(&fieldCommitPartJobControl_Group); v.HasGroup {
+		v.Group = r.String(&fieldCommitPartJobControl_Group, bounds.QueueGroupBytesMax)
+	}
+	if v.HasUnique = r.Bool(&fieldCommitPartJobControl_Unique); v.HasUnique {
+		v.Unique = r.String(&fieldCommitPartJobControl_Unique, bounds.QueueUniqueBytesMax)
+	}
+	if v.HasReplace = r.Bool(&fieldCommitPartJobControl_Replace); v.HasReplace {
+		v.Replace = r.Bool(&fieldCommitPartJobControl_Replace)
+	}
+	if v.HasKeepFinished = r.Bool(&fieldCommitPartJobControl_KeepFinished); v.HasKeepFinished {
+		v.KeepFinished = r.U64(&fieldCommitPartJobControl_KeepFinished)
+		r.Range(&fieldCommitPartJobControl_KeepFinished, v.KeepFinished, 0, bounds.QueueKeepMsMax)
+	}
+	if v.HasRunAt = r.Bool(&fieldCommitPartJobControl_RunAt); v.HasRunAt {
+		v.RunAt = r.U64(&fieldCommitPartJobControl_RunAt)
+	}
+	if v.HasDelayFraction = r.Bool(&fieldCommitPartJobControl_DelayFraction); v.HasDelayFraction {
+		v.DelayFraction = r.U32(&fieldCommitPartJobControl_DelayFraction)
+		r.Range(&fieldCommitPartJobControl_DelayFraction, uint64(v.DelayFraction), 1, 999)
+	}
+	if v.HasExpiresAfterFraction = r.Bool(&fieldCommitPartJobControl_ExpiresAfterFraction); v.HasExpiresAfterFraction {
+		v.ExpiresAfterFraction = r.U32(&fieldCommitPartJobControl_ExpiresAfterFraction)
+		r.Range(&fieldCommitPartJobControl_ExpiresAfterFraction, uint64(v.ExpiresAfterFraction), 1, 999)
+	}
+	if v.HasToken = r.Bool(&fieldCommitPartJobControl_Token); v.HasToken {
+		v.Token = r.U64(&fieldCommitPartJobControl_Token)
+	}
+	if v.HasResult = r.Bool(&fieldCommitPartJobControl_Result); v.HasResult {
+		v.Result = r.Bytes(&fieldCommitPartJobControl_Result, bounds.QueueResultBytesMax)
+	}
+}
+
 // CommitPartPut is a part of other values. Set the value of a key. The result is its version.
 type CommitPartPut struct {
 	// The keyspace; at most route_bytes_max bytes.
@@ -676,7 +888,8 @@ func (v *CommitPartAppendView) read(r *codec.Reader) {
 	}
 }
 
-// CommitPartSend is a part of other values. Store one message. The result is its ID.
+// CommitPartSend is a part of other values. Store one message. The result is its ID, or that of the unfinished job with
+// its unique key.
 type CommitPartSend struct {
 	// The queue; at most route_bytes_max bytes.
 	Route string
@@ -696,6 +909,38 @@ type CommitPartSend struct {
 	// HasExpiresAfter.
 	ExpiresAfter    uint64
 	HasExpiresAfter bool
+	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100, on
+	// the wire only with HasPriority and only in the carrier of a list.
+	Priority    int32
+	HasPriority bool
+	// Jobs of one group run one at a time, in the order of sending, while groups take turns; at most queue_group_bytes_max
+	// bytes, on the wire only with HasGroup and only in the carrier of a list.
+	Group    string
+	HasGroup bool
+	// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned; at most
+	// queue_unique_bytes_max bytes, on the wire only with HasUnique and only in the carrier of a list.
+	Unique    string
+	HasUnique bool
+	// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It needs
+	// write access; on the wire only with HasReplace and only in the carrier of a list.
+	Replace    bool
+	HasReplace bool
+	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in milliseconds,
+	// at most queue_keep_ms_max, on the wire only with HasKeepFinished and only in the carrier of a list.
+	KeepFinished    uint64
+	HasKeepFinished bool
+	// When the job becomes ready, instead of a delay. A time in the past means now; on the wire only with HasRunAt and only
+	// in the carrier of a list.
+	RunAt    uint64
+	HasRunAt bool
+	// Added to the delay; in milliseconds, 1 to 999, on the wire only with HasDelayFraction and only in the carrier of a
+	// list.
+	DelayFraction    uint32
+	HasDelayFraction bool
+	// Added to expires_after; in milliseconds, 1 to 999, on the wire only with HasExpiresAfterFraction and only in the
+	// carrier of a list.
+	ExpiresAfterFraction    uint32
+	HasExpiresAfterFraction bool
 }
 
 // Sizes of a CommitPartSend on the wire, in bytes. The largest is derived from the bounds.
@@ -746,16 +991,32 @@ func (m *CommitPartSend) write(w *codec.Writer) {
 
 // CommitPartSendView is a CommitPartSend whose text, bytes and lists alias the value that it was read from.
 type CommitPartSendView struct {
-	Route           []byte
-	Body            []byte
-	Delay           uint64
-	HasDelay        bool
-	Headers         CommitHeaderList
-	HasHeaders      bool
-	MaxAttempts     uint32
-	HasMaxAttempts  bool
-	ExpiresAfter    uint64
-	HasExpiresAfter bool
+	Route                   []byte
+	Body                    []byte
+	Delay                   uint64
+	HasDelay                bool
+	Headers                 CommitHeaderList
+	HasHeaders              bool
+	MaxAttempts             uint32
+	HasMaxAttempts          bool
+	ExpiresAfter            uint64
+	HasExpiresAfter         bool
+	Priority                int32
+	HasPriority             bool
+	Group                   []byte
+	HasGroup                bool
+	Unique                  []byte
+	HasUnique               bool
+	Replace                 bool
+	HasReplace              bool
+	KeepFinished            uint64
+	HasKeepFinished         bool
+	RunAt                   uint64
+	HasRunAt                bool
+	DelayFraction           uint32
+	HasDelayFraction        bool
+	ExpiresAfterFraction    uint32
+	HasExpiresAfterFraction bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -770,16 +1031,32 @@ func (v *CommitPartSendView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *CommitPartSendView) Owned() CommitPartSend {
 	return CommitPartSend{
-		Route:           string(v.Route),
-		Body:            append([]byte(nil), v.Body...),
-		Delay:           v.Delay,
-		HasDelay:        v.HasDelay,
-		Headers:         v.Headers.Owned(),
-		HasHeaders:      v.HasHeaders,
-		MaxAttempts:     v.MaxAttempts,
-		HasMaxAttempts:  v.HasMaxAttempts,
-		ExpiresAfter:    v.ExpiresAfter,
-		HasExpiresAfter: v.HasExpiresAfter,
+		Route:                   string(v.Route),
+		Body:                    append([]byte(nil), v.Body...),
+		Delay:                   v.Delay,
+		HasDelay:                v.HasDelay,
+		Headers:                 v.Headers.Owned(),
+		HasHeaders:              v.HasHeaders,
+		MaxAttempts:             v.MaxAttempts,
+		HasMaxAttempts:          v.HasMaxAttempts,
+		ExpiresAfter:            v.ExpiresAfter,
+		HasExpiresAfter:         v.HasExpiresAfter,
+		Priority:                v.Priority,
+		HasPriority:             v.HasPriority,
+		Group:                   string(v.Group),
+		HasGroup:                v.HasGroup,
+		Unique:                  string(v.Unique),
+		HasUnique:               v.HasUnique,
+		Replace:                 v.Replace,
+		HasReplace:              v.HasReplace,
+		KeepFinished:            v.KeepFinished,
+		HasKeepFinished:         v.HasKeepFinished,
+		RunAt:                   v.RunAt,
+		HasRunAt:                v.HasRunAt,
+		DelayFraction:           v.DelayFraction,
+		HasDelayFraction:        v.HasDelayFraction,
+		ExpiresAfterFraction:    v.ExpiresAfterFraction,
+		HasExpiresAfterFraction: v.HasExpiresAfterFraction,
 	}
 }
 
@@ -810,6 +1087,14 @@ type CommitPartComplete struct {
 	MessageID uint64
 	// From its delivery.
 	SentAt uint64
+	// The reservation. Without it, the session tells whether the commit comes from the holder; on the wire only with
+	// HasToken and only in the carrier of a list.
+	Token    uint64
+	HasToken bool
+	// It becomes part of the job's record; at most queue_result_bytes_max bytes, on the wire only with HasResult and only
+	// in the carrier of a list.
+	Result    []byte
+	HasResult bool
 }
 
 // Sizes of a CommitPartComplete on the wire, in bytes. The largest is derived from the bounds.
@@ -846,6 +1131,10 @@ type CommitPartCompleteView struct {
 	Route     []byte
 	MessageID uint64
 	SentAt    uint64
+	Token     uint64
+	HasToken  bool
+	Result    []byte
+	HasResult bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -863,6 +1152,10 @@ func (v *CommitPartCompleteView) Owned() CommitPartComplete {
 		Route:     string(v.Route),
 		MessageID: v.MessageID,
 		SentAt:    v.SentAt,
+		Token:     v.Token,
+		HasToken:  v.HasToken,
+		Result:    append([]byte(nil), v.Result...),
+		HasResult: v.HasResult,
 	}
 }
 
@@ -887,7 +1180,7 @@ const (
 	CommitPartKindCheck CommitPartKind = 3
 	// CommitPartKindAppend: append one record. The result is its offset.
 	CommitPartKindAppend CommitPartKind = 4
-	// CommitPartKindSend: store one message. The result is its ID.
+	// CommitPartKindSend: store one message. The result is its ID, or that of the unfinished job with its unique key.
 	CommitPartKindSend CommitPartKind = 5
 	// CommitPartKindComplete: remove a message in any state, and fail if it is gone. The result is 0.
 	CommitPartKindComplete CommitPartKind = 6
@@ -1318,23 +1611,30 @@ func (m *CommitApplyRequest) DecodeValue(value []byte) error {
 }
 
 func (m *CommitApplyRequest) write(w *codec.Writer) {
+	carrierPartsJobControl := carryCommitPartJobControl(m.Parts)
 	writeCommitPartList(w, &fieldCommitApplyRequest_Parts, codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax}, m.Parts)
 	w.Bool(m.HasFence)
 	if m.HasFence {
 		m.Fence.write(w)
 	}
 	w.U32(m.Wait)
-	if m.HasFiles || m.HasUpload {
+	if m.HasFiles || m.HasUpload || len(carrierPartsJobControl) != 0 {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
 		writeCommitFileList(w, &fieldCommitApplyRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
-	if m.HasUpload {
+	if m.HasUpload || len(carrierPartsJobControl) != 0 {
 		w.Bool(m.HasUpload)
 	}
 	if m.HasUpload {
 		w.UUID(m.Upload)
+	}
+	if len(carrierPartsJobControl) != 0 {
+		w.Bool(len(carrierPartsJobControl) != 0)
+	}
+	if len(carrierPartsJobControl) != 0 {
+		writeCommitPartJobControlList(w, &fieldCommitApplyRequest_PartsJobControl, codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax}, carrierPartsJobControl)
 	}
 }
 
@@ -1390,6 +1690,13 @@ func (v *CommitApplyRequestView) read(r *codec.Reader) {
 	}
 	if v.HasUpload {
 		v.Upload = r.UUID(&fieldCommitApplyRequest_Upload)
+	}
+	if r.More() && r.Bool(&fieldCommitApplyRequest_PartsJobControl) {
+		start := r.Offset()
+		var carrier CommitPartJobControlList
+		carrier.read(r, &fieldCommitApplyRequest_PartsJobControl, codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax})
+		v.Parts.laterJobControl = carrier.list
+		r.Carrier(&fieldCommitApplyRequest_PartsJobControl, start, v.Parts.fitsJobControl())
 	}
 }
 
@@ -1695,9 +2002,67 @@ func writeCommitFileList(w *codec.Writer, f *codec.Field, shape codec.ListShape,
 	w.ListEnd(f, start, shape)
 }
 
+// CommitPartJobControlList is a list inside a received value. It was checked when it was read.
+type CommitPartJobControlList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l CommitPartJobControlList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l CommitPartJobControlList) All() iter.Seq[CommitPartJobControlView] {
+	return func(yield func(CommitPartJobControlView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item CommitPartJobControlView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l CommitPartJobControlList) Owned() []CommitPartJobControl {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]CommitPartJobControl, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *CommitPartJobControlList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, CommitPartJobControlMinSize, shape)
+	for walk.Next(r) {
+		var item CommitPartJobControlView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+func writeCommitPartJobControlList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []CommitPartJobControl) {
+	start := w.Offset()
+	if !w.ListStart(f, len(items), shape) {
+		return
+	}
+	for i := range items {
+		w.ListItem(shape)
+		items[i].write(w)
+	}
+	w.ListEnd(f, start, shape)
+}
+
 // CommitPartList is a list inside a received value. It was checked when it was read.
 type CommitPartList struct {
-	list codec.List
+	list            codec.List
+	laterJobControl codec.List
 }
 
 // Len returns the number of elements.
@@ -1709,9 +2074,13 @@ func (l CommitPartList) Len() int {
 func (l CommitPartList) All() iter.Seq[CommitPartView] {
 	return func(yield func(CommitPartView) bool) {
 		r, walk := l.list.Walk()
-		for walk.Next(&r) {
+		laterJobControl := l.laterJobControl.Elements()
+		for index := uint32(0); walk.Next(&r); index++ {
 			var item CommitPartView
 			item.read(&r)
+			if laterJobControl.AtIndex(index) {
+				item.mergeJobControl(&laterJobControl)
+			}
 			if !yield(item) {
 				return
 			}
@@ -1750,4 +2119,70 @@ func writeCommitPartList(w *codec.Writer, f *codec.Field, shape codec.ListShape,
 		items[i].write(w)
 	}
 	w.ListEnd(f, start, shape)
+}
+
+// carryCommitPartJobControl returns an element for each item that has any of its fields.
+func carryCommitPartJobControl(items []CommitPart) (carrier []CommitPartJobControl) {
+	for i := range items {
+		switch items[i].Kind {
+		case CommitPartKindSend:
+			if from := &items[i].Send; from.HasPriority || from.HasGroup || from.HasUnique || from.HasReplace || from.HasKeepFinished || from.HasRunAt || from.HasDelayFraction || from.HasExpiresAfterFraction {
+				element := CommitPartJobControl{Index: uint32(i)}
+				element.Priority, element.HasPriority = from.Priority, from.HasPriority
+				element.Group, element.HasGroup = from.Group, from.HasGroup
+				element.Unique, element.HasUnique = from.Unique, from.HasUnique
+				element.Replace, element.HasReplace = from.Replace, from.HasReplace
+				element.KeepFinished, element.HasKeepFinished = from.KeepFinished, from.HasKeepFinished
+				element.RunAt, element.HasRunAt = from.RunAt, from.HasRunAt
+				element.DelayFraction, element.HasDelayFraction = from.DelayFraction, from.HasDelayFraction
+				element.ExpiresAfterFraction, element.HasExpiresAfterFraction = from.ExpiresAfterFraction, from.HasExpiresAfterFraction
+				carrier = append(carrier, element)
+			}
+		case CommitPartKindComplete:
+			if from := &items[i].Complete; from.HasToken || from.HasResult {
+				element := CommitPartJobControl{Index: uint32(i)}
+				element.Token, element.HasToken = from.Token, from.HasToken
+				element.Result, element.HasResult = from.Result, from.HasResult
+				carrier = append(carrier, element)
+			}
+		}
+	}
+	return carrier
+}
+
+// mergeJobControl reads an element of a checked carrier into v, and reports whether v has all the fields that it sets.
+func (v *CommitPartView) mergeJobControl(r *codec.Reader) bool {
+	var item CommitPartJobControlView
+	item.read(r)
+	switch v.Kind {
+	case CommitPartKindSend:
+		v.Send.Priority, v.Send.HasPriority = item.Priority, item.HasPriority
+		v.Send.Group, v.Send.HasGroup = item.Group, item.HasGroup
+		v.Send.Unique, v.Send.HasUnique = item.Unique, item.HasUnique
+		v.Send.Replace, v.Send.HasReplace = item.Replace, item.HasReplace
+		v.Send.KeepFinished, v.Send.HasKeepFinished = item.KeepFinished, item.HasKeepFinished
+		v.Send.RunAt, v.Send.HasRunAt = item.RunAt, item.HasRunAt
+		v.Send.DelayFraction, v.Send.HasDelayFraction = item.DelayFraction, item.HasDelayFraction
+		v.Send.ExpiresAfterFraction, v.Send.HasExpiresAfterFraction = item.ExpiresAfterFraction, item.HasExpiresAfterFraction
+		return !(item.HasToken || item.HasResult)
+	case CommitPartKindComplete:
+		v.Complete.Token, v.Complete.HasToken = item.Token, item.HasToken
+		v.Complete.Result, v.Complete.HasResult = item.Result, item.HasResult
+		return !(item.HasPriority || item.HasGroup || item.HasUnique || item.HasReplace || item.HasKeepFinished || item.HasRunAt || item.HasDelayFraction || item.HasExpiresAfterFraction)
+	}
+	return !(item.HasPriority || item.HasGroup || item.HasUnique || item.HasReplace || item.HasKeepFinished || item.HasRunAt || item.HasDelayFraction || item.HasExpiresAfterFraction || item.HasToken || item.HasResult)
+}
+
+// fitsJobControl reports whether every element of the carrier finds an item that has its fields.
+func (l *CommitPartList) fitsJobControl() bool {
+	r, walk := l.list.Walk()
+	laterJobControl := l.laterJobControl.Elements()
+	for index := uint32(0); walk.Next(&r); index++ {
+		var item CommitPartView
+		item.read(&r)
+		if laterJobControl.AtIndex(index) && !item.mergeJobControl(&laterJobControl) {
+			return false
+		}
+	}
+	return !laterJobControl.More()
 }

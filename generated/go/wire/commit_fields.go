@@ -28,6 +28,22 @@ var (
 	fieldCommitFile_Size   = codec.Field{Name: "commit.file.size"}
 )
 
+// Fields of CommitPartJobControl as errors name them.
+var (
+	valueCommitPartJobControl                      = codec.Field{Name: "commit.part_job_control"}
+	fieldCommitPartJobControl_Index                = codec.Field{Name: "commit.part_job_control.index"}
+	fieldCommitPartJobControl_Priority             = codec.Field{Name: "commit.part_job_control.priority"}
+	fieldCommitPartJobControl_Group                = codec.Field{Name: "commit.part_job_control.group", Bound: "queue_group_bytes_max"}
+	fieldCommitPartJobControl_Unique               = codec.Field{Name: "commit.part_job_control.unique", Bound: "queue_unique_bytes_max"}
+	fieldCommitPartJobControl_Replace              = codec.Field{Name: "commit.part_job_control.replace"}
+	fieldCommitPartJobControl_KeepFinished         = codec.Field{Name: "commit.part_job_control.keep_finished", Bound: "queue_keep_ms_max"}
+	fieldCommitPartJobControl_RunAt                = codec.Field{Name: "commit.part_job_control.run_at"}
+	fieldCommitPartJobControl_DelayFraction        = codec.Field{Name: "commit.part_job_control.delay_fraction"}
+	fieldCommitPartJobControl_ExpiresAfterFraction = codec.Field{Name: "commit.part_job_control.expires_after_fraction"}
+	fieldCommitPartJobControl_Token                = codec.Field{Name: "commit.part_job_control.token"}
+	fieldCommitPartJobControl_Result               = codec.Field{Name: "commit.part_job_control.result", Bound: "queue_result_bytes_max"}
+)
+
 // Fields of CommitPartPut as errors name them.
 var (
 	valueCommitPartPut           = codec.Field{Name: "commit.part.put"}
@@ -120,12 +136,13 @@ const rulesCommitApplyRequest = "X-01, X-02, X-03, X-04, X-05, X-06"
 
 // Fields of CommitApplyRequest as errors name them.
 var (
-	valueCommitApplyRequest        = codec.Field{Name: "commit.apply", Clause: rulesCommitApplyRequest}
-	fieldCommitApplyRequest_Parts  = codec.Field{Name: "commit.apply.parts", Bound: "commit_parts_max", BytesBound: "record_value_max", Clause: rulesCommitApplyRequest}
-	fieldCommitApplyRequest_Fence  = codec.Field{Name: "commit.apply.fence", Clause: rulesCommitApplyRequest}
-	fieldCommitApplyRequest_Wait   = codec.Field{Name: "commit.apply.wait", Bound: "writer_wait_ms_max", Clause: rulesCommitApplyRequest}
-	fieldCommitApplyRequest_Files  = codec.Field{Name: "commit.apply.files", Bound: "attachment_list_max", Clause: rulesCommitApplyRequest}
-	fieldCommitApplyRequest_Upload = codec.Field{Name: "commit.apply.upload", Clause: rulesCommitApplyRequest}
+	valueCommitApplyRequest                 = codec.Field{Name: "commit.apply", Clause: rulesCommitApplyRequest}
+	fieldCommitApplyRequest_Parts           = codec.Field{Name: "commit.apply.parts", Bound: "commit_parts_max", BytesBound: "record_value_max", Clause: rulesCommitApplyRequest}
+	fieldCommitApplyRequest_Fence           = codec.Field{Name: "commit.apply.fence", Clause: rulesCommitApplyRequest}
+	fieldCommitApplyRequest_Wait            = codec.Field{Name: "commit.apply.wait", Bound: "writer_wait_ms_max", Clause: rulesCommitApplyRequest}
+	fieldCommitApplyRequest_Files           = codec.Field{Name: "commit.apply.files", Bound: "attachment_list_max", Clause: rulesCommitApplyRequest}
+	fieldCommitApplyRequest_Upload          = codec.Field{Name: "commit.apply.upload", Clause: rulesCommitApplyRequest}
+	fieldCommitApplyRequest_PartsJobControl = codec.Field{Name: "commit.apply.parts_job_control", Bound: "commit_parts_max", BytesBound: "record_value_max", Clause: rulesCommitApplyRequest}
 )
 
 const rulesCommitApplyReply = "X-01, X-02, X-03, X-04, X-05, X-06"

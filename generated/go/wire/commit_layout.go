@@ -91,6 +91,108 @@ var layoutCommitFile = codec.Layout{
 	},
 }
 
+var layoutCommitPartJobControl = codec.Layout{
+	Name:  "commit.part_job_control",
+	Doc:   "The fields of one part that need job_control.",
+	Value: &valueCommitPartJobControl,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "index",
+			Field: &fieldCommitPartJobControl_Index,
+			Type:  codec.TypeU32,
+			Doc:   "The item, from 0.",
+		},
+		{
+			Name:     "priority",
+			Field:    &fieldCommitPartJobControl_Priority,
+			Type:     codec.TypeU32,
+			Doc:      "Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group.",
+			Signed:   true,
+			Ranged:   true,
+			Least:    0xffffffffffffff9c,
+			Most:     0x64,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "group",
+			Field:    &fieldCommitPartJobControl_Group,
+			Type:     codec.TypeString,
+			Doc:      "Jobs of one group run one at a time, in the order of sending, while groups take turns.",
+			MaxBytes: bounds.QueueGroupBytesMax,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "unique",
+			Field:    &fieldCommitPartJobControl_Unique,
+			Type:     codec.TypeString,
+			Doc:      "While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned.",
+			MaxBytes: bounds.QueueUniqueBytesMax,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "replace",
+			Field:    &fieldCommitPartJobControl_Replace,
+			Type:     codec.TypeBool,
+			Doc:      "Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It needs write access.",
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "keep_finished",
+			Field:    &fieldCommitPartJobControl_KeepFinished,
+			Type:     codec.TypeU64,
+			Doc:      "How long the job's record stays after it was completed or cancelled. It replaces the queue's policy.",
+			Unit:     "ms",
+			Ranged:   true,
+			Most:     bounds.QueueKeepMsMax,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "run_at",
+			Field:    &fieldCommitPartJobControl_RunAt,
+			Type:     codec.TypeU64,
+			Doc:      "When the job becomes ready, instead of a delay. A time in the past means now.",
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "delay_fraction",
+			Field:    &fieldCommitPartJobControl_DelayFraction,
+			Type:     codec.TypeU32,
+			Doc:      "Added to the delay.",
+			Unit:     "ms",
+			Ranged:   true,
+			Least:    1,
+			Most:     999,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "expires_after_fraction",
+			Field:    &fieldCommitPartJobControl_ExpiresAfterFraction,
+			Type:     codec.TypeU32,
+			Doc:      "Added to expires_after.",
+			Unit:     "ms",
+			Ranged:   true,
+			Least:    1,
+			Most:     999,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "token",
+			Field:    &fieldCommitPartJobControl_Token,
+			Type:     codec.TypeU64,
+			Doc:      "The reservation. Without it, the session tells whether the commit comes from the holder.",
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "result",
+			Field:    &fieldCommitPartJobControl_Result,
+			Type:     codec.TypeBytes,
+			Doc:      "It becomes part of the job's record.",
+			MaxBytes: bounds.QueueResultBytesMax,
+			Presence: codec.Flagged,
+		},
+	},
+}
+
 var layoutCommitPartPut = codec.Layout{
 	Name:  "commit.part.put",
 	Doc:   "Set the value of a key. The result is its version.",
@@ -280,7 +382,7 @@ var layoutCommitPartAppend = codec.Layout{
 
 var layoutCommitPartSend = codec.Layout{
 	Name:  "commit.part.send",
-	Doc:   "Store one message. The result is its ID.",
+	Doc:   "Store one message. The result is its ID, or that of the unfinished job with its unique key.",
 	Value: &valueCommitPartSend,
 	Fields: []codec.LayoutField{
 		{
@@ -421,7 +523,7 @@ var layoutCommitApplyRequest = codec.Layout{
 			Type:  codec.TypeList,
 			Doc:   "The parts, at least one.",
 			List:  codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax},
-			Elem:  &codec.LayoutField{Name: "parts", Field: &fieldCommitApplyRequest_Parts, Type: codec.TypeChoice, Doc: "The parts, at least one.", Width: 1, Choice: &valueCommitPart, Forms: []codec.Form{{Number: uint64(CommitPartKindPut), Layout: &layoutCommitPartPut}, {Number: uint64(CommitPartKindInsert), Layout: &layoutCommitPartInsert}, {Number: uint64(CommitPartKindRemove), Layout: &layoutCommitPartRemove}, {Number: uint64(CommitPartKindCheck), Layout: &layoutCommitPartCheck}, {Number: uint64(CommitPartKindAppend), Layout: &layoutCommitPartAppend}, {Number: uint64(CommitPartKindSend), Layout: &layoutCommitPartSend}, {Number: uint64(CommitPartKindComplete), Layout: &layoutCommitPartComplete}}},
+			Elem:  &codec.LayoutField{Name: "parts", Field: &fieldCommitApplyRequest_Parts, Type: codec.TypeChoice, Doc: "The parts, at least one.", Width: 1, Choice: &valueCommitPart, Forms: []codec.Form{{Number: uint64(CommitPartKindPut), Layout: &layoutCommitPartPut}, {Number: uint64(CommitPartKindInsert), Layout: &layoutCommitPartInsert}, {Number: uint64(CommitPartKindRemove), Layout: &layoutCommitPartRemove}, {Number: uint64(CommitPartKindCheck), Layout: &layoutCommitPartCheck}, {Number: uint64(CommitPartKindAppend), Layout: &layoutCommitPartAppend}, {Number: uint64(CommitPartKindSend), Layout: &layoutCommitPartSend, Later: []string{"priority", "group", "unique", "replace", "keep_finished", "run_at", "delay_fraction", "expires_after_fraction"}}, {Number: uint64(CommitPartKindComplete), Layout: &layoutCommitPartComplete, Later: []string{"token", "result"}}}},
 		},
 		{
 			Name:     "fence",
@@ -453,6 +555,17 @@ var layoutCommitApplyRequest = codec.Layout{
 			Type:     codec.TypeUUID,
 			Doc:      "A file that holds the parts, whose own list is then empty.",
 			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "parts_job_control",
+			Field:    &fieldCommitApplyRequest_PartsJobControl,
+			Type:     codec.TypeList,
+			Doc:      "The later fields of parts, for each item that has any, by rising index.",
+			List:     codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax},
+			Elem:     &codec.LayoutField{Name: "parts_job_control", Field: &fieldCommitApplyRequest_PartsJobControl, Type: codec.TypePart, Doc: "The later fields of parts, for each item that has any, by rising index.", Part: &layoutCommitPartJobControl},
+			Presence: codec.TailFlagged,
+			Carrier:  true,
+			Extends:  0,
 		},
 	},
 }

@@ -85,6 +85,93 @@ func (e QueueMessageState) Known() bool {
 	return e <= QueueMessageStateDead
 }
 
+// QueueJobState: what has become of a job. The enumeration is closed: unknown numbers are malformed (D-6).
+type QueueJobState uint8
+
+// The values of QueueJobState.
+const (
+	// QueueJobStateUnknown: the queue has no such job, or the job has finished and its record was not kept.
+	QueueJobStateUnknown QueueJobState = 0
+	// QueueJobStateReady: it waits for a consumer.
+	QueueJobStateReady QueueJobState = 1
+	// QueueJobStateDelayed: it waits for its delay, backoff or snooze to end.
+	QueueJobStateDelayed QueueJobState = 2
+	// QueueJobStateBlocked: it waits for another job with its group or unique key.
+	QueueJobStateBlocked QueueJobState = 3
+	// QueueJobStateRunning: a consumer has reserved it.
+	QueueJobStateRunning QueueJobState = 4
+	// QueueJobStateDead: it is a dead letter.
+	QueueJobStateDead QueueJobState = 5
+	// QueueJobStateCompleted: a consumer has completed it.
+	QueueJobStateCompleted QueueJobState = 6
+	// QueueJobStateCancelled: it was cancelled, replaced or purged.
+	QueueJobStateCancelled QueueJobState = 7
+)
+
+// String returns the name of the value as the specification writes it.
+func (e QueueJobState) String() string {
+	switch e {
+	case QueueJobStateUnknown:
+		return "unknown"
+	case QueueJobStateReady:
+		return "ready"
+	case QueueJobStateDelayed:
+		return "delayed"
+	case QueueJobStateBlocked:
+		return "blocked"
+	case QueueJobStateRunning:
+		return "running"
+	case QueueJobStateDead:
+		return "dead"
+	case QueueJobStateCompleted:
+		return "completed"
+	case QueueJobStateCancelled:
+		return "cancelled"
+	}
+	return "unknown " + strconv.FormatUint(uint64(e), 10)
+}
+
+// Known reports whether the number belongs to the enumeration.
+func (e QueueJobState) Known() bool {
+	return e <= QueueJobStateCancelled
+}
+
+// QueueGate: whether a queue's policy lets it deliver now. The enumeration is closed: unknown numbers are malformed
+// (D-6).
+type QueueGate uint8
+
+// The values of QueueGate.
+const (
+	// QueueGateOpen: ready jobs are delivered.
+	QueueGateOpen QueueGate = 0
+	// QueueGatePaused: the queue is paused.
+	QueueGatePaused QueueGate = 1
+	// QueueGateConcurrency: as many jobs are running as the concurrency limit allows.
+	QueueGateConcurrency QueueGate = 2
+	// QueueGateRate: the rate limit is used up.
+	QueueGateRate QueueGate = 3
+)
+
+// String returns the name of the value as the specification writes it.
+func (e QueueGate) String() string {
+	switch e {
+	case QueueGateOpen:
+		return "open"
+	case QueueGatePaused:
+		return "paused"
+	case QueueGateConcurrency:
+		return "concurrency"
+	case QueueGateRate:
+		return "rate"
+	}
+	return "unknown " + strconv.FormatUint(uint64(e), 10)
+}
+
+// Known reports whether the number belongs to the enumeration.
+func (e QueueGate) Known() bool {
+	return e <= QueueGateRate
+}
+
 // QueueReservedMessage is a part of other values. A message and its reservation token.
 type QueueReservedMessage struct {
 	// The message.
@@ -316,6 +403,38 @@ type QueueEntry struct {
 	// HasExpiresAfter.
 	ExpiresAfter    uint64
 	HasExpiresAfter bool
+	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100, on
+	// the wire only with HasPriority and only in the carrier of a list.
+	Priority    int32
+	HasPriority bool
+	// Jobs of one group run one at a time, in the order of sending, while groups take turns; at most queue_group_bytes_max
+	// bytes, on the wire only with HasGroup and only in the carrier of a list.
+	Group    string
+	HasGroup bool
+	// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned; at most
+	// queue_unique_bytes_max bytes, on the wire only with HasUnique and only in the carrier of a list.
+	Unique    string
+	HasUnique bool
+	// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It needs
+	// write access; on the wire only with HasReplace and only in the carrier of a list.
+	Replace    bool
+	HasReplace bool
+	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in milliseconds,
+	// at most queue_keep_ms_max, on the wire only with HasKeepFinished and only in the carrier of a list.
+	KeepFinished    uint64
+	HasKeepFinished bool
+	// When the job becomes ready, instead of a delay. A time in the past means now; on the wire only with HasRunAt and only
+	// in the carrier of a list.
+	RunAt    uint64
+	HasRunAt bool
+	// Added to the delay; in milliseconds, 1 to 999, on the wire only with HasDelayFraction and only in the carrier of a
+	// list.
+	DelayFraction    uint32
+	HasDelayFraction bool
+	// Added to expires_after; in milliseconds, 1 to 999, on the wire only with HasExpiresAfterFraction and only in the
+	// carrier of a list.
+	ExpiresAfterFraction    uint32
+	HasExpiresAfterFraction bool
 }
 
 // Sizes of a QueueEntry on the wire, in bytes. The largest is derived from the bounds.
@@ -378,15 +497,31 @@ func (m *QueueEntry) write(w *codec.Writer, limits *bounds.Limits) {
 
 // QueueEntryView is a QueueEntry whose text, bytes and lists alias the value that it was read from.
 type QueueEntryView struct {
-	Body            []byte
-	Delay           uint64
-	HasDelay        bool
-	Headers         QueueHeaderList
-	HasHeaders      bool
-	MaxAttempts     uint32
-	HasMaxAttempts  bool
-	ExpiresAfter    uint64
-	HasExpiresAfter bool
+	Body                    []byte
+	Delay                   uint64
+	HasDelay                bool
+	Headers                 QueueHeaderList
+	HasHeaders              bool
+	MaxAttempts             uint32
+	HasMaxAttempts          bool
+	ExpiresAfter            uint64
+	HasExpiresAfter         bool
+	Priority                int32
+	HasPriority             bool
+	Group                   []byte
+	HasGroup                bool
+	Unique                  []byte
+	HasUnique               bool
+	Replace                 bool
+	HasReplace              bool
+	KeepFinished            uint64
+	HasKeepFinished         bool
+	RunAt                   uint64
+	HasRunAt                bool
+	DelayFraction           uint32
+	HasDelayFraction        bool
+	ExpiresAfterFraction    uint32
+	HasExpiresAfterFraction bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -406,15 +541,31 @@ func (v *QueueEntryView) DecodeValueWithin(value []byte, limits *bounds.Limits) 
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueEntryView) Owned() QueueEntry {
 	return QueueEntry{
-		Body:            append([]byte(nil), v.Body...),
-		Delay:           v.Delay,
-		HasDelay:        v.HasDelay,
-		Headers:         v.Headers.Owned(),
-		HasHeaders:      v.HasHeaders,
-		MaxAttempts:     v.MaxAttempts,
-		HasMaxAttempts:  v.HasMaxAttempts,
-		ExpiresAfter:    v.ExpiresAfter,
-		HasExpiresAfter: v.HasExpiresAfter,
+		Body:                    append([]byte(nil), v.Body...),
+		Delay:                   v.Delay,
+		HasDelay:                v.HasDelay,
+		Headers:                 v.Headers.Owned(),
+		HasHeaders:              v.HasHeaders,
+		MaxAttempts:             v.MaxAttempts,
+		HasMaxAttempts:          v.HasMaxAttempts,
+		ExpiresAfter:            v.ExpiresAfter,
+		HasExpiresAfter:         v.HasExpiresAfter,
+		Priority:                v.Priority,
+		HasPriority:             v.HasPriority,
+		Group:                   string(v.Group),
+		HasGroup:                v.HasGroup,
+		Unique:                  string(v.Unique),
+		HasUnique:               v.HasUnique,
+		Replace:                 v.Replace,
+		HasReplace:              v.HasReplace,
+		KeepFinished:            v.KeepFinished,
+		HasKeepFinished:         v.HasKeepFinished,
+		RunAt:                   v.RunAt,
+		HasRunAt:                v.HasRunAt,
+		DelayFraction:           v.DelayFraction,
+		HasDelayFraction:        v.HasDelayFraction,
+		ExpiresAfterFraction:    v.ExpiresAfterFraction,
+		HasExpiresAfterFraction: v.HasExpiresAfterFraction,
 	}
 }
 
@@ -461,6 +612,10 @@ type QueueDelivery struct {
 	// record_value_max bytes, on the wire only with HasBody.
 	Body    []byte
 	HasBody bool
+	// The attempt whose failure makes the message a dead letter, if there is a limit; at least 1, on the wire only with
+	// HasMaxAttempts and only in the carrier of a list.
+	MaxAttempts    uint32
+	HasMaxAttempts bool
 }
 
 // Sizes of a QueueDelivery on the wire, in bytes. The largest is derived from the bounds.
@@ -524,6 +679,8 @@ type QueueDeliveryView struct {
 	HasLastError     bool
 	Body             []byte
 	HasBody          bool
+	MaxAttempts      uint32
+	HasMaxAttempts   bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -550,6 +707,8 @@ func (v *QueueDeliveryView) Owned() QueueDelivery {
 		HasLastError:     v.HasLastError,
 		Body:             append([]byte(nil), v.Body...),
 		HasBody:          v.HasBody,
+		MaxAttempts:      v.MaxAttempts,
+		HasMaxAttempts:   v.HasMaxAttempts,
 	}
 }
 
@@ -590,6 +749,10 @@ type QueueSettlement struct {
 	// For retry and reject; at most queue_reason_bytes_max bytes, on the wire only with HasReason.
 	Reason    string
 	HasReason bool
+	// For complete. It becomes part of the job's record; at most queue_result_bytes_max bytes, on the wire only with
+	// HasResult and only in the carrier of a list.
+	Result    []byte
+	HasResult bool
 }
 
 // Sizes of a QueueSettlement on the wire, in bytes. The largest is derived from the bounds.
@@ -642,6 +805,8 @@ type QueueSettlementView struct {
 	HasDelay  bool
 	Reason    []byte
 	HasReason bool
+	Result    []byte
+	HasResult bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -664,6 +829,8 @@ func (v *QueueSettlementView) Owned() QueueSettlement {
 		HasDelay:  v.HasDelay,
 		Reason:    string(v.Reason),
 		HasReason: v.HasReason,
+		Result:    append([]byte(nil), v.Result...),
+		HasResult: v.HasResult,
 	}
 }
 
@@ -884,9 +1051,702 @@ func (v *QueueFileView) read(r *codec.Reader) {
 	v.Size = r.U64(&fieldQueueFile_Size)
 }
 
+// QueueDuplicate is a part of other values. An entry of a batch that stored nothing, because an unfinished job has its
+// unique key.
+type QueueDuplicate struct {
+	// Its index in the batch, from 0.
+	Entry uint32
+	// The ID of that job.
+	MessageID uint64
+}
+
+// Sizes of a QueueDuplicate on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueDuplicateMinSize = 12
+	QueueDuplicateMaxSize = 12
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueDuplicate) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueDuplicate)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueDuplicate) DecodeValue(value []byte) error {
+	var v QueueDuplicateView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueDuplicate) write(w *codec.Writer) {
+	w.U32(m.Entry)
+	w.U64(m.MessageID)
+}
+
+// QueueDuplicateView is a QueueDuplicate whose text, bytes and lists alias the value that it was read from.
+type QueueDuplicateView struct {
+	Entry     uint32
+	MessageID uint64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueDuplicateView) DecodeValue(value []byte) error {
+	*v = QueueDuplicateView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueDuplicate)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueDuplicateView) Owned() QueueDuplicate {
+	return QueueDuplicate{
+		Entry:     v.Entry,
+		MessageID: v.MessageID,
+	}
+}
+
+func (v *QueueDuplicateView) read(r *codec.Reader) {
+	v.Entry = r.U32(&fieldQueueDuplicate_Entry)
+	v.MessageID = r.U64(&fieldQueueDuplicate_MessageID)
+}
+
+// QueuePolicy is a part of other values. The settings of a queue. Zero stands for the default.
+type QueuePolicy struct {
+	// Whether nothing is delivered.
+	Paused bool
+	// The most jobs that run at once.
+	Concurrency uint32
+	// The most deliveries in each rate_period.
+	Rate uint32
+	// The period of the rate; in milliseconds.
+	RatePeriod uint64
+	// The most deliveries at once after an idle time.
+	Burst uint32
+	// The most jobs of one group that run at once.
+	GroupConcurrency uint32
+	// After this many failed attempts a job becomes a dead letter.
+	MaxAttempts uint32
+	// The backoff after a job's first failed attempt; in milliseconds.
+	FirstBackoff uint64
+	// The backoff at which the doubling ends; in milliseconds.
+	LongestBackoff uint64
+	// How long the record of a completed or cancelled job stays; in milliseconds.
+	KeepFinished uint64
+	// How long a dead letter stays; in milliseconds.
+	KeepDead uint64
+}
+
+// Sizes of a QueuePolicy on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueuePolicyMinSize = 61
+	QueuePolicyMaxSize = 61
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueuePolicy) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueuePolicy)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueuePolicy) DecodeValue(value []byte) error {
+	var v QueuePolicyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueuePolicy) write(w *codec.Writer) {
+	w.Bool(m.Paused)
+	w.U32(m.Concurrency)
+	w.U32(m.Rate)
+	w.U64(m.RatePeriod)
+	w.U32(m.Burst)
+	w.U32(m.GroupConcurrency)
+	w.U32(m.MaxAttempts)
+	w.U64(m.FirstBackoff)
+	w.U64(m.LongestBackoff)
+	w.U64(m.KeepFinished)
+	w.U64(m.KeepDead)
+}
+
+// QueuePolicyView is a QueuePolicy whose text, bytes and lists alias the value that it was read from.
+type QueuePolicyView struct {
+	Paused           bool
+	Concurrency      uint32
+	Rate             uint32
+	RatePeriod       uint64
+	Burst            uint32
+	GroupConcurrency uint32
+	MaxAttempts      uint32
+	FirstBackoff     uint64
+	LongestBackoff   uint64
+	KeepFinished     uint64
+	KeepDead         uint64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueuePolicyView) DecodeValue(value []byte) error {
+	*v = QueuePolicyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueuePolicy)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueuePolicyView) Owned() QueuePolicy {
+	return QueuePolicy{
+		Paused:           v.Paused,
+		Concurrency:      v.Concurrency,
+		Rate:             v.Rate,
+		RatePeriod:       v.RatePeriod,
+		Burst:            v.Burst,
+		GroupConcurrency: v.GroupConcurrency,
+		MaxAttempts:      v.MaxAttempts,
+		FirstBackoff:     v.FirstBackoff,
+		LongestBackoff:   v.LongestBackoff,
+		KeepFinished:     v.KeepFinished,
+		KeepDead:         v.KeepDead,
+	}
+}
+
+func (v *QueuePolicyView) read(r *codec.Reader) {
+	v.Paused = r.Bool(&fieldQueuePolicy_Paused)
+	v.Concurrency = r.U32(&fieldQueuePolicy_Concurrency)
+	v.Rate = r.U32(&fieldQueuePolicy_Rate)
+	v.RatePeriod = r.U64(&fieldQueuePolicy_RatePeriod)
+	v.Burst = r.U32(&fieldQueuePolicy_Burst)
+	v.GroupConcurrency = r.U32(&fieldQueuePolicy_GroupConcurrency)
+	v.MaxAttempts = r.U32(&fieldQueuePolicy_MaxAttempts)
+	v.FirstBackoff = r.U64(&fieldQueuePolicy_FirstBackoff)
+	v.LongestBackoff = r.U64(&fieldQueuePolicy_LongestBackoff)
+	v.KeepFinished = r.U64(&fieldQueuePolicy_KeepFinished)
+	v.KeepDead = r.U64(&fieldQueuePolicy_KeepDead)
+}
+
+// QueueJobRecord is a part of other values. A job as it was at one moment, without its body.
+type QueueJobRecord struct {
+	// The ID of the job.
+	ID uint64
+	// What has become of it.
+	State QueueJobState
+	// How many of its attempts have failed.
+	Attempts uint32
+	// Its limit of attempts, or 0 if there is none.
+	MaxAttempts uint32
+	// Its priority.
+	Priority int32
+	// Its group, or empty; at most queue_group_bytes_max bytes.
+	Group string
+	// Its unique key, or empty; at most queue_unique_bytes_max bytes.
+	Unique string
+	// When the broker accepted it; on the wire only with HasSentAt.
+	SentAt    uint64
+	HasSentAt bool
+	// When a delayed job becomes ready; on the wire only with HasReadyAt.
+	ReadyAt    uint64
+	HasReadyAt bool
+	// When an unfinished job expires; on the wire only with HasExpiresAt.
+	ExpiresAt    uint64
+	HasExpiresAt bool
+	// When it was completed or cancelled, or became a dead letter; on the wire only with HasFinishedAt.
+	FinishedAt    uint64
+	HasFinishedAt bool
+	// Why its last failed attempt failed, or why it is a dead letter. It is empty if nothing has failed; at most
+	// queue_reason_bytes_max bytes.
+	LastError string
+	// What the handler of a running job has last reported, or empty; at most queue_progress_bytes_max bytes.
+	Progress string
+	// The result that its handler has set, or empty; at most queue_result_bytes_max bytes.
+	Result []byte
+	// Whether its result was not stored because storage was full.
+	ResultDropped bool
+}
+
+// Sizes of a QueueJobRecord on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueJobRecordMinSize = 46
+	QueueJobRecordMaxSize = 21966
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueJobRecord) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueJobRecord)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueJobRecord) DecodeValue(value []byte) error {
+	var v QueueJobRecordView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueJobRecord) write(w *codec.Writer) {
+	w.U64(m.ID)
+	w.U8(uint8(m.State))
+	w.Known(&fieldQueueJobRecord_State, m.State.Known())
+	w.U32(m.Attempts)
+	w.U32(m.MaxAttempts)
+	w.I32(m.Priority)
+	w.String(&fieldQueueJobRecord_Group, m.Group, bounds.QueueGroupBytesMax)
+	w.String(&fieldQueueJobRecord_Unique, m.Unique, bounds.QueueUniqueBytesMax)
+	w.Bool(m.HasSentAt)
+	if m.HasSentAt {
+		w.U64(m.SentAt)
+	}
+	w.Bool(m.HasReadyAt)
+	if m.HasReadyAt {
+		w.U64(m.ReadyAt)
+	}
+	w.Bool(m.HasExpiresAt)
+	if m.HasExpiresAt {
+		w.U64(m.ExpiresAt)
+	}
+	w.Bool(m.HasFinishedAt)
+	if m.HasFinishedAt {
+		w.U64(m.FinishedAt)
+	}
+	w.String(&fieldQueueJobRecord_LastError, m.LastError, bounds.QueueReasonBytesMax)
+	w.String(&fieldQueueJobRecord_Progress, m.Progress, bounds.QueueProgressBytesMax)
+	w.Bytes(&fieldQueueJobRecord_Result, m.Result, bounds.QueueResultBytesMax)
+	w.Bool(m.ResultDropped)
+}
+
+// QueueJobRecordView is a QueueJobRecord whose text, bytes and lists alias the value that it was read from.
+type QueueJobRecordView struct {
+	ID            uint64
+	State         QueueJobState
+	Attempts      uint32
+	MaxAttempts   uint32
+	Priority      int32
+	Group         []byte
+	Unique        []byte
+	SentAt        uint64
+	HasSentAt     bool
+	ReadyAt       uint64
+	HasReadyAt    bool
+	ExpiresAt     uint64
+	HasExpiresAt  bool
+	FinishedAt    uint64
+	HasFinishedAt bool
+	LastError     []byte
+	Progress      []byte
+	Result        []byte
+	ResultDropped bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueJobRecordView) DecodeValue(value []byte) error {
+	*v = QueueJobRecordView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueJobRecord)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueJobRecordView) Owned() QueueJobRecord {
+	return QueueJobRecord{
+		ID:            v.ID,
+		State:         v.State,
+		Attempts:      v.Attempts,
+		MaxAttempts:   v.MaxAttempts,
+		Priority:      v.Priority,
+		Group:         string(v.Group),
+		Unique:        string(v.Unique),
+		SentAt:        v.SentAt,
+		HasSentAt:     v.HasSentAt,
+		ReadyAt:       v.ReadyAt,
+		HasReadyAt:    v.HasReadyAt,
+		ExpiresAt:     v.ExpiresAt,
+		HasExpiresAt:  v.HasExpiresAt,
+		FinishedAt:    v.FinishedAt,
+		HasFinishedAt: v.HasFinishedAt,
+		LastError:     string(v.LastError),
+		Progress:      string(v.Progress),
+		Result:        append([]byte(nil), v.Result...),
+		ResultDropped: v.ResultDropped,
+	}
+}
+
+func (v *QueueJobRecordView) read(r *codec.Reader) {
+	v.ID = r.U64(&fieldQueueJobRecord_ID)
+	v.State = QueueJobState(r.U8(&fieldQueueJobRecord_State))
+	r.Known(&fieldQueueJobRecord_State, v.State.Known())
+	v.Attempts = r.U32(&fieldQueueJobRecord_Attempts)
+	v.MaxAttempts = r.U32(&fieldQueueJobRecord_MaxAttempts)
+	v.Priority = r.I32(&fieldQueueJobRecord_Priority)
+	v.Group = r.String(&fieldQueueJobRecord_Group, bounds.QueueGroupBytesMax)
+	v.Unique = r.String(&fieldQueueJobRecord_Unique, bounds.QueueUniqueBytesMax)
+	if v.HasSentAt = r.Bool(&fieldQueueJobRecord_SentAt); v.HasSentAt {
+		v.SentAt = r.U64(&fieldQueueJobRecord_SentAt)
+	}
+	if v.HasReadyAt = r.Bool(&fieldQueueJobRecord_ReadyAt); v.HasReadyAt {
+		v.ReadyAt = r.U64(&fieldQueueJobRecord_ReadyAt)
+	}
+	if v.HasExpiresAt = r.Bool(&fieldQueueJobRecord_ExpiresAt); v.HasExpiresAt {
+		v.ExpiresAt = r.U64(&fieldQueueJobRecord_ExpiresAt)
+	}
+	if v.HasFinishedAt = r.Bool(&fieldQueueJobRecord_FinishedAt); v.HasFinishedAt {
+		v.FinishedAt = r.U64(&fieldQueueJobRecord_FinishedAt)
+	}
+	v.LastError = r.String(&fieldQueueJobRecord_LastError, bounds.QueueReasonBytesMax)
+	v.Progress = r.String(&fieldQueueJobRecord_Progress, bounds.QueueProgressBytesMax)
+	v.Result = r.Bytes(&fieldQueueJobRecord_Result, bounds.QueueResultBytesMax)
+	v.ResultDropped = r.Bool(&fieldQueueJobRecord_ResultDropped)
+}
+
+// QueueEntryJobControl is a part of other values. The fields of one entry that need job_control.
+type QueueEntryJobControl struct {
+	// The item, from 0.
+	Index uint32
+	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100, on
+	// the wire only with HasPriority.
+	Priority    int32
+	HasPriority bool
+	// Jobs of one group run one at a time, in the order of sending, while groups take turns; at most queue_group_bytes_max
+	// bytes, on the wire only with HasGroup.
+	Group    string
+	HasGroup bool
+	// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned; at most
+	// queue_unique_bytes_max bytes, on the wire only with HasUnique.
+	Unique    string
+	HasUnique bool
+	// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It needs
+	// write access; on the wire only with HasReplace.
+	Replace    bool
+	HasReplace bool
+	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in milliseconds,
+	// at most queue_keep_ms_max, on the wire only with HasKeepFinished.
+	KeepFinished    uint64
+	HasKeepFinished bool
+	// When the job becomes ready, instead of a delay. A time in the past means now; on the wire only with HasRunAt.
+	RunAt    uint64
+	HasRunAt bool
+	// Added to the delay; in milliseconds, 1 to 999, on the wire only with HasDelayFraction.
+	DelayFraction    uint32
+	HasDelayFraction bool
+	// Added to expires_after; in milliseconds, 1 to 999, on the wire only with HasExpiresAfterFraction.
+	ExpiresAfterFraction    uint32
+	HasExpiresAfterFraction bool
+}
+
+// Sizes of a QueueEntryJobControl on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueEntryJobControlMinSize = 12
+	QueueEntryJobControlMaxSize = 4273
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueEntryJobControl) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueEntryJobControl)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueEntryJobControl) DecodeValue(value []byte) error {
+	var v QueueEntryJobControlView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueEntryJobControl) write(w *codec.Writer) {
+	w.U32(m.Index)
+	w.Bool(m.HasPriority)
+	if m.HasPriority {
+		w.I32(m.Priority)
+		w.SignedRange(&fieldQueueEntryJobControl_Priority, int64(m.Priority), -100, 100)
+	}
+	w.Bool(m.HasGroup)
+	if m.HasGroup {
+		w.String(&fieldQueueEntryJobControl_Group, m.Group, bounds.QueueGroupBytesMax)
+	}
+	w.Bool(m.HasUnique)
+	if m.HasUnique {
+		w.String(&fieldQueueEntryJobControl_Unique, m.Unique, bounds.QueueUniqueBytesMax)
+	}
+	w.Bool(m.HasReplace)
+	if m.HasReplace {
+		w.Bool(m.Replace)
+	}
+	w.Bool(m.HasKeepFinished)
+	if m.HasKeepFinished {
+		w.U64(m.KeepFinished)
+		w.Range(&fieldQueueEntryJobControl_KeepFinished, m.KeepFinished, 0, bounds.QueueKeepMsMax)
+	}
+	w.Bool(m.HasRunAt)
+	if m.HasRunAt {
+		w.U64(m.RunAt)
+	}
+	w.Bool(m.HasDelayFraction)
+	if m.HasDelayFraction {
+		w.U32(m.DelayFraction)
+		w.Range(&fieldQueueEntryJobControl_DelayFraction, uint64(m.DelayFraction), 1, 999)
+	}
+	w.Bool(m.HasExpiresAfterFraction)
+	if m.HasExpiresAfterFraction {
+		w.U32(m.ExpiresAfterFraction)
+		w.Range(&fieldQueueEntryJobControl_ExpiresAfterFraction, uint64(m.ExpiresAfterFraction), 1, 999)
+	}
+}
+
+// QueueEntryJobControlView is a QueueEntryJobControl whose text, bytes and lists alias the value that it was read from.
+type QueueEntryJobControlView struct {
+	Index                   uint32
+	Priority                int32
+	HasPriority             bool
+	Group                   []byte
+	HasGroup                bool
+	Unique                  []byte
+	HasUnique               bool
+	Replace                 bool
+	HasReplace              bool
+	KeepFinished            uint64
+	HasKeepFinished         bool
+	RunAt                   uint64
+	HasRunAt                bool
+	DelayFraction           uint32
+	HasDelayFraction        bool
+	ExpiresAfterFraction    uint32
+	HasExpiresAfterFraction bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueEntryJobControlView) DecodeValue(value []byte) error {
+	*v = QueueEntryJobControlView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueEntryJobControl)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueEntryJobControlView) Owned() QueueEntryJobControl {
+	return QueueEntryJobControl{
+		Index:                   v.Index,
+		Priority:                v.Priority,
+		HasPriority:             v.HasPriority,
+		Group:                   string(v.Group),
+		HasGroup:                v.HasGroup,
+		Unique:                  string(v.Unique),
+		HasUnique:               v.HasUnique,
+		Replace:                 v.Replace,
+		HasReplace:              v.HasReplace,
+		KeepFinished:            v.KeepFinished,
+		HasKeepFinished:         v.HasKeepFinished,
+		RunAt:                   v.RunAt,
+		HasRunAt:                v.HasRunAt,
+		DelayFraction:           v.DelayFraction,
+		HasDelayFraction:        v.HasDelayFraction,
+		ExpiresAfterFraction:    v.ExpiresAfterFraction,
+		HasExpiresAfterFraction: v.HasExpiresAfterFraction,
+	}
+}
+
+func (v *QueueEntryJobControlView) read(r *codec.Reader) {
+	v.Index = r.U32(&fieldQueueEntryJobControl_Index)
+	if v.HasPriority = r.Bool(&fieldQueueEntryJobControl_Priority); v.HasPriority {
+		v.Priority = r.I32(&fieldQueueEntryJobControl_Priority)
+		r.SignedRange(&fieldQueueEntryJobControl_Priority, int64(v.Priority), -100, 100)
+	}
+	if v.HasGroup = r.Bool(&fieldQueueEntryJobControl_Group); v.HasGroup {
+		v.Group = r.String(&fieldQueueEntryJobControl_Group, bounds.QueueGroupBytesMax)
+	}
+	if v.HasUnique = r.Bool(&fieldQueueEntryJobControl_Unique); v.HasUnique {
+		v.Unique = r.String(&fieldQueueEntryJobControl_Unique, bounds.QueueUniqueBytesMax)
+	}
+	if v.HasReplace = r.Bool(&fieldQueueEntryJobControl_Replace); v.HasReplace {
+		v.Replace = r.Bool(&fieldQueueEntryJobControl_Replace)
+	}
+	if v.HasKeepFinished = r.Bool(&fieldQueueEntryJobControl_KeepFinished); v.HasKeepFinished {
+		v.KeepFinished = r.U64(&fieldQueueEntryJobControl_KeepFinished)
+		r.Range(&fieldQueueEntryJobControl_KeepFinished, v.KeepFinished, 0, bounds.QueueKeepMsMax)
+	}
+	if v.HasRunAt = r.Bool(&fieldQueueEntryJobControl_RunAt); v.HasRunAt {
+		v.RunAt = r.U64(&fieldQueueEntryJobControl_RunAt)
+	}
+	if v.HasDelayFraction = r.Bool(&fieldQueueEntryJobControl_DelayFraction); v.HasDelayFraction {
+		v.DelayFraction = r.U32(&fieldQueueEntryJobControl_DelayFraction)
+		r.Range(&fieldQueueEntryJobControl_DelayFraction, uint64(v.DelayFraction), 1, 999)
+	}
+	if v.HasExpiresAfterFraction = r.Bool(&fieldQueueEntryJobControl_ExpiresAfterFraction); v.HasExpiresAfterFraction {
+		v.ExpiresAfterFraction = r.U32(&fieldQueueEntryJobControl_ExpiresAfterFraction)
+		r.Range(&fieldQueueEntryJobControl_ExpiresAfterFraction, uint64(v.ExpiresAfterFraction), 1, 999)
+	}
+}
+
+// QueueDeliveryJobControl is a part of other values. The fields of one delivery that need job_control.
+type QueueDeliveryJobControl struct {
+	// The item, from 0.
+	Index uint32
+	// The attempt whose failure makes the message a dead letter, if there is a limit; at least 1, on the wire only with
+	// HasMaxAttempts.
+	MaxAttempts    uint32
+	HasMaxAttempts bool
+}
+
+// Sizes of a QueueDeliveryJobControl on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueDeliveryJobControlMinSize = 5
+	QueueDeliveryJobControlMaxSize = 9
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueDeliveryJobControl) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueDeliveryJobControl)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueDeliveryJobControl) DecodeValue(value []byte) error {
+	var v QueueDeliveryJobControlView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueDeliveryJobControl) write(w *codec.Writer) {
+	w.U32(m.Index)
+	w.Bool(m.HasMaxAttempts)
+	if m.HasMaxAttempts {
+		w.U32(m.MaxAttempts)
+		w.Range(&fieldQueueDeliveryJobControl_MaxAttempts, uint64(m.MaxAttempts), 1, math.MaxUint64)
+	}
+}
+
+// QueueDeliveryJobControlView is a QueueDeliveryJobControl whose text, bytes and lists alias the value that it was read
+// from.
+type QueueDeliveryJobControlView struct {
+	Index          uint32
+	MaxAttempts    uint32
+	HasMaxAttempts bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueDeliveryJobControlView) DecodeValue(value []byte) error {
+	*v = QueueDeliveryJobControlView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueDeliveryJobControl)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueDeliveryJobControlView) Owned() QueueDeliveryJobControl {
+	return QueueDeliveryJobControl{
+		Index:          v.Index,
+		MaxAttempts:    v.MaxAttempts,
+		HasMaxAttempts: v.HasMaxAttempts,
+	}
+}
+
+func (v *QueueDeliveryJobControlView) read(r *codec.Reader) {
+	v.Index = r.U32(&fieldQueueDeliveryJobControl_Index)
+	if v.HasMaxAttempts = r.Bool(&fieldQueueDeliveryJobControl_MaxAttempts); v.HasMaxAttempts {
+		v.MaxAttempts = r.U32(&fieldQueueDeliveryJobControl_MaxAttempts)
+		r.Range(&fieldQueueDeliveryJobControl_MaxAttempts, uint64(v.MaxAttempts), 1, math.MaxUint64)
+	}
+}
+
+// QueueSettlementJobControl is a part of other values. The fields of one settlement that need job_control.
+type QueueSettlementJobControl struct {
+	// The item, from 0.
+	Index uint32
+	// For complete. It becomes part of the job's record; at most queue_result_bytes_max bytes, on the wire only with
+	// HasResult.
+	Result    []byte
+	HasResult bool
+}
+
+// Sizes of a QueueSettlementJobControl on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueSettlementJobControlMinSize = 5
+	QueueSettlementJobControlMaxSize = 16393
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueSettlementJobControl) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueSettlementJobControl)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueSettlementJobControl) DecodeValue(value []byte) error {
+	var v QueueSettlementJobControlView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueSettlementJobControl) write(w *codec.Writer) {
+	w.U32(m.Index)
+	w.Bool(m.HasResult)
+	if m.HasResult {
+		w.Bytes(&fieldQueueSettlementJobControl_Result, m.Result, bounds.QueueResultBytesMax)
+	}
+}
+
+// QueueSettlementJobControlView is a QueueSettlementJobControl whose text, bytes and lists alias the value that it was
+// read from.
+type QueueSettlementJobControlView struct {
+	Index     uint32
+	Result    []byte
+	HasResult bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueSettlementJobControlView) DecodeValue(value []byte) error {
+	*v = QueueSettlementJobControlView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueSettlementJobControl)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueSettlementJobControlView) Owned() QueueSettlementJobControl {
+	return QueueSettlementJobControl{
+		Index:     v.Index,
+		Result:    append([]byte(nil), v.Result...),
+		HasResult: v.HasResult,
+	}
+}
+
+func (v *QueueSettlementJobControlView) read(r *codec.Reader) {
+	v.Index = r.U32(&fieldQueueSettlementJobControl_Index)
+	if v.HasResult = r.Bool(&fieldQueueSettlementJobControl_Result); v.HasResult {
+		v.Result = r.Bytes(&fieldQueueSettlementJobControl_Result, bounds.QueueResultBytesMax)
+	}
+}
+
 // QueueEnqueueRequest asks for queue.enqueue (message 200). Store one message.
 //
-// Rules: Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42, Q-54.
+// Rules: Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42, Q-54, Q-64, Q-65, Q-66, Q-68.
 type QueueEnqueueRequest struct {
 	// The queue; at most route_bytes_max bytes.
 	Route string
@@ -928,6 +1788,35 @@ type QueueEnqueueRequest struct {
 	// queue_key_lifetime_secs_max, on the wire only with HasKeyLifetime.
 	KeyLifetime    uint64
 	HasKeyLifetime bool
+	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100, on
+	// the wire only with HasPriority.
+	Priority    int32
+	HasPriority bool
+	// Jobs of one group run one at a time, in the order of sending, while groups take turns; at most queue_group_bytes_max
+	// bytes, on the wire only with HasGroup.
+	Group    string
+	HasGroup bool
+	// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned; at most
+	// queue_unique_bytes_max bytes, on the wire only with HasUnique.
+	Unique    string
+	HasUnique bool
+	// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It needs
+	// write access; on the wire only with HasReplace.
+	Replace    bool
+	HasReplace bool
+	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in milliseconds,
+	// at most queue_keep_ms_max, on the wire only with HasKeepFinished.
+	KeepFinished    uint64
+	HasKeepFinished bool
+	// When the job becomes ready, instead of a delay. A time in the past means now; on the wire only with HasRunAt.
+	RunAt    uint64
+	HasRunAt bool
+	// Added to the delay; in milliseconds, 1 to 999, on the wire only with HasDelayFraction.
+	DelayFraction    uint32
+	HasDelayFraction bool
+	// Added to expires_after; in milliseconds, 1 to 999, on the wire only with HasExpiresAfterFraction.
+	ExpiresAfterFraction    uint32
+	HasExpiresAfterFraction bool
 }
 
 // Sizes of a QueueEnqueueRequest on the wire, in bytes. The largest is derived from the bounds.
@@ -968,88 +1857,156 @@ func (m *QueueEnqueueRequest) DecodeValueWithin(value []byte, limits *bounds.Lim
 func (m *QueueEnqueueRequest) write(w *codec.Writer, limits *bounds.Limits) {
 	w.Route(&fieldQueueEnqueueRequest_Route, m.Route, bounds.RouteBytesMax)
 	w.Bytes(&fieldQueueEnqueueRequest_Body, m.Body, bounds.QueueBodyMax-len(m.Route))
-	if m.HasDelay || m.HasHeaders || m.HasMaxAttempts || m.HasExpiresAfter || m.HasKey || m.HasSequence || m.HasBuffered || m.HasFiles || m.HasKeyLifetime {
+	if m.HasDelay || m.HasHeaders || m.HasMaxAttempts || m.HasExpiresAfter || m.HasKey || m.HasSequence || m.HasBuffered || m.HasFiles || m.HasKeyLifetime || m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction {
 		w.Bool(m.HasDelay)
 	}
 	if m.HasDelay {
 		w.U64(m.Delay)
 		w.Range(&fieldQueueEnqueueRequest_Delay, m.Delay, 0, uint64(limits.QueueDelaySecsMax))
 	}
-	if m.HasHeaders || m.HasMaxAttempts || m.HasExpiresAfter || m.HasKey || m.HasSequence || m.HasBuffered || m.HasFiles || m.HasKeyLifetime {
+	if m.HasHeaders || m.HasMaxAttempts || m.HasExpiresAfter || m.HasKey || m.HasSequence || m.HasBuffered || m.HasFiles || m.HasKeyLifetime || m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction {
 		w.Bool(m.HasHeaders)
 	}
 	if m.HasHeaders {
 		writeQueueHeaderList(w, &fieldQueueEnqueueRequest_Headers, codec.ListShape{Most: bounds.QueueHeadersMax, MostBytes: bounds.QueueHeadersBytesMax}, m.Headers)
 	}
-	if m.HasMaxAttempts || m.HasExpiresAfter || m.HasKey || m.HasSequence || m.HasBuffered || m.HasFiles || m.HasKeyLifetime {
+	if m.HasMaxAttempts || m.HasExpiresAfter || m.HasKey || m.HasSequence || m.HasBuffered || m.HasFiles || m.HasKeyLifetime || m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction {
 		w.Bool(m.HasMaxAttempts)
 	}
 	if m.HasMaxAttempts {
 		w.U32(m.MaxAttempts)
 		w.Range(&fieldQueueEnqueueRequest_MaxAttempts, uint64(m.MaxAttempts), 1, math.MaxUint64)
 	}
-	if m.HasExpiresAfter || m.HasKey || m.HasSequence || m.HasBuffered || m.HasFiles || m.HasKeyLifetime {
+	if m.HasExpiresAfter || m.HasKey || m.HasSequence || m.HasBuffered || m.HasFiles || m.HasKeyLifetime || m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction {
 		w.Bool(m.HasExpiresAfter)
 	}
 	if m.HasExpiresAfter {
 		w.U64(m.ExpiresAfter)
 		w.Range(&fieldQueueEnqueueRequest_ExpiresAfter, m.ExpiresAfter, 1, uint64(limits.QueueDelaySecsMax))
 	}
-	if m.HasKey || m.HasSequence || m.HasBuffered || m.HasFiles || m.HasKeyLifetime {
+	if m.HasKey || m.HasSequence || m.HasBuffered || m.HasFiles || m.HasKeyLifetime || m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction {
 		w.Bool(m.HasKey)
 	}
 	if m.HasKey {
 		w.String(&fieldQueueEnqueueRequest_Key, m.Key, bounds.QueueKeyBytesMax)
 	}
-	if m.HasSequence || m.HasBuffered || m.HasFiles || m.HasKeyLifetime {
+	if m.HasSequence || m.HasBuffered || m.HasFiles || m.HasKeyLifetime || m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction {
 		w.Bool(m.HasSequence)
 	}
 	if m.HasSequence {
 		w.U64(m.Sequence)
 	}
-	if m.HasBuffered || m.HasFiles || m.HasKeyLifetime {
+	if m.HasBuffered || m.HasFiles || m.HasKeyLifetime || m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction {
 		w.Bool(m.HasBuffered)
 	}
 	if m.HasBuffered {
 		w.Bool(m.Buffered)
 	}
-	if m.HasFiles || m.HasKeyLifetime {
+	if m.HasFiles || m.HasKeyLifetime || m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
 		writeQueueFileList(w, &fieldQueueEnqueueRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
-	if m.HasKeyLifetime {
+	if m.HasKeyLifetime || m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction {
 		w.Bool(m.HasKeyLifetime)
 	}
 	if m.HasKeyLifetime {
 		w.U64(m.KeyLifetime)
 		w.Range(&fieldQueueEnqueueRequest_KeyLifetime, m.KeyLifetime, 1, uint64(limits.QueueKeyLifetimeSecsMax))
 	}
+	if m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction {
+		w.Bool(m.HasPriority)
+	}
+	if m.HasPriority {
+		w.I32(m.Priority)
+		w.SignedRange(&fieldQueueEnqueueRequest_Priority, int64(m.Priority), -100, 100)
+	}
+	if m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction {
+		w.Bool(m.HasGroup)
+	}
+	if m.HasGroup {
+		w.String(&fieldQueueEnqueueRequest_Group, m.Group, bounds.QueueGroupBytesMax)
+	}
+	if m.HasUnique || m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction {
+		w.Bool(m.HasUnique)
+	}
+	if m.HasUnique {
+		w.String(&fieldQueueEnqueueRequest_Unique, m.Unique, bounds.QueueUniqueBytesMax)
+	}
+	if m.HasReplace || m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction {
+		w.Bool(m.HasReplace)
+	}
+	if m.HasReplace {
+		w.Bool(m.Replace)
+	}
+	if m.HasKeepFinished || m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction {
+		w.Bool(m.HasKeepFinished)
+	}
+	if m.HasKeepFinished {
+		w.U64(m.KeepFinished)
+		w.Range(&fieldQueueEnqueueRequest_KeepFinished, m.KeepFinished, 0, bounds.QueueKeepMsMax)
+	}
+	if m.HasRunAt || m.HasDelayFraction || m.HasExpiresAfterFraction {
+		w.Bool(m.HasRunAt)
+	}
+	if m.HasRunAt {
+		w.U64(m.RunAt)
+	}
+	if m.HasDelayFraction || m.HasExpiresAfterFraction {
+		w.Bool(m.HasDelayFraction)
+	}
+	if m.HasDelayFraction {
+		w.U32(m.DelayFraction)
+		w.Range(&fieldQueueEnqueueRequest_DelayFraction, uint64(m.DelayFraction), 1, 999)
+	}
+	if m.HasExpiresAfterFraction {
+		w.Bool(m.HasExpiresAfterFraction)
+	}
+	if m.HasExpiresAfterFraction {
+		w.U32(m.ExpiresAfterFraction)
+		w.Range(&fieldQueueEnqueueRequest_ExpiresAfterFraction, uint64(m.ExpiresAfterFraction), 1, 999)
+	}
 }
 
 // QueueEnqueueRequestView is a QueueEnqueueRequest whose text, bytes and lists alias the value that it was read from.
 type QueueEnqueueRequestView struct {
-	Route           []byte
-	Body            []byte
-	Delay           uint64
-	HasDelay        bool
-	Headers         QueueHeaderList
-	HasHeaders      bool
-	MaxAttempts     uint32
-	HasMaxAttempts  bool
-	ExpiresAfter    uint64
-	HasExpiresAfter bool
-	Key             []byte
-	HasKey          bool
-	Sequence        uint64
-	HasSequence     bool
-	Buffered        bool
-	HasBuffered     bool
-	Files           QueueFileList
-	HasFiles        bool
-	KeyLifetime     uint64
-	HasKeyLifetime  bool
+	Route                   []byte
+	Body                    []byte
+	Delay                   uint64
+	HasDelay                bool
+	Headers                 QueueHeaderList
+	HasHeaders              bool
+	MaxAttempts             uint32
+	HasMaxAttempts          bool
+	ExpiresAfter            uint64
+	HasExpiresAfter         bool
+	Key                     []byte
+	HasKey                  bool
+	Sequence                uint64
+	HasSequence             bool
+	Buffered                bool
+	HasBuffered             bool
+	Files                   QueueFileList
+	HasFiles                bool
+	KeyLifetime             uint64
+	HasKeyLifetime          bool
+	Priority                int32
+	HasPriority             bool
+	Group                   []byte
+	HasGroup                bool
+	Unique                  []byte
+	HasUnique               bool
+	Replace                 bool
+	HasReplace              bool
+	KeepFinished            uint64
+	HasKeepFinished         bool
+	RunAt                   uint64
+	HasRunAt                bool
+	DelayFraction           uint32
+	HasDelayFraction        bool
+	ExpiresAfterFraction    uint32
+	HasExpiresAfterFraction bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -1069,26 +2026,42 @@ func (v *QueueEnqueueRequestView) DecodeValueWithin(value []byte, limits *bounds
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueEnqueueRequestView) Owned() QueueEnqueueRequest {
 	return QueueEnqueueRequest{
-		Route:           string(v.Route),
-		Body:            append([]byte(nil), v.Body...),
-		Delay:           v.Delay,
-		HasDelay:        v.HasDelay,
-		Headers:         v.Headers.Owned(),
-		HasHeaders:      v.HasHeaders,
-		MaxAttempts:     v.MaxAttempts,
-		HasMaxAttempts:  v.HasMaxAttempts,
-		ExpiresAfter:    v.ExpiresAfter,
-		HasExpiresAfter: v.HasExpiresAfter,
-		Key:             string(v.Key),
-		HasKey:          v.HasKey,
-		Sequence:        v.Sequence,
-		HasSequence:     v.HasSequence,
-		Buffered:        v.Buffered,
-		HasBuffered:     v.HasBuffered,
-		Files:           v.Files.Owned(),
-		HasFiles:        v.HasFiles,
-		KeyLifetime:     v.KeyLifetime,
-		HasKeyLifetime:  v.HasKeyLifetime,
+		Route:                   string(v.Route),
+		Body:                    append([]byte(nil), v.Body...),
+		Delay:                   v.Delay,
+		HasDelay:                v.HasDelay,
+		Headers:                 v.Headers.Owned(),
+		HasHeaders:              v.HasHeaders,
+		MaxAttempts:             v.MaxAttempts,
+		HasMaxAttempts:          v.HasMaxAttempts,
+		ExpiresAfter:            v.ExpiresAfter,
+		HasExpiresAfter:         v.HasExpiresAfter,
+		Key:                     string(v.Key),
+		HasKey:                  v.HasKey,
+		Sequence:                v.Sequence,
+		HasSequence:             v.HasSequence,
+		Buffered:                v.Buffered,
+		HasBuffered:             v.HasBuffered,
+		Files:                   v.Files.Owned(),
+		HasFiles:                v.HasFiles,
+		KeyLifetime:             v.KeyLifetime,
+		HasKeyLifetime:          v.HasKeyLifetime,
+		Priority:                v.Priority,
+		HasPriority:             v.HasPriority,
+		Group:                   string(v.Group),
+		HasGroup:                v.HasGroup,
+		Unique:                  string(v.Unique),
+		HasUnique:               v.HasUnique,
+		Replace:                 v.Replace,
+		HasReplace:              v.HasReplace,
+		KeepFinished:            v.KeepFinished,
+		HasKeepFinished:         v.HasKeepFinished,
+		RunAt:                   v.RunAt,
+		HasRunAt:                v.HasRunAt,
+		DelayFraction:           v.DelayFraction,
+		HasDelayFraction:        v.HasDelayFraction,
+		ExpiresAfterFraction:    v.ExpiresAfterFraction,
+		HasExpiresAfterFraction: v.HasExpiresAfterFraction,
 	}
 }
 
@@ -1153,20 +2126,75 @@ func (v *QueueEnqueueRequestView) read(r *codec.Reader, limits *bounds.Limits) {
 		v.KeyLifetime = r.U64(&fieldQueueEnqueueRequest_KeyLifetime)
 		r.Range(&fieldQueueEnqueueRequest_KeyLifetime, v.KeyLifetime, 1, uint64(limits.QueueKeyLifetimeSecsMax))
 	}
+	if r.More() {
+		v.HasPriority = r.Bool(&fieldQueueEnqueueRequest_Priority)
+	}
+	if v.HasPriority {
+		v.Priority = r.I32(&fieldQueueEnqueueRequest_Priority)
+		r.SignedRange(&fieldQueueEnqueueRequest_Priority, int64(v.Priority), -100, 100)
+	}
+	if r.More() {
+		v.HasGroup = r.Bool(&fieldQueueEnqueueRequest_Group)
+	}
+	if v.HasGroup {
+		v.Group = r.String(&fieldQueueEnqueueRequest_Group, bounds.QueueGroupBytesMax)
+	}
+	if r.More() {
+		v.HasUnique = r.Bool(&fieldQueueEnqueueRequest_Unique)
+	}
+	if v.HasUnique {
+		v.Unique = r.String(&fieldQueueEnqueueRequest_Unique, bounds.QueueUniqueBytesMax)
+	}
+	if r.More() {
+		v.HasReplace = r.Bool(&fieldQueueEnqueueRequest_Replace)
+	}
+	if v.HasReplace {
+		v.Replace = r.Bool(&fieldQueueEnqueueRequest_Replace)
+	}
+	if r.More() {
+		v.HasKeepFinished = r.Bool(&fieldQueueEnqueueRequest_KeepFinished)
+	}
+	if v.HasKeepFinished {
+		v.KeepFinished = r.U64(&fieldQueueEnqueueRequest_KeepFinished)
+		r.Range(&fieldQueueEnqueueRequest_KeepFinished, v.KeepFinished, 0, bounds.QueueKeepMsMax)
+	}
+	if r.More() {
+		v.HasRunAt = r.Bool(&fieldQueueEnqueueRequest_RunAt)
+	}
+	if v.HasRunAt {
+		v.RunAt = r.U64(&fieldQueueEnqueueRequest_RunAt)
+	}
+	if r.More() {
+		v.HasDelayFraction = r.Bool(&fieldQueueEnqueueRequest_DelayFraction)
+	}
+	if v.HasDelayFraction {
+		v.DelayFraction = r.U32(&fieldQueueEnqueueRequest_DelayFraction)
+		r.Range(&fieldQueueEnqueueRequest_DelayFraction, uint64(v.DelayFraction), 1, 999)
+	}
+	if r.More() {
+		v.HasExpiresAfterFraction = r.Bool(&fieldQueueEnqueueRequest_ExpiresAfterFraction)
+	}
+	if v.HasExpiresAfterFraction {
+		v.ExpiresAfterFraction = r.U32(&fieldQueueEnqueueRequest_ExpiresAfterFraction)
+		r.Range(&fieldQueueEnqueueRequest_ExpiresAfterFraction, uint64(v.ExpiresAfterFraction), 1, 999)
+	}
 }
 
 // QueueEnqueueReply is the success of queue.enqueue (message 200).
 //
-// Rules: Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42, Q-54.
+// Rules: Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42, Q-54, Q-64, Q-65, Q-66, Q-68.
 type QueueEnqueueReply struct {
-	// The message.
+	// The ID of the message, or of the one that it duplicates.
 	MessageID uint64
+	// Whether nothing was stored because the message is a duplicate; on the wire only with HasDuplicate.
+	Duplicate    bool
+	HasDuplicate bool
 }
 
 // Sizes of a QueueEnqueueReply on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueEnqueueReplyMinSize = 9
-	QueueEnqueueReplyMaxSize = 9
+	QueueEnqueueReplyMaxSize = 11
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -1189,11 +2217,19 @@ func (m *QueueEnqueueReply) DecodeValue(value []byte) error {
 func (m *QueueEnqueueReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
 	w.U64(m.MessageID)
+	if m.HasDuplicate {
+		w.Bool(m.HasDuplicate)
+	}
+	if m.HasDuplicate {
+		w.Bool(m.Duplicate)
+	}
 }
 
 // QueueEnqueueReplyView is a QueueEnqueueReply whose text, bytes and lists alias the value that it was read from.
 type QueueEnqueueReplyView struct {
-	MessageID uint64
+	MessageID    uint64
+	Duplicate    bool
+	HasDuplicate bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -1208,13 +2244,21 @@ func (v *QueueEnqueueReplyView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueEnqueueReplyView) Owned() QueueEnqueueReply {
 	return QueueEnqueueReply{
-		MessageID: v.MessageID,
+		MessageID:    v.MessageID,
+		Duplicate:    v.Duplicate,
+		HasDuplicate: v.HasDuplicate,
 	}
 }
 
 func (v *QueueEnqueueReplyView) read(r *codec.Reader) {
 	r.Const(&statusQueueEnqueueReply, uint64(r.U8(&statusQueueEnqueueReply)), statusSuccess)
 	v.MessageID = r.U64(&fieldQueueEnqueueReply_MessageID)
+	if r.More() {
+		v.HasDuplicate = r.Bool(&fieldQueueEnqueueReply_Duplicate)
+	}
+	if v.HasDuplicate {
+		v.Duplicate = r.Bool(&fieldQueueEnqueueReply_Duplicate)
+	}
 }
 
 // QueueReserveRequest asks for queue.reserve (message 202). Reserve messages for a time, optionally waiting for them.
@@ -2118,7 +3162,7 @@ func (*QueueUnsubscribeReplyView) read(r *codec.Reader) {
 // QueueEnqueueBatchRequest asks for queue.enqueue_batch (message 210). Store several messages in one queue, all or
 // none.
 //
-// Rules: Q-01, Q-16, Q-17, Q-40, Q-41, Q-42, Q-43, Q-54.
+// Rules: Q-01, Q-16, Q-17, Q-40, Q-41, Q-42, Q-43, Q-54, Q-68.
 type QueueEnqueueBatchRequest struct {
 	// The queue; at most route_bytes_max bytes.
 	Route string
@@ -2184,6 +3228,7 @@ func (m *QueueEnqueueBatchRequest) DecodeValueWithin(value []byte, limits *bound
 }
 
 func (m *QueueEnqueueBatchRequest) write(w *codec.Writer, limits *bounds.Limits) {
+	carrierEntriesJobControl := carryQueueEntryJobControl(m.Entries)
 	w.Route(&fieldQueueEnqueueBatchRequest_Route, m.Route, bounds.RouteBytesMax)
 	writeQueueEntryList(w, &fieldQueueEnqueueBatchRequest_Entries, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, m.Entries, limits)
 	w.Bool(m.HasKey)
@@ -2194,30 +3239,36 @@ func (m *QueueEnqueueBatchRequest) write(w *codec.Writer, limits *bounds.Limits)
 	if m.HasSequence {
 		w.U64(m.Sequence)
 	}
-	if m.HasBuffered || m.HasFiles || m.HasUpload || m.HasKeyLifetime {
+	if m.HasBuffered || m.HasFiles || m.HasUpload || m.HasKeyLifetime || len(carrierEntriesJobControl) != 0 {
 		w.Bool(m.HasBuffered)
 	}
 	if m.HasBuffered {
 		w.Bool(m.Buffered)
 	}
-	if m.HasFiles || m.HasUpload || m.HasKeyLifetime {
+	if m.HasFiles || m.HasUpload || m.HasKeyLifetime || len(carrierEntriesJobControl) != 0 {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
 		writeQueueFileList(w, &fieldQueueEnqueueBatchRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
-	if m.HasUpload || m.HasKeyLifetime {
+	if m.HasUpload || m.HasKeyLifetime || len(carrierEntriesJobControl) != 0 {
 		w.Bool(m.HasUpload)
 	}
 	if m.HasUpload {
 		w.UUID(m.Upload)
 	}
-	if m.HasKeyLifetime {
+	if m.HasKeyLifetime || len(carrierEntriesJobControl) != 0 {
 		w.Bool(m.HasKeyLifetime)
 	}
 	if m.HasKeyLifetime {
 		w.U64(m.KeyLifetime)
 		w.Range(&fieldQueueEnqueueBatchRequest_KeyLifetime, m.KeyLifetime, 1, uint64(limits.QueueKeyLifetimeSecsMax))
+	}
+	if len(carrierEntriesJobControl) != 0 {
+		w.Bool(len(carrierEntriesJobControl) != 0)
+	}
+	if len(carrierEntriesJobControl) != 0 {
+		writeQueueEntryJobControlList(w, &fieldQueueEnqueueBatchRequest_EntriesJobControl, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, carrierEntriesJobControl)
 	}
 }
 
@@ -2308,22 +3359,33 @@ func (v *QueueEnqueueBatchRequestView) read(r *codec.Reader, limits *bounds.Limi
 		v.KeyLifetime = r.U64(&fieldQueueEnqueueBatchRequest_KeyLifetime)
 		r.Range(&fieldQueueEnqueueBatchRequest_KeyLifetime, v.KeyLifetime, 1, uint64(limits.QueueKeyLifetimeSecsMax))
 	}
+	if r.More() && r.Bool(&fieldQueueEnqueueBatchRequest_EntriesJobControl) {
+		start := r.Offset()
+		var carrier QueueEntryJobControlList
+		carrier.read(r, &fieldQueueEnqueueBatchRequest_EntriesJobControl, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax})
+		v.Entries.laterJobControl = carrier.list
+		r.Carrier(&fieldQueueEnqueueBatchRequest_EntriesJobControl, start, v.Entries.fitsJobControl())
+	}
 }
 
 // QueueEnqueueBatchReply is the success of queue.enqueue_batch (message 210).
 //
-// Rules: Q-01, Q-16, Q-17, Q-40, Q-41, Q-42, Q-43, Q-54.
+// Rules: Q-01, Q-16, Q-17, Q-40, Q-41, Q-42, Q-43, Q-54, Q-68.
 type QueueEnqueueBatchReply struct {
 	// The ID of the first message.
 	FirstID uint64
 	// Whether the key and sequence were already used, so that nothing was stored.
 	Duplicate bool
+	// The entries that stored nothing because their unique key was taken; at most queue_batch_max items, at most
+	// reply_value_max bytes, on the wire only with HasDuplicates.
+	Duplicates    []QueueDuplicate
+	HasDuplicates bool
 }
 
 // Sizes of a QueueEnqueueBatchReply on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueEnqueueBatchReplyMinSize = 10
-	QueueEnqueueBatchReplyMaxSize = 10
+	QueueEnqueueBatchReplyMaxSize = 12303
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -2347,13 +3409,21 @@ func (m *QueueEnqueueBatchReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
 	w.U64(m.FirstID)
 	w.Bool(m.Duplicate)
+	if m.HasDuplicates {
+		w.Bool(m.HasDuplicates)
+	}
+	if m.HasDuplicates {
+		writeQueueDuplicateList(w, &fieldQueueEnqueueBatchReply_Duplicates, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Duplicates)
+	}
 }
 
 // QueueEnqueueBatchReplyView is a QueueEnqueueBatchReply whose text, bytes and lists alias the value that it was read
 // from.
 type QueueEnqueueBatchReplyView struct {
-	FirstID   uint64
-	Duplicate bool
+	FirstID       uint64
+	Duplicate     bool
+	Duplicates    QueueDuplicateList
+	HasDuplicates bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -2368,8 +3438,10 @@ func (v *QueueEnqueueBatchReplyView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueueEnqueueBatchReplyView) Owned() QueueEnqueueBatchReply {
 	return QueueEnqueueBatchReply{
-		FirstID:   v.FirstID,
-		Duplicate: v.Duplicate,
+		FirstID:       v.FirstID,
+		Duplicate:     v.Duplicate,
+		Duplicates:    v.Duplicates.Owned(),
+		HasDuplicates: v.HasDuplicates,
 	}
 }
 
@@ -2377,6 +3449,12 @@ func (v *QueueEnqueueBatchReplyView) read(r *codec.Reader) {
 	r.Const(&statusQueueEnqueueBatchReply, uint64(r.U8(&statusQueueEnqueueBatchReply)), statusSuccess)
 	v.FirstID = r.U64(&fieldQueueEnqueueBatchReply_FirstID)
 	v.Duplicate = r.Bool(&fieldQueueEnqueueBatchReply_Duplicate)
+	if r.More() {
+		v.HasDuplicates = r.Bool(&fieldQueueEnqueueBatchReply_Duplicates)
+	}
+	if v.HasDuplicates {
+		v.Duplicates.read(r, &fieldQueueEnqueueBatchReply_Duplicates, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax})
+	}
 }
 
 // QueueTakeRequest asks for queue.take (message 211). Reserve messages as RESERVE does, and return each with its
@@ -2554,13 +3632,20 @@ func (m *QueueTakeReply) DecodeValue(value []byte) error {
 
 func (m *QueueTakeReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
+	carrierDeliveriesJobControl := carryQueueDeliveryJobControl(m.Deliveries)
 	w.U64(m.Waited)
 	writeQueueDeliveryList(w, &fieldQueueTakeReply_Deliveries, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Deliveries)
-	if m.HasFiles {
+	if m.HasFiles || len(carrierDeliveriesJobControl) != 0 {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
 		writeQueueFileList(w, &fieldQueueTakeReply_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+	}
+	if len(carrierDeliveriesJobControl) != 0 {
+		w.Bool(len(carrierDeliveriesJobControl) != 0)
+	}
+	if len(carrierDeliveriesJobControl) != 0 {
+		writeQueueDeliveryJobControlList(w, &fieldQueueTakeReply_DeliveriesJobControl, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, carrierDeliveriesJobControl)
 	}
 }
 
@@ -2600,6 +3685,13 @@ func (v *QueueTakeReplyView) read(r *codec.Reader) {
 	}
 	if v.HasFiles {
 		v.Files.read(r, &fieldQueueTakeReply_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+	}
+	if r.More() && r.Bool(&fieldQueueTakeReply_DeliveriesJobControl) {
+		start := r.Offset()
+		var carrier QueueDeliveryJobControlList
+		carrier.read(r, &fieldQueueTakeReply_DeliveriesJobControl, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax})
+		v.Deliveries.laterJobControl = carrier.list
+		r.Carrier(&fieldQueueTakeReply_DeliveriesJobControl, start, v.Deliveries.fitsJobControl())
 	}
 }
 
@@ -2805,13 +3897,20 @@ func (m *QueueSettleRequest) DecodeValue(value []byte) error {
 }
 
 func (m *QueueSettleRequest) write(w *codec.Writer) {
+	carrierSettlementsJobControl := carryQueueSettlementJobControl(m.Settlements)
 	w.Route(&fieldQueueSettleRequest_Route, m.Route, bounds.RouteBytesMax)
 	writeQueueSettlementList(w, &fieldQueueSettleRequest_Settlements, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, m.Settlements)
-	if m.HasUnconfirmed {
+	if m.HasUnconfirmed || len(carrierSettlementsJobControl) != 0 {
 		w.Bool(m.HasUnconfirmed)
 	}
 	if m.HasUnconfirmed {
 		writeU64List(w, &fieldQueueSettleRequest_Unconfirmed, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: codec.MaxRecordValue}, m.Unconfirmed)
+	}
+	if len(carrierSettlementsJobControl) != 0 {
+		w.Bool(len(carrierSettlementsJobControl) != 0)
+	}
+	if len(carrierSettlementsJobControl) != 0 {
+		writeQueueSettlementJobControlList(w, &fieldQueueSettleRequest_SettlementsJobControl, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, carrierSettlementsJobControl)
 	}
 }
 
@@ -2850,6 +3949,13 @@ func (v *QueueSettleRequestView) read(r *codec.Reader) {
 	}
 	if v.HasUnconfirmed {
 		v.Unconfirmed.read(r, &fieldQueueSettleRequest_Unconfirmed, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: codec.MaxRecordValue})
+	}
+	if r.More() && r.Bool(&fieldQueueSettleRequest_SettlementsJobControl) {
+		start := r.Offset()
+		var carrier QueueSettlementJobControlList
+		carrier.read(r, &fieldQueueSettleRequest_SettlementsJobControl, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax})
+		v.Settlements.laterJobControl = carrier.list
+		r.Carrier(&fieldQueueSettleRequest_SettlementsJobControl, start, v.Settlements.fitsJobControl())
 	}
 }
 
@@ -3098,7 +4204,8 @@ func (v *QueuePeekReplyView) read(r *codec.Reader) {
 	v.Messages.read(r, &fieldQueuePeekReply_Messages, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax})
 }
 
-// QueueRemoveRequest asks for queue.remove (message 215). Remove a message that is ready or delayed.
+// QueueRemoveRequest asks for queue.remove (message 215). Remove a message that is waiting, or with force one that is
+// reserved.
 //
 // Rules: Q-17, Q-52.
 type QueueRemoveRequest struct {
@@ -3106,12 +4213,15 @@ type QueueRemoveRequest struct {
 	Route string
 	// The ID that sending returned.
 	MessageID uint64
+	// Also remove a reserved message. Its handler is cancelled at its next renewal; on the wire only with HasForce.
+	Force    bool
+	HasForce bool
 }
 
 // Sizes of a QueueRemoveRequest on the wire, in bytes. The largest is derived from the bounds.
 const (
 	QueueRemoveRequestMinSize = 12
-	QueueRemoveRequestMaxSize = 4108
+	QueueRemoveRequestMaxSize = 4110
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -3134,12 +4244,20 @@ func (m *QueueRemoveRequest) DecodeValue(value []byte) error {
 func (m *QueueRemoveRequest) write(w *codec.Writer) {
 	w.Route(&fieldQueueRemoveRequest_Route, m.Route, bounds.RouteBytesMax)
 	w.U64(m.MessageID)
+	if m.HasForce {
+		w.Bool(m.HasForce)
+	}
+	if m.HasForce {
+		w.Bool(m.Force)
+	}
 }
 
 // QueueRemoveRequestView is a QueueRemoveRequest whose text, bytes and lists alias the value that it was read from.
 type QueueRemoveRequestView struct {
 	Route     []byte
 	MessageID uint64
+	Force     bool
+	HasForce  bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -3156,12 +4274,20 @@ func (v *QueueRemoveRequestView) Owned() QueueRemoveRequest {
 	return QueueRemoveRequest{
 		Route:     string(v.Route),
 		MessageID: v.MessageID,
+		Force:     v.Force,
+		HasForce:  v.HasForce,
 	}
 }
 
 func (v *QueueRemoveRequestView) read(r *codec.Reader) {
 	v.Route = r.Route(&fieldQueueRemoveRequest_Route, bounds.RouteBytesMax)
 	v.MessageID = r.U64(&fieldQueueRemoveRequest_MessageID)
+	if r.More() {
+		v.HasForce = r.Bool(&fieldQueueRemoveRequest_Force)
+	}
+	if v.HasForce {
+		v.Force = r.Bool(&fieldQueueRemoveRequest_Force)
+	}
 }
 
 // QueueRemoveReply is the success of queue.remove (message 215).
@@ -3493,6 +4619,1023 @@ func (v *QueueKeyLimitsReplyView) read(r *codec.Reader) {
 	v.LongestLifetime = r.U64(&fieldQueueKeyLimitsReply_LongestLifetime)
 }
 
+// QueueConfigureRequest asks for queue.configure (message 218). Change the settings of a queue's policy that are given.
+//
+// Rules: Q-60, Q-61, Q-62.
+type QueueConfigureRequest struct {
+	// The queue. It need not exist; at most route_bytes_max bytes.
+	Route string
+	// Whether nothing is delivered. Sending, running jobs and expiry go on; on the wire only with HasPaused.
+	Paused    bool
+	HasPaused bool
+	// The most jobs that run at once across all consumers, or 0 for no limit; on the wire only with HasConcurrency.
+	Concurrency    uint32
+	HasConcurrency bool
+	// The most deliveries in each rate_period across all consumers, or 0 for no limit; at most queue_rate_max, on the wire
+	// only with HasRate.
+	Rate    uint32
+	HasRate bool
+	// The period of the rate, or 0 for one second; in milliseconds, at most queue_rate_period_ms_max, on the wire only with
+	// HasRatePeriod.
+	RatePeriod    uint64
+	HasRatePeriod bool
+	// The most deliveries at once after an idle time, or 0 for those of 100 ms and at least one; at most queue_rate_max, on
+	// the wire only with HasBurst.
+	Burst    uint32
+	HasBurst bool
+	// The most jobs of one group that run at once, or 0 for one. Only one keeps their order; on the wire only with
+	// HasGroupConcurrency.
+	GroupConcurrency    uint32
+	HasGroupConcurrency bool
+	// After this many failed attempts a job without a limit of its own becomes a dead letter, or 0 for the broker's
+	// queue_attempts_max; on the wire only with HasMaxAttempts.
+	MaxAttempts    uint32
+	HasMaxAttempts bool
+	// The backoff after a job's first failed attempt, or 0 for the broker's queue_backoff_first_ms; in milliseconds, at
+	// most queue_retry_delay_ms_max, on the wire only with HasFirstBackoff.
+	FirstBackoff    uint64
+	HasFirstBackoff bool
+	// The backoff at which the doubling ends, or 0 for the broker's queue_backoff_max_ms or first_backoff, whichever is
+	// longer; in milliseconds, at most queue_retry_delay_ms_max, on the wire only with HasLongestBackoff.
+	LongestBackoff    uint64
+	HasLongestBackoff bool
+	// How long the record of a completed or cancelled job stays, or 0 for no record; in milliseconds, at most
+	// queue_keep_ms_max, on the wire only with HasKeepFinished.
+	KeepFinished    uint64
+	HasKeepFinished bool
+	// How long a dead letter stays, or 0 for ever; in milliseconds, at most queue_keep_ms_max, on the wire only with
+	// HasKeepDead.
+	KeepDead    uint64
+	HasKeepDead bool
+}
+
+// Sizes of a QueueConfigureRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueConfigureRequestMinSize = 15
+	QueueConfigureRequestMaxSize = 4172
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueConfigureRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeQueueBadRequest))
+	m.write(&w)
+	return w.Finish(&valueQueueConfigureRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueConfigureRequest) DecodeValue(value []byte) error {
+	var v QueueConfigureRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueConfigureRequest) write(w *codec.Writer) {
+	w.Route(&fieldQueueConfigureRequest_Route, m.Route, bounds.RouteBytesMax)
+	w.Bool(m.HasPaused)
+	if m.HasPaused {
+		w.Bool(m.Paused)
+	}
+	w.Bool(m.HasConcurrency)
+	if m.HasConcurrency {
+		w.U32(m.Concurrency)
+	}
+	w.Bool(m.HasRate)
+	if m.HasRate {
+		w.U32(m.Rate)
+		w.Range(&fieldQueueConfigureRequest_Rate, uint64(m.Rate), 0, bounds.QueueRateMax)
+	}
+	w.Bool(m.HasRatePeriod)
+	if m.HasRatePeriod {
+		w.U64(m.RatePeriod)
+		w.Range(&fieldQueueConfigureRequest_RatePeriod, m.RatePeriod, 0, bounds.QueueRatePeriodMsMax)
+	}
+	w.Bool(m.HasBurst)
+	if m.HasBurst {
+		w.U32(m.Burst)
+		w.Range(&fieldQueueConfigureRequest_Burst, uint64(m.Burst), 0, bounds.QueueRateMax)
+	}
+	w.Bool(m.HasGroupConcurrency)
+	if m.HasGroupConcurrency {
+		w.U32(m.GroupConcurrency)
+	}
+	w.Bool(m.HasMaxAttempts)
+	if m.HasMaxAttempts {
+		w.U32(m.MaxAttempts)
+	}
+	w.Bool(m.HasFirstBackoff)
+	if m.HasFirstBackoff {
+		w.U64(m.FirstBackoff)
+		w.Range(&fieldQueueConfigureRequest_FirstBackoff, m.FirstBackoff, 0, bounds.QueueRetryDelayMsMax)
+	}
+	w.Bool(m.HasLongestBackoff)
+	if m.HasLongestBackoff {
+		w.U64(m.LongestBackoff)
+		w.Range(&fieldQueueConfigureRequest_LongestBackoff, m.LongestBackoff, 0, bounds.QueueRetryDelayMsMax)
+	}
+	w.Bool(m.HasKeepFinished)
+	if m.HasKeepFinished {
+		w.U64(m.KeepFinished)
+		w.Range(&fieldQueueConfigureRequest_KeepFinished, m.KeepFinished, 0, bounds.QueueKeepMsMax)
+	}
+	w.Bool(m.HasKeepDead)
+	if m.HasKeepDead {
+		w.U64(m.KeepDead)
+		w.Range(&fieldQueueConfigureRequest_KeepDead, m.KeepDead, 0, bounds.QueueKeepMsMax)
+	}
+}
+
+// QueueConfigureRequestView is a QueueConfigureRequest whose text, bytes and lists alias the value that it was read
+// from.
+type QueueConfigureRequestView struct {
+	Route               []byte
+	Paused              bool
+	HasPaused           bool
+	Concurrency         uint32
+	HasConcurrency      bool
+	Rate                uint32
+	HasRate             bool
+	RatePeriod          uint64
+	HasRatePeriod       bool
+	Burst               uint32
+	HasBurst            bool
+	GroupConcurrency    uint32
+	HasGroupConcurrency bool
+	MaxAttempts         uint32
+	HasMaxAttempts      bool
+	FirstBackoff        uint64
+	HasFirstBackoff     bool
+	LongestBackoff      uint64
+	HasLongestBackoff   bool
+	KeepFinished        uint64
+	HasKeepFinished     bool
+	KeepDead            uint64
+	HasKeepDead         bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueConfigureRequestView) DecodeValue(value []byte) error {
+	*v = QueueConfigureRequestView{}
+	r := codec.NewReader(value, uint32(CodeQueueBadRequest))
+	v.read(&r)
+	return r.Finish(&valueQueueConfigureRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueConfigureRequestView) Owned() QueueConfigureRequest {
+	return QueueConfigureRequest{
+		Route:               string(v.Route),
+		Paused:              v.Paused,
+		HasPaused:           v.HasPaused,
+		Concurrency:         v.Concurrency,
+		HasConcurrency:      v.HasConcurrency,
+		Rate:                v.Rate,
+		HasRate:             v.HasRate,
+		RatePeriod:          v.RatePeriod,
+		HasRatePeriod:       v.HasRatePeriod,
+		Burst:               v.Burst,
+		HasBurst:            v.HasBurst,
+		GroupConcurrency:    v.GroupConcurrency,
+		HasGroupConcurrency: v.HasGroupConcurrency,
+		MaxAttempts:         v.MaxAttempts,
+		HasMaxAttempts:      v.HasMaxAttempts,
+		FirstBackoff:        v.FirstBackoff,
+		HasFirstBackoff:     v.HasFirstBackoff,
+		LongestBackoff:      v.LongestBackoff,
+		HasLongestBackoff:   v.HasLongestBackoff,
+		KeepFinished:        v.KeepFinished,
+		HasKeepFinished:     v.HasKeepFinished,
+		KeepDead:            v.KeepDead,
+		HasKeepDead:         v.HasKeepDead,
+	}
+}
+
+func (v *QueueConfigureRequestView) read(r *codec.Reader) {
+	v.Route = r.Route(&fieldQueueConfigureRequest_Route, bounds.RouteBytesMax)
+	if v.HasPaused = r.Bool(&fieldQueueConfigureRequest_Paused); v.HasPaused {
+		v.Paused = r.Bool(&fieldQueueConfigureRequest_Paused)
+	}
+	if v.HasConcurrency = r.Bool(&fieldQueueConfigureRequest_Concurrency); v.HasConcurrency {
+		v.Concurrency = r.U32(&fieldQueueConfigureRequest_Concurrency)
+	}
+	if v.HasRate = r.Bool(&fieldQueueConfigureRequest_Rate); v.HasRate {
+		v.Rate = r.U32(&fieldQueueConfigureRequest_Rate)
+		r.Range(&fieldQueueConfigureRequest_Rate, uint64(v.Rate), 0, bounds.QueueRateMax)
+	}
+	if v.HasRatePeriod = r.Bool(&fieldQueueConfigureRequest_RatePeriod); v.HasRatePeriod {
+		v.RatePeriod = r.U64(&fieldQueueConfigureRequest_RatePeriod)
+		r.Range(&fieldQueueConfigureRequest_RatePeriod, v.RatePeriod, 0, bounds.QueueRatePeriodMsMax)
+	}
+	if v.HasBurst = r.Bool(&fieldQueueConfigureRequest_Burst); v.HasBurst {
+		v.Burst = r.U32(&fieldQueueConfigureRequest_Burst)
+		r.Range(&fieldQueueConfigureRequest_Burst, uint64(v.Burst), 0, bounds.QueueRateMax)
+	}
+	if v.HasGroupConcurrency = r.Bool(&fieldQueueConfigureRequest_GroupConcurrency); v.HasGroupConcurrency {
+		v.GroupConcurrency = r.U32(&fieldQueueConfigureRequest_GroupConcurrency)
+	}
+	if v.HasMaxAttempts = r.Bool(&fieldQueueConfigureRequest_MaxAttempts); v.HasMaxAttempts {
+		v.MaxAttempts = r.U32(&fieldQueueConfigureRequest_MaxAttempts)
+	}
+	if v.HasFirstBackoff = r.Bool(&fieldQueueConfigureRequest_FirstBackoff); v.HasFirstBackoff {
+		v.FirstBackoff = r.U64(&fieldQueueConfigureRequest_FirstBackoff)
+		r.Range(&fieldQueueConfigureRequest_FirstBackoff, v.FirstBackoff, 0, bounds.QueueRetryDelayMsMax)
+	}
+	if v.HasLongestBackoff = r.Bool(&fieldQueueConfigureRequest_LongestBackoff); v.HasLongestBackoff {
+		v.LongestBackoff = r.U64(&fieldQueueConfigureRequest_LongestBackoff)
+		r.Range(&fieldQueueConfigureRequest_LongestBackoff, v.LongestBackoff, 0, bounds.QueueRetryDelayMsMax)
+	}
+	if v.HasKeepFinished = r.Bool(&fieldQueueConfigureRequest_KeepFinished); v.HasKeepFinished {
+		v.KeepFinished = r.U64(&fieldQueueConfigureRequest_KeepFinished)
+		r.Range(&fieldQueueConfigureRequest_KeepFinished, v.KeepFinished, 0, bounds.QueueKeepMsMax)
+	}
+	if v.HasKeepDead = r.Bool(&fieldQueueConfigureRequest_KeepDead); v.HasKeepDead {
+		v.KeepDead = r.U64(&fieldQueueConfigureRequest_KeepDead)
+		r.Range(&fieldQueueConfigureRequest_KeepDead, v.KeepDead, 0, bounds.QueueKeepMsMax)
+	}
+}
+
+// QueueConfigureReply is the success of queue.configure (message 218).
+//
+// Rules: Q-60, Q-61, Q-62.
+type QueueConfigureReply struct{}
+
+// Sizes of a QueueConfigureReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueConfigureReplyMinSize = 1
+	QueueConfigureReplyMaxSize = 1
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueConfigureReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueConfigureReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueConfigureReply) DecodeValue(value []byte) error {
+	var v QueueConfigureReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (*QueueConfigureReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+}
+
+// QueueConfigureReplyView is a QueueConfigureReply whose text, bytes and lists alias the value that it was read from.
+type QueueConfigureReplyView struct{}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueConfigureReplyView) DecodeValue(value []byte) error {
+	*v = QueueConfigureReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueConfigureReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueConfigureReplyView) Owned() QueueConfigureReply {
+	return QueueConfigureReply{}
+}
+
+func (*QueueConfigureReplyView) read(r *codec.Reader) {
+	r.Const(&statusQueueConfigureReply, uint64(r.U8(&statusQueueConfigureReply)), statusSuccess)
+}
+
+// QueueInfoRequest asks for queue.info (message 219). Read the policy and the counts of a queue.
+//
+// Rules: Q-63.
+type QueueInfoRequest struct {
+	// The queue; at most route_bytes_max bytes.
+	Route string
+}
+
+// Sizes of a QueueInfoRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueInfoRequestMinSize = 4
+	QueueInfoRequestMaxSize = 4100
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueInfoRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeQueueBadRequest))
+	m.write(&w)
+	return w.Finish(&valueQueueInfoRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueInfoRequest) DecodeValue(value []byte) error {
+	var v QueueInfoRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueInfoRequest) write(w *codec.Writer) {
+	w.Route(&fieldQueueInfoRequest_Route, m.Route, bounds.RouteBytesMax)
+}
+
+// QueueInfoRequestView is a QueueInfoRequest whose text, bytes and lists alias the value that it was read from.
+type QueueInfoRequestView struct {
+	Route []byte
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueInfoRequestView) DecodeValue(value []byte) error {
+	*v = QueueInfoRequestView{}
+	r := codec.NewReader(value, uint32(CodeQueueBadRequest))
+	v.read(&r)
+	return r.Finish(&valueQueueInfoRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueInfoRequestView) Owned() QueueInfoRequest {
+	return QueueInfoRequest{
+		Route: string(v.Route),
+	}
+}
+
+func (v *QueueInfoRequestView) read(r *codec.Reader) {
+	v.Route = r.Route(&fieldQueueInfoRequest_Route, bounds.RouteBytesMax)
+}
+
+// QueueInfoReply is the success of queue.info (message 219).
+//
+// Rules: Q-63.
+type QueueInfoReply struct {
+	// Jobs that wait for a consumer.
+	Ready uint64
+	// Jobs that wait for a delay, backoff or snooze to end.
+	Delayed uint64
+	// Jobs that wait for another job with their group or unique key.
+	Blocked uint64
+	// Jobs that are reserved.
+	Running uint64
+	// Dead letters.
+	Dead uint64
+	// Groups with a job that is due.
+	Groups uint64
+	// Whether the policy lets it deliver now.
+	Gate QueueGate
+	// Its settings.
+	Policy QueuePolicy
+	// Of the groups with a blocked job, the one that has gone longest without finishing a job; at most
+	// queue_group_bytes_max bytes, on the wire only with HasHeldGroup.
+	HeldGroup    string
+	HasHeldGroup bool
+	// The ID of the first job of that group; on the wire only with HasHeldBy.
+	HeldBy    uint64
+	HasHeldBy bool
+	// How long that has lasted, at most since the broker's start; in milliseconds, on the wire only with HasHeldFor.
+	HeldFor    uint64
+	HasHeldFor bool
+}
+
+// Sizes of a QueueInfoReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueInfoReplyMinSize = 114
+	QueueInfoReplyMaxSize = 4230
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueInfoReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueInfoReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueInfoReply) DecodeValue(value []byte) error {
+	var v QueueInfoReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueInfoReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+	w.U64(m.Ready)
+	w.U64(m.Delayed)
+	w.U64(m.Blocked)
+	w.U64(m.Running)
+	w.U64(m.Dead)
+	w.U64(m.Groups)
+	w.U8(uint8(m.Gate))
+	w.Known(&fieldQueueInfoReply_Gate, m.Gate.Known())
+	m.Policy.write(w)
+	w.Bool(m.HasHeldGroup)
+	if m.HasHeldGroup {
+		w.String(&fieldQueueInfoReply_HeldGroup, m.HeldGroup, bounds.QueueGroupBytesMax)
+	}
+	w.Bool(m.HasHeldBy)
+	if m.HasHeldBy {
+		w.U64(m.HeldBy)
+	}
+	w.Bool(m.HasHeldFor)
+	if m.HasHeldFor {
+		w.U64(m.HeldFor)
+	}
+}
+
+// QueueInfoReplyView is a QueueInfoReply whose text, bytes and lists alias the value that it was read from.
+type QueueInfoReplyView struct {
+	Ready        uint64
+	Delayed      uint64
+	Blocked      uint64
+	Running      uint64
+	Dead         uint64
+	Groups       uint64
+	Gate         QueueGate
+	Policy       QueuePolicyView
+	HeldGroup    []byte
+	HasHeldGroup bool
+	HeldBy       uint64
+	HasHeldBy    bool
+	HeldFor      uint64
+	HasHeldFor   bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueInfoReplyView) DecodeValue(value []byte) error {
+	*v = QueueInfoReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueInfoReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueInfoReplyView) Owned() QueueInfoReply {
+	return QueueInfoReply{
+		Ready:        v.Ready,
+		Delayed:      v.Delayed,
+		Blocked:      v.Blocked,
+		Running:      v.Running,
+		Dead:         v.Dead,
+		Groups:       v.Groups,
+		Gate:         v.Gate,
+		Policy:       v.Policy.Owned(),
+		HeldGroup:    string(v.HeldGroup),
+		HasHeldGroup: v.HasHeldGroup,
+		HeldBy:       v.HeldBy,
+		HasHeldBy:    v.HasHeldBy,
+		HeldFor:      v.HeldFor,
+		HasHeldFor:   v.HasHeldFor,
+	}
+}
+
+func (v *QueueInfoReplyView) read(r *codec.Reader) {
+	r.Const(&statusQueueInfoReply, uint64(r.U8(&statusQueueInfoReply)), statusSuccess)
+	v.Ready = r.U64(&fieldQueueInfoReply_Ready)
+	v.Delayed = r.U64(&fieldQueueInfoReply_Delayed)
+	v.Blocked = r.U64(&fieldQueueInfoReply_Blocked)
+	v.Running = r.U64(&fieldQueueInfoReply_Running)
+	v.Dead = r.U64(&fieldQueueInfoReply_Dead)
+	v.Groups = r.U64(&fieldQueueInfoReply_Groups)
+	v.Gate = QueueGate(r.U8(&fieldQueueInfoReply_Gate))
+	r.Known(&fieldQueueInfoReply_Gate, v.Gate.Known())
+	v.Policy.read(r)
+	if v.HasHeldGroup = r.Bool(&fieldQueueInfoReply_HeldGroup); v.HasHeldGroup {
+		v.HeldGroup = r.String(&fieldQueueInfoReply_HeldGroup, bounds.QueueGroupBytesMax)
+	}
+	if v.HasHeldBy = r.Bool(&fieldQueueInfoReply_HeldBy); v.HasHeldBy {
+		v.HeldBy = r.U64(&fieldQueueInfoReply_HeldBy)
+	}
+	if v.HasHeldFor = r.Bool(&fieldQueueInfoReply_HeldFor); v.HasHeldFor {
+		v.HeldFor = r.U64(&fieldQueueInfoReply_HeldFor)
+	}
+}
+
+// QueuePurgeRequest asks for queue.purge (message 220). Remove every message and every record of a queue.
+//
+// Rules: Q-63.
+type QueuePurgeRequest struct {
+	// The queue; at most route_bytes_max bytes.
+	Route string
+}
+
+// Sizes of a QueuePurgeRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueuePurgeRequestMinSize = 4
+	QueuePurgeRequestMaxSize = 4100
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueuePurgeRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeQueueBadRequest))
+	m.write(&w)
+	return w.Finish(&valueQueuePurgeRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueuePurgeRequest) DecodeValue(value []byte) error {
+	var v QueuePurgeRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueuePurgeRequest) write(w *codec.Writer) {
+	w.Route(&fieldQueuePurgeRequest_Route, m.Route, bounds.RouteBytesMax)
+}
+
+// QueuePurgeRequestView is a QueuePurgeRequest whose text, bytes and lists alias the value that it was read from.
+type QueuePurgeRequestView struct {
+	Route []byte
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueuePurgeRequestView) DecodeValue(value []byte) error {
+	*v = QueuePurgeRequestView{}
+	r := codec.NewReader(value, uint32(CodeQueueBadRequest))
+	v.read(&r)
+	return r.Finish(&valueQueuePurgeRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueuePurgeRequestView) Owned() QueuePurgeRequest {
+	return QueuePurgeRequest{
+		Route: string(v.Route),
+	}
+}
+
+func (v *QueuePurgeRequestView) read(r *codec.Reader) {
+	v.Route = r.Route(&fieldQueuePurgeRequest_Route, bounds.RouteBytesMax)
+}
+
+// QueuePurgeReply is the success of queue.purge (message 220).
+//
+// Rules: Q-63.
+type QueuePurgeReply struct {
+	// How many jobs were removed.
+	Count uint64
+}
+
+// Sizes of a QueuePurgeReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueuePurgeReplyMinSize = 9
+	QueuePurgeReplyMaxSize = 9
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueuePurgeReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueuePurgeReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueuePurgeReply) DecodeValue(value []byte) error {
+	var v QueuePurgeReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueuePurgeReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+	w.U64(m.Count)
+}
+
+// QueuePurgeReplyView is a QueuePurgeReply whose text, bytes and lists alias the value that it was read from.
+type QueuePurgeReplyView struct {
+	Count uint64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueuePurgeReplyView) DecodeValue(value []byte) error {
+	*v = QueuePurgeReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueuePurgeReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueuePurgeReplyView) Owned() QueuePurgeReply {
+	return QueuePurgeReply{
+		Count: v.Count,
+	}
+}
+
+func (v *QueuePurgeReplyView) read(r *codec.Reader) {
+	r.Const(&statusQueuePurgeReply, uint64(r.U8(&statusQueuePurgeReply)), statusSuccess)
+	v.Count = r.U64(&fieldQueuePurgeReply_Count)
+}
+
+// QueueGetRequest asks for queue.get (message 221). Read the record of a job.
+//
+// Rules: Q-70.
+type QueueGetRequest struct {
+	// The queue; at most route_bytes_max bytes.
+	Route string
+	// The ID that sending returned.
+	MessageID uint64
+}
+
+// Sizes of a QueueGetRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueGetRequestMinSize = 12
+	QueueGetRequestMaxSize = 4108
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueGetRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeQueueBadRequest))
+	m.write(&w)
+	return w.Finish(&valueQueueGetRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueGetRequest) DecodeValue(value []byte) error {
+	var v QueueGetRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueGetRequest) write(w *codec.Writer) {
+	w.Route(&fieldQueueGetRequest_Route, m.Route, bounds.RouteBytesMax)
+	w.U64(m.MessageID)
+}
+
+// QueueGetRequestView is a QueueGetRequest whose text, bytes and lists alias the value that it was read from.
+type QueueGetRequestView struct {
+	Route     []byte
+	MessageID uint64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueGetRequestView) DecodeValue(value []byte) error {
+	*v = QueueGetRequestView{}
+	r := codec.NewReader(value, uint32(CodeQueueBadRequest))
+	v.read(&r)
+	return r.Finish(&valueQueueGetRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueGetRequestView) Owned() QueueGetRequest {
+	return QueueGetRequest{
+		Route:     string(v.Route),
+		MessageID: v.MessageID,
+	}
+}
+
+func (v *QueueGetRequestView) read(r *codec.Reader) {
+	v.Route = r.Route(&fieldQueueGetRequest_Route, bounds.RouteBytesMax)
+	v.MessageID = r.U64(&fieldQueueGetRequest_MessageID)
+}
+
+// QueueGetReply is the success of queue.get (message 221).
+//
+// Rules: Q-70.
+type QueueGetReply struct {
+	// The job.
+	Record QueueJobRecord
+}
+
+// Sizes of a QueueGetReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueGetReplyMinSize = 47
+	QueueGetReplyMaxSize = 21967
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueGetReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueGetReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueGetReply) DecodeValue(value []byte) error {
+	var v QueueGetReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueGetReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+	m.Record.write(w)
+}
+
+// QueueGetReplyView is a QueueGetReply whose text, bytes and lists alias the value that it was read from.
+type QueueGetReplyView struct {
+	Record QueueJobRecordView
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueGetReplyView) DecodeValue(value []byte) error {
+	*v = QueueGetReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueGetReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueGetReplyView) Owned() QueueGetReply {
+	return QueueGetReply{
+		Record: v.Record.Owned(),
+	}
+}
+
+func (v *QueueGetReplyView) read(r *codec.Reader) {
+	r.Const(&statusQueueGetReply, uint64(r.U8(&statusQueueGetReply)), statusSuccess)
+	v.Record.read(r)
+}
+
+// QueueWaitRequest asks for queue.wait (message 222). Read the record of a job once it has finished.
+//
+// Rules: Q-72.
+type QueueWaitRequest struct {
+	// The queue; at most route_bytes_max bytes.
+	Route string
+	// The ID that sending returned.
+	MessageID uint64
+	// How long to wait; in milliseconds, at most queue_job_wait_ms_max.
+	Wait uint64
+}
+
+// Sizes of a QueueWaitRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueWaitRequestMinSize = 20
+	QueueWaitRequestMaxSize = 4116
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueWaitRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeQueueBadRequest))
+	m.write(&w)
+	return w.Finish(&valueQueueWaitRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueWaitRequest) DecodeValue(value []byte) error {
+	var v QueueWaitRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueWaitRequest) write(w *codec.Writer) {
+	w.Route(&fieldQueueWaitRequest_Route, m.Route, bounds.RouteBytesMax)
+	w.U64(m.MessageID)
+	w.U64(m.Wait)
+	w.Range(&fieldQueueWaitRequest_Wait, m.Wait, 0, bounds.QueueJobWaitMsMax)
+}
+
+// QueueWaitRequestView is a QueueWaitRequest whose text, bytes and lists alias the value that it was read from.
+type QueueWaitRequestView struct {
+	Route     []byte
+	MessageID uint64
+	Wait      uint64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueWaitRequestView) DecodeValue(value []byte) error {
+	*v = QueueWaitRequestView{}
+	r := codec.NewReader(value, uint32(CodeQueueBadRequest))
+	v.read(&r)
+	return r.Finish(&valueQueueWaitRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueWaitRequestView) Owned() QueueWaitRequest {
+	return QueueWaitRequest{
+		Route:     string(v.Route),
+		MessageID: v.MessageID,
+		Wait:      v.Wait,
+	}
+}
+
+func (v *QueueWaitRequestView) read(r *codec.Reader) {
+	v.Route = r.Route(&fieldQueueWaitRequest_Route, bounds.RouteBytesMax)
+	v.MessageID = r.U64(&fieldQueueWaitRequest_MessageID)
+	v.Wait = r.U64(&fieldQueueWaitRequest_Wait)
+	r.Range(&fieldQueueWaitRequest_Wait, v.Wait, 0, bounds.QueueJobWaitMsMax)
+}
+
+// QueueWaitReply is the success of queue.wait (message 222).
+//
+// Rules: Q-72.
+type QueueWaitReply struct {
+	// The job.
+	Record QueueJobRecord
+}
+
+// Sizes of a QueueWaitReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueWaitReplyMinSize = 47
+	QueueWaitReplyMaxSize = 21967
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueWaitReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueWaitReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueWaitReply) DecodeValue(value []byte) error {
+	var v QueueWaitReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueWaitReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+	m.Record.write(w)
+}
+
+// QueueWaitReplyView is a QueueWaitReply whose text, bytes and lists alias the value that it was read from.
+type QueueWaitReplyView struct {
+	Record QueueJobRecordView
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueWaitReplyView) DecodeValue(value []byte) error {
+	*v = QueueWaitReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueWaitReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueWaitReplyView) Owned() QueueWaitReply {
+	return QueueWaitReply{
+		Record: v.Record.Owned(),
+	}
+}
+
+func (v *QueueWaitReplyView) read(r *codec.Reader) {
+	r.Const(&statusQueueWaitReply, uint64(r.U8(&statusQueueWaitReply)), statusSuccess)
+	v.Record.read(r)
+}
+
+// QueueProgressRequest asks for queue.progress (message 223). Report how far a reserved job has come.
+//
+// Rules: Q-73.
+type QueueProgressRequest struct {
+	// The queue; at most route_bytes_max bytes.
+	Route string
+	// The message.
+	MessageID uint64
+	// The reservation.
+	Token uint64
+	// Any text, such as a percentage or JSON; at most queue_progress_bytes_max bytes.
+	Progress string
+}
+
+// Sizes of a QueueProgressRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueProgressRequestMinSize = 24
+	QueueProgressRequestMaxSize = 4376
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueProgressRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeQueueBadRequest))
+	m.write(&w)
+	return w.Finish(&valueQueueProgressRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueProgressRequest) DecodeValue(value []byte) error {
+	var v QueueProgressRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *QueueProgressRequest) write(w *codec.Writer) {
+	w.Route(&fieldQueueProgressRequest_Route, m.Route, bounds.RouteBytesMax)
+	w.U64(m.MessageID)
+	w.U64(m.Token)
+	w.String(&fieldQueueProgressRequest_Progress, m.Progress, bounds.QueueProgressBytesMax)
+}
+
+// QueueProgressRequestView is a QueueProgressRequest whose text, bytes and lists alias the value that it was read from.
+type QueueProgressRequestView struct {
+	Route     []byte
+	MessageID uint64
+	Token     uint64
+	Progress  []byte
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueProgressRequestView) DecodeValue(value []byte) error {
+	*v = QueueProgressRequestView{}
+	r := codec.NewReader(value, uint32(CodeQueueBadRequest))
+	v.read(&r)
+	return r.Finish(&valueQueueProgressRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueProgressRequestView) Owned() QueueProgressRequest {
+	return QueueProgressRequest{
+		Route:     string(v.Route),
+		MessageID: v.MessageID,
+		Token:     v.Token,
+		Progress:  string(v.Progress),
+	}
+}
+
+func (v *QueueProgressRequestView) read(r *codec.Reader) {
+	v.Route = r.Route(&fieldQueueProgressRequest_Route, bounds.RouteBytesMax)
+	v.MessageID = r.U64(&fieldQueueProgressRequest_MessageID)
+	v.Token = r.U64(&fieldQueueProgressRequest_Token)
+	v.Progress = r.String(&fieldQueueProgressRequest_Progress, bounds.QueueProgressBytesMax)
+}
+
+// QueueProgressReply is the success of queue.progress (message 223).
+//
+// Rules: Q-73.
+type QueueProgressReply struct{}
+
+// Sizes of a QueueProgressReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	QueueProgressReplyMinSize = 1
+	QueueProgressReplyMaxSize = 1
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *QueueProgressReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueQueueProgressReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *QueueProgressReply) DecodeValue(value []byte) error {
+	var v QueueProgressReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (*QueueProgressReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+}
+
+// QueueProgressReplyView is a QueueProgressReply whose text, bytes and lists alias the value that it was read from.
+type QueueProgressReplyView struct{}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *QueueProgressReplyView) DecodeValue(value []byte) error {
+	*v = QueueProgressReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueQueueProgressReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *QueueProgressReplyView) Owned() QueueProgressReply {
+	return QueueProgressReply{}
+}
+
+func (*QueueProgressReplyView) read(r *codec.Reader) {
+	r.Const(&statusQueueProgressReply, uint64(r.U8(&statusQueueProgressReply)), statusSuccess)
+}
+
 // QueueNotify is the value of queue.notify (message 209). A message has become ready.
 //
 // Sent by the broker.
@@ -3763,7 +5906,8 @@ func writeQueueHeaderList(w *codec.Writer, f *codec.Field, shape codec.ListShape
 
 // QueueEntryList is a list inside a received value. It was checked when it was read.
 type QueueEntryList struct {
-	list codec.List
+	list            codec.List
+	laterJobControl codec.List
 }
 
 // Len returns the number of elements.
@@ -3775,9 +5919,13 @@ func (l QueueEntryList) Len() int {
 func (l QueueEntryList) All() iter.Seq[QueueEntryView] {
 	return func(yield func(QueueEntryView) bool) {
 		r, walk := l.list.Walk()
-		for walk.Next(&r) {
+		laterJobControl := l.laterJobControl.Elements()
+		for index := uint32(0); walk.Next(&r); index++ {
 			var item QueueEntryView
 			item.read(&r, &defaultLimits)
+			if laterJobControl.AtIndex(index) {
+				item.mergeJobControl(&laterJobControl)
+			}
 			if !yield(item) {
 				return
 			}
@@ -3818,9 +5966,58 @@ func writeQueueEntryList(w *codec.Writer, f *codec.Field, shape codec.ListShape,
 	w.ListEnd(f, start, shape)
 }
 
+// carryQueueEntryJobControl returns an element for each item that has any of its fields.
+func carryQueueEntryJobControl(items []QueueEntry) (carrier []QueueEntryJobControl) {
+	for i := range items {
+		if from := &items[i]; from.HasPriority || from.HasGroup || from.HasUnique || from.HasReplace || from.HasKeepFinished || from.HasRunAt || from.HasDelayFraction || from.HasExpiresAfterFraction {
+			element := QueueEntryJobControl{Index: uint32(i)}
+			element.Priority, element.HasPriority = from.Priority, from.HasPriority
+			element.Group, element.HasGroup = from.Group, from.HasGroup
+			element.Unique, element.HasUnique = from.Unique, from.HasUnique
+			element.Replace, element.HasReplace = from.Replace, from.HasReplace
+			element.KeepFinished, element.HasKeepFinished = from.KeepFinished, from.HasKeepFinished
+			element.RunAt, element.HasRunAt = from.RunAt, from.HasRunAt
+			element.DelayFraction, element.HasDelayFraction = from.DelayFraction, from.HasDelayFraction
+			element.ExpiresAfterFraction, element.HasExpiresAfterFraction = from.ExpiresAfterFraction, from.HasExpiresAfterFraction
+			carrier = append(carrier, element)
+		}
+	}
+	return carrier
+}
+
+// mergeJobControl reads an element of a checked carrier into v, and reports whether v has all the fields that it sets.
+func (v *QueueEntryView) mergeJobControl(r *codec.Reader) bool {
+	var item QueueEntryJobControlView
+	item.read(r)
+	v.Priority, v.HasPriority = item.Priority, item.HasPriority
+	v.Group, v.HasGroup = item.Group, item.HasGroup
+	v.Unique, v.HasUnique = item.Unique, item.HasUnique
+	v.Replace, v.HasReplace = item.Replace, item.HasReplace
+	v.KeepFinished, v.HasKeepFinished = item.KeepFinished, item.HasKeepFinished
+	v.RunAt, v.HasRunAt = item.RunAt, item.HasRunAt
+	v.DelayFraction, v.HasDelayFraction = item.DelayFraction, item.HasDelayFraction
+	v.ExpiresAfterFraction, v.HasExpiresAfterFraction = item.ExpiresAfterFraction, item.HasExpiresAfterFraction
+	return true
+}
+
+// fitsJobControl reports whether every element of the carrier finds an item that has its fields.
+func (l *QueueEntryList) fitsJobControl() bool {
+	r, walk := l.list.Walk()
+	laterJobControl := l.laterJobControl.Elements()
+	for index := uint32(0); walk.Next(&r); index++ {
+		var item QueueEntryView
+		item.read(&r, &defaultLimits)
+		if laterJobControl.AtIndex(index) && !item.mergeJobControl(&laterJobControl) {
+			return false
+		}
+	}
+	return !laterJobControl.More()
+}
+
 // QueueDeliveryList is a list inside a received value. It was checked when it was read.
 type QueueDeliveryList struct {
-	list codec.List
+	list            codec.List
+	laterJobControl codec.List
 }
 
 // Len returns the number of elements.
@@ -3832,9 +6029,13 @@ func (l QueueDeliveryList) Len() int {
 func (l QueueDeliveryList) All() iter.Seq[QueueDeliveryView] {
 	return func(yield func(QueueDeliveryView) bool) {
 		r, walk := l.list.Walk()
-		for walk.Next(&r) {
+		laterJobControl := l.laterJobControl.Elements()
+		for index := uint32(0); walk.Next(&r); index++ {
 			var item QueueDeliveryView
 			item.read(&r)
+			if laterJobControl.AtIndex(index) {
+				item.mergeJobControl(&laterJobControl)
+			}
 			if !yield(item) {
 				return
 			}
@@ -3875,9 +6076,44 @@ func writeQueueDeliveryList(w *codec.Writer, f *codec.Field, shape codec.ListSha
 	w.ListEnd(f, start, shape)
 }
 
+// carryQueueDeliveryJobControl returns an element for each item that has any of its fields.
+func carryQueueDeliveryJobControl(items []QueueDelivery) (carrier []QueueDeliveryJobControl) {
+	for i := range items {
+		if from := &items[i]; from.HasMaxAttempts {
+			element := QueueDeliveryJobControl{Index: uint32(i)}
+			element.MaxAttempts, element.HasMaxAttempts = from.MaxAttempts, from.HasMaxAttempts
+			carrier = append(carrier, element)
+		}
+	}
+	return carrier
+}
+
+// mergeJobControl reads an element of a checked carrier into v, and reports whether v has all the fields that it sets.
+func (v *QueueDeliveryView) mergeJobControl(r *codec.Reader) bool {
+	var item QueueDeliveryJobControlView
+	item.read(r)
+	v.MaxAttempts, v.HasMaxAttempts = item.MaxAttempts, item.HasMaxAttempts
+	return true
+}
+
+// fitsJobControl reports whether every element of the carrier finds an item that has its fields.
+func (l *QueueDeliveryList) fitsJobControl() bool {
+	r, walk := l.list.Walk()
+	laterJobControl := l.laterJobControl.Elements()
+	for index := uint32(0); walk.Next(&r); index++ {
+		var item QueueDeliveryView
+		item.read(&r)
+		if laterJobControl.AtIndex(index) && !item.mergeJobControl(&laterJobControl) {
+			return false
+		}
+	}
+	return !laterJobControl.More()
+}
+
 // QueueSettlementList is a list inside a received value. It was checked when it was read.
 type QueueSettlementList struct {
-	list codec.List
+	list            codec.List
+	laterJobControl codec.List
 }
 
 // Len returns the number of elements.
@@ -3889,9 +6125,13 @@ func (l QueueSettlementList) Len() int {
 func (l QueueSettlementList) All() iter.Seq[QueueSettlementView] {
 	return func(yield func(QueueSettlementView) bool) {
 		r, walk := l.list.Walk()
-		for walk.Next(&r) {
+		laterJobControl := l.laterJobControl.Elements()
+		for index := uint32(0); walk.Next(&r); index++ {
 			var item QueueSettlementView
 			item.read(&r)
+			if laterJobControl.AtIndex(index) {
+				item.mergeJobControl(&laterJobControl)
+			}
 			if !yield(item) {
 				return
 			}
@@ -3930,6 +6170,40 @@ func writeQueueSettlementList(w *codec.Writer, f *codec.Field, shape codec.ListS
 		items[i].write(w)
 	}
 	w.ListEnd(f, start, shape)
+}
+
+// carryQueueSettlementJobControl returns an element for each item that has any of its fields.
+func carryQueueSettlementJobControl(items []QueueSettlement) (carrier []QueueSettlementJobControl) {
+	for i := range items {
+		if from := &items[i]; from.HasResult {
+			element := QueueSettlementJobControl{Index: uint32(i)}
+			element.Result, element.HasResult = from.Result, from.HasResult
+			carrier = append(carrier, element)
+		}
+	}
+	return carrier
+}
+
+// mergeJobControl reads an element of a checked carrier into v, and reports whether v has all the fields that it sets.
+func (v *QueueSettlementView) mergeJobControl(r *codec.Reader) bool {
+	var item QueueSettlementJobControlView
+	item.read(r)
+	v.Result, v.HasResult = item.Result, item.HasResult
+	return true
+}
+
+// fitsJobControl reports whether every element of the carrier finds an item that has its fields.
+func (l *QueueSettlementList) fitsJobControl() bool {
+	r, walk := l.list.Walk()
+	laterJobControl := l.laterJobControl.Elements()
+	for index := uint32(0); walk.Next(&r); index++ {
+		var item QueueSettlementView
+		item.read(&r)
+		if laterJobControl.AtIndex(index) && !item.mergeJobControl(&laterJobControl) {
+			return false
+		}
+	}
+	return !laterJobControl.More()
 }
 
 // QueueMessageInfoList is a list inside a received value. It was checked when it was read.
@@ -4035,6 +6309,234 @@ func (l *QueueFileList) read(r *codec.Reader, f *codec.Field, shape codec.ListSh
 }
 
 func writeQueueFileList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueFile) {
+	start := w.Offset()
+	if !w.ListStart(f, len(items), shape) {
+		return
+	}
+	for i := range items {
+		w.ListItem(shape)
+		items[i].write(w)
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// QueueDuplicateList is a list inside a received value. It was checked when it was read.
+type QueueDuplicateList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l QueueDuplicateList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l QueueDuplicateList) All() iter.Seq[QueueDuplicateView] {
+	return func(yield func(QueueDuplicateView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item QueueDuplicateView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l QueueDuplicateList) Owned() []QueueDuplicate {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]QueueDuplicate, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *QueueDuplicateList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, QueueDuplicateMinSize, shape)
+	for walk.Next(r) {
+		var item QueueDuplicateView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+func writeQueueDuplicateList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueDuplicate) {
+	start := w.Offset()
+	if !w.ListStart(f, len(items), shape) {
+		return
+	}
+	for i := range items {
+		w.ListItem(shape)
+		items[i].write(w)
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// QueueEntryJobControlList is a list inside a received value. It was checked when it was read.
+type QueueEntryJobControlList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l QueueEntryJobControlList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l QueueEntryJobControlList) All() iter.Seq[QueueEntryJobControlView] {
+	return func(yield func(QueueEntryJobControlView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item QueueEntryJobControlView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l QueueEntryJobControlList) Owned() []QueueEntryJobControl {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]QueueEntryJobControl, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *QueueEntryJobControlList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, QueueEntryJobControlMinSize, shape)
+	for walk.Next(r) {
+		var item QueueEntryJobControlView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+func writeQueueEntryJobControlList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueEntryJobControl) {
+	start := w.Offset()
+	if !w.ListStart(f, len(items), shape) {
+		return
+	}
+	for i := range items {
+		w.ListItem(shape)
+		items[i].write(w)
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// QueueDeliveryJobControlList is a list inside a received value. It was checked when it was read.
+type QueueDeliveryJobControlList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l QueueDeliveryJobControlList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l QueueDeliveryJobControlList) All() iter.Seq[QueueDeliveryJobControlView] {
+	return func(yield func(QueueDeliveryJobControlView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item QueueDeliveryJobControlView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l QueueDeliveryJobControlList) Owned() []QueueDeliveryJobControl {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]QueueDeliveryJobControl, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *QueueDeliveryJobControlList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, QueueDeliveryJobControlMinSize, shape)
+	for walk.Next(r) {
+		var item QueueDeliveryJobControlView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+func writeQueueDeliveryJobControlList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueDeliveryJobControl) {
+	start := w.Offset()
+	if !w.ListStart(f, len(items), shape) {
+		return
+	}
+	for i := range items {
+		w.ListItem(shape)
+		items[i].write(w)
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// QueueSettlementJobControlList is a list inside a received value. It was checked when it was read.
+type QueueSettlementJobControlList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l QueueSettlementJobControlList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l QueueSettlementJobControlList) All() iter.Seq[QueueSettlementJobControlView] {
+	return func(yield func(QueueSettlementJobControlView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item QueueSettlementJobControlView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l QueueSettlementJobControlList) Owned() []QueueSettlementJobControl {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]QueueSettlementJobControl, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *QueueSettlementJobControlList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, QueueSettlementJobControlMinSize, shape)
+	for walk.Next(r) {
+		var item QueueSettlementJobControlView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+func writeQueueSettlementJobControlList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueSettlementJobControl) {
 	start := w.Offset()
 	if !w.ListStart(f, len(items), shape) {
 		return

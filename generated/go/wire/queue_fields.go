@@ -85,31 +85,111 @@ var (
 	fieldQueueFile_Size   = codec.Field{Name: "queue.file.size"}
 )
 
-const rulesQueueEnqueueRequest = "Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42, Q-54"
+// Fields of QueueDuplicate as errors name them.
+var (
+	valueQueueDuplicate           = codec.Field{Name: "queue.duplicate"}
+	fieldQueueDuplicate_Entry     = codec.Field{Name: "queue.duplicate.entry"}
+	fieldQueueDuplicate_MessageID = codec.Field{Name: "queue.duplicate.message_id"}
+)
+
+// Fields of QueuePolicy as errors name them.
+var (
+	valueQueuePolicy                  = codec.Field{Name: "queue.policy"}
+	fieldQueuePolicy_Paused           = codec.Field{Name: "queue.policy.paused"}
+	fieldQueuePolicy_Concurrency      = codec.Field{Name: "queue.policy.concurrency"}
+	fieldQueuePolicy_Rate             = codec.Field{Name: "queue.policy.rate"}
+	fieldQueuePolicy_RatePeriod       = codec.Field{Name: "queue.policy.rate_period"}
+	fieldQueuePolicy_Burst            = codec.Field{Name: "queue.policy.burst"}
+	fieldQueuePolicy_GroupConcurrency = codec.Field{Name: "queue.policy.group_concurrency"}
+	fieldQueuePolicy_MaxAttempts      = codec.Field{Name: "queue.policy.max_attempts"}
+	fieldQueuePolicy_FirstBackoff     = codec.Field{Name: "queue.policy.first_backoff"}
+	fieldQueuePolicy_LongestBackoff   = codec.Field{Name: "queue.policy.longest_backoff"}
+	fieldQueuePolicy_KeepFinished     = codec.Field{Name: "queue.policy.keep_finished"}
+	fieldQueuePolicy_KeepDead         = codec.Field{Name: "queue.policy.keep_dead"}
+)
+
+// Fields of QueueJobRecord as errors name them.
+var (
+	valueQueueJobRecord               = codec.Field{Name: "queue.job_record"}
+	fieldQueueJobRecord_ID            = codec.Field{Name: "queue.job_record.id"}
+	fieldQueueJobRecord_State         = codec.Field{Name: "queue.job_record.state"}
+	fieldQueueJobRecord_Attempts      = codec.Field{Name: "queue.job_record.attempts"}
+	fieldQueueJobRecord_MaxAttempts   = codec.Field{Name: "queue.job_record.max_attempts"}
+	fieldQueueJobRecord_Priority      = codec.Field{Name: "queue.job_record.priority"}
+	fieldQueueJobRecord_Group         = codec.Field{Name: "queue.job_record.group", Bound: "queue_group_bytes_max"}
+	fieldQueueJobRecord_Unique        = codec.Field{Name: "queue.job_record.unique", Bound: "queue_unique_bytes_max"}
+	fieldQueueJobRecord_SentAt        = codec.Field{Name: "queue.job_record.sent_at"}
+	fieldQueueJobRecord_ReadyAt       = codec.Field{Name: "queue.job_record.ready_at"}
+	fieldQueueJobRecord_ExpiresAt     = codec.Field{Name: "queue.job_record.expires_at"}
+	fieldQueueJobRecord_FinishedAt    = codec.Field{Name: "queue.job_record.finished_at"}
+	fieldQueueJobRecord_LastError     = codec.Field{Name: "queue.job_record.last_error", Bound: "queue_reason_bytes_max"}
+	fieldQueueJobRecord_Progress      = codec.Field{Name: "queue.job_record.progress", Bound: "queue_progress_bytes_max"}
+	fieldQueueJobRecord_Result        = codec.Field{Name: "queue.job_record.result", Bound: "queue_result_bytes_max"}
+	fieldQueueJobRecord_ResultDropped = codec.Field{Name: "queue.job_record.result_dropped"}
+)
+
+// Fields of QueueEntryJobControl as errors name them.
+var (
+	valueQueueEntryJobControl                      = codec.Field{Name: "queue.entry_job_control"}
+	fieldQueueEntryJobControl_Index                = codec.Field{Name: "queue.entry_job_control.index"}
+	fieldQueueEntryJobControl_Priority             = codec.Field{Name: "queue.entry_job_control.priority"}
+	fieldQueueEntryJobControl_Group                = codec.Field{Name: "queue.entry_job_control.group", Bound: "queue_group_bytes_max"}
+	fieldQueueEntryJobControl_Unique               = codec.Field{Name: "queue.entry_job_control.unique", Bound: "queue_unique_bytes_max"}
+	fieldQueueEntryJobControl_Replace              = codec.Field{Name: "queue.entry_job_control.replace"}
+	fieldQueueEntryJobControl_KeepFinished         = codec.Field{Name: "queue.entry_job_control.keep_finished", Bound: "queue_keep_ms_max"}
+	fieldQueueEntryJobControl_RunAt                = codec.Field{Name: "queue.entry_job_control.run_at"}
+	fieldQueueEntryJobControl_DelayFraction        = codec.Field{Name: "queue.entry_job_control.delay_fraction"}
+	fieldQueueEntryJobControl_ExpiresAfterFraction = codec.Field{Name: "queue.entry_job_control.expires_after_fraction"}
+)
+
+// Fields of QueueDeliveryJobControl as errors name them.
+var (
+	valueQueueDeliveryJobControl             = codec.Field{Name: "queue.delivery_job_control"}
+	fieldQueueDeliveryJobControl_Index       = codec.Field{Name: "queue.delivery_job_control.index"}
+	fieldQueueDeliveryJobControl_MaxAttempts = codec.Field{Name: "queue.delivery_job_control.max_attempts"}
+)
+
+// Fields of QueueSettlementJobControl as errors name them.
+var (
+	valueQueueSettlementJobControl        = codec.Field{Name: "queue.settlement_job_control"}
+	fieldQueueSettlementJobControl_Index  = codec.Field{Name: "queue.settlement_job_control.index"}
+	fieldQueueSettlementJobControl_Result = codec.Field{Name: "queue.settlement_job_control.result", Bound: "queue_result_bytes_max"}
+)
+
+const rulesQueueEnqueueRequest = "Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42, Q-54, Q-64, Q-65, Q-66, Q-68"
 
 // Fields of QueueEnqueueRequest as errors name them.
 var (
-	valueQueueEnqueueRequest              = codec.Field{Name: "queue.enqueue", Clause: rulesQueueEnqueueRequest}
-	fieldQueueEnqueueRequest_Route        = codec.Field{Name: "queue.enqueue.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueEnqueueRequest}
-	fieldQueueEnqueueRequest_Body         = codec.Field{Name: "queue.enqueue.body", Bound: "queue_body_max", Shared: "queue_body_max is 65495, shared with route", Clause: rulesQueueEnqueueRequest}
-	fieldQueueEnqueueRequest_Delay        = codec.Field{Name: "queue.enqueue.delay", Bound: "queue_delay_secs_max", Clause: rulesQueueEnqueueRequest}
-	fieldQueueEnqueueRequest_Headers      = codec.Field{Name: "queue.enqueue.headers", Bound: "queue_headers_max", BytesBound: "queue_headers_bytes_max", Clause: rulesQueueEnqueueRequest}
-	fieldQueueEnqueueRequest_MaxAttempts  = codec.Field{Name: "queue.enqueue.max_attempts", Clause: rulesQueueEnqueueRequest}
-	fieldQueueEnqueueRequest_ExpiresAfter = codec.Field{Name: "queue.enqueue.expires_after", Bound: "queue_delay_secs_max", Clause: rulesQueueEnqueueRequest}
-	fieldQueueEnqueueRequest_Key          = codec.Field{Name: "queue.enqueue.key", Bound: "queue_key_bytes_max", Clause: rulesQueueEnqueueRequest}
-	fieldQueueEnqueueRequest_Sequence     = codec.Field{Name: "queue.enqueue.sequence", Clause: rulesQueueEnqueueRequest}
-	fieldQueueEnqueueRequest_Buffered     = codec.Field{Name: "queue.enqueue.buffered", Clause: rulesQueueEnqueueRequest}
-	fieldQueueEnqueueRequest_Files        = codec.Field{Name: "queue.enqueue.files", Bound: "attachment_list_max", Clause: rulesQueueEnqueueRequest}
-	fieldQueueEnqueueRequest_KeyLifetime  = codec.Field{Name: "queue.enqueue.key_lifetime", Bound: "queue_key_lifetime_secs_max", Clause: rulesQueueEnqueueRequest}
+	valueQueueEnqueueRequest                      = codec.Field{Name: "queue.enqueue", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequest_Route                = codec.Field{Name: "queue.enqueue.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequest_Body                 = codec.Field{Name: "queue.enqueue.body", Bound: "queue_body_max", Shared: "queue_body_max is 65495, shared with route", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequest_Delay                = codec.Field{Name: "queue.enqueue.delay", Bound: "queue_delay_secs_max", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequest_Headers              = codec.Field{Name: "queue.enqueue.headers", Bound: "queue_headers_max", BytesBound: "queue_headers_bytes_max", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequest_MaxAttempts          = codec.Field{Name: "queue.enqueue.max_attempts", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequest_ExpiresAfter         = codec.Field{Name: "queue.enqueue.expires_after", Bound: "queue_delay_secs_max", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequest_Key                  = codec.Field{Name: "queue.enqueue.key", Bound: "queue_key_bytes_max", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequest_Sequence             = codec.Field{Name: "queue.enqueue.sequence", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequest_Buffered             = codec.Field{Name: "queue.enqueue.buffered", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequest_Files                = codec.Field{Name: "queue.enqueue.files", Bound: "attachment_list_max", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequest_KeyLifetime          = codec.Field{Name: "queue.enqueue.key_lifetime", Bound: "queue_key_lifetime_secs_max", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequest_Priority             = codec.Field{Name: "queue.enqueue.priority", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequest_Group                = codec.Field{Name: "queue.enqueue.group", Bound: "queue_group_bytes_max", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequest_Unique               = codec.Field{Name: "queue.enqueue.unique", Bound: "queue_unique_bytes_max", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequest_Replace              = codec.Field{Name: "queue.enqueue.replace", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequest_KeepFinished         = codec.Field{Name: "queue.enqueue.keep_finished", Bound: "queue_keep_ms_max", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequest_RunAt                = codec.Field{Name: "queue.enqueue.run_at", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequest_DelayFraction        = codec.Field{Name: "queue.enqueue.delay_fraction", Clause: rulesQueueEnqueueRequest}
+	fieldQueueEnqueueRequest_ExpiresAfterFraction = codec.Field{Name: "queue.enqueue.expires_after_fraction", Clause: rulesQueueEnqueueRequest}
 )
 
-const rulesQueueEnqueueReply = "Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42, Q-54"
+const rulesQueueEnqueueReply = "Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42, Q-54, Q-64, Q-65, Q-66, Q-68"
 
 // Fields of QueueEnqueueReply as errors name them.
 var (
 	valueQueueEnqueueReply           = codec.Field{Name: "queue.enqueue.reply", Clause: rulesQueueEnqueueReply}
 	statusQueueEnqueueReply          = codec.Field{Name: "queue.enqueue.reply.status", Clause: rulesQueueEnqueueReply}
 	fieldQueueEnqueueReply_MessageID = codec.Field{Name: "queue.enqueue.reply.message_id", Clause: rulesQueueEnqueueReply}
+	fieldQueueEnqueueReply_Duplicate = codec.Field{Name: "queue.enqueue.reply.duplicate", Clause: rulesQueueEnqueueReply}
 )
 
 const rulesQueueReserveRequest = "Q-04, Q-05, Q-06, Q-13"
@@ -223,29 +303,31 @@ var (
 	statusQueueUnsubscribeReply = codec.Field{Name: "queue.unsubscribe.reply.status", Clause: rulesQueueUnsubscribeReply}
 )
 
-const rulesQueueEnqueueBatchRequest = "Q-01, Q-16, Q-17, Q-40, Q-41, Q-42, Q-43, Q-54"
+const rulesQueueEnqueueBatchRequest = "Q-01, Q-16, Q-17, Q-40, Q-41, Q-42, Q-43, Q-54, Q-68"
 
 // Fields of QueueEnqueueBatchRequest as errors name them.
 var (
-	valueQueueEnqueueBatchRequest             = codec.Field{Name: "queue.enqueue_batch", Clause: rulesQueueEnqueueBatchRequest}
-	fieldQueueEnqueueBatchRequest_Route       = codec.Field{Name: "queue.enqueue_batch.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueEnqueueBatchRequest}
-	fieldQueueEnqueueBatchRequest_Entries     = codec.Field{Name: "queue.enqueue_batch.entries", Bound: "queue_batch_max", BytesBound: "record_value_max", Clause: rulesQueueEnqueueBatchRequest}
-	fieldQueueEnqueueBatchRequest_Key         = codec.Field{Name: "queue.enqueue_batch.key", Bound: "queue_key_bytes_max", Clause: rulesQueueEnqueueBatchRequest}
-	fieldQueueEnqueueBatchRequest_Sequence    = codec.Field{Name: "queue.enqueue_batch.sequence", Clause: rulesQueueEnqueueBatchRequest}
-	fieldQueueEnqueueBatchRequest_Buffered    = codec.Field{Name: "queue.enqueue_batch.buffered", Clause: rulesQueueEnqueueBatchRequest}
-	fieldQueueEnqueueBatchRequest_Files       = codec.Field{Name: "queue.enqueue_batch.files", Bound: "attachment_list_max", Clause: rulesQueueEnqueueBatchRequest}
-	fieldQueueEnqueueBatchRequest_Upload      = codec.Field{Name: "queue.enqueue_batch.upload", Clause: rulesQueueEnqueueBatchRequest}
-	fieldQueueEnqueueBatchRequest_KeyLifetime = codec.Field{Name: "queue.enqueue_batch.key_lifetime", Bound: "queue_key_lifetime_secs_max", Clause: rulesQueueEnqueueBatchRequest}
+	valueQueueEnqueueBatchRequest                   = codec.Field{Name: "queue.enqueue_batch", Clause: rulesQueueEnqueueBatchRequest}
+	fieldQueueEnqueueBatchRequest_Route             = codec.Field{Name: "queue.enqueue_batch.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueEnqueueBatchRequest}
+	fieldQueueEnqueueBatchRequest_Entries           = codec.Field{Name: "queue.enqueue_batch.entries", Bound: "queue_batch_max", BytesBound: "record_value_max", Clause: rulesQueueEnqueueBatchRequest}
+	fieldQueueEnqueueBatchRequest_Key               = codec.Field{Name: "queue.enqueue_batch.key", Bound: "queue_key_bytes_max", Clause: rulesQueueEnqueueBatchRequest}
+	fieldQueueEnqueueBatchRequest_Sequence          = codec.Field{Name: "queue.enqueue_batch.sequence", Clause: rulesQueueEnqueueBatchRequest}
+	fieldQueueEnqueueBatchRequest_Buffered          = codec.Field{Name: "queue.enqueue_batch.buffered", Clause: rulesQueueEnqueueBatchRequest}
+	fieldQueueEnqueueBatchRequest_Files             = codec.Field{Name: "queue.enqueue_batch.files", Bound: "attachment_list_max", Clause: rulesQueueEnqueueBatchRequest}
+	fieldQueueEnqueueBatchRequest_Upload            = codec.Field{Name: "queue.enqueue_batch.upload", Clause: rulesQueueEnqueueBatchRequest}
+	fieldQueueEnqueueBatchRequest_KeyLifetime       = codec.Field{Name: "queue.enqueue_batch.key_lifetime", Bound: "queue_key_lifetime_secs_max", Clause: rulesQueueEnqueueBatchRequest}
+	fieldQueueEnqueueBatchRequest_EntriesJobControl = codec.Field{Name: "queue.enqueue_batch.entries_job_control", Bound: "queue_batch_max", BytesBound: "record_value_max", Clause: rulesQueueEnqueueBatchRequest}
 )
 
-const rulesQueueEnqueueBatchReply = "Q-01, Q-16, Q-17, Q-40, Q-41, Q-42, Q-43, Q-54"
+const rulesQueueEnqueueBatchReply = "Q-01, Q-16, Q-17, Q-40, Q-41, Q-42, Q-43, Q-54, Q-68"
 
 // Fields of QueueEnqueueBatchReply as errors name them.
 var (
-	valueQueueEnqueueBatchReply           = codec.Field{Name: "queue.enqueue_batch.reply", Clause: rulesQueueEnqueueBatchReply}
-	statusQueueEnqueueBatchReply          = codec.Field{Name: "queue.enqueue_batch.reply.status", Clause: rulesQueueEnqueueBatchReply}
-	fieldQueueEnqueueBatchReply_FirstID   = codec.Field{Name: "queue.enqueue_batch.reply.first_id", Clause: rulesQueueEnqueueBatchReply}
-	fieldQueueEnqueueBatchReply_Duplicate = codec.Field{Name: "queue.enqueue_batch.reply.duplicate", Clause: rulesQueueEnqueueBatchReply}
+	valueQueueEnqueueBatchReply            = codec.Field{Name: "queue.enqueue_batch.reply", Clause: rulesQueueEnqueueBatchReply}
+	statusQueueEnqueueBatchReply           = codec.Field{Name: "queue.enqueue_batch.reply.status", Clause: rulesQueueEnqueueBatchReply}
+	fieldQueueEnqueueBatchReply_FirstID    = codec.Field{Name: "queue.enqueue_batch.reply.first_id", Clause: rulesQueueEnqueueBatchReply}
+	fieldQueueEnqueueBatchReply_Duplicate  = codec.Field{Name: "queue.enqueue_batch.reply.duplicate", Clause: rulesQueueEnqueueBatchReply}
+	fieldQueueEnqueueBatchReply_Duplicates = codec.Field{Name: "queue.enqueue_batch.reply.duplicates", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueEnqueueBatchReply}
 )
 
 const rulesQueueTakeRequest = "Q-04, Q-06, Q-13, Q-44, Q-49, Q-50"
@@ -265,11 +347,12 @@ const rulesQueueTakeReply = "Q-04, Q-06, Q-13, Q-44, Q-49, Q-50"
 
 // Fields of QueueTakeReply as errors name them.
 var (
-	valueQueueTakeReply            = codec.Field{Name: "queue.take.reply", Clause: rulesQueueTakeReply}
-	statusQueueTakeReply           = codec.Field{Name: "queue.take.reply.status", Clause: rulesQueueTakeReply}
-	fieldQueueTakeReply_Waited     = codec.Field{Name: "queue.take.reply.waited", Clause: rulesQueueTakeReply}
-	fieldQueueTakeReply_Deliveries = codec.Field{Name: "queue.take.reply.deliveries", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueTakeReply}
-	fieldQueueTakeReply_Files      = codec.Field{Name: "queue.take.reply.files", Bound: "attachment_list_max", Clause: rulesQueueTakeReply}
+	valueQueueTakeReply                      = codec.Field{Name: "queue.take.reply", Clause: rulesQueueTakeReply}
+	statusQueueTakeReply                     = codec.Field{Name: "queue.take.reply.status", Clause: rulesQueueTakeReply}
+	fieldQueueTakeReply_Waited               = codec.Field{Name: "queue.take.reply.waited", Clause: rulesQueueTakeReply}
+	fieldQueueTakeReply_Deliveries           = codec.Field{Name: "queue.take.reply.deliveries", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueTakeReply}
+	fieldQueueTakeReply_Files                = codec.Field{Name: "queue.take.reply.files", Bound: "attachment_list_max", Clause: rulesQueueTakeReply}
+	fieldQueueTakeReply_DeliveriesJobControl = codec.Field{Name: "queue.take.reply.deliveries_job_control", Bound: "queue_batch_max", BytesBound: "reply_value_max", Clause: rulesQueueTakeReply}
 )
 
 const rulesQueueKeepRequest = "Q-45, Q-46"
@@ -296,10 +379,11 @@ const rulesQueueSettleRequest = "Q-17, Q-47, Q-48"
 
 // Fields of QueueSettleRequest as errors name them.
 var (
-	valueQueueSettleRequest             = codec.Field{Name: "queue.settle", Clause: rulesQueueSettleRequest}
-	fieldQueueSettleRequest_Route       = codec.Field{Name: "queue.settle.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueSettleRequest}
-	fieldQueueSettleRequest_Settlements = codec.Field{Name: "queue.settle.settlements", Bound: "queue_batch_max", BytesBound: "record_value_max", Clause: rulesQueueSettleRequest}
-	fieldQueueSettleRequest_Unconfirmed = codec.Field{Name: "queue.settle.unconfirmed", Bound: "queue_batch_max", Clause: rulesQueueSettleRequest}
+	valueQueueSettleRequest                       = codec.Field{Name: "queue.settle", Clause: rulesQueueSettleRequest}
+	fieldQueueSettleRequest_Route                 = codec.Field{Name: "queue.settle.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueSettleRequest}
+	fieldQueueSettleRequest_Settlements           = codec.Field{Name: "queue.settle.settlements", Bound: "queue_batch_max", BytesBound: "record_value_max", Clause: rulesQueueSettleRequest}
+	fieldQueueSettleRequest_Unconfirmed           = codec.Field{Name: "queue.settle.unconfirmed", Bound: "queue_batch_max", Clause: rulesQueueSettleRequest}
+	fieldQueueSettleRequest_SettlementsJobControl = codec.Field{Name: "queue.settle.settlements_job_control", Bound: "queue_batch_max", BytesBound: "record_value_max", Clause: rulesQueueSettleRequest}
 )
 
 const rulesQueueSettleReply = "Q-17, Q-47, Q-48"
@@ -339,6 +423,7 @@ var (
 	valueQueueRemoveRequest           = codec.Field{Name: "queue.remove", Clause: rulesQueueRemoveRequest}
 	fieldQueueRemoveRequest_Route     = codec.Field{Name: "queue.remove.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueRemoveRequest}
 	fieldQueueRemoveRequest_MessageID = codec.Field{Name: "queue.remove.message_id", Clause: rulesQueueRemoveRequest}
+	fieldQueueRemoveRequest_Force     = codec.Field{Name: "queue.remove.force", Clause: rulesQueueRemoveRequest}
 )
 
 const rulesQueueRemoveReply = "Q-17, Q-52"
@@ -384,6 +469,133 @@ var (
 	statusQueueKeyLimitsReply                = codec.Field{Name: "queue.key_limits.reply.status", Clause: rulesQueueKeyLimitsReply}
 	fieldQueueKeyLimitsReply_Window          = codec.Field{Name: "queue.key_limits.reply.window", Clause: rulesQueueKeyLimitsReply}
 	fieldQueueKeyLimitsReply_LongestLifetime = codec.Field{Name: "queue.key_limits.reply.longest_lifetime", Clause: rulesQueueKeyLimitsReply}
+)
+
+const rulesQueueConfigureRequest = "Q-60, Q-61, Q-62"
+
+// Fields of QueueConfigureRequest as errors name them.
+var (
+	valueQueueConfigureRequest                  = codec.Field{Name: "queue.configure", Clause: rulesQueueConfigureRequest}
+	fieldQueueConfigureRequest_Route            = codec.Field{Name: "queue.configure.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueConfigureRequest}
+	fieldQueueConfigureRequest_Paused           = codec.Field{Name: "queue.configure.paused", Clause: rulesQueueConfigureRequest}
+	fieldQueueConfigureRequest_Concurrency      = codec.Field{Name: "queue.configure.concurrency", Clause: rulesQueueConfigureRequest}
+	fieldQueueConfigureRequest_Rate             = codec.Field{Name: "queue.configure.rate", Bound: "queue_rate_max", Clause: rulesQueueConfigureRequest}
+	fieldQueueConfigureRequest_RatePeriod       = codec.Field{Name: "queue.configure.rate_period", Bound: "queue_rate_period_ms_max", Clause: rulesQueueConfigureRequest}
+	fieldQueueConfigureRequest_Burst            = codec.Field{Name: "queue.configure.burst", Bound: "queue_rate_max", Clause: rulesQueueConfigureRequest}
+	fieldQueueConfigureRequest_GroupConcurrency = codec.Field{Name: "queue.configure.group_concurrency", Clause: rulesQueueConfigureRequest}
+	fieldQueueConfigureRequest_MaxAttempts      = codec.Field{Name: "queue.configure.max_attempts", Clause: rulesQueueConfigureRequest}
+	fieldQueueConfigureRequest_FirstBackoff     = codec.Field{Name: "queue.configure.first_backoff", Bound: "queue_retry_delay_ms_max", Clause: rulesQueueConfigureRequest}
+	fieldQueueConfigureRequest_LongestBackoff   = codec.Field{Name: "queue.configure.longest_backoff", Bound: "queue_retry_delay_ms_max", Clause: rulesQueueConfigureRequest}
+	fieldQueueConfigureRequest_KeepFinished     = codec.Field{Name: "queue.configure.keep_finished", Bound: "queue_keep_ms_max", Clause: rulesQueueConfigureRequest}
+	fieldQueueConfigureRequest_KeepDead         = codec.Field{Name: "queue.configure.keep_dead", Bound: "queue_keep_ms_max", Clause: rulesQueueConfigureRequest}
+)
+
+const rulesQueueConfigureReply = "Q-60, Q-61, Q-62"
+
+// Fields of QueueConfigureReply as errors name them.
+var (
+	valueQueueConfigureReply  = codec.Field{Name: "queue.configure.reply", Clause: rulesQueueConfigureReply}
+	statusQueueConfigureReply = codec.Field{Name: "queue.configure.reply.status", Clause: rulesQueueConfigureReply}
+)
+
+const rulesQueueInfoRequest = "Q-63"
+
+// Fields of QueueInfoRequest as errors name them.
+var (
+	valueQueueInfoRequest       = codec.Field{Name: "queue.info", Clause: rulesQueueInfoRequest}
+	fieldQueueInfoRequest_Route = codec.Field{Name: "queue.info.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueInfoRequest}
+)
+
+const rulesQueueInfoReply = "Q-63"
+
+// Fields of QueueInfoReply as errors name them.
+var (
+	valueQueueInfoReply           = codec.Field{Name: "queue.info.reply", Clause: rulesQueueInfoReply}
+	statusQueueInfoReply          = codec.Field{Name: "queue.info.reply.status", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_Ready     = codec.Field{Name: "queue.info.reply.ready", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_Delayed   = codec.Field{Name: "queue.info.reply.delayed", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_Blocked   = codec.Field{Name: "queue.info.reply.blocked", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_Running   = codec.Field{Name: "queue.info.reply.running", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_Dead      = codec.Field{Name: "queue.info.reply.dead", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_Groups    = codec.Field{Name: "queue.info.reply.groups", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_Gate      = codec.Field{Name: "queue.info.reply.gate", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_Policy    = codec.Field{Name: "queue.info.reply.policy", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_HeldGroup = codec.Field{Name: "queue.info.reply.held_group", Bound: "queue_group_bytes_max", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_HeldBy    = codec.Field{Name: "queue.info.reply.held_by", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_HeldFor   = codec.Field{Name: "queue.info.reply.held_for", Clause: rulesQueueInfoReply}
+)
+
+const rulesQueuePurgeRequest = "Q-63"
+
+// Fields of QueuePurgeRequest as errors name them.
+var (
+	valueQueuePurgeRequest       = codec.Field{Name: "queue.purge", Clause: rulesQueuePurgeRequest}
+	fieldQueuePurgeRequest_Route = codec.Field{Name: "queue.purge.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueuePurgeRequest}
+)
+
+const rulesQueuePurgeReply = "Q-63"
+
+// Fields of QueuePurgeReply as errors name them.
+var (
+	valueQueuePurgeReply       = codec.Field{Name: "queue.purge.reply", Clause: rulesQueuePurgeReply}
+	statusQueuePurgeReply      = codec.Field{Name: "queue.purge.reply.status", Clause: rulesQueuePurgeReply}
+	fieldQueuePurgeReply_Count = codec.Field{Name: "queue.purge.reply.count", Clause: rulesQueuePurgeReply}
+)
+
+const rulesQueueGetRequest = "Q-70"
+
+// Fields of QueueGetRequest as errors name them.
+var (
+	valueQueueGetRequest           = codec.Field{Name: "queue.get", Clause: rulesQueueGetRequest}
+	fieldQueueGetRequest_Route     = codec.Field{Name: "queue.get.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueGetRequest}
+	fieldQueueGetRequest_MessageID = codec.Field{Name: "queue.get.message_id", Clause: rulesQueueGetRequest}
+)
+
+const rulesQueueGetReply = "Q-70"
+
+// Fields of QueueGetReply as errors name them.
+var (
+	valueQueueGetReply        = codec.Field{Name: "queue.get.reply", Clause: rulesQueueGetReply}
+	statusQueueGetReply       = codec.Field{Name: "queue.get.reply.status", Clause: rulesQueueGetReply}
+	fieldQueueGetReply_Record = codec.Field{Name: "queue.get.reply.record", Clause: rulesQueueGetReply}
+)
+
+const rulesQueueWaitRequest = "Q-72"
+
+// Fields of QueueWaitRequest as errors name them.
+var (
+	valueQueueWaitRequest           = codec.Field{Name: "queue.wait", Clause: rulesQueueWaitRequest}
+	fieldQueueWaitRequest_Route     = codec.Field{Name: "queue.wait.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueWaitRequest}
+	fieldQueueWaitRequest_MessageID = codec.Field{Name: "queue.wait.message_id", Clause: rulesQueueWaitRequest}
+	fieldQueueWaitRequest_Wait      = codec.Field{Name: "queue.wait.wait", Bound: "queue_job_wait_ms_max", Clause: rulesQueueWaitRequest}
+)
+
+const rulesQueueWaitReply = "Q-72"
+
+// Fields of QueueWaitReply as errors name them.
+var (
+	valueQueueWaitReply        = codec.Field{Name: "queue.wait.reply", Clause: rulesQueueWaitReply}
+	statusQueueWaitReply       = codec.Field{Name: "queue.wait.reply.status", Clause: rulesQueueWaitReply}
+	fieldQueueWaitReply_Record = codec.Field{Name: "queue.wait.reply.record", Clause: rulesQueueWaitReply}
+)
+
+const rulesQueueProgressRequest = "Q-73"
+
+// Fields of QueueProgressRequest as errors name them.
+var (
+	valueQueueProgressRequest           = codec.Field{Name: "queue.progress", Clause: rulesQueueProgressRequest}
+	fieldQueueProgressRequest_Route     = codec.Field{Name: "queue.progress.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueueProgressRequest}
+	fieldQueueProgressRequest_MessageID = codec.Field{Name: "queue.progress.message_id", Clause: rulesQueueProgressRequest}
+	fieldQueueProgressRequest_Token     = codec.Field{Name: "queue.progress.token", Clause: rulesQueueProgressRequest}
+	fieldQueueProgressRequest_Progress  = codec.Field{Name: "queue.progress.progress", Bound: "queue_progress_bytes_max", Clause: rulesQueueProgressRequest}
+)
+
+const rulesQueueProgressReply = "Q-73"
+
+// Fields of QueueProgressReply as errors name them.
+var (
+	valueQueueProgressReply  = codec.Field{Name: "queue.progress.reply", Clause: rulesQueueProgressReply}
+	statusQueueProgressReply = codec.Field{Name: "queue.progress.reply.status", Clause: rulesQueueProgressReply}
 )
 
 const rulesQueueNotify = "Q-19"

@@ -370,6 +370,348 @@ var layoutQueueFile = codec.Layout{
 	},
 }
 
+var layoutQueueDuplicate = codec.Layout{
+	Name:  "queue.duplicate",
+	Doc:   "An entry of a batch that stored nothing, because an unfinished job has its unique key.",
+	Value: &valueQueueDuplicate,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "entry",
+			Field: &fieldQueueDuplicate_Entry,
+			Type:  codec.TypeU32,
+			Doc:   "Its index in the batch, from 0.",
+		},
+		{
+			Name:  "message_id",
+			Field: &fieldQueueDuplicate_MessageID,
+			Type:  codec.TypeU64,
+			Doc:   "The ID of that job.",
+		},
+	},
+}
+
+var layoutQueuePolicy = codec.Layout{
+	Name:  "queue.policy",
+	Doc:   "The settings of a queue. Zero stands for the default.",
+	Value: &valueQueuePolicy,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "paused",
+			Field: &fieldQueuePolicy_Paused,
+			Type:  codec.TypeBool,
+			Doc:   "Whether nothing is delivered.",
+		},
+		{
+			Name:  "concurrency",
+			Field: &fieldQueuePolicy_Concurrency,
+			Type:  codec.TypeU32,
+			Doc:   "The most jobs that run at once.",
+		},
+		{
+			Name:  "rate",
+			Field: &fieldQueuePolicy_Rate,
+			Type:  codec.TypeU32,
+			Doc:   "The most deliveries in each rate_period.",
+		},
+		{
+			Name:  "rate_period",
+			Field: &fieldQueuePolicy_RatePeriod,
+			Type:  codec.TypeU64,
+			Doc:   "The period of the rate.",
+			Unit:  "ms",
+		},
+		{
+			Name:  "burst",
+			Field: &fieldQueuePolicy_Burst,
+			Type:  codec.TypeU32,
+			Doc:   "The most deliveries at once after an idle time.",
+		},
+		{
+			Name:  "group_concurrency",
+			Field: &fieldQueuePolicy_GroupConcurrency,
+			Type:  codec.TypeU32,
+			Doc:   "The most jobs of one group that run at once.",
+		},
+		{
+			Name:  "max_attempts",
+			Field: &fieldQueuePolicy_MaxAttempts,
+			Type:  codec.TypeU32,
+			Doc:   "After this many failed attempts a job becomes a dead letter.",
+		},
+		{
+			Name:  "first_backoff",
+			Field: &fieldQueuePolicy_FirstBackoff,
+			Type:  codec.TypeU64,
+			Doc:   "The backoff after a job's first failed attempt.",
+			Unit:  "ms",
+		},
+		{
+			Name:  "longest_backoff",
+			Field: &fieldQueuePolicy_LongestBackoff,
+			Type:  codec.TypeU64,
+			Doc:   "The backoff at which the doubling ends.",
+			Unit:  "ms",
+		},
+		{
+			Name:  "keep_finished",
+			Field: &fieldQueuePolicy_KeepFinished,
+			Type:  codec.TypeU64,
+			Doc:   "How long the record of a completed or cancelled job stays.",
+			Unit:  "ms",
+		},
+		{
+			Name:  "keep_dead",
+			Field: &fieldQueuePolicy_KeepDead,
+			Type:  codec.TypeU64,
+			Doc:   "How long a dead letter stays.",
+			Unit:  "ms",
+		},
+	},
+}
+
+var layoutQueueJobRecord = codec.Layout{
+	Name:  "queue.job_record",
+	Doc:   "A job as it was at one moment, without its body.",
+	Value: &valueQueueJobRecord,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "id",
+			Field: &fieldQueueJobRecord_ID,
+			Type:  codec.TypeU64,
+			Doc:   "The ID of the job.",
+		},
+		{
+			Name:   "state",
+			Field:  &fieldQueueJobRecord_State,
+			Type:   codec.TypeU8,
+			Doc:    "What has become of it.",
+			Closed: true,
+			Names:  []codec.Name{{Number: uint64(QueueJobStateUnknown), Name: "unknown"}, {Number: uint64(QueueJobStateReady), Name: "ready"}, {Number: uint64(QueueJobStateDelayed), Name: "delayed"}, {Number: uint64(QueueJobStateBlocked), Name: "blocked"}, {Number: uint64(QueueJobStateRunning), Name: "running"}, {Number: uint64(QueueJobStateDead), Name: "dead"}, {Number: uint64(QueueJobStateCompleted), Name: "completed"}, {Number: uint64(QueueJobStateCancelled), Name: "cancelled"}},
+		},
+		{
+			Name:  "attempts",
+			Field: &fieldQueueJobRecord_Attempts,
+			Type:  codec.TypeU32,
+			Doc:   "How many of its attempts have failed.",
+		},
+		{
+			Name:  "max_attempts",
+			Field: &fieldQueueJobRecord_MaxAttempts,
+			Type:  codec.TypeU32,
+			Doc:   "Its limit of attempts, or 0 if there is none.",
+		},
+		{
+			Name:   "priority",
+			Field:  &fieldQueueJobRecord_Priority,
+			Type:   codec.TypeU32,
+			Doc:    "Its priority.",
+			Signed: true,
+		},
+		{
+			Name:     "group",
+			Field:    &fieldQueueJobRecord_Group,
+			Type:     codec.TypeString,
+			Doc:      "Its group, or empty.",
+			MaxBytes: bounds.QueueGroupBytesMax,
+		},
+		{
+			Name:     "unique",
+			Field:    &fieldQueueJobRecord_Unique,
+			Type:     codec.TypeString,
+			Doc:      "Its unique key, or empty.",
+			MaxBytes: bounds.QueueUniqueBytesMax,
+		},
+		{
+			Name:     "sent_at",
+			Field:    &fieldQueueJobRecord_SentAt,
+			Type:     codec.TypeU64,
+			Doc:      "When the broker accepted it.",
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "ready_at",
+			Field:    &fieldQueueJobRecord_ReadyAt,
+			Type:     codec.TypeU64,
+			Doc:      "When a delayed job becomes ready.",
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "expires_at",
+			Field:    &fieldQueueJobRecord_ExpiresAt,
+			Type:     codec.TypeU64,
+			Doc:      "When an unfinished job expires.",
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "finished_at",
+			Field:    &fieldQueueJobRecord_FinishedAt,
+			Type:     codec.TypeU64,
+			Doc:      "When it was completed or cancelled, or became a dead letter.",
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "last_error",
+			Field:    &fieldQueueJobRecord_LastError,
+			Type:     codec.TypeString,
+			Doc:      "Why its last failed attempt failed, or why it is a dead letter. It is empty if nothing has failed.",
+			MaxBytes: bounds.QueueReasonBytesMax,
+		},
+		{
+			Name:     "progress",
+			Field:    &fieldQueueJobRecord_Progress,
+			Type:     codec.TypeString,
+			Doc:      "What the handler of a running job has last reported, or empty.",
+			MaxBytes: bounds.QueueProgressBytesMax,
+		},
+		{
+			Name:     "result",
+			Field:    &fieldQueueJobRecord_Result,
+			Type:     codec.TypeBytes,
+			Doc:      "The result that its handler has set, or empty.",
+			MaxBytes: bounds.QueueResultBytesMax,
+		},
+		{
+			Name:  "result_dropped",
+			Field: &fieldQueueJobRecord_ResultDropped,
+			Type:  codec.TypeBool,
+			Doc:   "Whether its result was not stored because storage was full.",
+		},
+	},
+}
+
+var layoutQueueEntryJobControl = codec.Layout{
+	Name:  "queue.entry_job_control",
+	Doc:   "The fields of one entry that need job_control.",
+	Value: &valueQueueEntryJobControl,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "index",
+			Field: &fieldQueueEntryJobControl_Index,
+			Type:  codec.TypeU32,
+			Doc:   "The item, from 0.",
+		},
+		{
+			Name:     "priority",
+			Field:    &fieldQueueEntryJobControl_Priority,
+			Type:     codec.TypeU32,
+			Doc:      "Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group.",
+			Signed:   true,
+			Ranged:   true,
+			Least:    0xffffffffffffff9c,
+			Most:     0x64,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "group",
+			Field:    &fieldQueueEntryJobControl_Group,
+			Type:     codec.TypeString,
+			Doc:      "Jobs of one group run one at a time, in the order of sending, while groups take turns.",
+			MaxBytes: bounds.QueueGroupBytesMax,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "unique",
+			Field:    &fieldQueueEntryJobControl_Unique,
+			Type:     codec.TypeString,
+			Doc:      "While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned.",
+			MaxBytes: bounds.QueueUniqueBytesMax,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "replace",
+			Field:    &fieldQueueEntryJobControl_Replace,
+			Type:     codec.TypeBool,
+			Doc:      "Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It needs write access.",
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "keep_finished",
+			Field:    &fieldQueueEntryJobControl_KeepFinished,
+			Type:     codec.TypeU64,
+			Doc:      "How long the job's record stays after it was completed or cancelled. It replaces the queue's policy.",
+			Unit:     "ms",
+			Ranged:   true,
+			Most:     bounds.QueueKeepMsMax,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "run_at",
+			Field:    &fieldQueueEntryJobControl_RunAt,
+			Type:     codec.TypeU64,
+			Doc:      "When the job becomes ready, instead of a delay. A time in the past means now.",
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "delay_fraction",
+			Field:    &fieldQueueEntryJobControl_DelayFraction,
+			Type:     codec.TypeU32,
+			Doc:      "Added to the delay.",
+			Unit:     "ms",
+			Ranged:   true,
+			Least:    1,
+			Most:     999,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "expires_after_fraction",
+			Field:    &fieldQueueEntryJobControl_ExpiresAfterFraction,
+			Type:     codec.TypeU32,
+			Doc:      "Added to expires_after.",
+			Unit:     "ms",
+			Ranged:   true,
+			Least:    1,
+			Most:     999,
+			Presence: codec.Flagged,
+		},
+	},
+}
+
+var layoutQueueDeliveryJobControl = codec.Layout{
+	Name:  "queue.delivery_job_control",
+	Doc:   "The fields of one delivery that need job_control.",
+	Value: &valueQueueDeliveryJobControl,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "index",
+			Field: &fieldQueueDeliveryJobControl_Index,
+			Type:  codec.TypeU32,
+			Doc:   "The item, from 0.",
+		},
+		{
+			Name:     "max_attempts",
+			Field:    &fieldQueueDeliveryJobControl_MaxAttempts,
+			Type:     codec.TypeU32,
+			Doc:      "The attempt whose failure makes the message a dead letter, if there is a limit.",
+			Ranged:   true,
+			Least:    1,
+			Most:     math.MaxUint64,
+			Presence: codec.Flagged,
+		},
+	},
+}
+
+var layoutQueueSettlementJobControl = codec.Layout{
+	Name:  "queue.settlement_job_control",
+	Doc:   "The fields of one settlement that need job_control.",
+	Value: &valueQueueSettlementJobControl,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "index",
+			Field: &fieldQueueSettlementJobControl_Index,
+			Type:  codec.TypeU32,
+			Doc:   "The item, from 0.",
+		},
+		{
+			Name:     "result",
+			Field:    &fieldQueueSettlementJobControl_Result,
+			Type:     codec.TypeBytes,
+			Doc:      "For complete. It becomes part of the job's record.",
+			MaxBytes: bounds.QueueResultBytesMax,
+			Presence: codec.Flagged,
+		},
+	},
+}
+
 var layoutQueueEnqueueRequest = codec.Layout{
 	Name:  "queue.enqueue",
 	Doc:   "Store one message.",
@@ -473,6 +815,79 @@ var layoutQueueEnqueueRequest = codec.Layout{
 			Most:     bounds.QueueKeyLifetimeSecsMax,
 			Presence: codec.TailFlagged,
 		},
+		{
+			Name:     "priority",
+			Field:    &fieldQueueEnqueueRequest_Priority,
+			Type:     codec.TypeU32,
+			Doc:      "Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group.",
+			Signed:   true,
+			Ranged:   true,
+			Least:    0xffffffffffffff9c,
+			Most:     0x64,
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "group",
+			Field:    &fieldQueueEnqueueRequest_Group,
+			Type:     codec.TypeString,
+			Doc:      "Jobs of one group run one at a time, in the order of sending, while groups take turns.",
+			MaxBytes: bounds.QueueGroupBytesMax,
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "unique",
+			Field:    &fieldQueueEnqueueRequest_Unique,
+			Type:     codec.TypeString,
+			Doc:      "While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned.",
+			MaxBytes: bounds.QueueUniqueBytesMax,
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "replace",
+			Field:    &fieldQueueEnqueueRequest_Replace,
+			Type:     codec.TypeBool,
+			Doc:      "Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It needs write access.",
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "keep_finished",
+			Field:    &fieldQueueEnqueueRequest_KeepFinished,
+			Type:     codec.TypeU64,
+			Doc:      "How long the job's record stays after it was completed or cancelled. It replaces the queue's policy.",
+			Unit:     "ms",
+			Ranged:   true,
+			Most:     bounds.QueueKeepMsMax,
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "run_at",
+			Field:    &fieldQueueEnqueueRequest_RunAt,
+			Type:     codec.TypeU64,
+			Doc:      "When the job becomes ready, instead of a delay. A time in the past means now.",
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "delay_fraction",
+			Field:    &fieldQueueEnqueueRequest_DelayFraction,
+			Type:     codec.TypeU32,
+			Doc:      "Added to the delay.",
+			Unit:     "ms",
+			Ranged:   true,
+			Least:    1,
+			Most:     999,
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "expires_after_fraction",
+			Field:    &fieldQueueEnqueueRequest_ExpiresAfterFraction,
+			Type:     codec.TypeU32,
+			Doc:      "Added to expires_after.",
+			Unit:     "ms",
+			Ranged:   true,
+			Least:    1,
+			Most:     999,
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -492,7 +907,14 @@ var layoutQueueEnqueueReply = codec.Layout{
 			Name:  "message_id",
 			Field: &fieldQueueEnqueueReply_MessageID,
 			Type:  codec.TypeU64,
-			Doc:   "The message.",
+			Doc:   "The ID of the message, or of the one that it duplicates.",
+		},
+		{
+			Name:     "duplicate",
+			Field:    &fieldQueueEnqueueReply_Duplicate,
+			Type:     codec.TypeBool,
+			Doc:      "Whether nothing was stored because the message is a duplicate.",
+			Presence: codec.TailFlagged,
 		},
 	},
 }
@@ -874,6 +1296,17 @@ var layoutQueueEnqueueBatchRequest = codec.Layout{
 			Most:     bounds.QueueKeyLifetimeSecsMax,
 			Presence: codec.TailFlagged,
 		},
+		{
+			Name:     "entries_job_control",
+			Field:    &fieldQueueEnqueueBatchRequest_EntriesJobControl,
+			Type:     codec.TypeList,
+			Doc:      "The later fields of entries, for each item that has any, by rising index.",
+			List:     codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax},
+			Elem:     &codec.LayoutField{Name: "entries_job_control", Field: &fieldQueueEnqueueBatchRequest_EntriesJobControl, Type: codec.TypePart, Doc: "The later fields of entries, for each item that has any, by rising index.", Part: &layoutQueueEntryJobControl},
+			Presence: codec.TailFlagged,
+			Carrier:  true,
+			Extends:  1,
+		},
 	},
 }
 
@@ -900,6 +1333,15 @@ var layoutQueueEnqueueBatchReply = codec.Layout{
 			Field: &fieldQueueEnqueueBatchReply_Duplicate,
 			Type:  codec.TypeBool,
 			Doc:   "Whether the key and sequence were already used, so that nothing was stored.",
+		},
+		{
+			Name:     "duplicates",
+			Field:    &fieldQueueEnqueueBatchReply_Duplicates,
+			Type:     codec.TypeList,
+			Doc:      "The entries that stored nothing because their unique key was taken.",
+			List:     codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax},
+			Elem:     &codec.LayoutField{Name: "duplicates", Field: &fieldQueueEnqueueBatchReply_Duplicates, Type: codec.TypePart, Doc: "The entries that stored nothing because their unique key was taken.", Part: &layoutQueueDuplicate},
+			Presence: codec.TailFlagged,
 		},
 	},
 }
@@ -996,6 +1438,17 @@ var layoutQueueTakeReply = codec.Layout{
 			Elem:     &codec.LayoutField{Name: "files", Field: &fieldQueueTakeReply_Files, Type: codec.TypePart, Doc: "The large bodies and attachments of the deliveries.", Part: &layoutQueueFile},
 			Presence: codec.TailFlagged,
 		},
+		{
+			Name:     "deliveries_job_control",
+			Field:    &fieldQueueTakeReply_DeliveriesJobControl,
+			Type:     codec.TypeList,
+			Doc:      "The later fields of deliveries, for each item that has any, by rising index.",
+			List:     codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax},
+			Elem:     &codec.LayoutField{Name: "deliveries_job_control", Field: &fieldQueueTakeReply_DeliveriesJobControl, Type: codec.TypePart, Doc: "The later fields of deliveries, for each item that has any, by rising index.", Part: &layoutQueueDeliveryJobControl},
+			Presence: codec.TailFlagged,
+			Carrier:  true,
+			Extends:  2,
+		},
 	},
 }
 
@@ -1091,6 +1544,17 @@ var layoutQueueSettleRequest = codec.Layout{
 			List:     codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: codec.MaxRecordValue},
 			Elem:     &codec.LayoutField{Name: "unconfirmed", Field: &fieldQueueSettleRequest_Unconfirmed, Type: codec.TypeU64, Doc: "The tokens of those retries whose handler returned without an error after it was cancelled."},
 			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "settlements_job_control",
+			Field:    &fieldQueueSettleRequest_SettlementsJobControl,
+			Type:     codec.TypeList,
+			Doc:      "The later fields of settlements, for each item that has any, by rising index.",
+			List:     codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax},
+			Elem:     &codec.LayoutField{Name: "settlements_job_control", Field: &fieldQueueSettleRequest_SettlementsJobControl, Type: codec.TypePart, Doc: "The later fields of settlements, for each item that has any, by rising index.", Part: &layoutQueueSettlementJobControl},
+			Presence: codec.TailFlagged,
+			Carrier:  true,
+			Extends:  1,
 		},
 	},
 }
@@ -1193,7 +1657,7 @@ var layoutQueuePeekReply = codec.Layout{
 
 var layoutQueueRemoveRequest = codec.Layout{
 	Name:  "queue.remove",
-	Doc:   "Remove a message that is ready or delayed.",
+	Doc:   "Remove a message that is waiting, or with force one that is reserved.",
 	Code:  uint32(CodeQueueBadRequest),
 	Value: &valueQueueRemoveRequest,
 	Fields: []codec.LayoutField{
@@ -1210,12 +1674,19 @@ var layoutQueueRemoveRequest = codec.Layout{
 			Type:  codec.TypeU64,
 			Doc:   "The ID that sending returned.",
 		},
+		{
+			Name:     "force",
+			Field:    &fieldQueueRemoveRequest_Force,
+			Type:     codec.TypeBool,
+			Doc:      "Also remove a reserved message. Its handler is cancelled at its next renewal.",
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
 var layoutQueueRemoveReply = codec.Layout{
 	Name:  "queue.remove.reply",
-	Doc:   "Remove a message that is ready or delayed.",
+	Doc:   "Remove a message that is waiting, or with force one that is reserved.",
 	Value: &valueQueueRemoveReply,
 	Fields: []codec.LayoutField{
 		{
@@ -1322,6 +1793,422 @@ var layoutQueueKeyLimitsReply = codec.Layout{
 			Type:  codec.TypeU64,
 			Doc:   "The longest key lifetime that a send may name. It is zero until an upgrade of the broker is complete.",
 			Unit:  "s",
+		},
+	},
+}
+
+var layoutQueueConfigureRequest = codec.Layout{
+	Name:  "queue.configure",
+	Doc:   "Change the settings of a queue's policy that are given.",
+	Code:  uint32(CodeQueueBadRequest),
+	Value: &valueQueueConfigureRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "route",
+			Field:    &fieldQueueConfigureRequest_Route,
+			Type:     codec.TypeRoute,
+			Doc:      "The queue. It need not exist.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:     "paused",
+			Field:    &fieldQueueConfigureRequest_Paused,
+			Type:     codec.TypeBool,
+			Doc:      "Whether nothing is delivered. Sending, running jobs and expiry go on.",
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "concurrency",
+			Field:    &fieldQueueConfigureRequest_Concurrency,
+			Type:     codec.TypeU32,
+			Doc:      "The most jobs that run at once across all consumers, or 0 for no limit.",
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "rate",
+			Field:    &fieldQueueConfigureRequest_Rate,
+			Type:     codec.TypeU32,
+			Doc:      "The most deliveries in each rate_period across all consumers, or 0 for no limit.",
+			Ranged:   true,
+			Most:     bounds.QueueRateMax,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "rate_period",
+			Field:    &fieldQueueConfigureRequest_RatePeriod,
+			Type:     codec.TypeU64,
+			Doc:      "The period of the rate, or 0 for one second.",
+			Unit:     "ms",
+			Ranged:   true,
+			Most:     bounds.QueueRatePeriodMsMax,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "burst",
+			Field:    &fieldQueueConfigureRequest_Burst,
+			Type:     codec.TypeU32,
+			Doc:      "The most deliveries at once after an idle time, or 0 for those of 100 ms and at least one.",
+			Ranged:   true,
+			Most:     bounds.QueueRateMax,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "group_concurrency",
+			Field:    &fieldQueueConfigureRequest_GroupConcurrency,
+			Type:     codec.TypeU32,
+			Doc:      "The most jobs of one group that run at once, or 0 for one. Only one keeps their order.",
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "max_attempts",
+			Field:    &fieldQueueConfigureRequest_MaxAttempts,
+			Type:     codec.TypeU32,
+			Doc:      "After this many failed attempts a job without a limit of its own becomes a dead letter, or 0 for the broker's queue_attempts_max.",
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "first_backoff",
+			Field:    &fieldQueueConfigureRequest_FirstBackoff,
+			Type:     codec.TypeU64,
+			Doc:      "The backoff after a job's first failed attempt, or 0 for the broker's queue_backoff_first_ms.",
+			Unit:     "ms",
+			Ranged:   true,
+			Most:     bounds.QueueRetryDelayMsMax,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "longest_backoff",
+			Field:    &fieldQueueConfigureRequest_LongestBackoff,
+			Type:     codec.TypeU64,
+			Doc:      "The backoff at which the doubling ends, or 0 for the broker's queue_backoff_max_ms or first_backoff, whichever is longer.",
+			Unit:     "ms",
+			Ranged:   true,
+			Most:     bounds.QueueRetryDelayMsMax,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "keep_finished",
+			Field:    &fieldQueueConfigureRequest_KeepFinished,
+			Type:     codec.TypeU64,
+			Doc:      "How long the record of a completed or cancelled job stays, or 0 for no record.",
+			Unit:     "ms",
+			Ranged:   true,
+			Most:     bounds.QueueKeepMsMax,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "keep_dead",
+			Field:    &fieldQueueConfigureRequest_KeepDead,
+			Type:     codec.TypeU64,
+			Doc:      "How long a dead letter stays, or 0 for ever.",
+			Unit:     "ms",
+			Ranged:   true,
+			Most:     bounds.QueueKeepMsMax,
+			Presence: codec.Flagged,
+		},
+	},
+}
+
+var layoutQueueConfigureReply = codec.Layout{
+	Name:  "queue.configure.reply",
+	Doc:   "Change the settings of a queue's policy that are given.",
+	Value: &valueQueueConfigureReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusQueueConfigureReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+	},
+}
+
+var layoutQueueInfoRequest = codec.Layout{
+	Name:  "queue.info",
+	Doc:   "Read the policy and the counts of a queue.",
+	Code:  uint32(CodeQueueBadRequest),
+	Value: &valueQueueInfoRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "route",
+			Field:    &fieldQueueInfoRequest_Route,
+			Type:     codec.TypeRoute,
+			Doc:      "The queue.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+	},
+}
+
+var layoutQueueInfoReply = codec.Layout{
+	Name:  "queue.info.reply",
+	Doc:   "Read the policy and the counts of a queue.",
+	Value: &valueQueueInfoReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusQueueInfoReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+		{
+			Name:  "ready",
+			Field: &fieldQueueInfoReply_Ready,
+			Type:  codec.TypeU64,
+			Doc:   "Jobs that wait for a consumer.",
+		},
+		{
+			Name:  "delayed",
+			Field: &fieldQueueInfoReply_Delayed,
+			Type:  codec.TypeU64,
+			Doc:   "Jobs that wait for a delay, backoff or snooze to end.",
+		},
+		{
+			Name:  "blocked",
+			Field: &fieldQueueInfoReply_Blocked,
+			Type:  codec.TypeU64,
+			Doc:   "Jobs that wait for another job with their group or unique key.",
+		},
+		{
+			Name:  "running",
+			Field: &fieldQueueInfoReply_Running,
+			Type:  codec.TypeU64,
+			Doc:   "Jobs that are reserved.",
+		},
+		{
+			Name:  "dead",
+			Field: &fieldQueueInfoReply_Dead,
+			Type:  codec.TypeU64,
+			Doc:   "Dead letters.",
+		},
+		{
+			Name:  "groups",
+			Field: &fieldQueueInfoReply_Groups,
+			Type:  codec.TypeU64,
+			Doc:   "Groups with a job that is due.",
+		},
+		{
+			Name:   "gate",
+			Field:  &fieldQueueInfoReply_Gate,
+			Type:   codec.TypeU8,
+			Doc:    "Whether the policy lets it deliver now.",
+			Closed: true,
+			Names:  []codec.Name{{Number: uint64(QueueGateOpen), Name: "open"}, {Number: uint64(QueueGatePaused), Name: "paused"}, {Number: uint64(QueueGateConcurrency), Name: "concurrency"}, {Number: uint64(QueueGateRate), Name: "rate"}},
+		},
+		{
+			Name:  "policy",
+			Field: &fieldQueueInfoReply_Policy,
+			Type:  codec.TypePart,
+			Doc:   "Its settings.",
+			Part:  &layoutQueuePolicy,
+		},
+		{
+			Name:     "held_group",
+			Field:    &fieldQueueInfoReply_HeldGroup,
+			Type:     codec.TypeString,
+			Doc:      "Of the groups with a blocked job, the one that has gone longest without finishing a job.",
+			MaxBytes: bounds.QueueGroupBytesMax,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "held_by",
+			Field:    &fieldQueueInfoReply_HeldBy,
+			Type:     codec.TypeU64,
+			Doc:      "The ID of the first job of that group.",
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "held_for",
+			Field:    &fieldQueueInfoReply_HeldFor,
+			Type:     codec.TypeU64,
+			Doc:      "How long that has lasted, at most since the broker's start.",
+			Unit:     "ms",
+			Presence: codec.Flagged,
+		},
+	},
+}
+
+var layoutQueuePurgeRequest = codec.Layout{
+	Name:  "queue.purge",
+	Doc:   "Remove every message and every record of a queue.",
+	Code:  uint32(CodeQueueBadRequest),
+	Value: &valueQueuePurgeRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "route",
+			Field:    &fieldQueuePurgeRequest_Route,
+			Type:     codec.TypeRoute,
+			Doc:      "The queue.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+	},
+}
+
+var layoutQueuePurgeReply = codec.Layout{
+	Name:  "queue.purge.reply",
+	Doc:   "Remove every message and every record of a queue.",
+	Value: &valueQueuePurgeReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusQueuePurgeReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+		{
+			Name:  "count",
+			Field: &fieldQueuePurgeReply_Count,
+			Type:  codec.TypeU64,
+			Doc:   "How many jobs were removed.",
+		},
+	},
+}
+
+var layoutQueueGetRequest = codec.Layout{
+	Name:  "queue.get",
+	Doc:   "Read the record of a job.",
+	Code:  uint32(CodeQueueBadRequest),
+	Value: &valueQueueGetRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "route",
+			Field:    &fieldQueueGetRequest_Route,
+			Type:     codec.TypeRoute,
+			Doc:      "The queue.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:  "message_id",
+			Field: &fieldQueueGetRequest_MessageID,
+			Type:  codec.TypeU64,
+			Doc:   "The ID that sending returned.",
+		},
+	},
+}
+
+var layoutQueueGetReply = codec.Layout{
+	Name:  "queue.get.reply",
+	Doc:   "Read the record of a job.",
+	Value: &valueQueueGetReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusQueueGetReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+		{
+			Name:  "record",
+			Field: &fieldQueueGetReply_Record,
+			Type:  codec.TypePart,
+			Doc:   "The job.",
+			Part:  &layoutQueueJobRecord,
+		},
+	},
+}
+
+var layoutQueueWaitRequest = codec.Layout{
+	Name:  "queue.wait",
+	Doc:   "Read the record of a job once it has finished.",
+	Code:  uint32(CodeQueueBadRequest),
+	Value: &valueQueueWaitRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "route",
+			Field:    &fieldQueueWaitRequest_Route,
+			Type:     codec.TypeRoute,
+			Doc:      "The queue.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:  "message_id",
+			Field: &fieldQueueWaitRequest_MessageID,
+			Type:  codec.TypeU64,
+			Doc:   "The ID that sending returned.",
+		},
+		{
+			Name:   "wait",
+			Field:  &fieldQueueWaitRequest_Wait,
+			Type:   codec.TypeU64,
+			Doc:    "How long to wait.",
+			Unit:   "ms",
+			Ranged: true,
+			Most:   bounds.QueueJobWaitMsMax,
+		},
+	},
+}
+
+var layoutQueueWaitReply = codec.Layout{
+	Name:  "queue.wait.reply",
+	Doc:   "Read the record of a job once it has finished.",
+	Value: &valueQueueWaitReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusQueueWaitReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+		{
+			Name:  "record",
+			Field: &fieldQueueWaitReply_Record,
+			Type:  codec.TypePart,
+			Doc:   "The job.",
+			Part:  &layoutQueueJobRecord,
+		},
+	},
+}
+
+var layoutQueueProgressRequest = codec.Layout{
+	Name:  "queue.progress",
+	Doc:   "Report how far a reserved job has come.",
+	Code:  uint32(CodeQueueBadRequest),
+	Value: &valueQueueProgressRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "route",
+			Field:    &fieldQueueProgressRequest_Route,
+			Type:     codec.TypeRoute,
+			Doc:      "The queue.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:  "message_id",
+			Field: &fieldQueueProgressRequest_MessageID,
+			Type:  codec.TypeU64,
+			Doc:   "The message.",
+		},
+		{
+			Name:  "token",
+			Field: &fieldQueueProgressRequest_Token,
+			Type:  codec.TypeU64,
+			Doc:   "The reservation.",
+		},
+		{
+			Name:     "progress",
+			Field:    &fieldQueueProgressRequest_Progress,
+			Type:     codec.TypeString,
+			Doc:      "Any text, such as a percentage or JSON.",
+			MaxBytes: bounds.QueueProgressBytesMax,
+		},
+	},
+}
+
+var layoutQueueProgressReply = codec.Layout{
+	Name:  "queue.progress.reply",
+	Doc:   "Report how far a reserved job has come.",
+	Value: &valueQueueProgressReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusQueueProgressReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
 		},
 	},
 }

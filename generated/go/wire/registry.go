@@ -46,6 +46,12 @@ const (
 	TypeQueueRemove          MessageType = 215
 	TypeQueueReadBody        MessageType = 216
 	TypeQueueKeyLimits       MessageType = 217
+	TypeQueueConfigure       MessageType = 218
+	TypeQueueInfo            MessageType = 219
+	TypeQueuePurge           MessageType = 220
+	TypeQueueGet             MessageType = 221
+	TypeQueueWait            MessageType = 222
+	TypeQueueProgress        MessageType = 223
 	TypeClientHello          MessageType = 240
 	TypePing                 MessageType = 241
 	TypePong                 MessageType = 242
@@ -232,134 +238,146 @@ func LookupMessage(t MessageType) (MessageInfo, bool) {
 		return messageTable[33], true
 	case TypeQueueKeyLimits:
 		return messageTable[34], true
-	case TypeClientHello:
+	case TypeQueueConfigure:
 		return messageTable[35], true
-	case TypePing:
+	case TypeQueueInfo:
 		return messageTable[36], true
-	case TypePong:
+	case TypeQueuePurge:
 		return messageTable[37], true
-	case TypeGoaway:
+	case TypeQueueGet:
 		return messageTable[38], true
-	case TypeSubEnded:
+	case TypeQueueWait:
 		return messageTable[39], true
-	case TypeCancel:
+	case TypeQueueProgress:
 		return messageTable[40], true
-	case TypeCancelled:
+	case TypeClientHello:
 		return messageTable[41], true
-	case TypeParked:
+	case TypePing:
 		return messageTable[42], true
-	case TypeTokenNeeded:
+	case TypePong:
 		return messageTable[43], true
-	case TypeNewToken:
+	case TypeGoaway:
 		return messageTable[44], true
-	case TypeRPCSubscribeWorker:
+	case TypeSubEnded:
 		return messageTable[45], true
-	case TypeRPCUnsubscribeWorker:
+	case TypeCancel:
 		return messageTable[46], true
-	case TypeRPCCall:
+	case TypeCancelled:
 		return messageTable[47], true
-	case TypeRPCResponse:
+	case TypeParked:
 		return messageTable[48], true
-	case TypeRPCCancel:
+	case TypeTokenNeeded:
 		return messageTable[49], true
-	case TypeRPCLifecycle:
+	case TypeNewToken:
 		return messageTable[50], true
-	case TypeLeaseAcquire:
+	case TypeRPCSubscribeWorker:
 		return messageTable[51], true
-	case TypeLeaseRenew:
+	case TypeRPCUnsubscribeWorker:
 		return messageTable[52], true
-	case TypeLeaseRelease:
+	case TypeRPCCall:
 		return messageTable[53], true
-	case TypeLeaseQuery:
+	case TypeRPCResponse:
 		return messageTable[54], true
-	case TypeLeaseSubscribe:
+	case TypeRPCCancel:
 		return messageTable[55], true
-	case TypeLeaseUnsubscribe:
+	case TypeRPCLifecycle:
 		return messageTable[56], true
-	case TypeLeaseNotify:
+	case TypeLeaseAcquire:
 		return messageTable[57], true
-	case TypeLeaseList:
+	case TypeLeaseRenew:
 		return messageTable[58], true
-	case TypeLeaseChanged:
+	case TypeLeaseRelease:
 		return messageTable[59], true
-	case TypeNoticePublish:
+	case TypeLeaseQuery:
 		return messageTable[60], true
-	case TypeNoticeSubscribe:
+	case TypeLeaseSubscribe:
 		return messageTable[61], true
-	case TypeNoticeUnsubscribe:
+	case TypeLeaseUnsubscribe:
 		return messageTable[62], true
-	case TypeNoticeUnsubscribeAll:
+	case TypeLeaseNotify:
 		return messageTable[63], true
-	case TypeNoticeNotify:
+	case TypeLeaseList:
 		return messageTable[64], true
-	case TypeNoticeLost:
+	case TypeLeaseChanged:
 		return messageTable[65], true
-	case TypeStreamBegin:
+	case TypeNoticePublish:
 		return messageTable[66], true
-	case TypeStreamAppend:
+	case TypeNoticeSubscribe:
 		return messageTable[67], true
-	case TypeStreamCommit:
+	case TypeNoticeUnsubscribe:
 		return messageTable[68], true
-	case TypeStreamRollback:
+	case TypeNoticeUnsubscribeAll:
 		return messageTable[69], true
-	case TypeStreamRead:
+	case TypeNoticeNotify:
 		return messageTable[70], true
-	case TypeStreamLast:
+	case TypeNoticeLost:
 		return messageTable[71], true
-	case TypeStreamGetMetadata:
+	case TypeStreamBegin:
 		return messageTable[72], true
-	case TypeStreamSubscribe:
+	case TypeStreamAppend:
 		return messageTable[73], true
-	case TypeStreamUnsubscribe:
+	case TypeStreamCommit:
 		return messageTable[74], true
-	case TypeStreamNotify:
+	case TypeStreamRollback:
 		return messageTable[75], true
-	case TypeStreamAppendBatch:
+	case TypeStreamRead:
 		return messageTable[76], true
-	case TypeStreamFetch:
+	case TypeStreamLast:
 		return messageTable[77], true
-	case TypeStreamDelete:
+	case TypeStreamGetMetadata:
 		return messageTable[78], true
-	case TypeStreamBeginWait:
+	case TypeStreamSubscribe:
 		return messageTable[79], true
-	case TypeStreamLocate:
+	case TypeStreamUnsubscribe:
 		return messageTable[80], true
-	case TypeScheduleCreate:
+	case TypeStreamNotify:
 		return messageTable[81], true
-	case TypeScheduleCancel:
+	case TypeStreamAppendBatch:
 		return messageTable[82], true
-	case TypeScheduleList:
+	case TypeStreamFetch:
 		return messageTable[83], true
-	case TypeScheduleSubscribe:
+	case TypeStreamDelete:
 		return messageTable[84], true
-	case TypeScheduleUnsubscribe:
+	case TypeStreamBeginWait:
 		return messageTable[85], true
-	case TypeScheduleNotify:
+	case TypeStreamLocate:
 		return messageTable[86], true
-	case TypeScheduleCreateBatch:
+	case TypeScheduleCreate:
 		return messageTable[87], true
-	case TypeScheduleListV2:
+	case TypeScheduleCancel:
 		return messageTable[88], true
-	case TypeScheduleDefine:
+	case TypeScheduleList:
 		return messageTable[89], true
-	case TypeScheduleDescribe:
+	case TypeScheduleSubscribe:
 		return messageTable[90], true
-	case TypeScheduleDue:
+	case TypeScheduleUnsubscribe:
 		return messageTable[91], true
-	case TypeCommitApply:
+	case TypeScheduleNotify:
 		return messageTable[92], true
-	case TypeCommitSync:
+	case TypeScheduleCreateBatch:
 		return messageTable[93], true
-	case TypeAttachmentCreate:
+	case TypeScheduleListV2:
 		return messageTable[94], true
-	case TypeAttachmentWrite:
+	case TypeScheduleDefine:
 		return messageTable[95], true
-	case TypeAttachmentRead:
+	case TypeScheduleDescribe:
 		return messageTable[96], true
-	case TypeAttachmentDrop:
+	case TypeScheduleDue:
 		return messageTable[97], true
-	case TypeAttachmentTicket:
+	case TypeCommitApply:
 		return messageTable[98], true
+	case TypeCommitSync:
+		return messageTable[99], true
+	case TypeAttachmentCreate:
+		return messageTable[100], true
+	case TypeAttachmentWrite:
+		return messageTable[101], true
+	case TypeAttachmentRead:
+		return messageTable[102], true
+	case TypeAttachmentDrop:
+		return messageTable[103], true
+	case TypeAttachmentTicket:
+		return messageTable[104], true
 	}
 	for _, r := range reservedRanges {
 		if t >= r.from && t <= r.to {
@@ -404,7 +422,7 @@ func (t MessageType) WaitsForWriter() bool {
 // WaitsForData reports whether a request may park while there is nothing to read.
 func (t MessageType) WaitsForData() bool {
 	switch t {
-	case TypeQueueReserve, TypeQueueTake, TypeStreamFetch:
+	case TypeQueueReserve, TypeQueueTake, TypeQueueWait, TypeStreamFetch:
 		return true
 	}
 	return false
@@ -463,6 +481,12 @@ var messageTable = [...]MessageInfo{
 	{Type: TypeQueueRemove, Name: "queue.remove", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Needs: CapJobs, Form: "coded"},
 	{Type: TypeQueueReadBody, Name: "queue.read_body", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Needs: CapJobs, Form: "coded"},
 	{Type: TypeQueueKeyLimits, Name: "queue.key_limits", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Needs: CapWorkers, Form: "coded"},
+	{Type: TypeQueueConfigure, Name: "queue.configure", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Needs: CapJobControl, Form: "coded"},
+	{Type: TypeQueueInfo, Name: "queue.info", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Needs: CapJobControl, Form: "coded"},
+	{Type: TypeQueuePurge, Name: "queue.purge", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Needs: CapJobControl, Form: "coded"},
+	{Type: TypeQueueGet, Name: "queue.get", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Needs: CapJobControl, Form: "coded"},
+	{Type: TypeQueueWait, Name: "queue.wait", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Needs: CapJobControl, Cancellable: true, Form: "coded"},
+	{Type: TypeQueueProgress, Name: "queue.progress", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Needs: CapJobControl, Form: "coded"},
 	{Type: TypeClientHello, Name: "session.client_hello", Domain: "session", Class: Control, ToBroker: true, Needs: CapLifecycle},
 	{Type: TypePing, Name: "session.ping", Domain: "session", Class: Control, ToBroker: true, ToClient: true, Needs: CapLifecycle},
 	{Type: TypePong, Name: "session.pong", Domain: "session", Class: Control, ToBroker: true, ToClient: true, Needs: CapLifecycle},

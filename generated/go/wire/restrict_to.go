@@ -7,5 +7,35 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // RestrictTo returns a value that the broker sends without the later fields whose capability the session has not asked
 // for. Any other value, such as a refusal, is returned as it is.
 func RestrictTo(wanted Capabilities, t MessageType, value []byte, limits *bounds.Limits) []byte {
+	if t == TypeQueueTake && !wanted.Has(CapJobControl) {
+		var m QueueTakeReply
+		if m.DecodeValue(value) == nil {
+			if !wanted.Has(CapJobControl) {
+				for i := range m.Deliveries {
+					m.Deliveries[i].HasMaxAttempts = false
+				}
+			}
+			restricted, _ := m.AppendValue(nil) // it was just decoded
+			return restricted
+		}
+	}
+	if t == TypeScheduleDescribe && !wanted.Has(CapJobControl) {
+		var m ScheduleDescribeReply
+		if m.DecodeValue(value) == nil {
+			if !wanted.Has(CapJobControl) {
+				for i := range m.Schedules {
+					m.Schedules[i].HasMaxAttempts = false
+					m.Schedules[i].HasExpiresAfter = false
+					m.Schedules[i].HasPriority = false
+					m.Schedules[i].HasGroup = false
+					m.Schedules[i].HasUnique = false
+					m.Schedules[i].HasReplace = false
+					m.Schedules[i].HasKeepFinished = false
+				}
+			}
+			restricted, _ := m.AppendValue(nil) // it was just decoded
+			return restricted
+		}
+	}
 	return value
 }

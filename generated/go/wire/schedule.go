@@ -4,6 +4,7 @@ package wire
 
 import (
 	"iter"
+	"math"
 	"strconv"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -170,6 +171,34 @@ type ScheduleInfo struct {
 	Misses uint64
 	// When it is next due.
 	NextAt uint64
+	// After this many failed attempts a job becomes a dead letter; at least 1, on the wire only with HasMaxAttempts and
+	// only in the carrier of a list.
+	MaxAttempts    uint32
+	HasMaxAttempts bool
+	// How long after it was sent a job becomes a dead letter instead of being delivered; in milliseconds, 1 to
+	// queue_keep_ms_max, on the wire only with HasExpiresAfter and only in the carrier of a list.
+	ExpiresAfter    uint64
+	HasExpiresAfter bool
+	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100, on
+	// the wire only with HasPriority and only in the carrier of a list.
+	Priority    int32
+	HasPriority bool
+	// Jobs of one group run one at a time, in the order of sending, while groups take turns; at most queue_group_bytes_max
+	// bytes, on the wire only with HasGroup and only in the carrier of a list.
+	Group    string
+	HasGroup bool
+	// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned; at most
+	// queue_unique_bytes_max bytes, on the wire only with HasUnique and only in the carrier of a list.
+	Unique    string
+	HasUnique bool
+	// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It needs
+	// write access; on the wire only with HasReplace and only in the carrier of a list.
+	Replace    bool
+	HasReplace bool
+	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in milliseconds,
+	// at most queue_keep_ms_max, on the wire only with HasKeepFinished and only in the carrier of a list.
+	KeepFinished    uint64
+	HasKeepFinished bool
 }
 
 // Sizes of a ScheduleInfo on the wire, in bytes. The largest is derived from the bounds.
@@ -216,17 +245,31 @@ func (m *ScheduleInfo) write(w *codec.Writer) {
 
 // ScheduleInfoView is a ScheduleInfo whose text, bytes and lists alias the value that it was read from.
 type ScheduleInfoView struct {
-	Route     []byte
-	Cron      []byte
-	Payload   []byte
-	TimeZone  []byte
-	Single    bool
-	Queue     []byte
-	HasQueue  bool
-	Missed    ScheduleMissedPolicy
-	HasMissed bool
-	Misses    uint64
-	NextAt    uint64
+	Route           []byte
+	Cron            []byte
+	Payload         []byte
+	TimeZone        []byte
+	Single          bool
+	Queue           []byte
+	HasQueue        bool
+	Missed          ScheduleMissedPolicy
+	HasMissed       bool
+	Misses          uint64
+	NextAt          uint64
+	MaxAttempts     uint32
+	HasMaxAttempts  bool
+	ExpiresAfter    uint64
+	HasExpiresAfter bool
+	Priority        int32
+	HasPriority     bool
+	Group           []byte
+	HasGroup        bool
+	Unique          []byte
+	HasUnique       bool
+	Replace         bool
+	HasReplace      bool
+	KeepFinished    uint64
+	HasKeepFinished bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -241,17 +284,31 @@ func (v *ScheduleInfoView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *ScheduleInfoView) Owned() ScheduleInfo {
 	return ScheduleInfo{
-		Route:     string(v.Route),
-		Cron:      string(v.Cron),
-		Payload:   append([]byte(nil), v.Payload...),
-		TimeZone:  string(v.TimeZone),
-		Single:    v.Single,
-		Queue:     string(v.Queue),
-		HasQueue:  v.HasQueue,
-		Missed:    v.Missed,
-		HasMissed: v.HasMissed,
-		Misses:    v.Misses,
-		NextAt:    v.NextAt,
+		Route:           string(v.Route),
+		Cron:            string(v.Cron),
+		Payload:         append([]byte(nil), v.Payload...),
+		TimeZone:        string(v.TimeZone),
+		Single:          v.Single,
+		Queue:           string(v.Queue),
+		HasQueue:        v.HasQueue,
+		Missed:          v.Missed,
+		HasMissed:       v.HasMissed,
+		Misses:          v.Misses,
+		NextAt:          v.NextAt,
+		MaxAttempts:     v.MaxAttempts,
+		HasMaxAttempts:  v.HasMaxAttempts,
+		ExpiresAfter:    v.ExpiresAfter,
+		HasExpiresAfter: v.HasExpiresAfter,
+		Priority:        v.Priority,
+		HasPriority:     v.HasPriority,
+		Group:           string(v.Group),
+		HasGroup:        v.HasGroup,
+		Unique:          string(v.Unique),
+		HasUnique:       v.HasUnique,
+		Replace:         v.Replace,
+		HasReplace:      v.HasReplace,
+		KeepFinished:    v.KeepFinished,
+		HasKeepFinished: v.HasKeepFinished,
 	}
 }
 
@@ -270,6 +327,177 @@ func (v *ScheduleInfoView) read(r *codec.Reader) {
 	}
 	v.Misses = r.U64(&fieldScheduleInfo_Misses)
 	v.NextAt = r.U64(&fieldScheduleInfo_NextAt)
+}
+
+// ScheduleInfoJobControl is a part of other values. The fields of one info that need job_control.
+type ScheduleInfoJobControl struct {
+	// The item, from 0.
+	Index uint32
+	// After this many failed attempts a job becomes a dead letter; at least 1, on the wire only with HasMaxAttempts.
+	MaxAttempts    uint32
+	HasMaxAttempts bool
+	// How long after it was sent a job becomes a dead letter instead of being delivered; in milliseconds, 1 to
+	// queue_keep_ms_max, on the wire only with HasExpiresAfter.
+	ExpiresAfter    uint64
+	HasExpiresAfter bool
+	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100, on
+	// the wire only with HasPriority.
+	Priority    int32
+	HasPriority bool
+	// Jobs of one group run one at a time, in the order of sending, while groups take turns; at most queue_group_bytes_max
+	// bytes, on the wire only with HasGroup.
+	Group    string
+	HasGroup bool
+	// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned; at most
+	// queue_unique_bytes_max bytes, on the wire only with HasUnique.
+	Unique    string
+	HasUnique bool
+	// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It needs
+	// write access; on the wire only with HasReplace.
+	Replace    bool
+	HasReplace bool
+	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in milliseconds,
+	// at most queue_keep_ms_max, on the wire only with HasKeepFinished.
+	KeepFinished    uint64
+	HasKeepFinished bool
+}
+
+// Sizes of a ScheduleInfoJobControl on the wire, in bytes. The largest is derived from the bounds.
+const (
+	ScheduleInfoJobControlMinSize = 11
+	ScheduleInfoJobControlMaxSize = 4268
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *ScheduleInfoJobControl) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueScheduleInfoJobControl)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *ScheduleInfoJobControl) DecodeValue(value []byte) error {
+	var v ScheduleInfoJobControlView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *ScheduleInfoJobControl) write(w *codec.Writer) {
+	w.U32(m.Index)
+	w.Bool(m.HasMaxAttempts)
+	if m.HasMaxAttempts {
+		w.U32(m.MaxAttempts)
+		w.Range(&fieldScheduleInfoJobControl_MaxAttempts, uint64(m.MaxAttempts), 1, math.MaxUint64)
+	}
+	w.Bool(m.HasExpiresAfter)
+	if m.HasExpiresAfter {
+		w.U64(m.ExpiresAfter)
+		w.Range(&fieldScheduleInfoJobControl_ExpiresAfter, m.ExpiresAfter, 1, bounds.QueueKeepMsMax)
+	}
+	w.Bool(m.HasPriority)
+	if m.HasPriority {
+		w.I32(m.Priority)
+		w.SignedRange(&fieldScheduleInfoJobControl_Priority, int64(m.Priority), -100, 100)
+	}
+	w.Bool(m.HasGroup)
+	if m.HasGroup {
+		w.String(&fieldScheduleInfoJobControl_Group, m.Group, bounds.QueueGroupBytesMax)
+	}
+	w.Bool(m.HasUnique)
+	if m.HasUnique {
+		w.String(&fieldScheduleInfoJobControl_Unique, m.Unique, bounds.QueueUniqueBytesMax)
+	}
+	w.Bool(m.HasReplace)
+	if m.HasReplace {
+		w.Bool(m.Replace)
+	}
+	w.Bool(m.HasKeepFinished)
+	if m.HasKeepFinished {
+		w.U64(m.KeepFinished)
+		w.Range(&fieldScheduleInfoJobControl_KeepFinished, m.KeepFinished, 0, bounds.QueueKeepMsMax)
+	}
+}
+
+// ScheduleInfoJobControlView is a ScheduleInfoJobControl whose text, bytes and lists alias the value that it was read
+// from.
+type ScheduleInfoJobControlView struct {
+	Index           uint32
+	MaxAttempts     uint32
+	HasMaxAttempts  bool
+	ExpiresAfter    uint64
+	HasExpiresAfter bool
+	Priority        int32
+	HasPriority     bool
+	Group           []byte
+	HasGroup        bool
+	Unique          []byte
+	HasUnique       bool
+	Replace         bool
+	HasReplace      bool
+	KeepFinished    uint64
+	HasKeepFinished bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *ScheduleInfoJobControlView) DecodeValue(value []byte) error {
+	*v = ScheduleInfoJobControlView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueScheduleInfoJobControl)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *ScheduleInfoJobControlView) Owned() ScheduleInfoJobControl {
+	return ScheduleInfoJobControl{
+		Index:           v.Index,
+		MaxAttempts:     v.MaxAttempts,
+		HasMaxAttempts:  v.HasMaxAttempts,
+		ExpiresAfter:    v.ExpiresAfter,
+		HasExpiresAfter: v.HasExpiresAfter,
+		Priority:        v.Priority,
+		HasPriority:     v.HasPriority,
+		Group:           string(v.Group),
+		HasGroup:        v.HasGroup,
+		Unique:          string(v.Unique),
+		HasUnique:       v.HasUnique,
+		Replace:         v.Replace,
+		HasReplace:      v.HasReplace,
+		KeepFinished:    v.KeepFinished,
+		HasKeepFinished: v.HasKeepFinished,
+	}
+}
+
+func (v *ScheduleInfoJobControlView) read(r *codec.Reader) {
+	v.Index = r.U32(&fieldScheduleInfoJobControl_Index)
+	if v.HasMaxAttempts = r.Bool(&fieldScheduleInfoJobControl_MaxAttempts); v.HasMaxAttempts {
+		v.MaxAttempts = r.U32(&fieldScheduleInfoJobControl_MaxAttempts)
+		r.Range(&fieldScheduleInfoJobControl_MaxAttempts, uint64(v.MaxAttempts), 1, math.MaxUint64)
+	}
+	if v.HasExpiresAfter = r.Bool(&fieldScheduleInfoJobControl_ExpiresAfter); v.HasExpiresAfter {
+		v.ExpiresAfter = r.U64(&fieldScheduleInfoJobControl_ExpiresAfter)
+		r.Range(&fieldScheduleInfoJobControl_ExpiresAfter, v.ExpiresAfter, 1, bounds.QueueKeepMsMax)
+	}
+	if v.HasPriority = r.Bool(&fieldScheduleInfoJobControl_Priority); v.HasPriority {
+		v.Priority = r.I32(&fieldScheduleInfoJobControl_Priority)
+		r.SignedRange(&fieldScheduleInfoJobControl_Priority, int64(v.Priority), -100, 100)
+	}
+	if v.HasGroup = r.Bool(&fieldScheduleInfoJobControl_Group); v.HasGroup {
+		v.Group = r.String(&fieldScheduleInfoJobControl_Group, bounds.QueueGroupBytesMax)
+	}
+	if v.HasUnique = r.Bool(&fieldScheduleInfoJobControl_Unique); v.HasUnique {
+		v.Unique = r.String(&fieldScheduleInfoJobControl_Unique, bounds.QueueUniqueBytesMax)
+	}
+	if v.HasReplace = r.Bool(&fieldScheduleInfoJobControl_Replace); v.HasReplace {
+		v.Replace = r.Bool(&fieldScheduleInfoJobControl_Replace)
+	}
+	if v.HasKeepFinished = r.Bool(&fieldScheduleInfoJobControl_KeepFinished); v.HasKeepFinished {
+		v.KeepFinished = r.U64(&fieldScheduleInfoJobControl_KeepFinished)
+		r.Range(&fieldScheduleInfoJobControl_KeepFinished, v.KeepFinished, 0, bounds.QueueKeepMsMax)
+	}
 }
 
 // ScheduleCreateRequest asks for schedule.create (message 700). Store a definition, in place of one with the same
@@ -1232,7 +1460,7 @@ func (v *ScheduleListV2ReplyView) read(r *codec.Reader) {
 // ScheduleDefineRequest asks for schedule.define (message 708). Store a definition with its options, in place of any
 // with the same route.
 //
-// Rules: H-14, H-15, H-16, H-17.
+// Rules: H-14, H-15, H-16, H-17, H-21.
 type ScheduleDefineRequest struct {
 	// The identity of the definition, such as schedule://acme/ops/report/run; at most route_bytes_max bytes.
 	Route string
@@ -1257,6 +1485,33 @@ type ScheduleDefineRequest struct {
 	// only with HasSingle.
 	Single    bool
 	HasSingle bool
+	// After this many failed attempts a job becomes a dead letter; at least 1, on the wire only with HasMaxAttempts.
+	MaxAttempts    uint32
+	HasMaxAttempts bool
+	// How long after it was sent a job becomes a dead letter instead of being delivered; in milliseconds, 1 to
+	// queue_keep_ms_max, on the wire only with HasExpiresAfter.
+	ExpiresAfter    uint64
+	HasExpiresAfter bool
+	// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100, on
+	// the wire only with HasPriority.
+	Priority    int32
+	HasPriority bool
+	// Jobs of one group run one at a time, in the order of sending, while groups take turns; at most queue_group_bytes_max
+	// bytes, on the wire only with HasGroup.
+	Group    string
+	HasGroup bool
+	// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned; at most
+	// queue_unique_bytes_max bytes, on the wire only with HasUnique.
+	Unique    string
+	HasUnique bool
+	// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It needs
+	// write access; on the wire only with HasReplace.
+	Replace    bool
+	HasReplace bool
+	// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in milliseconds,
+	// at most queue_keep_ms_max, on the wire only with HasKeepFinished.
+	KeepFinished    uint64
+	HasKeepFinished bool
 }
 
 // Sizes of a ScheduleDefineRequest on the wire, in bytes. The largest is derived from the bounds.
@@ -1303,22 +1558,82 @@ func (m *ScheduleDefineRequest) write(w *codec.Writer) {
 	if m.HasSingle {
 		w.Bool(m.Single)
 	}
+	if m.HasMaxAttempts || m.HasExpiresAfter || m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished {
+		w.Bool(m.HasMaxAttempts)
+	}
+	if m.HasMaxAttempts {
+		w.U32(m.MaxAttempts)
+		w.Range(&fieldScheduleDefineRequest_MaxAttempts, uint64(m.MaxAttempts), 1, math.MaxUint64)
+	}
+	if m.HasExpiresAfter || m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished {
+		w.Bool(m.HasExpiresAfter)
+	}
+	if m.HasExpiresAfter {
+		w.U64(m.ExpiresAfter)
+		w.Range(&fieldScheduleDefineRequest_ExpiresAfter, m.ExpiresAfter, 1, bounds.QueueKeepMsMax)
+	}
+	if m.HasPriority || m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished {
+		w.Bool(m.HasPriority)
+	}
+	if m.HasPriority {
+		w.I32(m.Priority)
+		w.SignedRange(&fieldScheduleDefineRequest_Priority, int64(m.Priority), -100, 100)
+	}
+	if m.HasGroup || m.HasUnique || m.HasReplace || m.HasKeepFinished {
+		w.Bool(m.HasGroup)
+	}
+	if m.HasGroup {
+		w.String(&fieldScheduleDefineRequest_Group, m.Group, bounds.QueueGroupBytesMax)
+	}
+	if m.HasUnique || m.HasReplace || m.HasKeepFinished {
+		w.Bool(m.HasUnique)
+	}
+	if m.HasUnique {
+		w.String(&fieldScheduleDefineRequest_Unique, m.Unique, bounds.QueueUniqueBytesMax)
+	}
+	if m.HasReplace || m.HasKeepFinished {
+		w.Bool(m.HasReplace)
+	}
+	if m.HasReplace {
+		w.Bool(m.Replace)
+	}
+	if m.HasKeepFinished {
+		w.Bool(m.HasKeepFinished)
+	}
+	if m.HasKeepFinished {
+		w.U64(m.KeepFinished)
+		w.Range(&fieldScheduleDefineRequest_KeepFinished, m.KeepFinished, 0, bounds.QueueKeepMsMax)
+	}
 }
 
 // ScheduleDefineRequestView is a ScheduleDefineRequest whose text, bytes and lists alias the value that it was read
 // from.
 type ScheduleDefineRequestView struct {
-	Route       []byte
-	Cron        []byte
-	Payload     []byte
-	Queue       []byte
-	HasQueue    bool
-	Missed      ScheduleMissedPolicy
-	HasMissed   bool
-	TimeZone    []byte
-	HasTimeZone bool
-	Single      bool
-	HasSingle   bool
+	Route           []byte
+	Cron            []byte
+	Payload         []byte
+	Queue           []byte
+	HasQueue        bool
+	Missed          ScheduleMissedPolicy
+	HasMissed       bool
+	TimeZone        []byte
+	HasTimeZone     bool
+	Single          bool
+	HasSingle       bool
+	MaxAttempts     uint32
+	HasMaxAttempts  bool
+	ExpiresAfter    uint64
+	HasExpiresAfter bool
+	Priority        int32
+	HasPriority     bool
+	Group           []byte
+	HasGroup        bool
+	Unique          []byte
+	HasUnique       bool
+	Replace         bool
+	HasReplace      bool
+	KeepFinished    uint64
+	HasKeepFinished bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -1333,17 +1648,31 @@ func (v *ScheduleDefineRequestView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *ScheduleDefineRequestView) Owned() ScheduleDefineRequest {
 	return ScheduleDefineRequest{
-		Route:       string(v.Route),
-		Cron:        string(v.Cron),
-		Payload:     append([]byte(nil), v.Payload...),
-		Queue:       string(v.Queue),
-		HasQueue:    v.HasQueue,
-		Missed:      v.Missed,
-		HasMissed:   v.HasMissed,
-		TimeZone:    string(v.TimeZone),
-		HasTimeZone: v.HasTimeZone,
-		Single:      v.Single,
-		HasSingle:   v.HasSingle,
+		Route:           string(v.Route),
+		Cron:            string(v.Cron),
+		Payload:         append([]byte(nil), v.Payload...),
+		Queue:           string(v.Queue),
+		HasQueue:        v.HasQueue,
+		Missed:          v.Missed,
+		HasMissed:       v.HasMissed,
+		TimeZone:        string(v.TimeZone),
+		HasTimeZone:     v.HasTimeZone,
+		Single:          v.Single,
+		HasSingle:       v.HasSingle,
+		MaxAttempts:     v.MaxAttempts,
+		HasMaxAttempts:  v.HasMaxAttempts,
+		ExpiresAfter:    v.ExpiresAfter,
+		HasExpiresAfter: v.HasExpiresAfter,
+		Priority:        v.Priority,
+		HasPriority:     v.HasPriority,
+		Group:           string(v.Group),
+		HasGroup:        v.HasGroup,
+		Unique:          string(v.Unique),
+		HasUnique:       v.HasUnique,
+		Replace:         v.Replace,
+		HasReplace:      v.HasReplace,
+		KeepFinished:    v.KeepFinished,
+		HasKeepFinished: v.HasKeepFinished,
 	}
 }
 
@@ -1364,11 +1693,57 @@ func (v *ScheduleDefineRequestView) read(r *codec.Reader) {
 	if v.HasSingle = r.Bool(&fieldScheduleDefineRequest_Single); v.HasSingle {
 		v.Single = r.Bool(&fieldScheduleDefineRequest_Single)
 	}
+	if r.More() {
+		v.HasMaxAttempts = r.Bool(&fieldScheduleDefineRequest_MaxAttempts)
+	}
+	if v.HasMaxAttempts {
+		v.MaxAttempts = r.U32(&fieldScheduleDefineRequest_MaxAttempts)
+		r.Range(&fieldScheduleDefineRequest_MaxAttempts, uint64(v.MaxAttempts), 1, math.MaxUint64)
+	}
+	if r.More() {
+		v.HasExpiresAfter = r.Bool(&fieldScheduleDefineRequest_ExpiresAfter)
+	}
+	if v.HasExpiresAfter {
+		v.ExpiresAfter = r.U64(&fieldScheduleDefineRequest_ExpiresAfter)
+		r.Range(&fieldScheduleDefineRequest_ExpiresAfter, v.ExpiresAfter, 1, bounds.QueueKeepMsMax)
+	}
+	if r.More() {
+		v.HasPriority = r.Bool(&fieldScheduleDefineRequest_Priority)
+	}
+	if v.HasPriority {
+		v.Priority = r.I32(&fieldScheduleDefineRequest_Priority)
+		r.SignedRange(&fieldScheduleDefineRequest_Priority, int64(v.Priority), -100, 100)
+	}
+	if r.More() {
+		v.HasGroup = r.Bool(&fieldScheduleDefineRequest_Group)
+	}
+	if v.HasGroup {
+		v.Group = r.String(&fieldScheduleDefineRequest_Group, bounds.QueueGroupBytesMax)
+	}
+	if r.More() {
+		v.HasUnique = r.Bool(&fieldScheduleDefineRequest_Unique)
+	}
+	if v.HasUnique {
+		v.Unique = r.String(&fieldScheduleDefineRequest_Unique, bounds.QueueUniqueBytesMax)
+	}
+	if r.More() {
+		v.HasReplace = r.Bool(&fieldScheduleDefineRequest_Replace)
+	}
+	if v.HasReplace {
+		v.Replace = r.Bool(&fieldScheduleDefineRequest_Replace)
+	}
+	if r.More() {
+		v.HasKeepFinished = r.Bool(&fieldScheduleDefineRequest_KeepFinished)
+	}
+	if v.HasKeepFinished {
+		v.KeepFinished = r.U64(&fieldScheduleDefineRequest_KeepFinished)
+		r.Range(&fieldScheduleDefineRequest_KeepFinished, v.KeepFinished, 0, bounds.QueueKeepMsMax)
+	}
 }
 
 // ScheduleDefineReply is the success of schedule.define (message 708).
 //
-// Rules: H-14, H-15, H-16, H-17.
+// Rules: H-14, H-15, H-16, H-17, H-21.
 type ScheduleDefineReply struct {
 	// When the schedule is next due.
 	NextAt uint64
@@ -1541,11 +1916,18 @@ func (m *ScheduleDescribeReply) DecodeValue(value []byte) error {
 
 func (m *ScheduleDescribeReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
+	carrierSchedulesJobControl := carryScheduleInfoJobControl(m.Schedules)
 	w.Bool(m.HasNext)
 	if m.HasNext {
 		w.String(&fieldScheduleDescribeReply_Next, m.Next, bounds.RouteBytesMax)
 	}
 	writeScheduleInfoList(w, &fieldScheduleDescribeReply_Schedules, codec.ListShape{Most: bounds.ScheduleListPageMax, MostBytes: bounds.ReplyValueMax}, m.Schedules)
+	if len(carrierSchedulesJobControl) != 0 {
+		w.Bool(len(carrierSchedulesJobControl) != 0)
+	}
+	if len(carrierSchedulesJobControl) != 0 {
+		writeScheduleInfoJobControlList(w, &fieldScheduleDescribeReply_SchedulesJobControl, codec.ListShape{Most: bounds.ScheduleListPageMax, MostBytes: bounds.ReplyValueMax}, carrierSchedulesJobControl)
+	}
 }
 
 // ScheduleDescribeReplyView is a ScheduleDescribeReply whose text, bytes and lists alias the value that it was read
@@ -1580,6 +1962,13 @@ func (v *ScheduleDescribeReplyView) read(r *codec.Reader) {
 		v.Next = r.String(&fieldScheduleDescribeReply_Next, bounds.RouteBytesMax)
 	}
 	v.Schedules.read(r, &fieldScheduleDescribeReply_Schedules, codec.ListShape{Most: bounds.ScheduleListPageMax, MostBytes: bounds.ReplyValueMax})
+	if r.More() && r.Bool(&fieldScheduleDescribeReply_SchedulesJobControl) {
+		start := r.Offset()
+		var carrier ScheduleInfoJobControlList
+		carrier.read(r, &fieldScheduleDescribeReply_SchedulesJobControl, codec.ListShape{Most: bounds.ScheduleListPageMax, MostBytes: bounds.ReplyValueMax})
+		v.Schedules.laterJobControl = carrier.list
+		r.Carrier(&fieldScheduleDescribeReply_SchedulesJobControl, start, v.Schedules.fitsJobControl())
+	}
 }
 
 // ScheduleNotify is the value of schedule.notify (message 705). One occurrence.
@@ -1796,7 +2185,8 @@ func writeScheduleEntryList(w *codec.Writer, f *codec.Field, shape codec.ListSha
 
 // ScheduleInfoList is a list inside a received value. It was checked when it was read.
 type ScheduleInfoList struct {
-	list codec.List
+	list            codec.List
+	laterJobControl codec.List
 }
 
 // Len returns the number of elements.
@@ -1808,9 +2198,13 @@ func (l ScheduleInfoList) Len() int {
 func (l ScheduleInfoList) All() iter.Seq[ScheduleInfoView] {
 	return func(yield func(ScheduleInfoView) bool) {
 		r, walk := l.list.Walk()
-		for walk.Next(&r) {
+		laterJobControl := l.laterJobControl.Elements()
+		for index := uint32(0); walk.Next(&r); index++ {
 			var item ScheduleInfoView
 			item.read(&r)
+			if laterJobControl.AtIndex(index) {
+				item.mergeJobControl(&laterJobControl)
+			}
 			if !yield(item) {
 				return
 			}
@@ -1840,6 +2234,109 @@ func (l *ScheduleInfoList) read(r *codec.Reader, f *codec.Field, shape codec.Lis
 }
 
 func writeScheduleInfoList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []ScheduleInfo) {
+	start := w.Offset()
+	if !w.ListStart(f, len(items), shape) {
+		return
+	}
+	for i := range items {
+		w.ListItem(shape)
+		items[i].write(w)
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// carryScheduleInfoJobControl returns an element for each item that has any of its fields.
+func carryScheduleInfoJobControl(items []ScheduleInfo) (carrier []ScheduleInfoJobControl) {
+	for i := range items {
+		if from := &items[i]; from.HasMaxAttempts || from.HasExpiresAfter || from.HasPriority || from.HasGroup || from.HasUnique || from.HasReplace || from.HasKeepFinished {
+			element := ScheduleInfoJobControl{Index: uint32(i)}
+			element.MaxAttempts, element.HasMaxAttempts = from.MaxAttempts, from.HasMaxAttempts
+			element.ExpiresAfter, element.HasExpiresAfter = from.ExpiresAfter, from.HasExpiresAfter
+			element.Priority, element.HasPriority = from.Priority, from.HasPriority
+			element.Group, element.HasGroup = from.Group, from.HasGroup
+			element.Unique, element.HasUnique = from.Unique, from.HasUnique
+			element.Replace, element.HasReplace = from.Replace, from.HasReplace
+			element.KeepFinished, element.HasKeepFinished = from.KeepFinished, from.HasKeepFinished
+			carrier = append(carrier, element)
+		}
+	}
+	return carrier
+}
+
+// mergeJobControl reads an element of a checked carrier into v, and reports whether v has all the fields that it sets.
+func (v *ScheduleInfoView) mergeJobControl(r *codec.Reader) bool {
+	var item ScheduleInfoJobControlView
+	item.read(r)
+	v.MaxAttempts, v.HasMaxAttempts = item.MaxAttempts, item.HasMaxAttempts
+	v.ExpiresAfter, v.HasExpiresAfter = item.ExpiresAfter, item.HasExpiresAfter
+	v.Priority, v.HasPriority = item.Priority, item.HasPriority
+	v.Group, v.HasGroup = item.Group, item.HasGroup
+	v.Unique, v.HasUnique = item.Unique, item.HasUnique
+	v.Replace, v.HasReplace = item.Replace, item.HasReplace
+	v.KeepFinished, v.HasKeepFinished = item.KeepFinished, item.HasKeepFinished
+	return true
+}
+
+// fitsJobControl reports whether every element of the carrier finds an item that has its fields.
+func (l *ScheduleInfoList) fitsJobControl() bool {
+	r, walk := l.list.Walk()
+	laterJobControl := l.laterJobControl.Elements()
+	for index := uint32(0); walk.Next(&r); index++ {
+		var item ScheduleInfoView
+		item.read(&r)
+		if laterJobControl.AtIndex(index) && !item.mergeJobControl(&laterJobControl) {
+			return false
+		}
+	}
+	return !laterJobControl.More()
+}
+
+// ScheduleInfoJobControlList is a list inside a received value. It was checked when it was read.
+type ScheduleInfoJobControlList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l ScheduleInfoJobControlList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l ScheduleInfoJobControlList) All() iter.Seq[ScheduleInfoJobControlView] {
+	return func(yield func(ScheduleInfoJobControlView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item ScheduleInfoJobControlView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l ScheduleInfoJobControlList) Owned() []ScheduleInfoJobControl {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]ScheduleInfoJobControl, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *ScheduleInfoJobControlList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, ScheduleInfoJobControlMinSize, shape)
+	for walk.Next(r) {
+		var item ScheduleInfoJobControlView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+func writeScheduleInfoJobControlList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []ScheduleInfoJobControl) {
 	start := w.Offset()
 	if !w.ListStart(f, len(items), shape) {
 		return

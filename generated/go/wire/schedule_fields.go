@@ -27,6 +27,19 @@ var (
 	fieldScheduleInfo_NextAt   = codec.Field{Name: "schedule.info.next_at"}
 )
 
+// Fields of ScheduleInfoJobControl as errors name them.
+var (
+	valueScheduleInfoJobControl              = codec.Field{Name: "schedule.info_job_control"}
+	fieldScheduleInfoJobControl_Index        = codec.Field{Name: "schedule.info_job_control.index"}
+	fieldScheduleInfoJobControl_MaxAttempts  = codec.Field{Name: "schedule.info_job_control.max_attempts"}
+	fieldScheduleInfoJobControl_ExpiresAfter = codec.Field{Name: "schedule.info_job_control.expires_after", Bound: "queue_keep_ms_max"}
+	fieldScheduleInfoJobControl_Priority     = codec.Field{Name: "schedule.info_job_control.priority"}
+	fieldScheduleInfoJobControl_Group        = codec.Field{Name: "schedule.info_job_control.group", Bound: "queue_group_bytes_max"}
+	fieldScheduleInfoJobControl_Unique       = codec.Field{Name: "schedule.info_job_control.unique", Bound: "queue_unique_bytes_max"}
+	fieldScheduleInfoJobControl_Replace      = codec.Field{Name: "schedule.info_job_control.replace"}
+	fieldScheduleInfoJobControl_KeepFinished = codec.Field{Name: "schedule.info_job_control.keep_finished", Bound: "queue_keep_ms_max"}
+)
+
 const rulesScheduleCreateRequest = "H-01, H-06, H-13"
 
 // Fields of ScheduleCreateRequest as errors name them.
@@ -152,21 +165,28 @@ var (
 	fieldScheduleListV2Reply_Entries      = codec.Field{Name: "schedule.list_v2.reply.entries", Bound: "schedule_list_page_max", BytesBound: "reply_value_max", Clause: rulesScheduleListV2Reply}
 )
 
-const rulesScheduleDefineRequest = "H-14, H-15, H-16, H-17"
+const rulesScheduleDefineRequest = "H-14, H-15, H-16, H-17, H-21"
 
 // Fields of ScheduleDefineRequest as errors name them.
 var (
-	valueScheduleDefineRequest          = codec.Field{Name: "schedule.define", Clause: rulesScheduleDefineRequest}
-	fieldScheduleDefineRequest_Route    = codec.Field{Name: "schedule.define.route", Bound: "route_bytes_max", Code: uint32(CodeScheduleParseError), Clause: rulesScheduleDefineRequest}
-	fieldScheduleDefineRequest_Cron     = codec.Field{Name: "schedule.define.cron", Bound: "schedule_cron_bytes_max", Code: uint32(CodeScheduleInvalidCron), Clause: rulesScheduleDefineRequest}
-	fieldScheduleDefineRequest_Payload  = codec.Field{Name: "schedule.define.payload", Bound: "record_value_max", Clause: rulesScheduleDefineRequest}
-	fieldScheduleDefineRequest_Queue    = codec.Field{Name: "schedule.define.queue", Bound: "route_bytes_max", Clause: rulesScheduleDefineRequest}
-	fieldScheduleDefineRequest_Missed   = codec.Field{Name: "schedule.define.missed", Code: uint32(CodeScheduleInvalidTarget), Clause: rulesScheduleDefineRequest}
-	fieldScheduleDefineRequest_TimeZone = codec.Field{Name: "schedule.define.time_zone", Bound: "schedule_cron_bytes_max", Code: uint32(CodeScheduleInvalidCron), Clause: rulesScheduleDefineRequest}
-	fieldScheduleDefineRequest_Single   = codec.Field{Name: "schedule.define.single", Clause: rulesScheduleDefineRequest}
+	valueScheduleDefineRequest              = codec.Field{Name: "schedule.define", Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_Route        = codec.Field{Name: "schedule.define.route", Bound: "route_bytes_max", Code: uint32(CodeScheduleParseError), Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_Cron         = codec.Field{Name: "schedule.define.cron", Bound: "schedule_cron_bytes_max", Code: uint32(CodeScheduleInvalidCron), Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_Payload      = codec.Field{Name: "schedule.define.payload", Bound: "record_value_max", Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_Queue        = codec.Field{Name: "schedule.define.queue", Bound: "route_bytes_max", Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_Missed       = codec.Field{Name: "schedule.define.missed", Code: uint32(CodeScheduleInvalidTarget), Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_TimeZone     = codec.Field{Name: "schedule.define.time_zone", Bound: "schedule_cron_bytes_max", Code: uint32(CodeScheduleInvalidCron), Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_Single       = codec.Field{Name: "schedule.define.single", Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_MaxAttempts  = codec.Field{Name: "schedule.define.max_attempts", Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_ExpiresAfter = codec.Field{Name: "schedule.define.expires_after", Bound: "queue_keep_ms_max", Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_Priority     = codec.Field{Name: "schedule.define.priority", Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_Group        = codec.Field{Name: "schedule.define.group", Bound: "queue_group_bytes_max", Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_Unique       = codec.Field{Name: "schedule.define.unique", Bound: "queue_unique_bytes_max", Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_Replace      = codec.Field{Name: "schedule.define.replace", Clause: rulesScheduleDefineRequest}
+	fieldScheduleDefineRequest_KeepFinished = codec.Field{Name: "schedule.define.keep_finished", Bound: "queue_keep_ms_max", Clause: rulesScheduleDefineRequest}
 )
 
-const rulesScheduleDefineReply = "H-14, H-15, H-16, H-17"
+const rulesScheduleDefineReply = "H-14, H-15, H-16, H-17, H-21"
 
 // Fields of ScheduleDefineReply as errors name them.
 var (
@@ -188,10 +208,11 @@ const rulesScheduleDescribeReply = "H-18"
 
 // Fields of ScheduleDescribeReply as errors name them.
 var (
-	valueScheduleDescribeReply           = codec.Field{Name: "schedule.describe.reply", Clause: rulesScheduleDescribeReply}
-	statusScheduleDescribeReply          = codec.Field{Name: "schedule.describe.reply.status", Clause: rulesScheduleDescribeReply}
-	fieldScheduleDescribeReply_Next      = codec.Field{Name: "schedule.describe.reply.next", Bound: "route_bytes_max", Clause: rulesScheduleDescribeReply}
-	fieldScheduleDescribeReply_Schedules = codec.Field{Name: "schedule.describe.reply.schedules", Bound: "schedule_list_page_max", BytesBound: "reply_value_max", Clause: rulesScheduleDescribeReply}
+	valueScheduleDescribeReply                     = codec.Field{Name: "schedule.describe.reply", Clause: rulesScheduleDescribeReply}
+	statusScheduleDescribeReply                    = codec.Field{Name: "schedule.describe.reply.status", Clause: rulesScheduleDescribeReply}
+	fieldScheduleDescribeReply_Next                = codec.Field{Name: "schedule.describe.reply.next", Bound: "route_bytes_max", Clause: rulesScheduleDescribeReply}
+	fieldScheduleDescribeReply_Schedules           = codec.Field{Name: "schedule.describe.reply.schedules", Bound: "schedule_list_page_max", BytesBound: "reply_value_max", Clause: rulesScheduleDescribeReply}
+	fieldScheduleDescribeReply_SchedulesJobControl = codec.Field{Name: "schedule.describe.reply.schedules_job_control", Bound: "schedule_list_page_max", BytesBound: "reply_value_max", Clause: rulesScheduleDescribeReply}
 )
 
 const rulesScheduleNotify = "H-08, H-09"

@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.3.0"
-	SpecFingerprint uint64 = 0xdcbb5daec0b6827b
+	SpecFingerprint uint64 = 0x2854e7607803663a
 	HelloVersion           = 1
 )
 

@@ -29,7 +29,7 @@ func FuzzCorrelated(f *testing.F) {
 }
 
 func FuzzServerHello(f *testing.F) {
-	fuzzValue(f, &layoutServerHello, newValue[ServerHello], newView[ServerHelloView], "00050fff000f002c000102030405060708090a0b0c0d0e0f00000000000000050010000000002710000000000000000500000005")
+	fuzzValue(f, &layoutServerHello, newValue[ServerHello], newView[ServerHelloView], "00051fff000f002c000102030405060708090a0b0c0d0e0f00000000000000050010000000002710000000000000000500000005")
 }
 
 func FuzzSessionMetadata(f *testing.F) {
@@ -37,7 +37,7 @@ func FuzzSessionMetadata(f *testing.F) {
 }
 
 func FuzzClientHello(f *testing.F) {
-	fuzzValue(f, &layoutClientHello, newValue[ClientHello], newView[ClientHelloView], "0fff000f0000000873646b2d6e616d6500000005312e302e30000000000000000500000005")
+	fuzzValue(f, &layoutClientHello, newValue[ClientHello], newView[ClientHelloView], "1fff000f0000000873646b2d6e616d6500000005312e302e30000000000000000500000005")
 }
 
 func FuzzPing(f *testing.F) {
@@ -424,12 +424,36 @@ func FuzzQueueFile(f *testing.F) {
 	fuzzValue(f, &layoutQueueFile, newValue[QueueFile], newView[QueueFileView], "0000000501000102030405060708090a0b0c0d0e0f0000000000100000")
 }
 
+func FuzzQueueDuplicate(f *testing.F) {
+	fuzzValue(f, &layoutQueueDuplicate, newValue[QueueDuplicate], newView[QueueDuplicateView], "000000050000000000000005")
+}
+
+func FuzzQueuePolicy(f *testing.F) {
+	fuzzValue(f, &layoutQueuePolicy, newValue[QueuePolicy], newView[QueuePolicyView], "01000000050000000500000000000027100000000500000005000000050000000000002710000000000000271000000000000027100000000000002710")
+}
+
+func FuzzQueueJobRecord(f *testing.F) {
+	fuzzValue(f, &layoutQueueJobRecord, newValue[QueueJobRecord], newView[QueueJobRecordView], "0000000000000005000000000500000005fffffffb0000000567726f757000000006756e697175650100000000000000050100000000000000050100000000000000050100000000000000050000000a6c6173742d6572726f720000000870726f67726573730000000301020301")
+}
+
+func FuzzQueueEntryJobControl(f *testing.F) {
+	fuzzValue(f, &layoutQueueEntryJobControl, newValue[QueueEntryJobControl], newView[QueueEntryJobControlView], "0000000001fffffffb010000000567726f75700100000006756e69717565010101000000000000271001000000000000000501000003e701000003e7")
+}
+
+func FuzzQueueDeliveryJobControl(f *testing.F) {
+	fuzzValue(f, &layoutQueueDeliveryJobControl, newValue[QueueDeliveryJobControl], newView[QueueDeliveryJobControlView], "000000000100000005")
+}
+
+func FuzzQueueSettlementJobControl(f *testing.F) {
+	fuzzValue(f, &layoutQueueSettlementJobControl, newValue[QueueSettlementJobControl], newView[QueueSettlementJobControlView], "000000000100000003010203")
+}
+
 func FuzzQueueEnqueueRequest(f *testing.F) {
-	fuzzValue(f, &layoutQueueEnqueueRequest, newValue[QueueEnqueueRequest], newView[QueueEnqueueRequestView], "0000001b71756575653a2f2f7265616c6d2f617265612f7265736f757263650000000301020301000000000000001e0100000001000000036b65790000000576616c7565010000000501000000000000001e01000000036b6579010000000000000005010101000000010000000501000102030405060708090a0b0c0d0e0f000000000010000001000000000000001e")
+	fuzzValue(f, &layoutQueueEnqueueRequest, newValue[QueueEnqueueRequest], newView[QueueEnqueueRequestView], "0000001b71756575653a2f2f7265616c6d2f617265612f7265736f757263650000000301020301000000000000001e0100000001000000036b65790000000576616c7565010000000501000000000000001e01000000036b6579010000000000000005010101000000010000000501000102030405060708090a0b0c0d0e0f000000000010000001000000000000001e01fffffffb010000000567726f75700100000006756e69717565010101000000000000271001000000000000000501000003e701000003e7")
 }
 
 func FuzzQueueEnqueueReply(f *testing.F) {
-	fuzzValue(f, &layoutQueueEnqueueReply, newValue[QueueEnqueueReply], newView[QueueEnqueueReplyView], "000000000000000005")
+	fuzzValue(f, &layoutQueueEnqueueReply, newValue[QueueEnqueueReply], newView[QueueEnqueueReplyView], "0000000000000000050101")
 }
 
 func FuzzQueueReserveRequest(f *testing.F) {
@@ -481,11 +505,11 @@ func FuzzQueueUnsubscribeReply(f *testing.F) {
 }
 
 func FuzzQueueEnqueueBatchRequest(f *testing.F) {
-	fuzzValue(f, &layoutQueueEnqueueBatchRequest, newValue[QueueEnqueueBatchRequest], newView[QueueEnqueueBatchRequestView], "0000001b71756575653a2f2f7265616c6d2f617265612f7265736f75726365000000010000000301020301000000000000001e0100000001000000036b65790000000576616c7565010000000501000000000000001e01000000036b6579010000000000000005010101000000010000000501000102030405060708090a0b0c0d0e0f000000000010000001000102030405060708090a0b0c0d0e0f01000000000000001e")
+	fuzzValue(f, &layoutQueueEnqueueBatchRequest, newValue[QueueEnqueueBatchRequest], newView[QueueEnqueueBatchRequestView], "0000001b71756575653a2f2f7265616c6d2f617265612f7265736f75726365000000010000000301020301000000000000001e0100000001000000036b65790000000576616c7565010000000501000000000000001e01000000036b6579010000000000000005010101000000010000000501000102030405060708090a0b0c0d0e0f000000000010000001000102030405060708090a0b0c0d0e0f01000000000000001e01000000010000000001fffffffb010000000567726f75700100000006756e69717565010101000000000000271001000000000000000501000003e701000003e7")
 }
 
 func FuzzQueueEnqueueBatchReply(f *testing.F) {
-	fuzzValue(f, &layoutQueueEnqueueBatchReply, newValue[QueueEnqueueBatchReply], newView[QueueEnqueueBatchReplyView], "00000000000000000501")
+	fuzzValue(f, &layoutQueueEnqueueBatchReply, newValue[QueueEnqueueBatchReply], newView[QueueEnqueueBatchReplyView], "000000000000000005010100000001000000050000000000000005")
 }
 
 func FuzzQueueTakeRequest(f *testing.F) {
@@ -493,7 +517,7 @@ func FuzzQueueTakeRequest(f *testing.F) {
 }
 
 func FuzzQueueTakeReply(f *testing.F) {
-	fuzzValue(f, &layoutQueueTakeReply, newValue[QueueTakeReply], newView[QueueTakeReplyView], "00000000000000271000000001010000001b71756575653a2f2f7265616c6d2f617265612f7265736f75726365000000000000000500000000000000050000000500000000000000050100000001000000036b65790000000576616c7565010000000a6c6173742d6572726f72010000000301020301000000010000000501000102030405060708090a0b0c0d0e0f0000000000100000")
+	fuzzValue(f, &layoutQueueTakeReply, newValue[QueueTakeReply], newView[QueueTakeReplyView], "00000000000000271000000001010000001b71756575653a2f2f7265616c6d2f617265612f7265736f75726365000000000000000500000000000000050000000500000000000000050100000001000000036b65790000000576616c7565010000000a6c6173742d6572726f72010000000301020301000000010000000501000102030405060708090a0b0c0d0e0f00000000001000000100000001000000000100000005")
 }
 
 func FuzzQueueKeepRequest(f *testing.F) {
@@ -505,7 +529,7 @@ func FuzzQueueKeepReply(f *testing.F) {
 }
 
 func FuzzQueueSettleRequest(f *testing.F) {
-	fuzzValue(f, &layoutQueueSettleRequest, newValue[QueueSettleRequest], newView[QueueSettleRequestView], "0000001b71756575653a2f2f7265616c6d2f617265612f7265736f7572636500000001000000000000000500000000000000050000000000000005000100000000000027100100000006726561736f6e01000000010000000000000005")
+	fuzzValue(f, &layoutQueueSettleRequest, newValue[QueueSettleRequest], newView[QueueSettleRequestView], "0000001b71756575653a2f2f7265616c6d2f617265612f7265736f7572636500000001000000000000000500000000000000050000000000000005000100000000000027100100000006726561736f6e010000000100000000000000050100000001000000000100000003010203")
 }
 
 func FuzzQueueSettleReply(f *testing.F) {
@@ -521,7 +545,7 @@ func FuzzQueuePeekReply(f *testing.F) {
 }
 
 func FuzzQueueRemoveRequest(f *testing.F) {
-	fuzzValue(f, &layoutQueueRemoveRequest, newValue[QueueRemoveRequest], newView[QueueRemoveRequestView], "0000001b71756575653a2f2f7265616c6d2f617265612f7265736f757263650000000000000005")
+	fuzzValue(f, &layoutQueueRemoveRequest, newValue[QueueRemoveRequest], newView[QueueRemoveRequestView], "0000001b71756575653a2f2f7265616c6d2f617265612f7265736f7572636500000000000000050101")
 }
 
 func FuzzQueueRemoveReply(f *testing.F) {
@@ -542,6 +566,54 @@ func FuzzQueueKeyLimitsRequest(f *testing.F) {
 
 func FuzzQueueKeyLimitsReply(f *testing.F) {
 	fuzzValue(f, &layoutQueueKeyLimitsReply, newValue[QueueKeyLimitsReply], newView[QueueKeyLimitsReplyView], "000000000000002710000000000000001e")
+}
+
+func FuzzQueueConfigureRequest(f *testing.F) {
+	fuzzValue(f, &layoutQueueConfigureRequest, newValue[QueueConfigureRequest], newView[QueueConfigureRequestView], "0000001b71756575653a2f2f7265616c6d2f617265612f7265736f75726365010101000000050100000005010000000000002710010000000501000000050100000005010000000000002710010000000000002710010000000000002710010000000000002710")
+}
+
+func FuzzQueueConfigureReply(f *testing.F) {
+	fuzzValue(f, &layoutQueueConfigureReply, newValue[QueueConfigureReply], newView[QueueConfigureReplyView], "00")
+}
+
+func FuzzQueueInfoRequest(f *testing.F) {
+	fuzzValue(f, &layoutQueueInfoRequest, newValue[QueueInfoRequest], newView[QueueInfoRequestView], "0000001b71756575653a2f2f7265616c6d2f617265612f7265736f75726365")
+}
+
+func FuzzQueueInfoReply(f *testing.F) {
+	fuzzValue(f, &layoutQueueInfoReply, newValue[QueueInfoReply], newView[QueueInfoReplyView], "000000000000000005000000000000000500000000000000050000000000000005000000000000000500000000000000050001000000050000000500000000000027100000000500000005000000050000000000002710000000000000271000000000000027100000000000002710010000000a68656c642d67726f7570010000000000000005010000000000002710")
+}
+
+func FuzzQueuePurgeRequest(f *testing.F) {
+	fuzzValue(f, &layoutQueuePurgeRequest, newValue[QueuePurgeRequest], newView[QueuePurgeRequestView], "0000001b71756575653a2f2f7265616c6d2f617265612f7265736f75726365")
+}
+
+func FuzzQueuePurgeReply(f *testing.F) {
+	fuzzValue(f, &layoutQueuePurgeReply, newValue[QueuePurgeReply], newView[QueuePurgeReplyView], "000000000000000005")
+}
+
+func FuzzQueueGetRequest(f *testing.F) {
+	fuzzValue(f, &layoutQueueGetRequest, newValue[QueueGetRequest], newView[QueueGetRequestView], "0000001b71756575653a2f2f7265616c6d2f617265612f7265736f757263650000000000000005")
+}
+
+func FuzzQueueGetReply(f *testing.F) {
+	fuzzValue(f, &layoutQueueGetReply, newValue[QueueGetReply], newView[QueueGetReplyView], "000000000000000005000000000500000005fffffffb0000000567726f757000000006756e697175650100000000000000050100000000000000050100000000000000050100000000000000050000000a6c6173742d6572726f720000000870726f67726573730000000301020301")
+}
+
+func FuzzQueueWaitRequest(f *testing.F) {
+	fuzzValue(f, &layoutQueueWaitRequest, newValue[QueueWaitRequest], newView[QueueWaitRequestView], "0000001b71756575653a2f2f7265616c6d2f617265612f7265736f7572636500000000000000050000000000002710")
+}
+
+func FuzzQueueWaitReply(f *testing.F) {
+	fuzzValue(f, &layoutQueueWaitReply, newValue[QueueWaitReply], newView[QueueWaitReplyView], "000000000000000005000000000500000005fffffffb0000000567726f757000000006756e697175650100000000000000050100000000000000050100000000000000050100000000000000050000000a6c6173742d6572726f720000000870726f67726573730000000301020301")
+}
+
+func FuzzQueueProgressRequest(f *testing.F) {
+	fuzzValue(f, &layoutQueueProgressRequest, newValue[QueueProgressRequest], newView[QueueProgressRequestView], "0000001b71756575653a2f2f7265616c6d2f617265612f7265736f75726365000000000000000500000000000000050000000870726f6772657373")
+}
+
+func FuzzQueueProgressReply(f *testing.F) {
+	fuzzValue(f, &layoutQueueProgressReply, newValue[QueueProgressReply], newView[QueueProgressReplyView], "00")
 }
 
 func FuzzQueueNotify(f *testing.F) {
@@ -768,6 +840,10 @@ func FuzzScheduleInfo(f *testing.F) {
 	fuzzValue(f, &layoutScheduleInfo, newValue[ScheduleInfo], newView[ScheduleInfoView], "000000287363686564756c653a2f2f7265616c6d2f617265612f7265736f757263652f6f7065726174696f6e0000000463726f6e000000030102030000000974696d652d7a6f6e650101000000057175657565010000000000000000050000000000000005")
 }
 
+func FuzzScheduleInfoJobControl(f *testing.F) {
+	fuzzValue(f, &layoutScheduleInfoJobControl, newValue[ScheduleInfoJobControl], newView[ScheduleInfoJobControlView], "00000000010000000501000000000000271001fffffffb010000000567726f75700100000006756e697175650101010000000000002710")
+}
+
 func FuzzScheduleCreateRequest(f *testing.F) {
 	fuzzValue(f, &layoutScheduleCreateRequest, newValue[ScheduleCreateRequest], newView[ScheduleCreateRequestView], "000000287363686564756c653a2f2f7265616c6d2f617265612f7265736f757263652f6f7065726174696f6e0000000463726f6e0000000003010203")
 }
@@ -825,7 +901,7 @@ func FuzzScheduleListV2Reply(f *testing.F) {
 }
 
 func FuzzScheduleDefineRequest(f *testing.F) {
-	fuzzValue(f, &layoutScheduleDefineRequest, newValue[ScheduleDefineRequest], newView[ScheduleDefineRequestView], "000000287363686564756c653a2f2f7265616c6d2f617265612f7265736f757263652f6f7065726174696f6e0000000463726f6e00000003010203010000000571756575650100010000000974696d652d7a6f6e650101")
+	fuzzValue(f, &layoutScheduleDefineRequest, newValue[ScheduleDefineRequest], newView[ScheduleDefineRequestView], "000000287363686564756c653a2f2f7265616c6d2f617265612f7265736f757263652f6f7065726174696f6e0000000463726f6e00000003010203010000000571756575650100010000000974696d652d7a6f6e650101010000000501000000000000271001fffffffb010000000567726f75700100000006756e697175650101010000000000002710")
 }
 
 func FuzzScheduleDefineReply(f *testing.F) {
@@ -837,7 +913,7 @@ func FuzzScheduleDescribeRequest(f *testing.F) {
 }
 
 func FuzzScheduleDescribeReply(f *testing.F) {
-	fuzzValue(f, &layoutScheduleDescribeReply, newValue[ScheduleDescribeReply], newView[ScheduleDescribeReplyView], "0001000000046e65787400000001000000287363686564756c653a2f2f7265616c6d2f617265612f7265736f757263652f6f7065726174696f6e0000000463726f6e000000030102030000000974696d652d7a6f6e650101000000057175657565010000000000000000050000000000000005")
+	fuzzValue(f, &layoutScheduleDescribeReply, newValue[ScheduleDescribeReply], newView[ScheduleDescribeReplyView], "0001000000046e65787400000001000000287363686564756c653a2f2f7265616c6d2f617265612f7265736f757263652f6f7065726174696f6e0000000463726f6e000000030102030000000974696d652d7a6f6e650101000000057175657565010000000000000000050000000000000005010000000100000000010000000501000000000000271001fffffffb010000000567726f75700100000006756e697175650101010000000000002710")
 }
 
 func FuzzScheduleNotify(f *testing.F) {
@@ -858,6 +934,10 @@ func FuzzCommitHeader(f *testing.F) {
 
 func FuzzCommitFile(f *testing.F) {
 	fuzzValue(f, &layoutCommitFile, newValue[CommitFile], newView[CommitFileView], "0000000501000102030405060708090a0b0c0d0e0f0000000000100000")
+}
+
+func FuzzCommitPartJobControl(f *testing.F) {
+	fuzzValue(f, &layoutCommitPartJobControl, newValue[CommitPartJobControl], newView[CommitPartJobControlView], "0000000001fffffffb010000000567726f75700100000006756e69717565010101000000000000271001000000000000000501000003e701000003e70100000000000000050100000003010203")
 }
 
 func FuzzCommitPartPut(f *testing.F) {
@@ -897,7 +977,7 @@ func FuzzCommitVerdictRejected(f *testing.F) {
 }
 
 func FuzzCommitApplyRequest(f *testing.F) {
-	fuzzValue(f, &layoutCommitApplyRequest, newValue[CommitApplyRequest], newView[CommitApplyRequestView], "000000010000000005726f75746500000003010203000000030102030100000000000027100100000000000000050100000005726f7574650000000000000005000102030405060708090a0b0c0d0e0f0000271001000000010000000501000102030405060708090a0b0c0d0e0f000000000010000001000102030405060708090a0b0c0d0e0f")
+	fuzzValue(f, &layoutCommitApplyRequest, newValue[CommitApplyRequest], newView[CommitApplyRequestView], "000000010000000005726f75746500000003010203000000030102030100000000000027100100000000000000050100000005726f7574650000000000000005000102030405060708090a0b0c0d0e0f0000271001000000010000000501000102030405060708090a0b0c0d0e0f000000000010000001000102030405060708090a0b0c0d0e0f00")
 }
 
 func FuzzCommitApplyReply(f *testing.F) {

@@ -566,6 +566,36 @@ pub const QUEUE_KEY_LIFETIME_SECS_MAX: u64 = 2592000;
 /// Idempotency keys with a lifetime, per family.
 pub const QUEUE_LONG_KEYS_MAX: u64 = 1000000;
 
+/// Bytes, per group of a job.
+pub const QUEUE_GROUP_BYTES_MAX: u64 = 4096;
+
+/// Bytes, per unique key of a job.
+pub const QUEUE_UNIQUE_BYTES_MAX: u64 = 128;
+
+/// Bytes, per result of a job.
+pub const QUEUE_RESULT_BYTES_MAX: u64 = 16384;
+
+/// Bytes, per progress of a reservation.
+pub const QUEUE_PROGRESS_BYTES_MAX: u64 = 256;
+
+/// Ms, per keep_finished, keep_dead and the expires_after of a schedule.
+pub const QUEUE_KEEP_MS_MAX: u64 = 31536000000;
+
+/// Records of finished jobs, per family.
+pub const QUEUE_RECORDS_MAX: u64 = 1000000;
+
+/// Deliveries, per rate and burst of a queue.
+pub const QUEUE_RATE_MAX: u64 = 1000000;
+
+/// Ms, per period of a queue's rate.
+pub const QUEUE_RATE_PERIOD_MS_MAX: u64 = 3600000;
+
+/// Ms, per 222.
+pub const QUEUE_JOB_WAIT_MS_MAX: u64 = 86400000;
+
+/// Parked WAIT requests, per session.
+pub const QUEUE_JOB_WAITS_PER_SESSION_MAX: u64 = 1024;
+
 /// Ms, per stored reservation, from its last renewal.
 pub const QUEUE_RESUME_MS: u64 = 30000;
 
@@ -842,7 +872,7 @@ pub const STREAM_RETENTION_BYTES_PER_SEC: u64 = 67108864;
 /// Bytes, per 700, 706, 708.
 pub const SCHEDULE_CRON_BYTES_MAX: u64 = 256;
 
-/// Bytes, route + cron + payload + queue, per 700, 706, 708.
+/// Bytes, route + cron + payload + queue + group + unique, per 700, 706, 708.
 pub const SCHEDULE_ENTRY_BYTES_MAX: u64 = 61000;
 
 /// Entries, per 706.

@@ -16,11 +16,18 @@ fn begin<'a>(client: &'a crate::Client, name: &str, v: &'a NamedValue) -> Result
     Ok(match name {
         "lease.query" => Box::pin(method_lease_query(client, v)),
         "queue.send" => Box::pin(method_queue_send(client, v)),
+        "queue.submit" => Box::pin(method_queue_submit(client, v)),
         "queue.send_many" => Box::pin(method_queue_send_many(client, v)),
+        "queue.submit_many" => Box::pin(method_queue_submit_many(client, v)),
         "queue.peek" => Box::pin(method_queue_peek(client, v)),
         "queue.cancel" => Box::pin(method_queue_cancel(client, v)),
         "queue.read_body" => Box::pin(method_queue_read_body(client, v)),
         "queue.key_limits" => Box::pin(method_queue_key_limits(client, v)),
+        "queue.configure" => Box::pin(method_queue_configure(client, v)),
+        "queue.info" => Box::pin(method_queue_info(client, v)),
+        "queue.purge" => Box::pin(method_queue_purge(client, v)),
+        "queue.get" => Box::pin(method_queue_get(client, v)),
+        "queue.wait" => Box::pin(method_queue_wait(client, v)),
         "stream.delete" => Box::pin(method_stream_delete(client, v)),
         "stream.locate" => Box::pin(method_stream_locate(client, v)),
         "schedule.create" => Box::pin(method_schedule_create(client, v)),
@@ -47,8 +54,33 @@ async fn method_queue_send(client: &crate::Client, v: &NamedValue) -> Result<Nam
     let out = match v.get("sequence") { Some(x) => out.sequence(x.parse::<u64>()?), None => out };
     let out = match v.get("buffered") { Some(x) => out.buffered(x.parse::<bool>()?), None => out };
     let out = match v.get("key_lifetime") { Some(x) => out.key_lifetime(std::time::Duration::from_millis(x.parse()?)), None => out };
+    let out = match v.get("priority") { Some(x) => out.priority(x.parse::<i32>()?), None => out };
+    let out = match v.get("group") { Some(x) => out.group(x.parse::<String>()?), None => out };
+    let out = match v.get("unique") { Some(x) => out.unique(x.parse::<String>()?), None => out };
+    let out = match v.get("replace") { Some(x) => out.replace(x.parse::<bool>()?), None => out };
+    let out = match v.get("keep_finished") { Some(x) => out.keep_finished(std::time::Duration::from_millis(x.parse()?)), None => out };
+    let out = match v.get("run_at") { Some(x) => out.run_at(crate::core::method::decode_instant(x.parse()?)), None => out };
     let r = client.queue().send(v.field("route")?.parse::<String>()?, v.field("body")?.parse::<String>()?.into_bytes(), out).await?;
     Ok(NamedValue::text(r))
+}
+
+async fn method_queue_submit(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
+    let out = crate::QueueSubmitOptions::default();
+    let out = match v.get("delay") { Some(x) => out.delay(std::time::Duration::from_millis(x.parse()?)), None => out };
+    let out = match v.get("headers") { Some(x) => out.headers(x.entries()?), None => out };
+    let out = match v.get("max_attempts") { Some(x) => out.max_attempts(x.parse::<u32>()?), None => out };
+    let out = match v.get("expires_after") { Some(x) => out.expires_after(std::time::Duration::from_millis(x.parse()?)), None => out };
+    let out = match v.get("key") { Some(x) => out.key(x.parse::<String>()?), None => out };
+    let out = match v.get("sequence") { Some(x) => out.sequence(x.parse::<u64>()?), None => out };
+    let out = match v.get("buffered") { Some(x) => out.buffered(x.parse::<bool>()?), None => out };
+    let out = match v.get("key_lifetime") { Some(x) => out.key_lifetime(std::time::Duration::from_millis(x.parse()?)), None => out };
+    let out = match v.get("priority") { Some(x) => out.priority(x.parse::<i32>()?), None => out };
+    let out = match v.get("group") { Some(x) => out.group(x.parse::<String>()?), None => out };
+    let out = match v.get("unique") { Some(x) => out.unique(x.parse::<String>()?), None => out };
+    let out = match v.get("replace") { Some(x) => out.replace(x.parse::<bool>()?), None => out };
+    let out = match v.get("keep_finished") { Some(x) => out.keep_finished(std::time::Duration::from_millis(x.parse()?)), None => out };
+    let out = match v.get("run_at") { Some(x) => out.run_at(crate::core::method::decode_instant(x.parse()?)), None => out };
+    client.queue().submit(v.field("route")?.parse::<String>()?, v.field("body")?.parse::<String>()?.into_bytes(), out).await.map(show_queue_submission)
 }
 
 async fn method_queue_send_many(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
@@ -58,6 +90,15 @@ async fn method_queue_send_many(client: &crate::Client, v: &NamedValue) -> Resul
     let out = match v.get("buffered") { Some(x) => out.buffered(x.parse::<bool>()?), None => out };
     let out = match v.get("key_lifetime") { Some(x) => out.key_lifetime(std::time::Duration::from_millis(x.parse()?)), None => out };
     client.queue().send_many(v.field("route")?.parse::<String>()?, crate::core::method::encode_items(v.field("entries")?.items()?, |one| Ok(parse_queue_entry(one)?))?, out).await.map(show_queue_receipt)
+}
+
+async fn method_queue_submit_many(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
+    let out = crate::QueueSubmitManyOptions::default();
+    let out = match v.get("key") { Some(x) => out.key(x.parse::<String>()?), None => out };
+    let out = match v.get("sequence") { Some(x) => out.sequence(x.parse::<u64>()?), None => out };
+    let out = match v.get("buffered") { Some(x) => out.buffered(x.parse::<bool>()?), None => out };
+    let out = match v.get("key_lifetime") { Some(x) => out.key_lifetime(std::time::Duration::from_millis(x.parse()?)), None => out };
+    client.queue().submit_many(v.field("route")?.parse::<String>()?, crate::core::method::encode_items(v.field("entries")?.items()?, |one| Ok(parse_queue_entry(one)?))?, out).await.map(show_queue_batch_submission)
 }
 
 async fn method_queue_peek(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
@@ -73,6 +114,7 @@ async fn method_queue_peek(client: &crate::Client, v: &NamedValue) -> Result<Nam
 
 async fn method_queue_cancel(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
     let out = crate::QueueCancelOptions::default();
+    let out = match v.get("force") { Some(x) => out.force(x.parse::<bool>()?), None => out };
     client.queue().cancel(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, out).await.map(|()| NamedValue::Null)
 }
 
@@ -85,6 +127,45 @@ async fn method_queue_read_body(client: &crate::Client, v: &NamedValue) -> Resul
 async fn method_queue_key_limits(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
     let out = crate::QueueKeyLimitsOptions::default();
     client.queue().key_limits(v.field("route")?.parse::<String>()?, out).await.map(show_queue_key_limits)
+}
+
+async fn method_queue_configure(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
+    let out = crate::QueueConfigureOptions::default();
+    let out = match v.get("paused") { Some(x) => out.paused(x.parse::<bool>()?), None => out };
+    let out = match v.get("concurrency") { Some(x) => out.concurrency(x.parse::<u32>()?), None => out };
+    let out = match v.get("rate") { Some(x) => out.rate(x.parse::<u32>()?), None => out };
+    let out = match v.get("rate_period") { Some(x) => out.rate_period(std::time::Duration::from_millis(x.parse()?)), None => out };
+    let out = match v.get("burst") { Some(x) => out.burst(x.parse::<u32>()?), None => out };
+    let out = match v.get("group_concurrency") { Some(x) => out.group_concurrency(x.parse::<u32>()?), None => out };
+    let out = match v.get("max_attempts") { Some(x) => out.max_attempts(x.parse::<u32>()?), None => out };
+    let out = match v.get("first_backoff") { Some(x) => out.first_backoff(std::time::Duration::from_millis(x.parse()?)), None => out };
+    let out = match v.get("longest_backoff") { Some(x) => out.longest_backoff(std::time::Duration::from_millis(x.parse()?)), None => out };
+    let out = match v.get("keep_finished") { Some(x) => out.keep_finished(std::time::Duration::from_millis(x.parse()?)), None => out };
+    let out = match v.get("keep_dead") { Some(x) => out.keep_dead(std::time::Duration::from_millis(x.parse()?)), None => out };
+    client.queue().configure(v.field("route")?.parse::<String>()?, out).await.map(|()| NamedValue::Null)
+}
+
+async fn method_queue_info(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
+    let out = crate::QueueInfoOptions::default();
+    client.queue().info(v.field("route")?.parse::<String>()?, out).await.map(show_queue_info)
+}
+
+async fn method_queue_purge(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
+    let out = crate::QueuePurgeOptions::default();
+    let r = client.queue().purge(v.field("route")?.parse::<String>()?, out).await?;
+    Ok(NamedValue::text(r))
+}
+
+async fn method_queue_get(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
+    let out = crate::QueueGetOptions::default();
+    let r = client.queue().get(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, out).await?;
+    Ok(show_queue_job_record(r))
+}
+
+async fn method_queue_wait(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
+    let out = crate::QueueWaitOptions::default();
+    let r = client.queue().wait(v.field("route")?.parse::<String>()?, v.field("message_id")?.parse::<u64>()?, std::time::Duration::from_millis(v.field("wait")?.parse()?), out).await?;
+    Ok(show_queue_job_record(r))
 }
 
 async fn method_stream_delete(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
@@ -124,6 +205,13 @@ async fn method_schedule_define(client: &crate::Client, v: &NamedValue) -> Resul
     let out = match v.get("missed") { Some(x) => out.missed(parse_schedule_missed_policy(x)?), None => out };
     let out = match v.get("time_zone") { Some(x) => out.time_zone(x.parse::<String>()?), None => out };
     let out = match v.get("single") { Some(x) => out.single(x.parse::<bool>()?), None => out };
+    let out = match v.get("max_attempts") { Some(x) => out.max_attempts(x.parse::<u32>()?), None => out };
+    let out = match v.get("expires_after") { Some(x) => out.expires_after(std::time::Duration::from_millis(x.parse()?)), None => out };
+    let out = match v.get("priority") { Some(x) => out.priority(x.parse::<i32>()?), None => out };
+    let out = match v.get("group") { Some(x) => out.group(x.parse::<String>()?), None => out };
+    let out = match v.get("unique") { Some(x) => out.unique(x.parse::<String>()?), None => out };
+    let out = match v.get("replace") { Some(x) => out.replace(x.parse::<bool>()?), None => out };
+    let out = match v.get("keep_finished") { Some(x) => out.keep_finished(std::time::Duration::from_millis(x.parse()?)), None => out };
     client.schedule().define(v.field("route")?.parse::<String>()?, v.field("cron")?.parse::<String>()?, v.field("payload")?.parse::<String>()?.into_bytes(), out).await.map(show_schedule_receipt)
 }
 
@@ -158,6 +246,13 @@ fn show_lease_info(r: crate::LeaseInfo) -> NamedValue {
     ])
 }
 
+fn show_queue_submission(r: crate::QueueSubmission) -> NamedValue {
+    NamedValue::record([
+        ("message_id", NamedValue::text(r.message_id)),
+        ("duplicate", NamedValue::text(r.duplicate)),
+    ])
+}
+
 fn show_queue_receipt(r: crate::QueueReceipt) -> NamedValue {
     NamedValue::record([
         ("first_id", NamedValue::text(r.first_id)),
@@ -175,7 +270,28 @@ pub(crate) fn set_queue_entry(out: crate::QueueEntry, v: &NamedValue) -> Result<
     let out = match v.get("headers") { Some(x) => out.headers(x.entries()?), None => out };
     let out = match v.get("max_attempts") { Some(x) => out.max_attempts(x.parse::<u32>()?), None => out };
     let out = match v.get("expires_after") { Some(x) => out.expires_after(std::time::Duration::from_millis(x.parse()?)), None => out };
+    let out = match v.get("priority") { Some(x) => out.priority(x.parse::<i32>()?), None => out };
+    let out = match v.get("group") { Some(x) => out.group(x.parse::<String>()?), None => out };
+    let out = match v.get("unique") { Some(x) => out.unique(x.parse::<String>()?), None => out };
+    let out = match v.get("replace") { Some(x) => out.replace(x.parse::<bool>()?), None => out };
+    let out = match v.get("keep_finished") { Some(x) => out.keep_finished(std::time::Duration::from_millis(x.parse()?)), None => out };
+    let out = match v.get("run_at") { Some(x) => out.run_at(crate::core::method::decode_instant(x.parse()?)), None => out };
     Ok(out)
+}
+
+fn show_queue_duplicate(r: crate::QueueDuplicate) -> NamedValue {
+    NamedValue::record([
+        ("entry", NamedValue::text(r.entry)),
+        ("message_id", NamedValue::text(r.message_id)),
+    ])
+}
+
+fn show_queue_batch_submission(r: crate::QueueBatchSubmission) -> NamedValue {
+    NamedValue::record([
+        ("first_id", NamedValue::text(r.first_id)),
+        ("duplicate", NamedValue::text(r.duplicate)),
+        ("duplicates", NamedValue::List(r.duplicates.into_iter().map(|one| show_queue_duplicate(one)).collect())),
+    ])
 }
 
 fn parse_queue_message_state(v: &NamedValue) -> Result<crate::QueueMessageState, Error> {
@@ -216,6 +332,80 @@ fn show_queue_key_limits(r: crate::QueueKeyLimits) -> NamedValue {
     NamedValue::record([
         ("window", NamedValue::text(r.window.as_millis())),
         ("longest_lifetime", NamedValue::text(r.longest_lifetime.as_millis())),
+    ])
+}
+
+fn show_queue_gate(r: crate::QueueGate) -> NamedValue {
+    NamedValue::text(match r {
+        crate::QueueGate::Open => "open",
+        crate::QueueGate::Paused => "paused",
+        crate::QueueGate::Concurrency => "concurrency",
+        crate::QueueGate::Rate => "rate",
+    })
+}
+
+fn show_queue_policy(r: crate::QueuePolicy) -> NamedValue {
+    NamedValue::record([
+        ("paused", NamedValue::text(r.paused)),
+        ("concurrency", NamedValue::text(r.concurrency)),
+        ("rate", NamedValue::text(r.rate)),
+        ("rate_period", NamedValue::text(r.rate_period.as_millis())),
+        ("burst", NamedValue::text(r.burst)),
+        ("group_concurrency", NamedValue::text(r.group_concurrency)),
+        ("max_attempts", NamedValue::text(r.max_attempts)),
+        ("first_backoff", NamedValue::text(r.first_backoff.as_millis())),
+        ("longest_backoff", NamedValue::text(r.longest_backoff.as_millis())),
+        ("keep_finished", NamedValue::text(r.keep_finished.as_millis())),
+        ("keep_dead", NamedValue::text(r.keep_dead.as_millis())),
+    ])
+}
+
+fn show_queue_info(r: crate::QueueInfo) -> NamedValue {
+    NamedValue::record([
+        ("ready", NamedValue::text(r.ready)),
+        ("delayed", NamedValue::text(r.delayed)),
+        ("blocked", NamedValue::text(r.blocked)),
+        ("running", NamedValue::text(r.running)),
+        ("dead", NamedValue::text(r.dead)),
+        ("groups", NamedValue::text(r.groups)),
+        ("gate", show_queue_gate(r.gate)),
+        ("policy", show_queue_policy(r.policy)),
+        ("held_group", r.held_group.map_or(NamedValue::Null, |one| NamedValue::text(one))),
+        ("held_by", r.held_by.map_or(NamedValue::Null, |one| NamedValue::text(one))),
+        ("held_for", r.held_for.map_or(NamedValue::Null, |one| NamedValue::text(one.as_millis()))),
+    ])
+}
+
+fn show_queue_job_state(r: crate::QueueJobState) -> NamedValue {
+    NamedValue::text(match r {
+        crate::QueueJobState::Unknown => "unknown",
+        crate::QueueJobState::Ready => "ready",
+        crate::QueueJobState::Delayed => "delayed",
+        crate::QueueJobState::Blocked => "blocked",
+        crate::QueueJobState::Running => "running",
+        crate::QueueJobState::Dead => "dead",
+        crate::QueueJobState::Completed => "completed",
+        crate::QueueJobState::Cancelled => "cancelled",
+    })
+}
+
+fn show_queue_job_record(r: crate::QueueJobRecord) -> NamedValue {
+    NamedValue::record([
+        ("id", NamedValue::text(r.id)),
+        ("state", show_queue_job_state(r.state)),
+        ("attempts", NamedValue::text(r.attempts)),
+        ("max_attempts", NamedValue::text(r.max_attempts)),
+        ("priority", NamedValue::text(r.priority)),
+        ("group", NamedValue::text(r.group)),
+        ("unique", NamedValue::text(r.unique)),
+        ("last_error", NamedValue::text(r.last_error)),
+        ("progress", NamedValue::text(r.progress)),
+        ("result", NamedValue::text(String::from_utf8_lossy(&r.result))),
+        ("result_dropped", NamedValue::text(r.result_dropped)),
+        ("sent_at", r.sent_at.map_or(NamedValue::Null, |one| NamedValue::text(one.duration_since(std::time::UNIX_EPOCH).unwrap_or_default().as_millis()))),
+        ("ready_at", r.ready_at.map_or(NamedValue::Null, |one| NamedValue::text(one.duration_since(std::time::UNIX_EPOCH).unwrap_or_default().as_millis()))),
+        ("expires_at", r.expires_at.map_or(NamedValue::Null, |one| NamedValue::text(one.duration_since(std::time::UNIX_EPOCH).unwrap_or_default().as_millis()))),
+        ("finished_at", r.finished_at.map_or(NamedValue::Null, |one| NamedValue::text(one.duration_since(std::time::UNIX_EPOCH).unwrap_or_default().as_millis()))),
     ])
 }
 
@@ -281,5 +471,12 @@ fn show_schedule_info(r: crate::ScheduleInfo) -> NamedValue {
         ("next_at", NamedValue::text(r.next_at.duration_since(std::time::UNIX_EPOCH).unwrap_or_default().as_millis())),
         ("queue", NamedValue::text(r.queue)),
         ("missed", r.missed.map_or(NamedValue::Null, |one| show_schedule_missed_policy(one))),
+        ("max_attempts", NamedValue::text(r.max_attempts)),
+        ("expires_after", NamedValue::text(r.expires_after.as_millis())),
+        ("priority", NamedValue::text(r.priority)),
+        ("group", NamedValue::text(r.group)),
+        ("unique", NamedValue::text(r.unique)),
+        ("replace", NamedValue::text(r.replace)),
+        ("keep_finished", r.keep_finished.map_or(NamedValue::Null, |one| NamedValue::text(one.as_millis()))),
     ])
 }

@@ -27,6 +27,23 @@ pub(crate) fn decode_lease_info(r: super::lease::LeaseQueryReply) -> LeaseInfo {
     }
 }
 
+/// The result of queue.submit.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct QueueSubmission {
+    /// The ID of the message, or of the one that it duplicates.
+    pub message_id: u64,
+    /// Whether nothing was stored because the message is a duplicate.
+    pub duplicate: bool,
+}
+
+pub(crate) fn decode_queue_submission(r: super::queue::QueueEnqueueReply) -> QueueSubmission {
+    QueueSubmission {
+        message_id: r.message_id,
+        duplicate: r.duplicate.unwrap_or_default(),
+    }
+}
+
 /// The result of queue.send_many.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -50,8 +67,9 @@ pub(crate) fn decode_queue_receipt(r: super::queue::QueueEnqueueBatchReply) -> Q
 pub struct QueueEntry {
     /// The message. The limit is the client's body_max (sdk_body_max by default).
     pub body: Vec<u8>,
-    /// How long the broker holds the message back before a consumer can receive it. It is a whole number of seconds and
-    /// is never rounded. The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
+    /// How long the broker holds the message back before a consumer can receive it. It is rounded up to milliseconds.
+    /// Unless it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
+    /// (queue_delay_secs_max). The default is 0.
     pub delay: std::time::Duration,
     /// Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max). The default
     /// is empty.
@@ -60,20 +78,45 @@ pub struct QueueEntry {
     /// The minimum is 1. The default is unset, and zero selects it.
     pub max_attempts: u32,
     /// How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
-    /// delay, and does not interrupt a running handler. It is a whole number of seconds and is never rounded. The range
-    /// is 1 s to 31536000 s (queue_delay_secs_max). The default is unset, and zero selects it.
+    /// delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless it is whole seconds,
+    /// it needs the broker's capability job_control. The maximum is 31536000 s (queue_delay_secs_max). The default is
+    /// unset, and zero selects it.
     pub expires_after: std::time::Duration,
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
+    /// -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_control.
+    pub priority: i32,
+    /// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
+    /// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability job_control.
+    pub group: String,
+    /// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit
+    /// is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the
+    /// broker lacks the capability job_control.
+    pub unique: String,
+    /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
+    /// needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability job_control.
+    pub replace: bool,
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
+    /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
+    /// default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    pub keep_finished: Option<std::time::Duration>,
+    /// When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds.
+    /// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    pub run_at: Option<std::time::SystemTime>,
 }
 
 impl QueueEntry {
     /// Returns a value with its required fields. The others have their defaults.
     #[must_use]
     pub fn new(body: impl Into<Vec<u8>>) -> Self {
-        Self { body: body.into(), delay: Default::default(), headers: Default::default(), max_attempts: Default::default(), expires_after: Default::default() }
+        Self { body: body.into(), delay: Default::default(), headers: Default::default(), max_attempts: Default::default(), expires_after: Default::default(), priority: Default::default(), group: Default::default(), unique: Default::default(), replace: Default::default(), keep_finished: Default::default(), run_at: Default::default() }
     }
 
-    /// How long the broker holds the message back before a consumer can receive it. It is a whole number of seconds and
-    /// is never rounded. The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
+    /// How long the broker holds the message back before a consumer can receive it. It is rounded up to milliseconds.
+    /// Unless it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
+    /// (queue_delay_secs_max). The default is 0.
     #[must_use]
     pub fn delay(mut self, delay: std::time::Duration) -> Self {
         self.delay = delay;
@@ -97,11 +140,65 @@ impl QueueEntry {
     }
 
     /// How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
-    /// delay, and does not interrupt a running handler. It is a whole number of seconds and is never rounded. The range
-    /// is 1 s to 31536000 s (queue_delay_secs_max). The default is unset, and zero selects it.
+    /// delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless it is whole seconds,
+    /// it needs the broker's capability job_control. The maximum is 31536000 s (queue_delay_secs_max). The default is
+    /// unset, and zero selects it.
     #[must_use]
     pub fn expires_after(mut self, expires_after: std::time::Duration) -> Self {
         self.expires_after = expires_after;
+        self
+    }
+
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
+    /// -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_control.
+    #[must_use]
+    pub fn priority(mut self, priority: i32) -> Self {
+        self.priority = priority;
+        self
+    }
+
+    /// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
+    /// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability job_control.
+    #[must_use]
+    pub fn group(mut self, group: impl Into<String>) -> Self {
+        self.group = group.into();
+        self
+    }
+
+    /// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit
+    /// is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the
+    /// broker lacks the capability job_control.
+    #[must_use]
+    pub fn unique(mut self, unique: impl Into<String>) -> Self {
+        self.unique = unique.into();
+        self
+    }
+
+    /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
+    /// needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability job_control.
+    #[must_use]
+    pub fn replace(mut self, replace: bool) -> Self {
+        self.replace = replace;
+        self
+    }
+
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
+    /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
+    /// default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    #[must_use]
+    pub fn keep_finished(mut self, keep_finished: std::time::Duration) -> Self {
+        self.keep_finished = Some(keep_finished);
+        self
+    }
+
+    /// When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds.
+    /// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    #[must_use]
+    pub fn run_at(mut self, run_at: std::time::SystemTime) -> Self {
+        self.run_at = Some(run_at);
         self
     }
 }
@@ -113,8 +210,59 @@ pub(crate) fn encode_queue_entry(v: QueueEntry) -> Result<super::queue::QueueEnt
         headers: crate::core::method::unless_zero(v.headers.into_iter().map(|one| super::queue::QueueHeader { key: one.0, value: one.1, _extensible: () }).collect::<Vec<_>>()),
         max_attempts: crate::core::method::unless_zero(v.max_attempts),
         expires_after: crate::core::method::unless_zero(crate::core::method::encode_seconds("expires_after", v.expires_after, bounds::QUEUE_DELAY_SECS_MAX)?),
+        priority: crate::core::method::unless_zero(v.priority),
+        group: crate::core::method::unless_zero(v.group),
+        unique: crate::core::method::unless_zero(v.unique),
+        replace: crate::core::method::unless_zero(v.replace),
+        keep_finished: match v.keep_finished { Some(one) => Some(crate::core::options::units::<u64>("keep_finished", one, 1)?), None => None },
+        run_at: match v.run_at { Some(one) => Some(crate::core::method::encode_instant("run_at", one)?), None => None },
         _extensible: (),
     })
+}
+
+/// An entry of a batch that stored nothing, because an unfinished job has its unique key.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct QueueDuplicate {
+    /// Its index in the batch, from 0.
+    pub entry: u32,
+    /// The ID of that job.
+    pub message_id: u64,
+}
+
+impl QueueDuplicate {
+    /// Returns a value with its required fields. The others have their defaults.
+    #[must_use]
+    pub fn new(entry: u32, message_id: u64) -> Self {
+        Self { entry: entry, message_id: message_id }
+    }
+}
+
+pub(crate) fn decode_queue_duplicate(r: super::queue::QueueDuplicate) -> QueueDuplicate {
+    QueueDuplicate {
+        entry: r.entry,
+        message_id: r.message_id,
+    }
+}
+
+/// The result of queue.submit_many.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct QueueBatchSubmission {
+    /// The ID of the first message.
+    pub first_id: u64,
+    /// Whether the key and sequence were already used, so that nothing was stored.
+    pub duplicate: bool,
+    /// The entries that stored nothing because their unique key was taken.
+    pub duplicates: Vec<QueueDuplicate>,
+}
+
+pub(crate) fn decode_queue_batch_submission(r: super::queue::QueueEnqueueBatchReply) -> QueueBatchSubmission {
+    QueueBatchSubmission {
+        first_id: r.first_id,
+        duplicate: r.duplicate,
+        duplicates: r.duplicates.map(|one| one.into_iter().map(|one| self::decode_queue_duplicate(one)).collect::<Vec<_>>()).unwrap_or_default(),
+    }
 }
 
 /// Where a message is.
@@ -226,6 +374,258 @@ pub(crate) fn decode_queue_key_limits(r: super::queue::QueueKeyLimitsReply) -> Q
     QueueKeyLimits {
         window: crate::core::options::time(r.window, 1),
         longest_lifetime: crate::core::options::time(r.longest_lifetime, 1000),
+    }
+}
+
+/// Whether a queue's policy lets it deliver now.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum QueueGate {
+    /// Ready jobs are delivered.
+    Open,
+    /// The queue is paused.
+    Paused,
+    /// As many jobs are running as the concurrency limit allows.
+    Concurrency,
+    /// The rate limit is used up.
+    Rate,
+}
+
+fn decode_queue_gate(v: super::queue::QueueGate) -> QueueGate {
+    match v {
+        super::queue::QueueGate::Open => QueueGate::Open,
+        super::queue::QueueGate::Paused => QueueGate::Paused,
+        super::queue::QueueGate::Concurrency => QueueGate::Concurrency,
+        super::queue::QueueGate::Rate => QueueGate::Rate,
+    }
+}
+
+/// The settings of a queue. Zero stands for the default.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct QueuePolicy {
+    /// Whether nothing is delivered.
+    pub paused: bool,
+    /// The most jobs that run at once.
+    pub concurrency: u32,
+    /// The most deliveries in each rate_period.
+    pub rate: u32,
+    /// The period of the rate. It is a whole number of milliseconds and is never rounded.
+    pub rate_period: std::time::Duration,
+    /// The most deliveries at once after an idle time.
+    pub burst: u32,
+    /// The most jobs of one group that run at once.
+    pub group_concurrency: u32,
+    /// After this many failed attempts a job becomes a dead letter.
+    pub max_attempts: u32,
+    /// The backoff after a job's first failed attempt. It is a whole number of milliseconds and is never rounded.
+    pub first_backoff: std::time::Duration,
+    /// The backoff at which the doubling ends. It is a whole number of milliseconds and is never rounded.
+    pub longest_backoff: std::time::Duration,
+    /// How long the record of a completed or cancelled job stays. It is a whole number of milliseconds and is never
+    /// rounded.
+    pub keep_finished: std::time::Duration,
+    /// How long a dead letter stays. It is a whole number of milliseconds and is never rounded.
+    pub keep_dead: std::time::Duration,
+}
+
+impl QueuePolicy {
+    /// Returns a value with its required fields. The others have their defaults.
+    #[must_use]
+    pub fn new(paused: bool, concurrency: u32, rate: u32, rate_period: std::time::Duration, burst: u32, group_concurrency: u32, max_attempts: u32, first_backoff: std::time::Duration, longest_backoff: std::time::Duration, keep_finished: std::time::Duration, keep_dead: std::time::Duration) -> Self {
+        Self { paused: paused, concurrency: concurrency, rate: rate, rate_period: rate_period, burst: burst, group_concurrency: group_concurrency, max_attempts: max_attempts, first_backoff: first_backoff, longest_backoff: longest_backoff, keep_finished: keep_finished, keep_dead: keep_dead }
+    }
+}
+
+pub(crate) fn decode_queue_policy(r: super::queue::QueuePolicy) -> QueuePolicy {
+    QueuePolicy {
+        paused: r.paused,
+        concurrency: r.concurrency,
+        rate: r.rate,
+        rate_period: crate::core::options::time(r.rate_period, 1),
+        burst: r.burst,
+        group_concurrency: r.group_concurrency,
+        max_attempts: r.max_attempts,
+        first_backoff: crate::core::options::time(r.first_backoff, 1),
+        longest_backoff: crate::core::options::time(r.longest_backoff, 1),
+        keep_finished: crate::core::options::time(r.keep_finished, 1),
+        keep_dead: crate::core::options::time(r.keep_dead, 1),
+    }
+}
+
+/// The result of queue.info.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct QueueInfo {
+    /// Jobs that wait for a consumer.
+    pub ready: u64,
+    /// Jobs that wait for a delay, backoff or snooze to end.
+    pub delayed: u64,
+    /// Jobs that wait for another job with their group or unique key.
+    pub blocked: u64,
+    /// Jobs that are reserved.
+    pub running: u64,
+    /// Dead letters.
+    pub dead: u64,
+    /// Groups with a job that is due.
+    pub groups: u64,
+    /// Whether the policy lets it deliver now.
+    pub gate: QueueGate,
+    /// Its settings.
+    pub policy: QueuePolicy,
+    /// Of the groups with a blocked job, the one that has gone longest without finishing a job. The broker may leave it
+    /// unset.
+    pub held_group: Option<String>,
+    /// The ID of the first job of that group. The broker may leave it unset.
+    pub held_by: Option<u64>,
+    /// How long that has lasted, at most since the broker's start. The broker may leave it unset.
+    pub held_for: Option<std::time::Duration>,
+}
+
+pub(crate) fn decode_queue_info(r: super::queue::QueueInfoReply) -> QueueInfo {
+    QueueInfo {
+        ready: r.ready,
+        delayed: r.delayed,
+        blocked: r.blocked,
+        running: r.running,
+        dead: r.dead,
+        groups: r.groups,
+        gate: self::decode_queue_gate(r.gate),
+        policy: self::decode_queue_policy(r.policy),
+        held_group: r.held_group,
+        held_by: r.held_by,
+        held_for: r.held_for.map(|one| crate::core::options::time(one, 1)),
+    }
+}
+
+/// What has become of a job.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum QueueJobState {
+    /// The queue has no such job, or the job has finished and its record was not kept.
+    Unknown,
+    /// It waits for a consumer.
+    Ready,
+    /// It waits for its delay, backoff or snooze to end.
+    Delayed,
+    /// It waits for another job with its group or unique key.
+    Blocked,
+    /// A consumer has reserved it.
+    Running,
+    /// It is a dead letter.
+    Dead,
+    /// A consumer has completed it.
+    Completed,
+    /// It was cancelled, replaced or purged.
+    Cancelled,
+}
+
+fn decode_queue_job_state(v: super::queue::QueueJobState) -> QueueJobState {
+    match v {
+        super::queue::QueueJobState::Unknown => QueueJobState::Unknown,
+        super::queue::QueueJobState::Ready => QueueJobState::Ready,
+        super::queue::QueueJobState::Delayed => QueueJobState::Delayed,
+        super::queue::QueueJobState::Blocked => QueueJobState::Blocked,
+        super::queue::QueueJobState::Running => QueueJobState::Running,
+        super::queue::QueueJobState::Dead => QueueJobState::Dead,
+        super::queue::QueueJobState::Completed => QueueJobState::Completed,
+        super::queue::QueueJobState::Cancelled => QueueJobState::Cancelled,
+    }
+}
+
+/// A job as it was at one moment, without its body.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct QueueJobRecord {
+    /// The ID of the job.
+    pub id: u64,
+    /// What has become of it.
+    pub state: QueueJobState,
+    /// How many of its attempts have failed.
+    pub attempts: u32,
+    /// Its limit of attempts, or 0 if there is none.
+    pub max_attempts: u32,
+    /// Its priority.
+    pub priority: i32,
+    /// Its group, or empty. The limit is 4096 bytes (queue_group_bytes_max).
+    pub group: String,
+    /// Its unique key, or empty. The limit is 128 bytes (queue_unique_bytes_max).
+    pub unique: String,
+    /// Why its last failed attempt failed, or why it is a dead letter. It is empty if nothing has failed. The limit is
+    /// 1024 bytes (queue_reason_bytes_max).
+    pub last_error: String,
+    /// What the handler of a running job has last reported, or empty. The limit is 256 bytes
+    /// (queue_progress_bytes_max).
+    pub progress: String,
+    /// The result that its handler has set, or empty. The limit is 16384 bytes (queue_result_bytes_max).
+    pub result: Vec<u8>,
+    /// Whether its result was not stored because storage was full.
+    pub result_dropped: bool,
+    /// When the broker accepted it. It is truncated to milliseconds. The default is unset.
+    pub sent_at: Option<std::time::SystemTime>,
+    /// When a delayed job becomes ready. It is truncated to milliseconds. The default is unset.
+    pub ready_at: Option<std::time::SystemTime>,
+    /// When an unfinished job expires. It is truncated to milliseconds. The default is unset.
+    pub expires_at: Option<std::time::SystemTime>,
+    /// When it was completed or cancelled, or became a dead letter. It is truncated to milliseconds. The default is
+    /// unset.
+    pub finished_at: Option<std::time::SystemTime>,
+}
+
+impl QueueJobRecord {
+    /// Returns a value with its required fields. The others have their defaults.
+    #[must_use]
+    pub fn new(id: u64, state: QueueJobState, attempts: u32, max_attempts: u32, priority: i32, group: impl Into<String>, unique: impl Into<String>, last_error: impl Into<String>, progress: impl Into<String>, result: impl Into<Vec<u8>>, result_dropped: bool) -> Self {
+        Self { id: id, state: state, attempts: attempts, max_attempts: max_attempts, priority: priority, group: group.into(), unique: unique.into(), last_error: last_error.into(), progress: progress.into(), result: result.into(), result_dropped: result_dropped, sent_at: Default::default(), ready_at: Default::default(), expires_at: Default::default(), finished_at: Default::default() }
+    }
+
+    /// When the broker accepted it. It is truncated to milliseconds. The default is unset.
+    #[must_use]
+    pub fn sent_at(mut self, sent_at: std::time::SystemTime) -> Self {
+        self.sent_at = Some(sent_at);
+        self
+    }
+
+    /// When a delayed job becomes ready. It is truncated to milliseconds. The default is unset.
+    #[must_use]
+    pub fn ready_at(mut self, ready_at: std::time::SystemTime) -> Self {
+        self.ready_at = Some(ready_at);
+        self
+    }
+
+    /// When an unfinished job expires. It is truncated to milliseconds. The default is unset.
+    #[must_use]
+    pub fn expires_at(mut self, expires_at: std::time::SystemTime) -> Self {
+        self.expires_at = Some(expires_at);
+        self
+    }
+
+    /// When it was completed or cancelled, or became a dead letter. It is truncated to milliseconds. The default is
+    /// unset.
+    #[must_use]
+    pub fn finished_at(mut self, finished_at: std::time::SystemTime) -> Self {
+        self.finished_at = Some(finished_at);
+        self
+    }
+}
+
+pub(crate) fn decode_queue_job_record(r: super::queue::QueueJobRecord) -> QueueJobRecord {
+    QueueJobRecord {
+        id: r.id,
+        state: self::decode_queue_job_state(r.state),
+        attempts: r.attempts,
+        max_attempts: r.max_attempts,
+        priority: r.priority,
+        group: r.group,
+        unique: r.unique,
+        last_error: r.last_error,
+        progress: r.progress,
+        result: r.result,
+        result_dropped: r.result_dropped,
+        sent_at: r.sent_at.map(|one| crate::core::method::decode_instant(one)),
+        ready_at: r.ready_at.map(|one| crate::core::method::decode_instant(one)),
+        expires_at: r.expires_at.map(|one| crate::core::method::decode_instant(one)),
+        finished_at: r.finished_at.map(|one| crate::core::method::decode_instant(one)),
     }
 }
 
@@ -348,13 +748,41 @@ pub struct ScheduleInfo {
     pub queue: String,
     /// The policy after downtime, if there is a queue. The default is unset.
     pub missed: Option<ScheduleMissedPolicy>,
+    /// After this many failed attempts a job becomes a dead letter. The minimum is 1. The default is unset, and zero
+    /// selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    pub max_attempts: u32,
+    /// How long after it was sent a job becomes a dead letter instead of being delivered. It is a whole number of
+    /// milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is
+    /// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_control.
+    pub expires_after: std::time::Duration,
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
+    /// -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_control.
+    pub priority: i32,
+    /// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
+    /// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability job_control.
+    pub group: String,
+    /// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit
+    /// is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the
+    /// broker lacks the capability job_control.
+    pub unique: String,
+    /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
+    /// needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability job_control.
+    pub replace: bool,
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
+    /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
+    /// default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    pub keep_finished: Option<std::time::Duration>,
 }
 
 impl ScheduleInfo {
     /// Returns a value with its required fields. The others have their defaults.
     #[must_use]
     pub fn new(route: impl Into<String>, cron: impl Into<String>, payload: impl Into<Vec<u8>>, time_zone: impl Into<String>, single: bool, misses: u64, next_at: std::time::SystemTime) -> Self {
-        Self { route: route.into(), cron: cron.into(), payload: payload.into(), time_zone: time_zone.into(), single: single, misses: misses, next_at: next_at, queue: Default::default(), missed: Default::default() }
+        Self { route: route.into(), cron: cron.into(), payload: payload.into(), time_zone: time_zone.into(), single: single, misses: misses, next_at: next_at, queue: Default::default(), missed: Default::default(), max_attempts: Default::default(), expires_after: Default::default(), priority: Default::default(), group: Default::default(), unique: Default::default(), replace: Default::default(), keep_finished: Default::default() }
     }
 
     /// The queue that gets the jobs, if there is one. The limit is 4096 bytes (route_bytes_max). The default is empty.
@@ -370,6 +798,69 @@ impl ScheduleInfo {
         self.missed = Some(missed);
         self
     }
+
+    /// After this many failed attempts a job becomes a dead letter. The minimum is 1. The default is unset, and zero
+    /// selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    #[must_use]
+    pub fn max_attempts(mut self, max_attempts: u32) -> Self {
+        self.max_attempts = max_attempts;
+        self
+    }
+
+    /// How long after it was sent a job becomes a dead letter instead of being delivered. It is a whole number of
+    /// milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is
+    /// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_control.
+    #[must_use]
+    pub fn expires_after(mut self, expires_after: std::time::Duration) -> Self {
+        self.expires_after = expires_after;
+        self
+    }
+
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
+    /// -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_control.
+    #[must_use]
+    pub fn priority(mut self, priority: i32) -> Self {
+        self.priority = priority;
+        self
+    }
+
+    /// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
+    /// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability job_control.
+    #[must_use]
+    pub fn group(mut self, group: impl Into<String>) -> Self {
+        self.group = group.into();
+        self
+    }
+
+    /// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit
+    /// is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the
+    /// broker lacks the capability job_control.
+    #[must_use]
+    pub fn unique(mut self, unique: impl Into<String>) -> Self {
+        self.unique = unique.into();
+        self
+    }
+
+    /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
+    /// needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability job_control.
+    #[must_use]
+    pub fn replace(mut self, replace: bool) -> Self {
+        self.replace = replace;
+        self
+    }
+
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
+    /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
+    /// default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    #[must_use]
+    pub fn keep_finished(mut self, keep_finished: std::time::Duration) -> Self {
+        self.keep_finished = Some(keep_finished);
+        self
+    }
 }
 
 pub(crate) fn decode_schedule_info(r: super::schedule::ScheduleInfo) -> ScheduleInfo {
@@ -383,6 +874,13 @@ pub(crate) fn decode_schedule_info(r: super::schedule::ScheduleInfo) -> Schedule
         next_at: crate::core::method::decode_instant(r.next_at),
         queue: r.queue.unwrap_or_default(),
         missed: r.missed.map(|one| self::decode_schedule_missed_policy(one)),
+        max_attempts: r.max_attempts.unwrap_or_default(),
+        expires_after: r.expires_after.map(|one| crate::core::options::time(one, 1)).unwrap_or_default(),
+        priority: r.priority.unwrap_or_default(),
+        group: r.group.unwrap_or_default(),
+        unique: r.unique.unwrap_or_default(),
+        replace: r.replace.unwrap_or_default(),
+        keep_finished: r.keep_finished.map(|one| crate::core::options::time(one, 1)),
     }
 }
 
@@ -417,12 +915,19 @@ pub struct SendOptions {
     sequence: u64,
     buffered: bool,
     key_lifetime: std::time::Duration,
+    priority: i32,
+    group: String,
+    unique: String,
+    replace: bool,
+    keep_finished: Option<std::time::Duration>,
+    run_at: Option<std::time::SystemTime>,
     attachment: Option<crate::Attachment>,
 }
 
 impl SendOptions {
-    /// How long the broker holds the message back before a consumer can receive it. It is a whole number of seconds and
-    /// is never rounded. The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
+    /// How long the broker holds the message back before a consumer can receive it. It is rounded up to milliseconds.
+    /// Unless it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
+    /// (queue_delay_secs_max). The default is 0.
     #[must_use]
     pub fn delay(mut self, delay: std::time::Duration) -> Self {
         self.delay = delay;
@@ -447,9 +952,9 @@ impl SendOptions {
     }
 
     /// How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
-    /// delay, and does not interrupt a running handler. It is a whole number of seconds and is never rounded. The range
-    /// is 1 s to 31536000 s (queue_delay_secs_max). The default is unset, and zero selects it. Setting it fails with
-    /// conn.unsupported if the broker lacks the capability jobs.
+    /// delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless it is whole seconds,
+    /// it needs the broker's capability job_control. The maximum is 31536000 s (queue_delay_secs_max). The default is
+    /// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
     #[must_use]
     pub fn expires_after(mut self, expires_after: std::time::Duration) -> Self {
         self.expires_after = expires_after;
@@ -492,6 +997,59 @@ impl SendOptions {
         self
     }
 
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
+    /// -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_control.
+    #[must_use]
+    pub fn priority(mut self, priority: i32) -> Self {
+        self.priority = priority;
+        self
+    }
+
+    /// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
+    /// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability job_control.
+    #[must_use]
+    pub fn group(mut self, group: impl Into<String>) -> Self {
+        self.group = group.into();
+        self
+    }
+
+    /// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit
+    /// is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the
+    /// broker lacks the capability job_control.
+    #[must_use]
+    pub fn unique(mut self, unique: impl Into<String>) -> Self {
+        self.unique = unique.into();
+        self
+    }
+
+    /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
+    /// needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability job_control.
+    #[must_use]
+    pub fn replace(mut self, replace: bool) -> Self {
+        self.replace = replace;
+        self
+    }
+
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
+    /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
+    /// default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    #[must_use]
+    pub fn keep_finished(mut self, keep_finished: std::time::Duration) -> Self {
+        self.keep_finished = Some(keep_finished);
+        self
+    }
+
+    /// When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds.
+    /// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    #[must_use]
+    pub fn run_at(mut self, run_at: std::time::SystemTime) -> Self {
+        self.run_at = Some(run_at);
+        self
+    }
+
     /// An attachment that an upload has returned, or that was received. The default is none.
     #[must_use]
     pub fn attachment(mut self, attachment: impl Into<Option<crate::Attachment>>) -> Self {
@@ -527,12 +1085,213 @@ impl crate::QueueClient {
                 sequence: crate::core::method::unless_zero(options.sequence),
                 buffered: crate::core::method::unless_zero(options.buffered),
                 key_lifetime: crate::core::method::unless_zero(crate::core::method::encode_seconds("key_lifetime", options.key_lifetime, bounds::QUEUE_KEY_LIFETIME_SECS_MAX)?),
+                priority: crate::core::method::unless_zero(options.priority),
+                group: crate::core::method::unless_zero(options.group),
+                unique: crate::core::method::unless_zero(options.unique),
+                replace: crate::core::method::unless_zero(options.replace),
+                keep_finished: match options.keep_finished { Some(one) => Some(crate::core::options::units::<u64>("keep_finished", one, 1)?), None => None },
+                run_at: match options.run_at { Some(one) => Some(crate::core::method::encode_instant("run_at", one)?), None => None },
                 files: crate::transfer::bodies::attached(options.attachment),
                 ..Default::default()
             })
         });
         let r = crate::queue::send::ask_traced(self.0.engine(), names::operation::QUEUE_SEND, request?).await?;
         Ok(r.message_id)
+    }
+}
+
+/// The options of queue.submit.
+#[derive(Clone, Debug, Default)]
+pub struct QueueSubmitOptions {
+    delay: std::time::Duration,
+    headers: std::collections::BTreeMap<String, String>,
+    max_attempts: u32,
+    expires_after: std::time::Duration,
+    key: String,
+    sequence: u64,
+    buffered: bool,
+    key_lifetime: std::time::Duration,
+    priority: i32,
+    group: String,
+    unique: String,
+    replace: bool,
+    keep_finished: Option<std::time::Duration>,
+    run_at: Option<std::time::SystemTime>,
+    attachment: Option<crate::Attachment>,
+}
+
+impl QueueSubmitOptions {
+    /// How long the broker holds the message back before a consumer can receive it. It is rounded up to milliseconds.
+    /// Unless it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
+    /// (queue_delay_secs_max). The default is 0.
+    #[must_use]
+    pub fn delay(mut self, delay: std::time::Duration) -> Self {
+        self.delay = delay;
+        self
+    }
+
+    /// Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max). The default
+    /// is empty. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+    #[must_use]
+    pub fn headers(mut self, headers: impl IntoIterator<Item = (impl Into<String>, impl Into<String>)>) -> Self {
+        self.headers = crate::core::method::map_of(headers);
+        self
+    }
+
+    /// After this many failed attempts the message becomes a dead letter. It replaces the broker's queue_attempts_max.
+    /// The minimum is 1. The default is unset, and zero selects it. Setting it fails with conn.unsupported if the
+    /// broker lacks the capability jobs.
+    #[must_use]
+    pub fn max_attempts(mut self, max_attempts: u32) -> Self {
+        self.max_attempts = max_attempts;
+        self
+    }
+
+    /// How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
+    /// delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless it is whole seconds,
+    /// it needs the broker's capability job_control. The maximum is 31536000 s (queue_delay_secs_max). The default is
+    /// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+    #[must_use]
+    pub fn expires_after(mut self, expires_after: std::time::Duration) -> Self {
+        self.expires_after = expires_after;
+        self
+    }
+
+    /// An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns
+    /// the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty. Setting it fails with
+    /// conn.unsupported if the broker lacks the capability jobs.
+    #[must_use]
+    pub fn key(mut self, key: impl Into<String>) -> Self {
+        self.key = key.into();
+        self
+    }
+
+    /// Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is
+    /// the latest. A skipped number is rejected. The default is 0. Setting it fails with conn.unsupported if the broker
+    /// lacks the capability jobs.
+    #[must_use]
+    pub fn sequence(mut self, sequence: u64) -> Self {
+        self.sequence = sequence;
+        self
+    }
+
+    /// Return when the broker has accepted the message, before it is stored. A crash of the broker can lose it until a
+    /// sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// levels.
+    #[must_use]
+    pub fn buffered(mut self, buffered: bool) -> Self {
+        self.buffered = buffered;
+        self
+    }
+
+    /// How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key. It is a whole number
+    /// of seconds and is never rounded. The range is 1 s to 2592000 s (queue_key_lifetime_secs_max). The default is
+    /// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability workers.
+    #[must_use]
+    pub fn key_lifetime(mut self, key_lifetime: std::time::Duration) -> Self {
+        self.key_lifetime = key_lifetime;
+        self
+    }
+
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
+    /// -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_control.
+    #[must_use]
+    pub fn priority(mut self, priority: i32) -> Self {
+        self.priority = priority;
+        self
+    }
+
+    /// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
+    /// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability job_control.
+    #[must_use]
+    pub fn group(mut self, group: impl Into<String>) -> Self {
+        self.group = group.into();
+        self
+    }
+
+    /// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit
+    /// is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the
+    /// broker lacks the capability job_control.
+    #[must_use]
+    pub fn unique(mut self, unique: impl Into<String>) -> Self {
+        self.unique = unique.into();
+        self
+    }
+
+    /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
+    /// needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability job_control.
+    #[must_use]
+    pub fn replace(mut self, replace: bool) -> Self {
+        self.replace = replace;
+        self
+    }
+
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
+    /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
+    /// default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    #[must_use]
+    pub fn keep_finished(mut self, keep_finished: std::time::Duration) -> Self {
+        self.keep_finished = Some(keep_finished);
+        self
+    }
+
+    /// When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds.
+    /// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    #[must_use]
+    pub fn run_at(mut self, run_at: std::time::SystemTime) -> Self {
+        self.run_at = Some(run_at);
+        self
+    }
+
+    /// An attachment that an upload has returned, or that was received. The default is none.
+    #[must_use]
+    pub fn attachment(mut self, attachment: impl Into<Option<crate::Attachment>>) -> Self {
+        self.attachment = attachment.into();
+        self
+    }
+}
+
+impl crate::QueueClient {
+    /// Stores a message as send does, and also returns whether it was a duplicate: its idempotency key was already
+    /// used, or an unfinished job has its unique key. It fails with conn.unsupported if the broker lacks the capability
+    /// job_control.
+    ///
+    /// route: The queue.
+    ///
+    /// body: The message. The limit is the client's body_max (sdk_body_max by default).
+    ///
+    /// # Errors
+    ///
+    /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
+    /// queue.bad_request, queue.unauthorized, queue.full, queue.backend_error, queue.sequence_gap,
+    /// attachment.bad_request, attachment.not_found.
+    pub async fn submit(&self, route: impl AsRef<str>, body: impl AsRef<[u8]>, options: QueueSubmitOptions) -> Result<QueueSubmission, Error> {
+        let request = crate::core::method::checked(names::operation::QUEUE_SUBMIT, route.as_ref(), || {
+            Ok(super::queue::QueueEnqueueRequest {
+                route: route.as_ref().to_owned(),
+                body: body.as_ref().to_vec(),
+                delay: crate::core::method::unless_zero(crate::core::method::encode_seconds("delay", options.delay, bounds::QUEUE_DELAY_SECS_MAX)?),
+                headers: crate::core::method::unless_zero(options.headers.into_iter().map(|one| super::queue::QueueHeader { key: one.0, value: one.1, _extensible: () }).collect::<Vec<_>>()),
+                max_attempts: crate::core::method::unless_zero(options.max_attempts),
+                expires_after: crate::core::method::unless_zero(crate::core::method::encode_seconds("expires_after", options.expires_after, bounds::QUEUE_DELAY_SECS_MAX)?),
+                key: crate::core::method::unless_zero(options.key),
+                sequence: crate::core::method::unless_zero(options.sequence),
+                buffered: crate::core::method::unless_zero(options.buffered),
+                key_lifetime: crate::core::method::unless_zero(crate::core::method::encode_seconds("key_lifetime", options.key_lifetime, bounds::QUEUE_KEY_LIFETIME_SECS_MAX)?),
+                priority: crate::core::method::unless_zero(options.priority),
+                group: crate::core::method::unless_zero(options.group),
+                unique: crate::core::method::unless_zero(options.unique),
+                replace: crate::core::method::unless_zero(options.replace),
+                keep_finished: match options.keep_finished { Some(one) => Some(crate::core::options::units::<u64>("keep_finished", one, 1)?), None => None },
+                run_at: match options.run_at { Some(one) => Some(crate::core::method::encode_instant("run_at", one)?), None => None },
+                files: crate::transfer::bodies::attached(options.attachment),
+                ..Default::default()
+            })
+        });
+        crate::queue::send::ask_traced(self.0.engine(), names::operation::QUEUE_SUBMIT, request?).await.map(self::decode_queue_submission)
     }
 }
 
@@ -583,8 +1342,8 @@ impl SendManyOptions {
 
 impl crate::QueueClient {
     /// Stores messages in one queue, all or none, and returns once they are durable. They get consecutive IDs. Apart
-    /// from bodies above 32 KiB, they may total 4 MiB. It fails with conn.unsupported if the broker lacks the
-    /// capability jobs.
+    /// from bodies above 32 KiB, they may total 4 MiB. An entry whose unique key is taken stores nothing and leaves its
+    /// ID unused; submit_many lists those. It fails with conn.unsupported if the broker lacks the capability jobs.
     ///
     /// route: The queue.
     ///
@@ -608,6 +1367,80 @@ impl crate::QueueClient {
             })
         });
         crate::queue::send::ask_traced(self.0.engine(), names::operation::QUEUE_SEND_MANY, request?).await.map(self::decode_queue_receipt)
+    }
+}
+
+/// The options of queue.submit_many.
+#[derive(Clone, Debug, Default)]
+pub struct QueueSubmitManyOptions {
+    key: String,
+    sequence: u64,
+    buffered: bool,
+    key_lifetime: std::time::Duration,
+}
+
+impl QueueSubmitManyOptions {
+    /// An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns
+    /// the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty.
+    #[must_use]
+    pub fn key(mut self, key: impl Into<String>) -> Self {
+        self.key = key.into();
+        self
+    }
+
+    /// Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is
+    /// the latest. A skipped number is rejected. The default is 0.
+    #[must_use]
+    pub fn sequence(mut self, sequence: u64) -> Self {
+        self.sequence = sequence;
+        self
+    }
+
+    /// Return when the broker has accepted the messages, before they are stored. A crash of the broker can lose them
+    /// until a sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability levels.
+    #[must_use]
+    pub fn buffered(mut self, buffered: bool) -> Self {
+        self.buffered = buffered;
+        self
+    }
+
+    /// How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key. It is a whole number
+    /// of seconds and is never rounded. The range is 1 s to 2592000 s (queue_key_lifetime_secs_max). The default is
+    /// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability workers.
+    #[must_use]
+    pub fn key_lifetime(mut self, key_lifetime: std::time::Duration) -> Self {
+        self.key_lifetime = key_lifetime;
+        self
+    }
+}
+
+impl crate::QueueClient {
+    /// Stores messages as send_many does, and also lists the entries whose unique key was taken. It fails with
+    /// conn.unsupported if the broker lacks the capability job_control.
+    ///
+    /// route: The queue.
+    ///
+    /// entries: The messages, at least one. It holds at most 1024 items (queue_batch_max).
+    ///
+    /// # Errors
+    ///
+    /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
+    /// queue.bad_request, queue.unauthorized, queue.full, queue.backend_error, queue.sequence_gap,
+    /// attachment.bad_request, attachment.not_found.
+    pub async fn submit_many(&self, route: impl AsRef<str>, entries: impl IntoIterator<Item = QueueEntry>, options: QueueSubmitManyOptions) -> Result<QueueBatchSubmission, Error> {
+        let request = crate::core::method::checked(names::operation::QUEUE_SUBMIT_MANY, route.as_ref(), || {
+            Ok(super::queue::QueueEnqueueBatchRequest {
+                route: route.as_ref().to_owned(),
+                entries: crate::core::method::encode_items(Vec::from_iter(entries), |one| Ok(self::encode_queue_entry(one)?))?,
+                key: crate::core::method::unless_zero(options.key),
+                sequence: crate::core::method::unless_zero(options.sequence),
+                buffered: crate::core::method::unless_zero(options.buffered),
+                key_lifetime: crate::core::method::unless_zero(crate::core::method::encode_seconds("key_lifetime", options.key_lifetime, bounds::QUEUE_KEY_LIFETIME_SECS_MAX)?),
+                ..Default::default()
+            })
+        });
+        crate::queue::send::ask_traced(self.0.engine(), names::operation::QUEUE_SUBMIT_MANY, request?).await.map(self::decode_queue_batch_submission)
     }
 }
 
@@ -667,12 +1500,22 @@ impl crate::QueueClient {
 /// The options of queue.cancel.
 #[derive(Clone, Debug, Default)]
 pub struct QueueCancelOptions {
-    _private: (),
+    force: bool,
+}
+
+impl QueueCancelOptions {
+    /// Also remove a reserved message. Its handler is cancelled at its next renewal. The default is false. Setting it
+    /// fails with conn.unsupported if the broker lacks the capability job_control.
+    #[must_use]
+    pub fn force(mut self, force: bool) -> Self {
+        self.force = force;
+        self
+    }
 }
 
 impl crate::QueueClient {
-    /// Removes a message that is ready or delayed, and returns once that is durable. A reserved message or a dead
-    /// letter is left as it is, and the call fails. It fails with conn.unsupported if the broker lacks the capability
+    /// Removes a message that is waiting, and returns once that is durable. A dead letter, and without force a reserved
+    /// message, is left as it is, and the call fails. It fails with conn.unsupported if the broker lacks the capability
     /// jobs.
     ///
     /// route: The queue.
@@ -684,11 +1527,12 @@ impl crate::QueueClient {
     /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
     /// queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found, queue.message_not_waiting,
     /// queue.backend_error.
-    pub async fn cancel(&self, route: impl AsRef<str>, message_id: u64, _options: QueueCancelOptions) -> Result<(), Error> {
+    pub async fn cancel(&self, route: impl AsRef<str>, message_id: u64, options: QueueCancelOptions) -> Result<(), Error> {
         let request = crate::core::method::checked(names::operation::QUEUE_CANCEL, route.as_ref(), || {
             Ok(super::queue::QueueRemoveRequest {
                 route: route.as_ref().to_owned(),
                 message_id: message_id,
+                force: crate::core::method::unless_zero(options.force),
                 ..Default::default()
             })
         });
@@ -753,6 +1597,269 @@ impl crate::QueueClient {
             })
         });
         crate::core::method::ask(&self.0, names::operation::QUEUE_KEY_LIMITS, &request?).await.map(self::decode_queue_key_limits)
+    }
+}
+
+/// The options of queue.configure.
+#[derive(Clone, Debug, Default)]
+pub struct QueueConfigureOptions {
+    paused: Option<bool>,
+    concurrency: Option<u32>,
+    rate: Option<u32>,
+    rate_period: Option<std::time::Duration>,
+    burst: Option<u32>,
+    group_concurrency: Option<u32>,
+    max_attempts: Option<u32>,
+    first_backoff: Option<std::time::Duration>,
+    longest_backoff: Option<std::time::Duration>,
+    keep_finished: Option<std::time::Duration>,
+    keep_dead: Option<std::time::Duration>,
+}
+
+impl QueueConfigureOptions {
+    /// Whether nothing is delivered. Sending, running jobs and expiry go on. The default is unset.
+    #[must_use]
+    pub fn paused(mut self, paused: bool) -> Self {
+        self.paused = Some(paused);
+        self
+    }
+
+    /// The most jobs that run at once across all consumers, or 0 for no limit. The default is unset.
+    #[must_use]
+    pub fn concurrency(mut self, concurrency: u32) -> Self {
+        self.concurrency = Some(concurrency);
+        self
+    }
+
+    /// The most deliveries in each rate_period across all consumers, or 0 for no limit. The maximum is 1000000
+    /// (queue_rate_max). The default is unset.
+    #[must_use]
+    pub fn rate(mut self, rate: u32) -> Self {
+        self.rate = Some(rate);
+        self
+    }
+
+    /// The period of the rate, or 0 for one second. It is a whole number of milliseconds and is never rounded. The
+    /// maximum is 3600000 ms (queue_rate_period_ms_max). The default is unset.
+    #[must_use]
+    pub fn rate_period(mut self, rate_period: std::time::Duration) -> Self {
+        self.rate_period = Some(rate_period);
+        self
+    }
+
+    /// The most deliveries at once after an idle time, or 0 for those of 100 ms and at least one. The maximum is
+    /// 1000000 (queue_rate_max). The default is unset.
+    #[must_use]
+    pub fn burst(mut self, burst: u32) -> Self {
+        self.burst = Some(burst);
+        self
+    }
+
+    /// The most jobs of one group that run at once, or 0 for one. Only one keeps their order. The default is unset.
+    #[must_use]
+    pub fn group_concurrency(mut self, group_concurrency: u32) -> Self {
+        self.group_concurrency = Some(group_concurrency);
+        self
+    }
+
+    /// After this many failed attempts a job without a limit of its own becomes a dead letter, or 0 for the broker's
+    /// queue_attempts_max. The default is unset.
+    #[must_use]
+    pub fn max_attempts(mut self, max_attempts: u32) -> Self {
+        self.max_attempts = Some(max_attempts);
+        self
+    }
+
+    /// The backoff after a job's first failed attempt, or 0 for the broker's queue_backoff_first_ms. It is a whole
+    /// number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_retry_delay_ms_max). The
+    /// default is unset.
+    #[must_use]
+    pub fn first_backoff(mut self, first_backoff: std::time::Duration) -> Self {
+        self.first_backoff = Some(first_backoff);
+        self
+    }
+
+    /// The backoff at which the doubling ends, or 0 for the broker's queue_backoff_max_ms or first_backoff, whichever
+    /// is longer. It is a whole number of milliseconds and is never rounded. The maximum is 31536000000 ms
+    /// (queue_retry_delay_ms_max). The default is unset.
+    #[must_use]
+    pub fn longest_backoff(mut self, longest_backoff: std::time::Duration) -> Self {
+        self.longest_backoff = Some(longest_backoff);
+        self
+    }
+
+    /// How long the record of a completed or cancelled job stays, or 0 for no record. It is a whole number of
+    /// milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
+    #[must_use]
+    pub fn keep_finished(mut self, keep_finished: std::time::Duration) -> Self {
+        self.keep_finished = Some(keep_finished);
+        self
+    }
+
+    /// How long a dead letter stays, or 0 for ever. It is a whole number of milliseconds and is never rounded. The
+    /// maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
+    #[must_use]
+    pub fn keep_dead(mut self, keep_dead: std::time::Duration) -> Self {
+        self.keep_dead = Some(keep_dead);
+        self
+    }
+}
+
+impl crate::QueueClient {
+    /// Changes the given settings of a queue's policy, keeps the others, and returns once that is durable. Zero resets
+    /// a setting to its default. The policy holds for all consumers, and outlasts the empty queue. It needs the grant
+    /// #\*. It fails with conn.unsupported if the broker lacks the capability job_control.
+    ///
+    /// route: The queue. It need not exist.
+    ///
+    /// # Errors
+    ///
+    /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
+    /// queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+    pub async fn configure(&self, route: impl AsRef<str>, options: QueueConfigureOptions) -> Result<(), Error> {
+        let request = crate::core::method::checked(names::operation::QUEUE_CONFIGURE, route.as_ref(), || {
+            Ok(super::queue::QueueConfigureRequest {
+                route: route.as_ref().to_owned(),
+                paused: options.paused,
+                concurrency: options.concurrency,
+                rate: options.rate,
+                rate_period: match options.rate_period { Some(one) => Some(crate::core::options::units::<u64>("rate_period", one, 1)?), None => None },
+                burst: options.burst,
+                group_concurrency: options.group_concurrency,
+                max_attempts: options.max_attempts,
+                first_backoff: match options.first_backoff { Some(one) => Some(crate::core::options::units::<u64>("first_backoff", one, 1)?), None => None },
+                longest_backoff: match options.longest_backoff { Some(one) => Some(crate::core::options::units::<u64>("longest_backoff", one, 1)?), None => None },
+                keep_finished: match options.keep_finished { Some(one) => Some(crate::core::options::units::<u64>("keep_finished", one, 1)?), None => None },
+                keep_dead: match options.keep_dead { Some(one) => Some(crate::core::options::units::<u64>("keep_dead", one, 1)?), None => None },
+                ..Default::default()
+            })
+        });
+        crate::core::method::ask(&self.0, names::operation::QUEUE_CONFIGURE, &request?).await.map(|_| ())
+    }
+}
+
+/// The options of queue.info.
+#[derive(Clone, Debug, Default)]
+pub struct QueueInfoOptions {
+    _private: (),
+}
+
+impl crate::QueueClient {
+    /// Returns the counts and the policy of a queue, and what holds it up. An unknown queue is empty. It fails with
+    /// conn.unsupported if the broker lacks the capability job_control.
+    ///
+    /// route: The queue.
+    ///
+    /// # Errors
+    ///
+    /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
+    /// queue.bad_request, queue.unauthorized, queue.full.
+    pub async fn info(&self, route: impl AsRef<str>, _options: QueueInfoOptions) -> Result<QueueInfo, Error> {
+        let request = crate::core::method::checked(names::operation::QUEUE_INFO, route.as_ref(), || {
+            Ok(super::queue::QueueInfoRequest {
+                route: route.as_ref().to_owned(),
+                ..Default::default()
+            })
+        });
+        crate::core::method::ask(&self.0, names::operation::QUEUE_INFO, &request?).await.map(self::decode_queue_info)
+    }
+}
+
+/// The options of queue.purge.
+#[derive(Clone, Debug, Default)]
+pub struct QueuePurgeOptions {
+    _private: (),
+}
+
+impl crate::QueueClient {
+    /// Removes the jobs of a queue in every state, and the records of its finished jobs. It returns the number of jobs
+    /// once that is durable. The policy stays. It needs the grant #\*. It fails with conn.unsupported if the broker
+    /// lacks the capability job_control.
+    ///
+    /// route: The queue.
+    ///
+    /// # Errors
+    ///
+    /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
+    /// queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+    pub async fn purge(&self, route: impl AsRef<str>, _options: QueuePurgeOptions) -> Result<u64, Error> {
+        let request = crate::core::method::checked(names::operation::QUEUE_PURGE, route.as_ref(), || {
+            Ok(super::queue::QueuePurgeRequest {
+                route: route.as_ref().to_owned(),
+                ..Default::default()
+            })
+        });
+        let r = crate::core::method::ask(&self.0, names::operation::QUEUE_PURGE, &request?).await?;
+        Ok(r.count)
+    }
+}
+
+/// The options of queue.get.
+#[derive(Clone, Debug, Default)]
+pub struct QueueGetOptions {
+    _private: (),
+}
+
+impl crate::QueueClient {
+    /// Returns the state, progress and result of a job. A completed or cancelled job is unknown unless it or its queue
+    /// has keep_finished. It needs write access. It fails with conn.unsupported if the broker lacks the capability
+    /// job_control.
+    ///
+    /// route: The queue.
+    ///
+    /// message_id: The ID that sending returned.
+    ///
+    /// # Errors
+    ///
+    /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
+    /// queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
+    pub async fn get(&self, route: impl AsRef<str>, message_id: u64, _options: QueueGetOptions) -> Result<QueueJobRecord, Error> {
+        let request = crate::core::method::checked(names::operation::QUEUE_GET, route.as_ref(), || {
+            Ok(super::queue::QueueGetRequest {
+                route: route.as_ref().to_owned(),
+                message_id: message_id,
+                ..Default::default()
+            })
+        });
+        let r = crate::core::method::ask(&self.0, names::operation::QUEUE_GET, &request?).await?;
+        Ok(self::decode_queue_job_record(r.record))
+    }
+}
+
+/// The options of queue.wait.
+#[derive(Clone, Debug, Default)]
+pub struct QueueWaitOptions {
+    _private: (),
+}
+
+impl crate::QueueClient {
+    /// Waits until a job is completed, cancelled, dead or unknown, and returns its record. When the time is over, it
+    /// returns the record in its present state. Use keep_finished, or a job that finishes before the call is unknown.
+    /// It needs write access. Its time limit grows by wait, and cancelling it ends the wait in the broker. It fails
+    /// with conn.unsupported if the broker lacks the capability job_control.
+    ///
+    /// route: The queue.
+    ///
+    /// message_id: The ID that sending returned.
+    ///
+    /// wait: How long to wait. It is a whole number of milliseconds and is never rounded. The maximum is 86400000 ms
+    /// (queue_job_wait_ms_max).
+    ///
+    /// # Errors
+    ///
+    /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
+    /// queue.bad_request, queue.unauthorized, queue.full, request.cancelled, storage.corrupt.
+    pub async fn wait(&self, route: impl AsRef<str>, message_id: u64, wait: std::time::Duration, _options: QueueWaitOptions) -> Result<QueueJobRecord, Error> {
+        let request = crate::core::method::checked(names::operation::QUEUE_WAIT, route.as_ref(), || {
+            Ok(super::queue::QueueWaitRequest {
+                route: route.as_ref().to_owned(),
+                message_id: message_id,
+                wait: crate::core::options::units::<u64>("wait", wait, 1)?,
+                ..Default::default()
+            })
+        });
+        let r = crate::core::method::ask(&self.0, names::operation::QUEUE_WAIT, &request?).await?;
+        Ok(self::decode_queue_job_record(r.record))
     }
 }
 
@@ -922,6 +2029,13 @@ pub struct DefineOptions {
     missed: Option<ScheduleMissedPolicy>,
     time_zone: String,
     single: bool,
+    max_attempts: u32,
+    expires_after: std::time::Duration,
+    priority: i32,
+    group: String,
+    unique: String,
+    replace: bool,
+    keep_finished: Option<std::time::Duration>,
 }
 
 impl DefineOptions {
@@ -956,14 +2070,78 @@ impl DefineOptions {
         self.single = single;
         self
     }
+
+    /// After this many failed attempts a job becomes a dead letter. The minimum is 1. The default is unset, and zero
+    /// selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    #[must_use]
+    pub fn max_attempts(mut self, max_attempts: u32) -> Self {
+        self.max_attempts = max_attempts;
+        self
+    }
+
+    /// How long after it was sent a job becomes a dead letter instead of being delivered. It is a whole number of
+    /// milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is
+    /// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_control.
+    #[must_use]
+    pub fn expires_after(mut self, expires_after: std::time::Duration) -> Self {
+        self.expires_after = expires_after;
+        self
+    }
+
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
+    /// -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_control.
+    #[must_use]
+    pub fn priority(mut self, priority: i32) -> Self {
+        self.priority = priority;
+        self
+    }
+
+    /// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
+    /// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability job_control.
+    #[must_use]
+    pub fn group(mut self, group: impl Into<String>) -> Self {
+        self.group = group.into();
+        self
+    }
+
+    /// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit
+    /// is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the
+    /// broker lacks the capability job_control.
+    #[must_use]
+    pub fn unique(mut self, unique: impl Into<String>) -> Self {
+        self.unique = unique.into();
+        self
+    }
+
+    /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
+    /// needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability job_control.
+    #[must_use]
+    pub fn replace(mut self, replace: bool) -> Self {
+        self.replace = replace;
+        self
+    }
+
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
+    /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
+    /// default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    #[must_use]
+    pub fn keep_finished(mut self, keep_finished: std::time::Duration) -> Self {
+        self.keep_finished = Some(keep_finished);
+        self
+    }
 }
 
 impl crate::ScheduleClient {
     /// Stores a definition, replacing any with the same route. With a queue, each occurrence becomes one message in
     /// that queue or counts as missed, even across crashes. The message has the payload as its body, and the headers
     /// fitz-schedule (the route) and fitz-due (the due time, in RFC 3339). Without a queue, occurrences go to live
-    /// subscribers at most once. Defining a schedule again with the same times loses and repeats nothing. It fails with
-    /// conn.unsupported if the broker lacks the capability schedule_jobs.
+    /// subscribers at most once. Defining a schedule again with the same times loses and repeats nothing. The options
+    /// of a job need a queue. With unique, an occurrence counts as missed while the job of an earlier one is
+    /// unfinished. It fails with conn.unsupported if the broker lacks the capability schedule_jobs.
     ///
     /// route: The identity of the definition, such as schedule://acme/ops/report/run.
     ///
@@ -988,6 +2166,13 @@ impl crate::ScheduleClient {
                 missed: match options.missed { Some(one) => Some(self::encode_schedule_missed_policy(one)), None => None },
                 time_zone: crate::core::method::unless_zero(options.time_zone),
                 single: crate::core::method::unless_zero(options.single),
+                max_attempts: crate::core::method::unless_zero(options.max_attempts),
+                expires_after: crate::core::method::unless_zero(crate::core::options::units::<u64>("expires_after", options.expires_after, 1)?),
+                priority: crate::core::method::unless_zero(options.priority),
+                group: crate::core::method::unless_zero(options.group),
+                unique: crate::core::method::unless_zero(options.unique),
+                replace: crate::core::method::unless_zero(options.replace),
+                keep_finished: match options.keep_finished { Some(one) => Some(crate::core::options::units::<u64>("keep_finished", one, 1)?), None => None },
                 ..Default::default()
             })
         });
@@ -1033,6 +2218,14 @@ pub(crate) fn send_part(entry: super::queue::QueueEntry) -> super::commit::Commi
         headers: entry.headers.map(|one| one.into_iter().map(|one| super::commit::CommitHeader { key: one.key, value: one.value, ..Default::default() }).collect()),
         max_attempts: entry.max_attempts,
         expires_after: entry.expires_after,
+        priority: entry.priority,
+        group: entry.group,
+        unique: entry.unique,
+        replace: entry.replace,
+        keep_finished: entry.keep_finished,
+        run_at: entry.run_at,
+        delay_fraction: entry.delay_fraction,
+        expires_after_fraction: entry.expires_after_fraction,
         ..Default::default()
     }
 }

@@ -159,16 +159,30 @@ pub mod operation {
     pub const LEASE_QUERY: &str = "lease.query";
     /// Store one message.
     pub const QUEUE_SEND: &str = "queue.send";
+    /// Store one message.
+    pub const QUEUE_SUBMIT: &str = "queue.submit";
     /// Store several messages in one queue, all or none.
     pub const QUEUE_SEND_MANY: &str = "queue.send_many";
+    /// Store several messages in one queue, all or none.
+    pub const QUEUE_SUBMIT_MANY: &str = "queue.submit_many";
     /// Read one page of a queue's messages without reserving them.
     pub const QUEUE_PEEK: &str = "queue.peek";
-    /// Remove a message that is ready or delayed.
+    /// Remove a message that is waiting, or with force one that is reserved.
     pub const QUEUE_CANCEL: &str = "queue.cancel";
     /// Read the body of one message, in any state.
     pub const QUEUE_READ_BODY: &str = "queue.read_body";
     /// Read how long the broker remembers idempotency keys.
     pub const QUEUE_KEY_LIMITS: &str = "queue.key_limits";
+    /// Change the settings of a queue's policy that are given.
+    pub const QUEUE_CONFIGURE: &str = "queue.configure";
+    /// Read the policy and the counts of a queue.
+    pub const QUEUE_INFO: &str = "queue.info";
+    /// Remove every message and every record of a queue.
+    pub const QUEUE_PURGE: &str = "queue.purge";
+    /// Read the record of a job.
+    pub const QUEUE_GET: &str = "queue.get";
+    /// Read the record of a job once it has finished.
+    pub const QUEUE_WAIT: &str = "queue.wait";
     /// Remove a resource with all its records.
     pub const STREAM_DELETE: &str = "stream.delete";
     /// Find the position of the end, or of a time.

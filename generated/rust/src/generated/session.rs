@@ -71,7 +71,9 @@ pub mod capability {
     pub const TICKETS: u64 = 1 << 26;
     /// TOKEN_NEEDED and NEW_TOKEN, with which an open session gets a new JWT.
     pub const TOKEN_REFRESH: u64 = 1 << 27;
-    pub static NAMES: &[(&str, u64)] = &[("correlation", CORRELATION), ("session_metadata", SESSION_METADATA), ("kv_scan_exclusive", KV_SCAN_EXCLUSIVE), ("rpc_cancellation", RPC_CANCELLATION), ("lifecycle", LIFECYCLE), ("live_inventory", LIVE_INVENTORY), ("transfer", TRANSFER), ("jobs", JOBS), ("schedule_jobs", SCHEDULE_JOBS), ("slow_handlers", SLOW_HANDLERS), ("one_request", ONE_REQUEST), ("commits", COMMITS), ("levels", LEVELS), ("workers", WORKERS), ("tickets", TICKETS), ("token_refresh", TOKEN_REFRESH)];
+    /// Policies of queues; priorities, groups, unique keys and records of jobs; delays in milliseconds.
+    pub const JOB_CONTROL: u64 = 1 << 28;
+    pub static NAMES: &[(&str, u64)] = &[("correlation", CORRELATION), ("session_metadata", SESSION_METADATA), ("kv_scan_exclusive", KV_SCAN_EXCLUSIVE), ("rpc_cancellation", RPC_CANCELLATION), ("lifecycle", LIFECYCLE), ("live_inventory", LIVE_INVENTORY), ("transfer", TRANSFER), ("jobs", JOBS), ("schedule_jobs", SCHEDULE_JOBS), ("slow_handlers", SLOW_HANDLERS), ("one_request", ONE_REQUEST), ("commits", COMMITS), ("levels", LEVELS), ("workers", WORKERS), ("tickets", TICKETS), ("token_refresh", TOKEN_REFRESH), ("job_control", JOB_CONTROL)];
 }
 
 /// First byte of a coded envelope.

@@ -567,6 +567,36 @@ export const queueKeyLifetimeSecsMax = 2592000;
 /** Idempotency keys with a lifetime, per family. */
 export const queueLongKeysMax = 1000000;
 
+/** Bytes, per group of a job. */
+export const queueGroupBytesMax = 4096;
+
+/** Bytes, per unique key of a job. */
+export const queueUniqueBytesMax = 128;
+
+/** Bytes, per result of a job. */
+export const queueResultBytesMax = 16384;
+
+/** Bytes, per progress of a reservation. */
+export const queueProgressBytesMax = 256;
+
+/** Ms, per keep_finished, keep_dead and the expires_after of a schedule. */
+export const queueKeepMsMax = 31536000000;
+
+/** Records of finished jobs, per family. */
+export const queueRecordsMax = 1000000;
+
+/** Deliveries, per rate and burst of a queue. */
+export const queueRateMax = 1000000;
+
+/** Ms, per period of a queue's rate. */
+export const queueRatePeriodMsMax = 3600000;
+
+/** Ms, per 222. */
+export const queueJobWaitMsMax = 86400000;
+
+/** Parked WAIT requests, per session. */
+export const queueJobWaitsPerSessionMax = 1024;
+
 /** Ms, per stored reservation, from its last renewal. */
 export const queueResumeMs = 30000;
 
@@ -843,7 +873,7 @@ export const streamRetentionBytesPerSec = 67108864;
 /** Bytes, per 700, 706, 708. */
 export const scheduleCronBytesMax = 256;
 
-/** Bytes, route + cron + payload + queue, per 700, 706, 708. */
+/** Bytes, route + cron + payload + queue + group + unique, per 700, 706, 708. */
 export const scheduleEntryBytesMax = 61000;
 
 /** Entries, per 706. */

@@ -7,7 +7,19 @@ import { queue as $queue } from '../queue.js';
 import { schedule as $schedule } from '../schedule.js';
 import { stream as $stream } from '../stream.js';
 import type { LeaseInfo } from './lease_methods.js';
-import type { QueueEntry, QueueKeyLimits, QueueMessageInfo, QueueMessageState, QueueReceipt } from './queue_methods.js';
+import type {
+  QueueBatchSubmission,
+  QueueDuplicate,
+  QueueEntry,
+  QueueInfo,
+  QueueJobRecord,
+  QueueKeyLimits,
+  QueueMessageInfo,
+  QueueMessageState,
+  QueuePolicy,
+  QueueReceipt,
+  QueueSubmission,
+} from './queue_methods.js';
 import type { ScheduleEntry, ScheduleInfo, ScheduleMissedPolicy, ScheduleReceipt } from './schedule_methods.js';
 import type { StreamLocation } from './stream_methods.js';
 
@@ -22,11 +34,17 @@ export async function callNamed(client: Client, name: string, v: Values, signal:
     return showLeaseInfo(await client.lease.query(v['route'] as string, { signal }));
   }
   if (name === 'queue.send') {
-    const r = await $queue(client).send(v['route'] as string, new TextEncoder().encode(String(v['body'])), { ...(Object.hasOwn(v, 'delay') ? { delayMs: Number(v['delay']) } : {}), ...(Object.hasOwn(v, 'headers') ? { headers: v['headers'] as Readonly<Record<string, string>> } : {}), ...(Object.hasOwn(v, 'max_attempts') ? { maxAttempts: Number(v['max_attempts']) } : {}), ...(Object.hasOwn(v, 'expires_after') ? { expiresAfterMs: Number(v['expires_after']) } : {}), ...(Object.hasOwn(v, 'key') ? { key: v['key'] as string } : {}), ...(Object.hasOwn(v, 'sequence') ? { sequence: BigInt(String(v['sequence'])) } : {}), ...(Object.hasOwn(v, 'buffered') ? { buffered: v['buffered'] === 'true' } : {}), ...(Object.hasOwn(v, 'key_lifetime') ? { keyLifetimeMs: Number(v['key_lifetime']) } : {}), signal });
+    const r = await $queue(client).send(v['route'] as string, new TextEncoder().encode(String(v['body'])), { ...(Object.hasOwn(v, 'delay') ? { delayMs: Number(v['delay']) } : {}), ...(Object.hasOwn(v, 'headers') ? { headers: v['headers'] as Readonly<Record<string, string>> } : {}), ...(Object.hasOwn(v, 'max_attempts') ? { maxAttempts: Number(v['max_attempts']) } : {}), ...(Object.hasOwn(v, 'expires_after') ? { expiresAfterMs: Number(v['expires_after']) } : {}), ...(Object.hasOwn(v, 'key') ? { key: v['key'] as string } : {}), ...(Object.hasOwn(v, 'sequence') ? { sequence: BigInt(String(v['sequence'])) } : {}), ...(Object.hasOwn(v, 'buffered') ? { buffered: v['buffered'] === 'true' } : {}), ...(Object.hasOwn(v, 'key_lifetime') ? { keyLifetimeMs: Number(v['key_lifetime']) } : {}), ...(Object.hasOwn(v, 'priority') ? { priority: Number(v['priority']) } : {}), ...(Object.hasOwn(v, 'group') ? { group: v['group'] as string } : {}), ...(Object.hasOwn(v, 'unique') ? { unique: v['unique'] as string } : {}), ...(Object.hasOwn(v, 'replace') ? { replace: v['replace'] === 'true' } : {}), ...(Object.hasOwn(v, 'keep_finished') ? { keepFinishedMs: Number(v['keep_finished']) } : {}), ...(Object.hasOwn(v, 'run_at') ? { runAt: new Date(Number(v['run_at'])) } : {}), signal });
     return String(r);
+  }
+  if (name === 'queue.submit') {
+    return showQueueSubmission(await $queue(client).submit(v['route'] as string, new TextEncoder().encode(String(v['body'])), { ...(Object.hasOwn(v, 'delay') ? { delayMs: Number(v['delay']) } : {}), ...(Object.hasOwn(v, 'headers') ? { headers: v['headers'] as Readonly<Record<string, string>> } : {}), ...(Object.hasOwn(v, 'max_attempts') ? { maxAttempts: Number(v['max_attempts']) } : {}), ...(Object.hasOwn(v, 'expires_after') ? { expiresAfterMs: Number(v['expires_after']) } : {}), ...(Object.hasOwn(v, 'key') ? { key: v['key'] as string } : {}), ...(Object.hasOwn(v, 'sequence') ? { sequence: BigInt(String(v['sequence'])) } : {}), ...(Object.hasOwn(v, 'buffered') ? { buffered: v['buffered'] === 'true' } : {}), ...(Object.hasOwn(v, 'key_lifetime') ? { keyLifetimeMs: Number(v['key_lifetime']) } : {}), ...(Object.hasOwn(v, 'priority') ? { priority: Number(v['priority']) } : {}), ...(Object.hasOwn(v, 'group') ? { group: v['group'] as string } : {}), ...(Object.hasOwn(v, 'unique') ? { unique: v['unique'] as string } : {}), ...(Object.hasOwn(v, 'replace') ? { replace: v['replace'] === 'true' } : {}), ...(Object.hasOwn(v, 'keep_finished') ? { keepFinishedMs: Number(v['keep_finished']) } : {}), ...(Object.hasOwn(v, 'run_at') ? { runAt: new Date(Number(v['run_at'])) } : {}), signal }));
   }
   if (name === 'queue.send_many') {
     return showQueueReceipt(await $queue(client).sendMany(v['route'] as string, (v['entries'] as unknown[]).map((one) => parseQueueEntry(one as Values)), { ...(Object.hasOwn(v, 'key') ? { key: v['key'] as string } : {}), ...(Object.hasOwn(v, 'sequence') ? { sequence: BigInt(String(v['sequence'])) } : {}), ...(Object.hasOwn(v, 'buffered') ? { buffered: v['buffered'] === 'true' } : {}), ...(Object.hasOwn(v, 'key_lifetime') ? { keyLifetimeMs: Number(v['key_lifetime']) } : {}), signal }));
+  }
+  if (name === 'queue.submit_many') {
+    return showQueueBatchSubmission(await $queue(client).submitMany(v['route'] as string, (v['entries'] as unknown[]).map((one) => parseQueueEntry(one as Values)), { ...(Object.hasOwn(v, 'key') ? { key: v['key'] as string } : {}), ...(Object.hasOwn(v, 'sequence') ? { sequence: BigInt(String(v['sequence'])) } : {}), ...(Object.hasOwn(v, 'buffered') ? { buffered: v['buffered'] === 'true' } : {}), ...(Object.hasOwn(v, 'key_lifetime') ? { keyLifetimeMs: Number(v['key_lifetime']) } : {}), signal }));
   }
   if (name === 'queue.peek') {
     const all: unknown[] = [];
@@ -34,7 +52,7 @@ export async function callNamed(client: Client, name: string, v: Values, signal:
     return all;
   }
   if (name === 'queue.cancel') {
-    await $queue(client).cancel(v['route'] as string, BigInt(String(v['message_id'])), { signal });
+    await $queue(client).cancel(v['route'] as string, BigInt(String(v['message_id'])), { ...(Object.hasOwn(v, 'force') ? { force: v['force'] === 'true' } : {}), signal });
     return null;
   }
   if (name === 'queue.read_body') {
@@ -43,6 +61,25 @@ export async function callNamed(client: Client, name: string, v: Values, signal:
   }
   if (name === 'queue.key_limits') {
     return showQueueKeyLimits(await $queue(client).keyLimits(v['route'] as string, { signal }));
+  }
+  if (name === 'queue.configure') {
+    await $queue(client).configure(v['route'] as string, { ...(Object.hasOwn(v, 'paused') ? { paused: v['paused'] === 'true' } : {}), ...(Object.hasOwn(v, 'concurrency') ? { concurrency: Number(v['concurrency']) } : {}), ...(Object.hasOwn(v, 'rate') ? { rate: Number(v['rate']) } : {}), ...(Object.hasOwn(v, 'rate_period') ? { ratePeriodMs: Number(v['rate_period']) } : {}), ...(Object.hasOwn(v, 'burst') ? { burst: Number(v['burst']) } : {}), ...(Object.hasOwn(v, 'group_concurrency') ? { groupConcurrency: Number(v['group_concurrency']) } : {}), ...(Object.hasOwn(v, 'max_attempts') ? { maxAttempts: Number(v['max_attempts']) } : {}), ...(Object.hasOwn(v, 'first_backoff') ? { firstBackoffMs: Number(v['first_backoff']) } : {}), ...(Object.hasOwn(v, 'longest_backoff') ? { longestBackoffMs: Number(v['longest_backoff']) } : {}), ...(Object.hasOwn(v, 'keep_finished') ? { keepFinishedMs: Number(v['keep_finished']) } : {}), ...(Object.hasOwn(v, 'keep_dead') ? { keepDeadMs: Number(v['keep_dead']) } : {}), signal });
+    return null;
+  }
+  if (name === 'queue.info') {
+    return showQueueInfo(await $queue(client).info(v['route'] as string, { signal }));
+  }
+  if (name === 'queue.purge') {
+    const r = await $queue(client).purge(v['route'] as string, { signal });
+    return String(r);
+  }
+  if (name === 'queue.get') {
+    const r = await $queue(client).get(v['route'] as string, BigInt(String(v['message_id'])), { signal });
+    return showQueueJobRecord(r);
+  }
+  if (name === 'queue.wait') {
+    const r = await $queue(client).wait(v['route'] as string, BigInt(String(v['message_id'])), Number(v['wait']), { signal });
+    return showQueueJobRecord(r);
   }
   if (name === 'stream.delete') {
     await $stream(client).delete(v['route'] as string, { signal });
@@ -69,7 +106,7 @@ export async function callNamed(client: Client, name: string, v: Values, signal:
     return all;
   }
   if (name === 'schedule.define') {
-    return showScheduleReceipt(await $schedule(client).define(v['route'] as string, v['cron'] as string, new TextEncoder().encode(String(v['payload'])), { ...(Object.hasOwn(v, 'queue') ? { queue: v['queue'] as string } : {}), ...(Object.hasOwn(v, 'missed') ? { missed: v['missed'] as ScheduleMissedPolicy } : {}), ...(Object.hasOwn(v, 'time_zone') ? { timeZone: v['time_zone'] as string } : {}), ...(Object.hasOwn(v, 'single') ? { single: v['single'] === 'true' } : {}), signal }));
+    return showScheduleReceipt(await $schedule(client).define(v['route'] as string, v['cron'] as string, new TextEncoder().encode(String(v['payload'])), { ...(Object.hasOwn(v, 'queue') ? { queue: v['queue'] as string } : {}), ...(Object.hasOwn(v, 'missed') ? { missed: v['missed'] as ScheduleMissedPolicy } : {}), ...(Object.hasOwn(v, 'time_zone') ? { timeZone: v['time_zone'] as string } : {}), ...(Object.hasOwn(v, 'single') ? { single: v['single'] === 'true' } : {}), ...(Object.hasOwn(v, 'max_attempts') ? { maxAttempts: Number(v['max_attempts']) } : {}), ...(Object.hasOwn(v, 'expires_after') ? { expiresAfterMs: Number(v['expires_after']) } : {}), ...(Object.hasOwn(v, 'priority') ? { priority: Number(v['priority']) } : {}), ...(Object.hasOwn(v, 'group') ? { group: v['group'] as string } : {}), ...(Object.hasOwn(v, 'unique') ? { unique: v['unique'] as string } : {}), ...(Object.hasOwn(v, 'replace') ? { replace: v['replace'] === 'true' } : {}), ...(Object.hasOwn(v, 'keep_finished') ? { keepFinishedMs: Number(v['keep_finished']) } : {}), signal }));
   }
   if (name === 'schedule.describe') {
     const all: unknown[] = [];
@@ -98,6 +135,13 @@ function showLeaseInfo(r: LeaseInfo): unknown {
   };
 }
 
+function showQueueSubmission(r: QueueSubmission): unknown {
+  return {
+    message_id: String(r.messageId),
+    duplicate: String(r.duplicate),
+  };
+}
+
 function showQueueReceipt(r: QueueReceipt): unknown {
   return {
     first_id: String(r.firstId),
@@ -107,7 +151,22 @@ function showQueueReceipt(r: QueueReceipt): unknown {
 
 /** Reads a QueueEntry from the form that the driver protocol gives it. */
 export function parseQueueEntry(v: Values): QueueEntry {
-  return { body: new TextEncoder().encode(String(v['body'])), ...(Object.hasOwn(v, 'delay') ? { delayMs: Number(v['delay']) } : {}), ...(Object.hasOwn(v, 'headers') ? { headers: v['headers'] as Readonly<Record<string, string>> } : {}), ...(Object.hasOwn(v, 'max_attempts') ? { maxAttempts: Number(v['max_attempts']) } : {}), ...(Object.hasOwn(v, 'expires_after') ? { expiresAfterMs: Number(v['expires_after']) } : {}), };
+  return { body: new TextEncoder().encode(String(v['body'])), ...(Object.hasOwn(v, 'delay') ? { delayMs: Number(v['delay']) } : {}), ...(Object.hasOwn(v, 'headers') ? { headers: v['headers'] as Readonly<Record<string, string>> } : {}), ...(Object.hasOwn(v, 'max_attempts') ? { maxAttempts: Number(v['max_attempts']) } : {}), ...(Object.hasOwn(v, 'expires_after') ? { expiresAfterMs: Number(v['expires_after']) } : {}), ...(Object.hasOwn(v, 'priority') ? { priority: Number(v['priority']) } : {}), ...(Object.hasOwn(v, 'group') ? { group: v['group'] as string } : {}), ...(Object.hasOwn(v, 'unique') ? { unique: v['unique'] as string } : {}), ...(Object.hasOwn(v, 'replace') ? { replace: v['replace'] === 'true' } : {}), ...(Object.hasOwn(v, 'keep_finished') ? { keepFinishedMs: Number(v['keep_finished']) } : {}), ...(Object.hasOwn(v, 'run_at') ? { runAt: new Date(Number(v['run_at'])) } : {}), };
+}
+
+function showQueueDuplicate(r: QueueDuplicate): unknown {
+  return {
+    entry: String(r.entry),
+    message_id: String(r.messageId),
+  };
+}
+
+function showQueueBatchSubmission(r: QueueBatchSubmission): unknown {
+  return {
+    first_id: String(r.firstId),
+    duplicate: String(r.duplicate),
+    duplicates: r.duplicates.map((one) => showQueueDuplicate(one)),
+  };
 }
 
 function showQueueMessageInfo(r: QueueMessageInfo<Uint8Array>): unknown {
@@ -128,6 +187,58 @@ function showQueueKeyLimits(r: QueueKeyLimits): unknown {
   return {
     window: String(r.windowMs),
     longest_lifetime: String(r.longestLifetimeMs),
+  };
+}
+
+function showQueuePolicy(r: QueuePolicy): unknown {
+  return {
+    paused: String(r.paused),
+    concurrency: String(r.concurrency),
+    rate: String(r.rate),
+    rate_period: String(r.ratePeriodMs),
+    burst: String(r.burst),
+    group_concurrency: String(r.groupConcurrency),
+    max_attempts: String(r.maxAttempts),
+    first_backoff: String(r.firstBackoffMs),
+    longest_backoff: String(r.longestBackoffMs),
+    keep_finished: String(r.keepFinishedMs),
+    keep_dead: String(r.keepDeadMs),
+  };
+}
+
+function showQueueInfo(r: QueueInfo): unknown {
+  return {
+    ready: String(r.ready),
+    delayed: String(r.delayed),
+    blocked: String(r.blocked),
+    running: String(r.running),
+    dead: String(r.dead),
+    groups: String(r.groups),
+    gate: String(r.gate),
+    policy: showQueuePolicy(r.policy),
+    held_group: r.heldGroup === undefined ? null : String(r.heldGroup),
+    held_by: r.heldBy === undefined ? null : String(r.heldBy),
+    held_for: r.heldForMs === undefined ? null : String(r.heldForMs),
+  };
+}
+
+function showQueueJobRecord(r: QueueJobRecord<Uint8Array>): unknown {
+  return {
+    id: String(r.id),
+    state: String(r.state),
+    attempts: String(r.attempts),
+    max_attempts: String(r.maxAttempts),
+    priority: String(r.priority),
+    group: String(r.group),
+    unique: String(r.unique),
+    last_error: String(r.lastError),
+    progress: String(r.progress),
+    result: new TextDecoder().decode(r.result),
+    result_dropped: String(r.resultDropped),
+    sent_at: r.sentAt === undefined ? null : String(r.sentAt.getTime()),
+    ready_at: r.readyAt === undefined ? null : String(r.readyAt.getTime()),
+    expires_at: r.expiresAt === undefined ? null : String(r.expiresAt.getTime()),
+    finished_at: r.finishedAt === undefined ? null : String(r.finishedAt.getTime()),
   };
 }
 
@@ -170,5 +281,12 @@ function showScheduleInfo(r: ScheduleInfo<Uint8Array>): unknown {
     next_at: String(r.nextAt.getTime()),
     queue: r.queue === undefined ? null : String(r.queue),
     missed: r.missed === undefined ? null : String(r.missed),
+    max_attempts: r.maxAttempts === undefined ? null : String(r.maxAttempts),
+    expires_after: r.expiresAfterMs === undefined ? null : String(r.expiresAfterMs),
+    priority: r.priority === undefined ? null : String(r.priority),
+    group: r.group === undefined ? null : String(r.group),
+    unique: r.unique === undefined ? null : String(r.unique),
+    replace: r.replace === undefined ? null : String(r.replace),
+    keep_finished: r.keepFinishedMs === undefined ? null : String(r.keepFinishedMs),
   };
 }

@@ -6,12 +6,13 @@ import {
   copyOf,
   decodeInstant,
   decodeWord,
+  encodeInstant,
   encodePairs,
   encodeSeconds,
   encodeWord,
   unlessZero,
 } from '../core/method.js';
-import type { CallOptions } from '../core/options.js';
+import { type CallOptions, units } from '../core/options.js';
 import { paged } from '../core/pages.js';
 import { checkOptions } from '../core/unknown.js';
 import { askSending } from '../durable/sending.js';
@@ -19,23 +20,56 @@ import type { Attachment } from '../transfer/attachment.js';
 import { askBody } from '../transfer/bodies.js';
 import { queueDelaySecsMax, queueKeyLifetimeSecsMax } from './bounds.js';
 import {
+  type QueueConfigureRequest,
+  type QueueDuplicate as Wire_QueueDuplicate,
   type QueueEnqueueBatchReply as Wire_QueueEnqueueBatchReply,
   type QueueEnqueueBatchRequest,
+  type QueueEnqueueReply as Wire_QueueEnqueueReply,
   type QueueEnqueueRequest,
   type QueueEntry as Wire_QueueEntry,
+  type QueueGetRequest,
+  type QueueInfoReply as Wire_QueueInfoReply,
+  type QueueInfoRequest,
+  type QueueJobRecord as Wire_QueueJobRecord,
   type QueueKeyLimitsReply as Wire_QueueKeyLimitsReply,
   type QueueKeyLimitsRequest,
   type QueueMessageInfo as Wire_QueueMessageInfo,
   type QueuePeekRequest,
+  type QueuePolicy as Wire_QueuePolicy,
+  type QueuePurgeRequest,
   type QueueReadBodyRequest,
   type QueueRemoveRequest,
+  type QueueWaitRequest,
+  queueConfigure,
   queueEnqueue,
   queueEnqueueBatch,
+  queueEnqueueBatch_submitMany,
+  queueEnqueue_submit,
+  queueGet,
+  queueInfo,
   queueKeyLimits,
   queuePeek,
+  queuePurge,
   queueReadBody,
   queueRemove,
+  queueWait,
 } from './queue.js';
+
+/** The result of queue.submit. */
+export interface QueueSubmission {
+  /** The ID of the message, or of the one that it duplicates. */
+  readonly messageId: bigint;
+  /** Whether nothing was stored because the message is a duplicate. */
+  readonly duplicate: boolean;
+}
+
+/** @internal */
+export function decodeQueueSubmission($r: Wire_QueueEnqueueReply): QueueSubmission {
+  return {
+    messageId: $r.messageId,
+    duplicate: $r.duplicate === undefined ? false : $r.duplicate,
+  };
+}
 
 /** The result of queue.send_many. */
 export interface QueueReceipt {
@@ -58,8 +92,9 @@ export interface QueueEntry<Payload = Uint8Array | string> {
   /** The message. The limit is the client's body_max (sdk_body_max by default). */
   readonly body: Payload;
   /**
-   * How long the broker holds the message back before a consumer can receive it. It is a whole number of seconds and is
-   * never rounded. The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
+   * How long the broker holds the message back before a consumer can receive it. It is rounded up to milliseconds.
+   * Unless it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
+   * (queue_delay_secs_max). The default is 0.
    */
   readonly delayMs?: number;
   /**
@@ -74,21 +109,98 @@ export interface QueueEntry<Payload = Uint8Array | string> {
   readonly maxAttempts?: number;
   /**
    * How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
-   * delay, and does not interrupt a running handler. It is a whole number of seconds and is never rounded. The range is
-   * 1 s to 31536000 s (queue_delay_secs_max). The default is unset, and zero selects it.
+   * delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless it is whole seconds, it
+   * needs the broker's capability job_control. The maximum is 31536000 s (queue_delay_secs_max). The default is unset,
+   * and zero selects it.
    */
   readonly expiresAfterMs?: number;
+  /**
+   * Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
+   * -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
+   * job_control.
+   */
+  readonly priority?: number;
+  /**
+   * Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
+   * (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
+   * capability job_control.
+   */
+  readonly group?: string;
+  /**
+   * While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit is
+   * 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker
+   * lacks the capability job_control.
+   */
+  readonly unique?: string;
+  /**
+   * Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It needs
+   * write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
+   * job_control.
+   */
+  readonly replace?: boolean;
+  /**
+   * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a whole
+   * number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is
+   * unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+   */
+  readonly keepFinishedMs?: number | undefined;
+  /**
+   * When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds. The
+   * default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+   */
+  readonly runAt?: Date | undefined;
 }
 
 /** @internal */
 export function encodeQueueEntry(v: QueueEntry): Wire_QueueEntry {
-  checkOptions(v, ['body', 'delayMs', 'headers', 'maxAttempts', 'expiresAfterMs']);
+  checkOptions(v, ['body', 'delayMs', 'headers', 'maxAttempts', 'expiresAfterMs', 'priority', 'group', 'unique', 'replace', 'keepFinishedMs', 'runAt']);
   return {
     body: copyOf(v.body, 'body'),
     delay: v.delayMs === undefined ? undefined : unlessZero(BigInt(encodeSeconds('delayMs', v.delayMs, queueDelaySecsMax))),
     headers: v.headers === undefined ? undefined : unlessZero(encodePairs('headers', v.headers).map((one) => ({ key: one[0], value: one[1] }))),
     maxAttempts: v.maxAttempts === undefined ? undefined : unlessZero(v.maxAttempts),
     expiresAfter: v.expiresAfterMs === undefined ? undefined : unlessZero(BigInt(encodeSeconds('expiresAfterMs', v.expiresAfterMs, queueDelaySecsMax))),
+    priority: v.priority === undefined ? undefined : unlessZero(v.priority),
+    group: v.group === undefined ? undefined : unlessZero(v.group),
+    unique: v.unique === undefined ? undefined : unlessZero(v.unique),
+    replace: v.replace === undefined ? undefined : unlessZero(v.replace),
+    keepFinished: v.keepFinishedMs === undefined ? undefined : BigInt(units('keepFinishedMs', v.keepFinishedMs, 1)),
+    runAt: v.runAt === undefined ? undefined : encodeInstant('runAt', v.runAt),
+  };
+}
+
+/** An entry of a batch that stored nothing, because an unfinished job has its unique key. */
+export interface QueueDuplicate {
+  /** Its index in the batch, from 0. */
+  readonly entry: number;
+  /** The ID of that job. */
+  readonly messageId: bigint;
+}
+
+/** @internal */
+export function decodeQueueDuplicate($r: Wire_QueueDuplicate): QueueDuplicate {
+  return {
+    entry: $r.entry,
+    messageId: $r.messageId,
+  };
+}
+
+/** The result of queue.submit_many. */
+export interface QueueBatchSubmission {
+  /** The ID of the first message. */
+  readonly firstId: bigint;
+  /** Whether the key and sequence were already used, so that nothing was stored. */
+  readonly duplicate: boolean;
+  /** The entries that stored nothing because their unique key was taken. */
+  readonly duplicates: readonly QueueDuplicate[];
+}
+
+/** @internal */
+export function decodeQueueBatchSubmission($r: Wire_QueueEnqueueBatchReply): QueueBatchSubmission {
+  return {
+    firstId: $r.firstId,
+    duplicate: $r.duplicate,
+    duplicates: $r.duplicates === undefined ? [] : $r.duplicates.map((one) => decodeQueueDuplicate(one)),
   };
 }
 
@@ -163,11 +275,194 @@ export function decodeQueueKeyLimits($r: Wire_QueueKeyLimitsReply): QueueKeyLimi
   };
 }
 
+/**
+ * Whether a queue's policy lets it deliver now.
+ * open: Ready jobs are delivered.
+ * paused: The queue is paused.
+ * concurrency: As many jobs are running as the concurrency limit allows.
+ * rate: The rate limit is used up.
+ */
+export type QueueGate = 'open' | 'paused' | 'concurrency' | 'rate';
+
+/** @internal */
+export const numbersOfQueueGate = { open: 0, paused: 1, concurrency: 2, rate: 3 } as const;
+
+/** The settings of a queue. Zero stands for the default. */
+export interface QueuePolicy {
+  /** Whether nothing is delivered. */
+  readonly paused: boolean;
+  /** The most jobs that run at once. */
+  readonly concurrency: number;
+  /** The most deliveries in each rate_period. */
+  readonly rate: number;
+  /** The period of the rate. It is a whole number of milliseconds and is never rounded. */
+  readonly ratePeriodMs: number;
+  /** The most deliveries at once after an idle time. */
+  readonly burst: number;
+  /** The most jobs of one group that run at once. */
+  readonly groupConcurrency: number;
+  /** After this many failed attempts a job becomes a dead letter. */
+  readonly maxAttempts: number;
+  /** The backoff after a job's first failed attempt. It is a whole number of milliseconds and is never rounded. */
+  readonly firstBackoffMs: number;
+  /** The backoff at which the doubling ends. It is a whole number of milliseconds and is never rounded. */
+  readonly longestBackoffMs: number;
+  /**
+   * How long the record of a completed or cancelled job stays. It is a whole number of milliseconds and is never
+   * rounded.
+   */
+  readonly keepFinishedMs: number;
+  /** How long a dead letter stays. It is a whole number of milliseconds and is never rounded. */
+  readonly keepDeadMs: number;
+}
+
+/** @internal */
+export function decodeQueuePolicy($r: Wire_QueuePolicy): QueuePolicy {
+  return {
+    paused: $r.paused,
+    concurrency: $r.concurrency,
+    rate: $r.rate,
+    ratePeriodMs: Number($r.ratePeriod) * 1,
+    burst: $r.burst,
+    groupConcurrency: $r.groupConcurrency,
+    maxAttempts: $r.maxAttempts,
+    firstBackoffMs: Number($r.firstBackoff) * 1,
+    longestBackoffMs: Number($r.longestBackoff) * 1,
+    keepFinishedMs: Number($r.keepFinished) * 1,
+    keepDeadMs: Number($r.keepDead) * 1,
+  };
+}
+
+/** The result of queue.info. */
+export interface QueueInfo {
+  /** Jobs that wait for a consumer. */
+  readonly ready: bigint;
+  /** Jobs that wait for a delay, backoff or snooze to end. */
+  readonly delayed: bigint;
+  /** Jobs that wait for another job with their group or unique key. */
+  readonly blocked: bigint;
+  /** Jobs that are reserved. */
+  readonly running: bigint;
+  /** Dead letters. */
+  readonly dead: bigint;
+  /** Groups with a job that is due. */
+  readonly groups: bigint;
+  /** Whether the policy lets it deliver now. */
+  readonly gate: QueueGate;
+  /** Its settings. */
+  readonly policy: QueuePolicy;
+  /**
+   * Of the groups with a blocked job, the one that has gone longest without finishing a job. The broker may leave it
+   * unset.
+   */
+  readonly heldGroup: string | undefined;
+  /** The ID of the first job of that group. The broker may leave it unset. */
+  readonly heldBy: bigint | undefined;
+  /** How long that has lasted, at most since the broker's start. The broker may leave it unset. */
+  readonly heldForMs: number | undefined;
+}
+
+/** @internal */
+export function decodeQueueInfo($r: Wire_QueueInfoReply): QueueInfo {
+  return {
+    ready: $r.ready,
+    delayed: $r.delayed,
+    blocked: $r.blocked,
+    running: $r.running,
+    dead: $r.dead,
+    groups: $r.groups,
+    gate: decodeWord($r.gate, numbersOfQueueGate),
+    policy: decodeQueuePolicy($r.policy),
+    heldGroup: $r.heldGroup,
+    heldBy: $r.heldBy,
+    heldForMs: $r.heldFor === undefined ? undefined : Number($r.heldFor) * 1,
+  };
+}
+
+/**
+ * What has become of a job.
+ * unknown: The queue has no such job, or the job has finished and its record was not kept.
+ * ready: It waits for a consumer.
+ * delayed: It waits for its delay, backoff or snooze to end.
+ * blocked: It waits for another job with its group or unique key.
+ * running: A consumer has reserved it.
+ * dead: It is a dead letter.
+ * completed: A consumer has completed it.
+ * cancelled: It was cancelled, replaced or purged.
+ */
+export type QueueJobState = 'unknown' | 'ready' | 'delayed' | 'blocked' | 'running' | 'dead' | 'completed' | 'cancelled';
+
+/** @internal */
+export const numbersOfQueueJobState = { unknown: 0, ready: 1, delayed: 2, blocked: 3, running: 4, dead: 5, completed: 6, cancelled: 7 } as const;
+
+/** A job as it was at one moment, without its body. */
+export interface QueueJobRecord<Payload = Uint8Array | string> {
+  /** The ID of the job. */
+  readonly id: bigint;
+  /** What has become of it. */
+  readonly state: QueueJobState;
+  /** How many of its attempts have failed. */
+  readonly attempts: number;
+  /** Its limit of attempts, or 0 if there is none. */
+  readonly maxAttempts: number;
+  /** Its priority. */
+  readonly priority: number;
+  /** Its group, or empty. The limit is 4096 bytes (queue_group_bytes_max). */
+  readonly group: string;
+  /** Its unique key, or empty. The limit is 128 bytes (queue_unique_bytes_max). */
+  readonly unique: string;
+  /**
+   * Why its last failed attempt failed, or why it is a dead letter. It is empty if nothing has failed. The limit is
+   * 1024 bytes (queue_reason_bytes_max).
+   */
+  readonly lastError: string;
+  /**
+   * What the handler of a running job has last reported, or empty. The limit is 256 bytes (queue_progress_bytes_max).
+   */
+  readonly progress: string;
+  /** The result that its handler has set, or empty. The limit is 16384 bytes (queue_result_bytes_max). */
+  readonly result: Payload;
+  /** Whether its result was not stored because storage was full. */
+  readonly resultDropped: boolean;
+  /** When the broker accepted it. It is truncated to milliseconds. The default is unset. */
+  readonly sentAt?: Date | undefined;
+  /** When a delayed job becomes ready. It is truncated to milliseconds. The default is unset. */
+  readonly readyAt?: Date | undefined;
+  /** When an unfinished job expires. It is truncated to milliseconds. The default is unset. */
+  readonly expiresAt?: Date | undefined;
+  /**
+   * When it was completed or cancelled, or became a dead letter. It is truncated to milliseconds. The default is unset.
+   */
+  readonly finishedAt?: Date | undefined;
+}
+
+/** @internal */
+export function decodeQueueJobRecord($r: Wire_QueueJobRecord): Required<QueueJobRecord<Uint8Array>> {
+  return {
+    id: $r.id,
+    state: decodeWord($r.state, numbersOfQueueJobState),
+    attempts: $r.attempts,
+    maxAttempts: $r.maxAttempts,
+    priority: $r.priority,
+    group: $r.group,
+    unique: $r.unique,
+    lastError: $r.lastError,
+    progress: $r.progress,
+    result: $r.result,
+    resultDropped: $r.resultDropped,
+    sentAt: $r.sentAt === undefined ? undefined : decodeInstant($r.sentAt),
+    readyAt: $r.readyAt === undefined ? undefined : decodeInstant($r.readyAt),
+    expiresAt: $r.expiresAt === undefined ? undefined : decodeInstant($r.expiresAt),
+    finishedAt: $r.finishedAt === undefined ? undefined : decodeInstant($r.finishedAt),
+  };
+}
+
 /** The options of queue.send. */
 export interface SendOptions extends CallOptions {
   /**
-   * How long the broker holds the message back before a consumer can receive it. It is a whole number of seconds and is
-   * never rounded. The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
+   * How long the broker holds the message back before a consumer can receive it. It is rounded up to milliseconds.
+   * Unless it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
+   * (queue_delay_secs_max). The default is 0.
    */
   readonly delayMs?: number | undefined;
   /**
@@ -183,9 +478,9 @@ export interface SendOptions extends CallOptions {
   readonly maxAttempts?: number | undefined;
   /**
    * How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
-   * delay, and does not interrupt a running handler. It is a whole number of seconds and is never rounded. The range is
-   * 1 s to 31536000 s (queue_delay_secs_max). The default is unset, and zero selects it. Setting it fails with
-   * conn.unsupported if the broker lacks the capability jobs.
+   * delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless it is whole seconds, it
+   * needs the broker's capability job_control. The maximum is 31536000 s (queue_delay_secs_max). The default is unset,
+   * and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
    */
   readonly expiresAfterMs?: number | undefined;
   /**
@@ -212,12 +507,162 @@ export interface SendOptions extends CallOptions {
    * and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability workers.
    */
   readonly keyLifetimeMs?: number | undefined;
+  /**
+   * Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
+   * -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
+   * job_control.
+   */
+  readonly priority?: number | undefined;
+  /**
+   * Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
+   * (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
+   * capability job_control.
+   */
+  readonly group?: string | undefined;
+  /**
+   * While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit is
+   * 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker
+   * lacks the capability job_control.
+   */
+  readonly unique?: string | undefined;
+  /**
+   * Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It needs
+   * write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
+   * job_control.
+   */
+  readonly replace?: boolean | undefined;
+  /**
+   * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a whole
+   * number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is
+   * unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+   */
+  readonly keepFinishedMs?: number | undefined;
+  /**
+   * When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds. The
+   * default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+   */
+  readonly runAt?: Date | undefined;
+  /** A payload from `client.upload` that the message carries. Only a consumer that asks for attachments gets it. */
+  readonly attachment?: Attachment | undefined;
+}
+
+/** The options of queue.submit. */
+export interface QueueSubmitOptions extends CallOptions {
+  /**
+   * How long the broker holds the message back before a consumer can receive it. It is rounded up to milliseconds.
+   * Unless it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
+   * (queue_delay_secs_max). The default is 0.
+   */
+  readonly delayMs?: number | undefined;
+  /**
+   * Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max). The default is
+   * empty. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+   */
+  readonly headers?: Readonly<Record<string, string>> | undefined;
+  /**
+   * After this many failed attempts the message becomes a dead letter. It replaces the broker's queue_attempts_max. The
+   * minimum is 1. The default is unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks
+   * the capability jobs.
+   */
+  readonly maxAttempts?: number | undefined;
+  /**
+   * How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
+   * delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless it is whole seconds, it
+   * needs the broker's capability job_control. The maximum is 31536000 s (queue_delay_secs_max). The default is unset,
+   * and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+   */
+  readonly expiresAfterMs?: number | undefined;
+  /**
+   * An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns the
+   * original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty. Setting it fails with
+   * conn.unsupported if the broker lacks the capability jobs.
+   */
+  readonly key?: string | undefined;
+  /**
+   * Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is the
+   * latest. A skipped number is rejected. The default is 0. Setting it fails with conn.unsupported if the broker lacks
+   * the capability jobs.
+   */
+  readonly sequence?: bigint | undefined;
+  /**
+   * Return when the broker has accepted the message, before it is stored. A crash of the broker can lose it until a
+   * sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
+   * levels.
+   */
+  readonly buffered?: boolean | undefined;
+  /**
+   * How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key. It is a whole number of
+   * seconds and is never rounded. The range is 1 s to 2592000 s (queue_key_lifetime_secs_max). The default is unset,
+   * and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability workers.
+   */
+  readonly keyLifetimeMs?: number | undefined;
+  /**
+   * Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
+   * -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
+   * job_control.
+   */
+  readonly priority?: number | undefined;
+  /**
+   * Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
+   * (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
+   * capability job_control.
+   */
+  readonly group?: string | undefined;
+  /**
+   * While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit is
+   * 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker
+   * lacks the capability job_control.
+   */
+  readonly unique?: string | undefined;
+  /**
+   * Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It needs
+   * write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
+   * job_control.
+   */
+  readonly replace?: boolean | undefined;
+  /**
+   * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a whole
+   * number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is
+   * unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+   */
+  readonly keepFinishedMs?: number | undefined;
+  /**
+   * When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds. The
+   * default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+   */
+  readonly runAt?: Date | undefined;
   /** A payload from `client.upload` that the message carries. Only a consumer that asks for attachments gets it. */
   readonly attachment?: Attachment | undefined;
 }
 
 /** The options of queue.send_many. */
 export interface SendManyOptions extends CallOptions {
+  /**
+   * An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns the
+   * original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty.
+   */
+  readonly key?: string | undefined;
+  /**
+   * Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is the
+   * latest. A skipped number is rejected. The default is 0.
+   */
+  readonly sequence?: bigint | undefined;
+  /**
+   * Return when the broker has accepted the messages, before they are stored. A crash of the broker can lose them until
+   * a sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
+   * levels.
+   */
+  readonly buffered?: boolean | undefined;
+  /**
+   * How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key. It is a whole number of
+   * seconds and is never rounded. The range is 1 s to 2592000 s (queue_key_lifetime_secs_max). The default is unset,
+   * and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability workers.
+   */
+  readonly keyLifetimeMs?: number | undefined;
+}
+
+/** The options of queue.submit_many. */
+export interface QueueSubmitManyOptions extends CallOptions {
   /**
    * An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns the
    * original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty.
@@ -255,6 +700,11 @@ export interface PeekOptions extends CallOptions {
 
 /** The options of queue.cancel. */
 export interface QueueCancelOptions extends CallOptions {
+  /**
+   * Also remove a reserved message. Its handler is cancelled at its next renewal. The default is false. Setting it
+   * fails with conn.unsupported if the broker lacks the capability job_control.
+   */
+  readonly force?: boolean | undefined;
 }
 
 /** The options of queue.read_body. */
@@ -263,6 +713,74 @@ export interface QueueReadBodyOptions extends CallOptions {
 
 /** The options of queue.key_limits. */
 export interface QueueKeyLimitsOptions extends CallOptions {
+}
+
+/** The options of queue.configure. */
+export interface QueueConfigureOptions extends CallOptions {
+  /** Whether nothing is delivered. Sending, running jobs and expiry go on. The default is unset. */
+  readonly paused?: boolean | undefined;
+  /** The most jobs that run at once across all consumers, or 0 for no limit. The default is unset. */
+  readonly concurrency?: number | undefined;
+  /**
+   * The most deliveries in each rate_period across all consumers, or 0 for no limit. The maximum is 1000000
+   * (queue_rate_max). The default is unset.
+   */
+  readonly rate?: number | undefined;
+  /**
+   * The period of the rate, or 0 for one second. It is a whole number of milliseconds and is never rounded. The maximum
+   * is 3600000 ms (queue_rate_period_ms_max). The default is unset.
+   */
+  readonly ratePeriodMs?: number | undefined;
+  /**
+   * The most deliveries at once after an idle time, or 0 for those of 100 ms and at least one. The maximum is 1000000
+   * (queue_rate_max). The default is unset.
+   */
+  readonly burst?: number | undefined;
+  /** The most jobs of one group that run at once, or 0 for one. Only one keeps their order. The default is unset. */
+  readonly groupConcurrency?: number | undefined;
+  /**
+   * After this many failed attempts a job without a limit of its own becomes a dead letter, or 0 for the broker's
+   * queue_attempts_max. The default is unset.
+   */
+  readonly maxAttempts?: number | undefined;
+  /**
+   * The backoff after a job's first failed attempt, or 0 for the broker's queue_backoff_first_ms. It is a whole number
+   * of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_retry_delay_ms_max). The default is
+   * unset.
+   */
+  readonly firstBackoffMs?: number | undefined;
+  /**
+   * The backoff at which the doubling ends, or 0 for the broker's queue_backoff_max_ms or first_backoff, whichever is
+   * longer. It is a whole number of milliseconds and is never rounded. The maximum is 31536000000 ms
+   * (queue_retry_delay_ms_max). The default is unset.
+   */
+  readonly longestBackoffMs?: number | undefined;
+  /**
+   * How long the record of a completed or cancelled job stays, or 0 for no record. It is a whole number of milliseconds
+   * and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
+   */
+  readonly keepFinishedMs?: number | undefined;
+  /**
+   * How long a dead letter stays, or 0 for ever. It is a whole number of milliseconds and is never rounded. The maximum
+   * is 31536000000 ms (queue_keep_ms_max). The default is unset.
+   */
+  readonly keepDeadMs?: number | undefined;
+}
+
+/** The options of queue.info. */
+export interface QueueInfoOptions extends CallOptions {
+}
+
+/** The options of queue.purge. */
+export interface QueuePurgeOptions extends CallOptions {
+}
+
+/** The options of queue.get. */
+export interface QueueGetOptions extends CallOptions {
+}
+
+/** The options of queue.wait. */
+export interface QueueWaitOptions extends CallOptions {
 }
 
 /** The generated methods of the queue client. */
@@ -284,7 +802,7 @@ export class QueueMethods {
    * body: The message. The limit is the client's body_max (sdk_body_max by default).
    */
   async send(route: string, body: Uint8Array | string, options: SendOptions = {}): Promise<bigint> {
-    checkOptions(options, ['delayMs', 'headers', 'maxAttempts', 'expiresAfterMs', 'key', 'sequence', 'buffered', 'keyLifetimeMs', 'attachment', 'signal'], this.#engine);
+    checkOptions(options, ['delayMs', 'headers', 'maxAttempts', 'expiresAfterMs', 'key', 'sequence', 'buffered', 'keyLifetimeMs', 'priority', 'group', 'unique', 'replace', 'keepFinishedMs', 'runAt', 'attachment', 'signal'], this.#engine);
     const $request = (): QueueEnqueueRequest => ({
       route: route,
       body: copyOf(body, 'body'),
@@ -296,14 +814,53 @@ export class QueueMethods {
       sequence: options.sequence === undefined ? undefined : unlessZero(options.sequence),
       buffered: options.buffered === undefined ? undefined : unlessZero(options.buffered),
       keyLifetime: options.keyLifetimeMs === undefined ? undefined : unlessZero(BigInt(encodeSeconds('keyLifetimeMs', options.keyLifetimeMs, queueKeyLifetimeSecsMax))),
+      priority: options.priority === undefined ? undefined : unlessZero(options.priority),
+      group: options.group === undefined ? undefined : unlessZero(options.group),
+      unique: options.unique === undefined ? undefined : unlessZero(options.unique),
+      replace: options.replace === undefined ? undefined : unlessZero(options.replace),
+      keepFinished: options.keepFinishedMs === undefined ? undefined : BigInt(units('keepFinishedMs', options.keepFinishedMs, 1)),
+      runAt: options.runAt === undefined ? undefined : encodeInstant('runAt', options.runAt),
     });
     const $r = await askSending(this.#engine, queueEnqueue, route, $request, options.signal, options.attachment);
     return $r.messageId;
   }
 
   /**
+   * Stores a message as send does, and also returns whether it was a duplicate: its idempotency key was already used,
+   * or an unfinished job has its unique key. It fails with conn.unsupported if the broker lacks the capability
+   * job_control.
+   * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
+   * queue.sequence_gap, attachment.bad_request, attachment.not_found.
+   * route: The queue.
+   * body: The message. The limit is the client's body_max (sdk_body_max by default).
+   */
+  async submit(route: string, body: Uint8Array | string, options: QueueSubmitOptions = {}): Promise<QueueSubmission> {
+    checkOptions(options, ['delayMs', 'headers', 'maxAttempts', 'expiresAfterMs', 'key', 'sequence', 'buffered', 'keyLifetimeMs', 'priority', 'group', 'unique', 'replace', 'keepFinishedMs', 'runAt', 'attachment', 'signal'], this.#engine);
+    const $request = (): QueueEnqueueRequest => ({
+      route: route,
+      body: copyOf(body, 'body'),
+      delay: options.delayMs === undefined ? undefined : unlessZero(BigInt(encodeSeconds('delayMs', options.delayMs, queueDelaySecsMax))),
+      headers: options.headers === undefined ? undefined : unlessZero(encodePairs('headers', options.headers).map((one) => ({ key: one[0], value: one[1] }))),
+      maxAttempts: options.maxAttempts === undefined ? undefined : unlessZero(options.maxAttempts),
+      expiresAfter: options.expiresAfterMs === undefined ? undefined : unlessZero(BigInt(encodeSeconds('expiresAfterMs', options.expiresAfterMs, queueDelaySecsMax))),
+      key: options.key === undefined ? undefined : unlessZero(options.key),
+      sequence: options.sequence === undefined ? undefined : unlessZero(options.sequence),
+      buffered: options.buffered === undefined ? undefined : unlessZero(options.buffered),
+      keyLifetime: options.keyLifetimeMs === undefined ? undefined : unlessZero(BigInt(encodeSeconds('keyLifetimeMs', options.keyLifetimeMs, queueKeyLifetimeSecsMax))),
+      priority: options.priority === undefined ? undefined : unlessZero(options.priority),
+      group: options.group === undefined ? undefined : unlessZero(options.group),
+      unique: options.unique === undefined ? undefined : unlessZero(options.unique),
+      replace: options.replace === undefined ? undefined : unlessZero(options.replace),
+      keepFinished: options.keepFinishedMs === undefined ? undefined : BigInt(units('keepFinishedMs', options.keepFinishedMs, 1)),
+      runAt: options.runAt === undefined ? undefined : encodeInstant('runAt', options.runAt),
+    });
+    return decodeQueueSubmission(await askSending(this.#engine, queueEnqueue_submit, route, $request, options.signal, options.attachment));
+  }
+
+  /**
    * Stores messages in one queue, all or none, and returns once they are durable. They get consecutive IDs. Apart from
-   * bodies above 32 KiB, they may total 4 MiB. It fails with conn.unsupported if the broker lacks the capability jobs.
+   * bodies above 32 KiB, they may total 4 MiB. An entry whose unique key is taken stores nothing and leaves its ID
+   * unused; submit_many lists those. It fails with conn.unsupported if the broker lacks the capability jobs.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
    * queue.sequence_gap, attachment.bad_request, attachment.not_found.
    * route: The queue.
@@ -320,6 +877,27 @@ export class QueueMethods {
       keyLifetime: options.keyLifetimeMs === undefined ? undefined : unlessZero(BigInt(encodeSeconds('keyLifetimeMs', options.keyLifetimeMs, queueKeyLifetimeSecsMax))),
     });
     return decodeQueueReceipt(await askSending(this.#engine, queueEnqueueBatch, route, $request, options.signal));
+  }
+
+  /**
+   * Stores messages as send_many does, and also lists the entries whose unique key was taken. It fails with
+   * conn.unsupported if the broker lacks the capability job_control.
+   * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
+   * queue.sequence_gap, attachment.bad_request, attachment.not_found.
+   * route: The queue.
+   * entries: The messages, at least one. It holds at most 1024 items (queue_batch_max).
+   */
+  async submitMany(route: string, entries: readonly QueueEntry[], options: QueueSubmitManyOptions = {}): Promise<QueueBatchSubmission> {
+    checkOptions(options, ['key', 'sequence', 'buffered', 'keyLifetimeMs', 'signal'], this.#engine);
+    const $request = (): QueueEnqueueBatchRequest => ({
+      route: route,
+      entries: entries.map((one) => encodeQueueEntry(one)),
+      key: options.key === undefined ? undefined : unlessZero(options.key),
+      sequence: options.sequence === undefined ? undefined : unlessZero(options.sequence),
+      buffered: options.buffered === undefined ? undefined : unlessZero(options.buffered),
+      keyLifetime: options.keyLifetimeMs === undefined ? undefined : unlessZero(BigInt(encodeSeconds('keyLifetimeMs', options.keyLifetimeMs, queueKeyLifetimeSecsMax))),
+    });
+    return decodeQueueBatchSubmission(await askSending(this.#engine, queueEnqueueBatch_submitMany, route, $request, options.signal));
   }
 
   /**
@@ -345,18 +923,20 @@ export class QueueMethods {
   }
 
   /**
-   * Removes a message that is ready or delayed, and returns once that is durable. A reserved message or a dead letter
-   * is left as it is, and the call fails. It fails with conn.unsupported if the broker lacks the capability jobs.
+   * Removes a message that is waiting, and returns once that is durable. A dead letter, and without force a reserved
+   * message, is left as it is, and the call fails. It fails with conn.unsupported if the broker lacks the capability
+   * jobs.
    * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
    * queue.message_not_waiting, queue.backend_error.
    * route: The queue.
    * messageId: The ID that sending returned.
    */
   async cancel(route: string, messageId: bigint, options: QueueCancelOptions = {}): Promise<void> {
-    checkOptions(options, ['signal'], this.#engine);
+    checkOptions(options, ['force', 'signal'], this.#engine);
     const $request = (): QueueRemoveRequest => ({
       route: route,
       messageId: messageId,
+      force: options.force === undefined ? undefined : unlessZero(options.force),
     });
     await ask(this.#engine, queueRemove, route, $request, options.signal);
   }
@@ -391,5 +971,102 @@ export class QueueMethods {
       route: route,
     });
     return decodeQueueKeyLimits(await ask(this.#engine, queueKeyLimits, route, $request, options.signal));
+  }
+
+  /**
+   * Changes the given settings of a queue's policy, keeps the others, and returns once that is durable. Zero resets a
+   * setting to its default. The policy holds for all consumers, and outlasts the empty queue. It needs the grant #*. It
+   * fails with conn.unsupported if the broker lacks the capability job_control.
+   * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+   * route: The queue. It need not exist.
+   */
+  async configure(route: string, options: QueueConfigureOptions = {}): Promise<void> {
+    checkOptions(options, ['paused', 'concurrency', 'rate', 'ratePeriodMs', 'burst', 'groupConcurrency', 'maxAttempts', 'firstBackoffMs', 'longestBackoffMs', 'keepFinishedMs', 'keepDeadMs', 'signal'], this.#engine);
+    const $request = (): QueueConfigureRequest => ({
+      route: route,
+      paused: options.paused === undefined ? undefined : options.paused,
+      concurrency: options.concurrency === undefined ? undefined : options.concurrency,
+      rate: options.rate === undefined ? undefined : options.rate,
+      ratePeriod: options.ratePeriodMs === undefined ? undefined : BigInt(units('ratePeriodMs', options.ratePeriodMs, 1)),
+      burst: options.burst === undefined ? undefined : options.burst,
+      groupConcurrency: options.groupConcurrency === undefined ? undefined : options.groupConcurrency,
+      maxAttempts: options.maxAttempts === undefined ? undefined : options.maxAttempts,
+      firstBackoff: options.firstBackoffMs === undefined ? undefined : BigInt(units('firstBackoffMs', options.firstBackoffMs, 1)),
+      longestBackoff: options.longestBackoffMs === undefined ? undefined : BigInt(units('longestBackoffMs', options.longestBackoffMs, 1)),
+      keepFinished: options.keepFinishedMs === undefined ? undefined : BigInt(units('keepFinishedMs', options.keepFinishedMs, 1)),
+      keepDead: options.keepDeadMs === undefined ? undefined : BigInt(units('keepDeadMs', options.keepDeadMs, 1)),
+    });
+    await ask(this.#engine, queueConfigure, route, $request, options.signal);
+  }
+
+  /**
+   * Returns the counts and the policy of a queue, and what holds it up. An unknown queue is empty. It fails with
+   * conn.unsupported if the broker lacks the capability job_control.
+   * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
+   * route: The queue.
+   */
+  async info(route: string, options: QueueInfoOptions = {}): Promise<QueueInfo> {
+    checkOptions(options, ['signal'], this.#engine);
+    const $request = (): QueueInfoRequest => ({
+      route: route,
+    });
+    return decodeQueueInfo(await ask(this.#engine, queueInfo, route, $request, options.signal));
+  }
+
+  /**
+   * Removes the jobs of a queue in every state, and the records of its finished jobs. It returns the number of jobs
+   * once that is durable. The policy stays. It needs the grant #*. It fails with conn.unsupported if the broker lacks
+   * the capability job_control.
+   * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+   * route: The queue.
+   */
+  async purge(route: string, options: QueuePurgeOptions = {}): Promise<bigint> {
+    checkOptions(options, ['signal'], this.#engine);
+    const $request = (): QueuePurgeRequest => ({
+      route: route,
+    });
+    const $r = await ask(this.#engine, queuePurge, route, $request, options.signal);
+    return $r.count;
+  }
+
+  /**
+   * Returns the state, progress and result of a job. A completed or cancelled job is unknown unless it or its queue has
+   * keep_finished. It needs write access. It fails with conn.unsupported if the broker lacks the capability
+   * job_control.
+   * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
+   * route: The queue.
+   * messageId: The ID that sending returned.
+   */
+  async get(route: string, messageId: bigint, options: QueueGetOptions = {}): Promise<Required<QueueJobRecord<Uint8Array>>> {
+    checkOptions(options, ['signal'], this.#engine);
+    const $request = (): QueueGetRequest => ({
+      route: route,
+      messageId: messageId,
+    });
+    const $r = await ask(this.#engine, queueGet, route, $request, options.signal);
+    return decodeQueueJobRecord($r.record);
+  }
+
+  /**
+   * Waits until a job is completed, cancelled, dead or unknown, and returns its record. When the time is over, it
+   * returns the record in its present state. Use keep_finished, or a job that finishes before the call is unknown. It
+   * needs write access. Its time limit grows by wait, and cancelling it ends the wait in the broker. It fails with
+   * conn.unsupported if the broker lacks the capability job_control.
+   * The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled,
+   * storage.corrupt.
+   * route: The queue.
+   * messageId: The ID that sending returned.
+   * waitMs: How long to wait. It is a whole number of milliseconds and is never rounded. The maximum is 86400000 ms
+   * (queue_job_wait_ms_max).
+   */
+  async wait(route: string, messageId: bigint, waitMs: number, options: QueueWaitOptions = {}): Promise<Required<QueueJobRecord<Uint8Array>>> {
+    checkOptions(options, ['signal'], this.#engine);
+    const $request = (): QueueWaitRequest => ({
+      route: route,
+      messageId: messageId,
+      wait: BigInt(units('waitMs', waitMs, 1)),
+    });
+    const $r = await ask(this.#engine, queueWait, route, $request, options.signal);
+    return decodeQueueJobRecord($r.record);
   }
 }

@@ -12,7 +12,7 @@ import {
   encodeWord,
   unlessZero,
 } from '../core/method.js';
-import type { CallOptions } from '../core/options.js';
+import { type CallOptions, units } from '../core/options.js';
 import { paged } from '../core/pages.js';
 import { checkOptions } from '../core/unknown.js';
 import { scheduleListPageMax } from './bounds.js';
@@ -123,6 +123,47 @@ export interface ScheduleInfo<Payload = Uint8Array | string> {
   readonly queue?: string;
   /** The policy after downtime, if there is a queue. The default is unset. */
   readonly missed?: ScheduleMissedPolicy | undefined;
+  /**
+   * After this many failed attempts a job becomes a dead letter. The minimum is 1. The default is unset, and zero
+   * selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+   */
+  readonly maxAttempts?: number;
+  /**
+   * How long after it was sent a job becomes a dead letter instead of being delivered. It is a whole number of
+   * milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is unset,
+   * and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+   */
+  readonly expiresAfterMs?: number;
+  /**
+   * Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
+   * -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
+   * job_control.
+   */
+  readonly priority?: number;
+  /**
+   * Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
+   * (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
+   * capability job_control.
+   */
+  readonly group?: string;
+  /**
+   * While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit is
+   * 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker
+   * lacks the capability job_control.
+   */
+  readonly unique?: string;
+  /**
+   * Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It needs
+   * write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
+   * job_control.
+   */
+  readonly replace?: boolean;
+  /**
+   * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a whole
+   * number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is
+   * unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+   */
+  readonly keepFinishedMs?: number | undefined;
 }
 
 /** @internal */
@@ -137,6 +178,13 @@ export function decodeScheduleInfo($r: Wire_ScheduleInfo): Required<ScheduleInfo
     nextAt: decodeInstant($r.nextAt),
     queue: $r.queue === undefined ? '' : $r.queue,
     missed: $r.missed === undefined ? undefined : decodeWord($r.missed, numbersOfScheduleMissedPolicy),
+    maxAttempts: $r.maxAttempts === undefined ? 0 : $r.maxAttempts,
+    expiresAfterMs: $r.expiresAfter === undefined ? 0 : Number($r.expiresAfter) * 1,
+    priority: $r.priority === undefined ? 0 : $r.priority,
+    group: $r.group === undefined ? '' : $r.group,
+    unique: $r.unique === undefined ? '' : $r.unique,
+    replace: $r.replace === undefined ? false : $r.replace,
+    keepFinishedMs: $r.keepFinished === undefined ? undefined : Number($r.keepFinished) * 1,
   };
 }
 
@@ -162,6 +210,47 @@ export interface DefineOptions extends CallOptions {
    * default is false.
    */
   readonly single?: boolean | undefined;
+  /**
+   * After this many failed attempts a job becomes a dead letter. The minimum is 1. The default is unset, and zero
+   * selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+   */
+  readonly maxAttempts?: number | undefined;
+  /**
+   * How long after it was sent a job becomes a dead letter instead of being delivered. It is a whole number of
+   * milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is unset,
+   * and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+   */
+  readonly expiresAfterMs?: number | undefined;
+  /**
+   * Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
+   * -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
+   * job_control.
+   */
+  readonly priority?: number | undefined;
+  /**
+   * Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
+   * (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
+   * capability job_control.
+   */
+  readonly group?: string | undefined;
+  /**
+   * While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit is
+   * 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker
+   * lacks the capability job_control.
+   */
+  readonly unique?: string | undefined;
+  /**
+   * Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It needs
+   * write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
+   * job_control.
+   */
+  readonly replace?: boolean | undefined;
+  /**
+   * How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a whole
+   * number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is
+   * unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+   */
+  readonly keepFinishedMs?: number | undefined;
 }
 
 /** The options of schedule.describe. */
@@ -240,8 +329,9 @@ export class ScheduleMethods {
    * Stores a definition, replacing any with the same route. With a queue, each occurrence becomes one message in that
    * queue or counts as missed, even across crashes. The message has the payload as its body, and the headers
    * fitz-schedule (the route) and fitz-due (the due time, in RFC 3339). Without a queue, occurrences go to live
-   * subscribers at most once. Defining a schedule again with the same times loses and repeats nothing. It fails with
-   * conn.unsupported if the broker lacks the capability schedule_jobs.
+   * subscribers at most once. Defining a schedule again with the same times loses and repeats nothing. The options of a
+   * job need a queue. With unique, an occurrence counts as missed while the job of an earlier one is unfinished. It
+   * fails with conn.unsupported if the broker lacks the capability schedule_jobs.
    * The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
    * schedule.invalid_cron, schedule.invalid_target, schedule.limit, schedule.timeout.
    * route: The identity of the definition, such as schedule://acme/ops/report/run.
@@ -251,7 +341,7 @@ export class ScheduleMethods {
    * The limit is 65535 bytes (record_value_max).
    */
   async define(route: string, cron: string, payload: Uint8Array | string, options: DefineOptions = {}): Promise<ScheduleReceipt> {
-    checkOptions(options, ['queue', 'missed', 'timeZone', 'single', 'signal'], this.#engine);
+    checkOptions(options, ['queue', 'missed', 'timeZone', 'single', 'maxAttempts', 'expiresAfterMs', 'priority', 'group', 'unique', 'replace', 'keepFinishedMs', 'signal'], this.#engine);
     const $request = (): ScheduleDefineRequest => ({
       route: route,
       cron: cron,
@@ -260,6 +350,13 @@ export class ScheduleMethods {
       missed: options.missed === undefined ? undefined : encodeWord('missed', options.missed, numbersOfScheduleMissedPolicy),
       timeZone: options.timeZone === undefined ? undefined : unlessZero(options.timeZone),
       single: options.single === undefined ? undefined : unlessZero(options.single),
+      maxAttempts: options.maxAttempts === undefined ? undefined : unlessZero(options.maxAttempts),
+      expiresAfter: options.expiresAfterMs === undefined ? undefined : unlessZero(BigInt(units('expiresAfterMs', options.expiresAfterMs, 1))),
+      priority: options.priority === undefined ? undefined : unlessZero(options.priority),
+      group: options.group === undefined ? undefined : unlessZero(options.group),
+      unique: options.unique === undefined ? undefined : unlessZero(options.unique),
+      replace: options.replace === undefined ? undefined : unlessZero(options.replace),
+      keepFinished: options.keepFinishedMs === undefined ? undefined : BigInt(units('keepFinishedMs', options.keepFinishedMs, 1)),
     });
     return decodeScheduleReceipt(await ask(this.#engine, scheduleDefine, route, $request, options.signal));
   }

@@ -63,6 +63,8 @@ export const Capability = {
   tickets: 67108864n,
   /** TOKEN_NEEDED and NEW_TOKEN, with which an open session gets a new JWT. */
   tokenRefresh: 134217728n,
+  /** Policies of queues; priorities, groups, unique keys and records of jobs; delays in milliseconds. */
+  jobControl: 268435456n,
 };
 
 export type { Refusal } from '../base/codec.js';

@@ -576,6 +576,36 @@ internal static class Bounds
     /// <summary>Idempotency keys with a lifetime, per family.</summary>
     public const int QueueLongKeysMax = 1000000;
 
+    /// <summary>Bytes, per group of a job.</summary>
+    public const int QueueGroupBytesMax = 4096;
+
+    /// <summary>Bytes, per unique key of a job.</summary>
+    public const int QueueUniqueBytesMax = 128;
+
+    /// <summary>Bytes, per result of a job.</summary>
+    public const int QueueResultBytesMax = 16384;
+
+    /// <summary>Bytes, per progress of a reservation.</summary>
+    public const int QueueProgressBytesMax = 256;
+
+    /// <summary>Ms, per keep_finished, keep_dead and the expires_after of a schedule.</summary>
+    public const long QueueKeepMsMax = 31536000000;
+
+    /// <summary>Records of finished jobs, per family.</summary>
+    public const int QueueRecordsMax = 1000000;
+
+    /// <summary>Deliveries, per rate and burst of a queue.</summary>
+    public const int QueueRateMax = 1000000;
+
+    /// <summary>Ms, per period of a queue's rate.</summary>
+    public const int QueueRatePeriodMsMax = 3600000;
+
+    /// <summary>Ms, per 222.</summary>
+    public const int QueueJobWaitMsMax = 86400000;
+
+    /// <summary>Parked WAIT requests, per session.</summary>
+    public const int QueueJobWaitsPerSessionMax = 1024;
+
     /// <summary>Ms, per stored reservation, from its last renewal.</summary>
     public const int QueueResumeMs = 30000;
 
@@ -852,7 +882,7 @@ internal static class Bounds
     /// <summary>Bytes, per 700, 706, 708.</summary>
     public const int ScheduleCronBytesMax = 256;
 
-    /// <summary>Bytes, route + cron + payload + queue, per 700, 706, 708.</summary>
+    /// <summary>Bytes, route + cron + payload + queue + group + unique, per 700, 706, 708.</summary>
     public const int ScheduleEntryBytesMax = 61000;
 
     /// <summary>Entries, per 706.</summary>

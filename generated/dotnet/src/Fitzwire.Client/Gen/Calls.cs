@@ -21,12 +21,20 @@ public static partial class Methods
         }
         if (name == "queue.send")
         {
-            var r = await client.Queue.SendAsync(Parse<string>(v["route"]!), ParseBytes(v["body"]!), new SendOptions { Delay = v["delay"] is { } _someDelay ? Units.Time(Parse<ulong>(_someDelay), 1) : default(TimeSpan), Headers = v["headers"] is { } _someHeaders ? ParseMap(_someHeaders) : global::Fitzwire.Conversions.NoEntries, MaxAttempts = v["max_attempts"] is { } _someMaxAttempts ? Parse<uint>(_someMaxAttempts) : default(uint), ExpiresAfter = v["expires_after"] is { } _someExpiresAfter ? Units.Time(Parse<ulong>(_someExpiresAfter), 1) : default(TimeSpan), Key = v["key"] is { } _someKey ? Parse<string>(_someKey) : "", Sequence = v["sequence"] is { } _someSequence ? Parse<ulong>(_someSequence) : default(ulong), Buffered = v["buffered"] is { } _someBuffered ? Parse<bool>(_someBuffered) : default(bool), KeyLifetime = v["key_lifetime"] is { } _someKeyLifetime ? Units.Time(Parse<ulong>(_someKeyLifetime), 1) : default(TimeSpan) }, cancellationToken).ConfigureAwait(false);
+            var r = await client.Queue.SendAsync(Parse<string>(v["route"]!), ParseBytes(v["body"]!), new SendOptions { Delay = v["delay"] is { } _someDelay ? Units.Time(Parse<ulong>(_someDelay), 1) : default(TimeSpan), Headers = v["headers"] is { } _someHeaders ? ParseMap(_someHeaders) : global::Fitzwire.Conversions.NoEntries, MaxAttempts = v["max_attempts"] is { } _someMaxAttempts ? Parse<uint>(_someMaxAttempts) : default(uint), ExpiresAfter = v["expires_after"] is { } _someExpiresAfter ? Units.Time(Parse<ulong>(_someExpiresAfter), 1) : default(TimeSpan), Key = v["key"] is { } _someKey ? Parse<string>(_someKey) : "", Sequence = v["sequence"] is { } _someSequence ? Parse<ulong>(_someSequence) : default(ulong), Buffered = v["buffered"] is { } _someBuffered ? Parse<bool>(_someBuffered) : default(bool), KeyLifetime = v["key_lifetime"] is { } _someKeyLifetime ? Units.Time(Parse<ulong>(_someKeyLifetime), 1) : default(TimeSpan), Priority = v["priority"] is { } _somePriority ? Parse<int>(_somePriority) : default(int), Group = v["group"] is { } _someGroup ? Parse<string>(_someGroup) : "", Unique = v["unique"] is { } _someUnique ? Parse<string>(_someUnique) : "", Replace = v["replace"] is { } _someReplace ? Parse<bool>(_someReplace) : default(bool), KeepFinished = v["keep_finished"] is { } _someKeepFinished ? Units.Time(Parse<ulong>(_someKeepFinished), 1) : default(TimeSpan?), RunAt = v["run_at"] is { } _someRunAt ? Conversions.Instant(Parse<ulong>(_someRunAt)) : default(DateTimeOffset?) }, cancellationToken).ConfigureAwait(false);
             return ShowValue(r);
+        }
+        if (name == "queue.submit")
+        {
+            return Show(await client.Queue.SubmitAsync(Parse<string>(v["route"]!), ParseBytes(v["body"]!), new QueueSubmitOptions { Delay = v["delay"] is { } _someDelay ? Units.Time(Parse<ulong>(_someDelay), 1) : default(TimeSpan), Headers = v["headers"] is { } _someHeaders ? ParseMap(_someHeaders) : global::Fitzwire.Conversions.NoEntries, MaxAttempts = v["max_attempts"] is { } _someMaxAttempts ? Parse<uint>(_someMaxAttempts) : default(uint), ExpiresAfter = v["expires_after"] is { } _someExpiresAfter ? Units.Time(Parse<ulong>(_someExpiresAfter), 1) : default(TimeSpan), Key = v["key"] is { } _someKey ? Parse<string>(_someKey) : "", Sequence = v["sequence"] is { } _someSequence ? Parse<ulong>(_someSequence) : default(ulong), Buffered = v["buffered"] is { } _someBuffered ? Parse<bool>(_someBuffered) : default(bool), KeyLifetime = v["key_lifetime"] is { } _someKeyLifetime ? Units.Time(Parse<ulong>(_someKeyLifetime), 1) : default(TimeSpan), Priority = v["priority"] is { } _somePriority ? Parse<int>(_somePriority) : default(int), Group = v["group"] is { } _someGroup ? Parse<string>(_someGroup) : "", Unique = v["unique"] is { } _someUnique ? Parse<string>(_someUnique) : "", Replace = v["replace"] is { } _someReplace ? Parse<bool>(_someReplace) : default(bool), KeepFinished = v["keep_finished"] is { } _someKeepFinished ? Units.Time(Parse<ulong>(_someKeepFinished), 1) : default(TimeSpan?), RunAt = v["run_at"] is { } _someRunAt ? Conversions.Instant(Parse<ulong>(_someRunAt)) : default(DateTimeOffset?) }, cancellationToken).ConfigureAwait(false));
         }
         if (name == "queue.send_many")
         {
             return Show(await client.Queue.SendManyAsync(Parse<string>(v["route"]!), v["entries"]!.AsArray().Select(item => ParseQueueEntry(item!)).ToArray(), new SendManyOptions { Key = v["key"] is { } _someKey ? Parse<string>(_someKey) : "", Sequence = v["sequence"] is { } _someSequence ? Parse<ulong>(_someSequence) : default(ulong), Buffered = v["buffered"] is { } _someBuffered ? Parse<bool>(_someBuffered) : default(bool), KeyLifetime = v["key_lifetime"] is { } _someKeyLifetime ? Units.Time(Parse<ulong>(_someKeyLifetime), 1) : default(TimeSpan) }, cancellationToken).ConfigureAwait(false));
+        }
+        if (name == "queue.submit_many")
+        {
+            return Show(await client.Queue.SubmitManyAsync(Parse<string>(v["route"]!), v["entries"]!.AsArray().Select(item => ParseQueueEntry(item!)).ToArray(), new QueueSubmitManyOptions { Key = v["key"] is { } _someKey ? Parse<string>(_someKey) : "", Sequence = v["sequence"] is { } _someSequence ? Parse<ulong>(_someSequence) : default(ulong), Buffered = v["buffered"] is { } _someBuffered ? Parse<bool>(_someBuffered) : default(bool), KeyLifetime = v["key_lifetime"] is { } _someKeyLifetime ? Units.Time(Parse<ulong>(_someKeyLifetime), 1) : default(TimeSpan) }, cancellationToken).ConfigureAwait(false));
         }
         if (name == "queue.peek")
         {
@@ -36,7 +44,7 @@ public static partial class Methods
         }
         if (name == "queue.cancel")
         {
-            await client.Queue.CancelAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), new QueueCancelOptions {  }, cancellationToken).ConfigureAwait(false);
+            await client.Queue.CancelAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), new QueueCancelOptions { Force = v["force"] is { } _someForce ? Parse<bool>(_someForce) : default(bool) }, cancellationToken).ConfigureAwait(false);
             return null;
         }
         if (name == "queue.read_body")
@@ -47,6 +55,30 @@ public static partial class Methods
         if (name == "queue.key_limits")
         {
             return Show(await client.Queue.KeyLimitsAsync(Parse<string>(v["route"]!), new QueueKeyLimitsOptions {  }, cancellationToken).ConfigureAwait(false));
+        }
+        if (name == "queue.configure")
+        {
+            await client.Queue.ConfigureAsync(Parse<string>(v["route"]!), new QueueConfigureOptions { Paused = v["paused"] is { } _somePaused ? Parse<bool>(_somePaused) : default(bool?), Concurrency = v["concurrency"] is { } _someConcurrency ? Parse<uint>(_someConcurrency) : default(uint?), Rate = v["rate"] is { } _someRate ? Parse<uint>(_someRate) : default(uint?), RatePeriod = v["rate_period"] is { } _someRatePeriod ? Units.Time(Parse<ulong>(_someRatePeriod), 1) : default(TimeSpan?), Burst = v["burst"] is { } _someBurst ? Parse<uint>(_someBurst) : default(uint?), GroupConcurrency = v["group_concurrency"] is { } _someGroupConcurrency ? Parse<uint>(_someGroupConcurrency) : default(uint?), MaxAttempts = v["max_attempts"] is { } _someMaxAttempts ? Parse<uint>(_someMaxAttempts) : default(uint?), FirstBackoff = v["first_backoff"] is { } _someFirstBackoff ? Units.Time(Parse<ulong>(_someFirstBackoff), 1) : default(TimeSpan?), LongestBackoff = v["longest_backoff"] is { } _someLongestBackoff ? Units.Time(Parse<ulong>(_someLongestBackoff), 1) : default(TimeSpan?), KeepFinished = v["keep_finished"] is { } _someKeepFinished ? Units.Time(Parse<ulong>(_someKeepFinished), 1) : default(TimeSpan?), KeepDead = v["keep_dead"] is { } _someKeepDead ? Units.Time(Parse<ulong>(_someKeepDead), 1) : default(TimeSpan?) }, cancellationToken).ConfigureAwait(false);
+            return null;
+        }
+        if (name == "queue.info")
+        {
+            return Show(await client.Queue.InfoAsync(Parse<string>(v["route"]!), new QueueInfoOptions {  }, cancellationToken).ConfigureAwait(false));
+        }
+        if (name == "queue.purge")
+        {
+            var r = await client.Queue.PurgeAsync(Parse<string>(v["route"]!), new QueuePurgeOptions {  }, cancellationToken).ConfigureAwait(false);
+            return ShowValue(r);
+        }
+        if (name == "queue.get")
+        {
+            var r = await client.Queue.GetAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), new QueueGetOptions {  }, cancellationToken).ConfigureAwait(false);
+            return Show(r);
+        }
+        if (name == "queue.wait")
+        {
+            var r = await client.Queue.WaitAsync(Parse<string>(v["route"]!), Parse<ulong>(v["message_id"]!), Units.Time(Parse<ulong>(v["wait"]!), 1), new QueueWaitOptions {  }, cancellationToken).ConfigureAwait(false);
+            return Show(r);
         }
         if (name == "stream.delete")
         {
@@ -80,7 +112,7 @@ public static partial class Methods
         }
         if (name == "schedule.define")
         {
-            return Show(await client.Schedule.DefineAsync(Parse<string>(v["route"]!), Parse<string>(v["cron"]!), ParseBytes(v["payload"]!), new DefineOptions { Queue = v["queue"] is { } _someQueue ? Parse<string>(_someQueue) : "", Missed = v["missed"] is { } _someMissed ? ParseWord(WordsOfScheduleMissedPolicy, _someMissed) : default(ScheduleMissedPolicy?), TimeZone = v["time_zone"] is { } _someTimeZone ? Parse<string>(_someTimeZone) : "", Single = v["single"] is { } _someSingle ? Parse<bool>(_someSingle) : default(bool) }, cancellationToken).ConfigureAwait(false));
+            return Show(await client.Schedule.DefineAsync(Parse<string>(v["route"]!), Parse<string>(v["cron"]!), ParseBytes(v["payload"]!), new DefineOptions { Queue = v["queue"] is { } _someQueue ? Parse<string>(_someQueue) : "", Missed = v["missed"] is { } _someMissed ? ParseWord(WordsOfScheduleMissedPolicy, _someMissed) : default(ScheduleMissedPolicy?), TimeZone = v["time_zone"] is { } _someTimeZone ? Parse<string>(_someTimeZone) : "", Single = v["single"] is { } _someSingle ? Parse<bool>(_someSingle) : default(bool), MaxAttempts = v["max_attempts"] is { } _someMaxAttempts ? Parse<uint>(_someMaxAttempts) : default(uint), ExpiresAfter = v["expires_after"] is { } _someExpiresAfter ? Units.Time(Parse<ulong>(_someExpiresAfter), 1) : default(TimeSpan), Priority = v["priority"] is { } _somePriority ? Parse<int>(_somePriority) : default(int), Group = v["group"] is { } _someGroup ? Parse<string>(_someGroup) : "", Unique = v["unique"] is { } _someUnique ? Parse<string>(_someUnique) : "", Replace = v["replace"] is { } _someReplace ? Parse<bool>(_someReplace) : default(bool), KeepFinished = v["keep_finished"] is { } _someKeepFinished ? Units.Time(Parse<ulong>(_someKeepFinished), 1) : default(TimeSpan?) }, cancellationToken).ConfigureAwait(false));
         }
         if (name == "schedule.describe")
         {
@@ -111,6 +143,11 @@ public static partial class Methods
     /// <summary>Returns an entry with the job options that an object of the driver protocol holds.</summary>
     public static QueueEntry WithJobOptions(QueueEntry entry, JsonNode v) => entry with
     {
+        Priority = v["priority"] is { } _somePriority ? Parse<int>(_somePriority) : default(int),
+        Group = v["group"] is { } _someGroup ? Parse<string>(_someGroup) : "",
+        Unique = v["unique"] is { } _someUnique ? Parse<string>(_someUnique) : "",
+        Replace = v["replace"] is { } _someReplace ? Parse<bool>(_someReplace) : default(bool),
+        KeepFinished = v["keep_finished"] is { } _someKeepFinished ? Units.Time(Parse<ulong>(_someKeepFinished), 1) : default(TimeSpan?),
     };
 
     private static JsonNode Show(LeaseInfo r) => new JsonObject
@@ -121,6 +158,12 @@ public static partial class Methods
         ["pending_waiters"] = ShowValue(r.PendingWaiters),
     };
 
+    private static JsonNode Show(QueueSubmission r) => new JsonObject
+    {
+        ["message_id"] = ShowValue(r.MessageId),
+        ["duplicate"] = ShowValue(r.Duplicate),
+    };
+
     private static JsonNode Show(QueueReceipt r) => new JsonObject
     {
         ["first_id"] = ShowValue(r.FirstId),
@@ -128,7 +171,20 @@ public static partial class Methods
     };
 
     private static QueueEntry ParseQueueEntry(JsonNode v) =>
-        new QueueEntry(ParseBytes(v["body"]!)) { Delay = v["delay"] is { } _someDelay ? Units.Time(Parse<ulong>(_someDelay), 1) : default(TimeSpan), Headers = v["headers"] is { } _someHeaders ? ParseMap(_someHeaders) : global::Fitzwire.Conversions.NoEntries, MaxAttempts = v["max_attempts"] is { } _someMaxAttempts ? Parse<uint>(_someMaxAttempts) : default(uint), ExpiresAfter = v["expires_after"] is { } _someExpiresAfter ? Units.Time(Parse<ulong>(_someExpiresAfter), 1) : default(TimeSpan) };
+        new QueueEntry(ParseBytes(v["body"]!)) { Delay = v["delay"] is { } _someDelay ? Units.Time(Parse<ulong>(_someDelay), 1) : default(TimeSpan), Headers = v["headers"] is { } _someHeaders ? ParseMap(_someHeaders) : global::Fitzwire.Conversions.NoEntries, MaxAttempts = v["max_attempts"] is { } _someMaxAttempts ? Parse<uint>(_someMaxAttempts) : default(uint), ExpiresAfter = v["expires_after"] is { } _someExpiresAfter ? Units.Time(Parse<ulong>(_someExpiresAfter), 1) : default(TimeSpan), Priority = v["priority"] is { } _somePriority ? Parse<int>(_somePriority) : default(int), Group = v["group"] is { } _someGroup ? Parse<string>(_someGroup) : "", Unique = v["unique"] is { } _someUnique ? Parse<string>(_someUnique) : "", Replace = v["replace"] is { } _someReplace ? Parse<bool>(_someReplace) : default(bool), KeepFinished = v["keep_finished"] is { } _someKeepFinished ? Units.Time(Parse<ulong>(_someKeepFinished), 1) : default(TimeSpan?), RunAt = v["run_at"] is { } _someRunAt ? Conversions.Instant(Parse<ulong>(_someRunAt)) : default(DateTimeOffset?) };
+
+    private static JsonNode Show(QueueDuplicate r) => new JsonObject
+    {
+        ["entry"] = ShowValue(r.Entry),
+        ["message_id"] = ShowValue(r.MessageId),
+    };
+
+    private static JsonNode Show(QueueBatchSubmission r) => new JsonObject
+    {
+        ["first_id"] = ShowValue(r.FirstId),
+        ["duplicate"] = ShowValue(r.Duplicate),
+        ["duplicates"] = ShowList(r.Duplicates.Select(each => Show(each))),
+    };
 
     private static readonly Dictionary<QueueMessageState, string> WordsOfQueueMessageState = new()
     {
@@ -155,6 +211,75 @@ public static partial class Methods
     {
         ["window"] = ShowValue(r.Window),
         ["longest_lifetime"] = ShowValue(r.LongestLifetime),
+    };
+
+    private static readonly Dictionary<QueueGate, string> WordsOfQueueGate = new()
+    {
+        [QueueGate.Open] = "open",
+        [QueueGate.Paused] = "paused",
+        [QueueGate.Concurrency] = "concurrency",
+        [QueueGate.Rate] = "rate",
+    };
+
+    private static JsonNode Show(QueuePolicy r) => new JsonObject
+    {
+        ["paused"] = ShowValue(r.Paused),
+        ["concurrency"] = ShowValue(r.Concurrency),
+        ["rate"] = ShowValue(r.Rate),
+        ["rate_period"] = ShowValue(r.RatePeriod),
+        ["burst"] = ShowValue(r.Burst),
+        ["group_concurrency"] = ShowValue(r.GroupConcurrency),
+        ["max_attempts"] = ShowValue(r.MaxAttempts),
+        ["first_backoff"] = ShowValue(r.FirstBackoff),
+        ["longest_backoff"] = ShowValue(r.LongestBackoff),
+        ["keep_finished"] = ShowValue(r.KeepFinished),
+        ["keep_dead"] = ShowValue(r.KeepDead),
+    };
+
+    private static JsonNode Show(QueueInfo r) => new JsonObject
+    {
+        ["ready"] = ShowValue(r.Ready),
+        ["delayed"] = ShowValue(r.Delayed),
+        ["blocked"] = ShowValue(r.Blocked),
+        ["running"] = ShowValue(r.Running),
+        ["dead"] = ShowValue(r.Dead),
+        ["groups"] = ShowValue(r.Groups),
+        ["gate"] = ShowValue(WordsOfQueueGate[r.Gate]),
+        ["policy"] = Show(r.Policy),
+        ["held_group"] = r.HeldGroup is { } _someHeldGroup ? ShowValue(_someHeldGroup) : null,
+        ["held_by"] = r.HeldBy is { } _someHeldBy ? ShowValue(_someHeldBy) : null,
+        ["held_for"] = r.HeldFor is { } _someHeldFor ? ShowValue(_someHeldFor) : null,
+    };
+
+    private static readonly Dictionary<QueueJobState, string> WordsOfQueueJobState = new()
+    {
+        [QueueJobState.Unknown] = "unknown",
+        [QueueJobState.Ready] = "ready",
+        [QueueJobState.Delayed] = "delayed",
+        [QueueJobState.Blocked] = "blocked",
+        [QueueJobState.Running] = "running",
+        [QueueJobState.Dead] = "dead",
+        [QueueJobState.Completed] = "completed",
+        [QueueJobState.Cancelled] = "cancelled",
+    };
+
+    private static JsonNode Show(QueueJobRecord r) => new JsonObject
+    {
+        ["id"] = ShowValue(r.Id),
+        ["state"] = ShowValue(WordsOfQueueJobState[r.State]),
+        ["attempts"] = ShowValue(r.Attempts),
+        ["max_attempts"] = ShowValue(r.MaxAttempts),
+        ["priority"] = ShowValue(r.Priority),
+        ["group"] = ShowValue(r.Group),
+        ["unique"] = ShowValue(r.Unique),
+        ["last_error"] = ShowValue(r.LastError),
+        ["progress"] = ShowValue(r.Progress),
+        ["result"] = ShowValue(r.Result),
+        ["result_dropped"] = ShowValue(r.ResultDropped),
+        ["sent_at"] = r.SentAt is { } _someSentAt ? ShowValue(_someSentAt) : null,
+        ["ready_at"] = r.ReadyAt is { } _someReadyAt ? ShowValue(_someReadyAt) : null,
+        ["expires_at"] = r.ExpiresAt is { } _someExpiresAt ? ShowValue(_someExpiresAt) : null,
+        ["finished_at"] = r.FinishedAt is { } _someFinishedAt ? ShowValue(_someFinishedAt) : null,
     };
 
     private static JsonNode Show(StreamLocation r) => new JsonObject
@@ -198,5 +323,12 @@ public static partial class Methods
         ["next_at"] = ShowValue(r.NextAt),
         ["queue"] = ShowValue(r.Queue),
         ["missed"] = r.Missed is { } _someMissed ? ShowValue(WordsOfScheduleMissedPolicy[_someMissed]) : null,
+        ["max_attempts"] = ShowValue(r.MaxAttempts),
+        ["expires_after"] = ShowValue(r.ExpiresAfter),
+        ["priority"] = ShowValue(r.Priority),
+        ["group"] = ShowValue(r.Group),
+        ["unique"] = ShowValue(r.Unique),
+        ["replace"] = ShowValue(r.Replace),
+        ["keep_finished"] = r.KeepFinished is { } _someKeepFinished ? ShowValue(_someKeepFinished) : null,
     };
 }

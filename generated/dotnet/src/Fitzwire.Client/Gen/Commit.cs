@@ -109,6 +109,131 @@ internal static partial class Codecs
     }
 }
 
+/// <summary>The fields of one part that need job_control.</summary>
+internal sealed record CommitPartJobControl
+{
+    /// <summary>The item, from 0.</summary>
+    public required uint Index { get; init; }
+
+    /// <summary>
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100.
+    /// </summary>
+    public int? Priority { get; init; }
+
+    /// <summary>
+    /// Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
+    /// queue_group_bytes_max bytes.
+    /// </summary>
+    public string? Group { get; init; }
+
+    /// <summary>
+    /// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned; at most
+    /// queue_unique_bytes_max bytes.
+    /// </summary>
+    public string? Unique { get; init; }
+
+    /// <summary>
+    /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
+    /// needs write access.
+    /// </summary>
+    public bool? Replace { get; init; }
+
+    /// <summary>
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
+    /// milliseconds, at most queue_keep_ms_max.
+    /// </summary>
+    public ulong? KeepFinished { get; init; }
+
+    /// <summary>When the job becomes ready, instead of a delay. A time in the past means now.</summary>
+    public ulong? RunAt { get; init; }
+
+    /// <summary>Added to the delay; in milliseconds, 1 to 999.</summary>
+    public uint? DelayFraction { get; init; }
+
+    /// <summary>Added to expires_after; in milliseconds, 1 to 999.</summary>
+    public uint? ExpiresAfterFraction { get; init; }
+
+    /// <summary>The reservation. Without it, the session tells whether the commit comes from the holder.</summary>
+    public ulong? Token { get; init; }
+
+    /// <summary>It becomes part of the job's record; at most queue_result_bytes_max bytes.</summary>
+    public byte[]? Result { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteCommitPartJobControl(Writer w, CommitPartJobControl v)
+    {
+        w.Field("index", "").U32(v.Index);
+        w.Flag(v.Priority is not null);
+        if (v.Priority is { } _priority)
+        {
+            w.Field("priority", "").I32(w.Within(_priority, -100, 100));
+        }
+        w.Flag(v.Group is not null);
+        if (v.Group is { } _group)
+        {
+            w.Field("group", "queue_group_bytes_max").Text(_group, Bounds.QueueGroupBytesMax);
+        }
+        w.Flag(v.Unique is not null);
+        if (v.Unique is { } _unique)
+        {
+            w.Field("unique", "queue_unique_bytes_max").Text(_unique, Bounds.QueueUniqueBytesMax);
+        }
+        w.Flag(v.Replace is not null);
+        if (v.Replace is { } _replace)
+        {
+            w.Flag(_replace);
+        }
+        w.Flag(v.KeepFinished is not null);
+        if (v.KeepFinished is { } _keepFinished)
+        {
+            w.Field("keep_finished", "queue_keep_ms_max").U64(w.Within(_keepFinished, 0, Bounds.QueueKeepMsMax));
+        }
+        w.Flag(v.RunAt is not null);
+        if (v.RunAt is { } _runAt)
+        {
+            w.Field("run_at", "").U64(_runAt);
+        }
+        w.Flag(v.DelayFraction is not null);
+        if (v.DelayFraction is { } _delayFraction)
+        {
+            w.Field("delay_fraction", "").U32(w.Within(_delayFraction, 1, 999));
+        }
+        w.Flag(v.ExpiresAfterFraction is not null);
+        if (v.ExpiresAfterFraction is { } _expiresAfterFraction)
+        {
+            w.Field("expires_after_fraction", "").U32(w.Within(_expiresAfterFraction, 1, 999));
+        }
+        w.Flag(v.Token is not null);
+        if (v.Token is { } _token)
+        {
+            w.Field("token", "").U64(_token);
+        }
+        w.Flag(v.Result is not null);
+        if (v.Result is { } _result)
+        {
+            w.Field("result", "queue_result_bytes_max").Blob(_result, Bounds.QueueResultBytesMax);
+        }
+    }
+
+    public static CommitPartJobControl ReadCommitPartJobControl(Reader r)
+    {
+        uint _index = r.U32();
+        int? _priority = r.Flag() ? r.Within(r.I32(), -100, 100) : null;
+        string? _group = r.Flag() ? r.Text(Bounds.QueueGroupBytesMax) : null;
+        string? _unique = r.Flag() ? r.Text(Bounds.QueueUniqueBytesMax) : null;
+        bool? _replace = r.Flag() ? r.Flag() : null;
+        ulong? _keepFinished = r.Flag() ? r.Within(r.U64(), 0, Bounds.QueueKeepMsMax) : null;
+        ulong? _runAt = r.Flag() ? r.U64() : null;
+        uint? _delayFraction = r.Flag() ? r.Within(r.U32(), 1, 999) : null;
+        uint? _expiresAfterFraction = r.Flag() ? r.Within(r.U32(), 1, 999) : null;
+        ulong? _token = r.Flag() ? r.U64() : null;
+        byte[]? _result = r.Flag() ? r.Blob(Bounds.QueueResultBytesMax) : null;
+        return new() { Index = _index, Priority = _priority, Group = _group, Unique = _unique, Replace = _replace, KeepFinished = _keepFinished, RunAt = _runAt, DelayFraction = _delayFraction, ExpiresAfterFraction = _expiresAfterFraction, Token = _token, Result = _result };
+    }
+}
+
 /// <summary>Set the value of a key. The result is its version.</summary>
 internal sealed record CommitPartPut : CommitPart
 {
@@ -309,7 +434,7 @@ internal static partial class Codecs
     }
 }
 
-/// <summary>Store one message. The result is its ID.</summary>
+/// <summary>Store one message. The result is its ID, or that of the unfinished job with its unique key.</summary>
 internal sealed record CommitPartSend : CommitPart
 {
     /// <summary>The queue; at most route_bytes_max bytes.</summary>
@@ -331,6 +456,44 @@ internal sealed record CommitPartSend : CommitPart
 
     /// <summary>How long after sending the message becomes a dead letter; in seconds, at least 1.</summary>
     public ulong? ExpiresAfter { get; init; }
+
+    /// <summary>
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100.
+    /// </summary>
+    public int? Priority { get; init; }
+
+    /// <summary>
+    /// Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
+    /// queue_group_bytes_max bytes.
+    /// </summary>
+    public string? Group { get; init; }
+
+    /// <summary>
+    /// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned; at most
+    /// queue_unique_bytes_max bytes.
+    /// </summary>
+    public string? Unique { get; init; }
+
+    /// <summary>
+    /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
+    /// needs write access.
+    /// </summary>
+    public bool? Replace { get; init; }
+
+    /// <summary>
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
+    /// milliseconds, at most queue_keep_ms_max.
+    /// </summary>
+    public ulong? KeepFinished { get; init; }
+
+    /// <summary>When the job becomes ready, instead of a delay. A time in the past means now.</summary>
+    public ulong? RunAt { get; init; }
+
+    /// <summary>Added to the delay; in milliseconds, 1 to 999.</summary>
+    public uint? DelayFraction { get; init; }
+
+    /// <summary>Added to expires_after; in milliseconds, 1 to 999.</summary>
+    public uint? ExpiresAfterFraction { get; init; }
 }
 
 internal static partial class Codecs
@@ -386,6 +549,12 @@ internal sealed record CommitPartComplete : CommitPart
 
     /// <summary>From its delivery.</summary>
     public required ulong SentAt { get; init; }
+
+    /// <summary>The reservation. Without it, the session tells whether the commit comes from the holder.</summary>
+    public ulong? Token { get; init; }
+
+    /// <summary>It becomes part of the job's record; at most queue_result_bytes_max bytes.</summary>
+    public byte[]? Result { get; init; }
 }
 
 internal static partial class Codecs
@@ -572,6 +741,14 @@ internal static partial class Codecs
 {
     public static void WriteCommitApplyRequest(Writer w, CommitApplyRequest v)
     {
+        var _partsJobControl_split = Writer.Split(v.Parts, (item, index) => item switch
+        {
+            CommitPartSend one when one.Priority is not null || one.Group is not null || one.Unique is not null || one.Replace is not null || one.KeepFinished is not null || one.RunAt is not null || one.DelayFraction is not null || one.ExpiresAfterFraction is not null =>
+                new CommitPartJobControl { Index = index, Priority = one.Priority, Group = one.Group, Unique = one.Unique, Replace = one.Replace, KeepFinished = one.KeepFinished, RunAt = one.RunAt, DelayFraction = one.DelayFraction, ExpiresAfterFraction = one.ExpiresAfterFraction },
+            CommitPartComplete one when one.Token is not null || one.Result is not null =>
+                new CommitPartJobControl { Index = index, Token = one.Token, Result = one.Result },
+            _ => null,
+        });
         w.Field("parts", "commit_parts_max", "record_value_max");
         w.U32((uint)v.Parts.Count);
         w.List(v.Parts, Bounds.CommitPartsMax, Bounds.RecordValueMax, WriteCommitPart);
@@ -581,17 +758,24 @@ internal static partial class Codecs
             WriteCommitFence(w, _fence);
         }
         w.Field("wait", "writer_wait_ms_max").U32(v.Wait);
-        if (v.Files is not null || v.Upload is not null) w.Flag(v.Files is not null);
+        if (v.Files is not null || v.Upload is not null || _partsJobControl_split is not null) w.Flag(v.Files is not null);
         if (v.Files is { } _files)
         {
             w.Field("files", "attachment_list_max");
             w.U32((uint)_files.Count);
             w.List(_files, Bounds.AttachmentListMax, Bounds.RecordValueMax, WriteCommitFile);
         }
-        if (v.Upload is not null) w.Flag(v.Upload is not null);
+        if (v.Upload is not null || _partsJobControl_split is not null) w.Flag(v.Upload is not null);
         if (v.Upload is { } _upload)
         {
             w.Uuid(_upload);
+        }
+        if (_partsJobControl_split is not null) w.Flag(_partsJobControl_split is not null);
+        if (_partsJobControl_split is { } _partsJobControl)
+        {
+            w.Field("parts_job_control", "commit_parts_max", "record_value_max");
+            w.U32((uint)_partsJobControl.Count);
+            w.List(_partsJobControl, Bounds.CommitPartsMax, Bounds.RecordValueMax, WriteCommitPartJobControl);
         }
     }
 
@@ -602,6 +786,24 @@ internal static partial class Codecs
         uint _wait = r.U32();
         IReadOnlyList<CommitFile>? _files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, ReadCommitFile) : null;
         string? _upload = r.More && r.Flag() ? r.Uuid() : null;
+        if (r.More && r.Flag())
+        {
+            _parts = r.Merge(
+                _parts,
+                r => r.List(r.U32(), 14, Bounds.CommitPartsMax, Bounds.RecordValueMax, ReadCommitPartJobControl),
+                later => later.Index,
+                (item, later) => item switch
+                {
+                    CommitPartPut one when later.Priority is null && later.Group is null && later.Unique is null && later.Replace is null && later.KeepFinished is null && later.RunAt is null && later.DelayFraction is null && later.ExpiresAfterFraction is null && later.Token is null && later.Result is null => one,
+                    CommitPartInsert one when later.Priority is null && later.Group is null && later.Unique is null && later.Replace is null && later.KeepFinished is null && later.RunAt is null && later.DelayFraction is null && later.ExpiresAfterFraction is null && later.Token is null && later.Result is null => one,
+                    CommitPartRemove one when later.Priority is null && later.Group is null && later.Unique is null && later.Replace is null && later.KeepFinished is null && later.RunAt is null && later.DelayFraction is null && later.ExpiresAfterFraction is null && later.Token is null && later.Result is null => one,
+                    CommitPartCheck one when later.Priority is null && later.Group is null && later.Unique is null && later.Replace is null && later.KeepFinished is null && later.RunAt is null && later.DelayFraction is null && later.ExpiresAfterFraction is null && later.Token is null && later.Result is null => one,
+                    CommitPartAppend one when later.Priority is null && later.Group is null && later.Unique is null && later.Replace is null && later.KeepFinished is null && later.RunAt is null && later.DelayFraction is null && later.ExpiresAfterFraction is null && later.Token is null && later.Result is null => one,
+                    CommitPartSend one when later.Token is null && later.Result is null => one with { Priority = later.Priority, Group = later.Group, Unique = later.Unique, Replace = later.Replace, KeepFinished = later.KeepFinished, RunAt = later.RunAt, DelayFraction = later.DelayFraction, ExpiresAfterFraction = later.ExpiresAfterFraction },
+                    CommitPartComplete one when later.Priority is null && later.Group is null && later.Unique is null && later.Replace is null && later.KeepFinished is null && later.RunAt is null && later.DelayFraction is null && later.ExpiresAfterFraction is null => one with { Token = later.Token, Result = later.Result },
+                    _ => null,
+                });
+        }
         return new() { Parts = _parts, Fence = _fence, Wait = _wait, Files = _files, Upload = _upload };
     }
 }
@@ -695,7 +897,7 @@ internal static partial class Operations
         WaitsForWriter = true,
         Subject = _ => "",
         Check = _ => { },
-        Needs = request => Capability.Commits | (request.Upload is null ? 0 : Capability.Workers),
+        Needs = request => Capability.Commits | (request.Parts.Any(item => item is Wire.CommitPartSend { Priority: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { Group: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { Unique: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { Replace: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { KeepFinished: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { RunAt: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { DelayFraction: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { ExpiresAfterFraction: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartComplete { Token: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartComplete { Result: not null }) ? Capability.JobControl : 0) | (request.Upload is null ? 0 : Capability.Workers),
         Request = new(Codecs.WriteCommitApplyRequest, Codecs.ReadCommitApplyRequest),
         Reply = new(Codecs.WriteCommitApplyReply, Codecs.ReadCommitApplyReply),
     };

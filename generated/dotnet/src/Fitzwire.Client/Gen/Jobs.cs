@@ -7,7 +7,7 @@ internal static class Jobs
 {
     /// <summary>Returns the bytes of the strings, byte arrays and lists that an entry holds.</summary>
     public static int Bytes(Wire.QueueEntry v) =>
-        v.Body.Length + (v.Headers is { } v_headers ? v_headers.Sum(item => Texts.Bytes(item.Key) + Texts.Bytes(item.Value)) : 0);
+        v.Body.Length + (v.Headers is { } v_headers ? v_headers.Sum(item => Texts.Bytes(item.Key) + Texts.Bytes(item.Value)) : 0) + (v.Group is { } v_group ? Texts.Bytes(v_group) : 0) + (v.Unique is { } v_unique ? Texts.Bytes(v_unique) : 0);
 
     /// <summary>Returns the part of a commit that sends an entry.</summary>
     public static Wire.CommitPartSend Part(string route, Wire.QueueEntry v) => new()
@@ -18,5 +18,13 @@ internal static class Jobs
         Headers = v.Headers is { } v_headers ? v_headers.Select(item => new Wire.CommitHeader { Key = item.Key, Value = item.Value }).ToArray() : null,
         MaxAttempts = v.MaxAttempts,
         ExpiresAfter = v.ExpiresAfter,
+        Priority = v.Priority,
+        Group = v.Group,
+        Unique = v.Unique,
+        Replace = v.Replace,
+        KeepFinished = v.KeepFinished,
+        RunAt = v.RunAt,
+        DelayFraction = v.DelayFraction,
+        ExpiresAfterFraction = v.ExpiresAfterFraction,
     };
 }

@@ -19,6 +19,16 @@ public sealed record LeaseInfo
     public required uint PendingWaiters { get; init; }
 }
 
+/// <summary>The result of queue.submit.</summary>
+public sealed record QueueSubmission
+{
+    /// <summary>The ID of the message, or of the one that it duplicates.</summary>
+    public required ulong MessageId { get; init; }
+
+    /// <summary>Whether nothing was stored because the message is a duplicate.</summary>
+    public required bool Duplicate { get; init; }
+}
+
 /// <summary>The result of queue.send_many.</summary>
 public sealed record QueueReceipt
 {
@@ -34,8 +44,9 @@ public sealed record QueueReceipt
 public sealed record QueueEntry(ReadOnlyMemory<byte> Body)
 {
     /// <summary>
-    /// How long the broker holds the message back before a consumer can receive it. It is a whole number of seconds and
-    /// is never rounded. The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
+    /// How long the broker holds the message back before a consumer can receive it. It is rounded up to milliseconds.
+    /// Unless it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
+    /// (queue_delay_secs_max). The default is 0.
     /// </summary>
     public TimeSpan Delay { get; init; }
 
@@ -53,10 +64,72 @@ public sealed record QueueEntry(ReadOnlyMemory<byte> Body)
 
     /// <summary>
     /// How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
-    /// delay, and does not interrupt a running handler. It is a whole number of seconds and is never rounded. The range
-    /// is 1 s to 31536000 s (queue_delay_secs_max). The default is unset, and zero selects it.
+    /// delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless it is whole seconds,
+    /// it needs the broker's capability job_control. The maximum is 31536000 s (queue_delay_secs_max). The default is
+    /// unset, and zero selects it.
     /// </summary>
     public TimeSpan ExpiresAfter { get; init; }
+
+    /// <summary>
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
+    /// -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_control.
+    /// </summary>
+    public int Priority { get; init; }
+
+    /// <summary>
+    /// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
+    /// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability job_control.
+    /// </summary>
+    public string Group { get; init; } = "";
+
+    /// <summary>
+    /// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit
+    /// is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the
+    /// broker lacks the capability job_control.
+    /// </summary>
+    public string Unique { get; init; } = "";
+
+    /// <summary>
+    /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
+    /// needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability job_control.
+    /// </summary>
+    public bool Replace { get; init; }
+
+    /// <summary>
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
+    /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
+    /// default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    /// </summary>
+    public TimeSpan? KeepFinished { get; init; }
+
+    /// <summary>
+    /// When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds.
+    /// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    /// </summary>
+    public DateTimeOffset? RunAt { get; init; }
+}
+
+/// <summary>An entry of a batch that stored nothing, because an unfinished job has its unique key.</summary>
+/// <param name="Entry">Its index in the batch, from 0.</param>
+/// <param name="MessageId">The ID of that job.</param>
+public sealed record QueueDuplicate(uint Entry, ulong MessageId)
+{
+}
+
+/// <summary>The result of queue.submit_many.</summary>
+public sealed record QueueBatchSubmission
+{
+    /// <summary>The ID of the first message.</summary>
+    public required ulong FirstId { get; init; }
+
+    /// <summary>Whether the key and sequence were already used, so that nothing was stored.</summary>
+    public required bool Duplicate { get; init; }
+
+    /// <summary>The entries that stored nothing because their unique key was taken.</summary>
+    public required IReadOnlyList<QueueDuplicate> Duplicates { get; init; }
 }
 
 /// <summary>Where a message is.</summary>
@@ -105,6 +178,136 @@ public sealed record QueueKeyLimits
     /// The longest key lifetime that a send may name. It is zero until an upgrade of the broker is complete.
     /// </summary>
     public required TimeSpan LongestLifetime { get; init; }
+}
+
+/// <summary>Whether a queue's policy lets it deliver now.</summary>
+public enum QueueGate : byte
+{
+    /// <summary>Ready jobs are delivered.</summary>
+    Open = 0,
+
+    /// <summary>The queue is paused.</summary>
+    Paused = 1,
+
+    /// <summary>As many jobs are running as the concurrency limit allows.</summary>
+    Concurrency = 2,
+
+    /// <summary>The rate limit is used up.</summary>
+    Rate = 3,
+}
+
+/// <summary>The settings of a queue. Zero stands for the default.</summary>
+/// <param name="Paused">Whether nothing is delivered.</param>
+/// <param name="Concurrency">The most jobs that run at once.</param>
+/// <param name="Rate">The most deliveries in each rate_period.</param>
+/// <param name="RatePeriod">The period of the rate. It is a whole number of milliseconds and is never rounded.</param>
+/// <param name="Burst">The most deliveries at once after an idle time.</param>
+/// <param name="GroupConcurrency">The most jobs of one group that run at once.</param>
+/// <param name="MaxAttempts">After this many failed attempts a job becomes a dead letter.</param>
+/// <param name="FirstBackoff">The backoff after a job's first failed attempt. It is a whole number of milliseconds and is never rounded.</param>
+/// <param name="LongestBackoff">The backoff at which the doubling ends. It is a whole number of milliseconds and is never rounded.</param>
+/// <param name="KeepFinished">How long the record of a completed or cancelled job stays. It is a whole number of milliseconds and is never rounded.</param>
+/// <param name="KeepDead">How long a dead letter stays. It is a whole number of milliseconds and is never rounded.</param>
+public sealed record QueuePolicy(bool Paused, uint Concurrency, uint Rate, TimeSpan RatePeriod, uint Burst, uint GroupConcurrency, uint MaxAttempts, TimeSpan FirstBackoff, TimeSpan LongestBackoff, TimeSpan KeepFinished, TimeSpan KeepDead)
+{
+}
+
+/// <summary>The result of queue.info.</summary>
+public sealed record QueueInfo
+{
+    /// <summary>Jobs that wait for a consumer.</summary>
+    public required ulong Ready { get; init; }
+
+    /// <summary>Jobs that wait for a delay, backoff or snooze to end.</summary>
+    public required ulong Delayed { get; init; }
+
+    /// <summary>Jobs that wait for another job with their group or unique key.</summary>
+    public required ulong Blocked { get; init; }
+
+    /// <summary>Jobs that are reserved.</summary>
+    public required ulong Running { get; init; }
+
+    /// <summary>Dead letters.</summary>
+    public required ulong Dead { get; init; }
+
+    /// <summary>Groups with a job that is due.</summary>
+    public required ulong Groups { get; init; }
+
+    /// <summary>Whether the policy lets it deliver now.</summary>
+    public required QueueGate Gate { get; init; }
+
+    /// <summary>Its settings.</summary>
+    public required QueuePolicy Policy { get; init; }
+
+    /// <summary>
+    /// Of the groups with a blocked job, the one that has gone longest without finishing a job. The broker may leave it
+    /// unset.
+    /// </summary>
+    public string? HeldGroup { get; init; }
+
+    /// <summary>The ID of the first job of that group. The broker may leave it unset.</summary>
+    public ulong? HeldBy { get; init; }
+
+    /// <summary>How long that has lasted, at most since the broker's start. The broker may leave it unset.</summary>
+    public TimeSpan? HeldFor { get; init; }
+}
+
+/// <summary>What has become of a job.</summary>
+public enum QueueJobState : byte
+{
+    /// <summary>The queue has no such job, or the job has finished and its record was not kept.</summary>
+    Unknown = 0,
+
+    /// <summary>It waits for a consumer.</summary>
+    Ready = 1,
+
+    /// <summary>It waits for its delay, backoff or snooze to end.</summary>
+    Delayed = 2,
+
+    /// <summary>It waits for another job with its group or unique key.</summary>
+    Blocked = 3,
+
+    /// <summary>A consumer has reserved it.</summary>
+    Running = 4,
+
+    /// <summary>It is a dead letter.</summary>
+    Dead = 5,
+
+    /// <summary>A consumer has completed it.</summary>
+    Completed = 6,
+
+    /// <summary>It was cancelled, replaced or purged.</summary>
+    Cancelled = 7,
+}
+
+/// <summary>A job as it was at one moment, without its body.</summary>
+/// <param name="Id">The ID of the job.</param>
+/// <param name="State">What has become of it.</param>
+/// <param name="Attempts">How many of its attempts have failed.</param>
+/// <param name="MaxAttempts">Its limit of attempts, or 0 if there is none.</param>
+/// <param name="Priority">Its priority.</param>
+/// <param name="Group">Its group, or empty. The limit is 4096 bytes (queue_group_bytes_max).</param>
+/// <param name="Unique">Its unique key, or empty. The limit is 128 bytes (queue_unique_bytes_max).</param>
+/// <param name="LastError">Why its last failed attempt failed, or why it is a dead letter. It is empty if nothing has failed. The limit is 1024 bytes (queue_reason_bytes_max).</param>
+/// <param name="Progress">What the handler of a running job has last reported, or empty. The limit is 256 bytes (queue_progress_bytes_max).</param>
+/// <param name="Result">The result that its handler has set, or empty. The limit is 16384 bytes (queue_result_bytes_max).</param>
+/// <param name="ResultDropped">Whether its result was not stored because storage was full.</param>
+public sealed record QueueJobRecord(ulong Id, QueueJobState State, uint Attempts, uint MaxAttempts, int Priority, string Group, string Unique, string LastError, string Progress, ReadOnlyMemory<byte> Result, bool ResultDropped)
+{
+    /// <summary>When the broker accepted it. It is truncated to milliseconds. The default is unset.</summary>
+    public DateTimeOffset? SentAt { get; init; }
+
+    /// <summary>When a delayed job becomes ready. It is truncated to milliseconds. The default is unset.</summary>
+    public DateTimeOffset? ReadyAt { get; init; }
+
+    /// <summary>When an unfinished job expires. It is truncated to milliseconds. The default is unset.</summary>
+    public DateTimeOffset? ExpiresAt { get; init; }
+
+    /// <summary>
+    /// When it was completed or cancelled, or became a dead letter. It is truncated to milliseconds. The default is
+    /// unset.
+    /// </summary>
+    public DateTimeOffset? FinishedAt { get; init; }
 }
 
 /// <summary>The result of stream.locate.</summary>
@@ -176,6 +379,55 @@ public sealed record ScheduleInfo(string Route, string Cron, ReadOnlyMemory<byte
 
     /// <summary>The policy after downtime, if there is a queue. The default is unset.</summary>
     public ScheduleMissedPolicy? Missed { get; init; }
+
+    /// <summary>
+    /// After this many failed attempts a job becomes a dead letter. The minimum is 1. The default is unset, and zero
+    /// selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    /// </summary>
+    public uint MaxAttempts { get; init; }
+
+    /// <summary>
+    /// How long after it was sent a job becomes a dead letter instead of being delivered. It is a whole number of
+    /// milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is
+    /// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_control.
+    /// </summary>
+    public TimeSpan ExpiresAfter { get; init; }
+
+    /// <summary>
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
+    /// -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_control.
+    /// </summary>
+    public int Priority { get; init; }
+
+    /// <summary>
+    /// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
+    /// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability job_control.
+    /// </summary>
+    public string Group { get; init; } = "";
+
+    /// <summary>
+    /// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit
+    /// is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the
+    /// broker lacks the capability job_control.
+    /// </summary>
+    public string Unique { get; init; } = "";
+
+    /// <summary>
+    /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
+    /// needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability job_control.
+    /// </summary>
+    public bool Replace { get; init; }
+
+    /// <summary>
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
+    /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
+    /// default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    /// </summary>
+    public TimeSpan? KeepFinished { get; init; }
 }
 
 public partial class LeaseClient
@@ -203,8 +455,9 @@ public partial class LeaseClient
 public sealed record SendOptions
 {
     /// <summary>
-    /// How long the broker holds the message back before a consumer can receive it. It is a whole number of seconds and
-    /// is never rounded. The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
+    /// How long the broker holds the message back before a consumer can receive it. It is rounded up to milliseconds.
+    /// Unless it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
+    /// (queue_delay_secs_max). The default is 0.
     /// </summary>
     public TimeSpan Delay { get; init; }
 
@@ -223,9 +476,9 @@ public sealed record SendOptions
 
     /// <summary>
     /// How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
-    /// delay, and does not interrupt a running handler. It is a whole number of seconds and is never rounded. The range
-    /// is 1 s to 31536000 s (queue_delay_secs_max). The default is unset, and zero selects it. Setting it fails with
-    /// conn.unsupported if the broker lacks the capability jobs.
+    /// delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless it is whole seconds,
+    /// it needs the broker's capability job_control. The maximum is 31536000 s (queue_delay_secs_max). The default is
+    /// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
     /// </summary>
     public TimeSpan ExpiresAfter { get; init; }
 
@@ -256,6 +509,47 @@ public sealed record SendOptions
     /// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability workers.
     /// </summary>
     public TimeSpan KeyLifetime { get; init; }
+
+    /// <summary>
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
+    /// -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_control.
+    /// </summary>
+    public int Priority { get; init; }
+
+    /// <summary>
+    /// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
+    /// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability job_control.
+    /// </summary>
+    public string Group { get; init; } = "";
+
+    /// <summary>
+    /// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit
+    /// is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the
+    /// broker lacks the capability job_control.
+    /// </summary>
+    public string Unique { get; init; } = "";
+
+    /// <summary>
+    /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
+    /// needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability job_control.
+    /// </summary>
+    public bool Replace { get; init; }
+
+    /// <summary>
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
+    /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
+    /// default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    /// </summary>
+    public TimeSpan? KeepFinished { get; init; }
+
+    /// <summary>
+    /// When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds.
+    /// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    /// </summary>
+    public DateTimeOffset? RunAt { get; init; }
 
     /// <summary>An attachment that an upload has returned, or that was received. The default is none.</summary>
     public Attachment? Attachment { get; init; }
@@ -291,6 +585,12 @@ public partial class QueueClient
                 Sequence = Conversions.UnlessZero(options.Sequence),
                 Buffered = Conversions.UnlessZero(options.Buffered),
                 KeyLifetime = Conversions.UnlessZero(Units.Of<ulong>("KeyLifetime", options.KeyLifetime, 1000)),
+                Priority = Conversions.UnlessZero(options.Priority),
+                Group = Conversions.UnlessEmpty(options.Group),
+                Unique = Conversions.UnlessEmpty(options.Unique),
+                Replace = Conversions.UnlessZero(options.Replace),
+                KeepFinished = options.KeepFinished is { } _someKeepFinished ? Units.Of<ulong>("KeepFinished", _someKeepFinished, 1) : null,
+                RunAt = options.RunAt is { } _someRunAt ? Conversions.UnixMs("RunAt", _someRunAt) : null,
             };
         });
         Wire.QueueEnqueueReply _reply = await Engine.AskWithFilesAsync(Wire.Operations.QueueEnqueue, Request(), options.Attachment, cancellationToken).ConfigureAwait(Loop.IsCurrent);
@@ -309,6 +609,165 @@ public partial class QueueClient
     /// <param name="cancellationToken">Cancels the call.</param>
     public virtual Task<ulong> SendAsync(string route, string body, SendOptions? options = null, CancellationToken cancellationToken = default) =>
         SendAsync(route, System.Text.Encoding.UTF8.GetBytes(body), options, cancellationToken);
+}
+
+/// <summary>The options of queue.submit.</summary>
+public sealed record QueueSubmitOptions
+{
+    /// <summary>
+    /// How long the broker holds the message back before a consumer can receive it. It is rounded up to milliseconds.
+    /// Unless it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
+    /// (queue_delay_secs_max). The default is 0.
+    /// </summary>
+    public TimeSpan Delay { get; init; }
+
+    /// <summary>
+    /// Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max). The default
+    /// is empty. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+    /// </summary>
+    public IReadOnlyDictionary<string, string> Headers { get; init; } = global::Fitzwire.Conversions.NoEntries;
+
+    /// <summary>
+    /// After this many failed attempts the message becomes a dead letter. It replaces the broker's queue_attempts_max.
+    /// The minimum is 1. The default is unset, and zero selects it. Setting it fails with conn.unsupported if the
+    /// broker lacks the capability jobs.
+    /// </summary>
+    public uint MaxAttempts { get; init; }
+
+    /// <summary>
+    /// How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
+    /// delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless it is whole seconds,
+    /// it needs the broker's capability job_control. The maximum is 31536000 s (queue_delay_secs_max). The default is
+    /// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+    /// </summary>
+    public TimeSpan ExpiresAfter { get; init; }
+
+    /// <summary>
+    /// An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns
+    /// the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty. Setting it fails with
+    /// conn.unsupported if the broker lacks the capability jobs.
+    /// </summary>
+    public string Key { get; init; } = "";
+
+    /// <summary>
+    /// Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is
+    /// the latest. A skipped number is rejected. The default is 0. Setting it fails with conn.unsupported if the broker
+    /// lacks the capability jobs.
+    /// </summary>
+    public ulong Sequence { get; init; }
+
+    /// <summary>
+    /// Return when the broker has accepted the message, before it is stored. A crash of the broker can lose it until a
+    /// sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// levels.
+    /// </summary>
+    public bool Buffered { get; init; }
+
+    /// <summary>
+    /// How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key. It is a whole number
+    /// of seconds and is never rounded. The range is 1 s to 2592000 s (queue_key_lifetime_secs_max). The default is
+    /// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability workers.
+    /// </summary>
+    public TimeSpan KeyLifetime { get; init; }
+
+    /// <summary>
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
+    /// -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_control.
+    /// </summary>
+    public int Priority { get; init; }
+
+    /// <summary>
+    /// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
+    /// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability job_control.
+    /// </summary>
+    public string Group { get; init; } = "";
+
+    /// <summary>
+    /// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit
+    /// is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the
+    /// broker lacks the capability job_control.
+    /// </summary>
+    public string Unique { get; init; } = "";
+
+    /// <summary>
+    /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
+    /// needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability job_control.
+    /// </summary>
+    public bool Replace { get; init; }
+
+    /// <summary>
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
+    /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
+    /// default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    /// </summary>
+    public TimeSpan? KeepFinished { get; init; }
+
+    /// <summary>
+    /// When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds.
+    /// The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    /// </summary>
+    public DateTimeOffset? RunAt { get; init; }
+
+    /// <summary>An attachment that an upload has returned, or that was received. The default is none.</summary>
+    public Attachment? Attachment { get; init; }
+}
+
+public partial class QueueClient
+{
+    /// <summary>
+    /// Stores a message as send does, and also returns whether it was a duplicate: its idempotency key was already
+    /// used, or an unfinished job has its unique key. It fails with conn.unsupported if the broker lacks the capability
+    /// job_control.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
+    /// queue.sequence_gap, attachment.bad_request, attachment.not_found.
+    /// </summary>
+    /// <param name="route">The queue.</param>
+    /// <param name="body">The message. The limit is the client's body_max (sdk_body_max by default).</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public virtual async Task<QueueSubmission> SubmitAsync(string route, ReadOnlyMemory<byte> body, QueueSubmitOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        options ??= new();
+        Wire.QueueEnqueueRequest Request() => Failures.Before("queue.submit", route, () =>
+        {
+            return new Wire.QueueEnqueueRequest
+            {
+                Route = route,
+                Body = body.ToArray(),
+                Delay = Conversions.UnlessZero(Units.Of<ulong>("Delay", options.Delay, 1000)),
+                Headers = Conversions.UnlessEmpty(Conversions.Pairs(options.Headers, item => new Wire.QueueHeader { Key = item.Key, Value = item.Value })),
+                MaxAttempts = Conversions.UnlessZero(options.MaxAttempts),
+                ExpiresAfter = Conversions.UnlessZero(Units.Of<ulong>("ExpiresAfter", options.ExpiresAfter, 1000)),
+                Key = Conversions.UnlessEmpty(options.Key),
+                Sequence = Conversions.UnlessZero(options.Sequence),
+                Buffered = Conversions.UnlessZero(options.Buffered),
+                KeyLifetime = Conversions.UnlessZero(Units.Of<ulong>("KeyLifetime", options.KeyLifetime, 1000)),
+                Priority = Conversions.UnlessZero(options.Priority),
+                Group = Conversions.UnlessEmpty(options.Group),
+                Unique = Conversions.UnlessEmpty(options.Unique),
+                Replace = Conversions.UnlessZero(options.Replace),
+                KeepFinished = options.KeepFinished is { } _someKeepFinished ? Units.Of<ulong>("KeepFinished", _someKeepFinished, 1) : null,
+                RunAt = options.RunAt is { } _someRunAt ? Conversions.UnixMs("RunAt", _someRunAt) : null,
+            };
+        });
+        return Conversions.Decode(await Engine.AskWithFilesAsync(Wire.Operations.QueueEnqueue_Submit, Request(), options.Attachment, cancellationToken).ConfigureAwait(Loop.IsCurrent));
+    }
+
+    /// <summary>
+    /// Stores a message as send does, and also returns whether it was a duplicate: its idempotency key was already
+    /// used, or an unfinished job has its unique key. It fails with conn.unsupported if the broker lacks the capability
+    /// job_control.
+    /// This overload sends strings as UTF-8.
+    /// </summary>
+    /// <param name="route">The queue.</param>
+    /// <param name="body">The message. The limit is the client's body_max (sdk_body_max by default).</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public virtual Task<QueueSubmission> SubmitAsync(string route, string body, QueueSubmitOptions? options = null, CancellationToken cancellationToken = default) =>
+        SubmitAsync(route, System.Text.Encoding.UTF8.GetBytes(body), options, cancellationToken);
 }
 
 /// <summary>The options of queue.send_many.</summary>
@@ -345,8 +804,8 @@ public partial class QueueClient
 {
     /// <summary>
     /// Stores messages in one queue, all or none, and returns once they are durable. They get consecutive IDs. Apart
-    /// from bodies above 32 KiB, they may total 4 MiB. It fails with conn.unsupported if the broker lacks the
-    /// capability jobs.
+    /// from bodies above 32 KiB, they may total 4 MiB. An entry whose unique key is taken stores nothing and leaves its
+    /// ID unused; submit_many lists those. It fails with conn.unsupported if the broker lacks the capability jobs.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
     /// queue.sequence_gap, attachment.bad_request, attachment.not_found.
     /// </summary>
@@ -370,6 +829,67 @@ public partial class QueueClient
             };
         });
         return Conversions.Decode(await Engine.AskWithFilesAsync(Wire.Operations.QueueEnqueueBatch, Request(), null, cancellationToken).ConfigureAwait(Loop.IsCurrent));
+    }
+}
+
+/// <summary>The options of queue.submit_many.</summary>
+public sealed record QueueSubmitManyOptions
+{
+    /// <summary>
+    /// An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and returns
+    /// the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty.
+    /// </summary>
+    public string Key { get; init; } = "";
+
+    /// <summary>
+    /// Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0 unless it is
+    /// the latest. A skipped number is rejected. The default is 0.
+    /// </summary>
+    public ulong Sequence { get; init; }
+
+    /// <summary>
+    /// Return when the broker has accepted the messages, before they are stored. A crash of the broker can lose them
+    /// until a sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability levels.
+    /// </summary>
+    public bool Buffered { get; init; }
+
+    /// <summary>
+    /// How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key. It is a whole number
+    /// of seconds and is never rounded. The range is 1 s to 2592000 s (queue_key_lifetime_secs_max). The default is
+    /// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability workers.
+    /// </summary>
+    public TimeSpan KeyLifetime { get; init; }
+}
+
+public partial class QueueClient
+{
+    /// <summary>
+    /// Stores messages as send_many does, and also lists the entries whose unique key was taken. It fails with
+    /// conn.unsupported if the broker lacks the capability job_control.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
+    /// queue.sequence_gap, attachment.bad_request, attachment.not_found.
+    /// </summary>
+    /// <param name="route">The queue.</param>
+    /// <param name="entries">The messages, at least one. It holds at most 1024 items (queue_batch_max).</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public virtual async Task<QueueBatchSubmission> SubmitManyAsync(string route, IReadOnlyList<QueueEntry> entries, QueueSubmitManyOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        options ??= new();
+        Wire.QueueEnqueueBatchRequest Request() => Failures.Before("queue.submit_many", route, () =>
+        {
+            return new Wire.QueueEnqueueBatchRequest
+            {
+                Route = route,
+                Entries = entries.Select(item => Conversions.Encode(item, "queue.submit_many")).ToArray(),
+                Key = Conversions.UnlessEmpty(options.Key),
+                Sequence = Conversions.UnlessZero(options.Sequence),
+                Buffered = Conversions.UnlessZero(options.Buffered),
+                KeyLifetime = Conversions.UnlessZero(Units.Of<ulong>("KeyLifetime", options.KeyLifetime, 1000)),
+            };
+        });
+        return Conversions.Decode(await Engine.AskWithFilesAsync(Wire.Operations.QueueEnqueueBatch_SubmitMany, Request(), null, cancellationToken).ConfigureAwait(Loop.IsCurrent));
     }
 }
 
@@ -424,13 +944,18 @@ public partial class QueueClient
 /// <summary>The options of queue.cancel.</summary>
 public sealed record QueueCancelOptions
 {
+    /// <summary>
+    /// Also remove a reserved message. Its handler is cancelled at its next renewal. The default is false. Setting it
+    /// fails with conn.unsupported if the broker lacks the capability job_control.
+    /// </summary>
+    public bool Force { get; init; }
 }
 
 public partial class QueueClient
 {
     /// <summary>
-    /// Removes a message that is ready or delayed, and returns once that is durable. A reserved message or a dead
-    /// letter is left as it is, and the call fails. It fails with conn.unsupported if the broker lacks the capability
+    /// Removes a message that is waiting, and returns once that is durable. A dead letter, and without force a reserved
+    /// message, is left as it is, and the call fails. It fails with conn.unsupported if the broker lacks the capability
     /// jobs.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
     /// queue.message_not_waiting, queue.backend_error.
@@ -441,12 +966,14 @@ public partial class QueueClient
     /// <param name="cancellationToken">Cancels the call.</param>
     public virtual async Task CancelAsync(string route, ulong messageId, QueueCancelOptions? options = null, CancellationToken cancellationToken = default)
     {
+        options ??= new();
         Wire.QueueRemoveRequest Request() => Failures.Before("queue.cancel", route, () =>
         {
             return new Wire.QueueRemoveRequest
             {
                 Route = route,
                 MessageId = messageId,
+                Force = Conversions.UnlessZero(options.Force),
             };
         });
         await Engine.AskAsync(Wire.Operations.QueueRemove, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
@@ -511,6 +1038,233 @@ public partial class QueueClient
             };
         });
         return Conversions.Decode(await Engine.AskAsync(Wire.Operations.QueueKeyLimits, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent));
+    }
+}
+
+/// <summary>The options of queue.configure.</summary>
+public sealed record QueueConfigureOptions
+{
+    /// <summary>Whether nothing is delivered. Sending, running jobs and expiry go on. The default is unset.</summary>
+    public bool? Paused { get; init; }
+
+    /// <summary>The most jobs that run at once across all consumers, or 0 for no limit. The default is unset.</summary>
+    public uint? Concurrency { get; init; }
+
+    /// <summary>
+    /// The most deliveries in each rate_period across all consumers, or 0 for no limit. The maximum is 1000000
+    /// (queue_rate_max). The default is unset.
+    /// </summary>
+    public uint? Rate { get; init; }
+
+    /// <summary>
+    /// The period of the rate, or 0 for one second. It is a whole number of milliseconds and is never rounded. The
+    /// maximum is 3600000 ms (queue_rate_period_ms_max). The default is unset.
+    /// </summary>
+    public TimeSpan? RatePeriod { get; init; }
+
+    /// <summary>
+    /// The most deliveries at once after an idle time, or 0 for those of 100 ms and at least one. The maximum is
+    /// 1000000 (queue_rate_max). The default is unset.
+    /// </summary>
+    public uint? Burst { get; init; }
+
+    /// <summary>
+    /// The most jobs of one group that run at once, or 0 for one. Only one keeps their order. The default is unset.
+    /// </summary>
+    public uint? GroupConcurrency { get; init; }
+
+    /// <summary>
+    /// After this many failed attempts a job without a limit of its own becomes a dead letter, or 0 for the broker's
+    /// queue_attempts_max. The default is unset.
+    /// </summary>
+    public uint? MaxAttempts { get; init; }
+
+    /// <summary>
+    /// The backoff after a job's first failed attempt, or 0 for the broker's queue_backoff_first_ms. It is a whole
+    /// number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_retry_delay_ms_max). The
+    /// default is unset.
+    /// </summary>
+    public TimeSpan? FirstBackoff { get; init; }
+
+    /// <summary>
+    /// The backoff at which the doubling ends, or 0 for the broker's queue_backoff_max_ms or first_backoff, whichever
+    /// is longer. It is a whole number of milliseconds and is never rounded. The maximum is 31536000000 ms
+    /// (queue_retry_delay_ms_max). The default is unset.
+    /// </summary>
+    public TimeSpan? LongestBackoff { get; init; }
+
+    /// <summary>
+    /// How long the record of a completed or cancelled job stays, or 0 for no record. It is a whole number of
+    /// milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
+    /// </summary>
+    public TimeSpan? KeepFinished { get; init; }
+
+    /// <summary>
+    /// How long a dead letter stays, or 0 for ever. It is a whole number of milliseconds and is never rounded. The
+    /// maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
+    /// </summary>
+    public TimeSpan? KeepDead { get; init; }
+}
+
+public partial class QueueClient
+{
+    /// <summary>
+    /// Changes the given settings of a queue's policy, keeps the others, and returns once that is durable. Zero resets
+    /// a setting to its default. The policy holds for all consumers, and outlasts the empty queue. It needs the grant
+    /// #*. It fails with conn.unsupported if the broker lacks the capability job_control.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+    /// </summary>
+    /// <param name="route">The queue. It need not exist.</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public virtual async Task ConfigureAsync(string route, QueueConfigureOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        options ??= new();
+        Wire.QueueConfigureRequest Request() => Failures.Before("queue.configure", route, () =>
+        {
+            return new Wire.QueueConfigureRequest
+            {
+                Route = route,
+                Paused = options.Paused is { } _somePaused ? _somePaused : null,
+                Concurrency = options.Concurrency is { } _someConcurrency ? _someConcurrency : null,
+                Rate = options.Rate is { } _someRate ? _someRate : null,
+                RatePeriod = options.RatePeriod is { } _someRatePeriod ? Units.Of<ulong>("RatePeriod", _someRatePeriod, 1) : null,
+                Burst = options.Burst is { } _someBurst ? _someBurst : null,
+                GroupConcurrency = options.GroupConcurrency is { } _someGroupConcurrency ? _someGroupConcurrency : null,
+                MaxAttempts = options.MaxAttempts is { } _someMaxAttempts ? _someMaxAttempts : null,
+                FirstBackoff = options.FirstBackoff is { } _someFirstBackoff ? Units.Of<ulong>("FirstBackoff", _someFirstBackoff, 1) : null,
+                LongestBackoff = options.LongestBackoff is { } _someLongestBackoff ? Units.Of<ulong>("LongestBackoff", _someLongestBackoff, 1) : null,
+                KeepFinished = options.KeepFinished is { } _someKeepFinished ? Units.Of<ulong>("KeepFinished", _someKeepFinished, 1) : null,
+                KeepDead = options.KeepDead is { } _someKeepDead ? Units.Of<ulong>("KeepDead", _someKeepDead, 1) : null,
+            };
+        });
+        await Engine.AskAsync(Wire.Operations.QueueConfigure, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
+    }
+}
+
+/// <summary>The options of queue.info.</summary>
+public sealed record QueueInfoOptions
+{
+}
+
+public partial class QueueClient
+{
+    /// <summary>
+    /// Returns the counts and the policy of a queue, and what holds it up. An unknown queue is empty. It fails with
+    /// conn.unsupported if the broker lacks the capability job_control.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
+    /// </summary>
+    /// <param name="route">The queue.</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public virtual async Task<QueueInfo> InfoAsync(string route, QueueInfoOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        Wire.QueueInfoRequest Request() => Failures.Before("queue.info", route, () =>
+        {
+            return new Wire.QueueInfoRequest
+            {
+                Route = route,
+            };
+        });
+        return Conversions.Decode(await Engine.AskAsync(Wire.Operations.QueueInfo, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent));
+    }
+}
+
+/// <summary>The options of queue.purge.</summary>
+public sealed record QueuePurgeOptions
+{
+}
+
+public partial class QueueClient
+{
+    /// <summary>
+    /// Removes the jobs of a queue in every state, and the records of its finished jobs. It returns the number of jobs
+    /// once that is durable. The policy stays. It needs the grant #*. It fails with conn.unsupported if the broker
+    /// lacks the capability job_control.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+    /// </summary>
+    /// <param name="route">The queue.</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public virtual async Task<ulong> PurgeAsync(string route, QueuePurgeOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        Wire.QueuePurgeRequest Request() => Failures.Before("queue.purge", route, () =>
+        {
+            return new Wire.QueuePurgeRequest
+            {
+                Route = route,
+            };
+        });
+        Wire.QueuePurgeReply _reply = await Engine.AskAsync(Wire.Operations.QueuePurge, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        return _reply.Count;
+    }
+}
+
+/// <summary>The options of queue.get.</summary>
+public sealed record QueueGetOptions
+{
+}
+
+public partial class QueueClient
+{
+    /// <summary>
+    /// Returns the state, progress and result of a job. A completed or cancelled job is unknown unless it or its queue
+    /// has keep_finished. It needs write access. It fails with conn.unsupported if the broker lacks the capability
+    /// job_control.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
+    /// </summary>
+    /// <param name="route">The queue.</param>
+    /// <param name="messageId">The ID that sending returned.</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public virtual async Task<QueueJobRecord> GetAsync(string route, ulong messageId, QueueGetOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        Wire.QueueGetRequest Request() => Failures.Before("queue.get", route, () =>
+        {
+            return new Wire.QueueGetRequest
+            {
+                Route = route,
+                MessageId = messageId,
+            };
+        });
+        Wire.QueueGetReply _reply = await Engine.AskAsync(Wire.Operations.QueueGet, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        return Conversions.Decode(_reply.Record);
+    }
+}
+
+/// <summary>The options of queue.wait.</summary>
+public sealed record QueueWaitOptions
+{
+}
+
+public partial class QueueClient
+{
+    /// <summary>
+    /// Waits until a job is completed, cancelled, dead or unknown, and returns its record. When the time is over, it
+    /// returns the record in its present state. Use keep_finished, or a job that finishes before the call is unknown.
+    /// It needs write access. Its time limit grows by wait, and cancelling it ends the wait in the broker. It fails
+    /// with conn.unsupported if the broker lacks the capability job_control.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled,
+    /// storage.corrupt.
+    /// </summary>
+    /// <param name="route">The queue.</param>
+    /// <param name="messageId">The ID that sending returned.</param>
+    /// <param name="wait">How long to wait. It is a whole number of milliseconds and is never rounded. The maximum is 86400000 ms (queue_job_wait_ms_max).</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public virtual async Task<QueueJobRecord> WaitAsync(string route, ulong messageId, TimeSpan wait, QueueWaitOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        Wire.QueueWaitRequest Request() => Failures.Before("queue.wait", route, () =>
+        {
+            return new Wire.QueueWaitRequest
+            {
+                Route = route,
+                MessageId = messageId,
+                Wait = Units.Of<ulong>("wait", wait, 1),
+            };
+        });
+        Wire.QueueWaitReply _reply = await Engine.AskAsync(Wire.Operations.QueueWait, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        return Conversions.Decode(_reply.Record);
     }
 }
 
@@ -708,6 +1462,55 @@ public sealed record DefineOptions
     /// default is false.
     /// </summary>
     public bool Single { get; init; }
+
+    /// <summary>
+    /// After this many failed attempts a job becomes a dead letter. The minimum is 1. The default is unset, and zero
+    /// selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    /// </summary>
+    public uint MaxAttempts { get; init; }
+
+    /// <summary>
+    /// How long after it was sent a job becomes a dead letter instead of being delivered. It is a whole number of
+    /// milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is
+    /// unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_control.
+    /// </summary>
+    public TimeSpan ExpiresAfter { get; init; }
+
+    /// <summary>
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
+    /// -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
+    /// job_control.
+    /// </summary>
+    public int Priority { get; init; }
+
+    /// <summary>
+    /// Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
+    /// (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability job_control.
+    /// </summary>
+    public string Group { get; init; } = "";
+
+    /// <summary>
+    /// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit
+    /// is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the
+    /// broker lacks the capability job_control.
+    /// </summary>
+    public string Unique { get; init; } = "";
+
+    /// <summary>
+    /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
+    /// needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+    /// capability job_control.
+    /// </summary>
+    public bool Replace { get; init; }
+
+    /// <summary>
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
+    /// whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The
+    /// default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    /// </summary>
+    public TimeSpan? KeepFinished { get; init; }
 }
 
 public partial class ScheduleClient
@@ -716,8 +1519,9 @@ public partial class ScheduleClient
     /// Stores a definition, replacing any with the same route. With a queue, each occurrence becomes one message in
     /// that queue or counts as missed, even across crashes. The message has the payload as its body, and the headers
     /// fitz-schedule (the route) and fitz-due (the due time, in RFC 3339). Without a queue, occurrences go to live
-    /// subscribers at most once. Defining a schedule again with the same times loses and repeats nothing. It fails with
-    /// conn.unsupported if the broker lacks the capability schedule_jobs.
+    /// subscribers at most once. Defining a schedule again with the same times loses and repeats nothing. The options
+    /// of a job need a queue. With unique, an occurrence counts as missed while the job of an earlier one is
+    /// unfinished. It fails with conn.unsupported if the broker lacks the capability schedule_jobs.
     /// The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
     /// schedule.invalid_cron, schedule.invalid_target, schedule.limit, schedule.timeout.
     /// </summary>
@@ -740,6 +1544,13 @@ public partial class ScheduleClient
                 Missed = options.Missed is { } _someMissed ? (Wire.ScheduleMissedPolicy)Conversions.Defined("Missed", _someMissed) : null,
                 TimeZone = Conversions.UnlessEmpty(options.TimeZone),
                 Single = Conversions.UnlessZero(options.Single),
+                MaxAttempts = Conversions.UnlessZero(options.MaxAttempts),
+                ExpiresAfter = Conversions.UnlessZero(Units.Of<ulong>("ExpiresAfter", options.ExpiresAfter, 1)),
+                Priority = Conversions.UnlessZero(options.Priority),
+                Group = Conversions.UnlessEmpty(options.Group),
+                Unique = Conversions.UnlessEmpty(options.Unique),
+                Replace = Conversions.UnlessZero(options.Replace),
+                KeepFinished = options.KeepFinished is { } _someKeepFinished ? Units.Of<ulong>("KeepFinished", _someKeepFinished, 1) : null,
             };
         });
         return Conversions.Decode(await Engine.AskAsync(Wire.Operations.ScheduleDefine, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent));
@@ -749,8 +1560,9 @@ public partial class ScheduleClient
     /// Stores a definition, replacing any with the same route. With a queue, each occurrence becomes one message in
     /// that queue or counts as missed, even across crashes. The message has the payload as its body, and the headers
     /// fitz-schedule (the route) and fitz-due (the due time, in RFC 3339). Without a queue, occurrences go to live
-    /// subscribers at most once. Defining a schedule again with the same times loses and repeats nothing. It fails with
-    /// conn.unsupported if the broker lacks the capability schedule_jobs.
+    /// subscribers at most once. Defining a schedule again with the same times loses and repeats nothing. The options
+    /// of a job need a queue. With unique, an occurrence counts as missed while the job of an earlier one is
+    /// unfinished. It fails with conn.unsupported if the broker lacks the capability schedule_jobs.
     /// This overload sends strings as UTF-8.
     /// </summary>
     /// <param name="route">The identity of the definition, such as schedule://acme/ops/report/run.</param>
@@ -802,6 +1614,9 @@ internal static partial class Conversions
     public static LeaseInfo Decode(Wire.LeaseQueryReply r) =>
         new LeaseInfo() { Held = r.Held, OwnerId = r.OwnerId is { } _someOwnerId ? _someOwnerId : default(string?), TtlRemaining = r.TtlRemaining is { } _someTtlRemaining ? Units.Time(_someTtlRemaining, 1000) : default(TimeSpan?), PendingWaiters = r.PendingWaiters };
 
+    public static QueueSubmission Decode(Wire.QueueEnqueueReply r) =>
+        new QueueSubmission() { MessageId = r.MessageId, Duplicate = r.Duplicate is { } _someDuplicate ? _someDuplicate : default(bool) };
+
     public static QueueReceipt Decode(Wire.QueueEnqueueBatchReply r) =>
         new QueueReceipt() { FirstId = r.FirstId, Duplicate = r.Duplicate };
 
@@ -812,13 +1627,34 @@ internal static partial class Conversions
         Headers = Conversions.UnlessEmpty(Conversions.Pairs(v.Headers, item => new Wire.QueueHeader { Key = item.Key, Value = item.Value })),
         MaxAttempts = Conversions.UnlessZero(v.MaxAttempts),
         ExpiresAfter = Conversions.UnlessZero(Units.Of<ulong>("ExpiresAfter", v.ExpiresAfter, 1000)),
+        Priority = Conversions.UnlessZero(v.Priority),
+        Group = Conversions.UnlessEmpty(v.Group),
+        Unique = Conversions.UnlessEmpty(v.Unique),
+        Replace = Conversions.UnlessZero(v.Replace),
+        KeepFinished = v.KeepFinished is { } _someKeepFinished ? Units.Of<ulong>("KeepFinished", _someKeepFinished, 1) : null,
+        RunAt = v.RunAt is { } _someRunAt ? Conversions.UnixMs("RunAt", _someRunAt) : null,
     };
+
+    public static QueueDuplicate Decode(Wire.QueueDuplicate r) =>
+        new QueueDuplicate(r.Entry, r.MessageId) {  };
+
+    public static QueueBatchSubmission Decode(Wire.QueueEnqueueBatchReply r) =>
+        new QueueBatchSubmission() { FirstId = r.FirstId, Duplicate = r.Duplicate, Duplicates = r.Duplicates is { } _someDuplicates ? _someDuplicates.Select(item => Conversions.Decode(item)).ToArray() : [] };
 
     public static QueueMessageInfo Decode(Wire.QueueMessageInfo r) =>
         new QueueMessageInfo(r.Id, (QueueMessageState)r.State, r.Attempts, Conversions.Instant(r.SentAt), Conversions.Map(r.Headers.Select(item => (item.Key, item.Value))), r.LastError, r.Size) { ReadyAt = r.ReadyAt is { } _someReadyAt ? Conversions.Instant(_someReadyAt) : default(DateTimeOffset?), Body = r.Body is { } _someBody ? new ReadOnlyMemory<byte>(_someBody) : default(ReadOnlyMemory<byte>) };
 
     public static QueueKeyLimits Decode(Wire.QueueKeyLimitsReply r) =>
         new QueueKeyLimits() { Window = Units.Time(r.Window, 1), LongestLifetime = Units.Time(r.LongestLifetime, 1000) };
+
+    public static QueuePolicy Decode(Wire.QueuePolicy r) =>
+        new QueuePolicy(r.Paused, r.Concurrency, r.Rate, Units.Time(r.RatePeriod, 1), r.Burst, r.GroupConcurrency, r.MaxAttempts, Units.Time(r.FirstBackoff, 1), Units.Time(r.LongestBackoff, 1), Units.Time(r.KeepFinished, 1), Units.Time(r.KeepDead, 1)) {  };
+
+    public static QueueInfo Decode(Wire.QueueInfoReply r) =>
+        new QueueInfo() { Ready = r.Ready, Delayed = r.Delayed, Blocked = r.Blocked, Running = r.Running, Dead = r.Dead, Groups = r.Groups, Gate = (QueueGate)r.Gate, Policy = Conversions.Decode(r.Policy), HeldGroup = r.HeldGroup is { } _someHeldGroup ? _someHeldGroup : default(string?), HeldBy = r.HeldBy is { } _someHeldBy ? _someHeldBy : default(ulong?), HeldFor = r.HeldFor is { } _someHeldFor ? Units.Time(_someHeldFor, 1) : default(TimeSpan?) };
+
+    public static QueueJobRecord Decode(Wire.QueueJobRecord r) =>
+        new QueueJobRecord(r.Id, (QueueJobState)r.State, r.Attempts, r.MaxAttempts, r.Priority, r.Group, r.Unique, r.LastError, r.Progress, new ReadOnlyMemory<byte>(r.Result), r.ResultDropped) { SentAt = r.SentAt is { } _someSentAt ? Conversions.Instant(_someSentAt) : default(DateTimeOffset?), ReadyAt = r.ReadyAt is { } _someReadyAt ? Conversions.Instant(_someReadyAt) : default(DateTimeOffset?), ExpiresAt = r.ExpiresAt is { } _someExpiresAt ? Conversions.Instant(_someExpiresAt) : default(DateTimeOffset?), FinishedAt = r.FinishedAt is { } _someFinishedAt ? Conversions.Instant(_someFinishedAt) : default(DateTimeOffset?) };
 
     public static StreamLocation Decode(Wire.StreamLocateReply r) =>
         new StreamLocation() { Position = r.Position, DataId = r.DataId };
@@ -838,6 +1674,6 @@ internal static partial class Conversions
         new ScheduleReceipt() { NextAt = Conversions.Instant(r.NextAt), Warning = r.Warning };
 
     public static ScheduleInfo Decode(Wire.ScheduleInfo r) =>
-        new ScheduleInfo(r.Route, r.Cron, new ReadOnlyMemory<byte>(r.Payload), r.TimeZone, r.Single, r.Misses, Conversions.Instant(r.NextAt)) { Queue = r.Queue is { } _someQueue ? _someQueue : "", Missed = r.Missed is { } _someMissed ? (ScheduleMissedPolicy)_someMissed : default(ScheduleMissedPolicy?) };
+        new ScheduleInfo(r.Route, r.Cron, new ReadOnlyMemory<byte>(r.Payload), r.TimeZone, r.Single, r.Misses, Conversions.Instant(r.NextAt)) { Queue = r.Queue is { } _someQueue ? _someQueue : "", Missed = r.Missed is { } _someMissed ? (ScheduleMissedPolicy)_someMissed : default(ScheduleMissedPolicy?), MaxAttempts = r.MaxAttempts is { } _someMaxAttempts ? _someMaxAttempts : default(uint), ExpiresAfter = r.ExpiresAfter is { } _someExpiresAfter ? Units.Time(_someExpiresAfter, 1) : default(TimeSpan), Priority = r.Priority is { } _somePriority ? _somePriority : default(int), Group = r.Group is { } _someGroup ? _someGroup : "", Unique = r.Unique is { } _someUnique ? _someUnique : "", Replace = r.Replace is { } _someReplace ? _someReplace : default(bool), KeepFinished = r.KeepFinished is { } _someKeepFinished ? Units.Time(_someKeepFinished, 1) : default(TimeSpan?) };
 
 }

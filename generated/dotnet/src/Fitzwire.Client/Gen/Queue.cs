@@ -38,6 +38,50 @@ internal enum QueueMessageState : byte
     Dead = 3,
 }
 
+/// <summary>What has become of a job.</summary>
+internal enum QueueJobState : byte
+{
+    /// <summary>The queue has no such job, or the job has finished and its record was not kept.</summary>
+    Unknown = 0,
+
+    /// <summary>It waits for a consumer.</summary>
+    Ready = 1,
+
+    /// <summary>It waits for its delay, backoff or snooze to end.</summary>
+    Delayed = 2,
+
+    /// <summary>It waits for another job with its group or unique key.</summary>
+    Blocked = 3,
+
+    /// <summary>A consumer has reserved it.</summary>
+    Running = 4,
+
+    /// <summary>It is a dead letter.</summary>
+    Dead = 5,
+
+    /// <summary>A consumer has completed it.</summary>
+    Completed = 6,
+
+    /// <summary>It was cancelled, replaced or purged.</summary>
+    Cancelled = 7,
+}
+
+/// <summary>Whether a queue's policy lets it deliver now.</summary>
+internal enum QueueGate : byte
+{
+    /// <summary>Ready jobs are delivered.</summary>
+    Open = 0,
+
+    /// <summary>The queue is paused.</summary>
+    Paused = 1,
+
+    /// <summary>As many jobs are running as the concurrency limit allows.</summary>
+    Concurrency = 2,
+
+    /// <summary>The rate limit is used up.</summary>
+    Rate = 3,
+}
+
 /// <summary>A message and its reservation token.</summary>
 internal sealed record QueueReservedMessage
 {
@@ -160,6 +204,44 @@ internal sealed record QueueEntry
     /// delay, and does not interrupt a running handler; in seconds, 1 to queue_delay_secs_max.
     /// </summary>
     public ulong? ExpiresAfter { get; init; }
+
+    /// <summary>
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100.
+    /// </summary>
+    public int? Priority { get; init; }
+
+    /// <summary>
+    /// Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
+    /// queue_group_bytes_max bytes.
+    /// </summary>
+    public string? Group { get; init; }
+
+    /// <summary>
+    /// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned; at most
+    /// queue_unique_bytes_max bytes.
+    /// </summary>
+    public string? Unique { get; init; }
+
+    /// <summary>
+    /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
+    /// needs write access.
+    /// </summary>
+    public bool? Replace { get; init; }
+
+    /// <summary>
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
+    /// milliseconds, at most queue_keep_ms_max.
+    /// </summary>
+    public ulong? KeepFinished { get; init; }
+
+    /// <summary>When the job becomes ready, instead of a delay. A time in the past means now.</summary>
+    public ulong? RunAt { get; init; }
+
+    /// <summary>Added to the delay; in milliseconds, 1 to 999.</summary>
+    public uint? DelayFraction { get; init; }
+
+    /// <summary>Added to expires_after; in milliseconds, 1 to 999.</summary>
+    public uint? ExpiresAfterFraction { get; init; }
 }
 
 internal static partial class Codecs
@@ -233,6 +315,9 @@ internal sealed record QueueDelivery
     /// record_value_max bytes.
     /// </summary>
     public byte[]? Body { get; init; }
+
+    /// <summary>The attempt whose failure makes the message a dead letter, if there is a limit; at least 1.</summary>
+    public uint? MaxAttempts { get; init; }
 }
 
 internal static partial class Codecs
@@ -303,6 +388,9 @@ internal sealed record QueueSettlement
 
     /// <summary>For retry and reject; at most queue_reason_bytes_max bytes.</summary>
     public string? Reason { get; init; }
+
+    /// <summary>For complete. It becomes part of the job's record; at most queue_result_bytes_max bytes.</summary>
+    public byte[]? Result { get; init; }
 }
 
 internal static partial class Codecs
@@ -452,9 +540,385 @@ internal static partial class Codecs
     }
 }
 
+/// <summary>An entry of a batch that stored nothing, because an unfinished job has its unique key.</summary>
+internal sealed record QueueDuplicate
+{
+    /// <summary>Its index in the batch, from 0.</summary>
+    public required uint Entry { get; init; }
+
+    /// <summary>The ID of that job.</summary>
+    public required ulong MessageId { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueDuplicate(Writer w, QueueDuplicate v)
+    {
+        w.Field("entry", "").U32(v.Entry);
+        w.Field("message_id", "").U64(v.MessageId);
+    }
+
+    public static QueueDuplicate ReadQueueDuplicate(Reader r)
+    {
+        uint _entry = r.U32();
+        ulong _messageId = r.U64();
+        return new() { Entry = _entry, MessageId = _messageId };
+    }
+}
+
+/// <summary>The settings of a queue. Zero stands for the default.</summary>
+internal sealed record QueuePolicy
+{
+    /// <summary>Whether nothing is delivered.</summary>
+    public required bool Paused { get; init; }
+
+    /// <summary>The most jobs that run at once.</summary>
+    public required uint Concurrency { get; init; }
+
+    /// <summary>The most deliveries in each rate_period.</summary>
+    public required uint Rate { get; init; }
+
+    /// <summary>The period of the rate; in milliseconds.</summary>
+    public required ulong RatePeriod { get; init; }
+
+    /// <summary>The most deliveries at once after an idle time.</summary>
+    public required uint Burst { get; init; }
+
+    /// <summary>The most jobs of one group that run at once.</summary>
+    public required uint GroupConcurrency { get; init; }
+
+    /// <summary>After this many failed attempts a job becomes a dead letter.</summary>
+    public required uint MaxAttempts { get; init; }
+
+    /// <summary>The backoff after a job's first failed attempt; in milliseconds.</summary>
+    public required ulong FirstBackoff { get; init; }
+
+    /// <summary>The backoff at which the doubling ends; in milliseconds.</summary>
+    public required ulong LongestBackoff { get; init; }
+
+    /// <summary>How long the record of a completed or cancelled job stays; in milliseconds.</summary>
+    public required ulong KeepFinished { get; init; }
+
+    /// <summary>How long a dead letter stays; in milliseconds.</summary>
+    public required ulong KeepDead { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueuePolicy(Writer w, QueuePolicy v)
+    {
+        w.Flag(v.Paused);
+        w.Field("concurrency", "").U32(v.Concurrency);
+        w.Field("rate", "").U32(v.Rate);
+        w.Field("rate_period", "").U64(v.RatePeriod);
+        w.Field("burst", "").U32(v.Burst);
+        w.Field("group_concurrency", "").U32(v.GroupConcurrency);
+        w.Field("max_attempts", "").U32(v.MaxAttempts);
+        w.Field("first_backoff", "").U64(v.FirstBackoff);
+        w.Field("longest_backoff", "").U64(v.LongestBackoff);
+        w.Field("keep_finished", "").U64(v.KeepFinished);
+        w.Field("keep_dead", "").U64(v.KeepDead);
+    }
+
+    public static QueuePolicy ReadQueuePolicy(Reader r)
+    {
+        bool _paused = r.Flag();
+        uint _concurrency = r.U32();
+        uint _rate = r.U32();
+        ulong _ratePeriod = r.U64();
+        uint _burst = r.U32();
+        uint _groupConcurrency = r.U32();
+        uint _maxAttempts = r.U32();
+        ulong _firstBackoff = r.U64();
+        ulong _longestBackoff = r.U64();
+        ulong _keepFinished = r.U64();
+        ulong _keepDead = r.U64();
+        return new() { Paused = _paused, Concurrency = _concurrency, Rate = _rate, RatePeriod = _ratePeriod, Burst = _burst, GroupConcurrency = _groupConcurrency, MaxAttempts = _maxAttempts, FirstBackoff = _firstBackoff, LongestBackoff = _longestBackoff, KeepFinished = _keepFinished, KeepDead = _keepDead };
+    }
+}
+
+/// <summary>A job as it was at one moment, without its body.</summary>
+internal sealed record QueueJobRecord
+{
+    /// <summary>The ID of the job.</summary>
+    public required ulong Id { get; init; }
+
+    /// <summary>What has become of it.</summary>
+    public required QueueJobState State { get; init; }
+
+    /// <summary>How many of its attempts have failed.</summary>
+    public required uint Attempts { get; init; }
+
+    /// <summary>Its limit of attempts, or 0 if there is none.</summary>
+    public required uint MaxAttempts { get; init; }
+
+    /// <summary>Its priority.</summary>
+    public required int Priority { get; init; }
+
+    /// <summary>Its group, or empty; at most queue_group_bytes_max bytes.</summary>
+    public required string Group { get; init; }
+
+    /// <summary>Its unique key, or empty; at most queue_unique_bytes_max bytes.</summary>
+    public required string Unique { get; init; }
+
+    /// <summary>When the broker accepted it.</summary>
+    public ulong? SentAt { get; init; }
+
+    /// <summary>When a delayed job becomes ready.</summary>
+    public ulong? ReadyAt { get; init; }
+
+    /// <summary>When an unfinished job expires.</summary>
+    public ulong? ExpiresAt { get; init; }
+
+    /// <summary>When it was completed or cancelled, or became a dead letter.</summary>
+    public ulong? FinishedAt { get; init; }
+
+    /// <summary>
+    /// Why its last failed attempt failed, or why it is a dead letter. It is empty if nothing has failed; at most
+    /// queue_reason_bytes_max bytes.
+    /// </summary>
+    public required string LastError { get; init; }
+
+    /// <summary>
+    /// What the handler of a running job has last reported, or empty; at most queue_progress_bytes_max bytes.
+    /// </summary>
+    public required string Progress { get; init; }
+
+    /// <summary>The result that its handler has set, or empty; at most queue_result_bytes_max bytes.</summary>
+    public required byte[] Result { get; init; }
+
+    /// <summary>Whether its result was not stored because storage was full.</summary>
+    public required bool ResultDropped { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueJobRecord(Writer w, QueueJobRecord v)
+    {
+        w.Field("id", "").U64(v.Id);
+        w.Field("state", "").U8((byte)w.Known(v.State));
+        w.Field("attempts", "").U32(v.Attempts);
+        w.Field("max_attempts", "").U32(v.MaxAttempts);
+        w.Field("priority", "").I32(v.Priority);
+        w.Field("group", "queue_group_bytes_max").Text(v.Group, Bounds.QueueGroupBytesMax);
+        w.Field("unique", "queue_unique_bytes_max").Text(v.Unique, Bounds.QueueUniqueBytesMax);
+        w.Flag(v.SentAt is not null);
+        if (v.SentAt is { } _sentAt)
+        {
+            w.Field("sent_at", "").U64(_sentAt);
+        }
+        w.Flag(v.ReadyAt is not null);
+        if (v.ReadyAt is { } _readyAt)
+        {
+            w.Field("ready_at", "").U64(_readyAt);
+        }
+        w.Flag(v.ExpiresAt is not null);
+        if (v.ExpiresAt is { } _expiresAt)
+        {
+            w.Field("expires_at", "").U64(_expiresAt);
+        }
+        w.Flag(v.FinishedAt is not null);
+        if (v.FinishedAt is { } _finishedAt)
+        {
+            w.Field("finished_at", "").U64(_finishedAt);
+        }
+        w.Field("last_error", "queue_reason_bytes_max").Text(v.LastError, Bounds.QueueReasonBytesMax);
+        w.Field("progress", "queue_progress_bytes_max").Text(v.Progress, Bounds.QueueProgressBytesMax);
+        w.Field("result", "queue_result_bytes_max").Blob(v.Result, Bounds.QueueResultBytesMax);
+        w.Flag(v.ResultDropped);
+    }
+
+    public static QueueJobRecord ReadQueueJobRecord(Reader r)
+    {
+        ulong _id = r.U64();
+        QueueJobState _state = r.Known((QueueJobState)r.U8());
+        uint _attempts = r.U32();
+        uint _maxAttempts = r.U32();
+        int _priority = r.I32();
+        string _group = r.Text(Bounds.QueueGroupBytesMax);
+        string _unique = r.Text(Bounds.QueueUniqueBytesMax);
+        ulong? _sentAt = r.Flag() ? r.U64() : null;
+        ulong? _readyAt = r.Flag() ? r.U64() : null;
+        ulong? _expiresAt = r.Flag() ? r.U64() : null;
+        ulong? _finishedAt = r.Flag() ? r.U64() : null;
+        string _lastError = r.Text(Bounds.QueueReasonBytesMax);
+        string _progress = r.Text(Bounds.QueueProgressBytesMax);
+        byte[] _result = r.Blob(Bounds.QueueResultBytesMax);
+        bool _resultDropped = r.Flag();
+        return new() { Id = _id, State = _state, Attempts = _attempts, MaxAttempts = _maxAttempts, Priority = _priority, Group = _group, Unique = _unique, SentAt = _sentAt, ReadyAt = _readyAt, ExpiresAt = _expiresAt, FinishedAt = _finishedAt, LastError = _lastError, Progress = _progress, Result = _result, ResultDropped = _resultDropped };
+    }
+}
+
+/// <summary>The fields of one entry that need job_control.</summary>
+internal sealed record QueueEntryJobControl
+{
+    /// <summary>The item, from 0.</summary>
+    public required uint Index { get; init; }
+
+    /// <summary>
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100.
+    /// </summary>
+    public int? Priority { get; init; }
+
+    /// <summary>
+    /// Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
+    /// queue_group_bytes_max bytes.
+    /// </summary>
+    public string? Group { get; init; }
+
+    /// <summary>
+    /// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned; at most
+    /// queue_unique_bytes_max bytes.
+    /// </summary>
+    public string? Unique { get; init; }
+
+    /// <summary>
+    /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
+    /// needs write access.
+    /// </summary>
+    public bool? Replace { get; init; }
+
+    /// <summary>
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
+    /// milliseconds, at most queue_keep_ms_max.
+    /// </summary>
+    public ulong? KeepFinished { get; init; }
+
+    /// <summary>When the job becomes ready, instead of a delay. A time in the past means now.</summary>
+    public ulong? RunAt { get; init; }
+
+    /// <summary>Added to the delay; in milliseconds, 1 to 999.</summary>
+    public uint? DelayFraction { get; init; }
+
+    /// <summary>Added to expires_after; in milliseconds, 1 to 999.</summary>
+    public uint? ExpiresAfterFraction { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueEntryJobControl(Writer w, QueueEntryJobControl v)
+    {
+        w.Field("index", "").U32(v.Index);
+        w.Flag(v.Priority is not null);
+        if (v.Priority is { } _priority)
+        {
+            w.Field("priority", "").I32(w.Within(_priority, -100, 100));
+        }
+        w.Flag(v.Group is not null);
+        if (v.Group is { } _group)
+        {
+            w.Field("group", "queue_group_bytes_max").Text(_group, Bounds.QueueGroupBytesMax);
+        }
+        w.Flag(v.Unique is not null);
+        if (v.Unique is { } _unique)
+        {
+            w.Field("unique", "queue_unique_bytes_max").Text(_unique, Bounds.QueueUniqueBytesMax);
+        }
+        w.Flag(v.Replace is not null);
+        if (v.Replace is { } _replace)
+        {
+            w.Flag(_replace);
+        }
+        w.Flag(v.KeepFinished is not null);
+        if (v.KeepFinished is { } _keepFinished)
+        {
+            w.Field("keep_finished", "queue_keep_ms_max").U64(w.Within(_keepFinished, 0, Bounds.QueueKeepMsMax));
+        }
+        w.Flag(v.RunAt is not null);
+        if (v.RunAt is { } _runAt)
+        {
+            w.Field("run_at", "").U64(_runAt);
+        }
+        w.Flag(v.DelayFraction is not null);
+        if (v.DelayFraction is { } _delayFraction)
+        {
+            w.Field("delay_fraction", "").U32(w.Within(_delayFraction, 1, 999));
+        }
+        w.Flag(v.ExpiresAfterFraction is not null);
+        if (v.ExpiresAfterFraction is { } _expiresAfterFraction)
+        {
+            w.Field("expires_after_fraction", "").U32(w.Within(_expiresAfterFraction, 1, 999));
+        }
+    }
+
+    public static QueueEntryJobControl ReadQueueEntryJobControl(Reader r)
+    {
+        uint _index = r.U32();
+        int? _priority = r.Flag() ? r.Within(r.I32(), -100, 100) : null;
+        string? _group = r.Flag() ? r.Text(Bounds.QueueGroupBytesMax) : null;
+        string? _unique = r.Flag() ? r.Text(Bounds.QueueUniqueBytesMax) : null;
+        bool? _replace = r.Flag() ? r.Flag() : null;
+        ulong? _keepFinished = r.Flag() ? r.Within(r.U64(), 0, Bounds.QueueKeepMsMax) : null;
+        ulong? _runAt = r.Flag() ? r.U64() : null;
+        uint? _delayFraction = r.Flag() ? r.Within(r.U32(), 1, 999) : null;
+        uint? _expiresAfterFraction = r.Flag() ? r.Within(r.U32(), 1, 999) : null;
+        return new() { Index = _index, Priority = _priority, Group = _group, Unique = _unique, Replace = _replace, KeepFinished = _keepFinished, RunAt = _runAt, DelayFraction = _delayFraction, ExpiresAfterFraction = _expiresAfterFraction };
+    }
+}
+
+/// <summary>The fields of one delivery that need job_control.</summary>
+internal sealed record QueueDeliveryJobControl
+{
+    /// <summary>The item, from 0.</summary>
+    public required uint Index { get; init; }
+
+    /// <summary>The attempt whose failure makes the message a dead letter, if there is a limit; at least 1.</summary>
+    public uint? MaxAttempts { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueDeliveryJobControl(Writer w, QueueDeliveryJobControl v)
+    {
+        w.Field("index", "").U32(v.Index);
+        w.Flag(v.MaxAttempts is not null);
+        if (v.MaxAttempts is { } _maxAttempts)
+        {
+            w.Field("max_attempts", "").U32(w.Within(_maxAttempts, 1, ulong.MaxValue));
+        }
+    }
+
+    public static QueueDeliveryJobControl ReadQueueDeliveryJobControl(Reader r)
+    {
+        uint _index = r.U32();
+        uint? _maxAttempts = r.Flag() ? r.Within(r.U32(), 1, ulong.MaxValue) : null;
+        return new() { Index = _index, MaxAttempts = _maxAttempts };
+    }
+}
+
+/// <summary>The fields of one settlement that need job_control.</summary>
+internal sealed record QueueSettlementJobControl
+{
+    /// <summary>The item, from 0.</summary>
+    public required uint Index { get; init; }
+
+    /// <summary>For complete. It becomes part of the job's record; at most queue_result_bytes_max bytes.</summary>
+    public byte[]? Result { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueSettlementJobControl(Writer w, QueueSettlementJobControl v)
+    {
+        w.Field("index", "").U32(v.Index);
+        w.Flag(v.Result is not null);
+        if (v.Result is { } _result)
+        {
+            w.Field("result", "queue_result_bytes_max").Blob(_result, Bounds.QueueResultBytesMax);
+        }
+    }
+
+    public static QueueSettlementJobControl ReadQueueSettlementJobControl(Reader r)
+    {
+        uint _index = r.U32();
+        byte[]? _result = r.Flag() ? r.Blob(Bounds.QueueResultBytesMax) : null;
+        return new() { Index = _index, Result = _result };
+    }
+}
+
 /// <summary>
 /// Store one message.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueEnqueueRequest
 {
@@ -514,6 +978,44 @@ internal sealed record QueueEnqueueRequest
     /// queue_key_lifetime_secs_max.
     /// </summary>
     public ulong? KeyLifetime { get; init; }
+
+    /// <summary>
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100.
+    /// </summary>
+    public int? Priority { get; init; }
+
+    /// <summary>
+    /// Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
+    /// queue_group_bytes_max bytes.
+    /// </summary>
+    public string? Group { get; init; }
+
+    /// <summary>
+    /// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned; at most
+    /// queue_unique_bytes_max bytes.
+    /// </summary>
+    public string? Unique { get; init; }
+
+    /// <summary>
+    /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
+    /// needs write access.
+    /// </summary>
+    public bool? Replace { get; init; }
+
+    /// <summary>
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
+    /// milliseconds, at most queue_keep_ms_max.
+    /// </summary>
+    public ulong? KeepFinished { get; init; }
+
+    /// <summary>When the job becomes ready, instead of a delay. A time in the past means now.</summary>
+    public ulong? RunAt { get; init; }
+
+    /// <summary>Added to the delay; in milliseconds, 1 to 999.</summary>
+    public uint? DelayFraction { get; init; }
+
+    /// <summary>Added to expires_after; in milliseconds, 1 to 999.</summary>
+    public uint? ExpiresAfterFraction { get; init; }
 }
 
 internal static partial class Codecs
@@ -522,54 +1024,94 @@ internal static partial class Codecs
     {
         w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
         w.Field("body", "queue_body_max is 65495, shared with route").Blob(v.Body, Bounds.QueueBodyMax - Texts.Bytes(v.Route));
-        if (v.Delay is not null || v.Headers is not null || v.MaxAttempts is not null || v.ExpiresAfter is not null || v.Key is not null || v.Sequence is not null || v.Buffered is not null || v.Files is not null || v.KeyLifetime is not null) w.Flag(v.Delay is not null);
+        if (v.Delay is not null || v.Headers is not null || v.MaxAttempts is not null || v.ExpiresAfter is not null || v.Key is not null || v.Sequence is not null || v.Buffered is not null || v.Files is not null || v.KeyLifetime is not null || v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null) w.Flag(v.Delay is not null);
         if (v.Delay is { } _delay)
         {
             w.Field("delay", "queue_delay_secs_max").U64(w.Within(_delay, 0, Bounds.QueueDelaySecsMax));
         }
-        if (v.Headers is not null || v.MaxAttempts is not null || v.ExpiresAfter is not null || v.Key is not null || v.Sequence is not null || v.Buffered is not null || v.Files is not null || v.KeyLifetime is not null) w.Flag(v.Headers is not null);
+        if (v.Headers is not null || v.MaxAttempts is not null || v.ExpiresAfter is not null || v.Key is not null || v.Sequence is not null || v.Buffered is not null || v.Files is not null || v.KeyLifetime is not null || v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null) w.Flag(v.Headers is not null);
         if (v.Headers is { } _headers)
         {
             w.Field("headers", "queue_headers_max", "queue_headers_bytes_max");
             w.U32((uint)_headers.Count);
             w.List(_headers, Bounds.QueueHeadersMax, Bounds.QueueHeadersBytesMax, WriteQueueHeader);
         }
-        if (v.MaxAttempts is not null || v.ExpiresAfter is not null || v.Key is not null || v.Sequence is not null || v.Buffered is not null || v.Files is not null || v.KeyLifetime is not null) w.Flag(v.MaxAttempts is not null);
+        if (v.MaxAttempts is not null || v.ExpiresAfter is not null || v.Key is not null || v.Sequence is not null || v.Buffered is not null || v.Files is not null || v.KeyLifetime is not null || v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null) w.Flag(v.MaxAttempts is not null);
         if (v.MaxAttempts is { } _maxAttempts)
         {
             w.Field("max_attempts", "").U32(w.Within(_maxAttempts, 1, ulong.MaxValue));
         }
-        if (v.ExpiresAfter is not null || v.Key is not null || v.Sequence is not null || v.Buffered is not null || v.Files is not null || v.KeyLifetime is not null) w.Flag(v.ExpiresAfter is not null);
+        if (v.ExpiresAfter is not null || v.Key is not null || v.Sequence is not null || v.Buffered is not null || v.Files is not null || v.KeyLifetime is not null || v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null) w.Flag(v.ExpiresAfter is not null);
         if (v.ExpiresAfter is { } _expiresAfter)
         {
             w.Field("expires_after", "queue_delay_secs_max").U64(w.Within(_expiresAfter, 1, Bounds.QueueDelaySecsMax));
         }
-        if (v.Key is not null || v.Sequence is not null || v.Buffered is not null || v.Files is not null || v.KeyLifetime is not null) w.Flag(v.Key is not null);
+        if (v.Key is not null || v.Sequence is not null || v.Buffered is not null || v.Files is not null || v.KeyLifetime is not null || v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null) w.Flag(v.Key is not null);
         if (v.Key is { } _key)
         {
             w.Field("key", "queue_key_bytes_max").Text(_key, Bounds.QueueKeyBytesMax);
         }
-        if (v.Sequence is not null || v.Buffered is not null || v.Files is not null || v.KeyLifetime is not null) w.Flag(v.Sequence is not null);
+        if (v.Sequence is not null || v.Buffered is not null || v.Files is not null || v.KeyLifetime is not null || v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null) w.Flag(v.Sequence is not null);
         if (v.Sequence is { } _sequence)
         {
             w.Field("sequence", "").U64(_sequence);
         }
-        if (v.Buffered is not null || v.Files is not null || v.KeyLifetime is not null) w.Flag(v.Buffered is not null);
+        if (v.Buffered is not null || v.Files is not null || v.KeyLifetime is not null || v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null) w.Flag(v.Buffered is not null);
         if (v.Buffered is { } _buffered)
         {
             w.Flag(_buffered);
         }
-        if (v.Files is not null || v.KeyLifetime is not null) w.Flag(v.Files is not null);
+        if (v.Files is not null || v.KeyLifetime is not null || v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null) w.Flag(v.Files is not null);
         if (v.Files is { } _files)
         {
             w.Field("files", "attachment_list_max");
             w.U32((uint)_files.Count);
             w.List(_files, Bounds.AttachmentListMax, Bounds.RecordValueMax, WriteQueueFile);
         }
-        if (v.KeyLifetime is not null) w.Flag(v.KeyLifetime is not null);
+        if (v.KeyLifetime is not null || v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null) w.Flag(v.KeyLifetime is not null);
         if (v.KeyLifetime is { } _keyLifetime)
         {
             w.Field("key_lifetime", "queue_key_lifetime_secs_max").U64(w.Within(_keyLifetime, 1, Bounds.QueueKeyLifetimeSecsMax));
+        }
+        if (v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null) w.Flag(v.Priority is not null);
+        if (v.Priority is { } _priority)
+        {
+            w.Field("priority", "").I32(w.Within(_priority, -100, 100));
+        }
+        if (v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null) w.Flag(v.Group is not null);
+        if (v.Group is { } _group)
+        {
+            w.Field("group", "queue_group_bytes_max").Text(_group, Bounds.QueueGroupBytesMax);
+        }
+        if (v.Unique is not null || v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null) w.Flag(v.Unique is not null);
+        if (v.Unique is { } _unique)
+        {
+            w.Field("unique", "queue_unique_bytes_max").Text(_unique, Bounds.QueueUniqueBytesMax);
+        }
+        if (v.Replace is not null || v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null) w.Flag(v.Replace is not null);
+        if (v.Replace is { } _replace)
+        {
+            w.Flag(_replace);
+        }
+        if (v.KeepFinished is not null || v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null) w.Flag(v.KeepFinished is not null);
+        if (v.KeepFinished is { } _keepFinished)
+        {
+            w.Field("keep_finished", "queue_keep_ms_max").U64(w.Within(_keepFinished, 0, Bounds.QueueKeepMsMax));
+        }
+        if (v.RunAt is not null || v.DelayFraction is not null || v.ExpiresAfterFraction is not null) w.Flag(v.RunAt is not null);
+        if (v.RunAt is { } _runAt)
+        {
+            w.Field("run_at", "").U64(_runAt);
+        }
+        if (v.DelayFraction is not null || v.ExpiresAfterFraction is not null) w.Flag(v.DelayFraction is not null);
+        if (v.DelayFraction is { } _delayFraction)
+        {
+            w.Field("delay_fraction", "").U32(w.Within(_delayFraction, 1, 999));
+        }
+        if (v.ExpiresAfterFraction is not null) w.Flag(v.ExpiresAfterFraction is not null);
+        if (v.ExpiresAfterFraction is { } _expiresAfterFraction)
+        {
+            w.Field("expires_after_fraction", "").U32(w.Within(_expiresAfterFraction, 1, 999));
         }
     }
 
@@ -586,18 +1128,29 @@ internal static partial class Codecs
         bool? _buffered = r.More && r.Flag() ? r.Flag() : null;
         IReadOnlyList<QueueFile>? _files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, ReadQueueFile) : null;
         ulong? _keyLifetime = r.More && r.Flag() ? r.Within(r.U64(), 1, Bounds.QueueKeyLifetimeSecsMax) : null;
-        return new() { Route = _route, Body = _body, Delay = _delay, Headers = _headers, MaxAttempts = _maxAttempts, ExpiresAfter = _expiresAfter, Key = _key, Sequence = _sequence, Buffered = _buffered, Files = _files, KeyLifetime = _keyLifetime };
+        int? _priority = r.More && r.Flag() ? r.Within(r.I32(), -100, 100) : null;
+        string? _group = r.More && r.Flag() ? r.Text(Bounds.QueueGroupBytesMax) : null;
+        string? _unique = r.More && r.Flag() ? r.Text(Bounds.QueueUniqueBytesMax) : null;
+        bool? _replace = r.More && r.Flag() ? r.Flag() : null;
+        ulong? _keepFinished = r.More && r.Flag() ? r.Within(r.U64(), 0, Bounds.QueueKeepMsMax) : null;
+        ulong? _runAt = r.More && r.Flag() ? r.U64() : null;
+        uint? _delayFraction = r.More && r.Flag() ? r.Within(r.U32(), 1, 999) : null;
+        uint? _expiresAfterFraction = r.More && r.Flag() ? r.Within(r.U32(), 1, 999) : null;
+        return new() { Route = _route, Body = _body, Delay = _delay, Headers = _headers, MaxAttempts = _maxAttempts, ExpiresAfter = _expiresAfter, Key = _key, Sequence = _sequence, Buffered = _buffered, Files = _files, KeyLifetime = _keyLifetime, Priority = _priority, Group = _group, Unique = _unique, Replace = _replace, KeepFinished = _keepFinished, RunAt = _runAt, DelayFraction = _delayFraction, ExpiresAfterFraction = _expiresAfterFraction };
     }
 }
 
 /// <summary>
 /// Store one message.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueEnqueueReply
 {
-    /// <summary>The message.</summary>
+    /// <summary>The ID of the message, or of the one that it duplicates.</summary>
     public required ulong MessageId { get; init; }
+
+    /// <summary>Whether nothing was stored because the message is a duplicate.</summary>
+    public bool? Duplicate { get; init; }
 }
 
 internal static partial class Codecs
@@ -606,13 +1159,19 @@ internal static partial class Codecs
     {
         w.U8(0);
         w.Field("message_id", "").U64(v.MessageId);
+        if (v.Duplicate is not null) w.Flag(v.Duplicate is not null);
+        if (v.Duplicate is { } _duplicate)
+        {
+            w.Flag(_duplicate);
+        }
     }
 
     public static QueueEnqueueReply ReadQueueEnqueueReply(Reader r)
     {
         r.Constant(r.U8(), 0);
         ulong _messageId = r.U64();
-        return new() { MessageId = _messageId };
+        bool? _duplicate = r.More && r.Flag() ? r.Flag() : null;
+        return new() { MessageId = _messageId, Duplicate = _duplicate };
     }
 }
 
@@ -987,7 +1546,7 @@ internal static partial class Codecs
 
 /// <summary>
 /// Store several messages in one queue, all or none.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueEnqueueBatchRequest
 {
@@ -1032,6 +1591,12 @@ internal static partial class Codecs
 {
     public static void WriteQueueEnqueueBatchRequest(Writer w, QueueEnqueueBatchRequest v)
     {
+        var _entriesJobControl_split = Writer.Split(v.Entries, (item, index) => item switch
+        {
+            QueueEntry one when one.Priority is not null || one.Group is not null || one.Unique is not null || one.Replace is not null || one.KeepFinished is not null || one.RunAt is not null || one.DelayFraction is not null || one.ExpiresAfterFraction is not null =>
+                new QueueEntryJobControl { Index = index, Priority = one.Priority, Group = one.Group, Unique = one.Unique, Replace = one.Replace, KeepFinished = one.KeepFinished, RunAt = one.RunAt, DelayFraction = one.DelayFraction, ExpiresAfterFraction = one.ExpiresAfterFraction },
+            _ => null,
+        });
         w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
         w.Field("entries", "queue_batch_max", "record_value_max");
         w.U32((uint)v.Entries.Count);
@@ -1046,27 +1611,34 @@ internal static partial class Codecs
         {
             w.Field("sequence", "").U64(_sequence);
         }
-        if (v.Buffered is not null || v.Files is not null || v.Upload is not null || v.KeyLifetime is not null) w.Flag(v.Buffered is not null);
+        if (v.Buffered is not null || v.Files is not null || v.Upload is not null || v.KeyLifetime is not null || _entriesJobControl_split is not null) w.Flag(v.Buffered is not null);
         if (v.Buffered is { } _buffered)
         {
             w.Flag(_buffered);
         }
-        if (v.Files is not null || v.Upload is not null || v.KeyLifetime is not null) w.Flag(v.Files is not null);
+        if (v.Files is not null || v.Upload is not null || v.KeyLifetime is not null || _entriesJobControl_split is not null) w.Flag(v.Files is not null);
         if (v.Files is { } _files)
         {
             w.Field("files", "attachment_list_max");
             w.U32((uint)_files.Count);
             w.List(_files, Bounds.AttachmentListMax, Bounds.RecordValueMax, WriteQueueFile);
         }
-        if (v.Upload is not null || v.KeyLifetime is not null) w.Flag(v.Upload is not null);
+        if (v.Upload is not null || v.KeyLifetime is not null || _entriesJobControl_split is not null) w.Flag(v.Upload is not null);
         if (v.Upload is { } _upload)
         {
             w.Uuid(_upload);
         }
-        if (v.KeyLifetime is not null) w.Flag(v.KeyLifetime is not null);
+        if (v.KeyLifetime is not null || _entriesJobControl_split is not null) w.Flag(v.KeyLifetime is not null);
         if (v.KeyLifetime is { } _keyLifetime)
         {
             w.Field("key_lifetime", "queue_key_lifetime_secs_max").U64(w.Within(_keyLifetime, 1, Bounds.QueueKeyLifetimeSecsMax));
+        }
+        if (_entriesJobControl_split is not null) w.Flag(_entriesJobControl_split is not null);
+        if (_entriesJobControl_split is { } _entriesJobControl)
+        {
+            w.Field("entries_job_control", "queue_batch_max", "record_value_max");
+            w.U32((uint)_entriesJobControl.Count);
+            w.List(_entriesJobControl, Bounds.QueueBatchMax, Bounds.RecordValueMax, WriteQueueEntryJobControl);
         }
     }
 
@@ -1080,13 +1652,25 @@ internal static partial class Codecs
         IReadOnlyList<QueueFile>? _files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, ReadQueueFile) : null;
         string? _upload = r.More && r.Flag() ? r.Uuid() : null;
         ulong? _keyLifetime = r.More && r.Flag() ? r.Within(r.U64(), 1, Bounds.QueueKeyLifetimeSecsMax) : null;
+        if (r.More && r.Flag())
+        {
+            _entries = r.Merge(
+                _entries,
+                r => r.List(r.U32(), 12, Bounds.QueueBatchMax, Bounds.RecordValueMax, ReadQueueEntryJobControl),
+                later => later.Index,
+                (item, later) => item switch
+                {
+                    QueueEntry one => one with { Priority = later.Priority, Group = later.Group, Unique = later.Unique, Replace = later.Replace, KeepFinished = later.KeepFinished, RunAt = later.RunAt, DelayFraction = later.DelayFraction, ExpiresAfterFraction = later.ExpiresAfterFraction },
+                    _ => null,
+                });
+        }
         return new() { Route = _route, Entries = _entries, Key = _key, Sequence = _sequence, Buffered = _buffered, Files = _files, Upload = _upload, KeyLifetime = _keyLifetime };
     }
 }
 
 /// <summary>
 /// Store several messages in one queue, all or none.
-/// Rules.
+/// Rules.
 /// </summary>
 internal sealed record QueueEnqueueBatchReply
 {
@@ -1095,6 +1679,12 @@ internal sealed record QueueEnqueueBatchReply
 
     /// <summary>Whether the key and sequence were already used, so that nothing was stored.</summary>
     public required bool Duplicate { get; init; }
+
+    /// <summary>
+    /// The entries that stored nothing because their unique key was taken; at most queue_batch_max items, at most
+    /// reply_value_max bytes.
+    /// </summary>
+    public IReadOnlyList<QueueDuplicate>? Duplicates { get; init; }
 }
 
 internal static partial class Codecs
@@ -1104,6 +1694,13 @@ internal static partial class Codecs
         w.U8(0);
         w.Field("first_id", "").U64(v.FirstId);
         w.Flag(v.Duplicate);
+        if (v.Duplicates is not null) w.Flag(v.Duplicates is not null);
+        if (v.Duplicates is { } _duplicates)
+        {
+            w.Field("duplicates", "queue_batch_max", "reply_value_max");
+            w.U32((uint)_duplicates.Count);
+            w.List(_duplicates, Bounds.QueueBatchMax, Bounds.ReplyValueMax, WriteQueueDuplicate);
+        }
     }
 
     public static QueueEnqueueBatchReply ReadQueueEnqueueBatchReply(Reader r)
@@ -1111,7 +1708,8 @@ internal static partial class Codecs
         r.Constant(r.U8(), 0);
         ulong _firstId = r.U64();
         bool _duplicate = r.Flag();
-        return new() { FirstId = _firstId, Duplicate = _duplicate };
+        IReadOnlyList<QueueDuplicate>? _duplicates = r.More && r.Flag() ? r.List(r.U32(), 12, Bounds.QueueBatchMax, Bounds.ReplyValueMax, ReadQueueDuplicate) : null;
+        return new() { FirstId = _firstId, Duplicate = _duplicate, Duplicates = _duplicates };
     }
 }
 
@@ -1196,16 +1794,29 @@ internal static partial class Codecs
     public static void WriteQueueTakeReply(Writer w, QueueTakeReply v)
     {
         w.U8(0);
+        var _deliveriesJobControl_split = Writer.Split(v.Deliveries, (item, index) => item switch
+        {
+            QueueDelivery one when one.MaxAttempts is not null =>
+                new QueueDeliveryJobControl { Index = index, MaxAttempts = one.MaxAttempts },
+            _ => null,
+        });
         w.Field("waited", "").U64(v.Waited);
         w.Field("deliveries", "queue_batch_max", "reply_value_max");
         w.U32((uint)v.Deliveries.Count);
         w.List(v.Deliveries, Bounds.QueueBatchMax, Bounds.ReplyValueMax, WriteQueueDelivery);
-        if (v.Files is not null) w.Flag(v.Files is not null);
+        if (v.Files is not null || _deliveriesJobControl_split is not null) w.Flag(v.Files is not null);
         if (v.Files is { } _files)
         {
             w.Field("files", "attachment_list_max");
             w.U32((uint)_files.Count);
             w.List(_files, Bounds.AttachmentListMax, Bounds.RecordValueMax, WriteQueueFile);
+        }
+        if (_deliveriesJobControl_split is not null) w.Flag(_deliveriesJobControl_split is not null);
+        if (_deliveriesJobControl_split is { } _deliveriesJobControl)
+        {
+            w.Field("deliveries_job_control", "queue_batch_max", "reply_value_max");
+            w.U32((uint)_deliveriesJobControl.Count);
+            w.List(_deliveriesJobControl, Bounds.QueueBatchMax, Bounds.ReplyValueMax, WriteQueueDeliveryJobControl);
         }
     }
 
@@ -1215,6 +1826,18 @@ internal static partial class Codecs
         ulong _waited = r.U64();
         IReadOnlyList<QueueDelivery> _deliveries = r.List(r.U32(), 32, Bounds.QueueBatchMax, Bounds.ReplyValueMax, ReadQueueDelivery);
         IReadOnlyList<QueueFile>? _files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, ReadQueueFile) : null;
+        if (r.More && r.Flag())
+        {
+            _deliveries = r.Merge(
+                _deliveries,
+                r => r.List(r.U32(), 5, Bounds.QueueBatchMax, Bounds.ReplyValueMax, ReadQueueDeliveryJobControl),
+                later => later.Index,
+                (item, later) => item switch
+                {
+                    QueueDelivery one => one with { MaxAttempts = later.MaxAttempts },
+                    _ => null,
+                });
+        }
         return new() { Waited = _waited, Deliveries = _deliveries, Files = _files };
     }
 }
@@ -1310,16 +1933,29 @@ internal static partial class Codecs
 {
     public static void WriteQueueSettleRequest(Writer w, QueueSettleRequest v)
     {
+        var _settlementsJobControl_split = Writer.Split(v.Settlements, (item, index) => item switch
+        {
+            QueueSettlement one when one.Result is not null =>
+                new QueueSettlementJobControl { Index = index, Result = one.Result },
+            _ => null,
+        });
         w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
         w.Field("settlements", "queue_batch_max", "record_value_max");
         w.U32((uint)v.Settlements.Count);
         w.List(v.Settlements, Bounds.QueueBatchMax, Bounds.RecordValueMax, WriteQueueSettlement);
-        if (v.Unconfirmed is not null) w.Flag(v.Unconfirmed is not null);
+        if (v.Unconfirmed is not null || _settlementsJobControl_split is not null) w.Flag(v.Unconfirmed is not null);
         if (v.Unconfirmed is { } _unconfirmed)
         {
             w.Field("unconfirmed", "queue_batch_max");
             w.U32((uint)_unconfirmed.Count);
             w.List(_unconfirmed, Bounds.QueueBatchMax, Bounds.RecordValueMax, (w, v) => w.Field("unconfirmed", "").U64(v));
+        }
+        if (_settlementsJobControl_split is not null) w.Flag(_settlementsJobControl_split is not null);
+        if (_settlementsJobControl_split is { } _settlementsJobControl)
+        {
+            w.Field("settlements_job_control", "queue_batch_max", "record_value_max");
+            w.U32((uint)_settlementsJobControl.Count);
+            w.List(_settlementsJobControl, Bounds.QueueBatchMax, Bounds.RecordValueMax, WriteQueueSettlementJobControl);
         }
     }
 
@@ -1328,6 +1964,18 @@ internal static partial class Codecs
         string _route = r.Route(Bounds.RouteBytesMax);
         IReadOnlyList<QueueSettlement> _settlements = r.List(r.U32(), 27, Bounds.QueueBatchMax, Bounds.RecordValueMax, ReadQueueSettlement);
         IReadOnlyList<ulong>? _unconfirmed = r.More && r.Flag() ? r.List(r.U32(), 8, Bounds.QueueBatchMax, Bounds.RecordValueMax, r => r.U64()) : null;
+        if (r.More && r.Flag())
+        {
+            _settlements = r.Merge(
+                _settlements,
+                r => r.List(r.U32(), 5, Bounds.QueueBatchMax, Bounds.RecordValueMax, ReadQueueSettlementJobControl),
+                later => later.Index,
+                (item, later) => item switch
+                {
+                    QueueSettlement one => one with { Result = later.Result },
+                    _ => null,
+                });
+        }
         return new() { Route = _route, Settlements = _settlements, Unconfirmed = _unconfirmed };
     }
 }
@@ -1455,7 +2103,7 @@ internal static partial class Codecs
 }
 
 /// <summary>
-/// Remove a message that is ready or delayed.
+/// Remove a message that is waiting, or with force one that is reserved.
 /// Rules.
 /// </summary>
 internal sealed record QueueRemoveRequest
@@ -1465,6 +2113,9 @@ internal sealed record QueueRemoveRequest
 
     /// <summary>The ID that sending returned.</summary>
     public required ulong MessageId { get; init; }
+
+    /// <summary>Also remove a reserved message. Its handler is cancelled at its next renewal.</summary>
+    public bool? Force { get; init; }
 }
 
 internal static partial class Codecs
@@ -1473,18 +2124,24 @@ internal static partial class Codecs
     {
         w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
         w.Field("message_id", "").U64(v.MessageId);
+        if (v.Force is not null) w.Flag(v.Force is not null);
+        if (v.Force is { } _force)
+        {
+            w.Flag(_force);
+        }
     }
 
     public static QueueRemoveRequest ReadQueueRemoveRequest(Reader r)
     {
         string _route = r.Route(Bounds.RouteBytesMax);
         ulong _messageId = r.U64();
-        return new() { Route = _route, MessageId = _messageId };
+        bool? _force = r.More && r.Flag() ? r.Flag() : null;
+        return new() { Route = _route, MessageId = _messageId, Force = _force };
     }
 }
 
 /// <summary>
-/// Remove a message that is ready or delayed.
+/// Remove a message that is waiting, or with force one that is reserved.
 /// Rules.
 /// </summary>
 internal sealed record QueueRemoveReply
@@ -1630,6 +2287,511 @@ internal static partial class Codecs
 }
 
 /// <summary>
+/// Change the settings of a queue's policy that are given.
+/// Rules.
+/// </summary>
+internal sealed record QueueConfigureRequest
+{
+    /// <summary>The queue. It need not exist; at most route_bytes_max bytes.</summary>
+    public required string Route { get; init; }
+
+    /// <summary>Whether nothing is delivered. Sending, running jobs and expiry go on.</summary>
+    public bool? Paused { get; init; }
+
+    /// <summary>The most jobs that run at once across all consumers, or 0 for no limit.</summary>
+    public uint? Concurrency { get; init; }
+
+    /// <summary>
+    /// The most deliveries in each rate_period across all consumers, or 0 for no limit; at most queue_rate_max.
+    /// </summary>
+    public uint? Rate { get; init; }
+
+    /// <summary>
+    /// The period of the rate, or 0 for one second; in milliseconds, at most queue_rate_period_ms_max.
+    /// </summary>
+    public ulong? RatePeriod { get; init; }
+
+    /// <summary>
+    /// The most deliveries at once after an idle time, or 0 for those of 100 ms and at least one; at most
+    /// queue_rate_max.
+    /// </summary>
+    public uint? Burst { get; init; }
+
+    /// <summary>The most jobs of one group that run at once, or 0 for one. Only one keeps their order.</summary>
+    public uint? GroupConcurrency { get; init; }
+
+    /// <summary>
+    /// After this many failed attempts a job without a limit of its own becomes a dead letter, or 0 for the broker's
+    /// queue_attempts_max.
+    /// </summary>
+    public uint? MaxAttempts { get; init; }
+
+    /// <summary>
+    /// The backoff after a job's first failed attempt, or 0 for the broker's queue_backoff_first_ms; in milliseconds,
+    /// at most queue_retry_delay_ms_max.
+    /// </summary>
+    public ulong? FirstBackoff { get; init; }
+
+    /// <summary>
+    /// The backoff at which the doubling ends, or 0 for the broker's queue_backoff_max_ms or first_backoff, whichever
+    /// is longer; in milliseconds, at most queue_retry_delay_ms_max.
+    /// </summary>
+    public ulong? LongestBackoff { get; init; }
+
+    /// <summary>
+    /// How long the record of a completed or cancelled job stays, or 0 for no record; in milliseconds, at most
+    /// queue_keep_ms_max.
+    /// </summary>
+    public ulong? KeepFinished { get; init; }
+
+    /// <summary>How long a dead letter stays, or 0 for ever; in milliseconds, at most queue_keep_ms_max.</summary>
+    public ulong? KeepDead { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueConfigureRequest(Writer w, QueueConfigureRequest v)
+    {
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Flag(v.Paused is not null);
+        if (v.Paused is { } _paused)
+        {
+            w.Flag(_paused);
+        }
+        w.Flag(v.Concurrency is not null);
+        if (v.Concurrency is { } _concurrency)
+        {
+            w.Field("concurrency", "").U32(_concurrency);
+        }
+        w.Flag(v.Rate is not null);
+        if (v.Rate is { } _rate)
+        {
+            w.Field("rate", "queue_rate_max").U32(w.Within(_rate, 0, Bounds.QueueRateMax));
+        }
+        w.Flag(v.RatePeriod is not null);
+        if (v.RatePeriod is { } _ratePeriod)
+        {
+            w.Field("rate_period", "queue_rate_period_ms_max").U64(w.Within(_ratePeriod, 0, Bounds.QueueRatePeriodMsMax));
+        }
+        w.Flag(v.Burst is not null);
+        if (v.Burst is { } _burst)
+        {
+            w.Field("burst", "queue_rate_max").U32(w.Within(_burst, 0, Bounds.QueueRateMax));
+        }
+        w.Flag(v.GroupConcurrency is not null);
+        if (v.GroupConcurrency is { } _groupConcurrency)
+        {
+            w.Field("group_concurrency", "").U32(_groupConcurrency);
+        }
+        w.Flag(v.MaxAttempts is not null);
+        if (v.MaxAttempts is { } _maxAttempts)
+        {
+            w.Field("max_attempts", "").U32(_maxAttempts);
+        }
+        w.Flag(v.FirstBackoff is not null);
+        if (v.FirstBackoff is { } _firstBackoff)
+        {
+            w.Field("first_backoff", "queue_retry_delay_ms_max").U64(w.Within(_firstBackoff, 0, Bounds.QueueRetryDelayMsMax));
+        }
+        w.Flag(v.LongestBackoff is not null);
+        if (v.LongestBackoff is { } _longestBackoff)
+        {
+            w.Field("longest_backoff", "queue_retry_delay_ms_max").U64(w.Within(_longestBackoff, 0, Bounds.QueueRetryDelayMsMax));
+        }
+        w.Flag(v.KeepFinished is not null);
+        if (v.KeepFinished is { } _keepFinished)
+        {
+            w.Field("keep_finished", "queue_keep_ms_max").U64(w.Within(_keepFinished, 0, Bounds.QueueKeepMsMax));
+        }
+        w.Flag(v.KeepDead is not null);
+        if (v.KeepDead is { } _keepDead)
+        {
+            w.Field("keep_dead", "queue_keep_ms_max").U64(w.Within(_keepDead, 0, Bounds.QueueKeepMsMax));
+        }
+    }
+
+    public static QueueConfigureRequest ReadQueueConfigureRequest(Reader r)
+    {
+        string _route = r.Route(Bounds.RouteBytesMax);
+        bool? _paused = r.Flag() ? r.Flag() : null;
+        uint? _concurrency = r.Flag() ? r.U32() : null;
+        uint? _rate = r.Flag() ? r.Within(r.U32(), 0, Bounds.QueueRateMax) : null;
+        ulong? _ratePeriod = r.Flag() ? r.Within(r.U64(), 0, Bounds.QueueRatePeriodMsMax) : null;
+        uint? _burst = r.Flag() ? r.Within(r.U32(), 0, Bounds.QueueRateMax) : null;
+        uint? _groupConcurrency = r.Flag() ? r.U32() : null;
+        uint? _maxAttempts = r.Flag() ? r.U32() : null;
+        ulong? _firstBackoff = r.Flag() ? r.Within(r.U64(), 0, Bounds.QueueRetryDelayMsMax) : null;
+        ulong? _longestBackoff = r.Flag() ? r.Within(r.U64(), 0, Bounds.QueueRetryDelayMsMax) : null;
+        ulong? _keepFinished = r.Flag() ? r.Within(r.U64(), 0, Bounds.QueueKeepMsMax) : null;
+        ulong? _keepDead = r.Flag() ? r.Within(r.U64(), 0, Bounds.QueueKeepMsMax) : null;
+        return new() { Route = _route, Paused = _paused, Concurrency = _concurrency, Rate = _rate, RatePeriod = _ratePeriod, Burst = _burst, GroupConcurrency = _groupConcurrency, MaxAttempts = _maxAttempts, FirstBackoff = _firstBackoff, LongestBackoff = _longestBackoff, KeepFinished = _keepFinished, KeepDead = _keepDead };
+    }
+}
+
+/// <summary>
+/// Change the settings of a queue's policy that are given.
+/// Rules.
+/// </summary>
+internal sealed record QueueConfigureReply
+{
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueConfigureReply(Writer w, QueueConfigureReply v)
+    {
+        w.U8(0);
+    }
+
+    public static QueueConfigureReply ReadQueueConfigureReply(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        return new() {  };
+    }
+}
+
+/// <summary>
+/// Read the policy and the counts of a queue.
+/// Rules: Q-63.
+/// </summary>
+internal sealed record QueueInfoRequest
+{
+    /// <summary>The queue; at most route_bytes_max bytes.</summary>
+    public required string Route { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueInfoRequest(Writer w, QueueInfoRequest v)
+    {
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+    }
+
+    public static QueueInfoRequest ReadQueueInfoRequest(Reader r)
+    {
+        string _route = r.Route(Bounds.RouteBytesMax);
+        return new() { Route = _route };
+    }
+}
+
+/// <summary>
+/// Read the policy and the counts of a queue.
+/// Rules: Q-63.
+/// </summary>
+internal sealed record QueueInfoReply
+{
+    /// <summary>Jobs that wait for a consumer.</summary>
+    public required ulong Ready { get; init; }
+
+    /// <summary>Jobs that wait for a delay, backoff or snooze to end.</summary>
+    public required ulong Delayed { get; init; }
+
+    /// <summary>Jobs that wait for another job with their group or unique key.</summary>
+    public required ulong Blocked { get; init; }
+
+    /// <summary>Jobs that are reserved.</summary>
+    public required ulong Running { get; init; }
+
+    /// <summary>Dead letters.</summary>
+    public required ulong Dead { get; init; }
+
+    /// <summary>Groups with a job that is due.</summary>
+    public required ulong Groups { get; init; }
+
+    /// <summary>Whether the policy lets it deliver now.</summary>
+    public required QueueGate Gate { get; init; }
+
+    /// <summary>Its settings.</summary>
+    public required QueuePolicy Policy { get; init; }
+
+    /// <summary>
+    /// Of the groups with a blocked job, the one that has gone longest without finishing a job; at most
+    /// queue_group_bytes_max bytes.
+    /// </summary>
+    public string? HeldGroup { get; init; }
+
+    /// <summary>The ID of the first job of that group.</summary>
+    public ulong? HeldBy { get; init; }
+
+    /// <summary>How long that has lasted, at most since the broker's start; in milliseconds.</summary>
+    public ulong? HeldFor { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueInfoReply(Writer w, QueueInfoReply v)
+    {
+        w.U8(0);
+        w.Field("ready", "").U64(v.Ready);
+        w.Field("delayed", "").U64(v.Delayed);
+        w.Field("blocked", "").U64(v.Blocked);
+        w.Field("running", "").U64(v.Running);
+        w.Field("dead", "").U64(v.Dead);
+        w.Field("groups", "").U64(v.Groups);
+        w.Field("gate", "").U8((byte)w.Known(v.Gate));
+        WriteQueuePolicy(w, v.Policy);
+        w.Flag(v.HeldGroup is not null);
+        if (v.HeldGroup is { } _heldGroup)
+        {
+            w.Field("held_group", "queue_group_bytes_max").Text(_heldGroup, Bounds.QueueGroupBytesMax);
+        }
+        w.Flag(v.HeldBy is not null);
+        if (v.HeldBy is { } _heldBy)
+        {
+            w.Field("held_by", "").U64(_heldBy);
+        }
+        w.Flag(v.HeldFor is not null);
+        if (v.HeldFor is { } _heldFor)
+        {
+            w.Field("held_for", "").U64(_heldFor);
+        }
+    }
+
+    public static QueueInfoReply ReadQueueInfoReply(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        ulong _ready = r.U64();
+        ulong _delayed = r.U64();
+        ulong _blocked = r.U64();
+        ulong _running = r.U64();
+        ulong _dead = r.U64();
+        ulong _groups = r.U64();
+        QueueGate _gate = r.Known((QueueGate)r.U8());
+        QueuePolicy _policy = ReadQueuePolicy(r);
+        string? _heldGroup = r.Flag() ? r.Text(Bounds.QueueGroupBytesMax) : null;
+        ulong? _heldBy = r.Flag() ? r.U64() : null;
+        ulong? _heldFor = r.Flag() ? r.U64() : null;
+        return new() { Ready = _ready, Delayed = _delayed, Blocked = _blocked, Running = _running, Dead = _dead, Groups = _groups, Gate = _gate, Policy = _policy, HeldGroup = _heldGroup, HeldBy = _heldBy, HeldFor = _heldFor };
+    }
+}
+
+/// <summary>
+/// Remove every message and every record of a queue.
+/// Rules: Q-63.
+/// </summary>
+internal sealed record QueuePurgeRequest
+{
+    /// <summary>The queue; at most route_bytes_max bytes.</summary>
+    public required string Route { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueuePurgeRequest(Writer w, QueuePurgeRequest v)
+    {
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+    }
+
+    public static QueuePurgeRequest ReadQueuePurgeRequest(Reader r)
+    {
+        string _route = r.Route(Bounds.RouteBytesMax);
+        return new() { Route = _route };
+    }
+}
+
+/// <summary>
+/// Remove every message and every record of a queue.
+/// Rules: Q-63.
+/// </summary>
+internal sealed record QueuePurgeReply
+{
+    /// <summary>How many jobs were removed.</summary>
+    public required ulong Count { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueuePurgeReply(Writer w, QueuePurgeReply v)
+    {
+        w.U8(0);
+        w.Field("count", "").U64(v.Count);
+    }
+
+    public static QueuePurgeReply ReadQueuePurgeReply(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        ulong _count = r.U64();
+        return new() { Count = _count };
+    }
+}
+
+/// <summary>
+/// Read the record of a job.
+/// Rules: Q-70.
+/// </summary>
+internal sealed record QueueGetRequest
+{
+    /// <summary>The queue; at most route_bytes_max bytes.</summary>
+    public required string Route { get; init; }
+
+    /// <summary>The ID that sending returned.</summary>
+    public required ulong MessageId { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueGetRequest(Writer w, QueueGetRequest v)
+    {
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("message_id", "").U64(v.MessageId);
+    }
+
+    public static QueueGetRequest ReadQueueGetRequest(Reader r)
+    {
+        string _route = r.Route(Bounds.RouteBytesMax);
+        ulong _messageId = r.U64();
+        return new() { Route = _route, MessageId = _messageId };
+    }
+}
+
+/// <summary>
+/// Read the record of a job.
+/// Rules: Q-70.
+/// </summary>
+internal sealed record QueueGetReply
+{
+    /// <summary>The job.</summary>
+    public required QueueJobRecord Record { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueGetReply(Writer w, QueueGetReply v)
+    {
+        w.U8(0);
+        WriteQueueJobRecord(w, v.Record);
+    }
+
+    public static QueueGetReply ReadQueueGetReply(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        QueueJobRecord _record = ReadQueueJobRecord(r);
+        return new() { Record = _record };
+    }
+}
+
+/// <summary>
+/// Read the record of a job once it has finished.
+/// Rules: Q-72.
+/// </summary>
+internal sealed record QueueWaitRequest
+{
+    /// <summary>The queue; at most route_bytes_max bytes.</summary>
+    public required string Route { get; init; }
+
+    /// <summary>The ID that sending returned.</summary>
+    public required ulong MessageId { get; init; }
+
+    /// <summary>How long to wait; in milliseconds, at most queue_job_wait_ms_max.</summary>
+    public required ulong Wait { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueWaitRequest(Writer w, QueueWaitRequest v)
+    {
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("message_id", "").U64(v.MessageId);
+        w.Field("wait", "queue_job_wait_ms_max").U64(w.Within(v.Wait, 0, Bounds.QueueJobWaitMsMax));
+    }
+
+    public static QueueWaitRequest ReadQueueWaitRequest(Reader r)
+    {
+        string _route = r.Route(Bounds.RouteBytesMax);
+        ulong _messageId = r.U64();
+        ulong _wait = r.Within(r.U64(), 0, Bounds.QueueJobWaitMsMax);
+        return new() { Route = _route, MessageId = _messageId, Wait = _wait };
+    }
+}
+
+/// <summary>
+/// Read the record of a job once it has finished.
+/// Rules: Q-72.
+/// </summary>
+internal sealed record QueueWaitReply
+{
+    /// <summary>The job.</summary>
+    public required QueueJobRecord Record { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueWaitReply(Writer w, QueueWaitReply v)
+    {
+        w.U8(0);
+        WriteQueueJobRecord(w, v.Record);
+    }
+
+    public static QueueWaitReply ReadQueueWaitReply(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        QueueJobRecord _record = ReadQueueJobRecord(r);
+        return new() { Record = _record };
+    }
+}
+
+/// <summary>
+/// Report how far a reserved job has come.
+/// Rules: Q-73.
+/// </summary>
+internal sealed record QueueProgressRequest
+{
+    /// <summary>The queue; at most route_bytes_max bytes.</summary>
+    public required string Route { get; init; }
+
+    /// <summary>The message.</summary>
+    public required ulong MessageId { get; init; }
+
+    /// <summary>The reservation.</summary>
+    public required ulong Token { get; init; }
+
+    /// <summary>Any text, such as a percentage or JSON; at most queue_progress_bytes_max bytes.</summary>
+    public required string Progress { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueProgressRequest(Writer w, QueueProgressRequest v)
+    {
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("message_id", "").U64(v.MessageId);
+        w.Field("token", "").U64(v.Token);
+        w.Field("progress", "queue_progress_bytes_max").Text(v.Progress, Bounds.QueueProgressBytesMax);
+    }
+
+    public static QueueProgressRequest ReadQueueProgressRequest(Reader r)
+    {
+        string _route = r.Route(Bounds.RouteBytesMax);
+        ulong _messageId = r.U64();
+        ulong _token = r.U64();
+        string _progress = r.Text(Bounds.QueueProgressBytesMax);
+        return new() { Route = _route, MessageId = _messageId, Token = _token, Progress = _progress };
+    }
+}
+
+/// <summary>
+/// Report how far a reserved job has come.
+/// Rules: Q-73.
+/// </summary>
+internal sealed record QueueProgressReply
+{
+}
+
+internal static partial class Codecs
+{
+    public static void WriteQueueProgressReply(Writer w, QueueProgressReply v)
+    {
+        w.U8(0);
+    }
+
+    public static QueueProgressReply ReadQueueProgressReply(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        return new() {  };
+    }
+}
+
+/// <summary>
 /// A message has become ready.
 /// Rules: Q-19.
 /// </summary>
@@ -1679,7 +2841,7 @@ internal static partial class Operations
     /// Store one message.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
     /// queue.sequence_gap, attachment.bad_request, attachment.not_found.
-    /// Rules.
+    /// Rules.
     /// </summary>
     public static readonly Operation<QueueEnqueueRequest, QueueEnqueueReply> QueueEnqueue = new()
     {
@@ -1689,7 +2851,7 @@ internal static partial class Operations
         ReadOnly = false,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => (request.Headers is null ? 0 : Capability.Jobs) | (request.MaxAttempts is null ? 0 : Capability.Jobs) | (request.ExpiresAfter is null ? 0 : Capability.Jobs) | (request.Key is null ? 0 : Capability.Jobs) | (request.Sequence is null ? 0 : Capability.Jobs) | (request.Buffered is null ? 0 : Capability.Levels) | (request.KeyLifetime is null ? 0 : Capability.Workers),
+        Needs = request => (request.DelayFraction is null ? 0 : Capability.JobControl) | (request.Headers is null ? 0 : Capability.Jobs) | (request.MaxAttempts is null ? 0 : Capability.Jobs) | (request.ExpiresAfter is null ? 0 : Capability.Jobs) | (request.ExpiresAfterFraction is null ? 0 : Capability.JobControl) | (request.Key is null ? 0 : Capability.Jobs) | (request.Sequence is null ? 0 : Capability.Jobs) | (request.Buffered is null ? 0 : Capability.Levels) | (request.KeyLifetime is null ? 0 : Capability.Workers) | (request.Priority is null ? 0 : Capability.JobControl) | (request.Group is null ? 0 : Capability.JobControl) | (request.Unique is null ? 0 : Capability.JobControl) | (request.Replace is null ? 0 : Capability.JobControl) | (request.KeepFinished is null ? 0 : Capability.JobControl) | (request.RunAt is null ? 0 : Capability.JobControl),
         Request = new(Codecs.WriteQueueEnqueueRequest, Codecs.ReadQueueEnqueueRequest),
         Reply = new(Codecs.WriteQueueEnqueueReply, Codecs.ReadQueueEnqueueReply),
     };
@@ -1810,7 +2972,7 @@ internal static partial class Operations
     /// Store several messages in one queue, all or none.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
     /// queue.sequence_gap, attachment.bad_request, attachment.not_found.
-    /// Rules.
+    /// Rules.
     /// </summary>
     public static readonly Operation<QueueEnqueueBatchRequest, QueueEnqueueBatchReply> QueueEnqueueBatch = new()
     {
@@ -1820,7 +2982,7 @@ internal static partial class Operations
         ReadOnly = false,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.Jobs | (request.Buffered is null ? 0 : Capability.Levels) | (request.KeyLifetime is null ? 0 : Capability.Workers) | (request.Upload is null ? 0 : Capability.Workers),
+        Needs = request => Capability.Jobs | (request.Buffered is null ? 0 : Capability.Levels) | (request.KeyLifetime is null ? 0 : Capability.Workers) | (request.Entries.Any(item => item is Wire.QueueEntry { Priority: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { Group: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { Unique: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { Replace: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { KeepFinished: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { RunAt: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { DelayFraction: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { ExpiresAfterFraction: not null }) ? Capability.JobControl : 0) | (request.Upload is null ? 0 : Capability.Workers),
         Request = new(Codecs.WriteQueueEnqueueBatchRequest, Codecs.ReadQueueEnqueueBatchRequest),
         Reply = new(Codecs.WriteQueueEnqueueBatchReply, Codecs.ReadQueueEnqueueBatchReply),
     };
@@ -1881,7 +3043,7 @@ internal static partial class Operations
         Priority = true,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.Jobs,
+        Needs = request => Capability.Jobs | (request.Settlements.Any(item => item is Wire.QueueSettlement { Result: not null }) ? Capability.JobControl : 0),
         Request = new(Codecs.WriteQueueSettleRequest, Codecs.ReadQueueSettleRequest),
         Reply = new(Codecs.WriteQueueSettleReply, Codecs.ReadQueueSettleReply),
     };
@@ -1905,7 +3067,7 @@ internal static partial class Operations
     };
 
     /// <summary>
-    /// Remove a message that is ready or delayed.
+    /// Remove a message that is waiting, or with force one that is reserved.
     /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
     /// queue.message_not_waiting, queue.backend_error.
     /// Rules.
@@ -1918,7 +3080,7 @@ internal static partial class Operations
         ReadOnly = false,
         Subject = request => request.Route,
         Check = text => Routes.Queue.ParseRoute(text),
-        Needs = request => Capability.Jobs,
+        Needs = request => Capability.Jobs | (request.Force is null ? 0 : Capability.JobControl),
         Request = new(Codecs.WriteQueueRemoveRequest, Codecs.ReadQueueRemoveRequest),
         Reply = new(Codecs.WriteQueueRemoveReply, Codecs.ReadQueueRemoveReply),
     };
@@ -1958,6 +3120,157 @@ internal static partial class Operations
         Needs = request => Capability.Workers,
         Request = new(Codecs.WriteQueueKeyLimitsRequest, Codecs.ReadQueueKeyLimitsRequest),
         Reply = new(Codecs.WriteQueueKeyLimitsReply, Codecs.ReadQueueKeyLimitsReply),
+    };
+
+    /// <summary>
+    /// Change the settings of a queue's policy that are given.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+    /// Rules.
+    /// </summary>
+    public static readonly Operation<QueueConfigureRequest, QueueConfigureReply> QueueConfigure = new()
+    {
+        Name = "queue.configure",
+        Domain = "queue",
+        Type = 218,
+        ReadOnly = false,
+        Subject = request => request.Route,
+        Check = text => Routes.Queue.ParseRoute(text),
+        Needs = request => Capability.JobControl,
+        Request = new(Codecs.WriteQueueConfigureRequest, Codecs.ReadQueueConfigureRequest),
+        Reply = new(Codecs.WriteQueueConfigureReply, Codecs.ReadQueueConfigureReply),
+    };
+
+    /// <summary>
+    /// Read the policy and the counts of a queue.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
+    /// Rules: Q-63.
+    /// </summary>
+    public static readonly Operation<QueueInfoRequest, QueueInfoReply> QueueInfo = new()
+    {
+        Name = "queue.info",
+        Domain = "queue",
+        Type = 219,
+        ReadOnly = true,
+        Subject = request => request.Route,
+        Check = text => Routes.Queue.ParseRoute(text),
+        Needs = request => Capability.JobControl,
+        Request = new(Codecs.WriteQueueInfoRequest, Codecs.ReadQueueInfoRequest),
+        Reply = new(Codecs.WriteQueueInfoReply, Codecs.ReadQueueInfoReply),
+    };
+
+    /// <summary>
+    /// Remove every message and every record of a queue.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+    /// Rules: Q-63.
+    /// </summary>
+    public static readonly Operation<QueuePurgeRequest, QueuePurgeReply> QueuePurge = new()
+    {
+        Name = "queue.purge",
+        Domain = "queue",
+        Type = 220,
+        ReadOnly = false,
+        Subject = request => request.Route,
+        Check = text => Routes.Queue.ParseRoute(text),
+        Needs = request => Capability.JobControl,
+        Request = new(Codecs.WriteQueuePurgeRequest, Codecs.ReadQueuePurgeRequest),
+        Reply = new(Codecs.WriteQueuePurgeReply, Codecs.ReadQueuePurgeReply),
+    };
+
+    /// <summary>
+    /// Read the record of a job.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
+    /// Rules: Q-70.
+    /// </summary>
+    public static readonly Operation<QueueGetRequest, QueueGetReply> QueueGet = new()
+    {
+        Name = "queue.get",
+        Domain = "queue",
+        Type = 221,
+        ReadOnly = true,
+        Subject = request => request.Route,
+        Check = text => Routes.Queue.ParseRoute(text),
+        Needs = request => Capability.JobControl,
+        Request = new(Codecs.WriteQueueGetRequest, Codecs.ReadQueueGetRequest),
+        Reply = new(Codecs.WriteQueueGetReply, Codecs.ReadQueueGetReply),
+    };
+
+    /// <summary>
+    /// Read the record of a job once it has finished.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled,
+    /// storage.corrupt.
+    /// Rules: Q-72.
+    /// </summary>
+    public static readonly Operation<QueueWaitRequest, QueueWaitReply> QueueWait = new()
+    {
+        Name = "queue.wait",
+        Domain = "queue",
+        Type = 222,
+        ReadOnly = true,
+        WaitsForData = true,
+        Subject = request => request.Route,
+        Check = text => Routes.Queue.ParseRoute(text),
+        Needs = request => Capability.JobControl,
+        Parks = true,
+        Wait = request => Units.Time(request.Wait, 1),
+        Request = new(Codecs.WriteQueueWaitRequest, Codecs.ReadQueueWaitRequest),
+        Reply = new(Codecs.WriteQueueWaitReply, Codecs.ReadQueueWaitReply),
+    };
+
+    /// <summary>
+    /// Report how far a reserved job has come.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.inflight_expired,
+    /// queue.message_not_found.
+    /// Rules: Q-73.
+    /// </summary>
+    public static readonly Operation<QueueProgressRequest, QueueProgressReply> QueueProgress = new()
+    {
+        Name = "queue.progress",
+        Domain = "queue",
+        Type = 223,
+        ReadOnly = false,
+        Subject = request => request.Route,
+        Check = text => Routes.Queue.ParseRoute(text),
+        Needs = request => Capability.JobControl,
+        Request = new(Codecs.WriteQueueProgressRequest, Codecs.ReadQueueProgressRequest),
+        Reply = new(Codecs.WriteQueueProgressReply, Codecs.ReadQueueProgressReply),
+    };
+
+    /// <summary>
+    /// Store one message.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
+    /// queue.sequence_gap, attachment.bad_request, attachment.not_found.
+    /// Rules.
+    /// </summary>
+    public static readonly Operation<QueueEnqueueRequest, QueueEnqueueReply> QueueEnqueue_Submit = new()
+    {
+        Name = "queue.submit",
+        Domain = "queue",
+        Type = 200,
+        ReadOnly = false,
+        Subject = request => request.Route,
+        Check = text => Routes.Queue.ParseRoute(text),
+        Needs = request => Capability.JobControl | (request.DelayFraction is null ? 0 : Capability.JobControl) | (request.Headers is null ? 0 : Capability.Jobs) | (request.MaxAttempts is null ? 0 : Capability.Jobs) | (request.ExpiresAfter is null ? 0 : Capability.Jobs) | (request.ExpiresAfterFraction is null ? 0 : Capability.JobControl) | (request.Key is null ? 0 : Capability.Jobs) | (request.Sequence is null ? 0 : Capability.Jobs) | (request.Buffered is null ? 0 : Capability.Levels) | (request.KeyLifetime is null ? 0 : Capability.Workers) | (request.Priority is null ? 0 : Capability.JobControl) | (request.Group is null ? 0 : Capability.JobControl) | (request.Unique is null ? 0 : Capability.JobControl) | (request.Replace is null ? 0 : Capability.JobControl) | (request.KeepFinished is null ? 0 : Capability.JobControl) | (request.RunAt is null ? 0 : Capability.JobControl),
+        Request = new(Codecs.WriteQueueEnqueueRequest, Codecs.ReadQueueEnqueueRequest),
+        Reply = new(Codecs.WriteQueueEnqueueReply, Codecs.ReadQueueEnqueueReply),
+    };
+
+    /// <summary>
+    /// Store several messages in one queue, all or none.
+    /// The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
+    /// queue.sequence_gap, attachment.bad_request, attachment.not_found.
+    /// Rules.
+    /// </summary>
+    public static readonly Operation<QueueEnqueueBatchRequest, QueueEnqueueBatchReply> QueueEnqueueBatch_SubmitMany = new()
+    {
+        Name = "queue.submit_many",
+        Domain = "queue",
+        Type = 210,
+        ReadOnly = false,
+        Subject = request => request.Route,
+        Check = text => Routes.Queue.ParseRoute(text),
+        Needs = request => Capability.JobControl | (request.Buffered is null ? 0 : Capability.Levels) | (request.KeyLifetime is null ? 0 : Capability.Workers) | (request.Entries.Any(item => item is Wire.QueueEntry { Priority: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { Group: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { Unique: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { Replace: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { KeepFinished: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { RunAt: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { DelayFraction: not null }) ? Capability.JobControl : 0) | (request.Entries.Any(item => item is Wire.QueueEntry { ExpiresAfterFraction: not null }) ? Capability.JobControl : 0) | (request.Upload is null ? 0 : Capability.Workers),
+        Request = new(Codecs.WriteQueueEnqueueBatchRequest, Codecs.ReadQueueEnqueueBatchRequest),
+        Reply = new(Codecs.WriteQueueEnqueueBatchReply, Codecs.ReadQueueEnqueueBatchReply),
     };
 }
 

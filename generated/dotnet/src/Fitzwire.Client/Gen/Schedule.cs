@@ -99,6 +99,44 @@ internal sealed record ScheduleInfo
 
     /// <summary>When it is next due.</summary>
     public required ulong NextAt { get; init; }
+
+    /// <summary>After this many failed attempts a job becomes a dead letter; at least 1.</summary>
+    public uint? MaxAttempts { get; init; }
+
+    /// <summary>
+    /// How long after it was sent a job becomes a dead letter instead of being delivered; in milliseconds, 1 to
+    /// queue_keep_ms_max.
+    /// </summary>
+    public ulong? ExpiresAfter { get; init; }
+
+    /// <summary>
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100.
+    /// </summary>
+    public int? Priority { get; init; }
+
+    /// <summary>
+    /// Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
+    /// queue_group_bytes_max bytes.
+    /// </summary>
+    public string? Group { get; init; }
+
+    /// <summary>
+    /// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned; at most
+    /// queue_unique_bytes_max bytes.
+    /// </summary>
+    public string? Unique { get; init; }
+
+    /// <summary>
+    /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
+    /// needs write access.
+    /// </summary>
+    public bool? Replace { get; init; }
+
+    /// <summary>
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
+    /// milliseconds, at most queue_keep_ms_max.
+    /// </summary>
+    public ulong? KeepFinished { get; init; }
 }
 
 internal static partial class Codecs
@@ -136,6 +174,107 @@ internal static partial class Codecs
         ulong _misses = r.U64();
         ulong _nextAt = r.U64();
         return new() { Route = _route, Cron = _cron, Payload = _payload, TimeZone = _timeZone, Single = _single, Queue = _queue, Missed = _missed, Misses = _misses, NextAt = _nextAt };
+    }
+}
+
+/// <summary>The fields of one info that need job_control.</summary>
+internal sealed record ScheduleInfoJobControl
+{
+    /// <summary>The item, from 0.</summary>
+    public required uint Index { get; init; }
+
+    /// <summary>After this many failed attempts a job becomes a dead letter; at least 1.</summary>
+    public uint? MaxAttempts { get; init; }
+
+    /// <summary>
+    /// How long after it was sent a job becomes a dead letter instead of being delivered; in milliseconds, 1 to
+    /// queue_keep_ms_max.
+    /// </summary>
+    public ulong? ExpiresAfter { get; init; }
+
+    /// <summary>
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100.
+    /// </summary>
+    public int? Priority { get; init; }
+
+    /// <summary>
+    /// Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
+    /// queue_group_bytes_max bytes.
+    /// </summary>
+    public string? Group { get; init; }
+
+    /// <summary>
+    /// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned; at most
+    /// queue_unique_bytes_max bytes.
+    /// </summary>
+    public string? Unique { get; init; }
+
+    /// <summary>
+    /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
+    /// needs write access.
+    /// </summary>
+    public bool? Replace { get; init; }
+
+    /// <summary>
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
+    /// milliseconds, at most queue_keep_ms_max.
+    /// </summary>
+    public ulong? KeepFinished { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteScheduleInfoJobControl(Writer w, ScheduleInfoJobControl v)
+    {
+        w.Field("index", "").U32(v.Index);
+        w.Flag(v.MaxAttempts is not null);
+        if (v.MaxAttempts is { } _maxAttempts)
+        {
+            w.Field("max_attempts", "").U32(w.Within(_maxAttempts, 1, ulong.MaxValue));
+        }
+        w.Flag(v.ExpiresAfter is not null);
+        if (v.ExpiresAfter is { } _expiresAfter)
+        {
+            w.Field("expires_after", "queue_keep_ms_max").U64(w.Within(_expiresAfter, 1, Bounds.QueueKeepMsMax));
+        }
+        w.Flag(v.Priority is not null);
+        if (v.Priority is { } _priority)
+        {
+            w.Field("priority", "").I32(w.Within(_priority, -100, 100));
+        }
+        w.Flag(v.Group is not null);
+        if (v.Group is { } _group)
+        {
+            w.Field("group", "queue_group_bytes_max").Text(_group, Bounds.QueueGroupBytesMax);
+        }
+        w.Flag(v.Unique is not null);
+        if (v.Unique is { } _unique)
+        {
+            w.Field("unique", "queue_unique_bytes_max").Text(_unique, Bounds.QueueUniqueBytesMax);
+        }
+        w.Flag(v.Replace is not null);
+        if (v.Replace is { } _replace)
+        {
+            w.Flag(_replace);
+        }
+        w.Flag(v.KeepFinished is not null);
+        if (v.KeepFinished is { } _keepFinished)
+        {
+            w.Field("keep_finished", "queue_keep_ms_max").U64(w.Within(_keepFinished, 0, Bounds.QueueKeepMsMax));
+        }
+    }
+
+    public static ScheduleInfoJobControl ReadScheduleInfoJobControl(Reader r)
+    {
+        uint _index = r.U32();
+        uint? _maxAttempts = r.Flag() ? r.Within(r.U32(), 1, ulong.MaxValue) : null;
+        ulong? _expiresAfter = r.Flag() ? r.Within(r.U64(), 1, Bounds.QueueKeepMsMax) : null;
+        int? _priority = r.Flag() ? r.Within(r.I32(), -100, 100) : null;
+        string? _group = r.Flag() ? r.Text(Bounds.QueueGroupBytesMax) : null;
+        string? _unique = r.Flag() ? r.Text(Bounds.QueueUniqueBytesMax) : null;
+        bool? _replace = r.Flag() ? r.Flag() : null;
+        ulong? _keepFinished = r.Flag() ? r.Within(r.U64(), 0, Bounds.QueueKeepMsMax) : null;
+        return new() { Index = _index, MaxAttempts = _maxAttempts, ExpiresAfter = _expiresAfter, Priority = _priority, Group = _group, Unique = _unique, Replace = _replace, KeepFinished = _keepFinished };
     }
 }
 
@@ -543,7 +682,7 @@ internal static partial class Codecs
 
 /// <summary>
 /// Store a definition with its options, in place of any with the same route.
-/// Rules: H-14, H-15, H-16, H-17.
+/// Rules: H-14, H-15, H-16, H-17, H-21.
 /// </summary>
 internal sealed record ScheduleDefineRequest
 {
@@ -584,6 +723,44 @@ internal sealed record ScheduleDefineRequest
     /// Whether each occurrence goes to only one of the matching subscribers. It cannot be combined with a queue.
     /// </summary>
     public bool? Single { get; init; }
+
+    /// <summary>After this many failed attempts a job becomes a dead letter; at least 1.</summary>
+    public uint? MaxAttempts { get; init; }
+
+    /// <summary>
+    /// How long after it was sent a job becomes a dead letter instead of being delivered; in milliseconds, 1 to
+    /// queue_keep_ms_max.
+    /// </summary>
+    public ulong? ExpiresAfter { get; init; }
+
+    /// <summary>
+    /// Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100.
+    /// </summary>
+    public int? Priority { get; init; }
+
+    /// <summary>
+    /// Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
+    /// queue_group_bytes_max bytes.
+    /// </summary>
+    public string? Group { get; init; }
+
+    /// <summary>
+    /// While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned; at most
+    /// queue_unique_bytes_max bytes.
+    /// </summary>
+    public string? Unique { get; init; }
+
+    /// <summary>
+    /// Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
+    /// needs write access.
+    /// </summary>
+    public bool? Replace { get; init; }
+
+    /// <summary>
+    /// How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
+    /// milliseconds, at most queue_keep_ms_max.
+    /// </summary>
+    public ulong? KeepFinished { get; init; }
 }
 
 internal static partial class Codecs
@@ -613,6 +790,41 @@ internal static partial class Codecs
         {
             w.Flag(_single);
         }
+        if (v.MaxAttempts is not null || v.ExpiresAfter is not null || v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null) w.Flag(v.MaxAttempts is not null);
+        if (v.MaxAttempts is { } _maxAttempts)
+        {
+            w.Field("max_attempts", "").U32(w.Within(_maxAttempts, 1, ulong.MaxValue));
+        }
+        if (v.ExpiresAfter is not null || v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null) w.Flag(v.ExpiresAfter is not null);
+        if (v.ExpiresAfter is { } _expiresAfter)
+        {
+            w.Field("expires_after", "queue_keep_ms_max").U64(w.Within(_expiresAfter, 1, Bounds.QueueKeepMsMax));
+        }
+        if (v.Priority is not null || v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null) w.Flag(v.Priority is not null);
+        if (v.Priority is { } _priority)
+        {
+            w.Field("priority", "").I32(w.Within(_priority, -100, 100));
+        }
+        if (v.Group is not null || v.Unique is not null || v.Replace is not null || v.KeepFinished is not null) w.Flag(v.Group is not null);
+        if (v.Group is { } _group)
+        {
+            w.Field("group", "queue_group_bytes_max").Text(_group, Bounds.QueueGroupBytesMax);
+        }
+        if (v.Unique is not null || v.Replace is not null || v.KeepFinished is not null) w.Flag(v.Unique is not null);
+        if (v.Unique is { } _unique)
+        {
+            w.Field("unique", "queue_unique_bytes_max").Text(_unique, Bounds.QueueUniqueBytesMax);
+        }
+        if (v.Replace is not null || v.KeepFinished is not null) w.Flag(v.Replace is not null);
+        if (v.Replace is { } _replace)
+        {
+            w.Flag(_replace);
+        }
+        if (v.KeepFinished is not null) w.Flag(v.KeepFinished is not null);
+        if (v.KeepFinished is { } _keepFinished)
+        {
+            w.Field("keep_finished", "queue_keep_ms_max").U64(w.Within(_keepFinished, 0, Bounds.QueueKeepMsMax));
+        }
     }
 
     public static ScheduleDefineRequest ReadScheduleDefineRequest(Reader r)
@@ -624,13 +836,20 @@ internal static partial class Codecs
         ScheduleMissedPolicy? _missed = r.Flag() ? r.Known((ScheduleMissedPolicy)r.U8()) : null;
         string? _timeZone = r.Flag() ? r.Text(Bounds.ScheduleCronBytesMax) : null;
         bool? _single = r.Flag() ? r.Flag() : null;
-        return new() { Route = _route, Cron = _cron, Payload = _payload, Queue = _queue, Missed = _missed, TimeZone = _timeZone, Single = _single };
+        uint? _maxAttempts = r.More && r.Flag() ? r.Within(r.U32(), 1, ulong.MaxValue) : null;
+        ulong? _expiresAfter = r.More && r.Flag() ? r.Within(r.U64(), 1, Bounds.QueueKeepMsMax) : null;
+        int? _priority = r.More && r.Flag() ? r.Within(r.I32(), -100, 100) : null;
+        string? _group = r.More && r.Flag() ? r.Text(Bounds.QueueGroupBytesMax) : null;
+        string? _unique = r.More && r.Flag() ? r.Text(Bounds.QueueUniqueBytesMax) : null;
+        bool? _replace = r.More && r.Flag() ? r.Flag() : null;
+        ulong? _keepFinished = r.More && r.Flag() ? r.Within(r.U64(), 0, Bounds.QueueKeepMsMax) : null;
+        return new() { Route = _route, Cron = _cron, Payload = _payload, Queue = _queue, Missed = _missed, TimeZone = _timeZone, Single = _single, MaxAttempts = _maxAttempts, ExpiresAfter = _expiresAfter, Priority = _priority, Group = _group, Unique = _unique, Replace = _replace, KeepFinished = _keepFinished };
     }
 }
 
 /// <summary>
 /// Store a definition with its options, in place of any with the same route.
-/// Rules: H-14, H-15, H-16, H-17.
+/// Rules: H-14, H-15, H-16, H-17, H-21.
 /// </summary>
 internal sealed record ScheduleDefineReply
 {
@@ -708,6 +927,12 @@ internal static partial class Codecs
     public static void WriteScheduleDescribeReply(Writer w, ScheduleDescribeReply v)
     {
         w.U8(0);
+        var _schedulesJobControl_split = Writer.Split(v.Schedules, (item, index) => item switch
+        {
+            ScheduleInfo one when one.MaxAttempts is not null || one.ExpiresAfter is not null || one.Priority is not null || one.Group is not null || one.Unique is not null || one.Replace is not null || one.KeepFinished is not null =>
+                new ScheduleInfoJobControl { Index = index, MaxAttempts = one.MaxAttempts, ExpiresAfter = one.ExpiresAfter, Priority = one.Priority, Group = one.Group, Unique = one.Unique, Replace = one.Replace, KeepFinished = one.KeepFinished },
+            _ => null,
+        });
         w.Flag(v.Next is not null);
         if (v.Next is { } _next)
         {
@@ -716,6 +941,13 @@ internal static partial class Codecs
         w.Field("schedules", "schedule_list_page_max", "reply_value_max");
         w.U32((uint)v.Schedules.Count);
         w.List(v.Schedules, Bounds.ScheduleListPageMax, Bounds.ReplyValueMax, WriteScheduleInfo);
+        if (_schedulesJobControl_split is not null) w.Flag(_schedulesJobControl_split is not null);
+        if (_schedulesJobControl_split is { } _schedulesJobControl)
+        {
+            w.Field("schedules_job_control", "schedule_list_page_max", "reply_value_max");
+            w.U32((uint)_schedulesJobControl.Count);
+            w.List(_schedulesJobControl, Bounds.ScheduleListPageMax, Bounds.ReplyValueMax, WriteScheduleInfoJobControl);
+        }
     }
 
     public static ScheduleDescribeReply ReadScheduleDescribeReply(Reader r)
@@ -723,6 +955,18 @@ internal static partial class Codecs
         r.Constant(r.U8(), 0);
         string? _next = r.Flag() ? r.Text(Bounds.RouteBytesMax) : null;
         IReadOnlyList<ScheduleInfo> _schedules = r.List(r.U32(), 35, Bounds.ScheduleListPageMax, Bounds.ReplyValueMax, ReadScheduleInfo);
+        if (r.More && r.Flag())
+        {
+            _schedules = r.Merge(
+                _schedules,
+                r => r.List(r.U32(), 11, Bounds.ScheduleListPageMax, Bounds.ReplyValueMax, ReadScheduleInfoJobControl),
+                later => later.Index,
+                (item, later) => item switch
+                {
+                    ScheduleInfo one => one with { MaxAttempts = later.MaxAttempts, ExpiresAfter = later.ExpiresAfter, Priority = later.Priority, Group = later.Group, Unique = later.Unique, Replace = later.Replace, KeepFinished = later.KeepFinished },
+                    _ => null,
+                });
+        }
         return new() { Next = _next, Schedules = _schedules };
     }
 }
@@ -932,7 +1176,7 @@ internal static partial class Operations
     /// Store a definition with its options, in place of any with the same route.
     /// The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
     /// schedule.invalid_cron, schedule.invalid_target, schedule.limit, schedule.timeout.
-    /// Rules: H-14, H-15, H-16, H-17.
+    /// Rules: H-14, H-15, H-16, H-17, H-21.
     /// </summary>
     public static readonly Operation<ScheduleDefineRequest, ScheduleDefineReply> ScheduleDefine = new()
     {
@@ -942,7 +1186,7 @@ internal static partial class Operations
         ReadOnly = false,
         Subject = request => request.Route,
         Check = text => Routes.Schedule.ParseRoute(text),
-        Needs = request => Capability.ScheduleJobs,
+        Needs = request => Capability.ScheduleJobs | (request.MaxAttempts is null ? 0 : Capability.JobControl) | (request.ExpiresAfter is null ? 0 : Capability.JobControl) | (request.Priority is null ? 0 : Capability.JobControl) | (request.Group is null ? 0 : Capability.JobControl) | (request.Unique is null ? 0 : Capability.JobControl) | (request.Replace is null ? 0 : Capability.JobControl) | (request.KeepFinished is null ? 0 : Capability.JobControl),
         Request = new(Codecs.WriteScheduleDefineRequest, Codecs.ReadScheduleDefineRequest),
         Reply = new(Codecs.WriteScheduleDefineReply, Codecs.ReadScheduleDefineReply),
     };

@@ -73,12 +73,17 @@ internal enum Capability : ulong
 
     /// <summary>TOKEN_NEEDED and NEW_TOKEN, with which an open session gets a new JWT.</summary>
     TokenRefresh = 0x8000000,
+
+    /// <summary>
+    /// Policies of queues; priorities, groups, unique keys and records of jobs; delays in milliseconds.
+    /// </summary>
+    JobControl = 0x10000000,
 }
 
 internal static class CapabilitySets
 {
     /// <summary>What a broker of this specification announces.</summary>
-    public const Capability Announced = (Capability)0xfff000f;
+    public const Capability Announced = (Capability)0x1fff000f;
 }
 
 internal static class Refusals

@@ -138,13 +138,19 @@ public static class FitzTelemetry
     /// <summary>Store one message.</summary>
     public const string QueueSendOperation = "queue.send";
 
+    /// <summary>Store one message.</summary>
+    public const string QueueSubmitOperation = "queue.submit";
+
     /// <summary>Store several messages in one queue, all or none.</summary>
     public const string QueueSendManyOperation = "queue.send_many";
+
+    /// <summary>Store several messages in one queue, all or none.</summary>
+    public const string QueueSubmitManyOperation = "queue.submit_many";
 
     /// <summary>Read one page of a queue's messages without reserving them.</summary>
     public const string QueuePeekOperation = "queue.peek";
 
-    /// <summary>Remove a message that is ready or delayed.</summary>
+    /// <summary>Remove a message that is waiting, or with force one that is reserved.</summary>
     public const string QueueCancelOperation = "queue.cancel";
 
     /// <summary>Read the body of one message, in any state.</summary>
@@ -152,6 +158,21 @@ public static class FitzTelemetry
 
     /// <summary>Read how long the broker remembers idempotency keys.</summary>
     public const string QueueKeyLimitsOperation = "queue.key_limits";
+
+    /// <summary>Change the settings of a queue's policy that are given.</summary>
+    public const string QueueConfigureOperation = "queue.configure";
+
+    /// <summary>Read the policy and the counts of a queue.</summary>
+    public const string QueueInfoOperation = "queue.info";
+
+    /// <summary>Remove every message and every record of a queue.</summary>
+    public const string QueuePurgeOperation = "queue.purge";
+
+    /// <summary>Read the record of a job.</summary>
+    public const string QueueGetOperation = "queue.get";
+
+    /// <summary>Read the record of a job once it has finished.</summary>
+    public const string QueueWaitOperation = "queue.wait";
 
     /// <summary>Remove a resource with all its records.</summary>
     public const string StreamDeleteOperation = "stream.delete";

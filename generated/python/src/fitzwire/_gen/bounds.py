@@ -571,6 +571,36 @@ QUEUE_KEY_LIFETIME_SECS_MAX: Final = 2592000
 QUEUE_LONG_KEYS_MAX: Final = 1000000
 """Idempotency keys with a lifetime, per family."""
 
+QUEUE_GROUP_BYTES_MAX: Final = 4096
+"""Bytes, per group of a job."""
+
+QUEUE_UNIQUE_BYTES_MAX: Final = 128
+"""Bytes, per unique key of a job."""
+
+QUEUE_RESULT_BYTES_MAX: Final = 16384
+"""Bytes, per result of a job."""
+
+QUEUE_PROGRESS_BYTES_MAX: Final = 256
+"""Bytes, per progress of a reservation."""
+
+QUEUE_KEEP_MS_MAX: Final = 31536000000
+"""Ms, per keep_finished, keep_dead and the expires_after of a schedule."""
+
+QUEUE_RECORDS_MAX: Final = 1000000
+"""Records of finished jobs, per family."""
+
+QUEUE_RATE_MAX: Final = 1000000
+"""Deliveries, per rate and burst of a queue."""
+
+QUEUE_RATE_PERIOD_MS_MAX: Final = 3600000
+"""Ms, per period of a queue's rate."""
+
+QUEUE_JOB_WAIT_MS_MAX: Final = 86400000
+"""Ms, per 222."""
+
+QUEUE_JOB_WAITS_PER_SESSION_MAX: Final = 1024
+"""Parked WAIT requests, per session."""
+
 QUEUE_RESUME_MS: Final = 30000
 """Ms, per stored reservation, from its last renewal."""
 
@@ -848,7 +878,7 @@ SCHEDULE_CRON_BYTES_MAX: Final = 256
 """Bytes, per 700, 706, 708."""
 
 SCHEDULE_ENTRY_BYTES_MAX: Final = 61000
-"""Bytes, route + cron + payload + queue, per 700, 706, 708."""
+"""Bytes, route + cron + payload + queue + group + unique, per 700, 706, 708."""
 
 SCHEDULE_BATCH_MAX: Final = 256
 """Entries, per 706."""

@@ -9,7 +9,18 @@ from typing import Any, Final
 from .._core.method import decode_instant as _decode_instant, encode_instant as _encode_instant
 from .._client import Client
 from .lease_methods import LeaseInfo
-from .queue_methods import QueueEntry, QueueKeyLimits, QueueMessageInfo, QueueReceipt
+from .queue_methods import (
+    QueueBatchSubmission,
+    QueueDuplicate,
+    QueueEntry,
+    QueueInfo,
+    QueueJobRecord,
+    QueueKeyLimits,
+    QueueMessageInfo,
+    QueuePolicy,
+    QueueReceipt,
+    QueueSubmission,
+)
 from .schedule_methods import ScheduleEntry, ScheduleInfo, ScheduleReceipt
 from .stream_methods import StreamLocation
 
@@ -20,6 +31,13 @@ def show_lease_info(r: LeaseInfo) -> Any:
         "owner_id": None if r.owner_id is None else r.owner_id,
         "ttl_remaining": None if r.ttl_remaining is None else str(round(r.ttl_remaining * 1000)),
         "pending_waiters": str(r.pending_waiters),
+    }
+
+
+def show_queue_submission(r: QueueSubmission) -> Any:
+    return {
+        "message_id": str(r.message_id),
+        "duplicate": str(r.duplicate).lower(),
     }
 
 
@@ -42,7 +60,34 @@ def parse_queue_entry(v: Any) -> QueueEntry:
         given["max_attempts"] = int(v["max_attempts"])
     if "expires_after" in v:
         given["expires_after"] = int(v["expires_after"]) / 1000
+    if "priority" in v:
+        given["priority"] = int(v["priority"])
+    if "group" in v:
+        given["group"] = v["group"]
+    if "unique" in v:
+        given["unique"] = v["unique"]
+    if "replace" in v:
+        given["replace"] = v["replace"] == "true"
+    if "keep_finished" in v:
+        given["keep_finished"] = int(v["keep_finished"]) / 1000
+    if "run_at" in v:
+        given["run_at"] = _decode_instant(int(v["run_at"]))
     return QueueEntry(**given)
+
+
+def show_queue_duplicate(r: QueueDuplicate) -> Any:
+    return {
+        "entry": str(r.entry),
+        "message_id": str(r.message_id),
+    }
+
+
+def show_queue_batch_submission(r: QueueBatchSubmission) -> Any:
+    return {
+        "first_id": str(r.first_id),
+        "duplicate": str(r.duplicate).lower(),
+        "duplicates": [show_queue_duplicate(one) for one in r.duplicates],
+    }
 
 
 def show_queue_message_info(r: QueueMessageInfo) -> Any:
@@ -63,6 +108,58 @@ def show_queue_key_limits(r: QueueKeyLimits) -> Any:
     return {
         "window": str(round(r.window * 1000)),
         "longest_lifetime": str(round(r.longest_lifetime * 1000)),
+    }
+
+
+def show_queue_policy(r: QueuePolicy) -> Any:
+    return {
+        "paused": str(r.paused).lower(),
+        "concurrency": str(r.concurrency),
+        "rate": str(r.rate),
+        "rate_period": str(round(r.rate_period * 1000)),
+        "burst": str(r.burst),
+        "group_concurrency": str(r.group_concurrency),
+        "max_attempts": str(r.max_attempts),
+        "first_backoff": str(round(r.first_backoff * 1000)),
+        "longest_backoff": str(round(r.longest_backoff * 1000)),
+        "keep_finished": str(round(r.keep_finished * 1000)),
+        "keep_dead": str(round(r.keep_dead * 1000)),
+    }
+
+
+def show_queue_info(r: QueueInfo) -> Any:
+    return {
+        "ready": str(r.ready),
+        "delayed": str(r.delayed),
+        "blocked": str(r.blocked),
+        "running": str(r.running),
+        "dead": str(r.dead),
+        "groups": str(r.groups),
+        "gate": r.gate,
+        "policy": show_queue_policy(r.policy),
+        "held_group": None if r.held_group is None else r.held_group,
+        "held_by": None if r.held_by is None else str(r.held_by),
+        "held_for": None if r.held_for is None else str(round(r.held_for * 1000)),
+    }
+
+
+def show_queue_job_record(r: QueueJobRecord) -> Any:
+    return {
+        "id": str(r.id),
+        "state": r.state,
+        "attempts": str(r.attempts),
+        "max_attempts": str(r.max_attempts),
+        "priority": str(r.priority),
+        "group": r.group,
+        "unique": r.unique,
+        "last_error": r.last_error,
+        "progress": r.progress,
+        "result": r.result.decode(),
+        "result_dropped": str(r.result_dropped).lower(),
+        "sent_at": None if r.sent_at is None else str(_encode_instant("sent_at", r.sent_at)),
+        "ready_at": None if r.ready_at is None else str(_encode_instant("ready_at", r.ready_at)),
+        "expires_at": None if r.expires_at is None else str(_encode_instant("expires_at", r.expires_at)),
+        "finished_at": None if r.finished_at is None else str(_encode_instant("finished_at", r.finished_at)),
     }
 
 
@@ -113,6 +210,13 @@ def show_schedule_info(r: ScheduleInfo) -> Any:
         "next_at": str(_encode_instant("next_at", r.next_at)),
         "queue": r.queue,
         "missed": None if r.missed is None else r.missed,
+        "max_attempts": str(r.max_attempts),
+        "expires_after": str(round(r.expires_after * 1000)),
+        "priority": str(r.priority),
+        "group": r.group,
+        "unique": r.unique,
+        "replace": str(r.replace).lower(),
+        "keep_finished": None if r.keep_finished is None else str(round(r.keep_finished * 1000)),
     }
 
 
@@ -145,8 +249,57 @@ async def call_Queue_send(client: Client, v: dict[str, Any]) -> Any:
         given["buffered"] = v["buffered"] == "true"
     if "key_lifetime" in v:
         given["key_lifetime"] = int(v["key_lifetime"]) / 1000
+    if "priority" in v:
+        given["priority"] = int(v["priority"])
+    if "group" in v:
+        given["group"] = v["group"]
+    if "unique" in v:
+        given["unique"] = v["unique"]
+    if "replace" in v:
+        given["replace"] = v["replace"] == "true"
+    if "keep_finished" in v:
+        given["keep_finished"] = int(v["keep_finished"]) / 1000
+    if "run_at" in v:
+        given["run_at"] = _decode_instant(int(v["run_at"]))
     r = await client.queue.send(**given)
     return str(r)
+
+
+async def call_Queue_submit(client: Client, v: dict[str, Any]) -> Any:
+    given: dict[str, Any] = {}
+    if "route" in v:
+        given["route"] = v["route"]
+    if "body" in v:
+        given["body"] = v["body"].encode()
+    if "delay" in v:
+        given["delay"] = int(v["delay"]) / 1000
+    if "headers" in v:
+        given["headers"] = v["headers"]
+    if "max_attempts" in v:
+        given["max_attempts"] = int(v["max_attempts"])
+    if "expires_after" in v:
+        given["expires_after"] = int(v["expires_after"]) / 1000
+    if "key" in v:
+        given["key"] = v["key"]
+    if "sequence" in v:
+        given["sequence"] = int(v["sequence"])
+    if "buffered" in v:
+        given["buffered"] = v["buffered"] == "true"
+    if "key_lifetime" in v:
+        given["key_lifetime"] = int(v["key_lifetime"]) / 1000
+    if "priority" in v:
+        given["priority"] = int(v["priority"])
+    if "group" in v:
+        given["group"] = v["group"]
+    if "unique" in v:
+        given["unique"] = v["unique"]
+    if "replace" in v:
+        given["replace"] = v["replace"] == "true"
+    if "keep_finished" in v:
+        given["keep_finished"] = int(v["keep_finished"]) / 1000
+    if "run_at" in v:
+        given["run_at"] = _decode_instant(int(v["run_at"]))
+    return show_queue_submission(await client.queue.submit(**given))
 
 
 async def call_Queue_send_many(client: Client, v: dict[str, Any]) -> Any:
@@ -166,6 +319,23 @@ async def call_Queue_send_many(client: Client, v: dict[str, Any]) -> Any:
     return show_queue_receipt(await client.queue.send_many(**given))
 
 
+async def call_Queue_submit_many(client: Client, v: dict[str, Any]) -> Any:
+    given: dict[str, Any] = {}
+    if "route" in v:
+        given["route"] = v["route"]
+    if "entries" in v:
+        given["entries"] = [parse_queue_entry(one) for one in v["entries"]]
+    if "key" in v:
+        given["key"] = v["key"]
+    if "sequence" in v:
+        given["sequence"] = int(v["sequence"])
+    if "buffered" in v:
+        given["buffered"] = v["buffered"] == "true"
+    if "key_lifetime" in v:
+        given["key_lifetime"] = int(v["key_lifetime"]) / 1000
+    return show_queue_batch_submission(await client.queue.submit_many(**given))
+
+
 async def call_Queue_peek(client: Client, v: dict[str, Any]) -> Any:
     given: dict[str, Any] = {}
     if "route" in v:
@@ -183,6 +353,8 @@ async def call_Queue_cancel(client: Client, v: dict[str, Any]) -> Any:
         given["route"] = v["route"]
     if "message_id" in v:
         given["message_id"] = int(v["message_id"])
+    if "force" in v:
+        given["force"] = v["force"] == "true"
     await client.queue.cancel(**given)
 
 
@@ -201,6 +373,72 @@ async def call_Queue_key_limits(client: Client, v: dict[str, Any]) -> Any:
     if "route" in v:
         given["route"] = v["route"]
     return show_queue_key_limits(await client.queue.key_limits(**given))
+
+
+async def call_Queue_configure(client: Client, v: dict[str, Any]) -> Any:
+    given: dict[str, Any] = {}
+    if "route" in v:
+        given["route"] = v["route"]
+    if "paused" in v:
+        given["paused"] = v["paused"] == "true"
+    if "concurrency" in v:
+        given["concurrency"] = int(v["concurrency"])
+    if "rate" in v:
+        given["rate"] = int(v["rate"])
+    if "rate_period" in v:
+        given["rate_period"] = int(v["rate_period"]) / 1000
+    if "burst" in v:
+        given["burst"] = int(v["burst"])
+    if "group_concurrency" in v:
+        given["group_concurrency"] = int(v["group_concurrency"])
+    if "max_attempts" in v:
+        given["max_attempts"] = int(v["max_attempts"])
+    if "first_backoff" in v:
+        given["first_backoff"] = int(v["first_backoff"]) / 1000
+    if "longest_backoff" in v:
+        given["longest_backoff"] = int(v["longest_backoff"]) / 1000
+    if "keep_finished" in v:
+        given["keep_finished"] = int(v["keep_finished"]) / 1000
+    if "keep_dead" in v:
+        given["keep_dead"] = int(v["keep_dead"]) / 1000
+    await client.queue.configure(**given)
+
+
+async def call_Queue_info(client: Client, v: dict[str, Any]) -> Any:
+    given: dict[str, Any] = {}
+    if "route" in v:
+        given["route"] = v["route"]
+    return show_queue_info(await client.queue.info(**given))
+
+
+async def call_Queue_purge(client: Client, v: dict[str, Any]) -> Any:
+    given: dict[str, Any] = {}
+    if "route" in v:
+        given["route"] = v["route"]
+    r = await client.queue.purge(**given)
+    return str(r)
+
+
+async def call_Queue_get(client: Client, v: dict[str, Any]) -> Any:
+    given: dict[str, Any] = {}
+    if "route" in v:
+        given["route"] = v["route"]
+    if "message_id" in v:
+        given["message_id"] = int(v["message_id"])
+    r = await client.queue.get(**given)
+    return show_queue_job_record(r)
+
+
+async def call_Queue_wait(client: Client, v: dict[str, Any]) -> Any:
+    given: dict[str, Any] = {}
+    if "route" in v:
+        given["route"] = v["route"]
+    if "message_id" in v:
+        given["message_id"] = int(v["message_id"])
+    if "wait" in v:
+        given["wait"] = int(v["wait"]) / 1000
+    r = await client.queue.wait(**given)
+    return show_queue_job_record(r)
 
 
 async def call_Stream_delete(client: Client, v: dict[str, Any]) -> Any:
@@ -261,6 +499,20 @@ async def call_Schedule_define(client: Client, v: dict[str, Any]) -> Any:
         given["time_zone"] = v["time_zone"]
     if "single" in v:
         given["single"] = v["single"] == "true"
+    if "max_attempts" in v:
+        given["max_attempts"] = int(v["max_attempts"])
+    if "expires_after" in v:
+        given["expires_after"] = int(v["expires_after"]) / 1000
+    if "priority" in v:
+        given["priority"] = int(v["priority"])
+    if "group" in v:
+        given["group"] = v["group"]
+    if "unique" in v:
+        given["unique"] = v["unique"]
+    if "replace" in v:
+        given["replace"] = v["replace"] == "true"
+    if "keep_finished" in v:
+        given["keep_finished"] = int(v["keep_finished"]) / 1000
     return show_schedule_receipt(await client.schedule.define(**given))
 
 
@@ -272,11 +524,18 @@ async def call_Schedule_describe(client: Client, v: dict[str, Any]) -> Any:
 METHODS: Final[Mapping[str, Callable[[Client, dict[str, Any]], Awaitable[Any]]]] = {
     "lease.query": call_Lease_query,
     "queue.send": call_Queue_send,
+    "queue.submit": call_Queue_submit,
     "queue.send_many": call_Queue_send_many,
+    "queue.submit_many": call_Queue_submit_many,
     "queue.peek": call_Queue_peek,
     "queue.cancel": call_Queue_cancel,
     "queue.read_body": call_Queue_read_body,
     "queue.key_limits": call_Queue_key_limits,
+    "queue.configure": call_Queue_configure,
+    "queue.info": call_Queue_info,
+    "queue.purge": call_Queue_purge,
+    "queue.get": call_Queue_get,
+    "queue.wait": call_Queue_wait,
     "stream.delete": call_Stream_delete,
     "stream.locate": call_Stream_locate,
     "schedule.create": call_Schedule_create,

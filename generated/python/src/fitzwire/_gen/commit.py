@@ -14,9 +14,13 @@ from .bounds import (
     ATTACHMENT_LIST_MAX,
     COMMIT_PARTS_MAX,
     ERROR_MESSAGE_MAX,
+    QUEUE_GROUP_BYTES_MAX,
     QUEUE_HEADERS_BYTES_MAX,
     QUEUE_HEADERS_MAX,
     QUEUE_HEADER_NAME_BYTES_MAX,
+    QUEUE_KEEP_MS_MAX,
+    QUEUE_RESULT_BYTES_MAX,
+    QUEUE_UNIQUE_BYTES_MAX,
     RECORD_VALUE_MAX,
     REPLY_VALUE_MAX,
     ROUTE_BYTES_MAX,
@@ -109,6 +113,103 @@ def read_commit_file(r: Reader) -> CommitFile:
     _id = r.uuid()
     _size = r.u64()
     return CommitFile(index=_index, is_body=_is_body, id=_id, size=_size)
+
+
+@dataclass(slots=True, kw_only=True)
+class CommitPartJobControl:
+    """The fields of one part that need job_control."""
+
+    index: int
+    """The item, from 0."""
+    priority: int | None = None
+    """Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100."""
+    group: str | None = None
+    """Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
+    queue_group_bytes_max bytes.
+    """
+    unique: str | None = None
+    """While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned; at most
+    queue_unique_bytes_max bytes.
+    """
+    replace: bool | None = None
+    """Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
+    needs write access.
+    """
+    keep_finished: int | None = None
+    """How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
+    milliseconds, at most queue_keep_ms_max.
+    """
+    run_at: int | None = None
+    """When the job becomes ready, instead of a delay. A time in the past means now."""
+    delay_fraction: int | None = None
+    """Added to the delay; in milliseconds, 1 to 999."""
+    expires_after_fraction: int | None = None
+    """Added to expires_after; in milliseconds, 1 to 999."""
+    token: int | None = None
+    """The reservation. Without it, the session tells whether the commit comes from the holder."""
+    result: bytes | None = None
+    """It becomes part of the job's record; at most queue_result_bytes_max bytes."""
+
+
+def write_commit_part_job_control(w: Writer, v: CommitPartJobControl) -> None:
+    w.field("index", "").u32(v.index)
+    w.flag(v.priority is not None)
+    if v.priority is not None:
+        w.field("priority", "").i32(w.within(v.priority, -100, 100))
+    w.flag(v.group is not None)
+    if v.group is not None:
+        w.field("group", "queue_group_bytes_max").text(v.group, QUEUE_GROUP_BYTES_MAX)
+    w.flag(v.unique is not None)
+    if v.unique is not None:
+        w.field("unique", "queue_unique_bytes_max").text(v.unique, QUEUE_UNIQUE_BYTES_MAX)
+    w.flag(v.replace is not None)
+    if v.replace is not None:
+        w.flag(v.replace)
+    w.flag(v.keep_finished is not None)
+    if v.keep_finished is not None:
+        w.field("keep_finished", "queue_keep_ms_max").u64(w.within(v.keep_finished, 0, QUEUE_KEEP_MS_MAX))
+    w.flag(v.run_at is not None)
+    if v.run_at is not None:
+        w.field("run_at", "").u64(v.run_at)
+    w.flag(v.delay_fraction is not None)
+    if v.delay_fraction is not None:
+        w.field("delay_fraction", "").u32(w.within(v.delay_fraction, 1, 999))
+    w.flag(v.expires_after_fraction is not None)
+    if v.expires_after_fraction is not None:
+        w.field("expires_after_fraction", "").u32(w.within(v.expires_after_fraction, 1, 999))
+    w.flag(v.token is not None)
+    if v.token is not None:
+        w.field("token", "").u64(v.token)
+    w.flag(v.result is not None)
+    if v.result is not None:
+        w.field("result", "queue_result_bytes_max").blob(v.result, QUEUE_RESULT_BYTES_MAX)
+
+
+def read_commit_part_job_control(r: Reader) -> CommitPartJobControl:
+    _index = r.u32()
+    _priority = r.within(r.i32(), -100, 100) if r.flag() else None
+    _group = r.text(QUEUE_GROUP_BYTES_MAX) if r.flag() else None
+    _unique = r.text(QUEUE_UNIQUE_BYTES_MAX) if r.flag() else None
+    _replace = r.flag() if r.flag() else None
+    _keep_finished = r.within(r.u64(), 0, QUEUE_KEEP_MS_MAX) if r.flag() else None
+    _run_at = r.u64() if r.flag() else None
+    _delay_fraction = r.within(r.u32(), 1, 999) if r.flag() else None
+    _expires_after_fraction = r.within(r.u32(), 1, 999) if r.flag() else None
+    _token = r.u64() if r.flag() else None
+    _result = r.blob(QUEUE_RESULT_BYTES_MAX) if r.flag() else None
+    return CommitPartJobControl(
+        index=_index,
+        priority=_priority,
+        group=_group,
+        unique=_unique,
+        replace=_replace,
+        keep_finished=_keep_finished,
+        run_at=_run_at,
+        delay_fraction=_delay_fraction,
+        expires_after_fraction=_expires_after_fraction,
+        token=_token,
+        result=_result,
+    )
 
 
 @dataclass(slots=True, kw_only=True)
@@ -274,7 +375,7 @@ def read_commit_part_append(r: Reader) -> CommitPartAppend:
 
 @dataclass(slots=True, kw_only=True)
 class CommitPartSend:
-    """Store one message. The result is its ID."""
+    """Store one message. The result is its ID, or that of the unfinished job with its unique key."""
 
     route: str
     """The queue; at most route_bytes_max bytes."""
@@ -288,6 +389,30 @@ class CommitPartSend:
     """After this many failed attempts the message becomes a dead letter; at least 1."""
     expires_after: int | None = None
     """How long after sending the message becomes a dead letter; in seconds, at least 1."""
+    priority: int | None = None
+    """Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100."""
+    group: str | None = None
+    """Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
+    queue_group_bytes_max bytes.
+    """
+    unique: str | None = None
+    """While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned; at most
+    queue_unique_bytes_max bytes.
+    """
+    replace: bool | None = None
+    """Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
+    needs write access.
+    """
+    keep_finished: int | None = None
+    """How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
+    milliseconds, at most queue_keep_ms_max.
+    """
+    run_at: int | None = None
+    """When the job becomes ready, instead of a delay. A time in the past means now."""
+    delay_fraction: int | None = None
+    """Added to the delay; in milliseconds, 1 to 999."""
+    expires_after_fraction: int | None = None
+    """Added to expires_after; in milliseconds, 1 to 999."""
 
 
 def write_commit_part_send(w: Writer, v: CommitPartSend) -> None:
@@ -336,6 +461,10 @@ class CommitPartComplete:
     """The message."""
     sent_at: int
     """From its delivery."""
+    token: int | None = None
+    """The reservation. Without it, the session tells whether the commit comes from the holder."""
+    result: bytes | None = None
+    """It becomes part of the job's record; at most queue_result_bytes_max bytes."""
 
 
 def write_commit_part_complete(w: Writer, v: CommitPartComplete) -> None:
@@ -485,6 +614,13 @@ class CommitApplyRequest:
 
 
 def write_commit_apply_request(w: Writer, v: CommitApplyRequest) -> None:
+    _parts_job_control: list[CommitPartJobControl] | None = []
+    for index, item in enumerate(v.parts):
+        if isinstance(item, CommitPartSend) and (item.priority is not None or item.group is not None or item.unique is not None or item.replace is not None or item.keep_finished is not None or item.run_at is not None or item.delay_fraction is not None or item.expires_after_fraction is not None):
+            _parts_job_control.append(CommitPartJobControl(index=index, priority=item.priority, group=item.group, unique=item.unique, replace=item.replace, keep_finished=item.keep_finished, run_at=item.run_at, delay_fraction=item.delay_fraction, expires_after_fraction=item.expires_after_fraction))
+        if isinstance(item, CommitPartComplete) and (item.token is not None or item.result is not None):
+            _parts_job_control.append(CommitPartJobControl(index=index, token=item.token, result=item.result))
+    _parts_job_control = _parts_job_control or None
     w.field("parts", "commit_parts_max", "record_value_max")
     w.u32(len(v.parts))
     w.items(v.parts, COMMIT_PARTS_MAX, RECORD_VALUE_MAX, write_commit_part)
@@ -497,11 +633,18 @@ def write_commit_apply_request(w: Writer, v: CommitApplyRequest) -> None:
         w.field("files", "attachment_list_max")
         w.u32(len(v.files))
         w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_commit_file)
-    elif v.upload is not None:
+    elif v.upload is not None or _parts_job_control is not None:
         w.flag(False)
     if v.upload is not None:
         w.flag(True)
         w.uuid(v.upload)
+    elif _parts_job_control is not None:
+        w.flag(False)
+    if _parts_job_control is not None:
+        w.flag(True)
+        w.field("parts_job_control", "commit_parts_max", "record_value_max")
+        w.u32(len(_parts_job_control))
+        w.items(_parts_job_control, COMMIT_PARTS_MAX, RECORD_VALUE_MAX, write_commit_part_job_control)
 
 
 def read_commit_apply_request(r: Reader) -> CommitApplyRequest:
@@ -510,6 +653,41 @@ def read_commit_apply_request(r: Reader) -> CommitApplyRequest:
     _wait = r.u32()
     _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_commit_file) if r.more and r.flag() else None
     _upload = r.uuid() if r.more and r.flag() else None
+    if r.more and r.flag():
+        for later, item in r.later(_parts, lambda: r.items(r.u32(), 14, COMMIT_PARTS_MAX, RECORD_VALUE_MAX, read_commit_part_job_control)):
+            if isinstance(item, CommitPartSend):
+                item.priority = later.priority
+                item.group = later.group
+                item.unique = later.unique
+                item.replace = later.replace
+                item.keep_finished = later.keep_finished
+                item.run_at = later.run_at
+                item.delay_fraction = later.delay_fraction
+                item.expires_after_fraction = later.expires_after_fraction
+                r.absent(later.token)
+                r.absent(later.result)
+            elif isinstance(item, CommitPartComplete):
+                r.absent(later.priority)
+                r.absent(later.group)
+                r.absent(later.unique)
+                r.absent(later.replace)
+                r.absent(later.keep_finished)
+                r.absent(later.run_at)
+                r.absent(later.delay_fraction)
+                r.absent(later.expires_after_fraction)
+                item.token = later.token
+                item.result = later.result
+            else:
+                r.absent(later.priority)
+                r.absent(later.group)
+                r.absent(later.unique)
+                r.absent(later.replace)
+                r.absent(later.keep_finished)
+                r.absent(later.run_at)
+                r.absent(later.delay_fraction)
+                r.absent(later.expires_after_fraction)
+                r.absent(later.token)
+                r.absent(later.result)
     return CommitApplyRequest(parts=_parts, fence=_fence, wait=_wait, files=_files, upload=_upload)
 
 
@@ -576,7 +754,7 @@ COMMIT_APPLY: Final[Operation[CommitApplyRequest, CommitApplyReply]] = Operation
     waits_for_writer=True,
     subject=lambda _: "",
     check=lambda _: None,
-    needs=lambda request: Capability.COMMITS,
+    needs=lambda request: Capability.COMMITS | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.priority is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.group is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.unique is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.replace is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.keep_finished is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.run_at is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.delay_fraction is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.expires_after_fraction is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartComplete) and item.token is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartComplete) and item.result is not None for item in request.parts) else 0),
     request=Codec(write=write_commit_apply_request, read=read_commit_apply_request),
     reply=Codec(write=write_commit_apply_reply, read=read_commit_apply_reply),
 )

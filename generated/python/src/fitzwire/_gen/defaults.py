@@ -8,7 +8,7 @@ from typing import Final
 from .._base.operation import Backoff
 
 SPEC_VERSION: Final = "0.3.0"
-SPEC_FINGERPRINT: Final = 0xDCBB5DAEC0B6827B
+SPEC_FINGERPRINT: Final = 0x2854E7607803663A
 SCHEME: Final = "fitz"
 """Begins an address for TCP."""
 TCP_PORT: Final = 4191

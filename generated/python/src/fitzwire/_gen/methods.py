@@ -4,17 +4,39 @@
 from __future__ import annotations
 
 from .lease_methods import LeaseInfo
-from .queue_methods import QueueEntry, QueueKeyLimits, QueueMessageInfo, QueueMessageState, QueueReceipt
+from .queue_methods import (
+    QueueBatchSubmission,
+    QueueDuplicate,
+    QueueEntry,
+    QueueGate,
+    QueueInfo,
+    QueueJobRecord,
+    QueueJobState,
+    QueueKeyLimits,
+    QueueMessageInfo,
+    QueueMessageState,
+    QueuePolicy,
+    QueueReceipt,
+    QueueSubmission,
+)
 from .schedule_methods import ScheduleEntry, ScheduleInfo, ScheduleMissedPolicy, ScheduleReceipt
 from .stream_methods import StreamLocation
 
 __all__: list[str] = [
     "LeaseInfo",
+    "QueueSubmission",
     "QueueReceipt",
     "QueueEntry",
+    "QueueDuplicate",
+    "QueueBatchSubmission",
     "QueueMessageState",
     "QueueMessageInfo",
     "QueueKeyLimits",
+    "QueueGate",
+    "QueuePolicy",
+    "QueueInfo",
+    "QueueJobState",
+    "QueueJobRecord",
     "StreamLocation",
     "ScheduleEntry",
     "ScheduleReceipt",

@@ -3,7 +3,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from enum import IntEnum
 from math import inf
 from typing import Final
@@ -16,14 +16,22 @@ from .bounds import (
     QUEUE_BATCH_MAX,
     QUEUE_BODY_MAX,
     QUEUE_DELAY_SECS_MAX,
+    QUEUE_GROUP_BYTES_MAX,
     QUEUE_HEADERS_BYTES_MAX,
     QUEUE_HEADERS_MAX,
     QUEUE_HEADER_NAME_BYTES_MAX,
+    QUEUE_JOB_WAIT_MS_MAX,
+    QUEUE_KEEP_MS_MAX,
     QUEUE_KEY_BYTES_MAX,
     QUEUE_KEY_LIFETIME_SECS_MAX,
+    QUEUE_PROGRESS_BYTES_MAX,
+    QUEUE_RATE_MAX,
+    QUEUE_RATE_PERIOD_MS_MAX,
     QUEUE_REASON_BYTES_MAX,
     QUEUE_RESERVATION_SECS_MAX,
+    QUEUE_RESULT_BYTES_MAX,
     QUEUE_RETRY_DELAY_MS_MAX,
+    QUEUE_UNIQUE_BYTES_MAX,
     RECORD_VALUE_MAX,
     REPLY_VALUE_MAX,
     ROUTE_BYTES_MAX,
@@ -58,6 +66,40 @@ class QueueMessageState(IntEnum):
     """A consumer is working on it."""
     DEAD = 3
     """It is a dead letter."""
+
+
+class QueueJobState(IntEnum):
+    """What has become of a job."""
+
+    UNKNOWN = 0
+    """The queue has no such job, or the job has finished and its record was not kept."""
+    READY = 1
+    """It waits for a consumer."""
+    DELAYED = 2
+    """It waits for its delay, backoff or snooze to end."""
+    BLOCKED = 3
+    """It waits for another job with its group or unique key."""
+    RUNNING = 4
+    """A consumer has reserved it."""
+    DEAD = 5
+    """It is a dead letter."""
+    COMPLETED = 6
+    """A consumer has completed it."""
+    CANCELLED = 7
+    """It was cancelled, replaced or purged."""
+
+
+class QueueGate(IntEnum):
+    """Whether a queue's policy lets it deliver now."""
+
+    OPEN = 0
+    """Ready jobs are delivered."""
+    PAUSED = 1
+    """The queue is paused."""
+    CONCURRENCY = 2
+    """As many jobs are running as the concurrency limit allows."""
+    RATE = 3
+    """The rate limit is used up."""
 
 
 @dataclass(slots=True, kw_only=True)
@@ -157,6 +199,30 @@ class QueueEntry:
     """How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
     delay, and does not interrupt a running handler; in seconds, 1 to queue_delay_secs_max.
     """
+    priority: int | None = None
+    """Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100."""
+    group: str | None = None
+    """Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
+    queue_group_bytes_max bytes.
+    """
+    unique: str | None = None
+    """While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned; at most
+    queue_unique_bytes_max bytes.
+    """
+    replace: bool | None = None
+    """Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
+    needs write access.
+    """
+    keep_finished: int | None = None
+    """How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
+    milliseconds, at most queue_keep_ms_max.
+    """
+    run_at: int | None = None
+    """When the job becomes ready, instead of a delay. A time in the past means now."""
+    delay_fraction: int | None = None
+    """Added to the delay; in milliseconds, 1 to 999."""
+    expires_after_fraction: int | None = None
+    """Added to expires_after; in milliseconds, 1 to 999."""
 
 
 def write_queue_entry(w: Writer, v: QueueEntry) -> None:
@@ -214,6 +280,8 @@ class QueueDelivery:
     """The message, unless it fits no reply together with the other fields. READ_BODY then returns it; at most
     record_value_max bytes.
     """
+    max_attempts: int | None = None
+    """The attempt whose failure makes the message a dead letter, if there is a limit; at least 1."""
 
 
 def write_queue_delivery(w: Writer, v: QueueDelivery) -> None:
@@ -274,6 +342,8 @@ class QueueSettlement:
     """For retry and snooze. A retry without it uses the backoff; in milliseconds, at most queue_retry_delay_ms_max."""
     reason: str | None = None
     """For retry and reject; at most queue_reason_bytes_max bytes."""
+    result: bytes | None = None
+    """For complete. It becomes part of the job's record; at most queue_result_bytes_max bytes."""
 
 
 def write_queue_settlement(w: Writer, v: QueueSettlement) -> None:
@@ -405,9 +475,327 @@ def read_queue_file(r: Reader) -> QueueFile:
 
 
 @dataclass(slots=True, kw_only=True)
+class QueueDuplicate:
+    """An entry of a batch that stored nothing, because an unfinished job has its unique key."""
+
+    entry: int
+    """Its index in the batch, from 0."""
+    message_id: int
+    """The ID of that job."""
+
+
+def write_queue_duplicate(w: Writer, v: QueueDuplicate) -> None:
+    w.field("entry", "").u32(v.entry)
+    w.field("message_id", "").u64(v.message_id)
+
+
+def read_queue_duplicate(r: Reader) -> QueueDuplicate:
+    _entry = r.u32()
+    _message_id = r.u64()
+    return QueueDuplicate(entry=_entry, message_id=_message_id)
+
+
+@dataclass(slots=True, kw_only=True)
+class QueuePolicy:
+    """The settings of a queue. Zero stands for the default."""
+
+    paused: bool
+    """Whether nothing is delivered."""
+    concurrency: int
+    """The most jobs that run at once."""
+    rate: int
+    """The most deliveries in each rate_period."""
+    rate_period: int
+    """The period of the rate; in milliseconds."""
+    burst: int
+    """The most deliveries at once after an idle time."""
+    group_concurrency: int
+    """The most jobs of one group that run at once."""
+    max_attempts: int
+    """After this many failed attempts a job becomes a dead letter."""
+    first_backoff: int
+    """The backoff after a job's first failed attempt; in milliseconds."""
+    longest_backoff: int
+    """The backoff at which the doubling ends; in milliseconds."""
+    keep_finished: int
+    """How long the record of a completed or cancelled job stays; in milliseconds."""
+    keep_dead: int
+    """How long a dead letter stays; in milliseconds."""
+
+
+def write_queue_policy(w: Writer, v: QueuePolicy) -> None:
+    w.flag(v.paused)
+    w.field("concurrency", "").u32(v.concurrency)
+    w.field("rate", "").u32(v.rate)
+    w.field("rate_period", "").u64(v.rate_period)
+    w.field("burst", "").u32(v.burst)
+    w.field("group_concurrency", "").u32(v.group_concurrency)
+    w.field("max_attempts", "").u32(v.max_attempts)
+    w.field("first_backoff", "").u64(v.first_backoff)
+    w.field("longest_backoff", "").u64(v.longest_backoff)
+    w.field("keep_finished", "").u64(v.keep_finished)
+    w.field("keep_dead", "").u64(v.keep_dead)
+
+
+def read_queue_policy(r: Reader) -> QueuePolicy:
+    _paused = r.flag()
+    _concurrency = r.u32()
+    _rate = r.u32()
+    _rate_period = r.u64()
+    _burst = r.u32()
+    _group_concurrency = r.u32()
+    _max_attempts = r.u32()
+    _first_backoff = r.u64()
+    _longest_backoff = r.u64()
+    _keep_finished = r.u64()
+    _keep_dead = r.u64()
+    return QueuePolicy(
+        paused=_paused,
+        concurrency=_concurrency,
+        rate=_rate,
+        rate_period=_rate_period,
+        burst=_burst,
+        group_concurrency=_group_concurrency,
+        max_attempts=_max_attempts,
+        first_backoff=_first_backoff,
+        longest_backoff=_longest_backoff,
+        keep_finished=_keep_finished,
+        keep_dead=_keep_dead,
+    )
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueJobRecord:
+    """A job as it was at one moment, without its body."""
+
+    id: int
+    """The ID of the job."""
+    state: QueueJobState
+    """What has become of it."""
+    attempts: int
+    """How many of its attempts have failed."""
+    max_attempts: int
+    """Its limit of attempts, or 0 if there is none."""
+    priority: int
+    """Its priority."""
+    group: str
+    """Its group, or empty; at most queue_group_bytes_max bytes."""
+    unique: str
+    """Its unique key, or empty; at most queue_unique_bytes_max bytes."""
+    sent_at: int | None = None
+    """When the broker accepted it."""
+    ready_at: int | None = None
+    """When a delayed job becomes ready."""
+    expires_at: int | None = None
+    """When an unfinished job expires."""
+    finished_at: int | None = None
+    """When it was completed or cancelled, or became a dead letter."""
+    last_error: str
+    """Why its last failed attempt failed, or why it is a dead letter. It is empty if nothing has failed; at most
+    queue_reason_bytes_max bytes.
+    """
+    progress: str
+    """What the handler of a running job has last reported, or empty; at most queue_progress_bytes_max bytes."""
+    result: bytes
+    """The result that its handler has set, or empty; at most queue_result_bytes_max bytes."""
+    result_dropped: bool
+    """Whether its result was not stored because storage was full."""
+
+
+def write_queue_job_record(w: Writer, v: QueueJobRecord) -> None:
+    w.field("id", "").u64(v.id)
+    w.field("state", "").u8(w.known(v.state, QueueJobState))
+    w.field("attempts", "").u32(v.attempts)
+    w.field("max_attempts", "").u32(v.max_attempts)
+    w.field("priority", "").i32(v.priority)
+    w.field("group", "queue_group_bytes_max").text(v.group, QUEUE_GROUP_BYTES_MAX)
+    w.field("unique", "queue_unique_bytes_max").text(v.unique, QUEUE_UNIQUE_BYTES_MAX)
+    w.flag(v.sent_at is not None)
+    if v.sent_at is not None:
+        w.field("sent_at", "").u64(v.sent_at)
+    w.flag(v.ready_at is not None)
+    if v.ready_at is not None:
+        w.field("ready_at", "").u64(v.ready_at)
+    w.flag(v.expires_at is not None)
+    if v.expires_at is not None:
+        w.field("expires_at", "").u64(v.expires_at)
+    w.flag(v.finished_at is not None)
+    if v.finished_at is not None:
+        w.field("finished_at", "").u64(v.finished_at)
+    w.field("last_error", "queue_reason_bytes_max").text(v.last_error, QUEUE_REASON_BYTES_MAX)
+    w.field("progress", "queue_progress_bytes_max").text(v.progress, QUEUE_PROGRESS_BYTES_MAX)
+    w.field("result", "queue_result_bytes_max").blob(v.result, QUEUE_RESULT_BYTES_MAX)
+    w.flag(v.result_dropped)
+
+
+def read_queue_job_record(r: Reader) -> QueueJobRecord:
+    _id = r.u64()
+    _state = r.known(r.u8(), QueueJobState)
+    _attempts = r.u32()
+    _max_attempts = r.u32()
+    _priority = r.i32()
+    _group = r.text(QUEUE_GROUP_BYTES_MAX)
+    _unique = r.text(QUEUE_UNIQUE_BYTES_MAX)
+    _sent_at = r.u64() if r.flag() else None
+    _ready_at = r.u64() if r.flag() else None
+    _expires_at = r.u64() if r.flag() else None
+    _finished_at = r.u64() if r.flag() else None
+    _last_error = r.text(QUEUE_REASON_BYTES_MAX)
+    _progress = r.text(QUEUE_PROGRESS_BYTES_MAX)
+    _result = r.blob(QUEUE_RESULT_BYTES_MAX)
+    _result_dropped = r.flag()
+    return QueueJobRecord(
+        id=_id,
+        state=_state,
+        attempts=_attempts,
+        max_attempts=_max_attempts,
+        priority=_priority,
+        group=_group,
+        unique=_unique,
+        sent_at=_sent_at,
+        ready_at=_ready_at,
+        expires_at=_expires_at,
+        finished_at=_finished_at,
+        last_error=_last_error,
+        progress=_progress,
+        result=_result,
+        result_dropped=_result_dropped,
+    )
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueEntryJobControl:
+    """The fields of one entry that need job_control."""
+
+    index: int
+    """The item, from 0."""
+    priority: int | None = None
+    """Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100."""
+    group: str | None = None
+    """Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
+    queue_group_bytes_max bytes.
+    """
+    unique: str | None = None
+    """While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned; at most
+    queue_unique_bytes_max bytes.
+    """
+    replace: bool | None = None
+    """Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
+    needs write access.
+    """
+    keep_finished: int | None = None
+    """How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
+    milliseconds, at most queue_keep_ms_max.
+    """
+    run_at: int | None = None
+    """When the job becomes ready, instead of a delay. A time in the past means now."""
+    delay_fraction: int | None = None
+    """Added to the delay; in milliseconds, 1 to 999."""
+    expires_after_fraction: int | None = None
+    """Added to expires_after; in milliseconds, 1 to 999."""
+
+
+def write_queue_entry_job_control(w: Writer, v: QueueEntryJobControl) -> None:
+    w.field("index", "").u32(v.index)
+    w.flag(v.priority is not None)
+    if v.priority is not None:
+        w.field("priority", "").i32(w.within(v.priority, -100, 100))
+    w.flag(v.group is not None)
+    if v.group is not None:
+        w.field("group", "queue_group_bytes_max").text(v.group, QUEUE_GROUP_BYTES_MAX)
+    w.flag(v.unique is not None)
+    if v.unique is not None:
+        w.field("unique", "queue_unique_bytes_max").text(v.unique, QUEUE_UNIQUE_BYTES_MAX)
+    w.flag(v.replace is not None)
+    if v.replace is not None:
+        w.flag(v.replace)
+    w.flag(v.keep_finished is not None)
+    if v.keep_finished is not None:
+        w.field("keep_finished", "queue_keep_ms_max").u64(w.within(v.keep_finished, 0, QUEUE_KEEP_MS_MAX))
+    w.flag(v.run_at is not None)
+    if v.run_at is not None:
+        w.field("run_at", "").u64(v.run_at)
+    w.flag(v.delay_fraction is not None)
+    if v.delay_fraction is not None:
+        w.field("delay_fraction", "").u32(w.within(v.delay_fraction, 1, 999))
+    w.flag(v.expires_after_fraction is not None)
+    if v.expires_after_fraction is not None:
+        w.field("expires_after_fraction", "").u32(w.within(v.expires_after_fraction, 1, 999))
+
+
+def read_queue_entry_job_control(r: Reader) -> QueueEntryJobControl:
+    _index = r.u32()
+    _priority = r.within(r.i32(), -100, 100) if r.flag() else None
+    _group = r.text(QUEUE_GROUP_BYTES_MAX) if r.flag() else None
+    _unique = r.text(QUEUE_UNIQUE_BYTES_MAX) if r.flag() else None
+    _replace = r.flag() if r.flag() else None
+    _keep_finished = r.within(r.u64(), 0, QUEUE_KEEP_MS_MAX) if r.flag() else None
+    _run_at = r.u64() if r.flag() else None
+    _delay_fraction = r.within(r.u32(), 1, 999) if r.flag() else None
+    _expires_after_fraction = r.within(r.u32(), 1, 999) if r.flag() else None
+    return QueueEntryJobControl(
+        index=_index,
+        priority=_priority,
+        group=_group,
+        unique=_unique,
+        replace=_replace,
+        keep_finished=_keep_finished,
+        run_at=_run_at,
+        delay_fraction=_delay_fraction,
+        expires_after_fraction=_expires_after_fraction,
+    )
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueDeliveryJobControl:
+    """The fields of one delivery that need job_control."""
+
+    index: int
+    """The item, from 0."""
+    max_attempts: int | None = None
+    """The attempt whose failure makes the message a dead letter, if there is a limit; at least 1."""
+
+
+def write_queue_delivery_job_control(w: Writer, v: QueueDeliveryJobControl) -> None:
+    w.field("index", "").u32(v.index)
+    w.flag(v.max_attempts is not None)
+    if v.max_attempts is not None:
+        w.field("max_attempts", "").u32(w.within(v.max_attempts, 1, inf))
+
+
+def read_queue_delivery_job_control(r: Reader) -> QueueDeliveryJobControl:
+    _index = r.u32()
+    _max_attempts = r.within(r.u32(), 1, inf) if r.flag() else None
+    return QueueDeliveryJobControl(index=_index, max_attempts=_max_attempts)
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueSettlementJobControl:
+    """The fields of one settlement that need job_control."""
+
+    index: int
+    """The item, from 0."""
+    result: bytes | None = None
+    """For complete. It becomes part of the job's record; at most queue_result_bytes_max bytes."""
+
+
+def write_queue_settlement_job_control(w: Writer, v: QueueSettlementJobControl) -> None:
+    w.field("index", "").u32(v.index)
+    w.flag(v.result is not None)
+    if v.result is not None:
+        w.field("result", "queue_result_bytes_max").blob(v.result, QUEUE_RESULT_BYTES_MAX)
+
+
+def read_queue_settlement_job_control(r: Reader) -> QueueSettlementJobControl:
+    _index = r.u32()
+    _result = r.blob(QUEUE_RESULT_BYTES_MAX) if r.flag() else None
+    return QueueSettlementJobControl(index=_index, result=_result)
+
+
+@dataclass(slots=True, kw_only=True)
 class QueueEnqueueRequest:
     """Store one message.
-    Rules: Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42, Q-54.
+    Rules: Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42, Q-54, Q-64, Q-65, Q-66, Q-68.
     """
 
     route: str
@@ -448,6 +836,30 @@ class QueueEnqueueRequest:
     """How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key; in seconds, 1 to
     queue_key_lifetime_secs_max.
     """
+    priority: int | None = None
+    """Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100."""
+    group: str | None = None
+    """Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
+    queue_group_bytes_max bytes.
+    """
+    unique: str | None = None
+    """While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned; at most
+    queue_unique_bytes_max bytes.
+    """
+    replace: bool | None = None
+    """Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
+    needs write access.
+    """
+    keep_finished: int | None = None
+    """How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
+    milliseconds, at most queue_keep_ms_max.
+    """
+    run_at: int | None = None
+    """When the job becomes ready, instead of a delay. A time in the past means now."""
+    delay_fraction: int | None = None
+    """Added to the delay; in milliseconds, 1 to 999."""
+    expires_after_fraction: int | None = None
+    """Added to expires_after; in milliseconds, 1 to 999."""
 
 
 def write_queue_enqueue_request(w: Writer, v: QueueEnqueueRequest) -> None:
@@ -456,50 +868,90 @@ def write_queue_enqueue_request(w: Writer, v: QueueEnqueueRequest) -> None:
     if v.delay is not None:
         w.flag(True)
         w.field("delay", "queue_delay_secs_max").u64(w.within(v.delay, 0, QUEUE_DELAY_SECS_MAX))
-    elif v.headers is not None or v.max_attempts is not None or v.expires_after is not None or v.key is not None or v.sequence is not None or v.buffered is not None or v.files is not None or v.key_lifetime is not None:
+    elif v.headers is not None or v.max_attempts is not None or v.expires_after is not None or v.key is not None or v.sequence is not None or v.buffered is not None or v.files is not None or v.key_lifetime is not None or v.priority is not None or v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None:
         w.flag(False)
     if v.headers is not None:
         w.flag(True)
         w.field("headers", "queue_headers_max", "queue_headers_bytes_max")
         w.u32(len(v.headers))
         w.items(v.headers, QUEUE_HEADERS_MAX, QUEUE_HEADERS_BYTES_MAX, write_queue_header)
-    elif v.max_attempts is not None or v.expires_after is not None or v.key is not None or v.sequence is not None or v.buffered is not None or v.files is not None or v.key_lifetime is not None:
+    elif v.max_attempts is not None or v.expires_after is not None or v.key is not None or v.sequence is not None or v.buffered is not None or v.files is not None or v.key_lifetime is not None or v.priority is not None or v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None:
         w.flag(False)
     if v.max_attempts is not None:
         w.flag(True)
         w.field("max_attempts", "").u32(w.within(v.max_attempts, 1, inf))
-    elif v.expires_after is not None or v.key is not None or v.sequence is not None or v.buffered is not None or v.files is not None or v.key_lifetime is not None:
+    elif v.expires_after is not None or v.key is not None or v.sequence is not None or v.buffered is not None or v.files is not None or v.key_lifetime is not None or v.priority is not None or v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None:
         w.flag(False)
     if v.expires_after is not None:
         w.flag(True)
         w.field("expires_after", "queue_delay_secs_max").u64(w.within(v.expires_after, 1, QUEUE_DELAY_SECS_MAX))
-    elif v.key is not None or v.sequence is not None or v.buffered is not None or v.files is not None or v.key_lifetime is not None:
+    elif v.key is not None or v.sequence is not None or v.buffered is not None or v.files is not None or v.key_lifetime is not None or v.priority is not None or v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None:
         w.flag(False)
     if v.key is not None:
         w.flag(True)
         w.field("key", "queue_key_bytes_max").text(v.key, QUEUE_KEY_BYTES_MAX)
-    elif v.sequence is not None or v.buffered is not None or v.files is not None or v.key_lifetime is not None:
+    elif v.sequence is not None or v.buffered is not None or v.files is not None or v.key_lifetime is not None or v.priority is not None or v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None:
         w.flag(False)
     if v.sequence is not None:
         w.flag(True)
         w.field("sequence", "").u64(v.sequence)
-    elif v.buffered is not None or v.files is not None or v.key_lifetime is not None:
+    elif v.buffered is not None or v.files is not None or v.key_lifetime is not None or v.priority is not None or v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None:
         w.flag(False)
     if v.buffered is not None:
         w.flag(True)
         w.flag(v.buffered)
-    elif v.files is not None or v.key_lifetime is not None:
+    elif v.files is not None or v.key_lifetime is not None or v.priority is not None or v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None:
         w.flag(False)
     if v.files is not None:
         w.flag(True)
         w.field("files", "attachment_list_max")
         w.u32(len(v.files))
         w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_queue_file)
-    elif v.key_lifetime is not None:
+    elif v.key_lifetime is not None or v.priority is not None or v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None:
         w.flag(False)
     if v.key_lifetime is not None:
         w.flag(True)
         w.field("key_lifetime", "queue_key_lifetime_secs_max").u64(w.within(v.key_lifetime, 1, QUEUE_KEY_LIFETIME_SECS_MAX))
+    elif v.priority is not None or v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None:
+        w.flag(False)
+    if v.priority is not None:
+        w.flag(True)
+        w.field("priority", "").i32(w.within(v.priority, -100, 100))
+    elif v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None:
+        w.flag(False)
+    if v.group is not None:
+        w.flag(True)
+        w.field("group", "queue_group_bytes_max").text(v.group, QUEUE_GROUP_BYTES_MAX)
+    elif v.unique is not None or v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None:
+        w.flag(False)
+    if v.unique is not None:
+        w.flag(True)
+        w.field("unique", "queue_unique_bytes_max").text(v.unique, QUEUE_UNIQUE_BYTES_MAX)
+    elif v.replace is not None or v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None:
+        w.flag(False)
+    if v.replace is not None:
+        w.flag(True)
+        w.flag(v.replace)
+    elif v.keep_finished is not None or v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None:
+        w.flag(False)
+    if v.keep_finished is not None:
+        w.flag(True)
+        w.field("keep_finished", "queue_keep_ms_max").u64(w.within(v.keep_finished, 0, QUEUE_KEEP_MS_MAX))
+    elif v.run_at is not None or v.delay_fraction is not None or v.expires_after_fraction is not None:
+        w.flag(False)
+    if v.run_at is not None:
+        w.flag(True)
+        w.field("run_at", "").u64(v.run_at)
+    elif v.delay_fraction is not None or v.expires_after_fraction is not None:
+        w.flag(False)
+    if v.delay_fraction is not None:
+        w.flag(True)
+        w.field("delay_fraction", "").u32(w.within(v.delay_fraction, 1, 999))
+    elif v.expires_after_fraction is not None:
+        w.flag(False)
+    if v.expires_after_fraction is not None:
+        w.flag(True)
+        w.field("expires_after_fraction", "").u32(w.within(v.expires_after_fraction, 1, 999))
 
 
 def read_queue_enqueue_request(r: Reader) -> QueueEnqueueRequest:
@@ -514,6 +966,14 @@ def read_queue_enqueue_request(r: Reader) -> QueueEnqueueRequest:
     _buffered = r.flag() if r.more and r.flag() else None
     _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_queue_file) if r.more and r.flag() else None
     _key_lifetime = r.within(r.u64(), 1, QUEUE_KEY_LIFETIME_SECS_MAX) if r.more and r.flag() else None
+    _priority = r.within(r.i32(), -100, 100) if r.more and r.flag() else None
+    _group = r.text(QUEUE_GROUP_BYTES_MAX) if r.more and r.flag() else None
+    _unique = r.text(QUEUE_UNIQUE_BYTES_MAX) if r.more and r.flag() else None
+    _replace = r.flag() if r.more and r.flag() else None
+    _keep_finished = r.within(r.u64(), 0, QUEUE_KEEP_MS_MAX) if r.more and r.flag() else None
+    _run_at = r.u64() if r.more and r.flag() else None
+    _delay_fraction = r.within(r.u32(), 1, 999) if r.more and r.flag() else None
+    _expires_after_fraction = r.within(r.u32(), 1, 999) if r.more and r.flag() else None
     return QueueEnqueueRequest(
         route=_route,
         body=_body,
@@ -526,28 +986,42 @@ def read_queue_enqueue_request(r: Reader) -> QueueEnqueueRequest:
         buffered=_buffered,
         files=_files,
         key_lifetime=_key_lifetime,
+        priority=_priority,
+        group=_group,
+        unique=_unique,
+        replace=_replace,
+        keep_finished=_keep_finished,
+        run_at=_run_at,
+        delay_fraction=_delay_fraction,
+        expires_after_fraction=_expires_after_fraction,
     )
 
 
 @dataclass(slots=True, kw_only=True)
 class QueueEnqueueReply:
     """Store one message.
-    Rules: Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42, Q-54.
+    Rules: Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42, Q-54, Q-64, Q-65, Q-66, Q-68.
     """
 
     message_id: int
-    """The message."""
+    """The ID of the message, or of the one that it duplicates."""
+    duplicate: bool | None = None
+    """Whether nothing was stored because the message is a duplicate."""
 
 
 def write_queue_enqueue_reply(w: Writer, v: QueueEnqueueReply) -> None:
     w.u8(0)
     w.field("message_id", "").u64(v.message_id)
+    if v.duplicate is not None:
+        w.flag(True)
+        w.flag(v.duplicate)
 
 
 def read_queue_enqueue_reply(r: Reader) -> QueueEnqueueReply:
     r.constant(r.u8(), 0)
     _message_id = r.u64()
-    return QueueEnqueueReply(message_id=_message_id)
+    _duplicate = r.flag() if r.more and r.flag() else None
+    return QueueEnqueueReply(message_id=_message_id, duplicate=_duplicate)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -836,7 +1310,7 @@ def read_queue_unsubscribe_reply(r: Reader) -> QueueUnsubscribeReply:
 @dataclass(slots=True, kw_only=True)
 class QueueEnqueueBatchRequest:
     """Store several messages in one queue, all or none.
-    Rules: Q-01, Q-16, Q-17, Q-40, Q-41, Q-42, Q-43, Q-54.
+    Rules: Q-01, Q-16, Q-17, Q-40, Q-41, Q-42, Q-43, Q-54, Q-68.
     """
 
     route: str
@@ -866,6 +1340,11 @@ class QueueEnqueueBatchRequest:
 
 
 def write_queue_enqueue_batch_request(w: Writer, v: QueueEnqueueBatchRequest) -> None:
+    _entries_job_control: list[QueueEntryJobControl] | None = []
+    for index, item in enumerate(v.entries):
+        if item.priority is not None or item.group is not None or item.unique is not None or item.replace is not None or item.keep_finished is not None or item.run_at is not None or item.delay_fraction is not None or item.expires_after_fraction is not None:
+            _entries_job_control.append(QueueEntryJobControl(index=index, priority=item.priority, group=item.group, unique=item.unique, replace=item.replace, keep_finished=item.keep_finished, run_at=item.run_at, delay_fraction=item.delay_fraction, expires_after_fraction=item.expires_after_fraction))
+    _entries_job_control = _entries_job_control or None
     w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
     w.field("entries", "queue_batch_max", "record_value_max")
     w.u32(len(v.entries))
@@ -879,23 +1358,30 @@ def write_queue_enqueue_batch_request(w: Writer, v: QueueEnqueueBatchRequest) ->
     if v.buffered is not None:
         w.flag(True)
         w.flag(v.buffered)
-    elif v.files is not None or v.upload is not None or v.key_lifetime is not None:
+    elif v.files is not None or v.upload is not None or v.key_lifetime is not None or _entries_job_control is not None:
         w.flag(False)
     if v.files is not None:
         w.flag(True)
         w.field("files", "attachment_list_max")
         w.u32(len(v.files))
         w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_queue_file)
-    elif v.upload is not None or v.key_lifetime is not None:
+    elif v.upload is not None or v.key_lifetime is not None or _entries_job_control is not None:
         w.flag(False)
     if v.upload is not None:
         w.flag(True)
         w.uuid(v.upload)
-    elif v.key_lifetime is not None:
+    elif v.key_lifetime is not None or _entries_job_control is not None:
         w.flag(False)
     if v.key_lifetime is not None:
         w.flag(True)
         w.field("key_lifetime", "queue_key_lifetime_secs_max").u64(w.within(v.key_lifetime, 1, QUEUE_KEY_LIFETIME_SECS_MAX))
+    elif _entries_job_control is not None:
+        w.flag(False)
+    if _entries_job_control is not None:
+        w.flag(True)
+        w.field("entries_job_control", "queue_batch_max", "record_value_max")
+        w.u32(len(_entries_job_control))
+        w.items(_entries_job_control, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, write_queue_entry_job_control)
 
 
 def read_queue_enqueue_batch_request(r: Reader) -> QueueEnqueueBatchRequest:
@@ -907,6 +1393,16 @@ def read_queue_enqueue_batch_request(r: Reader) -> QueueEnqueueBatchRequest:
     _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_queue_file) if r.more and r.flag() else None
     _upload = r.uuid() if r.more and r.flag() else None
     _key_lifetime = r.within(r.u64(), 1, QUEUE_KEY_LIFETIME_SECS_MAX) if r.more and r.flag() else None
+    if r.more and r.flag():
+        for later, item in r.later(_entries, lambda: r.items(r.u32(), 12, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, read_queue_entry_job_control)):
+            item.priority = later.priority
+            item.group = later.group
+            item.unique = later.unique
+            item.replace = later.replace
+            item.keep_finished = later.keep_finished
+            item.run_at = later.run_at
+            item.delay_fraction = later.delay_fraction
+            item.expires_after_fraction = later.expires_after_fraction
     return QueueEnqueueBatchRequest(
         route=_route,
         entries=_entries,
@@ -922,26 +1418,36 @@ def read_queue_enqueue_batch_request(r: Reader) -> QueueEnqueueBatchRequest:
 @dataclass(slots=True, kw_only=True)
 class QueueEnqueueBatchReply:
     """Store several messages in one queue, all or none.
-    Rules: Q-01, Q-16, Q-17, Q-40, Q-41, Q-42, Q-43, Q-54.
+    Rules: Q-01, Q-16, Q-17, Q-40, Q-41, Q-42, Q-43, Q-54, Q-68.
     """
 
     first_id: int
     """The ID of the first message."""
     duplicate: bool
     """Whether the key and sequence were already used, so that nothing was stored."""
+    duplicates: tuple[QueueDuplicate, ...] | None = None
+    """The entries that stored nothing because their unique key was taken; at most queue_batch_max items, at most
+    reply_value_max bytes.
+    """
 
 
 def write_queue_enqueue_batch_reply(w: Writer, v: QueueEnqueueBatchReply) -> None:
     w.u8(0)
     w.field("first_id", "").u64(v.first_id)
     w.flag(v.duplicate)
+    if v.duplicates is not None:
+        w.flag(True)
+        w.field("duplicates", "queue_batch_max", "reply_value_max")
+        w.u32(len(v.duplicates))
+        w.items(v.duplicates, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, write_queue_duplicate)
 
 
 def read_queue_enqueue_batch_reply(r: Reader) -> QueueEnqueueBatchReply:
     r.constant(r.u8(), 0)
     _first_id = r.u64()
     _duplicate = r.flag()
-    return QueueEnqueueBatchReply(first_id=_first_id, duplicate=_duplicate)
+    _duplicates = r.items(r.u32(), 12, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, read_queue_duplicate) if r.more and r.flag() else None
+    return QueueEnqueueBatchReply(first_id=_first_id, duplicate=_duplicate, duplicates=_duplicates)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1009,6 +1515,11 @@ class QueueTakeReply:
 
 
 def write_queue_take_reply(w: Writer, v: QueueTakeReply) -> None:
+    _deliveries_job_control: list[QueueDeliveryJobControl] | None = []
+    for index, item in enumerate(v.deliveries):
+        if item.max_attempts is not None:
+            _deliveries_job_control.append(QueueDeliveryJobControl(index=index, max_attempts=item.max_attempts))
+    _deliveries_job_control = _deliveries_job_control or None
     w.u8(0)
     w.field("waited", "").u64(v.waited)
     w.field("deliveries", "queue_batch_max", "reply_value_max")
@@ -1019,6 +1530,13 @@ def write_queue_take_reply(w: Writer, v: QueueTakeReply) -> None:
         w.field("files", "attachment_list_max")
         w.u32(len(v.files))
         w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_queue_file)
+    elif _deliveries_job_control is not None:
+        w.flag(False)
+    if _deliveries_job_control is not None:
+        w.flag(True)
+        w.field("deliveries_job_control", "queue_batch_max", "reply_value_max")
+        w.u32(len(_deliveries_job_control))
+        w.items(_deliveries_job_control, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, write_queue_delivery_job_control)
 
 
 def read_queue_take_reply(r: Reader) -> QueueTakeReply:
@@ -1026,6 +1544,9 @@ def read_queue_take_reply(r: Reader) -> QueueTakeReply:
     _waited = r.u64()
     _deliveries = r.items(r.u32(), 32, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, read_queue_delivery)
     _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_queue_file) if r.more and r.flag() else None
+    if r.more and r.flag():
+        for later, item in r.later(_deliveries, lambda: r.items(r.u32(), 5, QUEUE_BATCH_MAX, REPLY_VALUE_MAX, read_queue_delivery_job_control)):
+            item.max_attempts = later.max_attempts
     return QueueTakeReply(waited=_waited, deliveries=_deliveries, files=_files)
 
 
@@ -1100,6 +1621,11 @@ class QueueSettleRequest:
 
 
 def write_queue_settle_request(w: Writer, v: QueueSettleRequest) -> None:
+    _settlements_job_control: list[QueueSettlementJobControl] | None = []
+    for index, item in enumerate(v.settlements):
+        if item.result is not None:
+            _settlements_job_control.append(QueueSettlementJobControl(index=index, result=item.result))
+    _settlements_job_control = _settlements_job_control or None
     w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
     w.field("settlements", "queue_batch_max", "record_value_max")
     w.u32(len(v.settlements))
@@ -1109,12 +1635,22 @@ def write_queue_settle_request(w: Writer, v: QueueSettleRequest) -> None:
         w.field("unconfirmed", "queue_batch_max")
         w.u32(len(v.unconfirmed))
         w.items(v.unconfirmed, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, lambda w, v: w.field("unconfirmed", "").u64(v))
+    elif _settlements_job_control is not None:
+        w.flag(False)
+    if _settlements_job_control is not None:
+        w.flag(True)
+        w.field("settlements_job_control", "queue_batch_max", "record_value_max")
+        w.u32(len(_settlements_job_control))
+        w.items(_settlements_job_control, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, write_queue_settlement_job_control)
 
 
 def read_queue_settle_request(r: Reader) -> QueueSettleRequest:
     _route = r.route(ROUTE_BYTES_MAX)
     _settlements = r.items(r.u32(), 27, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, read_queue_settlement)
     _unconfirmed = r.items(r.u32(), 8, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, lambda r: r.u64()) if r.more and r.flag() else None
+    if r.more and r.flag():
+        for later, item in r.later(_settlements, lambda: r.items(r.u32(), 5, QUEUE_BATCH_MAX, RECORD_VALUE_MAX, read_queue_settlement_job_control)):
+            item.result = later.result
     return QueueSettleRequest(route=_route, settlements=_settlements, unconfirmed=_unconfirmed)
 
 
@@ -1213,7 +1749,7 @@ def read_queue_peek_reply(r: Reader) -> QueuePeekReply:
 
 @dataclass(slots=True, kw_only=True)
 class QueueRemoveRequest:
-    """Remove a message that is ready or delayed.
+    """Remove a message that is waiting, or with force one that is reserved.
     Rules: Q-17, Q-52.
     """
 
@@ -1221,22 +1757,28 @@ class QueueRemoveRequest:
     """The queue; at most route_bytes_max bytes."""
     message_id: int
     """The ID that sending returned."""
+    force: bool | None = None
+    """Also remove a reserved message. Its handler is cancelled at its next renewal."""
 
 
 def write_queue_remove_request(w: Writer, v: QueueRemoveRequest) -> None:
     w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
     w.field("message_id", "").u64(v.message_id)
+    if v.force is not None:
+        w.flag(True)
+        w.flag(v.force)
 
 
 def read_queue_remove_request(r: Reader) -> QueueRemoveRequest:
     _route = r.route(ROUTE_BYTES_MAX)
     _message_id = r.u64()
-    return QueueRemoveRequest(route=_route, message_id=_message_id)
+    _force = r.flag() if r.more and r.flag() else None
+    return QueueRemoveRequest(route=_route, message_id=_message_id, force=_force)
 
 
 @dataclass(slots=True, kw_only=True)
 class QueueRemoveReply:
-    """Remove a message that is ready or delayed.
+    """Remove a message that is waiting, or with force one that is reserved.
     Rules: Q-17, Q-52.
     """
 
@@ -1347,6 +1889,409 @@ def read_queue_key_limits_reply(r: Reader) -> QueueKeyLimitsReply:
 
 
 @dataclass(slots=True, kw_only=True)
+class QueueConfigureRequest:
+    """Change the settings of a queue's policy that are given.
+    Rules: Q-60, Q-61, Q-62.
+    """
+
+    route: str
+    """The queue. It need not exist; at most route_bytes_max bytes."""
+    paused: bool | None = None
+    """Whether nothing is delivered. Sending, running jobs and expiry go on."""
+    concurrency: int | None = None
+    """The most jobs that run at once across all consumers, or 0 for no limit."""
+    rate: int | None = None
+    """The most deliveries in each rate_period across all consumers, or 0 for no limit; at most queue_rate_max."""
+    rate_period: int | None = None
+    """The period of the rate, or 0 for one second; in milliseconds, at most queue_rate_period_ms_max."""
+    burst: int | None = None
+    """The most deliveries at once after an idle time, or 0 for those of 100 ms and at least one; at most
+    queue_rate_max.
+    """
+    group_concurrency: int | None = None
+    """The most jobs of one group that run at once, or 0 for one. Only one keeps their order."""
+    max_attempts: int | None = None
+    """After this many failed attempts a job without a limit of its own becomes a dead letter, or 0 for the broker's
+    queue_attempts_max.
+    """
+    first_backoff: int | None = None
+    """The backoff after a job's first failed attempt, or 0 for the broker's queue_backoff_first_ms; in milliseconds, at
+    most queue_retry_delay_ms_max.
+    """
+    longest_backoff: int | None = None
+    """The backoff at which the doubling ends, or 0 for the broker's queue_backoff_max_ms or first_backoff, whichever is
+    longer; in milliseconds, at most queue_retry_delay_ms_max.
+    """
+    keep_finished: int | None = None
+    """How long the record of a completed or cancelled job stays, or 0 for no record; in milliseconds, at most
+    queue_keep_ms_max.
+    """
+    keep_dead: int | None = None
+    """How long a dead letter stays, or 0 for ever; in milliseconds, at most queue_keep_ms_max."""
+
+
+def write_queue_configure_request(w: Writer, v: QueueConfigureRequest) -> None:
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.flag(v.paused is not None)
+    if v.paused is not None:
+        w.flag(v.paused)
+    w.flag(v.concurrency is not None)
+    if v.concurrency is not None:
+        w.field("concurrency", "").u32(v.concurrency)
+    w.flag(v.rate is not None)
+    if v.rate is not None:
+        w.field("rate", "queue_rate_max").u32(w.within(v.rate, 0, QUEUE_RATE_MAX))
+    w.flag(v.rate_period is not None)
+    if v.rate_period is not None:
+        w.field("rate_period", "queue_rate_period_ms_max").u64(w.within(v.rate_period, 0, QUEUE_RATE_PERIOD_MS_MAX))
+    w.flag(v.burst is not None)
+    if v.burst is not None:
+        w.field("burst", "queue_rate_max").u32(w.within(v.burst, 0, QUEUE_RATE_MAX))
+    w.flag(v.group_concurrency is not None)
+    if v.group_concurrency is not None:
+        w.field("group_concurrency", "").u32(v.group_concurrency)
+    w.flag(v.max_attempts is not None)
+    if v.max_attempts is not None:
+        w.field("max_attempts", "").u32(v.max_attempts)
+    w.flag(v.first_backoff is not None)
+    if v.first_backoff is not None:
+        w.field("first_backoff", "queue_retry_delay_ms_max").u64(w.within(v.first_backoff, 0, QUEUE_RETRY_DELAY_MS_MAX))
+    w.flag(v.longest_backoff is not None)
+    if v.longest_backoff is not None:
+        w.field("longest_backoff", "queue_retry_delay_ms_max").u64(w.within(v.longest_backoff, 0, QUEUE_RETRY_DELAY_MS_MAX))
+    w.flag(v.keep_finished is not None)
+    if v.keep_finished is not None:
+        w.field("keep_finished", "queue_keep_ms_max").u64(w.within(v.keep_finished, 0, QUEUE_KEEP_MS_MAX))
+    w.flag(v.keep_dead is not None)
+    if v.keep_dead is not None:
+        w.field("keep_dead", "queue_keep_ms_max").u64(w.within(v.keep_dead, 0, QUEUE_KEEP_MS_MAX))
+
+
+def read_queue_configure_request(r: Reader) -> QueueConfigureRequest:
+    _route = r.route(ROUTE_BYTES_MAX)
+    _paused = r.flag() if r.flag() else None
+    _concurrency = r.u32() if r.flag() else None
+    _rate = r.within(r.u32(), 0, QUEUE_RATE_MAX) if r.flag() else None
+    _rate_period = r.within(r.u64(), 0, QUEUE_RATE_PERIOD_MS_MAX) if r.flag() else None
+    _burst = r.within(r.u32(), 0, QUEUE_RATE_MAX) if r.flag() else None
+    _group_concurrency = r.u32() if r.flag() else None
+    _max_attempts = r.u32() if r.flag() else None
+    _first_backoff = r.within(r.u64(), 0, QUEUE_RETRY_DELAY_MS_MAX) if r.flag() else None
+    _longest_backoff = r.within(r.u64(), 0, QUEUE_RETRY_DELAY_MS_MAX) if r.flag() else None
+    _keep_finished = r.within(r.u64(), 0, QUEUE_KEEP_MS_MAX) if r.flag() else None
+    _keep_dead = r.within(r.u64(), 0, QUEUE_KEEP_MS_MAX) if r.flag() else None
+    return QueueConfigureRequest(
+        route=_route,
+        paused=_paused,
+        concurrency=_concurrency,
+        rate=_rate,
+        rate_period=_rate_period,
+        burst=_burst,
+        group_concurrency=_group_concurrency,
+        max_attempts=_max_attempts,
+        first_backoff=_first_backoff,
+        longest_backoff=_longest_backoff,
+        keep_finished=_keep_finished,
+        keep_dead=_keep_dead,
+    )
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueConfigureReply:
+    """Change the settings of a queue's policy that are given.
+    Rules: Q-60, Q-61, Q-62.
+    """
+
+
+def write_queue_configure_reply(w: Writer, v: QueueConfigureReply) -> None:
+    w.u8(0)
+
+
+def read_queue_configure_reply(r: Reader) -> QueueConfigureReply:
+    r.constant(r.u8(), 0)
+    return QueueConfigureReply()
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueInfoRequest:
+    """Read the policy and the counts of a queue.
+    Rules: Q-63.
+    """
+
+    route: str
+    """The queue; at most route_bytes_max bytes."""
+
+
+def write_queue_info_request(w: Writer, v: QueueInfoRequest) -> None:
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+
+
+def read_queue_info_request(r: Reader) -> QueueInfoRequest:
+    _route = r.route(ROUTE_BYTES_MAX)
+    return QueueInfoRequest(route=_route)
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueInfoReply:
+    """Read the policy and the counts of a queue.
+    Rules: Q-63.
+    """
+
+    ready: int
+    """Jobs that wait for a consumer."""
+    delayed: int
+    """Jobs that wait for a delay, backoff or snooze to end."""
+    blocked: int
+    """Jobs that wait for another job with their group or unique key."""
+    running: int
+    """Jobs that are reserved."""
+    dead: int
+    """Dead letters."""
+    groups: int
+    """Groups with a job that is due."""
+    gate: QueueGate
+    """Whether the policy lets it deliver now."""
+    policy: QueuePolicy
+    """Its settings."""
+    held_group: str | None = None
+    """Of the groups with a blocked job, the one that has gone longest without finishing a job; at most
+    queue_group_bytes_max bytes.
+    """
+    held_by: int | None = None
+    """The ID of the first job of that group."""
+    held_for: int | None = None
+    """How long that has lasted, at most since the broker's start; in milliseconds."""
+
+
+def write_queue_info_reply(w: Writer, v: QueueInfoReply) -> None:
+    w.u8(0)
+    w.field("ready", "").u64(v.ready)
+    w.field("delayed", "").u64(v.delayed)
+    w.field("blocked", "").u64(v.blocked)
+    w.field("running", "").u64(v.running)
+    w.field("dead", "").u64(v.dead)
+    w.field("groups", "").u64(v.groups)
+    w.field("gate", "").u8(w.known(v.gate, QueueGate))
+    write_queue_policy(w, v.policy)
+    w.flag(v.held_group is not None)
+    if v.held_group is not None:
+        w.field("held_group", "queue_group_bytes_max").text(v.held_group, QUEUE_GROUP_BYTES_MAX)
+    w.flag(v.held_by is not None)
+    if v.held_by is not None:
+        w.field("held_by", "").u64(v.held_by)
+    w.flag(v.held_for is not None)
+    if v.held_for is not None:
+        w.field("held_for", "").u64(v.held_for)
+
+
+def read_queue_info_reply(r: Reader) -> QueueInfoReply:
+    r.constant(r.u8(), 0)
+    _ready = r.u64()
+    _delayed = r.u64()
+    _blocked = r.u64()
+    _running = r.u64()
+    _dead = r.u64()
+    _groups = r.u64()
+    _gate = r.known(r.u8(), QueueGate)
+    _policy = read_queue_policy(r)
+    _held_group = r.text(QUEUE_GROUP_BYTES_MAX) if r.flag() else None
+    _held_by = r.u64() if r.flag() else None
+    _held_for = r.u64() if r.flag() else None
+    return QueueInfoReply(
+        ready=_ready,
+        delayed=_delayed,
+        blocked=_blocked,
+        running=_running,
+        dead=_dead,
+        groups=_groups,
+        gate=_gate,
+        policy=_policy,
+        held_group=_held_group,
+        held_by=_held_by,
+        held_for=_held_for,
+    )
+
+
+@dataclass(slots=True, kw_only=True)
+class QueuePurgeRequest:
+    """Remove every message and every record of a queue.
+    Rules: Q-63.
+    """
+
+    route: str
+    """The queue; at most route_bytes_max bytes."""
+
+
+def write_queue_purge_request(w: Writer, v: QueuePurgeRequest) -> None:
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+
+
+def read_queue_purge_request(r: Reader) -> QueuePurgeRequest:
+    _route = r.route(ROUTE_BYTES_MAX)
+    return QueuePurgeRequest(route=_route)
+
+
+@dataclass(slots=True, kw_only=True)
+class QueuePurgeReply:
+    """Remove every message and every record of a queue.
+    Rules: Q-63.
+    """
+
+    count: int
+    """How many jobs were removed."""
+
+
+def write_queue_purge_reply(w: Writer, v: QueuePurgeReply) -> None:
+    w.u8(0)
+    w.field("count", "").u64(v.count)
+
+
+def read_queue_purge_reply(r: Reader) -> QueuePurgeReply:
+    r.constant(r.u8(), 0)
+    _count = r.u64()
+    return QueuePurgeReply(count=_count)
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueGetRequest:
+    """Read the record of a job.
+    Rules: Q-70.
+    """
+
+    route: str
+    """The queue; at most route_bytes_max bytes."""
+    message_id: int
+    """The ID that sending returned."""
+
+
+def write_queue_get_request(w: Writer, v: QueueGetRequest) -> None:
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("message_id", "").u64(v.message_id)
+
+
+def read_queue_get_request(r: Reader) -> QueueGetRequest:
+    _route = r.route(ROUTE_BYTES_MAX)
+    _message_id = r.u64()
+    return QueueGetRequest(route=_route, message_id=_message_id)
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueGetReply:
+    """Read the record of a job.
+    Rules: Q-70.
+    """
+
+    record: QueueJobRecord
+    """The job."""
+
+
+def write_queue_get_reply(w: Writer, v: QueueGetReply) -> None:
+    w.u8(0)
+    write_queue_job_record(w, v.record)
+
+
+def read_queue_get_reply(r: Reader) -> QueueGetReply:
+    r.constant(r.u8(), 0)
+    _record = read_queue_job_record(r)
+    return QueueGetReply(record=_record)
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueWaitRequest:
+    """Read the record of a job once it has finished.
+    Rules: Q-72.
+    """
+
+    route: str
+    """The queue; at most route_bytes_max bytes."""
+    message_id: int
+    """The ID that sending returned."""
+    wait: int
+    """How long to wait; in milliseconds, at most queue_job_wait_ms_max."""
+
+
+def write_queue_wait_request(w: Writer, v: QueueWaitRequest) -> None:
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("message_id", "").u64(v.message_id)
+    w.field("wait", "queue_job_wait_ms_max").u64(w.within(v.wait, 0, QUEUE_JOB_WAIT_MS_MAX))
+
+
+def read_queue_wait_request(r: Reader) -> QueueWaitRequest:
+    _route = r.route(ROUTE_BYTES_MAX)
+    _message_id = r.u64()
+    _wait = r.within(r.u64(), 0, QUEUE_JOB_WAIT_MS_MAX)
+    return QueueWaitRequest(route=_route, message_id=_message_id, wait=_wait)
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueWaitReply:
+    """Read the record of a job once it has finished.
+    Rules: Q-72.
+    """
+
+    record: QueueJobRecord
+    """The job."""
+
+
+def write_queue_wait_reply(w: Writer, v: QueueWaitReply) -> None:
+    w.u8(0)
+    write_queue_job_record(w, v.record)
+
+
+def read_queue_wait_reply(r: Reader) -> QueueWaitReply:
+    r.constant(r.u8(), 0)
+    _record = read_queue_job_record(r)
+    return QueueWaitReply(record=_record)
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueProgressRequest:
+    """Report how far a reserved job has come.
+    Rules: Q-73.
+    """
+
+    route: str
+    """The queue; at most route_bytes_max bytes."""
+    message_id: int
+    """The message."""
+    token: int
+    """The reservation."""
+    progress: str
+    """Any text, such as a percentage or JSON; at most queue_progress_bytes_max bytes."""
+
+
+def write_queue_progress_request(w: Writer, v: QueueProgressRequest) -> None:
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("message_id", "").u64(v.message_id)
+    w.field("token", "").u64(v.token)
+    w.field("progress", "queue_progress_bytes_max").text(v.progress, QUEUE_PROGRESS_BYTES_MAX)
+
+
+def read_queue_progress_request(r: Reader) -> QueueProgressRequest:
+    _route = r.route(ROUTE_BYTES_MAX)
+    _message_id = r.u64()
+    _token = r.u64()
+    _progress = r.text(QUEUE_PROGRESS_BYTES_MAX)
+    return QueueProgressRequest(route=_route, message_id=_message_id, token=_token, progress=_progress)
+
+
+@dataclass(slots=True, kw_only=True)
+class QueueProgressReply:
+    """Report how far a reserved job has come.
+    Rules: Q-73.
+    """
+
+
+def write_queue_progress_reply(w: Writer, v: QueueProgressReply) -> None:
+    w.u8(0)
+
+
+def read_queue_progress_reply(r: Reader) -> QueueProgressReply:
+    r.constant(r.u8(), 0)
+    return QueueProgressReply()
+
+
+@dataclass(slots=True, kw_only=True)
 class QueueNotify:
     """A message has become ready.
     Rules: Q-19.
@@ -1393,14 +2338,14 @@ QUEUE_ENQUEUE: Final[Operation[QueueEnqueueRequest, QueueEnqueueReply]] = Operat
     read_only=False,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: (0 if request.headers is None else Capability.JOBS) | (0 if request.max_attempts is None else Capability.JOBS) | (0 if request.expires_after is None else Capability.JOBS) | (0 if request.key is None else Capability.JOBS) | (0 if request.sequence is None else Capability.JOBS) | (0 if request.buffered is None else Capability.LEVELS) | (0 if request.key_lifetime is None else Capability.WORKERS),
+    needs=lambda request: (0 if request.delay_fraction is None else Capability.JOB_CONTROL) | (0 if request.headers is None else Capability.JOBS) | (0 if request.max_attempts is None else Capability.JOBS) | (0 if request.expires_after is None else Capability.JOBS) | (0 if request.expires_after_fraction is None else Capability.JOB_CONTROL) | (0 if request.key is None else Capability.JOBS) | (0 if request.sequence is None else Capability.JOBS) | (0 if request.buffered is None else Capability.LEVELS) | (0 if request.key_lifetime is None else Capability.WORKERS) | (0 if request.priority is None else Capability.JOB_CONTROL) | (0 if request.group is None else Capability.JOB_CONTROL) | (0 if request.unique is None else Capability.JOB_CONTROL) | (0 if request.replace is None else Capability.JOB_CONTROL) | (0 if request.keep_finished is None else Capability.JOB_CONTROL) | (0 if request.run_at is None else Capability.JOB_CONTROL),
     request=Codec(write=write_queue_enqueue_request, read=read_queue_enqueue_request),
     reply=Codec(write=write_queue_enqueue_reply, read=read_queue_enqueue_reply),
 )
 """Store one message.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
 queue.sequence_gap, attachment.bad_request, attachment.not_found.
-Rules: Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42, Q-54.
+Rules: Q-01, Q-02, Q-03, Q-16, Q-17, Q-40, Q-41, Q-42, Q-54, Q-64, Q-65, Q-66, Q-68.
 """
 
 QUEUE_RESERVE: Final[Operation[QueueReserveRequest, QueueReserveReply]] = Operation(
@@ -1508,14 +2453,14 @@ QUEUE_ENQUEUE_BATCH: Final[Operation[QueueEnqueueBatchRequest, QueueEnqueueBatch
     read_only=False,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: Capability.JOBS | (0 if request.buffered is None else Capability.LEVELS) | (0 if request.key_lifetime is None else Capability.WORKERS),
+    needs=lambda request: Capability.JOBS | (0 if request.buffered is None else Capability.LEVELS) | (0 if request.key_lifetime is None else Capability.WORKERS) | (Capability.JOB_CONTROL if any(item.priority is not None for item in request.entries) else 0) | (Capability.JOB_CONTROL if any(item.group is not None for item in request.entries) else 0) | (Capability.JOB_CONTROL if any(item.unique is not None for item in request.entries) else 0) | (Capability.JOB_CONTROL if any(item.replace is not None for item in request.entries) else 0) | (Capability.JOB_CONTROL if any(item.keep_finished is not None for item in request.entries) else 0) | (Capability.JOB_CONTROL if any(item.run_at is not None for item in request.entries) else 0) | (Capability.JOB_CONTROL if any(item.delay_fraction is not None for item in request.entries) else 0) | (Capability.JOB_CONTROL if any(item.expires_after_fraction is not None for item in request.entries) else 0),
     request=Codec(write=write_queue_enqueue_batch_request, read=read_queue_enqueue_batch_request),
     reply=Codec(write=write_queue_enqueue_batch_reply, read=read_queue_enqueue_batch_reply),
 )
 """Store several messages in one queue, all or none.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
 queue.sequence_gap, attachment.bad_request, attachment.not_found.
-Rules: Q-01, Q-16, Q-17, Q-40, Q-41, Q-42, Q-43, Q-54.
+Rules: Q-01, Q-16, Q-17, Q-40, Q-41, Q-42, Q-43, Q-54, Q-68.
 """
 
 QUEUE_TAKE: Final[Operation[QueueTakeRequest, QueueTakeReply]] = Operation(
@@ -1563,7 +2508,7 @@ QUEUE_SETTLE: Final[Operation[QueueSettleRequest, QueueSettleReply]] = Operation
     priority=True,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: Capability.JOBS,
+    needs=lambda request: Capability.JOBS | (Capability.JOB_CONTROL if any(item.result is not None for item in request.settlements) else 0),
     request=Codec(write=write_queue_settle_request, read=read_queue_settle_request),
     reply=Codec(write=write_queue_settle_reply, read=read_queue_settle_reply),
 )
@@ -1595,11 +2540,11 @@ QUEUE_REMOVE: Final[Operation[QueueRemoveRequest, QueueRemoveReply]] = Operation
     read_only=False,
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
-    needs=lambda request: Capability.JOBS,
+    needs=lambda request: Capability.JOBS | (0 if request.force is None else Capability.JOB_CONTROL),
     request=Codec(write=write_queue_remove_request, read=read_queue_remove_request),
     reply=Codec(write=write_queue_remove_reply, read=read_queue_remove_reply),
 )
-"""Remove a message that is ready or delayed.
+"""Remove a message that is waiting, or with force one that is reserved.
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
 queue.message_not_waiting, queue.backend_error.
 Rules: Q-17, Q-52.
@@ -1637,6 +2582,108 @@ QUEUE_KEY_LIMITS: Final[Operation[QueueKeyLimitsRequest, QueueKeyLimitsReply]] =
 The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
 Rules: Q-55.
 """
+
+QUEUE_CONFIGURE: Final[Operation[QueueConfigureRequest, QueueConfigureReply]] = Operation(
+    name="queue.configure",
+    domain="queue",
+    type=218,
+    read_only=False,
+    subject=lambda request: request.route,
+    check=lambda text: parse_route(QUEUE_ROUTES, text),
+    needs=lambda request: Capability.JOB_CONTROL,
+    request=Codec(write=write_queue_configure_request, read=read_queue_configure_request),
+    reply=Codec(write=write_queue_configure_reply, read=read_queue_configure_reply),
+)
+"""Change the settings of a queue's policy that are given.
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+Rules: Q-60, Q-61, Q-62.
+"""
+
+QUEUE_INFO: Final[Operation[QueueInfoRequest, QueueInfoReply]] = Operation(
+    name="queue.info",
+    domain="queue",
+    type=219,
+    read_only=True,
+    subject=lambda request: request.route,
+    check=lambda text: parse_route(QUEUE_ROUTES, text),
+    needs=lambda request: Capability.JOB_CONTROL,
+    request=Codec(write=write_queue_info_request, read=read_queue_info_request),
+    reply=Codec(write=write_queue_info_reply, read=read_queue_info_reply),
+)
+"""Read the policy and the counts of a queue.
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
+Rules: Q-63.
+"""
+
+QUEUE_PURGE: Final[Operation[QueuePurgeRequest, QueuePurgeReply]] = Operation(
+    name="queue.purge",
+    domain="queue",
+    type=220,
+    read_only=False,
+    subject=lambda request: request.route,
+    check=lambda text: parse_route(QUEUE_ROUTES, text),
+    needs=lambda request: Capability.JOB_CONTROL,
+    request=Codec(write=write_queue_purge_request, read=read_queue_purge_request),
+    reply=Codec(write=write_queue_purge_reply, read=read_queue_purge_reply),
+)
+"""Remove every message and every record of a queue.
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+Rules: Q-63.
+"""
+
+QUEUE_GET: Final[Operation[QueueGetRequest, QueueGetReply]] = Operation(
+    name="queue.get",
+    domain="queue",
+    type=221,
+    read_only=True,
+    subject=lambda request: request.route,
+    check=lambda text: parse_route(QUEUE_ROUTES, text),
+    needs=lambda request: Capability.JOB_CONTROL,
+    request=Codec(write=write_queue_get_request, read=read_queue_get_request),
+    reply=Codec(write=write_queue_get_reply, read=read_queue_get_reply),
+)
+"""Read the record of a job.
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
+Rules: Q-70.
+"""
+
+QUEUE_WAIT: Final[Operation[QueueWaitRequest, QueueWaitReply]] = Operation(
+    name="queue.wait",
+    domain="queue",
+    type=222,
+    read_only=True,
+    waits_for_data=True,
+    subject=lambda request: request.route,
+    check=lambda text: parse_route(QUEUE_ROUTES, text),
+    needs=lambda request: Capability.JOB_CONTROL,
+    request=Codec(write=write_queue_wait_request, read=read_queue_wait_request),
+    reply=Codec(write=write_queue_wait_reply, read=read_queue_wait_reply),
+)
+"""Read the record of a job once it has finished.
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled, storage.corrupt.
+Rules: Q-72.
+"""
+
+QUEUE_PROGRESS: Final[Operation[QueueProgressRequest, QueueProgressReply]] = Operation(
+    name="queue.progress",
+    domain="queue",
+    type=223,
+    read_only=False,
+    subject=lambda request: request.route,
+    check=lambda text: parse_route(QUEUE_ROUTES, text),
+    needs=lambda request: Capability.JOB_CONTROL,
+    request=Codec(write=write_queue_progress_request, read=read_queue_progress_request),
+    reply=Codec(write=write_queue_progress_reply, read=read_queue_progress_reply),
+)
+"""Report how far a reserved job has come.
+The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.inflight_expired,
+queue.message_not_found.
+Rules: Q-73.
+"""
+
+QUEUE_ENQUEUE_as_SUBMIT: Final = replace(QUEUE_ENQUEUE, name="queue.submit")
+
+QUEUE_ENQUEUE_BATCH_as_SUBMIT_MANY: Final = replace(QUEUE_ENQUEUE_BATCH, name="queue.submit_many")
 
 QUEUE_FEED: Final[Feed[QueueSubscribeRequest, QueueSubscribeReply, QueueUnsubscribeRequest]] = Feed(
     domain=2,

@@ -7,18 +7,28 @@ from collections.abc import Iterable, Mapping
 from datetime import timedelta
 
 from .._base.clock import Seconds
-from .._core.method import NO_ENTRIES
+from .._core.method import Instant, NO_ENTRIES
 from .._core.window import Data
 from .._transfer.attachment import Attachment
 from ..sync._connection import Domain
 from ..sync._items import Items
-from .queue_methods import QueueEntry, QueueKeyLimits, QueueMessageInfo, QueueMessageState, QueueReceipt
+from .queue_methods import (
+    QueueBatchSubmission,
+    QueueEntry,
+    QueueInfo,
+    QueueJobRecord,
+    QueueKeyLimits,
+    QueueMessageInfo,
+    QueueMessageState,
+    QueueReceipt,
+    QueueSubmission,
+)
 
 
 class BlockingQueueMethods(Domain):
     """The generated methods of the blocking queue client."""
 
-    def send(self, route: str, body: Data, *, delay: Seconds | timedelta = 0, headers: Mapping[str, str] = NO_ENTRIES, max_attempts: int = 0, expires_after: Seconds | timedelta = 0, key: str = "", sequence: int = 0, buffered: bool = False, key_lifetime: Seconds | timedelta = 0, attachment: Attachment | None = None) -> int:
+    def send(self, route: str, body: Data, *, delay: Seconds | timedelta = 0, headers: Mapping[str, str] = NO_ENTRIES, max_attempts: int = 0, expires_after: Seconds | timedelta = 0, key: str = "", sequence: int = 0, buffered: bool = False, key_lifetime: Seconds | timedelta = 0, priority: int = 0, group: str = "", unique: str = "", replace: bool = False, keep_finished: Seconds | timedelta | None = None, run_at: Instant | None = None, attachment: Attachment | None = None) -> int:
         """Stores a message and returns its ID once the message is durable. After an error with the outcome unknown, or
         a cancellation, the message may have been stored. Sending it again stores a second message, unless it has a
         key. With a key, the SDK resends it after a lost connection.
@@ -26,17 +36,19 @@ class BlockingQueueMethods(Domain):
         queue.sequence_gap, attachment.bad_request, attachment.not_found.
         route: The queue.
         body: The message. The limit is the client's body_max (sdk_body_max by default).
-        delay: How long the broker holds the message back before a consumer can receive it. It is a whole number of
-        seconds and is never rounded. The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
+        delay: How long the broker holds the message back before a consumer can receive it. It is rounded up to
+        milliseconds. Unless it is whole seconds, it needs the broker's capability job_control. The maximum is
+        31536000 s (queue_delay_secs_max). The default is 0.
         headers: Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max).
         The default is empty. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
         max_attempts: After this many failed attempts the message becomes a dead letter. It replaces the broker's
         queue_attempts_max. The minimum is 1. The default is unset, and zero selects it. Setting it fails with
         conn.unsupported if the broker lacks the capability jobs.
         expires_after: How long after sending the message becomes a dead letter instead of being delivered. It must
-        be longer than the delay, and does not interrupt a running handler. It is a whole number of seconds and is
-        never rounded. The range is 1 s to 31536000 s (queue_delay_secs_max). The default is unset, and zero selects
-        it. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+        be longer than the delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless
+        it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
+        (queue_delay_secs_max). The default is unset, and zero selects it. Setting it fails with conn.unsupported if
+        the broker lacks the capability jobs.
         key: An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and
         returns the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty. Setting it fails
         with conn.unsupported if the broker lacks the capability jobs.
@@ -50,15 +62,93 @@ class BlockingQueueMethods(Domain):
         is a whole number of seconds and is never rounded. The range is 1 s to 2592000 s
         (queue_key_lifetime_secs_max). The default is unset, and zero selects it. Setting it fails with
         conn.unsupported if the broker lacks the capability workers.
+        priority: Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group.
+        The range is -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the
+        capability job_control.
+        group: Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is
+        4096 bytes (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the
+        broker lacks the capability job_control.
+        unique: While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned.
+        The limit is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported
+        if the broker lacks the capability job_control.
+        replace: Cancel the waiting jobs with the same unique key and store this one, which waits for one that is
+        running. It needs write access. The default is false. Setting it fails with conn.unsupported if the broker
+        lacks the capability job_control.
+        keep_finished: How long the job's record stays after it was completed or cancelled. It replaces the queue's
+        policy. It is a whole number of milliseconds and is never rounded. The maximum is 31536000000 ms
+        (queue_keep_ms_max). The default is unset. Setting it fails with conn.unsupported if the broker lacks the
+        capability job_control.
+        run_at: When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to
+        milliseconds. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
+        job_control.
         attachment: A payload from `Client.upload` that the message carries. Only a consumer that asks for
         attachments gets it.
         """
-        return self._connection.run(lambda _client: _client.queue.send(route=route, body=body, delay=delay, headers=headers, max_attempts=max_attempts, expires_after=expires_after, key=key, sequence=sequence, buffered=buffered, key_lifetime=key_lifetime, attachment=attachment))
+        return self._connection.run(lambda _client: _client.queue.send(route=route, body=body, delay=delay, headers=headers, max_attempts=max_attempts, expires_after=expires_after, key=key, sequence=sequence, buffered=buffered, key_lifetime=key_lifetime, priority=priority, group=group, unique=unique, replace=replace, keep_finished=keep_finished, run_at=run_at, attachment=attachment))
+
+    def submit(self, route: str, body: Data, *, delay: Seconds | timedelta = 0, headers: Mapping[str, str] = NO_ENTRIES, max_attempts: int = 0, expires_after: Seconds | timedelta = 0, key: str = "", sequence: int = 0, buffered: bool = False, key_lifetime: Seconds | timedelta = 0, priority: int = 0, group: str = "", unique: str = "", replace: bool = False, keep_finished: Seconds | timedelta | None = None, run_at: Instant | None = None, attachment: Attachment | None = None) -> QueueSubmission:
+        """Stores a message as send does, and also returns whether it was a duplicate: its idempotency key was already
+        used, or an unfinished job has its unique key. It fails with conn.unsupported if the broker lacks the
+        capability job_control.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
+        queue.sequence_gap, attachment.bad_request, attachment.not_found.
+        route: The queue.
+        body: The message. The limit is the client's body_max (sdk_body_max by default).
+        delay: How long the broker holds the message back before a consumer can receive it. It is rounded up to
+        milliseconds. Unless it is whole seconds, it needs the broker's capability job_control. The maximum is
+        31536000 s (queue_delay_secs_max). The default is 0.
+        headers: Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max).
+        The default is empty. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+        max_attempts: After this many failed attempts the message becomes a dead letter. It replaces the broker's
+        queue_attempts_max. The minimum is 1. The default is unset, and zero selects it. Setting it fails with
+        conn.unsupported if the broker lacks the capability jobs.
+        expires_after: How long after sending the message becomes a dead letter instead of being delivered. It must
+        be longer than the delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless
+        it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
+        (queue_delay_secs_max). The default is unset, and zero selects it. Setting it fails with conn.unsupported if
+        the broker lacks the capability jobs.
+        key: An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and
+        returns the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty. Setting it fails
+        with conn.unsupported if the broker lacks the capability jobs.
+        sequence: Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0
+        unless it is the latest. A skipped number is rejected. The default is 0. Setting it fails with
+        conn.unsupported if the broker lacks the capability jobs.
+        buffered: Return when the broker has accepted the message, before it is stored. A crash of the broker can
+        lose it until a sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker
+        lacks the capability levels.
+        key_lifetime: How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key. It
+        is a whole number of seconds and is never rounded. The range is 1 s to 2592000 s
+        (queue_key_lifetime_secs_max). The default is unset, and zero selects it. Setting it fails with
+        conn.unsupported if the broker lacks the capability workers.
+        priority: Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group.
+        The range is -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the
+        capability job_control.
+        group: Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is
+        4096 bytes (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the
+        broker lacks the capability job_control.
+        unique: While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned.
+        The limit is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported
+        if the broker lacks the capability job_control.
+        replace: Cancel the waiting jobs with the same unique key and store this one, which waits for one that is
+        running. It needs write access. The default is false. Setting it fails with conn.unsupported if the broker
+        lacks the capability job_control.
+        keep_finished: How long the job's record stays after it was completed or cancelled. It replaces the queue's
+        policy. It is a whole number of milliseconds and is never rounded. The maximum is 31536000000 ms
+        (queue_keep_ms_max). The default is unset. Setting it fails with conn.unsupported if the broker lacks the
+        capability job_control.
+        run_at: When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to
+        milliseconds. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
+        job_control.
+        attachment: A payload from `Client.upload` that the message carries. Only a consumer that asks for
+        attachments gets it.
+        """
+        return self._connection.run(lambda _client: _client.queue.submit(route=route, body=body, delay=delay, headers=headers, max_attempts=max_attempts, expires_after=expires_after, key=key, sequence=sequence, buffered=buffered, key_lifetime=key_lifetime, priority=priority, group=group, unique=unique, replace=replace, keep_finished=keep_finished, run_at=run_at, attachment=attachment))
 
     def send_many(self, route: str, entries: Iterable[QueueEntry], *, key: str = "", sequence: int = 0, buffered: bool = False, key_lifetime: Seconds | timedelta = 0) -> QueueReceipt:
         """Stores messages in one queue, all or none, and returns once they are durable. They get consecutive IDs. Apart
-        from bodies above 32 KiB, they may total 4 MiB. It fails with conn.unsupported if the broker lacks the
-        capability jobs.
+        from bodies above 32 KiB, they may total 4 MiB. An entry whose unique key is taken stores nothing and leaves
+        its ID unused; submit_many lists those. It fails with conn.unsupported if the broker lacks the capability
+        jobs.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
         queue.sequence_gap, attachment.bad_request, attachment.not_found.
         route: The queue.
@@ -78,6 +168,28 @@ class BlockingQueueMethods(Domain):
         entries = self._evaluated(entries)
         return self._connection.run(lambda _client: _client.queue.send_many(route=route, entries=entries, key=key, sequence=sequence, buffered=buffered, key_lifetime=key_lifetime))
 
+    def submit_many(self, route: str, entries: Iterable[QueueEntry], *, key: str = "", sequence: int = 0, buffered: bool = False, key_lifetime: Seconds | timedelta = 0) -> QueueBatchSubmission:
+        """Stores messages as send_many does, and also lists the entries whose unique key was taken. It fails with
+        conn.unsupported if the broker lacks the capability job_control.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
+        queue.sequence_gap, attachment.bad_request, attachment.not_found.
+        route: The queue.
+        entries: The messages, at least one. It holds at most 1024 items (queue_batch_max).
+        key: An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and
+        returns the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty.
+        sequence: Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0
+        unless it is the latest. A skipped number is rejected. The default is 0.
+        buffered: Return when the broker has accepted the messages, before they are stored. A crash of the broker can
+        lose them until a sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker
+        lacks the capability levels.
+        key_lifetime: How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key. It
+        is a whole number of seconds and is never rounded. The range is 1 s to 2592000 s
+        (queue_key_lifetime_secs_max). The default is unset, and zero selects it. Setting it fails with
+        conn.unsupported if the broker lacks the capability workers.
+        """
+        entries = self._evaluated(entries)
+        return self._connection.run(lambda _client: _client.queue.submit_many(route=route, entries=entries, key=key, sequence=sequence, buffered=buffered, key_lifetime=key_lifetime))
+
     def peek(self, route: str, *, state: QueueMessageState | None = None, page_size: int = 0) -> Items[QueueMessageInfo]:
         """Yields the messages of a queue in the order of sending, without reserving them. Each page is read at another
         moment. It needs write access. An unknown queue is empty. It requests each page when the iteration reaches
@@ -90,16 +202,18 @@ class BlockingQueueMethods(Domain):
         """
         return self._connection.items(lambda _client: _client.queue.peek(route=route, state=state, page_size=page_size))
 
-    def cancel(self, route: str, message_id: int) -> None:
-        """Removes a message that is ready or delayed, and returns once that is durable. A reserved message or a dead
-        letter is left as it is, and the call fails. It fails with conn.unsupported if the broker lacks the
-        capability jobs.
+    def cancel(self, route: str, message_id: int, *, force: bool = False) -> None:
+        """Removes a message that is waiting, and returns once that is durable. A dead letter, and without force a
+        reserved message, is left as it is, and the call fails. It fails with conn.unsupported if the broker lacks
+        the capability jobs.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
         queue.message_not_waiting, queue.backend_error.
         route: The queue.
         message_id: The ID that sending returned.
+        force: Also remove a reserved message. Its handler is cancelled at its next renewal. The default is false.
+        Setting it fails with conn.unsupported if the broker lacks the capability job_control.
         """
-        return self._connection.run(lambda _client: _client.queue.cancel(route=route, message_id=message_id))
+        return self._connection.run(lambda _client: _client.queue.cancel(route=route, message_id=message_id, force=force))
 
     def read_body(self, route: str, message_id: int) -> bytes:
         """Returns the body of a message without reserving it. Use it for a large body that peeking left out. It fails
@@ -118,3 +232,76 @@ class BlockingQueueMethods(Domain):
         route: The queue. It need not exist.
         """
         return self._connection.run(lambda _client: _client.queue.key_limits(route=route))
+
+    def configure(self, route: str, *, paused: bool | None = None, concurrency: int | None = None, rate: int | None = None, rate_period: Seconds | timedelta | None = None, burst: int | None = None, group_concurrency: int | None = None, max_attempts: int | None = None, first_backoff: Seconds | timedelta | None = None, longest_backoff: Seconds | timedelta | None = None, keep_finished: Seconds | timedelta | None = None, keep_dead: Seconds | timedelta | None = None) -> None:
+        """Changes the given settings of a queue's policy, keeps the others, and returns once that is durable. Zero
+        resets a setting to its default. The policy holds for all consumers, and outlasts the empty queue. It needs
+        the grant #*. It fails with conn.unsupported if the broker lacks the capability job_control.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+        route: The queue. It need not exist.
+        paused: Whether nothing is delivered. Sending, running jobs and expiry go on. The default is unset.
+        concurrency: The most jobs that run at once across all consumers, or 0 for no limit. The default is unset.
+        rate: The most deliveries in each rate_period across all consumers, or 0 for no limit. The maximum is 1000000
+        (queue_rate_max). The default is unset.
+        rate_period: The period of the rate, or 0 for one second. It is a whole number of milliseconds and is never
+        rounded. The maximum is 3600000 ms (queue_rate_period_ms_max). The default is unset.
+        burst: The most deliveries at once after an idle time, or 0 for those of 100 ms and at least one. The maximum
+        is 1000000 (queue_rate_max). The default is unset.
+        group_concurrency: The most jobs of one group that run at once, or 0 for one. Only one keeps their order. The
+        default is unset.
+        max_attempts: After this many failed attempts a job without a limit of its own becomes a dead letter, or 0
+        for the broker's queue_attempts_max. The default is unset.
+        first_backoff: The backoff after a job's first failed attempt, or 0 for the broker's queue_backoff_first_ms.
+        It is a whole number of milliseconds and is never rounded. The maximum is 31536000000 ms
+        (queue_retry_delay_ms_max). The default is unset.
+        longest_backoff: The backoff at which the doubling ends, or 0 for the broker's queue_backoff_max_ms or
+        first_backoff, whichever is longer. It is a whole number of milliseconds and is never rounded. The maximum is
+        31536000000 ms (queue_retry_delay_ms_max). The default is unset.
+        keep_finished: How long the record of a completed or cancelled job stays, or 0 for no record. It is a whole
+        number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default
+        is unset.
+        keep_dead: How long a dead letter stays, or 0 for ever. It is a whole number of milliseconds and is never
+        rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
+        """
+        return self._connection.run(lambda _client: _client.queue.configure(route=route, paused=paused, concurrency=concurrency, rate=rate, rate_period=rate_period, burst=burst, group_concurrency=group_concurrency, max_attempts=max_attempts, first_backoff=first_backoff, longest_backoff=longest_backoff, keep_finished=keep_finished, keep_dead=keep_dead))
+
+    def info(self, route: str) -> QueueInfo:
+        """Returns the counts and the policy of a queue, and what holds it up. An unknown queue is empty. It fails with
+        conn.unsupported if the broker lacks the capability job_control.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
+        route: The queue.
+        """
+        return self._connection.run(lambda _client: _client.queue.info(route=route))
+
+    def purge(self, route: str) -> int:
+        """Removes the jobs of a queue in every state, and the records of its finished jobs. It returns the number of
+        jobs once that is durable. The policy stays. It needs the grant #*. It fails with conn.unsupported if the
+        broker lacks the capability job_control.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+        route: The queue.
+        """
+        return self._connection.run(lambda _client: _client.queue.purge(route=route))
+
+    def get(self, route: str, message_id: int) -> QueueJobRecord:
+        """Returns the state, progress and result of a job. A completed or cancelled job is unknown unless it or its
+        queue has keep_finished. It needs write access. It fails with conn.unsupported if the broker lacks the
+        capability job_control.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
+        route: The queue.
+        message_id: The ID that sending returned.
+        """
+        return self._connection.run(lambda _client: _client.queue.get(route=route, message_id=message_id))
+
+    def wait(self, route: str, message_id: int, wait: Seconds | timedelta) -> QueueJobRecord:
+        """Waits until a job is completed, cancelled, dead or unknown, and returns its record. When the time is over, it
+        returns the record in its present state. Use keep_finished, or a job that finishes before the call is
+        unknown. It needs write access. Its time limit grows by wait, and cancelling it ends the wait in the broker.
+        It fails with conn.unsupported if the broker lacks the capability job_control.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled,
+        storage.corrupt.
+        route: The queue.
+        message_id: The ID that sending returned.
+        wait: How long to wait. It is a whole number of milliseconds and is never rounded. The maximum is 86400000 ms
+        (queue_job_wait_ms_max).
+        """
+        return self._connection.run(lambda _client: _client.queue.wait(route=route, message_id=message_id, wait=wait))

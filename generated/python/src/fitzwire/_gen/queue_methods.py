@@ -4,7 +4,7 @@
 from __future__ import annotations
 
 from builtins import dict as _dict
-from collections.abc import AsyncGenerator, Iterable, Mapping
+from collections.abc import AsyncGenerator, Iterable, Mapping, Sequence
 from dataclasses import dataclass as _dataclass, field as _field
 from datetime import timedelta
 from typing import Literal, TYPE_CHECKING, TypeAlias
@@ -19,6 +19,7 @@ from .._core.method import (
     decode_instant as _decode_instant,
     decode_word as _decode_word,
     encode_duration as _encode_duration,
+    encode_instant as _encode_instant,
     encode_items as _encode_items,
     encode_pairs as _encode_pairs,
     encode_word as _encode_word,
@@ -29,28 +30,65 @@ from .._durable.sending import ask_sending as _ask_sending
 from .._transfer.attachment import Attachment
 from .._transfer.bodies import ask_body as _ask_body
 from .queue import (
+    QUEUE_CONFIGURE,
     QUEUE_ENQUEUE,
     QUEUE_ENQUEUE_BATCH,
+    QUEUE_ENQUEUE_BATCH_as_SUBMIT_MANY,
+    QUEUE_ENQUEUE_as_SUBMIT,
+    QUEUE_GET,
+    QUEUE_INFO,
     QUEUE_KEY_LIMITS,
     QUEUE_PEEK,
+    QUEUE_PURGE,
     QUEUE_READ_BODY,
     QUEUE_REMOVE,
+    QUEUE_WAIT,
+    QueueConfigureRequest as WireQueueConfigureRequest,
+    QueueDuplicate as WireQueueDuplicate,
     QueueEnqueueBatchReply as WireQueueEnqueueBatchReply,
     QueueEnqueueBatchRequest as WireQueueEnqueueBatchRequest,
+    QueueEnqueueReply as WireQueueEnqueueReply,
     QueueEnqueueRequest as WireQueueEnqueueRequest,
     QueueEntry as WireQueueEntry,
+    QueueGetRequest as WireQueueGetRequest,
     QueueHeader as WireQueueHeader,
+    QueueInfoReply as WireQueueInfoReply,
+    QueueInfoRequest as WireQueueInfoRequest,
+    QueueJobRecord as WireQueueJobRecord,
     QueueKeyLimitsReply as WireQueueKeyLimitsReply,
     QueueKeyLimitsRequest as WireQueueKeyLimitsRequest,
     QueueMessageInfo as WireQueueMessageInfo,
     QueueMessageState as WireQueueMessageState,
     QueuePeekRequest as WireQueuePeekRequest,
+    QueuePolicy as WireQueuePolicy,
+    QueuePurgeRequest as WireQueuePurgeRequest,
     QueueReadBodyRequest as WireQueueReadBodyRequest,
     QueueRemoveRequest as WireQueueRemoveRequest,
+    QueueWaitRequest as WireQueueWaitRequest,
 )
 
 if TYPE_CHECKING:
     from .._core.engine import Engine
+
+
+@_dataclass(frozen=True, slots=True, kw_only=True)
+class QueueSubmission:
+    """The result of queue.submit."""
+
+    message_id: int
+    """The ID of the message, or of the one that it duplicates."""
+    duplicate: bool
+    """Whether nothing was stored because the message is a duplicate."""
+
+
+def decode_queue_submission(r: WireQueueEnqueueReply) -> QueueSubmission:
+    return QueueSubmission(
+        message_id=r.message_id,
+        duplicate=False if r.duplicate is None else r.duplicate,
+    )
+
+
+_queue_submission_decode = decode_queue_submission
 
 
 @_dataclass(frozen=True, slots=True, kw_only=True)
@@ -80,8 +118,9 @@ class QueueEntry:
     body: Data
     """The message. The limit is the client's body_max (sdk_body_max by default)."""
     delay: Seconds | timedelta = 0
-    """How long the broker holds the message back before a consumer can receive it. It is a whole number of seconds and
-    is never rounded. The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
+    """How long the broker holds the message back before a consumer can receive it. It is rounded up to milliseconds.
+    Unless it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
+    (queue_delay_secs_max). The default is 0.
     """
     headers: Mapping[str, str] = _field(default_factory=_dict[str, str])
     """Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max). The default is
@@ -93,8 +132,38 @@ class QueueEntry:
     """
     expires_after: Seconds | timedelta = 0
     """How long after sending the message becomes a dead letter instead of being delivered. It must be longer than the
-    delay, and does not interrupt a running handler. It is a whole number of seconds and is never rounded. The range
-    is 1 s to 31536000 s (queue_delay_secs_max). The default is unset, and zero selects it.
+    delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless it is whole seconds, it
+    needs the broker's capability job_control. The maximum is 31536000 s (queue_delay_secs_max). The default is
+    unset, and zero selects it.
+    """
+    priority: int = 0
+    """Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
+    -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
+    job_control.
+    """
+    group: str = ""
+    """Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
+    (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
+    capability job_control.
+    """
+    unique: str = ""
+    """While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit is
+    128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker
+    lacks the capability job_control.
+    """
+    replace: bool = False
+    """Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
+    needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+    capability job_control.
+    """
+    keep_finished: Seconds | timedelta | None = None
+    """How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
+    whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default
+    is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    """
+    run_at: Instant | None = None
+    """When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to milliseconds.
+    The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
     """
 
 
@@ -106,10 +175,59 @@ def encode_queue_entry(operation: Named, v: QueueEntry) -> WireQueueEntry:
         headers=tuple(WireQueueHeader(key=_one[0], value=_one[1]) for _one in _encode_pairs("headers", v.headers)) or None,
         max_attempts=v.max_attempts or None,
         expires_after=_encode_duration("expires_after", v.expires_after, 1000) or None,
+        priority=v.priority or None,
+        group=v.group or None,
+        unique=v.unique or None,
+        replace=v.replace or None,
+        keep_finished=None if v.keep_finished is None else _encode_duration("keep_finished", v.keep_finished, 1),
+        run_at=None if v.run_at is None else _encode_instant("run_at", v.run_at),
     )
 
 
 _queue_entry_encode = encode_queue_entry
+
+
+@_dataclass(frozen=True, slots=True)
+class QueueDuplicate:
+    """An entry of a batch that stored nothing, because an unfinished job has its unique key."""
+
+    entry: int
+    """Its index in the batch, from 0."""
+    message_id: int
+    """The ID of that job."""
+
+
+def decode_queue_duplicate(r: WireQueueDuplicate) -> QueueDuplicate:
+    return QueueDuplicate(
+        entry=r.entry,
+        message_id=r.message_id,
+    )
+
+
+_queue_duplicate_decode = decode_queue_duplicate
+
+
+@_dataclass(frozen=True, slots=True, kw_only=True)
+class QueueBatchSubmission:
+    """The result of queue.submit_many."""
+
+    first_id: int
+    """The ID of the first message."""
+    duplicate: bool
+    """Whether the key and sequence were already used, so that nothing was stored."""
+    duplicates: Sequence[QueueDuplicate]
+    """The entries that stored nothing because their unique key was taken."""
+
+
+def decode_queue_batch_submission(r: WireQueueEnqueueBatchReply) -> QueueBatchSubmission:
+    return QueueBatchSubmission(
+        first_id=r.first_id,
+        duplicate=r.duplicate,
+        duplicates=() if r.duplicates is None else tuple(_queue_duplicate_decode(_one) for _one in r.duplicates),
+    )
+
+
+_queue_batch_submission_decode = decode_queue_batch_submission
 
 
 QueueMessageState: TypeAlias = Literal["ready", "delayed", "reserved", "dead"]
@@ -186,13 +304,196 @@ def decode_queue_key_limits(r: WireQueueKeyLimitsReply) -> QueueKeyLimits:
 _queue_key_limits_decode = decode_queue_key_limits
 
 
+QueueGate: TypeAlias = Literal["open", "paused", "concurrency", "rate"]
+"""Whether a queue's policy lets it deliver now.
+open: Ready jobs are delivered.
+paused: The queue is paused.
+concurrency: As many jobs are running as the concurrency limit allows.
+rate: The rate limit is used up.
+"""
+
+
+@_dataclass(frozen=True, slots=True)
+class QueuePolicy:
+    """The settings of a queue. Zero stands for the default."""
+
+    paused: bool
+    """Whether nothing is delivered."""
+    concurrency: int
+    """The most jobs that run at once."""
+    rate: int
+    """The most deliveries in each rate_period."""
+    rate_period: Seconds
+    """The period of the rate. It is a whole number of milliseconds and is never rounded."""
+    burst: int
+    """The most deliveries at once after an idle time."""
+    group_concurrency: int
+    """The most jobs of one group that run at once."""
+    max_attempts: int
+    """After this many failed attempts a job becomes a dead letter."""
+    first_backoff: Seconds
+    """The backoff after a job's first failed attempt. It is a whole number of milliseconds and is never rounded."""
+    longest_backoff: Seconds
+    """The backoff at which the doubling ends. It is a whole number of milliseconds and is never rounded."""
+    keep_finished: Seconds
+    """How long the record of a completed or cancelled job stays. It is a whole number of milliseconds and is never
+    rounded.
+    """
+    keep_dead: Seconds
+    """How long a dead letter stays. It is a whole number of milliseconds and is never rounded."""
+
+
+def decode_queue_policy(r: WireQueuePolicy) -> QueuePolicy:
+    return QueuePolicy(
+        paused=r.paused,
+        concurrency=r.concurrency,
+        rate=r.rate,
+        rate_period=r.rate_period / 1000,
+        burst=r.burst,
+        group_concurrency=r.group_concurrency,
+        max_attempts=r.max_attempts,
+        first_backoff=r.first_backoff / 1000,
+        longest_backoff=r.longest_backoff / 1000,
+        keep_finished=r.keep_finished / 1000,
+        keep_dead=r.keep_dead / 1000,
+    )
+
+
+_queue_policy_decode = decode_queue_policy
+
+
+@_dataclass(frozen=True, slots=True, kw_only=True)
+class QueueInfo:
+    """The result of queue.info."""
+
+    ready: int
+    """Jobs that wait for a consumer."""
+    delayed: int
+    """Jobs that wait for a delay, backoff or snooze to end."""
+    blocked: int
+    """Jobs that wait for another job with their group or unique key."""
+    running: int
+    """Jobs that are reserved."""
+    dead: int
+    """Dead letters."""
+    groups: int
+    """Groups with a job that is due."""
+    gate: QueueGate
+    """Whether the policy lets it deliver now."""
+    policy: QueuePolicy
+    """Its settings."""
+    held_group: str | None
+    """Of the groups with a blocked job, the one that has gone longest without finishing a job. The broker may leave it
+    unset.
+    """
+    held_by: int | None
+    """The ID of the first job of that group. The broker may leave it unset."""
+    held_for: Seconds | None
+    """How long that has lasted, at most since the broker's start. The broker may leave it unset."""
+
+
+def decode_queue_info(r: WireQueueInfoReply) -> QueueInfo:
+    return QueueInfo(
+        ready=r.ready,
+        delayed=r.delayed,
+        blocked=r.blocked,
+        running=r.running,
+        dead=r.dead,
+        groups=r.groups,
+        gate=_decode_word(r.gate),
+        policy=_queue_policy_decode(r.policy),
+        held_group=r.held_group,
+        held_by=r.held_by,
+        held_for=None if r.held_for is None else r.held_for / 1000,
+    )
+
+
+_queue_info_decode = decode_queue_info
+
+
+QueueJobState: TypeAlias = Literal["unknown", "ready", "delayed", "blocked", "running", "dead", "completed", "cancelled"]
+"""What has become of a job.
+unknown: The queue has no such job, or the job has finished and its record was not kept.
+ready: It waits for a consumer.
+delayed: It waits for its delay, backoff or snooze to end.
+blocked: It waits for another job with its group or unique key.
+running: A consumer has reserved it.
+dead: It is a dead letter.
+completed: A consumer has completed it.
+cancelled: It was cancelled, replaced or purged.
+"""
+
+
+@_dataclass(frozen=True, slots=True)
+class QueueJobRecord:
+    """A job as it was at one moment, without its body."""
+
+    id: int
+    """The ID of the job."""
+    state: QueueJobState
+    """What has become of it."""
+    attempts: int
+    """How many of its attempts have failed."""
+    max_attempts: int
+    """Its limit of attempts, or 0 if there is none."""
+    priority: int
+    """Its priority."""
+    group: str
+    """Its group, or empty. The limit is 4096 bytes (queue_group_bytes_max)."""
+    unique: str
+    """Its unique key, or empty. The limit is 128 bytes (queue_unique_bytes_max)."""
+    last_error: str
+    """Why its last failed attempt failed, or why it is a dead letter. It is empty if nothing has failed. The limit is
+    1024 bytes (queue_reason_bytes_max).
+    """
+    progress: str
+    """What the handler of a running job has last reported, or empty. The limit is 256 bytes (queue_progress_bytes_max)."""
+    result: bytes
+    """The result that its handler has set, or empty. The limit is 16384 bytes (queue_result_bytes_max)."""
+    result_dropped: bool
+    """Whether its result was not stored because storage was full."""
+    sent_at: Instant | None = None
+    """When the broker accepted it. It is truncated to milliseconds. The default is unset."""
+    ready_at: Instant | None = None
+    """When a delayed job becomes ready. It is truncated to milliseconds. The default is unset."""
+    expires_at: Instant | None = None
+    """When an unfinished job expires. It is truncated to milliseconds. The default is unset."""
+    finished_at: Instant | None = None
+    """When it was completed or cancelled, or became a dead letter. It is truncated to milliseconds. The default is
+    unset.
+    """
+
+
+def decode_queue_job_record(r: WireQueueJobRecord) -> QueueJobRecord:
+    return QueueJobRecord(
+        id=r.id,
+        state=_decode_word(r.state),
+        attempts=r.attempts,
+        max_attempts=r.max_attempts,
+        priority=r.priority,
+        group=r.group,
+        unique=r.unique,
+        last_error=r.last_error,
+        progress=r.progress,
+        result=r.result,
+        result_dropped=r.result_dropped,
+        sent_at=None if r.sent_at is None else _decode_instant(r.sent_at),
+        ready_at=None if r.ready_at is None else _decode_instant(r.ready_at),
+        expires_at=None if r.expires_at is None else _decode_instant(r.expires_at),
+        finished_at=None if r.finished_at is None else _decode_instant(r.finished_at),
+    )
+
+
+_queue_job_record_decode = decode_queue_job_record
+
+
 class QueueMethods:
     """The generated methods of the queue client."""
 
     def __init__(self, engine: Engine) -> None:
         self._engine = engine
 
-    async def send(self, route: str, body: Data, *, delay: Seconds | timedelta = 0, headers: Mapping[str, str] = NO_ENTRIES, max_attempts: int = 0, expires_after: Seconds | timedelta = 0, key: str = "", sequence: int = 0, buffered: bool = False, key_lifetime: Seconds | timedelta = 0, attachment: Attachment | None = None) -> int:
+    async def send(self, route: str, body: Data, *, delay: Seconds | timedelta = 0, headers: Mapping[str, str] = NO_ENTRIES, max_attempts: int = 0, expires_after: Seconds | timedelta = 0, key: str = "", sequence: int = 0, buffered: bool = False, key_lifetime: Seconds | timedelta = 0, priority: int = 0, group: str = "", unique: str = "", replace: bool = False, keep_finished: Seconds | timedelta | None = None, run_at: Instant | None = None, attachment: Attachment | None = None) -> int:
         """Stores a message and returns its ID once the message is durable. After an error with the outcome unknown, or
         a cancellation, the message may have been stored. Sending it again stores a second message, unless it has a
         key. With a key, the SDK resends it after a lost connection.
@@ -200,17 +501,19 @@ class QueueMethods:
         queue.sequence_gap, attachment.bad_request, attachment.not_found.
         route: The queue.
         body: The message. The limit is the client's body_max (sdk_body_max by default).
-        delay: How long the broker holds the message back before a consumer can receive it. It is a whole number of
-        seconds and is never rounded. The maximum is 31536000 s (queue_delay_secs_max). The default is 0.
+        delay: How long the broker holds the message back before a consumer can receive it. It is rounded up to
+        milliseconds. Unless it is whole seconds, it needs the broker's capability job_control. The maximum is
+        31536000 s (queue_delay_secs_max). The default is 0.
         headers: Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max).
         The default is empty. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
         max_attempts: After this many failed attempts the message becomes a dead letter. It replaces the broker's
         queue_attempts_max. The minimum is 1. The default is unset, and zero selects it. Setting it fails with
         conn.unsupported if the broker lacks the capability jobs.
         expires_after: How long after sending the message becomes a dead letter instead of being delivered. It must
-        be longer than the delay, and does not interrupt a running handler. It is a whole number of seconds and is
-        never rounded. The range is 1 s to 31536000 s (queue_delay_secs_max). The default is unset, and zero selects
-        it. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+        be longer than the delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless
+        it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
+        (queue_delay_secs_max). The default is unset, and zero selects it. Setting it fails with conn.unsupported if
+        the broker lacks the capability jobs.
         key: An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and
         returns the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty. Setting it fails
         with conn.unsupported if the broker lacks the capability jobs.
@@ -224,6 +527,25 @@ class QueueMethods:
         is a whole number of seconds and is never rounded. The range is 1 s to 2592000 s
         (queue_key_lifetime_secs_max). The default is unset, and zero selects it. Setting it fails with
         conn.unsupported if the broker lacks the capability workers.
+        priority: Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group.
+        The range is -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the
+        capability job_control.
+        group: Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is
+        4096 bytes (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the
+        broker lacks the capability job_control.
+        unique: While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned.
+        The limit is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported
+        if the broker lacks the capability job_control.
+        replace: Cancel the waiting jobs with the same unique key and store this one, which waits for one that is
+        running. It needs write access. The default is false. Setting it fails with conn.unsupported if the broker
+        lacks the capability job_control.
+        keep_finished: How long the job's record stays after it was completed or cancelled. It replaces the queue's
+        policy. It is a whole number of milliseconds and is never rounded. The maximum is 31536000000 ms
+        (queue_keep_ms_max). The default is unset. Setting it fails with conn.unsupported if the broker lacks the
+        capability job_control.
+        run_at: When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to
+        milliseconds. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
+        job_control.
         attachment: A payload from `Client.upload` that the message carries. Only a consumer that asks for
         attachments gets it.
         """
@@ -239,14 +561,98 @@ class QueueMethods:
                 sequence=sequence or None,
                 buffered=buffered or None,
                 key_lifetime=_encode_duration("key_lifetime", key_lifetime, 1000) or None,
+                priority=priority or None,
+                group=group or None,
+                unique=unique or None,
+                replace=replace or None,
+                keep_finished=None if keep_finished is None else _encode_duration("keep_finished", keep_finished, 1),
+                run_at=None if run_at is None else _encode_instant("run_at", run_at),
             )
         _reply = await _ask_sending(self._engine, QUEUE_ENQUEUE, _request, attachment)
         return _reply.message_id
 
+    async def submit(self, route: str, body: Data, *, delay: Seconds | timedelta = 0, headers: Mapping[str, str] = NO_ENTRIES, max_attempts: int = 0, expires_after: Seconds | timedelta = 0, key: str = "", sequence: int = 0, buffered: bool = False, key_lifetime: Seconds | timedelta = 0, priority: int = 0, group: str = "", unique: str = "", replace: bool = False, keep_finished: Seconds | timedelta | None = None, run_at: Instant | None = None, attachment: Attachment | None = None) -> QueueSubmission:
+        """Stores a message as send does, and also returns whether it was a duplicate: its idempotency key was already
+        used, or an unfinished job has its unique key. It fails with conn.unsupported if the broker lacks the
+        capability job_control.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
+        queue.sequence_gap, attachment.bad_request, attachment.not_found.
+        route: The queue.
+        body: The message. The limit is the client's body_max (sdk_body_max by default).
+        delay: How long the broker holds the message back before a consumer can receive it. It is rounded up to
+        milliseconds. Unless it is whole seconds, it needs the broker's capability job_control. The maximum is
+        31536000 s (queue_delay_secs_max). The default is 0.
+        headers: Strings that every delivery of the message carries. It holds at most 32 items (queue_headers_max).
+        The default is empty. Setting it fails with conn.unsupported if the broker lacks the capability jobs.
+        max_attempts: After this many failed attempts the message becomes a dead letter. It replaces the broker's
+        queue_attempts_max. The minimum is 1. The default is unset, and zero selects it. Setting it fails with
+        conn.unsupported if the broker lacks the capability jobs.
+        expires_after: How long after sending the message becomes a dead letter instead of being delivered. It must
+        be longer than the delay, and does not interrupt a running handler. It is rounded up to milliseconds. Unless
+        it is whole seconds, it needs the broker's capability job_control. The maximum is 31536000 s
+        (queue_delay_secs_max). The default is unset, and zero selects it. Setting it fails with conn.unsupported if
+        the broker lacks the capability jobs.
+        key: An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and
+        returns the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty. Setting it fails
+        with conn.unsupported if the broker lacks the capability jobs.
+        sequence: Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0
+        unless it is the latest. A skipped number is rejected. The default is 0. Setting it fails with
+        conn.unsupported if the broker lacks the capability jobs.
+        buffered: Return when the broker has accepted the message, before it is stored. A crash of the broker can
+        lose it until a sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker
+        lacks the capability levels.
+        key_lifetime: How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key. It
+        is a whole number of seconds and is never rounded. The range is 1 s to 2592000 s
+        (queue_key_lifetime_secs_max). The default is unset, and zero selects it. Setting it fails with
+        conn.unsupported if the broker lacks the capability workers.
+        priority: Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group.
+        The range is -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the
+        capability job_control.
+        group: Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is
+        4096 bytes (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the
+        broker lacks the capability job_control.
+        unique: While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned.
+        The limit is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported
+        if the broker lacks the capability job_control.
+        replace: Cancel the waiting jobs with the same unique key and store this one, which waits for one that is
+        running. It needs write access. The default is false. Setting it fails with conn.unsupported if the broker
+        lacks the capability job_control.
+        keep_finished: How long the job's record stays after it was completed or cancelled. It replaces the queue's
+        policy. It is a whole number of milliseconds and is never rounded. The maximum is 31536000000 ms
+        (queue_keep_ms_max). The default is unset. Setting it fails with conn.unsupported if the broker lacks the
+        capability job_control.
+        run_at: When the job becomes ready, instead of a delay. A time in the past means now. It is truncated to
+        milliseconds. The default is unset. Setting it fails with conn.unsupported if the broker lacks the capability
+        job_control.
+        attachment: A payload from `Client.upload` that the message carries. Only a consumer that asks for
+        attachments gets it.
+        """
+        with _naming(QUEUE_ENQUEUE_as_SUBMIT, route):
+            _request = WireQueueEnqueueRequest(
+                route=route,
+                body=_bytes_of(body, "body"),
+                delay=_encode_duration("delay", delay, 1000) or None,
+                headers=tuple(WireQueueHeader(key=_one[0], value=_one[1]) for _one in _encode_pairs("headers", headers)) or None,
+                max_attempts=max_attempts or None,
+                expires_after=_encode_duration("expires_after", expires_after, 1000) or None,
+                key=key or None,
+                sequence=sequence or None,
+                buffered=buffered or None,
+                key_lifetime=_encode_duration("key_lifetime", key_lifetime, 1000) or None,
+                priority=priority or None,
+                group=group or None,
+                unique=unique or None,
+                replace=replace or None,
+                keep_finished=None if keep_finished is None else _encode_duration("keep_finished", keep_finished, 1),
+                run_at=None if run_at is None else _encode_instant("run_at", run_at),
+            )
+        return _queue_submission_decode(await _ask_sending(self._engine, QUEUE_ENQUEUE_as_SUBMIT, _request, attachment))
+
     async def send_many(self, route: str, entries: Iterable[QueueEntry], *, key: str = "", sequence: int = 0, buffered: bool = False, key_lifetime: Seconds | timedelta = 0) -> QueueReceipt:
         """Stores messages in one queue, all or none, and returns once they are durable. They get consecutive IDs. Apart
-        from bodies above 32 KiB, they may total 4 MiB. It fails with conn.unsupported if the broker lacks the
-        capability jobs.
+        from bodies above 32 KiB, they may total 4 MiB. An entry whose unique key is taken stores nothing and leaves
+        its ID unused; submit_many lists those. It fails with conn.unsupported if the broker lacks the capability
+        jobs.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
         queue.sequence_gap, attachment.bad_request, attachment.not_found.
         route: The queue.
@@ -273,6 +679,36 @@ class QueueMethods:
                 key_lifetime=_encode_duration("key_lifetime", key_lifetime, 1000) or None,
             )
         return _queue_receipt_decode(await _ask_sending(self._engine, QUEUE_ENQUEUE_BATCH, _request))
+
+    async def submit_many(self, route: str, entries: Iterable[QueueEntry], *, key: str = "", sequence: int = 0, buffered: bool = False, key_lifetime: Seconds | timedelta = 0) -> QueueBatchSubmission:
+        """Stores messages as send_many does, and also lists the entries whose unique key was taken. It fails with
+        conn.unsupported if the broker lacks the capability job_control.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error,
+        queue.sequence_gap, attachment.bad_request, attachment.not_found.
+        route: The queue.
+        entries: The messages, at least one. It holds at most 1024 items (queue_batch_max).
+        key: An idempotency key. Sending with the same key to the same queue within queue_key_ms stores nothing and
+        returns the original ID. The limit is 128 bytes (queue_key_bytes_max). The default is empty.
+        sequence: Numbers the requests that share a key, starting at 0. A used number is a duplicate, whose ID is 0
+        unless it is the latest. A skipped number is rejected. The default is 0.
+        buffered: Return when the broker has accepted the messages, before they are stored. A crash of the broker can
+        lose them until a sync succeeds. The default is false. Setting it fails with conn.unsupported if the broker
+        lacks the capability levels.
+        key_lifetime: How long the broker remembers the key, if that is longer than queue_key_ms. It needs a key. It
+        is a whole number of seconds and is never rounded. The range is 1 s to 2592000 s
+        (queue_key_lifetime_secs_max). The default is unset, and zero selects it. Setting it fails with
+        conn.unsupported if the broker lacks the capability workers.
+        """
+        with _naming(QUEUE_ENQUEUE_BATCH_as_SUBMIT_MANY, route):
+            _request = WireQueueEnqueueBatchRequest(
+                route=route,
+                entries=tuple(_queue_entry_encode(QUEUE_ENQUEUE_BATCH_as_SUBMIT_MANY, _one) for _one in _encode_items("entries", entries)),
+                key=key or None,
+                sequence=sequence or None,
+                buffered=buffered or None,
+                key_lifetime=_encode_duration("key_lifetime", key_lifetime, 1000) or None,
+            )
+        return _queue_batch_submission_decode(await _ask_sending(self._engine, QUEUE_ENQUEUE_BATCH_as_SUBMIT_MANY, _request))
 
     async def peek(self, route: str, *, state: QueueMessageState | None = None, page_size: int = 0) -> AsyncGenerator[QueueMessageInfo, None]:
         """Yields the messages of a queue in the order of sending, without reserving them. Each page is read at another
@@ -301,19 +737,22 @@ class QueueMethods:
             for _one in _page.messages:
                 yield _queue_message_info_decode(_one)
 
-    async def cancel(self, route: str, message_id: int) -> None:
-        """Removes a message that is ready or delayed, and returns once that is durable. A reserved message or a dead
-        letter is left as it is, and the call fails. It fails with conn.unsupported if the broker lacks the
-        capability jobs.
+    async def cancel(self, route: str, message_id: int, *, force: bool = False) -> None:
+        """Removes a message that is waiting, and returns once that is durable. A dead letter, and without force a
+        reserved message, is left as it is, and the call fails. It fails with conn.unsupported if the broker lacks
+        the capability jobs.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.message_not_found,
         queue.message_not_waiting, queue.backend_error.
         route: The queue.
         message_id: The ID that sending returned.
+        force: Also remove a reserved message. Its handler is cancelled at its next renewal. The default is false.
+        Setting it fails with conn.unsupported if the broker lacks the capability job_control.
         """
         with _naming(QUEUE_REMOVE, route):
             _request = WireQueueRemoveRequest(
                 route=route,
                 message_id=message_id,
+                force=force or None,
             )
         await self._engine.ask(QUEUE_REMOVE, _request)
 
@@ -344,3 +783,113 @@ class QueueMethods:
                 route=route,
             )
         return _queue_key_limits_decode(await self._engine.ask(QUEUE_KEY_LIMITS, _request))
+
+    async def configure(self, route: str, *, paused: bool | None = None, concurrency: int | None = None, rate: int | None = None, rate_period: Seconds | timedelta | None = None, burst: int | None = None, group_concurrency: int | None = None, max_attempts: int | None = None, first_backoff: Seconds | timedelta | None = None, longest_backoff: Seconds | timedelta | None = None, keep_finished: Seconds | timedelta | None = None, keep_dead: Seconds | timedelta | None = None) -> None:
+        """Changes the given settings of a queue's policy, keeps the others, and returns once that is durable. Zero
+        resets a setting to its default. The policy holds for all consumers, and outlasts the empty queue. It needs
+        the grant #*. It fails with conn.unsupported if the broker lacks the capability job_control.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+        route: The queue. It need not exist.
+        paused: Whether nothing is delivered. Sending, running jobs and expiry go on. The default is unset.
+        concurrency: The most jobs that run at once across all consumers, or 0 for no limit. The default is unset.
+        rate: The most deliveries in each rate_period across all consumers, or 0 for no limit. The maximum is 1000000
+        (queue_rate_max). The default is unset.
+        rate_period: The period of the rate, or 0 for one second. It is a whole number of milliseconds and is never
+        rounded. The maximum is 3600000 ms (queue_rate_period_ms_max). The default is unset.
+        burst: The most deliveries at once after an idle time, or 0 for those of 100 ms and at least one. The maximum
+        is 1000000 (queue_rate_max). The default is unset.
+        group_concurrency: The most jobs of one group that run at once, or 0 for one. Only one keeps their order. The
+        default is unset.
+        max_attempts: After this many failed attempts a job without a limit of its own becomes a dead letter, or 0
+        for the broker's queue_attempts_max. The default is unset.
+        first_backoff: The backoff after a job's first failed attempt, or 0 for the broker's queue_backoff_first_ms.
+        It is a whole number of milliseconds and is never rounded. The maximum is 31536000000 ms
+        (queue_retry_delay_ms_max). The default is unset.
+        longest_backoff: The backoff at which the doubling ends, or 0 for the broker's queue_backoff_max_ms or
+        first_backoff, whichever is longer. It is a whole number of milliseconds and is never rounded. The maximum is
+        31536000000 ms (queue_retry_delay_ms_max). The default is unset.
+        keep_finished: How long the record of a completed or cancelled job stays, or 0 for no record. It is a whole
+        number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default
+        is unset.
+        keep_dead: How long a dead letter stays, or 0 for ever. It is a whole number of milliseconds and is never
+        rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default is unset.
+        """
+        with _naming(QUEUE_CONFIGURE, route):
+            _request = WireQueueConfigureRequest(
+                route=route,
+                paused=paused,
+                concurrency=concurrency,
+                rate=rate,
+                rate_period=None if rate_period is None else _encode_duration("rate_period", rate_period, 1),
+                burst=burst,
+                group_concurrency=group_concurrency,
+                max_attempts=max_attempts,
+                first_backoff=None if first_backoff is None else _encode_duration("first_backoff", first_backoff, 1),
+                longest_backoff=None if longest_backoff is None else _encode_duration("longest_backoff", longest_backoff, 1),
+                keep_finished=None if keep_finished is None else _encode_duration("keep_finished", keep_finished, 1),
+                keep_dead=None if keep_dead is None else _encode_duration("keep_dead", keep_dead, 1),
+            )
+        await self._engine.ask(QUEUE_CONFIGURE, _request)
+
+    async def info(self, route: str) -> QueueInfo:
+        """Returns the counts and the policy of a queue, and what holds it up. An unknown queue is empty. It fails with
+        conn.unsupported if the broker lacks the capability job_control.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full.
+        route: The queue.
+        """
+        with _naming(QUEUE_INFO, route):
+            _request = WireQueueInfoRequest(
+                route=route,
+            )
+        return _queue_info_decode(await self._engine.ask(QUEUE_INFO, _request))
+
+    async def purge(self, route: str) -> int:
+        """Removes the jobs of a queue in every state, and the records of its finished jobs. It returns the number of
+        jobs once that is durable. The policy stays. It needs the grant #*. It fails with conn.unsupported if the
+        broker lacks the capability job_control.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
+        route: The queue.
+        """
+        with _naming(QUEUE_PURGE, route):
+            _request = WireQueuePurgeRequest(
+                route=route,
+            )
+        _reply = await self._engine.ask(QUEUE_PURGE, _request)
+        return _reply.count
+
+    async def get(self, route: str, message_id: int) -> QueueJobRecord:
+        """Returns the state, progress and result of a job. A completed or cancelled job is unknown unless it or its
+        queue has keep_finished. It needs write access. It fails with conn.unsupported if the broker lacks the
+        capability job_control.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, storage.corrupt.
+        route: The queue.
+        message_id: The ID that sending returned.
+        """
+        with _naming(QUEUE_GET, route):
+            _request = WireQueueGetRequest(
+                route=route,
+                message_id=message_id,
+            )
+        _reply = await self._engine.ask(QUEUE_GET, _request)
+        return _queue_job_record_decode(_reply.record)
+
+    async def wait(self, route: str, message_id: int, wait: Seconds | timedelta) -> QueueJobRecord:
+        """Waits until a job is completed, cancelled, dead or unknown, and returns its record. When the time is over, it
+        returns the record in its present state. Use keep_finished, or a job that finishes before the call is
+        unknown. It needs write access. Its time limit grows by wait, and cancelling it ends the wait in the broker.
+        It fails with conn.unsupported if the broker lacks the capability job_control.
+        The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, request.cancelled,
+        storage.corrupt.
+        route: The queue.
+        message_id: The ID that sending returned.
+        wait: How long to wait. It is a whole number of milliseconds and is never rounded. The maximum is 86400000 ms
+        (queue_job_wait_ms_max).
+        """
+        with _naming(QUEUE_WAIT, route):
+            _request = WireQueueWaitRequest(
+                route=route,
+                message_id=message_id,
+                wait=_encode_duration("wait", wait, 1),
+            )
+        _reply = await self._engine.ask(QUEUE_WAIT, _request, wait=_request.wait / 1000)
+        return _queue_job_record_decode(_reply.record)

@@ -5,12 +5,16 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from enum import IntEnum
+from math import inf
 from typing import Final
 
 from .._base.codec import Codec, Reader, Writer
 from .._base.operation import Feed, Message, Operation
 from .._base.pattern import parse_route, parse_selector
 from .bounds import (
+    QUEUE_GROUP_BYTES_MAX,
+    QUEUE_KEEP_MS_MAX,
+    QUEUE_UNIQUE_BYTES_MAX,
     RECORD_VALUE_MAX,
     REPLY_VALUE_MAX,
     ROUTE_BYTES_MAX,
@@ -97,6 +101,30 @@ class ScheduleInfo:
     """With a queue, how many occurrences got no job. Without one, how many no subscriber took since the broker started."""
     next_at: int
     """When it is next due."""
+    max_attempts: int | None = None
+    """After this many failed attempts a job becomes a dead letter; at least 1."""
+    expires_after: int | None = None
+    """How long after it was sent a job becomes a dead letter instead of being delivered; in milliseconds, 1 to
+    queue_keep_ms_max.
+    """
+    priority: int | None = None
+    """Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100."""
+    group: str | None = None
+    """Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
+    queue_group_bytes_max bytes.
+    """
+    unique: str | None = None
+    """While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned; at most
+    queue_unique_bytes_max bytes.
+    """
+    replace: bool | None = None
+    """Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
+    needs write access.
+    """
+    keep_finished: int | None = None
+    """How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
+    milliseconds, at most queue_keep_ms_max.
+    """
 
 
 def write_schedule_info(w: Writer, v: ScheduleInfo) -> None:
@@ -135,6 +163,84 @@ def read_schedule_info(r: Reader) -> ScheduleInfo:
         missed=_missed,
         misses=_misses,
         next_at=_next_at,
+    )
+
+
+@dataclass(slots=True, kw_only=True)
+class ScheduleInfoJobControl:
+    """The fields of one info that need job_control."""
+
+    index: int
+    """The item, from 0."""
+    max_attempts: int | None = None
+    """After this many failed attempts a job becomes a dead letter; at least 1."""
+    expires_after: int | None = None
+    """How long after it was sent a job becomes a dead letter instead of being delivered; in milliseconds, 1 to
+    queue_keep_ms_max.
+    """
+    priority: int | None = None
+    """Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100."""
+    group: str | None = None
+    """Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
+    queue_group_bytes_max bytes.
+    """
+    unique: str | None = None
+    """While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned; at most
+    queue_unique_bytes_max bytes.
+    """
+    replace: bool | None = None
+    """Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
+    needs write access.
+    """
+    keep_finished: int | None = None
+    """How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
+    milliseconds, at most queue_keep_ms_max.
+    """
+
+
+def write_schedule_info_job_control(w: Writer, v: ScheduleInfoJobControl) -> None:
+    w.field("index", "").u32(v.index)
+    w.flag(v.max_attempts is not None)
+    if v.max_attempts is not None:
+        w.field("max_attempts", "").u32(w.within(v.max_attempts, 1, inf))
+    w.flag(v.expires_after is not None)
+    if v.expires_after is not None:
+        w.field("expires_after", "queue_keep_ms_max").u64(w.within(v.expires_after, 1, QUEUE_KEEP_MS_MAX))
+    w.flag(v.priority is not None)
+    if v.priority is not None:
+        w.field("priority", "").i32(w.within(v.priority, -100, 100))
+    w.flag(v.group is not None)
+    if v.group is not None:
+        w.field("group", "queue_group_bytes_max").text(v.group, QUEUE_GROUP_BYTES_MAX)
+    w.flag(v.unique is not None)
+    if v.unique is not None:
+        w.field("unique", "queue_unique_bytes_max").text(v.unique, QUEUE_UNIQUE_BYTES_MAX)
+    w.flag(v.replace is not None)
+    if v.replace is not None:
+        w.flag(v.replace)
+    w.flag(v.keep_finished is not None)
+    if v.keep_finished is not None:
+        w.field("keep_finished", "queue_keep_ms_max").u64(w.within(v.keep_finished, 0, QUEUE_KEEP_MS_MAX))
+
+
+def read_schedule_info_job_control(r: Reader) -> ScheduleInfoJobControl:
+    _index = r.u32()
+    _max_attempts = r.within(r.u32(), 1, inf) if r.flag() else None
+    _expires_after = r.within(r.u64(), 1, QUEUE_KEEP_MS_MAX) if r.flag() else None
+    _priority = r.within(r.i32(), -100, 100) if r.flag() else None
+    _group = r.text(QUEUE_GROUP_BYTES_MAX) if r.flag() else None
+    _unique = r.text(QUEUE_UNIQUE_BYTES_MAX) if r.flag() else None
+    _replace = r.flag() if r.flag() else None
+    _keep_finished = r.within(r.u64(), 0, QUEUE_KEEP_MS_MAX) if r.flag() else None
+    return ScheduleInfoJobControl(
+        index=_index,
+        max_attempts=_max_attempts,
+        expires_after=_expires_after,
+        priority=_priority,
+        group=_group,
+        unique=_unique,
+        replace=_replace,
+        keep_finished=_keep_finished,
     )
 
 
@@ -453,7 +559,7 @@ def read_schedule_list_v2_reply(r: Reader) -> ScheduleListV2Reply:
 @dataclass(slots=True, kw_only=True)
 class ScheduleDefineRequest:
     """Store a definition with its options, in place of any with the same route.
-    Rules: H-14, H-15, H-16, H-17.
+    Rules: H-14, H-15, H-16, H-17, H-21.
     """
 
     route: str
@@ -476,6 +582,30 @@ class ScheduleDefineRequest:
     """
     single: bool | None = None
     """Whether each occurrence goes to only one of the matching subscribers. It cannot be combined with a queue."""
+    max_attempts: int | None = None
+    """After this many failed attempts a job becomes a dead letter; at least 1."""
+    expires_after: int | None = None
+    """How long after it was sent a job becomes a dead letter instead of being delivered; in milliseconds, 1 to
+    queue_keep_ms_max.
+    """
+    priority: int | None = None
+    """Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group; -100 to 100."""
+    group: str | None = None
+    """Jobs of one group run one at a time, in the order of sending, while groups take turns; at most
+    queue_group_bytes_max bytes.
+    """
+    unique: str | None = None
+    """While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned; at most
+    queue_unique_bytes_max bytes.
+    """
+    replace: bool | None = None
+    """Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
+    needs write access.
+    """
+    keep_finished: int | None = None
+    """How long the job's record stays after it was completed or cancelled. It replaces the queue's policy; in
+    milliseconds, at most queue_keep_ms_max.
+    """
 
 
 def write_schedule_define_request(w: Writer, v: ScheduleDefineRequest) -> None:
@@ -494,6 +624,39 @@ def write_schedule_define_request(w: Writer, v: ScheduleDefineRequest) -> None:
     w.flag(v.single is not None)
     if v.single is not None:
         w.flag(v.single)
+    if v.max_attempts is not None:
+        w.flag(True)
+        w.field("max_attempts", "").u32(w.within(v.max_attempts, 1, inf))
+    elif v.expires_after is not None or v.priority is not None or v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None:
+        w.flag(False)
+    if v.expires_after is not None:
+        w.flag(True)
+        w.field("expires_after", "queue_keep_ms_max").u64(w.within(v.expires_after, 1, QUEUE_KEEP_MS_MAX))
+    elif v.priority is not None or v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None:
+        w.flag(False)
+    if v.priority is not None:
+        w.flag(True)
+        w.field("priority", "").i32(w.within(v.priority, -100, 100))
+    elif v.group is not None or v.unique is not None or v.replace is not None or v.keep_finished is not None:
+        w.flag(False)
+    if v.group is not None:
+        w.flag(True)
+        w.field("group", "queue_group_bytes_max").text(v.group, QUEUE_GROUP_BYTES_MAX)
+    elif v.unique is not None or v.replace is not None or v.keep_finished is not None:
+        w.flag(False)
+    if v.unique is not None:
+        w.flag(True)
+        w.field("unique", "queue_unique_bytes_max").text(v.unique, QUEUE_UNIQUE_BYTES_MAX)
+    elif v.replace is not None or v.keep_finished is not None:
+        w.flag(False)
+    if v.replace is not None:
+        w.flag(True)
+        w.flag(v.replace)
+    elif v.keep_finished is not None:
+        w.flag(False)
+    if v.keep_finished is not None:
+        w.flag(True)
+        w.field("keep_finished", "queue_keep_ms_max").u64(w.within(v.keep_finished, 0, QUEUE_KEEP_MS_MAX))
 
 
 def read_schedule_define_request(r: Reader) -> ScheduleDefineRequest:
@@ -504,6 +667,13 @@ def read_schedule_define_request(r: Reader) -> ScheduleDefineRequest:
     _missed = r.known(r.u8(), ScheduleMissedPolicy) if r.flag() else None
     _time_zone = r.text(SCHEDULE_CRON_BYTES_MAX) if r.flag() else None
     _single = r.flag() if r.flag() else None
+    _max_attempts = r.within(r.u32(), 1, inf) if r.more and r.flag() else None
+    _expires_after = r.within(r.u64(), 1, QUEUE_KEEP_MS_MAX) if r.more and r.flag() else None
+    _priority = r.within(r.i32(), -100, 100) if r.more and r.flag() else None
+    _group = r.text(QUEUE_GROUP_BYTES_MAX) if r.more and r.flag() else None
+    _unique = r.text(QUEUE_UNIQUE_BYTES_MAX) if r.more and r.flag() else None
+    _replace = r.flag() if r.more and r.flag() else None
+    _keep_finished = r.within(r.u64(), 0, QUEUE_KEEP_MS_MAX) if r.more and r.flag() else None
     return ScheduleDefineRequest(
         route=_route,
         cron=_cron,
@@ -512,13 +682,20 @@ def read_schedule_define_request(r: Reader) -> ScheduleDefineRequest:
         missed=_missed,
         time_zone=_time_zone,
         single=_single,
+        max_attempts=_max_attempts,
+        expires_after=_expires_after,
+        priority=_priority,
+        group=_group,
+        unique=_unique,
+        replace=_replace,
+        keep_finished=_keep_finished,
     )
 
 
 @dataclass(slots=True, kw_only=True)
 class ScheduleDefineReply:
     """Store a definition with its options, in place of any with the same route.
-    Rules: H-14, H-15, H-16, H-17.
+    Rules: H-14, H-15, H-16, H-17, H-21.
     """
 
     next_at: int
@@ -576,6 +753,11 @@ class ScheduleDescribeReply:
 
 
 def write_schedule_describe_reply(w: Writer, v: ScheduleDescribeReply) -> None:
+    _schedules_job_control: list[ScheduleInfoJobControl] | None = []
+    for index, item in enumerate(v.schedules):
+        if item.max_attempts is not None or item.expires_after is not None or item.priority is not None or item.group is not None or item.unique is not None or item.replace is not None or item.keep_finished is not None:
+            _schedules_job_control.append(ScheduleInfoJobControl(index=index, max_attempts=item.max_attempts, expires_after=item.expires_after, priority=item.priority, group=item.group, unique=item.unique, replace=item.replace, keep_finished=item.keep_finished))
+    _schedules_job_control = _schedules_job_control or None
     w.u8(0)
     w.flag(v.next is not None)
     if v.next is not None:
@@ -583,12 +765,26 @@ def write_schedule_describe_reply(w: Writer, v: ScheduleDescribeReply) -> None:
     w.field("schedules", "schedule_list_page_max", "reply_value_max")
     w.u32(len(v.schedules))
     w.items(v.schedules, SCHEDULE_LIST_PAGE_MAX, REPLY_VALUE_MAX, write_schedule_info)
+    if _schedules_job_control is not None:
+        w.flag(True)
+        w.field("schedules_job_control", "schedule_list_page_max", "reply_value_max")
+        w.u32(len(_schedules_job_control))
+        w.items(_schedules_job_control, SCHEDULE_LIST_PAGE_MAX, REPLY_VALUE_MAX, write_schedule_info_job_control)
 
 
 def read_schedule_describe_reply(r: Reader) -> ScheduleDescribeReply:
     r.constant(r.u8(), 0)
     _next = r.text(ROUTE_BYTES_MAX) if r.flag() else None
     _schedules = r.items(r.u32(), 35, SCHEDULE_LIST_PAGE_MAX, REPLY_VALUE_MAX, read_schedule_info)
+    if r.more and r.flag():
+        for later, item in r.later(_schedules, lambda: r.items(r.u32(), 11, SCHEDULE_LIST_PAGE_MAX, REPLY_VALUE_MAX, read_schedule_info_job_control)):
+            item.max_attempts = later.max_attempts
+            item.expires_after = later.expires_after
+            item.priority = later.priority
+            item.group = later.group
+            item.unique = later.unique
+            item.replace = later.replace
+            item.keep_finished = later.keep_finished
     return ScheduleDescribeReply(next=_next, schedules=_schedules)
 
 
@@ -769,14 +965,14 @@ SCHEDULE_DEFINE: Final[Operation[ScheduleDefineRequest, ScheduleDefineReply]] = 
     read_only=False,
     subject=lambda request: request.route,
     check=lambda text: parse_route(SCHEDULE_ROUTES, text),
-    needs=lambda request: Capability.SCHEDULE_JOBS,
+    needs=lambda request: Capability.SCHEDULE_JOBS | (0 if request.max_attempts is None else Capability.JOB_CONTROL) | (0 if request.expires_after is None else Capability.JOB_CONTROL) | (0 if request.priority is None else Capability.JOB_CONTROL) | (0 if request.group is None else Capability.JOB_CONTROL) | (0 if request.unique is None else Capability.JOB_CONTROL) | (0 if request.replace is None else Capability.JOB_CONTROL) | (0 if request.keep_finished is None else Capability.JOB_CONTROL),
     request=Codec(write=write_schedule_define_request, read=read_schedule_define_request),
     reply=Codec(write=write_schedule_define_reply, read=read_schedule_define_reply),
 )
 """Store a definition with its options, in place of any with the same route.
 The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
 schedule.invalid_cron, schedule.invalid_target, schedule.limit, schedule.timeout.
-Rules: H-14, H-15, H-16, H-17.
+Rules: H-14, H-15, H-16, H-17, H-21.
 """
 
 SCHEDULE_DESCRIBE: Final[Operation[ScheduleDescribeRequest, ScheduleDescribeReply]] = Operation(

@@ -5,8 +5,10 @@ from __future__ import annotations
 
 from collections.abc import AsyncGenerator, Iterable
 from dataclasses import dataclass as _dataclass
+from datetime import timedelta
 from typing import Literal, TYPE_CHECKING, TypeAlias
 
+from .._base.clock import Seconds
 from .._base.failures import naming as _naming
 from .._base.operation import Named
 from .._base.pattern import parse_route as _parse_route
@@ -15,6 +17,7 @@ from .._core.method import (
     Pages,
     decode_instant as _decode_instant,
     decode_word as _decode_word,
+    encode_duration as _encode_duration,
     encode_items as _encode_items,
     encode_route as _encode_route,
     encode_word as _encode_word,
@@ -141,6 +144,40 @@ class ScheduleInfo:
     """The queue that gets the jobs, if there is one. The limit is 4096 bytes (route_bytes_max). The default is empty."""
     missed: ScheduleMissedPolicy | None = None
     """The policy after downtime, if there is a queue. The default is unset."""
+    max_attempts: int = 0
+    """After this many failed attempts a job becomes a dead letter. The minimum is 1. The default is unset, and zero
+    selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    """
+    expires_after: Seconds = 0
+    """How long after it was sent a job becomes a dead letter instead of being delivered. It is a whole number of
+    milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max). The default is unset,
+    and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    """
+    priority: int = 0
+    """Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group. The range is
+    -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the capability
+    job_control.
+    """
+    group: str = ""
+    """Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is 4096 bytes
+    (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker lacks the
+    capability job_control.
+    """
+    unique: str = ""
+    """While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned. The limit is
+    128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported if the broker
+    lacks the capability job_control.
+    """
+    replace: bool = False
+    """Cancel the waiting jobs with the same unique key and store this one, which waits for one that is running. It
+    needs write access. The default is false. Setting it fails with conn.unsupported if the broker lacks the
+    capability job_control.
+    """
+    keep_finished: Seconds | None = None
+    """How long the job's record stays after it was completed or cancelled. It replaces the queue's policy. It is a
+    whole number of milliseconds and is never rounded. The maximum is 31536000000 ms (queue_keep_ms_max). The default
+    is unset. Setting it fails with conn.unsupported if the broker lacks the capability job_control.
+    """
 
 
 def decode_schedule_info(r: WireScheduleInfo) -> ScheduleInfo:
@@ -154,6 +191,13 @@ def decode_schedule_info(r: WireScheduleInfo) -> ScheduleInfo:
         next_at=_decode_instant(r.next_at),
         queue="" if r.queue is None else r.queue,
         missed=None if r.missed is None else _decode_word(r.missed),
+        max_attempts=0 if r.max_attempts is None else r.max_attempts,
+        expires_after=0 if r.expires_after is None else r.expires_after / 1000,
+        priority=0 if r.priority is None else r.priority,
+        group="" if r.group is None else r.group,
+        unique="" if r.unique is None else r.unique,
+        replace=False if r.replace is None else r.replace,
+        keep_finished=None if r.keep_finished is None else r.keep_finished / 1000,
     )
 
 
@@ -229,12 +273,13 @@ class ScheduleMethods:
             for _one in _page.entries:
                 yield _schedule_entry_decode(_one)
 
-    async def define(self, route: str, cron: str, payload: Data, *, queue: str = "", missed: ScheduleMissedPolicy | None = None, time_zone: str = "", single: bool = False) -> ScheduleReceipt:
+    async def define(self, route: str, cron: str, payload: Data, *, queue: str = "", missed: ScheduleMissedPolicy | None = None, time_zone: str = "", single: bool = False, max_attempts: int = 0, expires_after: Seconds | timedelta = 0, priority: int = 0, group: str = "", unique: str = "", replace: bool = False, keep_finished: Seconds | timedelta | None = None) -> ScheduleReceipt:
         """Stores a definition, replacing any with the same route. With a queue, each occurrence becomes one message in
         that queue or counts as missed, even across crashes. The message has the payload as its body, and the headers
         fitz-schedule (the route) and fitz-due (the due time, in RFC 3339). Without a queue, occurrences go to live
-        subscribers at most once. Defining a schedule again with the same times loses and repeats nothing. It fails
-        with conn.unsupported if the broker lacks the capability schedule_jobs.
+        subscribers at most once. Defining a schedule again with the same times loses and repeats nothing. The
+        options of a job need a queue. With unique, an occurrence counts as missed while the job of an earlier one is
+        unfinished. It fails with conn.unsupported if the broker lacks the capability schedule_jobs.
         The broker may reject it with schedule.parse_error, schedule.unauthorized, schedule.backend_error,
         schedule.invalid_cron, schedule.invalid_target, schedule.limit, schedule.timeout.
         route: The identity of the definition, such as schedule://acme/ops/report/run.
@@ -250,6 +295,29 @@ class ScheduleMethods:
         The default is UTC. The limit is 256 bytes (schedule_cron_bytes_max). The default is empty.
         single: Whether each occurrence goes to only one of the matching subscribers. It cannot be combined with a
         queue. The default is false.
+        max_attempts: After this many failed attempts a job becomes a dead letter. The minimum is 1. The default is
+        unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the capability
+        job_control.
+        expires_after: How long after it was sent a job becomes a dead letter instead of being delivered. It is a
+        whole number of milliseconds and is never rounded. The range is 1 ms to 31536000000 ms (queue_keep_ms_max).
+        The default is unset, and zero selects it. Setting it fails with conn.unsupported if the broker lacks the
+        capability job_control.
+        priority: Within a queue, jobs with a higher priority are delivered first. Nothing overtakes within a group.
+        The range is -100 to 100. The default is 0. Setting it fails with conn.unsupported if the broker lacks the
+        capability job_control.
+        group: Jobs of one group run one at a time, in the order of sending, while groups take turns. The limit is
+        4096 bytes (queue_group_bytes_max). The default is empty. Setting it fails with conn.unsupported if the
+        broker lacks the capability job_control.
+        unique: While an unfinished job of the queue has this key, nothing is stored, and that job's ID is returned.
+        The limit is 128 bytes (queue_unique_bytes_max). The default is empty. Setting it fails with conn.unsupported
+        if the broker lacks the capability job_control.
+        replace: Cancel the waiting jobs with the same unique key and store this one, which waits for one that is
+        running. It needs write access. The default is false. Setting it fails with conn.unsupported if the broker
+        lacks the capability job_control.
+        keep_finished: How long the job's record stays after it was completed or cancelled. It replaces the queue's
+        policy. It is a whole number of milliseconds and is never rounded. The maximum is 31536000000 ms
+        (queue_keep_ms_max). The default is unset. Setting it fails with conn.unsupported if the broker lacks the
+        capability job_control.
         """
         with _naming(SCHEDULE_DEFINE, route):
             _request = WireScheduleDefineRequest(
@@ -260,6 +328,13 @@ class ScheduleMethods:
                 missed=None if missed is None else _encode_word("missed", missed, WireScheduleMissedPolicy),
                 time_zone=time_zone or None,
                 single=single or None,
+                max_attempts=max_attempts or None,
+                expires_after=_encode_duration("expires_after", expires_after, 1) or None,
+                priority=priority or None,
+                group=group or None,
+                unique=unique or None,
+                replace=replace or None,
+                keep_finished=None if keep_finished is None else _encode_duration("keep_finished", keep_finished, 1),
             )
         return _schedule_receipt_decode(await self._engine.ask(SCHEDULE_DEFINE, _request))
 

@@ -70,6 +70,8 @@ class Capability(IntFlag):
     """TICKET, with which a second session gets the authority of the main one."""
     TOKEN_REFRESH = 0x8000000
     """TOKEN_NEEDED and NEW_TOKEN, with which an open session gets a new JWT."""
+    JOB_CONTROL = 0x10000000
+    """Policies of queues; priorities, groups, unique keys and records of jobs; delays in milliseconds."""
 
 
 CODED_STATUS: Final = 1

@@ -50,6 +50,24 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		if x, ok := v["key_lifetime"]; ok {
 			o.KeyLifetime = scan[time.Duration](p, x) * time.Millisecond
 		}
+		if x, ok := v["priority"]; ok {
+			o.Priority = scan[int32](p, x)
+		}
+		if x, ok := v["group"]; ok {
+			o.Group = parseAs[string](p, x)
+		}
+		if x, ok := v["unique"]; ok {
+			o.Unique = parseAs[string](p, x)
+		}
+		if x, ok := v["replace"]; ok {
+			o.Replace = scan[bool](p, x)
+		}
+		if x, ok := v["keep_finished"]; ok {
+			o.KeepFinished = pointer(scan[time.Duration](p, x) * time.Millisecond)
+		}
+		if x, ok := v["run_at"]; ok {
+			o.RunAt = time.UnixMilli(scan[int64](p, x))
+		}
 		if p.err != nil {
 			return nil, p.err
 		}
@@ -57,6 +75,57 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		var out any
 		out = fmt.Sprint(r)
 		return out, err
+	case "queue.submit":
+		argRoute := parseAs[string](p, v["route"])
+		argBody := []byte(parseAs[string](p, v["body"]))
+		o := &fitz.QueueSubmitOptions{}
+		if x, ok := v["delay"]; ok {
+			o.Delay = scan[time.Duration](p, x) * time.Millisecond
+		}
+		if x, ok := v["headers"]; ok {
+			o.Headers = parseMap(p, x)
+		}
+		if x, ok := v["max_attempts"]; ok {
+			o.MaxAttempts = scan[uint32](p, x)
+		}
+		if x, ok := v["expires_after"]; ok {
+			o.ExpiresAfter = scan[time.Duration](p, x) * time.Millisecond
+		}
+		if x, ok := v["key"]; ok {
+			o.Key = parseAs[string](p, x)
+		}
+		if x, ok := v["sequence"]; ok {
+			o.Sequence = scan[uint64](p, x)
+		}
+		if x, ok := v["buffered"]; ok {
+			o.Buffered = scan[bool](p, x)
+		}
+		if x, ok := v["key_lifetime"]; ok {
+			o.KeyLifetime = scan[time.Duration](p, x) * time.Millisecond
+		}
+		if x, ok := v["priority"]; ok {
+			o.Priority = scan[int32](p, x)
+		}
+		if x, ok := v["group"]; ok {
+			o.Group = parseAs[string](p, x)
+		}
+		if x, ok := v["unique"]; ok {
+			o.Unique = parseAs[string](p, x)
+		}
+		if x, ok := v["replace"]; ok {
+			o.Replace = scan[bool](p, x)
+		}
+		if x, ok := v["keep_finished"]; ok {
+			o.KeepFinished = pointer(scan[time.Duration](p, x) * time.Millisecond)
+		}
+		if x, ok := v["run_at"]; ok {
+			o.RunAt = time.UnixMilli(scan[int64](p, x))
+		}
+		if p.err != nil {
+			return nil, p.err
+		}
+		r, err := c.Queue().Submit(ctx, argRoute, argBody, o)
+		return _showQueueSubmission(r), err
 	case "queue.send_many":
 		argRoute := parseAs[string](p, v["route"])
 		argEntries := convert(parseAs[[]any](p, v["entries"]), func(one any) fitz.QueueEntry { return _parseQueueEntry(p, one) })
@@ -78,6 +147,27 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		}
 		r, err := c.Queue().SendMany(ctx, argRoute, argEntries, o)
 		return _showQueueReceipt(r), err
+	case "queue.submit_many":
+		argRoute := parseAs[string](p, v["route"])
+		argEntries := convert(parseAs[[]any](p, v["entries"]), func(one any) fitz.QueueEntry { return _parseQueueEntry(p, one) })
+		o := &fitz.QueueSubmitManyOptions{}
+		if x, ok := v["key"]; ok {
+			o.Key = parseAs[string](p, x)
+		}
+		if x, ok := v["sequence"]; ok {
+			o.Sequence = scan[uint64](p, x)
+		}
+		if x, ok := v["buffered"]; ok {
+			o.Buffered = scan[bool](p, x)
+		}
+		if x, ok := v["key_lifetime"]; ok {
+			o.KeyLifetime = scan[time.Duration](p, x) * time.Millisecond
+		}
+		if p.err != nil {
+			return nil, p.err
+		}
+		r, err := c.Queue().SubmitMany(ctx, argRoute, argEntries, o)
+		return _showQueueBatchSubmission(r), err
 	case "queue.peek":
 		argRoute := parseAs[string](p, v["route"])
 		o := &fitz.PeekOptions{}
@@ -96,6 +186,9 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		argRoute := parseAs[string](p, v["route"])
 		argMessageID := scan[uint64](p, v["message_id"])
 		o := &fitz.QueueCancelOptions{}
+		if x, ok := v["force"]; ok {
+			o.Force = scan[bool](p, x)
+		}
 		if p.err != nil {
 			return nil, p.err
 		}
@@ -119,6 +212,87 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		}
 		r, err := c.Queue().KeyLimits(ctx, argRoute, o)
 		return _showQueueKeyLimits(r), err
+	case "queue.configure":
+		argRoute := parseAs[string](p, v["route"])
+		o := &fitz.QueueConfigureOptions{}
+		if x, ok := v["paused"]; ok {
+			o.Paused = pointer(scan[bool](p, x))
+		}
+		if x, ok := v["concurrency"]; ok {
+			o.Concurrency = pointer(scan[uint32](p, x))
+		}
+		if x, ok := v["rate"]; ok {
+			o.Rate = pointer(scan[uint32](p, x))
+		}
+		if x, ok := v["rate_period"]; ok {
+			o.RatePeriod = pointer(scan[time.Duration](p, x) * time.Millisecond)
+		}
+		if x, ok := v["burst"]; ok {
+			o.Burst = pointer(scan[uint32](p, x))
+		}
+		if x, ok := v["group_concurrency"]; ok {
+			o.GroupConcurrency = pointer(scan[uint32](p, x))
+		}
+		if x, ok := v["max_attempts"]; ok {
+			o.MaxAttempts = pointer(scan[uint32](p, x))
+		}
+		if x, ok := v["first_backoff"]; ok {
+			o.FirstBackoff = pointer(scan[time.Duration](p, x) * time.Millisecond)
+		}
+		if x, ok := v["longest_backoff"]; ok {
+			o.LongestBackoff = pointer(scan[time.Duration](p, x) * time.Millisecond)
+		}
+		if x, ok := v["keep_finished"]; ok {
+			o.KeepFinished = pointer(scan[time.Duration](p, x) * time.Millisecond)
+		}
+		if x, ok := v["keep_dead"]; ok {
+			o.KeepDead = pointer(scan[time.Duration](p, x) * time.Millisecond)
+		}
+		if p.err != nil {
+			return nil, p.err
+		}
+		return nil, c.Queue().Configure(ctx, argRoute, o)
+	case "queue.info":
+		argRoute := parseAs[string](p, v["route"])
+		o := &fitz.QueueInfoOptions{}
+		if p.err != nil {
+			return nil, p.err
+		}
+		r, err := c.Queue().Info(ctx, argRoute, o)
+		return _showQueueInfo(r), err
+	case "queue.purge":
+		argRoute := parseAs[string](p, v["route"])
+		o := &fitz.QueuePurgeOptions{}
+		if p.err != nil {
+			return nil, p.err
+		}
+		r, err := c.Queue().Purge(ctx, argRoute, o)
+		var out any
+		out = fmt.Sprint(r)
+		return out, err
+	case "queue.get":
+		argRoute := parseAs[string](p, v["route"])
+		argMessageID := scan[uint64](p, v["message_id"])
+		o := &fitz.QueueGetOptions{}
+		if p.err != nil {
+			return nil, p.err
+		}
+		r, err := c.Queue().Get(ctx, argRoute, argMessageID, o)
+		var out any
+		out = _showQueueJobRecord(r)
+		return out, err
+	case "queue.wait":
+		argRoute := parseAs[string](p, v["route"])
+		argMessageID := scan[uint64](p, v["message_id"])
+		argWait := scan[time.Duration](p, v["wait"]) * time.Millisecond
+		o := &fitz.QueueWaitOptions{}
+		if p.err != nil {
+			return nil, p.err
+		}
+		r, err := c.Queue().Wait(ctx, argRoute, argMessageID, argWait, o)
+		var out any
+		out = _showQueueJobRecord(r)
+		return out, err
 	case "stream.delete":
 		argRoute := parseAs[string](p, v["route"])
 		o := &fitz.StreamDeleteOptions{}
@@ -178,6 +352,27 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		if x, ok := v["single"]; ok {
 			o.Single = scan[bool](p, x)
 		}
+		if x, ok := v["max_attempts"]; ok {
+			o.MaxAttempts = scan[uint32](p, x)
+		}
+		if x, ok := v["expires_after"]; ok {
+			o.ExpiresAfter = scan[time.Duration](p, x) * time.Millisecond
+		}
+		if x, ok := v["priority"]; ok {
+			o.Priority = scan[int32](p, x)
+		}
+		if x, ok := v["group"]; ok {
+			o.Group = parseAs[string](p, x)
+		}
+		if x, ok := v["unique"]; ok {
+			o.Unique = parseAs[string](p, x)
+		}
+		if x, ok := v["replace"]; ok {
+			o.Replace = scan[bool](p, x)
+		}
+		if x, ok := v["keep_finished"]; ok {
+			o.KeepFinished = pointer(scan[time.Duration](p, x) * time.Millisecond)
+		}
 		if p.err != nil {
 			return nil, p.err
 		}
@@ -200,6 +395,21 @@ var Subscriptions = map[string]Subscribe{}
 // SetJobOptions sets those fields of the set job_options that v has.
 func SetJobOptions(entry *fitz.QueueEntry, v map[string]any) error {
 	p := &parser{}
+	if x, ok := v["priority"]; ok {
+		entry.Priority = scan[int32](p, x)
+	}
+	if x, ok := v["group"]; ok {
+		entry.Group = parseAs[string](p, x)
+	}
+	if x, ok := v["unique"]; ok {
+		entry.Unique = parseAs[string](p, x)
+	}
+	if x, ok := v["replace"]; ok {
+		entry.Replace = scan[bool](p, x)
+	}
+	if x, ok := v["keep_finished"]; ok {
+		entry.KeepFinished = pointer(scan[time.Duration](p, x) * time.Millisecond)
+	}
 	return p.err
 }
 
@@ -215,6 +425,13 @@ func _showLeaseInfo(r fitz.LeaseInfo) any {
 		out["ttl_remaining"] = fmt.Sprint(r.TTLRemaining.Milliseconds())
 	}
 	out["pending_waiters"] = fmt.Sprint(r.PendingWaiters)
+	return out
+}
+
+func _showQueueSubmission(r fitz.QueueSubmission) any {
+	out := map[string]any{}
+	out["message_id"] = fmt.Sprint(r.MessageID)
+	out["duplicate"] = fmt.Sprint(r.Duplicate)
 	return out
 }
 
@@ -242,6 +459,39 @@ func _parseQueueEntry(p *parser, x any) (out fitz.QueueEntry) {
 	if x, ok := v["expires_after"]; ok {
 		out.ExpiresAfter = scan[time.Duration](p, x) * time.Millisecond
 	}
+	if x, ok := v["priority"]; ok {
+		out.Priority = scan[int32](p, x)
+	}
+	if x, ok := v["group"]; ok {
+		out.Group = parseAs[string](p, x)
+	}
+	if x, ok := v["unique"]; ok {
+		out.Unique = parseAs[string](p, x)
+	}
+	if x, ok := v["replace"]; ok {
+		out.Replace = scan[bool](p, x)
+	}
+	if x, ok := v["keep_finished"]; ok {
+		out.KeepFinished = pointer(scan[time.Duration](p, x) * time.Millisecond)
+	}
+	if x, ok := v["run_at"]; ok {
+		out.RunAt = time.UnixMilli(scan[int64](p, x))
+	}
+	return out
+}
+
+func _showQueueDuplicate(r fitz.QueueDuplicate) any {
+	out := map[string]any{}
+	out["entry"] = fmt.Sprint(r.Entry)
+	out["message_id"] = fmt.Sprint(r.MessageID)
+	return out
+}
+
+func _showQueueBatchSubmission(r fitz.QueueBatchSubmission) any {
+	out := map[string]any{}
+	out["first_id"] = fmt.Sprint(r.FirstID)
+	out["duplicate"] = fmt.Sprint(r.Duplicate)
+	out["duplicates"] = convert(r.Duplicates, func(one fitz.QueueDuplicate) any { return _showQueueDuplicate(one) })
 	return out
 }
 
@@ -266,6 +516,79 @@ func _showQueueKeyLimits(r fitz.QueueKeyLimits) any {
 	out := map[string]any{}
 	out["window"] = fmt.Sprint(r.Window.Milliseconds())
 	out["longest_lifetime"] = fmt.Sprint(r.LongestLifetime.Milliseconds())
+	return out
+}
+
+func _showQueuePolicy(r fitz.QueuePolicy) any {
+	out := map[string]any{}
+	out["paused"] = fmt.Sprint(r.Paused)
+	out["concurrency"] = fmt.Sprint(r.Concurrency)
+	out["rate"] = fmt.Sprint(r.Rate)
+	out["rate_period"] = fmt.Sprint(r.RatePeriod.Milliseconds())
+	out["burst"] = fmt.Sprint(r.Burst)
+	out["group_concurrency"] = fmt.Sprint(r.GroupConcurrency)
+	out["max_attempts"] = fmt.Sprint(r.MaxAttempts)
+	out["first_backoff"] = fmt.Sprint(r.FirstBackoff.Milliseconds())
+	out["longest_backoff"] = fmt.Sprint(r.LongestBackoff.Milliseconds())
+	out["keep_finished"] = fmt.Sprint(r.KeepFinished.Milliseconds())
+	out["keep_dead"] = fmt.Sprint(r.KeepDead.Milliseconds())
+	return out
+}
+
+func _showQueueInfo(r fitz.QueueInfo) any {
+	out := map[string]any{}
+	out["ready"] = fmt.Sprint(r.Ready)
+	out["delayed"] = fmt.Sprint(r.Delayed)
+	out["blocked"] = fmt.Sprint(r.Blocked)
+	out["running"] = fmt.Sprint(r.Running)
+	out["dead"] = fmt.Sprint(r.Dead)
+	out["groups"] = fmt.Sprint(r.Groups)
+	out["gate"] = string(r.Gate)
+	out["policy"] = _showQueuePolicy(r.Policy)
+	out["held_group"] = nil
+	if r.HeldGroup != nil {
+		out["held_group"] = (*r.HeldGroup)
+	}
+	out["held_by"] = nil
+	if r.HeldBy != nil {
+		out["held_by"] = fmt.Sprint((*r.HeldBy))
+	}
+	out["held_for"] = nil
+	if r.HeldFor != nil {
+		out["held_for"] = fmt.Sprint((*r.HeldFor).Milliseconds())
+	}
+	return out
+}
+
+func _showQueueJobRecord(r fitz.QueueJobRecord) any {
+	out := map[string]any{}
+	out["id"] = fmt.Sprint(r.ID)
+	out["state"] = string(r.State)
+	out["attempts"] = fmt.Sprint(r.Attempts)
+	out["max_attempts"] = fmt.Sprint(r.MaxAttempts)
+	out["priority"] = fmt.Sprint(r.Priority)
+	out["group"] = r.Group
+	out["unique"] = r.Unique
+	out["last_error"] = r.LastError
+	out["progress"] = r.Progress
+	out["result"] = string(r.Result)
+	out["result_dropped"] = fmt.Sprint(r.ResultDropped)
+	out["sent_at"] = nil
+	if !r.SentAt.IsZero() {
+		out["sent_at"] = fmt.Sprint(r.SentAt.UnixMilli())
+	}
+	out["ready_at"] = nil
+	if !r.ReadyAt.IsZero() {
+		out["ready_at"] = fmt.Sprint(r.ReadyAt.UnixMilli())
+	}
+	out["expires_at"] = nil
+	if !r.ExpiresAt.IsZero() {
+		out["expires_at"] = fmt.Sprint(r.ExpiresAt.UnixMilli())
+	}
+	out["finished_at"] = nil
+	if !r.FinishedAt.IsZero() {
+		out["finished_at"] = fmt.Sprint(r.FinishedAt.UnixMilli())
+	}
 	return out
 }
 
@@ -322,6 +645,16 @@ func _showScheduleInfo(r fitz.ScheduleInfo) any {
 	out["missed"] = nil
 	if r.Missed != "" {
 		out["missed"] = string(r.Missed)
+	}
+	out["max_attempts"] = fmt.Sprint(r.MaxAttempts)
+	out["expires_after"] = fmt.Sprint(r.ExpiresAfter.Milliseconds())
+	out["priority"] = fmt.Sprint(r.Priority)
+	out["group"] = r.Group
+	out["unique"] = r.Unique
+	out["replace"] = fmt.Sprint(r.Replace)
+	out["keep_finished"] = nil
+	if r.KeepFinished != nil {
+		out["keep_finished"] = fmt.Sprint((*r.KeepFinished).Milliseconds())
 	}
 	return out
 }
