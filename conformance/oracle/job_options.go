@@ -6,38 +6,46 @@ import (
 	"strings"
 )
 
-// jobOptions returns one example of the field set job_options, or none while the set is empty. Generated methods get those
-// fields like any other. The example is for the outbox, commits and large batches, which SDKs implement by hand.
+// jobOptions returns one example of the field sets job_options and job_times, or none while they are empty. Generated methods
+// get those fields like any other. The example is for the outbox, commits and large batches, which SDKs implement by hand.
 func (s *Spec) jobOptions() []any {
 	batch := s.byName["queue.enqueue_batch"]
 	if batch == nil {
 		return nil
 	}
 	entry := batch.layout.find("entries").elem.part
-	set := &layout{fields: slices.DeleteFunc(entry.values(), func(f *field) bool { return f.set != "job_options" })}
+	set := entry.only(func(f *field) bool { return f.set == "job_options" || f.set == "job_times" || f.fraction != nil })
 	if len(set.fields) == 0 {
 		return nil
 	}
 	example := func(v Value) map[string]any {
 		return map[string]any{"options": publicFields(set, v, asArgument), "sent": plain(matcher(set, v))}
 	}
-	full := (&maker{s: s}).distinct(set, batch.domain, 0)
+	// The times exclude or limit each other, so they are only tried alone.
+	options := set.only(func(f *field) bool { return f.set == "job_options" })
+	samples, full := (&maker{s: s}).distinct(set, batch.domain, 0), (&maker{s: s}).distinct(options, batch.domain, 0)
+	alone := func(f *field, value any) Value {
+		if f.name == "replace" { // it needs a unique key
+			return Value{f.name: value, "unique": full["unique"]}
+		}
+		return Value{f.name: value}
+	}
 	cases := []any{example(full), example(Value{})}
-	for _, v := range edgeVariants(set, full) {
+	for _, v := range edgeVariants(options, full) {
 		cases = append(cases, example(v))
 	}
 	var invalid, needs []any
 	for _, f := range set.fields {
-		for _, value := range f.settings(full[f.name]) {
-			cases = append(cases, example(Value{f.name: value}))
+		for _, value := range f.settings(samples[f.name]) {
+			cases = append(cases, example(alone(f, value)))
 		}
 		if f.needs != "" && !slices.Contains(requiredCapabilities, f.needs) {
 			needs = append(needs, map[string]any{
-				"name": f.name, "capability": f.needs, "options": publicFields(set, Value{f.name: full[f.name]}, asArgument),
+				"name": f.name, "capability": f.needs, "options": publicFields(set, alone(f, samples[f.name]), asArgument),
 			})
 		}
 	}
-	for _, v := range invalidVariants(set, full, batch.domain) {
+	for _, v := range invalidVariants(options, full, batch.domain) {
 		invalid = append(invalid, publicFields(set, v, asArgument))
 	}
 
@@ -50,6 +58,11 @@ func (s *Spec) jobOptions() []any {
 		"batches": []any{jobs.many(entries, (record-otherFields)/entries-entry.smallest()), jobs.many(entries, 3*record/entries)},
 		"commit":  jobs.many(parts, 3*record/parts), "outbox": jobs.many(entries/2, 3*record/entries),
 	}}
+}
+
+// only returns a layout of the values that match.
+func (l *layout) only(match func(*field) bool) *layout {
+	return &layout{fields: slices.DeleteFunc(l.values(), func(f *field) bool { return !match(f) })}
 }
 
 // jobMaker makes lists of jobs from one example with all options and one with none.

@@ -471,6 +471,14 @@ func (l *loader) field(n node, d *domain, before *layout) *field {
 	}
 	l.ranges(f, n)
 	l.presence(f, n.get("presence"), before)
+	if of := n.get("fraction_of"); of.has() {
+		whole := before.find(of.str())
+		if whole == nil {
+			of.fail("no earlier field %q", of.str())
+			return f
+		}
+		whole.fraction, f.isFraction = f, true
+	}
 	return f
 }
 

@@ -3,8 +3,10 @@ package oracle
 import (
 	"cmp"
 	"maps"
+	"math"
 	"slices"
 	"strings"
+	"time"
 )
 
 // method is an operation whose method is generated in every SDK.
@@ -13,6 +15,8 @@ type method struct {
 	request, reply *message
 	errors         []string
 	needs          string
+	resultNeeds    string   // the capability that this method needs for its result, although its operation does not
+	omits          []string // reply fields that its result lacks
 	takes          *layout // the struct that stands for the whole request; may be nil
 	returns        string
 	paged          paging
@@ -50,6 +54,7 @@ func methodOf(name string, keys, op node, request, reply *message) method {
 	return method{
 		name: d.name + "." + name, request: request, reply: reply,
 		errors: op.get("errors").texts(), needs: op.get("needs").str(), parks: op.get("parks").yes(),
+		resultNeeds: keys.get("needs").str(), omits: keys.get("omits").texts(),
 		takes: d.structs[keys.get("takes").str()], returns: keys.get("returns").str(),
 		paged: paging{paged("by"), paged("size"), paged("items"), paged("next"), paged("more")},
 	}
@@ -185,7 +190,22 @@ func (m method) result(replies []Value) any {
 	case len(l.values()) == 0:
 		return absent
 	}
-	return publicFields(l, replies[0], asResult)
+	return m.resultFields(replies[0])
+}
+
+// resultFields returns the matcher of a result type. A method that needs a field's capability shows its absence as zero.
+func (m method) resultFields(reply Value) map[string]any {
+	l := m.reply.layout
+	for _, f := range l.values() {
+		if reply[f.name] == nil && m.resultNeeds != "" && f.needs == m.resultNeeds && f.zeroMeansAbsent() {
+			reply = with(reply, f.name, f.shownZero())
+		}
+	}
+	fields := publicFields(l, reply, asResult)
+	for _, name := range m.omits {
+		fields[name] = absent
+	}
+	return fields
 }
 
 // missingCapability returns a pattern of the capabilities that a request needs and the oldest supported broker lacks.
@@ -197,7 +217,7 @@ func (m method) missingCapability(request Value) string {
 
 // capabilities returns what a request needs for its operation, its options and the later fields of its items.
 func (m method) capabilities(request Value) []string {
-	needs := []string{m.needs}
+	needs := []string{m.needs, m.resultNeeds}
 	request = withCarriers(m.request.layout, request)
 	for _, f := range m.request.layout.fields {
 		if request[f.name] != nil {
@@ -240,8 +260,8 @@ func (k *maker) distinctValue(f *field, d *domain, index int) any {
 		return []any{k.distinctValue(f.elem, d, 0), k.distinctValue(f.elem, d, 1)}
 	case f.enum != nil:
 		return f.enum.values[len(f.enum.values)-1]
-	case f.format == "unix_ms":
-		return uint64(1_893_456_000_123 + index)
+	case f.format == "unix_ms": // past for the real and the virtual clock, so that an outbox accepts it as run_at
+		return uint64(1_693_456_000_123 + index)
 	}
 	return k.sample(f, index, d)
 }
@@ -287,6 +307,9 @@ func bareValue(f *field, full any, empty lists) any {
 // invalidVariants returns copies of a value that a method must reject, each with one invalid field at some depth.
 func invalidVariants(l *layout, good Value, d *domain) (out []Value) {
 	for _, f := range l.values() {
+		if f.isFraction {
+			continue
+		}
 		for _, bad := range invalidValues(f, good[f.name], d) {
 			out = append(out, with(good, f.name, bad))
 		}
@@ -324,19 +347,27 @@ func invalidValues(f *field, good any, d *domain) (out []any) {
 		return out
 	}
 	unit := unitMs[f.unit]
-	if unit > 1 {
+	if unit > 1 && f.fraction == nil {
 		out = append(out, milliseconds((f.min+1)*unit-1))
 	}
 	if unit > 0 && f.width < widths["u64"] {
 		out = append(out, 1<<(8*f.width)+f.min) // a valid time if it is cut to the width of the field
 	}
-	if f.ranged && f.max < 1<<(8*min(f.width, widths["u32"]))-1 { // one more fits the type of the argument
+	if f.ranged && f.max < f.largestArgument() {
 		out = append(out, f.max+1)
 	}
 	if below := max(f.min, 1) - 1; f.rejectsZero() && (below > 0 || f.sendsZero()) {
 		out = append(out, below)
 	}
 	return out
+}
+
+// largestArgument returns a value that the field's argument can hold in every language.
+func (f *field) largestArgument() uint64 {
+	if unit := unitMs[f.unit]; unit > 0 && f.width == widths["u64"] {
+		return uint64(time.Duration(math.MaxInt64).Milliseconds()) / unit
+	}
+	return 1<<(8*min(f.width, widths["u32"])) - 1
 }
 
 // with returns a copy of a value with one field replaced.

@@ -103,7 +103,10 @@ const (
 func publicFields(l *layout, v Value, as use) map[string]any {
 	out := map[string]any{}
 	for _, f := range l.values() {
-		name, value := f.name, v[f.name]
+		if f.isFraction {
+			continue
+		}
+		name, value := f.name, f.withFraction(v)
 		leftOut := slices.Contains(l.shown.optional, name) && fmt.Sprint(value) == fmt.Sprint(f.zero())
 		if slices.Contains(l.shown.asBool, name) {
 			name, value, f = f.enum.names[1], value != uint64(0), &field{kind: boolKind}
@@ -112,15 +115,30 @@ func publicFields(l *layout, v Value, as use) map[string]any {
 		case as == asArgument && (value == nil || leftOut):
 		case value != nil:
 			out[name] = public(f, value, as)
-		case l.isStruct && f.zeroMeansAbsent() && f.isInteger():
-			out[name] = "0"
 		case l.isStruct && f.zeroMeansAbsent():
-			out[name] = public(f, f.zero(), as)
+			out[name] = public(f, f.shownZero(), as)
 		default:
 			out[name] = absent
 		}
 	}
 	return out
+}
+
+// withFraction returns the value of a field, to which that of its fraction is added.
+func (f *field) withFraction(v Value) any {
+	if f.fraction == nil || v[f.fraction.name] == nil {
+		return v[f.name]
+	}
+	seconds, _ := v[f.name].(uint64)
+	return milliseconds(seconds*unitMs[f.unit] + v[f.fraction.name].(uint64))
+}
+
+// shownZero returns the value that stands for an absent field, even if it is invalid on the wire.
+func (f *field) shownZero() any {
+	if f.isInteger() {
+		return uint64(0)
+	}
+	return f.zero()
 }
 
 // public returns one value as the driver protocol has it.

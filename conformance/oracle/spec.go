@@ -201,6 +201,8 @@ type field struct {
 	registration bool   // it is the ID of a registration
 	nullable     bool   // absent differs from false, zero and empty
 	set          string // the field set that it came from
+	fraction     *field // holds the milliseconds of this duration in seconds; may be nil
+	isFraction   bool   // callers give it as part of another field
 	extends      *field // of a carrier: the list whose later fields it has
 	clamps       bool
 	cuts         bool

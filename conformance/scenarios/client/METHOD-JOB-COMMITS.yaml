@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 id: METHOD-JOB-COMMITS
-title: a commit sends, validates and makes room for every field of job_options
+title: a commit sends, validates and makes room for every field of job_options and job_times
 proves: [X-20, T-44]
 only_with: job_options
 transports: [tcp]

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 id: METHOD-JOB-OUTBOX
-title: an outbox sends, validates and makes room for every field of job_options
+title: an outbox sends, validates and makes room for every field of job_options and job_times
 proves: [X-26, X-27]
 only_with: job_options
 transports: [tcp]

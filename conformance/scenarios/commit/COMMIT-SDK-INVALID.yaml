@@ -21,7 +21,7 @@ steps:
         - {kind: put, route: "kv://$REALM/a/*", key: "0a"}
         - {kind: append, route: $K}
         - {kind: send, route: $S}
-        - {kind: send, route: $Q, delay_ms: 1500}
+        - {kind: send, route: $Q, options: {priority: "101"}}
       var: part
       steps:
         - do: commit.apply

@@ -26,7 +26,7 @@ steps:
   - {do: outbox.wait, of: drops, args: {number: 0, level: accepted}, err: request.overload}
   - {do: outbox.open, on: c1, as: blocks, args: {route: $Q, level: accepted, max_messages: 1}}
   - {do: outbox.put, of: blocks, args: {bytes: "04"}}
-  - {do: outbox.put, of: blocks, args: {delay_ms: 1500}, err: config.invalid}
+  - {do: outbox.put, of: blocks, args: {options: {priority: "101"}}, err: config.invalid}
   - {start: outbox.put, of: blocks, call: blocked, args: {bytes: "05", delay_ms: 60000}}
   - settle: all
   - pending: blocked

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 id: QUEUE-SDK-PLAIN
-title: messages are sent, received, extended and completed by hand, in whole seconds
+title: messages are sent, received, extended and completed by hand, with reservations in whole seconds
 proves: [Q-30]
 refuses: [Q-30]
 codes: [QUEUE_INFLIGHT_EXPIRED]
@@ -25,7 +25,6 @@ steps:
   - mark: invalid
   - {do: queue.extend, args: {message: $b, reservation_ms: 1500}, err: config.invalid}
   - {do: queue.extend, args: {message: $b, reservation_ms: 0}, err: config.invalid}
-  - {do: queue.send, on: c1, args: {route: $R, delay_ms: 1}, err: config.invalid}
   - {do: queue.send, on: c1, args: {route: "queue://$REALM/a/*"}, err: config.invalid}
   - {do: queue.receive, on: c1, args: {selector: $R, wait_ms: 30500}, err: config.invalid}
   - {do: queue.receive, on: c1, args: {selector: $R, reservation_ms: 500}, err: config.invalid}
