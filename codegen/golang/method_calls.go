@@ -62,10 +62,10 @@ func (g *lines) jobOptions() {
 		if t.Record == nil || t.Record != g.Part("queue", "entry") {
 			continue
 		}
-		g.P("\n// SetJobOptions sets those fields of the set job_options that v has.")
+		g.P("\n// SetJobOptions sets those options of an entry that v has.")
 		g.P("func SetJobOptions(entry *%s, v map[string]any) error {", g.public(t))
 		g.P("p := &parser{}")
-		g.parseFields(slices.DeleteFunc(slices.Clone(t.Fields), func(v *descriptor.Value) bool { return v.Set != "job_options" }), "entry")
+		g.parseFields(slices.DeleteFunc(slices.Clone(t.Fields), func(v *descriptor.Value) bool { return !v.Omittable }), "entry")
 		g.P("return p.err\n}")
 	}
 }

@@ -161,8 +161,24 @@ func (g *lines) encodeField(v *descriptor.Value, x, record, encoder string) {
 	if g.isPointer(v) {
 		x = "*" + x
 	}
-	g.P("%s.%s, %[1]s.Has%[2]s = %s, true", record, name, g.encode(v, x, encoder))
+	if v.Fraction != nil {
+		g.splitDuration(v, x, record, encoder)
+	} else {
+		g.P("%s.%s, %[1]s.Has%[2]s = %s, true", record, name, g.encode(v, x, encoder))
+	}
 	g.P("}")
+}
+
+// splitDuration writes the statements that set the seconds and the fraction of a duration. A zero part is absent.
+func (g *lines) splitDuration(v *descriptor.Value, x, record, encoder string) {
+	seconds, fraction := g.fieldName(v.Field), g.fieldName(v.Fraction)
+	most := "^" + g.wireType(v.Field) + "(0)"
+	if v.Max != nil {
+		most = g.limit(v.Max)
+	}
+	g.P("%s.%s, %[1]s.%[3]s = encodeSplit[%s, %s](%s, %q, %s, %s)",
+		record, seconds, fraction, g.wireType(v.Field), g.wireType(v.Fraction), encoder, v.Name, x, most)
+	g.P("%s.Has%s, %[1]s.Has%[3]s = %[1]s.%[2]s != 0, %[1]s.%[3]s != 0", record, seconds, fraction)
 }
 
 // encode returns the expression that checks the public value x and converts it to its wire form.

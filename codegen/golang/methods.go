@@ -200,6 +200,9 @@ func (g *lines) request(m *descriptor.Method) {
 	op := g.use(sdkNamesPath, g.operationName(m.Operation)+"Operation")
 	if m.Other {
 		op = fmt.Sprintf("%s.Named(%q)", op, m.Text())
+		if m.Method.Needs != "" {
+			op += ".Needing(" + g.use(wirePath, "Cap"+g.exported(m.Method.Needs)) + ")"
+		}
 	} else {
 		op = "&" + op
 	}

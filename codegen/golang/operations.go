@@ -108,17 +108,24 @@ func (g sdkGen) needs(op *descriptor.Operation) jen.Code {
 	request := jen.Id("m").Assert(jen.Op("*").Add(wireType(g.typeName(op.Request))))
 	return jen.Func().Params(jen.Id("m").Id("Message")).Params(jen.Id("needs").Add(wireType("Capabilities"))).
 		BlockFunc(func(b *jen.Group) {
+			perItem := map[*descriptor.Field][]jen.Code{}
 			for _, need := range op.RequestNeeds() {
 				add := jen.Id("needs").Op("|=").Add(wireType("Cap" + g.exported(need.Capability)))
 				switch {
 				case need.List != nil:
-					list := request.Clone().Dot(g.fieldName(need.List))
-					add = jen.For(jen.Id("i").Op(":=").Range().Add(list)).Block(
-						jen.If(jen.Id("item").Op(":=").Op("&").Add(list).Index(jen.Id("i")), g.itemNeeds(need)).Block(add))
+					perItem[need.List] = append(perItem[need.List], jen.If(g.itemNeeds(need)).Block(add))
 				case need.Field != nil:
-					add = jen.If(request.Clone().Dot("Has" + g.fieldName(need.Field))).Block(add)
+					b.If(request.Clone().Dot("Has" + g.fieldName(need.Field))).Block(add)
+				default:
+					b.Add(add)
 				}
-				b.Add(add)
+			}
+			for _, f := range op.Request.Fields {
+				if checks := perItem[f]; checks != nil {
+					list := request.Clone().Dot(g.fieldName(f))
+					item := jen.Id("item").Op(":=").Op("&").Add(list).Index(jen.Id("i"))
+					b.For(jen.Id("i").Op(":=").Range().Add(list)).Block(append([]jen.Code{item}, checks...)...)
+				}
 			}
 			b.Return(jen.Id("needs"))
 		})

@@ -199,7 +199,7 @@ func additions(r *descriptor.Record) []*descriptor.Field {
 // restrict writes the function that removes additions from an encoded value.
 func (g printer) restrict() {
 	g.f.Add(doc("RestrictTo returns a value that the broker sends without the later fields whose capability the session has not " +
-		"asked for. Any other value, such as a refusal, is returned as it is."))
+		"asked for. A value without such a field, a refusal for example, is returned as it is, without allocating."))
 	g.f.Func().Id("RestrictTo").Params(jen.Id("wanted").Id("Capabilities"), jen.Id("t").Id("MessageType"), jen.Id("value").Index().Byte(),
 		jen.Id("limits").Op("*").Qual(boundsPath, "Limits")).Index().Byte().BlockFunc(func(b *jen.Group) {
 		for r := range g.All() {
@@ -213,16 +213,22 @@ func (g printer) restrict() {
 
 func (g printer) restrictRecord(b *jen.Group, r *descriptor.Record) {
 	var needs []string
-	for _, f := range additions(r) {
+	carries := jen.Null()
+	for i, f := range additions(r) {
 		needs = append(needs, f.Needs)
+		if i > 0 {
+			carries.Op("||")
+		}
+		carries.Add(g.hasAddition(f))
 	}
 	lacks := func(names ...string) *jen.Statement {
 		return jen.Op("!").Id("wanted").Dot("Has").Call(g.capabilitySet(names))
 	}
 	within := map[bool]string{true: "Within"}[r.Adjustable]
 	b.If(jen.Id("t").Op("==").Id(g.typeNumber(r)).Op("&&").Add(lacks(needs...))).Block(
-		jen.Var().Id("m").Id(g.typeName(r)),
-		jen.If(jen.Id("m").Dot("DecodeValue"+within).Call(limitsArg(r, jen.Id("value"))...).Op("==").Nil()).BlockFunc(func(b *jen.Group) {
+		jen.Var().Id("v").Id(g.typeName(r)+"View"),
+		jen.If(jen.Id("v").Dot("DecodeValue"+within).Call(limitsArg(r, jen.Id("value"))...).Op("==").Nil().Op("&&").Parens(carries)).BlockFunc(func(b *jen.Group) {
+			b.Id("m").Op(":=").Id("v").Dot("Owned").Call()
 			for _, f := range additions(r) {
 				b.If(lacks(f.Needs)).Block(g.unset(f))
 			}
@@ -230,6 +236,14 @@ func (g printer) restrictRecord(b *jen.Group, r *descriptor.Record) {
 				Comment("it was just decoded")
 			b.Return(jen.Id("restricted"))
 		}))
+}
+
+// hasAddition is the condition that the view v has an addition.
+func (g printer) hasAddition(f *descriptor.Field) jen.Code {
+	if f.Extends == nil {
+		return jen.Id("v").Dot("Has" + g.fieldName(f))
+	}
+	return jen.Id("v").Dot(g.fieldName(f.Extends)).Dot(g.carrierMember(f)).Dot("Present").Call()
 }
 
 // unset is the statement that makes an addition of m absent.

@@ -115,7 +115,8 @@ type QueueEntry struct {
 func (v QueueEntry) encode(e *encoder) (w wire.QueueEntry) {
 	w.Body = v.Body
 	if v.Delay != 0 {
-		w.Delay, w.HasDelay = encodeDuration[uint64](e, "delay", v.Delay, 1000), true
+		w.Delay, w.DelayFraction = encodeSplit[uint64, uint32](e, "delay", v.Delay, bounds.QueueDelaySecsMax)
+		w.HasDelay, w.HasDelayFraction = w.Delay != 0, w.DelayFraction != 0
 	}
 	if len(v.Headers) > 0 {
 		w.Headers, w.HasHeaders = encodePairs(v.Headers, func(_key, _value string) wire.QueueHeader { return wire.QueueHeader{Key: _key, Value: _value} }), true
@@ -124,7 +125,8 @@ func (v QueueEntry) encode(e *encoder) (w wire.QueueEntry) {
 		w.MaxAttempts, w.HasMaxAttempts = v.MaxAttempts, true
 	}
 	if v.ExpiresAfter != 0 {
-		w.ExpiresAfter, w.HasExpiresAfter = encodeDuration[uint64](e, "expires_after", v.ExpiresAfter, 1000), true
+		w.ExpiresAfter, w.ExpiresAfterFraction = encodeSplit[uint64, uint32](e, "expires_after", v.ExpiresAfter, bounds.QueueDelaySecsMax)
+		w.HasExpiresAfter, w.HasExpiresAfterFraction = w.ExpiresAfter != 0, w.ExpiresAfterFraction != 0
 	}
 	if v.Priority != 0 {
 		w.Priority, w.HasPriority = v.Priority, true
@@ -729,7 +731,8 @@ func (c *QueueClient) Send(ctx context.Context, route string, body []byte, o *Se
 	request.Route = route
 	request.Body = body
 	if o.Delay != 0 {
-		request.Delay, request.HasDelay = encodeDuration[uint64](&e, "delay", o.Delay, 1000), true
+		request.Delay, request.DelayFraction = encodeSplit[uint64, uint32](&e, "delay", o.Delay, bounds.QueueDelaySecsMax)
+		request.HasDelay, request.HasDelayFraction = request.Delay != 0, request.DelayFraction != 0
 	}
 	if o.Headers != nil && len(*o.Headers) > 0 {
 		request.Headers, request.HasHeaders = encodePairs(*o.Headers, func(_key, _value string) wire.QueueHeader { return wire.QueueHeader{Key: _key, Value: _value} }), true
@@ -738,7 +741,8 @@ func (c *QueueClient) Send(ctx context.Context, route string, body []byte, o *Se
 		request.MaxAttempts, request.HasMaxAttempts = o.MaxAttempts, true
 	}
 	if o.ExpiresAfter != 0 {
-		request.ExpiresAfter, request.HasExpiresAfter = encodeDuration[uint64](&e, "expires_after", o.ExpiresAfter, 1000), true
+		request.ExpiresAfter, request.ExpiresAfterFraction = encodeSplit[uint64, uint32](&e, "expires_after", o.ExpiresAfter, bounds.QueueDelaySecsMax)
+		request.HasExpiresAfter, request.HasExpiresAfterFraction = request.ExpiresAfter != 0, request.ExpiresAfterFraction != 0
 	}
 	if o.Key != "" {
 		request.Key, request.HasKey = o.Key, true
@@ -852,12 +856,13 @@ type QueueSubmitOptions struct {
 // body: The message. The limit is the client's body_max (sdk_body_max by default).
 func (c *QueueClient) Submit(ctx context.Context, route string, body []byte, o *QueueSubmitOptions) (v QueueSubmission, err error) {
 	o = cmp.Or(o, &QueueSubmitOptions{})
-	e := encoder{op: sdk.QueueEnqueueOperation.Named("queue.submit"), route: route}
+	e := encoder{op: sdk.QueueEnqueueOperation.Named("queue.submit").Needing(wire.CapJobControl), route: route}
 	var request wire.QueueEnqueueRequest
 	request.Route = route
 	request.Body = body
 	if o.Delay != 0 {
-		request.Delay, request.HasDelay = encodeDuration[uint64](&e, "delay", o.Delay, 1000), true
+		request.Delay, request.DelayFraction = encodeSplit[uint64, uint32](&e, "delay", o.Delay, bounds.QueueDelaySecsMax)
+		request.HasDelay, request.HasDelayFraction = request.Delay != 0, request.DelayFraction != 0
 	}
 	if len(o.Headers) > 0 {
 		request.Headers, request.HasHeaders = encodePairs(o.Headers, func(_key, _value string) wire.QueueHeader { return wire.QueueHeader{Key: _key, Value: _value} }), true
@@ -866,7 +871,8 @@ func (c *QueueClient) Submit(ctx context.Context, route string, body []byte, o *
 		request.MaxAttempts, request.HasMaxAttempts = o.MaxAttempts, true
 	}
 	if o.ExpiresAfter != 0 {
-		request.ExpiresAfter, request.HasExpiresAfter = encodeDuration[uint64](&e, "expires_after", o.ExpiresAfter, 1000), true
+		request.ExpiresAfter, request.ExpiresAfterFraction = encodeSplit[uint64, uint32](&e, "expires_after", o.ExpiresAfter, bounds.QueueDelaySecsMax)
+		request.HasExpiresAfter, request.HasExpiresAfterFraction = request.ExpiresAfter != 0, request.ExpiresAfterFraction != 0
 	}
 	if o.Key != "" {
 		request.Key, request.HasKey = o.Key, true
@@ -988,7 +994,7 @@ type QueueSubmitManyOptions struct {
 // entries: The messages, at least one. It holds at most 1024 items (queue_batch_max).
 func (c *QueueClient) SubmitMany(ctx context.Context, route string, entries []QueueEntry, o *QueueSubmitManyOptions) (v QueueBatchSubmission, err error) {
 	o = cmp.Or(o, &QueueSubmitManyOptions{})
-	e := encoder{op: sdk.QueueEnqueueBatchOperation.Named("queue.submit_many"), route: route}
+	e := encoder{op: sdk.QueueEnqueueBatchOperation.Named("queue.submit_many").Needing(wire.CapJobControl), route: route}
 	var request wire.QueueEnqueueBatchRequest
 	request.Route = route
 	request.Entries = sdk.Convert(entries, func(one QueueEntry) wire.QueueEntry { return QueueEntry.encode(one, &e) })

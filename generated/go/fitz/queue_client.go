@@ -13,8 +13,8 @@ import (
 )
 
 // QueueClient sends and receives messages that wait in the broker, in one queue for each route such as
-// queue://acme/jobs/mail. A message is delivered at least once. Reservations, waits and the times of Send are whole
-// seconds, and are never rounded.
+// queue://acme/jobs/mail. A message is delivered at least once. Reservations and the wait of Receive are whole
+// seconds, and are never rounded. The delay and expiry of a message are rounded up to milliseconds.
 type QueueClient struct {
 	baseService
 	consumers *consumerSet

@@ -200,11 +200,13 @@ func (k *QueueConsumer) resend(s *session, b batch, mayHaveApplied bool) {
 // batch is the outcomes of one SETTLE: at least one, all in one queue.
 type batch []*outcome
 
-// request returns the SETTLE in the form that the broker of a session understands.
+// request returns the SETTLE in the form that the broker of a session understands. One without job_control, as after a
+// failover during an upgrade, keeps no record and so gets no result.
 func (b batch) request(s *session) *wire.QueueSettleRequest {
 	m := &wire.QueueSettleRequest{Route: b[0].route, Settlements: make([]wire.QueueSettlement, len(b))}
 	for i, o := range b {
 		m.Settlements[i] = o.settlement
+		m.Settlements[i].HasResult = o.settlement.HasResult && s.has(wire.CapJobControl)
 		if o.unconfirmed && s.has(wire.CapWorkers) {
 			m.Unconfirmed, m.HasUnconfirmed = append(m.Unconfirmed, o.settlement.Token), true
 		}
@@ -212,21 +214,34 @@ func (b batch) request(s *session) *wire.QueueSettleRequest {
 	return m
 }
 
+// requestSize returns the size of the outcome's SETTLE without any outcome.
+func (o *outcome) requestSize() int { return wire.QueueSettleRequestMinSize + len(o.route) }
+
+// size returns at least what the outcome adds to its SETTLE.
+func (o *outcome) size() int {
+	const delayAndReasonLength = 8 + 4
+	size := wire.QueueSettlementMinSize + delayAndReasonLength + len(o.settlement.Reason)
+	if o.unconfirmed {
+		size += 1 + 4 + 8 // its token, and the flag and count of that list
+	}
+	if o.settlement.HasResult {
+		const element, carrier = 4 + 1 + 4, 2 + 4 // index, flag and length; the trailing flags and the count
+		size += element + carrier + len(o.settlement.Result)
+	}
+	return size
+}
+
 // batchOutcomes groups outcomes by queue into requests of at most valueMax bytes, and keeps their order in each queue.
 func batchOutcomes(outcomes []*outcome, valueMax int) (batches []batch) {
-	const delayAndReasonLength = 8 + 4
 	var sizes []int
 	filling := map[string]int{} // index of each queue's last batch
 	for _, o := range outcomes {
-		size := wire.QueueSettlementMinSize + delayAndReasonLength + len(o.settlement.Reason)
-		if o.unconfirmed {
-			size += 1 + 4 + 8 // its token, and the flag and count of that list
-		}
+		size := o.size()
 		i, found := filling[o.route]
 		if !found || len(batches[i]) == bounds.QueueBatchMax || sizes[i]+size > valueMax {
 			i = len(batches)
 			filling[o.route] = i
-			batches, sizes = append(batches, nil), append(sizes, wire.QueueSettleRequestMinSize+len(o.route))
+			batches, sizes = append(batches, nil), append(sizes, o.requestSize())
 		}
 		batches[i] = append(batches[i], o)
 		sizes[i] += size

@@ -18,52 +18,35 @@ var CommitApplyOperation = Operation{
 	Needs: func(m Message) (needs wire.Capabilities) {
 		needs |= wire.CapCommits
 		for i := range m.(*wire.CommitApplyRequest).Parts {
-			if item := &m.(*wire.CommitApplyRequest).Parts[i]; item.Kind == wire.CommitPartKindSend && item.Send.HasPriority {
+			item := &m.(*wire.CommitApplyRequest).Parts[i]
+			if item.Kind == wire.CommitPartKindSend && item.Send.HasPriority {
 				needs |= wire.CapJobControl
 			}
-		}
-		for i := range m.(*wire.CommitApplyRequest).Parts {
-			if item := &m.(*wire.CommitApplyRequest).Parts[i]; item.Kind == wire.CommitPartKindSend && item.Send.HasGroup {
+			if item.Kind == wire.CommitPartKindSend && item.Send.HasGroup {
 				needs |= wire.CapJobControl
 			}
-		}
-		for i := range m.(*wire.CommitApplyRequest).Parts {
-			if item := &m.(*wire.CommitApplyRequest).Parts[i]; item.Kind == wire.CommitPartKindSend && item.Send.HasUnique {
+			if item.Kind == wire.CommitPartKindSend && item.Send.HasUnique {
 				needs |= wire.CapJobControl
 			}
-		}
-		for i := range m.(*wire.CommitApplyRequest).Parts {
-			if item := &m.(*wire.CommitApplyRequest).Parts[i]; item.Kind == wire.CommitPartKindSend && item.Send.HasReplace {
+			if item.Kind == wire.CommitPartKindSend && item.Send.HasReplace {
 				needs |= wire.CapJobControl
 			}
-		}
-		for i := range m.(*wire.CommitApplyRequest).Parts {
-			if item := &m.(*wire.CommitApplyRequest).Parts[i]; item.Kind == wire.CommitPartKindSend && item.Send.HasKeepFinished {
+			if item.Kind == wire.CommitPartKindSend && item.Send.HasKeepFinished {
 				needs |= wire.CapJobControl
 			}
-		}
-		for i := range m.(*wire.CommitApplyRequest).Parts {
-			if item := &m.(*wire.CommitApplyRequest).Parts[i]; item.Kind == wire.CommitPartKindSend && item.Send.HasRunAt {
+			if item.Kind == wire.CommitPartKindSend && item.Send.HasRunAt {
 				needs |= wire.CapJobControl
 			}
-		}
-		for i := range m.(*wire.CommitApplyRequest).Parts {
-			if item := &m.(*wire.CommitApplyRequest).Parts[i]; item.Kind == wire.CommitPartKindSend && item.Send.HasDelayFraction {
+			if item.Kind == wire.CommitPartKindSend && item.Send.HasDelayFraction {
 				needs |= wire.CapJobControl
 			}
-		}
-		for i := range m.(*wire.CommitApplyRequest).Parts {
-			if item := &m.(*wire.CommitApplyRequest).Parts[i]; item.Kind == wire.CommitPartKindSend && item.Send.HasExpiresAfterFraction {
+			if item.Kind == wire.CommitPartKindSend && item.Send.HasExpiresAfterFraction {
 				needs |= wire.CapJobControl
 			}
-		}
-		for i := range m.(*wire.CommitApplyRequest).Parts {
-			if item := &m.(*wire.CommitApplyRequest).Parts[i]; item.Kind == wire.CommitPartKindComplete && item.Complete.HasToken {
+			if item.Kind == wire.CommitPartKindComplete && item.Complete.HasToken {
 				needs |= wire.CapJobControl
 			}
-		}
-		for i := range m.(*wire.CommitApplyRequest).Parts {
-			if item := &m.(*wire.CommitApplyRequest).Parts[i]; item.Kind == wire.CommitPartKindComplete && item.Complete.HasResult {
+			if item.Kind == wire.CommitPartKindComplete && item.Complete.HasResult {
 				needs |= wire.CapJobControl
 			}
 		}

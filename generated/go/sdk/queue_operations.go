@@ -189,42 +189,29 @@ var QueueEnqueueBatchOperation = Operation{
 			needs |= wire.CapWorkers
 		}
 		for i := range m.(*wire.QueueEnqueueBatchRequest).Entries {
-			if item := &m.(*wire.QueueEnqueueBatchRequest).Entries[i]; item.HasPriority {
+			item := &m.(*wire.QueueEnqueueBatchRequest).Entries[i]
+			if item.HasPriority {
 				needs |= wire.CapJobControl
 			}
-		}
-		for i := range m.(*wire.QueueEnqueueBatchRequest).Entries {
-			if item := &m.(*wire.QueueEnqueueBatchRequest).Entries[i]; item.HasGroup {
+			if item.HasGroup {
 				needs |= wire.CapJobControl
 			}
-		}
-		for i := range m.(*wire.QueueEnqueueBatchRequest).Entries {
-			if item := &m.(*wire.QueueEnqueueBatchRequest).Entries[i]; item.HasUnique {
+			if item.HasUnique {
 				needs |= wire.CapJobControl
 			}
-		}
-		for i := range m.(*wire.QueueEnqueueBatchRequest).Entries {
-			if item := &m.(*wire.QueueEnqueueBatchRequest).Entries[i]; item.HasReplace {
+			if item.HasReplace {
 				needs |= wire.CapJobControl
 			}
-		}
-		for i := range m.(*wire.QueueEnqueueBatchRequest).Entries {
-			if item := &m.(*wire.QueueEnqueueBatchRequest).Entries[i]; item.HasKeepFinished {
+			if item.HasKeepFinished {
 				needs |= wire.CapJobControl
 			}
-		}
-		for i := range m.(*wire.QueueEnqueueBatchRequest).Entries {
-			if item := &m.(*wire.QueueEnqueueBatchRequest).Entries[i]; item.HasRunAt {
+			if item.HasRunAt {
 				needs |= wire.CapJobControl
 			}
-		}
-		for i := range m.(*wire.QueueEnqueueBatchRequest).Entries {
-			if item := &m.(*wire.QueueEnqueueBatchRequest).Entries[i]; item.HasDelayFraction {
+			if item.HasDelayFraction {
 				needs |= wire.CapJobControl
 			}
-		}
-		for i := range m.(*wire.QueueEnqueueBatchRequest).Entries {
-			if item := &m.(*wire.QueueEnqueueBatchRequest).Entries[i]; item.HasExpiresAfterFraction {
+			if item.HasExpiresAfterFraction {
 				needs |= wire.CapJobControl
 			}
 		}
@@ -289,7 +276,8 @@ var QueueSettleOperation = Operation{
 	Needs: func(m Message) (needs wire.Capabilities) {
 		needs |= wire.CapJobs
 		for i := range m.(*wire.QueueSettleRequest).Settlements {
-			if item := &m.(*wire.QueueSettleRequest).Settlements[i]; item.HasResult {
+			item := &m.(*wire.QueueSettleRequest).Settlements[i]
+			if item.HasResult {
 				needs |= wire.CapJobControl
 			}
 		}

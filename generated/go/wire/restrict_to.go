@@ -5,11 +5,12 @@ package wire
 import "github.com/fitzwire/fitz/generated/go/bounds"
 
 // RestrictTo returns a value that the broker sends without the later fields whose capability the session has not asked
-// for. Any other value, such as a refusal, is returned as it is.
+// for. A value without such a field, a refusal for example, is returned as it is, without allocating.
 func RestrictTo(wanted Capabilities, t MessageType, value []byte, limits *bounds.Limits) []byte {
 	if t == TypeQueueTake && !wanted.Has(CapJobControl) {
-		var m QueueTakeReply
-		if m.DecodeValue(value) == nil {
+		var v QueueTakeReplyView
+		if v.DecodeValue(value) == nil && (v.Deliveries.laterJobControl.Present()) {
+			m := v.Owned()
 			if !wanted.Has(CapJobControl) {
 				for i := range m.Deliveries {
 					m.Deliveries[i].HasMaxAttempts = false
@@ -20,8 +21,9 @@ func RestrictTo(wanted Capabilities, t MessageType, value []byte, limits *bounds
 		}
 	}
 	if t == TypeScheduleDescribe && !wanted.Has(CapJobControl) {
-		var m ScheduleDescribeReply
-		if m.DecodeValue(value) == nil {
+		var v ScheduleDescribeReplyView
+		if v.DecodeValue(value) == nil && (v.Schedules.laterJobControl.Present()) {
+			m := v.Owned()
 			if !wanted.Has(CapJobControl) {
 				for i := range m.Schedules {
 					m.Schedules[i].HasMaxAttempts = false

@@ -63,6 +63,17 @@ func encodeDuration[T sdk.Number](e *encoder, name string, d time.Duration, unit
 	return units
 }
 
+// encodeSplit rounds a duration of at most mostSeconds up to milliseconds, and returns its whole seconds and the rest.
+func encodeSplit[Seconds, Fraction sdk.Number](
+	e *encoder, name string, d time.Duration, mostSeconds Seconds,
+) (Seconds, Fraction) {
+	seconds, fraction := ceilMs(d)/uint64(secondMs), ceilMs(d)%uint64(secondMs)
+	if d < 0 || seconds+min(fraction, 1) > uint64(mostSeconds) {
+		e.check(fmt.Errorf("%s must be from 0 to %d s, not %v", name, mostSeconds, d))
+	}
+	return Seconds(seconds), Fraction(fraction)
+}
+
 func encodeInstant(e *encoder, name string, t time.Time) uint64 {
 	if t.UnixMilli() < 0 {
 		e.check(fmt.Errorf("%s must not be before 1970, not %v", name, t))

@@ -11,7 +11,8 @@ import (
 
 // Commit is Client.Commit, and completes the message in the same commit. A job whose effects are all in the commit so
 // takes effect once: if another delivery has completed the message, Commit fails with queue.message_not_found and
-// changes nothing. The commit may be empty, and is left as it is. It works in any session of the client.
+// changes nothing. The commit may be empty, and is left as it is. It works in any session of the client, and also
+// stores the result of SetResult.
 //
 // After a success, and after that error, the delivery has its outcome, and a handler's result settles nothing. After any
 // other error the handler may try again. If the delivery already has an outcome, Commit fails with handle.stale.
@@ -20,13 +21,19 @@ import (
 func (m *QueueMessage) Commit(ctx context.Context, commit *Commit) ([]uint64, error) {
 	d, all := m.delivery, *cmp.Or(commit, &Commit{})
 	own := len(all.parts)
-	all.parts = append(slices.Clip(all.parts), wire.CommitPart{
-		Kind: wire.CommitPartKindComplete, Complete: wire.CommitPartComplete{Route: d.route, MessageID: d.id, SentAt: d.sentAt},
-	})
-	if !d.beginCommit() {
-		return nil, in(sdk.OpCommit, d.route, errSettled)
+	if err := d.beginCommit(); err != nil {
+		return nil, in(sdk.OpCommit, d.route, err)
 	}
-	results, err := d.session.engine.commit(ctx, &all)
+	c := d.session.engine
+	completion := d.completionPart(c.latestSession())
+	all.parts = append(slices.Clip(all.parts), completion)
+	results, err := c.commit(ctx, &all)
+	if CodeOf(err) == sdk.CodeConnUnsupported { // nothing was sent, and the broker may have changed meanwhile
+		all.parts[own] = d.completionPart(c.latestSession())
+		if all.parts[own].Complete.HasToken != completion.Complete.HasToken {
+			results, err = c.commit(ctx, &all)
+		}
+	}
 	part, _ := meaningOf(err).Part()
 	d.endCommit(err == nil || CodeOf(err) == sdk.CodeQueueMessageNotFound && part == own)
 	if err != nil {
@@ -35,19 +42,24 @@ func (m *QueueMessage) Commit(ctx context.Context, commit *Commit) ([]uint64, er
 	return results[:own], nil
 }
 
+// completionPart returns the part that completes the message, in the form that the broker of a session understands. A
+// broker without job_control keeps no record, so it needs no result.
+func (d *delivery) completionPart(s *session) wire.CommitPart {
+	part := wire.CommitPartComplete{Route: d.route, MessageID: d.id, SentAt: d.sentAt}
+	if s.has(wire.CapJobControl) {
+		one := d.settlement(wire.QueueOutcomeComplete, "")
+		part.Token, part.HasToken, part.Result, part.HasResult = one.Token, true, one.Result, one.HasResult
+	}
+	return wire.CommitPart{Kind: wire.CommitPartKindComplete, Complete: part}
+}
+
 // beginCommit notes that a commit is in flight, unless the delivery already has an outcome.
-func (d *delivery) beginCommit() bool {
-	j := d.job
-	if j == nil {
-		return !d.settled.Load() && !d.completed.Load()
-	}
-	j.consumer.mu.Lock()
-	defer j.consumer.mu.Unlock()
-	open := !j.decided || j.imposed
-	if open {
-		j.committing++
-	}
-	return open
+func (d *delivery) beginCommit() error {
+	return d.unlessSettled(func() {
+		if d.job != nil {
+			d.job.committing++
+		}
+	})
 }
 
 // endCommit notes that a commit has ended, and whether the message is gone.

@@ -25,6 +25,10 @@ type QueueMessage struct {
 	Headers   map[string]string // empty if it was sent without any
 	LastError string            // why the previous attempt failed; empty if none has
 
+	// MaxAttempts is the Attempt whose failure makes the message a dead letter. It is 0 if there is no limit, or if the
+	// broker lacks the capability job_control.
+	MaxAttempts uint32
+
 	// Attachment is nil unless the message has one, which needs the option Attachments. Read it with Client.Download
 	// before the message is completed.
 	Attachment *Attachment
@@ -44,6 +48,8 @@ type delivery struct {
 	reservation       time.Duration // that its TAKE asked for
 	bodyAbsent        bool
 	files             payloads
+
+	result atomic.Pointer[[]byte] // the last one of SetResult
 
 	job                *job        // nil after Receive
 	settled, completed atomic.Bool // after Receive: by SETTLE or COMMIT, by COMPLETE
@@ -71,7 +77,8 @@ func (m *QueueMessage) Extend(ctx context.Context, reservation time.Duration) er
 	return d.session.engine.askVia(ctx, d.session, op, d.route, extend, &wire.QueueExtendReply{})
 }
 
-// Complete removes the message for good. After Receive, it fails with handle.stale in a later session.
+// Complete removes the message for good, and sends the result of SetResult. After Receive, it fails with handle.stale
+// in a later session.
 //
 // In a handler it confirms that the work is finished, and replaces the handler's result. It works even if the handler
 // is cancelled or overdue, and then waits for the broker at most for the request timeout.
@@ -79,6 +86,9 @@ func (m *QueueMessage) Complete(ctx context.Context) error {
 	d, op := m.delivery, &sdk.QueueCompleteOperation
 	if d.job != nil {
 		return in(op.Name, d.route, d.job.consumer.settleFor(ctx, d.job, d.settlement(wire.QueueOutcomeComplete, "")))
+	}
+	if d.result.Load() != nil { // COMPLETE cannot carry it
+		return in(op.Name, d.route, d.settleReceived(ctx, d.settlement(wire.QueueOutcomeComplete, "")))
 	}
 	if d.settled.Load() {
 		return in(op.Name, d.route, errSettled)
@@ -132,22 +142,37 @@ func (d *delivery) settle(ctx context.Context, outcome wire.QueueOutcome, reason
 	if d.job != nil {
 		return in(op.Name, d.route, d.job.consumer.settleFor(ctx, d.job, one))
 	}
+	return in(op.Name, d.route, d.settleReceived(ctx, one))
+}
+
+// settleReceived sends the outcome of a delivery that Receive has returned.
+func (d *delivery) settleReceived(ctx context.Context, one wire.QueueSettlement) error {
 	if d.completed.Load() || d.settled.Swap(true) {
-		return in(op.Name, d.route, errSettled)
+		return errSettled
 	}
 	var reply wire.QueueSettleReply
 	request := &wire.QueueSettleRequest{Route: d.route, Settlements: []wire.QueueSettlement{one}}
-	if err := d.session.engine.askVia(ctx, d.session, op, d.route, request, &reply); err != nil {
+	if err := d.session.engine.askVia(ctx, d.session, &sdk.QueueSettleOperation, d.route, request, &reply); err != nil {
 		d.settled.Store(false) // SETTLE is safe to resend
 		return err
 	}
 	if len(reply.Stale) > 0 {
-		return in(op.Name, d.route, errNotHeld)
+		return errNotHeld
 	}
 	return nil
 }
 
-// settlement returns the wire form of an outcome, with the reason as valid UTF-8 within its limit.
+// hasOutcome reports whether it is too late for the program to choose an outcome. The one that a consumer has sent for
+// an overdue handler does not count. The consumer's lock is held, if there is a consumer.
+func (d *delivery) hasOutcome() bool {
+	if j := d.job; j != nil {
+		return j.decided && !j.imposed
+	}
+	return d.settled.Load() || d.completed.Load()
+}
+
+// settlement returns the wire form of an outcome, with the reason as valid UTF-8 within its limit. Only a completion
+// has the result.
 func (d *delivery) settlement(outcome wire.QueueOutcome, reason string) wire.QueueSettlement {
 	reason = strings.ToValidUTF8(reason, string(utf8.RuneError))
 	if end := bounds.QueueReasonBytesMax; len(reason) > end {
@@ -156,7 +181,11 @@ func (d *delivery) settlement(outcome wire.QueueOutcome, reason string) wire.Que
 		}
 		reason = reason[:end]
 	}
-	return wire.QueueSettlement{
+	one := wire.QueueSettlement{
 		MessageID: d.id, Token: d.token, SentAt: d.sentAt, Outcome: outcome, Reason: reason, HasReason: reason != "",
 	}
+	if result := d.result.Load(); result != nil && outcome == wire.QueueOutcomeComplete {
+		one.Result, one.HasResult = *result, true
+	}
+	return one
 }

@@ -46,7 +46,8 @@ type OutboxOptions struct {
 	Level Level
 	// MaxMessages is how many messages the outbox holds. The default is 1024.
 	MaxMessages int
-	// MaxBytes limits their bodies, headers and other strings. An empty outbox takes one message of any size. The default is 8 MiB.
+	// MaxBytes limits their bodies, headers, groups and unique keys. An empty outbox takes one message of any size. The
+	// default is 8 MiB.
 	MaxBytes int64
 	// InDoubt is what happens to the messages in flight after a long outage. The default is to resend them.
 	InDoubt OutboxInDoubt

@@ -145,7 +145,7 @@ func (t *takeReply) DecodeValue(value []byte) error {
 		d.message = QueueMessage{
 			ID: d.id, Route: d.route, Body: one.Body, Attempt: one.Attempt, SentAt: decodeInstant(one.SentAt),
 			Headers:   decodePairs(one.Headers, func(h wire.QueueHeader) (string, string) { return h.Key, h.Value }),
-			LastError: one.LastError, Attachment: d.files.attachment, delivery: d,
+			LastError: one.LastError, MaxAttempts: one.MaxAttempts, Attachment: d.files.attachment, delivery: d,
 		}
 		t.deliveries[i] = d
 	}

@@ -35,6 +35,13 @@ func (op Operation) Named(name string) *Operation {
 	return &op
 }
 
+// Needing returns a copy of the operation whose requests also need these capabilities.
+func (op *Operation) Needing(capabilities wire.Capabilities) *Operation {
+	stricter := *op
+	stricter.Needs = func(request Message) wire.Capabilities { return op.NeedsOf(request) | capabilities }
+	return &stricter
+}
+
 // Feed is how the registrations of a domain are made and ended.
 type Feed struct {
 	Subscribe, Unsubscribe *Operation

@@ -5,6 +5,9 @@ import "encoding/binary"
 // A carrier is a trailing list that holds the later fields of another list's items. Each of its elements begins with the
 // index of an item, as a u32. A decoder walks both lists together, so that merging them allocates nothing.
 
+// Present reports whether the value had the carrier, even an empty one.
+func (l List) Present() bool { return l.encoded != nil }
+
 // Elements returns a Reader at the first element of a carrier.
 func (l List) Elements() Reader { return NewReader(l.encoded, 0) }
 

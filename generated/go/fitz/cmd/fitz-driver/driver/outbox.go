@@ -22,7 +22,7 @@ func openOutbox(_ context.Context, c *call, x *fitz.Client) (result, error) {
 
 func putMessage(ctx context.Context, c *call, b *fitz.Outbox) (result, error) {
 	a := &c.Args
-	if a.DelayMs == 0 && a.Options == nil {
+	if a.DelayMs == 0 && a.ExpiresAfterMs == 0 && a.MaxAttempts == 0 && a.Headers == nil && a.Options == nil {
 		number, err := b.Put(ctx, a.Bytes)
 		return result{"number": number}, err
 	}

@@ -34,7 +34,7 @@ func (c *call) keepMessage(m *fitz.QueueMessage) result {
 	c.messages.Store(m.ID, m)
 	return attached(result{
 		"message": m.ID, "route": m.Route, "bytes": hex.EncodeToString(m.Body), "attempt": m.Attempt,
-		"sent_at_ms": m.SentAt.UnixMilli(), "headers": m.Headers, "last_error": m.LastError,
+		"sent_at_ms": m.SentAt.UnixMilli(), "headers": m.Headers, "last_error": m.LastError, "max_attempts": m.MaxAttempts,
 	}, m.Attachment)
 }
 
@@ -79,6 +79,14 @@ func rejectMessage(ctx context.Context, m *fitz.QueueMessage, a *args) error {
 
 func snoozeMessage(ctx context.Context, m *fitz.QueueMessage, a *args) error {
 	return m.Snooze(ctx, a.DelayMs.duration())
+}
+
+func setResult(_ context.Context, m *fitz.QueueMessage, a *args) error {
+	return m.SetResult(a.Bytes)
+}
+
+func reportProgress(ctx context.Context, m *fitz.QueueMessage, a *args) error {
+	return m.Progress(ctx, a.Text)
 }
 
 // consumer is one whose handlers do what the runner asks for.

@@ -309,7 +309,7 @@ type args struct {
 	// Of the durable domains.
 	Key, Prefix, Start, End, Metadata                  hexBytes
 	ReadOnly, Buffered, Reverse, Stuck, Follow, Single bool
-	Type, TypePrefix, Cron, Reason                     string
+	Type, TypePrefix, Cron, Reason, Text               string
 	Types, ExceptTypes                                 []string
 	Entries                                            []args
 	Count, Prefetch                                    int

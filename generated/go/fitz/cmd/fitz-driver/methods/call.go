@@ -392,9 +392,21 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 // Subscriptions has the generated subscriptions by the names of their commands.
 var Subscriptions = map[string]Subscribe{}
 
-// SetJobOptions sets those fields of the set job_options that v has.
+// SetJobOptions sets those options of an entry that v has.
 func SetJobOptions(entry *fitz.QueueEntry, v map[string]any) error {
 	p := &parser{}
+	if x, ok := v["delay"]; ok {
+		entry.Delay = scan[time.Duration](p, x) * time.Millisecond
+	}
+	if x, ok := v["headers"]; ok {
+		entry.Headers = parseMap(p, x)
+	}
+	if x, ok := v["max_attempts"]; ok {
+		entry.MaxAttempts = scan[uint32](p, x)
+	}
+	if x, ok := v["expires_after"]; ok {
+		entry.ExpiresAfter = scan[time.Duration](p, x) * time.Millisecond
+	}
 	if x, ok := v["priority"]; ok {
 		entry.Priority = scan[int32](p, x)
 	}
@@ -409,6 +421,9 @@ func SetJobOptions(entry *fitz.QueueEntry, v map[string]any) error {
 	}
 	if x, ok := v["keep_finished"]; ok {
 		entry.KeepFinished = pointer(scan[time.Duration](p, x) * time.Millisecond)
+	}
+	if x, ok := v["run_at"]; ok {
+		entry.RunAt = time.UnixMilli(scan[int64](p, x))
 	}
 	return p.err
 }

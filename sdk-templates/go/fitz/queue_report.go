@@ -1,0 +1,86 @@
+package fitz
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/sdk"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+var errNotDelivered error = local(sdk.CodeHandleStale, "the message does not come from Receive or Consume", nil)
+
+// SetResult sets the job's result, which QueueClient.Get and Wait return once the job is completed. It copies body and
+// sends nothing: the last result travels with the completion, whether by a handler's return, Complete or Commit, and
+// with no other outcome. An empty body removes an earlier result.
+//
+// It fails with config.invalid above 16 KiB (queue_result_bytes_max), with handle.stale if the delivery already has an
+// outcome, and with conn.unsupported if the broker lacks the capability job_control.
+func (m *QueueMessage) SetResult(body []byte) error {
+	d, op := m.delivery, &sdk.QueueSettleOperation
+	if d == nil {
+		return in(op.Name, m.Route, errNotDelivered)
+	}
+	if err := d.checkResult(body); err != nil {
+		return in(op.Name, d.route, err)
+	}
+	var result *[]byte
+	if len(body) > 0 {
+		kept := slices.Clone(body)
+		result = &kept
+	}
+	return in(op.Name, d.route, d.unlessSettled(func() { d.result.Store(result) }))
+}
+
+// checkResult reports why a completion could not carry a result.
+func (d *delivery) checkResult(body []byte) error {
+	if len(body) > bounds.QueueResultBytesMax {
+		return invalid(fmt.Errorf("a result holds at most %d bytes (queue_result_bytes_max), not %d",
+			bounds.QueueResultBytesMax, len(body)))
+	}
+	completion := outcome{route: d.route, settlement: wire.QueueSettlement{Result: body, HasResult: true}}
+	if completion.requestSize()+completion.size() > d.session.valueMax() {
+		return invalid(fmt.Errorf("a result of %d bytes does not fit the broker's frame_recv_max", len(body)))
+	}
+	return d.session.require(wire.CapJobControl)
+}
+
+// Progress reports how far the job has come, and returns when the broker has the text. QueueClient.Get returns the last
+// one while the reservation lasts. It does not extend the reservation.
+//
+// It fails with config.invalid above 256 bytes (queue_progress_bytes_max), with handle.stale if the delivery already
+// has an outcome, and with conn.unsupported if the broker lacks the capability job_control. The broker rejects it with
+// queue.message_not_found if the job was cancelled, and with queue.inflight_expired if the reservation has ended.
+func (m *QueueMessage) Progress(ctx context.Context, text string) error {
+	d, op := m.delivery, &sdk.QueueProgressOperation
+	if d == nil {
+		return in(op.Name, m.Route, errNotDelivered)
+	}
+	request := &wire.QueueProgressRequest{Route: d.route, MessageID: d.id, Token: d.token, Progress: text}
+	if err := d.unlessSettled(func() {}); err != nil {
+		return in(op.Name, d.route, err)
+	}
+	c := d.session.engine
+	if d.job != nil { // a stored reservation resumes in a later session
+		return c.ask(ctx, op, d.route, request, &wire.QueueProgressReply{})
+	}
+	if err := d.session.require(op.NeedsOf(request)); err != nil {
+		return in(op.Name, d.route, err)
+	}
+	return c.askVia(ctx, d.session, op, d.route, request, &wire.QueueProgressReply{})
+}
+
+// unlessSettled calls f, or fails with handle.stale if the delivery has an outcome. A consumer chooses none meanwhile.
+func (d *delivery) unlessSettled(f func()) error {
+	if j := d.job; j != nil {
+		j.consumer.mu.Lock()
+		defer j.consumer.mu.Unlock()
+	}
+	if d.hasOutcome() {
+		return errSettled
+	}
+	f()
+	return nil
+}
