@@ -177,6 +177,8 @@ func (f *file) request(m *descriptor.Method, operation string) {
 	f.P("        with %s(%s, %s):", f.helper(".._base.failures", "naming"), operation, subject)
 	if m.Spread {
 		f.P("            _one = %s", f.encode(m.Arguments[0], local(m.Arguments[0].Name), operation))
+	} else {
+		f.splitDurations("            ", m.Inputs(), "")
 	}
 	f.P("            _request = %s(", f.wire(m.Domain, typeName(m.Request)))
 	if m.Spread {
@@ -184,9 +186,7 @@ func (f *file) request(m *descriptor.Method, operation string) {
 			f.P("                %s=_one.%[1]s,", local(field.Name))
 		}
 	} else {
-		for _, v := range m.Inputs() {
-			f.P("                %s=%s,", local(v.Name), f.encodeField(v, local(v.Name), operation))
-		}
+		f.wireArguments("                ", m.Inputs(), "", operation)
 	}
 	if m.Pager != nil && m.Pager.Size != nil {
 		f.P("                %s=%s,", local(m.Pager.Size.Name), f.limit(m.Pager.Size.Max))

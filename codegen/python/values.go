@@ -158,11 +158,41 @@ func (f *file) encoder(t *descriptor.Type) {
 		f.P("    with %s(operation, v.%s):", f.helper(".._base.failures", "naming"), local(subject.Name))
 		indent += "    "
 	}
+	f.splitDurations(indent, t.Fields, "v.")
 	f.P("%sreturn %s(", indent, wire)
-	for _, v := range t.Fields {
-		f.P("%s    %s=%s,", indent, local(v.Field.Name), f.encodeField(v, "v."+local(v.Name), "operation"))
-	}
+	f.wireArguments(indent+"    ", t.Fields, "v.", "operation")
 	f.P("%s)", indent)
+}
+
+// splitVariable is the name of the variable that holds the seconds and the milliseconds of a duration with a fraction.
+func splitVariable(v *descriptor.Value) string { return "_split_" + v.Name }
+
+// splitDurations writes the statements that check and split each duration with a fraction. The prefix makes a value's
+// name an expression.
+func (f *file) splitDurations(indent string, values []*descriptor.Value, prefix string) {
+	for _, v := range values {
+		if v.Fraction == nil {
+			continue
+		}
+		most := ""
+		if v.Max != nil {
+			most = ", " + f.limit(v.Max)
+		}
+		f.P("%s%s = %s(%s, %s%s)", indent, splitVariable(v), f.helper(".._core.method", "encode_split"),
+			quoted(v.Name), prefix+local(v.Name), most)
+	}
+}
+
+// wireArguments writes the keyword arguments that give a wire record its public values. It follows splitDurations.
+func (f *file) wireArguments(indent string, values []*descriptor.Value, prefix, operation string) {
+	for _, v := range values {
+		if v.Fraction == nil {
+			f.P("%s%s=%s,", indent, local(v.Field.Name), f.encodeField(v, prefix+local(v.Name), operation))
+			continue
+		}
+		f.P("%s%s=%s[0],", indent, local(v.Field.Name), splitVariable(v))
+		f.P("%s%s=%s[1],", indent, local(v.Fraction.Name), splitVariable(v))
+	}
 }
 
 func (f *file) decoder(t *descriptor.Type) {

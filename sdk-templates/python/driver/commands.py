@@ -456,8 +456,9 @@ COMMANDS.update({name: partial(subscribe_named, name) for name in SUBSCRIPTIONS}
 
 
 def entry_of(args: Result, **given: Any) -> QueueEntry:
-    """Returns a message with the job options of a command, which are in the form of `method.call`."""
+    """Returns a message with the options of a command. They are in the form of `method.call`, and override given."""
     options: Result = args.get("options") or {}
+    given = {name: value for name, value in given.items() if name not in options}
     return dataclasses.replace(parse_queue_entry({"body": "", **options}), body=body_of(args), **given)
 
 

@@ -158,6 +158,7 @@ def keep_message(call: Call, message: QueueMessage) -> Result:
         "route": message.route,
         "bytes": message.body.hex(),
         "attempt": message.attempt,
+        "max_attempts": message.max_attempts or 0,
         "sent_at_ms": str(round(message.sent_at.timestamp() * 1000)),
         "headers": dict(message.headers),
         "last_error": message.last_error,
@@ -183,6 +184,16 @@ async def queue_receive(call: Call) -> Result:
 @command("queue.extend")
 async def queue_extend(call: Call) -> None:
     await message_of(call).extend(**call.given("reservation_ms"))
+
+
+@command("queue.set_result")
+async def queue_set_result(call: Call) -> None:
+    message_of(call).set_result(body_of(call.args))
+
+
+@command("queue.progress")
+async def queue_progress(call: Call) -> None:
+    await message_of(call).progress(call.args.get("text") or "")
 
 
 @command("queue.complete")

@@ -14,7 +14,8 @@ import pytest
 
 import fitzwire
 from fitzwire._commit.client import contents
-from fitzwire._gen.commit import CommitPartSend
+from fitzwire._gen.commit import COMMIT_APPLY, CommitApplyRequest, CommitPartSend
+from fitzwire._gen.session import Capability
 
 RELEASES = {file.stem: json.loads(file.read_text()) for file in Path(__file__).with_name("released").glob("*.json")}
 
@@ -70,6 +71,14 @@ def test_a_message_in_a_commit_lacks_the_options_that_are_newer_than_its_pickle(
     assert loaded == CommitPartSend(route="queue://a/b/c", body=b"job")
     commit = fitzwire.Commit().send("queue://a/b/c", fitzwire.QueueEntry("job", delay=1, headers={"a": "b"}))
     assert contents(pickle.loads(pickle.dumps(commit))) == contents(commit)
+
+
+def test_an_entry_from_before_job_control_can_be_sent() -> None:
+    loaded: Any = fitzwire.QueueEntry.__new__(fitzwire.QueueEntry)
+    loaded.__setstate__([b"job", 1, {"a": "b"}, 3, 60])
+    assert loaded == fitzwire.QueueEntry(b"job", 1, {"a": "b"}, 3, 60)
+    ((draft,), _) = contents(fitzwire.Commit().send("queue://a/b/c", loaded))
+    assert COMMIT_APPLY.needs(CommitApplyRequest(parts=(draft.part,), wait=0)) == Capability.COMMITS
 
 
 def test_a_released_module_has_no_other_names() -> None:

@@ -355,6 +355,8 @@ class Writer(Checks):
             value = text.encode()
         except UnicodeEncodeError:
             self.mistake("bad utf8")
+        except AttributeError:  # such as a customer's number as a group
+            self.field(self._field[0], "")._exceeds(f"must be a str, not {type(text).__name__}")
         self.blob(value, most, rest)
 
     def part(self, size: int, most: int, write: Callable[[Writer, T], None], value: T) -> None:

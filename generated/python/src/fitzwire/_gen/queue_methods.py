@@ -22,6 +22,7 @@ from .._core.method import (
     encode_instant as _encode_instant,
     encode_items as _encode_items,
     encode_pairs as _encode_pairs,
+    encode_split as _encode_split,
     encode_word as _encode_word,
 )
 from .._core.options import check_type as _check_type
@@ -29,6 +30,7 @@ from .._core.window import Data, bytes_of as _bytes_of
 from .._durable.sending import ask_sending as _ask_sending
 from .._transfer.attachment import Attachment
 from .._transfer.bodies import ask_body as _ask_body
+from .bounds import QUEUE_DELAY_SECS_MAX
 from .queue import (
     QUEUE_CONFIGURE,
     QUEUE_ENQUEUE,
@@ -169,12 +171,16 @@ class QueueEntry:
 
 def encode_queue_entry(operation: Named, v: QueueEntry) -> WireQueueEntry:
     _check_type("entry", v, QueueEntry)
+    _split_delay = _encode_split("delay", v.delay, QUEUE_DELAY_SECS_MAX)
+    _split_expires_after = _encode_split("expires_after", v.expires_after, QUEUE_DELAY_SECS_MAX)
     return WireQueueEntry(
         body=_bytes_of(v.body, "body"),
-        delay=_encode_duration("delay", v.delay, 1000) or None,
+        delay=_split_delay[0],
+        delay_fraction=_split_delay[1],
         headers=tuple(WireQueueHeader(key=_one[0], value=_one[1]) for _one in _encode_pairs("headers", v.headers)) or None,
         max_attempts=v.max_attempts or None,
-        expires_after=_encode_duration("expires_after", v.expires_after, 1000) or None,
+        expires_after=_split_expires_after[0],
+        expires_after_fraction=_split_expires_after[1],
         priority=v.priority or None,
         group=v.group or None,
         unique=v.unique or None,
@@ -550,13 +556,17 @@ class QueueMethods:
         attachments gets it.
         """
         with _naming(QUEUE_ENQUEUE, route):
+            _split_delay = _encode_split("delay", delay, QUEUE_DELAY_SECS_MAX)
+            _split_expires_after = _encode_split("expires_after", expires_after, QUEUE_DELAY_SECS_MAX)
             _request = WireQueueEnqueueRequest(
                 route=route,
                 body=_bytes_of(body, "body"),
-                delay=_encode_duration("delay", delay, 1000) or None,
+                delay=_split_delay[0],
+                delay_fraction=_split_delay[1],
                 headers=tuple(WireQueueHeader(key=_one[0], value=_one[1]) for _one in _encode_pairs("headers", headers)) or None,
                 max_attempts=max_attempts or None,
-                expires_after=_encode_duration("expires_after", expires_after, 1000) or None,
+                expires_after=_split_expires_after[0],
+                expires_after_fraction=_split_expires_after[1],
                 key=key or None,
                 sequence=sequence or None,
                 buffered=buffered or None,
@@ -628,13 +638,17 @@ class QueueMethods:
         attachments gets it.
         """
         with _naming(QUEUE_ENQUEUE_as_SUBMIT, route):
+            _split_delay = _encode_split("delay", delay, QUEUE_DELAY_SECS_MAX)
+            _split_expires_after = _encode_split("expires_after", expires_after, QUEUE_DELAY_SECS_MAX)
             _request = WireQueueEnqueueRequest(
                 route=route,
                 body=_bytes_of(body, "body"),
-                delay=_encode_duration("delay", delay, 1000) or None,
+                delay=_split_delay[0],
+                delay_fraction=_split_delay[1],
                 headers=tuple(WireQueueHeader(key=_one[0], value=_one[1]) for _one in _encode_pairs("headers", headers)) or None,
                 max_attempts=max_attempts or None,
-                expires_after=_encode_duration("expires_after", expires_after, 1000) or None,
+                expires_after=_split_expires_after[0],
+                expires_after_fraction=_split_expires_after[1],
                 key=key or None,
                 sequence=sequence or None,
                 buffered=buffered or None,

@@ -35,8 +35,9 @@ QueueHandler: TypeAlias = Callable[[QueueMessage], Awaitable[object]]
 logged and the message is retried with backoff. It can choose another outcome with `retry`, `reject` or `snooze`.
 
 The task is cancelled at the consumer's timeout, when the consumer is closed, before the reservation can have expired,
-and when the connection is lost in its first second. It must then end: it occupies a slot until it does. If it
-catches the cancellation and returns, the message is redelivered, unless it has called `complete` or `commit`.
+when the connection is lost in its first second, and at the next renewal after its job was cancelled with `force`. It
+must then end: it occupies a slot until it does. If it catches the cancellation and returns, the message is
+redelivered, unless it has called `complete` or `commit`. Its return value is not stored: use `set_result`.
 """
 
 

@@ -16,20 +16,13 @@ from .._base.failures import failure, is_transient, is_unsent, named
 from .._base.telemetry import FitzEvent
 from .._core.engine import Engine
 from .._core.session import Call, Session
-from .._gen.bounds import QUEUE_BATCH_MAX, RECORD_VALUE_MAX
+from .._gen.bounds import QUEUE_BATCH_MAX
 from .._gen.defaults import RETRY_BACKOFF
 from .._gen.queue import QUEUE_SETTLE, QueueSettlement, QueueSettleRequest
 from .._gen.session import Capability
 from .message import Reserved, reservation_ended
 from .reporter import Reporter
-
-SETTLEMENT_BYTES: Final = 39
-"""The size of a settlement with a delay, not counting the text of its reason."""
-
-TOKEN_BYTES: Final = 8
-
-REQUEST_BYTES: Final = 37
-"""Room for what a SETTLE adds to its route and settlements: lengths, record headers and the correlation ID."""
+from .settle_size import RESULT_BYTES, SETTLEMENT_BYTES, TOKEN_BYTES, settle_room
 
 GATHER: Final = 0.002
 """For how long, in seconds, the outcomes of prefetched jobs that follow each other without a pause are collected."""
@@ -57,12 +50,14 @@ def batches(session: Session, outcomes: Iterable[Outcome]) -> Iterator[tuple[Que
     for outcome in outcomes:
         by_route.setdefault(outcome.message.route, []).append(outcome)
     for route, group in by_route.items():
-        room = min(RECORD_VALUE_MAX, session.frame_max) - REQUEST_BYTES - len(route.encode())
+        room = settle_room(session, route)
         parts: list[list[Outcome]] = []
         left = 0
         for outcome in group:
-            reason = outcome.settlement.reason
+            reason, result = outcome.settlement.reason, outcome.settlement.result
             size = SETTLEMENT_BYTES + (len(reason.encode()) if reason else 0) + TOKEN_BYTES * outcome.unconfirmed
+            if result is not None:
+                size += RESULT_BYTES + len(result)
             if size > left or len(parts[-1]) == QUEUE_BATCH_MAX:
                 parts.append([])
                 left = room
@@ -116,11 +111,22 @@ class Outcomes:
         if session is None or not session.capabilities & Capability.JOBS:
             return
         ready, self._ready = self._ready, []
+        if not session.capabilities & Capability.JOB_CONTROL:
+            self._drop_results(ready)
         for request, part in batches(session, [one for one in ready if one in self.unanswered]):
             call = Call(QUEUE_SETTLE, QUEUE_SETTLE.request.encode(request))
             session.submit(call)
             self._latest = call
             self._engine.spawn(self._await_reply(session, call, request.route, part))
+
+    def _drop_results(self, outcomes: list[Outcome]) -> None:
+        """Lets jobs complete after a reconnect to a broker that keeps no records, and reports their lost results."""
+        for outcome in outcomes:
+            if outcome.settlement.result is not None:
+                outcome.settlement.result, route = None, outcome.message.route
+                lost = failure("conn.unsupported", "result dropped: the broker lacks the capability job_control")
+                error = named("queue.settle", route, lost)
+                self._reporter.report(FitzEvent(name="fitz.queue.request_failed", route=route, error=error))
 
     @property
     def backed_up(self) -> bool:

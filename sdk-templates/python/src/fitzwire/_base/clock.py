@@ -51,7 +51,7 @@ class Clock:
         return lambda: timer.cancel()
 
     def wall(self) -> datetime:
-        """Returns the time of day, which is for people: nothing is decided by it."""
+        """Returns the time of day, on which no deadline depends."""
         return datetime.now(UTC)
 
 

@@ -27,6 +27,7 @@ from .._gen.kv import KV_WRITE
 from .._gen.lease import LEASE_RENEW
 from .._gen.queue import QUEUE_ENQUEUE
 from .._gen.queue_methods import QueueEntry, encode_queue_entry
+from .._gen.session import Capability
 from .._kv.entry import check_sizes, condition, ttl_ms, value_item
 from .._stream.client import APPEND, StreamEntry, new_record, record_item
 from .._transfer.attachment import Attachment, check_attachment
@@ -253,11 +254,18 @@ def draft_of(drafts: tuple[Draft, ...], request: wire.CommitApplyRequest) -> Req
     return RequestDraft(items=items, file=wire.CommitFile, build=build, check=check_request, blame=blame)
 
 
+def without_token(part: wire.CommitPart) -> wire.CommitPart:
+    """Returns a part for a broker that takes no reservation token with a completion (Q-75)."""
+    return replace(part, token=None) if isinstance(part, wire.CommitPartComplete) else part
+
+
 async def apply(engine: Engine, drafts: tuple[Draft, ...], fence: wire.CommitFence | None) -> list[int]:
     """Sends one COMMIT. Returns the results of its parts, or raises the error of the rejected one."""
     parts = tuple(draft.part for draft in drafts)
 
     async def send(session: Session, request: wire.CommitApplyRequest) -> list[int]:
+        if not session.capabilities & Capability.JOB_CONTROL:  # it may have replaced a session that had it
+            request = replace(request, parts=tuple(map(without_token, request.parts)))
         verdict = (await session.exchange(COMMIT, request)).verdict
         if isinstance(verdict, wire.CommitVerdictCommitted) and len(verdict.results) == len(parts):
             engine.state(Writes).count += 1

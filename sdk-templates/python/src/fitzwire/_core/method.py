@@ -31,6 +31,7 @@ NO_ENTRIES: Final[Mapping[str, str]] = MappingProxyType({})
 EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
 MILLISECOND: Final = timedelta(milliseconds=1)
 SECOND_MS: Final = 1000
+U64_MAX: Final = (1 << 64) - 1
 LAST_INSTANT_MS: Final = (datetime.max.replace(tzinfo=UTC) - EPOCH) // MILLISECOND
 
 
@@ -44,7 +45,16 @@ def encode_duration(name: str, value: Seconds | timedelta, unit_ms: int) -> int:
 def encode_rounded_ms(name: str, value: Seconds | timedelta, most: Seconds) -> int:
     """Rounds a duration up to milliseconds."""
     seconds = check_span(name, value, most)
-    return max(ceil(round(seconds * SECOND_MS, 6)), int(seconds > 0))  # rounded first: 0.1 + 0.2 is 300 ms
+    # Rounding to 100 ns first removes the noise of floats, even at a year: 0.1 + 0.2 is 300 ms.
+    return max(ceil(round(seconds * SECOND_MS, 4)), int(seconds > 0))
+
+
+def encode_split(name: str, value: Seconds | timedelta, most: int = U64_MAX) -> tuple[int | None, int | None]:
+    """Rounds a duration up to milliseconds, and returns its whole seconds and the remainder. None stands for zero."""
+    if value == 0:  # the default, for every entry of a batch
+        return None, None
+    seconds, fraction = divmod(encode_rounded_ms(name, value, most), SECOND_MS)
+    return seconds or None, fraction or None
 
 
 def encode_instant(name: str, value: datetime) -> int:

@@ -37,7 +37,8 @@ HINTS: Final = Source(wire.QUEUE_FEED, decoders(wire.QUEUE_NOTIFY, QUEUE_ROUTES,
 class QueueClient(QueueMethods):
     """Sends and receives messages that wait in the broker, in one queue for each route such as `queue://acme/jobs/mail`.
 
-    A message is delivered at least once. The times of sending and reserving are whole seconds, and are never rounded.
+    A message is delivered at least once. Its delay and expiry are rounded up to milliseconds. A reservation and the
+    wait of `receive` are whole seconds, and are never rounded.
     """
 
     async def receive(
@@ -49,7 +50,7 @@ class QueueClient(QueueMethods):
         reservation: Seconds | timedelta = QUEUE_RESERVATION,
         attachments: bool = False,
     ) -> list[QueueMessage]:
-        """Reserves at most count of the oldest messages of the queues that match a selector.
+        """Reserves at most count messages of the queues that match a selector, by priority and then oldest first.
 
         It returns none when the wait for the first one is over. The caller completes each message, and extends it when
         the work takes longer than the reservation; `consume` does both. A cancelled call releases what arrives for it.
@@ -141,7 +142,8 @@ class QueueClient(QueueMethods):
         full: What `put` does when the outbox is full.
         level: The level up to which a message is held and resent.
         max_messages: How many messages the outbox holds at most.
-        max_bytes: How many bytes of bodies and headers it holds at most, unless it has only one message.
+        max_bytes: How many bytes of bodies, headers, groups and unique keys it holds at most, unless it has only one
+        message.
         in_doubt: What happens to messages that may already be stored, after an outage that outlasts queue_key_ms.
         """
         return Outbox(self._engine, outbox_terms(route, full, level, max_messages, max_bytes, in_doubt))

@@ -16,13 +16,16 @@ from .._commit.client import COMMIT, Commit, Draft, apply, contents
 from .._core.method import SECOND_MS, decode_instant, encode_rounded_ms
 from .._core.options import check_seconds, check_type
 from .._core.session import Session
+from .._core.window import Data, bytes_of
 from .._gen import queue as wire
 from .._gen.bounds import QUEUE_REASON_BYTES_MAX, QUEUE_RETRY_DELAY_MS_MAX
 from .._gen.commit import CommitPartComplete
 from .._gen.defaults import QUEUE_FETCH_PAUSE
 from .._gen.queue import QueueOutcome, QueueSettlement
+from .._gen.session import Capability
 from .._transfer.attachment import Attachment
 from .._transfer.bodies import NO_PAYLOADS, Payloads, fetch_body
+from .settle_size import check_result
 
 if TYPE_CHECKING:
     from .job import Job
@@ -54,6 +57,8 @@ class Reserved:
     payloads: Payloads = NO_PAYLOADS
     outcome: QueueOutcome | None = None
     """The outcome that the message was given."""
+    result: bytes | None = None
+    """What its completion carries for the job's record."""
 
     @property
     def detail(self) -> str:
@@ -67,7 +72,13 @@ class Reserved:
             reason = cut_text(SURROGATE.sub("\ufffd", reason[:QUEUE_REASON_BYTES_MAX]), QUEUE_REASON_BYTES_MAX)
         one = self.delivery
         return QueueSettlement(
-            message_id=one.message_id, token=one.token, sent_at=one.sent_at, outcome=outcome, delay=delay, reason=reason
+            message_id=one.message_id,
+            token=one.token,
+            sent_at=one.sent_at,
+            outcome=outcome,
+            delay=delay,
+            reason=reason,
+            result=self.result if outcome is QueueOutcome.COMPLETE else None,
         )
 
     async def fetch_body(self) -> None:
@@ -94,8 +105,25 @@ class Reserved:
             )
             await self.session.exchange(wire.QUEUE_EXTEND, request)
 
+    async def progress(self, text: str, renewed: bool) -> None:
+        """Sends PROGRESS. renewed: a consumer keeps the reservation, which can therefore outlast its session (Q-73)."""
+        engine, one = self.session.engine, self.delivery
+        with engine.operating(wire.QUEUE_PROGRESS, self.route):
+            engine.check_process()
+            check_type("text", text, str)
+            self.check_open()
+            request = wire.QueueProgressRequest(
+                route=self.route, message_id=one.message_id, token=one.token, progress=text
+            )
+            via = engine if renewed and not self.session.alive() else self.session
+            await via.exchange(wire.QUEUE_PROGRESS, request)
+
     async def complete(self) -> None:
         engine, one = self.session.engine, self.delivery
+        if self.result:  # COMPLETE cannot carry it
+            engine.check_process()
+            self.check_open()
+            return await self.settle(self.settlement(QueueOutcome.COMPLETE))
         with engine.operating(wire.QUEUE_COMPLETE, self.route):
             engine.check_process()
             if self.outcome is not QueueOutcome.COMPLETE:  # the broker rejects a repeated COMPLETE with its own code
@@ -107,11 +135,16 @@ class Reserved:
     async def commit(self, commit: Commit) -> list[int]:
         """Sends a commit whose last part completes the message, in whatever session there is (X-24)."""
         parts, fence = contents(commit)
+        engine, one = self.session.engine, self.delivery
         complete = CommitPartComplete(
-            route=self.route, message_id=self.delivery.message_id, sent_at=self.delivery.sent_at
+            route=self.route,
+            message_id=one.message_id,
+            sent_at=one.sent_at,
+            token=one.token if engine.offers(Capability.JOB_CONTROL) else None,
+            result=self.result,
         )
         try:
-            results = await apply(self.session.engine, (*parts, Draft(complete)), fence)
+            results = await apply(engine, (*parts, Draft(complete)), fence)
         except FitzError as error:
             if error.part == len(parts) and error.code == "queue.message_not_found":
                 self.outcome = QueueOutcome.COMPLETE  # by another worker, or by an attempt whose outcome was unknown
@@ -156,6 +189,8 @@ class QueueMessage:
         self.body: bytes = delivery.body or b""
         self.attempt: int = delivery.attempt
         """The number of this attempt, from 1. The broker counts across workers and restarts."""
+        self.max_attempts: int | None = delivery.max_attempts
+        """The attempt whose failure makes the message a dead letter. It is None if the broker names no limit."""
         self.sent_at: datetime = decode_instant(delivery.sent_at)
         """When the broker accepted the message, in UTC."""
         self.headers: Mapping[str, str] = {one.key: one.value for one in delivery.headers} if delivery.headers else {}
@@ -177,6 +212,32 @@ class QueueMessage:
             if self._job is not None:
                 raise invalid("the consumer extends the message's reservation")
             await self._reserved.extend(check_seconds("reservation", reservation, 1, None))
+
+    def set_result(self, body: Data) -> None:
+        """Sets the result for the job's record, which `QueueClient.get` and `QueueClient.wait` return.
+
+        It sends nothing: the last result is stored when the message is completed or committed, and is discarded with
+        any other outcome. It fails with `config.invalid` above 16 KiB (queue_result_bytes_max), with `handle.stale`
+        once the delivery has an outcome, and with `conn.unsupported` if the broker lacks the capability job_control.
+        """
+        reserved = self._reserved
+        with naming(wire.QUEUE_SETTLE, self.route):
+            reserved.session.engine.check_process()
+            reserved.session.engine.require(Capability.JOB_CONTROL)
+            result = bytes_of(body, "result")
+            check_result(reserved.session, self.route, result)
+            (self._job or reserved).check_open()
+            reserved.result = result or None
+
+    async def progress(self, text: str) -> None:
+        """Reports how far the job has come, for `QueueClient.get`, and returns when the broker has answered.
+
+        The broker holds the text in memory until the reservation ends. It fails with `config.invalid` above 256 bytes
+        (queue_progress_bytes_max), with `handle.stale` once the delivery has an outcome, and with `conn.unsupported` if
+        the broker lacks the capability job_control. The broker rejects it with `queue.inflight_expired` if the
+        reservation has ended, and with `queue.message_not_found` if the job was cancelled.
+        """
+        await self._reserved.progress(text, renewed=self._job is not None)
 
     async def complete(self) -> None:
         """Removes the message for good.

@@ -9,13 +9,14 @@ from itertools import islice
 from math import inf
 from typing import Final
 
-from .._base.clock import Seconds
+from .._base.clock import Clock, Seconds
 from .._base.failures import invalid
 from .._core.engine import Engine
+from .._core.method import EPOCH, MILLISECOND, SECOND_MS
 from .._core.session import Session, encode
 from .._durable.sending import draft_of
 from .._gen import queue as wire
-from .._gen.bounds import QUEUE_BATCH_MAX, RECORD_VALUE_MAX
+from .._gen.bounds import QUEUE_BATCH_MAX, QUEUE_DELAY_SECS_MAX, RECORD_VALUE_MAX
 from .._transfer.bodies import may_need_files, plan
 
 OUTBOX: Final = replace(wire.QUEUE_ENQUEUE_BATCH, name="queue.outbox")
@@ -49,6 +50,26 @@ class Batch:
     """Its one message has a large body, which is uploaded anew for each attempt."""
     doubtful_since: Seconds | None = None
     """When the first attempt was sent that may have stored it."""
+
+
+def check_options(clock: Clock, entry: wire.QueueEntry) -> None:
+    """Applies the broker's rules for options that the codec does not check (Q-41, Q-65, Q-68)."""
+    delay = (entry.delay or 0) * SECOND_MS + (entry.delay_fraction or 0)
+    lifetime = (entry.expires_after or 0) * SECOND_MS + (entry.expires_after_fraction or 0)
+    if 0 < lifetime <= delay:
+        raise invalid("expires_after must be longer than delay")
+    if entry.run_at is not None:
+        ahead = entry.run_at - (clock.wall() - EPOCH) // MILLISECOND
+        if delay > 0:
+            raise invalid("run_at cannot be combined with a delay")
+        if ahead > QUEUE_DELAY_SECS_MAX * SECOND_MS:
+            raise invalid(f"run_at must be at most {QUEUE_DELAY_SECS_MAX} s ahead (queue_delay_secs_max)")
+        if 0 < lifetime <= ahead:
+            raise invalid("expires_after counts from sending, and must end after run_at")
+    if entry.replace and not entry.unique:
+        raise invalid("replace needs a unique key")
+    if any(not one.key for one in entry.headers or ()):
+        raise invalid("the name of a header must not be empty")
 
 
 class OutboxBatches:
@@ -94,10 +115,7 @@ class OutboxBatches:
 
     def measure(self, engine: Engine, entry: wire.QueueEntry) -> Held:
         """Measures a message, and checks it as the broker would, whose rejection would end the outbox."""
-        if entry.expires_after is not None and entry.expires_after <= (entry.delay or 0):
-            raise invalid("expires_after must be longer than delay")
-        if any(not one.key for one in entry.headers or ()):
-            raise invalid("the name of a header must not be empty")
+        check_options(engine.clock, entry)
         request = self._request(entry)
         engine.require(OUTBOX.needs(request))
         large = may_need_files(entry.body, None) and plan(engine, draft_of(OUTBOX, request))
@@ -106,7 +124,8 @@ class OutboxBatches:
         if not large and wire_size > frame_max - FRAME_BYTES - self._empty_size:
             raise invalid(f"a message of {wire_size} bytes does not fit the broker's frame_recv_max")
         headers = sum(len(one.key.encode()) + len(one.value.encode()) for one in entry.headers or ())
-        return Held(entry, len(entry.body) + headers, wire_size)
+        options = sum(len(text.encode()) for text in (entry.group, entry.unique) if text)
+        return Held(entry, len(entry.body) + headers + options, wire_size)
 
     def add(self, message: Held) -> int:
         """Returns the message's number."""

@@ -9,6 +9,7 @@ import fitzwire
 
 from .._base.clock import Seconds
 from .._commit.client import Commit
+from .._core.window import Data
 from .._durable.levels import Level
 from .._gen.defaults import OUTBOX_BYTES, OUTBOX_MESSAGES, QUEUE_CONCURRENCY, QUEUE_RESERVATION, SUBSCRIPTION_BUFFER
 from .._gen.queue_blocking import BlockingQueueMethods
@@ -33,6 +34,8 @@ class QueueMessage(Handle[fitzwire.QueueMessage]):
         self.body: bytes = inner.body
         self.attempt: int = inner.attempt
         """The number of this attempt, from 1."""
+        self.max_attempts: int | None = inner.max_attempts
+        """The attempt whose failure makes the message a dead letter. It is None if the broker names no limit."""
         self.sent_at: datetime = inner.sent_at
         """When the broker accepted the message, in UTC."""
         self.headers: Mapping[str, str] = inner.headers
@@ -42,14 +45,22 @@ class QueueMessage(Handle[fitzwire.QueueMessage]):
         self.attachment: Attachment | None = inner.attachment
         """The payload that the message was sent with. Read it with `Client.download`."""
         self.cancelled: threading.Event = Cancellation()
-        """Set when a consumer's handler should stop: it has timed out, the consumer was closed, or the reservation is
-        lost. If the handler has seen the event set, the message is redelivered even if the handler returns normally,
-        unless it calls `complete` or `commit`.
+        """Set when a consumer's handler should stop: it has timed out, the consumer was closed, the reservation is
+        lost, or the job was cancelled. If the handler has seen the event set, a normal return does not complete the
+        message, unless the handler calls `complete` or `commit`.
         """
 
     def extend(self, reservation: Seconds | timedelta) -> None:
         """Lets the reservation expire that many whole seconds from now."""
         self._loop.run(lambda: self._inner.extend(reservation))
+
+    def set_result(self, body: Data) -> None:
+        """Sets the result for the job's record. The last one is stored when the message is completed or committed."""
+        self._loop.get(lambda: self._inner.set_result(body))
+
+    def progress(self, text: str) -> None:
+        """Reports how far the job has come, for `QueueClient.get`, and returns when the broker has answered."""
+        self._loop.run(lambda: self._inner.progress(text))
 
     def complete(self) -> None:
         """Removes the message for good. A cancelled handler calls it to confirm that its work is done."""
@@ -119,7 +130,7 @@ class QueueClient(BlockingQueueMethods):
         reservation: Seconds | timedelta = QUEUE_RESERVATION,
         attachments: bool = False,
     ) -> list[QueueMessage]:
-        """Reserves up to count of the oldest messages, waiting up to wait for the first. Complete each one."""
+        """Reserves up to count messages, waiting up to wait for the first. Complete each one."""
         messages = self._connection.run(
             lambda client: client.queue.receive(
                 selector, count=count, wait=wait, reservation=reservation, attachments=attachments
