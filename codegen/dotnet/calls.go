@@ -78,20 +78,19 @@ func (f *file) subscriptionCalls() {
 	f.P("    };")
 }
 
-// jobOptions writes how the driver passes the fields of a set to an outbox or a commit.
+// jobOptions writes how the driver passes the options of an entry to an outbox or a commit.
 func (f *file) jobOptions() {
 	for _, t := range f.PublicTypes() {
 		if t.Record == nil || t.Record != f.Part("queue", "entry") {
 			continue
 		}
 		f.P("")
-		f.summary("    ", "Returns an entry with the job options that an object of the driver protocol holds.")
+		f.summary("    ", "Returns an entry with the options that an object of the driver protocol holds.")
 		f.P("    public static %s WithJobOptions(%[1]s entry, JsonNode v) => entry with", source.Pascal(t.Name))
 		f.P("    {")
-		for _, v := range t.Fields {
-			if v.Set == "job_options" {
-				f.P("        %s = %s,", f.property(v), parseField(v))
-			}
+		for _, v := range t.Omittable() {
+			given := func(x string) string { return parse(v, x) }
+			f.P("        %s = %s,", f.property(v), ifPresent(v, "v["+quoted(v.Name)+"]", given, "entry."+f.property(v)))
 		}
 		f.P("    };")
 	}

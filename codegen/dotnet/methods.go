@@ -100,7 +100,7 @@ func (f *file) method(m *descriptor.Method) {
 	case m.Pager != nil:
 		f.pages(m.Pager, operation)
 	case m.Result != nil:
-		f.P("        return Conversions.Decode(%s);", ask)
+		f.P("        return Conversions.%s(%s);", decoderName(m.Result), ask)
 	case m.Returns != nil && slices.ContainsFunc(m.Reply.Fields, (*descriptor.Field).NamesFiles):
 		f.P("        Wire.%s _reply = %s;", typeName(m.Reply), ask)
 		f.P("        return await Download.BodyAsync(Engine, %s, _reply.%s, Files.Of(_reply.Files), cancellationToken)",
@@ -163,7 +163,7 @@ func (f *file) request(m *descriptor.Method) {
 		}
 	}
 	for _, v := range m.Options {
-		f.P("                %s = %s,", wireProperty(v.Field), f.encodeField(v, "options."+f.property(v), operation))
+		f.initializers("                ", v, "options."+f.property(v), operation)
 	}
 	if m.Pager != nil && m.Pager.Size != nil {
 		f.P("                %s = %d,", wireProperty(m.Pager.Size), m.Pager.Size.Max.Value)

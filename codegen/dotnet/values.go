@@ -112,12 +112,21 @@ func (f *file) conversions() {
 			f.encoder(t)
 		}
 		if t.Record != nil && t.Received {
-			f.P("    public static %s Decode(Wire.%s r) =>", source.Pascal(t.Name), typeName(t.Record))
+			f.P("    public static %s %s(Wire.%s r) =>", source.Pascal(t.Name), decoderName(t), typeName(t.Record))
 			f.P("        %s;", f.construct(t, func(v *descriptor.Value) string { return decodeField(v, "r") }))
 			f.P("")
 		}
 	}
 	f.P("}")
+}
+
+// decoderName names the conversion to a public type. Results cannot share an overloaded name, because several methods
+// may have the same reply.
+func decoderName(t *descriptor.Type) string {
+	if t.Record.Part == descriptor.ReplyPart {
+		return "Decode" + source.Pascal(t.Name)
+	}
+	return "Decode"
 }
 
 // construct returns the expression that builds a public struct or result from the values of its fields.
@@ -142,10 +151,18 @@ func (f *file) encoder(t *descriptor.Type) {
 	f.P("    public static %s Encode(%s v, string operation) => %s", wire, source.Pascal(t.Name), open)
 	f.P("    {")
 	for _, v := range t.Fields {
-		f.P("        %s = %s,", wireProperty(v.Field), f.encodeField(v, "v."+f.property(v), "operation"))
+		f.initializers("        ", v, "v."+f.property(v), "operation")
 	}
 	f.P("    }%s;", end)
 	f.P("")
+}
+
+// initializers writes how the public value x sets its field of a wire record, and the field of its fraction.
+func (f *file) initializers(indent string, v *descriptor.Value, x, operation string) {
+	f.P("%s%s = %s,", indent, wireProperty(v.Field), f.encodeField(v, x, operation))
+	if v.Fraction != nil {
+		f.P("%s%s = Conversions.UnlessZero(Units.Fraction<%s>(%s)),", indent, wireProperty(v.Fraction), typeOf(v.Fraction), x)
+	}
 }
 
 // ifPresent returns an expression of a nullable type: the conversion of x, or the fallback if x is null.
@@ -184,6 +201,9 @@ func (f *file) encode(v *descriptor.Value, x, operation string) string {
 	case descriptor.Bytes:
 		return x + ".ToArray()"
 	case descriptor.Duration:
+		if v.Fraction != nil {
+			return wholeSeconds(v, name, x)
+		}
 		return fmt.Sprintf("Units.Of<%s>(%s, %s, %d)", typeOf(v.Field), name, x, v.Milliseconds())
 	case descriptor.Instant:
 		return fmt.Sprintf("Conversions.UnixMs(%s, %s)", name, x)
@@ -199,6 +219,14 @@ func (f *file) encode(v *descriptor.Value, x, operation string) string {
 			x, typeName(pair), wireProperty(key), wireProperty(value))
 	}
 	return x
+}
+
+// wholeSeconds is encode for a duration with a fraction. The codec cannot check its maximum, which the fraction may exceed.
+func wholeSeconds(v *descriptor.Value, name, x string) string {
+	if v.Max == nil {
+		return fmt.Sprintf("Units.Seconds<%s>(%s, %s, %[1]s.MaxValue)", typeOf(v.Field), name, x)
+	}
+	return fmt.Sprintf("Units.Seconds<%s>(%s, %s, %d)", typeOf(v.Field), name, x, v.Max.Value)
 }
 
 // decodeField is decode for a field of a wire record, which may be absent.

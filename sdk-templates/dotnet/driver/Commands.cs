@@ -205,6 +205,8 @@ internal static partial class Commands
         ["queue.extend"] = Done(call =>
             Message(call).ExtendAsync(Arguments.Time(call.Args.ReservationMs), call.CancellationToken)),
         ["queue.complete"] = Done(call => Message(call).CompleteAsync(call.CancellationToken)),
+        ["queue.set_result"] = Done(call => Message(call).SetResult(Body(call))),
+        ["queue.progress"] = Done(call => Message(call).ProgressAsync(call.Args.Text, call.CancellationToken)),
         ["queue.retry"] = Done(call => Message(call).RetryAsync(
             call.Args.Reason, new() { Delay = Arguments.Time(call.Args.DelayMs) }, call.CancellationToken)),
         ["queue.reject"] = Done(call => Message(call).RejectAsync(call.Args.Reason, call.CancellationToken)),

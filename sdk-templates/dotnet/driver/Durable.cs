@@ -197,6 +197,7 @@ internal static partial class Commands
             ["route"] = message.Route,
             ["bytes"] = Hex(message.Body),
             ["attempt"] = message.Attempt,
+            ["max_attempts"] = message.MaxAttempts ?? 0,
             ["sent_at_ms"] = Text((ulong)message.SentAt.ToUnixTimeMilliseconds()),
             ["headers"] = new JsonObject(
                 message.Headers.Select(header => KeyValuePair.Create(header.Key, (JsonNode?)header.Value))),

@@ -71,7 +71,7 @@ public sealed class ConsumerTests : IAsyncLifetime
 
         // A running job sends these to the broker of a later session, which may have been rolled back.
         Assert.Equal(Capability.Jobs, QueueKeep.Needs?.Invoke(null!));
-        Assert.Equal(Capability.Jobs, QueueSettle.Needs?.Invoke(null!));
+        Assert.Equal(Capability.Jobs, QueueSettle.Needs?.Invoke(new() { Route = Jobs, Settlements = [] }));
 
         static async Task UnsupportedAsync(Func<Task> call)
         {

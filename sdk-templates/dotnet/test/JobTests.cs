@@ -216,6 +216,29 @@ public sealed class JobTests : IDisposable
         Assert.Equal(fitted, (await client.Queue.PeekAsync(Jobs).SingleAsync()).LastError);
     }
 
+    [Fact]
+    public async Task ASubmittedJobShowsItsProgressAndResult()
+    {
+        await using FitzClient client = await ConnectAsync();
+        using ActivityListener listener = Listen();
+        await client.Queue.ConfigureAsync(Jobs, new() { MaxAttempts = 3, KeepFinished = TimeSpan.FromHours(1) });
+        var options = new QueueSubmitOptions { Unique = "report", Delay = TimeSpan.FromMilliseconds(1) };
+        QueueSubmission first = await client.Queue.SubmitAsync(Jobs, new byte[100_000], options);
+        Assert.False(first.Duplicate);
+        Assert.Equal(first with { Duplicate = true }, await client.Queue.SubmitAsync(Jobs, "again", options));
+
+        QueueMessage message = await ReceiveAsync(client);
+        Assert.Equal((100_000, 3U), (message.Body.Length, message.MaxAttempts));
+        Assert.Contains("traceparent", message.Headers);
+        await message.ProgressAsync("half");
+        Assert.Equal("half", (await client.Queue.GetAsync(Jobs, first.MessageId)).Progress);
+        Task<QueueJobRecord> finished = client.Queue.WaitAsync(Jobs, first.MessageId, Schedules.Patience);
+        message.SetResult("done");
+        await message.CompleteAsync();
+        QueueJobRecord record = await finished;
+        Assert.Equal((QueueJobState.Completed, "done"), (record.State, Encoding.UTF8.GetString(record.Result.Span)));
+    }
+
     /// <summary>Keeps the first record that it gets as standard error, or as a logger of errors.</summary>
     private sealed class Log : TextWriter, ILogger
     {

@@ -20,13 +20,16 @@ internal sealed class Scripted(ManualTime time) : Transport
     public Capability Lacks { get; init; }
 
     /// <summary>The capabilities that the hello has besides the usual ones.</summary>
-    public Capability Adds { get; init; }
+    public Capability Adds { get; set; }
 
     /// <summary>Completed when a connection is closed, by either side.</summary>
     public Deferred Closed { get; } = new();
 
     /// <summary>Whether new connections fail.</summary>
     public bool IsDown { get; set; }
+
+    /// <summary>Whether PING is answered, so that a session outlasts a long wait.</summary>
+    public bool Pongs { get; set; }
 
     public ushort? Hold { get; set; }
 
@@ -81,6 +84,11 @@ internal sealed class Scripted(ManualTime time) : Transport
             WireRecord[] records = [.. WireRecord.Split(message, Bounds.RecordsPerFrameMax)];
             if (records[0].Type == Messages.Connect.Type) Greet();
             else Sent.Add(records[^1].Type);
+            if (Pongs && records[0].Type == Messages.Ping.Type)
+            {
+                ulong nonce = Messages.Ping.Decode(records[0].Value).Nonce;
+                _received.Writer.TryWrite(Messages.Pong.Record(new() { Nonce = nonce }));
+            }
             if (records[0].Type != Messages.Correlate.Type) continue;
             _label = Messages.Correlate.Decode(records[0].Value).Id;
             byte[] label = Messages.Correlated.Record(new() { Id = _label });

@@ -20,6 +20,24 @@ internal static class Units
         throw Failures.Invalid($"{name} must be a multiple of {unitMs} ms that fits its field, not {time}");
     }
 
+    /// <summary>Returns the whole seconds of a time that is rounded up to milliseconds .</summary>
+    public static T Seconds<T>(string name, TimeSpan time, T max)
+        where T : IBinaryInteger<T> =>
+        time >= TimeSpan.Zero && CeilingMs(time) <= Int128.CreateChecked(max) * SecondMs
+            ? T.CreateChecked(CeilingMs(time) / SecondMs)
+            : throw Failures.Invalid($"{name} must be from 0 to {max} s, not {time}");
+
+    /// <summary>Returns the milliseconds that <see cref="Seconds"/> leaves out.</summary>
+    public static T Fraction<T>(TimeSpan time)
+        where T : IBinaryInteger<T> => T.CreateChecked(CeilingMs(time) % SecondMs);
+
+    /// <summary>Rounds a time up to milliseconds.</summary>
+    public static long CeilingMs(TimeSpan time)
+    {
+        (long ms, long rest) = Math.DivRem(time.Ticks, TimeSpan.TicksPerMillisecond);
+        return rest > 0 ? ms + 1 : ms;
+    }
+
     public static TimeSpan Min(TimeSpan one, TimeSpan other) => one < other ? one : other;
 
     /// <summary>Returns the time of a field, or the longest that there is.</summary>

@@ -107,7 +107,10 @@ public sealed class Commit
             ExpectedOffset = options?.ExpectedOffset,
         });
 
-    /// <summary>Sends a message to a queue. The part's result is the message's ID.</summary>
+    /// <summary>
+    /// Sends a message to a queue. The part's result is the message's ID, or that of the unfinished job with its unique
+    /// key.
+    /// </summary>
     public Commit Send(string route, QueueEntry entry) => Add("send", route, Operations.QueueEnqueueBatch, () =>
         Jobs.Part(route, Conversions.Encode(entry, FitzTelemetry.CommitOperation)));
 

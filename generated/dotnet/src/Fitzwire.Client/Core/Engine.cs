@@ -424,6 +424,12 @@ internal sealed class Engine
     public Task KnownAsync(CancellationToken cancellationToken) =>
         _latest is null ? Loop.CallAsync(() => ReadyAsync(cancellationToken)) : Task.CompletedTask;
 
+    /// <summary>Throws if a request value of a size is too large for the latest session.</summary>
+    public void RequireFit(int size)
+    {
+        if (size > ValueMax) throw Failures.Invalid($"{size} bytes do not fit the broker's frame_recv_max");
+    }
+
     public void RequireTransfer()
     {
         if (!HasTransfer) throw LacksTransfer();

@@ -140,14 +140,19 @@ public static partial class Methods
         _ => null,
     };
 
-    /// <summary>Returns an entry with the job options that an object of the driver protocol holds.</summary>
+    /// <summary>Returns an entry with the options that an object of the driver protocol holds.</summary>
     public static QueueEntry WithJobOptions(QueueEntry entry, JsonNode v) => entry with
     {
-        Priority = v["priority"] is { } _somePriority ? Parse<int>(_somePriority) : default(int),
-        Group = v["group"] is { } _someGroup ? Parse<string>(_someGroup) : "",
-        Unique = v["unique"] is { } _someUnique ? Parse<string>(_someUnique) : "",
-        Replace = v["replace"] is { } _someReplace ? Parse<bool>(_someReplace) : default(bool),
-        KeepFinished = v["keep_finished"] is { } _someKeepFinished ? Units.Time(Parse<ulong>(_someKeepFinished), 1) : default(TimeSpan?),
+        Delay = v["delay"] is { } _someDelay ? Units.Time(Parse<ulong>(_someDelay), 1) : entry.Delay,
+        Headers = v["headers"] is { } _someHeaders ? ParseMap(_someHeaders) : entry.Headers,
+        MaxAttempts = v["max_attempts"] is { } _someMaxAttempts ? Parse<uint>(_someMaxAttempts) : entry.MaxAttempts,
+        ExpiresAfter = v["expires_after"] is { } _someExpiresAfter ? Units.Time(Parse<ulong>(_someExpiresAfter), 1) : entry.ExpiresAfter,
+        Priority = v["priority"] is { } _somePriority ? Parse<int>(_somePriority) : entry.Priority,
+        Group = v["group"] is { } _someGroup ? Parse<string>(_someGroup) : entry.Group,
+        Unique = v["unique"] is { } _someUnique ? Parse<string>(_someUnique) : entry.Unique,
+        Replace = v["replace"] is { } _someReplace ? Parse<bool>(_someReplace) : entry.Replace,
+        KeepFinished = v["keep_finished"] is { } _someKeepFinished ? Units.Time(Parse<ulong>(_someKeepFinished), 1) : entry.KeepFinished,
+        RunAt = v["run_at"] is { } _someRunAt ? Conversions.Instant(Parse<ulong>(_someRunAt)) : entry.RunAt,
     };
 
     private static JsonNode Show(LeaseInfo r) => new JsonObject

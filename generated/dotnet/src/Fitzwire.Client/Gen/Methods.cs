@@ -447,7 +447,7 @@ public partial class LeaseClient
                 Route = route,
             };
         });
-        return Conversions.Decode(await Engine.AskAsync(Wire.Operations.LeaseQuery, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent));
+        return Conversions.DecodeLeaseInfo(await Engine.AskAsync(Wire.Operations.LeaseQuery, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent));
     }
 }
 
@@ -577,10 +577,12 @@ public partial class QueueClient
             {
                 Route = route,
                 Body = body.ToArray(),
-                Delay = Conversions.UnlessZero(Units.Of<ulong>("Delay", options.Delay, 1000)),
+                Delay = Conversions.UnlessZero(Units.Seconds<ulong>("Delay", options.Delay, 31536000)),
+                DelayFraction = Conversions.UnlessZero(Units.Fraction<uint>(options.Delay)),
                 Headers = Conversions.UnlessEmpty(Conversions.Pairs(options.Headers, item => new Wire.QueueHeader { Key = item.Key, Value = item.Value })),
                 MaxAttempts = Conversions.UnlessZero(options.MaxAttempts),
-                ExpiresAfter = Conversions.UnlessZero(Units.Of<ulong>("ExpiresAfter", options.ExpiresAfter, 1000)),
+                ExpiresAfter = Conversions.UnlessZero(Units.Seconds<ulong>("ExpiresAfter", options.ExpiresAfter, 31536000)),
+                ExpiresAfterFraction = Conversions.UnlessZero(Units.Fraction<uint>(options.ExpiresAfter)),
                 Key = Conversions.UnlessEmpty(options.Key),
                 Sequence = Conversions.UnlessZero(options.Sequence),
                 Buffered = Conversions.UnlessZero(options.Buffered),
@@ -737,10 +739,12 @@ public partial class QueueClient
             {
                 Route = route,
                 Body = body.ToArray(),
-                Delay = Conversions.UnlessZero(Units.Of<ulong>("Delay", options.Delay, 1000)),
+                Delay = Conversions.UnlessZero(Units.Seconds<ulong>("Delay", options.Delay, 31536000)),
+                DelayFraction = Conversions.UnlessZero(Units.Fraction<uint>(options.Delay)),
                 Headers = Conversions.UnlessEmpty(Conversions.Pairs(options.Headers, item => new Wire.QueueHeader { Key = item.Key, Value = item.Value })),
                 MaxAttempts = Conversions.UnlessZero(options.MaxAttempts),
-                ExpiresAfter = Conversions.UnlessZero(Units.Of<ulong>("ExpiresAfter", options.ExpiresAfter, 1000)),
+                ExpiresAfter = Conversions.UnlessZero(Units.Seconds<ulong>("ExpiresAfter", options.ExpiresAfter, 31536000)),
+                ExpiresAfterFraction = Conversions.UnlessZero(Units.Fraction<uint>(options.ExpiresAfter)),
                 Key = Conversions.UnlessEmpty(options.Key),
                 Sequence = Conversions.UnlessZero(options.Sequence),
                 Buffered = Conversions.UnlessZero(options.Buffered),
@@ -753,7 +757,7 @@ public partial class QueueClient
                 RunAt = options.RunAt is { } _someRunAt ? Conversions.UnixMs("RunAt", _someRunAt) : null,
             };
         });
-        return Conversions.Decode(await Engine.AskWithFilesAsync(Wire.Operations.QueueEnqueue_Submit, Request(), options.Attachment, cancellationToken).ConfigureAwait(Loop.IsCurrent));
+        return Conversions.DecodeQueueSubmission(await Engine.AskWithFilesAsync(Wire.Operations.QueueEnqueue_Submit, Request(), options.Attachment, cancellationToken).ConfigureAwait(Loop.IsCurrent));
     }
 
     /// <summary>
@@ -828,7 +832,7 @@ public partial class QueueClient
                 KeyLifetime = Conversions.UnlessZero(Units.Of<ulong>("KeyLifetime", options.KeyLifetime, 1000)),
             };
         });
-        return Conversions.Decode(await Engine.AskWithFilesAsync(Wire.Operations.QueueEnqueueBatch, Request(), null, cancellationToken).ConfigureAwait(Loop.IsCurrent));
+        return Conversions.DecodeQueueReceipt(await Engine.AskWithFilesAsync(Wire.Operations.QueueEnqueueBatch, Request(), null, cancellationToken).ConfigureAwait(Loop.IsCurrent));
     }
 }
 
@@ -889,7 +893,7 @@ public partial class QueueClient
                 KeyLifetime = Conversions.UnlessZero(Units.Of<ulong>("KeyLifetime", options.KeyLifetime, 1000)),
             };
         });
-        return Conversions.Decode(await Engine.AskWithFilesAsync(Wire.Operations.QueueEnqueueBatch_SubmitMany, Request(), null, cancellationToken).ConfigureAwait(Loop.IsCurrent));
+        return Conversions.DecodeQueueBatchSubmission(await Engine.AskWithFilesAsync(Wire.Operations.QueueEnqueueBatch_SubmitMany, Request(), null, cancellationToken).ConfigureAwait(Loop.IsCurrent));
     }
 }
 
@@ -1037,7 +1041,7 @@ public partial class QueueClient
                 Route = route,
             };
         });
-        return Conversions.Decode(await Engine.AskAsync(Wire.Operations.QueueKeyLimits, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent));
+        return Conversions.DecodeQueueKeyLimits(await Engine.AskAsync(Wire.Operations.QueueKeyLimits, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent));
     }
 }
 
@@ -1166,7 +1170,7 @@ public partial class QueueClient
                 Route = route,
             };
         });
-        return Conversions.Decode(await Engine.AskAsync(Wire.Operations.QueueInfo, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent));
+        return Conversions.DecodeQueueInfo(await Engine.AskAsync(Wire.Operations.QueueInfo, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent));
     }
 }
 
@@ -1330,7 +1334,7 @@ public partial class StreamClient
                 Since = options.Since is { } _someSince ? Conversions.UnixMs("Since", _someSince) : null,
             };
         });
-        return Conversions.Decode(await Engine.AskAsync(Wire.Operations.StreamLocate, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent));
+        return Conversions.DecodeStreamLocation(await Engine.AskAsync(Wire.Operations.StreamLocate, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent));
     }
 }
 
@@ -1553,7 +1557,7 @@ public partial class ScheduleClient
                 KeepFinished = options.KeepFinished is { } _someKeepFinished ? Units.Of<ulong>("KeepFinished", _someKeepFinished, 1) : null,
             };
         });
-        return Conversions.Decode(await Engine.AskAsync(Wire.Operations.ScheduleDefine, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent));
+        return Conversions.DecodeScheduleReceipt(await Engine.AskAsync(Wire.Operations.ScheduleDefine, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent));
     }
 
     /// <summary>
@@ -1611,22 +1615,24 @@ public partial class ScheduleClient
 
 internal static partial class Conversions
 {
-    public static LeaseInfo Decode(Wire.LeaseQueryReply r) =>
+    public static LeaseInfo DecodeLeaseInfo(Wire.LeaseQueryReply r) =>
         new LeaseInfo() { Held = r.Held, OwnerId = r.OwnerId is { } _someOwnerId ? _someOwnerId : default(string?), TtlRemaining = r.TtlRemaining is { } _someTtlRemaining ? Units.Time(_someTtlRemaining, 1000) : default(TimeSpan?), PendingWaiters = r.PendingWaiters };
 
-    public static QueueSubmission Decode(Wire.QueueEnqueueReply r) =>
+    public static QueueSubmission DecodeQueueSubmission(Wire.QueueEnqueueReply r) =>
         new QueueSubmission() { MessageId = r.MessageId, Duplicate = r.Duplicate is { } _someDuplicate ? _someDuplicate : default(bool) };
 
-    public static QueueReceipt Decode(Wire.QueueEnqueueBatchReply r) =>
+    public static QueueReceipt DecodeQueueReceipt(Wire.QueueEnqueueBatchReply r) =>
         new QueueReceipt() { FirstId = r.FirstId, Duplicate = r.Duplicate };
 
     public static Wire.QueueEntry Encode(QueueEntry v, string operation) => new Wire.QueueEntry
     {
         Body = v.Body.ToArray(),
-        Delay = Conversions.UnlessZero(Units.Of<ulong>("Delay", v.Delay, 1000)),
+        Delay = Conversions.UnlessZero(Units.Seconds<ulong>("Delay", v.Delay, 31536000)),
+        DelayFraction = Conversions.UnlessZero(Units.Fraction<uint>(v.Delay)),
         Headers = Conversions.UnlessEmpty(Conversions.Pairs(v.Headers, item => new Wire.QueueHeader { Key = item.Key, Value = item.Value })),
         MaxAttempts = Conversions.UnlessZero(v.MaxAttempts),
-        ExpiresAfter = Conversions.UnlessZero(Units.Of<ulong>("ExpiresAfter", v.ExpiresAfter, 1000)),
+        ExpiresAfter = Conversions.UnlessZero(Units.Seconds<ulong>("ExpiresAfter", v.ExpiresAfter, 31536000)),
+        ExpiresAfterFraction = Conversions.UnlessZero(Units.Fraction<uint>(v.ExpiresAfter)),
         Priority = Conversions.UnlessZero(v.Priority),
         Group = Conversions.UnlessEmpty(v.Group),
         Unique = Conversions.UnlessEmpty(v.Unique),
@@ -1638,25 +1644,25 @@ internal static partial class Conversions
     public static QueueDuplicate Decode(Wire.QueueDuplicate r) =>
         new QueueDuplicate(r.Entry, r.MessageId) {  };
 
-    public static QueueBatchSubmission Decode(Wire.QueueEnqueueBatchReply r) =>
+    public static QueueBatchSubmission DecodeQueueBatchSubmission(Wire.QueueEnqueueBatchReply r) =>
         new QueueBatchSubmission() { FirstId = r.FirstId, Duplicate = r.Duplicate, Duplicates = r.Duplicates is { } _someDuplicates ? _someDuplicates.Select(item => Conversions.Decode(item)).ToArray() : [] };
 
     public static QueueMessageInfo Decode(Wire.QueueMessageInfo r) =>
         new QueueMessageInfo(r.Id, (QueueMessageState)r.State, r.Attempts, Conversions.Instant(r.SentAt), Conversions.Map(r.Headers.Select(item => (item.Key, item.Value))), r.LastError, r.Size) { ReadyAt = r.ReadyAt is { } _someReadyAt ? Conversions.Instant(_someReadyAt) : default(DateTimeOffset?), Body = r.Body is { } _someBody ? new ReadOnlyMemory<byte>(_someBody) : default(ReadOnlyMemory<byte>) };
 
-    public static QueueKeyLimits Decode(Wire.QueueKeyLimitsReply r) =>
+    public static QueueKeyLimits DecodeQueueKeyLimits(Wire.QueueKeyLimitsReply r) =>
         new QueueKeyLimits() { Window = Units.Time(r.Window, 1), LongestLifetime = Units.Time(r.LongestLifetime, 1000) };
 
     public static QueuePolicy Decode(Wire.QueuePolicy r) =>
         new QueuePolicy(r.Paused, r.Concurrency, r.Rate, Units.Time(r.RatePeriod, 1), r.Burst, r.GroupConcurrency, r.MaxAttempts, Units.Time(r.FirstBackoff, 1), Units.Time(r.LongestBackoff, 1), Units.Time(r.KeepFinished, 1), Units.Time(r.KeepDead, 1)) {  };
 
-    public static QueueInfo Decode(Wire.QueueInfoReply r) =>
+    public static QueueInfo DecodeQueueInfo(Wire.QueueInfoReply r) =>
         new QueueInfo() { Ready = r.Ready, Delayed = r.Delayed, Blocked = r.Blocked, Running = r.Running, Dead = r.Dead, Groups = r.Groups, Gate = (QueueGate)r.Gate, Policy = Conversions.Decode(r.Policy), HeldGroup = r.HeldGroup is { } _someHeldGroup ? _someHeldGroup : default(string?), HeldBy = r.HeldBy is { } _someHeldBy ? _someHeldBy : default(ulong?), HeldFor = r.HeldFor is { } _someHeldFor ? Units.Time(_someHeldFor, 1) : default(TimeSpan?) };
 
     public static QueueJobRecord Decode(Wire.QueueJobRecord r) =>
         new QueueJobRecord(r.Id, (QueueJobState)r.State, r.Attempts, r.MaxAttempts, r.Priority, r.Group, r.Unique, r.LastError, r.Progress, new ReadOnlyMemory<byte>(r.Result), r.ResultDropped) { SentAt = r.SentAt is { } _someSentAt ? Conversions.Instant(_someSentAt) : default(DateTimeOffset?), ReadyAt = r.ReadyAt is { } _someReadyAt ? Conversions.Instant(_someReadyAt) : default(DateTimeOffset?), ExpiresAt = r.ExpiresAt is { } _someExpiresAt ? Conversions.Instant(_someExpiresAt) : default(DateTimeOffset?), FinishedAt = r.FinishedAt is { } _someFinishedAt ? Conversions.Instant(_someFinishedAt) : default(DateTimeOffset?) };
 
-    public static StreamLocation Decode(Wire.StreamLocateReply r) =>
+    public static StreamLocation DecodeStreamLocation(Wire.StreamLocateReply r) =>
         new StreamLocation() { Position = r.Position, DataId = r.DataId };
 
     public static Wire.ScheduleEntry Encode(ScheduleEntry v, string operation) => Failures.Before(operation, v.Route, () => new Wire.ScheduleEntry
@@ -1670,7 +1676,7 @@ internal static partial class Conversions
     public static ScheduleEntry Decode(Wire.ScheduleEntry r) =>
         new ScheduleEntry(r.Route, r.Cron) { Payload = new ReadOnlyMemory<byte>(r.Payload), IsSingle = r.Mode != 0 };
 
-    public static ScheduleReceipt Decode(Wire.ScheduleDefineReply r) =>
+    public static ScheduleReceipt DecodeScheduleReceipt(Wire.ScheduleDefineReply r) =>
         new ScheduleReceipt() { NextAt = Conversions.Instant(r.NextAt), Warning = r.Warning };
 
     public static ScheduleInfo Decode(Wire.ScheduleInfo r) =>

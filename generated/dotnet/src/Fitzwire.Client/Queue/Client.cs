@@ -64,8 +64,8 @@ public sealed record ConsumeOptions
 
 /// <summary>
 /// Sends and receives messages that wait in the broker, in one queue for each route such as
-/// <c>queue://acme/jobs/mail</c>. A message is delivered at least once. Waits, reservations and the times of
-/// sending are whole seconds, and are never rounded.
+/// <c>queue://acme/jobs/mail</c>. A message is delivered at least once. Reservations and the wait of a receive
+/// are whole seconds, and are never rounded. A message's delay and expiry are rounded up to milliseconds.
 /// </summary>
 public partial class QueueClient
 {

@@ -94,9 +94,7 @@ internal sealed class OutboxSender
     /// <summary>Checks an entry as the broker would, whose rejection would end the outbox.</summary>
     private OutboxMessage Checked(Wire.QueueEntry entry)
     {
-        if (entry.ExpiresAfter <= entry.Delay) throw Failures.Invalid("ExpiresAfter must be longer than Delay");
-        IReadOnlyList<QueueHeader> headers = entry.Headers ?? [];
-        if (headers.Any(header => header.Key == "")) throw Failures.Invalid("the name of a header must not be empty");
+        EntryRules.Check(entry, _engine.Clock.Wall);
         QueueEnqueueBatchRequest alone = Request(0, [entry]);
         Files[]? large = null;
         if (Payloads.HasMovable(alone))
@@ -106,7 +104,7 @@ internal sealed class OutboxSender
         }
         if (large is not null) alone = Bodies.With(alone, large);
         int size = Check.Encoded(Operations.QueueEnqueueBatch.Request, alone).Length;
-        if (size > _engine.ValueMax) throw Failures.Invalid($"{size} bytes do not fit the broker's frame_recv_max");
+        _engine.RequireFit(size);
         _engine.Latest?.Require(Operations.QueueEnqueueBatch, alone);
         return new(entry, large, Jobs.Bytes(entry), size - _overhead);
     }

@@ -86,8 +86,7 @@ internal static class Packing
             }
             planned = WithUpload(planned, Payloads.Unassigned);
         }
-        int size = Check.Encoded(operation.Request, planned).Length;
-        if (size > engine.ValueMax) throw Failures.Invalid($"{size} bytes do not fit the broker's frame_recv_max");
+        engine.RequireFit(Check.Encoded(operation.Request, planned).Length);
         return (items, packed);
     }
 

@@ -23,7 +23,7 @@ internal sealed class Clock(Loop loop, TimeProvider provider)
     /// <summary>Time since some fixed instant. It never goes back, whatever happens to the time of day.</summary>
     public TimeSpan Now => provider.GetElapsedTime(_start);
 
-    /// <summary>The time of day, which is for people: nothing is decided by it.</summary>
+    /// <summary>The time of day. No timer or deadline depends on it.</summary>
     public DateTimeOffset Wall => provider.GetUtcNow();
 
     /// <summary>Calls an action once when a time has passed: maybe late, never early.</summary>

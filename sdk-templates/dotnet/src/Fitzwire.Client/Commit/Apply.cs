@@ -68,7 +68,7 @@ internal sealed class PlannedCommit(PlannedPart[] parts, CommitFence? fence)
         CancellationToken cancellationToken) =>
         engine.ScopeAsync(FitzTelemetry.CommitOperation, parts is [var first, ..] ? first.Route : "", async () =>
         {
-            CommitApplyRequest request = Request(engine);
+            CommitApplyRequest request = ForBroker(engine.Latest, Request(engine));
             string route = (Array.Find(parts, part => part.Part is not CommitPartCheck) ?? parts[0]).Route;
             Attachment?[] attachments = Array.ConvertAll(parts, part => part.Attachment);
             object? traced = Propagation.Traced(request);
@@ -81,9 +81,17 @@ internal sealed class PlannedCommit(PlannedPart[] parts, CommitFence? fence)
             Task<IReadOnlyList<ulong>> Send() =>
                 Writing.RetryAsync(engine, Operations.CommitApply, request, begins: false, SendIn, cancellationToken);
 
-            async Task<IReadOnlyList<ulong>> SendIn(Session session) =>
-                Results(session, await Writing.CallAsync(session, Operations.CommitApply, request, cancellationToken));
+            async Task<IReadOnlyList<ulong>> SendIn(Session session) => Results(
+                session,
+                await Writing.CallAsync(
+                    session, Operations.CommitApply, ForBroker(session, request), cancellationToken));
         });
+
+    /// <summary>Leaves out the completion's token if a session's broker cannot read it .</summary>
+    private static CommitApplyRequest ForBroker(Session? session, CommitApplyRequest request) =>
+        request.Parts is [.., CommitPartComplete complete] && session is { HasJobControl: false }
+            ? request with { Parts = [.. request.Parts.SkipLast(1), complete with { Token = null }] }
+            : request;
 
     private CommitApplyRequest Request(Engine engine)
     {

@@ -160,6 +160,8 @@ internal sealed class Session
     /// <summary>Whether a second session gets its authority from this one, by a ticket (T-53).</summary>
     public bool IssuesTickets => _token.Length > 0 && Capabilities.HasFlag(Capability.Tickets);
 
+    public bool HasJobControl => Capabilities.HasFlag(Capability.JobControl);
+
     public Registrations Registrations { get; }
 
     public Window Window { get; }

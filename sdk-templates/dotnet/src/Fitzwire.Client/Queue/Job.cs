@@ -176,6 +176,18 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
         return Engine.Clock.OrCancelled(answered.Task, cancellationToken);
     });
 
+    /// <summary>Keeps a result for as long as the handler can complete the message, also after a timeout.</summary>
+    public void SetResult(byte[] result) => reservation.SetResult(result, () => _decided);
+
+    /// <summary>Sends PROGRESS in whatever session there is, because a stored reservation outlasts its own.</summary>
+    public Task ProgressAsync(string text, CancellationToken cancellationToken) =>
+        Engine.OperationAsync(Operations.QueueProgress, reservation.Route, async () =>
+        {
+            if (_settled) throw Reservation.Stale();
+            await Engine.ExchangeAsync(
+                Operations.QueueProgress, reservation.Progress(text), cancellationToken, repeatable: true);
+        });
+
     /// <summary>Commits with the completion of the message, after which the handler's result settles nothing.</summary>
     public Task<IReadOnlyList<ulong>> CommitAsync(Commit commit, CancellationToken cancellationToken) =>
         reservation.CommitAsync(commit, () => _decided, Committed, cancellationToken);

@@ -1,3 +1,4 @@
+using System.Text;
 using Fitzwire.Wire;
 
 namespace Fitzwire;
@@ -35,6 +36,12 @@ public class QueueMessage(ulong id, string route, ReadOnlyMemory<byte> body)
     /// <summary>The number of this attempt, from 1. The broker counts the attempts of all consumers.</summary>
     public uint Attempt { get; init; } = 1;
 
+    /// <summary>
+    /// The attempt whose failure makes the message a dead letter. It is null if there is no limit, or if the broker
+    /// lacks the capability <c>job_control</c>.
+    /// </summary>
+    public uint? MaxAttempts { get; init; }
+
     /// <summary>When the broker accepted the message, by the broker's clock.</summary>
     public DateTimeOffset SentAt { get; init; }
 
@@ -59,6 +66,42 @@ public class QueueMessage(ulong id, string route, ReadOnlyMemory<byte> body)
     /// </summary>
     public virtual Task ExtendAsync(TimeSpan reservation, CancellationToken cancellationToken = default) =>
         Reservation?.ExtendAsync(reservation, cancellationToken) ?? Consumed(Operations.QueueExtend);
+
+    /// <summary>
+    /// Sets the result for the job's record, at most 16 KiB (<c>queue_result_bytes_max</c>). It copies the bytes and
+    /// sends nothing: the last result travels with the message's completion or commit, and with no other outcome.
+    /// </summary>
+    /// <remarks>
+    /// It throws <c>config.invalid</c> above the limit, <c>handle.stale</c> once the delivery has an outcome, and
+    /// <c>conn.unsupported</c> if the broker lacks the capability <c>job_control</c>.
+    /// </remarks>
+    public virtual void SetResult(ReadOnlyMemory<byte> result)
+    {
+        try
+        {
+            if (Job is { } job) job.SetResult(result.ToArray());
+            else (Reservation ?? throw NotFromABroker()).SetResult(result.ToArray());
+        }
+        catch (FitzException error)
+        {
+            throw Failures.Named(Operations.QueueSettle.Name, route, error);
+        }
+    }
+
+    /// <summary>Sets a string as the result, in UTF-8.</summary>
+    public virtual void SetResult(string result) => SetResult(Encoding.UTF8.GetBytes(result));
+
+    /// <summary>
+    /// Reports how far the job has come, and returns when the broker has answered. The job's record shows the last
+    /// report until the reservation ends. It does not extend the reservation.
+    /// </summary>
+    /// <remarks>It fails with the errors of <see cref="SetResult(string)"/>, or if the reservation has ended.</remarks>
+    /// <param name="text">Any text of at most 256 bytes of UTF-8 (<c>queue_progress_bytes_max</c>).</param>
+    /// <param name="cancellationToken">Cancels the wait.</param>
+    public virtual Task ProgressAsync(string text, CancellationToken cancellationToken = default) =>
+        Job?.ProgressAsync(text, cancellationToken)
+        ?? Reservation?.ProgressAsync(text, cancellationToken)
+        ?? Task.FromException(Failures.Named(Operations.QueueProgress.Name, route, NotFromABroker()));
 
     /// <summary>
     /// Removes the message for good. A handler can call it even after its token was cancelled, if it does not pass that
@@ -102,8 +145,10 @@ public class QueueMessage(ulong id, string route, ReadOnlyMemory<byte> body)
         Commit commit, CancellationToken cancellationToken = default) =>
         Job?.CommitAsync(commit, cancellationToken)
         ?? Reservation?.CommitAsync(commit, cancellationToken)
-        ?? Task.FromException<IReadOnlyList<ulong>>(Failures.Named(
-            FitzTelemetry.CommitOperation, route, Failures.Invalid("the message did not come from a broker")));
+        ?? Task.FromException<IReadOnlyList<ulong>>(
+            Failures.Named(FitzTelemetry.CommitOperation, route, NotFromABroker()));
+
+    private static FitzException NotFromABroker() => Failures.Invalid("the message did not come from a broker");
 
     private async Task SettleAsync(Func<Verdict> decide, CancellationToken cancellationToken)
     {
@@ -112,7 +157,7 @@ public class QueueMessage(ulong id, string route, ReadOnlyMemory<byte> body)
             Verdict verdict = decide();
             Task settled = Job?.DecideAsync(verdict, cancellationToken)
                 ?? Reservation?.SettleAsync(verdict, cancellationToken)
-                ?? throw Failures.Invalid("the message did not come from a broker");
+                ?? throw NotFromABroker();
             await settled.ConfigureAwait(Loop.IsCurrent);
         }
         catch (FitzException error) when (error.Operation is null)

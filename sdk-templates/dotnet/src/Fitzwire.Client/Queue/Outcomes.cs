@@ -11,8 +11,11 @@ namespace Fitzwire;
 /// <param name="progressed">Is called when a request or an outcome has ended.</param>
 internal sealed class Outcomes(Engine engine, Reporter reporter, Action progressed)
 {
-    /// <summary>The most bytes that a settlement takes besides the text of its reason.</summary>
+    /// <summary>The most bytes that a settlement takes besides the text of its reason, and its result.</summary>
     private const int SettlementBytes = 39;
+
+    /// <summary>The most bytes that a result takes besides its content: the first one also starts their list.</summary>
+    private const int ResultBytes = 14;
 
     /// <summary>The most bytes that a correlated SETTLE takes besides its route and its settlements.</summary>
     private const int RequestBytes = 37;
@@ -27,7 +30,7 @@ internal sealed class Outcomes(Engine engine, Reporter reporter, Action progress
     {
         public string Route => route;
 
-        public QueueSettlement Settlement => settlement;
+        public QueueSettlement Settlement { get; set; } = settlement;
 
         /// <summary>Null: no call of the program waits for it.</summary>
         public Deferred? Answered => answered;
@@ -76,11 +79,26 @@ internal sealed class Outcomes(Engine engine, Reporter reporter, Action progress
         if (_ready.Count == 0 || engine.Open is not { } session) return;
         List<Entry> ready = _ready;
         _ready = [];
+        if (!session.HasJobControl) ready.ForEach(DropResult);
         foreach (IGrouping<string, Entry> queue in ready.Where(_unanswered.Contains).GroupBy(entry => entry.Route))
         {
             int room = Math.Min(Bounds.RecordValueMax, session.FrameMax) - RequestBytes - Texts.Bytes(queue.Key);
             foreach (List<Entry> batch in Batches(queue, room)) _ = SendAsync(session, queue.Key, batch);
         }
+    }
+
+    /// <summary>
+    /// Logs and drops a result that was set before a rollback or failover to a broker without records. Otherwise the
+    /// whole batch would fail, and finished jobs would run again.
+    /// </summary>
+    private void DropResult(Entry entry)
+    {
+        if (entry.Settlement.Result is null) return;
+        entry.Settlement = entry.Settlement with { Result = null };
+        FitzException error = Failures.Of(ErrorCodes.ConnUnsupported, "the broker lacks the capability job_control");
+        reporter.Add(
+            new(FitzTelemetry.QueueRequestFailedEvent, entry.Route, Error: error),
+            $"queue request failed: message {entry.Settlement.MessageId} is completed without its result");
     }
 
     private static IEnumerable<List<Entry>> Batches(IEnumerable<Entry> entries, int room)
@@ -91,6 +109,7 @@ internal sealed class Outcomes(Engine engine, Reporter reporter, Action progress
         {
             int size = SettlementBytes + Texts.Bytes(entry.Settlement.Reason ?? "");
             if (entry.IsUnconfirmed) size += sizeof(ulong);
+            if (entry.Settlement.Result is { } result) size += ResultBytes + result.Length;
             if (batch.Count == Bounds.QueueBatchMax || (batch.Count > 0 && used + size > room))
             {
                 yield return batch;

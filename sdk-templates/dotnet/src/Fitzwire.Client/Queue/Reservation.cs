@@ -7,6 +7,7 @@ internal sealed class Reservation(
     Session session, string route, QueueDelivery delivery, Files files, TimeSpan began, TimeSpan time)
 {
     private byte[]? _body = delivery.Body;
+    private byte[]? _result; // travels with the completion
     private bool _settled; // a SETTLE is in flight or answered
     private bool _completed;
 
@@ -34,6 +35,9 @@ internal sealed class Reservation(
 
     /// <summary>The body that has yet to be fetched, before the program may see the message.</summary>
     public Attachment? LargeBody { get; private set; } = files.Body;
+
+    /// <summary>Whether a received message has an outcome. A handler's job keeps track of its own.</summary>
+    private bool HasOutcome => _settled || _completed;
 
     /// <summary>The error of an outcome that comes too late.</summary>
     public static FitzException Stale() =>
@@ -79,6 +83,7 @@ internal sealed class Reservation(
     public QueueMessage ToMessage(Job? handled = null) => new(Id, route, _body)
     {
         Attempt = Attempt,
+        MaxAttempts = delivery.MaxAttempts,
         SentAt = Conversions.Instant(delivery.SentAt),
         Headers = delivery.Headers is { Count: > 0 } headers
             ? Conversions.Map(headers.Select(header => (header.Key, header.Value)))
@@ -97,7 +102,31 @@ internal sealed class Reservation(
         Outcome = verdict.Outcome,
         Delay = verdict.DelayMs,
         Reason = verdict.Reason,
+        Result = verdict.Outcome == QueueOutcome.Complete ? _result : null,
     };
+
+    /// <summary>Keeps the result of a received message.</summary>
+    public void SetResult(byte[] result) => SetResult(result, () => HasOutcome);
+
+    /// <summary>Keeps a result. It is checked here, because it would fail a whole batch of outcomes.</summary>
+    public void SetResult(byte[] result, Func<bool> isSettled) => session.Engine.Loop.Do(() =>
+    {
+        if (isSettled()) throw Stale();
+        QueueSettlement completion = Settlement(Verdict.Complete) with { Result = result };
+        var alone = new QueueSettleRequest { Route = route, Settlements = [completion] };
+        session.Engine.RequireFit(session.Engine.Latest!.Prepare(Operations.QueueSettle, alone).Value.Length);
+        _result = result;
+    });
+
+    public QueueProgressRequest Progress(string text) =>
+        new() { Route = route, MessageId = Id, Token = Token, Progress = text };
+
+    public Task ProgressAsync(string text, CancellationToken cancellationToken) =>
+        session.Engine.OperationAsync(Operations.QueueProgress, route, async () =>
+        {
+            if (HasOutcome) throw Stale();
+            await session.ExchangeAsync(Operations.QueueProgress, Progress(text), cancellationToken);
+        });
 
     public Task ExtendAsync(TimeSpan time, CancellationToken cancellationToken) =>
         session.Engine.OperationAsync(Operations.QueueExtend, route, () => session.ExchangeAsync(
@@ -111,7 +140,12 @@ internal sealed class Reservation(
             },
             cancellationToken));
 
-    public Task CompleteAsync(CancellationToken cancellationToken) =>
+    /// <summary>Completes a received message. Only SETTLE can carry a result.</summary>
+    public Task CompleteAsync(CancellationToken cancellationToken) => _result is null
+        ? CompleteWithoutResultAsync(cancellationToken)
+        : SettleAsync(Verdict.Complete, cancellationToken);
+
+    private Task CompleteWithoutResultAsync(CancellationToken cancellationToken) =>
         session.Engine.OperationAsync(Operations.QueueComplete, route, async () =>
         {
             if (_settled) throw Stale();
@@ -122,13 +156,14 @@ internal sealed class Reservation(
 
     /// <summary>Commits with the completion of a received message.</summary>
     public Task<IReadOnlyList<ulong>> CommitAsync(Commit commit, CancellationToken cancellationToken) =>
-        CommitAsync(commit, () => _settled || _completed, () => _settled = true, cancellationToken);
+        CommitAsync(commit, () => HasOutcome, () => _settled = true, cancellationToken);
 
     /// <summary>Commits with the completion of the message, unless it is settled, and reports when it is gone.</summary>
     public Task<IReadOnlyList<ulong>> CommitAsync(
         Commit commit, Func<bool> isSettled, Action settle, CancellationToken cancellationToken)
     {
-        PlannedCommit planned = commit.Plan(new() { Route = route, MessageId = Id, SentAt = delivery.SentAt });
+        PlannedCommit planned = commit.Plan(
+            new() { Route = route, MessageId = Id, SentAt = delivery.SentAt, Token = Token, Result = _result });
         return planned.RunAsync(session.Engine, SendAsync, cancellationToken);
 
         async Task<IReadOnlyList<ulong>> SendAsync(Func<Task<IReadOnlyList<ulong>>> send)
@@ -158,7 +193,7 @@ internal sealed class Reservation(
     public Task SettleAsync(Verdict verdict, CancellationToken cancellationToken) =>
         session.Engine.OperationAsync(Operations.QueueSettle, route, async () =>
         {
-            if (_settled || _completed) throw Stale();
+            if (HasOutcome) throw Stale();
             _settled = true;
             QueueSettleReply reply;
             try

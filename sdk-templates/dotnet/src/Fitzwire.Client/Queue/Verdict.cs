@@ -37,7 +37,7 @@ internal readonly record struct Verdict(QueueOutcome Outcome, ulong? DelayMs = n
         {
             throw Failures.Invalid($"the delay must be from 0 to {longest} (queue_retry_delay_ms_max), not {delay}");
         }
-        return (ulong)((delay.Ticks + TimeSpan.TicksPerMillisecond - 1) / TimeSpan.TicksPerMillisecond);
+        return (ulong)Units.CeilingMs(delay);
     }
 
     /// <summary>Cuts a reason to its limit, and replaces unpaired surrogates.</summary>

@@ -1,0 +1,236 @@
+using System.Threading.Channels;
+using Fitzwire.Testing;
+using Fitzwire.Wire;
+using static System.TimeSpan;
+using static Fitzwire.Wire.Operations;
+
+namespace Fitzwire.Tests;
+
+/// <summary>What the SDK adds to job control, with a scripted peer. Only a test moves the time.</summary>
+public sealed class JobControlTests : IAsyncLifetime
+{
+    private const string Jobs = "queue://a/b/c";
+    private const ulong Token = 7;
+
+    private readonly ManualTime _time = new();
+    private readonly LogLines _log = new();
+    private readonly Scripted _peer;
+    private readonly Channel<QueueSettleRequest> _settles = Channel.CreateUnbounded<QueueSettleRequest>();
+    private readonly List<QueueEnqueueRequest> _sends = [];
+    private readonly List<CommitPartComplete> _completions = [];
+    private FitzClient _client = null!;
+    private ulong _ids;
+
+    public JobControlTests()
+    {
+        _peer = new(_time) { Adds = Capability.JobControl };
+        _peer.On(QueueEnqueue, send =>
+        {
+            _sends.Add(send);
+            return new() { MessageId = 1 };
+        });
+        _peer.On(QueueTake, take =>
+            new() { Waited = 0, Deliveries = [.. Enumerable.Range(0, (int)take.Batch).Select(_ => Next())] });
+        _peer.On(QueueSettle, settle =>
+        {
+            _settles.Writer.TryWrite(settle);
+            return new() { Stale = [] };
+        });
+        _peer.On(CommitApply, apply =>
+        {
+            _completions.Add((CommitPartComplete)apply.Parts[^1]);
+            return new() { Verdict = new CommitVerdictCommitted { Results = [0] } };
+        });
+
+        QueueDelivery Next() => new() { MessageId = ++_ids, Token = Token, Attempt = 1, SentAt = 0, Body = [] };
+    }
+
+    public async ValueTask InitializeAsync() => _client = await _peer.ConnectAsync(new() { Logger = _log });
+
+    public async ValueTask DisposeAsync()
+    {
+        _ = _peer.ReleaseAsync(); // closing awaits the replies, also after a failed assertion
+        await _client.DisposeAsync();
+    }
+
+    private static async Task FailsAsync(string code, Func<Task> call) =>
+        Assert.Equal(code, (await Assert.ThrowsAnyAsync<FitzException>(call)).Code);
+
+    private static void Fails(string code, Action call) =>
+        Assert.Equal(code, Assert.ThrowsAny<FitzException>(call).Code);
+
+    private async Task<QueueMessage> ReceiveAsync() => Assert.Single(await _client.Queue.ReceiveAsync(Jobs));
+
+    /// <summary>Returns the messages of handlers that run until they are cancelled.</summary>
+    private async Task<QueueMessage[]> ConsumeAsync(int count)
+    {
+        var started = Channel.CreateUnbounded<QueueMessage>();
+        await _client.Queue.ConsumeAsync(
+            Jobs,
+            (message, cancelled) =>
+            {
+                started.Writer.TryWrite(message);
+                return Task.Delay(Timeout.Infinite, cancelled);
+            },
+            new() { Concurrency = count });
+        return await started.Reader.ReadAllAsync().Take(count).ToArrayAsync().AsTask().WaitAsync(Schedules.Patience);
+    }
+
+    private async Task<QueueSettlement[]> SettledAsync() =>
+        [.. (await _settles.Reader.ReadAsync().AsTask().WaitAsync(Schedules.Patience)).Settlements];
+
+    /// <summary>Replaces the broker by one without job control, and waits for the new session.</summary>
+    private Task RollBackAsync() => _time.UntilAsync(async () =>
+    {
+        (_peer.Adds, _peer.Hold) = (0, null);
+        _peer.Close();
+        while (_client.Status.Sessions < 2) await _time.Delay(FromMilliseconds(10));
+    });
+
+    [Fact]
+    public async Task TimesAreRoundedUpAndSplit()
+    {
+        (TimeSpan Time, ulong? Seconds, uint? Fraction)[] cases =
+        [
+            (Zero, null, null),
+            (FromTicks(1), null, 1),
+            (FromSeconds(2) - FromTicks(1), 2, null),
+            (FromSeconds(30 * 1.07), 32, 100),
+            (FromSeconds(30) * 1.07, 32, 100),
+            (FromSeconds(Bounds.QueueDelaySecsMax), Bounds.QueueDelaySecsMax, null),
+        ];
+        foreach ((TimeSpan time, ulong? seconds, uint? fraction) in cases)
+        {
+            await _client.Queue.SendAsync(Jobs, "tea", new() { Delay = time, ExpiresAfter = time });
+            Assert.Equal((seconds, fraction), (_sends[^1].Delay, _sends[^1].DelayFraction));
+            Assert.Equal((seconds, fraction), (_sends[^1].ExpiresAfter, _sends[^1].ExpiresAfterFraction));
+        }
+        foreach (TimeSpan time in new[] { FromTicks(-1), cases[^1].Time + FromTicks(1), MaxValue, MinValue })
+        {
+            await FailsAsync(ErrorCodes.ConfigInvalid, () => _client.Queue.SendAsync(Jobs, "", new() { Delay = time }));
+        }
+    }
+
+    [Fact]
+    public async Task AnOutboxRejectsWhatTheBrokerWouldAndStaysOpen()
+    {
+        _peer.On(QueueEnqueueBatch, _ => new() { FirstId = 1, Duplicate = false });
+        Outbox outbox = _client.Queue.Outbox(Jobs, new() { Level = Level.Accepted });
+        DateTimeOffset soon = _time.GetUtcNow() + FromMilliseconds(1500);
+        QueueEntry[] invalid =
+        [
+            new(default) { Replace = true },
+            new(default) { Delay = FromMilliseconds(1500), ExpiresAfter = FromMilliseconds(1500) },
+            new(default) { Delay = FromSeconds(1), ExpiresAfter = FromMilliseconds(500) },
+            new(default) { RunAt = soon, Delay = FromMilliseconds(500) },
+            new(default) { RunAt = soon, ExpiresAfter = FromMilliseconds(1500) },
+            new(default) { RunAt = soon + FromSeconds(Bounds.QueueDelaySecsMax) },
+            new(default) { Priority = 101 },
+            new(default) { Unique = new('k', Bounds.QueueUniqueBytesMax + 1) },
+        ];
+        foreach (QueueEntry entry in invalid)
+        {
+            await FailsAsync(ErrorCodes.ConfigInvalid, () => outbox.PutEntryAsync(entry));
+        }
+        await outbox.PutEntryAsync(invalid[0] with { Unique = "k" });
+        await outbox.PutEntryAsync(invalid[1] with { ExpiresAfter = FromMilliseconds(1501) });
+        await outbox.PutEntryAsync(invalid[4] with { ExpiresAfter = FromMilliseconds(1501) });
+        Assert.Equal(new() { Accepted = 3 }, await outbox.DrainAsync());
+    }
+
+    [Fact]
+    public async Task OnlyACompletionCarriesTheLastValidResult()
+    {
+        QueueMessage[] messages = [await ReceiveAsync(), await ReceiveAsync(), await ReceiveAsync()];
+        foreach (QueueMessage message in messages)
+        {
+            byte[] result = [1];
+            message.SetResult("first");
+            message.SetResult(result);
+            result[0] = 2;
+            Fails(ErrorCodes.ConfigInvalid, () => message.SetResult(new byte[Bounds.QueueResultBytesMax + 1]));
+        }
+        await messages[0].CompleteAsync();
+        Assert.Equal([1], Assert.Single(await SettledAsync()).Result);
+        await messages[1].RetryAsync("later");
+        Assert.Null(Assert.Single(await SettledAsync()).Result);
+        await messages[2].CommitAsync(new());
+        Assert.Equal(Token, _completions[0].Token);
+        Assert.Equal([1], _completions[0].Result);
+        foreach (QueueMessage message in messages)
+        {
+            Fails(ErrorCodes.HandleStale, () => message.SetResult("late"));
+            await FailsAsync(ErrorCodes.HandleStale, () => message.ProgressAsync("late"));
+        }
+    }
+
+    [Fact]
+    public async Task LargeResultsAreSplitIntoRecords()
+    {
+        QueueMessage[] messages = await ConsumeAsync(7);
+        foreach (QueueMessage message in messages) message.SetResult(new byte[Bounds.QueueResultBytesMax]);
+        await Task.WhenAll(_time.Loop.Do(() => messages.Select(one => one.CompleteAsync()).ToArray()));
+        QueueSettlement[][] batches = [await SettledAsync(), await SettledAsync(), await SettledAsync()];
+        Assert.Equal([3, 3, 1], batches.Select(batch => batch.Length));
+        Assert.All(batches.SelectMany(all => all), one => Assert.Equal(Bounds.QueueResultBytesMax, one.Result!.Length));
+        Fails(ErrorCodes.HandleStale, () => messages[0].SetResult("late"));
+        await FailsAsync(ErrorCodes.HandleStale, () => messages[0].ProgressAsync("late"));
+    }
+
+    [Fact]
+    public async Task AHandlerWhoseJobIsGoneIsCancelledAndStillSendsItsOutcome()
+    {
+        _peer.Refuse(QueueKeep, ErrorCodes.QueueMessageNotFound);
+        QueueMessage message = Assert.Single(await ConsumeAsync(1));
+        _time.Advance(Defaults.QueueKeepAfter);
+        QueueSettlement outcome = Assert.Single(await SettledAsync());
+        Assert.Equal((message.Id, Token, QueueOutcome.Release), (outcome.MessageId, outcome.Token, outcome.Outcome));
+    }
+
+    [Fact]
+    public async Task AfterARollbackOnlyJobControlIsUnsupported()
+    {
+        QueueMessage before = await ReceiveAsync();
+        await RollBackAsync();
+        await before.CommitAsync(new());
+        Assert.Null(_completions[0].Token);
+        QueueMessage message = await ReceiveAsync();
+        Fails(ErrorCodes.ConnUnsupported, () => message.SetResult("done"));
+        await FailsAsync(ErrorCodes.ConnUnsupported, () => message.ProgressAsync("half"));
+        await _client.Queue.SendAsync(Jobs, "tea", new() { Delay = FromSeconds(1) });
+        await FailsAsync(
+            ErrorCodes.ConnUnsupported, () => _client.Queue.SendAsync(Jobs, "", new() { Delay = FromSeconds(1.5) }));
+    }
+
+    [Fact]
+    public async Task AfterARollbackAJobIsCompletedWithoutItsResult()
+    {
+        QueueMessage message = Assert.Single(await ConsumeAsync(1));
+        message.SetResult("done");
+        _peer.Hold = QueueSettle.Type;
+        Task completed = message.CompleteAsync();
+        Assert.NotNull(Assert.Single(await SettledAsync()).Result);
+        await RollBackAsync();
+        await completed;
+        Assert.Null(Assert.Single(await SettledAsync()).Result);
+        Assert.Matches("without its result", await _log.NextAsync(FitzTelemetry.QueueRequestFailedEvent));
+    }
+
+    [Fact]
+    public Task AWaitOutlastsTheRequestTimeoutAndItsSessionButDelaysNoDrain() => _time.UntilAsync(async () =>
+    {
+        _peer.Refuse(QueueWait, ErrorCodes.QueueFull);
+        _peer.Hold = QueueWait.Type;
+        Task waiting = _client.Queue.WaitAsync(Jobs, 1, FromHours(1));
+        _peer.Pongs = true;
+        await _time.Delay(3 * Defaults.RequestTimeout);
+        Assert.Single(_peer.Sent, QueueWait.Type);
+        _peer.Close();
+        await _time.Delay(FromSeconds(5));
+        Assert.Equal(2, _peer.Sent.Count(type => type == QueueWait.Type));
+        TimeSpan began = _time.Now;
+        await _client.DrainAsync();
+        Assert.Equal(began, _time.Now);
+        await FailsAsync(ErrorCodes.ConnClosed, () => waiting);
+    });
+}
