@@ -42,6 +42,7 @@ func (in *instance) admin(d *door) http.Handler {
 	o.Ready, o.Metrics, o.Status = in.ready, in.scraper, in.status
 	o.Inventory, o.Subscriptions, o.Workers = in.inventory, in.notice.Subscriptions, in.rpc.Workers
 	o.Page, o.Console = in.page(d.config), in.console()
+	o.Revocations = in.adminRevocations()
 	o.Data = admin.Data{
 		Backup: in.store.Backup, KVRoutes: in.kv.Routes, Streams: in.stream.Streams, DropRecords: in.stream.Drop,
 		Schedules: in.schedule.Schedules, Queues: in.queue.Queues, DeadLetters: in.queue.DeadLettersWithBodies,

@@ -124,6 +124,7 @@ func (in *instance) assemble() error {
 		in.domains = append(in.domains, d)
 	}
 	options.Domains = domains{dispatch.New(limits, in.handlers), in.domains}
+	options.Revocations = in.revocations
 	in.hub = session.NewHub(options)
 	in.inbound = transport.NewInbound(limits.InboundTotalBytesMax, limits.FrameRecvMax, func(n int64) { options.Metrics.ReceiveBufferBytes.Set(float64(n)) })
 	in.inbound.Divide(in.families())

@@ -14,6 +14,7 @@ import (
 	"github.com/fitzwire/fitz/broker/kv"
 	"github.com/fitzwire/fitz/broker/lease"
 	"github.com/fitzwire/fitz/broker/queue"
+	"github.com/fitzwire/fitz/broker/revocation"
 	"github.com/fitzwire/fitz/broker/schedule"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/filestore"
@@ -32,6 +33,8 @@ type durable struct {
 	commit     *commit.Domain
 	attachment *attachment.Domain
 	lease      *lease.Domain // on the store only with WithFailover
+
+	revocations *revocation.List
 }
 
 // replication is what the durable domains get from a cluster: see Term. It is zero in a single broker.
@@ -59,6 +62,7 @@ func newDurable(
 	}
 	env := domain.NewEnv(&c.Limits, s.clock, d.store, s.log)
 	d.env = env
+	d.revocations = revocation.New(d.store, s.clock, r.format)
 	d.attachment = attachment.New(env, metrics.NewAttachment(registry))
 	d.kv = kv.New(env, metrics.NewKV(registry))
 	d.queue = queue.New(env, metrics.NewQueue(registry), tokenSeed)
@@ -78,7 +82,7 @@ func newDurable(
 
 // open loads the domains from an engine. opensAt is that of WithFailover, or nil.
 func (d *durable) open(e store.Engine, opensAt *clock.Instant) error {
-	loaders := []store.Loader{d.kv, d.queue, d.stream, d.schedule}
+	loaders := []store.Loader{d.revocations, d.kv, d.queue, d.stream, d.schedule}
 	if opensAt != nil {
 		loaders = append(loaders, d.lease.Failover(d.store, *opensAt))
 	}
@@ -120,7 +124,7 @@ func (in *instance) openAlone(engine store.Engine) error {
 
 // Repairs are those of all domains, for a salvage.
 func Repairs() []func(*store.Repair) {
-	return []func(*store.Repair){kv.Salvage, queue.Salvage, stream.Salvage, schedule.Salvage, lease.Salvage}
+	return []func(*store.Repair){kv.Salvage, queue.Salvage, stream.Salvage, schedule.Salvage, lease.Salvage, revocation.Salvage}
 }
 
 // CheckData checks every invariant of every domain in an engine, and closes it. It writes a line for each domain.
@@ -132,7 +136,9 @@ func CheckData(c *config.Config, engine store.Engine, out io.Writer, options ...
 		return err
 	}
 	checkLeases := func() (string, error) { return lease.Check(d.store) }
-	for _, check := range []func() (string, error){d.kv.Check, d.queue.Check, d.stream.Check, d.schedule.Check, checkLeases, d.store.CheckFiles} {
+	for _, check := range []func() (string, error){
+		d.kv.Check, d.queue.Check, d.stream.Check, d.schedule.Check, checkLeases, d.revocations.Check, d.store.CheckFiles,
+	} {
 		summary, err := check()
 		if err == nil && summary != "" {
 			_, err = io.WriteString(out, summary+"\n")

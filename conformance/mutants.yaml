@@ -1057,10 +1057,10 @@
   killed_by: [A-02-REFUSED]
   edits:
   - file: broker/session/control.go
-    find: admission, err := gate.Admit(s.proved(), token)
+    find: admission, why := gate.Check(s.proved(), token)
     put: |-
-      admission, err := gate.Admit(s.proved(), token)
-      if err != nil && fault("session.refusal-keeps-connection") {
+      admission, why := gate.Check(s.proved(), token)
+      if why != "" && fault("session.refusal-keeps-connection") {
       	return true
       }
 

@@ -445,6 +445,51 @@ paths:
         example: {schedules: [{route: "schedule://acme/ops/report/run", cron: "* * * * *", mode: broadcast, time_zone: UTC, misses: 0, next_at: "2026-01-02T03:04:00.000Z"}], truncated: false}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  revocations:
+    path: /v1/revocations
+    guarded: true
+    doc: "The revoked subjects and token ids of a family."
+    parameters:
+      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+    answers:
+      - status: 200
+        type: revocations
+        doc: "All that are in force, ordered by claim and value."
+        example: {revocations: [{claim: sub, value: mailer, revoked_at: "2026-01-02T03:04:05Z", ends_at: "2026-01-02T04:04:05Z"}]}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
+      - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  revocation_add:
+    path: /v1/revocations/add
+    guarded: true
+    changes: true
+    doc: "Revokes a subject or a token id: closes its sessions and rejects new ones. It can extend a revocation, but never shortens one."
+    parameters:
+      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: claim, type: string, required: true, example: sub, doc: "sub for every JWT of a subject, or jti for the JWT with an id."}
+      - {name: value, type: string, required: true, example: mailer, doc: "The claim's value."}
+      - {name: seconds, type: u32, example: "3600", doc: "When the revocation ends, from now. By default it stays until it is removed."}
+    answers:
+      - status: 200
+        type: revoked
+        doc: The revocation is synced to disk, and the sessions execute no further request.
+        example: {revocation: {claim: sub, value: mailer, revoked_at: "2026-01-02T03:04:05Z", ends_at: "2026-01-02T04:04:05Z"}, sessions: 2, durable: true}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
+      - {status: 409, type: failure, doc: "The family has reached revocations_max, or (cluster.upgrading) a node runs an older release.", example: {error: {code: revocation.limit, message: "the family has 10000 revocations (revocations_max); undo some with fitz token unrevoke, or replace the signing key"}}}
+      - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  revocation_remove:
+    path: /v1/revocations/remove
+    guarded: true
+    changes: true
+    doc: "Undoes a revocation."
+    parameters:
+      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: claim, type: string, required: true, example: sub, doc: "sub for every JWT of a subject, or jti for the JWT with an id."}
+      - {name: value, type: string, required: true, example: mailer, doc: "The claim's value."}
+    answers:
+      - {status: 200, type: changed, doc: The change is synced to disk., example: {count: 1, bytes: 0}}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
+      - {status: 404, type: failure, doc: "The revocation has ended, or never existed.", example: {error: {code: revocation.unknown, message: the family has no such revocation}}}
+      - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   cluster:
     path: /v1/cluster
     doc: "The cluster as this node sees it. The node answers itself, also without a leader."
@@ -1086,6 +1131,23 @@ types:
       - {name: large_body, type: bool, optional: true, doc: "True if the body is larger than one record. The member body is then empty, and a client can read it."}
       - {name: has_attachment, type: bool, optional: true, doc: "True if it has an attachment."}
       - {name: attachment_size, type: u64, optional: true, doc: "Bytes of its attachment."}
+  revocations:
+    doc: The revocations of a family.
+    fields:
+      - {name: revocations, type: list<revocation>, doc: "The items."}
+  revocation:
+    doc: A revoked subject or token id.
+    fields:
+      - {name: claim, type: string, values: [sub, jti], doc: "The claim that is compared."}
+      - {name: value, type: string, doc: "Its value."}
+      - {name: revoked_at, type: string, doc: "When it was revoked, RFC 3339."}
+      - {name: ends_at, type: string, optional: true, doc: "When the revocation ends, RFC 3339. Absent if it stays until it is removed."}
+  revoked:
+    doc: The result of a revocation.
+    fields:
+      - {name: revocation, type: revocation, doc: "The revocation as it is stored."}
+      - {name: sessions, type: u64, doc: "Sessions that were closed."}
+      - {name: durable, type: bool, doc: "False if the storage is memory, so that a restart undoes the revocation."}
   page_access:
     doc: How the live page gets a session.
     fields:

@@ -277,6 +277,14 @@ bounds:
     {default: 10000, unit: "ms", scope: "JWT of a session with recheck_access", chosen_by: local, reaction: none,
      beyond: "with less time left, a NEW_TOKEN that repeats the JWT gets a reason",
      because: "a program with a fixed JWT must be warned before it loses its leases"}
+  revocations_max:
+    {default: 10000, unit: "revoked subjects and token ids", scope: "family", chosen_by: local, reaction: refuse,
+     beyond: "another revocation is rejected until one has ended or is undone",
+     because: "all are kept in memory, and dropping one would admit a revoked client"}
+  revocation_value_bytes_max:
+    {default: 1024, unit: "bytes", scope: "revoked subject or token id", chosen_by: local, reaction: refuse,
+     beyond: "the revocation is rejected",
+     because: "all are kept in memory"}
   token_json_depth_max:
     {default: 16, unit: "levels", scope: "token", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "CONNECT is rejected",

@@ -114,6 +114,9 @@ clauses:
   A-61: {proof: [{scenario: auth/A-60-RECHECK}, {scenario: auth/A-62-REFRESH}]}
   A-62: {proof: [{scenario: auth/A-62-REFRESH}, {test: broker/auth TestCovers}]}
   A-63: {proof: [{scenario: auth/TOKEN-REFRESH}, {test: broker/internal/e2e TestFailedRefreshIsReported}]}
+  A-64: {proof: [{test: broker/internal/e2e TestRevocationClosesSessionsAndKeepsThemOut}, {test: broker/internal/e2e TestWorkerWithOneMinuteTokensHoldsALeaseUntilItIsRevoked}, {test: broker/internal/e2e TestSessionCannotChangeToARevokedToken}]}
+  A-65: {proof: [{test: broker/revocation TestRevocationSurvivesAPowerCutAndARestore}, {test: broker/revocation TestMalformedRowFailsTheStartAndStaysRevokedInASalvage}, {test: broker/revocation TestQuotaDoesNotStopARevocation}, {test: broker/revocation TestOlderClusterAndUnknownFamilyAreRejected}, {test: broker/internal/e2e TestRevocationClosesSessionsAndKeepsThemOut}]}
+  A-66: {proof: [{test: broker/revocation TestRevocationEndsButIsNeverShortened}, {test: broker/revocation TestLimitHasAWayOut}]}
   # cluster.md
   CL-01: {proof: [{test: broker/cluster TestBufferedWriteWaitsForAMajority}, {test: broker/internal/e2e TestLossWindowWaitsForTheCommit}, {test: broker/cluster TestLargeWritesAndMessagesPassThroughAFollower}, {test: broker/cluster TestSimulation}, {test: tools/internal/e2e/clustertest TestRandomFaults}]}
   CL-02: {proof: [{test: broker/cluster TestAcknowledgedWriteSurvivesAPowerCutEverywhere}, {test: broker/cluster/replica TestPayloadIsFoundByDescriptorNotByIndex}]}

@@ -38,7 +38,8 @@ type Options struct {
 	Data
 	Page
 	Console
-	Cluster Cluster
+	Cluster     Cluster
+	Revocations Revocations
 	// Log gets the changes, the backups and the names of invalid metrics.
 	Log *slog.Logger
 	// Status looks at the broker.
@@ -124,6 +125,7 @@ func (o Options) pages() map[string]http.Handler {
 	maps.Copy(pages, o.dataPages())
 	maps.Copy(pages, o.clusterPages())
 	maps.Copy(pages, o.consolePages())
+	maps.Copy(pages, o.Revocations.pages())
 	maps.Copy(pages, o.livePages())
 	return pages
 }

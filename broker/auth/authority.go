@@ -194,18 +194,12 @@ func (a *Authority) loadKeys() error {
 // Connect verifies the token of a CONNECT and returns what its session may do. The error is a *Refusal. It waits for nothing but
 // at times for a file.
 func (a *Authority) Connect(token []byte) (*Access, error) {
-	admission, err := a.Admit(Identity{}, token)
-	return admission.Access, err
+	admission, reason := a.Check(Identity{}, token)
+	return admission.Access, Count(a.metrics, reason)
 }
 
-// Admit is part of Gate.
-func (a *Authority) Admit(proved Identity, token []byte) (Admission, error) {
-	admission, reason := a.Check(proved, token)
-	return admission, count(a.metrics, reason)
-}
-
-// count records the outcome of a CONNECT, and returns its *Refusal or nil.
-func count(m *metrics.Auth, reason Reason) error {
+// Count records the outcome of a CONNECT, and returns its *Refusal or nil.
+func Count(m *metrics.Auth, reason Reason) error {
 	if reason != "" {
 		m.RefusalsTotal.WithLabelValues(string(reason)).Inc()
 		return &Refusal{reason}

@@ -7,8 +7,6 @@ import (
 
 // Gate decides who gets a session on a listener: an Authority, or Principals.
 type Gate interface {
-	// Admit is Check for a CONNECT, which metrics count. The error is a *Refusal.
-	Admit(proved Identity, token []byte) (Admission, error)
 	// Check returns what a client gets for what its connection proves and for its JWT. With a reason, the admission
 	// has no Access, and as much of the identity as was proved.
 	Check(proved Identity, token []byte) (Admission, Reason)

@@ -76,14 +76,8 @@ func OpenPrincipals(path string, authority *Authority, o Options) (*Principals, 
 // optional but must be valid, adds its issuer and subject. The whole identity is returned even if no row matches.
 // The error is a *Refusal.
 func (p *Principals) Connect(id Identity, token []byte) (*Access, Identity, error) {
-	admission, err := p.Admit(id, token)
-	return admission.Access, admission.Identity, err
-}
-
-// Admit is part of Gate.
-func (p *Principals) Admit(proved Identity, token []byte) (Admission, error) {
-	admission, reason := p.Check(proved, token)
-	return admission, count(p.metrics, reason)
+	admission, reason := p.Check(id, token)
+	return admission.Access, admission.Identity, Count(p.metrics, reason)
 }
 
 // Check is part of Gate.

@@ -27,6 +27,7 @@ const (
 	ReasonNoIdentity           Reason = "no identity: present a client certificate or a JWT"
 	ReasonNoPrincipal          Reason = "no principal matches"
 	ReasonTicket               Reason = "ticket unknown or ended"
+	ReasonRevoked              Reason = "token revoked"
 )
 
 // Reasons are all of them.
@@ -34,6 +35,7 @@ var Reasons = []Reason{
 	ReasonTokenMissing, ReasonTokenTooLong, ReasonTokenMalformed, ReasonAlgorithm, ReasonIssuer, ReasonKey, ReasonSignature,
 	ReasonExpiryMissing, ReasonExpired, ReasonNotYetValid, ReasonAudience, ReasonSubject, ReasonFamily, ReasonPermissionsMissing,
 	ReasonPermissionsMalformed, ReasonTooManyPermissions, ReasonNoIdentity, ReasonNoPrincipal, ReasonTicket,
+	ReasonRevoked,
 }
 
 // Refusal is the error of a token that was refused.

@@ -124,10 +124,13 @@ func (s *Session) connect(value, rest []byte, first bool) bool {
 func (s *Session) authenticate(token []byte, negotiates bool) bool {
 	gate := s.door.gate()
 	version := s.hub.versionOf(gate) // before the check, so that a reload during it is not missed
-	admission, err := gate.Admit(s.proved(), token)
+	admission, why := gate.Check(s.proved(), token)
 	s.recognize(admission.Identity)
-	if err != nil {
-		return s.refuseToken(err.(*auth.Refusal).Reason, negotiates)
+	if why == "" && !s.adopt(admission) {
+		why = auth.ReasonRevoked
+	}
+	if auth.Count(s.hub.auth, why) != nil {
+		return s.refuseToken(why, negotiates)
 	}
 	s.grant(admission.Access)
 	s.keepCredential(admission, token, version)
@@ -166,7 +169,7 @@ func disclosed(why auth.Reason) (wire.Code, string) {
 		return wire.CodeTokenKeyUnknown, string(why)
 	case auth.ReasonFamily:
 		return wire.CodeTokenFamilyUnknown, string(why)
-	case auth.ReasonNoIdentity:
+	case auth.ReasonNoIdentity, auth.ReasonRevoked:
 		return wire.CodeTokenNotAccepted, string(why)
 	default:
 		return wire.CodeTokenNotAccepted, wire.TextTokenNotAccepted

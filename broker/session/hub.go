@@ -38,7 +38,8 @@ type Domains interface {
 	EndRegistrations(s peer.Session)
 }
 
-// Options are what a Hub needs. All fields are required except Families, Connections, RecheckAccess, Log, Metrics and Auth.
+// Options are what a Hub needs. All fields are required except Families, Connections, RecheckAccess, Revocations,
+// Log, Metrics and Auth.
 type Options struct {
 	Limits   bounds.Limits
 	Clock    clock.Clock
@@ -50,6 +51,7 @@ type Options struct {
 	Families       uint32 // that have shares of the broker-wide limits
 	Connections    int64  // the slots that they share; 0 for connections_max
 	RecheckAccess  bool   // ends sessions that would no longer be admitted
+	Revocations    Revocations
 	Metrics        *metrics.Session
 	Auth           *metrics.Auth
 	Log            *slog.Logger
@@ -78,8 +80,9 @@ type Hub struct {
 	connections *fair.Pool
 	outbound    atomic.Int64 // bytes in the queues of all sessions
 
-	otherWire otherWireLog
-	recheck   clock.Timer // nil without RecheckAccess
+	revocations Revocations // nil: there are none
+	otherWire   otherWireLog
+	recheck     clock.Timer // nil without RecheckAccess
 
 	mu       sync.Mutex
 	sessions map[uint64]*Session // with a connection, by incarnation
@@ -119,6 +122,7 @@ func NewHub(o Options) *Hub {
 		writeTimeout: milliseconds(o.Limits.SessionWriteTimeoutMs),
 		idle:         milliseconds(o.Limits.SessionIdleMs),
 		families:     o.Families,
+		revocations:  o.Revocations,
 		connections:  fair.NewPool(cmp.Or(o.Connections, o.Limits.ConnectionsMax), o.Families),
 		sessions:     make(map[uint64]*Session),
 		retained:     make(map[uint64]*retention),

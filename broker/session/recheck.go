@@ -154,6 +154,9 @@ func (s *Session) refreshToken(value []byte) bool {
 	gate := s.door.gate()
 	version := gate.Version()
 	admission, why := gate.Check(s.proved(), message.Token)
+	if why == "" && s.hub.revoked(claimsOf(admission)) {
+		why = auth.ReasonRevoked
+	}
 	problem, same := c.problemWith(admission, why), bytes.Equal(message.Token, c.token)
 	// Many token sources return a cached JWT for a while, which is a problem only shortly before it expires.
 	if problem == "" && same && c.Expires.Sub(s.hub.clock.Wall()) <= milliseconds(bounds.TokenRefreshWarningMs) {
@@ -169,6 +172,10 @@ func (s *Session) refreshToken(value []byte) bool {
 		// A close has no reason on TCP, so the client learns it here.
 		s.sendControl(wire.TypeTokenNeeded, &wire.TokenNeeded{Reason: "the new token lacks a permission of the session"})
 		s.end(withdrawn(reasonNarrowed))
+		return false
+	}
+	if !s.adopt(admission) { // revoked since the check above
+		s.end(withdrawn(auth.ReasonRevoked))
 		return false
 	}
 	s.grant(admission.Access)

@@ -59,6 +59,8 @@ type Session struct {
 
 	access   atomic.Pointer[auth.Access] // nil before the CONNECT of a token listener
 	identity atomic.Pointer[string]      // nil unless the door has principals
+	claims   atomic.Pointer[claims]      // nil unless the door has admitted it
+	lender   atomic.Pointer[Session]     // the main session whose ticket it has presented
 
 	mu         sync.Mutex
 	progress   sync.Cond // the queue shrank, a write ended, or the session ends

@@ -85,11 +85,16 @@ func (s *Session) redeem(text []byte, negotiates bool) bool {
 		h.auth.RefusalsTotal.WithLabelValues(string(auth.ReasonTicket)).Inc()
 		return s.refuseToken(auth.ReasonTicket, negotiates)
 	}
-	h.auth.AcceptsTotal.Inc()
 	if oldest != nil {
 		oldest.Close(wire.CloseTicketReused)
 	}
 	s.ticketing.ticket = t
+	s.lender.Store(t.main)
+	if h.revoked(s.currentClaims()) { // the main session is about to end
+		h.auth.RefusalsTotal.WithLabelValues(string(auth.ReasonRevoked)).Inc()
+		return s.refuseToken(auth.ReasonRevoked, negotiates)
+	}
+	h.auth.AcceptsTotal.Inc()
 	s.grant(t.main.access.Load())
 	s.identity.Store(t.main.identity.Load())
 	t.main.mu.Lock()

@@ -138,6 +138,7 @@ const (
 	ScheduleOptions     Table = 'l' // path: the options of its jobs
 	LeaseHorizons       Table = 'z' // in a cluster: how long a holder may trust a lease without an answer, in milliseconds
 	LeaseTokens         Table = 'f' // in a cluster: the largest fencing token that may be in use
+	Revocations         Table = 'm' // the claim sub or jti, its value: when it was revoked, and until when
 	FileReferences      Table = 'a' // the table and the rest of an owner's key: its large body and its attachment
 )
 

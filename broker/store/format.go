@@ -34,7 +34,7 @@ func Formats() History {
 		{Adds: []Table{LeaseHorizons, LeaseTokens}},                                                                            // 4, which also has the state of a cluster node under keys that begin with 0
 		{Adds: []Table{FileReferences}},                                                                                        // 5, which also has the files that those name
 		{LeadsPrevious: true},                                                                                                  // 6, in which files of medium size are records of packs
-		{Adds: []Table{QueuePolicies, QueueRecords, QueueRecordExpiries, ScheduleOptions}, LeadsPrevious: true},                // 7, which also appends fields to QueueMessages and QueueKeys
+		{Adds: []Table{QueuePolicies, QueueRecords, QueueRecordExpiries, ScheduleOptions, Revocations}, LeadsPrevious: true}, // 7, which also appends fields to QueueMessages and QueueKeys
 	}
 }
 
@@ -43,6 +43,9 @@ const FirstFormatWithPacks = 6
 
 // FirstFormatWithJobControl is the first format with policies of queues, and options and records of jobs.
 const FirstFormatWithJobControl = 7
+
+// FirstFormatWithRevocations is the first format with revoked subjects and token ids.
+const FirstFormatWithRevocations = 7
 
 // Latest returns the number of the last format.
 func (h History) Latest() int { return len(h) }

@@ -134,6 +134,8 @@ func Describe(key []byte) string {
 		if k.Name != "" {
 			return Describe(OwnerKey(key)) + ", the names of its files"
 		}
+	case Revocations:
+		what = fmt.Sprintf("the revocation of %s %q", k.Name, k.Suffix)
 	case LeaseHorizons:
 		what = "the lease horizon"
 	case LeaseTokens:

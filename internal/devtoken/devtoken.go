@@ -14,6 +14,8 @@ import (
 // without a configured issuer wants it present and empty (A-15).
 type Claims struct {
 	Issuer, Subject string
+	// ID is the value of the claim `jti`.
+	ID string
 	// Audience is written as a string when it has one member, as an array when it has more.
 	Audience           []string
 	Expires, NotBefore time.Time
@@ -48,6 +50,7 @@ func (c Claims) claims() jwt.MapClaims {
 		}
 	}
 	set(c.Subject != "", "sub", c.Subject)
+	set(c.ID != "", "jti", c.ID)
 	set(len(c.Audience) > 1, "aud", c.Audience)
 	if len(c.Audience) == 1 {
 		claims["aud"] = c.Audience[0]

@@ -211,6 +211,7 @@ func TestOpenAPI(t *testing.T) {
 	d.checkData()
 	d.checkConsole()
 	d.checkCluster()
+	d.checkRevocations()
 	for path, operations := range d.document.Paths {
 		if len(operations) != 1 {
 			t.Errorf("%s: only one method is served", path)

@@ -1098,6 +1098,40 @@ type StreamRecord struct {
 	AttachmentSize uint64 `json:"attachment_size,omitempty"`
 }
 
+// Revocations is an object: the revocations of a family.
+type Revocations struct {
+	// The items.
+	Revocations []Revocation `json:"revocations"`
+}
+
+// Revocation is an object: a revoked subject or token id.
+type Revocation struct {
+	// The claim that is compared.
+	Claim string `json:"claim"`
+	// Its value.
+	Value string `json:"value"`
+	// When it was revoked, RFC 3339.
+	RevokedAt string `json:"revoked_at"`
+	// When the revocation ends, RFC 3339. Absent if it stays until it is removed.
+	EndsAt string `json:"ends_at,omitempty"`
+}
+
+// Values of claim of revocation.
+const (
+	RevocationClaimSub = "sub"
+	RevocationClaimJti = "jti"
+)
+
+// Revoked is an object: the result of a revocation.
+type Revoked struct {
+	// The revocation as it is stored.
+	Revocation Revocation `json:"revocation"`
+	// Sessions that were closed.
+	Sessions uint64 `json:"sessions"`
+	// False if the storage is memory, so that a restart undoes the revocation.
+	Durable bool `json:"durable"`
+}
+
 // PageAccess is an object: how the live page gets a session.
 type PageAccess struct {
 	// Whether its CONNECT needs a client JWT; none if the page gets no session.

@@ -170,6 +170,11 @@ const (
 	// TokenRefreshWarningMs: ms, per JWT of a session with recheck_access. Beyond it: with less time left, a NEW_TOKEN that
 	// repeats the JWT gets a reason.
 	TokenRefreshWarningMs = 10000
+	// RevocationsMax: revoked subjects and token ids, per family. Beyond it: another revocation is rejected until one has
+	// ended or is undone.
+	RevocationsMax = 10000
+	// RevocationValueBytesMax: bytes, per revoked subject or token id. Beyond it: the revocation is rejected.
+	RevocationValueBytesMax = 1024
 	// TokenJSONDepthMax: levels, per token. An operator may change it. Beyond it: CONNECT is rejected.
 	TokenJSONDepthMax = 16
 	// PermissionsMax: entries, per session. An operator may change it. Beyond it: CONNECT is rejected.
@@ -892,6 +897,8 @@ var All = []Bound{
 	{Name: "token_refresh_ahead_ms", Default: TokenRefreshAheadMs, Unit: "ms", Scope: "JWT of a session with recheck_access", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "TOKEN_NEEDED is sent this long before the JWT expires, or after half its remaining life if that is later", Because: "an issuer that is down for a moment must not cost a session"},
 	{Name: "token_refresh_pause_ms", Default: TokenRefreshPauseMs, Unit: "ms", Scope: "session with recheck_access", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "TOKEN_NEEDED is sent again", Because: "many token sources return a cached JWT until shortly before it expires"},
 	{Name: "token_refresh_warning_ms", Default: TokenRefreshWarningMs, Unit: "ms", Scope: "JWT of a session with recheck_access", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "with less time left, a NEW_TOKEN that repeats the JWT gets a reason", Because: "a program with a fixed JWT must be warned before it loses its leases"},
+	{Name: "revocations_max", Default: RevocationsMax, Unit: "revoked subjects and token ids", Scope: "family", ChosenBy: ChooserLocal, Reaction: ReactionRefuse, Beyond: "another revocation is rejected until one has ended or is undone", Because: "all are kept in memory, and dropping one would admit a revoked client"},
+	{Name: "revocation_value_bytes_max", Default: RevocationValueBytesMax, Unit: "bytes", Scope: "revoked subject or token id", ChosenBy: ChooserLocal, Reaction: ReactionRefuse, Beyond: "the revocation is rejected", Because: "all are kept in memory"},
 	{Name: "token_json_depth_max", Default: TokenJSONDepthMax, Least: 1, Unit: "levels", Scope: "token", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "CONNECT is rejected", Because: "an unauthenticated peer must not choose how much work its JWT costs"},
 	{Name: "permissions_max", Default: PermissionsMax, Least: 1, Unit: "entries", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "CONNECT is rejected", Because: "an unauthenticated peer must not choose how much work its JWT costs"},
 	{Name: "permission_bytes_max", Default: PermissionBytesMax, Unit: "bytes", Scope: "permission entry (pattern + `#write`)", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "CONNECT is rejected", Because: "an unauthenticated peer must not choose how much work its JWT costs"},

@@ -62,6 +62,9 @@ const (
 	AdminPathStreams             = "/v1/streams"              // streams of a family with their offsets. One listing runs at a time; others wait for it
 	AdminPathStreamDrop          = "/v1/streams/drop"         // removes records from the front of streams
 	AdminPathSchedules           = "/v1/schedules"            // a family's schedules with their next and last run times. One listing runs at a time; others wait for it
+	AdminPathRevocations         = "/v1/revocations"          // the revoked subjects and token ids of a family
+	AdminPathRevocationAdd       = "/v1/revocations/add"      // revokes a subject or a token id: closes its sessions and rejects new ones. It can extend a revocation, but never shortens one
+	AdminPathRevocationRemove    = "/v1/revocations/remove"   // undoes a revocation
 	AdminPathCluster             = "/v1/cluster"              // the cluster as this node sees it. The node answers itself, also without a leader
 	AdminPathClusterChecksum     = "/v1/cluster/checksum"     // a checksum of this node's data, which it reads in full. Nodes at the same applied index have the same checksum
 	AdminPathClusterHandover     = "/v1/cluster/handover"     // makes the leader drain its clients and hand the lead to another node
@@ -112,6 +115,9 @@ var AdminPaths = map[string]AdminPath{
 	"/v1/streams":              {Parameters: []string{"family", "selector", "after", "limit"}},
 	"/v1/streams/drop":         {Guarded: true, Changes: true, Parameters: []string{"family", "selector", "before", "dry_run"}},
 	"/v1/schedules":            {Parameters: []string{"family", "selector", "after", "limit"}},
+	"/v1/revocations":          {Guarded: true, Parameters: []string{"family"}},
+	"/v1/revocations/add":      {Guarded: true, Changes: true, Parameters: []string{"family", "claim", "value", "seconds"}},
+	"/v1/revocations/remove":   {Guarded: true, Changes: true, Parameters: []string{"family", "claim", "value"}},
 	"/v1/cluster":              {},
 	"/v1/cluster/checksum":     {},
 	"/v1/cluster/handover":     {Guarded: true, Changes: true, Parameters: []string{"node"}},

@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.3.0"
-	SpecFingerprint uint64 = 0x2854e7607803663a
+	SpecFingerprint uint64 = 0xf9f5c3201cc2ae10
 	HelloVersion           = 1
 )
 

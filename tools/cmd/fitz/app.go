@@ -133,10 +133,13 @@ type grammar struct {
 	Commit  commitCmd  `cmd:"" help:"Change keys, streams and queues, all or nothing."`
 	Request requestCmd `cmd:"" help:"Call any plain operation of the specification with JSON."`
 	Token   struct {
-		Mint    mintCmd       `cmd:"" help:"Create a JWT for development."`
-		Inspect inspectCmd    `cmd:"" help:"Show a JWT's claims, and optionally verify it."`
-		Check   checkTokenCmd `cmd:"" help:"Say whether a JWT permits an action on a route, and which permission is missing."`
-	} `cmd:"" help:"Create and inspect JWTs."`
+		Mint        mintCmd        `cmd:"" help:"Create a JWT for development."`
+		Inspect     inspectCmd     `cmd:"" help:"Show a JWT's claims, and optionally verify it."`
+		Check       checkTokenCmd  `cmd:"" help:"Say whether a JWT permits an action on a route, and which permission is missing."`
+		Revoke      revokeCmd      `cmd:"" help:"Close the sessions of a subject or of one JWT, and keep it out."`
+		Unrevoke    unrevokeCmd    `cmd:"" help:"Undo a revocation."`
+		Revocations revocationsCmd `cmd:"" help:"List the revoked subjects and token ids."`
+	} `cmd:"" help:"Create, inspect and revoke JWTs."`
 	Cluster struct {
 		Status   clusterStatusCmd `cmd:"" help:"Show the leader, and each node's role and lag."`
 		Handover handoverCmd      `cmd:"" help:"Move the lead to another node."`

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -37,7 +38,8 @@ type mintCmd struct {
 
 // Help is the long help text.
 func (*mintCmd) Help() string {
-	return `The JWT is signed with HS256 and meant for development and tests. In production, use an identity provider.`
+	return `The JWT is signed with HS256 and meant for development and tests. In production, use an identity provider.
+It has a random id (the jti claim), by which fitz token revoke can revoke it.`
 }
 
 // Run prints a token and nothing else.
@@ -53,7 +55,9 @@ func (c *mintCmd) Run(a *app) error {
 		return usage("no secret: give --secret-file or set %s", secretEnv)
 	}
 	token, err := devtoken.Mint(secret, devtoken.Claims{
-		Issuer: c.Issuer, Subject: c.Subject, Audience: c.Audience, Expires: time.Now().Add(c.TTL), Family: c.Family, Permissions: c.Permission})
+		ID: rand.Text(), Issuer: c.Issuer, Subject: c.Subject, Audience: c.Audience, Expires: time.Now().Add(c.TTL),
+		Family: c.Family, Permissions: c.Permission,
+	})
 	if err != nil {
 		return err
 	}
@@ -146,6 +150,7 @@ type inspection struct {
 	KeyID       string       `json:"key_id,omitempty"`
 	Issuer      any          `json:"issuer"`
 	Subject     any          `json:"subject"`
+	ID          string       `json:"id,omitempty"`
 	Audience    any          `json:"audience"`
 	Family      string       `json:"family"`
 	FamilyClaim string       `json:"family_claim"`
@@ -219,6 +224,7 @@ func (c *tokenSettings) look(token *auth.Token, now time.Time) inspection {
 	shown := inspection{Issuer: token.Claims["iss"], Subject: token.Claims["sub"], Audience: token.Claims["aud"], Permissions: []permission{}}
 	shown.Algorithm, _ = token.Header["alg"].(string)
 	shown.KeyID, _ = token.Header["kid"].(string)
+	shown.ID, _ = token.Claims["jti"].(string)
 	shown.Family, shown.FamilyClaim = c.config().Identity(token.Claims)
 	if begins, ok := instant(token.Claims["nbf"]); ok {
 		shown.NotBefore = begins.Format(time.RFC3339)
@@ -314,6 +320,9 @@ func (i inspection) lines() []string {
 	}
 	add("issuer", shownClaim(i.Issuer))
 	add("subject", shownClaim(i.Subject))
+	if i.ID != "" {
+		add("id", display.Text(i.ID))
+	}
 	add("audience", shownClaim(i.Audience))
 	add("family", fmt.Sprintf("%s (claim %s)", shownClaim(i.Family), display.Text(i.FamilyClaim)))
 	if i.NotBefore != "" {

@@ -205,6 +205,12 @@ pub const TOKEN_REFRESH_PAUSE_MS: u64 = 2000;
 /// Ms, per JWT of a session with recheck_access.
 pub const TOKEN_REFRESH_WARNING_MS: u64 = 10000;
 
+/// Revoked subjects and token ids, per family.
+pub const REVOCATIONS_MAX: u64 = 10000;
+
+/// Bytes, per revoked subject or token id.
+pub const REVOCATION_VALUE_BYTES_MAX: u64 = 1024;
+
 /// Levels, per token.
 pub const TOKEN_JSON_DEPTH_MAX: u64 = 16;
 

@@ -204,6 +204,12 @@ export const tokenRefreshPauseMs = 2000;
 /** Ms, per JWT of a session with recheck_access. */
 export const tokenRefreshWarningMs = 10000;
 
+/** Revoked subjects and token ids, per family. */
+export const revocationsMax = 10000;
+
+/** Bytes, per revoked subject or token id. */
+export const revocationValueBytesMax = 1024;
+
 /** Levels, per token. */
 export const tokenJsonDepthMax = 16;
 

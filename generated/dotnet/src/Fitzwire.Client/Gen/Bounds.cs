@@ -211,6 +211,12 @@ internal static class Bounds
     /// <summary>Ms, per JWT of a session with recheck_access.</summary>
     public const int TokenRefreshWarningMs = 10000;
 
+    /// <summary>Revoked subjects and token ids, per family.</summary>
+    public const int RevocationsMax = 10000;
+
+    /// <summary>Bytes, per revoked subject or token id.</summary>
+    public const int RevocationValueBytesMax = 1024;
+
     /// <summary>Levels, per token.</summary>
     public const int TokenJsonDepthMax = 16;
 

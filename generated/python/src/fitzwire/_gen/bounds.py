@@ -209,6 +209,12 @@ TOKEN_REFRESH_PAUSE_MS: Final = 2000
 TOKEN_REFRESH_WARNING_MS: Final = 10000
 """Ms, per JWT of a session with recheck_access."""
 
+REVOCATIONS_MAX: Final = 10000
+"""Revoked subjects and token ids, per family."""
+
+REVOCATION_VALUE_BYTES_MAX: Final = 1024
+"""Bytes, per revoked subject or token id."""
+
 TOKEN_JSON_DEPTH_MAX: Final = 16
 """Levels, per token."""
 

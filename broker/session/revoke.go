@@ -1,0 +1,58 @@
+package session
+
+import (
+	"github.com/fitzwire/fitz/broker/auth"
+)
+
+// A session publishes its JWT's claims before it looks them up among the revocations, and a revocation is in the list
+// before CloseRevoked looks at the sessions. So at least one of the two sees the other.
+
+// Revocations are the JWTs that an operator has revoked.
+type Revocations interface {
+	Revoked(family uint32, subject, tokenID string) bool
+}
+
+// claims are what the session's JWT can be revoked by.
+type claims struct {
+	family           uint32
+	subject, tokenID string
+}
+
+func claimsOf(admission auth.Admission) *claims {
+	return &claims{admission.Access.Family(), admission.Identity.Subject, admission.TokenID}
+}
+
+// revoked reports whether claims, which may be nil, are revoked.
+func (h *Hub) revoked(c *claims) bool {
+	return c != nil && h.revocations != nil && h.revocations.Revoked(c.family, c.subject, c.tokenID)
+}
+
+// currentClaims returns those of the session's JWT, or of its main session's if it has presented a ticket. They are nil
+// in an anonymous session.
+func (s *Session) currentClaims() *claims {
+	if main := s.lender.Load(); main != nil {
+		return main.claims.Load()
+	}
+	return s.claims.Load()
+}
+
+// adopt makes an admission's claims the session's, and reports whether they are not revoked.
+func (s *Session) adopt(admission auth.Admission) bool {
+	c := claimsOf(admission)
+	s.claims.Store(c)
+	return !s.hub.revoked(c)
+}
+
+// CloseRevoked closes the sessions of a family whose JWT is revoked, and returns their number.
+func (h *Hub) CloseRevoked(family uint32) (closed uint64) {
+	var sessions []*Session // all first, because a ticket's sessions end with their main session
+	h.Each(func(s *Session) {
+		if c := s.currentClaims(); h.revoked(c) && c.family == family && !s.closing.Load() {
+			sessions = append(sessions, s)
+		}
+	})
+	for _, s := range sessions {
+		s.end(withdrawn(auth.ReasonRevoked))
+	}
+	return uint64(len(sessions))
+}

@@ -1,0 +1,129 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"net/url"
+	"time"
+
+	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/settings"
+	"github.com/fitzwire/fitz/tools/internal/cli/display"
+)
+
+// revocationTarget is the flags that name a revocation.
+type revocationTarget struct {
+	Subject string `placeholder:"NAME" help:"The subject (the sub claim), for all of its JWTs."`
+	ID      string `name:"id" placeholder:"ID" help:"The id of one JWT (the jti claim), as fitz token inspect shows it."`
+	Admin   admin  `embed:""`
+	// Without a default, because a revocation in the wrong family would succeed and lock out nobody.
+	Family uint32 `required:"" placeholder:"N" help:"Family (tenant) number, as fitz sessions shows it."`
+}
+
+func (c *revocationTarget) query() (url.Values, error) {
+	if (c.Subject == "") == (c.ID == "") {
+		return nil, usage("give either --subject or --id")
+	}
+	claim := adminapi.RevocationClaimSub
+	if c.ID != "" {
+		claim = adminapi.RevocationClaimJti
+	}
+	return url.Values{"family": {fmt.Sprint(c.Family)}, "claim": {claim}, "value": {c.Subject + c.ID}}, nil
+}
+
+func (c *revocationTarget) text() string {
+	if c.ID != "" {
+		return fmt.Sprintf("token id %s in family %d", display.Text(c.ID), c.Family)
+	}
+	return fmt.Sprintf("subject %s in family %d", display.Text(c.Subject), c.Family)
+}
+
+type revokeCmd struct {
+	Target revocationTarget `embed:""`
+	For    *time.Duration   `name:"for" placeholder:"DURATION" help:"End the revocation after this time, in whole seconds. By default it stays until fitz token unrevoke."`
+}
+
+// Help is the long help text.
+func (*revokeCmd) Help() string {
+	return `The broker closes the sessions with such a JWT at once and rejects new ones, also after a restart or failover.
+Repeating the command can extend a revocation, but never shortens it. ` + needsToken
+}
+
+// whatRemains is true of every revocation, because the broker does not record who has stored something.
+const whatRemains = `what it has stored remains: kept reservations until they expire (fitz queue ls), schedules, which still fire ` +
+	`(fitz schedule ls), and the positions of stream consumers. Its leases end once it must have noticed the close`
+
+// Run revokes a subject or a token id.
+func (c *revokeCmd) Run(a *app) error {
+	query, err := c.Target.query()
+	if err != nil {
+		return err
+	}
+	if d := c.For; d != nil {
+		if *d < time.Second || *d%time.Second != 0 || *d/time.Second > math.MaxUint32 {
+			return usage("--for is %v, not 1 to %d whole seconds", *d, uint32(math.MaxUint32))
+		}
+		query.Set("seconds", fmt.Sprint(int64(*d/time.Second)))
+	}
+	return c.Target.Admin.run(a, func(ctx context.Context, k *asker) error {
+		revoked, err := object[adminapi.Revoked](ctx, k, settings.AdminPathRevocationAdd, query)
+		if err != nil {
+			return err
+		}
+		if !revoked.Durable {
+			a.note("the broker's storage is memory, so a restart undoes this revocation")
+		}
+		if a.json {
+			return a.printJSON(a.stdout, revoked)
+		}
+		return a.print(fmt.Sprintf("revoked %s until %s; closed %s\n%s", c.Target.text(),
+			display.Text(cmp.Or(revoked.Revocation.EndsAt, "it is undone")), counted(revoked.Sessions, "session"), whatRemains))
+	})
+}
+
+type unrevokeCmd struct {
+	Target revocationTarget `embed:""`
+}
+
+// Help is the long help text.
+func (*unrevokeCmd) Help() string {
+	return `The exit code is 1 if there is no such revocation. ` + needsToken
+}
+
+// Run undoes a revocation.
+func (c *unrevokeCmd) Run(a *app) error {
+	query, err := c.Target.query()
+	if err != nil {
+		return err
+	}
+	return c.Target.Admin.run(a, func(ctx context.Context, k *asker) error {
+		changed, err := k.change(ctx, settings.AdminPathRevocationRemove, query)
+		if err != nil {
+			return err
+		}
+		if a.json {
+			return a.printJSON(a.stdout, map[string]uint64{"count": changed.Count})
+		}
+		return a.print("removed the revocation of " + c.Target.text())
+	})
+}
+
+type revocationsCmd struct {
+	In familyAdmin `embed:""`
+}
+
+// Help is the long help text.
+func (*revocationsCmd) Help() string { return needsToken }
+
+// Run lists the revocations that are in force.
+func (c *revocationsCmd) Run(a *app) error {
+	return c.In.Admin.run(a, func(ctx context.Context, k *asker) error {
+		t := a.table("CLAIM", "VALUE", "REVOKED", "ENDS")
+		query := url.Values{"family": {fmt.Sprint(c.In.Family)}}
+		return t.end(listing(ctx, k, settings.AdminPathRevocations, query, func(r adminapi.Revocation) error {
+			return t.add(r, r.Claim, r.Value, r.RevokedAt, cmp.Or(r.EndsAt, "never"))
+		}))
+	})
+}

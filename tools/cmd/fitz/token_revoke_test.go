@@ -1,0 +1,49 @@
+//go:build unix
+
+package main
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestRevokeListAndUndo(t *testing.T) {
+	secret := secretFile(t, tokenSecret)
+	s := newSite(t, "--auth", "token", "--hmac-secret-file", secret, "--family", "dev=1")
+	mint := "token mint --family dev --subject mailer --permission kv://** --secret-file " + secret
+	leaked, other := s.ok(mint, ""), s.ok(mint, "")
+	var shown inspection
+	s.object("token inspect "+strings.TrimSpace(leaked), &shown)
+	admitted := func(token string) bool {
+		t.Helper()
+		code, _, errs := s.run("kv put kv://r/a/k key value --token-file "+fileWith(t, token), "")
+		if code != exitOK && !strings.Contains(errs, "token revoked") {
+			t.Fatal(errs)
+		}
+		return code == exitOK
+	}
+
+	s.steps(step{
+		line: "token revoke @ --family 1 --id " + shown.ID, message: "a restart undoes",
+		out: "revoked token id " + shown.ID + " in family 1 until it is undone; closed 0 sessions\n" + whatRemains + "\n",
+	})
+	if admitted(leaked) || !admitted(other) {
+		t.Error("the id does not tell two minted JWTs apart")
+	}
+	s.ok("token revoke @ --family 1 --subject mailer --for 1h", "")
+	if listed := s.ok("token revocations @", ""); admitted(other) || strings.Count(listed, "never") != 1 || !strings.Contains(listed, "mailer") {
+		t.Error(listed)
+	}
+	s.steps(
+		step{line: "token unrevoke @ --family 1 --subject mailer", out: "removed the revocation of subject mailer in family 1\n"},
+		step{line: "token unrevoke @ --family 1 --subject mailer", code: exitFailure, message: "no such revocation"},
+		step{line: "token revoke @ --family 1", code: exitUsage, message: "either --subject or --id"},
+		step{line: "token revoke @ --family 1 --id a --subject b", code: exitUsage, message: "either --subject or --id"},
+		step{line: "token revoke @ --id a", code: exitUsage, message: "--family"},
+		step{line: "token revoke @ --family 2 --id a", code: exitUsage, message: "no family"},
+		step{line: "token revoke @ --family 1 --id a --for 0s", code: exitUsage, message: "--for"},
+	)
+	if admitted(leaked) || !admitted(other) {
+		t.Error("the wrong revocation is undone")
+	}
+}
