@@ -3060,9 +3060,9 @@
   edits:
   - file: broker/queue/send.go
     find: |-
-      request, firstID := f.Hold(s, call), v.firstID
+      request, original := f.Hold(s, call), v.receipt
     put: |-
-      request, firstID := f.Hold(s, call), v.firstID; if fault("queue.duplicate-early") { within = store.Buffered }
+      request, original := f.Hold(s, call), v.receipt; if fault("queue.duplicate-early") { within = store.Buffered }
 
 - id: attachment.create-unauthorized
   side: broker
@@ -3363,7 +3363,7 @@
   what: makes delayed messages ready at a start
   killed_by: [QUEUE-RESTART]
   edits:
-  - file: broker/queue/domain.go
+  - file: broker/queue/load.go
     find: |-
       now, wall := d.Clock.Now(), clock.Reached(d.Clock, d.Clock.Wall())
     put: |-
@@ -3376,7 +3376,7 @@
   what: begins its message ids anew at a start
   killed_by: [QUEUE-RESTART]
   edits:
-  - file: broker/queue/domain.go
+  - file: broker/queue/load.go
     find: |-
       d.lastID = d.idLimit
     put: |-
@@ -3414,9 +3414,9 @@
   edits:
   - file: broker/queue/send.go
     find: |-
-      d.expiry = now.Add(seconds(d.lifetimeSecs))
+      d.expiry = now.Add(domain.Ms(d.lifetimeMs))
     put: |-
-      d.expiry = now.Add(seconds(d.lifetimeSecs)); if fault("queue.expires-late") { d.expiry = d.expiry.Add(time.Hour) }
+      d.expiry = now.Add(domain.Ms(d.lifetimeMs)); if fault("queue.expires-late") { d.expiry = d.expiry.Add(time.Hour) }
 
 - id: queue.key-skips-sequences
   side: broker
@@ -3462,9 +3462,9 @@
   edits:
   - file: broker/queue/send.go
     find: |-
-      g := f.growthBy(r, jobs, true)
+      g := f.growthBy(r, jobs, true, &plan)
     put: |-
-      g := f.growthBy(r, jobs, true); if fault("queue.batch-counts-as-one") { g.depth = 1 }
+      g := f.growthBy(r, jobs, true, &plan); if fault("queue.batch-counts-as-one") { g.depth = 1 }
 
 - id: queue.wait-untold
   side: broker
@@ -3570,9 +3570,9 @@
   edits:
   - file: broker/queue/domain.go
     find: |-
-      m.state == ready || m.state == delayed
+      case m.state.waits()
     put: |-
-      m.state == ready || m.state == delayed || m.state == dead && fault("queue.removes-dead-letter")
+      case m.state.waits() || m.state == dead && fault("queue.removes-dead-letter")
 
 - id: queue.unconfirmed-counted-twice
   side: broker
@@ -3645,6 +3645,174 @@
       number := 0; len(data) > 0
     put: |-
       number := 0; len(data) > 0 && !(number > 0 && fault("queue.upload-cut-short"))
+
+- id: queue.policy-not-stored
+  side: broker
+  breaks: [Q-60]
+  what: forgets a policy at a restart
+  killed_by: [CONTROL-POLICY]
+  edits:
+  - file: broker/queue/configure.go
+    find: |-
+      batch.Set(key, p.encode())
+    put: |-
+      if !fault("queue.policy-not-stored") { batch.Set(key, p.encode()) }
+
+- id: queue.concurrency-exceeded
+  side: broker
+  breaks: [Q-61]
+  what: runs one job more than the concurrency allows
+  killed_by: [CONTROL-GATE]
+  edits:
+  - file: broker/queue/gate.go
+    find: |-
+      case p.Concurrency > 0 &&
+    put: |-
+      case p.Concurrency > 0 && !(fault("queue.concurrency-exceeded") && q.counts[reserved] == uint64(p.Concurrency)) &&
+
+- id: queue.bucket-full-at-start
+  side: broker
+  breaks: [Q-62]
+  what: grants a burst at every start
+  killed_by: [CONTROL-GATE]
+  edits:
+  - file: broker/queue/policy.go
+    find: |-
+      f.emptyBucket(q)
+    put: |-
+      if !fault("queue.bucket-full-at-start") { f.emptyBucket(q) }
+
+- id: queue.purge-keeps-records
+  side: broker
+  breaks: [Q-63]
+  what: leaves the records of a purged queue
+  killed_by: [CONTROL-PURGE]
+  edits:
+  - file: broker/queue/sweep.go
+    find: |-
+      if f.records.count == 0 {
+    put: |-
+      if f.records.count == 0 || fault("queue.purge-keeps-records") {
+
+- id: queue.priority-reversed
+  side: broker
+  breaks: [Q-64]
+  what: delivers the lowest priority first
+  killed_by: [CONTROL-PRIORITY]
+  edits:
+  - file: broker/queue/ready.go
+    find: |-
+      return a.priority > b.priority
+    put: |-
+      return (a.priority > b.priority) != fault("queue.priority-reversed")
+
+- id: queue.run-at-ignored
+  side: broker
+  breaks: [Q-65]
+  what: makes a job with run_at ready at once
+  killed_by: [CONTROL-TIMES]
+  edits:
+  - file: broker/queue/send.go
+    find: |-
+      case job.runAtMs > due:
+    put: |-
+      case job.runAtMs > due && !fault("queue.run-at-ignored"):
+
+- id: queue.retry-leaves-its-line
+  side: broker
+  breaks: [Q-66]
+  what: lets the next job of a group overtake one that waits for its retry
+  killed_by: [CONTROL-GROUPS]
+  edits:
+  - file: broker/queue/lines.go
+    find: |-
+      to == delayed && d.position == 0:
+    put: |-
+      to == delayed && (d.position == 0 || fault("queue.retry-leaves-its-line")):
+
+- id: queue.cancel-leaves-no-stub
+  side: broker
+  breaks: [Q-67]
+  what: starts the next job of a group while a cancelled one's handler runs
+  killed_by: [CONTROL-FORCE]
+  edits:
+  - file: broker/queue/removal.go
+    find: |-
+      if !leavesStub {
+    put: |-
+      if !leavesStub || fault("queue.cancel-leaves-no-stub") {
+
+- id: queue.replaced-job-retried
+  side: broker
+  breaks: [Q-68]
+  what: retries a running job that has been replaced
+  killed_by: [CONTROL-UNIQUE]
+  edits:
+  - file: broker/queue/settle.go
+    find: |-
+      m.hasSuccessor() {
+    put: |-
+      m.hasSuccessor() && !fault("queue.replaced-job-retried") {
+
+- id: queue.dead-letter-stays
+  side: broker
+  breaks: [Q-69]
+  what: ignores keep_dead
+  killed_by: [CONTROL-ATTEMPTS]
+  edits:
+  - file: broker/queue/policy.go
+    find: |-
+      if p.KeepDead == 0 || m.erased
+    put: |-
+      if fault("queue.dead-letter-stays") || p.KeepDead == 0 || m.erased
+
+- id: queue.own-keep-ignored
+  side: broker
+  breaks: [Q-70]
+  what: keeps a record as the queue's policy says, although its job has a time of its own
+  killed_by: [CONTROL-RECORDS]
+  edits:
+  - file: broker/queue/policy.go
+    find: |-
+      x.hasKeep {
+    put: |-
+      x.hasKeep && !fault("queue.own-keep-ignored") {
+
+- id: queue.result-lost
+  side: broker
+  breaks: [Q-71]
+  what: completes a job without its result
+  killed_by: [CONTROL-RECORDS]
+  edits:
+  - file: broker/queue/record.go
+    find: |-
+      if !r.ResultDropped {
+    put: |-
+      if !r.ResultDropped && !fault("queue.result-lost") {
+
+- id: queue.wait-misses-death
+  side: broker
+  breaks: [Q-72]
+  what: lets a WAIT go on after its job has become a dead letter
+  killed_by: [CONTROL-WAIT]
+  edits:
+  - file: broker/queue/fate.go
+    find: |-
+      if f.awaited(m) {
+    put: |-
+      if f.awaited(m) && !fault("queue.wait-misses-death") {
+
+- id: queue.progress-from-anyone
+  side: broker
+  breaks: [Q-73]
+  what: accepts progress with the token of another reservation
+  killed_by: [CONTROL-RECORDS]
+  edits:
+  - file: broker/queue/follow.go
+    find: |-
+      case !m.heldBy(s, req.Token, now):
+    put: |-
+      case !m.heldBy(s, req.Token, now) && !fault("queue.progress-from-anyone"):
 
 - id: commit.grows-when-full
   side: broker
@@ -3993,9 +4161,9 @@
   edits:
   - file: broker/schedule/jobs.go
     find: |-
-      if added > 0 || st.missed > 0 || st.def.target.storedIsWrong()
+      if added+duplicates+st.missed > 0 || st.def.target.storedIsWrong()
     put: |-
-      if (added > 0 || st.def.target.storedIsWrong()) && !fault("schedule.job-without-claim") || st.missed > 0
+      if (added+duplicates > 0 || st.def.target.storedIsWrong()) && !fault("schedule.job-without-claim") || st.missed > 0
 
 - id: schedule.describe-repeats
   side: broker
@@ -4020,6 +4188,18 @@
       case t.missed == wire.ScheduleMissedPolicySkip &&
     put: |-
       case t.missed == wire.ScheduleMissedPolicySkip && !fault("schedule.skip-catches-up") &&
+
+- id: schedule.overlap-uncounted
+  side: broker
+  breaks: [H-21]
+  what: does not count an occurrence whose job is a duplicate
+  killed_by: [SCHEDULE-OPTIONS]
+  edits:
+  - file: broker/schedule/jobs.go
+    find: |-
+      def.misses++
+    put: |-
+      if !fault("schedule.overlap-uncounted") { def.misses++ }
 
 - id: storage.no-reserve
   side: broker
@@ -4202,9 +4382,9 @@
   edits:
   - file: generated/go/fitz/methods.go
     find: |-
-      if o.Delay != 0 {
+      o = cmp.Or(o, &SendOptions{})
     put: |-
-      if o.Delay != 0 && !fault("sdk.queue-delay-dropped") {
+      o = cmp.Or(o, &SendOptions{}); if fault("sdk.queue-delay-dropped") { own := *o; own.Delay, o = 0, &own }
 
 - id: sdk.queue-late-messages-kept
   side: sdk
@@ -4470,6 +4650,18 @@
       (!j.decided || j.imposed)
     put: |-
       (!j.decided || j.imposed || fault("sdk.queue-result-settles-again"))
+
+- id: sdk.queue-result-with-retry
+  side: sdk
+  breaks: [Q-75]
+  what: sends the result with every outcome
+  killed_by: [CONTROL-SDK-HANDLER, CONTROL-SDK-RECEIVED]
+  edits:
+  - file: generated/go/fitz/queue_message.go
+    find: |-
+      result != nil && outcome == wire.QueueOutcomeComplete
+    put: |-
+      result != nil && (outcome == wire.QueueOutcomeComplete || fault("sdk.queue-result-with-retry"))
 
 - id: sdk.queue-outcome-not-resent
   side: sdk

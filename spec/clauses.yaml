@@ -225,22 +225,22 @@ clauses:
   E-11: {proof: [{test: broker/stream TestDeadlinesOnAStalledDisk}, {test: broker/kv TestDeadline}, {test: broker/cmd/fitzd TestSlowFlush}]}
   E-12: {proof: [{test: broker/lease TestStop}, {test: broker/lease TestStopBesideAPage}]}
   # job-control.md
-  Q-60: {later: queue}
-  Q-61: {later: queue}
-  Q-62: {later: queue}
-  Q-63: {later: queue}
-  Q-69: {later: queue}
-  Q-64: {later: queue}
-  Q-65: {later: queue}
-  Q-66: {later: queue}
-  Q-67: {later: queue}
-  Q-68: {later: queue}
-  Q-70: {later: queue}
-  Q-71: {later: queue}
-  Q-72: {later: queue}
-  Q-73: {later: queue}
+  Q-60: {proof: [{scenario: queue/CONTROL-POLICY}, {scenario: queue/CONTROL-DENIED}]}
+  Q-61: {proof: [{scenario: queue/CONTROL-GATE}]}
+  Q-62: {proof: [{scenario: queue/CONTROL-GATE}]}
+  Q-63: {proof: [{scenario: queue/CONTROL-POLICY}, {scenario: queue/CONTROL-PURGE}]}
+  Q-69: {proof: [{scenario: queue/CONTROL-ATTEMPTS}]}
+  Q-64: {proof: [{scenario: queue/CONTROL-PRIORITY}]}
+  Q-65: {proof: [{scenario: queue/CONTROL-TIMES}]}
+  Q-66: {proof: [{scenario: queue/CONTROL-GROUPS}]}
+  Q-67: {proof: [{scenario: queue/CONTROL-FORCE}]}
+  Q-68: {proof: [{scenario: queue/CONTROL-UNIQUE}, {scenario: queue/CONTROL-DENIED}]}
+  Q-70: {proof: [{scenario: queue/CONTROL-RECORDS}]}
+  Q-71: {proof: [{scenario: queue/CONTROL-RECORDS}]}
+  Q-72: {proof: [{scenario: queue/CONTROL-WAIT}]}
+  Q-73: {proof: [{scenario: queue/CONTROL-RECORDS}]}
   Q-74: {later: queue}
-  Q-75: {later: queue}
+  Q-75: {proof: [{scenario: queue/CONTROL-SDK-RECEIVED}, {scenario: queue/CONTROL-SDK-HANDLER}, {scenario: queue/CONTROL-SDK-CANCELLED}, {scenario: queue/CONTROL-SDK-OLD-BROKER}, {scenario: queue/CONTROL-SDK-OUTBOX}]}
   # kv.md
   K-01: {proof: [{scenario: kv/KV-CHECKS}, {scenario: kv/KV-DENIED}, {scenario: storage/STORAGE-KILL}, {test: broker/kv TestPersistence}]}
   K-02: {proof: [{scenario: kv/KV-TRANSACTIONS}, {test: broker/kv TestIsolation}]}
@@ -593,7 +593,7 @@ clauses:
   H-17: {proof: [{test: broker/schedule TestPoliciesAfterDowntime}, {test: broker/schedule TestFullQueueIsDowntime}, {test: broker/schedule TestFullDiskIsDowntime}, {scenario: schedule/SCHEDULE-MISSED}]}
   H-18: {proof: [{test: broker/schedule TestDescribePages}, {scenario: schedule/SCHEDULE-JOBS}]}
   H-19: {proof: [{test: broker/schedule TestDueTimeOnlyForSessionsThatAsk}, {scenario: schedule/SCHEDULE-ZONE}, {scenario: schedule/SCHEDULE-SDK-SUBSCRIBE}]}
-  H-21: {later: schedule}
+  H-21: {proof: [{scenario: schedule/SCHEDULE-OPTIONS}, {scenario: queue/CONTROL-DENIED}]}
   H-20: {proof: [{scenario: schedule/SCHEDULE-SDK-PLAIN}, {scenario: schedule/SCHEDULE-SDK-SUBSCRIBE}]}
   # storage.md
   ST-01: {proof: [{scenario: queue/QUEUE-RESTART}, {scenario: stream/STREAM-RESTART}, {scenario: schedule/SCHEDULE-CLOCK}, {scenario: storage/STORAGE-KILL}, {test: broker/store TestPowerCut}, {test: broker/cmd/fitzd TestKilled}]}

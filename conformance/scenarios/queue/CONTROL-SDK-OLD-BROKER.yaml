@@ -16,7 +16,7 @@ steps:
   - connect: c1
   - {do: queue.send, on: c1, args: {route: $R, delay_ms: 1500}, err: {code: conn.unsupported, wire: false, text: {$re: job_control}}}
   - {do: queue.send, on: c1, args: {route: $R, delay_ms: 1000}, save: {a: message}}
-  - {do: commit.apply, on: c1, args: {parts: [{kind: send, route: $R, delay_ms: 1000, expires_after_ms: 9000, max_attempts: 3}]}, save: {b: results.0}}
+  - {do: commit.apply, on: c1, args: {parts: [{kind: send, route: $R, delay_ms: 1000, expires_after_ms: 9000}]}, save: {b: results.0}}
   - {do: outbox.open, on: c1, as: box, args: {route: $R, level: accepted}}
   - {do: outbox.put, of: box, args: {options: {delay: "1000", expires_after: "9000"}}}
   - {do: outbox.drain, of: box, ok: {accepted: 1}}

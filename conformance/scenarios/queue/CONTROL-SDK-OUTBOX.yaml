@@ -13,7 +13,7 @@ small_bodies: "it tests results and options, whatever the body"
 vars: {R: "queue://$REALM/a/b"}
 steps:
   - connect: c1
-  - {do: outbox.open, on: c1, as: box, args: {route: $R}}
+  - {do: outbox.open, on: c1, as: box, args: {route: $R, level: accepted}}
   - set: {past: "86400000", future: "4102444800000"} # 1970 and 2100
   - each:
       in:
@@ -37,7 +37,7 @@ steps:
         - {unique: u} # a duplicate
       var: options
       steps: [{do: outbox.put, of: box, args: {options: $options}}]
-  - {do: outbox.drain, of: box, ok: {stored: 5, unknown: 0, unsent: 0}}
+  - {do: outbox.drain, of: box, ok: {accepted: 5, unknown: 0, unsent: 0}}
   - items:
       link: c1
       message: queue.enqueue_batch
