@@ -84,6 +84,64 @@ func TestDeferredOperationNeedsOneWaitingTime(t *testing.T) {
 	}
 }
 
+// methodOf returns a generated method by its name in SDKs.
+func methodOf(t *testing.T, p *Protocol, name string) *Method {
+	t.Helper()
+	for _, m := range p.Methods() {
+		if m.Text() == name {
+			return m
+		}
+	}
+	t.Fatalf("there is no method %s", name)
+	return nil
+}
+
+// A result lacks the fields that its method omits, and those whose capability its method needs are never absent.
+func TestResultsFollowOmitsAndNeeds(t *testing.T) {
+	p, err := New(project(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range map[string]string{
+		"queue.send_many": "first_id duplicate", "queue.submit_many": "first_id duplicate duplicates", "queue.submit": "message_id duplicate",
+	} {
+		var got []string
+		for _, v := range methodOf(t, p, name).Result.Fields {
+			got = append(got, v.Name)
+			if v.Nullable {
+				t.Errorf("%s: %s is nullable", name, v.Name)
+			}
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("%s returns %v, want %s", name, got, want)
+		}
+	}
+}
+
+func TestMisusedFractionsNeedsAndOmitsAreReported(t *testing.T) {
+	const noOption, badFraction = "there is no earlier option", "has the unit ms and a presence flag"
+	for _, c := range []struct {
+		want   string
+		change func(send *model.Operation)
+	}{
+		{noOption, func(op *model.Operation) { field(op, "delay_fraction").FractionOf = "nothing" }},
+		{noOption, func(op *model.Operation) { field(op, "delay_fraction").FractionOf = "keep_finished" }},
+		{noOption, func(op *model.Operation) { field(op, "delay_fraction").FractionOf = "expires_after" }}, // which has one
+		{noOption, func(op *model.Operation) { field(op, "delay").Nullable = true }},
+		{badFraction, func(op *model.Operation) { field(op, "delay_fraction").Unit = "s" }},
+		{"only one of other_methods has needs", func(op *model.Operation) { op.Method.Needs = "job_control" }},
+		{"no field of the reply needs the capability jobs", func(op *model.Operation) { op.Others[0].Method.Needs = "jobs" }},
+		{"the reply has no field nothing", func(op *model.Operation) { op.Others[0].Method.Omits = []string{"nothing"} }},
+		{"the reply has no field message_id that needs", func(op *model.Operation) { op.Others[0].Method.Omits = []string{"message_id"} }},
+	} {
+		spec := project(t)
+		c.change(spec.Domain("queue").Operation("enqueue"))
+		if _, err := New(spec); err == nil || !strings.Contains(err.Error(), "queue.yaml:") || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("got %v, want an error in queue.yaml with %q", err, c.want)
+		}
+	}
+}
+
 func field(op *model.Operation, name string) *model.Field {
 	for _, f := range op.Request {
 		if f.Name == name {

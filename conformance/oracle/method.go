@@ -17,7 +17,7 @@ type method struct {
 	needs          string
 	resultNeeds    string   // the capability that this method needs for its result, although its operation does not
 	omits          []string // reply fields that its result lacks
-	takes          *layout // the struct that stands for the whole request; may be nil
+	takes          *layout  // the struct that stands for the whole request; may be nil
 	returns        string
 	paged          paging
 	parks          bool // it is a long poll

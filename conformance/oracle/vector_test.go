@@ -130,13 +130,13 @@ func possibleMistakes(f *field, m *message) map[Class]bool {
 func TestEveryPresence(t *testing.T) {
 	files := made(t, allDomains(t))
 	for id, want := range map[string]int{
-		"lease.acquire.request": 3,             // without wait, with its default, with another
-		"lease.list.request":    2,             // cursor
-		"lease.list.reply":      2 * 2,         // next, live
-		"session.server_hello":  2,             // lifecycle
-		"kv.scan.request":       2 * 2 * 2 * 3, // start, end, limit; start_exclusive as wait above
-		"queue.enqueue.request": 1<<10 - 1,     // it ends before any of its nine options or after all, and each flag until there is 0 or 1
-		"stream.read.request":   2 * 2 * 7,     // max_bytes, filter; fingerprint and watermark: nothing, 0 or 1, and then the same again
+		"lease.acquire.request": 3,                 // without wait, with its default, with another
+		"lease.list.request":    2,                 // cursor
+		"lease.list.reply":      2 * 2,             // next, live
+		"session.server_hello":  2,                 // lifecycle
+		"kv.scan.request":       2 * 2 * 2 * 3,     // start, end, limit; start_exclusive as wait above
+		"queue.enqueue.request": 17 * (17 + 5) / 2, // 17 options, beyond tailsMax: none is missing, or at most one is present
+		"stream.read.request":   2 * 2 * 7,         // max_bytes, filter; fingerprint and watermark: nothing, 0 or 1, and then the same again
 	} {
 		domain, _, _ := strings.Cut(id, ".")
 		got := 0

@@ -25,8 +25,8 @@ var harmless = map[string][]string{
 	"it describes the specification, not the protocol": {"index"},
 	"it shapes an SDK or a program, which check:compat compares": {
 		"sdk", "broker", "admin", "answer", "metrics", "errors.local", "bounds.bounds.least", "bounds.bounds.operator_may_change",
-		"method", "domain.operations.method", "domain.client", "field.nullable", "domain.operations.other_methods",
-		"domain.operations.sdk_name", "domain.structs.method"},
+		"method", "domain.operations.method", "domain.client", "field.nullable", "field.fraction_of",
+		"domain.operations.other_methods", "domain.operations.sdk_name", "domain.structs.method"},
 	"its rows join those of the shared files, where their keys are compared": {
 		"domain.declares"},
 	"it decides only how a client waits": {

@@ -46,8 +46,9 @@ func TestEveryNameCompiles(t *testing.T) {
 		p.sample(roles...)
 	} else {
 		// The code for trailing options grows with the square of their number, and Pyright gives up at about 40.
+		// ENQUEUE has 17 of its own.
 		p.sample("job")
-		p["job"] = p["job"][:min(len(p["job"]), 20)]
+		p["job"] = p["job"][:min(len(p["job"]), 12)]
 	}
 	for _, role := range roles {
 		t.Logf("%s: %d names", role, len(p[role]))
@@ -86,6 +87,7 @@ func removeDuplicates(t *testing.T, p probes, project []output.File) {
 	note(spec.Domain("queue").Operation("enqueue").Request)
 	note(spec.Domain("queue").Struct("entry").Fields)
 	note(spec.Domain("schedule").Operation("define").Request)
+	note(spec.Domain("schedule").Struct("info").Fields)
 	for _, variant := range spec.Domain("commit").Union("part").Variants {
 		if variant.Name == "send" {
 			note(variant.Fields)

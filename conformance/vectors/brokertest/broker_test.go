@@ -189,7 +189,7 @@ func check(w *wire, v vectors.Vector) {
 		message = bytes.Clone(message) // an unknown transaction would be reported before a bad route (K-23)
 		copy(message[kvHeader:], binary.BigEndian.AppendUint64(nil, tx))
 	}
-	if (v.Message == "queue.reserve" || v.Message == "queue.take") && v.Verdict == oracle.Accept { // it may be parked
+	if slices.Contains([]string{"queue.reserve", "queue.take", "queue.wait"}, v.Message) && v.Verdict == oracle.Accept { // it may be parked
 		message = append(w.s.Label(oracle.Up, 1, message), w.record("session.cancel", oracle.Value{"correlation_id": 1})...)
 	}
 	w.send(message)
@@ -279,11 +279,13 @@ func refused(records []oracle.Record, v vectors.Vector) bool {
 	return false
 }
 
-// unusableOptions matches the causes for which a well-formed send or WRITE gets 4006 or 1007: rules that relate several
-// fields or forbid an empty one, which a layout cannot express (Q-40, Q-42, Q-43, K-41). A call gets 6010 too if
-// it names a payload that it cannot have, and no vector names one that exists.
+// unusableOptions matches the causes for which a well-formed send, CONFIGURE or WRITE gets 4006 or 1007: rules that relate several
+// fields or forbid an empty one, which a layout cannot express (Q-40, Q-42, Q-43, Q-60, Q-65, Q-68, K-41). A call gets
+// 6010 too if it names a payload that it cannot have, and no vector names one that exists.
 var unusableOptions = regexp.MustCompile(`^(entry \d+: )?(a header name is empty|the header name .* occurs twice|` +
 	`expires_after must be longer than the delay|the key is empty|a (sequence|key lifetime) needs a key|the batch is empty|` +
+	`run_at cannot be combined with a delay|run_at is more than .* ahead|expires_after counts from sending, .*|` +
+	`replace needs a unique key|rate_period and burst need a rate|longest_backoff must be at least first_backoff|` +
 	`an insert takes no version|a delete takes no value and no time to live|invalid payload: .*)$`)
 
 // malformed is the refusal that calls an accepted vector malformed, "" when there is none. Refusals for other reasons, such as a lease that is

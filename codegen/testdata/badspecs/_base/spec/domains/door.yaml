@@ -101,12 +101,12 @@ operations:
     envelope: carried
   peek:
     message: 219
-    method: {result: door_view, comparable: false}
-    other_methods: {is_lit: {returns: lit}}
+    method: {result: door_view, comparable: false, omits: [glare]}
+    other_methods: {is_lit: {returns: lit}, stare: {result: door_sight, needs: marks}}
     doc: Look through.
     access: {as: exact, on: route, level: read}
-    request: [{name: route, type: route, doc: Through which., bound: route_max}]
-    reply: [{name: lit, type: bool, doc: Whether there is light.}]
+    request: [{name: route, type: route, doc: Through which., bound: route_max}, {name: pause, type: u32, unit: s, presence: flag, doc: How long.}, {name: pause_fraction, type: u32, unit: ms, fraction_of: pause, presence: flag, doc: And more.}]
+    reply: [{name: lit, type: bool, doc: Whether there is light.}, {name: glare, type: bool, needs: marks, presence: tail_flag, doc: Whether too much.}]
     envelope: coded
     errors: [DOOR_FULL, DOOR_DENIED, DOOR_BAD]
   linger:
