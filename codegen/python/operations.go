@@ -33,6 +33,7 @@ func (f *file) operation(op *descriptor.Operation) {
 	f.P("    subject=%s,", subject)
 	f.P("    check=%s,", check)
 	f.needs(op)
+	f.shortened(op)
 	f.P("    request=%s,", f.codec(op.Request))
 	if op.Reply != nil {
 		f.P("    reply=%s,", f.codec(op.Reply))
@@ -41,10 +42,29 @@ func (f *file) operation(op *descriptor.Operation) {
 	f.docstring("", descriptor.Sentence(op.Doc), op.Refusals(), descriptor.Rules(op.Clauses))
 }
 
-// otherMethod writes the copy of an operation by whose name errors and hooks know one of its other methods.
+// shortened writes how a long poll that may be resent asks for only the rest of its wait. That is never zero, which may
+// select a default.
+func (f *file) shortened(op *descriptor.Operation) {
+	if op.API == nil || op.Wait == nil || !op.ReadOnly {
+		return
+	}
+	least := "1"
+	if op.Wait.Min != nil {
+		least = "1, " + f.limit(op.Wait.Min)
+	}
+	f.P("    shortened=lambda request, seconds: %s(request, %s=max(round(seconds * %d), %s)),",
+		f.use("dataclasses", "replace"), local(op.Wait.Name), 1000/op.Wait.Milliseconds(), least)
+}
+
+// otherMethod writes the copy of an operation by whose name errors and hooks know one of its other methods. The method
+// may need a capability that the operation does not.
 func (f *file) otherMethod(m *descriptor.Method) {
 	f.P("")
-	f.P("%s: Final = %s(%s, name=%s)", methodConstant(m), f.use("dataclasses", "replace"), operationConstant(m.Operation), quoted(m.Text()))
+	operation := operationConstant(m.Operation)
+	if needs := m.Method.Needs; needs != "" {
+		operation = fmt.Sprintf("%s(%s, %s)", f.use(".._base.operation", "needing"), operation, f.need(descriptor.Need{Capability: needs}))
+	}
+	f.P("%s: Final = %s(%s, name=%s)", methodConstant(m), f.use("dataclasses", "replace"), operation, quoted(m.Text()))
 }
 
 // feedConstant is the name of the constant that feed writes.

@@ -68,7 +68,7 @@ ARGUMENTS = set(
     offset entries follow from types except_types type_prefix cron single
     if_version version from_end since_ms data_id fail_on_removed parts lease fence
     body_max transfers source hold zeros discard download attachment attachments level full max_messages max_bytes
-    number complete_on_return stop_when_stuck naive jump in_doubt service_name headers events options
+    number complete_on_return stop_when_stuck naive jump in_doubt service_name headers events options text
     """.split()
 )
 """The arguments of all commands."""

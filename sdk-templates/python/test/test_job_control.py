@@ -37,7 +37,7 @@ async def test_a_delay_is_rounded_up_and_split_without_the_noise_of_floats(broke
         0.9991: (1, None),
         30 * 1.07: (32, 100),
         timedelta(seconds=2, microseconds=1): (2, 1),
-        17_000_000.001: (17_000_000, 1),
+        17_000_000.006: (17_000_000, 6),
         QUEUE_DELAY_SECS_MAX: (QUEUE_DELAY_SECS_MAX, None),
     }
     async with faulty(broker) as (client, faults):
@@ -73,6 +73,8 @@ async def test_a_new_option_fails_clearly_without_the_capability() -> None:
         for options in list[dict[str, Any]]([{"delay": 0.5}, {"group": "a"}]):
             with pytest.raises(FitzError, match=r"conn\.unsupported: the broker lacks the capability job_control"):
                 await client.queue.send(route("queue"), "", **options)
+        with pytest.raises(FitzError, match=r"queue\.submit .*lacks the capability job_control"):
+            await client.queue.submit(route("queue"), "")
 
 
 @pytest.mark.asyncio
@@ -104,11 +106,10 @@ async def test_an_outbox_rejects_what_would_end_it_and_counts_the_options(broker
 async def test_large_results_are_split_into_settles_that_fit(broker: dict[str, str]) -> None:
     queue, count = route("queue"), 12
     together = asyncio.Barrier(count + 1)
-    size = QUEUE_RESULT_BYTES_MAX - 55  # four would fit a record if their indexes and lengths took no room
 
     async def handle(message: QueueMessage) -> None:
         message.set_result("replaced")
-        message.set_result(message.body * size)
+        message.set_result(message.body * QUEUE_RESULT_BYTES_MAX)
         await together.wait()
 
     async with connected(broker) as client:
@@ -116,7 +117,7 @@ async def test_large_results_are_split_into_settles_that_fit(broker: dict[str, s
         async with client.queue.consume(queue, handle, concurrency=count):
             await together.wait()
         results = [(await client.queue.get(queue, receipt.first_id + n)).result for n in range(count)]
-    assert results == [bytes([n]) * size for n in range(count)]
+    assert results == [bytes([n]) * QUEUE_RESULT_BYTES_MAX for n in range(count)]
 
 
 @pytest.mark.asyncio
@@ -188,6 +189,43 @@ async def test_jobs_still_complete_when_the_broker_has_lost_the_capability(broke
 
 
 @pytest.mark.asyncio
+async def test_a_commit_drops_its_token_for_a_new_session_without_the_capability(broker: dict[str, str]) -> None:
+    queue = route("queue")
+    async with faulty(broker) as (client, faults):
+        await client.queue.send(queue, "")
+        [message] = await client.queue.receive(queue)
+        faults.tap.close()
+        await faults.events["fitz.connection_lost"].get()
+        client._engine.moved.next.add_done_callback(lambda _: lose_job_control(client))  # pyright: ignore[reportPrivateUsage]
+        committing = asyncio.create_task(message.commit(Commit()))
+        await settle()
+        faults.clock.advance(0.25)
+        await committing
+        assert [one.parts[0].token for one in faults.tap.requests(COMMIT_APPLY)] == [None]
+
+
+@pytest.mark.asyncio
+async def test_a_long_handler_reports_its_progress_after_a_reconnect(broker: dict[str, str]) -> None:
+    queue, begun, finish = route("queue"), asyncio.Queue[QueueMessage](), asyncio.Event()
+
+    async def handle(message: QueueMessage) -> None:
+        begun.put_nowait(message)
+        await finish.wait()
+
+    async with faulty(broker) as (client, faults):
+        await client.queue.send(queue, "")
+        async with client.queue.consume(queue, handle, reservation=60):  # so long that it is kept before the start
+            message = await begun.get()
+            faults.tap.close()
+            await faults.reconnect()
+            try:
+                await message.progress("half")
+                assert (await client.queue.get(queue, message.id)).progress == "half"
+            finally:
+                finish.set()
+
+
+@pytest.mark.asyncio
 async def test_a_handler_whose_job_is_cancelled_lets_its_group_continue(broker: dict[str, str]) -> None:
     queue, begun = route("queue"), asyncio.Queue[int]()
 
@@ -219,7 +257,7 @@ async def test_a_wait_outlasts_the_request_timeout_and_its_session_and_delays_no
         await faults.reconnect()
         await client.queue.cancel(queue, first)
         assert (await ending).state == "cancelled"
-        assert len(faults.tap.requests(QUEUE_WAIT)) == 2
+        assert [one.wait for one in faults.tap.requests(QUEUE_WAIT)] == [3_600_000 - 2250] * 2
         await client.drain()
         with pytest.raises(FitzError, match=r"queue\.wait .*conn\.closed"):
             await endless

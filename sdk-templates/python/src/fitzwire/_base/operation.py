@@ -63,6 +63,17 @@ class Operation(OneWay[Request], Generic[Request, Reply]):
     """A request with the reply to a success."""
 
     reply: Codec[Reply]
+    shortened: Callable[[Request, float], Request] | None = None
+    """Of a long poll: returns the request with a wait of so many seconds, for a resend."""
+
+
+def needing(op: Operation[Request, Reply], capability: int) -> Operation[Request, Reply]:
+    """Returns an operation whose every request needs one more capability."""
+
+    def needs(request: Request) -> int:
+        return op.needs(request) | capability
+
+    return replace(op, needs=needs)
 
 
 def part_of(whole: Named, route: str, op: Operation[Request, Reply]) -> Operation[Request, Reply]:

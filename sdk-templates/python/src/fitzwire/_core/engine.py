@@ -396,12 +396,16 @@ class Engine:
     async def exchange(self, op: Operation[Q, A], request: Q, wait: Seconds = 0) -> A:
         """Carries out an operation in whatever session there is. wait is for how long the broker may park it.
 
-        One that changes nothing is tried again when it fails for a reason that passes (errors.md section 2).
+        One that changes nothing is tried again when it fails for a reason that passes (errors.md section 2). A long
+        poll then asks for only the rest of its wait.
         """
         attempt = 1
+        wait_ends = self.clock.now() + wait if wait > 0 else 0
         while True:
             try:
                 session = self.usable or await self.ready(len(encode(op, request)))
+                if attempt > 1 and wait > 0 and op.shortened is not None:
+                    request = op.shortened(request, wait_ends - self.clock.now())
                 return await session.exchange(op, request, wait + self.request_timeout, parks=wait > 0)
             except FitzError as error:
                 if is_unsent(error):
