@@ -139,10 +139,10 @@ func (f *file) request(m *descriptor.Method) {
 	}
 	f.P("    const $request = (): %s => ({", typ)
 	for _, v := range m.Arguments {
-		f.P("      %s: %s,", property(v.Field), f.encodeField(v, f.parameterName(v), operation))
+		f.encodeProperties("      ", v, f.parameterName(v), operation)
 	}
 	for _, v := range m.Options {
-		f.P("      %s: %s,", property(v.Field), f.encodeField(v, "options."+publicName(v), operation))
+		f.encodeProperties("      ", v, "options."+publicName(v), operation)
 	}
 	if m.Pager != nil && m.Pager.Size != nil {
 		f.P("      %s: %s,", property(m.Pager.Size), widened(m.Pager.Size, f.exactLimit(m.Pager.Size.Max)))

@@ -3,6 +3,7 @@ package typescript
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
@@ -62,12 +63,13 @@ func (f *file) operation(op *descriptor.Operation) {
 	f.P("};")
 }
 
-// needs writes which capabilities a request of an operation needs, if it can need any.
+// needs writes which capabilities a request of an operation needs, if it can need any. The needs of a list's items for
+// one capability share one pass over the list.
 func (f *file) needs(op *descriptor.Operation) {
 	parameter, terms := "", []string{}
-	for _, need := range op.RequestNeeds() {
-		term := f.use("./session.js", "Capability") + "." + source.Camel(need.Capability)
-		if condition := needCondition(need); condition != "" {
+	for _, needs := range groupNeeds(op.RequestNeeds()) {
+		term := f.use("./session.js", "Capability") + "." + source.Camel(needs[0].Capability)
+		if condition := needCondition(needs); condition != "" {
 			parameter, term = "request", fmt.Sprintf("(%s ? %s : 0n)", condition, term)
 		}
 		terms = append(terms, term)
@@ -77,29 +79,53 @@ func (f *file) needs(op *descriptor.Operation) {
 	}
 }
 
-// needCondition is the expression that tells whether a request has a need. It is empty if every request does.
-func needCondition(need descriptor.Need) string {
-	switch {
-	case need.List == nil && need.Field == nil:
-		return ""
-	case need.List == nil:
-		return "request." + property(need.Field) + " !== undefined"
+// groupNeeds puts together the needs that have the same capability and the same list, or none.
+func groupNeeds(needs []descriptor.Need) (groups [][]descriptor.Need) {
+	for _, need := range needs {
+		i := slices.IndexFunc(groups, func(group []descriptor.Need) bool {
+			return group[0].Capability == need.Capability && group[0].List == need.List
+		})
+		if i < 0 {
+			groups = append(groups, []descriptor.Need{need})
+		} else {
+			groups[i] = append(groups[i], need)
+		}
 	}
-	var conditions []string
-	if need.Form != nil {
-		conditions = append(conditions, isForm(need.Form))
-	}
-	if need.Field != nil {
-		conditions = append(conditions, "item."+property(need.Field)+" !== undefined")
-	}
-	list := "request." + property(need.List)
-	if need.List.Optional() {
-		list += "?"
-	}
-	return list + ".some((item) => " + strings.Join(conditions, " && ") + ")"
+	return groups
 }
 
-// wait writes how long the broker may hold back the reply to a generated long poll.
+// needCondition is the expression that tells whether a request has any need of a group. It is empty if every request does.
+func needCondition(needs []descriptor.Need) string {
+	list, owner := needs[0].List, "request."
+	if list != nil {
+		owner = "item."
+	}
+	var alternatives []string
+	for _, need := range needs {
+		var conditions []string
+		if need.Form != nil {
+			conditions = append(conditions, isForm(need.Form))
+		}
+		if need.Field != nil {
+			conditions = append(conditions, owner+property(need.Field)+" !== undefined")
+		}
+		if len(conditions) == 0 {
+			return ""
+		}
+		alternatives = append(alternatives, strings.Join(conditions, " && "))
+	}
+	condition := strings.Join(alternatives, " || ")
+	if list == nil {
+		return condition
+	}
+	items := "request." + property(list)
+	if list.Optional() {
+		items += "?"
+	}
+	return items + ".some((item) => " + condition + ")"
+}
+
+// wait writes how long the broker may hold back the reply to a generated long poll, and how a resent one shrinks.
 func (f *file) wait(op *descriptor.Operation) {
 	if op.API == nil || op.Wait == nil {
 		return
@@ -109,6 +135,12 @@ func (f *file) wait(op *descriptor.Operation) {
 		wait += " ?? " + f.limit(cmp.Or(op.Wait.Default, &descriptor.Limit{}))
 	}
 	f.P("  waitMs: ($request) => Number(%s) * %d,", wait, op.Wait.Milliseconds())
+	if !op.ReadOnly {
+		return
+	}
+	least := f.limit(cmp.Or(op.Wait.Min, &descriptor.Limit{}))
+	rest := fmt.Sprintf("Math.max(Math.ceil(Number(%s) - $ms / %d), Number(%s))", wait, op.Wait.Milliseconds(), least)
+	f.P("  afterWaiting: ($request, $ms) => ({ ...$request, %s: %s }),", property(op.Wait), widened(op.Wait, rest))
 }
 
 // feed writes how the registrations of a domain are made and ended.

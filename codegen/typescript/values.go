@@ -155,7 +155,7 @@ func (f *file) encoder(t *descriptor.Type) {
 	f.P("  %s(v, [%s]);", f.use("../core/unknown.js", "checkOptions"), strings.Join(publicNames(t.Fields), ", "))
 	f.P("  return %s", open)
 	for _, v := range t.Fields {
-		f.P("    %s: %s,", property(v.Field), f.encodeField(v, "v."+publicName(v), "operation"))
+		f.encodeProperties("    ", v, "v."+publicName(v), "operation")
 	}
 	f.P("  %s;", end)
 	f.P("}")
@@ -190,6 +190,14 @@ func widened(field *descriptor.Field, x string) string {
 	return x
 }
 
+// encodeProperties writes the properties of a wire record that the public value x fills: its field, and its fraction.
+func (f *file) encodeProperties(indent string, v *descriptor.Value, x, operation string) {
+	f.P("%s%s: %s,", indent, property(v.Field), f.encodeField(v, x, operation))
+	if v.Fraction != nil {
+		f.P("%s%s: %s(%s),", indent, property(v.Fraction), f.use("../core/method.js", "encodeFraction"), x)
+	}
+}
+
 // encodeField is encode for a value that the caller may leave out.
 func (f *file) encodeField(v *descriptor.Value, x, operation string) string {
 	switch {
@@ -221,7 +229,13 @@ func (f *file) encode(v *descriptor.Value, x, operation string) string {
 	case descriptor.Bytes:
 		return helper("copyOf", x, name)
 	case descriptor.Duration:
-		if v.Unit == "s" && v.Max != nil && v.Above != "clamp" {
+		limited := v.Unit == "s" && v.Max != nil && v.Above != "clamp"
+		switch {
+		case v.Fraction != nil && limited:
+			return widened(v.Field, helper("encodeWholeSeconds", name, x, f.limit(v.Max)))
+		case v.Fraction != nil:
+			return widened(v.Field, helper("encodeWholeSeconds", name, x))
+		case limited:
 			return widened(v.Field, helper("encodeSeconds", name, x, f.limit(v.Max)))
 		}
 		return widened(v.Field, fmt.Sprintf("%s(%s, %s, %d)", f.use("../core/options.js", "units"), name, x, v.Milliseconds()))

@@ -3106,10 +3106,14 @@ var Engine = class {
    * reason that passes (errors.md section 2).
    */
   async exchange(op, request, signal, more) {
+    let firstAt;
     for (let attempt = 1; ; ) {
       try {
         const session = await this.ready(signal, () => encode(op, request).length);
-        return await session.exchange(op, request, signal, more);
+        if (op.afterWaiting === void 0) return await session.exchange(op, request, signal, more);
+        const now = this.clock.now();
+        firstAt ??= now;
+        return await session.exchange(op, op.afterWaiting(request, now - firstAt), signal, more);
       } catch (error) {
         signal?.throwIfAborted();
         if (isUnsent(error)) continue;

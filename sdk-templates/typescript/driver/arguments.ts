@@ -83,6 +83,7 @@ const known = {
   reservationMs: number,
   prefetch: number,
   reason: text,
+  text,
   kind: text,
   version: text,
   ifVersion: text,

@@ -24,6 +24,8 @@ export const queueCommands: Commands = {
     messageOf(call).retry(call.args.reason ?? '', { delayMs: call.args.delayMs, signal: call.signal }),
   'queue.reject': (call) => messageOf(call).reject(call.args.reason ?? '', call),
   'queue.snooze': (call) => messageOf(call).snooze(call.args.delayMs ?? 0, call),
+  'queue.set_result': (call) => messageOf(call).setResult(bodyOf(call.args)),
+  'queue.progress': (call) => messageOf(call).progress(call.args.text ?? '', call),
   'queue.subscribe': (call) => subscribeToNotices(call, (...all) => queue(call.handle('client')).subscribe(...all)),
   'queue.consume': consume,
   'queue.finish': (call) => {
@@ -36,19 +38,26 @@ export const queueCommands: Commands = {
   'queue.close': (call) => call.handle('consumer').close(),
 };
 
-/** Returns the message of `outbox.put`, or of a commit's part. `options` holds the fields of the set job_options. */
+/** Returns the message of `outbox.put`, or of a commit's part. `options` has the form of a method's values. */
 export function queueEntryOf(args: Arguments): QueueEntry {
   const { delayMs, headers, maxAttempts, expiresAfterMs, options = {} } = args;
   const stated = given({ delayMs, headers, maxAttempts, expiresAfterMs });
-  return { ...parseQueueEntry(options), ...stated, body: bodyOf(args) };
+  return { ...stated, ...parseQueueEntry(options), body: bodyOf(args) };
 }
 
 /** Keeps the latest delivery of a message under its id. */
 function keep({ driver }: Call, message: QueueMessage): Result {
   driver.messages.set(String(message.id), message);
-  const { id, route, body, attempt, sentAt, headers, lastError } = message;
+  const { id, route, body, attempt, maxAttempts = 0, sentAt, headers, lastError } = message;
   const history = { attempt, sent_at_ms: BigInt(sentAt.getTime()), headers, last_error: lastError };
-  return { message: id, route, bytes: hex(body), ...history, ...attached(message.attachment) };
+  return {
+    message: id,
+    route,
+    bytes: hex(body),
+    max_attempts: maxAttempts,
+    ...history,
+    ...attached(message.attachment),
+  };
 }
 
 export function messageOf({ driver, args }: Call): QueueMessage {

@@ -41,7 +41,7 @@ test('an invalid commit is not sent, and its error names the part', async (t) =>
     [one().check(keyspace, 'b', 1 as never), 1, /version/],
     [one().append(jobs, { body: '' }), 1, /queue:\/\/a\/b\/c/],
     [one().append(log, { body: '', type: 'x'.repeat(5000) }), 1, /discriminator/],
-    [one().send(jobs, { body: '', delayMs: 1 }), 1, /delayMs/],
+    [one().send(jobs, { body: '', delayMs: -1 }), 1, /delayMs/],
     [one().fenceToken('lease://a/b/*', 1n, '0'.repeat(32)), undefined, /fence/],
     [one().fenceToken('lease://a/b/c', 1n, 'z'), undefined, /fence: brokerLifetime/],
     [[] as never, undefined, /must be a Commit/],

@@ -160,3 +160,22 @@ test('a batch or a commit of 4 MiB works whatever the size of its parts, and a l
   await assert.rejects(client.commit(commitOf(entriesOf(200, 30_000))), tooLarge);
   assert.equal((await reasons(client, route)).length, 2 * (256 + 127));
 });
+
+test('a job is submitted once, reports its progress, and its result reaches whoever waits', async () => {
+  await using client = await connect(url);
+  const [jobs, route] = [queue(client), 'queue://control/a/b'];
+  await jobs.configure(route, { maxAttempts: 7, keepFinishedMs: 60_000 });
+  const body = new Uint8Array(100_000);
+  const { messageId } = await jobs.submit(route, body, { unique: 'report', group: 'ada', delayMs: 0.5 });
+  assert.deepEqual(await jobs.submit(route, '', { unique: 'report' }), { messageId, duplicate: true });
+  const entries = Array(3).fill({ body: new Uint8Array(30_000), unique: 'report' }); // they need an upload
+  const { duplicates } = await jobs.submitMany(route, entries);
+  assert.deepEqual(duplicates.at(-1), { entry: 2, messageId });
+  await using _ = await jobs.consume(route, async (message) => {
+    await message.progress('half');
+    const { state, progress } = await jobs.get(route, message.id);
+    message.setResult([state, progress, message.maxAttempts, message.body.length].join());
+  });
+  const { state, result } = await jobs.wait(route, messageId, 60_000);
+  assert.deepEqual([state, Buffer.from(result).toString()], ['completed', 'running,half,7,100000']);
+});

@@ -82,7 +82,11 @@ export async function world(t: TestContext, options: ConnectOptions = {}, moreCa
     await client.drain(); // which never ends while a transaction is counted
     assert.equal(clock.pending, 0);
   });
-  return { clock, client, on, sent, types };
+  /** Replaces the further capabilities, for the sessions to come. */
+  const offer = (capabilities: bigint): void => {
+    moreCapabilities = capabilities;
+  };
+  return { broker, clock, client, offer, on, sent, types };
 }
 
 /** The reply to a TAKE with so many messages. */

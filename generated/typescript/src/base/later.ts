@@ -13,9 +13,15 @@ export function carry<T, L extends object>(items: readonly T[], pick: (item: T) 
   const carrier: (L & Indexed)[] = [];
   for (const [index, item] of items.entries()) {
     const later = pick(item);
-    if (Object.values(later).some((value) => value !== undefined)) carrier.push({ index, ...later });
+    if (hasValue(later)) carrier.push({ index, ...later });
   }
   return carrier.length > 0 ? carrier : undefined;
+}
+
+/** It runs for every item of every batch, so it allocates nothing. */
+function hasValue<L extends object>(fields: L): boolean {
+  for (const name in fields) if (fields[name] !== undefined && Object.hasOwn(fields, name)) return true;
+  return false;
 }
 
 /**

@@ -435,10 +435,14 @@ export class Engine {
    * reason that passes (errors.md section 2).
    */
   async exchange<Q, A>(op: Operation<Q, A>, request: Q, signal?: AbortSignal, more?: Follow): Promise<A> {
+    let firstAt: number | undefined; // of a long poll
     for (let attempt = 1; ; ) {
       try {
         const session = await this.ready(signal, () => encode(op, request).length);
-        return await session.exchange(op, request, signal, more);
+        if (op.afterWaiting === undefined) return await session.exchange(op, request, signal, more);
+        const now = this.clock.now();
+        firstAt ??= now;
+        return await session.exchange(op, op.afterWaiting(request, now - firstAt), signal, more);
       } catch (error) {
         signal?.throwIfAborted(); // its reason may look like a failure that passes
         if (isUnsent(error)) continue;

@@ -70,7 +70,8 @@ const hints = {
 
 /**
  * Sends and receives messages that wait in the broker, in one queue for each route such as `queue://acme/jobs/mail`. A
- * message is delivered at least once. Times of sending, waits and reservations are whole seconds, and never rounded.
+ * message is delivered at least once. The delay and expiry of sending are rounded up to milliseconds. The waits and
+ * reservations of receiving are whole seconds, and never rounded.
  */
 export class QueueClient extends QueueMethods {
   readonly #engine: Engine;
@@ -82,7 +83,7 @@ export class QueueClient extends QueueMethods {
   }
 
   /**
-   * Reserves the oldest messages of the queues that match a selector. It returns none when the wait is over. The caller
+   * Reserves the next messages of the queues that match a selector. It returns none when the wait is over. The caller
    * completes each message, and extends it when the work takes longer; `consume` does both.
    */
   receive(selector: string, options: ReceiveOptions = {}): Promise<QueueMessage[]> {

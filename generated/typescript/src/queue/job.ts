@@ -21,9 +21,12 @@ import { reservationEnded, type Settlement, settlementOf, unfetchedSettlement } 
  * `snooze` choose another outcome.
  *
  * The signal aborts at the consumer's `timeoutMs`, when the consumer is closed, before the reservation can have
- * expired, and when the handler has ended. A lost connection aborts it only during the handler's first second. The
- * handler must then return: until it does, it occupies one `concurrency` slot. Such a return does not complete the
- * message, because the work may be unfinished. If it is finished, call the message's `complete`.
+ * expired, at the first renewal after the job was cancelled or purged, and when the handler has ended. A lost
+ * connection aborts it only during the handler's first second. The handler must then return: until it does, it
+ * occupies one `concurrency` slot. Such a return does not complete the message, because the work may be unfinished. If
+ * it is finished, call the message's `complete`.
+ *
+ * The returned value is never stored. Use the message's `setResult`.
  */
 export type QueueHandler = (message: QueueMessage, signal: AbortSignal) => Promise<unknown> | unknown;
 
@@ -125,7 +128,7 @@ export class Job implements Handling {
   #returned(): void {
     if (this.#settledBy === 'handler') return;
     const { signalled, completeOnReturn } = this.#shop;
-    if (this.#state === 'running' || !signalled || completeOnReturn) this.#send(QueueOutcome.complete);
+    if (this.#state === 'running' || !signalled || completeOnReturn) this.#deliver(this.message.completion);
     else this.#interrupted(this.#life?.signal.reason, true);
   }
 
@@ -239,7 +242,7 @@ export class Job implements Handling {
   }
 
   async settle(settlement: QueueSettlement): Promise<void> {
-    this.#checkUnsettled(settlement.outcome === QueueOutcome.complete);
+    this.checkUnsettled(settlement.outcome === QueueOutcome.complete);
     // A reply names stale messages by ID, so the consumer's earlier outcome must not share this SETTLE.
     if (this.#settledBy !== undefined) this.#shop.outcomes.flush();
     this.#settleByHandler();
@@ -247,7 +250,7 @@ export class Job implements Handling {
   }
 
   async commit<T>(apply: (settled: () => void) => Promise<T>): Promise<T> {
-    this.#checkUnsettled(true);
+    this.checkUnsettled(true);
     const ended = (): void => {
       this.#commit = undefined;
       this.#renewal.committing = false;
@@ -259,7 +262,7 @@ export class Job implements Handling {
   }
 
   /** Throws if the delivery has an outcome. A running handler's success still wins over the consumer's retry (Q-48). */
-  #checkUnsettled(completes: boolean): void {
+  checkUnsettled(completes: boolean): void {
     const wins = completes && this.#settledBy === 'consumer' && this.#state !== 'ended';
     if ((this.#settledBy !== undefined && !wins) || this.#commit !== undefined) throw reservationEnded();
   }

@@ -5,11 +5,12 @@ import { FitzError } from '../base/error.js';
 import { codeOf, invalid, named } from '../base/failures.js';
 import { checkCommit } from '../commit/check.js';
 import type { Commit } from '../commit/client.js';
-import { decodeInstant } from '../core/method.js';
+import { checked, copyOf, decodeInstant } from '../core/method.js';
 import { type CallOptions, checkSeconds } from '../core/options.js';
 import type { Session } from '../core/session.js';
 import { checkOptions, signalOf } from '../core/unknown.js';
 import { queueReservationSecsMax, queueRetryDelayMsMax } from '../gen/bounds.js';
+import type { CommitPartComplete } from '../gen/commit.js';
 import { queueReservationMs } from '../gen/defaults.js';
 import {
   type QueueDelivery,
@@ -17,11 +18,13 @@ import {
   type QueueSettlement,
   queueComplete,
   queueExtend,
+  queueProgress,
   queueSettle,
 } from '../gen/queue.js';
+import { Capability } from '../gen/session.js';
 import type { Attachment } from '../transfer/attachment.js';
 import { attachmentOf, bodyFileOf, type Files, fetchBody, type WireFile } from '../transfer/bodies.js';
-import { reservationEnded, sendSettle, settlementOf } from './settle.js';
+import { checkResult, completionOf, reservationEnded, sendSettle, settlementOf } from './settle.js';
 
 /** What one TAKE asks for. */
 export interface Wanted {
@@ -56,6 +59,8 @@ export interface Handling {
   settle(settlement: QueueSettlement): Promise<void>;
   /** Runs a commit that completes the message. `apply` calls `settled` when the message is known to be gone. */
   commit<T>(apply: (settled: () => void) => Promise<T>): Promise<T>;
+  /** Throws `handle.stale` if the delivery can no longer get a completion, or with false any other outcome. */
+  checkUnsettled(completes: boolean): void;
 }
 
 const noHeaders: Readonly<Record<string, string>> = Object.freeze({});
@@ -74,6 +79,8 @@ export class QueueMessage {
   readonly body: Uint8Array;
   /** The number of this attempt, starting at 1. */
   readonly attempt: number;
+  /** The attempt whose failure makes the message a dead letter. It is undefined if the broker names no limit. */
+  readonly maxAttempts: number | undefined;
   /** When the broker accepted the message. */
   readonly sentAt: Date;
   /** The headers that the message was sent with. */
@@ -88,6 +95,8 @@ export class QueueMessage {
   #handling: Handling | undefined;
   #settled = false;
   #committing = false;
+  #completing = false; // COMPLETE is in flight
+  #result: Uint8Array | undefined;
 
   /** @internal */
   constructor(session: Session, route: string, delivery: QueueDelivery, body: Uint8Array, files: Files, index: number) {
@@ -96,6 +105,7 @@ export class QueueMessage {
     this.route = route;
     this.body = body;
     this.attempt = delivery.attempt;
+    this.maxAttempts = delivery.maxAttempts;
     this.sentAt = decodeInstant(delivery.sentAt);
     this.headers = headers === undefined ? noHeaders : Object.fromEntries(headers.map((one) => [one.key, one.value]));
     this.lastError = delivery.lastError ?? '';
@@ -108,6 +118,11 @@ export class QueueMessage {
   /** The message as it came, with its reservation token. @internal */
   get delivery(): QueueDelivery {
     return this.#delivery;
+  }
+
+  /** The outcome `complete`, with the result. @internal */
+  get completion(): QueueSettlement {
+    return completionOf(this.#delivery, this.#result);
   }
 
   /** Whether it has a large body that must be fetched before the program sees it. @internal */
@@ -141,18 +156,62 @@ export class QueueMessage {
   }
 
   /**
+   * Sets the job's result, which `get` and `wait` return. It sends nothing: a copy of the last result travels with the
+   * message's completion or commit, and with no other outcome. The result outlasts the job only with `keepFinishedMs`.
+   *
+   * It throws `config.invalid` above 16 KiB (queue_result_bytes_max), `conn.unsupported` if the broker lacks the
+   * capability job_control, and `handle.stale` once the delivery has an outcome.
+   */
+  setResult(body: Uint8Array | string): void {
+    this.#result = checked('queue.settle', this.route, () => {
+      this.#session.engine.require(Capability.jobControl);
+      const result = copyOf(body, 'result');
+      checkResult(this.#session, this.route, result);
+      this.#checkUnsettled(true);
+      return result;
+    });
+  }
+
+  /**
+   * Reports how far the job has come, and returns when the broker has answered. `get` returns the last report until the
+   * reservation ends. The text has at most 256 bytes (queue_progress_bytes_max). It rejects with the errors of
+   * `setResult`, and with the broker's error if the reservation has expired or the job is gone.
+   */
+  async progress(text: string, options: CallOptions = {}): Promise<void> {
+    const { engine } = this.#session;
+    const signal = signalOf(options, engine);
+    await engine.operation(queueProgress, this.route, () => {
+      if (typeof text !== 'string') throw invalid('progress must be a string');
+      this.#checkUnsettled(false);
+      // A handler's reservation outlasts its session once it is kept.
+      const sender = this.#handling === undefined ? this.#session : engine;
+      return sender.exchange(queueProgress, { ...this.#key, progress: text }, signal);
+    });
+  }
+
+  #checkUnsettled(completes: boolean): void {
+    if (this.#handling !== undefined) this.#handling.checkUnsettled(completes);
+    else if (this.#settled || this.#committing || this.#completing) throw reservationEnded();
+  }
+
+  /**
    * Removes the message for good. A handler may call it even after its signal has aborted, to say that the work is
    * finished. For a message of `receive`, it rejects with `handle.stale` in a later session.
    */
   async complete(options: CallOptions = {}): Promise<void> {
     const signal = signalOf(options, this.#session.engine);
-    if (this.#handling !== undefined) {
-      return await this.#settle(signal, () => settlementOf(this.#delivery, QueueOutcome.complete));
+    if (this.#handling !== undefined || this.#result !== undefined) {
+      return await this.#settle(signal, () => this.completion); // COMPLETE cannot carry a result
     }
-    await this.#session.engine.operation(queueComplete, this.route, () =>
-      this.#session.exchange(queueComplete, this.#key, signal),
-    );
-    this.#settled = true;
+    this.#completing = true;
+    try {
+      await this.#session.engine.operation(queueComplete, this.route, () =>
+        this.#session.exchange(queueComplete, this.#key, signal),
+      );
+      this.#settled = true;
+    } finally {
+      this.#completing = false;
+    }
   }
 
   /**
@@ -190,10 +249,9 @@ export class QueueMessage {
   async commit(commit: Commit, options: CallOptions = {}): Promise<bigint[]> {
     const signal = signalOf(options, this.#session.engine);
     const { size } = checkCommit(commit);
-    const last = { kind: 'complete', route: this.route, messageId: this.id, sentAt: this.#delivery.sentAt } as const;
     const apply = async (settled: () => void): Promise<bigint[]> => {
       try {
-        const results = await commit.applyIn(this.#session.engine, signal, last);
+        const results = await this.#apply(commit, signal);
         settled();
         return results.slice(0, size);
       } catch (error) {
@@ -206,6 +264,22 @@ export class QueueMessage {
     } catch (error) {
       throw error === signal?.reason ? error : named('commit', this.route, error);
     }
+  }
+
+  /** Applies a commit and the completion, which has the token and the result if the broker knows them (Q-75). */
+  async #apply(commit: Commit, signal: AbortSignal | undefined): Promise<bigint[]> {
+    const { engine } = this.#session;
+    const { messageId, sentAt, token } = this.#delivery;
+    const last: CommitPartComplete = { kind: 'complete', route: this.route, messageId, sentAt };
+    if (engine.offers(Capability.jobControl)) {
+      try {
+        return await commit.applyIn(engine, signal, { ...last, token, result: this.#result });
+      } catch (error) {
+        // The commit may have waited for a session, and found an earlier release there. It was then not sent.
+        if (codeOf(error) !== 'conn.unsupported' || engine.offers(Capability.jobControl)) throw error;
+      }
+    }
+    return await commit.applyIn(engine, signal, last);
   }
 
   async #commitReceived<T>(apply: (settled: () => void) => Promise<T>): Promise<T> {

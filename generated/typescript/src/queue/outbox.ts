@@ -42,7 +42,10 @@ export interface OutboxOptions {
   readonly level?: Level | undefined;
   /** How many messages the outbox holds at most. The default is 1,024. */
   readonly maxMessages?: number | undefined;
-  /** How many bytes of bodies and headers it holds at most, unless it has only one message. The default is 8 MiB. */
+  /**
+   * How many bytes of bodies, headers, groups and unique keys it holds at most, unless it has only one message. The
+   * default is 8 MiB.
+   */
   readonly maxBytes?: number | undefined;
 }
 
@@ -146,7 +149,10 @@ export class Outbox {
     return this.putEntry({ body }, options);
   }
 
-  /** Is `put` for a message with options. */
+  /**
+   * Is `put` for a message with options. It rejects with `config.invalid` if the broker would reject them, and uses the
+   * client's clock to check `runAt`. A message whose unique key is taken counts as stored.
+   */
   putEntry(entry: QueueEntry, options: CallOptions = {}): Promise<bigint> {
     const signal = signalOf(options, this.#engine);
     const engine = this.#engine;

@@ -4,10 +4,10 @@
 
 import { cutText, textBytes } from '../base/codec.js';
 import type { FitzError } from '../base/error.js';
-import { codeOf, failure } from '../base/failures.js';
+import { codeOf, failure, invalid } from '../base/failures.js';
 import { insist } from '../core/requests.js';
 import type { Session } from '../core/session.js';
-import { queueBatchMax, queueReasonBytesMax, recordValueMax } from '../gen/bounds.js';
+import { queueBatchMax, queueReasonBytesMax, queueResultBytesMax, recordValueMax } from '../gen/bounds.js';
 import { queueFetchPauseMs } from '../gen/defaults.js';
 import {
   type QueueDelivery,
@@ -23,6 +23,9 @@ const settlementBytes = 39;
 
 /** What the token of an unconfirmed retry takes besides. */
 const unconfirmedBytes = 8;
+
+/** The most that a result takes besides its bytes, including the head of the list of results. */
+const resultBytes = 14;
 
 /** The most that a transport message with a SETTLE takes besides its route and settlements. */
 const envelopeBytes = 32;
@@ -43,23 +46,46 @@ export function settlementOf(
   return { messageId, token, sentAt, outcome, delay, reason: text };
 }
 
+/** Returns the completion of a delivery. */
+export function completionOf(delivery: QueueDelivery, result: Uint8Array | undefined): QueueSettlement {
+  const settlement = settlementOf(delivery, QueueOutcome.complete);
+  return result === undefined ? settlement : { ...settlement, result };
+}
+
+/** Throws if a result is too large, because its SETTLE would fail and the job would run again. */
+export function checkResult(session: Session, route: string, { length }: Uint8Array): void {
+  const room = roomOf(session, route) - settlementBytes - resultBytes;
+  const limit = room < queueResultBytesMax ? "the broker's frame_recv_max" : 'queue_result_bytes_max';
+  const max = Math.min(room, queueResultBytesMax);
+  if (length > max) throw invalid(`result: ${length} bytes, but at most ${max} bytes fit (${limit})`);
+}
+
 /** Returns the outcome of a failed fetch. The job has not run, so it uses no attempt (T-46). */
 export function unfetchedSettlement(delivery: QueueDelivery, error: unknown): QueueSettlement {
   if (codeOf(error) === 'attachment.corrupt') return settlementOf(delivery, QueueOutcome.reject, 'attachment.corrupt');
   return settlementOf(delivery, QueueOutcome.snooze, '', BigInt(queueFetchPauseMs));
 }
 
-/** Splits the settlements of one queue into requests that fit a record, and the broker's frame_recv_max. */
-export function batchesOf(session: Session, route: string, settlements: readonly Settlement[]): QueueSettlement[][] {
+/** Returns how many bytes of settlements fit a record, and the broker's frame_recv_max. */
+function roomOf(session: Session, route: string): number {
   const frameBytes = session.hello.lifecycle?.maxFrameBytes || recordValueMax;
-  const room = Math.min(frameBytes, recordValueMax) - envelopeBytes - textBytes(route);
+  return Math.min(frameBytes, recordValueMax) - envelopeBytes - textBytes(route);
+}
+
+/** Returns the most that a settlement takes in a SETTLE. */
+function sizeOf({ reason, unconfirmed, result }: Settlement): number {
+  const optional = (reason === undefined ? 0 : textBytes(reason)) + (unconfirmed ? unconfirmedBytes : 0);
+  return settlementBytes + optional + (result === undefined ? 0 : resultBytes + result.length);
+}
+
+/** Splits the settlements of one queue into requests that fit. */
+export function batchesOf(session: Session, route: string, settlements: readonly Settlement[]): QueueSettlement[][] {
+  const room = roomOf(session, route);
   const batches: QueueSettlement[][] = [];
   let batch: QueueSettlement[] = [];
   let left = 0;
   for (const settlement of settlements) {
-    const { reason, unconfirmed } = settlement;
-    const bytes =
-      settlementBytes + (reason === undefined ? 0 : textBytes(reason)) + (unconfirmed ? unconfirmedBytes : 0);
+    const bytes = sizeOf(settlement);
     if (bytes > left || batch.length === queueBatchMax) {
       batch = [];
       batches.push(batch);
@@ -81,7 +107,13 @@ export function sendSettle(
 ): Promise<QueueSettleReply> {
   const tokens = settlements.filter((one) => one.unconfirmed).map(({ token }) => token);
   const unconfirmed = tokens.length > 0 && session.offers(Capability.workers) ? tokens : undefined;
-  return session.exchange(queueSettle, { route, settlements, unconfirmed }, signal, { sent });
+  // A failover can lead to an earlier release. Its cluster keeps no records (Q-74), and the jobs must still complete.
+  const known = session.offers(Capability.jobControl) ? settlements : settlements.map(withoutResult);
+  return session.exchange(queueSettle, { route, settlements: known, unconfirmed }, signal, { sent });
+}
+
+function withoutResult(settlement: Settlement): Settlement {
+  return settlement.result === undefined ? settlement : { ...settlement, result: undefined };
 }
 
 /** Releases deliveries that nobody has seen, and does not wait (Q-31). */

@@ -4,7 +4,7 @@ export interface Clock {
   now(): number;
   /** Calls fn once, when so many milliseconds have passed: maybe late, never early. Returns what prevents the call. */
   setTimer(ms: number, fn: () => void): () => void;
-  /** The time of day, which is for people: nothing is decided by it. Default: that of the machine. */
+  /** The time of day, for people and for an outbox's check of `runAt`. Default: that of the machine. */
   wall?(): Date;
 }
 

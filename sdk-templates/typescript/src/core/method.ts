@@ -62,6 +62,22 @@ export function encodeSeconds(name: string, ms: number, max: number): number {
   return ms / 1000;
 }
 
+/** Rounds a duration up to milliseconds. An excess as small as the error of a float, as in 30 * 1.07 s, is ignored. */
+function roundUp(ms: number): number {
+  return Math.ceil(ms * (1 - 1e-13));
+}
+
+/** Checks a duration that is rounded up to milliseconds, and returns its whole seconds. */
+export function encodeWholeSeconds(name: string, ms: number, max: number = 2 ** 32 - 1): number {
+  if (typeof ms === 'number' && ms >= 0 && ms <= max * 1000) return Math.floor(roundUp(ms) / 1000);
+  throw invalid(`${name} must be from 0 to ${max * 1000} ms, not ${ms}`);
+}
+
+/** Returns the milliseconds that `encodeWholeSeconds` leaves, if there are any. */
+export function encodeFraction(ms = 0): number | undefined {
+  return roundUp(ms) % 1000 || undefined;
+}
+
 /** Returns a point in time as Unix milliseconds. */
 export function encodeInstant(name: string, date: Date): bigint {
   if (date instanceof Date && date.getTime() >= 0) return BigInt(date.getTime());

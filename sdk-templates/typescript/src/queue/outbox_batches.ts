@@ -7,7 +7,7 @@ import { randomHex } from '../base/random.js';
 import type { Engine } from '../core/engine.js';
 import { encode, type Session } from '../core/session.js';
 import { draftOf } from '../durable/sending.js';
-import { queueBatchMax, recordValueMax } from '../gen/bounds.js';
+import { queueBatchMax, queueDelaySecsMax, recordValueMax } from '../gen/bounds.js';
 import type { OperationName } from '../gen/names.js';
 import { type QueueEnqueueBatchRequest, type QueueEntry, queueEnqueueBatch } from '../gen/queue.js';
 import { mayNeedFiles, plan } from '../transfer/bodies.js';
@@ -51,6 +51,27 @@ function contentBytes(value: unknown): number {
   return Object.values(value).reduce((sum: number, part) => sum + contentBytes(part), 0);
 }
 
+/** Checks the rules of the broker that encoding does not check (Q-65, Q-68). */
+function checkEntry({ clock }: Engine, entry: QueueEntry): void {
+  const { headers = [], runAt, replace, unique } = entry;
+  const delayMs = millisecondsOf(entry.delay, entry.delayFraction);
+  const lifetimeMs = millisecondsOf(entry.expiresAfter, entry.expiresAfterFraction) || Infinity;
+  if (lifetimeMs <= delayMs) throw invalid('expiresAfterMs must be longer than delayMs');
+  if (headers.some(({ key }) => key === '')) throw invalid('the name of a header must not be empty');
+  if (replace && unique === undefined) throw invalid('replace needs unique');
+  if (runAt === undefined) return;
+  if (delayMs > 0) throw invalid('runAt cannot be combined with delayMs');
+  const aheadMs = Number(runAt) - (clock.wall?.() ?? new Date()).getTime();
+  if (aheadMs > millisecondsOf(queueDelaySecsMax)) {
+    throw invalid(`runAt must be at most ${queueDelaySecsMax} s ahead (queue_delay_secs_max)`);
+  }
+  if (lifetimeMs <= aheadMs) throw invalid('expiresAfterMs counts from sending, and must end after runAt');
+}
+
+function millisecondsOf(seconds: bigint | number = 0, fraction = 0): number {
+  return Number(seconds) * 1000 + fraction;
+}
+
 /** Holds messages in order. They are numbered from 1, and leave only at the front. */
 export class OutboxBatches {
   /** The batches of the oldest messages. Those that are doubtful come first. */
@@ -92,12 +113,10 @@ export class OutboxBatches {
 
   /** Measures a message, and checks it as the broker would, whose rejection would end the outbox. */
   measure(engine: Engine, entry: QueueEntry): Held {
-    const { body, headers = [], delay = 0n, expiresAfter = Infinity } = entry;
-    if (expiresAfter <= delay) throw invalid('expiresAfterMs must be longer than delayMs');
-    if (headers.some(({ key }) => key === '')) throw invalid('the name of a header must not be empty');
+    checkEntry(engine, entry);
     const request = this.#request([entry]);
     engine.require(needsOf(outboxRequest, request));
-    const large = mayNeedFiles(body, undefined) && plan(engine, draftOf(outboxRequest, request)).size > 0;
+    const large = mayNeedFiles(entry.body, undefined) && plan(engine, draftOf(outboxRequest, request)).size > 0;
     const wireBytes = large ? Infinity : encode(outboxRequest, request).length - this.#emptyBytes;
     if (!large && wireBytes > engine.frameBytesMax - envelopeBytes - this.#emptyBytes) {
       throw invalid(`a message of ${wireBytes} bytes does not fit the broker's frame_recv_max`);
