@@ -72,7 +72,7 @@ git add sdk-templates
 # in job_options; and a domain with a handler, as a user would add it.
 apply toolkit.patch spec
 "$programs/fitzgen" new domain counter
-scenarios=METHOD-CALLS,METHOD-LONG-POLLS,METHOD-SUBSCRIPTIONS,METHOD-CAPABILITIES
+scenarios=METHOD-CALLS,METHOD-ERRORS,METHOD-LONG-POLLS,METHOD-SUBSCRIPTIONS,METHOD-CAPABILITIES
 scenarios=$scenarios,METHOD-JOB-BATCHES,METHOD-JOB-COMMITS,METHOD-JOB-OUTBOX,COUNTER-SDK,COUNTER-BROKER
 
 if [ "$form" = short ]; then

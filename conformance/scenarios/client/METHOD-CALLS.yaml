@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 id: METHOD-CALLS
-title: every generated method sends its arguments and options, returns its reply or pages, fails with each of its codes, and sends nothing invalid
+title: every generated method sends its arguments and options, returns its reply or pages, and sends nothing invalid
 proves: [E-02]
 subject: client
 time: virtual
@@ -9,9 +9,6 @@ budget_ms: 120000   # it grows with the spec, and sdk:one-edit doubles the metho
 steps:
   - {link: c1, announces: $capabilities}
   - {connect: c1, args: {body_max: 1}} # so that a body beyond its limit is invalid, and does not travel in blocks
-  - {fake: old, script: {hello: {capabilities: [correlation, lifecycle, live_inventory]}}}
-  - {link: c2, to: old}
-  - connect: c2
   - each:
       in: $methods
       var: m
@@ -56,44 +53,3 @@ steps:
                 on: c1
                 args: {method: $m.name, values: $one.values}
                 err: {code: protocol.violation, operation: $m.name}
-        - each:
-            in: $m.refusals
-            var: e
-            steps:
-              - answer: {link: c1, dir: up, message: $m.message, form: refusal, value: {code: $e.number, message: refused}, times: 0, as: refusing}
-              - mark: before
-              - start: method.call
-                on: c1
-                args: {method: $m.name, values: $m.values}
-                call: calling
-              - await: {link: c1, dir: up, message: $m.message, at: read, since: before}
-              - advance: {s: 1, only: driver} # a read is retried
-              - join: calling
-                err: {code: $e.code, number: $e.number, class: $e.class, retry: $e.retry, wire: true, operation: $m.name, text: refused}
-              - lift: refusing
-        # An old broker gets no request that needs what it lacks, and every other one.
-        - each:
-            in: $m.unsupported
-            var: one
-            steps:
-              - start: method.call
-                on: c2
-                args: {method: $m.name, values: $one.values}
-                call: calling
-              - advance: {ms: 500, only: driver} # a read is retried
-              - join: calling
-                err: {code: conn.unsupported, wire: false, operation: $m.name, text: {$re: $one.capability}}
-        - count: {link: c2, dir: up, message: $m.message, at: read, since: method, is: 0}
-        - each:
-            in: $m.supported
-            var: one
-            steps:
-              - each:
-                  in: $one.exchanges
-                  var: x
-                  steps:
-                    - answer: {link: c2, dir: up, message: $m.message, form: reply, value: $x.reply}
-              - do: method.call
-                on: c2
-                args: {method: $m.name, values: $one.values}
-                ok: {values: $one.result}

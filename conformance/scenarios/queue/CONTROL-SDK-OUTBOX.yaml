@@ -55,5 +55,6 @@ steps:
   - set: {long: {$repeat: {text: x, times: 100}}}
   - {do: outbox.put, of: small, args: {options: {group: $long}}}
   - {do: outbox.put, of: small, args: {options: {unique: $long}}, err: request.overload}
+  - settle: all
   - release: slow
   - {do: outbox.drain, of: small, ok: {accepted: 1}}
