@@ -45,12 +45,17 @@ func (d *Domain) FamiliesWithDeadLetters() (numbers []uint32) {
 	return numbers
 }
 
-// oldest returns the largest age of a first ready message. Others get the lock of a family between two slices of its queues.
+// oldest returns the largest age of a first ready message in a queue that is not paused. Others get the lock of a family
+// between two slices of its queues.
 func (d *Domain) oldest() (age float64) {
 	now := d.Clock.Wall()
 	for _, b := range d.All {
 		for from, more := "", b.Family.counts[ready] > 0; more; {
-			from, more = domain.TableSlice(queuesOf(b.Family), from, func(q *queue) { age = max(age, q.describe(now).OldestSeconds) })
+			from, more = domain.TableSlice(queuesOf(b.Family), from, func(q *queue) {
+				if !q.policy().Paused {
+					age = max(age, q.describe(now).OldestSeconds)
+				}
+			})
 			b.Unlock()
 			b.Lock()
 			b.Yield()
