@@ -168,6 +168,8 @@ func writeEveryLayout(t *testing.T, w *storetest.World) {
 	w.Restart(-5 * time.Second) // the next record is created before the time from which it ages
 	connect()
 	appendRecords("stream://r/a/s", 1) // retention removes the first record
+	writeControlLayouts(t, s)
+	writeRevocationLayouts(w)
 	writeLeaseLayouts(t, w, s.FamilyNumber)
 	writeFileLayouts(t, w, s.FamilyNumber)
 	writeDeletionLayouts(t, w, s) // last, since it leaves a deletion unfinished

@@ -143,6 +143,9 @@ func expectContents(t *testing.T, formats store.History, dir, fixture string) {
 					got = append(got, readFiles(s, number)...)
 				}
 			}
+			if probe == 0 {
+				got = slices.Concat(got, readControl(s), readRevocations(s))
+			}
 			if probe == probes[len(probes)-1] {
 				c := s.dial(familyNumbers[0])
 				defer c.close()
