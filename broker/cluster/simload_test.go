@@ -33,6 +33,7 @@ type load struct {
 	values       map[uint64]string // of the register, by version
 	acknowledged []string          // keys of the ledger
 	archived     []string          // keys with a file
+	ordered      []string          // group and id of jobs
 	holder       *fitz.Lease
 	token        uint64
 	grants       int
@@ -53,6 +54,7 @@ func (w *world) startLoad() *load {
 		l.run(fmt.Sprint("holder", i), all, l.contend)
 	}
 	l.run("archivist", w.running(), l.archive)
+	l.startOrders()
 	return l
 }
 

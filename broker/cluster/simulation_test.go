@@ -126,6 +126,7 @@ func runFaults(w *world) {
 	w.awaitWhole()
 	l.audit(time.Now().Minute())
 	w.expect("aging", "v")
+	l.auditOrders()
 	w.awaitEqualData()
 	l.auditFiles()
 	if !shortLog {

@@ -41,6 +41,7 @@ type world struct {
 	clients []*fitz.Client
 	probes  sync.WaitGroup // the clients of expectWrite
 	wiped   *node          // the last one
+	format  int            // of new machines; 0 is the latest
 
 	listeners []config.Listener // further ones of the nodes that start, on the ports 1, 2 and so on
 }
@@ -99,7 +100,7 @@ func (w *world) must(err error) {
 
 // machine adds a machine with an empty disk.
 func (w *world) machine(name string, names []string) *node {
-	n := &node{name: name, listed: name, names: names, disk: newDisk(nil)}
+	n := &node{name: name, listed: name, names: names, disk: newDisk(nil), format: w.format}
 	w.nodes[name] = n
 	return n
 }

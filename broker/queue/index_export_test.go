@@ -21,6 +21,7 @@ func (d *Domain) Index() (lines []string) {
 		for path, q := range f.queues.All {
 			add("queue: %s %t %v, %d bytes, %d ready, dead %v, grouped %t",
 				path, q.family == f, q.counts[:gone], q.bytes, q.ready.Len(), q.dead.Keys(), q.ready.members[0].next != nil)
+			add("policy: %+v", *q.policy())
 			for p, l := range q.withFiles {
 				if l != nil {
 					add("lane: %d, %d ready of %d, grouped %t", p, l.Len(), f.readyWith[p+1], l.members[0].next != nil)
@@ -31,6 +32,7 @@ func (d *Domain) Index() (lines []string) {
 			}
 		}
 		add("long keys: %v", f.long)
+		add("records: %d, paused: %d", f.records.count, f.paused)
 		var keys []string
 		for k := range maps.Values(f.keys) {
 			keys = append(keys, fmt.Sprint("key: ", k.keyName, k.sequence, k.firstID, k.lifetimeSecs, max(k.at, d.Clock.Now()), k.links.Filed()))

@@ -181,7 +181,7 @@ func TestDuplicateIsAnsweredAfterTheOriginal(t *testing.T) {
 	w.Resume()
 	var first, second wire.QueueEnqueueReply
 	equal(t, original.Result(&first)+duplicate.Result(&second), 0)
-	equal(t, first.MessageID, second.MessageID)
+	equal(t, first, second)
 }
 
 func TestStagedJobsAppearWhenPublished(t *testing.T) {

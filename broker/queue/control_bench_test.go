@@ -1,0 +1,78 @@
+package queue_test
+
+import (
+	"fmt"
+	"runtime"
+	"strconv"
+	"testing"
+
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// BenchmarkControl sends, takes and completes 64 jobs at a time in a queue that keeps its size. Its first case is the
+// floor of the others. With -full the large queues have a million blocked jobs, or 100,000 groups.
+func BenchmarkControl(b *testing.B) {
+	const batch = 64
+	inGroup := func(name string) entry { return entry{Group: name, HasGroup: true} }
+	type load struct {
+		name    string
+		backlog int
+		job     func(i int) entry // of the backlog and of later sends
+	}
+	loads := []load{
+		{"plain", 10_000, func(int) entry { return entry{} }},
+		{"priorities", 10_000, func(i int) entry { return ranked("", int32(i%10)) }},
+	}
+	for _, groups := range []int{1000, size(2000, 100_000)} {
+		loads = append(loads, load{fmt.Sprint("groups=", groups), 5 * groups, func(i int) entry { return inGroup(strconv.Itoa(i % groups)) }})
+	}
+	for _, blocked := range []int{1000, size(2000, 1_000_000)} {
+		loads = append(loads, load{fmt.Sprint("blocked=", blocked), blocked + 1 + batch, func(i int) entry {
+			if i <= blocked {
+				return inGroup("held")
+			}
+			return inGroup(strconv.Itoa(i % batch))
+		}})
+	}
+	for _, l := range loads {
+		b.Run(l.name, func(b *testing.B) {
+			w := inMemory(b, func(l *bounds.Limits) { l.QueueDepthMax, l.StorageMemoryBytesMax = 2_000_000, 4<<30 })
+			s, sent := w.session(), 0
+			send := func(n int) {
+				entries := make([]entry, n)
+				for i := range entries {
+					entries[i] = l.job(sent + i)
+				}
+				sent += n
+				s.send(entries...)
+			}
+			before := heapBytes()
+			for sent < l.backlog {
+				send(min(l.backlog-sent, 1000))
+			}
+			perJob := float64(heapBytes()-before) / float64(l.backlog)
+			var taken wire.QueueTakeReply
+			equal(b, w.session().Call(wire.TypeQueueTake, taking(1, 0), &taken), 0) // the clock stands, so it stays reserved
+			outcomes := make([]settlement, batch)
+			for b.Loop() {
+				equal(b, s.Call(wire.TypeQueueTake, taking(batch, 0), &taken), 0)
+				equal(b, len(taken.Deliveries), batch)
+				for i, d := range taken.Deliveries {
+					outcomes[i] = outcome(d, complete, "")
+				}
+				s.settle(outcomes...)
+				send(batch)
+			}
+			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*batch), "ns/job")
+			b.ReportMetric(perJob, "B/waiting-job")
+		})
+	}
+}
+
+func heapBytes() int64 {
+	var stats runtime.MemStats
+	runtime.GC()
+	runtime.ReadMemStats(&stats)
+	return int64(stats.HeapAlloc)
+}

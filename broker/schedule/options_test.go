@@ -1,0 +1,60 @@
+package schedule_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+func uniquely(name string, replace bool) *options {
+	o := queued(eachMinute, name, once)
+	o.Unique, o.HasUnique, o.Replace, o.HasReplace = name, true, replace, true
+	return o
+}
+
+func TestUniqueOccurrencesDoNotPileUp(t *testing.T) {
+	w := newWorld(t, nil)
+	w.session().define(uniquely("first", false), uniquely("latest", true))
+	w.Advance(2 * time.Minute)
+	w.PowerCut(0)
+	w.Advance(time.Minute)
+	w.takes("first@00:01 latest@00:03")
+	w.hasMisses(2, 0)
+	w.logs(`count=1 reason=overlap`)
+	w.nextMinute()
+	w.takes("first@00:04 latest@00:04")
+}
+
+func TestOptionsReachTheJobsAndOutlastARestart(t *testing.T) {
+	w := newWorld(t, nil)
+	o := uniquely("a", false)
+	o.Priority, o.HasPriority, o.Group, o.HasGroup, o.MaxAttempts, o.HasMaxAttempts = -3, true, "g", true, 4, true
+	o.ExpiresAfter, o.HasExpiresAfter, o.KeepFinished, o.HasKeepFinished = 1500, true, 9000, true
+	w.session().define(o)
+	equal(t, len(w.Repair(nil)), 0)
+	d := w.described()[0]
+	equal(t, fmt.Sprint(d.Priority, d.Group, d.Unique, d.MaxAttempts, d.ExpiresAfter, d.KeepFinished), "-3ga4 1500 9000")
+	w.nextMinute()
+	var reply wire.QueueGetReply
+	equal(t, w.session().Call(wire.TypeQueueGet, &wire.QueueGetRequest{Route: jobQueue, MessageID: w.jobs()[0].ID}, &reply), 0)
+	r := reply.Record
+	equal(t, fmt.Sprint(r.Priority, r.Group, r.Unique, r.MaxAttempts, r.ExpiresAt-r.SentAt), "-3ga4 1500")
+
+	w.session().define(queued(eachMinute, "a", once))
+	equal(t, w.Store.Each(store.ScheduleOptions, func(store.Key, []byte) bool { return false }), nil)
+}
+
+func TestMistakesOfJobOptions(t *testing.T) {
+	w := inMemory(t, nil)
+	live, keyless := uniquely("a", false), uniquely("a", true)
+	live.HasQueue, live.HasMissed, keyless.HasUnique = false, false, false
+	for _, o := range []*options{live, keyless} {
+		equal(t, w.session().Call(wire.TypeScheduleDefine, o, nil), wire.CodeScheduleInvalidTarget)
+	}
+	w.Queue.Format = func() uint64 { return 6 }
+	equal(t, w.session().Call(wire.TypeScheduleDefine, uniquely("a", false), nil), wire.CodeScheduleBackendError)
+	equal(t, len(w.described()), 0)
+}
