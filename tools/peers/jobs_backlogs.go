@@ -8,7 +8,7 @@ import (
 
 // A backlog is the one queue of a server, which is filled and checked between the rounds.
 type backlog struct {
-	fill   func(jobs int) error
+	fill   func(send task) error
 	expect func(jobs int) error // fails unless the queue holds that many
 }
 
@@ -26,10 +26,9 @@ func withBacklog(open func(*bench, *server) (backlog, error), start workerStarte
 
 // withoutBacklog is for the echo server, which stores nothing. Its client verifies each echo.
 func withoutBacklog(start workerStarter) jobsSide {
-	nothing := func(int) error { return nil }
 	return func(b *bench, s *server) (worker, backlog, error) {
 		w, err := start(b, s)
-		return w, backlog{fill: nothing, expect: nothing}, err
+		return w, backlog{fill: func(task) error { return nil }, expect: func(int) error { return nil }}, err
 	}
 }
 
@@ -37,16 +36,23 @@ func withoutBacklog(start workerStarter) jobsSide {
 func bullMQ(b *bench, s *server) (worker, backlog, error) {
 	w, err := nodeProgram.worker("bullmq", stockName)(b, s)
 	return w, backlog{
-		fill:   func(jobs int) error { return w.run(sending(jobs)) },
+		fill:   w.run,
 		expect: func(jobs int) error { return w.run(task{Do: countJobs, Jobs: jobs}) },
 	}, err
+}
+
+// fitzFilledByNode is for jobs with options, which only the Node.js client sends.
+func fitzFilledByNode(b *bench, s *server) (worker, backlog, error) {
+	w, jobs, err := withBacklog(fitzBacklog, nodeProgram.worker("fitz", stockQueue))(b, s)
+	jobs.fill = w.run
+	return w, jobs, err
 }
 
 func fitzBacklog(b *bench, s *server) (backlog, error) {
 	const metric = "fitz_queue_messages"
 	w, err := goSDKWorker(b, s)
 	return backlog{
-		fill: func(jobs int) error { return w.run(sending(jobs)) },
+		fill: w.run,
 		expect: func(jobs int) error {
 			sums, err := scrape.Sums(b.ctx, s.Admin, metric)
 			if err != nil {
@@ -63,7 +69,7 @@ func jetBacklog(b *bench, s *server) (backlog, error) {
 	}
 	js, err := b.connectJetStream(s)
 	return backlog{
-		fill: func(jobs int) error { return publishAll(b.ctx, js, sending(jobs)) },
+		fill: func(send task) error { return publishAll(b.ctx, js, send) },
 		expect: func(jobs int) error { // acknowledged jobs are removed in the background
 			return await(fmt.Sprint("JetStream to hold ", jobs, " jobs"), func() (bool, error) {
 				stream, err := js.Stream(b.ctx, stockName)

@@ -24,6 +24,8 @@ type task struct {
 	Batch       int    `json:"batch"`       // jobs in one send call
 	Concurrency int    `json:"concurrency"` // send calls in flight, or handlers
 	Prefetch    int    `json:"prefetch"`
+	Priorities  int    `json:"priorities"` // over which the jobs are spread; only the Node.js client has them
+	Groups      int    `json:"groups"`     // the same
 }
 
 func sending(jobs int) task {
@@ -80,6 +82,7 @@ func jobsRows() []row {
 			bull("jobs-ts-1", " SDK, consume 1 at a time", 1.2, task{Do: consumeJobs, Jobs: 1_000, Concurrency: 1}),
 			bull("jobs-ts-prefetch", " SDK, consume 1, prefetch 64", 0, task{Do: consumeJobs, Jobs: 1_000, Concurrency: 1, Prefetch: crowd}),
 		},
+		controlRows(consume),
 		jet("jobs-py-send", "Python"+sendWork, "nats-py", 0, send, python, natsPy),
 		jet("jobs-py-64", "Python"+consumeWork, "nats-py", 1.5, consume, python, natsPy),
 		jet("jobs-go-send", "Go"+sendWork, "nats.go", 0, send, goSDKWorker, natsGoWorker),
@@ -90,6 +93,29 @@ func jobsRows() []row {
 	)
 	for i := range rows {
 		rows[i].Operation, rows[i].Durable = "job", true
+	}
+	return rows
+}
+
+// controlRows consume jobs with priorities, and jobs in groups, beside BullMQ's priorities and a plain queue.
+func controlRows(consume task) []row {
+	const plainQueue, bullPriorities = "Fitz, plain queue", "BullMQ with priorities, fsync"
+	prioritized, grouped := consume, consume
+	prioritized.Priorities, grouped.Groups = 10, 1_000
+	plain := consume.on(fitzServer, withBacklog(fitzBacklog, nodeProgram.worker("fitz", stockQueue)))
+	var rows []row
+	for _, r := range []struct {
+		name, work string
+		task       task
+	}{{"jobs-ts-priorities", "10 priorities", prioritized}, {"jobs-ts-groups", "1,000 groups", grouped}} {
+		rows = append(rows, row{
+			claim: claim{
+				Name: r.name, Work: "TypeScript SDK, consume 64 at once, " + r.work, Peer: bullPriorities,
+				NoRelease: "it has no job control",
+			},
+			ours: r.task.on(fitzServer, fitzFilledByNode),
+			peer: prioritized.on(flushing+redisServer, bullMQ),
+		}, row{claim: claim{Name: r.name + "-plain", Peer: plainQueue}, sameAs: r.name, peer: plain})
 	}
 	return rows
 }
@@ -130,7 +156,9 @@ func (t task) emptyEachRound(l *load, w worker, jobs backlog) {
 	l.once = true
 	l.refill = func() error {
 		t.Jobs = max(t.Jobs, int(rate*l.least.Seconds()*backlogMargin))
-		return jobs.fill(t.Jobs)
+		fill := sending(t.Jobs)
+		fill.Priorities, fill.Groups = t.Priorities, t.Groups
+		return jobs.fill(fill)
 	}
 	l.steps = []step{func() (int, error) {
 		began := time.Now()

@@ -15,11 +15,19 @@ interface Task {
   readonly batch: number;
   readonly concurrency: number;
   readonly prefetch: number;
+  readonly priorities: number;
+  readonly groups: number;
+}
+
+interface Job {
+  readonly body: string;
+  readonly priority?: number;
+  readonly group?: string;
 }
 
 interface Side {
   /** Stores jobs with one call. */
-  send(bodies: readonly string[]): Promise<unknown>;
+  send(all: readonly Job[]): Promise<unknown>;
   /** Returns how many jobs were handled, once they are all completed. */
   consume(task: Task): Promise<number>;
   /** Returns how many jobs the queue holds. Fitz needs none, because the benchmark reads its metrics. */
@@ -29,11 +37,7 @@ interface Side {
 async function fitz(address: string, route: string): Promise<Side> {
   const jobs = queue(await connect(`fitz://${address}`));
   return {
-    send: (all) =>
-      jobs.sendMany(
-        route,
-        all.map((body) => ({ body })),
-      ),
+    send: (all) => jobs.sendMany(route, all),
     async consume({ jobs: wanted, concurrency, prefetch }) {
       let handled = 0;
       const handle = async (): Promise<void> => {
@@ -53,7 +57,7 @@ async function bullmq(address: string, name: string): Promise<Side> {
   const jobs = new Queue<string>(name, { connection, defaultJobOptions: { removeOnComplete: true } });
   await jobs.waitUntilReady();
   return {
-    send: (all) => jobs.addBulk(all.map((data) => ({ name: 'job', data }))),
+    send: (all) => jobs.addBulk(all.map(({ body, priority = 0 }) => ({ name: 'job', data: body, opts: { priority } }))),
     async consume({ jobs: wanted, concurrency }) {
       let completed = 0;
       const worker = new Worker<string>(name, async () => {}, { connection, concurrency });
@@ -67,16 +71,20 @@ async function bullmq(address: string, name: string): Promise<Side> {
       await worker.close();
       return completed;
     },
-    count: () => jobs.getJobCountByTypes('waiting', 'active', 'delayed', 'failed'),
+    count: () => jobs.getJobCountByTypes('waiting', 'prioritized', 'active', 'delayed', 'failed'),
   };
 }
 
-async function sendAll(side: Side, { jobs, batch, concurrency }: Task): Promise<number> {
+async function sendAll(side: Side, { jobs, batch, concurrency, priorities, groups }: Task): Promise<number> {
   const bodies = Array.from({ length: batch }, () => randomBytes(192).toString('base64'));
   let left = jobs;
+  const job = (body: string, i: number): Job => {
+    if (priorities > 0) return { body, priority: 1 + ((left - i) % priorities) };
+    return groups > 0 ? { body, group: String((left - i) % groups) } : { body };
+  };
   const sender = async (): Promise<void> => {
     while (left > 0) {
-      const next = bodies.slice(0, left);
+      const next = bodies.slice(0, left).map(job);
       left -= next.length;
       await side.send(next);
     }
