@@ -296,6 +296,7 @@ const (
 	OpQueueComplete      = "queue.complete"       // Remove a reserved message.
 	OpQueueKeep          = "queue.keep"           // Store or renew the reservation of a running handler.
 	OpQueueSettle        = "queue.settle"         // Complete, retry, reject, snooze or release messages.
+	OpQueueProgress      = "queue.progress"       // Report how far a reserved job has come.
 	OpQueueOutbox        = "queue.outbox"         // Put a message into an outbox, or wait for its level.
 	OpQueueSubscribe     = "queue.subscribe"      // Subscribe to queue notifications.
 	OpStreamAppend       = "stream.append"        // Store records in one commit.

@@ -139,6 +139,8 @@ pub mod operation {
     pub const QUEUE_KEEP: &str = "queue.keep";
     /// Complete, retry, reject, snooze or release messages.
     pub const QUEUE_SETTLE: &str = "queue.settle";
+    /// Report how far a reserved job has come.
+    pub const QUEUE_PROGRESS: &str = "queue.progress";
     /// Put a message into an outbox, or wait for its level.
     pub const QUEUE_OUTBOX: &str = "queue.outbox";
     /// Subscribe to queue notifications.

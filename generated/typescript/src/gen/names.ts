@@ -92,6 +92,7 @@ export type OperationName =
   | 'queue.complete'
   | 'queue.keep'
   | 'queue.settle'
+  | 'queue.progress'
   | 'queue.outbox'
   | 'queue.subscribe'
   | 'stream.append'

@@ -108,6 +108,9 @@ public static class FitzTelemetry
     /// <summary>Complete, retry, reject, snooze or release messages.</summary>
     public const string QueueSettleOperation = "queue.settle";
 
+    /// <summary>Report how far a reserved job has come.</summary>
+    public const string QueueProgressOperation = "queue.progress";
+
     /// <summary>Put a message into an outbox, or wait for its level.</summary>
     public const string QueueOutboxOperation = "queue.outbox";
 

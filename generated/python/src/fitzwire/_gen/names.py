@@ -93,6 +93,7 @@ OperationName: TypeAlias = Literal[
     "queue.complete",
     "queue.keep",
     "queue.settle",
+    "queue.progress",
     "queue.outbox",
     "queue.subscribe",
     "stream.append",
