@@ -225,21 +225,21 @@ clauses:
   E-11: {proof: [{test: broker/stream TestDeadlinesOnAStalledDisk}, {test: broker/kv TestDeadline}, {test: broker/cmd/fitzd TestSlowFlush}]}
   E-12: {proof: [{test: broker/lease TestStop}, {test: broker/lease TestStopBesideAPage}]}
   # job-control.md
-  Q-60: {proof: [{scenario: queue/CONTROL-POLICY}, {scenario: queue/CONTROL-DENIED}]}
-  Q-61: {proof: [{scenario: queue/CONTROL-GATE}]}
-  Q-62: {proof: [{scenario: queue/CONTROL-GATE}]}
-  Q-63: {proof: [{scenario: queue/CONTROL-POLICY}, {scenario: queue/CONTROL-PURGE}]}
-  Q-69: {proof: [{scenario: queue/CONTROL-ATTEMPTS}]}
-  Q-64: {proof: [{scenario: queue/CONTROL-PRIORITY}]}
-  Q-65: {proof: [{scenario: queue/CONTROL-TIMES}]}
-  Q-66: {proof: [{scenario: queue/CONTROL-GROUPS}]}
-  Q-67: {proof: [{scenario: queue/CONTROL-FORCE}]}
-  Q-68: {proof: [{scenario: queue/CONTROL-UNIQUE}, {scenario: queue/CONTROL-DENIED}]}
-  Q-70: {proof: [{scenario: queue/CONTROL-RECORDS}]}
-  Q-71: {proof: [{scenario: queue/CONTROL-RECORDS}]}
-  Q-72: {proof: [{scenario: queue/CONTROL-WAIT}]}
-  Q-73: {proof: [{scenario: queue/CONTROL-RECORDS}]}
-  Q-74: {later: queue}
+  Q-60: {proof: [{test: broker/queue TestPolicyOutlastsItsQueueAndARestart}, {scenario: queue/CONTROL-POLICY}, {scenario: queue/CONTROL-DENIED}]}
+  Q-61: {proof: [{test: broker/queue TestPausedQueueKeepsItsJobsAndOpensForOldConsumers}, {test: broker/queue TestConcurrencyCountsAllConsumers}, {test: broker/queue TestControlModel}, {scenario: queue/CONTROL-GATE}]}
+  Q-62: {proof: [{test: broker/queue TestRateIsATokenBucket}, {test: broker/queue TestControlModel}, {scenario: queue/CONTROL-GATE}]}
+  Q-63: {proof: [{test: broker/queue TestPurgeRemovesJobsAndRecords}, {test: broker/queue TestFailingHeadHoldsItsGroup}, {scenario: queue/CONTROL-POLICY}, {scenario: queue/CONTROL-PURGE}]}
+  Q-69: {proof: [{test: broker/queue TestPolicySetsAttemptsAndBackoff}, {test: broker/queue TestDeadLettersAgeFromTheirDeath}, {scenario: queue/CONTROL-ATTEMPTS}]}
+  Q-64: {proof: [{test: broker/queue TestPriorityPrecedesPositionAndOutlastsRetries}, {scenario: queue/CONTROL-PRIORITY}]}
+  Q-65: {proof: [{test: broker/queue TestTimesInMilliseconds}, {scenario: queue/CONTROL-TIMES}]}
+  Q-66: {proof: [{test: broker/queue TestGroupsRunInOrderAndTakeTurns}, {test: broker/queue TestSuccessorWaitsUntilTheEndIsDurable}, {test: broker/queue TestControlModel}, {test: broker/cluster TestSimulation}, {scenario: queue/CONTROL-GROUPS}]}
+  Q-67: {proof: [{test: broker/queue TestStubKeepsThePlacesOfARemovedJob}, {test: broker/queue TestStubOfAKeptReservationIsStored}, {scenario: queue/CONTROL-FORCE}]}
+  Q-68: {proof: [{test: broker/queue TestUniqueKeepsTheUnfinishedJob}, {test: broker/queue TestReplaceCancelsWhatWaits}, {test: broker/queue TestControlModel}, {scenario: queue/CONTROL-UNIQUE}, {scenario: queue/CONTROL-DENIED}]}
+  Q-70: {proof: [{test: broker/queue TestRecordStaysForItsTime}, {test: broker/queue TestRecordsBeyondTheirLimitAreEvicted}, {scenario: queue/CONTROL-RECORDS}]}
+  Q-71: {proof: [{test: broker/queue TestFullStorageDropsOnlyTheResult}, {scenario: queue/CONTROL-RECORDS}]}
+  Q-72: {proof: [{test: broker/queue TestWaitEndsWithTheJob}, {scenario: queue/CONTROL-WAIT}]}
+  Q-73: {proof: [{test: broker/queue TestProgressEndsWithTheReservation}, {scenario: queue/CONTROL-RECORDS}]}
+  Q-74: {proof: [{test: broker/queue TestOldFormatStoresNothingNew}, {test: broker/cluster TestJobControlWaitsForEveryNodeAndOutlastsAFailover}]}
   Q-75: {proof: [{scenario: queue/CONTROL-SDK-RECEIVED}, {scenario: queue/CONTROL-SDK-HANDLER}, {scenario: queue/CONTROL-SDK-CANCELLED}, {scenario: queue/CONTROL-SDK-OLD-BROKER}, {scenario: queue/CONTROL-SDK-OUTBOX}]}
   # kv.md
   K-01: {proof: [{scenario: kv/KV-CHECKS}, {scenario: kv/KV-DENIED}, {scenario: storage/STORAGE-KILL}, {test: broker/kv TestPersistence}]}
@@ -593,7 +593,7 @@ clauses:
   H-17: {proof: [{test: broker/schedule TestPoliciesAfterDowntime}, {test: broker/schedule TestFullQueueIsDowntime}, {test: broker/schedule TestFullDiskIsDowntime}, {scenario: schedule/SCHEDULE-MISSED}]}
   H-18: {proof: [{test: broker/schedule TestDescribePages}, {scenario: schedule/SCHEDULE-JOBS}]}
   H-19: {proof: [{test: broker/schedule TestDueTimeOnlyForSessionsThatAsk}, {scenario: schedule/SCHEDULE-ZONE}, {scenario: schedule/SCHEDULE-SDK-SUBSCRIBE}]}
-  H-21: {proof: [{scenario: schedule/SCHEDULE-OPTIONS}, {scenario: queue/CONTROL-DENIED}]}
+  H-21: {proof: [{test: broker/schedule TestUniqueOccurrencesDoNotPileUp}, {test: broker/schedule TestOptionsReachTheJobsAndOutlastARestart}, {test: broker/schedule TestMistakesOfJobOptions}, {scenario: schedule/SCHEDULE-OPTIONS}, {scenario: queue/CONTROL-DENIED}]}
   H-20: {proof: [{scenario: schedule/SCHEDULE-SDK-PLAIN}, {scenario: schedule/SCHEDULE-SDK-SUBSCRIBE}]}
   # storage.md
   ST-01: {proof: [{scenario: queue/QUEUE-RESTART}, {scenario: stream/STREAM-RESTART}, {scenario: schedule/SCHEDULE-CLOCK}, {scenario: storage/STORAGE-KILL}, {test: broker/store TestPowerCut}, {test: broker/cmd/fitzd TestKilled}]}
