@@ -2196,7 +2196,7 @@ export const queueEnqueue: Operation<QueueEnqueueRequest, QueueEnqueueReply> = {
   readOnly: false,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: (request) => (request.delayFraction !== undefined ? Capability.jobControl : 0n) | (request.headers !== undefined ? Capability.jobs : 0n) | (request.maxAttempts !== undefined ? Capability.jobs : 0n) | (request.expiresAfter !== undefined ? Capability.jobs : 0n) | (request.expiresAfterFraction !== undefined ? Capability.jobControl : 0n) | (request.key !== undefined ? Capability.jobs : 0n) | (request.sequence !== undefined ? Capability.jobs : 0n) | (request.buffered !== undefined ? Capability.levels : 0n) | (request.keyLifetime !== undefined ? Capability.workers : 0n) | (request.priority !== undefined ? Capability.jobControl : 0n) | (request.group !== undefined ? Capability.jobControl : 0n) | (request.unique !== undefined ? Capability.jobControl : 0n) | (request.replace !== undefined ? Capability.jobControl : 0n) | (request.keepFinished !== undefined ? Capability.jobControl : 0n) | (request.runAt !== undefined ? Capability.jobControl : 0n),
+  needs: (request) => (request.delayFraction !== undefined || request.expiresAfterFraction !== undefined || request.priority !== undefined || request.group !== undefined || request.unique !== undefined || request.replace !== undefined || request.keepFinished !== undefined || request.runAt !== undefined ? Capability.jobControl : 0n) | (request.headers !== undefined || request.maxAttempts !== undefined || request.expiresAfter !== undefined || request.key !== undefined || request.sequence !== undefined ? Capability.jobs : 0n) | (request.buffered !== undefined ? Capability.levels : 0n) | (request.keyLifetime !== undefined ? Capability.workers : 0n),
   request: /* @__PURE__ */ codec(writeQueueEnqueueRequest, readQueueEnqueueRequest),
   reply: /* @__PURE__ */ codec(writeQueueEnqueueReply, readQueueEnqueueReply),
 };
@@ -2318,7 +2318,7 @@ export const queueEnqueueBatch: Operation<QueueEnqueueBatchRequest, QueueEnqueue
   readOnly: false,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: (request) => Capability.jobs | (request.buffered !== undefined ? Capability.levels : 0n) | (request.keyLifetime !== undefined ? Capability.workers : 0n) | (request.entries.some((item) => item.priority !== undefined) ? Capability.jobControl : 0n) | (request.entries.some((item) => item.group !== undefined) ? Capability.jobControl : 0n) | (request.entries.some((item) => item.unique !== undefined) ? Capability.jobControl : 0n) | (request.entries.some((item) => item.replace !== undefined) ? Capability.jobControl : 0n) | (request.entries.some((item) => item.keepFinished !== undefined) ? Capability.jobControl : 0n) | (request.entries.some((item) => item.runAt !== undefined) ? Capability.jobControl : 0n) | (request.entries.some((item) => item.delayFraction !== undefined) ? Capability.jobControl : 0n) | (request.entries.some((item) => item.expiresAfterFraction !== undefined) ? Capability.jobControl : 0n),
+  needs: (request) => Capability.jobs | (request.buffered !== undefined ? Capability.levels : 0n) | (request.keyLifetime !== undefined ? Capability.workers : 0n) | (request.entries.some((item) => item.priority !== undefined || item.group !== undefined || item.unique !== undefined || item.replace !== undefined || item.keepFinished !== undefined || item.runAt !== undefined || item.delayFraction !== undefined || item.expiresAfterFraction !== undefined) ? Capability.jobControl : 0n),
   request: /* @__PURE__ */ codec(writeQueueEnqueueBatchRequest, readQueueEnqueueBatchRequest),
   reply: /* @__PURE__ */ codec(writeQueueEnqueueBatchReply, readQueueEnqueueBatchReply),
 };
@@ -2533,6 +2533,7 @@ export const queueWait: Operation<QueueWaitRequest, QueueWaitReply> = {
   check: ($text) => void parseRoute(queueRoutes, $text),
   needs: () => Capability.jobControl,
   waitMs: ($request) => Number($request.wait) * 1,
+  afterWaiting: ($request, $ms) => ({ ...$request, wait: BigInt(Math.max(Math.ceil(Number($request.wait) - $ms / 1), Number(0))) }),
   request: /* @__PURE__ */ codec(writeQueueWaitRequest, readQueueWaitRequest),
   reply: /* @__PURE__ */ codec(writeQueueWaitReply, readQueueWaitReply),
 };
@@ -2568,7 +2569,7 @@ export const queueEnqueue_submit: Operation<QueueEnqueueRequest, QueueEnqueueRep
   readOnly: false,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: (request) => Capability.jobControl | (request.delayFraction !== undefined ? Capability.jobControl : 0n) | (request.headers !== undefined ? Capability.jobs : 0n) | (request.maxAttempts !== undefined ? Capability.jobs : 0n) | (request.expiresAfter !== undefined ? Capability.jobs : 0n) | (request.expiresAfterFraction !== undefined ? Capability.jobControl : 0n) | (request.key !== undefined ? Capability.jobs : 0n) | (request.sequence !== undefined ? Capability.jobs : 0n) | (request.buffered !== undefined ? Capability.levels : 0n) | (request.keyLifetime !== undefined ? Capability.workers : 0n) | (request.priority !== undefined ? Capability.jobControl : 0n) | (request.group !== undefined ? Capability.jobControl : 0n) | (request.unique !== undefined ? Capability.jobControl : 0n) | (request.replace !== undefined ? Capability.jobControl : 0n) | (request.keepFinished !== undefined ? Capability.jobControl : 0n) | (request.runAt !== undefined ? Capability.jobControl : 0n),
+  needs: (request) => Capability.jobControl | (request.headers !== undefined || request.maxAttempts !== undefined || request.expiresAfter !== undefined || request.key !== undefined || request.sequence !== undefined ? Capability.jobs : 0n) | (request.buffered !== undefined ? Capability.levels : 0n) | (request.keyLifetime !== undefined ? Capability.workers : 0n),
   request: /* @__PURE__ */ codec(writeQueueEnqueueRequest, readQueueEnqueueRequest),
   reply: /* @__PURE__ */ codec(writeQueueEnqueueReply, readQueueEnqueueReply),
 };
@@ -2586,7 +2587,7 @@ export const queueEnqueueBatch_submitMany: Operation<QueueEnqueueBatchRequest, Q
   readOnly: false,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(queueRoutes, $text),
-  needs: (request) => Capability.jobControl | (request.buffered !== undefined ? Capability.levels : 0n) | (request.keyLifetime !== undefined ? Capability.workers : 0n) | (request.entries.some((item) => item.priority !== undefined) ? Capability.jobControl : 0n) | (request.entries.some((item) => item.group !== undefined) ? Capability.jobControl : 0n) | (request.entries.some((item) => item.unique !== undefined) ? Capability.jobControl : 0n) | (request.entries.some((item) => item.replace !== undefined) ? Capability.jobControl : 0n) | (request.entries.some((item) => item.keepFinished !== undefined) ? Capability.jobControl : 0n) | (request.entries.some((item) => item.runAt !== undefined) ? Capability.jobControl : 0n) | (request.entries.some((item) => item.delayFraction !== undefined) ? Capability.jobControl : 0n) | (request.entries.some((item) => item.expiresAfterFraction !== undefined) ? Capability.jobControl : 0n),
+  needs: (request) => Capability.jobControl | (request.buffered !== undefined ? Capability.levels : 0n) | (request.keyLifetime !== undefined ? Capability.workers : 0n) | (request.entries.some((item) => item.priority !== undefined || item.group !== undefined || item.unique !== undefined || item.replace !== undefined || item.keepFinished !== undefined || item.runAt !== undefined || item.delayFraction !== undefined || item.expiresAfterFraction !== undefined) ? Capability.jobControl : 0n),
   request: /* @__PURE__ */ codec(writeQueueEnqueueBatchRequest, readQueueEnqueueBatchRequest),
   reply: /* @__PURE__ */ codec(writeQueueEnqueueBatchReply, readQueueEnqueueBatchReply),
 };

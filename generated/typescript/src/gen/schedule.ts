@@ -938,7 +938,7 @@ export const scheduleDefine: Operation<ScheduleDefineRequest, ScheduleDefineRepl
   readOnly: false,
   subject: (request) => request.route,
   check: ($text) => void parseRoute(scheduleRoutes, $text),
-  needs: (request) => Capability.scheduleJobs | (request.maxAttempts !== undefined ? Capability.jobControl : 0n) | (request.expiresAfter !== undefined ? Capability.jobControl : 0n) | (request.priority !== undefined ? Capability.jobControl : 0n) | (request.group !== undefined ? Capability.jobControl : 0n) | (request.unique !== undefined ? Capability.jobControl : 0n) | (request.replace !== undefined ? Capability.jobControl : 0n) | (request.keepFinished !== undefined ? Capability.jobControl : 0n),
+  needs: (request) => Capability.scheduleJobs | (request.maxAttempts !== undefined || request.expiresAfter !== undefined || request.priority !== undefined || request.group !== undefined || request.unique !== undefined || request.replace !== undefined || request.keepFinished !== undefined ? Capability.jobControl : 0n),
   request: /* @__PURE__ */ codec(writeScheduleDefineRequest, readScheduleDefineRequest),
   reply: /* @__PURE__ */ codec(writeScheduleDefineReply, readScheduleDefineReply),
 };

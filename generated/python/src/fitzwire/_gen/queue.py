@@ -9,7 +9,7 @@ from math import inf
 from typing import Final
 
 from .._base.codec import Codec, Reader, Writer
-from .._base.operation import Feed, Message, Operation
+from .._base.operation import Feed, Message, Operation, needing
 from .._base.pattern import parse_route, parse_selector
 from .bounds import (
     ATTACHMENT_LIST_MAX,
@@ -2656,6 +2656,7 @@ QUEUE_WAIT: Final[Operation[QueueWaitRequest, QueueWaitReply]] = Operation(
     subject=lambda request: request.route,
     check=lambda text: parse_route(QUEUE_ROUTES, text),
     needs=lambda request: Capability.JOB_CONTROL,
+    shortened=lambda request, seconds: replace(request, wait=max(round(seconds * 1000), 1)),
     request=Codec(write=write_queue_wait_request, read=read_queue_wait_request),
     reply=Codec(write=write_queue_wait_reply, read=read_queue_wait_reply),
 )
@@ -2681,9 +2682,9 @@ queue.message_not_found.
 Rules: Q-73.
 """
 
-QUEUE_ENQUEUE_as_SUBMIT: Final = replace(QUEUE_ENQUEUE, name="queue.submit")
+QUEUE_ENQUEUE_as_SUBMIT: Final = replace(needing(QUEUE_ENQUEUE, Capability.JOB_CONTROL), name="queue.submit")
 
-QUEUE_ENQUEUE_BATCH_as_SUBMIT_MANY: Final = replace(QUEUE_ENQUEUE_BATCH, name="queue.submit_many")
+QUEUE_ENQUEUE_BATCH_as_SUBMIT_MANY: Final = replace(needing(QUEUE_ENQUEUE_BATCH, Capability.JOB_CONTROL), name="queue.submit_many")
 
 QUEUE_FEED: Final[Feed[QueueSubscribeRequest, QueueSubscribeReply, QueueUnsubscribeRequest]] = Feed(
     domain=2,
