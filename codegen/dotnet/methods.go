@@ -189,7 +189,7 @@ func (f *file) pages(pager *descriptor.Pager, operation string) {
 	f.P("            cancellationToken);")
 }
 
-// wait writes how long the broker may park the request of a generated method.
+// wait writes how long the broker may park the request of a generated method, and how a resend shortens that.
 func (f *file) wait(op *descriptor.Operation) {
 	if op.API == nil || !op.Parks {
 		return
@@ -203,6 +203,16 @@ func (f *file) wait(op *descriptor.Operation) {
 	}
 	f.P("        Parks = true,")
 	f.P("        Wait = request => Units.Time(%s, %d),", units, op.Wait.Milliseconds())
+	least := "0"
+	if op.Wait.Min != nil {
+		least = op.Wait.Min.Literal()
+	}
+	shorter := fmt.Sprintf("request with { %s = Units.Ceiling<%s>(rest, %d, least: %s) }",
+		wireProperty(op.Wait), typeOf(op.Wait), op.Wait.Milliseconds(), least)
+	if op.Wait.Optional() { // setting it could need a capability
+		shorter = fmt.Sprintf("request.%s is null ? request : %s", wireProperty(op.Wait), shorter)
+	}
+	f.P("        Shorten = (request, rest) => %s,", shorter)
 }
 
 // needs writes which capabilities a request of an operation needs, if it can need any.

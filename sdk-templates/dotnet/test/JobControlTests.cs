@@ -12,6 +12,21 @@ public sealed class JobControlTests : IAsyncLifetime
     private const string Jobs = "queue://a/b/c";
     private const ulong Token = 7;
 
+    private static readonly Wire.QueueJobRecord Unknown = new()
+    {
+        Id = 1,
+        State = Wire.QueueJobState.Unknown,
+        Attempts = 0,
+        MaxAttempts = 0,
+        Priority = 0,
+        Group = "",
+        Unique = "",
+        LastError = "",
+        Progress = "",
+        Result = [],
+        ResultDropped = false,
+    };
+
     private readonly ManualTime _time = new();
     private readonly LogLines _log = new();
     private readonly Scripted _peer;
@@ -219,15 +234,21 @@ public sealed class JobControlTests : IAsyncLifetime
     [Fact]
     public Task AWaitOutlastsTheRequestTimeoutAndItsSessionButDelaysNoDrain() => _time.UntilAsync(async () =>
     {
-        _peer.Refuse(QueueWait, ErrorCodes.QueueFull);
+        List<(TimeSpan At, ulong Wait)> asked = [];
+        _peer.On(QueueWait, wait =>
+        {
+            asked.Add((_time.Now, wait.Wait));
+            return new() { Record = Unknown };
+        });
         _peer.Hold = QueueWait.Type;
         Task waiting = _client.Queue.WaitAsync(Jobs, 1, FromHours(1));
         _peer.Pongs = true;
         await _time.Delay(3 * Defaults.RequestTimeout);
-        Assert.Single(_peer.Sent, QueueWait.Type);
+        Assert.Equal((Zero, 3_600_000UL), Assert.Single(asked));
         _peer.Close();
         await _time.Delay(FromSeconds(5));
-        Assert.Equal(2, _peer.Sent.Count(type => type == QueueWait.Type));
+        Assert.Equal(2, asked.Count);
+        Assert.Equal(Math.Ceiling((FromHours(1) - asked[1].At).TotalMilliseconds), asked[1].Wait);
         TimeSpan began = _time.Now;
         await _client.DrainAsync();
         Assert.Equal(began, _time.Now);

@@ -31,6 +31,10 @@ internal static class Units
     public static T Fraction<T>(TimeSpan time)
         where T : IBinaryInteger<T> => T.CreateChecked(CeilingMs(time) % SecondMs);
 
+    /// <summary>Rounds a time up to the unit of its field, and to that field's minimum.</summary>
+    public static T Ceiling<T>(TimeSpan time, int unitMs, T least)
+        where T : IBinaryInteger<T> => T.Max(T.CreateSaturating((CeilingMs(time) + unitMs - 1) / unitMs), least);
+
     /// <summary>Rounds a time up to milliseconds.</summary>
     public static long CeilingMs(TimeSpan time)
     {

@@ -3212,6 +3212,7 @@ internal static partial class Operations
         Needs = request => Capability.JobControl,
         Parks = true,
         Wait = request => Units.Time(request.Wait, 1),
+        Shorten = (request, rest) => request with { Wait = Units.Ceiling<ulong>(rest, 1, least: 0) },
         Request = new(Codecs.WriteQueueWaitRequest, Codecs.ReadQueueWaitRequest),
         Reply = new(Codecs.WriteQueueWaitReply, Codecs.ReadQueueWaitReply),
     };

@@ -49,6 +49,9 @@ internal class Operation<TRequest> : Operation
 
     /// <summary>Returns how long the broker may park a request. Null: it has no generated long poll.</summary>
     public Func<TRequest, TimeSpan>? Wait { get; init; }
+
+    /// <summary>Returns a long poll that asks only for the rest of its wait, for a resend.</summary>
+    public Func<TRequest, TimeSpan, TRequest>? Shorten { get; init; }
 }
 
 /// <summary>A request with the reply to a success.</summary>

@@ -459,11 +459,17 @@ internal sealed class Engine
         Func<Request, Request>? more = null,
         bool repeatable = false)
     {
+        TimeSpan wait = operation.Wait?.Invoke(request) ?? TimeSpan.Zero;
+        TimeSpan began = wait > TimeSpan.Zero ? Clock.Now : default;
         for (int attempt = 1; ;)
         {
             try
             {
                 Session session = await ReadyAsync(cancellationToken, WaitingSize(operation, request));
+                if (attempt > 1 && wait > TimeSpan.Zero && operation.Shorten is { } shorten)
+                {
+                    request = shorten(request, wait - (Clock.Now - began));
+                }
                 return await session.ExchangeAsync(operation, request, cancellationToken, more);
             }
             catch (FitzException error)
