@@ -160,7 +160,7 @@ func (f *file) request(m *descriptor.Method) {
 		}
 	}
 	for _, v := range m.Options {
-		f.P("                %s: %s,", member(v.Name), f.encodeField(v, "options."+member(v.Name), operation))
+		f.initialize("                ", v, "options."+member(v.Name), operation)
 	}
 	if m.Attaches() {
 		f.P("                %s: crate::transfer::bodies::attached(options.attachment),", member(filesOf(m.Request).Name))

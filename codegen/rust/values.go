@@ -187,11 +187,19 @@ func (f *file) encoder(t *descriptor.Type) {
 	f.P("pub(crate) fn encode_%s(%s) -> Result<%s, Error> {", t.Name, parameters, wire(t.Record))
 	f.P("    %s%s {", open, wire(t.Record))
 	for _, v := range t.Fields {
-		f.P("        %s: %s,", member(v.Field.Name), f.encodeField(v, "v."+member(v.Name), "operation"))
+		f.initialize("        ", v, "v."+member(v.Name), "operation")
 	}
 	f.P("        %s: (),", extensible)
 	f.P("    }%s", end)
 	f.P("}")
+}
+
+// initialize writes the fields of a wire record's literal that hold the public value x.
+func (f *file) initialize(indent string, v *descriptor.Value, x, operation string) {
+	f.P("%s%s: %s,", indent, member(v.Field.Name), f.encodeField(v, x, operation))
+	if v.Fraction != nil {
+		f.P("%s%s: crate::core::method::encode_fraction(%s),", indent, member(v.Fraction.Name), x)
+	}
 }
 
 // encodeField is encode for a value that may be absent.
@@ -220,6 +228,13 @@ func (f *file) encode(v *descriptor.Value, x, operation string) string {
 			return fmt.Sprintf("crate::core::method::encode_%s(&super::routes::%s, %s)?", v.Field.Type, constant(v.Owner.Domain.Scheme), x)
 		}
 	case descriptor.Duration:
+		if v.Fraction != nil {
+			most := "u64::MAX"
+			if v.Max != nil && v.Above != "clamp" {
+				most = f.limit(v.Max)
+			}
+			return fmt.Sprintf("crate::core::method::encode_whole_part::<u%d>(%s, %s, %s)?", v.Bits, name, x, most)
+		}
 		if v.Unit == "s" && v.Bits == 64 && v.Max != nil && v.Above != "clamp" {
 			return fmt.Sprintf("crate::core::method::encode_seconds(%s, %s, %s)?", name, x, f.limit(v.Max))
 		}

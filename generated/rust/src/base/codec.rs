@@ -40,6 +40,13 @@ pub trait Record: Sized {
     /// Writes the later fields of a list item, which travel in the carriers of its list.
     fn write_later(&self, _w: &mut Writer) {}
 
+    /// Returns the encoded size of the later fields, which is 0 if none is set.
+    fn later_size(&self) -> usize {
+        let mut w = Writer::default();
+        self.write_later(&mut w);
+        w.bytes.len()
+    }
+
     /// Reads the fields.
     ///
     /// # Errors
@@ -121,7 +128,6 @@ pub trait Closed: Copy {
 }
 
 /// An element of a carrier: the later fields that one capability adds to one item of a list.
-#[allow(dead_code, reason = "the specification decides whether a list has later fields")]
 pub(crate) trait Later: Record {
     type Item;
 
@@ -148,6 +154,7 @@ pub(crate) enum Ends {
     /// By a flag in front of each element, and one that ends the list.
     Flags,
     /// By the end of the value.
+    #[allow(dead_code, reason = "the specification decides how lists end")]
     Value,
 }
 
@@ -345,7 +352,6 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads a carrier and merges it into the items of its list. Its indexes must rise, and name items.
-    #[allow(dead_code, reason = "the specification decides whether a list has later fields")]
     pub(crate) fn carrier<L: Later>(
         &mut self,
         items: &mut [L::Item],

@@ -4,7 +4,6 @@
 
 pub(crate) mod channel;
 pub(crate) mod clock;
-#[allow(dead_code, reason = "it reads and writes all that a specification can have")]
 pub(crate) mod codec;
 pub(crate) mod error;
 pub(crate) mod expiry;

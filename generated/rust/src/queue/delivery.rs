@@ -45,12 +45,13 @@ impl Delivery {
     }
 
     pub(super) fn into_message(self, holder: Holder, client: &QueueClient) -> QueueMessage {
-        let QueueDelivery { message_id, attempt, sent_at, headers, last_error, body, .. } = self.details;
+        let QueueDelivery { message_id, attempt, max_attempts, sent_at, headers, last_error, body, .. } = self.details;
         QueueMessage {
             id: message_id,
             route: self.reservation.route.clone(),
             body: body.unwrap_or_default(),
             attempt,
+            max_attempts,
             sent_at: decode_instant(sent_at),
             headers: headers.into_iter().flatten().map(|header| (header.key, header.value)).collect(),
             last_error: last_error.unwrap_or_default(),

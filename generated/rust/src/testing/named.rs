@@ -27,7 +27,6 @@ pub enum NamedValue {
     Record(BTreeMap<String, NamedValue>),
 }
 
-#[allow(dead_code, reason = "the specification decides which of them the generated calls need")]
 impl NamedValue {
     pub(crate) fn text(value: impl Display) -> Self {
         Self::Text(value.to_string())

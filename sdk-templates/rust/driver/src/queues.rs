@@ -45,6 +45,7 @@ fn keep(call: &Call, message: QueueMessage) -> Value {
         "route": message.route,
         "bytes": hex(&message.body),
         "attempt": message.attempt,
+        "max_attempts": message.max_attempts.unwrap_or_default(),
         "sent_at_ms": since_epoch(message.sent_at).to_string(),
         "headers": message.headers,
         "last_error": message.last_error,
@@ -76,6 +77,8 @@ pub async fn command(act: &str, call: &Call) -> Outcome {
             return Ok(json!({ "items": messages.into_iter().map(|one| keep(call, one)).collect::<Value>() }));
         }
         "extend" => message()?.extend(call.ms("reservation_ms")?.unwrap_or_default()).await?,
+        "set_result" => message()?.set_result(call.bytes("bytes")?)?,
+        "progress" => message()?.progress(call.word("text")).await?,
         "complete" => message()?.complete().await?,
         "retry" => {
             let options = RetryOptions::default().delay(call.ms("delay_ms")?.unwrap_or_default());

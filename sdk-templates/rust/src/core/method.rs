@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use super::engine::Open;
-use super::options::check_seconds;
+use super::options::{check_range, check_seconds, units};
 use super::service::{Service, Then};
 use super::session::{Session, State};
 use super::subscription::SubscriptionEvent;
@@ -36,6 +36,7 @@ pub(crate) fn encode_route(grammar: &'static Grammar, text: String) -> Result<St
 }
 
 /// Checks a selector that the connection core does not check.
+#[allow(dead_code, reason = "the specification decides whether a method takes a second selector")]
 pub(crate) fn encode_selector(grammar: &'static Grammar, text: String) -> Result<String, Error> {
     parse_selector(grammar, &text).map_err(invalid)?;
     Ok(text)
@@ -49,6 +50,17 @@ pub(crate) fn encode_seconds(name: &str, time: Duration, max: u64) -> Result<u64
 /// Returns a duration in milliseconds, rounded up.
 pub(crate) fn whole_millis(time: Duration) -> u64 {
     u64::try_from(time.as_nanos().div_ceil(1_000_000)).unwrap_or(u64::MAX)
+}
+
+/// Returns the whole seconds of a duration that is rounded up to milliseconds, and is at most `max` seconds long.
+pub(crate) fn encode_whole_part<T: TryFrom<u128>>(name: &str, time: Duration, max: u64) -> Result<T, Error> {
+    check_range(name, time, Duration::ZERO, Duration::from_secs(max))?;
+    units(name, Duration::from_secs(whole_millis(time) / 1000), 1000)
+}
+
+/// Returns the milliseconds that [`encode_whole_part`] leaves over, if there are any.
+pub(crate) fn encode_fraction<T: From<u16>>(time: Duration) -> Option<T> {
+    unless_zero((whole_millis(time) % 1000) as u16).map(T::from)
 }
 
 /// Returns a point in time as Unix milliseconds.
@@ -122,6 +134,7 @@ where
 }
 
 /// Hands a domain's pushes to its generated subscriptions.
+#[allow(dead_code, reason = "the specification decides whether there is a generated subscription")]
 pub(crate) struct Pushes<M, T> {
     pub domain: u8,
     /// Checks a push and makes an item of it.
@@ -139,6 +152,7 @@ impl<M: Message + 'static, T: Send + 'static> Service for Pushes<M, T> {
 }
 
 /// Checks the route of a push.
+#[allow(dead_code, reason = "the specification decides whether there is a generated subscription")]
 pub(crate) fn check_pushed_route(grammar: &Grammar, route: &str) -> Result<(), Error> {
     parse_route(grammar, route).map(drop).map_err(violation)
 }

@@ -4,7 +4,6 @@ mod address;
 mod backpressure;
 pub(crate) mod dial;
 pub(crate) mod engine;
-#[allow(dead_code, reason = "the specification decides which conversions the generated methods need")]
 pub(crate) mod method;
 pub(crate) mod options;
 pub(crate) mod registration;

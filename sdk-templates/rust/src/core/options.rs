@@ -357,7 +357,6 @@ pub(crate) fn check_seconds(name: &str, time: Duration, min: u64, max: u64) -> R
 }
 
 /// Returns a time of a generated method in the unit of its field. It is never rounded (L-102).
-#[allow(dead_code, reason = "the specification decides whether a method takes a time")]
 pub(crate) fn units<T: TryFrom<u128>>(name: &str, time: Duration, unit_ms: u64) -> Result<T, Error> {
     let (nanos, unit) = (time.as_nanos(), Duration::from_millis(unit_ms).as_nanos());
     let units = T::try_from(nanos / unit).ok().filter(|_| nanos.is_multiple_of(unit));

@@ -14,8 +14,8 @@ use crate::generated::names::operation;
 use crate::generated::queue::{QueueSubscribeRequest, QueueTakeRequest};
 
 /// Sends and receives messages that wait in the broker, in one queue for each route such as `queue://acme/jobs/mail`.
-/// A message is delivered at least once. Reservations, waits and the times of sending are whole seconds, and are never
-/// rounded.
+/// A message is delivered at least once. Reservations and the wait of `receive` are whole seconds, and are never
+/// rounded. The delay and the expiry of a message are rounded up to milliseconds.
 #[derive(Clone)]
 pub struct QueueClient(pub(crate) Arc<Open>);
 

@@ -27,8 +27,8 @@ use crate::generated::queue::QueueTakeRequest;
 /// [`retry`](QueueMessage::retry), [`reject`](QueueMessage::reject) or [`snooze`](QueueMessage::snooze).
 ///
 /// A handler that has run for a second survives lost connections and broker restarts. Its future is dropped when its
-/// reservation may end, when the connection is lost earlier than that, at the consumer's timeout, and when the consumer
-/// is closed. That is logged, and never completes the message.
+/// reservation may end, when the connection is lost earlier than that, at the consumer's timeout, when the consumer is
+/// closed, and when a renewal finds its job cancelled or purged. That is logged, and never completes the message.
 ///
 /// A handler cannot be dropped while it blocks its thread. If it blocks the whole runtime for so long that reservations
 /// are lost, the handlers that do not complete use an attempt, and the consumer raises its reservation to twice that

@@ -25,6 +25,7 @@ use crate::core::engine::Engine;
 use crate::durable::propagation::extract;
 use crate::generated::defaults::{QUEUE_KEEP_AFTER, RENEW_FRACTION};
 use crate::generated::names::operation;
+use crate::generated::queue::QueueProgressRequest;
 use crate::transfer::attachment::Attachment;
 use crate::transfer::download::fetch_body;
 use crate::transfer::link::Medium;
@@ -241,6 +242,24 @@ impl Job {
         let reply = Box::pin(self.engine().ask_as(operation::QUEUE_SETTLE, &request, Duration::ZERO)).await?;
         settled.store(true, Ordering::Relaxed);
         if reply.stale.is_empty() { Ok(()) } else { Err(reservation_ended()) }
+    }
+
+    /// Replaces the result, unless the message is or may be completed. That of a cancelled handler can still be.
+    pub(super) fn set_result(&self, result: Option<Vec<u8>>) -> Result<(), Error> {
+        let state = lock(&self.state); // so that no completion begins meanwhile
+        if state.stage == Stage::Settled || state.committing {
+            return Err(already_settled());
+        }
+        self.reservation.set_result(result)
+    }
+
+    /// Sends PROGRESS. A kept reservation belongs to its token, so any session will do.
+    pub(super) async fn progress(&self, request: &QueueProgressRequest) -> Result<(), Error> {
+        let State { stage, kept, .. } = *lock(&self.state);
+        if stage != Stage::Open {
+            return Err(already_settled());
+        }
+        if kept { self.engine().exchange(request).await.map(drop) } else { self.reservation.progress(request).await }
     }
 
     /// Notes that a commit is in flight. False: the message has an outcome, or another commit is in flight.

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime};
 
 use super::client::{QueueClient, check_reservation};
@@ -11,18 +11,23 @@ use super::job::Job;
 use crate::base::clock::Finally;
 use crate::base::codec::cut_text;
 use crate::base::error::{Error, failure, invalid};
+use crate::base::mutex::lock;
+use crate::base::operation::Request;
 use crate::commit::client::Commit;
 use crate::core::method::{checked, unless_zero, whole_millis};
 use crate::core::options::{check_range, options};
 use crate::core::session::Session;
-use crate::generated::bounds::{QUEUE_REASON_BYTES_MAX, QUEUE_RETRY_DELAY_MS_MAX};
+use crate::durable::writing::write_once;
+use crate::generated::bounds::{QUEUE_REASON_BYTES_MAX, QUEUE_RESULT_BYTES_MAX, QUEUE_RETRY_DELAY_MS_MAX};
 use crate::generated::commit::CommitPartComplete;
 use crate::generated::defaults::QUEUE_FETCH_PAUSE;
 use crate::generated::errors::Code;
 use crate::generated::names::operation;
 use crate::generated::queue::{
-    QueueCompleteRequest, QueueDelivery, QueueExtendRequest, QueueOutcome, QueueSettleRequest, QueueSettlement,
+    QueueCompleteRequest, QueueDelivery, QueueExtendRequest, QueueOutcome, QueueProgressRequest, QueueSettleRequest,
+    QueueSettlement,
 };
+use crate::generated::session::capability;
 use crate::transfer::attachment::Attachment;
 
 /// A message that this client has reserved. Unless it gets an outcome, it is redelivered when its reservation ends.
@@ -37,6 +42,9 @@ pub struct QueueMessage {
     pub body: Vec<u8>,
     /// The number of this attempt, starting at 1. A snooze or an orderly shutdown does not increase it.
     pub attempt: u32,
+    /// The attempt whose failure makes the message a dead letter. It is None if there is no limit, or if the broker
+    /// lacks the capability `job_control`.
+    pub max_attempts: Option<u32>,
     /// When the broker accepted the message, truncated to milliseconds.
     pub sent_at: SystemTime,
     /// The headers that it was sent with.
@@ -115,6 +123,51 @@ impl QueueMessage {
         }
     }
 
+    /// Sets the job's result, which [`get`](QueueClient::get) and [`wait`](QueueClient::wait) return. It sends nothing:
+    /// the last result travels with the message's completion or [`commit`](Self::commit), and with no other outcome.
+    /// The broker stores it if the job or its queue has `keep_finished`.
+    ///
+    /// # Errors
+    ///
+    /// `config.invalid` above 16 KiB (`queue_result_bytes_max`), `conn.unsupported` if the broker lacks the capability
+    /// `job_control`, or `handle.stale` if this delivery already has an outcome or its commit is in flight.
+    pub fn set_result(&self, body: impl AsRef<[u8]>) -> Result<(), Error> {
+        checked(operation::QUEUE_COMPLETE, &self.route, || {
+            self.holder.reservation().check_result(body.as_ref().len())?;
+            let result = unless_zero(body.as_ref().to_vec());
+            match &self.holder {
+                Holder::Caller(reservation) => reservation.set_result(result),
+                Holder::Consumer(job) => job.set_result(result),
+            }
+        })
+    }
+
+    /// Reports how far the job has come, and returns when the broker has answered. [`get`](QueueClient::get) returns
+    /// the last text until the reservation ends. It does not extend the reservation.
+    ///
+    /// # Errors
+    ///
+    /// `config.invalid` above 256 bytes (`queue_progress_bytes_max`), `conn.unsupported` if the broker lacks the
+    /// capability `job_control`, `handle.stale` if this delivery already has an outcome or has ended with its session,
+    /// or the error of the request, such as `queue.message_not_found` for a job that was cancelled.
+    pub async fn progress(&self, text: impl AsRef<str>) -> Result<(), Error> {
+        let reservation = self.holder.reservation();
+        let request = QueueProgressRequest {
+            route: reservation.route.clone(),
+            message_id: reservation.id,
+            token: reservation.token,
+            progress: text.as_ref().to_owned(),
+            ..Default::default()
+        };
+        let run = async {
+            match &self.holder {
+                Holder::Caller(reservation) => reservation.progress(&request).await,
+                Holder::Consumer(job) => job.progress(&request).await,
+            }
+        };
+        reservation.session.engine.operation(QueueProgressRequest::NAME, &self.route, Box::pin(run)).await
+    }
+
     /// Removes the message for good, and returns once that is durable.
     ///
     /// In a handler, this call decides the outcome, whatever the handler returns. It also works after the handler was
@@ -153,7 +206,7 @@ impl QueueMessage {
             }
             let settled = AtomicBool::new(false);
             let _end = Finally(|| self.holder.end_commit(settled.load(Ordering::Relaxed))); // also if this is dropped
-            let result = commit.apply(engine, Some(reservation.completion())).await;
+            let result = reservation.commit(commit).await;
             let is_gone = |error: &Error| error.code() == Code::QueueMessageNotFound && commit.is_completion(error);
             settled.store(result.as_ref().err().is_none_or(is_gone), Ordering::Relaxed);
             result
@@ -205,7 +258,7 @@ impl QueueMessage {
 
     async fn settle(&self, verdict: Verdict) -> Result<(), Error> {
         let result = match &self.holder {
-            Holder::Caller(reservation) => reservation.settle(verdict).await,
+            Holder::Caller(reservation) => reservation.settle(operation::QUEUE_SETTLE, verdict).await,
             Holder::Consumer(job) => job.settle(verdict).await,
         };
         result.map_err(|error| error.named(operation::QUEUE_SETTLE, &self.route))
@@ -216,6 +269,9 @@ impl QueueMessage {
 pub(super) const SETTLE_BYTES: usize = 2 * size_of::<u32>();
 /// The largest encoded size of a settlement without the text of its reason.
 pub(super) const SETTLEMENT_BYTES: usize = 4 * size_of::<u64>() + 3 * size_of::<u8>() + size_of::<u32>();
+/// The most that a result adds to a SETTLE besides its bytes: its index, flag and length, and the flags and count that
+/// precede the first one.
+pub(super) const RESULT_BYTES: usize = 3 * size_of::<u32>() + 3 * size_of::<u8>();
 
 /// An outcome with its delay and reason.
 pub(crate) struct Verdict {
@@ -279,6 +335,8 @@ pub(crate) struct Reservation {
     sent_at: u64,
     /// The caller of `receive` has sent an outcome, and it has not failed.
     settled: AtomicBool,
+    /// What a completion carries. An empty result is none.
+    result: Mutex<Option<Vec<u8>>>,
 }
 
 impl Reservation {
@@ -290,11 +348,13 @@ impl Reservation {
             token: delivery.token,
             sent_at: delivery.sent_at,
             settled: AtomicBool::new(false),
+            result: Mutex::default(),
         }
     }
 
     pub(super) fn settlement(&self, verdict: Verdict) -> QueueSettlement {
-        verdict.of(self.id, self.token, self.sent_at)
+        let result = if verdict.outcome == QueueOutcome::Complete { lock(&self.result).clone() } else { None };
+        QueueSettlement { result, ..verdict.of(self.id, self.token, self.sent_at) }
     }
 
     /// Returns a SETTLE for this message alone.
@@ -306,12 +366,61 @@ impl Reservation {
         }
     }
 
-    fn completion(&self) -> CommitPartComplete {
-        CommitPartComplete {
-            route: self.route.clone(),
-            message_id: self.id,
-            sent_at: self.sent_at,
-            ..Default::default()
+    /// Returns the client's latest session, in which a commit or a consumer would complete the message.
+    fn latest_session(&self) -> Arc<Session> {
+        self.session.engine.latest().unwrap_or_else(|| Arc::clone(&self.session))
+    }
+
+    /// Checks that a completion can carry a result of so many bytes.
+    fn check_result(&self, size: usize) -> Result<(), Error> {
+        if size as u64 > QUEUE_RESULT_BYTES_MAX {
+            let fit = format!("at most {QUEUE_RESULT_BYTES_MAX} bytes fit (queue_result_bytes_max)");
+            return Err(invalid(format!("result: {size} bytes, but {fit}")));
+        }
+        let session = self.latest_session();
+        session.require(capability::JOB_CONTROL)?;
+        if SETTLE_BYTES + self.route.len() + SETTLEMENT_BYTES + RESULT_BYTES + size > session.value_max() {
+            return Err(invalid(format!("a result of {size} bytes does not fit the broker's frame_recv_max")));
+        }
+        Ok(())
+    }
+
+    pub(super) fn set_result(&self, result: Option<Vec<u8>>) -> Result<(), Error> {
+        let mut held = lock(&self.result); // first, because an outcome sets `settled` and then reads the result
+        self.check_open()?;
+        *held = result;
+        Ok(())
+    }
+
+    fn check_open(&self) -> Result<(), Error> {
+        if self.settled.load(Ordering::Relaxed) { Err(already_settled()) } else { Ok(()) }
+    }
+
+    /// Sends PROGRESS in the reservation's session.
+    pub(super) async fn progress(&self, request: &QueueProgressRequest) -> Result<(), Error> {
+        self.check_open()?;
+        self.session.require(request.needs())?;
+        self.session.exchange(request).await.map(drop)
+    }
+
+    /// Applies a commit with the completion as its last part, which has the token if the broker knows that field.
+    async fn commit(&self, commit: &Commit) -> Result<Vec<u64>, Error> {
+        let token = || self.latest_session().can(capability::JOB_CONTROL).then_some(self.token);
+        loop {
+            let offered = token();
+            let completion = CommitPartComplete {
+                route: self.route.clone(),
+                message_id: self.id,
+                sent_at: self.sent_at,
+                token: offered,
+                result: lock(&self.result).clone(),
+                ..Default::default()
+            };
+            match commit.apply(&self.session.engine, Some(completion)).await {
+                // Nothing was applied, and the client has meanwhile reconnected to a broker of another release.
+                Err(error) if error.code() == Code::ConnUnsupported && token() != offered => {}
+                result => return result,
+            }
         }
     }
 
@@ -333,6 +442,9 @@ impl Reservation {
     }
 
     async fn complete(&self) -> Result<(), Error> {
+        if lock(&self.result).is_some() {
+            return self.settle(operation::QUEUE_COMPLETE, Verdict::COMPLETE).await; // COMPLETE cannot carry it
+        }
         let request = QueueCompleteRequest {
             route: self.route.clone(),
             message_id: self.id,
@@ -345,15 +457,15 @@ impl Reservation {
     }
 
     /// Sends the caller's outcome in the reservation's session. If the request fails, the caller may send another.
-    async fn settle(&self, verdict: Verdict) -> Result<(), Error> {
+    async fn settle(&self, name: &'static str, verdict: Verdict) -> Result<(), Error> {
         let run = async {
             if self.settled.swap(true, Ordering::Relaxed) {
                 return Err(already_settled());
             }
-            let reply = self.session.exchange(&self.request(verdict)).await;
+            let reply = write_once(&self.session, &self.request(verdict)).await;
             let reply = reply.inspect_err(|_| self.settled.store(false, Ordering::Relaxed))?;
             if reply.stale.contains(&self.id) { Err(reservation_ended()) } else { Ok(()) }
         };
-        self.session.engine.operation(operation::QUEUE_SETTLE, &self.route, run).await
+        self.session.engine.operation(name, &self.route, run).await
     }
 }

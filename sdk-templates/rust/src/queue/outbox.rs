@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use tokio::sync::Notify;
 use tokio::task::coop::consume_budget;
@@ -16,11 +16,12 @@ use crate::base::logging::{ABANDONED, Log};
 use crate::base::mutex::lock;
 use crate::base::operation::{Request, words};
 use crate::core::engine::{Engine, Open};
-use crate::core::method::checked;
+use crate::core::method::{checked, whole_millis};
 use crate::core::options::options;
 use crate::core::service::Service;
 use crate::durable::levels::Level;
 use crate::durable::propagation::inject;
+use crate::generated::bounds::QUEUE_DELAY_SECS_MAX;
 use crate::generated::defaults::{OUTBOX_BYTES, OUTBOX_MESSAGES};
 use crate::generated::errors::{Code, Outcome};
 use crate::generated::methods::{QueueEntry, encode_queue_entry};
@@ -75,8 +76,8 @@ options!(OutboxOptions {
     level: Level,
     /// How many messages the outbox holds. The default is 1,024.
     max_messages: usize,
-    /// How many bytes of bodies and headers it holds. An empty outbox takes one message of any size. The default is
-    /// 8 MiB.
+    /// How many bytes of bodies, headers and job options it holds. An empty outbox takes one message of any size. The
+    /// default is 8 MiB.
     max_bytes: usize,
 });
 
@@ -241,8 +242,9 @@ impl Shared {
     /// Checks an entry as the broker would, whose rejection would end the outbox.
     fn message(&self, entry: QueueEntry) -> Result<Message, Error> {
         self.engine.refused()?;
-        if !entry.expires_after.is_zero() && entry.expires_after <= entry.delay {
-            return Err(invalid("expires_after must be longer than delay"));
+        check_times(&entry, self.engine.clock().wall())?;
+        if entry.replace && entry.unique.is_empty() {
+            return Err(invalid("replace needs a unique key"));
         }
         if entry.headers.contains_key("") {
             return Err(invalid("the name of a header must not be empty"));
@@ -256,7 +258,8 @@ impl Shared {
             alone = traced;
         }
         let headers = alone.entries[0].headers.iter().flatten();
-        let bytes = body + headers.map(|header| header.key.len() + header.value.len()).sum::<usize>();
+        let headers: usize = headers.map(|header| header.key.len() + header.value.len()).sum();
+        let bytes = body + headers + alone.entries[0].later_size();
         let size = alone.encode().map_err(invalid)?.len();
         if let Some(session) = self.engine.latest() {
             session.require(capability::LEVELS | capability::JOBS | alone.needs())?;
@@ -324,6 +327,26 @@ impl Shared {
         }
         self.changed.notify_waiters();
     }
+}
+
+/// Checks that the times of an entry agree with each other, as they will be rounded.
+fn check_times(entry: &QueueEntry, now: SystemTime) -> Result<(), Error> {
+    let expires_by = |time| !entry.expires_after.is_zero() && whole_millis(entry.expires_after) <= whole_millis(time);
+    if expires_by(entry.delay) {
+        return Err(invalid("expires_after must be longer than delay"));
+    }
+    let Some(run_at) = entry.run_at else { return Ok(()) };
+    if !entry.delay.is_zero() {
+        return Err(invalid("run_at cannot be combined with a delay"));
+    }
+    let ahead = run_at.duration_since(now).unwrap_or_default();
+    if ahead > Duration::from_secs(QUEUE_DELAY_SECS_MAX) {
+        return Err(invalid(format!("run_at must be at most {QUEUE_DELAY_SECS_MAX} s ahead (queue_delay_secs_max)")));
+    }
+    if expires_by(ahead) {
+        return Err(invalid("expires_after counts from sending, and must end after run_at"));
+    }
+    Ok(())
 }
 
 fn drained() -> Error {

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use tokio::sync::oneshot;
 
-use super::message::{Reservation, SETTLE_BYTES, SETTLEMENT_BYTES, Verdict, reservation_ended};
+use super::message::{RESULT_BYTES, Reservation, SETTLE_BYTES, SETTLEMENT_BYTES, Verdict, reservation_ended};
 use crate::base::error::{Error, failure};
 use crate::base::logging::{Log, REQUEST_FAILED};
 use crate::base::operation::Request;
@@ -21,6 +21,7 @@ use crate::generated::defaults::RETRY_BACKOFF;
 use crate::generated::errors::{self, Code};
 use crate::generated::names::operation;
 use crate::generated::queue::{QueueSettleReply, QueueSettleRequest, QueueSettlement};
+use crate::generated::session::capability;
 
 /// Tells a handler that has chosen an outcome what became of it.
 pub(super) type Answer = oneshot::Sender<Result<(), Error>>;
@@ -37,7 +38,9 @@ impl Outcome {
     }
 
     fn bytes(&self) -> usize {
-        SETTLEMENT_BYTES + self.settlement.reason.as_ref().map_or(0, String::len)
+        let QueueSettlement { reason, result, .. } = &self.settlement;
+        let result = result.as_ref().map_or(0, |result| RESULT_BYTES + result.len());
+        SETTLEMENT_BYTES + reason.as_ref().map_or(0, String::len) + result
     }
 }
 
@@ -76,6 +79,19 @@ impl Batch {
         self.bytes += outcome.bytes();
         self.answers.extend(outcome.answer.map(|answer| (outcome.settlement.message_id, answer)));
         self.request.settlements.push(outcome.settlement);
+    }
+
+    /// Drops the results, and logs that, if the session's broker is of a release without records. It would reject the
+    /// whole batch, and finished jobs would run again.
+    fn drop_unsupported_results(&mut self, log: &Log, session: &Session) {
+        if session.can(capability::JOB_CONTROL) {
+            return;
+        }
+        let count = self.request.settlements.iter_mut().filter_map(|one| one.result.take()).count();
+        if count > 0 {
+            let error = failure(Code::ConnUnsupported, "results were dropped: the broker lacks job_control");
+            log.limited(REQUEST_FAILED.of(&self.request.route).count(count as u64).error(error));
+        }
     }
 
     /// Writes the request before it returns, so that a later TAKE cannot overtake it.
@@ -129,7 +145,7 @@ impl Outcomes {
     }
 
     /// Groups the new outcomes by queue, and sends every batch that is due.
-    pub fn flush(&mut self, session: Option<&Arc<Session>>, now: Duration) {
+    pub fn flush(&mut self, log: &Log, session: Option<&Arc<Session>>, now: Duration) {
         let ready = std::mem::take(&mut self.ready);
         let mut filling: BTreeMap<String, usize> = BTreeMap::new();
         for outcome in ready {
@@ -145,6 +161,7 @@ impl Outcomes {
         let Some(session) = session else { return };
         for batch in &mut self.batches {
             if matches!(batch.progress, Progress::Due(due) if due <= now) {
+                batch.drop_unsupported_results(log, session);
                 batch.send(session);
             }
         }

@@ -14,7 +14,7 @@ use crate::generated::queue::{QueueEnqueueBatchRequest, QueueEnqueueRequest};
 use crate::transfer::bodies::move_out;
 use crate::transfer::packing::{Packable, Prepared};
 
-/// The request of `send` or `send_many`.
+/// The request of `send`, `submit`, `send_many` or `submit_many`.
 pub(crate) trait Enqueue: Packable + Carrier {
     fn has_key(&self) -> bool;
 }

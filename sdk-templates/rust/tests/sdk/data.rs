@@ -203,7 +203,7 @@ async fn an_invalid_commit_names_its_mistake_and_sends_nothing() {
         (Commit::new().send(JOBS, large.clone()).send(JOBS, large), None, "does not fit one record"),
         (one.clone().put(JOBS, "b", "", options), Some(1), JOBS),
         (one.clone().put(KEYS, "b", "", options.ttl(Duration::MAX)), Some(1), "ttl"),
-        (one.clone().send(JOBS, QueueEntry::new("").delay(Duration::from_millis(1))), Some(1), "delay"),
+        (one.clone().send(JOBS, QueueEntry::new("").delay(Duration::MAX)), Some(1), "delay"),
         (one.clone().fence_token("lease://a/b/c", 1, format!("+{}", "0".repeat(31))), None, "broker_lifetime"),
     ] {
         let error = client.commit(&commit).await.unwrap_err();

@@ -8,6 +8,7 @@ mod data;
 mod durable;
 mod fitzd;
 mod hostile;
+mod job_control;
 mod jobs;
 mod leases;
 mod memory;
