@@ -101,7 +101,7 @@ func neededIf(need descriptor.Need) string {
 		written(need.List), typeName(need.List.Elem.Record), variant(need.Form.Name), pattern)
 }
 
-// wait writes how long the broker may park the request of a generated long poll.
+// wait writes how long the broker may park the request of a generated long poll, and how a resend shortens that.
 func (f *file) wait(op *descriptor.Operation) {
 	if op.API == nil || op.Wait == nil {
 		return
@@ -117,6 +117,21 @@ func (f *file) wait(op *descriptor.Operation) {
 	f.P("")
 	f.P("    fn wait(&self) -> %s {", durationType)
 	f.P("        crate::core::options::time(%s, %d)", units, op.Wait.Milliseconds())
+	f.P("    }")
+
+	least, rest := "0", "rest"
+	if op.Wait.Min != nil {
+		least = f.limit(op.Wait.Min)
+	} else if op.Wait.Nonzero {
+		least = "1"
+	}
+	if op.Wait.Optional() {
+		rest = "Some(rest)"
+	}
+	f.P("")
+	f.P("    fn with_wait(&self, rest: %s) -> Option<Box<Self>> {", durationType)
+	f.P("        let rest = crate::core::method::encode_rest(rest, %d, %s)?;", op.Wait.Milliseconds(), least)
+	f.P("        Some(Box::new(Self { %s: %s, ..self.clone() }))", member(op.Wait.Name), rest)
 	f.P("    }")
 }
 

@@ -464,19 +464,27 @@ impl Engine {
         self.exchange_as(R::NAME, request, Duration::ZERO).await
     }
 
-    /// As exchange, with the operation that errors name. With a wait the request is a long poll.
+    /// As exchange, with the operation that errors name. With a wait the request is a long poll, and a retry asks only
+    /// for the rest of that time.
     pub async fn exchange_as<R: Operation>(
         self: &Arc<Self>,
         name: &'static str,
         request: &R,
         wait: Duration,
     ) -> Result<R::Reply, Error> {
-        let mut attempt = 1;
+        let (mut attempt, mut first_sent) = (1, None);
         loop {
             let bytes = request.encode().map_err(invalid)?.len();
             let result = match self.ready(bytes, Duration::ZERO).await {
                 Ok(session) => {
                     session.require(request.needs())?;
+                    let mut shortened = None;
+                    if !wait.is_zero() {
+                        let now = self.clock().now();
+                        let waited = now.saturating_sub(*first_sent.get_or_insert(now));
+                        shortened = request.with_wait(wait.saturating_sub(waited)).filter(|_| !waited.is_zero());
+                    }
+                    let (request, wait) = shortened.as_deref().map_or((request, wait), |rest| (rest, rest.wait()));
                     let follow = if wait.is_zero() { Follow::Plain } else { Follow::LongPoll };
                     let reply = async { session.submit(request, follow).await?.reply::<R>(wait).await };
                     reply.await.map_err(|error| error.named(name, request.subject()))

@@ -65,6 +65,11 @@ pub(crate) fn encode_fraction<T: From<u16>>(time: Duration) -> Option<T> {
     unless_zero((whole_millis(time) % 1000) as u16).map(T::from)
 }
 
+/// Returns the rest of a wait in the unit of its field, rounded up and at least the field's minimum.
+pub(crate) fn encode_rest<T: TryFrom<u64>>(rest: Duration, unit_ms: u64, min: u64) -> Option<T> {
+    T::try_from(whole_millis(rest).div_ceil(unit_ms).max(min)).ok()
+}
+
 /// Returns a point in time as Unix milliseconds.
 pub(crate) fn encode_instant(name: &str, time: SystemTime) -> Result<u64, Error> {
     let unix_ms = time.duration_since(UNIX_EPOCH).ok().and_then(|since| u64::try_from(since.as_millis()).ok());

@@ -2946,6 +2946,11 @@ impl Request for QueueWaitRequest {
     fn wait(&self) -> std::time::Duration {
         crate::core::options::time(u64::from(self.wait), 1)
     }
+
+    fn with_wait(&self, rest: std::time::Duration) -> Option<Box<Self>> {
+        let rest = crate::core::method::encode_rest(rest, 1, 0)?;
+        Some(Box::new(Self { wait: rest, ..self.clone() }))
+    }
 }
 
 impl Operation for QueueWaitRequest {

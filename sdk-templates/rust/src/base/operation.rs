@@ -37,6 +37,11 @@ pub(crate) trait Request: Record {
     fn wait(&self) -> Duration {
         Duration::ZERO
     }
+
+    /// Returns a copy that waits only for the rest of its time, if it is such a long poll.
+    fn with_wait(&self, _rest: Duration) -> Option<Box<Self>> {
+        None
+    }
 }
 
 /// How a session treats a request.

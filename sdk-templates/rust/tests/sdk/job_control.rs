@@ -10,9 +10,10 @@ use fitzwire::{
     QueueSubmitOptions, QueueWaitOptions, ReceiveOptions, SendManyOptions, SendOptions,
 };
 use futures_util::FutureExt;
-use tokio::sync::{Barrier, mpsc};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::{Barrier, Notify, mpsc};
 
-use crate::support::jobs::{HOUR, JOBS, broker};
+use crate::support::jobs::{HOUR, JOBS, broker, eventually};
 
 async fn record(client: &Client, id: u64) -> QueueJobRecord {
     client.queue().get(JOBS, id, QueueGetOptions::default()).await.unwrap()
@@ -194,4 +195,46 @@ async fn a_wait_outlasts_the_request_timeout_and_delays_no_drain() {
     assert_eq!(finished.await.unwrap().state, QueueJobState::Completed); // without a record, so it was not resent
     tokio::time::timeout(HOUR / 60, client.drain()).await.unwrap();
     assert_eq!(abandoned.await.unwrap_err().code(), Code::ConnClosed);
+}
+
+/// Starts a proxy that forwards one connection at a time, and returns its URL and a way to cut that connection.
+async fn proxy(url: &str) -> (String, Arc<Notify>) {
+    let (listener, cut) = (TcpListener::bind("127.0.0.1:0").await.unwrap(), Arc::new(Notify::new()));
+    let (own, cutting) = (format!("fitz://{}", listener.local_addr().unwrap()), Arc::clone(&cut));
+    let target = url.strip_prefix("fitz://").unwrap().to_owned();
+    tokio::spawn(async move {
+        loop {
+            let (mut client, _) = listener.accept().await.unwrap();
+            let mut broker = TcpStream::connect(&target).await.unwrap();
+            tokio::select! {
+                _ = tokio::io::copy_bidirectional(&mut client, &mut broker) => {}
+                () = cutting.notified() => {}
+            }
+        }
+    });
+    (own, cut)
+}
+
+/// The broker runs on real time, so it answers only because the resent request has no time left.
+#[tokio::test]
+async fn a_wait_is_resent_for_the_rest_of_its_time_after_a_lost_session() {
+    let (broker, clock) = (broker(&["--limit=heartbeat_ms=0"]), ManualClock::default());
+    let (url, cut) = proxy(broker.url()).await;
+    let patient = ConnectOptions::new().clock(&clock).request_timeout(2 * HOUR).connect_timeout(HOUR);
+    let client = patient.connect(url).await.unwrap();
+    let id = client.queue().send(JOBS, "", SendOptions::default()).await.unwrap();
+    let mut wait = Box::pin(client.queue().wait(JOBS, id, HOUR, QueueWaitOptions::default()));
+    assert!(wait.as_mut().now_or_never().is_none());
+    record(&client, id).await; // the broker has the earlier WAIT too
+    clock.advance(HOUR);
+    cut.notify_one();
+    let skip_backoffs = eventually(async || {
+        clock.advance(clock.next().filter(|&next| next < Duration::from_secs(5))?);
+        None::<()>
+    });
+    tokio::select! {
+        job = wait => assert_eq!(job.unwrap().state, QueueJobState::Ready),
+        () = skip_backoffs => unreachable!(),
+    }
+    assert_eq!(client.status().sessions, 2);
 }
