@@ -107,9 +107,9 @@ func (f *file) method(m *descriptor.Method) {
 	}
 	f.P("    pub async fn %s(%s) -> Result<%s, Error> {", function(m.SDKName), parameters, resultType(m))
 	f.request(m)
-	ask := "crate::core::method::ask(&self.0, " + f.operationName(m) + ", &request?).await"
+	ask := "crate::core::method::ask(&self.0, " + f.operationName(m) + ", &request?, " + ownNeeds(m) + ").await"
 	if sendsMessages(m) {
-		ask = "crate::queue::send::ask_traced(self.0.engine(), " + f.operationName(m) + ", request?).await"
+		ask = "crate::queue::send::ask_traced(self.0.engine(), " + f.operationName(m) + ", request?, " + ownNeeds(m) + ").await"
 	}
 	switch {
 	case m.Result != nil:
@@ -125,6 +125,14 @@ func (f *file) method(m *descriptor.Method) {
 		f.P("        %s.map(|_| ())", ask)
 	}
 	f.P("    }")
+}
+
+// ownNeeds returns the capabilities that a method needs for its result, besides those of its request.
+func ownNeeds(m *descriptor.Method) string {
+	if m.Method.Needs == "" {
+		return "0"
+	}
+	return "super::session::capability::" + constant(m.Method.Needs)
 }
 
 // sendsMessages reports whether a method sends queue messages, whose headers carry the trace context. Its request must
@@ -194,8 +202,8 @@ func (f *file) pages(m *descriptor.Method) {
 	if pager.More != nil {
 		more = "r." + member(pager.More.Name)
 	}
-	f.P("        crate::core::method::paged(&self.0, %s, request, |request| &mut request.%s, |r| crate::core::method::Page {",
-		f.operationName(m), member(pager.Cursor.Name))
+	f.P("        crate::core::method::paged(&self.0, %s, request, %s, |request| &mut request.%s, |r| crate::core::method::Page {",
+		f.operationName(m), ownNeeds(m), member(pager.Cursor.Name))
 	f.P("            more: %s,", more)
 	f.P("            next: %s,", next)
 	f.P("            items: %s,", f.decodeField(pager.Items))

@@ -97,7 +97,7 @@ pub(crate) async fn sync(engine: &Arc<Engine>, level: Level) -> Result<(), Error
         let written = coverage.written.load(Ordering::Relaxed);
         let mut attempt = 1;
         // SYNC changes nothing, so it is retried like a read.
-        while let Err(error) = engine.exchange_as(operation::SYNC, &level.request(), Duration::ZERO).await {
+        while let Err(error) = engine.exchange_as(operation::SYNC, &level.request(), Duration::ZERO, 0).await {
             if attempt == RETRY_ATTEMPTS || !matches!(error.retry(), Retry::Backoff | Retry::Reconnect) {
                 return Err(error);
             }

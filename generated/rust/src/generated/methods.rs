@@ -902,7 +902,7 @@ impl crate::LeaseClient {
                 ..Default::default()
             })
         });
-        crate::core::method::ask(&self.0, names::operation::LEASE_QUERY, &request?).await.map(self::decode_lease_info)
+        crate::core::method::ask(&self.0, names::operation::LEASE_QUERY, &request?, 0).await.map(self::decode_lease_info)
     }
 }
 
@@ -1099,7 +1099,7 @@ impl crate::QueueClient {
                 ..Default::default()
             })
         });
-        let r = crate::queue::send::ask_traced(self.0.engine(), names::operation::QUEUE_SEND, request?).await?;
+        let r = crate::queue::send::ask_traced(self.0.engine(), names::operation::QUEUE_SEND, request?, 0).await?;
         Ok(r.message_id)
     }
 }
@@ -1297,7 +1297,7 @@ impl crate::QueueClient {
                 ..Default::default()
             })
         });
-        crate::queue::send::ask_traced(self.0.engine(), names::operation::QUEUE_SUBMIT, request?).await.map(self::decode_queue_submission)
+        crate::queue::send::ask_traced(self.0.engine(), names::operation::QUEUE_SUBMIT, request?, super::session::capability::JOB_CONTROL).await.map(self::decode_queue_submission)
     }
 }
 
@@ -1372,7 +1372,7 @@ impl crate::QueueClient {
                 ..Default::default()
             })
         });
-        crate::queue::send::ask_traced(self.0.engine(), names::operation::QUEUE_SEND_MANY, request?).await.map(self::decode_queue_receipt)
+        crate::queue::send::ask_traced(self.0.engine(), names::operation::QUEUE_SEND_MANY, request?, 0).await.map(self::decode_queue_receipt)
     }
 }
 
@@ -1446,7 +1446,7 @@ impl crate::QueueClient {
                 ..Default::default()
             })
         });
-        crate::queue::send::ask_traced(self.0.engine(), names::operation::QUEUE_SUBMIT_MANY, request?).await.map(self::decode_queue_batch_submission)
+        crate::queue::send::ask_traced(self.0.engine(), names::operation::QUEUE_SUBMIT_MANY, request?, super::session::capability::JOB_CONTROL).await.map(self::decode_queue_batch_submission)
     }
 }
 
@@ -1495,7 +1495,7 @@ impl crate::QueueClient {
                 ..Default::default()
             })
         });
-        crate::core::method::paged(&self.0, names::operation::QUEUE_PEEK, request, |request| &mut request.after, |r| crate::core::method::Page {
+        crate::core::method::paged(&self.0, names::operation::QUEUE_PEEK, request, 0, |request| &mut request.after, |r| crate::core::method::Page {
             more: r.next.is_some(),
             next: r.next,
             items: r.messages.into_iter().map(|one| self::decode_queue_message_info(one)).collect::<Vec<_>>(),
@@ -1542,7 +1542,7 @@ impl crate::QueueClient {
                 ..Default::default()
             })
         });
-        crate::core::method::ask(&self.0, names::operation::QUEUE_CANCEL, &request?).await.map(|_| ())
+        crate::core::method::ask(&self.0, names::operation::QUEUE_CANCEL, &request?, 0).await.map(|_| ())
     }
 }
 
@@ -1573,7 +1573,7 @@ impl crate::QueueClient {
                 ..Default::default()
             })
         });
-        let r = crate::core::method::ask(&self.0, names::operation::QUEUE_READ_BODY, &request?).await?;
+        let r = crate::core::method::ask(&self.0, names::operation::QUEUE_READ_BODY, &request?, 0).await?;
         let files = crate::transfer::bodies::Files::of(r.files.as_ref(), 0);
         crate::transfer::bodies::whole_body(self.0.engine(), route.as_ref(), r.body, files).await
     }
@@ -1602,7 +1602,7 @@ impl crate::QueueClient {
                 ..Default::default()
             })
         });
-        crate::core::method::ask(&self.0, names::operation::QUEUE_KEY_LIMITS, &request?).await.map(self::decode_queue_key_limits)
+        crate::core::method::ask(&self.0, names::operation::QUEUE_KEY_LIMITS, &request?, 0).await.map(self::decode_queue_key_limits)
     }
 }
 
@@ -1740,7 +1740,7 @@ impl crate::QueueClient {
                 ..Default::default()
             })
         });
-        crate::core::method::ask(&self.0, names::operation::QUEUE_CONFIGURE, &request?).await.map(|_| ())
+        crate::core::method::ask(&self.0, names::operation::QUEUE_CONFIGURE, &request?, 0).await.map(|_| ())
     }
 }
 
@@ -1767,7 +1767,7 @@ impl crate::QueueClient {
                 ..Default::default()
             })
         });
-        crate::core::method::ask(&self.0, names::operation::QUEUE_INFO, &request?).await.map(self::decode_queue_info)
+        crate::core::method::ask(&self.0, names::operation::QUEUE_INFO, &request?, 0).await.map(self::decode_queue_info)
     }
 }
 
@@ -1795,7 +1795,7 @@ impl crate::QueueClient {
                 ..Default::default()
             })
         });
-        let r = crate::core::method::ask(&self.0, names::operation::QUEUE_PURGE, &request?).await?;
+        let r = crate::core::method::ask(&self.0, names::operation::QUEUE_PURGE, &request?, 0).await?;
         Ok(r.count)
     }
 }
@@ -1827,7 +1827,7 @@ impl crate::QueueClient {
                 ..Default::default()
             })
         });
-        let r = crate::core::method::ask(&self.0, names::operation::QUEUE_GET, &request?).await?;
+        let r = crate::core::method::ask(&self.0, names::operation::QUEUE_GET, &request?, 0).await?;
         Ok(self::decode_queue_job_record(r.record))
     }
 }
@@ -1864,7 +1864,7 @@ impl crate::QueueClient {
                 ..Default::default()
             })
         });
-        let r = crate::core::method::ask(&self.0, names::operation::QUEUE_WAIT, &request?).await?;
+        let r = crate::core::method::ask(&self.0, names::operation::QUEUE_WAIT, &request?, 0).await?;
         Ok(self::decode_queue_job_record(r.record))
     }
 }
@@ -1894,7 +1894,7 @@ impl crate::StreamClient {
                 ..Default::default()
             })
         });
-        crate::core::method::ask(&self.0, names::operation::STREAM_DELETE, &request?).await.map(|_| ())
+        crate::core::method::ask(&self.0, names::operation::STREAM_DELETE, &request?, 0).await.map(|_| ())
     }
 }
 
@@ -1933,7 +1933,7 @@ impl crate::StreamClient {
                 ..Default::default()
             })
         });
-        crate::core::method::ask(&self.0, names::operation::STREAM_LOCATE, &request?).await.map(self::decode_stream_location)
+        crate::core::method::ask(&self.0, names::operation::STREAM_LOCATE, &request?, 0).await.map(self::decode_stream_location)
     }
 }
 
@@ -1959,7 +1959,7 @@ impl crate::ScheduleClient {
                 ..Default::default()
             })
         });
-        crate::core::method::ask(&self.0, names::operation::SCHEDULE_CREATE, &request?).await.map(|_| ())
+        crate::core::method::ask(&self.0, names::operation::SCHEDULE_CREATE, &request?, 0).await.map(|_| ())
     }
 }
 
@@ -1979,7 +1979,7 @@ impl crate::ScheduleClient {
                 ..Default::default()
             })
         });
-        crate::core::method::ask(&self.0, names::operation::SCHEDULE_CANCEL, &request?).await.map(|_| ())
+        crate::core::method::ask(&self.0, names::operation::SCHEDULE_CANCEL, &request?, 0).await.map(|_| ())
     }
 }
 
@@ -2000,7 +2000,7 @@ impl crate::ScheduleClient {
                 ..Default::default()
             })
         });
-        crate::core::method::ask(&self.0, names::operation::SCHEDULE_CREATE_MANY, &request?).await.map(|_| ())
+        crate::core::method::ask(&self.0, names::operation::SCHEDULE_CREATE_MANY, &request?, 0).await.map(|_| ())
     }
 }
 
@@ -2020,7 +2020,7 @@ impl crate::ScheduleClient {
                 ..Default::default()
             })
         });
-        crate::core::method::paged(&self.0, names::operation::SCHEDULE_LIST, request, |request| &mut request.continuation, |r| crate::core::method::Page {
+        crate::core::method::paged(&self.0, names::operation::SCHEDULE_LIST, request, 0, |request| &mut request.continuation, |r| crate::core::method::Page {
             more: r.has_more,
             next: r.continuation,
             items: r.entries.into_iter().map(|one| self::decode_schedule_entry(one)).collect::<Vec<_>>(),
@@ -2182,7 +2182,7 @@ impl crate::ScheduleClient {
                 ..Default::default()
             })
         });
-        crate::core::method::ask(&self.0, names::operation::SCHEDULE_DEFINE, &request?).await.map(self::decode_schedule_receipt)
+        crate::core::method::ask(&self.0, names::operation::SCHEDULE_DEFINE, &request?, 0).await.map(self::decode_schedule_receipt)
     }
 }
 
@@ -2208,7 +2208,7 @@ impl crate::ScheduleClient {
                 ..Default::default()
             })
         });
-        crate::core::method::paged(&self.0, names::operation::SCHEDULE_DESCRIBE, request, |request| &mut request.after, |r| crate::core::method::Page {
+        crate::core::method::paged(&self.0, names::operation::SCHEDULE_DESCRIBE, request, 0, |request| &mut request.after, |r| crate::core::method::Page {
             more: r.next.is_some(),
             next: r.next,
             items: r.schedules.into_iter().map(|one| self::decode_schedule_info(one)).collect::<Vec<_>>(),

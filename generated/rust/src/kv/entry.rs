@@ -91,7 +91,7 @@ impl KvClient {
     pub async fn get_entry(&self, route: impl AsRef<str>, key: impl AsRef<[u8]>) -> Result<Option<KvEntry>, Error> {
         let request =
             KvReadRequest { route: route.as_ref().to_owned(), key: key.as_ref().to_vec(), ..Default::default() };
-        let reply = Box::pin(self.0.engine().ask_as(operation::KV_GET, &request, Duration::ZERO)).await?;
+        let reply = Box::pin(self.0.engine().ask_as(operation::KV_GET, &request, Duration::ZERO, 0)).await?;
         let expires_at = reply.expires_at.and_then(unless_zero).map(decode_instant);
         let Some(row) = reply.row else { return Ok(None) };
         let files = Files::of(reply.files.as_ref(), 0);

@@ -241,7 +241,7 @@ impl Job {
         let settled = AtomicBool::new(false);
         let _end = Finally(|| self.end_commit(settled.load(Ordering::Relaxed)));
         let request = self.reservation.request(Verdict::COMPLETE);
-        let reply = Box::pin(self.engine().ask_as(operation::QUEUE_SETTLE, &request, Duration::ZERO)).await?;
+        let reply = Box::pin(self.engine().ask_as(operation::QUEUE_SETTLE, &request, Duration::ZERO, 0)).await?;
         settled.store(true, Ordering::Relaxed);
         if reply.stale.is_empty() { Ok(()) } else { Err(reservation_ended()) }
     }

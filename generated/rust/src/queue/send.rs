@@ -42,13 +42,15 @@ pub(crate) async fn ask_traced<R: Enqueue>(
     engine: &Arc<Engine>,
     name: &'static str,
     mut request: R,
+    needs: u64,
 ) -> Result<R::Reply, Error> {
     let route = request.subject().to_owned();
     engine
         .operation(name, &route, async {
             R::check(&route).map_err(invalid)?;
             let large = move_out(engine, &mut request)?;
-            let prepared = prepare(engine, request, large).await?;
+            let mut prepared = prepare(engine, request, large).await?;
+            prepared.needs |= needs;
             let began = prepared.request.has_key().then(|| engine.clock().now());
             loop {
                 let pending = submit(engine, &prepared).await?;

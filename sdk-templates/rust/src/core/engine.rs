@@ -459,23 +459,24 @@ impl Engine {
     /// Carries out an operation in whatever session there is. One that changes nothing is tried again when it fails for
     /// a reason that passes (errors.md section 2).
     pub async fn exchange<R: Operation>(self: &Arc<Self>, request: &R) -> Result<R::Reply, Error> {
-        self.exchange_as(R::NAME, request, Duration::ZERO).await
+        self.exchange_as(R::NAME, request, Duration::ZERO, 0).await
     }
 
     /// As exchange, with the operation that errors name. With a wait the request is a long poll, and a retry asks only
-    /// for the rest of that time.
+    /// for the rest of that time. The broker must have the capabilities `needs` besides those of the request.
     pub async fn exchange_as<R: Operation>(
         self: &Arc<Self>,
         name: &'static str,
         request: &R,
         wait: Duration,
+        needs: u64,
     ) -> Result<R::Reply, Error> {
         let (mut attempt, mut first_sent) = (1, None);
         loop {
             let bytes = request.encode().map_err(invalid)?.len();
             let result = match self.ready(bytes, Duration::ZERO).await {
                 Ok(session) => {
-                    session.require(request.needs())?;
+                    session.require(request.needs() | needs)?;
                     let mut shortened = None;
                     if !wait.is_zero() {
                         let now = self.clock().now();
@@ -502,19 +503,20 @@ impl Engine {
 
     /// Carries out an operation of one request, whose route is checked before there is a session.
     pub async fn ask<R: Operation>(self: &Arc<Self>, request: &R) -> Result<R::Reply, Error> {
-        self.ask_as(R::NAME, request, Duration::ZERO).await
+        self.ask_as(R::NAME, request, Duration::ZERO, 0).await
     }
 
-    /// As ask, with the name of the span. With a wait the request is a long poll.
+    /// As ask, with the name of the span, and with the wait and needs of [`exchange_as`](Self::exchange_as).
     pub async fn ask_as<R: Operation>(
         self: &Arc<Self>,
         name: &'static str,
         request: &R,
         wait: Duration,
+        needs: u64,
     ) -> Result<R::Reply, Error> {
         self.operation(name, request.subject(), async {
             R::check(request.subject()).map_err(invalid)?;
-            self.exchange_as(name, request, wait).await
+            self.exchange_as(name, request, wait, needs).await
         })
         .await
     }

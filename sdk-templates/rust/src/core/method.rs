@@ -94,9 +94,15 @@ pub(crate) fn map_of(
     pairs.into_iter().map(|(key, value)| (key.into(), value.into())).collect()
 }
 
-/// Sends the request of a method, whose name its span and errors get.
-pub(crate) async fn ask<R: Operation>(client: &Open, name: &'static str, request: &R) -> Result<R::Reply, Error> {
-    client.engine().ask_as(name, request, request.wait()).await
+/// Sends the request of a method, whose name its span and errors get. It `needs` some capabilities besides those
+/// of the request.
+pub(crate) async fn ask<R: Operation>(
+    client: &Open,
+    name: &'static str,
+    request: &R,
+    needs: u64,
+) -> Result<R::Reply, Error> {
+    client.engine().ask_as(name, request, request.wait(), needs).await
 }
 
 /// One reply of a paged method.
@@ -111,6 +117,7 @@ pub(crate) fn paged<R, Item, Cursor>(
     client: &Arc<Open>,
     name: &'static str,
     first: Result<R, Error>,
+    needs: u64,
     cursor: fn(&mut R) -> &mut Option<Cursor>,
     read: fn(R::Reply) -> Page<Item, Cursor>,
 ) -> Updates<Result<Item, Error>>
@@ -123,7 +130,7 @@ where
     Updates::lazy(|out| async move {
         let mut request = first?;
         loop {
-            let Page { more, next, items } = read(ask(&client, name, &request).await?);
+            let Page { more, next, items } = read(ask(&client, name, &request, needs).await?);
             for item in items {
                 out.give(item).await;
             }

@@ -151,7 +151,7 @@ impl<'a> Reading<'a> {
 
     /// Sends a request. A follower retries it for as long as the error is transient.
     async fn ask<R: Operation>(&self, request: &R, wait: Duration) -> Result<R::Reply, Error> {
-        let ask = || self.engine.ask_as(operation::STREAM_READ, request, wait);
+        let ask = || self.engine.ask_as(operation::STREAM_READ, request, wait, 0);
         if self.follow { self.engine.persist(ask).await } else { ask().await }
     }
 
