@@ -280,6 +280,76 @@ paths:
         example: {messages: [{id: "7", state: dead, attempts: 5, sent_at: "2026-01-02T03:04:00.000Z", size: 2, body: aGk=, headers: [{name: tenant, value: acme}], last_error: "mailbox is full"}], truncated: false}
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
       - {status: 503, type: failure, doc: "The store is not open, or the data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  queue_groups:
+    path: /v1/queues/groups
+    guarded: true
+    doc: "The groups of a queue that have a blocked message, each with its first message."
+    parameters:
+      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: route, type: string, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
+      - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. A page never has more than admin_page_items_max, which is the default."}
+    answers:
+      - status: 200
+        type: held_groups
+        doc: "The groups, first the one that has gone longest without finishing a message."
+        example: {groups: [{group: customer-7, head: "41", attempts: 3, messages: 12, seconds: 95.5}], truncated: false}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
+      - {status: 503, type: failure, doc: "The store is not open.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  queue_job:
+    path: /v1/queues/job
+    guarded: true
+    doc: "The state, progress and result of one job."
+    parameters:
+      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: route, type: string, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
+      - {name: id, type: string, required: true, example: "2", doc: "The job's ID."}
+    answers:
+      - status: 200
+        type: queue_job
+        doc: "The job. Its state is unknown if it never existed, or has finished without a record."
+        example: {id: "2", state: completed, attempts: 1, sent_at: "2026-01-02T03:04:00.000Z", finished_at: "2026-01-02T03:04:05.000Z", last_error: "mailbox is full", result: aGk=, result_size: 2}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
+      - {status: 503, type: failure, doc: "The store is not open, or the data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  queue_finished:
+    path: /v1/queues/finished
+    guarded: true
+    doc: "The records of a queue's completed and cancelled jobs. A job leaves one only if it or its queue has keep_finished."
+    parameters:
+      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: route, type: string, required: true, example: "queue://shop/jobs/mail", doc: "The queue."}
+      - {name: before, type: string, example: "900", doc: "Lists the jobs with a lower ID: the member next of the previous page."}
+      - {name: limit, type: u32, example: "100", doc: "The maximum number of items, at least 1. A page never has more than admin_page_items_max, which is the default."}
+      - {name: max_bytes, type: u32, example: "200", doc: "Cuts each result to this many bytes, at least 1. By default it is complete."}
+    answers:
+      - status: 200
+        type: queue_jobs
+        doc: "One page, highest ID first. Truncated JSON means that the page is incomplete."
+        example: {jobs: [{id: "2", state: completed, attempts: 1, sent_at: "2026-01-02T03:04:00.000Z", finished_at: "2026-01-02T03:04:05.000Z", last_error: "mailbox is full", result: aGk=, result_size: 2}], truncated: false}
+      - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
+      - {status: 503, type: failure, doc: "The store is not open, or the data is corrupt (storage.corrupt).", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
+  queue_configure:
+    path: /v1/queues/configure
+    guarded: true
+    changes: true
+    doc: "Changes the given settings of a queue's policy, and keeps the others. It needs at least one, and 0 resets it. The queue need not exist."
+    parameters:
+      - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
+      - {name: route, type: string, required: true, example: "queue://acme/a/b", doc: "The queue."}
+      - {name: paused, type: string, example: "false", doc: "true stops deliveries, and false resumes them."}
+      - {name: concurrency, type: u32, example: "10", doc: "The most reservations at once."}
+      - {name: rate, type: u32, example: "50", doc: "The most deliveries in each period. Resetting it also resets the period and the burst."}
+      - {name: rate_period_ms, type: string, example: "1000", doc: "The period of the rate. The default is one second."}
+      - {name: burst, type: u32, example: "5", doc: "The most deliveries at once after an idle time."}
+      - {name: group_concurrency, type: u32, example: "1", doc: "The most reservations of one group at once."}
+      - {name: max_attempts, type: u32, example: "5", doc: "The attempts of a message without a limit of its own."}
+      - {name: first_backoff_ms, type: string, example: "1000", doc: "The backoff after the first failed attempt."}
+      - {name: longest_backoff_ms, type: string, example: "60000", doc: "The backoff at which the doubling ends."}
+      - {name: keep_finished_ms, type: string, example: "3600000", doc: "How long the record of a finished job stays."}
+      - {name: keep_dead_ms, type: string, example: "604800000", doc: "How long a dead letter stays. Older ones are deleted."}
+    answers:
+      - {status: 200, type: changed, doc: "The policy is synced to disk. The count is 1.", example: {count: 1, bytes: 0}}
+      - {status: 400, type: failure, doc: "A parameter is missing or invalid, or the settings contradict each other (policy.invalid).", example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
+      - {status: 503, type: failure, doc: "The store is not open, the family has no room for another queue, or a node of the cluster is not yet upgraded.", example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   queue_cancel:
     path: /v1/queues/cancel
     guarded: true
@@ -367,7 +437,7 @@ paths:
     path: /v1/queues/dead/retry
     guarded: true
     changes: true
-    doc: "Requeues dead letters, resets their attempt counts and removes their expiry."
+    doc: "Requeues dead letters, resets their attempt counts and removes their expiry. It skips one whose unique key is taken."
     parameters:
       - {name: family, type: u32, required: true, example: "1", doc: "The family (tenant) number, starting at 1."}
       - {name: route, type: string, required: true, example: "queue://acme/jobs/mail", doc: "The queue."}
@@ -774,6 +844,11 @@ types:
       - {name: longest_backoff_ms, type: u64, optional: true, doc: "The backoff at which the doubling ends."}
       - {name: keep_finished_ms, type: u64, optional: true, doc: "How long the record of a finished job stays."}
       - {name: keep_dead_ms, type: u64, optional: true, doc: "How long a dead letter stays."}
+  held_groups:
+    doc: A listing.
+    fields:
+      - {name: groups, type: list<held_group>, doc: "The items."}
+      - {name: truncated, type: bool, doc: "Whether there are more than the limit."}
   held_group:
     doc: A group whose messages wait for its first.
     fields:
@@ -782,6 +857,12 @@ types:
       - {name: attempts, type: u32, doc: "The failed attempts of that message."}
       - {name: messages, type: u64, doc: "Its messages that are due, including the first."}
       - {name: seconds, type: seconds, doc: "How long it has finished no message, at most since the broker's start."}
+  queue_jobs:
+    doc: One page of a listing.
+    fields:
+      - {name: jobs, type: list<queue_job>, doc: "The items."}
+      - {name: truncated, type: bool, doc: "Whether there are more than the limit."}
+      - {name: next, type: string, optional: true, doc: "If truncated, the parameter before of the next page."}
   queue_job:
     doc: The record of a job.
     fields:
@@ -794,7 +875,8 @@ types:
       - {name: unique, type: string, optional: true, doc: "Its unique key."}
       - {name: last_error, type: string, doc: "Why its last failed attempt failed. It is a worker's text, and may be empty."}
       - {name: progress, type: string, optional: true, doc: "What its handler has last reported."}
-      - {name: result, type: string, optional: true, doc: "Its result in base64."}
+      - {name: result, type: string, optional: true, doc: "Its result in base64, cut to max_bytes."}
+      - {name: result_size, type: u64, optional: true, doc: "Bytes of the complete result."}
       - {name: result_dropped, type: bool, optional: true, doc: "True if its result was not stored because storage was full."}
   dead_letter:
     doc: One dead-lettered message.
@@ -878,6 +960,7 @@ types:
       - {name: reserved, type: u64, doc: "Messages that are reserved."}
       - {name: dead, type: u64, doc: "Dead letters."}
       - {name: blocked, type: u64, optional: true, doc: "Messages that wait for another with their group or unique key."}
+      - {name: paused, type: u64, optional: true, doc: "Queues that are paused."}
       - {name: parked, type: u64, doc: "RESERVE requests that wait."}
       - {name: subscriptions, type: u64, doc: "Registrations."}
   stream_status:

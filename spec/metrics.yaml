@@ -114,7 +114,7 @@ metrics:
     - {name: fitz_queue_messages, type: gauge, labels: [state], doc: "Messages by state ready, delayed, blocked, reserved or dead."}
     - {name: fitz_queue_ready_with_files, type: gauge, labels: [kind], doc: "Ready messages that only some consumers get, by kind attachment (those that ask for attachments) or large_body (those whose SDK can fetch it)."}
     - {name: fitz_queue_parked, type: gauge, doc: "RESERVE and TAKE requests that wait for a message."}
-    - {name: fitz_queue_oldest_seconds, type: gauge, doc: "How long the oldest ready message of any queue has been ready."}
+    - {name: fitz_queue_oldest_seconds, type: gauge, doc: "How long the oldest ready message of any queue that is not paused has been ready."}
     - {name: fitz_queue_returned_total, type: counter, doc: "Reservations that ended without COMPLETE."}
     - {name: fitz_queue_examined_total, type: counter, doc: "Messages examined for RESERVE and TAKE."}
     - {name: fitz_queue_settled_total, type: counter, labels: [outcome], doc: "Settlements by outcome complete, retry, reject, snooze or release, or stale if nothing changed."}

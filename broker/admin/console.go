@@ -113,12 +113,13 @@ func (c Console) keys(ctx context.Context, q *parameters, yield func(adminapi.KV
 }
 
 var messageStates = []string{
-	"", adminapi.QueueMessageStateReady, adminapi.QueueMessageStateDelayed, adminapi.QueueMessageStateReserved, adminapi.QueueMessageStateDead,
+	"", adminapi.QueueMessageStateReady, adminapi.QueueMessageStateDelayed, adminapi.QueueMessageStateBlocked,
+	adminapi.QueueMessageStateReserved, adminapi.QueueMessageStateDead,
 }
 
 func (c Console) messages(ctx context.Context, q *parameters, yield func(adminapi.QueueMessage) bool) error {
 	family, r, state, after, maxBytes := q.positive("family"), q.route("route", &route.Queue), q.Get("state"), q.number("after", 0), q.maxBytes()
-	q.require(slices.Contains(messageStates, state), "state", "ready, delayed, reserved or dead")
+	q.require(slices.Contains(messageStates, state), "state", "ready, delayed, blocked, reserved or dead")
 	if q.wrong != nil {
 		return q.wrong
 	}

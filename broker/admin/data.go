@@ -30,6 +30,7 @@ type Data struct {
 	DeadLetters DeadLetterLister
 	Streams     Lister[adminapi.Stream]
 	Schedules   Lister[adminapi.Schedule]
+	Jobs        JobControl
 
 	RetryDead, DropDead, Cancel DeadChange
 	Purge                       func(ctx context.Context, family uint32, queue pattern.Route) (adminapi.Changed, error)
@@ -63,6 +64,11 @@ func (o Options) dataPages() map[string]http.Handler {
 		settings.AdminPathQueueCancel: changePage{o.Log, o.Cancel.run},
 		settings.AdminPathQueuePurge:  changePage{o.Log, o.purge},
 		settings.AdminPathStreamDrop:  changePage{o.Log, o.dropRecords},
+
+		settings.AdminPathQueueConfigure: changePage{o.Log, o.Jobs.configure},
+		settings.AdminPathQueueGroups:    paged("groups", o.Jobs.groups, nil),
+		settings.AdminPathQueueJob:       http.HandlerFunc(o.Jobs.job),
+		settings.AdminPathQueueFinished:  paged("jobs", o.Jobs.finished, func(x adminapi.QueueJob) string { return x.ID }),
 	}
 }
 

@@ -32,6 +32,7 @@ func (d *Domain) Status(status *adminapi.Status) {
 		s.Queues, s.Parked, s.Subscriptions = s.Queues+uint64(f.queues.Len()), s.Parked+f.parked, s.Subscriptions+uint64(f.Len())
 		s.Ready, s.Delayed = s.Ready+f.counts[ready], s.Delayed+f.counts[delayed]
 		s.Reserved, s.Dead, s.Blocked = s.Reserved+f.counts.inflight(), s.Dead+f.counts[dead], s.Blocked+f.counts[blocked]
+		s.Paused += uint64(f.paused)
 	}
 }
 

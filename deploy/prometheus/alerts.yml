@@ -303,7 +303,24 @@ groups:
           summary: "A message at {{ $labels.instance }} has waited for a quarter of an hour"
           description: >-
             Its consumers are gone or too few, or it fails again and again. /v1/queues?family=N&selector=queue://** has the age for each queue; queue_attempts_max sets
-            failing messages aside.
+            failing messages aside. fitz queue info shows whether a limit holds it back. Paused queues are left out.
+
+      - alert: FitzQueuePaused
+        expr: fitz_queue_paused > 0
+        for: 6h
+        labels: {severity: ticket}
+        annotations:
+          summary: "A queue at {{ $labels.instance }} has been paused for six hours"
+          description: >-
+            It delivers nothing, while its jobs pile up and expire. fitz queue ls names it, and fitz queue resume ends the pause.
+
+      - alert: FitzJobRecordsEvicted
+        expr: increase(fitz_queue_records_evicted_total[15m]) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} deletes the records of finished jobs early"
+          description: >-
+            A family has reached queue_records_max, so clients find jobs unknown and lose their results. Shorten keep_finished, or raise the limit.
 
       - alert: FitzQueueFailing
         expr: fitz_queue_failing > 0

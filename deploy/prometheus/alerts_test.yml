@@ -236,6 +236,21 @@ tests:
         eval_time: 22m
         exp_samples: []
 
+  - name: a pause is reported only when it lasts, and evicted records at once
+    interval: 1m
+    input_series:
+      - {series: 'fitz_queue_paused{job="brokers", instance="a"}', values: 1x400}
+      - {series: 'fitz_queue_records_evicted_total{job="brokers", instance="a"}', values: 0x55 9x345}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 1h
+        exp_samples:
+          - {labels: '{alertname="FitzJobRecordsEvicted"}', value: 1}
+      - expr: *firing
+        eval_time: 6h10m
+        exp_samples:
+          - {labels: '{alertname="FitzQueuePaused"}', value: 1}
+
   - name: a connector that moves to another runner, with its counts and a shrinking lag, is silent
     interval: 1m
     input_series:

@@ -397,6 +397,7 @@ var dataPaths = []string{
 	settings.AdminPathKVKeys, settings.AdminPathQueueMessages, settings.AdminPathStreamRecords,
 	settings.AdminPathSchedules, settings.AdminPathDeadRetry, settings.AdminPathDeadDrop, settings.AdminPathQueuePurge, settings.AdminPathStreamDrop,
 	settings.AdminPathQueueCancel, settings.AdminPathConnectors,
+	settings.AdminPathQueueConfigure, settings.AdminPathQueueGroups, settings.AdminPathQueueJob, settings.AdminPathQueueFinished,
 }
 
 // checkData asks each of them with the examples of its parameters: a broker with one of everything, and one without a store.
@@ -427,6 +428,7 @@ func (d *described) checkData() {
 	}
 	filled, without := run(), run(broker.WithDisk(func() (store.Engine, error) { return nil, store.ErrUnwritable }))
 	storeOneOfEach(t, filled)
+	storeRecordAndGroup(t, filled)
 	for _, path := range dataPaths {
 		method, query := methodOf(path), url.Values{}
 		for _, p := range d.document.Paths[path][method].Parameters {

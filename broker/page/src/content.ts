@@ -45,6 +45,7 @@ export abstract class ContentView<T> extends View {
   readonly #filter: HTMLInputElement;
   #wanted = firstRows;
   #chosen: string | undefined;
+  #last: T | undefined; // the chosen item as it was last listed
   #drawn = ''; // the item in the inspector, as JSON
   #signal = AbortSignal.abort();
 
@@ -83,6 +84,11 @@ export abstract class ContentView<T> extends View {
     return {};
   }
 
+  /** Returns a sentence on what has become of an item that has left the list, or the empty string. */
+  protected async fate(_item: T, _signal: AbortSignal): Promise<string> {
+    return '';
+  }
+
   protected run(signal: AbortSignal): Promise<void> {
     const { path, items, noun, filter, cursor, key } = this.#content;
     this.#signal = signal;
@@ -117,7 +123,7 @@ export abstract class ContentView<T> extends View {
   #clear(): void {
     this.#table.reset([]);
     this.#table.empty = '';
-    this.#table.selected = this.#chosen = undefined;
+    this.#table.selected = this.#chosen = this.#last = undefined;
     this.#drawn = '';
     this.#more.hidden = true;
     setText(find('.foot span', this.panel), '');
@@ -128,17 +134,23 @@ export abstract class ContentView<T> extends View {
   async #follow(): Promise<void> {
     const entry = this.#chosen === undefined ? this.#table.items[0] : this.#table.get(this.#chosen);
     if (entry) return this.#choose(entry);
-    if (this.#drawn === '') return;
+    const [last, signal] = [this.#last, this.#signal];
+    if (last === undefined) return;
+    const fate = await this.fate(last, signal);
+    const actions = this.#inspector.querySelector('.actions');
+    if (last !== this.#last || signal.aborted || actions === null) return;
     this.#drawn = '';
-    const actions = find('.actions', this.#inspector);
+    const text = `${fate} It has left this list. This is how it was last seen.`.trim();
+    if (actions.textContent === text) return;
     if (actions.contains(document.activeElement)) this.#table.element.focus();
     this.#inspector.querySelector('.top .badge')?.remove();
-    actions.replaceChildren(element('p', { class: 'note' }, 'It has left this list. This is how it was last seen.'));
+    actions.replaceChildren(element('p', { class: 'note', role: 'status' }, text));
   }
 
   async #choose({ key, item }: Entry<T>): Promise<void> {
     const json = JSON.stringify(item);
     this.#table.selected = this.#chosen = key;
+    this.#last = item;
     if (json === this.#drawn) return;
     this.#drawn = json;
     const signal = this.#signal;

@@ -6,6 +6,7 @@ import type { View } from './view.js';
 import { ClientView } from './views/client.js';
 import { ClientsView } from './views/clients.js';
 import { ConnectorsView } from './views/connectors.js';
+import { FinishedView } from './views/finished.js';
 import { JobsView } from './views/jobs.js';
 import { KeysView } from './views/keys.js';
 import { keyspaces } from './views/kv.js';
@@ -27,6 +28,7 @@ const views: View[] = [
   overview,
   new ListingView(connection, queues),
   new JobsView(connection),
+  new FinishedView(connection),
   new ListingView(connection, schedules),
   new ListingView(connection, streams),
   new RecordsView(connection),

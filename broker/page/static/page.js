@@ -191,11 +191,11 @@ var FitzError = class extends Error {
   }
   /** Names of the class of this error and of those above it. @internal */
   get "~classes"() {
-    const names3 = [];
+    const names4 = [];
     for (let type = this.constructor; type.class; type = Object.getPrototypeOf(type)) {
-      names3.push(type.class);
+      names4.push(type.class);
     }
-    return names3;
+    return names4;
   }
   static [Symbol.hasInstance](value) {
     return value?.["~classes"]?.includes(this.class) ?? false;
@@ -337,8 +337,8 @@ var LeaseQueueFullError = class extends LeaseError {
   static class = "LeaseQueueFull";
 };
 // @__NO_SIDE_EFFECTS__
-function meaning(code, type, retry2 = "never", outcome = "rejected") {
-  return { code, type, retry: retry2, outcome };
+function meaning(code, type, retry2 = "never", outcome2 = "rejected") {
+  return { code, type, retry: retry2, outcome: outcome2 };
 }
 // @__NO_SIDE_EFFECTS__
 function numbered(runs) {
@@ -671,8 +671,8 @@ var Checks = class {
     return value;
   }
   /** Checks a number of a closed enumeration. */
-  known(value, names3) {
-    for (const name in names3) if (names3[name] === value) return value;
+  known(value, names4) {
+    for (const name in names4) if (names4[name] === value) return value;
     this.mistake("bad enum");
     return value;
   }
@@ -1224,9 +1224,9 @@ var tokenNeeded = /* @__PURE__ */ message(248, writeTokenNeeded, readTokenNeeded
 var newToken = /* @__PURE__ */ message(249, writeNewToken, readNewToken);
 
 // ../../generated/typescript/src/base/failures.ts
-function failure(code, text, cause, outcome) {
+function failure(code, text, cause, outcome2) {
   const { type: Type, ...meaning2 } = conditions[code];
-  return new Type({ ...meaning2, outcome: outcome ?? meaning2.outcome, text, cause });
+  return new Type({ ...meaning2, outcome: outcome2 ?? meaning2.outcome, text, cause });
 }
 function invalid(problem) {
   return failure("config.invalid", textOf(problem), problem instanceof Error ? problem : void 0);
@@ -1245,13 +1245,13 @@ function violation(what, cause) {
   return failure("protocol.violation", cause === void 0 ? what : `${what}: ${textOf(cause)}`, cause);
 }
 function leaseLost(route, reason, cause) {
-  const { retry: retry2, outcome } = conditions["lease.lost"];
-  return new LeaseLostError({ code: "lease.lost", retry: retry2, outcome, route, reason, text: reason, cause });
+  const { retry: retry2, outcome: outcome2 } = conditions["lease.lost"];
+  return new LeaseLostError({ code: "lease.lost", retry: retry2, outcome: outcome2, route, reason, text: reason, cause });
 }
 function subscriptionLost(selector, reason, dropped, cause) {
-  const { retry: retry2, outcome } = conditions["sub.lost"];
+  const { retry: retry2, outcome: outcome2 } = conditions["sub.lost"];
   const text = dropped > 0 ? `${reason}, ${dropped} dropped` : reason;
-  return new SubscriptionLostError({ code: "sub.lost", retry: retry2, outcome, route: selector, reason, dropped, text, cause });
+  return new SubscriptionLostError({ code: "sub.lost", retry: retry2, outcome: outcome2, route: selector, reason, dropped, text, cause });
 }
 function refused(op, { code: number, message: text }, fromBroker = true) {
   if (number === void 0) {
@@ -1469,7 +1469,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.3.0";
-var specFingerprint = 0x96f60e695588ea59n;
+var specFingerprint = 0x8c75d1be831e0cb5n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -1512,9 +1512,9 @@ var schemes = {
   "ws:": [true, false],
   "wss:": [true, true]
 };
-function endpointOf(target) {
-  const host = target.ip ?? target.host;
-  return target.socket ?? `${host.includes(":") ? `[${host}]` : host}:${target.port}`;
+function endpointOf(target2) {
+  const host = target2.ip ?? target2.host;
+  return target2.socket ?? `${host.includes(":") ? `[${host}]` : host}:${target2.port}`;
 }
 function parseAddresses(text) {
   if (typeof text !== "string") throw invalid("address: the first argument is the url, the second is the options");
@@ -2972,13 +2972,13 @@ var Engine = class {
     return [reached, ...this.#addresses.filter((_, member) => member !== reached.member || reached.ip !== void 0)];
   }
   /** Resolves the name of a target, or opens a session at it. */
-  async #enter(second, token, target, signal) {
+  async #enter(second, token, target2, signal) {
     const { dial = this.platform.dial } = this.options;
-    const ips = dial === this.platform.dial && target.ip === void 0 && this.platform.lookup?.(target.host);
+    const ips = dial === this.platform.dial && target2.ip === void 0 && this.platform.lookup?.(target2.host);
     if (ips) return ips;
     const session = new Session(this, token, second);
     onAbort(signal, () => session.end(signal.reason));
-    const transport = await dial(target, session, { maxFrame: this.limits.maxFrame, signal });
+    const transport = await dial(target2, session, { maxFrame: this.limits.maxFrame, signal });
     try {
       await session.greet(transport);
       return session;
@@ -3196,13 +3196,13 @@ var Engine = class {
 var warningsMax = 256;
 var warned = /* @__PURE__ */ new Set();
 function checkOptions(options, known, engine) {
-  const names3 = known;
+  const names4 = known;
   for (const name in options) {
-    if (names3.includes(name) || options[name] === void 0) continue;
-    const id = `${name} ${names3}`;
+    if (names4.includes(name) || options[name] === void 0) continue;
+    const id = `${name} ${names4}`;
     if (warned.has(id) || warned.size === warningsMax || (options.constructor ?? Object).name !== "Object") continue;
     warned.add(id);
-    const [nearest] = [...names3].sort((a, b) => likeness(name, b) - likeness(name, a));
+    const [nearest] = [...names4].sort((a, b) => likeness(name, b) - likeness(name, a));
     const text = `unknown option ${quote(name)} is ignored; did you mean "${nearest}"?`;
     console.warn(`fitz: ${text}`);
     engine?.event({ name: "fitz.unknown_option", error: new Error(text) });
@@ -6398,13 +6398,13 @@ function latency(seconds) {
   return seconds >= 1e-3 || seconds === 0 ? `${count(seconds * 1e3)} ms` : `${Math.round(seconds * 1e6)} \xB5s`;
 }
 function size(bytes) {
-  const units = ["B", "KiB", "MiB", "GiB", "TiB"];
-  const power = Math.min(Math.floor(Math.log2(Math.max(bytes, 1)) / 10), units.length - 1);
-  return `${count(bytes / 1024 ** power)} ${units[power]}`;
+  const units2 = ["B", "KiB", "MiB", "GiB", "TiB"];
+  const power = Math.min(Math.floor(Math.log2(Math.max(bytes, 1)) / 10), units2.length - 1);
+  return `${count(bytes / 1024 ** power)} ${units2[power]}`;
 }
 function duration(seconds) {
-  const units = { d: 86400, h: 3600, min: 60 };
-  const [unit, length] = Object.entries(units).find(([, length2]) => seconds >= 2 * length2) ?? ["s", 1];
+  const units2 = { d: 86400, h: 3600, min: 60 };
+  const [unit, length] = Object.entries(units2).find(([, length2]) => seconds >= 2 * length2) ?? ["s", 1];
   return `${Math.floor(seconds / length)} ${unit}`;
 }
 var times = new Intl.DateTimeFormat("en", { timeStyle: "medium", hourCycle: "h23" });
@@ -6459,8 +6459,8 @@ function find2(query, within = document) {
   if (found === null) throw new Error(`the document has no ${query}`);
   return found;
 }
-function setText(target, text) {
-  if (target.textContent !== text) target.textContent = text;
+function setText(target2, text) {
+  if (target2.textContent !== text) target2.textContent = text;
 }
 function setChip(within, tone, text) {
   const chip = find2(".chip", within);
@@ -6517,8 +6517,12 @@ var overviewPath = "/v1/overview";
 var pageAccessPath = "/v1/page";
 var queuesPath = "/v1/queues";
 var queueCancelPath = "/v1/queues/cancel";
+var queueConfigurePath = "/v1/queues/configure";
 var deadDropPath = "/v1/queues/dead/drop";
 var deadRetryPath = "/v1/queues/dead/retry";
+var queueFinishedPath = "/v1/queues/finished";
+var queueGroupsPath = "/v1/queues/groups";
+var queueJobPath = "/v1/queues/job";
 var queueMessagesPath = "/v1/queues/messages";
 var queuePurgePath = "/v1/queues/purge";
 var rpcRoutesPath = "/v1/rpc/routes";
@@ -6671,10 +6675,10 @@ var Connection = class {
     const url = address(pageSessionPath);
     const tls = url.protocol === "https:";
     const port = url.port || (tls ? 443 : 80);
-    const target = `${tls ? "wss" : "ws"}://${url.hostname}:${port}${url.pathname}`;
+    const target2 = `${tls ? "wss" : "ws"}://${url.hostname}:${port}${url.pathname}`;
     while (this.client === void 0) {
       try {
-        this.client = await connect2(target, { signal, dial: this.#dial, token: () => this.#token(signal) });
+        this.client = await connect2(target2, { signal, dial: this.#dial, token: () => this.#token(signal) });
       } catch (error) {
         signal.throwIfAborted();
         this.#show("connecting", error);
@@ -6800,8 +6804,8 @@ function scaleBars(table2, values) {
 // src/view.ts
 var restFactor = 4;
 var restMaxMs = 1e4;
-function link(view, settings = {}) {
-  const given = [...new URLSearchParams(settings)].filter(([, value]) => value !== "");
+function link(view, settings2 = {}) {
+  const given = [...new URLSearchParams(settings2)].filter(([, value]) => value !== "");
   const query = new URLSearchParams(given).toString().replace(/%3A|%2F/g, decodeURIComponent);
   return query ? `#/${view}?${query}` : `#/${view}`;
 }
@@ -6828,9 +6832,9 @@ var View = class {
     document.addEventListener("visibilitychange", () => this.refresh());
   }
   /** Starts the view with the settings of a link. Without them, or with the same, it continues as it was. */
-  open(settings = this.#settings) {
-    if (this.#running === void 0 || String(settings) !== String(this.#settings)) {
-      this.#settings = settings;
+  open(settings2 = this.#settings) {
+    if (this.#running === void 0 || String(settings2) !== String(this.#settings)) {
+      this.#settings = settings2;
       this.#running ??= new AbortController();
       this.restart();
     }
@@ -7166,13 +7170,13 @@ var Table = class {
     }
     event.preventDefault();
   }
-  #click(target) {
-    const row = [...this.#rows.values()].find(({ element: element2 }) => element2.contains(target));
+  #click(target2) {
+    const row = [...this.#rows.values()].find(({ element: element2 }) => element2.contains(target2));
     if (row === void 0) return;
     this.#active = row.item;
     this.element.focus({ preventScroll: true });
     this.#paintNext();
-    if (this.#options.opens || target.closest("button")) this.#options.activate(row.item);
+    if (this.#options.opens || target2.closest("button")) this.#options.activate(row.item);
   }
   // Painting.
   #paintNext() {
@@ -7251,9 +7255,9 @@ function layOut(table2, columns3) {
   table2.style.setProperty("--narrow", tracks(major));
   table2.style.setProperty("--phone", `repeat(${major.filter(({ lead }) => !lead).length}, minmax(0, 1fr))`);
 }
-function setAttribute(target, name, value) {
-  if (value === void 0) target.removeAttribute(name);
-  else if (target.getAttribute(name) !== value) target.setAttribute(name, value);
+function setAttribute(target2, name, value) {
+  if (value === void 0) target2.removeAttribute(name);
+  else if (target2.getAttribute(name) !== value) target2.setAttribute(name, value);
 }
 
 // src/listing.ts
@@ -7460,9 +7464,9 @@ var nouns = {
   calls: "running call",
   subscriptions: "subscription"
 };
-function holdsOf({ holds }) {
+function holdsOf({ holds: holds2 }) {
   const kinds2 = Object.keys(nouns);
-  return kinds2.flatMap((kind) => holds[kind] > 0 ? [counted(holds[kind], nouns[kind])] : []).join(", ") || "\u2013";
+  return kinds2.flatMap((kind) => holds2[kind] > 0 ? [counted(holds2[kind], nouns[kind])] : []).join(", ") || "\u2013";
 }
 function nameOf({ service, owners, identity, listener, id }) {
   if (listener === "admin") return "live page";
@@ -7491,7 +7495,7 @@ var columns = [
       ...state === "connected" ? [] : [badge("wait", state)]
     ]
   },
-  textColumn("holds", "Holds", "1.6fr", ({ holds }) => holds),
+  textColumn("holds", "Holds", "1.6fr", ({ holds: holds2 }) => holds2),
   { ...textColumn("sdk", "SDK", "1fr", ({ session }) => sdkOf(session)), minor: true },
   { ...textColumn("identity", "Identity", "0.7fr", ({ session }) => session.identity || "anonymous"), minor: true },
   textColumn("address", "Address", "0.9fr", ({ session }) => session.address),
@@ -7535,8 +7539,8 @@ var ClientsView = class extends View {
       const sum2 = (of) => items.reduce((total, item) => total + of(item), 0);
       const paused = sum2(({ state }) => Number(state === "paused"));
       this.figure("Clients", count(items.length));
-      this.figure("Leases held", count(sum2(({ holds }) => holds.leases)));
-      this.figure("Jobs reserved", count(sum2(({ holds }) => holds.messages)));
+      this.figure("Leases held", count(sum2(({ holds: holds2 }) => holds2.leases)));
+      this.figure("Jobs reserved", count(sum2(({ holds: holds2 }) => holds2.messages)));
       this.figure("Not reading replies", count(paused), paused > 0);
       this.#show();
       return more ? `Only ${count(rowsMax)} are shown and counted. "fitz sessions" lists all.` : "";
@@ -7947,25 +7951,6 @@ var ConnectorsView = class extends View {
   }
 };
 
-// src/confirm.ts
-function confirm2({ title, text, verb, destroys }) {
-  const dialog = find2("#confirm");
-  const [no, yes] = [find2("[value=no]", dialog), find2("[value=yes]", dialog)];
-  setText(find2("h2", dialog), title);
-  setText(find2("p", dialog), text);
-  setText(yes, verb);
-  yes.className = destroys ? "primary danger" : "primary";
-  dialog.showModal();
-  return new Promise((resolve) => {
-    const answer = (confirmed) => () => {
-      dialog.close();
-      resolve(confirmed);
-    };
-    no.onclick = dialog.oncancel = answer(false);
-    yes.onclick = answer(true);
-  });
-}
-
 // src/content.ts
 var pollMs4 = 1e3;
 var firstRows = 100;
@@ -7978,6 +7963,8 @@ var ContentView = class extends View {
   #filter;
   #wanted = firstRows;
   #chosen;
+  #last;
+  // the chosen item as it was last listed
   #drawn = "";
   // the item in the inspector, as JSON
   #signal = AbortSignal.abort();
@@ -8012,6 +7999,10 @@ var ContentView = class extends View {
   async prepare(_family, _signal) {
     return {};
   }
+  /** Returns a sentence on what has become of an item that has left the list, or the empty string. */
+  async fate(_item, _signal) {
+    return "";
+  }
   run(signal) {
     const { path, items, noun, filter, cursor, key: key2 } = this.#content;
     this.#signal = signal;
@@ -8044,7 +8035,7 @@ var ContentView = class extends View {
   #clear() {
     this.#table.reset([]);
     this.#table.empty = "";
-    this.#table.selected = this.#chosen = void 0;
+    this.#table.selected = this.#chosen = this.#last = void 0;
     this.#drawn = "";
     this.#more.hidden = true;
     setText(find2(".foot span", this.panel), "");
@@ -8054,16 +8045,22 @@ var ContentView = class extends View {
   async #follow() {
     const entry = this.#chosen === void 0 ? this.#table.items[0] : this.#table.get(this.#chosen);
     if (entry) return this.#choose(entry);
-    if (this.#drawn === "") return;
+    const [last, signal] = [this.#last, this.#signal];
+    if (last === void 0) return;
+    const fate = await this.fate(last, signal);
+    const actions = this.#inspector.querySelector(".actions");
+    if (last !== this.#last || signal.aborted || actions === null) return;
     this.#drawn = "";
-    const actions = find2(".actions", this.#inspector);
+    const text = `${fate} It has left this list. This is how it was last seen.`.trim();
+    if (actions.textContent === text) return;
     if (actions.contains(document.activeElement)) this.#table.element.focus();
     this.#inspector.querySelector(".top .badge")?.remove();
-    actions.replaceChildren(element("p", { class: "note" }, "It has left this list. This is how it was last seen."));
+    actions.replaceChildren(element("p", { class: "note", role: "status" }, text));
   }
   async #choose({ key: key2, item }) {
     const json = JSON.stringify(item);
     this.#table.selected = this.#chosen = key2;
+    this.#last = item;
     if (json === this.#drawn) return;
     this.#drawn = json;
     const signal = this.#signal;
@@ -8092,6 +8089,103 @@ var ContentView = class extends View {
   }
 };
 
+// src/views/finished.ts
+function byId(a, b) {
+  return a.id.length - b.id.length || (a.id < b.id ? -1 : Number(a.id > b.id));
+}
+function outcome({ state, attempts, last_error }) {
+  if (state === "cancelled") return "was cancelled";
+  if (attempts > 0) return `has succeeded after ${counted(attempts, "failed attempt")}`;
+  return last_error ? "has succeeded after an earlier failure" : "has succeeded";
+}
+function optionFacts(job) {
+  const all = { Priority: job.priority, Group: job.group, "Unique key": job.unique };
+  return Object.entries(all).flatMap(([label, value]) => value ? [[label, value]] : []);
+}
+var stateBadge = ({ state }) => badge(state === "completed" ? "good" : "plain", state);
+var finished = {
+  name: "finished",
+  tab: "queues",
+  path: queueFinishedPath,
+  items: "jobs",
+  noun: "finished jobs",
+  filter: "before",
+  cursor: "before",
+  key: ({ id }) => id,
+  order: (a, b) => byId(b, a),
+  at: ({ id }) => ({ before: String(BigInt(id) + 1n) }),
+  columns: [
+    { name: "id", title: "ID", width: "0.45fr", value: ({ item }) => item.id },
+    {
+      name: "job-state",
+      title: "State",
+      width: "5.8rem",
+      value: ({ item }) => item.state,
+      draw: (_, { item }) => [stateBadge(item)]
+    },
+    {
+      name: "at",
+      title: "Finished",
+      width: "4.2rem",
+      value: ({ item }) => item.finished_at ? instant(Date.parse(item.finished_at)) : "\u2013"
+    },
+    { name: "attempts", title: "Failures", width: "3.6rem", numeric: true, value: ({ item }) => count(item.attempts) },
+    codeColumn(
+      "result",
+      "Result",
+      ({ item }) => item.result_dropped ? "(not stored)" : preview(fromBase64(item.result ?? ""), item.result_size)
+    ),
+    {
+      name: "job-group",
+      title: "Group",
+      width: "0.6fr",
+      minor: true,
+      value: ({ item }) => printable2(item.group ?? "")
+    }
+  ]
+};
+var FinishedView = class extends ContentView {
+  constructor(connection2) {
+    super(connection2, finished);
+  }
+  async prepare() {
+    const queue2 = { route: this.get("route"), family: this.get("family") };
+    find2(".other-jobs", this.panel).href = link("jobs", queue2);
+    return {};
+  }
+  describe(job) {
+    const facts = [["Outcome", `It ${outcome(job)}.`]];
+    if (job.sent_at) facts.push(["Sent", moment(job.sent_at)]);
+    if (job.finished_at) facts.push(["Finished", moment(job.finished_at)]);
+    if (job.result_dropped) facts.push(["Result", "Not stored, because storage was full."]);
+    return {
+      title: `Job ${job.id}`,
+      badge: stateBadge(job),
+      facts: [...facts, ...optionFacts(job), ...job.last_error ? [["Earlier error", job.last_error]] : []],
+      contents: job.result ? { Result: job.result } : {}
+    };
+  }
+};
+
+// src/confirm.ts
+function confirm2({ title, text, verb, destroys }) {
+  const dialog = find2("#confirm");
+  const [no, yes] = [find2("[value=no]", dialog), find2("[value=yes]", dialog)];
+  setText(find2("h2", dialog), title);
+  setText(find2("p", dialog), text);
+  setText(yes, verb);
+  yes.className = destroys ? "primary danger" : "primary";
+  dialog.showModal();
+  return new Promise((resolve) => {
+    const answer = (confirmed) => () => {
+      dialog.close();
+      resolve(confirmed);
+    };
+    no.onclick = dialog.oncancel = answer(false);
+    yes.onclick = answer(true);
+  });
+}
+
 // src/payload.ts
 function isLarge(item) {
   return item.large_body === true || item.large_value === true;
@@ -8109,6 +8203,139 @@ function payloadFacts(title, item) {
 function bodyContent(title, base64, item) {
   return isLarge(item) ? {} : { [title]: base64 };
 }
+
+// src/views/policy.ts
+var settings = {
+  concurrency: ["Concurrency", "no limit"],
+  group_concurrency: ["Group concurrency", "1"],
+  rate: ["Rate", "no limit"],
+  rate_period_ms: ["Rate period", "1s"],
+  burst: ["Burst", "automatic"],
+  max_attempts: ["Attempts", "default"],
+  first_backoff_ms: ["First backoff", "default"],
+  longest_backoff_ms: ["Longest backoff", "default"],
+  keep_finished_ms: ["Keep finished jobs", "no record"],
+  keep_dead_ms: ["Keep dead letters", "forever"]
+};
+var names2 = Object.keys(settings);
+var units = { d: 864e5, h: 36e5, m: 6e4, s: 1e3, ms: 1 };
+function span(ms) {
+  const [unit, length] = Object.entries(units).find(([, length2]) => ms % length2 === 0) ?? ["ms", 1];
+  return `${ms / length}${unit}`;
+}
+function written(policy, name) {
+  const value = policy[name];
+  if (!value) return "";
+  return name.endsWith("_ms") ? span(value) : String(value);
+}
+function parse(name, text) {
+  if (text === "" || text === "0") return "0";
+  const [title] = settings[name];
+  if (!name.endsWith("_ms")) {
+    if (!/^\d+$/.test(text)) throw new Error(`${title} must be a whole number`);
+    return text;
+  }
+  const [, number, unit = ""] = /^(\d+) *(ms|[smhd])$/.exec(text) ?? [];
+  if (number === void 0) throw new Error(`${title} must be a duration such as 500ms, 30s, 5m, 12h or 7d`);
+  return String(Number(number) * (units[unit] ?? 1));
+}
+function rateText({ rate: rate3 = 0, rate_period_ms = 1e3 }) {
+  return `${count(rate3)} per ${span(rate_period_ms)}`;
+}
+function policyText(policy) {
+  const shown = names2.filter((name) => policy[name] && name !== "rate_period_ms");
+  const value = (name) => name === "rate" ? rateText(policy) : written(policy, name);
+  return shown.map((name) => `${settings[name][0]}: ${value(name)}`).join(" \xB7 ");
+}
+function editPolicy(subject, policy, save) {
+  const dialog = find2("#policy");
+  const mistake = find2(".mistake", dialog);
+  const fields = names2.map((name) => {
+    const [title, placeholder] = settings[name];
+    const input = element("input", { name, placeholder, value: written(policy, name), autocomplete: "off" });
+    return { name, input, label: element("label", {}, title, input) };
+  });
+  setText(find2(".of", dialog), subject);
+  setText(mistake, "");
+  find2(".settings", dialog).replaceChildren(...fields.map(({ label }) => label));
+  find2("[value=no]", dialog).onclick = () => dialog.close();
+  find2("form", dialog).onsubmit = async (event) => {
+    event.preventDefault();
+    const edited = fields.filter(({ input }) => input.value !== input.defaultValue);
+    try {
+      const changes = edited.map(({ name, input }) => [name, parse(name, input.value.trim())]);
+      if (changes.length > 0) await save(Object.fromEntries(changes));
+      dialog.close();
+    } catch (error) {
+      setText(mistake, `${explain(error)}.`);
+    }
+  };
+  dialog.showModal();
+}
+
+// src/views/delivery.ts
+function holds(queue2) {
+  const { gate, ready, consumers, policy = {}, blocked = 0, held_seconds = 0 } = queue2;
+  const found = [];
+  if (gate === "paused") {
+    found.push({ tone: "wait", label: "paused", text: "Nothing is delivered until the queue is resumed." });
+  } else if (ready > 0 && gate === "concurrency") {
+    const text = `It runs at most ${counted(policy.concurrency ?? 0, "job")} at once, and no slot is free.`;
+    found.push({ tone: "busy", label: "concurrency", text });
+  } else if (ready > 0 && gate === "rate") {
+    found.push({ tone: "busy", label: "rate limit", text: `It delivers at most ${rateText(policy)}.` });
+  }
+  if (ready > 0 && consumers === 0 && gate !== "paused") {
+    found.push({ tone: "bad", label: "no consumer", text: "Jobs are ready, but no client waits for one or has one." });
+  }
+  if (blocked > 0) {
+    const longest = held_seconds >= 1 ? ` One group has finished no job for ${duration(held_seconds)}.` : "";
+    const text = `Waiting for an earlier job with the same group or unique key.${longest}`;
+    found.push({ tone: "busy", label: `${count(blocked)} blocked`, text });
+  }
+  return found;
+}
+
+// src/views/control.ts
+var groupsShown = 5;
+var ControlCard = class {
+  #card;
+  #holds;
+  #groups;
+  #drawnGroups = "";
+  constructor(panel) {
+    this.#card = find2(".control", panel);
+    this.#holds = find2(".holds-up", this.#card);
+    this.#groups = find2(".held-groups", this.#card);
+  }
+  show(queue2) {
+    const items = (queue2 ? holds(queue2) : []).map(
+      ({ tone, label, text }) => element("li", {}, badge(tone, label), " ", text)
+    );
+    const settings2 = policyText(queue2?.policy ?? {});
+    this.#holds.replaceChildren(...items);
+    setText(find2(".policy", this.#card), settings2);
+    this.#card.hidden = items.length === 0 && settings2 === "";
+  }
+  /** Lists groups. LinkTo returns the link to a job. The links are kept while they can be, because one may have the focus. */
+  showGroups({ groups: groups2, truncated }, linkTo) {
+    const drawn = JSON.stringify([truncated, groups2.map(({ group, head }) => [group, linkTo(head)])]);
+    if (drawn !== this.#drawnGroups) {
+      this.#drawnGroups = drawn;
+      const items = groups2.map(({ group, head }) => {
+        const job = element("a", { href: linkTo(head) }, `job ${head}`);
+        return element("li", {}, element("code", {}, printable2(group)), " waits for ", job, element("span"));
+      });
+      if (truncated) items.push(element("li", { class: "note" }, "More groups are held up, for a shorter time."));
+      this.#groups.replaceChildren(...items);
+    }
+    groups2.forEach(({ attempts, messages, seconds }, i) => {
+      const failed = attempts > 0 ? ` (${counted(attempts, "failed attempt")})` : "";
+      const text = `${failed}: ${counted(messages, "job")}, none finished for ${duration(seconds)}`;
+      setText(find2("span", this.#groups.children[i]), text);
+    });
+  }
+};
 
 // src/views/queues.ts
 function flow(queue2, before, seconds) {
@@ -8134,9 +8361,16 @@ var queues = {
   empty: "This family has no queues here.",
   route: ({ route }) => route,
   columns: [
+    {
+      name: "held-by",
+      title: "Held by",
+      width: "6.6rem",
+      value: (queue2) => holds(queue2)[0]?.label ?? "",
+      draw: (_, queue2) => holds(queue2).slice(0, 1).map(({ tone, label }) => badge(tone, label))
+    },
     trendColumn("Backlog"),
     column("share", "Ready", "4rem", ({ ready }) => ready),
-    { ...column("delayed", "Delayed", "4rem", ({ delayed }) => delayed), minor: true },
+    column("delayed", "Delayed", "4rem", ({ delayed }) => delayed),
     column("reserved", "Reserved", "4.2rem", ({ reserved }) => reserved),
     { ...alarmColumn("dead", "Dead", ({ dead }) => dead), width: "3.4rem" },
     {
@@ -8153,6 +8387,7 @@ var queues = {
   figures: {
     Queues: { of: () => 1 },
     Ready: { of: ({ ready }) => ready },
+    Blocked: { of: ({ blocked = 0 }) => blocked },
     Reserved: { of: ({ reserved }) => reserved },
     "Dead letters": { of: ({ dead }) => dead, alarming: true },
     "In per second": { of: ({ inRate = 0 }) => inRate },
@@ -8163,7 +8398,7 @@ var queues = {
 };
 
 // src/views/jobs.ts
-var tones2 = { ready: "good", delayed: "plain", reserved: "busy", dead: "bad" };
+var tones2 = { ready: "good", delayed: "plain", blocked: "wait", reserved: "busy", dead: "bad" };
 var jobs = {
   name: "jobs",
   tab: "queues",
@@ -8173,10 +8408,10 @@ var jobs = {
   filter: "after",
   cursor: "after",
   key: ({ id }) => id,
-  order: (a, b) => a.id.length - b.id.length || (a.id < b.id ? -1 : Number(a.id > b.id)),
+  order: byId,
   at: ({ id }) => ({ after: String(BigInt(id) - 1n) }),
   columns: [
-    { name: "id", title: "ID", width: "0.45fr", value: ({ item }) => item.id },
+    { name: "id", title: "ID", width: "0.35fr", value: ({ item }) => item.id },
     {
       name: "job-state",
       title: "State",
@@ -8187,7 +8422,21 @@ var jobs = {
     { name: "at", title: "Sent", width: "4.2rem", value: ({ item }) => instant(Date.parse(item.sent_at)) },
     { name: "attempts", title: "Attempts", width: "3.6rem", numeric: true, value: ({ item }) => count(item.attempts) },
     codeColumn("body", "Body", ({ item }) => bodyCell(item.body, item)),
-    { name: "why", title: "Last error", width: "1fr", minor: true, value: ({ item }) => printable2(item.last_error) }
+    {
+      name: "job-group",
+      title: "Group",
+      width: "0.7fr",
+      minor: true,
+      value: ({ item }) => printable2(item.group ?? "")
+    },
+    {
+      name: "why",
+      title: "Progress or error",
+      width: "1fr",
+      minor: true,
+      value: ({ item }) => printable2(item.progress ?? item.last_error),
+      draw: (text, { item }) => [element("span", { title: text, class: item.progress ? "note" : "" }, text)]
+    }
   ]
 };
 var retry = {
@@ -8215,13 +8464,30 @@ var purge = {
   path: queuePurgePath,
   verb: "Purge",
   done: "Purged",
-  effect: "Every job is removed for good: ready, delayed, reserved and dead ones.",
+  effect: "Every job is removed for good: ready, delayed, blocked, reserved and dead ones, and the records of finished ones.",
   destroys: true
 };
+var pause2 = {
+  path: queueConfigurePath,
+  verb: "Pause",
+  done: "Paused",
+  effect: "No job is delivered until it is resumed. Running jobs, sending and expiry continue.",
+  destroys: false
+};
+var resume = { ...pause2, verb: "Resume", done: "Resumed", effect: "Its ready jobs are delivered again." };
+function report({ path, done }, { count: changed2, skipped = 0 }) {
+  if (path === queueConfigurePath) return `${done} the queue.`;
+  const made = `${done} ${counted(changed2, "job")}.`;
+  if (skipped > 0) return `${made} Skipped ${count(skipped)} whose unique key an unfinished job has.`;
+  return changed2 > 0 ? made : "Nothing was changed: no job qualified.";
+}
 var JobsView = class extends ContentView {
   #states = [...this.panel.querySelectorAll(".choices button")];
+  #control = new ControlCard(this.panel);
   #queue;
   #answeredAt = 0;
+  /** The last change that was made here. Ids is one ID, or all. */
+  #made;
   constructor(connection2) {
     super(connection2, jobs);
     for (const choice of this.#states) {
@@ -8234,6 +8500,11 @@ var JobsView = class extends ContentView {
     all("retry", retry, "all dead letters", { ids: "all" });
     all("drop", drop, "all dead letters", { ids: "all" });
     all("purge", purge, "the queue", {});
+    find2("[name=pause]", this.panel).addEventListener("click", () => {
+      const paused = this.#queue?.policy?.paused === true;
+      void this.#change(paused ? resume : pause2, "the queue", { paused: String(!paused) });
+    });
+    find2("[name=limits]", this.panel).addEventListener("click", () => this.#editLimits());
   }
   async prepare(family, signal) {
     const [route, state] = [this.get("route"), this.get("state")];
@@ -8245,31 +8516,48 @@ var JobsView = class extends ContentView {
     const before = this.#queue?.route === queue2?.route ? this.#queue : void 0;
     this.#queue = queue2 && { ...queue2, ...flow(queue2, before, seconds) };
     this.#showQueue(state);
+    await this.#showGroups(family, signal);
     return { state };
+  }
+  async #showGroups(family, signal) {
+    const route = this.get("route");
+    let held = { groups: [], truncated: false };
+    if (this.#queue?.blocked && await this.connection.lock(signal) === "open") {
+      held = await this.connection.get(queueGroupsPath, { family, route, limit: String(groupsShown) }, signal);
+    }
+    this.#control.showGroups(held, (id) => link("jobs", { route, family, after: String(BigInt(id) - 1n) }));
   }
   #showQueue(state) {
     const queue2 = this.#queue;
-    const { ready = 0, delayed = 0, reserved = 0, dead = 0, consumers = 0, inRate = 0, outRate = 0 } = queue2 ?? {};
-    const counts = { "": ready + delayed + reserved + dead, ready, delayed, reserved, dead };
+    const { ready = 0, delayed = 0, blocked = 0, reserved = 0, dead = 0 } = queue2 ?? {};
+    const { consumers = 0, inRate = 0, outRate = 0 } = queue2 ?? {};
+    const all = ready + delayed + blocked + reserved + dead;
+    const counts = { "": all, ready, delayed, blocked, reserved, dead };
     for (const choice of this.#states) setText(find2("b", choice), count(counts[choice.value] ?? 0));
     find2("[value=dead] b", this.panel).classList.toggle("alarming", dead > 0);
     for (const name of ["retry", "drop"]) find2(`[name=${name}]`, this.panel).hidden = state !== "dead" || dead === 0;
+    setText(find2("[name=pause]", this.panel), queue2?.policy?.paused ? "Resume" : "Pause");
+    const settings2 = { route: this.get("route"), family: this.get("family") };
+    find2(".other-jobs", this.panel).href = link("finished", settings2);
+    this.#control.show(queue2);
     this.figure("In per second", count(inRate));
     this.figure("Out per second", count(outRate));
-    this.figure("Consumers", count(consumers), consumers === 0 && ready > 0);
+    this.figure("Consumers", count(consumers), consumers === 0 && ready > 0 && queue2?.gate !== "paused");
     this.figure("Oldest ready job", queue2 ? oldest(queue2) : "\u2013");
   }
   describe(job) {
     const facts = [
       ["Sent", moment(job.sent_at)],
       ["Failed attempts", count(job.attempts)],
+      ...optionFacts(job),
       ...payloadFacts("Body", job)
     ];
+    if (job.progress) facts.unshift(["Progress", job.progress]);
     if (job.ready_at) facts.push(["Ready at", moment(job.ready_at)]);
     if (job.session) {
       facts.push(["Reserved by", element("a", { href: link("client", { id: job.session }) }, `client ${job.session}`)]);
     }
-    const changes = { dead: [retry, drop], ready: [cancel2], delayed: [cancel2], reserved: [] }[job.state];
+    const changes = { dead: [retry, drop], ready: [cancel2], delayed: [cancel2], blocked: [cancel2], reserved: [] }[job.state];
     const action = (change) => {
       const run = () => void this.#change(change, `job ${job.id}`, { ids: job.id });
       return button(`${change.verb} job`, run, change.destroys ? "danger" : "primary");
@@ -8284,7 +8572,32 @@ var JobsView = class extends ContentView {
       contents: job.corrupt ? {} : bodyContent("Body", job.body, job)
     };
   }
-  async #change({ path, verb, done, effect, destroys }, what, query) {
+  async fate(last, signal) {
+    const route = this.get("route");
+    const query = { family: await this.family(signal), route, id: last.id };
+    const job = await this.connection.get(queueJobPath, query, signal);
+    const made = this.#made?.route === route ? this.#made : void 0;
+    const included = made?.ids === "all" ? last.state === "dead" : made?.ids === last.id;
+    const change = included ? made?.change : void 0;
+    const it = change === retry ? "It was retried, and" : "It";
+    if (job.state === "completed" || job.state === "cancelled") return `${it} ${outcome(job)}.`;
+    if (job.state !== "unknown") return `${it} is now ${job.state}.`;
+    if (change?.destroys) return `It was ${change.done.toLowerCase()}.`;
+    if (last.state === "dead" && change !== retry || made?.change === purge)
+      return "It is no longer in the queue, and has left no record.";
+    return `${it} has succeeded, unless someone cancelled or purged it: it has left the queue without a record.`;
+  }
+  #editLimits() {
+    const route = this.get("route");
+    editPolicy(printable2(route), this.#queue?.policy ?? {}, async (changes) => {
+      const family = await this.family(new AbortController().signal);
+      await this.connection.change(queueConfigurePath, { ...changes, family, route });
+      toast("Saved the limits.");
+      this.refresh();
+    });
+  }
+  async #change(change, what, query) {
+    const { path, verb, effect, destroys } = change;
     const [route, signal] = [this.get("route"), new AbortController().signal];
     try {
       const family = await this.family(signal);
@@ -8292,7 +8605,8 @@ var JobsView = class extends ContentView {
       const question = { title: `${verb} ${what}?`, text, verb: `${verb} ${what}`, destroys };
       if (!await confirm2(question)) return;
       const changed2 = await this.connection.change(path, { ...query, family, route });
-      toast(changed2.count > 0 ? `${done} ${counted(changed2.count, "job")}.` : "Nothing was changed: no job qualified.");
+      if (path !== queueConfigurePath && changed2.count > 0) this.#made = { change, route, ids: query.ids };
+      toast(report(change, changed2));
     } catch (error) {
       toast(`${verb} ${what} failed: ${explain(error)}.`, true);
     }
@@ -8406,7 +8720,7 @@ var reasons = {
 var tickMs = 250;
 var listMinMs = 2e3;
 var listMsPerLease = 1;
-var names2 = new Intl.Collator("en", { numeric: true });
+var names3 = new Intl.Collator("en", { numeric: true });
 var holderColumn = {
   name: "holder",
   title: "Holder",
@@ -8423,7 +8737,7 @@ function areaOf({ route }) {
   return route.slice(`${leaseRoutes.scheme}://`.length, route.lastIndexOf("/"));
 }
 function groups(parent, title, activate, coloured) {
-  const order = (a, b) => names2.compare(a.name, b.name) || (a.key < b.key ? -1 : Number(a.key > b.key));
+  const order = (a, b) => names3.compare(a.name, b.name) || (a.key < b.key ? -1 : Number(a.key > b.key));
   const draw = (name) => {
     const content = coloured ? drawHolder(name) : [element("span", { title: printable2(name) }, printable2(name))];
     return [element("button", { type: "button", tabindex: "-1" }, ...content)];
@@ -8451,7 +8765,7 @@ var LeasesView = class extends SelectorView {
     label: "Held leases. Enter copies the route.",
     columns: [
       { ...routeColumn, compare: byRoute },
-      { ...holderColumn, compare: (a, b) => names2.compare(a.ownerId, b.ownerId) },
+      { ...holderColumn, compare: (a, b) => names3.compare(a.ownerId, b.ownerId) },
       numberColumn("since", "Since", ({ acquiredAt }) => acquiredAt.getTime(), instant),
       numberColumn("renewals", "Renewals", ({ renewals }) => renewals),
       numberColumn(
@@ -9043,6 +9357,10 @@ function runColumn(name, title, of) {
   };
 }
 var deliveries = { broadcast: "every subscriber", single: "one subscriber" };
+function target({ queue: queue2, mode, group, unique }) {
+  const parts = [queue2 ?? deliveries[mode] ?? mode, group && `group ${group}`, unique && `unique ${unique}`];
+  return parts.filter(Boolean).join(", ");
+}
 var schedules = {
   name: "schedules",
   path: schedulesPath,
@@ -9060,7 +9378,7 @@ var schedules = {
       title: "Goes to",
       width: "1.5fr",
       minor: true,
-      value: ({ queue: queue2, mode }) => printable2(queue2 ?? deliveries[mode] ?? mode)
+      value: (schedule) => printable2(target(schedule))
     },
     runColumn("last", "Last run", ({ last_at }) => last_at),
     runColumn("next", "Next run", ({ next_at }) => next_at),
@@ -9117,6 +9435,7 @@ var views = [
   overview,
   new ListingView(connection, queues),
   new JobsView(connection),
+  new FinishedView(connection),
   new ListingView(connection, schedules),
   new ListingView(connection, streams),
   new RecordsView(connection),
@@ -9132,7 +9451,7 @@ var tabs = views.filter(({ name, tab }) => name === tab);
 function buttonOf({ tab }) {
   return find2(`#${tab}-tab`);
 }
-function show(chosen, settings) {
+function show(chosen, settings2) {
   const losesFocus = views.some((view) => view !== chosen && view.panel.contains(document.activeElement));
   for (const view of views) view.panel.hidden = view !== chosen;
   for (const tab of tabs) {
@@ -9142,7 +9461,7 @@ function show(chosen, settings) {
   buttonOf(chosen).setAttribute("aria-controls", chosen.name);
   buttonOf(chosen).scrollIntoView({ block: "nearest", inline: "center" });
   document.title = `${buttonOf(chosen).textContent} \xB7 Fitz \xB7 ${location.host}`;
-  chosen.open(settings);
+  chosen.open(settings2);
   if (losesFocus) chosen.panel.focus({ preventScroll: true });
 }
 function followLink() {

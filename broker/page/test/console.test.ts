@@ -72,6 +72,7 @@ test("a newcomer finds the demo's dead letter, reads why and retries it", async 
   );
   await change(page, 'Retry job', 'Retry job');
   await eventually(async () => world.log.join('\n'), /job \d+ was retried, and its receipt is sent/);
+  await eventually(text(page, '#jobs .actions'), /^It was retried, and has succeeded/);
   assert.match(
     world.changes.splice(0).join(),
     /^\/v1\/queues\/dead\/retry\?ids=\d+&family=1&route=queue:..demo.mail.receipts$/,
@@ -183,6 +184,85 @@ test('jobs are shown as text, and changed only after confirmation', async (t) =>
   await press(page, 'Lock');
   await page.getByRole('heading', { name: 'need the admin token' }).waitFor();
   await eventually(async () => (await page.content()).includes('a secret'), false);
+});
+
+test('an operator sees why jobs wait, pauses the queue and edits its limits', async (t) => {
+  const world = await startOpen(t);
+  const jobs = queue(await world.client());
+  for (const body of ['a', 'b', 'c']) await jobs.send(mail, body, { group: '<b>7' });
+  await jobs.send(mail, 'other');
+  await jobs.send(mail, 'later', { delayMs: 3_600_000 });
+  const page = await world.open(browser, '#/queues', { viewport: { width: 360, height: 800 } });
+  await eventually(() => rows(page, '#queues', 'held-by', 'delayed'), ['no consumer 1']);
+  assert.ok(await page.locator('#queues [role=gridcell].delayed').isVisible());
+  await page.locator('#queues [role=gridcell].route').click();
+  const why = text(page, '#jobs .holds-up');
+  await eventually(why, /^no consumer .*\n2 blocked /);
+  await unlock(page);
+  await eventually(text(page, '#jobs .held-groups'), /^<b>7 waits for job 1: 3 jobs/);
+
+  await press(page, 'Limits');
+  const field = (name: string) => page.getByRole('textbox', { name, exact: true });
+  await field('Concurrency').fill('1');
+  for (const [typed, message] of [
+    ['7', /Keep finished jobs must be a duration/],
+    ['999d', /keep_finished_ms must be a number from 0 to/],
+  ] as const) {
+    await field('Keep finished jobs').fill(typed);
+    await press(page, 'Save limits');
+    await eventually(text(page, '#policy .mistake'), message);
+  }
+  await expectAccessibleTwice(page);
+  await field('Keep finished jobs').fill('2h');
+  await press(page, 'Save limits');
+  await eventually(text(page, '#jobs .policy'), 'Concurrency: 1 · Keep finished jobs: 2h');
+  const [first] = await jobs.receive(mail, { reservationMs: 3_600_000 });
+  await first?.progress('<i>half');
+  await eventually(why, /^concurrency It runs at most 1 job at once/);
+  await eventually(text(page, '#jobs .inspector'), /Progress\s+<i>half.*Group\s+<b>7/s);
+  await change(page, 'Pause', 'Pause the queue?');
+  await eventually(why, /^paused /);
+  await expectAccessibleTwice(page);
+  await press(page, /^Blocked/);
+  await eventually(() => rows(page, '#jobs', 'id', 'job-state'), ['2 blocked', '3 blocked']);
+  await change(page, 'Resume', 'Resume the queue?');
+  await eventually(why, /^concurrency /);
+  const made = [
+    'concurrency=1&keep_finished_ms=86313600000',
+    'concurrency=1&keep_finished_ms=7200000',
+    'paused=true',
+    'paused=false',
+  ];
+  const urls = made.map((query) => `/v1/queues/configure?${query}&family=1&route=${mail}`);
+  assert.deepEqual(world.changes.splice(0), urls);
+});
+
+test('a job that succeeds after failures says so, with or without a record', async (t) => {
+  const world = await startOpen(t);
+  const jobs = queue(await world.client());
+  const next = async () => (await jobs.receive(mail, { reservationMs: 3_600_000, waitMs: 60_000 }))[0];
+  await jobs.send(mail, 'no record');
+  await (await next())?.reject('broken');
+  const page = await world.open(browser, `#/jobs?route=${mail}&state=dead`);
+  await unlock(page);
+  await change(page, 'Retry job', 'Retry job 1?');
+  await eventually(text(page, '#jobs .actions'), /^It was retried, and is now ready/);
+  await (await next())?.complete();
+  await eventually(text(page, '#jobs .actions'), /^It was retried, and has succeeded, unless .* without a record/);
+  assert.equal(world.changes.splice(0).length, 1);
+
+  await jobs.configure(mail, { keepFinishedMs: 3_600_000, firstBackoffMs: 1 });
+  await jobs.send(mail, 'record');
+  await (await next())?.retry('busy');
+  const second = await next();
+  const result = `<b>${'x'.repeat(300)}`;
+  second?.setResult(result);
+  await second?.complete();
+  await page.getByRole('link', { name: 'Finished jobs' }).click();
+  await eventually(() => rows(page, '#finished', 'id', 'job-state', 'result'), /^2 completed <b>x+…$/);
+  await eventually(text(page, '#finished .facts'), /has succeeded after 1 failed attempt.*busy/s);
+  assert.equal(await text(page, '#finished pre')(), result);
+  await expectAccessibleTwice(page);
 });
 
 test('a page of another origin changes nothing, even if it knows the token', async (t) => {

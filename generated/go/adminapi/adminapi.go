@@ -375,6 +375,14 @@ type QueuePolicy struct {
 	KeepDeadMs uint64 `json:"keep_dead_ms,omitempty"`
 }
 
+// HeldGroups is an object: a listing.
+type HeldGroups struct {
+	// The items.
+	Groups []HeldGroup `json:"groups"`
+	// Whether there are more than the limit.
+	Truncated bool `json:"truncated"`
+}
+
 // HeldGroup is an object: a group whose messages wait for its first.
 type HeldGroup struct {
 	// Its name.
@@ -387,6 +395,16 @@ type HeldGroup struct {
 	Messages uint64 `json:"messages"`
 	// How long it has finished no message, at most since the broker's start.
 	Seconds float64 `json:"seconds"`
+}
+
+// QueueJobs is an object: one page of a listing.
+type QueueJobs struct {
+	// The items.
+	Jobs []QueueJob `json:"jobs"`
+	// Whether there are more than the limit.
+	Truncated bool `json:"truncated"`
+	// If truncated, the parameter before of the next page.
+	Next string `json:"next,omitempty"`
 }
 
 // QueueJob is an object: the record of a job.
@@ -409,8 +427,10 @@ type QueueJob struct {
 	LastError string `json:"last_error"`
 	// What its handler has last reported.
 	Progress string `json:"progress,omitempty"`
-	// Its result in base64.
+	// Its result in base64, cut to max_bytes.
 	Result string `json:"result,omitempty"`
+	// Bytes of the complete result.
+	ResultSize uint64 `json:"result_size,omitempty"`
 	// True if its result was not stored because storage was full.
 	ResultDropped bool `json:"result_dropped,omitempty"`
 }
@@ -573,6 +593,8 @@ type QueueStatus struct {
 	Dead uint64 `json:"dead"`
 	// Messages that wait for another with their group or unique key.
 	Blocked uint64 `json:"blocked,omitempty"`
+	// Queues that are paused.
+	Paused uint64 `json:"paused,omitempty"`
 	// RESERVE requests that wait.
 	Parked uint64 `json:"parked"`
 	// Registrations.

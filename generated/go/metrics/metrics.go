@@ -422,7 +422,8 @@ type Queue struct {
 	ReadyWithFiles *prometheus.GaugeVec
 	// Parked is fitz_queue_parked: RESERVE and TAKE requests that wait for a message.
 	Parked prometheus.Gauge
-	// OldestSeconds is fitz_queue_oldest_seconds: how long the oldest ready message of any queue has been ready.
+	// OldestSeconds is fitz_queue_oldest_seconds: how long the oldest ready message of any queue that is not paused has
+	// been ready.
 	OldestSeconds prometheus.Gauge
 	// ReturnedTotal is fitz_queue_returned_total: reservations that ended without COMPLETE.
 	ReturnedTotal prometheus.Counter
@@ -493,7 +494,7 @@ func NewQueue(reg prometheus.Registerer) *Queue {
 		Messages:                factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_messages", Help: "Messages by state ready, delayed, blocked, reserved or dead."}, []string{"state"}),
 		ReadyWithFiles:          factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_ready_with_files", Help: "Ready messages that only some consumers get, by kind attachment (those that ask for attachments) or large_body (those whose SDK can fetch it)."}, []string{"kind"}),
 		Parked:                  factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_parked", Help: "RESERVE and TAKE requests that wait for a message."}),
-		OldestSeconds:           factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_oldest_seconds", Help: "How long the oldest ready message of any queue has been ready."}),
+		OldestSeconds:           factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_oldest_seconds", Help: "How long the oldest ready message of any queue that is not paused has been ready."}),
 		ReturnedTotal:           factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_returned_total", Help: "Reservations that ended without COMPLETE."}),
 		ExaminedTotal:           factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_examined_total", Help: "Messages examined for RESERVE and TAKE."}),
 		SettledTotal:            factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_settled_total", Help: "Settlements by outcome complete, retry, reject, snooze or release, or stale if nothing changed."}, []string{"outcome"}),

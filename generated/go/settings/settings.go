@@ -50,13 +50,17 @@ const (
 	AdminPathHistory             = "/v1/history"              // request counts and latencies of the last admin_history_samples_max intervals of 2 seconds. They are kept in memory
 	AdminPathKVKeys              = "/v1/kv/keys"              // the keys of a keyspace with their values, versions and expiry
 	AdminPathQueueMessages       = "/v1/queues/messages"      // the messages of a queue with their bodies, headers and last errors. Nothing is reserved. One listing runs at a time; others wait for it
+	AdminPathQueueGroups         = "/v1/queues/groups"        // the groups of a queue that have a blocked message, each with its first message
+	AdminPathQueueJob            = "/v1/queues/job"           // the state, progress and result of one job
+	AdminPathQueueFinished       = "/v1/queues/finished"      // the records of a queue's completed and cancelled jobs. A job leaves one only if it or its queue has keep_finished
+	AdminPathQueueConfigure      = "/v1/queues/configure"     // changes the given settings of a queue's policy, and keeps the others. It needs at least one, and 0 resets it. The queue need not exist
 	AdminPathQueueCancel         = "/v1/queues/cancel"        // removes messages that are ready, delayed or blocked. Reserved messages and dead letters stay, and are not counted
 	AdminPathStreamRecords       = "/v1/streams/records"      // the records of a stream that are synced to disk
 	AdminPathBackup              = "/v1/backup"               // one consistent copy of all durable data, for fitzd restore
 	AdminPathKVRoutes            = "/v1/kv/routes"            // a family's keyspaces with their sizes. This reads every matching keyspace. One listing runs at a time; others wait for it
 	AdminPathQueues              = "/v1/queues"               // queues of a family with their backlog. One listing runs at a time; others wait for it
 	AdminPathDeadLetters         = "/v1/queues/dead"          // dead letters with their bodies. One listing runs at a time; others wait for it
-	AdminPathDeadRetry           = "/v1/queues/dead/retry"    // requeues dead letters, resets their attempt counts and removes their expiry
+	AdminPathDeadRetry           = "/v1/queues/dead/retry"    // requeues dead letters, resets their attempt counts and removes their expiry. It skips one whose unique key is taken
 	AdminPathDeadDrop            = "/v1/queues/dead/drop"     // removes dead letters
 	AdminPathQueuePurge          = "/v1/queues/purge"         // removes every message of a queue, reserved ones too, and the records of its finished jobs
 	AdminPathStreams             = "/v1/streams"              // streams of a family with their offsets. One listing runs at a time; others wait for it
@@ -103,6 +107,10 @@ var AdminPaths = map[string]AdminPath{
 	"/v1/history":              {Parameters: []string{"after"}},
 	"/v1/kv/keys":              {Guarded: true, Parameters: []string{"family", "route", "prefix", "after", "from", "limit", "max_bytes"}},
 	"/v1/queues/messages":      {Guarded: true, Parameters: []string{"family", "route", "state", "after", "limit", "max_bytes"}},
+	"/v1/queues/groups":        {Guarded: true, Parameters: []string{"family", "route", "limit"}},
+	"/v1/queues/job":           {Guarded: true, Parameters: []string{"family", "route", "id"}},
+	"/v1/queues/finished":      {Guarded: true, Parameters: []string{"family", "route", "before", "limit", "max_bytes"}},
+	"/v1/queues/configure":     {Guarded: true, Changes: true, Parameters: []string{"family", "route", "paused", "concurrency", "rate", "rate_period_ms", "burst", "group_concurrency", "max_attempts", "first_backoff_ms", "longest_backoff_ms", "keep_finished_ms", "keep_dead_ms"}},
 	"/v1/queues/cancel":        {Guarded: true, Changes: true, Parameters: []string{"family", "route", "ids"}},
 	"/v1/streams/records":      {Guarded: true, Parameters: []string{"family", "route", "before", "limit", "max_bytes"}},
 	"/v1/backup":               {Guarded: true},

@@ -16,7 +16,11 @@ const (
 	mailQueue    = "queue://demo/mail/receipts"
 	mailBody     = `{"to":"customer@example.com","subject":"Your receipt","order":1042,"total_cents":1350}`
 	mailAttempts = 2
+	mailGroup    = "customer@example.com"
 	mailRestart  = time.Second
+
+	mailConcurrency  = 4
+	mailKeepFinished = 24 * time.Hour
 )
 
 var errMailboxFull = errors.New("smtp: 452 4.2.2 the mailbox of customer@example.com is full; try again later")
@@ -41,6 +45,11 @@ func mail(ctx context.Context, address string, out io.Writer) error {
 		return err
 	}
 	defer client.Close()
+	// With a record, the live page can say that the retried job has succeeded.
+	concurrency, keep := uint32(mailConcurrency), mailKeepFinished
+	if err := client.Queue().Configure(ctx, mailQueue, &fitz.QueueConfigureOptions{Concurrency: &concurrency, KeepFinished: &keep}); err != nil {
+		return err
+	}
 	if err := sendReceipt(ctx, client); err != nil {
 		return err
 	}
@@ -50,7 +59,7 @@ func mail(ctx context.Context, address string, out io.Writer) error {
 			return errMailboxFull
 		}
 		fmt.Fprintf(out, "up     job %d was retried, and its receipt is sent\n", m.ID)
-		return nil
+		return m.SetResult([]byte("250 2.0.0 accepted for delivery"))
 	}, nil)
 	if err != nil {
 		return err
@@ -64,7 +73,9 @@ func sendReceipt(ctx context.Context, client *fitz.Client) error {
 	for _, err := range client.Queue().Peek(ctx, mailQueue, nil) {
 		return err
 	}
-	options := &fitz.SendOptions{MaxAttempts: mailAttempts, Headers: &fitz.Headers{"content-type": "application/json", "template": "receipt"}}
+	options := &fitz.SendOptions{
+		MaxAttempts: mailAttempts, Group: mailGroup, Headers: &fitz.Headers{"content-type": "application/json", "template": "receipt"},
+	}
 	_, err := client.Queue().Send(ctx, mailQueue, []byte(mailBody), options)
 	return err
 }

@@ -44,7 +44,7 @@ const description = `Command-line client for a Fitz broker: leases, notices (pub
 Exit codes: 0 success, 1 failed, rejected or not found, 2 invalid usage, 69 the broker is unreachable, busy or rejects the JWT (safe to retry),
 75 the change or call may or may not have happened, or the lease was lost,
 100 the decoded bytes are malformed, 126 and 127 the command cannot be run or found, 128+N ended by signal N.
-"fitz lease acquire" with a command exits with that command's status.
+"fitz lease acquire" with a command exits with that command's status, and "fitz queue wait" has codes for how a job ended.
 
 With --json, a failure prints a final "error" object with exit_code, message and, if known, code and outcome. Bytes appear as "body" if they are UTF-8, and otherwise as "body_base64".
 When standard output belongs to a child command or a backup, the objects go to standard error.
@@ -96,15 +96,21 @@ type grammar struct {
 		Import kvImportCmd `cmd:"" help:"Load the output of export."`
 	} `cmd:"" help:"Read and change keys and values."`
 	Queue struct {
-		Send    sendCmd        `cmd:"" help:"Send a message, or one for each line."`
-		Receive receiveCmd     `cmd:"" help:"Print messages and complete them."`
-		Work    workCmd        `cmd:"" help:"Run a command for each message."`
-		Peek    peekCmd        `cmd:"" help:"Print messages without reserving them."`
-		Cancel  queueCancelCmd `cmd:"" help:"Remove a message that is ready or delayed."`
-		Watch   queueWatchCmd  `cmd:"" help:"Print the backlog whenever a message becomes ready."`
-		Ls      queueLsCmd     `cmd:"" help:"List queues with their backlog."`
-		Purge   purgeCmd       `cmd:"" help:"Remove every message of a queue."`
-		Dead    struct {
+		Send      sendCmd        `cmd:"" help:"Send a message, or one for each line."`
+		Receive   receiveCmd     `cmd:"" help:"Print messages and complete them."`
+		Work      workCmd        `cmd:"" help:"Run a command for each message."`
+		Peek      peekCmd        `cmd:"" help:"Print messages without reserving them."`
+		Get       queueGetCmd    `cmd:"" help:"Print the state, progress and result of a job."`
+		Wait      queueWaitCmd   `cmd:"" help:"Wait until a job has finished, and print its state and result."`
+		Cancel    queueCancelCmd `cmd:"" help:"Remove a message that is waiting, or with --force one that is running."`
+		Info      queueInfoCmd   `cmd:"" help:"Print the counts and settings of a queue, and what holds it up."`
+		Pause     pauseCmd       `cmd:"" help:"Stop the deliveries of a queue."`
+		Resume    resumeCmd      `cmd:"" help:"Resume the deliveries of a paused queue."`
+		Configure configureCmd   `cmd:"" help:"Set the limits, retries and retention of a queue."`
+		Watch     queueWatchCmd  `cmd:"" help:"Print the backlog whenever a message becomes ready."`
+		Ls        queueLsCmd     `cmd:"" help:"List queues with their backlog."`
+		Purge     purgeCmd       `cmd:"" help:"Remove every message of a queue."`
+		Dead      struct {
 			Ls    deadLsCmd    `cmd:"" help:"List dead letters."`
 			Show  deadShowCmd  `cmd:"" help:"Print the bodies of dead letters."`
 			Retry deadRetryCmd `cmd:"" help:"Requeue dead letters."`

@@ -165,13 +165,15 @@ func (p *printer) show(object map[string]any, name, route string, body []byte) e
 // table prints a listing as it arrives: rows in pages below a head, or with --json objects.
 type table struct {
 	*app
-	rows [][]string
+	head  []string
+	rows  [][]string
+	begun bool // the head is printed
 }
 
 // tablePage is how many rows are aligned with each other.
 const tablePage = 1000
 
-func (a *app) table(head ...string) *table { return &table{a, [][]string{head}} }
+func (a *app) table(head ...string) *table { return &table{app: a, head: head, rows: [][]string{head}} }
 
 func (t *table) add(object any, cells ...any) error {
 	if t.json {
@@ -187,13 +189,32 @@ func (t *table) add(object any, cells ...any) error {
 	return t.end(nil)
 }
 
+// addNoted is add with a last column that appears only once a row has something in it.
+func (t *table) addNoted(object any, title, note string, cells ...any) error {
+	if note == "" {
+		return t.add(object, cells...)
+	}
+	if len(t.head) == len(cells) && !t.json {
+		t.head = append(t.head, title)
+		if !t.begun {
+			t.rows[0] = t.head
+		}
+	}
+	return t.add(object, append(cells, note)...)
+}
+
 // end prints the rows that are left, unless the listing has failed.
 func (t *table) end(err error) error {
 	if err != nil || t.json || len(t.rows) == 0 {
 		return err
 	}
+	for i, row := range t.rows {
+		if len(row) < len(t.head) { // it has no note
+			t.rows[i] = append(row, "-")
+		}
+	}
 	lines := display.Table(t.rows)
-	t.rows = nil
+	t.rows, t.begun = nil, true
 	return t.print(strings.Join(lines, "\n"))
 }
 

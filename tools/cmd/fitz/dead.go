@@ -76,9 +76,9 @@ func (d *deadArgs) each(ctx context.Context, k *asker, large bool, take func(m a
 // idsPerRequest is how many ids of 20 digits fit the default http_header_bytes_max alongside the longest admin token.
 const idsPerRequest = 400
 
-// change changes the dead letters that are named, and returns their number. The ids are part of the URL, so many of
+// change changes the dead letters that are named, and returns the sum of the answers. The ids are part of the URL, so many of
 // them take several requests, and smaller ones if the broker's limit is lower.
-func (d *deadArgs) change(ctx context.Context, k *asker, path string) (count uint64, err error) {
+func (d *deadArgs) change(ctx context.Context, k *asker, path string) (total adminapi.Changed, err error) {
 	var ids []string
 	for _, id := range slices.Compact(slices.Sorted(slices.Values(d.IDs))) {
 		ids = append(ids, strconv.FormatUint(id, 10))
@@ -94,15 +94,15 @@ func (d *deadArgs) change(ctx context.Context, k *asker, path string) (count uin
 		switch {
 		case errors.Is(err, errRequestTooLarge) && size > 1:
 			size /= 2
-		case err != nil && count > 0:
-			return count, fmt.Errorf("%w (after %s)", err, counted(count, "dead letter"))
+		case err != nil && total.Count > 0:
+			return total, fmt.Errorf("%w (after %s)", err, counted(total.Count, "dead letter"))
 		case err != nil:
-			return 0, err
+			return total, err
 		default:
-			count, ids = count+changed.Count, ids[size:]
+			total.Count, total.Skipped, ids = total.Count+changed.Count, total.Skipped+changed.Skipped, ids[size:]
 		}
 	}
-	return count, nil
+	return total, nil
 }
 
 func deadObject(m adminapi.DeadLetter) map[string]any {
@@ -181,7 +181,9 @@ type deadRetryCmd struct {
 }
 
 // Help is the long help text.
-func (*deadRetryCmd) Help() string { return deadHelp }
+func (*deadRetryCmd) Help() string {
+	return "A dead letter is skipped while an unfinished job has its unique key, and the exit code is then 1 if its ID was given.\n" + deadHelp
+}
 
 // Run returns dead letters to their queue.
 func (c *deadRetryCmd) Run(a *app) error {
@@ -189,11 +191,21 @@ func (c *deadRetryCmd) Run(a *app) error {
 		return err
 	}
 	return c.Args.In.Admin.run(a, func(ctx context.Context, k *asker) error {
-		count, err := c.Args.change(ctx, k, settings.AdminPathDeadRetry)
-		if err == nil {
-			err = a.printEither(map[string]any{"count": count}, "returned "+counted(count, "dead letter")+" to "+display.Text(c.Args.Route))
+		changed, err := c.Args.change(ctx, k, settings.AdminPathDeadRetry)
+		if err != nil {
+			return err
 		}
-		return cmp.Or(err, c.Args.missing(count))
+		object := map[string]any{"count": changed.Count}
+		line := "returned " + counted(changed.Count, "dead letter") + " to " + display.Text(c.Args.Route)
+		var skipped error
+		if changed.Skipped > 0 {
+			object["skipped"] = changed.Skipped
+			line += fmt.Sprintf(", and skipped %d whose unique key an unfinished job has", changed.Skipped)
+			if len(c.Args.IDs) > 0 {
+				skipped = fmt.Errorf("skipped %d of the dead letters that were named", changed.Skipped)
+			}
+		}
+		return cmp.Or(a.printEither(object, line), c.Args.missing(changed.Count+changed.Skipped), skipped)
 	})
 }
 
@@ -212,15 +224,15 @@ func (c *deadDropCmd) Run(a *app) error {
 	}
 	remove := c.Confirm.Yes || len(c.Args.IDs) > 0
 	return c.Args.In.Admin.run(a, func(ctx context.Context, k *asker) (err error) {
-		var count uint64
+		var changed adminapi.Changed
 		if remove {
-			count, err = c.Args.change(ctx, k, settings.AdminPathDeadDrop)
+			changed, err = c.Args.change(ctx, k, settings.AdminPathDeadDrop)
 		} else {
-			count, err = c.Args.each(ctx, k, false, func(adminapi.DeadLetter, []byte) error { return nil })
+			changed.Count, err = c.Args.each(ctx, k, false, func(adminapi.DeadLetter, []byte) error { return nil })
 		}
 		if err == nil {
-			err = a.showRemoval(remove, count, "dead letter", c.Args.Route)
+			err = a.showRemoval(remove, changed.Count, "dead letter", c.Args.Route)
 		}
-		return cmp.Or(err, c.Args.missing(count))
+		return cmp.Or(err, c.Args.missing(changed.Count))
 	})
 }

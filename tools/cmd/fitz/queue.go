@@ -155,7 +155,8 @@ type queueLsCmd struct {
 
 // Help is the long help text.
 func (*queueLsCmd) Help() string {
-	return "OLDEST is how long the oldest ready message has been ready. The command uses the admin interface."
+	return `OLDEST is how long the oldest ready message has been ready. A last column, HELD, appears if a queue is paused, is at its
+concurrency or rate limit, or has jobs that are blocked by their group or unique key. The command uses the admin interface.`
 }
 
 // Run lists queues.
@@ -172,7 +173,7 @@ func (c *queueLsCmd) Run(a *app) error {
 		}
 		t := a.table("ROUTE", "READY", "DELAYED", "RESERVED", "DEAD", "OLDEST")
 		return t.end(listing(ctx, k, settings.AdminPathQueues, c.In.query("selector", c.Selector), func(q adminapi.Queue) error {
-			return t.add(q, q.Route, q.Ready, q.Delayed, q.Reserved, q.Dead, display.Age(q.OldestSeconds))
+			return t.addNoted(q, "HELD", heldBy(q), q.Route, q.Ready, q.Delayed, q.Reserved, q.Dead, display.Age(q.OldestSeconds))
 		}))
 	})
 }
@@ -185,7 +186,7 @@ type purgeCmd struct {
 
 // Help is the long help text.
 func (*purgeCmd) Help() string {
-	return "Delayed and reserved messages and dead letters are removed too. " + needsToken
+	return "Delayed, blocked and reserved messages, dead letters and the records of finished jobs are removed too. " + needsToken
 }
 
 // Run empties a queue.
@@ -199,7 +200,7 @@ func (c *purgeCmd) Run(a *app) error {
 			changed, err = k.change(ctx, settings.AdminPathQueuePurge, c.In.query("route", c.Route))
 		} else {
 			err = listing(ctx, k, settings.AdminPathQueues, c.In.query("selector", c.Route), func(q adminapi.Queue) error {
-				changed.Count += q.Ready + q.Delayed + q.Reserved + q.Dead
+				changed.Count += q.Ready + q.Delayed + q.Blocked + q.Reserved + q.Dead
 				return nil
 			})
 		}

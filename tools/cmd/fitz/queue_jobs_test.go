@@ -52,7 +52,7 @@ func TestOptionsOfSend(t *testing.T) {
 	const send = "queue send queue://r/a/k "
 	first := s.ok(send+"a --json --key k --header trace=1,2=3 --header empty=", "")
 	s.steps(
-		step{line: send + "again --json --key k", out: first, message: `duplicate: the key "k" was already used`},
+		step{line: send + "again --json --key k", out: `{"duplicate":true,` + first[1:], message: `duplicate: the key "k" was already used`},
 		step{line: send + "--lines --key k", input: "b\nc\n"},
 		step{line: send + "--lines --key k", input: "b\nc\nd\n", message: `duplicate: the key "k/2"`},
 		step{line: send + "x --key=", code: exitUsage, message: "--key must not be empty"},

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/fitz"
@@ -13,14 +14,15 @@ import (
 type peekCmd struct {
 	Route  string  `arg:"" help:"queue://realm/area/resource"`
 	Count  uint    `placeholder:"N" help:"At most N messages. Without it, or with 0, all of them."`
-	State  *string `enum:"ready,delayed,reserved,dead" placeholder:"STATE" help:"Only messages that are ready, delayed, reserved or dead."`
+	State  *string `enum:"ready,delayed,blocked,reserved,dead" placeholder:"STATE" help:"Only messages that are ready, delayed, blocked, reserved or dead."`
 	Output output  `embed:""`
 }
 
 // Help is the long help text.
 func (*peekCmd) Help() string {
 	return `Each line has a message's ID, state and body, in the order of sending. --json adds its attempts, times, headers and
-last error. Nothing is reserved or removed. The command needs write permission on the queue.`
+last error. A blocked message waits for another with its group or unique key. Nothing is reserved or removed.
+The command needs write permission on the queue.`
 }
 
 // Run prints messages.
@@ -28,13 +30,9 @@ func (c *peekCmd) Run(a *app) error {
 	if err := checkRoute(&route.Queue, c.Route); err != nil {
 		return err
 	}
-	var options fitz.PeekOptions
-	if c.State != nil {
-		options.State = fitz.QueueMessageState(*c.State)
-	}
 	return a.read(func(ctx context.Context, client *fitz.Client) error {
 		p, queue := a.printer(c.Output), client.Queue()
-		return upTo(c.Count, queue.Peek(ctx, c.Route, &options), func(m fitz.QueueMessageInfo) (err error) {
+		return upTo(c.Count, c.messages(ctx, queue), func(m fitz.QueueMessageInfo) (err error) {
 			if len(m.Body) < int(m.Size) {
 				m.Body, err = queue.ReadBody(ctx, c.Route, m.ID, nil)
 			}
@@ -47,6 +45,31 @@ func (c *peekCmd) Run(a *app) error {
 			return p.show(infoObject(c.Route, m), "body", fmt.Sprint(m.ID, " ", m.State), m.Body)
 		})
 	})
+}
+
+// stateBlocked is no state of PEEK, which reports a blocked message as delayed without a time (Q-66).
+const stateBlocked fitz.QueueMessageState = "blocked"
+
+// messages yields the messages in the chosen state, and tells blocked ones from delayed ones.
+func (c *peekCmd) messages(ctx context.Context, queue *fitz.QueueClient) iter.Seq2[fitz.QueueMessageInfo, error] {
+	var wanted fitz.QueueMessageState
+	if c.State != nil {
+		wanted = fitz.QueueMessageState(*c.State)
+	}
+	options := fitz.PeekOptions{State: wanted}
+	if wanted == stateBlocked {
+		options.State = fitz.QueueMessageStateDelayed
+	}
+	return func(yield func(fitz.QueueMessageInfo, error) bool) {
+		for m, err := range queue.Peek(ctx, c.Route, &options) {
+			if m.State == fitz.QueueMessageStateDelayed && m.ReadyAt.IsZero() {
+				m.State = stateBlocked
+			}
+			if (err != nil || wanted == "" || m.State == wanted) && !yield(m, err) {
+				return
+			}
+		}
+	}
 }
 
 func infoObject(route string, m fitz.QueueMessageInfo) map[string]any {
@@ -65,20 +88,21 @@ func infoObject(route string, m fitz.QueueMessageInfo) map[string]any {
 type queueCancelCmd struct {
 	Route string `arg:"" help:"queue://realm/area/resource"`
 	ID    uint64 `arg:"" name:"id" help:"The message ID, as \"send --json\" and \"peek\" print it."`
+	Force bool   `help:"Also remove a message that is reserved. Its handler is cancelled at its next renewal."`
 }
 
 // Help is the long help text.
 func (*queueCancelCmd) Help() string {
-	return `The exit code is 1 if the message does not exist, is reserved or is a dead letter.`
+	return `The exit code is 1 if the message does not exist, is a dead letter, or is reserved and --force is not given.`
 }
 
-// Run removes a waiting message.
+// Run removes a message.
 func (c *queueCancelCmd) Run(a *app) error {
 	if err := checkRoute(&route.Queue, c.Route); err != nil {
 		return err
 	}
 	return a.change(func(ctx context.Context, client *fitz.Client) error {
-		if err := client.Queue().Cancel(ctx, c.Route, c.ID, nil); err != nil {
+		if err := client.Queue().Cancel(ctx, c.Route, c.ID, &fitz.QueueCancelOptions{Force: c.Force}); err != nil {
 			return err
 		}
 		return a.done(messageObject(c.Route, c.ID))

@@ -17,23 +17,23 @@ import (
 type sendCmd struct {
 	Route       string        `arg:"" help:"queue://realm/area/resource"`
 	Bodies      bodies        `embed:""`
-	Delay       time.Duration `placeholder:"DURATION" help:"Time until the message can be received, in whole seconds."`
+	Delay       time.Duration `placeholder:"DURATION" help:"Time until the message can be received."`
+	At          *string       `placeholder:"TIME" help:"When the message can be received, in RFC 3339 such as 2030-01-02T15:04:05Z. A past time means now."`
 	Key         *string       `placeholder:"KEY" help:"Idempotency key: sending it again within queue_key_ms stores nothing. With --lines, line N has the key KEY/N."`
 	KeyLifetime time.Duration `name:"key-lifetime" placeholder:"DURATION" help:"Remember --key for this long if that exceeds queue_key_ms, in whole seconds."`
 	Header      []bytesArg    `sep:"none" placeholder:"NAME=VALUE" help:"A header of the message. Repeat the flag for several."`
-	MaxAttempts uint32        `name:"max-attempts" placeholder:"N" help:"Make the message a dead letter after N failed attempts, instead of the broker's queue_attempts_max."`
-	Expires     time.Duration `placeholder:"DURATION" help:"Make the message a dead letter if it still waits after this time, in whole seconds."`
+	Job         jobFlags      `embed:""`
 }
 
 // Help is the long help text.
 func (*sendCmd) Help() string {
 	return `The exit code is 0 when the messages are on the broker's disk. --json prints their ids.
 
-If --key was already used, the exit code is 0 too, and standard error reports the duplicate. The original may be this
-command's own send before a lost connection. There is no report with --attach, or for a body that nearly fills a request
-of 64 KiB.
+If --key was already used, or an unfinished job has the key of --unique, the exit code is 0 too. Standard error reports
+the duplicate, and --json prints the original's ID with "duplicate": true. The original may be this command's own send
+before a lost connection. Delays and expiries are rounded up to milliseconds.
 
-` + linesHelp + ` Messages keep the order of the lines. Lines that arrive
+` + linesHelp + ` Every line gets the same options, and messages keep the order of the lines. Lines that arrive
 together are stored together, unless --key is given. A line that was in flight when the connection dropped is not stored
 twice, if the broker is back within queue_key_ms (2 minutes).`
 }
@@ -43,7 +43,7 @@ func (c *sendCmd) Run(a *app) error {
 	if err := checkRoute(&route.Queue, c.Route); err != nil {
 		return err
 	}
-	template, err := c.template()
+	template, err := c.template(a)
 	if err != nil {
 		return err
 	}
@@ -65,16 +65,18 @@ func (c *sendCmd) Run(a *app) error {
 }
 
 // template checks the flags and returns the options of every message.
-func (c *sendCmd) template() (e fitz.QueueEntry, err error) {
-	const longest = bounds.QueueDelaySecsMax * time.Second
-	if err := checkSeconds("--delay", c.Delay, 0, longest); err != nil {
+func (c *sendCmd) template(a *app) (e fitz.QueueEntry, err error) {
+	if e, err = c.Job.entry(a, delayMax); err != nil {
 		return e, err
 	}
-	if err := checkSeconds("--expires", c.Expires, 0, longest); err != nil {
+	if e.Delay, err = milliseconds("--delay", c.Delay, delayMax); err != nil {
 		return e, err
 	}
-	if c.Expires > 0 && c.Expires <= c.Delay {
+	if e.ExpiresAfter > 0 && e.ExpiresAfter <= e.Delay {
 		return e, usage("--expires must be longer than --delay, because both count from sending")
+	}
+	if e.RunAt, err = c.runAt(); err != nil {
+		return e, err
 	}
 	if c.Key != nil && *c.Key == "" { // an unset shell variable must not turn the protection off
 		return e, usage("--key must not be empty")
@@ -85,8 +87,25 @@ func (c *sendCmd) template() (e fitz.QueueEntry, err error) {
 	if c.KeyLifetime > 0 && c.Key == nil {
 		return e, usage("--key-lifetime needs --key")
 	}
-	headers, err := parseHeaders(c.Header)
-	return fitz.QueueEntry{Delay: c.Delay, Headers: headers, MaxAttempts: c.MaxAttempts, ExpiresAfter: c.Expires}, err
+	e.Headers, err = parseHeaders(c.Header)
+	return e, err
+}
+
+// runAt returns the time of --at, or the zero time. It checks by this machine's clock, and the broker again by its own.
+func (c *sendCmd) runAt() (time.Time, error) {
+	if c.At == nil {
+		return time.Time{}, nil
+	}
+	at, err := time.Parse(time.RFC3339, *c.At)
+	switch ahead := time.Until(at); {
+	case err != nil || ahead > delayMax:
+		return at, usage("--at must be a time in RFC 3339 such as 2030-01-02T15:04:05Z, at most %s ahead, not %.40q", span(delayMax), *c.At)
+	case c.Delay > 0:
+		return at, usage("--at and --delay cannot be used together")
+	case c.Job.Expires > 0 && c.Job.Expires <= ahead:
+		return at, usage("--expires must end after --at, and counts from sending")
+	}
+	return time.UnixMilli(max(at.Add(time.Millisecond-1).UnixMilli(), 0)), nil // the protocol has no time before 1970
 }
 
 func parseHeaders(flags []bytesArg) (map[string]string, error) {
@@ -129,10 +148,10 @@ func (s *sender) single(key func() string) lineStore {
 		if err != nil {
 			return 0, err
 		}
-		if receipt.Duplicate {
-			s.note("duplicate: the key %q was already used, so nothing new is stored", key())
+		if receipt.Duplicate && len(receipt.Duplicates) == 0 {
+			s.note("duplicate: the key %q was already used%s, so nothing new is stored", key(), s.orUnique())
 		}
-		return s.report(receipt.FirstID, 1)
+		return s.report(receipt, 1)
 	}
 }
 
@@ -157,13 +176,14 @@ func (s *sender) batch(ctx context.Context, bodies [][]byte, unsure bool) (int, 
 		return 0, err
 	}
 	s.most, s.key = min(2*s.most, bounds.QueueBatchMax), ""
-	return s.report(receipt.FirstID, count)
+	receipt.Duplicate = false // the key is this command's own, so the batch was only resent
+	return s.report(receipt, count)
 }
 
 // budget returns the room for entries in one request, and what each takes apart from its body.
 func (s *sender) budget() (room, options int) {
-	const fixedFields, lengthField = 64, 4 // upper estimates for a request or an entry, and for a string
-	options = fixedFields
+	const fixedFields, lengthField = 96, 4 // upper estimates for a request or an entry, and for a string
+	options = fixedFields + len(s.template.Group) + len(s.template.Unique)
 	for name, value := range s.template.Headers {
 		options += 2*lengthField + len(name) + len(value)
 	}
@@ -189,29 +209,73 @@ func (s *sender) batchable(body []byte, key string) bool {
 	return s.attachment == nil && (len(body)+len(key)+options <= room || len(body) > bounds.RecordValueMax)
 }
 
-// send stores the bodies. A lone body with a key goes as a batch if it can, because only that reply shows a duplicate.
-func (s *sender) send(ctx context.Context, bodies [][]byte, key string) (fitz.QueueReceipt, error) {
-	e := s.template
+// send stores the bodies. A lone body with a key goes as a batch if it can, because only that reply tells a used key from
+// a taken unique key, and shows a duplicate on a broker without job control.
+func (s *sender) send(ctx context.Context, bodies [][]byte, key string) (fitz.QueueBatchSubmission, error) {
 	if len(bodies) == 1 && (key == "" || !s.batchable(bodies[0], key)) {
-		id, err := s.queue.Send(ctx, s.route, bodies[0], &fitz.SendOptions{
-			Delay: e.Delay, Headers: (*fitz.Headers)(&e.Headers), MaxAttempts: e.MaxAttempts, ExpiresAfter: e.ExpiresAfter, Key: key,
-			KeyLifetime: s.keyLifetime, Attachment: s.attachment,
-		})
-		return fitz.QueueReceipt{FirstID: id}, err
+		return s.sendAlone(ctx, bodies[0], key)
 	}
 	entries := make([]fitz.QueueEntry, len(bodies))
 	for i, body := range bodies {
-		entries[i] = e
+		entries[i] = s.template
 		entries[i].Body = body
 	}
-	return s.queue.SendMany(ctx, s.route, entries, &fitz.SendManyOptions{Key: key, KeyLifetime: s.keyLifetime})
+	if s.template.Unique != "" {
+		return s.queue.SubmitMany(ctx, s.route, entries, &fitz.QueueSubmitManyOptions{Key: key, KeyLifetime: s.keyLifetime})
+	}
+	receipt, err := s.queue.SendMany(ctx, s.route, entries, &fitz.SendManyOptions{Key: key, KeyLifetime: s.keyLifetime})
+	return fitz.QueueBatchSubmission{FirstID: receipt.FirstID, Duplicate: receipt.Duplicate}, err
 }
 
-// report counts stored messages, whose IDs are consecutive, and prints them with --json.
-func (s *sender) report(first uint64, count int) (int, error) {
+// sendAlone stores one body without a batch.
+func (s *sender) sendAlone(ctx context.Context, body []byte, key string) (r fitz.QueueBatchSubmission, err error) {
+	e := s.template
+	one, err := s.queue.Submit(ctx, s.route, body, &fitz.QueueSubmitOptions{
+		Delay: e.Delay, RunAt: e.RunAt, Headers: e.Headers, MaxAttempts: e.MaxAttempts, ExpiresAfter: e.ExpiresAfter,
+		Priority: e.Priority, Group: e.Group, Unique: e.Unique, Replace: e.Replace, KeepFinished: e.KeepFinished,
+		Key: key, KeyLifetime: s.keyLifetime, Attachment: s.attachment,
+	})
+	if fitz.CodeOf(err) == fitz.CodeConnUnsupported { // nothing was sent; Send fails too if an option needs job control
+		one.MessageID, err = s.queue.Send(ctx, s.route, body, &fitz.SendOptions{
+			Delay: e.Delay, RunAt: e.RunAt, Headers: (*fitz.Headers)(&e.Headers), MaxAttempts: e.MaxAttempts, ExpiresAfter: e.ExpiresAfter,
+			Priority: e.Priority, Group: e.Group, Unique: e.Unique, Replace: e.Replace, KeepFinished: e.KeepFinished,
+			Key: key, KeyLifetime: s.keyLifetime, Attachment: s.attachment,
+		})
+	}
+	if one.Duplicate && key == "" {
+		r.Duplicates = []fitz.QueueDuplicate{{MessageID: one.MessageID}}
+	}
+	r.FirstID, r.Duplicate = one.MessageID, one.Duplicate
+	return r, err
+}
+
+// orUnique names the other possible cause of a duplicate, which the reply to a lone body does not tell apart.
+func (s *sender) orUnique() string {
+	if s.template.Unique == "" {
+		return ""
+	}
+	return fmt.Sprintf(", or an unfinished job has the unique key %q", s.template.Unique)
+}
+
+// report counts the messages of a request, whose IDs are consecutive but for duplicates, and prints them with --json.
+func (s *sender) report(receipt fitz.QueueBatchSubmission, count int) (int, error) {
 	s.sent += count
+	originals := map[uint64]uint64{}
+	for _, d := range receipt.Duplicates {
+		originals[uint64(d.Entry)] = d.MessageID
+	}
 	for i := range uint64(count) {
-		if err := s.done(messageObject(s.route, first+i)); err != nil {
+		id, taken := originals[i]
+		if taken {
+			s.note("duplicate: job %d has the unique key %q and is unfinished, so nothing new is stored", id, s.template.Unique)
+		} else {
+			id = receipt.FirstID + i
+		}
+		object := messageObject(s.route, id)
+		if taken || receipt.Duplicate {
+			object["duplicate"] = true
+		}
+		if err := s.done(object); err != nil {
 			return count, err
 		}
 	}

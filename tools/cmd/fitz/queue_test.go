@@ -33,7 +33,6 @@ func TestMessages(t *testing.T) {
 		step{line: "queue send queue://r/a/k --lines", input: largest + "\n" + largest + "x\n" + strings.Repeat("x", bodyMax+1) + "\nnever\n", code: exitUsage, message: "with --attach (2 lines stored)"},
 		step{line: "queue receive queue://r/a/k --count 0", out: "\r\n\n" + largest + "\n" + largest + "x\n"},
 		step{line: "queue send queue://r/a/k body --lines", code: exitUsage, message: "takes no body"},
-		step{line: "queue send queue://r/a/k --delay 1500ms", code: exitUsage, message: "whole seconds"},
 		step{line: "queue send queue://r/a/k soon --delay 1s"},
 		step{line: "queue receive queue://r/a/k --wait 1h --count 2", out: "soon\n"},
 		step{line: "queue work queue://r/a/k -- /none", code: exitNotFound, message: "/none"},

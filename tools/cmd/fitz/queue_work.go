@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"time"
 
@@ -18,18 +19,23 @@ type workCmd struct {
 	Concurrency int             `placeholder:"N" default:"${queue_concurrency}" help:"Maximum number of concurrent commands (default ${queue_concurrency})."`
 	Timeout     time.Duration   `placeholder:"DURATION" help:"Kill a command that runs longer, and count that as a failed attempt."`
 	RejectOn    []int           `name:"reject-on" placeholder:"STATUS" help:"Make the message a dead letter at once if the command exits with one of these statuses."`
+	Result      bool            `help:"Store the standard output of a command that succeeds as the job's result."`
 	Attachments attachmentsFlag `embed:""`
 }
 
 // Help is the long help text.
 func (*workCmd) Help() string {
-	return `The command gets the body on standard input, and FITZ_ROUTE, FITZ_MESSAGE_ID and FITZ_ATTEMPT (from 1) in its environment.
-Exit status 0 completes the message. Any other causes a redelivery with exponential backoff, and the broker records the
+	return `The command gets the body on standard input, and FITZ_ROUTE, FITZ_MESSAGE_ID, FITZ_ATTEMPT (from 1) and FITZ_MAX_ATTEMPTS
+(0 without a limit) in its environment. Exit status 0 completes the message. Any other causes a redelivery with exponential backoff, and the broker records the
 status and the end of standard error as the reason.
 
 A command that has run for a second survives lost connections and broker restarts. If the broker stays unreachable until
 the reservation expires, or if fitz is killed, the command and its children are killed. The message is then redelivered
 with the same ID, so the work may be done twice.
+
+"fitz queue get" and "fitz queue wait" print the result of --result, which lasts for the job's or the queue's
+--keep-finished. Output above 16 KiB (queue_result_bytes_max) is cut, and the job still completes. The result's last
+line and standard error then say so.
 
 ` + attachmentsHelp + "\n\n" + workerHelp
 }
@@ -83,8 +89,16 @@ func (c *workCmd) handle(ctx context.Context, w *worker, m *fitz.QueueMessage) e
 		limited, cancel = context.WithTimeout(ctx, c.Timeout)
 		defer cancel()
 	}
-	err := w.runAttached(limited, m.Body, m.Attachment, w.printLines,
-		"FITZ_ROUTE="+m.Route, fmt.Sprint("FITZ_MESSAGE_ID=", m.ID), fmt.Sprint("FITZ_ATTEMPT=", m.Attempt))
+	var output resultBuffer
+	pass := w.printLines
+	if c.Result {
+		pass = func(r io.Reader) error { return w.printLines(io.TeeReader(r, &output)) }
+	}
+	err := w.runAttached(limited, m.Body, m.Attachment, pass, "FITZ_ROUTE="+m.Route, fmt.Sprint("FITZ_MESSAGE_ID=", m.ID),
+		fmt.Sprint("FITZ_ATTEMPT=", m.Attempt), fmt.Sprint("FITZ_MAX_ATTEMPTS=", m.MaxAttempts))
+	if err == nil && c.Result {
+		setResult(w.log, m, &output)
+	}
 	object := messageObject(m.Route, m.ID)
 	object["attempt"] = m.Attempt
 	what := fmt.Sprintf("%s: message %d failed at attempt %d", m.Route, m.ID, m.Attempt)
@@ -103,4 +117,18 @@ func (c *workCmd) handle(ctx context.Context, w *worker, m *fitz.QueueMessage) e
 	}
 	w.log.result(what, "", failed, object)
 	return errors.New(failed.reason())
+}
+
+// setResult makes a command's output the result of its message. It only reports what goes wrong, because the work is
+// done and must not run again.
+func setResult(log *workerLog, m *fitz.QueueMessage, output *resultBuffer) {
+	result, cut := output.result()
+	object, what := messageObject(m.Route, m.ID), fmt.Sprintf("%s: the result of message %d", m.Route, m.ID)
+	if err := m.SetResult(result); err != nil {
+		object["result_not_stored"] = err.Error()
+		log.note(fmt.Sprintf("%s is not stored: %v", what, err), object)
+	} else if cut {
+		object["result_cut_from"] = output.total
+		log.note(fmt.Sprintf("%s is cut from %d bytes to fit queue_result_bytes_max", what, output.total), object)
+	}
 }

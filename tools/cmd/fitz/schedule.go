@@ -44,6 +44,7 @@ type createCmd struct {
 	Payload  bytesArg `arg:"" optional:"" help:"The payload of each occurrence, or - for standard input. Without it the payload is empty."`
 	Queue    string   `placeholder:"ROUTE" help:"Make each occurrence a job in this queue, instead of sending it to live subscribers."`
 	Missed   string   `placeholder:"once|all|skip" help:"After downtime or a full queue, make a job for the latest missed time (once, the default), for all of them, or for none."`
+	Job      jobFlags `embed:""`
 	Zone     zoneFlag `embed:""`
 	Single   bool     `help:"Each occurrence goes to one of the subscribers, in turn, instead of to all."`
 	Encoding encoding `embed:""`
@@ -54,15 +55,20 @@ func (*createCmd) Help() string {
 	return cronHelp + `
 
 With --queue, each occurrence becomes one job or counts as missed, even if the broker crashes. Without it, an occurrence is lost if no
-subscriber takes it at that moment. The command replaces any schedule on the route, including its queue.`
+subscriber takes it at that moment. The command replaces any schedule on the route, including its queue.
+
+The options of a job need --queue. With --unique, runs do not pile up: an occurrence counts as missed while the job of an earlier one is
+unfinished, or with --replace takes the place of one that still waits.`
 }
 
-func (c *createCmd) checkQueue() error {
+func (c *createCmd) checkQueue(a *app) error {
 	switch {
 	case !slices.Contains([]string{"", "once", "all", "skip"}, c.Missed):
 		return usage("--missed must be once, all or skip, not %q", c.Missed)
 	case c.Queue == "" && c.Missed != "":
 		return usage("--missed requires --queue")
+	case c.Queue == "" && (c.Job != jobFlags{} || a.security.given["keep-finished"]):
+		return usage("--priority, --group, --unique, --replace, --max-attempts, --expires and --keep-finished require --queue")
 	case c.Queue == "":
 		return nil
 	case c.Single:
@@ -73,20 +79,28 @@ func (c *createCmd) checkQueue() error {
 
 // Run stores a definition.
 func (c *createCmd) Run(a *app) error {
-	if err := cmp.Or(checkRoute(&route.Schedule, c.Route), c.checkQueue()); err != nil {
+	if err := cmp.Or(checkRoute(&route.Schedule, c.Route), c.checkQueue(a)); err != nil {
+		return err
+	}
+	job, err := c.Job.entry(a, keepMax)
+	if err != nil {
 		return err
 	}
 	expression, due, err := a.parseCron(c.Cron, c.Zone)
 	if err != nil {
 		return err
 	}
-	room := bounds.ScheduleEntryBytesMax - len(c.Route) - len(expression) - len(c.Queue)
+	room := bounds.ScheduleEntryBytesMax - len(c.Route) - len(expression) - len(c.Queue) - len(job.Group) - len(job.Unique)
 	payload, err := a.body("payload", c.Payload, c.Encoding, room)
 	if err != nil {
 		return err
 	}
 	return a.change(func(ctx context.Context, client *fitz.Client) error {
-		options := &fitz.DefineOptions{Queue: c.Queue, Missed: fitz.ScheduleMissedPolicy(c.Missed), Single: c.Single}
+		options := &fitz.DefineOptions{
+			Queue: c.Queue, Missed: fitz.ScheduleMissedPolicy(c.Missed), Single: c.Single,
+			MaxAttempts: job.MaxAttempts, ExpiresAfter: job.ExpiresAfter, Priority: job.Priority, Group: job.Group,
+			Unique: job.Unique, Replace: job.Replace, KeepFinished: job.KeepFinished,
+		}
 		receipt, err := client.Schedule().Define(ctx, c.Route, expression, payload, options)
 		if fitz.CodeOf(err) == fitz.CodeConnUnsupported && c.Queue == "" { // a 0.1.0 broker has only live schedules
 			receipt.NextAt = due.Next(time.Now())
@@ -124,7 +138,8 @@ type scheduleLsCmd struct {
 // Help is the long help text.
 func (*scheduleLsCmd) Help() string {
 	return `It needs read access to schedule://**, whatever the selector. MISSES counts the occurrences that got no job in the queue. For a
-schedule without a queue, it counts those that no subscriber took since the broker started.`
+schedule without a queue, it counts those that no subscriber took since the broker started. A last column, OPTIONS,
+appears if a schedule gives its jobs any.`
 }
 
 // Run lists definitions.
@@ -171,7 +186,7 @@ func (c *scheduleLsCmd) addRow(t *table, s fitz.ScheduleInfo, misses any) error 
 		mode = "single"
 	}
 	object["mode"] = mode
-	return t.add(withBytes(object, "payload", s.Payload),
+	return t.addNoted(withBytes(object, "payload", s.Payload), "OPTIONS", describeOptions(object, s),
 		s.Route, s.Cron, mode, next, s.TimeZone, queue, cmp.Or[any](misses, "-"), c.Encoding.word(string(s.Payload)))
 }
 

@@ -1,10 +1,12 @@
 import { queueRoutes } from 'sdk/gen/routes.js';
 import { alarmColumn, numberColumn } from '../columns.js';
+import { badge } from '../dom.js';
 import { count, duration } from '../format.js';
 import { type Answers, queuesPath } from '../gen/admin.js';
 import type { Listing, Row } from '../listing.js';
 import { extend, rate, type Trending, trendColumn } from '../trend.js';
 import { link } from '../view.js';
+import { holds } from './delivery.js';
 
 type Queue = Answers['queue'];
 
@@ -42,9 +44,19 @@ export const queues: Listing<Queue, Flow & Trending> = {
   empty: 'This family has no queues here.',
   route: ({ route }) => route,
   columns: [
+    {
+      name: 'held-by',
+      title: 'Held by',
+      width: '6.6rem',
+      value: (queue) => holds(queue)[0]?.label ?? '',
+      draw: (_, queue) =>
+        holds(queue)
+          .slice(0, 1)
+          .map(({ tone, label }) => badge(tone, label)),
+    },
     trendColumn('Backlog'),
     column('share', 'Ready', '4rem', ({ ready }) => ready),
-    { ...column('delayed', 'Delayed', '4rem', ({ delayed }) => delayed), minor: true },
+    column('delayed', 'Delayed', '4rem', ({ delayed }) => delayed),
     column('reserved', 'Reserved', '4.2rem', ({ reserved }) => reserved),
     { ...alarmColumn('dead', 'Dead', ({ dead }) => dead), width: '3.4rem' },
     {
@@ -61,6 +73,7 @@ export const queues: Listing<Queue, Flow & Trending> = {
   figures: {
     Queues: { of: () => 1 },
     Ready: { of: ({ ready }) => ready },
+    Blocked: { of: ({ blocked = 0 }) => blocked },
     Reserved: { of: ({ reserved }) => reserved },
     'Dead letters': { of: ({ dead }) => dead, alarming: true },
     'In per second': { of: ({ inRate = 0 }) => inRate },

@@ -23,6 +23,11 @@ function runColumn(name: string, title: string, of: (schedule: Schedule) => stri
 
 const deliveries: Record<string, string> = { broadcast: 'every subscriber', single: 'one subscriber' };
 
+function target({ queue, mode, group, unique }: Schedule): string {
+  const parts = [queue ?? deliveries[mode] ?? mode, group && `group ${group}`, unique && `unique ${unique}`];
+  return parts.filter(Boolean).join(', ');
+}
+
 export const schedules: Listing<Schedule> = {
   name: 'schedules',
   path: schedulesPath,
@@ -40,7 +45,7 @@ export const schedules: Listing<Schedule> = {
       title: 'Goes to',
       width: '1.5fr',
       minor: true,
-      value: ({ queue, mode }) => printable(queue ?? deliveries[mode] ?? mode),
+      value: (schedule) => printable(target(schedule)),
     },
     runColumn('last', 'Last run', ({ last_at }) => last_at),
     runColumn('next', 'Next run', ({ next_at }) => next_at),

@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.3.0';
-export const specFingerprint = 0x96f60e695588ea59n;
+export const specFingerprint = 0x8c75d1be831e0cb5n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

@@ -1,0 +1,97 @@
+// The records of a queue's finished jobs.
+import { fromBase64, preview } from '../bytes.js';
+import { codeColumn } from '../columns.js';
+import type { Connection, Query } from '../connection.js';
+import { type Content, ContentView } from '../content.js';
+import { badge, find } from '../dom.js';
+import { count, counted, instant, moment, printable } from '../format.js';
+import { type Answers, queueFinishedPath } from '../gen/admin.js';
+import type { Detail, Fact } from '../inspector.js';
+import { link } from '../view.js';
+
+type Job = Answers['queue_job'];
+
+/** Compares IDs, which may be too large for a number. */
+export function byId(a: { readonly id: string }, b: { readonly id: string }): number {
+  return a.id.length - b.id.length || (a.id < b.id ? -1 : Number(a.id > b.id));
+}
+
+/** Returns how a finished job ended. Retrying a dead letter resets its attempts, and leaves its last error. */
+export function outcome({ state, attempts, last_error }: Job): string {
+  if (state === 'cancelled') return 'was cancelled';
+  if (attempts > 0) return `has succeeded after ${counted(attempts, 'failed attempt')}`;
+  return last_error ? 'has succeeded after an earlier failure' : 'has succeeded';
+}
+
+/** Returns the facts about the options of a job. */
+export function optionFacts(job: { priority?: string; group?: string; unique?: string }): Fact[] {
+  const all = { Priority: job.priority, Group: job.group, 'Unique key': job.unique };
+  return Object.entries(all).flatMap(([label, value]): Fact[] => (value ? [[label, value]] : []));
+}
+
+const stateBadge = ({ state }: Job): HTMLElement => badge(state === 'completed' ? 'good' : 'plain', state);
+
+const finished: Content<Job> = {
+  name: 'finished',
+  tab: 'queues',
+  path: queueFinishedPath,
+  items: 'jobs',
+  noun: 'finished jobs',
+  filter: 'before',
+  cursor: 'before',
+  key: ({ id }) => id,
+  order: (a, b) => byId(b, a),
+  at: ({ id }) => ({ before: String(BigInt(id) + 1n) }),
+  columns: [
+    { name: 'id', title: 'ID', width: '0.45fr', value: ({ item }) => item.id },
+    {
+      name: 'job-state',
+      title: 'State',
+      width: '5.8rem',
+      value: ({ item }) => item.state,
+      draw: (_, { item }) => [stateBadge(item)],
+    },
+    {
+      name: 'at',
+      title: 'Finished',
+      width: '4.2rem',
+      value: ({ item }) => (item.finished_at ? instant(Date.parse(item.finished_at)) : '–'),
+    },
+    { name: 'attempts', title: 'Failures', width: '3.6rem', numeric: true, value: ({ item }) => count(item.attempts) },
+    codeColumn('result', 'Result', ({ item }) =>
+      item.result_dropped ? '(not stored)' : preview(fromBase64(item.result ?? ''), item.result_size),
+    ),
+    {
+      name: 'job-group',
+      title: 'Group',
+      width: '0.6fr',
+      minor: true,
+      value: ({ item }) => printable(item.group ?? ''),
+    },
+  ],
+};
+
+export class FinishedView extends ContentView<Job> {
+  constructor(connection: Connection) {
+    super(connection, finished);
+  }
+
+  protected override async prepare(): Promise<Query> {
+    const queue = { route: this.get('route'), family: this.get('family') };
+    find<HTMLAnchorElement>('.other-jobs', this.panel).href = link('jobs', queue);
+    return {};
+  }
+
+  protected describe(job: Job): Detail {
+    const facts: Fact[] = [['Outcome', `It ${outcome(job)}.`]];
+    if (job.sent_at) facts.push(['Sent', moment(job.sent_at)]);
+    if (job.finished_at) facts.push(['Finished', moment(job.finished_at)]);
+    if (job.result_dropped) facts.push(['Result', 'Not stored, because storage was full.']);
+    return {
+      title: `Job ${job.id}`,
+      badge: stateBadge(job),
+      facts: [...facts, ...optionFacts(job), ...(job.last_error ? [['Earlier error', job.last_error] as const] : [])],
+      contents: job.result ? { Result: job.result } : {},
+    };
+  }
+}

@@ -1,0 +1,168 @@
+package main
+
+import (
+	"context"
+	"strconv"
+	"time"
+
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/generated/go/route"
+)
+
+// Exit codes of "queue wait".
+const (
+	exitDead      = 3
+	exitCancelled = 4
+	exitTimedOut  = 124 // as timeout(1)
+)
+
+// jobArgs name a job whose record is printed.
+type jobArgs struct {
+	Route  string `arg:"" help:"queue://realm/area/resource"`
+	ID     uint64 `arg:"" name:"id" help:"The message ID, as \"send --json\" and \"peek\" print it."`
+	Output output `embed:""`
+}
+
+const recordHelp = `The state is ready, delayed, blocked, running, dead, completed, cancelled or unknown. A job that has finished is unknown,
+unless it or its queue has --keep-finished. --raw prints only the result. The command needs write permission on the queue.`
+
+// show prints a record.
+func (j *jobArgs) show(a *app, r fitz.QueueJobRecord) error {
+	if r.ResultDropped {
+		a.note("the result of job %d was not stored, because storage was full", j.ID)
+	}
+	if j.Output.Raw {
+		return a.printer(j.Output).show(nil, "result", "", r.Result)
+	}
+	f := facts{object: map[string]any{"route": j.Route}}
+	f.add("id", strconv.FormatUint(j.ID, 10))
+	f.add("state", r.State)
+	if r.State != fitz.QueueJobStateUnknown {
+		f.add("attempts", r.Attempts)
+	}
+	addIfSet(&f, "max_attempts", r.MaxAttempts)
+	addIfSet(&f, "priority", r.Priority)
+	addIfSet(&f, "group", r.Group)
+	addIfSet(&f, "unique", r.Unique)
+	addIfSet(&f, "sent_at", timeText(r.SentAt))
+	addIfSet(&f, "ready_at", timeText(r.ReadyAt))
+	addIfSet(&f, "expires_at", timeText(r.ExpiresAt))
+	addIfSet(&f, "finished_at", timeText(r.FinishedAt))
+	addIfSet(&f, "last_error", r.LastError)
+	addIfSet(&f, "progress", r.Progress)
+	addIfSet(&f, "result_dropped", r.ResultDropped)
+	if len(r.Result) > 0 {
+		withBytes(f.object, "result", r.Result)
+		f.line("result", j.Output.Encoding.word(string(r.Result)))
+	}
+	return f.print(a)
+}
+
+func addIfSet[T comparable](f *facts, name string, value T) {
+	if value != *new(T) {
+		f.add(name, value)
+	}
+}
+
+// timeText returns a time in RFC 3339, or the empty string for the zero time.
+func timeText(t time.Time) string {
+	if t.IsZero() {
+		return ""
+	}
+	return t.UTC().Format(time.RFC3339Nano)
+}
+
+// unknown ends a command whose job is unknown. The record has been printed, so --json gets no second object.
+func (j *jobArgs) unknown(a *app) error {
+	a.note("job %d is unknown: it never existed, or has finished without a record (see --keep-finished)", j.ID)
+	return ended(exitFailure)
+}
+
+type queueGetCmd struct {
+	Job jobArgs `embed:""`
+}
+
+// Help is the long help text.
+func (*queueGetCmd) Help() string { return recordHelp + " The exit code is 1 if the job is unknown." }
+
+// Run prints a job's record.
+func (c *queueGetCmd) Run(a *app) error {
+	if err := checkRoute(&route.Queue, c.Job.Route); err != nil {
+		return err
+	}
+	return a.read(func(ctx context.Context, client *fitz.Client) error {
+		r, err := client.Queue().Get(ctx, c.Job.Route, c.Job.ID, nil)
+		if err != nil {
+			return err
+		}
+		if err := c.Job.show(a, r); err != nil || r.State != fitz.QueueJobStateUnknown {
+			return err
+		}
+		return c.Job.unknown(a)
+	})
+}
+
+type queueWaitCmd struct {
+	Job     jobArgs       `embed:""`
+	Timeout time.Duration `placeholder:"DURATION" help:"Stop waiting after this time. Without it, or with 0, there is no limit."`
+}
+
+// Help is the long help text.
+func (*queueWaitCmd) Help() string {
+	return `Exit codes: 0 the job is completed, 1 it is unknown or the request was rejected, 3 it is a dead letter, 4 it was cancelled,
+124 --timeout has passed. The record is printed as by "fitz queue get".
+
+` + recordHelp
+}
+
+// Run prints a job's record once it has finished.
+func (c *queueWaitCmd) Run(a *app) error {
+	if err := checkRoute(&route.Queue, c.Job.Route); err != nil {
+		return err
+	}
+	timeout, err := milliseconds("--timeout", c.Timeout, keepMax)
+	if err != nil {
+		return err
+	}
+	return a.read(func(ctx context.Context, client *fitz.Client) error {
+		r, err := c.wait(ctx, client.Queue(), timeout)
+		if err != nil {
+			return err
+		}
+		if err := c.Job.show(a, r); err != nil {
+			return err
+		}
+		switch code, finished := finishedCodes[r.State]; {
+		case !finished:
+			a.note("job %d is still %s after %v", c.Job.ID, r.State, c.Timeout)
+			return ended(exitTimedOut)
+		case r.State == fitz.QueueJobStateUnknown:
+			return c.Job.unknown(a)
+		case code != exitOK:
+			a.note("job %d is %s", c.Job.ID, r.State)
+			return ended(code)
+		}
+		return nil
+	})
+}
+
+// finishedCodes has the exit code of each state that ends a wait.
+var finishedCodes = map[fitz.QueueJobState]int{
+	fitz.QueueJobStateCompleted: exitOK, fitz.QueueJobStateUnknown: exitFailure,
+	fitz.QueueJobStateDead: exitDead, fitz.QueueJobStateCancelled: exitCancelled,
+}
+
+// wait returns the record at the job's end or after the timeout, which may take several of the broker's longest waits.
+func (c *queueWaitCmd) wait(ctx context.Context, queue *fitz.QueueClient, timeout time.Duration) (fitz.QueueJobRecord, error) {
+	const longest = bounds.QueueJobWaitMsMax * time.Millisecond
+	for left := timeout; ; left -= longest {
+		if timeout == 0 {
+			left = longest
+		}
+		r, err := queue.Wait(ctx, c.Job.Route, c.Job.ID, min(left, longest), nil)
+		if _, finished := finishedCodes[r.State]; err != nil || finished || timeout > 0 && left <= longest {
+			return r, err
+		}
+	}
+}

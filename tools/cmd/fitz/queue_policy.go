@@ -1,0 +1,225 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/fitzwire/fitz/generated/go/adminapi"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/fitz"
+	"github.com/fitzwire/fitz/generated/go/route"
+	"github.com/fitzwire/fitz/internal/input"
+	"github.com/fitzwire/fitz/tools/internal/cli/display"
+)
+
+const (
+	policyHelp = "The queue need not exist. The change holds for all consumers and outlasts restarts. It needs the permission #* on the queue."
+
+	backoffMax    = bounds.QueueRetryDelayMsMax * time.Millisecond
+	ratePeriodMax = bounds.QueueRatePeriodMsMax * time.Millisecond
+)
+
+// configure changes the policy of a queue.
+func (a *app) configure(queue string, change fitz.QueueConfigureOptions) error {
+	if err := checkRoute(&route.Queue, queue); err != nil {
+		return err
+	}
+	return a.change(func(ctx context.Context, client *fitz.Client) error {
+		if err := client.Queue().Configure(ctx, queue, &change); err != nil {
+			return err
+		}
+		return a.done(map[string]any{"route": queue})
+	})
+}
+
+type pauseCmd struct {
+	Route string `arg:"" help:"queue://realm/area/resource"`
+}
+
+// Help is the long help text.
+func (*pauseCmd) Help() string { return "Running jobs, sending and expiry continue. " + policyHelp }
+
+// Run stops the deliveries of a queue.
+func (c *pauseCmd) Run(a *app) error {
+	paused := true
+	return a.configure(c.Route, fitz.QueueConfigureOptions{Paused: &paused})
+}
+
+type resumeCmd struct {
+	Route string `arg:"" help:"queue://realm/area/resource"`
+}
+
+// Help is the long help text.
+func (*resumeCmd) Help() string { return policyHelp }
+
+// Run ends a pause.
+func (c *resumeCmd) Run(a *app) error {
+	return a.configure(c.Route, fitz.QueueConfigureOptions{Paused: new(bool)})
+}
+
+type configureCmd struct {
+	Route            string        `arg:"" help:"queue://realm/area/resource"`
+	Paused           bool          `help:"Deliver nothing. --paused=false resumes."`
+	Concurrency      int           `placeholder:"N" help:"At most N jobs run at once across all consumers (0: no limit)."`
+	Rate             *string       `placeholder:"N/DURATION" help:"At most N deliveries in that time across all consumers, such as 50/s or 100/5m (0: no limit)."`
+	Burst            int           `placeholder:"N" help:"With a rate, at most N deliveries at once after an idle time (0: those of 100 ms)."`
+	GroupConcurrency int           `name:"group-concurrency" placeholder:"N" help:"At most N jobs of one group run at once (0: one, which keeps their order)."`
+	MaxAttempts      uint32        `name:"max-attempts" placeholder:"N" help:"A job without a limit of its own becomes a dead letter after N failed attempts (0: queue_attempts_max)."`
+	FirstBackoff     time.Duration `name:"first-backoff" placeholder:"DURATION" help:"The backoff after a job's first failed attempt (0: queue_backoff_first_ms)."`
+	LongestBackoff   time.Duration `name:"longest-backoff" placeholder:"DURATION" help:"The backoff at which the doubling ends (0: queue_backoff_max_ms)."`
+	KeepFinished     time.Duration `name:"keep-finished" placeholder:"DURATION" help:"Keep the record of a completed or cancelled job this long (0: no record)."`
+	KeepDead         time.Duration `name:"keep-dead" placeholder:"DURATION" help:"Delete dead letters after this time, including those that exist (0: never)."`
+}
+
+// Help is the long help text.
+func (*configureCmd) Help() string {
+	return `Only the given settings change. 0 resets a setting, and --rate 0 also resets --burst. "fitz queue info" shows them.
+
+` + policyHelp
+}
+
+// Run changes settings.
+func (c *configureCmd) Run(a *app) error {
+	o := fitz.QueueConfigureOptions{Paused: ifGiven(a, "paused", c.Paused), MaxAttempts: ifGiven(a, "max-attempts", c.MaxAttempts)}
+	var errs [8]error
+	o.Concurrency, errs[0] = a.givenCount("concurrency", c.Concurrency, math.MaxUint32)
+	o.Rate, o.RatePeriod, errs[1] = parseRate(c.Rate)
+	o.Burst, errs[2] = a.givenCount("burst", c.Burst, bounds.QueueRateMax)
+	o.GroupConcurrency, errs[3] = a.givenCount("group-concurrency", c.GroupConcurrency, math.MaxUint32)
+	o.FirstBackoff, errs[4] = a.givenDuration("first-backoff", c.FirstBackoff, backoffMax)
+	o.LongestBackoff, errs[5] = a.givenDuration("longest-backoff", c.LongestBackoff, backoffMax)
+	o.KeepFinished, errs[6] = a.givenDuration("keep-finished", c.KeepFinished, keepMax)
+	o.KeepDead, errs[7] = a.givenDuration("keep-dead", c.KeepDead, keepMax)
+	if err := cmp.Or(errs[:]...); err != nil {
+		return err
+	}
+	if o == (fitz.QueueConfigureOptions{}) {
+		return usage(`give at least one setting; "fitz queue info" shows them`)
+	}
+	return a.configure(c.Route, o)
+}
+
+// givenCount checks the range of a number. It returns nil if the flag is absent.
+func (a *app) givenCount(name string, n int, most uint32) (*uint32, error) {
+	if n < 0 || int64(n) > int64(most) {
+		return nil, usage("--%s must be from 0 to %d, not %d", name, most, n)
+	}
+	return ifGiven(a, name, uint32(n)), nil
+}
+
+// parseRate reads N/DURATION, where the duration may be a bare unit. N alone is per second.
+func parseRate(flag *string) (*uint32, *time.Duration, error) {
+	if flag == nil {
+		return nil, nil, nil
+	}
+	count, per, divided := strings.Cut(*flag, "/")
+	if !divided {
+		per = "s"
+	}
+	if strings.IndexFunc(per, unicode.IsLetter) == 0 {
+		per = "1" + per
+	}
+	n, countErr := input.Number(count)
+	period, periodErr := input.Duration(per)
+	if countErr != nil || periodErr != nil || n < 0 || n > bounds.QueueRateMax || period <= 0 || period > ratePeriodMax {
+		return nil, nil, usage("--rate must be N/DURATION such as 50/s, with N from 0 to %d and DURATION from 1ms to %s, not %.40q",
+			bounds.QueueRateMax, span(ratePeriodMax), *flag)
+	}
+	rate := uint32(n)
+	if rate == 0 {
+		return &rate, nil, nil
+	}
+	period, err := milliseconds("--rate", period, ratePeriodMax)
+	return &rate, &period, err
+}
+
+type queueInfoCmd struct {
+	Route string `arg:"" help:"queue://realm/area/resource"`
+}
+
+// Help is the long help text.
+func (*queueInfoCmd) Help() string {
+	return `A blocked job waits for another with its group or unique key. The gate is open, or names what stops deliveries: paused,
+concurrency or rate. Settings that have their default are left out. An unknown queue is empty. The command needs read
+permission on the queue.`
+}
+
+// Run prints the counts and the policy of a queue.
+func (c *queueInfoCmd) Run(a *app) error {
+	if err := checkRoute(&route.Queue, c.Route); err != nil {
+		return err
+	}
+	return a.read(func(ctx context.Context, client *fitz.Client) error {
+		info, err := client.Queue().Info(ctx, c.Route, nil)
+		if err != nil {
+			return err
+		}
+		f := facts{object: map[string]any{"route": c.Route, "policy": policyObject(info.Policy)}}
+		f.add("ready", info.Ready)
+		f.add("delayed", info.Delayed)
+		f.add("blocked", info.Blocked)
+		f.add("running", info.Running)
+		f.add("dead", info.Dead)
+		f.add("groups", info.Groups)
+		f.add("gate", info.Gate)
+		if info.HeldGroup != nil && info.HeldBy != nil && info.HeldFor != nil {
+			f.add("held_group", *info.HeldGroup)
+			f.add("held_by", strconv.FormatUint(*info.HeldBy, 10))
+			f.object["held_for_ms"] = info.HeldFor.Milliseconds()
+			f.line("held_for", display.Age(info.HeldFor.Seconds()))
+		}
+		if flags := policyFlags(info.Policy); flags != "" {
+			f.line("policy", flags)
+		}
+		return f.print(a)
+	})
+}
+
+// policyObject returns a policy with the members that the admin API gives it.
+func policyObject(p fitz.QueuePolicy) adminapi.QueuePolicy {
+	ms := func(d time.Duration) uint64 { return uint64(d.Milliseconds()) }
+	return adminapi.QueuePolicy{
+		Paused: p.Paused, Concurrency: p.Concurrency, Rate: p.Rate, RatePeriodMs: ms(p.RatePeriod), Burst: p.Burst,
+		GroupConcurrency: p.GroupConcurrency, MaxAttempts: p.MaxAttempts, FirstBackoffMs: ms(p.FirstBackoff),
+		LongestBackoffMs: ms(p.LongestBackoff), KeepFinishedMs: ms(p.KeepFinished), KeepDeadMs: ms(p.KeepDead),
+	}
+}
+
+// policyFlags returns the flags of "queue configure" that set a policy.
+func policyFlags(p fitz.QueuePolicy) string {
+	var flags []string
+	add := func(set bool, flag string, value any) {
+		if set {
+			flags = append(flags, fmt.Sprint(flag, value))
+		}
+	}
+	add(p.Paused, "--paused", "")
+	add(p.Concurrency > 0, "--concurrency=", p.Concurrency)
+	add(p.Rate > 0, "--rate=", fmt.Sprint(p.Rate, "/", span(cmp.Or(p.RatePeriod, time.Second))))
+	add(p.Burst > 0, "--burst=", p.Burst)
+	add(p.GroupConcurrency > 0, "--group-concurrency=", p.GroupConcurrency)
+	add(p.MaxAttempts > 0, "--max-attempts=", p.MaxAttempts)
+	add(p.FirstBackoff > 0, "--first-backoff=", span(p.FirstBackoff))
+	add(p.LongestBackoff > 0, "--longest-backoff=", span(p.LongestBackoff))
+	add(p.KeepFinished > 0, "--keep-finished=", span(p.KeepFinished))
+	add(p.KeepDead > 0, "--keep-dead=", span(p.KeepDead))
+	return strings.Join(flags, " ")
+}
+
+// heldBy returns what holds up the jobs of a listed queue, or the empty string.
+func heldBy(q adminapi.Queue) string {
+	var reasons []string
+	if q.Gate != "" {
+		reasons = append(reasons, q.Gate)
+	}
+	if q.Blocked > 0 {
+		reasons = append(reasons, fmt.Sprint(q.Blocked, " blocked"))
+	}
+	return strings.Join(reasons, ", ")
+}
