@@ -167,7 +167,7 @@ impl QueueMessage {
                 Holder::Consumer(job) => job.progress(&request).await,
             }
         };
-        reservation.session.engine.operation(QueueProgressRequest::NAME, &self.route, Box::pin(run)).await
+        reservation.session.engine.operation(operation::QUEUE_PROGRESS, &self.route, Box::pin(run)).await
     }
 
     /// Removes the message for good, and returns once that is durable.
