@@ -357,7 +357,7 @@ func TestMethodsThatCannotBeGenerated(t *testing.T) {
 		"one of result":         func(s *model.Spec) { query(s).Method.Result = "" },
 		"has no unit":           func(s *model.Spec) { query(s).Reply[2].Name = "left_secs" },
 		"be called delay_ms":    func(s *model.Spec) { send(s).Request[1].Name = "delay_ms" },
-		"be called attachment":  func(s *model.Spec) { send(s).Request[2].Name = "attachment" },
+		"be called attachment":  func(s *model.Spec) { send(s).Request[3].Name = "attachment" },
 		"a name of its own":     func(s *model.Spec) { query(s).Method.Result = "lease_entry" },
 		"no public form":        func(s *model.Spec) { query(s).Reply[3].Type = "change" },
 		"has a presence flag":   func(s *model.Spec) { query(s).Reply[3].Presence.Kind = model.Tail },

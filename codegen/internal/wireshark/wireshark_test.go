@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"encoding/xml"
 	"fmt"
+	"maps"
+	"math"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -131,6 +133,8 @@ func difference(want any, got item) string {
 	case uint64:
 		n, err := strconv.ParseUint(got.Show, 0, 64)
 		same = err == nil && n == v
+	case int64:
+		same = got.Show == strconv.FormatInt(v, 10)
 	case bool:
 		set, err := strconv.ParseBool(got.Show)
 		same = err == nil && set == v
@@ -143,6 +147,30 @@ func difference(want any, got item) string {
 		return ""
 	}
 	return fmt.Sprintf("%s is %.80q, want %.80q", got.Name, got.Show, fmt.Sprint(want))
+}
+
+// mergeCarriers moves a record's later fields from their carriers, where tshark shows them, into their list items.
+func mergeCarriers(t *testing.T, spec *oracle.Spec, record item) item {
+	fields := record.fields()
+	for name, list := range fields {
+		for _, capability := range spec.CapabilityNames(math.MaxUint64) {
+			carrier, found := fields[fmt.Sprint(name, "_", capability)]
+			if !found {
+				continue
+			}
+			for _, element := range carrier.Children {
+				later := element.fields()
+				index, err := strconv.Atoi(later["index"].Show)
+				if err != nil || index >= len(list.Children) {
+					t.Fatalf("%s has the index %q", carrier.Name, later["index"].Show)
+				}
+				delete(later, "index")
+				list.Children[index].Children = slices.AppendSeq(list.Children[index].Children, maps.Values(later))
+			}
+			record.Children = slices.DeleteFunc(slices.Clone(record.Children), func(it item) bool { return it.Name == carrier.Name })
+		}
+	}
+	return record
 }
 
 func fieldsDifference(want oracle.Value, got item) string {
@@ -240,7 +268,7 @@ func checkAccepted(t *testing.T, spec *oracle.Spec, v oracle.Vector, got item) (
 			strings.HasPrefix(r.show("fitz.error.message"), message) {
 			rec.Value["message"] = r.show("fitz.error.message") // a client truncates a long message; tshark shows all of it
 		}
-		if d := difference(rec.Value, r); d != "" {
+		if d := difference(rec.Value, mergeCarriers(t, spec, r)); d != "" {
 			t.Errorf("%s: %s", v.ID, d)
 		}
 		names = append(names, rec.Message)
