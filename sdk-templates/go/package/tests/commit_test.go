@@ -82,7 +82,7 @@ func TestInvalidCommitIsNotSent(t *testing.T) {
 	for route, commit := range map[string]*fitz.Commit{
 		"kv://short": appending("a").Check("kv://short", "a", 0),
 		keyspace:     appending("a").Put(keyspace, "a", nil, &fitz.CommitPutOptions{TTL: -1}),
-		jobs:         appending("a").Send(jobs, fitz.QueueEntry{Delay: time.Millisecond}),
+		jobs:         appending("a").Send(jobs, fitz.QueueEntry{Delay: -time.Millisecond}),
 	} {
 		_, err := c.Commit(t.Context(), commit)
 		wantPart(t, err, fitz.ErrConfigInvalid, 1, route)
