@@ -48,9 +48,15 @@ func (e *example) add(path, text string, raw []byte) {
 }
 
 func (e *example) record(r *Record, prefix string) {
-	for _, f := range r.Fields {
+	// The example's variant may lack the later fields, so the carrier of a union is absent.
+	absent := func(f *Field) bool { return f.Extends != nil && f.Extends.Elem.Kind == Choice }
+	fields := r.Fields
+	for len(fields) > 0 && absent(fields[len(fields)-1]) {
+		fields = fields[:len(fields)-1] // encoders leave out a last flag that is 0
+	}
+	for _, f := range fields {
 		path := prefix + f.Name
-		if f.Extends != nil && f.Extends.Elem.Kind == Choice { // the example's variant may lack the later fields
+		if absent(f) {
 			e.add(path+" present", "no", []byte{0})
 			continue
 		}

@@ -8,7 +8,7 @@ import (
 	"github.com/fitzwire/fitz/codegen/descriptor"
 )
 
-// The later fields of a list's items travel in a carrier. An encoder builds it from the items. The view of the list keeps
+// The later fields of a list's items travel in a carrier. An encoder writes it from the items. The view of the list keeps
 // the carrier's bytes, and merges an element into its item while it yields that item.
 
 // carriersOf returns one carrier for each capability that the later fields of a struct or union need.
@@ -97,11 +97,11 @@ func (g printer) mergeCall(carrier *descriptor.Field) *jen.Statement {
 	return jen.Id("item").Dot("merge" + g.exported(carrier.Needs)).Call(jen.Op("&").Id(g.carrierMember(carrier)))
 }
 
-// buildCarriers writes the statements with which an encoder begins.
-func (g printer) buildCarriers(b *jen.Group, r *descriptor.Record) {
+// countCarriers writes the statements with which an encoder begins: they count the elements of each carrier.
+func (g printer) countCarriers(b *jen.Group, r *descriptor.Record) {
 	for _, f := range r.Fields {
 		if f.Extends != nil {
-			b.Add(g.carrierVar(f)).Op(":=").Id("carry" + g.typeName(f.Elem.Record)).Call(jen.Id("m").Dot(g.fieldName(f.Extends)))
+			b.Add(g.carrierVar(f)).Op(":=").Id("count" + g.typeName(f.Elem.Record)).Call(jen.Id("m").Dot(g.fieldName(f.Extends)))
 		}
 	}
 }
@@ -118,7 +118,7 @@ func (g printer) readCarrier(b *jen.Group, f *descriptor.Field) {
 	})
 }
 
-// carrierFunctions writes what builds, merges and checks the carriers of one type of item and one capability.
+// carrierFunctions writes what encodes, merges and checks the carriers of one type of item and one capability.
 func (g printer) carrierFunctions(carrier *descriptor.Field) {
 	g.carry(carrier)
 	g.merge(carrier)
@@ -133,26 +133,41 @@ func (g printer) carrierFunctions(carrier *descriptor.Field) {
 	g.f.Line()
 }
 
-// carry writes the function that builds a carrier.
+// carry writes the functions that count and encode a carrier's elements straight from the items, without allocating.
 func (g printer) carry(carrier *descriptor.Field) {
-	element, item := carrier.Elem.Record, jen.Id("items").Index(jen.Id("i"))
-	name := "carry" + g.typeName(element)
-	g.f.Add(doc(name + " returns an element for each item that has any of its fields."))
-	g.f.Func().Id(name).Params(jen.Id("items").Add(g.goType(carrier.Extends, false))).Params(jen.Id("carrier").Add(g.goType(carrier, false))).Block(
-		jen.For(jen.Id("i").Op(":=").Range().Id("items")).BlockFunc(func(b *jen.Group) {
+	element, items := carrier.Elem.Record, jen.Id("items").Add(g.goType(carrier.Extends, false))
+	eachItem := func(first jen.Code, perHolder func(*jen.Group, holder), last jen.Code) jen.Code {
+		item := jen.Id("items").Index(jen.Id("i"))
+		return jen.For(jen.Id("i").Op(":=").Range().Id("items")).BlockFunc(func(b *jen.Group) {
+			b.Add(first)
 			g.eachHolder(b, carrier, item, func(b *jen.Group, h holder) {
-				b.If(jen.Id("from").Op(":=").Op("&").Add(g.at(h, item)), g.anySet(jen.Id("from"), h.fields)).BlockFunc(func(b *jen.Group) {
-					b.Id("element").Op(":=").Id(g.typeName(element)).Values(jen.Id("Index").Op(":").Uint32().Call(jen.Id("i")))
-					for _, f := range h.fields {
-						g.copyLater(b, jen.Id("element"), element.Find(f.Name), jen.Id("from"), f)
-					}
-					b.Id("carrier").Op("=").Append(jen.Id("carrier"), jen.Id("element"))
-				})
+				b.Id("from").Op(":=").Op("&").Add(g.at(h, item))
+				perHolder(b, h)
 			})
-		}),
-		jen.Return(jen.Id("carrier")),
+			b.Add(last)
+		})
+	}
+	name := "count" + g.typeName(element)
+	g.f.Add(doc(name + " returns the number of items that have any of the carrier's fields."))
+	g.f.Func().Id(name).Params(items).Params(jen.Id("count").Int()).Block(
+		eachItem(jen.Var().Id("carried").Bool(), func(b *jen.Group, h holder) {
+			b.Id("carried").Op("=").Add(g.anySet(jen.Id("from"), h.fields))
+		}, jen.If(jen.Id("carried")).Block(jen.Id("count").Op("++"))),
+		jen.Return(jen.Id("count")),
 	)
 	g.f.Line()
+	g.listWriter(carrier.Elem, []jen.Code{items, jen.Id("count").Int()}, jen.Id("count"), eachItem(
+		jen.Id("element").Op(":=").Id(g.typeName(element)).Values(jen.Id("Index").Op(":").Uint32().Call(jen.Id("i"))),
+		func(b *jen.Group, h holder) {
+			for _, f := range h.fields {
+				g.copyLater(b, jen.Id("element"), element.Find(f.Name), jen.Id("from"), f)
+			}
+		},
+		jen.If(g.anySet(jen.Id("element"), element.Fields[1:])).Block(
+			jen.Id("w").Dot("ListItem").Call(jen.Id("shape")),
+			jen.Id("element").Dot("write").Call(limitsArg(element, jen.Id("w"))...),
+		),
+	))
 }
 
 // merge writes the method that moves the next element of a carrier into an item.
@@ -198,44 +213,55 @@ func additions(r *descriptor.Record) []*descriptor.Field {
 
 // restrict writes the function that removes additions from an encoded value.
 func (g printer) restrict() {
+	records := slices.DeleteFunc(slices.Collect(g.All()), func(r *descriptor.Record) bool { return len(additions(r)) == 0 })
 	g.f.Add(doc("RestrictTo returns a value that the broker sends without the later fields whose capability the session has not " +
 		"asked for. A value without such a field, a refusal for example, is returned as it is, without allocating."))
 	g.f.Func().Id("RestrictTo").Params(jen.Id("wanted").Id("Capabilities"), jen.Id("t").Id("MessageType"), jen.Id("value").Index().Byte(),
 		jen.Id("limits").Op("*").Qual(boundsPath, "Limits")).Index().Byte().BlockFunc(func(b *jen.Group) {
-		for r := range g.All() {
-			if len(additions(r)) > 0 {
-				g.restrictRecord(b, r)
-			}
+		for _, r := range records {
+			b.If(jen.Id("t").Op("==").Id(g.typeNumber(r)).Op("&&").Add(g.lacks(additions(r)...))).Block(
+				jen.Return(jen.Id("restrict" + g.typeName(r)).Call(limitsArg(r, jen.Id("wanted"), jen.Id("value"))...)))
 		}
 		b.Return(jen.Id("value"))
 	})
+	for _, r := range records {
+		g.f.Line()
+		g.restrictRecord(r)
+	}
 }
 
-func (g printer) restrictRecord(b *jen.Group, r *descriptor.Record) {
+// lacks is the condition that the set wanted lacks a capability that one of the fields needs.
+func (g printer) lacks(fields ...*descriptor.Field) jen.Code {
 	var needs []string
-	carries := jen.Null()
-	for i, f := range additions(r) {
+	for _, f := range fields {
 		needs = append(needs, f.Needs)
-		if i > 0 {
-			carries.Op("||")
-		}
-		carries.Add(g.hasAddition(f))
 	}
-	lacks := func(names ...string) *jen.Statement {
-		return jen.Op("!").Id("wanted").Dot("Has").Call(g.capabilitySet(names))
+	return jen.Op("!").Id("wanted").Dot("Has").Call(g.capabilitySet(needs))
+}
+
+// restrictRecord writes RestrictTo for one record. Only a value with an addition is copied.
+func (g printer) restrictRecord(r *descriptor.Record) {
+	plain := jen.Null()
+	for i, f := range additions(r) {
+		if i > 0 {
+			plain.Op("&&")
+		}
+		plain.Op("!").Add(g.hasAddition(f))
 	}
 	within := map[bool]string{true: "Within"}[r.Adjustable]
-	b.If(jen.Id("t").Op("==").Id(g.typeNumber(r)).Op("&&").Add(lacks(needs...))).Block(
-		jen.Var().Id("v").Id(g.typeName(r)+"View"),
-		jen.If(jen.Id("v").Dot("DecodeValue"+within).Call(limitsArg(r, jen.Id("value"))...).Op("==").Nil().Op("&&").Parens(carries)).BlockFunc(func(b *jen.Group) {
-			b.Id("m").Op(":=").Id("v").Dot("Owned").Call()
-			for _, f := range additions(r) {
-				b.If(lacks(f.Needs)).Block(g.unset(f))
-			}
-			b.List(jen.Id("restricted"), jen.Id("_")).Op(":=").Id("m").Dot("AppendValue" + within).Call(limitsArg(r, jen.Nil())...).
-				Comment("it was just decoded")
-			b.Return(jen.Id("restricted"))
-		}))
+	params := limitsParam(r, jen.Id("wanted").Id("Capabilities"), jen.Id("value").Index().Byte())
+	g.f.Func().Id("restrict" + g.typeName(r)).Params(params...).Index().Byte().BlockFunc(func(b *jen.Group) {
+		b.Var().Id("v").Id(g.typeName(r) + "View")
+		b.If(jen.Id("v").Dot("DecodeValue" + within).Call(limitsArg(r, jen.Id("value"))...).Op("!=").Nil().Op("||").Add(plain)).
+			Block(jen.Return(jen.Id("value")))
+		b.Id("m").Op(":=").Id("v").Dot("Owned").Call()
+		for _, f := range additions(r) {
+			b.If(g.lacks(f)).Block(g.unset(f))
+		}
+		b.List(jen.Id("restricted"), jen.Id("_")).Op(":=").Id("m").Dot("AppendValue" + within).Call(limitsArg(r, jen.Nil())...).
+			Comment("it was just decoded")
+		b.Return(jen.Id("restricted"))
+	})
 }
 
 // hasAddition is the condition that the view v has an addition.

@@ -27,7 +27,7 @@ func (g printer) write(r *descriptor.Record) {
 		if r.Part == descriptor.UnionPart {
 			g.writeUnion(b, r)
 		}
-		g.buildCarriers(b, r)
+		g.countCarriers(b, r)
 		for i, f := range r.Fields {
 			g.writeField(b, r, i, f)
 		}
@@ -48,7 +48,7 @@ func (g printer) writeParts(r *descriptor.Record) {
 	}{{"writeEarly", false}, {"writeLate", true}} {
 		g.f.Func().Params(self("m", g.typeName(r))).Id(half.name).Params(limitsParam(r, jen.Id("w").Op("*").Qual(codecPath, "Writer"))...).BlockFunc(func(b *jen.Group) {
 			if !half.late {
-				g.buildCarriers(b, r)
+				g.countCarriers(b, r)
 			}
 			for i, f := range r.Fields {
 				if f.Late == half.late {
@@ -87,7 +87,7 @@ func (g printer) writeUnion(b *jen.Group, r *descriptor.Record) {
 func (g printer) writeField(b *jen.Group, r *descriptor.Record, i int, f *descriptor.Field) {
 	value := jen.Id("m").Dot(g.fieldName(f))
 	if f.Extends != nil {
-		value = g.carrierVar(f)
+		value = jen.List(jen.Id("m").Dot(g.fieldName(f.Extends)), g.carrierVar(f)) // see carry
 	}
 	switch f.Presence.Kind {
 	case model.Flagged:
@@ -124,7 +124,7 @@ func (g printer) present(f *descriptor.Field) *jen.Statement {
 	value := jen.Id("m").Dot(g.fieldName(f))
 	switch {
 	case f.Extends != nil:
-		return jen.Len(g.carrierVar(f)).Op("!=").Lit(0)
+		return g.carrierVar(f).Op("!=").Lit(0)
 	case hasFlag(f):
 		return jen.Id("m").Dot("Has" + g.fieldName(f))
 	case f.Kind == descriptor.Boolean && f.Default != nil && f.Default.Value == 1:

@@ -17,6 +17,9 @@ func (g printer) lists(r *descriptor.Record) {
 	for _, f := range g.listFields() {
 		if f.Elem.Record == r {
 			g.listType(f.Elem)
+			if f.Extends == nil { // carry encodes a carrier
+				g.listWrite(f.Elem)
+			}
 			return
 		}
 	}
@@ -32,6 +35,7 @@ func (g printer) plainLists() bool {
 	}
 	for _, name := range slices.Sorted(maps.Keys(elems)) {
 		g.listType(elems[name])
+		g.listWrite(elems[name])
 	}
 	return len(elems) > 0
 }
@@ -49,7 +53,7 @@ func (g printer) listFields() []*descriptor.Field {
 	return out
 }
 
-// listType writes the view of a list: how it is read, walked, copied and written.
+// listType writes the view of a list: how it is read, walked and copied.
 func (g printer) listType(elem *descriptor.Field) {
 	name := g.listName(elem)
 	typ, carriers := g.goType(elem, true), g.carriersOf(elem.Record)
@@ -78,7 +82,6 @@ func (g printer) listType(elem *descriptor.Field) {
 	g.f.Line()
 	g.listOwned(elem)
 	g.listRead(elem)
-	g.listWrite(elem)
 	for _, carrier := range carriers {
 		g.carrierFunctions(carrier)
 	}
@@ -189,22 +192,27 @@ func (g printer) elementSize(elem *descriptor.Field) jen.Code {
 }
 
 func (g printer) listWrite(elem *descriptor.Field) {
-	params := []jen.Code{
+	g.listWriter(elem, []jen.Code{jen.Id("items").Index().Add(g.goType(elem, false))}, jen.Len(jen.Id("items")),
+		jen.For(jen.Id("i").Op(":=").Range().Id("items")).BlockFunc(func(b *jen.Group) {
+			b.Id("w").Dot("ListItem").Call(jen.Id("shape"))
+			g.writeElement(b, elem)
+		}))
+}
+
+// listWriter writes the function that encodes a list. Its loop writes count elements, which come from the parameters source.
+func (g printer) listWriter(elem *descriptor.Field, source []jen.Code, count, loop jen.Code) {
+	params := append([]jen.Code{
 		jen.Id("w").Op("*").Qual(codecPath, "Writer"),
 		jen.Id("f").Op("*").Qual(codecPath, "Field"),
 		jen.Id("shape").Qual(codecPath, "ListShape"),
-		jen.Id("items").Index().Add(g.goType(elem, false)),
-	}
+	}, source...)
 	if elem.Adjustable() {
 		params = append(params, jen.Id("limits").Op("*").Qual(boundsPath, "Limits"))
 	}
 	g.f.Func().Id("write"+g.listName(elem)).Params(params...).Block(
 		jen.Id("start").Op(":=").Id("w").Dot("Offset").Call(),
-		jen.If(jen.Op("!").Id("w").Dot("ListStart").Call(jen.Id("f"), jen.Len(jen.Id("items")), jen.Id("shape"))).Block(jen.Return()),
-		jen.For(jen.Id("i").Op(":=").Range().Id("items")).BlockFunc(func(b *jen.Group) {
-			b.Id("w").Dot("ListItem").Call(jen.Id("shape"))
-			g.writeElement(b, elem)
-		}),
+		jen.If(jen.Op("!").Id("w").Dot("ListStart").Call(jen.Id("f"), count, jen.Id("shape"))).Block(jen.Return()),
+		loop,
 		jen.Id("w").Dot("ListEnd").Call(jen.Id("f"), jen.Id("start"), jen.Id("shape")),
 	)
 	g.f.Line()

@@ -1611,30 +1611,30 @@ func (m *CommitApplyRequest) DecodeValue(value []byte) error {
 }
 
 func (m *CommitApplyRequest) write(w *codec.Writer) {
-	carrierPartsJobControl := carryCommitPartJobControl(m.Parts)
+	carrierPartsJobControl := countCommitPartJobControl(m.Parts)
 	writeCommitPartList(w, &fieldCommitApplyRequest_Parts, codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax}, m.Parts)
 	w.Bool(m.HasFence)
 	if m.HasFence {
 		m.Fence.write(w)
 	}
 	w.U32(m.Wait)
-	if m.HasFiles || m.HasUpload || len(carrierPartsJobControl) != 0 {
+	if m.HasFiles || m.HasUpload || carrierPartsJobControl != 0 {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
 		writeCommitFileList(w, &fieldCommitApplyRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
-	if m.HasUpload || len(carrierPartsJobControl) != 0 {
+	if m.HasUpload || carrierPartsJobControl != 0 {
 		w.Bool(m.HasUpload)
 	}
 	if m.HasUpload {
 		w.UUID(m.Upload)
 	}
-	if len(carrierPartsJobControl) != 0 {
-		w.Bool(len(carrierPartsJobControl) != 0)
+	if carrierPartsJobControl != 0 {
+		w.Bool(carrierPartsJobControl != 0)
 	}
-	if len(carrierPartsJobControl) != 0 {
-		writeCommitPartJobControlList(w, &fieldCommitApplyRequest_PartsJobControl, codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax}, carrierPartsJobControl)
+	if carrierPartsJobControl != 0 {
+		writeCommitPartJobControlList(w, &fieldCommitApplyRequest_PartsJobControl, codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax}, m.Parts, carrierPartsJobControl)
 	}
 }
 
@@ -2047,18 +2047,6 @@ func (l *CommitPartJobControlList) read(r *codec.Reader, f *codec.Field, shape c
 	l.list = walk.End(r)
 }
 
-func writeCommitPartJobControlList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []CommitPartJobControl) {
-	start := w.Offset()
-	if !w.ListStart(f, len(items), shape) {
-		return
-	}
-	for i := range items {
-		w.ListItem(shape)
-		items[i].write(w)
-	}
-	w.ListEnd(f, start, shape)
-}
-
 // CommitPartList is a list inside a received value. It was checked when it was read.
 type CommitPartList struct {
 	list            codec.List
@@ -2109,45 +2097,54 @@ func (l *CommitPartList) read(r *codec.Reader, f *codec.Field, shape codec.ListS
 	l.list = walk.End(r)
 }
 
-func writeCommitPartList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []CommitPart) {
+// countCommitPartJobControl returns the number of items that have any of the carrier's fields.
+func countCommitPartJobControl(items []CommitPart) (count int) {
+	for i := range items {
+		var carried bool
+		switch items[i].Kind {
+		case CommitPartKindSend:
+			from := &items[i].Send
+			carried = from.HasPriority || from.HasGroup || from.HasUnique || from.HasReplace || from.HasKeepFinished || from.HasRunAt || from.HasDelayFraction || from.HasExpiresAfterFraction
+		case CommitPartKindComplete:
+			from := &items[i].Complete
+			carried = from.HasToken || from.HasResult
+		}
+		if carried {
+			count++
+		}
+	}
+	return count
+}
+
+func writeCommitPartJobControlList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []CommitPart, count int) {
 	start := w.Offset()
-	if !w.ListStart(f, len(items), shape) {
+	if !w.ListStart(f, count, shape) {
 		return
 	}
 	for i := range items {
-		w.ListItem(shape)
-		items[i].write(w)
-	}
-	w.ListEnd(f, start, shape)
-}
-
-// carryCommitPartJobControl returns an element for each item that has any of its fields.
-func carryCommitPartJobControl(items []CommitPart) (carrier []CommitPartJobControl) {
-	for i := range items {
+		element := CommitPartJobControl{Index: uint32(i)}
 		switch items[i].Kind {
 		case CommitPartKindSend:
-			if from := &items[i].Send; from.HasPriority || from.HasGroup || from.HasUnique || from.HasReplace || from.HasKeepFinished || from.HasRunAt || from.HasDelayFraction || from.HasExpiresAfterFraction {
-				element := CommitPartJobControl{Index: uint32(i)}
-				element.Priority, element.HasPriority = from.Priority, from.HasPriority
-				element.Group, element.HasGroup = from.Group, from.HasGroup
-				element.Unique, element.HasUnique = from.Unique, from.HasUnique
-				element.Replace, element.HasReplace = from.Replace, from.HasReplace
-				element.KeepFinished, element.HasKeepFinished = from.KeepFinished, from.HasKeepFinished
-				element.RunAt, element.HasRunAt = from.RunAt, from.HasRunAt
-				element.DelayFraction, element.HasDelayFraction = from.DelayFraction, from.HasDelayFraction
-				element.ExpiresAfterFraction, element.HasExpiresAfterFraction = from.ExpiresAfterFraction, from.HasExpiresAfterFraction
-				carrier = append(carrier, element)
-			}
+			from := &items[i].Send
+			element.Priority, element.HasPriority = from.Priority, from.HasPriority
+			element.Group, element.HasGroup = from.Group, from.HasGroup
+			element.Unique, element.HasUnique = from.Unique, from.HasUnique
+			element.Replace, element.HasReplace = from.Replace, from.HasReplace
+			element.KeepFinished, element.HasKeepFinished = from.KeepFinished, from.HasKeepFinished
+			element.RunAt, element.HasRunAt = from.RunAt, from.HasRunAt
+			element.DelayFraction, element.HasDelayFraction = from.DelayFraction, from.HasDelayFraction
+			element.ExpiresAfterFraction, element.HasExpiresAfterFraction = from.ExpiresAfterFraction, from.HasExpiresAfterFraction
 		case CommitPartKindComplete:
-			if from := &items[i].Complete; from.HasToken || from.HasResult {
-				element := CommitPartJobControl{Index: uint32(i)}
-				element.Token, element.HasToken = from.Token, from.HasToken
-				element.Result, element.HasResult = from.Result, from.HasResult
-				carrier = append(carrier, element)
-			}
+			from := &items[i].Complete
+			element.Token, element.HasToken = from.Token, from.HasToken
+			element.Result, element.HasResult = from.Result, from.HasResult
+		}
+		if element.HasPriority || element.HasGroup || element.HasUnique || element.HasReplace || element.HasKeepFinished || element.HasRunAt || element.HasDelayFraction || element.HasExpiresAfterFraction || element.HasToken || element.HasResult {
+			w.ListItem(shape)
+			element.write(w)
 		}
 	}
-	return carrier
+	w.ListEnd(f, start, shape)
 }
 
 // mergeJobControl reads an element of a checked carrier into v, and reports whether v has all the fields that it sets.
@@ -2185,4 +2182,16 @@ func (l *CommitPartList) fitsJobControl() bool {
 		}
 	}
 	return !laterJobControl.More()
+}
+
+func writeCommitPartList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []CommitPart) {
+	start := w.Offset()
+	if !w.ListStart(f, len(items), shape) {
+		return
+	}
+	for i := range items {
+		w.ListItem(shape)
+		items[i].write(w)
+	}
+	w.ListEnd(f, start, shape)
 }

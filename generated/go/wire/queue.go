@@ -3228,7 +3228,7 @@ func (m *QueueEnqueueBatchRequest) DecodeValueWithin(value []byte, limits *bound
 }
 
 func (m *QueueEnqueueBatchRequest) write(w *codec.Writer, limits *bounds.Limits) {
-	carrierEntriesJobControl := carryQueueEntryJobControl(m.Entries)
+	carrierEntriesJobControl := countQueueEntryJobControl(m.Entries)
 	w.Route(&fieldQueueEnqueueBatchRequest_Route, m.Route, bounds.RouteBytesMax)
 	writeQueueEntryList(w, &fieldQueueEnqueueBatchRequest_Entries, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, m.Entries, limits)
 	w.Bool(m.HasKey)
@@ -3239,36 +3239,36 @@ func (m *QueueEnqueueBatchRequest) write(w *codec.Writer, limits *bounds.Limits)
 	if m.HasSequence {
 		w.U64(m.Sequence)
 	}
-	if m.HasBuffered || m.HasFiles || m.HasUpload || m.HasKeyLifetime || len(carrierEntriesJobControl) != 0 {
+	if m.HasBuffered || m.HasFiles || m.HasUpload || m.HasKeyLifetime || carrierEntriesJobControl != 0 {
 		w.Bool(m.HasBuffered)
 	}
 	if m.HasBuffered {
 		w.Bool(m.Buffered)
 	}
-	if m.HasFiles || m.HasUpload || m.HasKeyLifetime || len(carrierEntriesJobControl) != 0 {
+	if m.HasFiles || m.HasUpload || m.HasKeyLifetime || carrierEntriesJobControl != 0 {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
 		writeQueueFileList(w, &fieldQueueEnqueueBatchRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
-	if m.HasUpload || m.HasKeyLifetime || len(carrierEntriesJobControl) != 0 {
+	if m.HasUpload || m.HasKeyLifetime || carrierEntriesJobControl != 0 {
 		w.Bool(m.HasUpload)
 	}
 	if m.HasUpload {
 		w.UUID(m.Upload)
 	}
-	if m.HasKeyLifetime || len(carrierEntriesJobControl) != 0 {
+	if m.HasKeyLifetime || carrierEntriesJobControl != 0 {
 		w.Bool(m.HasKeyLifetime)
 	}
 	if m.HasKeyLifetime {
 		w.U64(m.KeyLifetime)
 		w.Range(&fieldQueueEnqueueBatchRequest_KeyLifetime, m.KeyLifetime, 1, uint64(limits.QueueKeyLifetimeSecsMax))
 	}
-	if len(carrierEntriesJobControl) != 0 {
-		w.Bool(len(carrierEntriesJobControl) != 0)
+	if carrierEntriesJobControl != 0 {
+		w.Bool(carrierEntriesJobControl != 0)
 	}
-	if len(carrierEntriesJobControl) != 0 {
-		writeQueueEntryJobControlList(w, &fieldQueueEnqueueBatchRequest_EntriesJobControl, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, carrierEntriesJobControl)
+	if carrierEntriesJobControl != 0 {
+		writeQueueEntryJobControlList(w, &fieldQueueEnqueueBatchRequest_EntriesJobControl, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, m.Entries, carrierEntriesJobControl)
 	}
 }
 
@@ -3632,20 +3632,20 @@ func (m *QueueTakeReply) DecodeValue(value []byte) error {
 
 func (m *QueueTakeReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
-	carrierDeliveriesJobControl := carryQueueDeliveryJobControl(m.Deliveries)
+	carrierDeliveriesJobControl := countQueueDeliveryJobControl(m.Deliveries)
 	w.U64(m.Waited)
 	writeQueueDeliveryList(w, &fieldQueueTakeReply_Deliveries, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Deliveries)
-	if m.HasFiles || len(carrierDeliveriesJobControl) != 0 {
+	if m.HasFiles || carrierDeliveriesJobControl != 0 {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
 		writeQueueFileList(w, &fieldQueueTakeReply_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
-	if len(carrierDeliveriesJobControl) != 0 {
-		w.Bool(len(carrierDeliveriesJobControl) != 0)
+	if carrierDeliveriesJobControl != 0 {
+		w.Bool(carrierDeliveriesJobControl != 0)
 	}
-	if len(carrierDeliveriesJobControl) != 0 {
-		writeQueueDeliveryJobControlList(w, &fieldQueueTakeReply_DeliveriesJobControl, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, carrierDeliveriesJobControl)
+	if carrierDeliveriesJobControl != 0 {
+		writeQueueDeliveryJobControlList(w, &fieldQueueTakeReply_DeliveriesJobControl, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.ReplyValueMax}, m.Deliveries, carrierDeliveriesJobControl)
 	}
 }
 
@@ -3897,20 +3897,20 @@ func (m *QueueSettleRequest) DecodeValue(value []byte) error {
 }
 
 func (m *QueueSettleRequest) write(w *codec.Writer) {
-	carrierSettlementsJobControl := carryQueueSettlementJobControl(m.Settlements)
+	carrierSettlementsJobControl := countQueueSettlementJobControl(m.Settlements)
 	w.Route(&fieldQueueSettleRequest_Route, m.Route, bounds.RouteBytesMax)
 	writeQueueSettlementList(w, &fieldQueueSettleRequest_Settlements, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, m.Settlements)
-	if m.HasUnconfirmed || len(carrierSettlementsJobControl) != 0 {
+	if m.HasUnconfirmed || carrierSettlementsJobControl != 0 {
 		w.Bool(m.HasUnconfirmed)
 	}
 	if m.HasUnconfirmed {
 		writeU64List(w, &fieldQueueSettleRequest_Unconfirmed, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: codec.MaxRecordValue}, m.Unconfirmed)
 	}
-	if len(carrierSettlementsJobControl) != 0 {
-		w.Bool(len(carrierSettlementsJobControl) != 0)
+	if carrierSettlementsJobControl != 0 {
+		w.Bool(carrierSettlementsJobControl != 0)
 	}
-	if len(carrierSettlementsJobControl) != 0 {
-		writeQueueSettlementJobControlList(w, &fieldQueueSettleRequest_SettlementsJobControl, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, carrierSettlementsJobControl)
+	if carrierSettlementsJobControl != 0 {
+		writeQueueSettlementJobControlList(w, &fieldQueueSettleRequest_SettlementsJobControl, codec.ListShape{Most: bounds.QueueBatchMax, MostBytes: bounds.RecordValueMax}, m.Settlements, carrierSettlementsJobControl)
 	}
 }
 
@@ -5954,35 +5954,41 @@ func (l *QueueEntryList) read(r *codec.Reader, f *codec.Field, shape codec.ListS
 	l.list = walk.End(r)
 }
 
-func writeQueueEntryList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueEntry, limits *bounds.Limits) {
+// countQueueEntryJobControl returns the number of items that have any of the carrier's fields.
+func countQueueEntryJobControl(items []QueueEntry) (count int) {
+	for i := range items {
+		var carried bool
+		from := &items[i]
+		carried = from.HasPriority || from.HasGroup || from.HasUnique || from.HasReplace || from.HasKeepFinished || from.HasRunAt || from.HasDelayFraction || from.HasExpiresAfterFraction
+		if carried {
+			count++
+		}
+	}
+	return count
+}
+
+func writeQueueEntryJobControlList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueEntry, count int) {
 	start := w.Offset()
-	if !w.ListStart(f, len(items), shape) {
+	if !w.ListStart(f, count, shape) {
 		return
 	}
 	for i := range items {
-		w.ListItem(shape)
-		items[i].write(w, limits)
-	}
-	w.ListEnd(f, start, shape)
-}
-
-// carryQueueEntryJobControl returns an element for each item that has any of its fields.
-func carryQueueEntryJobControl(items []QueueEntry) (carrier []QueueEntryJobControl) {
-	for i := range items {
-		if from := &items[i]; from.HasPriority || from.HasGroup || from.HasUnique || from.HasReplace || from.HasKeepFinished || from.HasRunAt || from.HasDelayFraction || from.HasExpiresAfterFraction {
-			element := QueueEntryJobControl{Index: uint32(i)}
-			element.Priority, element.HasPriority = from.Priority, from.HasPriority
-			element.Group, element.HasGroup = from.Group, from.HasGroup
-			element.Unique, element.HasUnique = from.Unique, from.HasUnique
-			element.Replace, element.HasReplace = from.Replace, from.HasReplace
-			element.KeepFinished, element.HasKeepFinished = from.KeepFinished, from.HasKeepFinished
-			element.RunAt, element.HasRunAt = from.RunAt, from.HasRunAt
-			element.DelayFraction, element.HasDelayFraction = from.DelayFraction, from.HasDelayFraction
-			element.ExpiresAfterFraction, element.HasExpiresAfterFraction = from.ExpiresAfterFraction, from.HasExpiresAfterFraction
-			carrier = append(carrier, element)
+		element := QueueEntryJobControl{Index: uint32(i)}
+		from := &items[i]
+		element.Priority, element.HasPriority = from.Priority, from.HasPriority
+		element.Group, element.HasGroup = from.Group, from.HasGroup
+		element.Unique, element.HasUnique = from.Unique, from.HasUnique
+		element.Replace, element.HasReplace = from.Replace, from.HasReplace
+		element.KeepFinished, element.HasKeepFinished = from.KeepFinished, from.HasKeepFinished
+		element.RunAt, element.HasRunAt = from.RunAt, from.HasRunAt
+		element.DelayFraction, element.HasDelayFraction = from.DelayFraction, from.HasDelayFraction
+		element.ExpiresAfterFraction, element.HasExpiresAfterFraction = from.ExpiresAfterFraction, from.HasExpiresAfterFraction
+		if element.HasPriority || element.HasGroup || element.HasUnique || element.HasReplace || element.HasKeepFinished || element.HasRunAt || element.HasDelayFraction || element.HasExpiresAfterFraction {
+			w.ListItem(shape)
+			element.write(w)
 		}
 	}
-	return carrier
+	w.ListEnd(f, start, shape)
 }
 
 // mergeJobControl reads an element of a checked carrier into v, and reports whether v has all the fields that it sets.
@@ -6012,6 +6018,18 @@ func (l *QueueEntryList) fitsJobControl() bool {
 		}
 	}
 	return !laterJobControl.More()
+}
+
+func writeQueueEntryList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueEntry, limits *bounds.Limits) {
+	start := w.Offset()
+	if !w.ListStart(f, len(items), shape) {
+		return
+	}
+	for i := range items {
+		w.ListItem(shape)
+		items[i].write(w, limits)
+	}
+	w.ListEnd(f, start, shape)
 }
 
 // QueueDeliveryList is a list inside a received value. It was checked when it was read.
@@ -6064,28 +6082,34 @@ func (l *QueueDeliveryList) read(r *codec.Reader, f *codec.Field, shape codec.Li
 	l.list = walk.End(r)
 }
 
-func writeQueueDeliveryList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueDelivery) {
+// countQueueDeliveryJobControl returns the number of items that have any of the carrier's fields.
+func countQueueDeliveryJobControl(items []QueueDelivery) (count int) {
+	for i := range items {
+		var carried bool
+		from := &items[i]
+		carried = from.HasMaxAttempts
+		if carried {
+			count++
+		}
+	}
+	return count
+}
+
+func writeQueueDeliveryJobControlList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueDelivery, count int) {
 	start := w.Offset()
-	if !w.ListStart(f, len(items), shape) {
+	if !w.ListStart(f, count, shape) {
 		return
 	}
 	for i := range items {
-		w.ListItem(shape)
-		items[i].write(w)
-	}
-	w.ListEnd(f, start, shape)
-}
-
-// carryQueueDeliveryJobControl returns an element for each item that has any of its fields.
-func carryQueueDeliveryJobControl(items []QueueDelivery) (carrier []QueueDeliveryJobControl) {
-	for i := range items {
-		if from := &items[i]; from.HasMaxAttempts {
-			element := QueueDeliveryJobControl{Index: uint32(i)}
-			element.MaxAttempts, element.HasMaxAttempts = from.MaxAttempts, from.HasMaxAttempts
-			carrier = append(carrier, element)
+		element := QueueDeliveryJobControl{Index: uint32(i)}
+		from := &items[i]
+		element.MaxAttempts, element.HasMaxAttempts = from.MaxAttempts, from.HasMaxAttempts
+		if element.HasMaxAttempts {
+			w.ListItem(shape)
+			element.write(w)
 		}
 	}
-	return carrier
+	w.ListEnd(f, start, shape)
 }
 
 // mergeJobControl reads an element of a checked carrier into v, and reports whether v has all the fields that it sets.
@@ -6108,6 +6132,18 @@ func (l *QueueDeliveryList) fitsJobControl() bool {
 		}
 	}
 	return !laterJobControl.More()
+}
+
+func writeQueueDeliveryList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueDelivery) {
+	start := w.Offset()
+	if !w.ListStart(f, len(items), shape) {
+		return
+	}
+	for i := range items {
+		w.ListItem(shape)
+		items[i].write(w)
+	}
+	w.ListEnd(f, start, shape)
 }
 
 // QueueSettlementList is a list inside a received value. It was checked when it was read.
@@ -6160,28 +6196,34 @@ func (l *QueueSettlementList) read(r *codec.Reader, f *codec.Field, shape codec.
 	l.list = walk.End(r)
 }
 
-func writeQueueSettlementList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueSettlement) {
+// countQueueSettlementJobControl returns the number of items that have any of the carrier's fields.
+func countQueueSettlementJobControl(items []QueueSettlement) (count int) {
+	for i := range items {
+		var carried bool
+		from := &items[i]
+		carried = from.HasResult
+		if carried {
+			count++
+		}
+	}
+	return count
+}
+
+func writeQueueSettlementJobControlList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueSettlement, count int) {
 	start := w.Offset()
-	if !w.ListStart(f, len(items), shape) {
+	if !w.ListStart(f, count, shape) {
 		return
 	}
 	for i := range items {
-		w.ListItem(shape)
-		items[i].write(w)
-	}
-	w.ListEnd(f, start, shape)
-}
-
-// carryQueueSettlementJobControl returns an element for each item that has any of its fields.
-func carryQueueSettlementJobControl(items []QueueSettlement) (carrier []QueueSettlementJobControl) {
-	for i := range items {
-		if from := &items[i]; from.HasResult {
-			element := QueueSettlementJobControl{Index: uint32(i)}
-			element.Result, element.HasResult = from.Result, from.HasResult
-			carrier = append(carrier, element)
+		element := QueueSettlementJobControl{Index: uint32(i)}
+		from := &items[i]
+		element.Result, element.HasResult = from.Result, from.HasResult
+		if element.HasResult {
+			w.ListItem(shape)
+			element.write(w)
 		}
 	}
-	return carrier
+	w.ListEnd(f, start, shape)
 }
 
 // mergeJobControl reads an element of a checked carrier into v, and reports whether v has all the fields that it sets.
@@ -6204,6 +6246,18 @@ func (l *QueueSettlementList) fitsJobControl() bool {
 		}
 	}
 	return !laterJobControl.More()
+}
+
+func writeQueueSettlementList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueSettlement) {
+	start := w.Offset()
+	if !w.ListStart(f, len(items), shape) {
+		return
+	}
+	for i := range items {
+		w.ListItem(shape)
+		items[i].write(w)
+	}
+	w.ListEnd(f, start, shape)
 }
 
 // QueueMessageInfoList is a list inside a received value. It was checked when it was read.
@@ -6422,18 +6476,6 @@ func (l *QueueEntryJobControlList) read(r *codec.Reader, f *codec.Field, shape c
 	l.list = walk.End(r)
 }
 
-func writeQueueEntryJobControlList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueEntryJobControl) {
-	start := w.Offset()
-	if !w.ListStart(f, len(items), shape) {
-		return
-	}
-	for i := range items {
-		w.ListItem(shape)
-		items[i].write(w)
-	}
-	w.ListEnd(f, start, shape)
-}
-
 // QueueDeliveryJobControlList is a list inside a received value. It was checked when it was read.
 type QueueDeliveryJobControlList struct {
 	list codec.List
@@ -6479,18 +6521,6 @@ func (l *QueueDeliveryJobControlList) read(r *codec.Reader, f *codec.Field, shap
 	l.list = walk.End(r)
 }
 
-func writeQueueDeliveryJobControlList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueDeliveryJobControl) {
-	start := w.Offset()
-	if !w.ListStart(f, len(items), shape) {
-		return
-	}
-	for i := range items {
-		w.ListItem(shape)
-		items[i].write(w)
-	}
-	w.ListEnd(f, start, shape)
-}
-
 // QueueSettlementJobControlList is a list inside a received value. It was checked when it was read.
 type QueueSettlementJobControlList struct {
 	list codec.List
@@ -6534,16 +6564,4 @@ func (l *QueueSettlementJobControlList) read(r *codec.Reader, f *codec.Field, sh
 		item.read(r)
 	}
 	l.list = walk.End(r)
-}
-
-func writeQueueSettlementJobControlList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []QueueSettlementJobControl) {
-	start := w.Offset()
-	if !w.ListStart(f, len(items), shape) {
-		return
-	}
-	for i := range items {
-		w.ListItem(shape)
-		items[i].write(w)
-	}
-	w.ListEnd(f, start, shape)
 }

@@ -8,36 +8,46 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // for. A value without such a field, a refusal for example, is returned as it is, without allocating.
 func RestrictTo(wanted Capabilities, t MessageType, value []byte, limits *bounds.Limits) []byte {
 	if t == TypeQueueTake && !wanted.Has(CapJobControl) {
-		var v QueueTakeReplyView
-		if v.DecodeValue(value) == nil && (v.Deliveries.laterJobControl.Present()) {
-			m := v.Owned()
-			if !wanted.Has(CapJobControl) {
-				for i := range m.Deliveries {
-					m.Deliveries[i].HasMaxAttempts = false
-				}
-			}
-			restricted, _ := m.AppendValue(nil) // it was just decoded
-			return restricted
-		}
+		return restrictQueueTakeReply(wanted, value)
 	}
 	if t == TypeScheduleDescribe && !wanted.Has(CapJobControl) {
-		var v ScheduleDescribeReplyView
-		if v.DecodeValue(value) == nil && (v.Schedules.laterJobControl.Present()) {
-			m := v.Owned()
-			if !wanted.Has(CapJobControl) {
-				for i := range m.Schedules {
-					m.Schedules[i].HasMaxAttempts = false
-					m.Schedules[i].HasExpiresAfter = false
-					m.Schedules[i].HasPriority = false
-					m.Schedules[i].HasGroup = false
-					m.Schedules[i].HasUnique = false
-					m.Schedules[i].HasReplace = false
-					m.Schedules[i].HasKeepFinished = false
-				}
-			}
-			restricted, _ := m.AppendValue(nil) // it was just decoded
-			return restricted
-		}
+		return restrictScheduleDescribeReply(wanted, value)
 	}
 	return value
+}
+
+func restrictQueueTakeReply(wanted Capabilities, value []byte) []byte {
+	var v QueueTakeReplyView
+	if v.DecodeValue(value) != nil || !v.Deliveries.laterJobControl.Present() {
+		return value
+	}
+	m := v.Owned()
+	if !wanted.Has(CapJobControl) {
+		for i := range m.Deliveries {
+			m.Deliveries[i].HasMaxAttempts = false
+		}
+	}
+	restricted, _ := m.AppendValue(nil) // it was just decoded
+	return restricted
+}
+
+func restrictScheduleDescribeReply(wanted Capabilities, value []byte) []byte {
+	var v ScheduleDescribeReplyView
+	if v.DecodeValue(value) != nil || !v.Schedules.laterJobControl.Present() {
+		return value
+	}
+	m := v.Owned()
+	if !wanted.Has(CapJobControl) {
+		for i := range m.Schedules {
+			m.Schedules[i].HasMaxAttempts = false
+			m.Schedules[i].HasExpiresAfter = false
+			m.Schedules[i].HasPriority = false
+			m.Schedules[i].HasGroup = false
+			m.Schedules[i].HasUnique = false
+			m.Schedules[i].HasReplace = false
+			m.Schedules[i].HasKeepFinished = false
+		}
+	}
+	restricted, _ := m.AppendValue(nil) // it was just decoded
+	return restricted
 }

@@ -1916,17 +1916,17 @@ func (m *ScheduleDescribeReply) DecodeValue(value []byte) error {
 
 func (m *ScheduleDescribeReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
-	carrierSchedulesJobControl := carryScheduleInfoJobControl(m.Schedules)
+	carrierSchedulesJobControl := countScheduleInfoJobControl(m.Schedules)
 	w.Bool(m.HasNext)
 	if m.HasNext {
 		w.String(&fieldScheduleDescribeReply_Next, m.Next, bounds.RouteBytesMax)
 	}
 	writeScheduleInfoList(w, &fieldScheduleDescribeReply_Schedules, codec.ListShape{Most: bounds.ScheduleListPageMax, MostBytes: bounds.ReplyValueMax}, m.Schedules)
-	if len(carrierSchedulesJobControl) != 0 {
-		w.Bool(len(carrierSchedulesJobControl) != 0)
+	if carrierSchedulesJobControl != 0 {
+		w.Bool(carrierSchedulesJobControl != 0)
 	}
-	if len(carrierSchedulesJobControl) != 0 {
-		writeScheduleInfoJobControlList(w, &fieldScheduleDescribeReply_SchedulesJobControl, codec.ListShape{Most: bounds.ScheduleListPageMax, MostBytes: bounds.ReplyValueMax}, carrierSchedulesJobControl)
+	if carrierSchedulesJobControl != 0 {
+		writeScheduleInfoJobControlList(w, &fieldScheduleDescribeReply_SchedulesJobControl, codec.ListShape{Most: bounds.ScheduleListPageMax, MostBytes: bounds.ReplyValueMax}, m.Schedules, carrierSchedulesJobControl)
 	}
 }
 
@@ -2233,34 +2233,40 @@ func (l *ScheduleInfoList) read(r *codec.Reader, f *codec.Field, shape codec.Lis
 	l.list = walk.End(r)
 }
 
-func writeScheduleInfoList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []ScheduleInfo) {
+// countScheduleInfoJobControl returns the number of items that have any of the carrier's fields.
+func countScheduleInfoJobControl(items []ScheduleInfo) (count int) {
+	for i := range items {
+		var carried bool
+		from := &items[i]
+		carried = from.HasMaxAttempts || from.HasExpiresAfter || from.HasPriority || from.HasGroup || from.HasUnique || from.HasReplace || from.HasKeepFinished
+		if carried {
+			count++
+		}
+	}
+	return count
+}
+
+func writeScheduleInfoJobControlList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []ScheduleInfo, count int) {
 	start := w.Offset()
-	if !w.ListStart(f, len(items), shape) {
+	if !w.ListStart(f, count, shape) {
 		return
 	}
 	for i := range items {
-		w.ListItem(shape)
-		items[i].write(w)
-	}
-	w.ListEnd(f, start, shape)
-}
-
-// carryScheduleInfoJobControl returns an element for each item that has any of its fields.
-func carryScheduleInfoJobControl(items []ScheduleInfo) (carrier []ScheduleInfoJobControl) {
-	for i := range items {
-		if from := &items[i]; from.HasMaxAttempts || from.HasExpiresAfter || from.HasPriority || from.HasGroup || from.HasUnique || from.HasReplace || from.HasKeepFinished {
-			element := ScheduleInfoJobControl{Index: uint32(i)}
-			element.MaxAttempts, element.HasMaxAttempts = from.MaxAttempts, from.HasMaxAttempts
-			element.ExpiresAfter, element.HasExpiresAfter = from.ExpiresAfter, from.HasExpiresAfter
-			element.Priority, element.HasPriority = from.Priority, from.HasPriority
-			element.Group, element.HasGroup = from.Group, from.HasGroup
-			element.Unique, element.HasUnique = from.Unique, from.HasUnique
-			element.Replace, element.HasReplace = from.Replace, from.HasReplace
-			element.KeepFinished, element.HasKeepFinished = from.KeepFinished, from.HasKeepFinished
-			carrier = append(carrier, element)
+		element := ScheduleInfoJobControl{Index: uint32(i)}
+		from := &items[i]
+		element.MaxAttempts, element.HasMaxAttempts = from.MaxAttempts, from.HasMaxAttempts
+		element.ExpiresAfter, element.HasExpiresAfter = from.ExpiresAfter, from.HasExpiresAfter
+		element.Priority, element.HasPriority = from.Priority, from.HasPriority
+		element.Group, element.HasGroup = from.Group, from.HasGroup
+		element.Unique, element.HasUnique = from.Unique, from.HasUnique
+		element.Replace, element.HasReplace = from.Replace, from.HasReplace
+		element.KeepFinished, element.HasKeepFinished = from.KeepFinished, from.HasKeepFinished
+		if element.HasMaxAttempts || element.HasExpiresAfter || element.HasPriority || element.HasGroup || element.HasUnique || element.HasReplace || element.HasKeepFinished {
+			w.ListItem(shape)
+			element.write(w)
 		}
 	}
-	return carrier
+	w.ListEnd(f, start, shape)
 }
 
 // mergeJobControl reads an element of a checked carrier into v, and reports whether v has all the fields that it sets.
@@ -2289,6 +2295,18 @@ func (l *ScheduleInfoList) fitsJobControl() bool {
 		}
 	}
 	return !laterJobControl.More()
+}
+
+func writeScheduleInfoList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []ScheduleInfo) {
+	start := w.Offset()
+	if !w.ListStart(f, len(items), shape) {
+		return
+	}
+	for i := range items {
+		w.ListItem(shape)
+		items[i].write(w)
+	}
+	w.ListEnd(f, start, shape)
 }
 
 // ScheduleInfoJobControlList is a list inside a received value. It was checked when it was read.
@@ -2334,16 +2352,4 @@ func (l *ScheduleInfoJobControlList) read(r *codec.Reader, f *codec.Field, shape
 		item.read(r)
 	}
 	l.list = walk.End(r)
-}
-
-func writeScheduleInfoJobControlList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []ScheduleInfoJobControl) {
-	start := w.Offset()
-	if !w.ListStart(f, len(items), shape) {
-		return
-	}
-	for i := range items {
-		w.ListItem(shape)
-		items[i].write(w)
-	}
-	w.ListEnd(f, start, shape)
 }
