@@ -15,12 +15,15 @@ import (
 
 // page returns how the live page of an admin listener gets its sessions.
 func (in *instance) page(l config.Listener) admin.Page {
-	access := in.host.pageAccess(l)
-	door := session.Door{Name: l.Name, ReadOnly: true}
-	if access.Auth == adminapi.PageAccessAuthToken {
-		door.Authority = in.host.keys.authority
-	}
-	return admin.Page{Access: access, Upgrade: func(w http.ResponseWriter, r *http.Request) error {
+	accessOf := func(holder admin.Holder) adminapi.PageAccess { return in.host.pageAccess(l, holder) }
+	return admin.Page{Access: accessOf, Upgrade: func(w http.ResponseWriter, r *http.Request, holder admin.Holder, valid func() bool) error {
+		access := accessOf(holder)
+		door := session.Door{Name: l.Name, ReadOnly: true, Admin: session.AdminToken{
+			Name: holder.Name, Family: holder.Family, LeasesOnly: !holder.Has(settings.AdminRoleOperator), Valid: valid,
+		}}
+		if access.Auth == adminapi.PageAccessAuthToken {
+			door.Authority = in.host.keys.authority
+		}
 		accepted := r.Context().Value(acceptedKey{}).(*transport.Accepted)
 		switch {
 		case access.Auth == adminapi.PageAccessAuthNone:
@@ -36,12 +39,15 @@ func (in *instance) page(l config.Listener) admin.Page {
 }
 
 // pageAccess returns the authentication of the strictest WebSocket listener, so that the page is never the easier way in.
-func (h *host) pageAccess(l config.Listener) adminapi.PageAccess {
+func (h *host) pageAccess(l config.Listener, holder admin.Holder) adminapi.PageAccess {
 	access := adminapi.PageAccess{Auth: adminapi.PageAccessAuthNone, AnonymousFamily: settings.AnonymousFamily, AdminToken: h.adminTokenUse(l)}
+	access.Name, access.Role, access.Family = holder.Name, holder.Role, holder.Family
 	exists := func(has func(config.Listener) bool) bool {
 		return slices.ContainsFunc(h.doors, func(d *door) bool { return d.config.Transport == config.TransportWebSocket && has(d.config) })
 	}
 	switch {
+	case !holder.Has(settings.AdminPaths[settings.AdminPathPageSession].Role):
+		access.Problem = "the admin token has the role " + holder.Role
 	case !exists(func(config.Listener) bool { return true }):
 		access.Problem = "the broker has no WebSocket listener"
 	case exists(func(ws config.Listener) bool { return requiredCA(ws) != "" && requiredCA(ws) != requiredCA(l) }):
@@ -50,6 +56,8 @@ func (h *host) pageAccess(l config.Listener) adminapi.PageAccess {
 		access.Problem = "a WebSocket listener has auth peer, which the page cannot use"
 	case exists(func(ws config.Listener) bool { return ws.Auth == config.AuthToken }):
 		access.Auth = adminapi.PageAccessAuthToken
+	case !holder.Sees(settings.AnonymousFamily):
+		access.Problem = "the admin token is not for the family of anonymous sessions"
 	default:
 		access.Auth = adminapi.PageAccessAuthAnonymous
 	}
@@ -59,7 +67,7 @@ func (h *host) pageAccess(l config.Listener) adminapi.PageAccess {
 // adminTokenUse returns whether an admin listener has a token, and whether it needs one for reading.
 func (h *host) adminTokenUse(l config.Listener) string {
 	switch {
-	case h.keys.adminToken == nil:
+	case !h.keys.hasAdminTokens():
 		return adminapi.PageAccessAdminTokenNone
 	case h.config.AdminOpenReads && l.Loopback():
 		return adminapi.PageAccessAdminTokenOptional

@@ -16,6 +16,7 @@ import (
 func (a *acceptor) adminOptions(d *door) admin.Options {
 	return admin.Options{
 		Log: a.log, Refused: a.adminRefused, Token: a.keys.adminToken, OpenReads: a.config.AdminOpenReads,
+		Named: a.keys.namedTokens, Audit: a.audit,
 		Port: d.socket.Addr().(*net.TCPAddr).AddrPort().Port(), AnyHost: !d.config.Loopback(),
 	}
 }

@@ -203,6 +203,7 @@ func (f *Front) Close() {
 	closeServers(a.servers)
 	a.accepting.Wait()
 	a.administering.close()
+	a.audit.Flush()
 	a.adminSlots.End()
 	a.slots.End()
 }

@@ -25,7 +25,7 @@ func (f *Front) Listener(name string) (l config.Listener, found bool) {
 	}
 	l = f.host.doors[i].config
 	if l.Transport == config.TransportAdmin {
-		l.Auth, l.TLS = f.host.pageAccess(l).Auth, nil
+		l.Auth, l.TLS = f.host.pageAccess(l, admin.Root).Auth, nil
 		if l.Auth == adminapi.PageAccessAuthNone {
 			l.Auth = authClosed
 		}

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/fitzwire/fitz/broker/audit"
 	"github.com/fitzwire/fitz/broker/config"
 	"github.com/fitzwire/fitz/generated/go/settings"
 )
@@ -18,6 +19,7 @@ import (
 type host struct {
 	*setup
 	keys      keys
+	audit     *audit.Log // nil without the setting
 	observed  *observed
 	doors     []*door
 	addresses map[string]string
@@ -28,7 +30,11 @@ type host struct {
 
 // newHost returns a host that has opened nothing.
 func newHost(s *setup) *host {
-	return &host{setup: s, observed: newObserved(), doors: s.givenDoors, addresses: s.givenAddresses}
+	h := &host{setup: s, observed: newObserved(), doors: s.givenDoors, addresses: s.givenAddresses}
+	if s.config.Audit {
+		h.audit = audit.New(s.log, s.clock)
+	}
+	return h
 }
 
 // openHost reads the keys and binds the addresses that are up. It serves nothing yet. After an error

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"sync"
 
+	"github.com/fitzwire/fitz/broker/audit"
 	"github.com/fitzwire/fitz/broker/config"
 	"github.com/fitzwire/fitz/broker/transport"
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -19,6 +20,7 @@ import (
 type acceptor struct {
 	*setup
 	keys     *keys
+	audit    *audit.Log
 	observed *observed
 
 	slots *transport.Slots
@@ -37,7 +39,7 @@ type acceptor struct {
 // newAcceptor returns an acceptor that limits only the total number of connections.
 func newAcceptor(h *host, s *setup, o *observed) *acceptor {
 	a := &acceptor{
-		setup: s, keys: &h.keys, observed: o,
+		setup: s, keys: &h.keys, audit: h.audit, observed: o,
 		slots: transport.NewSlots(h.connections), adminSlots: transport.NewSlots(bounds.AdminConnectionsMax),
 	}
 	a.running, a.stop = context.WithCancel(context.Background())
@@ -91,7 +93,7 @@ func (a *acceptor) guard(listener *transport.Listener, l config.Listener) {
 func (a *acceptor) warnOfClearTokens(l config.Listener) {
 	switch {
 	case l.Loopback() || l.TLS != nil:
-	case l.Transport == config.TransportAdmin && a.keys.adminToken != nil:
+	case l.Transport == config.TransportAdmin && a.keys.hasAdminTokens():
 		a.log.Warn("the admin token crosses the network in clear text: give the listener TLS or a loopback address", "listener", l.Name)
 	case l.Auth == config.AuthToken, l.Auth == config.AuthPeer:
 		a.log.Warn("tokens cross the network in clear text unless something in front of this listener speaks TLS", "listener", l.Name)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/fitzwire/fitz/broker/admin"
 	"github.com/fitzwire/fitz/broker/auth"
 	"github.com/fitzwire/fitz/broker/config"
 	"github.com/fitzwire/fitz/broker/reload"
@@ -19,10 +20,14 @@ import (
 type keys struct {
 	authority  *auth.Authority  // nil: no listener asks for tokens
 	principals *auth.Principals // nil: no listener has auth peer
-	// adminToken returns what the admin interface asks for; nil: nothing.
-	adminToken func() string
-	secure     map[config.Listener]*transport.TLS // of listeners with TLS
+	// adminToken and namedTokens return what the admin interface accepts. Each is nil without its setting.
+	adminToken  func() string
+	namedTokens func() admin.NamedTokens
+	secure      map[config.Listener]*transport.TLS // of listeners with TLS
 }
+
+// hasAdminTokens reports whether the admin interface asks for a token.
+func (k *keys) hasAdminTokens() bool { return k.adminToken != nil || k.namedTokens != nil }
 
 // Check reads every file that the broker would need, without listening anywhere. The error has the place where the first one that is wrong was
 // given.
@@ -49,6 +54,9 @@ func (h *host) openKeys() error {
 		}
 	}
 	if err := h.openAdminToken(); err != nil {
+		return err
+	}
+	if err := h.openNamedTokens(); err != nil {
 		return err
 	}
 	return h.openClientAuth(listeners)

@@ -43,7 +43,7 @@ func newObserved() *observed {
 	for _, reason := range []string{upgradeOrigin, upgradeHandshake} {
 		o.broker.UpgradeRefusalsTotal.WithLabelValues(reason)
 	}
-	for _, reason := range []string{admin.RefusedHost, admin.RefusedOrigin, admin.RefusedToken} {
+	for _, reason := range []string{admin.RefusedHost, admin.RefusedOrigin, admin.RefusedToken, admin.RefusedRole} {
 		o.broker.AdminRefusalsTotal.WithLabelValues(reason)
 	}
 	for _, reason := range auth.Reasons {

@@ -123,6 +123,10 @@ func (in *instance) assemble() error {
 	for _, d := range in.registered {
 		in.domains = append(in.domains, d)
 	}
+	options.Audit = in.host.audit
+	if options.Audit != nil {
+		in.handlers = audited(in.handlers)
+	}
 	options.Domains = domains{dispatch.New(limits, in.handlers), in.domains}
 	options.Revocations = in.revocations
 	in.hub = session.NewHub(options)
@@ -231,6 +235,7 @@ func (in *instance) finish() {
 		a.administering.close()
 		in.store.Close()
 		in.queue.FlushLog()
+		a.audit.Flush()
 		a.adminSlots.End()
 	})
 }

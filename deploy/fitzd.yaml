@@ -16,6 +16,7 @@ log_format: json
 # family_map: {acme: 1} # tokens whose claim "tid" is acme; other tokens are refused
 # protect_connectors: true # kv://** does not reach the definitions of connectors
 # recheck_access: true # a session ends with its JWT, key or principal
+# audit: true # who signs in, is denied, deletes, or reads and changes data as an admin
 # hmac_secret_file: /run/credentials/fitzd.service/fitz_hmac_secret
 # tls_cert: /run/credentials/fitzd.service/fitz_tls_cert.pem
 # tls_key: /run/credentials/fitzd.service/fitz_tls_key.pem
@@ -30,6 +31,7 @@ log_format: json
 #
 # admin: "0.0.0.0:4192"
 # admin_token_file: /run/credentials/fitzd.service/fitz_admin_token
+# admin_tokens_file: /run/credentials/fitzd.service/fitz_admin_tokens # lines such as: prometheus metrics all TOKEN
 
 # Bounds that may be changed stand in fitzd.yaml(5). LimitNOFILE of the service has to be above connections_max, TimeoutStopSec above
 # drain_grace_ms.

@@ -2,6 +2,8 @@
 # What the admin listener serves, by path, and the types of its answers. generated/docs/openapi.json and generated/go/adminapi are made of it.
 # Types of fields: string, bool, u32, u64, seconds (a number, may have a fraction), list<T>, or the name of a type of this file. A field
 # that is not optional is in every answer.
+# A path's least role is viewer. If it is guarded or changes something, it is operator with a required parameter family, and otherwise
+# admin. The key role overrides that. A token for one family gets only the paths that have that parameter or are scoped.
 title: Fitz admin interface
 doc: >-
   Health, metrics, status and listings of one broker process. Paths that change data or show its content always require
@@ -37,6 +39,8 @@ paths:
       - {status: 503, type: text, example: "starting\n", doc: "The broker waits for a listen address or a key set, or opens the store."}
   metrics:
     path: /metrics
+    role: metrics
+    scoped: true
     doc: Metrics in the Prometheus text format.
     answers:
       - {status: 200, type: text, example: "# HELP fitz_lease_held Leases held.\n# TYPE fitz_lease_held gauge\nfitz_lease_held 3\n", doc: A snapshot of all metrics.}
@@ -186,6 +190,7 @@ paths:
       - {status: 400, type: failure, doc: A parameter is missing or invalid., example: {error: {code: family.invalid, message: "family must be a number, at least 1"}}}
   session_holdings:
     path: /v1/sessions/holdings
+    scoped: true
     doc: "One session, and the first admin_page_items_max of the things that it holds or waits for."
     parameters:
       - {name: id, type: string, required: true, example: "00f1e2d3c4b5a697", doc: "The session's ID."}
@@ -548,6 +553,7 @@ paths:
       - {status: 503, type: failure, doc: The store is not open or is not accepting writes., example: {error: {code: storage.unavailable, message: "storage unavailable: the store is being opened"}}}
   revocation_remove:
     path: /v1/revocations/remove
+    role: admin
     guarded: true
     changes: true
     doc: "Undoes a revocation."
@@ -630,11 +636,14 @@ paths:
       - {status: 200, type: svg, example: "<svg", doc: The icon.}
   page_access:
     path: /v1/page
+    role: metrics
+    scoped: true
     doc: The connection settings of the live page.
     answers:
-      - {status: 200, type: page_access, doc: It does not change while the broker runs., example: {auth: anonymous, anonymous_family: 1, admin_token: none}}
+      - {status: 200, type: page_access, doc: It depends only on the settings and on the admin token of the request., example: {auth: anonymous, anonymous_family: 1, admin_token: none}}
   page_session:
     path: /ws
+    scoped: true
     doc: >-
       The live page's WebSocket: a read-only session that authenticates like the WebSocket listeners. A foreign Origin
       header is rejected (403, origin.invalid). A browser cannot send the admin token in a header, so it offers two
@@ -646,7 +655,7 @@ paths:
 
 refusals:                           # what every path may answer before it is looked at, one with token: true only a path that is not open
   - {status: 401, token: true, type: failure, doc: "The admin token is missing or wrong. Paths that change data or show its content always require it; the others do if one is configured, unless admin_open_reads is set.", example: {error: {code: token.invalid, message: the admin token is missing or wrong}}}
-  - {status: 403, type: failure, doc: "The Host header does not name this machine and port. Only loopback listeners check this. A change is also rejected if its Origin header is that of another site (origin.invalid).", example: {error: {code: host.invalid, message: the Host header must name this machine}}}
+  - {status: 403, type: failure, doc: "The Host header does not name this machine and port. Only loopback listeners check this. A change is also rejected if its Origin header is that of another site (origin.invalid). An admin token is rejected if it lacks the path's least role, x-least-role, or is for another family (token.forbidden).", example: {error: {code: host.invalid, message: the Host header must name this machine}}}
 
 types:
   status:
@@ -1238,6 +1247,9 @@ types:
       - {name: problem, type: string, optional: true, doc: Why the page gets no session.}
       - {name: anonymous_family, type: u32, doc: Family of anonymous sessions.}
       - {name: admin_token, type: string, values: [none, optional, required], doc: "none if the broker has no admin token; optional if only content and changes need it (admin_open_reads)."}
+      - {name: name, type: string, optional: true, doc: "The name of the request's admin token, if it has one."}
+      - {name: role, type: string, optional: true, values: [metrics, viewer, operator, admin], doc: "That token's role."}
+      - {name: family, type: u32, optional: true, doc: "The only family that the token may see and change. Absent if it is for all."}
   failure:
     doc: The body of every error response.
     fields:

@@ -285,6 +285,22 @@ bounds:
     {default: 1024, unit: "bytes", scope: "revoked subject or token id", chosen_by: local, reaction: refuse,
      beyond: "the revocation is rejected",
      because: "all are kept in memory"}
+  admin_tokens_file_bytes_max:
+    {default: 1048576, unit: "bytes", scope: "admin_tokens_file", chosen_by: local, reaction: refuse,
+     beyond: "the file is rejected, and the previous tokens stay in service",
+     because: "the wrong file must not be read into memory"}
+  audit_source_events_max:
+    {default: 50, unit: "audit lines in a second", scope: "kind of event, identity and address", chosen_by: peer, reaction: clamp,
+     beyond: "further events are counted in one line that names the source; an admin's reads and changes have no limit",
+     because: "one client must not fill the log, or push the events of others out of it"}
+  audit_sources_max:
+    {default: 1024, unit: "identities and addresses in a second", scope: "kind of event and family", chosen_by: peer, reaction: clamp,
+     beyond: "the events of further sources are counted in one line",
+     because: "peers choose their addresses, and each source takes memory"}
+  audit_value_bytes_max:
+    {default: 1024, unit: "bytes", scope: "value in an audit line", chosen_by: peer, reaction: clamp,
+     beyond: "it is cut, and ends with an ellipsis",
+     because: "a peer must not choose the size of a log line"}
   token_json_depth_max:
     {default: 16, unit: "levels", scope: "token", chosen_by: peer, operator_may_change: true, reaction: refuse,
      beyond: "CONNECT is rejected",

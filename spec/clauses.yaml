@@ -117,6 +117,13 @@ clauses:
   A-64: {proof: [{test: broker/internal/e2e TestRevocationClosesSessionsAndKeepsThemOut}, {test: broker/internal/e2e TestWorkerWithOneMinuteTokensHoldsALeaseUntilItIsRevoked}, {test: broker/internal/e2e TestSessionCannotChangeToARevokedToken}]}
   A-65: {proof: [{test: broker/revocation TestRevocationSurvivesAPowerCutAndARestore}, {test: broker/revocation TestMalformedRowFailsTheStartAndStaysRevokedInASalvage}, {test: broker/revocation TestQuotaDoesNotStopARevocation}, {test: broker/revocation TestOlderClusterAndUnknownFamilyAreRejected}, {test: broker/internal/e2e TestRevocationClosesSessionsAndKeepsThemOut}]}
   A-66: {proof: [{test: broker/revocation TestRevocationEndsButIsNeverShortened}, {test: broker/revocation TestLimitHasAWayOut}]}
+  A-70: {proof: [{test: broker TestNamedTokensAreReadStrictlyAndNeverQuoted}, {test: broker/internal/e2e TestConsoleSessionStaysWithinItsAdminToken}]}
+  A-71: {proof: [{test: broker/internal/e2e TestEveryPathHasItsLeastRole}, {test: broker/internal/e2e TestFollowerAndLeaderBothApplyRoles}]}
+  A-72: {proof: [{test: broker/internal/e2e TestTokenForOneFamilyNeitherSeesNorChangesAnother}]}
+  A-73: {proof: [{test: broker/internal/e2e TestConsoleSessionStaysWithinItsAdminToken}, {test: broker/internal/e2e TestAnonymousConsoleSessionIsOnlyForItsFamily}]}
+  A-75: {proof: [{test: broker/internal/e2e TestAuditNamesWhoDidWhat}]}
+  A-76: {proof: [{test: broker/internal/e2e TestAuditNamesWhoDidWhat}, {test: broker/audit TestValuesCannotForgeOrSwellALine}]}
+  A-77: {proof: [{test: broker/audit TestFloodIsSummedUpAndHidesNobodyElse}, {test: broker/audit TestSourcesBeyondTheLimitAreCountedForTheirFamily}]}
   # cluster.md
   CL-01: {proof: [{test: broker/cluster TestBufferedWriteWaitsForAMajority}, {test: broker/internal/e2e TestLossWindowWaitsForTheCommit}, {test: broker/cluster TestLargeWritesAndMessagesPassThroughAFollower}, {test: broker/cluster TestSimulation}, {test: tools/internal/e2e/clustertest TestRandomFaults}]}
   CL-02: {proof: [{test: broker/cluster TestAcknowledgedWriteSurvivesAPowerCutEverywhere}, {test: broker/cluster/replica TestPayloadIsFoundByDescriptorNotByIndex}]}

@@ -19,7 +19,7 @@ metrics:
     - {name: fitz_unread_resets_total, type: counter, doc: "Closed connections that were reset because the peer did not read or close."}
     - {name: fitz_log_dropped_lines_total, type: counter, doc: "Log lines dropped because the reader was gone or too slow."}
     - {name: fitz_upgrade_refusals_total, type: counter, labels: [reason], doc: "Rejected WebSocket upgrades, by reason origin or handshake."}
-    - {name: fitz_admin_refusals_total, type: counter, labels: [reason], doc: "Admin requests rejected before routing, by reason host, origin or token."}
+    - {name: fitz_admin_refusals_total, type: counter, labels: [reason], doc: "Admin requests rejected before routing, by reason host, origin, token or role."}
   lease:
     - {name: fitz_lease_requests_total, type: counter, labels: [operation], doc: "Lease requests, including those rejected as malformed, invalid, unauthorized or over a limit."}
     - {name: fitz_lease_failures_total, type: counter, labels: [operation, code], doc: "Rejected requests, by error code."}

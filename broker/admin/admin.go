@@ -16,12 +16,12 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/fitzwire/fitz/broker/audit"
 	"github.com/fitzwire/fitz/generated/go/adminapi"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/generated/go/settings"
 	"github.com/fitzwire/fitz/internal/plainjson"
-	"github.com/fitzwire/fitz/internal/scrape"
 )
 
 // Lister calls yield for every item of the family that the selector selects, until yield returns false.
@@ -48,11 +48,15 @@ type Options struct {
 	Refused func(reason string)
 	// Port is the port that the listener is bound to; requests for another one are refused.
 	Port uint16
-	// Token returns the bearer token that every request must carry but those for health. nil: none is asked for.
+	// Token returns the bearer token of Root, and Named the others. Every request but those for health must carry one,
+	// unless both are nil.
 	Token func() string
+	Named func() NamedTokens
+	// Audit gets rejections, reads of content and changes. It may be nil.
+	Audit *audit.Log
 	// OpenReads lets requests without a token have every path that is not guarded. It has no effect with AnyHost.
 	OpenReads bool
-	// AnyHost means that the listener can be reached from other machines, under names that it does not know. It needs a Token.
+	// AnyHost means that the listener can be reached from other machines, under names that it does not know. It needs tokens.
 	AnyHost bool
 	// Forwarded means that every request comes through Forwarding on some node, which has checked its Host header.
 	Forwarded bool
@@ -65,27 +69,12 @@ type Options struct {
 // token that such a page does not have.
 func Handler(o Options) http.Handler {
 	pages := o.pages()
-	refused := o.Refused
-	if refused == nil {
-		refused = func(string) {}
-	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !o.acceptsHost(r) {
-			refused(RefusedHost)
-			refuse(w, http.StatusForbidden, "host.invalid", "", "the Host header must name this machine")
+		r = o.admit(w, r)
+		if r == nil {
 			return
 		}
 		page, path := pages[r.URL.Path], settings.AdminPaths[r.URL.Path]
-		if (path.Changes || r.URL.Path == settings.AdminPathPageSession) && !sameOrigin(r) {
-			refused(RefusedOrigin)
-			refuse(w, http.StatusForbidden, "origin.invalid", "", "the Origin header must be that of the live page")
-			return
-		}
-		if text := o.checkToken(r, path); text != "" {
-			refused(RefusedToken)
-			unauthorized(w, text)
-			return
-		}
 		if path.Guarded {
 			w.Header().Set("Cache-Control", "no-store")
 		}
@@ -99,9 +88,48 @@ func Handler(o Options) http.Handler {
 			w.Header().Set("Allow", "GET, HEAD")
 			refuse(w, http.StatusMethodNotAllowed, "method.invalid", "", "this path is read-only: the method must be GET or HEAD")
 		default:
+			o.recordUse(r, path, holderOf(r))
 			page.ServeHTTP(w, r)
 		}
 	})
+}
+
+// admit checks a request's host, origin, token and role. It returns the request as its holder may make it, or answers
+// and returns nil.
+func (o Options) admit(w http.ResponseWriter, r *http.Request) *http.Request {
+	path, known := settings.AdminPaths[r.URL.Path]
+	if !o.acceptsHost(r) {
+		o.refused(audit.AdminRejected, r, Holder{}, RefusedHost)
+		refuse(w, http.StatusForbidden, "host.invalid", "", "the Host header must name this machine")
+		return nil
+	}
+	if (path.Changes || r.URL.Path == settings.AdminPathPageSession) && !sameOrigin(r) {
+		o.refused(audit.AdminRejected, r, Holder{}, RefusedOrigin)
+		refuse(w, http.StatusForbidden, "origin.invalid", "", "the Origin header must be that of the live page")
+		return nil
+	}
+	holder, problem := o.checkToken(r, path)
+	if problem != "" {
+		o.refused(audit.AdminRejected, r, holder, RefusedToken)
+		unauthorized(w, problem)
+		return nil
+	}
+	if !known {
+		return r.WithContext(context.WithValue(r.Context(), holderKey{}, holder))
+	}
+	confined, denial := holder.confine(r, path)
+	if denial != "" {
+		o.refused(audit.AdminDenied, r, holder, RefusedRole)
+		refuse(w, http.StatusForbidden, "token.forbidden", "", denial)
+	}
+	return confined
+}
+
+func (o Options) refused(event audit.Event, r *http.Request, holder Holder, reason string) {
+	if o.Refused != nil {
+		o.Refused(reason)
+	}
+	o.record(event, r, holder, reason)
 }
 
 // Reasons for which a request is refused before its path is looked at.
@@ -109,12 +137,13 @@ const (
 	RefusedHost   = "host"
 	RefusedOrigin = "origin"
 	RefusedToken  = "token"
+	RefusedRole   = "role" // or family
 )
 
 // pages are what the interface serves, by path. spec/admin.yaml describes them.
 func (o Options) pages() map[string]http.Handler {
 	pages := map[string]http.Handler{
-		settings.AdminPathMetrics:             scrape.Handler(o.Metrics, o.Log),
+		settings.AdminPathMetrics:             o.metricsPage(),
 		settings.AdminPathStatus:              http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { answerJSON(w, http.StatusOK, o.Status()) }),
 		settings.AdminPathLeases:              listPage[adminapi.Lease]{"leases", "selector", inventoryUnavailable, &route.Lease, o.Inventory},
 		settings.AdminPathNoticeSubscriptions: listPage[adminapi.NoticeSubscription]{"subscriptions", "pattern", inventoryUnavailable, &route.Notice, o.Subscriptions},
@@ -142,7 +171,7 @@ func answer(w http.ResponseWriter, status int, text string) {
 }
 
 func (o Options) acceptsHost(r *http.Request) bool {
-	return o.Forwarded || o.AnyHost && o.Token != nil || local(r.Host, o.Port)
+	return o.Forwarded || o.AnyHost && o.hasTokens() || local(r.Host, o.Port)
 }
 
 // local reports whether a Host header names a loopback name or address with that port.

@@ -62,7 +62,7 @@ func (c Console) holdings(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	holdings, found := c.Holdings(id)
-	if !found {
+	if !found || !holderOf(r).Sees(holdings.Session.Family) {
 		refuse(w, http.StatusNotFound, "session.unknown", "", "no session has this ID")
 		return
 	}

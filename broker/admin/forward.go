@@ -18,7 +18,7 @@ var ownPaths = map[string]bool{
 }
 
 // Forwarding returns the admin interface of a cluster's node. It answers probes and questions about
-// the node itself, and passes every other request to the leader. Both check the token, because only this
+// the node itself, and passes every other request to the leader. Both check the token and its role, because only this
 // node knows who can reach its listener. dial connects to the leader's interface.
 func Forwarding(o Options, probes map[string]http.Handler, dial func(context.Context) (net.Conn, error)) http.Handler {
 	o.probes = probes
@@ -52,12 +52,18 @@ func Forwarding(o Options, probes map[string]http.Handler, dial func(context.Con
 		},
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		path := settings.AdminPaths[r.URL.Path]
-		if path.Open || ownPaths[r.URL.Path] || !o.acceptsHost(r) || o.checkToken(r, path) != "" {
+		path, known := settings.AdminPaths[r.URL.Path]
+		if path.Open || ownPaths[r.URL.Path] {
 			own.ServeHTTP(w, r)
 			return
 		}
-		proxy.ServeHTTP(steadyResponse{w}, r)
+		switch admitted := o.admit(w, r); {
+		case admitted == nil:
+		case !known && holderOf(admitted) != Root && holderOf(admitted) != (Holder{}):
+			own.ServeHTTP(w, r) // a newer leader may have this path, but this node cannot tell which role it needs
+		default:
+			proxy.ServeHTTP(steadyResponse{w}, admitted)
+		}
 	})
 }
 

@@ -10,24 +10,24 @@ import (
 
 // Page is what the interface needs for the sessions of the live page.
 type Page struct {
-	Access adminapi.PageAccess
+	Access func(Holder) adminapi.PageAccess
 	// Upgrade makes a session of a request whose host, origin and admin token were checked. It returns an error, without having answered,
-	// when the broker gives it none.
-	Upgrade func(w http.ResponseWriter, r *http.Request) error
+	// when the broker gives it none. valid reports whether the admin token still has that holder.
+	Upgrade func(w http.ResponseWriter, r *http.Request, holder Holder, valid func() bool) error
 }
 
 // contentPolicy lets the page run its own script and talk to its own origin, and nothing else.
 const contentPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
 	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'"
 
-func (p Page) livePages() map[string]http.Handler {
+func (o Options) livePages() map[string]http.Handler {
 	return map[string]http.Handler{
 		settings.AdminPathPage:        file{"text/html", page.Document},
 		settings.AdminPathPageScript:  file{"text/javascript", page.Script},
 		settings.AdminPathPageStyle:   file{"text/css", page.Style},
 		settings.AdminPathPageIcon:    file{"image/svg+xml", page.Icon},
-		settings.AdminPathPageAccess:  http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { answerJSON(w, http.StatusOK, p.Access) }),
-		settings.AdminPathPageSession: http.HandlerFunc(p.session),
+		settings.AdminPathPageAccess:  http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { answerJSON(w, http.StatusOK, o.Access(holderOf(r))) }),
+		settings.AdminPathPageSession: http.HandlerFunc(o.pageSession),
 	}
 }
 
@@ -48,11 +48,13 @@ func (f file) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 	_, _ = w.Write(f.content)          // the client may be gone
 }
 
-func (p Page) session(w http.ResponseWriter, r *http.Request) {
+func (o Options) pageSession(w http.ResponseWriter, r *http.Request) {
 	if _, offered := offeredToken(r); offered {
 		w.Header().Set(protocolHeader, tokenProtocol) // a browser gives up when none is chosen
 	}
-	if err := p.Upgrade(w, r); err != nil {
+	holder, token := holderOf(r), shownToken(r)
+	valid := func() bool { return holder == Holder{} || o.holderOfToken(token) == holder }
+	if err := o.Upgrade(w, r, holder, valid); err != nil {
 		refuse(w, http.StatusServiceUnavailable, "session.unavailable", "", err.Error())
 	}
 }

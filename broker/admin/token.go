@@ -17,17 +17,52 @@ const (
 	scheme       = "Bearer "
 )
 
-// checkToken returns why a request lacks the token that its path asks for, or the empty text.
-func (o Options) checkToken(r *http.Request, path settings.AdminPath) string {
-	switch {
-	case o.Token == nil && path.Guarded:
-		return "this path requires the admin token, and the broker has none; start it with " + settings.SettingAdminToken.Env +
-			" or --" + settings.SettingAdminTokenFile.Flag
-	case o.OpenReads && !o.AnyHost && !path.Guarded && !showsToken(r):
-	case o.Token != nil && !path.Open && !authorized(r, o.Token()):
-		return "the admin token is missing or wrong"
+// tokenHash is the SHA-256 of a token. Comparing hashes takes as long for a wrong token as for a nearly right one.
+type tokenHash [sha256.Size]byte
+
+// NamedTokens are the holders of named admin tokens.
+type NamedTokens map[tokenHash]Holder
+
+// Add adds a token, and reports false if it has a holder already.
+func (n NamedTokens) Add(token string, holder Holder) bool {
+	hash := sha256.Sum256([]byte(token))
+	_, taken := n[hash]
+	if !taken {
+		n[hash] = holder
 	}
-	return ""
+	return !taken
+}
+
+func (o Options) hasTokens() bool { return o.Token != nil || o.Named != nil }
+
+// checkToken returns the holder of a request's token, or why it lacks the token that its path asks for.
+func (o Options) checkToken(r *http.Request, path settings.AdminPath) (_ Holder, problem string) {
+	switch {
+	case !o.hasTokens() && path.Guarded:
+		return Holder{}, "this path requires the admin token, and the broker has none; start it with " +
+			settings.SettingAdminToken.Env + " or --" + settings.SettingAdminTokenFile.Flag
+	case !o.hasTokens(), path.Open, o.OpenReads && !o.AnyHost && !path.Guarded && !showsToken(r):
+		return Holder{}, ""
+	}
+	if holder := o.holderOfToken(shownToken(r)); holder != (Holder{}) {
+		return holder, ""
+	}
+	return Holder{}, "the admin token is missing or wrong"
+}
+
+// holderOfToken returns the zero Holder for a wrong token. One that is both named and the admin's has only its named role.
+func (o Options) holderOfToken(token tokenHash) Holder {
+	if o.Named != nil {
+		if holder, known := o.Named()[token]; known {
+			return holder
+		}
+	}
+	if o.Token != nil {
+		if root := sha256.Sum256([]byte(o.Token())); subtle.ConstantTimeCompare(token[:], root[:]) == 1 {
+			return Root
+		}
+	}
+	return Holder{}
 }
 
 // showsToken reports whether a request claims to have the token. A wrong one is rejected even where none is needed, so that its
@@ -37,15 +72,16 @@ func showsToken(r *http.Request) bool {
 	return offered || r.Header.Get("Authorization") != ""
 }
 
-// authorized reports whether a request carries the token. It takes as long for a wrong token as for the right one, however much of it
-// is right.
-func authorized(r *http.Request, token string) bool {
+// shownToken returns the hash of a request's token. Without one it is zero, which is the hash of no token.
+func shownToken(r *http.Request) tokenHash {
 	given, ok := bearerToken(r)
 	if !ok && r.URL.Path == settings.AdminPathPageSession {
 		given, ok = offeredToken(r)
 	}
-	a, b := sha256.Sum256([]byte(given)), sha256.Sum256([]byte(token))
-	return ok && subtle.ConstantTimeCompare(a[:], b[:]) == 1
+	if !ok {
+		return tokenHash{}
+	}
+	return sha256.Sum256([]byte(given))
 }
 
 // bearerToken returns the token of the Authorization header.

@@ -85,15 +85,18 @@ type Config struct {
 	AuthFrom string
 	// PrincipalsFile is the table of listeners with auth peer, and PrincipalsFrom where it was given.
 	PrincipalsFile, PrincipalsFrom string
-	// AdminToken, or the content of AdminTokenFile, is what the admin interface asks for; both are empty when it asks for nothing.
+	// AdminToken, or the content of AdminTokenFile, is the unnamed admin token, with the role admin. Both may be empty.
 	AdminToken, AdminTokenFile string
 	AdminTokenFrom             string
-	AdminOpenReads             bool               // on loopback, only the guarded paths ask for the admin token
-	QueueMetrics               []pattern.Selector // the queues that have metrics of their own
-	QueueResumeSet             bool               // the operator has set queue_resume_ms, so it limits every client
-	AddressesFile              string             // empty: none
-	LogLevel                   slog.Level
-	LogJSON                    bool
+	// AdminTokensFile has the named admin tokens, and AdminTokensFrom is where it was given.
+	AdminTokensFile, AdminTokensFrom string
+	Audit                            bool
+	AdminOpenReads                   bool               // on loopback, only the guarded paths ask for the admin token
+	QueueMetrics                     []pattern.Selector // the queues that have metrics of their own
+	QueueResumeSet                   bool               // the operator has set queue_resume_ms, so it limits every client
+	AddressesFile                    string             // empty: none
+	LogLevel                         slog.Level
+	LogJSON                          bool
 	// Storage is local or memory. DataDirFrom is where the directory was named; empty for the default.
 	Storage, DataDir, DataDirFrom string
 	StorageQuotas                 store.Quotas
@@ -372,6 +375,9 @@ func (b *builder) build() {
 	c.PrincipalsFile, c.PrincipalsFrom = principals.text, principals.from
 	b.quotas()
 	b.adminToken()
+	named := b.setting(settings.SettingAdminTokensFile)
+	c.AdminTokensFile, c.AdminTokensFrom = named.text, named.from
+	c.Audit = b.boolean(settings.SettingAudit)
 	c.AdminOpenReads = b.boolean(settings.SettingAdminOpenReads)
 	b.queueMetrics()
 	standard := Listener{Hello: hello, TLS: b.defaultTLS()}
@@ -591,7 +597,7 @@ func (b *builder) checkListeners() {
 		}
 		switch {
 		case l.Loopback():
-		case l.Transport == TransportAdmin && b.config.AdminToken == "" && b.config.AdminTokenFile == "":
+		case l.Transport == TransportAdmin && b.config.AdminToken == "" && b.config.AdminTokenFile == "" && b.config.AdminTokensFile == "":
 			b.problem(l.From, "the admin listener %s can be reached from other machines; use a loopback address or %s",
 				l.Address(), settings.SettingAdminTokenFile.Name)
 		case l.Auth == AuthAnonymous && !b.config.InsecureAnonymous:

@@ -23,11 +23,12 @@ const (
 	KindJWKS        = "jwks"
 	KindHMACSecret  = "hmac_secret"
 	KindAdminToken  = "admin_token"
+	KindAdminTokens = "admin_tokens"
 	KindPrincipals  = "principals"
 )
 
 // Kinds are all of them.
-var Kinds = []string{KindCertificate, KindClientCA, KindJWKS, KindHMACSecret, KindAdminToken, KindPrincipals}
+var Kinds = []string{KindCertificate, KindClientCA, KindJWKS, KindHMACSecret, KindAdminToken, KindAdminTokens, KindPrincipals}
 
 // Options are what a Source needs. Clock, Every and Kind are required.
 type Options struct {

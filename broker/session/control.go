@@ -5,6 +5,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/fitzwire/fitz/broker/audit"
 	"github.com/fitzwire/fitz/broker/auth"
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -40,12 +41,42 @@ type Door struct {
 	ReadOnly bool
 	// Name is that of the listener, for logs.
 	Name string
+	// Admin is zero except for a session of the live page.
+	Admin AdminToken
+}
+
+// AdminToken is how the admin token of the live page limits its session.
+type AdminToken struct {
+	Name       string
+	Family     uint32 // the only one that the session may have; 0 for any
+	LeasesOnly bool
+	// Valid reports whether the token still has its name, role and family.
+	Valid func() bool
+}
+
+// whyNotAllowed returns why the session's claims keep it out although its credential is valid, or "".
+func (s *Session) whyNotAllowed() auth.Reason {
+	c := s.currentClaims()
+	if s.hub.revoked(c) {
+		return auth.ReasonRevoked
+	}
+	family := s.hub.anonymous.Family()
+	if c != nil {
+		family = c.family
+	}
+	if only := s.door.Admin.Family; only != 0 && only != family {
+		return auth.ReasonFamily
+	}
+	return ""
 }
 
 // grant gives the session an access, as far as its door allows.
 func (s *Session) grant(access *auth.Access) {
 	if s.door.ReadOnly {
 		access = access.ReadOnly()
+	}
+	if s.door.Admin.LeasesOnly {
+		access = access.LeasesOnly()
 	}
 	s.access.Store(access)
 }
@@ -126,14 +157,16 @@ func (s *Session) authenticate(token []byte, negotiates bool) bool {
 	version := s.hub.versionOf(gate) // before the check, so that a reload during it is not missed
 	admission, why := gate.Check(s.proved(), token)
 	s.recognize(admission.Identity)
-	if why == "" && !s.adopt(admission) {
-		why = auth.ReasonRevoked
+	s.claims.Store(claimsOf(admission))
+	if why == "" {
+		why = s.whyNotAllowed()
 	}
 	if auth.Count(s.hub.auth, why) != nil {
 		return s.refuseToken(why, negotiates)
 	}
 	s.grant(admission.Access)
 	s.keepCredential(admission, token, version)
+	s.auditSignIn("connect")
 	s.conn.SetMaxMessage(int(s.hub.limits.FrameRecvMax))
 	return s.join()
 }
@@ -141,6 +174,7 @@ func (s *Session) authenticate(token []byte, negotiates bool) bool {
 // refuseToken ends the session, without a frame or, for a client that negotiates in its first message, with GOAWAY (W-34). The log has the
 // reason in any case.
 func (s *Session) refuseToken(why auth.Reason, negotiates bool) bool {
+	s.Audit(audit.Rejection, "listener", s.door.Name, "reason", string(why))
 	end := because(wire.CloseConnectFailed)
 	end.detail = string(why)
 	text := end.detail

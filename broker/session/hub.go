@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/fitzwire/fitz/broker/audit"
 	"github.com/fitzwire/fitz/broker/auth"
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/peer"
@@ -39,7 +40,7 @@ type Domains interface {
 }
 
 // Options are what a Hub needs. All fields are required except Families, Connections, RecheckAccess, Revocations,
-// Log, Metrics and Auth.
+// Audit, Log, Metrics and Auth.
 type Options struct {
 	Limits   bounds.Limits
 	Clock    clock.Clock
@@ -52,6 +53,7 @@ type Options struct {
 	Connections    int64  // the slots that they share; 0 for connections_max
 	RecheckAccess  bool   // ends sessions that would no longer be admitted
 	Revocations    Revocations
+	Audit          *audit.Log
 	Metrics        *metrics.Session
 	Auth           *metrics.Auth
 	Log            *slog.Logger
@@ -81,6 +83,7 @@ type Hub struct {
 	outbound    atomic.Int64 // bytes in the queues of all sessions
 
 	revocations Revocations // nil: there are none
+	audit       *audit.Log  // nil: nothing is recorded
 	otherWire   otherWireLog
 	recheck     clock.Timer // nil without RecheckAccess
 
@@ -123,6 +126,7 @@ func NewHub(o Options) *Hub {
 		idle:         milliseconds(o.Limits.SessionIdleMs),
 		families:     o.Families,
 		revocations:  o.Revocations,
+		audit:        o.Audit,
 		connections:  fair.NewPool(cmp.Or(o.Connections, o.Limits.ConnectionsMax), o.Families),
 		sessions:     make(map[uint64]*Session),
 		retained:     make(map[uint64]*retention),

@@ -2,8 +2,10 @@ package session
 
 import (
 	"bytes"
+	"cmp"
 	"time"
 
+	"github.com/fitzwire/fitz/broker/audit"
 	"github.com/fitzwire/fitz/broker/auth"
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/generated/go/bounds"
@@ -68,6 +70,10 @@ func (s *Session) keepCredential(admission auth.Admission, token []byte, version
 
 // recheck ends the session, or asks it for a new JWT, if that is due. versions caches those of the gates.
 func (s *Session) recheck(versions map[auth.Gate]uint64) {
+	if valid := s.door.Admin.Valid; valid != nil && !valid() {
+		s.end(withdrawn(reasonAdminToken))
+		return
+	}
 	s.mu.Lock()
 	c := s.credential
 	s.mu.Unlock()
@@ -88,6 +94,9 @@ func (s *Session) recheck(versions map[auth.Gate]uint64) {
 
 // reasonNarrowed is why a session ends whose client is still admitted, but with less.
 const reasonNarrowed auth.Reason = "permissions withdrawn"
+
+// reasonAdminToken is why a session of the live page ends whose admin token is gone or has changed.
+const reasonAdminToken auth.Reason = "admin token withdrawn"
 
 // whyNotAdmitted returns "" while the credential gives the session its permissions. It verifies a signature only
 // after a reload, and without the session's lock.
@@ -158,6 +167,9 @@ func (s *Session) refreshToken(value []byte) bool {
 		why = auth.ReasonRevoked
 	}
 	problem, same := c.problemWith(admission, why), bytes.Equal(message.Token, c.token)
+	if problem != "" {
+		s.Audit(audit.Rejection, "listener", s.door.Name, "with", "refresh", "reason", cmp.Or(string(why), "another identity"))
+	}
 	// Many token sources return a cached JWT for a while, which is a problem only shortly before it expires.
 	if problem == "" && same && c.Expires.Sub(s.hub.clock.Wall()) <= milliseconds(bounds.TokenRefreshWarningMs) {
 		problem = "the token source returns a token that is about to expire"
@@ -174,12 +186,14 @@ func (s *Session) refreshToken(value []byte) bool {
 		s.end(withdrawn(reasonNarrowed))
 		return false
 	}
-	if !s.adopt(admission) { // revoked since the check above
+	s.claims.Store(claimsOf(admission))
+	if s.hub.revoked(s.claims.Load()) { // revoked since the check above
 		s.end(withdrawn(auth.ReasonRevoked))
 		return false
 	}
 	s.grant(admission.Access)
 	s.keepCredential(admission, message.Token, version)
+	s.auditSignIn("refresh")
 	return true
 }
 

@@ -12,19 +12,20 @@ type Revocations interface {
 	Revoked(family uint32, subject, tokenID string) bool
 }
 
-// claims are what the session's JWT can be revoked by.
+// claims are what a client has proved, also if it was then rejected. Revocations and the audit use them.
 type claims struct {
-	family           uint32
-	subject, tokenID string
+	family   uint32
+	identity auth.Identity
+	tokenID  string
 }
 
 func claimsOf(admission auth.Admission) *claims {
-	return &claims{admission.Access.Family(), admission.Identity.Subject, admission.TokenID}
+	return &claims{admission.Access.Family(), admission.Identity, admission.TokenID}
 }
 
 // revoked reports whether claims, which may be nil, are revoked.
 func (h *Hub) revoked(c *claims) bool {
-	return c != nil && h.revocations != nil && h.revocations.Revoked(c.family, c.subject, c.tokenID)
+	return c != nil && h.revocations != nil && h.revocations.Revoked(c.family, c.identity.Subject, c.tokenID)
 }
 
 // currentClaims returns those of the session's JWT, or of its main session's if it has presented a ticket. They are nil
@@ -34,13 +35,6 @@ func (s *Session) currentClaims() *claims {
 		return main.claims.Load()
 	}
 	return s.claims.Load()
-}
-
-// adopt makes an admission's claims the session's, and reports whether they are not revoked.
-func (s *Session) adopt(admission auth.Admission) bool {
-	c := claimsOf(admission)
-	s.claims.Store(c)
-	return !s.hub.revoked(c)
 }
 
 // CloseRevoked closes the sessions of a family whose JWT is revoked, and returns their number.

@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/fitzwire/fitz/broker/audit"
 	"github.com/fitzwire/fitz/broker/auth"
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/peer"
@@ -59,7 +60,7 @@ type Session struct {
 
 	access   atomic.Pointer[auth.Access] // nil before the CONNECT of a token listener
 	identity atomic.Pointer[string]      // nil unless the door has principals
-	claims   atomic.Pointer[claims]      // nil unless the door has admitted it
+	claims   atomic.Pointer[claims]      // nil before the CONNECT of a door that authenticates
 	lender   atomic.Pointer[Session]     // the main session whose ticket it has presented
 
 	mu         sync.Mutex
@@ -142,17 +143,18 @@ func (s *Session) Wants(c wire.Capabilities) bool { return wire.Capabilities(s.w
 
 // Authorize is part of peer.Session. Permissions are those of the latest JWT or principal that was accepted.
 func (s *Session) Authorize(level wire.AccessLevel, sel pattern.Selector) bool {
-	return s.access.Load().Allows(level, sel) || s.denied(sel.Scheme())
+	return s.access.Load().Allows(level, sel) || s.denied(level, sel.Scheme(), sel.Text())
 }
 
 // AuthorizeRoute is part of peer.Session.
 func (s *Session) AuthorizeRoute(level wire.AccessLevel, r pattern.Route) bool {
-	return s.access.Load().AllowsRoute(level, r) || s.denied(r.Scheme())
+	return s.access.Load().AllowsRoute(level, r) || s.denied(level, r.Scheme(), r.Text())
 }
 
-// denied counts a denial; it returns false for its callers to pass on. The domain points into the
+// denied counts and records a denial; it returns false for its callers to pass on. The domain points into the
 // receive buffer, and a new series keeps its label, so it gets a copy.
-func (s *Session) denied(domain string) bool {
+func (s *Session) denied(level wire.AccessLevel, domain, route string) bool {
+	s.Audit(audit.Denial, "access", level.String(), "route", route)
 	s.hub.auth.PermissionDenialsTotal.WithLabelValues(strings.Clone(domain)).Inc()
 	return false
 }
@@ -439,6 +441,9 @@ func (s *Session) finish() {
 	s.watch.stop()
 	why := s.why
 	s.mu.Unlock()
+	if why.reason == wire.CloseAccessWithdrawn {
+		s.Audit(audit.Withdrawal, "reason", why.detail)
+	}
 	s.entry.Leave()
 	s.leaveTicket()
 	if left := s.unnoticed(why); left > 0 && s.hub.domains.Disconnect(s) {

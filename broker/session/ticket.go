@@ -90,17 +90,16 @@ func (s *Session) redeem(text []byte, negotiates bool) bool {
 	}
 	s.ticketing.ticket = t
 	s.lender.Store(t.main)
-	if h.revoked(s.currentClaims()) { // the main session is about to end
-		h.auth.RefusalsTotal.WithLabelValues(string(auth.ReasonRevoked)).Inc()
-		return s.refuseToken(auth.ReasonRevoked, negotiates)
+	if why := s.whyNotAllowed(); auth.Count(h.auth, why) != nil {
+		return s.refuseToken(why, negotiates)
 	}
-	h.auth.AcceptsTotal.Inc()
 	s.grant(t.main.access.Load())
 	s.identity.Store(t.main.identity.Load())
 	t.main.mu.Lock()
 	subject := t.main.profile.subject
 	t.main.mu.Unlock()
 	s.remember(&s.profile.subject, subject)
+	s.auditSignIn("ticket")
 	s.conn.SetMaxMessage(int(h.limits.FrameRecvMax))
 	return s.join()
 }

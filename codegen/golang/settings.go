@@ -6,6 +6,7 @@ import (
 	"github.com/dave/jennifer/jen"
 
 	"github.com/fitzwire/fitz/codegen/descriptor"
+	"github.com/fitzwire/fitz/codegen/model"
 	"github.com/fitzwire/fitz/codegen/output"
 )
 
@@ -57,12 +58,28 @@ func (g settingsGen) constants() {
 		}
 	})
 	g.f.Line()
+	g.f.Add(doc("Roles of admin tokens."))
+	g.f.Const().DefsFunc(func(c *jen.Group) {
+		for _, role := range model.AdminRoles {
+			c.Id("AdminRole" + g.exported(role)).Op("=").Lit(role)
+		}
+	})
+	g.f.Line()
+	g.f.Add(doc("AdminRoles are all of them. Each includes those before it."))
+	g.f.Var().Id("AdminRoles").Op("=").Index().String().ValuesFunc(func(v *jen.Group) {
+		for _, role := range model.AdminRoles {
+			v.Id("AdminRole" + g.exported(role))
+		}
+	})
+	g.f.Line()
 	g.f.Add(doc("AdminPath describes how a path of the admin listener is asked."))
 	g.f.Type().Id("AdminPath").Struct(
 		jen.Id("Open").Bool().Comment("it needs no admin token"),
 		jen.Id("Guarded").Bool().Comment("it needs the admin token also where none is configured"),
 		jen.Id("Changes").Bool().Comment("it answers POST instead of GET"),
 		jen.Id("Parameters").Index().String().Comment("the names of those of its query"),
+		jen.Id("Role").String().Comment("the least one that may ask; empty if it is open"),
+		jen.Id("Scoped").Bool().Comment("without a parameter family, it shows a token for one family only that family"),
 	)
 	g.f.Line()
 	g.f.Add(doc("AdminPaths are all of them."))
@@ -72,6 +89,10 @@ func (g settingsGen) constants() {
 			p.flag("Open", path.Open)
 			p.flag("Guarded", path.Guarded)
 			p.flag("Changes", path.Changes)
+			if path.Role != "" {
+				p.add("Role", jen.Id("AdminRole"+g.exported(path.Role)))
+			}
+			p.flag("Scoped", path.Scoped)
 			if len(path.Parameters) > 0 {
 				p.add("Parameters", jen.Index().String().ValuesFunc(func(names *jen.Group) {
 					for _, parameter := range path.Parameters {

@@ -1,6 +1,7 @@
 package load
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/fitzwire/fitz/codegen/model"
@@ -13,15 +14,18 @@ func (l *loader) admin() model.Admin {
 		Title: file.get("title").str(),
 		Doc:   file.get("doc").str(),
 		Paths: rows(file.get("paths"), func(k, v node) *model.AdminPath {
-			return &model.AdminPath{
+			p := &model.AdminPath{
 				Named:      named(k.str(), k, v),
 				Path:       v.get("path").str(),
 				Open:       v.get("open").boolean(),
 				Guarded:    v.get("guarded").boolean(),
 				Changes:    v.get("changes").boolean(),
+				Scoped:     v.get("scoped").boolean(),
 				Parameters: list(v.get("parameters"), adminParameter),
 				Answers:    list(v.get("answers"), adminAnswer),
 			}
+			p.Role = cmp.Or(v.get("role").str(), p.DefaultRole())
+			return p
 		}),
 		Refusals: list(file.get("refusals"), adminAnswer),
 		Types: rows(file.get("types"), func(k, v node) *model.AdminType {

@@ -1,5 +1,7 @@
 package model
 
+import "slices"
+
 // Admin is the admin interface of the broker.
 type Admin struct {
 	Pos      Pos
@@ -14,11 +16,30 @@ type Admin struct {
 type AdminPath struct {
 	Named
 	Path       string
-	Open       bool // it needs no admin token
-	Guarded    bool // it needs the admin token also where none is configured
-	Changes    bool // it answers POST instead of GET
+	Open       bool   // it needs no admin token
+	Guarded    bool   // it needs the admin token also where none is configured
+	Changes    bool   // it answers POST instead of GET
+	Role       string // the least one of AdminRoles that may ask; empty if it is open
+	Scoped     bool   // without a parameter family, it shows a token for one family only that family
 	Parameters []*AdminParameter
 	Answers    []*AdminAnswer
+}
+
+// AdminRoles are the roles of admin tokens. Each includes those before it.
+var AdminRoles = []string{"metrics", "viewer", "operator", "admin"}
+
+// DefaultRole returns the least role of a path that names none. Content and changes need an operator within a family, and
+// otherwise an admin.
+func (p *AdminPath) DefaultRole() string {
+	switch {
+	case p.Open:
+		return ""
+	case !p.Guarded && !p.Changes:
+		return "viewer"
+	case slices.ContainsFunc(p.Parameters, func(q *AdminParameter) bool { return q.Name == "family" && q.Required }):
+		return "operator"
+	}
+	return "admin"
 }
 
 // AdminParameter is one parameter of the query.

@@ -66,6 +66,9 @@ func (g pages) operation(p *model.AdminPath) object {
 	} else if p.Guarded {
 		op["security"] = []any{object{bearer: []any{}}}
 	}
+	if p.Role != "" {
+		op["x-least-role"] = p.Role
+	}
 	for _, a := range g.Admin.Refusals {
 		if !p.Open || !a.Token {
 			responses[strconv.Itoa(a.Status)] = adminResponse(a)

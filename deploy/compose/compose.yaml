@@ -31,6 +31,7 @@ x-node: &node
     FITZ_FAMILY_MAP: acme=1
     FITZ_PROTECT_CONNECTORS: "true"
     FITZ_RECHECK_ACCESS: "true"
+    FITZ_AUDIT: "true"
     FITZ_ADMIN_TOKEN_FILE: /run/secrets/admin_token
 
 services:

@@ -4,6 +4,8 @@
 #   mkdir secret && cp certs/ca.pem secret/
 #   for n in fitz-0 fitz-1 fitz-2; do cp certs/$n/node.pem secret/$n.pem; cp certs/$n/node.key secret/$n.key; done
 #   openssl rand -hex 32 > secret/hmac_secret && openssl rand -hex 32 > secret/admin_token
+#   openssl rand -hex 32 > secret/metrics_token # for Prometheus
+#   echo "prometheus metrics all $(cat secret/metrics_token)" > secret/admin_tokens
 #   kubectl create secret generic fitz --from-file secret
 #   kubectl apply -f init.yaml && kubectl wait --for condition=complete --timeout 5m job/fitz-init
 #   kubectl delete job fitz-init
@@ -88,8 +90,10 @@ spec:
             - {name: FITZ_FAMILY_MAP, value: acme=1}
             - {name: FITZ_PROTECT_CONNECTORS, value: "true"}
             - {name: FITZ_RECHECK_ACCESS, value: "true"}
+            - {name: FITZ_AUDIT, value: "true"}
             - {name: FITZ_ADMIN, value: ":4192"}
             - {name: FITZ_ADMIN_TOKEN_FILE, value: /etc/fitz/secret/admin_token}
+            - {name: FITZ_ADMIN_TOKENS_FILE, value: /etc/fitz/secret/admin_tokens}
           ports:
             - {name: websocket, containerPort: 4190}
             - {name: tcp, containerPort: 4191}

@@ -79,6 +79,9 @@ func (d Digests) addAuthentication(c *config.Config) {
 	} {
 		d.add(GroupAuthentication, name, value)
 	}
+	if c.AdminTokensFile != "" {
+		d.add(GroupAuthentication, settings.SettingAdminTokensFile.Name, content("", c.AdminTokensFile))
+	}
 	if a.ProtectConnectors {
 		d.add(GroupAuthentication, settings.SettingProtectConnectors.Name, "true")
 	}

@@ -59,6 +59,7 @@ func TestDigestsCompareMeanings(t *testing.T) {
 		{[]string{hmac + secret}, []string{"--hmac-secret-file", writeFile(t, secret+"\n")}, ""},
 		{[]string{hmac + secret}, []string{hmac + secret + "!"}, "authentication/hmac_secret"},
 		{[]string{"FITZ_ADMIN_TOKEN=" + secret}, nil, "authentication/admin_token"},
+		{[]string{"--admin-tokens-file", writeFile(t, "ann admin all "+secret)}, nil, "authentication/admin_tokens_file"},
 	} {
 		a, b := Digest(load(t, test.a...), true), Digest(load(t, test.b...), true)
 		var keys []string

@@ -3,6 +3,7 @@ import { openWebSocket, type Socket } from 'sdk/core/websocket.js';
 import { find, pause, setChip, setText } from './dom.js';
 import { explain } from './format.js';
 import { type Answers, pageAccessPath, pageSessionPath } from './gen/admin.js';
+import { operates, showRole } from './role.js';
 
 /** The admin token opens the admin listener, that of a client a session with its family and permissions. */
 type TokenKind = 'admin' | 'client';
@@ -44,11 +45,14 @@ function address(path: string): URL {
   return new URL(`.${path}`, location.href);
 }
 
+/** Is called when the client or a token is another one, and when the broker has said what the admin token may do. */
+type Changed = (what: 'token' | 'client' | 'access', access?: Answers['page_access']) => void;
+
 /** The session and the requests of the page, with their tokens, which are kept nowhere else. */
 export class Connection {
   /** Undefined until there was a session. */
   client: Client | undefined;
-  readonly #changed: (what: 'token' | 'client') => void;
+  readonly #changed: Changed;
   readonly #tokens: Record<TokenKind, string> = { admin: '', client: '' };
   readonly #form = find<HTMLFormElement>('#token');
   readonly #input = find<HTMLInputElement>('input', this.#form);
@@ -59,8 +63,7 @@ export class Connection {
   #optional = false; // the broker shows most things without the admin token
   #life = new AbortController();
 
-  /** Changed is called when the client or a token is another one. */
-  constructor(changed: (what: 'token' | 'client') => void) {
+  constructor(changed: Changed) {
     this.#changed = changed;
     this.#form.addEventListener('submit', (event) => {
       event.preventDefault();
@@ -84,17 +87,22 @@ export class Connection {
 
   /** Returns how this broker lets the page in. */
   async access(signal: AbortSignal): Promise<Answers['page_access']> {
-    const access = this.#access ?? (await this.get<Answers['page_access']>(pageAccessPath, {}, signal));
+    if (this.#access) return this.#access;
+    const access = await this.get<Answers['page_access']>(pageAccessPath, {}, signal);
     this.#access = access;
     this.#optional = access.admin_token !== 'required';
     this.#lockButton.hidden = access.admin_token === 'none';
+    showRole(access);
+    this.#changed('access', access);
     return access;
   }
 
-  /** Returns whether the page has the admin token, could have it, or the broker has none. */
-  async lock(signal: AbortSignal): Promise<'open' | 'locked' | 'none'> {
-    if ((await this.access(signal)).admin_token === 'none') return 'none';
-    return this.#tokens.admin ? 'open' : 'locked';
+  /** Returns whether the page has a token for content, one of a lower role or none yet, or the broker has none. */
+  async lock(signal: AbortSignal): Promise<'open' | 'role' | 'locked' | 'none'> {
+    const access = await this.access(signal);
+    if (access.admin_token === 'none') return 'none';
+    if (this.#tokens.admin === '') return 'locked';
+    return access.role === undefined || operates(access) ? 'open' : 'role'; // a leader of release 0.2.0 names no role
   }
 
   /** Whether every request would be refused. */
@@ -173,6 +181,7 @@ export class Connection {
   }
 
   #showLock(): void {
+    showRole(undefined);
     setText(this.#lockButton, this.#tokens.admin ? 'Lock' : 'Unlock');
     this.#lockButton.title = this.#tokens.admin ? 'Forget the admin token' : 'Enter the admin token';
   }

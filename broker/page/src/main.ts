@@ -19,7 +19,8 @@ import { rpc } from './views/rpc.js';
 import { schedules } from './views/schedules.js';
 import { streams } from './views/streams.js';
 
-const connection = new Connection((changed) => {
+const connection = new Connection((changed, access) => {
+  if (changed === 'access') return offerOverview(access?.family === undefined);
   for (const view of changed === 'token' ? views : withSession) view.restart();
 });
 const withSession = [new LeasesView(connection), new NoticesView(connection)];
@@ -60,6 +61,12 @@ function show(chosen: View, settings?: URLSearchParams): void {
   if (losesFocus) chosen.panel.focus({ preventScroll: true });
 }
 
+/** The overview concerns the whole broker, so a token for one family begins with its queues. */
+function offerOverview(offered: boolean): void {
+  buttonOf(overview).hidden = !offered;
+  if (!offered && !overview.panel.hidden) show(tabs[1] as View);
+}
+
 /** Shows what the address names: #/view?settings. Without the slash the browser would scroll to the panel. */
 function followLink(): void {
   const [, name, query] = /^#\/(\w*)\??(.*)/.exec(location.hash) ?? [];
@@ -72,15 +79,16 @@ function visit(tab: View): void {
   show(tab);
 }
 
-tabs.forEach((tab, i) => {
+for (const tab of tabs) {
   buttonOf(tab).addEventListener('click', () => visit(tab));
   buttonOf(tab).addEventListener('keydown', (event) => {
-    const [next, previous] = [(i + 1) % tabs.length, i - 1];
+    const offered = tabs.filter((other) => !buttonOf(other).hidden);
+    const [next, previous] = [(offered.indexOf(tab) + 1) % offered.length, offered.indexOf(tab) - 1];
     const place = { ArrowDown: next, ArrowRight: next, ArrowUp: previous, ArrowLeft: previous, Home: 0, End: -1 }[
       event.key
     ];
     if (place === undefined || event.altKey || event.metaKey) return;
-    const chosen = tabs.at(place) as View;
+    const chosen = offered.at(place) as View;
     event.preventDefault();
     show(chosen);
     buttonOf(chosen).focus();
@@ -88,7 +96,7 @@ tabs.forEach((tab, i) => {
   for (const back of document.querySelectorAll(`.back[data-tab=${tab.name}]`)) {
     back.addEventListener('click', () => visit(tab));
   }
-});
+}
 addEventListener('hashchange', followLink);
 find('#host').textContent = location.host;
 followLink();

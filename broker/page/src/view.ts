@@ -70,9 +70,11 @@ export abstract class View {
     this.#link();
   }
 
-  /** Returns the family that the settings name, or that of anonymous clients. */
+  /** Returns the family that the settings name, or else that of the admin token or of anonymous clients. */
   protected async family(signal: AbortSignal): Promise<string> {
-    return this.get('family') || String((await this.connection.access(signal)).anonymous_family);
+    if (this.get('family')) return this.get('family');
+    const { family, anonymous_family } = await this.connection.access(signal);
+    return String(family ?? anonymous_family);
   }
 
   /** Calls look again and again while the view is seen. It returns a remark for the state line, which shows its errors too. */

@@ -1469,7 +1469,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.3.0";
-var specFingerprint = 0x8c75d1be831e0cb5n;
+var specFingerprint = 0xfcbac60bdf55c7e8n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -6534,6 +6534,24 @@ var streamsPath = "/v1/streams";
 var streamRecordsPath = "/v1/streams/records";
 var pageSessionPath = "/ws";
 
+// src/role.ts
+var abilities = {
+  metrics: "may only read /metrics",
+  viewer: "may look, but not read bodies or make changes",
+  operator: "may read bodies and make changes",
+  admin: "may do everything"
+};
+function operates({ role }) {
+  return role === "operator" || role === "admin";
+}
+function showRole(access) {
+  const line = find2("#role");
+  line.hidden = access?.role === void 0;
+  if (access?.role === void 0) return;
+  const where = access.family ? ` in family ${access.family}` : "";
+  setText(line, `${access.name} (${access.role}) ${abilities[access.role]}${where}`);
+}
+
 // src/connection.ts
 var questions = {
   admin: ["Admin token", "This admin listener asks for its token before it shows anything."],
@@ -6570,7 +6588,6 @@ var Connection = class {
   #optional = false;
   // the broker shows most things without the admin token
   #life = new AbortController();
-  /** Changed is called when the client or a token is another one. */
   constructor(changed2) {
     this.#changed = changed2;
     this.#form.addEventListener("submit", (event) => {
@@ -6592,16 +6609,21 @@ var Connection = class {
   }
   /** Returns how this broker lets the page in. */
   async access(signal) {
-    const access = this.#access ?? await this.get(pageAccessPath, {}, signal);
+    if (this.#access) return this.#access;
+    const access = await this.get(pageAccessPath, {}, signal);
     this.#access = access;
     this.#optional = access.admin_token !== "required";
     this.#lockButton.hidden = access.admin_token === "none";
+    showRole(access);
+    this.#changed("access", access);
     return access;
   }
-  /** Returns whether the page has the admin token, could have it, or the broker has none. */
+  /** Returns whether the page has a token for content, one of a lower role or none yet, or the broker has none. */
   async lock(signal) {
-    if ((await this.access(signal)).admin_token === "none") return "none";
-    return this.#tokens.admin ? "open" : "locked";
+    const access = await this.access(signal);
+    if (access.admin_token === "none") return "none";
+    if (this.#tokens.admin === "") return "locked";
+    return access.role === void 0 || operates(access) ? "open" : "role";
   }
   /** Whether every request would be refused. */
   get needsAdminToken() {
@@ -6664,6 +6686,7 @@ var Connection = class {
     else if (this.#asking !== "admin") this.#ask("admin", "");
   }
   #showLock() {
+    showRole(void 0);
     setText(this.#lockButton, this.#tokens.admin ? "Lock" : "Unlock");
     this.#lockButton.title = this.#tokens.admin ? "Forget the admin token" : "Enter the admin token";
   }
@@ -6858,9 +6881,11 @@ var View = class {
     else this.#settings.set(name, value);
     this.#link();
   }
-  /** Returns the family that the settings name, or that of anonymous clients. */
+  /** Returns the family that the settings name, or else that of the admin token or of anonymous clients. */
   async family(signal) {
-    return this.get("family") || String((await this.connection.access(signal)).anonymous_family);
+    if (this.get("family")) return this.get("family");
+    const { family, anonymous_family } = await this.connection.access(signal);
+    return String(family ?? anonymous_family);
   }
   /** Calls look again and again while the view is seen. It returns a remark for the state line, which shows its errors too. */
   async poll(signal, everyMs, look) {
@@ -9095,6 +9120,9 @@ var NoticesView = class extends SelectorView {
     this.state("wait", "waiting", "There is no session yet.");
     const { client } = this.connection;
     if (client === void 0) return;
+    const { role } = await this.connection.access(signal);
+    if (role === "viewer")
+      return this.state("wait", "locked", "Notices have bodies, which the role viewer cannot read.");
     for await (const { state } of client.statusChanges({ signal })) if (state === "ready") break;
     const subscription = await notice(client).subscribe(pattern, { signal });
     onAbort(signal, () => void subscription.close());
@@ -9426,7 +9454,8 @@ var streams = {
 };
 
 // src/main.ts
-var connection = new Connection((changed2) => {
+var connection = new Connection((changed2, access) => {
+  if (changed2 === "access") return offerOverview(access?.family === void 0);
   for (const view of changed2 === "token" ? views : withSession) view.restart();
 });
 var withSession = [new LeasesView(connection), new NoticesView(connection)];
@@ -9464,6 +9493,10 @@ function show(chosen, settings2) {
   chosen.open(settings2);
   if (losesFocus) chosen.panel.focus({ preventScroll: true });
 }
+function offerOverview(offered) {
+  buttonOf(overview).hidden = !offered;
+  if (!offered && !overview.panel.hidden) show(tabs[1]);
+}
 function followLink() {
   const [, name, query] = /^#\/(\w*)\??(.*)/.exec(location.hash) ?? [];
   show(views.find((view) => view.name === name) ?? overview, new URLSearchParams(query));
@@ -9472,13 +9505,14 @@ function visit(tab) {
   if (tab.panel.hidden) history.pushState(null, "", location.href);
   show(tab);
 }
-tabs.forEach((tab, i) => {
+for (const tab of tabs) {
   buttonOf(tab).addEventListener("click", () => visit(tab));
   buttonOf(tab).addEventListener("keydown", (event) => {
-    const [next2, previous] = [(i + 1) % tabs.length, i - 1];
+    const offered = tabs.filter((other) => !buttonOf(other).hidden);
+    const [next2, previous] = [(offered.indexOf(tab) + 1) % offered.length, offered.indexOf(tab) - 1];
     const place = { ArrowDown: next2, ArrowRight: next2, ArrowUp: previous, ArrowLeft: previous, Home: 0, End: -1 }[event.key];
     if (place === void 0 || event.altKey || event.metaKey) return;
-    const chosen = tabs.at(place);
+    const chosen = offered.at(place);
     event.preventDefault();
     show(chosen);
     buttonOf(chosen).focus();
@@ -9486,7 +9520,7 @@ tabs.forEach((tab, i) => {
   for (const back of document.querySelectorAll(`.back[data-tab=${tab.name}]`)) {
     back.addEventListener("click", () => visit(tab));
   }
-});
+}
 addEventListener("hashchange", followLink);
 find2("#host").textContent = location.host;
 followLink();

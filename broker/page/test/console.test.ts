@@ -1,8 +1,11 @@
 // What an operator does with the page: find what is stuck, read why, and fix it.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { after, type TestContext, test } from 'node:test';
 import type { Page } from 'playwright-core';
 import { kv } from 'sdk/kv.js';
@@ -434,4 +437,33 @@ test("a cluster's overview shows the nodes, and which one is gone", async (t) =>
   } finally {
     process.kill(pid, 'SIGCONT');
   }
+});
+
+test('the page says what a named admin token may do, and offers no more', async (t) => {
+  const folder = await mkdtemp(join(tmpdir(), 'fitz-roles-'));
+  t.after(() => rm(folder, { recursive: true }));
+  const [viewer, operator] = ['the-token-of-a-viewer', 'the-token-of-an-operator'];
+  await writeFile(join(folder, 'tokens'), `ann viewer all ${viewer}\nbob operator 1 ${operator}\n`);
+  const world = await start(t, { FITZ_ADMIN_TOKENS_FILE: join(folder, 'tokens'), FITZ_ADMIN_OPEN_READS: 'true' });
+  const page = await world.open(browser);
+  const visit = (view: string) => page.evaluate((hash) => location.assign(hash), `#/${view}`);
+  await unlock(page, viewer);
+  await eventually(text(page, '#role'), 'ann (viewer) may look, but not read bodies or make changes');
+  await visit('notices');
+  await eventually(text(page, '#notices .state'), /the role viewer cannot read/);
+  await visit(`jobs?route=${mail}`);
+  await eventually(text(page, '#jobs .locked'), /must have the role operator or admin/);
+  assert.equal(await page.locator('#jobs .changes:visible').count(), 0);
+  await expectAccessibleTwice(page);
+
+  await visit('overview');
+  await press(page, 'Lock');
+  await page.locator('#role').waitFor({ state: 'hidden' });
+  await unlock(page, operator);
+  await eventually(text(page, '#role'), 'bob (operator) may read bodies and make changes in family 1');
+  await page.locator('#queues').waitFor();
+  await page.locator('#queues-tab').press('Home');
+  assert.ok((await page.locator('#overview-tab').isHidden()) && (await page.locator('#queues').isVisible()));
+  await visit(`jobs?route=${mail}`);
+  await page.locator('#jobs .browser').waitFor();
 });

@@ -1164,6 +1164,12 @@ type PageAccess struct {
 	AnonymousFamily uint32 `json:"anonymous_family"`
 	// none if the broker has no admin token; optional if only content and changes need it (admin_open_reads).
 	AdminToken string `json:"admin_token"`
+	// The name of the request's admin token, if it has one.
+	Name string `json:"name,omitempty"`
+	// That token's role.
+	Role string `json:"role,omitempty"`
+	// The only family that the token may see and change. Absent if it is for all.
+	Family uint32 `json:"family,omitempty"`
 }
 
 // Values of auth of page_access.
@@ -1178,6 +1184,14 @@ const (
 	PageAccessAdminTokenNone     = "none"
 	PageAccessAdminTokenOptional = "optional"
 	PageAccessAdminTokenRequired = "required"
+)
+
+// Values of role of page_access.
+const (
+	PageAccessRoleMetrics  = "metrics"
+	PageAccessRoleViewer   = "viewer"
+	PageAccessRoleOperator = "operator"
+	PageAccessRoleAdmin    = "admin"
 )
 
 // Failure is an object: the body of every error response.

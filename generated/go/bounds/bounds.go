@@ -175,6 +175,17 @@ const (
 	RevocationsMax = 10000
 	// RevocationValueBytesMax: bytes, per revoked subject or token id. Beyond it: the revocation is rejected.
 	RevocationValueBytesMax = 1024
+	// AdminTokensFileBytesMax: bytes, per admin_tokens_file. Beyond it: the file is rejected, and the previous tokens stay
+	// in service.
+	AdminTokensFileBytesMax = 1048576
+	// AuditSourceEventsMax: audit lines in a second, per kind of event, identity and address. Beyond it: further events are
+	// counted in one line that names the source; an admin's reads and changes have no limit.
+	AuditSourceEventsMax = 50
+	// AuditSourcesMax: identities and addresses in a second, per kind of event and family. Beyond it: the events of further
+	// sources are counted in one line.
+	AuditSourcesMax = 1024
+	// AuditValueBytesMax: bytes, per value in an audit line. Beyond it: it is cut, and ends with an ellipsis.
+	AuditValueBytesMax = 1024
 	// TokenJSONDepthMax: levels, per token. An operator may change it. Beyond it: CONNECT is rejected.
 	TokenJSONDepthMax = 16
 	// PermissionsMax: entries, per session. An operator may change it. Beyond it: CONNECT is rejected.
@@ -899,6 +910,10 @@ var All = []Bound{
 	{Name: "token_refresh_warning_ms", Default: TokenRefreshWarningMs, Unit: "ms", Scope: "JWT of a session with recheck_access", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "with less time left, a NEW_TOKEN that repeats the JWT gets a reason", Because: "a program with a fixed JWT must be warned before it loses its leases"},
 	{Name: "revocations_max", Default: RevocationsMax, Unit: "revoked subjects and token ids", Scope: "family", ChosenBy: ChooserLocal, Reaction: ReactionRefuse, Beyond: "another revocation is rejected until one has ended or is undone", Because: "all are kept in memory, and dropping one would admit a revoked client"},
 	{Name: "revocation_value_bytes_max", Default: RevocationValueBytesMax, Unit: "bytes", Scope: "revoked subject or token id", ChosenBy: ChooserLocal, Reaction: ReactionRefuse, Beyond: "the revocation is rejected", Because: "all are kept in memory"},
+	{Name: "admin_tokens_file_bytes_max", Default: AdminTokensFileBytesMax, Unit: "bytes", Scope: "admin_tokens_file", ChosenBy: ChooserLocal, Reaction: ReactionRefuse, Beyond: "the file is rejected, and the previous tokens stay in service", Because: "the wrong file must not be read into memory"},
+	{Name: "audit_source_events_max", Default: AuditSourceEventsMax, Unit: "audit lines in a second", Scope: "kind of event, identity and address", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "further events are counted in one line that names the source; an admin's reads and changes have no limit", Because: "one client must not fill the log, or push the events of others out of it"},
+	{Name: "audit_sources_max", Default: AuditSourcesMax, Unit: "identities and addresses in a second", Scope: "kind of event and family", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "the events of further sources are counted in one line", Because: "peers choose their addresses, and each source takes memory"},
+	{Name: "audit_value_bytes_max", Default: AuditValueBytesMax, Unit: "bytes", Scope: "value in an audit line", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "it is cut, and ends with an ellipsis", Because: "a peer must not choose the size of a log line"},
 	{Name: "token_json_depth_max", Default: TokenJSONDepthMax, Least: 1, Unit: "levels", Scope: "token", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "CONNECT is rejected", Because: "an unauthenticated peer must not choose how much work its JWT costs"},
 	{Name: "permissions_max", Default: PermissionsMax, Least: 1, Unit: "entries", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "CONNECT is rejected", Because: "an unauthenticated peer must not choose how much work its JWT costs"},
 	{Name: "permission_bytes_max", Default: PermissionBytesMax, Unit: "bytes", Scope: "permission entry (pattern + `#write`)", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "CONNECT is rejected", Because: "an unauthenticated peer must not choose how much work its JWT costs"},

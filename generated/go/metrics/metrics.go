@@ -52,8 +52,8 @@ type Broker struct {
 	// UpgradeRefusalsTotal is fitz_upgrade_refusals_total: rejected WebSocket upgrades, by reason origin or handshake;
 	// labels: reason.
 	UpgradeRefusalsTotal *prometheus.CounterVec
-	// AdminRefusalsTotal is fitz_admin_refusals_total: admin requests rejected before routing, by reason host, origin or
-	// token; labels: reason.
+	// AdminRefusalsTotal is fitz_admin_refusals_total: admin requests rejected before routing, by reason host, origin,
+	// token or role; labels: reason.
 	AdminRefusalsTotal *prometheus.CounterVec
 }
 
@@ -78,7 +78,7 @@ func NewBroker(reg prometheus.Registerer) *Broker {
 		UnreadResetsTotal:       factory.NewCounter(prometheus.CounterOpts{Name: "fitz_unread_resets_total", Help: "Closed connections that were reset because the peer did not read or close."}),
 		LogDroppedLinesTotal:    factory.NewCounter(prometheus.CounterOpts{Name: "fitz_log_dropped_lines_total", Help: "Log lines dropped because the reader was gone or too slow."}),
 		UpgradeRefusalsTotal:    factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_upgrade_refusals_total", Help: "Rejected WebSocket upgrades, by reason origin or handshake."}, []string{"reason"}),
-		AdminRefusalsTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_admin_refusals_total", Help: "Admin requests rejected before routing, by reason host, origin or token."}, []string{"reason"}),
+		AdminRefusalsTotal:      factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_admin_refusals_total", Help: "Admin requests rejected before routing, by reason host, origin, token or role."}, []string{"reason"}),
 	}
 }
 

@@ -80,12 +80,25 @@ const (
 	AdminPathPageSession         = "/ws"                      // the live page's WebSocket: a read-only session that authenticates like the WebSocket listeners. A foreign Origin header is rejected (403, origin.invalid). A browser cannot send the admin token in a header, so it offers two subprotocols, bearer and the token in unpadded base64url; the broker selects the first
 )
 
+// Roles of admin tokens.
+const (
+	AdminRoleMetrics  = "metrics"
+	AdminRoleViewer   = "viewer"
+	AdminRoleOperator = "operator"
+	AdminRoleAdmin    = "admin"
+)
+
+// AdminRoles are all of them. Each includes those before it.
+var AdminRoles = []string{AdminRoleMetrics, AdminRoleViewer, AdminRoleOperator, AdminRoleAdmin}
+
 // AdminPath describes how a path of the admin listener is asked.
 type AdminPath struct {
 	Open       bool     // it needs no admin token
 	Guarded    bool     // it needs the admin token also where none is configured
 	Changes    bool     // it answers POST instead of GET
 	Parameters []string // the names of those of its query
+	Role       string   // the least one that may ask; empty if it is open
+	Scoped     bool     // without a parameter family, it shows a token for one family only that family
 }
 
 // AdminPaths are all of them.
@@ -94,47 +107,47 @@ var AdminPaths = map[string]AdminPath{
 	"/readyz":                  {Open: true},
 	"/livez":                   {Open: true},
 	"/startupz":                {Open: true},
-	"/metrics":                 {},
-	"/v1/status":               {},
-	"/v1/leases":               {Parameters: []string{"family", "selector", "limit"}},
-	"/v1/notice/subscriptions": {Parameters: []string{"family", "pattern", "limit"}},
-	"/v1/rpc/workers":          {Parameters: []string{"family", "pattern", "limit"}},
-	"/v1/rpc/routes":           {Parameters: []string{"family", "pattern", "after", "limit"}},
-	"/v1/connectors":           {Parameters: []string{"family", "after", "limit"}},
-	"/v1/sessions":             {Parameters: []string{"family", "after", "limit"}},
-	"/v1/sessions/holdings":    {Parameters: []string{"id"}},
-	"/v1/overview":             {},
-	"/v1/history":              {Parameters: []string{"after"}},
-	"/v1/kv/keys":              {Guarded: true, Parameters: []string{"family", "route", "prefix", "after", "from", "limit", "max_bytes"}},
-	"/v1/queues/messages":      {Guarded: true, Parameters: []string{"family", "route", "state", "after", "limit", "max_bytes"}},
-	"/v1/queues/groups":        {Guarded: true, Parameters: []string{"family", "route", "limit"}},
-	"/v1/queues/job":           {Guarded: true, Parameters: []string{"family", "route", "id"}},
-	"/v1/queues/finished":      {Guarded: true, Parameters: []string{"family", "route", "before", "limit", "max_bytes"}},
-	"/v1/queues/configure":     {Guarded: true, Changes: true, Parameters: []string{"family", "route", "paused", "concurrency", "rate", "rate_period_ms", "burst", "group_concurrency", "max_attempts", "first_backoff_ms", "longest_backoff_ms", "keep_finished_ms", "keep_dead_ms"}},
-	"/v1/queues/cancel":        {Guarded: true, Changes: true, Parameters: []string{"family", "route", "ids"}},
-	"/v1/streams/records":      {Guarded: true, Parameters: []string{"family", "route", "before", "limit", "max_bytes"}},
-	"/v1/backup":               {Guarded: true},
-	"/v1/kv/routes":            {Parameters: []string{"family", "selector", "after", "limit"}},
-	"/v1/queues":               {Parameters: []string{"family", "selector", "after", "limit"}},
-	"/v1/queues/dead":          {Guarded: true, Parameters: []string{"family", "selector", "limit", "large_bodies"}},
-	"/v1/queues/dead/retry":    {Guarded: true, Changes: true, Parameters: []string{"family", "route", "ids"}},
-	"/v1/queues/dead/drop":     {Guarded: true, Changes: true, Parameters: []string{"family", "route", "ids"}},
-	"/v1/queues/purge":         {Guarded: true, Changes: true, Parameters: []string{"family", "route"}},
-	"/v1/streams":              {Parameters: []string{"family", "selector", "after", "limit"}},
-	"/v1/streams/drop":         {Guarded: true, Changes: true, Parameters: []string{"family", "selector", "before", "dry_run"}},
-	"/v1/schedules":            {Parameters: []string{"family", "selector", "after", "limit"}},
-	"/v1/revocations":          {Guarded: true, Parameters: []string{"family"}},
-	"/v1/revocations/add":      {Guarded: true, Changes: true, Parameters: []string{"family", "claim", "value", "seconds"}},
-	"/v1/revocations/remove":   {Guarded: true, Changes: true, Parameters: []string{"family", "claim", "value"}},
-	"/v1/cluster":              {},
-	"/v1/cluster/checksum":     {},
-	"/v1/cluster/handover":     {Guarded: true, Changes: true, Parameters: []string{"node"}},
+	"/metrics":                 {Role: AdminRoleMetrics, Scoped: true},
+	"/v1/status":               {Role: AdminRoleViewer},
+	"/v1/leases":               {Role: AdminRoleViewer, Parameters: []string{"family", "selector", "limit"}},
+	"/v1/notice/subscriptions": {Role: AdminRoleViewer, Parameters: []string{"family", "pattern", "limit"}},
+	"/v1/rpc/workers":          {Role: AdminRoleViewer, Parameters: []string{"family", "pattern", "limit"}},
+	"/v1/rpc/routes":           {Role: AdminRoleViewer, Parameters: []string{"family", "pattern", "after", "limit"}},
+	"/v1/connectors":           {Role: AdminRoleViewer, Parameters: []string{"family", "after", "limit"}},
+	"/v1/sessions":             {Role: AdminRoleViewer, Parameters: []string{"family", "after", "limit"}},
+	"/v1/sessions/holdings":    {Role: AdminRoleViewer, Scoped: true, Parameters: []string{"id"}},
+	"/v1/overview":             {Role: AdminRoleViewer},
+	"/v1/history":              {Role: AdminRoleViewer, Parameters: []string{"after"}},
+	"/v1/kv/keys":              {Guarded: true, Role: AdminRoleOperator, Parameters: []string{"family", "route", "prefix", "after", "from", "limit", "max_bytes"}},
+	"/v1/queues/messages":      {Guarded: true, Role: AdminRoleOperator, Parameters: []string{"family", "route", "state", "after", "limit", "max_bytes"}},
+	"/v1/queues/groups":        {Guarded: true, Role: AdminRoleOperator, Parameters: []string{"family", "route", "limit"}},
+	"/v1/queues/job":           {Guarded: true, Role: AdminRoleOperator, Parameters: []string{"family", "route", "id"}},
+	"/v1/queues/finished":      {Guarded: true, Role: AdminRoleOperator, Parameters: []string{"family", "route", "before", "limit", "max_bytes"}},
+	"/v1/queues/configure":     {Guarded: true, Changes: true, Role: AdminRoleOperator, Parameters: []string{"family", "route", "paused", "concurrency", "rate", "rate_period_ms", "burst", "group_concurrency", "max_attempts", "first_backoff_ms", "longest_backoff_ms", "keep_finished_ms", "keep_dead_ms"}},
+	"/v1/queues/cancel":        {Guarded: true, Changes: true, Role: AdminRoleOperator, Parameters: []string{"family", "route", "ids"}},
+	"/v1/streams/records":      {Guarded: true, Role: AdminRoleOperator, Parameters: []string{"family", "route", "before", "limit", "max_bytes"}},
+	"/v1/backup":               {Guarded: true, Role: AdminRoleAdmin},
+	"/v1/kv/routes":            {Role: AdminRoleViewer, Parameters: []string{"family", "selector", "after", "limit"}},
+	"/v1/queues":               {Role: AdminRoleViewer, Parameters: []string{"family", "selector", "after", "limit"}},
+	"/v1/queues/dead":          {Guarded: true, Role: AdminRoleOperator, Parameters: []string{"family", "selector", "limit", "large_bodies"}},
+	"/v1/queues/dead/retry":    {Guarded: true, Changes: true, Role: AdminRoleOperator, Parameters: []string{"family", "route", "ids"}},
+	"/v1/queues/dead/drop":     {Guarded: true, Changes: true, Role: AdminRoleOperator, Parameters: []string{"family", "route", "ids"}},
+	"/v1/queues/purge":         {Guarded: true, Changes: true, Role: AdminRoleOperator, Parameters: []string{"family", "route"}},
+	"/v1/streams":              {Role: AdminRoleViewer, Parameters: []string{"family", "selector", "after", "limit"}},
+	"/v1/streams/drop":         {Guarded: true, Changes: true, Role: AdminRoleOperator, Parameters: []string{"family", "selector", "before", "dry_run"}},
+	"/v1/schedules":            {Role: AdminRoleViewer, Parameters: []string{"family", "selector", "after", "limit"}},
+	"/v1/revocations":          {Guarded: true, Role: AdminRoleOperator, Parameters: []string{"family"}},
+	"/v1/revocations/add":      {Guarded: true, Changes: true, Role: AdminRoleOperator, Parameters: []string{"family", "claim", "value", "seconds"}},
+	"/v1/revocations/remove":   {Guarded: true, Changes: true, Role: AdminRoleAdmin, Parameters: []string{"family", "claim", "value"}},
+	"/v1/cluster":              {Role: AdminRoleViewer},
+	"/v1/cluster/checksum":     {Role: AdminRoleViewer},
+	"/v1/cluster/handover":     {Guarded: true, Changes: true, Role: AdminRoleAdmin, Parameters: []string{"node"}},
 	"/":                        {Open: true},
 	"/page.js":                 {Open: true},
 	"/page.css":                {Open: true},
 	"/icon.svg":                {Open: true},
-	"/v1/page":                 {},
-	"/ws":                      {},
+	"/v1/page":                 {Role: AdminRoleMetrics, Scoped: true},
+	"/ws":                      {Role: AdminRoleViewer, Scoped: true},
 }
 
 // Listener is one listener of the broker.
@@ -418,6 +431,21 @@ var (
 		Env:  "FITZ_ADMIN_TOKEN_FILE",
 		Doc:  "File that holds the bearer token of the admin interface; it is read again when it changes.",
 	}
+	SettingAdminTokensFile = Setting{
+		Name: "admin_tokens_file",
+		Type: "path",
+		Flag: "admin-tokens-file",
+		Env:  "FITZ_ADMIN_TOKENS_FILE",
+		Doc:  "File of named admin tokens, with a line NAME ROLE FAMILY TOKEN for each. ROLE is metrics, viewer, operator or admin, and FAMILY a number or all. It is read again when it changes.",
+	}
+	SettingAudit = Setting{
+		Name:    "audit",
+		Type:    "bool",
+		Default: "false",
+		Flag:    "audit",
+		Env:     "FITZ_AUDIT",
+		Doc:     "Log sign-ins, rejections, denials, deletions, policy changes, and admin reads of content and changes, with identity and address, at any log level.",
+	}
 	SettingAdminOpenReads = Setting{
 		Name:    "admin_open_reads",
 		Type:    "bool",
@@ -598,6 +626,8 @@ var All = []Setting{
 	SettingTlsMinVersion,
 	SettingAdminToken,
 	SettingAdminTokenFile,
+	SettingAdminTokensFile,
+	SettingAudit,
 	SettingAdminOpenReads,
 	SettingQueueMetrics,
 	SettingHello,

@@ -51,6 +51,9 @@ export class NoticesView extends SelectorView {
     this.state('wait', 'waiting', 'There is no session yet.');
     const { client } = this.connection;
     if (client === undefined) return;
+    const { role } = await this.connection.access(signal);
+    if (role === 'viewer')
+      return this.state('wait', 'locked', 'Notices have bodies, which the role viewer cannot read.');
     for await (const { state } of client.statusChanges({ signal })) if (state === 'ready') break;
     const subscription = await notice(client).subscribe(pattern, { signal });
     onAbort(signal, () => void subscription.close());

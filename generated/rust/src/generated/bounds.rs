@@ -211,6 +211,18 @@ pub const REVOCATIONS_MAX: u64 = 10000;
 /// Bytes, per revoked subject or token id.
 pub const REVOCATION_VALUE_BYTES_MAX: u64 = 1024;
 
+/// Bytes, per admin_tokens_file.
+pub const ADMIN_TOKENS_FILE_BYTES_MAX: u64 = 1048576;
+
+/// Audit lines in a second, per kind of event, identity and address.
+pub const AUDIT_SOURCE_EVENTS_MAX: u64 = 50;
+
+/// Identities and addresses in a second, per kind of event and family.
+pub const AUDIT_SOURCES_MAX: u64 = 1024;
+
+/// Bytes, per value in an audit line.
+pub const AUDIT_VALUE_BYTES_MAX: u64 = 1024;
+
 /// Levels, per token.
 pub const TOKEN_JSON_DEPTH_MAX: u64 = 16;
 

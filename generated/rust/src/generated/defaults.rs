@@ -7,7 +7,7 @@ use std::time::Duration;
 
 /// Version of the specification.
 pub const SPEC_VERSION: &str = "0.3.0";
-pub const SPEC_FINGERPRINT: u64 = 0x8c75d1be831e0cb5;
+pub const SPEC_FINGERPRINT: u64 = 0xfcbac60bdf55c7e8;
 /// Begins an address for TCP.
 pub const SCHEME: &str = "fitz";
 pub const TCP_PORT: u16 = 4191;

@@ -210,6 +210,18 @@ export const revocationsMax = 10000;
 /** Bytes, per revoked subject or token id. */
 export const revocationValueBytesMax = 1024;
 
+/** Bytes, per admin_tokens_file. */
+export const adminTokensFileBytesMax = 1048576;
+
+/** Audit lines in a second, per kind of event, identity and address. */
+export const auditSourceEventsMax = 50;
+
+/** Identities and addresses in a second, per kind of event and family. */
+export const auditSourcesMax = 1024;
+
+/** Bytes, per value in an audit line. */
+export const auditValueBytesMax = 1024;
+
 /** Levels, per token. */
 export const tokenJsonDepthMax = 16;
 

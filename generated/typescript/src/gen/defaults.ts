@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.3.0';
-export const specFingerprint = 0x8c75d1be831e0cb5n;
+export const specFingerprint = 0xfcbac60bdf55c7e8n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

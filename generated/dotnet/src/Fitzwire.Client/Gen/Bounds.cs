@@ -217,6 +217,18 @@ internal static class Bounds
     /// <summary>Bytes, per revoked subject or token id.</summary>
     public const int RevocationValueBytesMax = 1024;
 
+    /// <summary>Bytes, per admin_tokens_file.</summary>
+    public const int AdminTokensFileBytesMax = 1048576;
+
+    /// <summary>Audit lines in a second, per kind of event, identity and address.</summary>
+    public const int AuditSourceEventsMax = 50;
+
+    /// <summary>Identities and addresses in a second, per kind of event and family.</summary>
+    public const int AuditSourcesMax = 1024;
+
+    /// <summary>Bytes, per value in an audit line.</summary>
+    public const int AuditValueBytesMax = 1024;
+
     /// <summary>Levels, per token.</summary>
     public const int TokenJsonDepthMax = 16;
 

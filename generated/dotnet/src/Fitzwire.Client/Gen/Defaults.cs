@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.3.0";
-    public const ulong SpecFingerprint = 0x8c75d1be831e0cb5;
+    public const ulong SpecFingerprint = 0xfcbac60bdf55c7e8;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

@@ -215,6 +215,18 @@ REVOCATIONS_MAX: Final = 10000
 REVOCATION_VALUE_BYTES_MAX: Final = 1024
 """Bytes, per revoked subject or token id."""
 
+ADMIN_TOKENS_FILE_BYTES_MAX: Final = 1048576
+"""Bytes, per admin_tokens_file."""
+
+AUDIT_SOURCE_EVENTS_MAX: Final = 50
+"""Audit lines in a second, per kind of event, identity and address."""
+
+AUDIT_SOURCES_MAX: Final = 1024
+"""Identities and addresses in a second, per kind of event and family."""
+
+AUDIT_VALUE_BYTES_MAX: Final = 1024
+"""Bytes, per value in an audit line."""
+
 TOKEN_JSON_DEPTH_MAX: Final = 16
 """Levels, per token."""
 

@@ -1,0 +1,65 @@
+package audit_test
+
+import (
+	"bytes"
+	"fmt"
+	"log/slog"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/fitzwire/fitz/broker/audit"
+	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+)
+
+// open returns a log whose handler takes only errors, and a function that checks how often its output has a string.
+func open(t *testing.T) (*audit.Log, *clock.Manual, func(int, string)) {
+	out, c := &bytes.Buffer{}, clock.NewManual(time.Unix(1_700_000_000, 0))
+	log := audit.New(slog.New(slog.NewTextHandler(out, &slog.HandlerOptions{Level: slog.LevelError})), c)
+	return log, c, func(want int, text string) {
+		t.Helper()
+		if got := strings.Count(out.String(), text); got != want {
+			t.Errorf("%q is logged %d times, want %d", text, got, want)
+		}
+	}
+}
+
+func TestFloodIsSummedUpAndHidesNobodyElse(t *testing.T) {
+	log, c, expect := open(t)
+	const flood = bounds.AuditSourceEventsMax + 7
+	for n := range flood {
+		who := audit.Actor{Family: 1, Subject: "loud", TokenID: fmt.Sprint(n), Session: fmt.Sprint(n), Remote: fmt.Sprint("192.0.2.1:", n)}
+		log.Record(audit.Denial, who)
+		log.Record(audit.AdminChange, audit.Actor{Admin: "script"})
+	}
+	log.Record(audit.Deletion, audit.Actor{Family: 1, Subject: "loud", Remote: "192.0.2.1:1"})
+	log.Record(audit.Denial, audit.Actor{Family: 1, Subject: "quiet", Remote: "192.0.2.1:1"})
+	expect(bounds.AuditSourceEventsMax, "msg=audit event=denial family=1 subject=loud")
+	expect(flood, "admin=script")
+	expect(1, "event=deletion")
+	expect(1, "subject=quiet")
+	c.Advance(time.Second)
+	expect(1, "more audit events")
+	expect(1, "event=denial family=1 subject=loud remote=192.0.2.1 count=7\n")
+	log.Record(audit.Denial, audit.Actor{Family: 1, Subject: "loud", Remote: "192.0.2.1:1"})
+	expect(bounds.AuditSourceEventsMax+1, "msg=audit event=denial family=1 subject=loud")
+}
+
+func TestSourcesBeyondTheLimitAreCountedForTheirFamily(t *testing.T) {
+	log, _, expect := open(t)
+	for n := range bounds.AuditSourcesMax + 3 {
+		log.Record(audit.SignIn, audit.Actor{Family: 1, Subject: fmt.Sprint(n)})
+	}
+	log.Record(audit.SignIn, audit.Actor{Family: 2, Subject: "other"})
+	log.Flush()
+	expect(bounds.AuditSourcesMax+1, "msg=audit ")
+	expect(1, `"more audit events" event=sign_in family=1 count=3`)
+}
+
+func TestValuesCannotForgeOrSwellALine(t *testing.T) {
+	log, _, expect := open(t)
+	log.Record(audit.Denial, audit.Actor{Subject: "a\nmsg=audit"}, "route", strings.Repeat("Z", 2*bounds.AuditValueBytesMax))
+	expect(1, "\n")
+	expect(1, "="+strings.Repeat("Z", bounds.AuditValueBytesMax)+"…")
+}
