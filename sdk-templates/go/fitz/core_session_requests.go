@@ -262,6 +262,13 @@ func (s *session) hasEnded() bool {
 	}
 }
 
+// endReason returns why the session has ended, or nil.
+func (s *session) endReason() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.err
+}
+
 // giveUp leaves a request to its last reply. False: that has arrived.
 func (s *session) giveUp(r *request) bool {
 	s.mu.Lock()

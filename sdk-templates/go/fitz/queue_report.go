@@ -53,6 +53,9 @@ func (d *delivery) checkResult(body []byte) error {
 // It fails with config.invalid above 256 bytes (queue_progress_bytes_max), with handle.stale if the delivery already
 // has an outcome, and with conn.unsupported if the broker lacks the capability job_control. The broker rejects it with
 // queue.message_not_found if the job was cancelled, and with queue.inflight_expired if the reservation has ended.
+//
+// In a handler it does not wait for a session, and a lost session or a transient error must not cost the job an attempt:
+// Progress then drops the text, emits the event fitz.queue.request_failed, and returns nil.
 func (m *QueueMessage) Progress(ctx context.Context, text string) error {
 	d, op := m.delivery, &sdk.QueueProgressOperation
 	if d == nil {
@@ -62,14 +65,28 @@ func (m *QueueMessage) Progress(ctx context.Context, text string) error {
 	if err := d.unlessSettled(func() {}); err != nil {
 		return in(op.Name, d.route, err)
 	}
-	c := d.session.engine
+	s := d.session
 	if d.job != nil { // a stored reservation resumes in a later session
-		return c.ask(ctx, op, d.route, request, &wire.QueueProgressReply{})
+		s = s.engine.latestSession()
 	}
-	if err := d.session.require(op.NeedsOf(request)); err != nil {
+	if err := s.require(op.NeedsOf(request)); err != nil {
 		return in(op.Name, d.route, err)
 	}
-	return c.askVia(ctx, d.session, op, d.route, request, &wire.QueueProgressReply{})
+	err := s.engine.askVia(ctx, s, op, d.route, request, &wire.QueueProgressReply{})
+	if d.job == nil || err == nil {
+		return err
+	}
+	if isUnsent(err) { // the reason is more useful than handle.stale
+		err = in(op.Name, d.route, s.endReason())
+	}
+	if isContext(err) || !passes(err) {
+		return err
+	}
+	k := d.job.consumer
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.alert(Event{Name: sdk.EventQueueRequestFailed, Route: d.route, Err: err})
+	return nil
 }
 
 // unlessSettled calls f, or fails with handle.stale if the delivery has an outcome. A consumer chooses none meanwhile.

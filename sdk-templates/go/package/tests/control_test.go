@@ -188,6 +188,40 @@ func TestOnlyASuccessHasAResult(t *testing.T) {
 	})
 }
 
+// a handler's progress neither fails nor waits while the broker is away, so the job keeps its attempt.
+func TestProgressOutlastsACrash(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		broker, dropped := fitztest.Start(t, fitztest.WithPersistentData()), make(chan error, 8)
+		c := connect(t, broker, fitz.WithHooks(fitz.Hooks{Event: func(e fitz.Event) {
+			if e.Name == fitz.EventQueueRequestFailed && strings.Contains(e.Err.Error(), "queue.progress") {
+				dropped <- e.Err
+			}
+		}}))
+		keepRecords(t, c.Queue())
+		id := sendJob(t, c.Queue(), &fitz.SendOptions{MaxAttempts: 1})
+		broker.Network().Drop(fitztest.Filter{Direction: fitztest.ToBroker, Type: wire.TypeQueueProgress, Count: 1})
+		consume(t, c, nil, func(ctx context.Context, m *fitz.QueueMessage) error {
+			pass(2 * time.Second)
+			err := errors.Join(m.Progress(ctx, "in flight"), m.Progress(ctx, "without a session"))
+			pass(10 * time.Second)
+			return errors.Join(err, m.Progress(ctx, "resumed"), m.SetResult([]byte("done")))
+		})
+		pass(3 * time.Second)
+		broker.Stop()
+		synctest.Wait()
+		if len(dropped) != 2 {
+			t.Fatalf("%d texts were reported as dropped", len(dropped))
+		}
+		wantCode(t, <-dropped, fitz.ErrConnLost)
+		wantCode(t, <-dropped, fitz.ErrConnLost)
+		broker.Restart()
+		wantResult(t, c.Queue(), id, "done")
+		if sent := broker.Network().Written(fitztest.ToBroker, wire.TypeQueueProgress); sent != 2 || len(dropped) > 0 {
+			t.Errorf("%d texts were sent, and %d more dropped", sent, len(dropped))
+		}
+	})
+}
+
 // completions that are ready together are split so that each SETTLE fits a record.
 func TestLargeResultsAreSplitAcrossRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
