@@ -64,8 +64,8 @@ public sealed class JobControlTests : IAsyncLifetime
 
     public async ValueTask DisposeAsync()
     {
-        _ = _peer.ReleaseAsync(); // closing awaits the replies, also after a failed assertion
-        await _client.DisposeAsync();
+        // Time passes, so that closing also ends after a failed assertion.
+        await _time.UntilAsync(() => _client.DisposeAsync().AsTask());
     }
 
     private static async Task FailsAsync(string code, Func<Task> call) =>
@@ -203,6 +203,19 @@ public sealed class JobControlTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task AHandlersProgressFailsOnlyForAPermanentError()
+    {
+        QueueMessage message = Assert.Single(await ConsumeAsync(1));
+        _peer.Refuse(QueueProgress, ErrorCodes.QueueMessageNotFound);
+        await FailsAsync(ErrorCodes.QueueMessageNotFound, () => message.ProgressAsync("half"));
+        _peer.Hold = QueueProgress.Type;
+        Task reported = message.ProgressAsync("half");
+        await _peer.Holding.Task;
+        _peer.Close();
+        await reported.WaitAsync(Schedules.Patience);
+    }
+
+    [Fact]
     public async Task AfterARollbackOnlyJobControlIsUnsupported()
     {
         QueueMessage before = await ReceiveAsync();
@@ -226,7 +239,7 @@ public sealed class JobControlTests : IAsyncLifetime
         Task completed = message.CompleteAsync();
         Assert.NotNull(Assert.Single(await SettledAsync()).Result);
         await RollBackAsync();
-        await completed;
+        await completed.WaitAsync(Schedules.Patience);
         Assert.Null(Assert.Single(await SettledAsync()).Result);
         Assert.Matches("without its result", await _log.NextAsync(FitzTelemetry.QueueRequestFailedEvent));
     }

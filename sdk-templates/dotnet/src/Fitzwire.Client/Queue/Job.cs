@@ -179,13 +179,26 @@ internal sealed class Job(Consumer consumer, Reservation reservation, TimeSpan s
     /// <summary>Keeps a result for as long as the handler can complete the message, also after a timeout.</summary>
     public void SetResult(byte[] result) => reservation.SetResult(result, () => _decided);
 
-    /// <summary>Sends PROGRESS in whatever session there is, because a stored reservation outlasts its own.</summary>
+    /// <summary>
+    /// Sends PROGRESS once, in the latest session. A transient error or a lost session is only reported, because a
+    /// stored reservation outlasts both, and a failing handler would use an attempt.
+    /// </summary>
     public Task ProgressAsync(string text, CancellationToken cancellationToken) =>
         Engine.OperationAsync(Operations.QueueProgress, reservation.Route, async () =>
         {
             if (_settled) throw Reservation.Stale();
-            await Engine.ExchangeAsync(
-                Operations.QueueProgress, reservation.Progress(text), cancellationToken, repeatable: true);
+            Session session = Engine.Latest!;
+            Request request = session.Prepare(Operations.QueueProgress, reservation.Progress(text));
+            try
+            {
+                session.Read(Operations.QueueProgress, await session.CallAsync(request, cancellationToken));
+            }
+            catch (FitzException error) when (Failures.Passes(error) || (session.Over is not null && !error.FromBroker))
+            {
+                Exception cause =
+                    Failures.Named(Operations.QueueProgress.Name, reservation.Route, session.Over ?? error);
+                Engine.Event(new(FitzTelemetry.QueueRequestFailedEvent, reservation.Route, Error: cause));
+            }
         });
 
     /// <summary>Commits with the completion of the message, after which the handler's result settles nothing.</summary>

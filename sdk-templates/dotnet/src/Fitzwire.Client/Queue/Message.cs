@@ -95,7 +95,11 @@ public class QueueMessage(ulong id, string route, ReadOnlyMemory<byte> body)
     /// Reports how far the job has come, and returns when the broker has answered. The job's record shows the last
     /// report until the reservation ends. It does not extend the reservation.
     /// </summary>
-    /// <remarks>It fails with the errors of <see cref="SetResult(string)"/>, or if the reservation has ended.</remarks>
+    /// <remarks>
+    /// It fails with the errors of <see cref="SetResult(string)"/>, or if the reservation has ended. In a handler, a
+    /// transient error or a lost connection is no failure: the text is dropped, and the event
+    /// <c>fitz.queue.request_failed</c> reports it.
+    /// </remarks>
     /// <param name="text">Any text of at most 256 bytes of UTF-8 (<c>queue_progress_bytes_max</c>).</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
     public virtual Task ProgressAsync(string text, CancellationToken cancellationToken = default) =>
