@@ -18,8 +18,12 @@ func (q *queue) describe(now time.Time) adminapi.Queue {
 	item := adminapi.Queue{Route: q.route.Text(), Ready: q.counts[ready], Delayed: q.counts[delayed], Reserved: q.counts.inflight(), Dead: q.counts[dead]}
 	item.Sent, item.Removed, item.Failing = q.sent, q.removed, q.failing()
 	q.describeControl(&item)
-	if first := q.firstReady(domain.Attachment); first != nil {
-		item.OldestSeconds = float64(max(now.UnixMilli()-first.lastDueMs(), 0)) / 1000
+	for p := range domain.Payloads {
+		if l := q.lane(p); l != nil {
+			for m := range l.heads { // so that a starved priority shows
+				item.OldestSeconds = max(item.OldestSeconds, float64(now.UnixMilli()-m.lastDueMs())/1000)
+			}
+		}
 	}
 	return item
 }

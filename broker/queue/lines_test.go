@@ -22,6 +22,16 @@ func TestPriorityPrecedesPositionAndOutlastsRetries(t *testing.T) {
 	w.session().take(9, "next high#2 mid a b low")
 }
 
+func TestStarvedPriorityIsTheOldest(t *testing.T) {
+	w := inMemory(t, nil)
+	s := w.session()
+	for i, priority := range []int32{-100, 0, 5, 100} {
+		s.send(ranked("", priority))
+		w.Advance(time.Second)
+		equal(t, w.queues(jobs)[0].OldestSeconds, float64(i+1))
+	}
+}
+
 func TestTimesInMilliseconds(t *testing.T) {
 	w := newWorld(t, nil)
 	s := w.session()

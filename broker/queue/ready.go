@@ -48,6 +48,24 @@ func (r *readyMessages) First() *message {
 	return first
 }
 
+// heads yields the next message of each priority. For priority 0 it may yield two.
+func (r *readyMessages) heads(yield func(*message) bool) {
+	if _, m, found := r.inPlace.Min(); found && !yield(m) || r.moved == nil {
+		return
+	}
+	for below := priorityMax + 1; below > -priorityMax; {
+		var head *message
+		r.moved.Ascend(&message{details: &details{priority: int8(below - 1)}}, func(m *message) bool {
+			head = m
+			return false
+		})
+		if head == nil || !yield(head) {
+			return
+		}
+		below = int(head.priority)
+	}
+}
+
 // Add inserts a message, whose details must stay until it is deleted.
 func (r *readyMessages) Add(m *message) {
 	if !m.moved() {
