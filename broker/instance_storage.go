@@ -19,6 +19,7 @@ import (
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/store/filestore"
 	"github.com/fitzwire/fitz/broker/stream"
+	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/metrics"
 )
 
@@ -86,7 +87,12 @@ func (d *durable) open(e store.Engine, opensAt *clock.Instant) error {
 	if opensAt != nil {
 		loaders = append(loaders, d.lease.Failover(d.store, *opensAt))
 	}
-	return d.store.Open(e, loaders...)
+	if err := d.store.Open(e, loaders...); err != nil || opensAt == nil {
+		return err
+	}
+	silence := milliseconds(d.env.Limits.HeartbeatMs * bounds.SDKPeerTimeoutMs / bounds.HeartbeatMs)
+	d.queue.HoldGroups(opensAt.Add(silence + silence/50)) // with 2% for the drift of clocks
+	return nil
 }
 
 // openLocalStore opens a single broker's store, in memory or in its data directory (ST-07, ST-08).

@@ -127,7 +127,7 @@ inside:
     reason: "how this broker divides its resources; a client sees only the errors and resets of other rules, and a test in the broker fills each limit"
   - clauses: [ST-30, ST-31]
     reason: "needs a restore, which no peer can bring about"
-  - clauses: ["CL-*", L-84, P-25, P-26, P-27, Q-74]
+  - clauses: ["CL-*", L-84, P-25, P-26, P-27, Q-74, Q-76]
     reason: "needs a cluster whose nodes fail at chosen moments, and no message shows a peer that there are nodes"
   - clauses: [T-25, T-26, X-12]
     lacks: [rejecting]

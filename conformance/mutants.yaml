@@ -3690,7 +3690,7 @@
   edits:
   - file: broker/queue/sweep.go
     find: |-
-      if f.records.count == 0 {
+      if f.records.countOf(path) == 0 {
     put: |-
       if f.records.count == 0 || fault("queue.purge-keeps-records") {
 

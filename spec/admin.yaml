@@ -836,7 +836,7 @@ types:
       - {name: failing, type: bool, doc: "Whether its last five attempts or more have all failed. It ends when a job is completed, when no job with a failed attempt is left, or with a restart of the broker."}
       - {name: blocked, type: u64, optional: true, doc: "Messages that wait for another with their group or unique key."}
       - {name: groups, type: u64, optional: true, doc: "Groups with a message that is due."}
-      - {name: gate, type: string, optional: true, values: [paused, concurrency, rate], doc: "What in its policy keeps it from delivering now."}
+      - {name: gate, type: string, optional: true, values: [paused, concurrency, rate, failover], doc: "What keeps it from delivering now."}
       - {name: policy, type: queue_policy, optional: true, doc: "Its settings, if it has any."}
       - {name: held_seconds, type: seconds, optional: true, doc: "The longest time for which a group with a blocked message has waited for its first."}
   queue_policy:

@@ -804,7 +804,7 @@ bounds:
      because: "only that request needs to fail"}
   queue_records_max:
     {default: 1000000, unit: "records of finished jobs", scope: "family", chosen_by: peer, operator_may_change: true, reaction: evict,
-     beyond: "those that are closest to their expiry are deleted, counted and logged",
+     beyond: "the oldest of the queue with the most are deleted, counted and logged",
      because: "A job must complete whatever its history costs, and a start counts the records."}
   queue_rate_max:
     {default: 1000000, unit: "deliveries", scope: "rate and burst of a queue", chosen_by: peer, reaction: refuse, codes: [QUEUE_BAD_REQUEST],

@@ -97,10 +97,15 @@ func TestJobControlWaitsForEveryNodeAndOutlastsAFailover(t *testing.T) {
 		}
 		w.awaitEqualData()
 		w.must(pause())
+		_, err := w.connect("producer", w.awaitLeader()).Queue().Send(background, agingQueue, nil, &fitz.SendOptions{Group: "a"})
+		w.must(err)
 		w.kill(w.awaitLeader())
-		info, err := w.connect("reader", w.awaitLeader()).Queue().Info(background, orderQueue, nil)
-		if w.must(err); !info.Policy.Paused {
-			w.Errorf("after a failover the queue is %+v", info)
+		queues := w.connect("reader", w.awaitLeader()).Queue()
+		for route, want := range map[string]fitz.QueueGate{orderQueue: fitz.QueueGatePaused, agingQueue: fitz.QueueGateFailover} {
+			info, err := queues.Info(background, route, nil)
+			if w.must(err); info.Gate != want {
+				w.Errorf("after a failover %s is %+v", route, info)
+			}
 		}
 	})
 }

@@ -120,12 +120,12 @@ func (d *Domain) Info(s peer.Session, call peer.Call, r pattern.Route, req wire.
 func (f *family) info(path string) *wire.QueueInfoReply {
 	q, known := f.queues.Get(path)
 	if !known {
-		return &wire.QueueInfoReply{}
+		return &wire.QueueInfoReply{Finished: f.records.countOf(path)}
 	}
 	reply := &wire.QueueInfoReply{
 		Ready: q.counts[ready], Delayed: q.counts[delayed], Blocked: q.counts[blocked],
 		Running: q.counts[reserved] + q.counts[settling], Dead: q.counts[dead],
-		Groups: q.groupCount(), Gate: q.gateState(), Policy: q.policy().QueuePolicy,
+		Finished: f.records.countOf(path), Groups: q.groupCount(), Gate: q.gateState(), Policy: q.policy().QueuePolicy,
 	}
 	for l := range q.heldGroups {
 		reply.HeldGroup, reply.HeldBy, reply.HeldFor = l.name, l.head().id, uint64(f.Clock.Now().Sub(l.since).Milliseconds())

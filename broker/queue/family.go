@@ -64,7 +64,7 @@ type backlog struct {
 func newBacklog() backlog {
 	return backlog{
 		queues: domain.NewTable[*queue](), groups: map[pattern.Mask]*group{}, keys: map[keyName]*key{},
-		duplicates: map[*key][]wire.QueueDuplicate{}, records: recordIndex{earliestMs: math.MaxUint64},
+		duplicates: map[*key][]wire.QueueDuplicate{}, records: recordIndex{earliestMs: math.MaxUint64, byPath: map[string]*queueRecords{}},
 	}
 }
 
@@ -129,7 +129,7 @@ type queue struct {
 	sent, removed  uint64     // messages so far, for rates
 	failures       uint64     // attempts that have failed since the last completion
 	attempted      uint64     // messages that have used an attempt
-	gate           *gate      // nil without a policy
+	gate           *gate      // nil while nothing can close it
 	lines          *lineTable // nil until a job has a group or a unique key
 	review         *review    // nil unless a changed policy is being applied
 	aroused        bool

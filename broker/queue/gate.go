@@ -9,18 +9,22 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// gate is what a queue with a policy has. While it is closed, the queue's lanes are in no ring and have nothing for a
+// gate is what a queue has while it has a policy, or waits after a failover. While it is closed, the queue's lanes are in no ring and have nothing for a
 // request, and their messages keep their state and order.
 type gate struct {
-	deadline // of the next token, while there is none
+	deadline // at which it may open
 	queue    *queue
 	policy   policy
 	state    wire.QueueGate
 	emptyAt  clock.Instant // the bucket has gained one token in each interval since then, up to its burst
+	opensAt  clock.Instant // after a failover
 }
 
 // burstTime is the default size of a bucket. Timers run late, and without it a queue would stay below its rate.
 const burstTime = 100 * time.Millisecond
+
+// lateness is how late a delivery may be without postponing the next token. It covers a tick of the wheel and a turn.
+const lateness = 25 * time.Millisecond
 
 // interval returns the time in which the bucket gains a token, rounded up. The policy has a rate.
 func (p *policy) interval() time.Duration {
@@ -44,12 +48,32 @@ func (q *queue) gateState() wire.QueueGate {
 	return q.gate.state
 }
 
-// setGate gives the queue's gate a policy, and removes the gate with the empty one.
-func (f *family) setGate(q *queue, p policy) {
+// ownGate returns the queue's gate, which updateGate removes again if nothing needs it.
+func (q *queue) ownGate() *gate {
 	if q.gate == nil {
 		q.gate = &gate{queue: q}
 	}
-	g, now := q.gate, f.Clock.Now()
+	return q.gate
+}
+
+// HoldGroups keeps the queues that have groups closed until an instant, when the handlers that an earlier leader has
+// started are cancelled. It is called after Load and before the first request.
+func (d *Domain) HoldGroups(until clock.Instant) {
+	for _, f := range d.families() {
+		f.Do(func() {
+			for _, q := range f.queues.All {
+				if q.groupCount() > 0 {
+					q.ownGate().opensAt = until
+					f.updateGate(q.gate)
+				}
+			}
+		})
+	}
+}
+
+// setGate gives the queue's gate a policy.
+func (f *family) setGate(q *queue, p policy) {
+	g, now := q.ownGate(), f.Clock.Now()
 	switch before := g.policy; {
 	case p.Rate == 0:
 	case before.Rate == 0:
@@ -60,9 +84,6 @@ func (f *family) setGate(q *queue, p policy) {
 	}
 	g.policy = p
 	f.updateGate(g)
-	if p == (policy{}) {
-		q.gate = nil
-	}
 }
 
 // emptyBucket is for the start of a broker lifetime, which cannot know what the one before has just delivered.
@@ -75,9 +96,14 @@ func (f *family) emptyBucket(q *queue) {
 
 // spendToken counts a delivery for the rate. The message is reserved next, which updates the gate.
 func (q *queue) spendToken(now clock.Instant) {
-	if p := q.policy(); p.Rate > 0 {
-		q.gate.emptyAt = max(q.gate.emptyAt, now-clock.Instant(p.fillTime())).Add(p.interval())
+	p, g := q.policy(), q.gate
+	if p.Rate == 0 {
+		return
 	}
+	if full := now - clock.Instant(p.fillTime()); full.Sub(g.emptyAt) >= min(lateness, p.interval()) {
+		g.emptyAt = full
+	}
+	g.emptyAt = g.emptyAt.Add(p.interval())
 }
 
 // updateGate opens or closes a gate. The step ends with announce.
@@ -87,6 +113,9 @@ func (f *family) updateGate(g *gate) {
 	switch {
 	case p.Paused:
 		g.state = wire.QueueGatePaused
+	case g.opensAt > 0 && g.opensAt > f.Clock.Now():
+		g.state, g.at = wire.QueueGateFailover, g.opensAt
+		f.wheel.Add(g)
 	case p.Concurrency > 0 && q.counts[reserved]+q.counts[stub] >= uint64(p.Concurrency):
 		g.state = wire.QueueGateConcurrency
 	case p.Rate > 0 && g.emptyAt.Add(p.interval()) > f.Clock.Now():
@@ -94,6 +123,10 @@ func (f *family) updateGate(g *gate) {
 		f.wheel.Add(g)
 	default:
 		g.state = wire.QueueGateOpen
+		if *p == (policy{}) {
+			q.gate = nil
+			f.used(q)
+		}
 	}
 	if (was == wire.QueueGateOpen) == q.open() {
 		return

@@ -3,6 +3,8 @@ package queue
 import (
 	"container/list"
 
+	"github.com/tidwall/btree"
+
 	"github.com/fitzwire/fitz/broker/clock"
 )
 
@@ -25,13 +27,16 @@ type line struct {
 // lineTable has the lines of a queue.
 type lineTable struct {
 	groups, keys map[string]*line
-	held         list.List // of the groups with a blocked job, by since
+	held         list.List               // of the groups with a blocked job, by since
+	upcoming     *btree.BTreeG[*message] // the jobs of groups that are not due yet, by dueBefore
 }
 
 // table returns the lines of the queue, which exist from its first job with a group or a unique key.
 func (q *queue) table() *lineTable {
 	if q.lines == nil {
-		q.lines = &lineTable{groups: map[string]*line{}, keys: map[string]*line{}}
+		q.lines = &lineTable{
+			groups: map[string]*line{}, keys: map[string]*line{}, upcoming: btree.NewBTreeGOptions(dueBefore, btree.Options{NoLocks: true}),
+		}
 	}
 	return q.lines
 }
@@ -125,6 +130,7 @@ func (f *family) moveInLines(m *message, to state, d *details) {
 		t.held.MoveToBack(group.held)
 	}
 	key.place(m, to, d)
+	t.trackUpcoming(m, to, d)
 	if to == ready && !q.atFront(m) {
 		to = blocked
 	}

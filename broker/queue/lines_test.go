@@ -2,6 +2,7 @@ package queue_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -252,4 +253,70 @@ func TestGroupsAndKeysCountForTheIndex(t *testing.T) {
 		s.send(e)
 		equal(t, s.beginForce(s.sendBatch(batchOf("", 0, e)).Duplicates[0].MessageID).Result(nil), 0)
 	}
+}
+
+func TestJobsOfTheSameTimeKeepTheirOrder(t *testing.T) {
+	const n = bounds.StorageSliceMax + 1
+	w := inMemory(t, nil)
+	s, start := w.session(), w.Clock.Wall()
+	at := func(body string, ms int64) entry {
+		e := grouped(body)[0]
+		e.RunAt, e.HasRunAt = uint64(start.UnixMilli()+ms), true
+		return e
+	}
+	w.Advance(900 * time.Microsecond) // which moves the deadline of a1 behind that of the others
+	s.send(at("a1", 1000), at("b1", 2003))
+	w.Advance(100 * time.Microsecond)
+	for range n {
+		s.send(at("a2", 1000))
+	}
+	parked := w.session().request(wire.TypeQueueTake, taking(9, 30))
+	w.Advance(2003 * time.Millisecond)
+	w.delivered(parked, "a1")
+	s.send(at("b2", 2003)) // before the timer of b1 has fired
+	s.take(9, "b1")
+}
+
+func TestPurgeUnblocksNoJob(t *testing.T) {
+	w := inMemory(t, nil)
+	s := w.session()
+	for range 3 {
+		s.send(grouped(slices.Repeat([]string{"a"}, bounds.QueueBatchMax)...)...)
+	}
+	s.settle(after(time.Hour, outcome(s.take(1, "a")[0], again, "")))
+	parked := w.session().request(wire.TypeQueueTake, taking(9, 30))
+	equal(t, s.Call(wire.TypeQueuePurge, &wire.QueuePurgeRequest{Route: jobs}, nil), 0)
+	equal(t, parked.Answered(), false)
+	equal(t, w.info(), wire.QueueInfoReply{})
+}
+
+func TestRequeueingRevivesTheNewestOfAKey(t *testing.T) {
+	w := inMemory(t, nil)
+	s := w.session()
+	for _, e := range []entry{unique("v1", "k"), plain("other")[0], unique("v2", "k")} {
+		s.send(e)
+		s.settle(outcome(s.take(1, string(e.Body))[0], reject, ""))
+	}
+	equal(t, must(w.Queue.Retry(t.Context(), 1, routeOf(jobs), all)), adminapi.Changed{Count: 2, Bytes: 7, Skipped: 1})
+	s.take(9, "other v2")
+}
+
+func TestGroupsWaitForTheHandlersOfTheLastLeader(t *testing.T) {
+	w := newWorld(t, nil)
+	w.session().send(grouped("a1")...)
+	w.session().enqueue(mail, "plain")
+	w.PowerCut(0)
+	w.Queue.HoldGroups(w.Clock.Now().Add(5 * time.Second))
+	s := w.session()
+	s.reserve(every, 9, 0).gets("plain")
+	parked := s.request(wire.TypeQueueTake, taking(9, 30))
+	s.pause(true)
+	s.pause(false)
+	w.Advance(4900 * time.Millisecond)
+	equal(t, w.info().Gate, wire.QueueGateFailover)
+	equal(t, parked.Answered(), false)
+	w.Advance(100 * time.Millisecond)
+	s.settle(outcome(w.delivered(parked, "a1").Deliveries[0], complete, ""))
+	w.Advance(2 * time.Hour)
+	equal(t, len(w.queues(jobs)), 0)
 }

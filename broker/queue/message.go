@@ -222,7 +222,7 @@ func (m *message) expire(f *family) {
 	case m.expired(f.Clock.Now()):
 		f.decide(m, expiredFate(*m.details))
 	default:
-		f.release(m, f.afterDelay(m.details))
+		f.endDelay(m)
 	}
 }
 

@@ -35,6 +35,9 @@ type mirroredFamily struct {
 
 // Mirrored reports whether an operation may change a row that the index has.
 func Mirrored(op store.Op) bool {
+	if op.Verb == store.Delete && len(op.Key) > 0 && store.Table(op.Key[0]) == store.QueueRecords {
+		return true // a record is counted by its small expiry entry, whose deletion does not name the queue
+	}
 	return slices.ContainsFunc(indexedTables, func(t store.Table) bool {
 		if op.Verb == store.DeleteRange {
 			return bytes.Compare(op.Key, []byte{byte(t) + 1}) < 0 && bytes.Compare(op.Value, []byte{byte(t)}) > 0
@@ -142,8 +145,8 @@ func (f *mirroredFamily) forget(t store.Table, row store.Key, deleted bool) *que
 	switch {
 	case t == store.QueueKeys:
 		f.forgetKey(row)
-	case t == store.QueueRecordExpiries && deleted: // such a row is set once and deleted once
-		f.records.count--
+	case t == store.QueueRecords: // which is set once and deleted once
+		f.dropRecord(row.Name)
 	case t == store.QueuePolicies && known && deleted:
 		f.setPolicy(q, policy{})
 		return q

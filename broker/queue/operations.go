@@ -3,6 +3,7 @@ package queue
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
@@ -44,7 +45,7 @@ func (d *Domain) PurgeAll(ctx context.Context, number uint32, r pattern.Route) (
 		return total, err
 	}
 	ended := make(chan error, 1)
-	b.Do(func() { b.Family.purgeRecords(r.Path(), func(err error) { ended <- err }) })
+	b.Do(func() { b.Family.purgeRecords(r.Path(), func(_ uint64, err error) { ended <- err }) })
 	select {
 	case err = <-ended:
 	case <-ctx.Done():
@@ -57,7 +58,12 @@ func (d *Domain) PurgeAll(ctx context.Context, number uint32, r pattern.Route) (
 func (d *Domain) Purge(s peer.Session, call peer.Call, r pattern.Route, req wire.QueuePurgeRequestView) {
 	d.Execute(s, call, store.Removing, len(req.Route), func(f *family, now clock.Instant) {
 		f.Serve(now)
-		f.purgeOn(&walk{operation: purge, path: r.Clone().Path()}, 0, f.Hold(s, call))
+		path, request := r.Clone().Path(), f.Hold(s, call)
+		if req.FinishedOnly {
+			f.purgeRecords(path, func(count uint64, err error) { f.answerPurge(request, count, err) })
+		} else {
+			f.purgeOn(&walk{operation: purge, path: path}, 0, request)
+		}
 	})
 }
 
@@ -70,14 +76,16 @@ func (f *family) purgeOn(w *walk, count uint64, request *domain.Pending) {
 			f.purgeOn(w, count, request)
 			return
 		}
-		f.purgeRecords(w.path, func(err error) {
-			if err == nil {
-				request.Reply(domain.Encode(&wire.QueuePurgeReply{Count: count}))
-			} else if request.Take() {
-				f.Decline(request.Session, request.Call, wire.CodeQueueBackendError, domain.TextCorrupt("a record of the queue"))
-			}
-		})
+		f.purgeRecords(w.path, func(_ uint64, err error) { f.answerPurge(request, count, err) })
 	})
+}
+
+func (f *family) answerPurge(request *domain.Pending, count uint64, err error) {
+	if err == nil {
+		request.Reply(domain.Encode(&wire.QueuePurgeReply{Count: count}))
+	} else if request.Take() {
+		f.Decline(request.Session, request.Call, wire.CodeQueueBackendError, domain.TextCorrupt("a record of the queue"))
+	}
 }
 
 // CancelWaiting removes the chosen messages of a queue that are ready, delayed or blocked.
@@ -114,11 +122,42 @@ func (d *Domain) change(ctx context.Context, number uint32, r pattern.Route, o o
 	return total, cmp.Or(ended, err)
 }
 
-// walk is how far an operation has come in a queue.
+// walk is how far an operation has come in a queue. Removing goes from the newest message down, because it would otherwise
+// unblock the jobs of a line. Requeueing goes up, after a first pass down if there are unique keys.
 type walk struct {
 	operation
-	path       string
-	from, last uint64
+	path      string
+	low, high uint64            // the ids that are left
+	top       uint64            // the highest id at the start; 0 before the first step
+	surveying bool              // it is in that first pass
+	newest    map[string]uint64 // the chosen dead letter of each unique key
+}
+
+// next returns the messages of the next slice to which the operation applies.
+func (w *walk) next(q *queue) (slice []*message, more bool) {
+	seen := 0
+	visit := func(id uint64, m *message) bool {
+		more = w.low <= id && id <= w.high
+		if !more || seen == bounds.StorageSliceMax {
+			return false
+		}
+		seen, more = seen+1, false
+		if w.to == ready && !w.surveying {
+			w.low = id + 1
+		} else {
+			w.high = id - 1
+		}
+		if w.appliesTo(m) {
+			slice = append(slice, m)
+		}
+		return true
+	}
+	if w.to == ready && !w.surveying {
+		w.table(q).Ascend(w.low, visit)
+	} else {
+		w.table(q).Descend(w.high, visit)
+	}
+	return slice, more
 }
 
 // step applies an operation to the next slice of messages.
@@ -127,29 +166,39 @@ func (f *family) step(w *walk) (changed adminapi.Changed, more bool) {
 	if !known {
 		return changed, false
 	}
-	if w.from == 0 {
-		w.last, _, _ = w.table(q).Max()
+	if w.top == 0 {
+		w.top, _, _ = w.table(q).Max()
+		w.high, w.surveying, w.newest = w.top, w.to == ready && q.lines != nil && w.top > 0, map[string]uint64{}
 	}
-	var slice []*message
-	it := w.table(q).Iter()
-	more = it.Seek(w.from) && it.Key() <= w.last
-	for seen := 0; more && seen < bounds.StorageSliceMax; seen++ {
-		switch m := it.Value(); {
-		case !w.appliesTo(m):
-		case w.to == ready && !m.startReviving():
-			changed.Skipped++
-		default:
-			slice, changed.Count, changed.Bytes = append(slice, m), changed.Count+1, changed.Bytes+m.bodySize()
-		}
-		w.from = it.Key() + 1
-		more = it.Next() && it.Key() <= w.last
-	}
-	if w.to == ready {
+	slice, more := w.next(q)
+	switch {
+	case w.surveying:
+		w.survey(slice, more)
+		return changed, true
+	case w.to == ready:
+		chosen := len(slice)
+		slice = slices.DeleteFunc(slice, func(m *message) bool { return w.newest[m.more().unique] > m.id || !m.startReviving() })
+		changed.Skipped = uint64(chosen - len(slice))
 		f.revive(slice)
-	} else {
+	default:
 		f.discard(slice, w.to == completing)
 	}
+	for _, m := range slice {
+		changed.Count, changed.Bytes = changed.Count+1, changed.Bytes+m.bodySize()
+	}
 	return changed, more
+}
+
+// survey notes the newest dead letter of each key, which has the latest version of the work.
+func (w *walk) survey(slice []*message, more bool) {
+	for _, m := range slice {
+		if key := m.more().unique; key != "" {
+			w.newest[key] = max(w.newest[key], m.id)
+		}
+	}
+	if !more {
+		w.surveying, w.high = false, w.top
+	}
 }
 
 // startReviving takes the unique key of a dead letter, and reports false if another job has it.

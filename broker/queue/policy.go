@@ -114,7 +114,6 @@ func (f *family) setPolicy(q *queue, p policy) {
 	if q.messages.Len() > 0 && (p.GroupConcurrency != before.GroupConcurrency || p.KeepDead != before.KeepDead) {
 		f.startReview(q)
 	}
-	f.used(q)
 }
 
 // review applies a changed policy to the messages of a queue, one slice in each turn.

@@ -195,3 +195,15 @@ func TestOldFormatStoresNothingNew(t *testing.T) {
 	equal(t, s.commit(sendPart(grouped("a")[0])).Rejected.Code, wire.CodeQueueFull)
 	w.statesFrom(s.send(delayedBy(2000, entry{})), "delayed")
 }
+
+func TestLateTimersDoNotLowerTheRate(t *testing.T) {
+	w := inMemory(t, nil)
+	s := w.session()
+	s.configure(settings{Rate: 19, HasRate: true})
+	s.send(make([]entry, 200)...)
+	for range 200 {
+		s.request(wire.TypeQueueTake, taking(1, 30))
+	}
+	w.Advance(5020 * time.Millisecond)
+	equal(t, w.info().Running, 1+5*19)
+}

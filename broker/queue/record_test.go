@@ -51,9 +51,23 @@ func TestRecordsBeyondTheirLimitAreEvicted(t *testing.T) {
 	w := inMemory(t, func(l *bounds.Limits) { l.QueueRecordsMax = 2 })
 	s := w.session()
 	id := s.send(keptFor(4*hourMs, entry{}), keptFor(hourMs, entry{}), keptFor(2*hourMs, entry{}), keptFor(3*hourMs, entry{}))
-	s.finishAll(9, "   ")
-	w.statesFrom(id, "completed unknown unknown completed")
-	equal(t, w.Metric("fitz_queue_records_evicted_total"), 2)
+	held := s.take(9, "   ")
+	s.settle(outcome(held[1], complete, ""), outcome(held[2], complete, ""), outcome(held[3], complete, ""))
+	s.settle(outcome(held[0], complete, ""))
+	w.statesFrom(id, "unknown unknown completed completed")
+
+	s.configure(settings{Route: mail, KeepFinished: 1000, HasKeepFinished: true}) // another queue's brief record stays
+	s.enqueue(mail, "a")
+	equal(t, s.complete(s.reserve(mail, 1, 0).gets("a")[0]), 0)
+	w.statesFrom(id, "unknown unknown unknown completed")
+	equal(t, w.Metric("fitz_queue_records_evicted_total"), 3)
+
+	waiting := s.send(entry{})
+	equal(t, w.info().Finished, 1)
+	var purged wire.QueuePurgeReply
+	equal(t, s.Call(wire.TypeQueuePurge, &wire.QueuePurgeRequest{Route: jobs, FinishedOnly: true, HasFinishedOnly: true}, &purged), 0)
+	equal(t, [2]uint64{purged.Count, w.info().Finished}, [2]uint64{1, 0})
+	w.statesFrom(waiting, "ready")
 	w.Check()
 }
 

@@ -60,7 +60,7 @@ func (f *family) publishRemoval(x removal) {
 		f.move(x.message, gone)
 	}
 	if x.record != nil {
-		f.noteRecord(x.record)
+		f.noteRecord(x.message.queue, x.record)
 		f.answerWaiters(x.message, x.record)
 	}
 }

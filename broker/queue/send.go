@@ -302,7 +302,7 @@ func (f *family) publish(s sent) {
 		case m.at > now:
 			f.move(m, delayed)
 		default:
-			f.release(m, m.details)
+			f.releaseSent(m)
 		}
 	}
 }

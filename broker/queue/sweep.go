@@ -23,12 +23,59 @@ const (
 // recordIndex is what a family knows of its stored records.
 type recordIndex struct {
 	count      int64
-	earliestMs uint64 // none expires before
+	earliestMs uint64                   // none expires before
+	byPath     map[string]*queueRecords // which can outlast their queue
 }
 
-func (x *recordIndex) add(expiryMs uint64) {
-	x.count++
-	x.earliestMs = min(x.earliestMs, expiryMs)
+type queueRecords struct {
+	count    int64
+	lowestID uint64 // none has a lower one
+}
+
+// recordsCharge returns what the records of a queue count for queue_index_bytes_max.
+func recordsCharge(path string) int64 { return bounds.QueueMessageOverhead + int64(len(path)) }
+
+func (f *family) addRecord(path string, id, expiryMs uint64) {
+	x := &f.records
+	if x.byPath[path] == nil {
+		x.byPath[path] = &queueRecords{lowestID: id}
+		f.indexBytes += recordsCharge(path)
+	}
+	own := x.byPath[path]
+	own.count, own.lowestID = own.count+1, min(own.lowestID, id)
+	x.count, x.earliestMs = x.count+1, min(x.earliestMs, expiryMs)
+}
+
+// dropRecord undoes addRecord.
+func (f *family) dropRecord(path string) {
+	own := f.records.byPath[path]
+	if own == nil { // its expiry entry is missing, which Check reports
+		return
+	}
+	f.records.count--
+	own.count--
+	if own.count == 0 {
+		delete(f.records.byPath, path)
+		f.indexBytes -= recordsCharge(path)
+	}
+}
+
+// countOf returns how many records a queue has.
+func (x *recordIndex) countOf(path string) uint64 {
+	if own := x.byPath[path]; own != nil {
+		return uint64(own.count)
+	}
+	return 0
+}
+
+// largest returns the queue with the most records. There must be a record.
+func (x *recordIndex) largest() (path string, most *queueRecords) {
+	for name, own := range x.byPath {
+		if most == nil || own.count > most.count || own.count == most.count && name < path {
+			path, most = name, own
+		}
+	}
+	return path, most
 }
 
 // sweeper deletes records that have expired, exceed queue_records_max or belong to a purged queue.
@@ -41,27 +88,27 @@ type sweeper struct {
 
 // recordPurge is a queue whose records from an id on are still to be deleted.
 type recordPurge struct {
-	path string
-	from uint64
-	done func(error) // runs in a turn
+	path        string
+	from, count uint64
+	done        func(count uint64, err error) // runs in a turn
 }
 
-// noteRecord counts a record whose batch can be read, if it is a stored one.
-func (f *family) noteRecord(r *record) {
+// noteRecord counts a queue's record whose batch can be read, if it is a stored one.
+func (f *family) noteRecord(q *queue, r *record) {
 	if r.expiryMs == 0 {
 		return
 	}
 	earlier := r.expiryMs < f.records.earliestMs
-	f.records.add(r.expiryMs)
+	f.addRecord(q.route.Path(), r.ID, r.expiryMs)
 	if earlier || !f.sweeper.links.Filed() || f.records.count == f.Limits.QueueRecordsMax+1 {
 		f.scheduleSweep()
 	}
 }
 
-// purgeRecords deletes the records of a queue, and calls done once that is durable.
-func (f *family) purgeRecords(path string, done func(error)) {
-	if f.records.count == 0 {
-		done(nil)
+// purgeRecords deletes the records of a queue, and calls done with their number once that is durable.
+func (f *family) purgeRecords(path string, done func(count uint64, err error)) {
+	if f.records.countOf(path) == 0 {
+		done(0, nil)
 		return
 	}
 	f.sweeper.purges = append(f.sweeper.purges, &recordPurge{path: path, done: done})
@@ -98,19 +145,18 @@ func (s *sweeper) expire(f *family) {
 	case f.Store.Refusal(store.Removing) != "":
 		f.sweepAfter(sweepRetry)
 	case len(s.purges) > 0:
-		s.running = true
-		p := s.purges[0]
-		f.Then(func() { f.sweepQueue(p) })
-	default:
+		f.purgeSlice(s.purges[0])
+	case from <= until:
 		s.running, f.records.earliestMs = true, math.MaxUint64
-		f.Then(func() { f.sweepExpired(from, until, excess) })
+		f.Then(func() { f.sweepExpired(from, until) })
+	default:
+		f.evict(excess)
 	}
 }
 
-// sweepExpired deletes a slice of the records that expire between two times, and further ones up to a number.
-func (f *family) sweepExpired(from, until uint64, excess int64) {
+// sweepExpired deletes a slice of the records that expire between two times.
+func (f *family) sweepExpired(from, until uint64) {
 	var due []expiryEntry
-	var evicted int
 	var err error
 	next := uint64(math.MaxUint64)
 	low, high := store.QueueRecordExpiries.At(f.Number, "", from), store.QueueRecordExpiries.End(f.Number, "")
@@ -119,51 +165,73 @@ func (f *family) sweepExpired(from, until uint64, excess int64) {
 		if !ok {
 			continue // Check reports it
 		}
-		if len(due) == bounds.StorageSliceMax || e.expiryMs > until && int64(len(due)) >= excess {
+		if len(due) == bounds.StorageSliceMax || e.expiryMs > until {
 			next = e.expiryMs
 			break
 		}
 		due = append(due, e)
-		if e.expiryMs > until {
-			evicted++
-		}
 	}
 	if err != nil {
 		next = from
 	}
 	f.deleteRecords(due, store.Buffered, func() {
 		f.records.earliestMs = min(f.records.earliestMs, next)
-		f.reportEvicted(evicted)
-		if len(f.sweeper.purges) == 0 && (err != nil || excess > 0 && len(due) == 0) {
-			f.sweepAfter(sweepHorizon)
-		} else {
-			f.scheduleSweep()
-		}
+		f.continueSweeping(err == nil)
 	})
 }
 
-// sweepQueue deletes the next slice of a purged queue's records.
-func (f *family) sweepQueue(p *recordPurge) {
-	var due []expiryEntry
-	var err, damage error
-	low, high := store.QueueRecords.At(f.Number, p.path, p.from), store.QueueRecords.End(f.Number, p.path)
-	for key, value := range f.Store.Scan(low, high, false, &err) {
-		r, ok := decodeRecord(store.Split(key), value)
-		if !ok {
-			damage = f.Store.Corrupt(key)
-			break
-		}
-		due, p.from = append(due, r.expiry(p.path, len(value))), r.ID+1
-		if len(due) == bounds.StorageSliceMax {
-			break
-		}
+// continueSweeping follows a sweep. One that could not read is not repeated at once.
+func (f *family) continueSweeping(succeeded bool) {
+	if succeeded || len(f.sweeper.purges) > 0 {
+		f.scheduleSweep()
+	} else {
+		f.sweepAfter(sweepHorizon)
 	}
-	f.deleteRecords(due, 0, func() {
-		if len(due) < bounds.StorageSliceMax {
+}
+
+// evict deletes the oldest records of the queue with the most, so that one queue cannot take the results of another.
+func (f *family) evict(excess int64) {
+	path, own := f.records.largest()
+	from := own.lowestID
+	own.lowestID = math.MaxUint64 // so that records which arrive meanwhile can lower it
+	f.sweepQueue(path, from, int(min(excess, bounds.StorageSliceMax)), store.Buffered, func(count int, next uint64, err error) {
+		own.lowestID = min(own.lowestID, next)
+		f.reportEvicted(count)
+		f.continueSweeping(err == nil && count > 0)
+	})
+}
+
+// purgeSlice deletes the next slice of a purged queue's records.
+func (f *family) purgeSlice(p *recordPurge) {
+	f.sweepQueue(p.path, p.from, bounds.StorageSliceMax, 0, func(count int, next uint64, err error) {
+		p.from, p.count = next, p.count+uint64(count)
+		if count < bounds.StorageSliceMax {
 			f.sweeper.purges = f.sweeper.purges[1:]
-			p.done(cmp.Or(err, damage))
+			p.done(p.count, err)
 		}
 		f.scheduleSweep()
+	})
+}
+
+// sweepQueue starts to delete a number of a queue's records from an id on. done runs in a turn.
+func (f *family) sweepQueue(path string, from uint64, most int, within time.Duration, done func(count int, next uint64, err error)) {
+	f.sweeper.running = true
+	f.Then(func() {
+		var due []expiryEntry
+		var err, damage error
+		low, high := store.QueueRecords.At(f.Number, path, from), store.QueueRecords.End(f.Number, path)
+		for key, value := range f.Store.Scan(low, high, false, &err) {
+			r, ok := decodeRecord(store.Split(key), value)
+			if !ok {
+				damage = f.Store.Corrupt(key)
+				break
+			}
+			due, from = append(due, r.expiry(path, len(value))), r.ID+1
+			if len(due) == most {
+				break
+			}
+		}
+		f.deleteRecords(due, within, func() { done(len(due), from, cmp.Or(err, damage)) })
 	})
 }
 
@@ -174,7 +242,9 @@ func (f *family) deleteRecords(due []expiryEntry, within time.Duration, done fun
 		e.erase(&batch, f.Number)
 	}
 	f.Submit(batch, within, func() {
-		f.records.count -= int64(len(due))
+		for _, e := range due {
+			f.dropRecord(e.path)
+		}
 		f.sweeper.running = false
 		done()
 	})
@@ -198,6 +268,6 @@ func (f *family) reportEvicted(n int) {
 // countRecord adds a row of store.QueueRecordExpiries to the index, and reports whether it is valid.
 func (f *family) countRecord(row store.Key, value []byte) bool {
 	e, ok := decodeExpiry(row, value)
-	f.records.add(e.expiryMs)
+	f.addRecord(e.path, e.id, e.expiryMs)
 	return ok
 }

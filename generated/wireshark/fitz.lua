@@ -229,6 +229,7 @@ names["queue.gate"] = {
   [1] = "paused",
   [2] = "concurrency",
   [3] = "rate",
+  [4] = "failover",
 }
 names["stream.skip_reason"] = {
   [0] = "unspecified",
@@ -1344,6 +1345,8 @@ layouts["queue.info.reply"] = {
     doc = "Jobs that are reserved."},
   {name = "dead", kind = "number", size = 8,
     doc = "Dead letters."},
+  {name = "finished", kind = "number", size = 8,
+    doc = "Records of completed and cancelled jobs."},
   {name = "groups", kind = "number", size = 8,
     doc = "Groups with a job that is due."},
   {name = "gate", kind = "number", size = 1, names = "queue.gate", closed = true,
@@ -1360,6 +1363,8 @@ layouts["queue.info.reply"] = {
 layouts["queue.purge.request"] = {
   {name = "route", kind = "route",
     doc = "The queue."},
+  {name = "finished_only", kind = "bool", presence = "flag",
+    doc = "Remove only the records of finished jobs, and return their number."},
 }
 layouts["queue.purge.reply"] = {
   {name = "count", kind = "number", size = 8,

@@ -1469,7 +1469,7 @@ function callHook(hook) {
 
 // ../../generated/typescript/src/gen/defaults.ts
 var specVersion = "0.3.0";
-var specFingerprint = 0xfcbac60bdf55c7e8n;
+var specFingerprint = 0x4a3e75f04f64e600n;
 var scheme = "fitz";
 var tcpPort = 4191;
 var defaultUrl = "fitz://localhost:4191";
@@ -8309,6 +8309,8 @@ function holds(queue2) {
     found.push({ tone: "busy", label: "concurrency", text });
   } else if (ready > 0 && gate === "rate") {
     found.push({ tone: "busy", label: "rate limit", text: `It delivers at most ${rateText(policy)}.` });
+  } else if (gate === "failover") {
+    found.push({ tone: "wait", label: "failover", text: "Its groups wait a few seconds for handlers to stop." });
   }
   if (ready > 0 && consumers === 0 && gate !== "paused") {
     found.push({ tone: "bad", label: "no consumer", text: "Jobs are ready, but no client waits for one or has one." });

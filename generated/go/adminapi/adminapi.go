@@ -334,7 +334,7 @@ type Queue struct {
 	Blocked uint64 `json:"blocked,omitempty"`
 	// Groups with a message that is due.
 	Groups uint64 `json:"groups,omitempty"`
-	// What in its policy keeps it from delivering now.
+	// What keeps it from delivering now.
 	Gate string `json:"gate,omitempty"`
 	// Its settings, if it has any.
 	Policy QueuePolicy `json:"policy,omitempty,omitzero"`
@@ -347,6 +347,7 @@ const (
 	QueueGatePaused      = "paused"
 	QueueGateConcurrency = "concurrency"
 	QueueGateRate        = "rate"
+	QueueGateFailover    = "failover"
 )
 
 // QueuePolicy is an object: the settings of a queue. An absent one has its default.

@@ -480,8 +480,8 @@ const (
 	// QueueKeepMsMax: ms, per keep_finished, keep_dead and the expires_after of a schedule. Beyond it: the request's error
 	// for a bad value.
 	QueueKeepMsMax = 31536000000
-	// QueueRecordsMax: records of finished jobs, per family. An operator may change it. Beyond it: those that are closest
-	// to their expiry are deleted, counted and logged.
+	// QueueRecordsMax: records of finished jobs, per family. An operator may change it. Beyond it: the oldest of the queue
+	// with the most are deleted, counted and logged.
 	QueueRecordsMax = 1000000
 	// QueueRateMax: deliveries, per rate and burst of a queue. Beyond it: 4006.
 	QueueRateMax = 1000000
@@ -1039,7 +1039,7 @@ var All = []Bound{
 	{Name: "queue_result_bytes_max", Default: QueueResultBytesMax, Unit: "bytes", Scope: "result of a job", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the request's error for a bad value", Because: "A record fits one reply. A larger result belongs in KV, in the commit that completes the job."},
 	{Name: "queue_progress_bytes_max", Default: QueueProgressBytesMax, Unit: "bytes", Scope: "progress of a reservation", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "Progress is in memory."},
 	{Name: "queue_keep_ms_max", Default: QueueKeepMsMax, Unit: "ms", Scope: "keep_finished, keep_dead and the expires_after of a schedule", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the request's error for a bad value", Because: "only that request needs to fail"},
-	{Name: "queue_records_max", Default: QueueRecordsMax, Least: 1, Unit: "records of finished jobs", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "those that are closest to their expiry are deleted, counted and logged", Because: "A job must complete whatever its history costs, and a start counts the records."},
+	{Name: "queue_records_max", Default: QueueRecordsMax, Least: 1, Unit: "records of finished jobs", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "the oldest of the queue with the most are deleted, counted and logged", Because: "A job must complete whatever its history costs, and a start counts the records."},
 	{Name: "queue_rate_max", Default: QueueRateMax, Unit: "deliveries", Scope: "rate and burst of a queue", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "only that request needs to fail"},
 	{Name: "queue_rate_period_ms_max", Default: QueueRatePeriodMsMax, Unit: "ms", Scope: "period of a queue's rate", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "The bucket is empty after a restart, which must not stop a queue for longer."},
 	{Name: "queue_job_wait_ms_max", Default: QueueJobWaitMsMax, Unit: "ms", Scope: "222", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "4006", Because: "only that request needs to fail"},

@@ -272,6 +272,8 @@ const (
 	QueueGateConcurrency QueueGate = "concurrency"
 	// The rate limit is used up.
 	QueueGateRate QueueGate = "rate"
+	// It has groups, and waits until the handlers of the cluster's last leader have stopped.
+	QueueGateFailover QueueGate = "failover"
 )
 
 var _numbersOfQueueGate = map[QueueGate]wire.QueueGate{
@@ -279,6 +281,7 @@ var _numbersOfQueueGate = map[QueueGate]wire.QueueGate{
 	QueueGatePaused:      1,
 	QueueGateConcurrency: 2,
 	QueueGateRate:        3,
+	QueueGateFailover:    4,
 }
 
 // QueuePolicy is the settings of a queue. Zero stands for the default.
@@ -335,6 +338,8 @@ type QueueInfo struct {
 	Running uint64
 	// Dead letters.
 	Dead uint64
+	// Records of completed and cancelled jobs.
+	Finished uint64
 	// Groups with a job that is due.
 	Groups uint64
 	// Whether the policy lets it deliver now.
@@ -356,6 +361,7 @@ func _decodeQueueInfo(r wire.QueueInfoReply) (v QueueInfo) {
 	v.Blocked = r.Blocked
 	v.Running = r.Running
 	v.Dead = r.Dead
+	v.Finished = r.Finished
 	v.Groups = r.Groups
 	v.Gate = decodeWord(r.Gate, _numbersOfQueueGate)
 	v.Policy = _decodeQueuePolicy(r.Policy)
@@ -1239,6 +1245,8 @@ func (c *QueueClient) Info(ctx context.Context, route string, o *QueueInfoOption
 
 // QueuePurgeOptions are the options of Purge. Nil and the zero value mean the defaults.
 type QueuePurgeOptions struct {
+	// Remove only the records of finished jobs, and return their number. The default is false.
+	FinishedOnly bool
 }
 
 // Purge removes the jobs of a queue in every state, and the records of its finished jobs. It returns the number of
@@ -1249,9 +1257,13 @@ type QueuePurgeOptions struct {
 //
 // route: The queue.
 func (c *QueueClient) Purge(ctx context.Context, route string, o *QueuePurgeOptions) (v uint64, err error) {
+	o = cmp.Or(o, &QueuePurgeOptions{})
 	e := encoder{op: &sdk.QueuePurgeOperation, route: route}
 	var request wire.QueuePurgeRequest
 	request.Route = route
+	if o.FinishedOnly {
+		request.FinishedOnly, request.HasFinishedOnly = o.FinishedOnly, true
+	}
 	var r wire.QueuePurgeReply
 	if err := c.ask(ctx, &e, &request, &r); err != nil {
 		return v, err

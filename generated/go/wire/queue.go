@@ -150,6 +150,8 @@ const (
 	QueueGateConcurrency QueueGate = 2
 	// QueueGateRate: the rate limit is used up.
 	QueueGateRate QueueGate = 3
+	// QueueGateFailover: it has groups, and waits until the handlers of the cluster's last leader have stopped.
+	QueueGateFailover QueueGate = 4
 )
 
 // String returns the name of the value as the specification writes it.
@@ -163,13 +165,15 @@ func (e QueueGate) String() string {
 		return "concurrency"
 	case QueueGateRate:
 		return "rate"
+	case QueueGateFailover:
+		return "failover"
 	}
 	return "unknown " + strconv.FormatUint(uint64(e), 10)
 }
 
 // Known reports whether the number belongs to the enumeration.
 func (e QueueGate) Known() bool {
-	return e <= QueueGateRate
+	return e <= QueueGateFailover
 }
 
 // QueueReservedMessage is a part of other values. A message and its reservation token.
@@ -4984,6 +4988,8 @@ type QueueInfoReply struct {
 	Running uint64
 	// Dead letters.
 	Dead uint64
+	// Records of completed and cancelled jobs.
+	Finished uint64
 	// Groups with a job that is due.
 	Groups uint64
 	// Whether the policy lets it deliver now.
@@ -5004,8 +5010,8 @@ type QueueInfoReply struct {
 
 // Sizes of a QueueInfoReply on the wire, in bytes. The largest is derived from the bounds.
 const (
-	QueueInfoReplyMinSize = 114
-	QueueInfoReplyMaxSize = 4230
+	QueueInfoReplyMinSize = 122
+	QueueInfoReplyMaxSize = 4238
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -5032,6 +5038,7 @@ func (m *QueueInfoReply) write(w *codec.Writer) {
 	w.U64(m.Blocked)
 	w.U64(m.Running)
 	w.U64(m.Dead)
+	w.U64(m.Finished)
 	w.U64(m.Groups)
 	w.U8(uint8(m.Gate))
 	w.Known(&fieldQueueInfoReply_Gate, m.Gate.Known())
@@ -5057,6 +5064,7 @@ type QueueInfoReplyView struct {
 	Blocked      uint64
 	Running      uint64
 	Dead         uint64
+	Finished     uint64
 	Groups       uint64
 	Gate         QueueGate
 	Policy       QueuePolicyView
@@ -5085,6 +5093,7 @@ func (v *QueueInfoReplyView) Owned() QueueInfoReply {
 		Blocked:      v.Blocked,
 		Running:      v.Running,
 		Dead:         v.Dead,
+		Finished:     v.Finished,
 		Groups:       v.Groups,
 		Gate:         v.Gate,
 		Policy:       v.Policy.Owned(),
@@ -5104,6 +5113,7 @@ func (v *QueueInfoReplyView) read(r *codec.Reader) {
 	v.Blocked = r.U64(&fieldQueueInfoReply_Blocked)
 	v.Running = r.U64(&fieldQueueInfoReply_Running)
 	v.Dead = r.U64(&fieldQueueInfoReply_Dead)
+	v.Finished = r.U64(&fieldQueueInfoReply_Finished)
 	v.Groups = r.U64(&fieldQueueInfoReply_Groups)
 	v.Gate = QueueGate(r.U8(&fieldQueueInfoReply_Gate))
 	r.Known(&fieldQueueInfoReply_Gate, v.Gate.Known())
@@ -5125,12 +5135,15 @@ func (v *QueueInfoReplyView) read(r *codec.Reader) {
 type QueuePurgeRequest struct {
 	// The queue; at most route_bytes_max bytes.
 	Route string
+	// Remove only the records of finished jobs, and return their number; on the wire only with HasFinishedOnly.
+	FinishedOnly    bool
+	HasFinishedOnly bool
 }
 
 // Sizes of a QueuePurgeRequest on the wire, in bytes. The largest is derived from the bounds.
 const (
-	QueuePurgeRequestMinSize = 4
-	QueuePurgeRequestMaxSize = 4100
+	QueuePurgeRequestMinSize = 5
+	QueuePurgeRequestMaxSize = 4102
 )
 
 // AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
@@ -5152,11 +5165,17 @@ func (m *QueuePurgeRequest) DecodeValue(value []byte) error {
 
 func (m *QueuePurgeRequest) write(w *codec.Writer) {
 	w.Route(&fieldQueuePurgeRequest_Route, m.Route, bounds.RouteBytesMax)
+	w.Bool(m.HasFinishedOnly)
+	if m.HasFinishedOnly {
+		w.Bool(m.FinishedOnly)
+	}
 }
 
 // QueuePurgeRequestView is a QueuePurgeRequest whose text, bytes and lists alias the value that it was read from.
 type QueuePurgeRequestView struct {
-	Route []byte
+	Route           []byte
+	FinishedOnly    bool
+	HasFinishedOnly bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -5171,12 +5190,17 @@ func (v *QueuePurgeRequestView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *QueuePurgeRequestView) Owned() QueuePurgeRequest {
 	return QueuePurgeRequest{
-		Route: string(v.Route),
+		Route:           string(v.Route),
+		FinishedOnly:    v.FinishedOnly,
+		HasFinishedOnly: v.HasFinishedOnly,
 	}
 }
 
 func (v *QueuePurgeRequestView) read(r *codec.Reader) {
 	v.Route = r.Route(&fieldQueuePurgeRequest_Route, bounds.RouteBytesMax)
+	if v.HasFinishedOnly = r.Bool(&fieldQueuePurgeRequest_FinishedOnly); v.HasFinishedOnly {
+		v.FinishedOnly = r.Bool(&fieldQueuePurgeRequest_FinishedOnly)
+	}
 }
 
 // QueuePurgeReply is the success of queue.purge (message 220).

@@ -517,6 +517,7 @@ var (
 	fieldQueueInfoReply_Blocked   = codec.Field{Name: "queue.info.reply.blocked", Clause: rulesQueueInfoReply}
 	fieldQueueInfoReply_Running   = codec.Field{Name: "queue.info.reply.running", Clause: rulesQueueInfoReply}
 	fieldQueueInfoReply_Dead      = codec.Field{Name: "queue.info.reply.dead", Clause: rulesQueueInfoReply}
+	fieldQueueInfoReply_Finished  = codec.Field{Name: "queue.info.reply.finished", Clause: rulesQueueInfoReply}
 	fieldQueueInfoReply_Groups    = codec.Field{Name: "queue.info.reply.groups", Clause: rulesQueueInfoReply}
 	fieldQueueInfoReply_Gate      = codec.Field{Name: "queue.info.reply.gate", Clause: rulesQueueInfoReply}
 	fieldQueueInfoReply_Policy    = codec.Field{Name: "queue.info.reply.policy", Clause: rulesQueueInfoReply}
@@ -529,8 +530,9 @@ const rulesQueuePurgeRequest = "Q-63"
 
 // Fields of QueuePurgeRequest as errors name them.
 var (
-	valueQueuePurgeRequest       = codec.Field{Name: "queue.purge", Clause: rulesQueuePurgeRequest}
-	fieldQueuePurgeRequest_Route = codec.Field{Name: "queue.purge.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueuePurgeRequest}
+	valueQueuePurgeRequest              = codec.Field{Name: "queue.purge", Clause: rulesQueuePurgeRequest}
+	fieldQueuePurgeRequest_Route        = codec.Field{Name: "queue.purge.route", Bound: "route_bytes_max", Code: uint32(CodeQueueBadRequest), Clause: rulesQueuePurgeRequest}
+	fieldQueuePurgeRequest_FinishedOnly = codec.Field{Name: "queue.purge.finished_only", Clause: rulesQueuePurgeRequest}
 )
 
 const rulesQueuePurgeReply = "Q-63"

@@ -1983,6 +1983,12 @@ var layoutQueueInfoReply = codec.Layout{
 			Doc:   "Dead letters.",
 		},
 		{
+			Name:  "finished",
+			Field: &fieldQueueInfoReply_Finished,
+			Type:  codec.TypeU64,
+			Doc:   "Records of completed and cancelled jobs.",
+		},
+		{
 			Name:  "groups",
 			Field: &fieldQueueInfoReply_Groups,
 			Type:  codec.TypeU64,
@@ -1994,7 +2000,7 @@ var layoutQueueInfoReply = codec.Layout{
 			Type:   codec.TypeU8,
 			Doc:    "Whether the policy lets it deliver now.",
 			Closed: true,
-			Names:  []codec.Name{{Number: uint64(QueueGateOpen), Name: "open"}, {Number: uint64(QueueGatePaused), Name: "paused"}, {Number: uint64(QueueGateConcurrency), Name: "concurrency"}, {Number: uint64(QueueGateRate), Name: "rate"}},
+			Names:  []codec.Name{{Number: uint64(QueueGateOpen), Name: "open"}, {Number: uint64(QueueGatePaused), Name: "paused"}, {Number: uint64(QueueGateConcurrency), Name: "concurrency"}, {Number: uint64(QueueGateRate), Name: "rate"}, {Number: uint64(QueueGateFailover), Name: "failover"}},
 		},
 		{
 			Name:  "policy",
@@ -2041,6 +2047,13 @@ var layoutQueuePurgeRequest = codec.Layout{
 			Type:     codec.TypeRoute,
 			Doc:      "The queue.",
 			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:     "finished_only",
+			Field:    &fieldQueuePurgeRequest_FinishedOnly,
+			Type:     codec.TypeBool,
+			Doc:      "Remove only the records of finished jobs, and return their number.",
+			Presence: codec.Flagged,
 		},
 	},
 }

@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.3.0"
-	SpecFingerprint uint64 = 0xfcbac60bdf55c7e8
+	SpecFingerprint uint64 = 0x4a3e75f04f64e600
 	HelloVersion           = 1
 )
 

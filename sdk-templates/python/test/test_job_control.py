@@ -217,8 +217,9 @@ async def test_a_long_handler_reports_its_progress_after_a_reconnect(broker: dic
         async with client.queue.consume(queue, handle, reservation=60):  # so long that it is kept before the start
             message = await begun.get()
             faults.tap.close()
-            await faults.reconnect()
             try:
+                await message.progress("lost")
+                await faults.reconnect()
                 await message.progress("half")
                 assert (await client.queue.get(queue, message.id)).progress == "half"
             finally:

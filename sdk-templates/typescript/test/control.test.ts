@@ -211,7 +211,7 @@ test('a handler whose job is gone is cancelled, and its outcome is sent when it 
   await run(0);
 });
 
-test('a handler reports progress in a later session', async (t) => {
+test('a handler outlasts a report without a session, and reports in the next', async (t) => {
   const { jobs, broker, client, clock, on, outcomes, run } = await shop(t, 1);
   const reports: unknown[] = [];
   on(queueProgress, ({ progress }) => {
@@ -221,6 +221,8 @@ test('a handler reports progress in a later session', async (t) => {
   await jobs.consume(route, async (message) => {
     await sleep(clock, 2000);
     broker.cut();
+    await message.progress('lost');
+    await sleep(clock, 2000);
     await message.progress('half');
   });
   await run(5000);

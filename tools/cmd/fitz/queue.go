@@ -179,9 +179,10 @@ func (c *queueLsCmd) Run(a *app) error {
 }
 
 type purgeCmd struct {
-	Route   string       `arg:"" help:"queue://realm/area/resource"`
-	Confirm confirmation `embed:""`
-	In      familyAdmin  `embed:""`
+	Route    string       `arg:"" help:"queue://realm/area/resource"`
+	Finished bool         `help:"Remove only the records of finished jobs. This connects as a client, and needs the grant #* instead of the admin token."`
+	Confirm  confirmation `embed:""`
+	In       familyAdmin  `embed:""`
 }
 
 // Help is the long help text.
@@ -193,6 +194,9 @@ func (*purgeCmd) Help() string {
 func (c *purgeCmd) Run(a *app) error {
 	if err := checkRoute(&route.Queue, c.Route); err != nil {
 		return err
+	}
+	if c.Finished {
+		return a.read(func(ctx context.Context, client *fitz.Client) error { return c.purgeRecords(ctx, a, client.Queue()) })
 	}
 	return c.In.Admin.run(a, func(ctx context.Context, k *asker) (err error) {
 		var changed adminapi.Changed
@@ -209,4 +213,16 @@ func (c *purgeCmd) Run(a *app) error {
 		}
 		return a.showRemoval(c.Confirm.Yes, changed.Count, "message", c.Route)
 	})
+}
+
+func (c *purgeCmd) purgeRecords(ctx context.Context, a *app, queues *fitz.QueueClient) error {
+	info, err := queues.Info(ctx, c.Route, nil)
+	count := info.Finished
+	if err == nil && c.Confirm.Yes {
+		count, err = queues.Purge(ctx, c.Route, &fitz.QueuePurgeOptions{FinishedOnly: true})
+	}
+	if err != nil {
+		return err
+	}
+	return a.showRemoval(c.Confirm.Yes, count, "record", c.Route)
 }

@@ -91,19 +91,20 @@ func inAnHour() string {
 func TestEverySettingIsSetAndReset(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	const configure, empty = "queue configure queue://r/a/k ", "ready    0\ndelayed  0\nblocked  0\nrunning  0\ndead     0\ngroups   0\n"
+	const configure, empty = "queue configure queue://r/a/k ",
+		"ready     0\ndelayed   0\nblocked   0\nrunning   0\ndead      0\nfinished  0\ngroups    0\n"
 	const all = "--paused --concurrency=1 --rate=2/3m --burst=4 --group-concurrency=5 --max-attempts=6 --first-backoff=7ms " +
 		"--longest-backoff=8s --keep-finished=9h --keep-dead=10d"
 	policy := func(flags string) {
 		t.Helper()
-		if out := s.ok("queue info queue://r/a/k", ""); !strings.HasSuffix(out, "\npolicy   "+flags+"\n") {
+		if out := s.ok("queue info queue://r/a/k", ""); !strings.HasSuffix(out, "\npolicy    "+flags+"\n") {
 			t.Errorf("%s\nwant %s", out, flags)
 		}
 	}
 	s.steps(
 		step{line: configure + all},
-		step{line: "queue info queue://r/a/k", out: empty + "gate     paused\npolicy   " + all + "\n"},
-		step{line: "queue info queue://r/a/k --json", out: `{"blocked":0,"dead":0,"delayed":0,"gate":"paused","groups":0,"policy":{"paused":true,` +
+		step{line: "queue info queue://r/a/k", out: empty + "gate      paused\npolicy    " + all + "\n"},
+		step{line: "queue info queue://r/a/k --json", out: `{"blocked":0,"dead":0,"delayed":0,"finished":0,"gate":"paused","groups":0,"policy":{"paused":true,` +
 			`"concurrency":1,"rate":2,"rate_period_ms":180000,"burst":4,"group_concurrency":5,"max_attempts":6,"first_backoff_ms":7,` +
 			`"longest_backoff_ms":8000,"keep_finished_ms":32400000,"keep_dead_ms":864000000},"ready":0,"route":"queue://r/a/k","running":0}` + "\n"},
 		step{line: configure + "--rate 50"},
@@ -112,7 +113,7 @@ func TestEverySettingIsSetAndReset(t *testing.T) {
 	s.ok(configure+"--paused=false --concurrency 0 --rate 9/min --burst 0 --group-concurrency 0 --max-attempts 0 --first-backoff 0 "+
 		"--longest-backoff 0 --keep-finished 0 --keep-dead 0", "")
 	policy("--rate=9/1m")
-	s.steps(step{line: configure + "--rate 0"}, step{line: "queue info queue://r/a/k", out: empty + "gate     open\n"})
+	s.steps(step{line: configure + "--rate 0"}, step{line: "queue info queue://r/a/k", out: empty + "gate      open\n"})
 }
 
 func TestPausedQueueAndBlockedJobsAreShown(t *testing.T) {
@@ -252,4 +253,18 @@ func TestScheduleKeepsTheOptionsOfItsJobs(t *testing.T) {
 	if got["unique"] != "u" || got["expires_after_ms"] != 1500.0 || got["keep_finished_ms"] != 0.0 {
 		t.Error(got)
 	}
+}
+
+func TestPurgeOfFinishedJobsKeepsTheOthers(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	s.ok("queue send queue://r/a/k a --keep-finished 1h", "")
+	s.ok("queue send queue://r/a/k b", "")
+	s.steps(
+		step{line: "queue receive queue://r/a/k", out: "a\n"},
+		step{line: "queue purge queue://r/a/k --finished", out: "would remove 1 record of queue://r/a/k; add --yes to confirm\n"},
+		step{line: "queue purge queue://r/a/k --finished --yes", out: "removed 1 record of queue://r/a/k\n"},
+		step{line: "queue purge queue://r/a/k --finished --yes", out: "removed 0 records of queue://r/a/k\n"},
+		step{line: "queue peek queue://r/a/k", out: "2 ready b\n"},
+	)
 }

@@ -166,6 +166,7 @@ func (c *queueInfoCmd) Run(a *app) error {
 		f.add("blocked", info.Blocked)
 		f.add("running", info.Running)
 		f.add("dead", info.Dead)
+		f.add("finished", info.Finished)
 		f.add("groups", info.Groups)
 		f.add("gate", info.Gate)
 		if info.HeldGroup != nil && info.HeldBy != nil && info.HeldFor != nil {

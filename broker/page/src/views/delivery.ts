@@ -22,6 +22,8 @@ export function holds(queue: Answers['queue']): Hold[] {
     found.push({ tone: 'busy', label: 'concurrency', text });
   } else if (ready > 0 && gate === 'rate') {
     found.push({ tone: 'busy', label: 'rate limit', text: `It delivers at most ${rateText(policy)}.` });
+  } else if (gate === 'failover') {
+    found.push({ tone: 'wait', label: 'failover', text: 'Its groups wait a few seconds for handlers to stop.' });
   }
   if (ready > 0 && consumers === 0 && gate !== 'paused') {
     found.push({ tone: 'bad', label: 'no consumer', text: 'Jobs are ready, but no client waits for one or has one.' });

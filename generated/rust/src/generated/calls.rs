@@ -152,6 +152,7 @@ async fn method_queue_info(client: &crate::Client, v: &NamedValue) -> Result<Nam
 
 async fn method_queue_purge(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
     let out = crate::QueuePurgeOptions::default();
+    let out = match v.get("finished_only") { Some(x) => out.finished_only(x.parse::<bool>()?), None => out };
     let r = client.queue().purge(v.field("route")?.parse::<String>()?, out).await?;
     Ok(NamedValue::text(r))
 }
@@ -341,6 +342,7 @@ fn show_queue_gate(r: crate::QueueGate) -> NamedValue {
         crate::QueueGate::Paused => "paused",
         crate::QueueGate::Concurrency => "concurrency",
         crate::QueueGate::Rate => "rate",
+        crate::QueueGate::Failover => "failover",
     })
 }
 
@@ -367,6 +369,7 @@ fn show_queue_info(r: crate::QueueInfo) -> NamedValue {
         ("blocked", NamedValue::text(r.blocked)),
         ("running", NamedValue::text(r.running)),
         ("dead", NamedValue::text(r.dead)),
+        ("finished", NamedValue::text(r.finished)),
         ("groups", NamedValue::text(r.groups)),
         ("gate", show_queue_gate(r.gate)),
         ("policy", show_queue_policy(r.policy)),

@@ -391,6 +391,8 @@ pub enum QueueGate {
     Concurrency,
     /// The rate limit is used up.
     Rate,
+    /// It has groups, and waits until the handlers of the cluster's last leader have stopped.
+    Failover,
 }
 
 fn decode_queue_gate(v: super::queue::QueueGate) -> QueueGate {
@@ -399,6 +401,7 @@ fn decode_queue_gate(v: super::queue::QueueGate) -> QueueGate {
         super::queue::QueueGate::Paused => QueueGate::Paused,
         super::queue::QueueGate::Concurrency => QueueGate::Concurrency,
         super::queue::QueueGate::Rate => QueueGate::Rate,
+        super::queue::QueueGate::Failover => QueueGate::Failover,
     }
 }
 
@@ -469,6 +472,8 @@ pub struct QueueInfo {
     pub running: u64,
     /// Dead letters.
     pub dead: u64,
+    /// Records of completed and cancelled jobs.
+    pub finished: u64,
     /// Groups with a job that is due.
     pub groups: u64,
     /// Whether the policy lets it deliver now.
@@ -491,6 +496,7 @@ pub(crate) fn decode_queue_info(r: super::queue::QueueInfoReply) -> QueueInfo {
         blocked: r.blocked,
         running: r.running,
         dead: r.dead,
+        finished: r.finished,
         groups: r.groups,
         gate: self::decode_queue_gate(r.gate),
         policy: self::decode_queue_policy(r.policy),
@@ -1774,7 +1780,16 @@ impl crate::QueueClient {
 /// The options of queue.purge.
 #[derive(Clone, Debug, Default)]
 pub struct QueuePurgeOptions {
-    _private: (),
+    finished_only: bool,
+}
+
+impl QueuePurgeOptions {
+    /// Remove only the records of finished jobs, and return their number. The default is false.
+    #[must_use]
+    pub fn finished_only(mut self, finished_only: bool) -> Self {
+        self.finished_only = finished_only;
+        self
+    }
 }
 
 impl crate::QueueClient {
@@ -1788,10 +1803,11 @@ impl crate::QueueClient {
     ///
     /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
     /// queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
-    pub async fn purge(&self, route: impl AsRef<str>, _options: QueuePurgeOptions) -> Result<u64, Error> {
+    pub async fn purge(&self, route: impl AsRef<str>, options: QueuePurgeOptions) -> Result<u64, Error> {
         let request = crate::core::method::checked(names::operation::QUEUE_PURGE, route.as_ref(), || {
             Ok(super::queue::QueuePurgeRequest {
                 route: route.as_ref().to_owned(),
+                finished_only: crate::core::method::unless_zero(options.finished_only),
                 ..Default::default()
             })
         });

@@ -133,6 +133,8 @@ pub enum QueueGate {
     Concurrency = 2,
     /// The rate limit is used up.
     Rate = 3,
+    /// It has groups, and waits until the handlers of the cluster's last leader have stopped.
+    Failover = 4,
 }
 
 impl Closed for QueueGate {
@@ -144,6 +146,7 @@ impl Closed for QueueGate {
             1 => Some(Self::Paused),
             2 => Some(Self::Concurrency),
             3 => Some(Self::Rate),
+            4 => Some(Self::Failover),
             _ => None,
         }
     }
@@ -2056,6 +2059,8 @@ pub struct QueueInfoReply {
     pub running: u64,
     /// Dead letters.
     pub dead: u64,
+    /// Records of completed and cancelled jobs.
+    pub finished: u64,
     /// Groups with a job that is due.
     pub groups: u64,
     /// Whether the policy lets it deliver now.
@@ -2080,6 +2085,7 @@ impl Record for QueueInfoReply {
         w.field("blocked", "").u64(self.blocked);
         w.field("running", "").u64(self.running);
         w.field("dead", "").u64(self.dead);
+        w.field("finished", "").u64(self.finished);
         w.field("groups", "").u64(self.groups);
         w.field("gate", "").known(self.gate);
         self.policy.write(w);
@@ -2104,13 +2110,14 @@ impl Record for QueueInfoReply {
         let blocked = r.u64()?;
         let running = r.u64()?;
         let dead = r.u64()?;
+        let finished = r.u64()?;
         let groups = r.u64()?;
         let gate = r.known()?;
         let policy = QueuePolicy::read(r)?;
         let held_group = if r.flag()? { Some(r.text(bounds::QUEUE_GROUP_BYTES_MAX, false)?) } else { None };
         let held_by = if r.flag()? { Some(r.u64()?) } else { None };
         let held_for = if r.flag()? { Some(r.u64()?) } else { None };
-        Ok(Self { ready, delayed, blocked, running, dead, groups, gate, policy, held_group, held_by, held_for, _extensible: () })
+        Ok(Self { ready, delayed, blocked, running, dead, finished, groups, gate, policy, held_group, held_by, held_for, _extensible: () })
     }
 }
 
@@ -2120,17 +2127,24 @@ impl Record for QueueInfoReply {
 pub struct QueuePurgeRequest {
     /// The queue; at most route_bytes_max bytes.
     pub route: String,
+    /// Remove only the records of finished jobs, and return their number.
+    pub finished_only: Option<bool>,
     pub _extensible: (),
 }
 
 impl Record for QueuePurgeRequest {
     fn write(&self, w: &mut Writer) {
         w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.flag(self.finished_only.is_some());
+        if let Some(v) = &self.finished_only {
+            w.flag(*v);
+        }
     }
 
     fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let route = r.route(bounds::ROUTE_BYTES_MAX)?;
-        Ok(Self { route, _extensible: () })
+        let finished_only = if r.flag()? { Some(r.flag()?) } else { None };
+        Ok(Self { route, finished_only, _extensible: () })
     }
 }
 

@@ -23,6 +23,7 @@ use crate::base::error::{Error, closed};
 use crate::base::expiry::expiry;
 use crate::base::logging::{HANDLER_FAILED, INTERRUPTED, REQUEST_FAILED};
 use crate::base::mutex::lock;
+use crate::base::operation::Request;
 use crate::core::engine::Engine;
 use crate::durable::propagation::extract;
 use crate::generated::defaults::{QUEUE_KEEP_AFTER, RENEW_FRACTION};
@@ -255,13 +256,22 @@ impl Job {
         self.reservation.set_result(result)
     }
 
-    /// Sends PROGRESS. A kept reservation belongs to its token, so any session will do.
+    /// Sends PROGRESS. A kept reservation belongs to its token, so any session will do. An error that passes is
+    /// only logged, because the handler outlasts it.
     pub(super) async fn progress(&self, request: &QueueProgressRequest) -> Result<(), Error> {
-        let State { stage, kept, .. } = *lock(&self.state);
-        if stage != Stage::Open {
+        if lock(&self.state).stage != Stage::Open {
             return Err(already_settled());
         }
-        if kept { self.engine().exchange(request).await.map(drop) } else { self.reservation.progress(request).await }
+        let Reservation { route, id, session, .. } = &*self.reservation;
+        let session = self.engine().session().unwrap_or_else(|| Arc::clone(session));
+        session.require(request.needs())?;
+        match session.exchange(request).await {
+            Err(error) if error.passes() || error.is_unsent() => {
+                self.consumer.log.limited(REQUEST_FAILED.of(route).job(*id, self.attempt).error(error));
+                Ok(())
+            }
+            reply => reply.map(drop),
+        }
     }
 
     /// Notes that a commit is in flight. False: the message has an outcome, or another commit is in flight.

@@ -70,7 +70,7 @@ export async function callNamed(client: Client, name: string, v: Values, signal:
     return showQueueInfo(await $queue(client).info(v['route'] as string, { signal }));
   }
   if (name === 'queue.purge') {
-    const r = await $queue(client).purge(v['route'] as string, { signal });
+    const r = await $queue(client).purge(v['route'] as string, { ...(Object.hasOwn(v, 'finished_only') ? { finishedOnly: v['finished_only'] === 'true' } : {}), signal });
     return String(r);
   }
   if (name === 'queue.get') {
@@ -213,6 +213,7 @@ function showQueueInfo(r: QueueInfo): unknown {
     blocked: String(r.blocked),
     running: String(r.running),
     dead: String(r.dead),
+    finished: String(r.finished),
     groups: String(r.groups),
     gate: String(r.gate),
     policy: showQueuePolicy(r.policy),

@@ -92,6 +92,8 @@ export const QueueGate = {
   concurrency: 2,
   /** The rate limit is used up. */
   rate: 3,
+  /** It has groups, and waits until the handlers of the cluster's last leader have stopped. */
+  failover: 4,
 } as const;
 export type QueueGate = (typeof QueueGate)[keyof typeof QueueGate];
 
@@ -1923,6 +1925,8 @@ export interface QueueInfoReply {
   readonly running: bigint;
   /** Dead letters. */
   readonly dead: bigint;
+  /** Records of completed and cancelled jobs. */
+  readonly finished: bigint;
   /** Groups with a job that is due. */
   readonly groups: bigint;
   /** Whether the policy lets it deliver now. */
@@ -1947,6 +1951,7 @@ function writeQueueInfoReply(w: Writer, v: QueueInfoReply): void {
   w.field('blocked').u64(v.blocked);
   w.field('running').u64(v.running);
   w.field('dead').u64(v.dead);
+  w.field('finished').u64(v.finished);
   w.field('groups').u64(v.groups);
   w.field('gate').u8(w.known(v.gate, QueueGate));
   writeQueuePolicy(w, v.policy);
@@ -1968,13 +1973,14 @@ function readQueueInfoReply(r: Reader): QueueInfoReply {
   const $blocked = r.u64();
   const $running = r.u64();
   const $dead = r.u64();
+  const $finished = r.u64();
   const $groups = r.u64();
   const $gate = r.known(r.u8(), QueueGate);
   const $policy = readQueuePolicy(r);
   const $heldGroup = r.bool() ? r.text(queueGroupBytesMax) : undefined;
   const $heldBy = r.bool() ? r.u64() : undefined;
   const $heldFor = r.bool() ? r.u64() : undefined;
-  return { ready: $ready, delayed: $delayed, blocked: $blocked, running: $running, dead: $dead, groups: $groups, gate: $gate, policy: $policy, heldGroup: $heldGroup, heldBy: $heldBy, heldFor: $heldFor };
+  return { ready: $ready, delayed: $delayed, blocked: $blocked, running: $running, dead: $dead, finished: $finished, groups: $groups, gate: $gate, policy: $policy, heldGroup: $heldGroup, heldBy: $heldBy, heldFor: $heldFor };
 }
 
 /**
@@ -1984,15 +1990,21 @@ function readQueueInfoReply(r: Reader): QueueInfoReply {
 export interface QueuePurgeRequest {
   /** The queue; at most route_bytes_max bytes. */
   readonly route: string;
+  /** Remove only the records of finished jobs, and return their number. */
+  readonly finishedOnly?: boolean | undefined;
 }
 
 function writeQueuePurgeRequest(w: Writer, v: QueuePurgeRequest): void {
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  if (w.flag(v.finishedOnly)) {
+    w.bool(v.finishedOnly);
+  }
 }
 
 function readQueuePurgeRequest(r: Reader): QueuePurgeRequest {
   const $route = r.route(routeBytesMax);
-  return { route: $route };
+  const $finishedOnly = r.bool() ? r.bool() : undefined;
+  return { route: $route, finishedOnly: $finishedOnly };
 }
 
 /**

@@ -285,11 +285,12 @@ export function decodeQueueKeyLimits($r: Wire_QueueKeyLimitsReply): QueueKeyLimi
  * paused: The queue is paused.
  * concurrency: As many jobs are running as the concurrency limit allows.
  * rate: The rate limit is used up.
+ * failover: It has groups, and waits until the handlers of the cluster's last leader have stopped.
  */
-export type QueueGate = 'open' | 'paused' | 'concurrency' | 'rate';
+export type QueueGate = 'open' | 'paused' | 'concurrency' | 'rate' | 'failover';
 
 /** @internal */
-export const numbersOfQueueGate = { open: 0, paused: 1, concurrency: 2, rate: 3 } as const;
+export const numbersOfQueueGate = { open: 0, paused: 1, concurrency: 2, rate: 3, failover: 4 } as const;
 
 /** The settings of a queue. Zero stands for the default. */
 export interface QueuePolicy {
@@ -349,6 +350,8 @@ export interface QueueInfo {
   readonly running: bigint;
   /** Dead letters. */
   readonly dead: bigint;
+  /** Records of completed and cancelled jobs. */
+  readonly finished: bigint;
   /** Groups with a job that is due. */
   readonly groups: bigint;
   /** Whether the policy lets it deliver now. */
@@ -374,6 +377,7 @@ export function decodeQueueInfo($r: Wire_QueueInfoReply): QueueInfo {
     blocked: $r.blocked,
     running: $r.running,
     dead: $r.dead,
+    finished: $r.finished,
     groups: $r.groups,
     gate: decodeWord($r.gate, numbersOfQueueGate),
     policy: decodeQueuePolicy($r.policy),
@@ -777,6 +781,8 @@ export interface QueueInfoOptions extends CallOptions {
 
 /** The options of queue.purge. */
 export interface QueuePurgeOptions extends CallOptions {
+  /** Remove only the records of finished jobs, and return their number. The default is false. */
+  readonly finishedOnly?: boolean | undefined;
 }
 
 /** The options of queue.get. */
@@ -1029,9 +1035,10 @@ export class QueueMethods {
    * route: The queue.
    */
   async purge(route: string, options: QueuePurgeOptions = {}): Promise<bigint> {
-    checkOptions(options, ['signal'], this.#engine);
+    checkOptions(options, ['finishedOnly', 'signal'], this.#engine);
     const $request = (): QueuePurgeRequest => ({
       route: route,
+      finishedOnly: options.finishedOnly === undefined ? undefined : unlessZero(options.finishedOnly),
     });
     const $r = await ask(this.#engine, queuePurge, route, $request, options.signal);
     return $r.count;

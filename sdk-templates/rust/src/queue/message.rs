@@ -143,7 +143,8 @@ impl QueueMessage {
     }
 
     /// Reports how far the job has come, and returns when the broker has answered. [`get`](QueueClient::get) returns
-    /// the last text until the reservation ends. It does not extend the reservation.
+    /// the last text until the reservation ends. It does not extend the reservation. In a handler, a lost connection or
+    /// a transient error is only logged.
     ///
     /// # Errors
     ///
@@ -397,7 +398,7 @@ impl Reservation {
     }
 
     /// Sends PROGRESS in the reservation's session.
-    pub(super) async fn progress(&self, request: &QueueProgressRequest) -> Result<(), Error> {
+    async fn progress(&self, request: &QueueProgressRequest) -> Result<(), Error> {
         self.check_open()?;
         self.session.require(request.needs())?;
         self.session.exchange(request).await.map(drop)

@@ -147,7 +147,11 @@ export class Job implements Handling {
     const late = "the body was not fetched within the consumer's timeout";
     const error = this.#state === 'running' ? cause : failure('request.timeout', late);
     this.#deliver(unfetchedSettlement(message.delivery, error));
-    this.#shop.reporter.report({ name: 'fitz.queue.request_failed', route: message.route, error }, message);
+    this.reportFailure(error);
+  }
+
+  reportFailure(error: unknown): void {
+    this.#shop.reporter.report({ name: 'fitz.queue.request_failed', route: this.message.route, error }, this.message);
   }
 
   /** Retries the message after a timeout or a stall, and otherwise releases it. */

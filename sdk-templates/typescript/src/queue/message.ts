@@ -1,6 +1,6 @@
 import { orAbort } from '../base/clock.js';
 import { FitzError } from '../base/error.js';
-import { codeOf, invalid, named } from '../base/failures.js';
+import { codeOf, invalid, isTransient, isUnsent, named } from '../base/failures.js';
 import { checkCommit } from '../commit/check.js';
 import type { Commit } from '../commit/client.js';
 import { checked, copyOf, decodeInstant } from '../core/method.js';
@@ -59,6 +59,8 @@ export interface Handling {
   commit<T>(apply: (settled: () => void) => Promise<T>): Promise<T>;
   /** Throws `handle.stale` if the delivery can no longer get a completion, or with false any other outcome. */
   checkUnsettled(completes: boolean): void;
+  /** Reports a failed request that does not fail the handler. */
+  reportFailure(error: unknown): void;
 }
 
 const noHeaders: Readonly<Record<string, string>> = Object.freeze({});
@@ -173,18 +175,27 @@ export class QueueMessage {
   /**
    * Reports how far the job has come, and returns when the broker has answered. `get` returns the last report until the
    * reservation ends. The text has at most 256 bytes (queue_progress_bytes_max). It rejects with the errors of
-   * `setResult`, and with the broker's error if the reservation has expired or the job is gone.
+   * `setResult`, and with the broker's error if the reservation has expired or the job is gone. In a handler, a lost
+   * connection or a transient error is only reported, as `fitz.queue.request_failed`.
    */
   async progress(text: string, options: CallOptions = {}): Promise<void> {
     const { engine } = this.#session;
     const signal = signalOf(options, engine);
-    await engine.operation(queueProgress, this.route, () => {
-      if (typeof text !== 'string') throw invalid('progress must be a string');
-      this.#checkUnsettled(false);
-      // A handler's reservation outlasts its session once it is kept.
-      const sender = this.#handling === undefined ? this.#session : engine;
-      return sender.exchange(queueProgress, { ...this.#key, progress: text }, signal);
-    });
+    const handling = this.#handling;
+    // A handler's reservation outlasts its session once it is kept.
+    const session = (handling && engine.live) ?? this.#session;
+    let valid = false;
+    try {
+      await engine.operation(queueProgress, this.route, () => {
+        if (typeof text !== 'string') throw invalid('progress must be a string');
+        this.#checkUnsettled(false);
+        valid = true;
+        return session.exchange(queueProgress, { ...this.#key, progress: text }, signal);
+      });
+    } catch (error) {
+      if (handling === undefined || !valid || !(isTransient(error) || isUnsent(error))) throw error;
+      handling.reportFailure(error);
+    }
   }
 
   #checkUnsettled(completes: boolean): void {

@@ -67,7 +67,7 @@ public static partial class Methods
         }
         if (name == "queue.purge")
         {
-            var r = await client.Queue.PurgeAsync(Parse<string>(v["route"]!), new QueuePurgeOptions {  }, cancellationToken).ConfigureAwait(false);
+            var r = await client.Queue.PurgeAsync(Parse<string>(v["route"]!), new QueuePurgeOptions { FinishedOnly = v["finished_only"] is { } _someFinishedOnly ? Parse<bool>(_someFinishedOnly) : default(bool) }, cancellationToken).ConfigureAwait(false);
             return ShowValue(r);
         }
         if (name == "queue.get")
@@ -224,6 +224,7 @@ public static partial class Methods
         [QueueGate.Paused] = "paused",
         [QueueGate.Concurrency] = "concurrency",
         [QueueGate.Rate] = "rate",
+        [QueueGate.Failover] = "failover",
     };
 
     private static JsonNode Show(QueuePolicy r) => new JsonObject
@@ -248,6 +249,7 @@ public static partial class Methods
         ["blocked"] = ShowValue(r.Blocked),
         ["running"] = ShowValue(r.Running),
         ["dead"] = ShowValue(r.Dead),
+        ["finished"] = ShowValue(r.Finished),
         ["groups"] = ShowValue(r.Groups),
         ["gate"] = ShowValue(WordsOfQueueGate[r.Gate]),
         ["policy"] = Show(r.Policy),

@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.3.0";
-    public const ulong SpecFingerprint = 0xfcbac60bdf55c7e8;
+    public const ulong SpecFingerprint = 0x4a3e75f04f64e600;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

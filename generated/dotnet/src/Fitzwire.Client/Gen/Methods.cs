@@ -194,6 +194,9 @@ public enum QueueGate : byte
 
     /// <summary>The rate limit is used up.</summary>
     Rate = 3,
+
+    /// <summary>It has groups, and waits until the handlers of the cluster's last leader have stopped.</summary>
+    Failover = 4,
 }
 
 /// <summary>The settings of a queue. Zero stands for the default.</summary>
@@ -229,6 +232,9 @@ public sealed record QueueInfo
 
     /// <summary>Dead letters.</summary>
     public required ulong Dead { get; init; }
+
+    /// <summary>Records of completed and cancelled jobs.</summary>
+    public required ulong Finished { get; init; }
 
     /// <summary>Groups with a job that is due.</summary>
     public required ulong Groups { get; init; }
@@ -1177,6 +1183,8 @@ public partial class QueueClient
 /// <summary>The options of queue.purge.</summary>
 public sealed record QueuePurgeOptions
 {
+    /// <summary>Remove only the records of finished jobs, and return their number. The default is false.</summary>
+    public bool FinishedOnly { get; init; }
 }
 
 public partial class QueueClient
@@ -1192,11 +1200,13 @@ public partial class QueueClient
     /// <param name="cancellationToken">Cancels the call.</param>
     public virtual async Task<ulong> PurgeAsync(string route, QueuePurgeOptions? options = null, CancellationToken cancellationToken = default)
     {
+        options ??= new();
         Wire.QueuePurgeRequest Request() => Failures.Before("queue.purge", route, () =>
         {
             return new Wire.QueuePurgeRequest
             {
                 Route = route,
+                FinishedOnly = Conversions.UnlessZero(options.FinishedOnly),
             };
         });
         Wire.QueuePurgeReply _reply = await Engine.AskAsync(Wire.Operations.QueuePurge, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
@@ -1657,7 +1667,7 @@ internal static partial class Conversions
         new QueuePolicy(r.Paused, r.Concurrency, r.Rate, Units.Time(r.RatePeriod, 1), r.Burst, r.GroupConcurrency, r.MaxAttempts, Units.Time(r.FirstBackoff, 1), Units.Time(r.LongestBackoff, 1), Units.Time(r.KeepFinished, 1), Units.Time(r.KeepDead, 1)) {  };
 
     public static QueueInfo DecodeQueueInfo(Wire.QueueInfoReply r) =>
-        new QueueInfo() { Ready = r.Ready, Delayed = r.Delayed, Blocked = r.Blocked, Running = r.Running, Dead = r.Dead, Groups = r.Groups, Gate = (QueueGate)r.Gate, Policy = Conversions.Decode(r.Policy), HeldGroup = r.HeldGroup is { } _someHeldGroup ? _someHeldGroup : default(string?), HeldBy = r.HeldBy is { } _someHeldBy ? _someHeldBy : default(ulong?), HeldFor = r.HeldFor is { } _someHeldFor ? Units.Time(_someHeldFor, 1) : default(TimeSpan?) };
+        new QueueInfo() { Ready = r.Ready, Delayed = r.Delayed, Blocked = r.Blocked, Running = r.Running, Dead = r.Dead, Finished = r.Finished, Groups = r.Groups, Gate = (QueueGate)r.Gate, Policy = Conversions.Decode(r.Policy), HeldGroup = r.HeldGroup is { } _someHeldGroup ? _someHeldGroup : default(string?), HeldBy = r.HeldBy is { } _someHeldBy ? _someHeldBy : default(ulong?), HeldFor = r.HeldFor is { } _someHeldFor ? Units.Time(_someHeldFor, 1) : default(TimeSpan?) };
 
     public static QueueJobRecord Decode(Wire.QueueJobRecord r) =>
         new QueueJobRecord(r.Id, (QueueJobState)r.State, r.Attempts, r.MaxAttempts, r.Priority, r.Group, r.Unique, r.LastError, r.Progress, new ReadOnlyMemory<byte>(r.Result), r.ResultDropped) { SentAt = r.SentAt is { } _someSentAt ? Conversions.Instant(_someSentAt) : default(DateTimeOffset?), ReadyAt = r.ReadyAt is { } _someReadyAt ? Conversions.Instant(_someReadyAt) : default(DateTimeOffset?), ExpiresAt = r.ExpiresAt is { } _someExpiresAt ? Conversions.Instant(_someExpiresAt) : default(DateTimeOffset?), FinishedAt = r.FinishedAt is { } _someFinishedAt ? Conversions.Instant(_someFinishedAt) : default(DateTimeOffset?) };

@@ -80,6 +80,9 @@ internal enum QueueGate : byte
 
     /// <summary>The rate limit is used up.</summary>
     Rate = 3,
+
+    /// <summary>It has groups, and waits until the handlers of the cluster's last leader have stopped.</summary>
+    Failover = 4,
 }
 
 /// <summary>A message and its reservation token.</summary>
@@ -2495,6 +2498,9 @@ internal sealed record QueueInfoReply
     /// <summary>Dead letters.</summary>
     public required ulong Dead { get; init; }
 
+    /// <summary>Records of completed and cancelled jobs.</summary>
+    public required ulong Finished { get; init; }
+
     /// <summary>Groups with a job that is due.</summary>
     public required ulong Groups { get; init; }
 
@@ -2527,6 +2533,7 @@ internal static partial class Codecs
         w.Field("blocked", "").U64(v.Blocked);
         w.Field("running", "").U64(v.Running);
         w.Field("dead", "").U64(v.Dead);
+        w.Field("finished", "").U64(v.Finished);
         w.Field("groups", "").U64(v.Groups);
         w.Field("gate", "").U8((byte)w.Known(v.Gate));
         WriteQueuePolicy(w, v.Policy);
@@ -2555,13 +2562,14 @@ internal static partial class Codecs
         ulong _blocked = r.U64();
         ulong _running = r.U64();
         ulong _dead = r.U64();
+        ulong _finished = r.U64();
         ulong _groups = r.U64();
         QueueGate _gate = r.Known((QueueGate)r.U8());
         QueuePolicy _policy = ReadQueuePolicy(r);
         string? _heldGroup = r.Flag() ? r.Text(Bounds.QueueGroupBytesMax) : null;
         ulong? _heldBy = r.Flag() ? r.U64() : null;
         ulong? _heldFor = r.Flag() ? r.U64() : null;
-        return new() { Ready = _ready, Delayed = _delayed, Blocked = _blocked, Running = _running, Dead = _dead, Groups = _groups, Gate = _gate, Policy = _policy, HeldGroup = _heldGroup, HeldBy = _heldBy, HeldFor = _heldFor };
+        return new() { Ready = _ready, Delayed = _delayed, Blocked = _blocked, Running = _running, Dead = _dead, Finished = _finished, Groups = _groups, Gate = _gate, Policy = _policy, HeldGroup = _heldGroup, HeldBy = _heldBy, HeldFor = _heldFor };
     }
 }
 
@@ -2573,6 +2581,9 @@ internal sealed record QueuePurgeRequest
 {
     /// <summary>The queue; at most route_bytes_max bytes.</summary>
     public required string Route { get; init; }
+
+    /// <summary>Remove only the records of finished jobs, and return their number.</summary>
+    public bool? FinishedOnly { get; init; }
 }
 
 internal static partial class Codecs
@@ -2580,12 +2591,18 @@ internal static partial class Codecs
     public static void WriteQueuePurgeRequest(Writer w, QueuePurgeRequest v)
     {
         w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Flag(v.FinishedOnly is not null);
+        if (v.FinishedOnly is { } _finishedOnly)
+        {
+            w.Flag(_finishedOnly);
+        }
     }
 
     public static QueuePurgeRequest ReadQueuePurgeRequest(Reader r)
     {
         string _route = r.Route(Bounds.RouteBytesMax);
-        return new() { Route = _route };
+        bool? _finishedOnly = r.Flag() ? r.Flag() : null;
+        return new() { Route = _route, FinishedOnly = _finishedOnly };
     }
 }
 

@@ -134,6 +134,7 @@ def show_queue_info(r: QueueInfo) -> Any:
         "blocked": str(r.blocked),
         "running": str(r.running),
         "dead": str(r.dead),
+        "finished": str(r.finished),
         "groups": str(r.groups),
         "gate": r.gate,
         "policy": show_queue_policy(r.policy),
@@ -415,6 +416,8 @@ async def call_Queue_purge(client: Client, v: dict[str, Any]) -> Any:
     given: dict[str, Any] = {}
     if "route" in v:
         given["route"] = v["route"]
+    if "finished_only" in v:
+        given["finished_only"] = v["finished_only"] == "true"
     r = await client.queue.purge(**given)
     return str(r)
 

@@ -100,6 +100,8 @@ class QueueGate(IntEnum):
     """As many jobs are running as the concurrency limit allows."""
     RATE = 3
     """The rate limit is used up."""
+    FAILOVER = 4
+    """It has groups, and waits until the handlers of the cluster's last leader have stopped."""
 
 
 @dataclass(slots=True, kw_only=True)
@@ -2047,6 +2049,8 @@ class QueueInfoReply:
     """Jobs that are reserved."""
     dead: int
     """Dead letters."""
+    finished: int
+    """Records of completed and cancelled jobs."""
     groups: int
     """Groups with a job that is due."""
     gate: QueueGate
@@ -2070,6 +2074,7 @@ def write_queue_info_reply(w: Writer, v: QueueInfoReply) -> None:
     w.field("blocked", "").u64(v.blocked)
     w.field("running", "").u64(v.running)
     w.field("dead", "").u64(v.dead)
+    w.field("finished", "").u64(v.finished)
     w.field("groups", "").u64(v.groups)
     w.field("gate", "").u8(w.known(v.gate, QueueGate))
     write_queue_policy(w, v.policy)
@@ -2091,6 +2096,7 @@ def read_queue_info_reply(r: Reader) -> QueueInfoReply:
     _blocked = r.u64()
     _running = r.u64()
     _dead = r.u64()
+    _finished = r.u64()
     _groups = r.u64()
     _gate = r.known(r.u8(), QueueGate)
     _policy = read_queue_policy(r)
@@ -2103,6 +2109,7 @@ def read_queue_info_reply(r: Reader) -> QueueInfoReply:
         blocked=_blocked,
         running=_running,
         dead=_dead,
+        finished=_finished,
         groups=_groups,
         gate=_gate,
         policy=_policy,
@@ -2120,15 +2127,21 @@ class QueuePurgeRequest:
 
     route: str
     """The queue; at most route_bytes_max bytes."""
+    finished_only: bool | None = None
+    """Remove only the records of finished jobs, and return their number."""
 
 
 def write_queue_purge_request(w: Writer, v: QueuePurgeRequest) -> None:
     w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.flag(v.finished_only is not None)
+    if v.finished_only is not None:
+        w.flag(v.finished_only)
 
 
 def read_queue_purge_request(r: Reader) -> QueuePurgeRequest:
     _route = r.route(ROUTE_BYTES_MAX)
-    return QueuePurgeRequest(route=_route)
+    _finished_only = r.flag() if r.flag() else None
+    return QueuePurgeRequest(route=_route, finished_only=_finished_only)
 
 
 @dataclass(slots=True, kw_only=True)

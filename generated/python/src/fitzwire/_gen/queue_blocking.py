@@ -273,14 +273,15 @@ class BlockingQueueMethods(Domain):
         """
         return self._connection.run(lambda _client: _client.queue.info(route=route))
 
-    def purge(self, route: str) -> int:
+    def purge(self, route: str, *, finished_only: bool = False) -> int:
         """Removes the jobs of a queue in every state, and the records of its finished jobs. It returns the number of
         jobs once that is durable. The policy stays. It needs the grant #*. It fails with conn.unsupported if the
         broker lacks the capability job_control.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
         route: The queue.
+        finished_only: Remove only the records of finished jobs, and return their number. The default is false.
         """
-        return self._connection.run(lambda _client: _client.queue.purge(route=route))
+        return self._connection.run(lambda _client: _client.queue.purge(route=route, finished_only=finished_only))
 
     def get(self, route: str, message_id: int) -> QueueJobRecord:
         """Returns the state, progress and result of a job. A completed or cancelled job is unknown unless it or its

@@ -310,12 +310,13 @@ def decode_queue_key_limits(r: WireQueueKeyLimitsReply) -> QueueKeyLimits:
 _queue_key_limits_decode = decode_queue_key_limits
 
 
-QueueGate: TypeAlias = Literal["open", "paused", "concurrency", "rate"]
+QueueGate: TypeAlias = Literal["open", "paused", "concurrency", "rate", "failover"]
 """Whether a queue's policy lets it deliver now.
 open: Ready jobs are delivered.
 paused: The queue is paused.
 concurrency: As many jobs are running as the concurrency limit allows.
 rate: The rate limit is used up.
+failover: It has groups, and waits until the handlers of the cluster's last leader have stopped.
 """
 
 
@@ -382,6 +383,8 @@ class QueueInfo:
     """Jobs that are reserved."""
     dead: int
     """Dead letters."""
+    finished: int
+    """Records of completed and cancelled jobs."""
     groups: int
     """Groups with a job that is due."""
     gate: QueueGate
@@ -405,6 +408,7 @@ def decode_queue_info(r: WireQueueInfoReply) -> QueueInfo:
         blocked=r.blocked,
         running=r.running,
         dead=r.dead,
+        finished=r.finished,
         groups=r.groups,
         gate=_decode_word(r.gate),
         policy=_queue_policy_decode(r.policy),
@@ -857,16 +861,18 @@ class QueueMethods:
             )
         return _queue_info_decode(await self._engine.ask(QUEUE_INFO, _request))
 
-    async def purge(self, route: str) -> int:
+    async def purge(self, route: str, *, finished_only: bool = False) -> int:
         """Removes the jobs of a queue in every state, and the records of its finished jobs. It returns the number of
         jobs once that is durable. The policy stays. It needs the grant #*. It fails with conn.unsupported if the
         broker lacks the capability job_control.
         The broker may reject it with queue.bad_request, queue.unauthorized, queue.full, queue.backend_error.
         route: The queue.
+        finished_only: Remove only the records of finished jobs, and return their number. The default is false.
         """
         with _naming(QUEUE_PURGE, route):
             _request = WireQueuePurgeRequest(
                 route=route,
+                finished_only=finished_only or None,
             )
         _reply = await self._engine.ask(QUEUE_PURGE, _request)
         return _reply.count

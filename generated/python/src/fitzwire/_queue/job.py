@@ -263,6 +263,11 @@ class Job:
         if message.outcome is None:
             self._deliver(message.settlement(QueueOutcome.RELEASE if reason is None else QueueOutcome.RETRY, reason))
 
+    def report_failure(self, error: BaseException) -> None:
+        """Reports a failed request that does not fail the handler."""
+        event = FitzEvent(name="fitz.queue.request_failed", route=self._message.route, error=error)
+        self._consumer.reporter.report(event, self._message.detail)
+
     def _fail_fetch(self, error: BaseException | None) -> None:
         """Settles a message whose body has not arrived, without using an attempt (T-46)."""
         message = self._message
@@ -271,8 +276,7 @@ class Job:
         elif self._cancelled:
             error = None
         if error is not None:
-            event = FitzEvent(name="fitz.queue.request_failed", route=message.route, error=error)
-            self._consumer.reporter.report(event, message.detail)
+            self.report_failure(error)
         failed = error is not None or self._stall is not None
         self._deliver(message.unfetched_settlement(error) if failed else message.settlement(QueueOutcome.RELEASE))
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import TYPE_CHECKING, Final
@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Final
 from .._base.clock import Seconds
 from .._base.codec import cut_text
 from .._base.error import FitzError
-from .._base.failures import code_of, failure, invalid, naming
+from .._base.failures import code_of, failure, invalid, is_transient, is_unsent, naming
 from .._commit.client import COMMIT, Commit, Draft, apply, contents
 from .._core.method import SECOND_MS, decode_instant, encode_rounded_ms
 from .._core.options import check_seconds, check_type
@@ -105,18 +105,25 @@ class Reserved:
             )
             await self.session.exchange(wire.QUEUE_EXTEND, request)
 
-    async def progress(self, text: str, renewed: bool) -> None:
-        """Sends PROGRESS. renewed: a consumer keeps the reservation, which can therefore outlast its session (Q-73)."""
+    async def progress(self, text: str, report: Callable[[FitzError], None] | None) -> None:
+        """Sends PROGRESS. With report it is a handler's, whose reservation can outlast its session (Q-75)."""
         engine, one = self.session.engine, self.delivery
-        with engine.operating(wire.QUEUE_PROGRESS, self.route):
-            engine.check_process()
-            check_type("text", text, str)
-            self.check_open()
-            request = wire.QueueProgressRequest(
-                route=self.route, message_id=one.message_id, token=one.token, progress=text
-            )
-            via = engine if renewed and not self.session.alive() else self.session
-            await via.exchange(wire.QUEUE_PROGRESS, request)
+        session = self.session if report is None or self.session.alive() else engine.current or self.session
+        valid = False
+        try:
+            with engine.operating(wire.QUEUE_PROGRESS, self.route):
+                engine.check_process()
+                check_type("text", text, str)
+                self.check_open()
+                valid = True
+                request = wire.QueueProgressRequest(
+                    route=self.route, message_id=one.message_id, token=one.token, progress=text
+                )
+                await session.exchange(wire.QUEUE_PROGRESS, request)
+        except FitzError as error:
+            if report is None or not valid or not (is_transient(error) or is_unsent(error)):
+                raise
+            report(error)
 
     async def complete(self) -> None:
         engine, one = self.session.engine, self.delivery
@@ -235,9 +242,10 @@ class QueueMessage:
         The broker holds the text in memory until the reservation ends. It fails with `config.invalid` above 256 bytes
         (queue_progress_bytes_max), with `handle.stale` once the delivery has an outcome, and with `conn.unsupported` if
         the broker lacks the capability job_control. The broker rejects it with `queue.inflight_expired` if the
-        reservation has ended, and with `queue.message_not_found` if the job was cancelled.
+        reservation has ended, and with `queue.message_not_found` if the job was cancelled. In a handler, a lost
+        connection or a transient error is only reported, as `fitz.queue.request_failed`.
         """
-        await self._reserved.progress(text, renewed=self._job is not None)
+        await self._reserved.progress(text, None if self._job is None else self._job.report_failure)
 
     async def complete(self) -> None:
         """Removes the message for good.

@@ -263,6 +263,9 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 	case "queue.purge":
 		argRoute := parseAs[string](p, v["route"])
 		o := &fitz.QueuePurgeOptions{}
+		if x, ok := v["finished_only"]; ok {
+			o.FinishedOnly = scan[bool](p, x)
+		}
 		if p.err != nil {
 			return nil, p.err
 		}
@@ -557,6 +560,7 @@ func _showQueueInfo(r fitz.QueueInfo) any {
 	out["blocked"] = fmt.Sprint(r.Blocked)
 	out["running"] = fmt.Sprint(r.Running)
 	out["dead"] = fmt.Sprint(r.Dead)
+	out["finished"] = fmt.Sprint(r.Finished)
 	out["groups"] = fmt.Sprint(r.Groups)
 	out["gate"] = string(r.Gate)
 	out["policy"] = _showQueuePolicy(r.Policy)
