@@ -3692,7 +3692,7 @@
     find: |-
       if f.records.countOf(path) == 0 {
     put: |-
-      if f.records.count == 0 || fault("queue.purge-keeps-records") {
+      if f.records.countOf(path) == 0 || fault("queue.purge-keeps-records") {
 
 - id: queue.priority-reversed
   side: broker

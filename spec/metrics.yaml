@@ -129,7 +129,7 @@ metrics:
     - {name: fitz_queue_dead_letters_expired_total, type: counter, doc: "Dead letters that were deleted because of their queue's keep_dead."}
     - {name: fitz_queue_keys, type: gauge, doc: "Idempotency keys that are remembered."}
     - {name: fitz_queue_kept, type: gauge, doc: "Stored reservations, which outlast their session and a restart."}
-    - {name: fitz_queue_route_messages, type: gauge, labels: [family, route, state], series_max: queue_metrics_series_max, doc: "Messages of a queue that queue_metrics selects, by state ready, delayed, blocked, reserved or dead."}
+    - {name: fitz_queue_route_messages, type: gauge, labels: [family, route, state], series_max: queue_metrics_series_max, doc: "Messages of a queue that queue_metrics selects, by state ready, delayed, reserved or dead. Blocked ones count as delayed."}
     - {name: fitz_queue_route_oldest_seconds, type: gauge, labels: [family, route], series_max: queue_metrics_series_max, doc: "How long the oldest ready message of a selected queue has been ready."}
     - {name: fitz_queue_route_consumers, type: gauge, labels: [family, route], series_max: queue_metrics_series_max, doc: "Sessions that wait for a message of a selected queue or have reserved one."}
     - {name: fitz_queue_route_sent_total, type: counter, labels: [family, route], series_max: queue_metrics_series_max, doc: "Messages that a selected queue has accepted."}

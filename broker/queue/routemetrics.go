@@ -10,7 +10,7 @@ import (
 )
 
 // seriesPerQueue is how many series exportRoute makes.
-const seriesPerQueue = 9
+const seriesPerQueue = 8
 
 // SampleRoutes replaces the metrics of single queues with those of the selected ones, up to queue_metrics_series_max series.
 // Each family gets its share of them, in the order of its routes.
@@ -79,7 +79,8 @@ func divide(room int64, wanted []int64) []int64 {
 
 func (d *Domain) exportRoute(family string, q adminapi.Queue) {
 	m, route := d.metrics, strings.ToValidUTF8(q.Route, "\uFFFD") // an invalid label would panic
-	for state, n := range map[string]uint64{"ready": q.Ready, "delayed": q.Delayed, "blocked": q.Blocked, "reserved": q.Reserved, "dead": q.Dead} {
+	waiting := q.Delayed + q.Blocked // a series of their own would leave room for fewer queues
+	for state, n := range map[string]uint64{"ready": q.Ready, "delayed": waiting, "reserved": q.Reserved, "dead": q.Dead} {
 		m.RouteMessages.WithLabelValues(family, route, state).Set(float64(n))
 	}
 	m.RouteOldestSeconds.WithLabelValues(family, route).Set(q.OldestSeconds)

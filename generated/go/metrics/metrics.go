@@ -461,7 +461,7 @@ type Queue struct {
 	// Kept is fitz_queue_kept: stored reservations, which outlast their session and a restart.
 	Kept prometheus.Gauge
 	// RouteMessages is fitz_queue_route_messages: messages of a queue that queue_metrics selects, by state ready, delayed,
-	// blocked, reserved or dead; labels: family, route, state.
+	// reserved or dead. Blocked ones count as delayed; labels: family, route, state.
 	RouteMessages *prometheus.GaugeVec
 	// RouteOldestSeconds is fitz_queue_route_oldest_seconds: how long the oldest ready message of a selected queue has been
 	// ready; labels: family, route.
@@ -509,7 +509,7 @@ func NewQueue(reg prometheus.Registerer) *Queue {
 		DeadLettersExpiredTotal: factory.NewCounter(prometheus.CounterOpts{Name: "fitz_queue_dead_letters_expired_total", Help: "Dead letters that were deleted because of their queue's keep_dead."}),
 		Keys:                    factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_keys", Help: "Idempotency keys that are remembered."}),
 		Kept:                    factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_queue_kept", Help: "Stored reservations, which outlast their session and a restart."}),
-		RouteMessages:           factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_route_messages", Help: "Messages of a queue that queue_metrics selects, by state ready, delayed, blocked, reserved or dead."}, []string{"family", "route", "state"}),
+		RouteMessages:           factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_route_messages", Help: "Messages of a queue that queue_metrics selects, by state ready, delayed, reserved or dead. Blocked ones count as delayed."}, []string{"family", "route", "state"}),
 		RouteOldestSeconds:      factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_route_oldest_seconds", Help: "How long the oldest ready message of a selected queue has been ready."}, []string{"family", "route"}),
 		RouteConsumers:          factory.NewGaugeVec(prometheus.GaugeOpts{Name: "fitz_queue_route_consumers", Help: "Sessions that wait for a message of a selected queue or have reserved one."}, []string{"family", "route"}),
 		RouteSentTotal:          factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_queue_route_sent_total", Help: "Messages that a selected queue has accepted."}, []string{"family", "route"}),
