@@ -5,6 +5,7 @@ import (
 	"runtime"
 	"strconv"
 	"testing"
+	"time"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/wire"
@@ -55,8 +56,11 @@ func BenchmarkControl(b *testing.B) {
 			var taken wire.QueueTakeReply
 			equal(b, w.session().Call(wire.TypeQueueTake, taking(1, 0), &taken), 0) // the clock stands, so it stays reserved
 			outcomes := make([]settlement, batch)
+			var inTake time.Duration
 			for b.Loop() {
+				began := time.Now()
 				equal(b, s.Call(wire.TypeQueueTake, taking(batch, 0), &taken), 0)
+				inTake += time.Since(began)
 				equal(b, len(taken.Deliveries), batch)
 				for i, d := range taken.Deliveries {
 					outcomes[i] = outcome(d, complete, "")
@@ -65,6 +69,7 @@ func BenchmarkControl(b *testing.B) {
 				send(batch)
 			}
 			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*batch), "ns/job")
+			b.ReportMetric(float64(inTake.Nanoseconds())/float64(b.N*batch), "ns/take")
 			b.ReportMetric(perJob, "B/waiting-job")
 		})
 	}
