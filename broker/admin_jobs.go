@@ -14,10 +14,14 @@ import (
 
 // jobControl returns what the admin interface needs for policies, groups and records.
 func (in *instance) jobControl() admin.JobControl {
-	return admin.JobControl{SetPolicy: in.setPolicy, HeldGroups: in.heldGroups, Job: in.queue.Job, Finished: in.queue.Finished}
+	return admin.JobControl{
+		SetPolicy: in.setPolicy, HeldGroups: in.heldGroups, Job: in.queue.Job, Finished: in.queue.Finished,
+	}
 }
 
-func (in *instance) setPolicy(ctx context.Context, family uint32, r pattern.Route, change wire.QueueConfigureRequest) error {
+func (in *instance) setPolicy(
+	ctx context.Context, family uint32, r pattern.Route, change wire.QueueConfigureRequest,
+) error {
 	err := in.queue.SetPolicy(ctx, family, r, change)
 	if errors.As(err, new(queue.PolicyError)) {
 		return admin.InvalidPolicy(err)

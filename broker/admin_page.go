@@ -16,7 +16,8 @@ import (
 // page returns how the live page of an admin listener gets its sessions.
 func (in *instance) page(l config.Listener) admin.Page {
 	accessOf := func(holder admin.Holder) adminapi.PageAccess { return in.host.pageAccess(l, holder) }
-	return admin.Page{Access: accessOf, Upgrade: func(w http.ResponseWriter, r *http.Request, holder admin.Holder, valid func() bool) error {
+	return admin.Page{Access: accessOf, Upgrade: func(w http.ResponseWriter, r *http.Request, holder admin.Holder,
+		valid func() bool) error {
 		access := accessOf(holder)
 		door := session.Door{Name: l.Name, ReadOnly: true, Admin: session.AdminToken{
 			Name: holder.Name, Family: holder.Family, LeasesOnly: !holder.Has(settings.AdminRoleOperator), Valid: valid,

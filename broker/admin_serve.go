@@ -47,8 +47,9 @@ func (in *instance) admin(d *door) http.Handler {
 	o.Data = admin.Data{
 		Backup: in.store.Backup, KVRoutes: in.kv.Routes, Streams: in.stream.Streams, DropRecords: in.stream.Drop,
 		Schedules: in.schedule.Schedules, Queues: in.queue.Queues, DeadLetters: in.queue.DeadLettersWithBodies,
-		RetryDead: in.queue.Retry, DropDead: in.queue.DropDead, Purge: in.queue.PurgeAll, Cancel: in.queue.CancelWaiting,
-		Jobs: in.jobControl(),
+		RetryDead: in.queue.Retry, DropDead: in.queue.DropDead, Purge: in.queue.PurgeAll,
+		Cancel: in.queue.CancelWaiting,
+		Jobs:   in.jobControl(),
 	}
 	return in.role.adminHandler(o)
 }

@@ -36,8 +36,8 @@ func (h *host) openNamedTokens() error {
 	return nil
 }
 
-// parseNamedTokens reads lines of the form NAME ROLE FAMILY TOKEN. Its errors quote nothing, because a token may be in
-// any column of a wrong line.
+// parseNamedTokens reads lines of the form NAME ROLE FAMILY TOKEN. Its errors quote nothing,
+// because a token may be in any column of a wrong line.
 func parseNamedTokens(path, text string, families uint32) (admin.NamedTokens, error) {
 	tokens, number := admin.NamedTokens{}, 0
 	for line := range strings.Lines(text) {

@@ -20,7 +20,8 @@ import (
 type keys struct {
 	authority  *auth.Authority  // nil: no listener asks for tokens
 	principals *auth.Principals // nil: no listener has auth peer
-	// adminToken and namedTokens return what the admin interface accepts. Each is nil without its setting.
+	// adminToken and namedTokens return what the admin interface accepts. Each is nil without its
+	// setting.
 	adminToken  func() string
 	namedTokens func() admin.NamedTokens
 	secure      map[config.Listener]*transport.TLS // of listeners with TLS

@@ -14,8 +14,8 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// audited returns handlers that record deletions and policy changes before they execute them. Recording the
-// reply instead would let a client escape the audit by disconnecting first.
+// audited returns handlers that record deletions and policy changes before they execute them
+// . Recording the reply instead would let a client escape the audit by disconnecting first.
 func audited(h dispatch.Handlers) dispatch.Handlers {
 	h.KV, h.Queue = auditedKV{h.KV}, auditedQueue{h.Queue}
 	h.Stream, h.Schedule = auditedStream{h.Stream}, auditedSchedule{h.Schedule}
@@ -64,8 +64,8 @@ func (h auditedQueue) Configure(s peer.Session, call peer.Call, r pattern.Route,
 	h.QueueHandler.Configure(s, call, r, req)
 }
 
-// givenSettings lists the optional fields that a request has, such as "Paused=true Rate=5". It reflects on the
-// generated type, so that a new setting is recorded too.
+// givenSettings lists the optional fields that a request has, such as "Paused=true Rate=5". It
+// reflects on the generated type, so that a new setting is recorded too.
 func givenSettings(req wire.QueueConfigureRequestView) string {
 	var given []string
 	v := reflect.ValueOf(req)

@@ -20,6 +20,7 @@ func (in *instance) revoke(target revocation.Target, duration time.Duration) (ad
 		return adminapi.Revoked{}, err
 	}
 	return adminapi.Revoked{
-		Revocation: stored, Sessions: in.hub.CloseRevoked(target.Family), Durable: in.store.Status().Kind != config.StorageMemory,
+		Revocation: stored, Sessions: in.hub.CloseRevoked(target.Family),
+		Durable: in.store.Status().Kind != config.StorageMemory,
 	}, nil
 }

@@ -130,7 +130,9 @@ func (in *instance) openAlone(engine store.Engine) error {
 
 // Repairs are those of all domains, for a salvage.
 func Repairs() []func(*store.Repair) {
-	return []func(*store.Repair){kv.Salvage, queue.Salvage, stream.Salvage, schedule.Salvage, lease.Salvage, revocation.Salvage}
+	return []func(*store.Repair){
+		kv.Salvage, queue.Salvage, stream.Salvage, schedule.Salvage, lease.Salvage, revocation.Salvage,
+	}
 }
 
 // CheckData checks every invariant of every domain in an engine, and closes it. It writes a line for each domain.
@@ -143,7 +145,8 @@ func CheckData(c *config.Config, engine store.Engine, out io.Writer, options ...
 	}
 	checkLeases := func() (string, error) { return lease.Check(d.store) }
 	for _, check := range []func() (string, error){
-		d.kv.Check, d.queue.Check, d.stream.Check, d.schedule.Check, checkLeases, d.revocations.Check, d.store.CheckFiles,
+		d.kv.Check, d.queue.Check, d.stream.Check, d.schedule.Check, checkLeases, d.revocations.Check,
+		d.store.CheckFiles,
 	} {
 		summary, err := check()
 		if err == nil && summary != "" {

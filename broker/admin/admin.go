@@ -48,15 +48,16 @@ type Options struct {
 	Refused func(reason string)
 	// Port is the port that the listener is bound to; requests for another one are refused.
 	Port uint16
-	// Token returns the bearer token of Root, and Named the others. Every request but those for health must carry one,
-	// unless both are nil.
+	// Token returns the bearer token of Root, and Named the others. Every request but those for
+	// health must carry one, unless both are nil.
 	Token func() string
 	Named func() NamedTokens
 	// Audit gets rejections, reads of content and changes. It may be nil.
 	Audit *audit.Log
 	// OpenReads lets requests without a token have every path that is not guarded. It has no effect with AnyHost.
 	OpenReads bool
-	// AnyHost means that the listener can be reached from other machines, under names that it does not know. It needs tokens.
+	// AnyHost means that the listener can be reached from other machines, under names that it does
+	// not know. It needs tokens.
 	AnyHost bool
 	// Forwarded means that every request comes through Forwarding on some node, which has checked its Host header.
 	Forwarded bool
@@ -94,8 +95,8 @@ func Handler(o Options) http.Handler {
 	})
 }
 
-// admit checks a request's host, origin, token and role. It returns the request as its holder may make it, or answers
-// and returns nil.
+// admit checks a request's host, origin, token and role. It returns the request as its holder may
+// make it, or answers and returns nil.
 func (o Options) admit(w http.ResponseWriter, r *http.Request) *http.Request {
 	path, known := settings.AdminPaths[r.URL.Path]
 	if !o.acceptsHost(r) {

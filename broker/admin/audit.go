@@ -10,11 +10,12 @@ import (
 	"github.com/fitzwire/fitz/generated/go/settings"
 )
 
-// locating are the parameters that say what a request reads. Its others, such as a key or a prefix, may be content.
+// locating are the parameters that say what a request reads. Its others, such as a key or a prefix,
+// may be content.
 var locating = []string{"family", "route", "selector", "pattern", "id", "state"}
 
-// record logs an event about a request. It shows only paths and parameters of the specification, because
-// anything else may be a misplaced secret.
+// record logs an event about a request. It shows only paths and parameters of the
+// specification, because anything else may be a misplaced secret.
 func (o Options) record(event audit.Event, r *http.Request, holder Holder, reason string) {
 	if o.Audit == nil {
 		return
@@ -28,14 +29,16 @@ func (o Options) record(event audit.Event, r *http.Request, holder Holder, reaso
 			}
 		}
 	}
-	// The family and route get keys of their own, so that a long list of ids cannot push them out of the line.
+	// The family and route get keys of their own, so that a long list of ids cannot push them out
+	// of the line.
 	route := shown.Get("route")
 	shown.Del("route")
 	if family, err := strconv.ParseUint(shown.Get("family"), 10, 32); err == nil && reason == "" {
 		who.Family = uint32(family)
 		shown.Del("family")
 	}
-	o.Audit.Record(event, who, "role", holder.Role, "path", name, "route", route, "query", shown.Encode(), "reason", reason)
+	o.Audit.Record(event, who, "role", holder.Role, "path", name, "route", route, "query", shown.Encode(), "reason",
+		reason)
 }
 
 // recordUse logs a request that is about to be served, if it reads content or changes something.

@@ -68,7 +68,9 @@ func (o Options) dataPages() map[string]http.Handler {
 		settings.AdminPathQueueConfigure: changePage{o.Log, o.Jobs.configure},
 		settings.AdminPathQueueGroups:    paged("groups", o.Jobs.groups, nil),
 		settings.AdminPathQueueJob:       http.HandlerFunc(o.Jobs.job),
-		settings.AdminPathQueueFinished:  paged("jobs", o.Jobs.finished, func(x adminapi.QueueJob) string { return x.ID }),
+		settings.AdminPathQueueFinished: paged("jobs", o.Jobs.finished, func(x adminapi.QueueJob) string {
+			return x.ID
+		}),
 	}
 }
 

@@ -23,7 +23,8 @@ type JobControl struct {
 	HeldGroups func(family uint32, queue pattern.Route, limit int) ([]adminapi.HeldGroup, error)
 	Job        func(family uint32, queue pattern.Route, id uint64) (adminapi.QueueJob, error)
 	// Finished yields the records with an ID below before, highest first.
-	Finished func(ctx context.Context, family uint32, queue pattern.Route, before uint64, yield func(adminapi.QueueJob) bool) error
+	Finished func(ctx context.Context, family uint32, queue pattern.Route, before uint64,
+		yield func(adminapi.QueueJob) bool) error
 }
 
 // InvalidPolicy marks an error of SetPolicy as the caller's, so that it is answered with 400.
@@ -98,17 +99,21 @@ func (c JobControl) job(w http.ResponseWriter, r *http.Request) {
 }
 
 func (c JobControl) finished(ctx context.Context, q *parameters, yield func(adminapi.QueueJob) bool) error {
-	family, queue, before, maxBytes := q.positive("family"), q.route("route", &route.Queue), q.number("before", math.MaxUint64), q.maxBytes()
+	family, queue := q.positive("family"), q.route("route", &route.Queue)
+	before, maxBytes := q.number("before", math.MaxUint64), q.maxBytes()
 	if q.wrong != nil {
 		return q.wrong
 	}
 	// IDs start at 1, and Finished would take 0 for no bound.
-	return c.Finished(ctx, family, queue, max(before, 1), func(job adminapi.QueueJob) bool { return yield(cutResult(job, maxBytes)) })
+	return c.Finished(ctx, family, queue, max(before, 1), func(job adminapi.QueueJob) bool {
+		return yield(cutResult(job, maxBytes))
+	})
 }
 
 // cutResult returns a job with the size of its result, and at most maxBytes of it.
 func cutResult(job adminapi.QueueJob, maxBytes int) adminapi.QueueJob {
 	result, _ := base64.StdEncoding.DecodeString(job.Result) // the queue domain has encoded it
-	job.ResultSize, job.Result = uint64(len(result)), base64.StdEncoding.EncodeToString(result[:min(len(result), maxBytes)])
+	job.ResultSize = uint64(len(result))
+	job.Result = base64.StdEncoding.EncodeToString(result[:min(len(result), maxBytes)])
 	return job
 }

@@ -14,7 +14,8 @@ import (
 	"github.com/fitzwire/fitz/internal/scrape"
 )
 
-// Holder is who an admin token belongs to, and what it may do. It is zero for a request without a token.
+// Holder is who an admin token belongs to, and what it may do. It is zero for a request
+// without a token.
 type Holder struct {
 	Name   string
 	Role   string // one of settings.AdminRoles
@@ -24,7 +25,8 @@ type Holder struct {
 // Root holds the token of the settings admin_token and admin_token_file.
 var Root = Holder{Name: settings.SettingAdminToken.Name, Role: settings.AdminRoleAdmin}
 
-// Has reports whether the holder has a role or a higher one. So does a request that needs no token and has none.
+// Has reports whether the holder has a role or a higher one. So does a request that needs no token
+// and has none.
 func (h Holder) Has(role string) bool {
 	return h == Holder{} || slices.Index(settings.AdminRoles, h.Role) >= slices.Index(settings.AdminRoles, role)
 }
@@ -64,7 +66,8 @@ func (h Holder) confine(r *http.Request, path settings.AdminPath) (_ *http.Reque
 	return r, ""
 }
 
-// metricsPage serves the metrics, and to a token for one family only the series with that family's label.
+// metricsPage serves the metrics, and to a token for one family only the series with that family's
+// label.
 func (o Options) metricsPage() http.Handler {
 	all := scrape.Handler(o.Metrics, o.Log)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -81,7 +84,9 @@ func familySeries(all prometheus.Gatherer, family string) prometheus.GathererFun
 	return func() ([]*dto.MetricFamily, error) {
 		metrics, err := all.Gather()
 		for _, m := range metrics {
-			m.Metric = slices.DeleteFunc(m.Metric, func(s *dto.Metric) bool { return !slices.ContainsFunc(s.Label, ofFamily) })
+			m.Metric = slices.DeleteFunc(m.Metric, func(s *dto.Metric) bool {
+				return !slices.ContainsFunc(s.Label, ofFamily)
+			})
 		}
 		metrics = slices.DeleteFunc(metrics, func(m *dto.MetricFamily) bool { return len(m.Metric) == 0 })
 		if len(metrics) == 0 {

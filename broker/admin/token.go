@@ -17,7 +17,8 @@ const (
 	scheme       = "Bearer "
 )
 
-// tokenHash is the SHA-256 of a token. Comparing hashes takes as long for a wrong token as for a nearly right one.
+// tokenHash is the SHA-256 of a token. Comparing hashes takes as long for a wrong token as for a
+// nearly right one.
 type tokenHash [sha256.Size]byte
 
 // NamedTokens are the holders of named admin tokens.
@@ -35,7 +36,8 @@ func (n NamedTokens) Add(token string, holder Holder) bool {
 
 func (o Options) hasTokens() bool { return o.Token != nil || o.Named != nil }
 
-// checkToken returns the holder of a request's token, or why it lacks the token that its path asks for.
+// checkToken returns the holder of a request's token, or why it lacks the token that its path asks
+// for.
 func (o Options) checkToken(r *http.Request, path settings.AdminPath) (_ Holder, problem string) {
 	switch {
 	case !o.hasTokens() && path.Guarded:
@@ -50,7 +52,8 @@ func (o Options) checkToken(r *http.Request, path settings.AdminPath) (_ Holder,
 	return Holder{}, "the admin token is missing or wrong"
 }
 
-// holderOfToken returns the zero Holder for a wrong token. One that is both named and the admin's has only its named role.
+// holderOfToken returns the zero Holder for a wrong token. One that is both named and the admin's
+// has only its named role.
 func (o Options) holderOfToken(token tokenHash) Holder {
 	if o.Named != nil {
 		if holder, known := o.Named()[token]; known {
@@ -72,7 +75,8 @@ func showsToken(r *http.Request) bool {
 	return offered || r.Header.Get("Authorization") != ""
 }
 
-// shownToken returns the hash of a request's token. Without one it is zero, which is the hash of no token.
+// shownToken returns the hash of a request's token. Without one it is zero, which is the hash of no
+// token.
 func shownToken(r *http.Request) tokenHash {
 	given, ok := bearerToken(r)
 	if !ok && r.URL.Path == settings.AdminPathPageSession {

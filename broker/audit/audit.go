@@ -1,8 +1,8 @@
 // Package audit logs who has done what.
 //
-// Events go to the broker's log at any log level. What clients and strangers cause is limited for each source and
-// second, and the rest is counted in summaries. Each family and kind of event has a window of its own, so that a flood
-// hides nothing of another.
+// Events go to the broker's log at any log level. What clients and strangers cause is limited for
+// each source and second, and the rest is counted in summaries. Each family and kind of event has a
+// window of its own, so that a flood hides nothing of another.
 package audit
 
 import (
@@ -34,7 +34,8 @@ const (
 	AdminChange   Event = "admin_change"
 )
 
-// Actor is who has caused an event, as far as that is proved. Empty strings are left out of the line.
+// Actor is who has caused an event, as far as that is proved. Empty strings are left out of the
+// line.
 type Actor struct {
 	Family uint32 // 0 if there is none
 	// Issuer, Subject and TokenID come from a JWT whose signature is valid.
@@ -80,10 +81,11 @@ func New(log *slog.Logger, c clock.Clock) *Log {
 	return &Log{handler: log.Handler(), clock: c, windows: map[kind]*window{}}
 }
 
-// Record logs an event, or counts it if its source has reached audit_source_events_max. details are pairs of a key and
-// a value, which are copied.
+// Record logs an event, or counts it if its source has reached audit_source_events_max. details are
+// pairs of a key and a value, which are copied.
 func (l *Log) Record(event Event, who Actor, details ...string) {
-	// An operator's actions are few and always matter, and whoever floods with them holds an admin token.
+	// An operator's actions are few and always matter, and whoever floods with them holds an admin
+	// token.
 	if l != nil && (event == AdminRead || event == AdminChange || l.admit(event, who)) {
 		l.write(l.line("audit", event, who, details))
 	}
@@ -153,7 +155,8 @@ func (l *Log) line(message string, event Event, who Actor, details []string) slo
 	return line
 }
 
-// limited returns a copy of a value, which may point into a receive buffer, cut to audit_value_bytes_max.
+// limited returns a copy of a value, which may point into a receive buffer, cut to
+// audit_value_bytes_max.
 func limited(value string) string {
 	if len(value) > bounds.AuditValueBytesMax {
 		return strings.ToValidUTF8(value[:bounds.AuditValueBytesMax], "") + "…"
@@ -161,7 +164,8 @@ func limited(value string) string {
 	return strings.Clone(value)
 }
 
-// write skips the handler's test of the level: who turns the audit on wants it whatever log_level is.
+// write skips the handler's test of the level: who turns the audit on wants it whatever log_level
+// is.
 func (l *Log) write(line slog.Record) {
 	_ = l.handler.Handle(context.Background(), line) // the writer of fitzd counts the lines that it loses
 }

@@ -13,7 +13,8 @@ import (
 	"github.com/fitzwire/fitz/generated/go/bounds"
 )
 
-// open returns a log whose handler takes only errors, and a function that checks how often its output has a string.
+// open returns a log whose handler takes only errors, and a function that checks how often its
+// output has a string.
 func open(t *testing.T) (*audit.Log, *clock.Manual, func(int, string)) {
 	out, c := &bytes.Buffer{}, clock.NewManual(time.Unix(1_700_000_000, 0))
 	log := audit.New(slog.New(slog.NewTextHandler(out, &slog.HandlerOptions{Level: slog.LevelError})), c)

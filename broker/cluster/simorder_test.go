@@ -20,8 +20,8 @@ const (
 	orderStream = "stream://test/sim/orders"
 )
 
-// startOrders adds a producer of jobs in groups, and two workers that commit each job to a stream. A third of the
-// jobs fail once, so that their successors would overtake them.
+// startOrders adds a producer of jobs in groups, and two workers that commit each job to a stream.
+// A third of the jobs fail once, so that their successors would overtake them.
 func (l *load) startOrders() {
 	policy := &fitz.QueueConfigureOptions{Concurrency: new(uint32(2)), Rate: new(uint32(50)), FirstBackoff: new(200 * time.Millisecond)}
 	l.must(l.connect("operator", l.running()...).Queue().Configure(background, orderQueue, policy))
@@ -52,7 +52,8 @@ func pack(ctx context.Context, m *fitz.QueueMessage) error {
 	return err
 }
 
-// auditOrders checks that no job is stuck or lost, and that each group has taken effect in the order of its ids.
+// auditOrders checks that no job is stuck or lost, and that each group has taken effect in the
+// order of its ids.
 func (l *load) auditOrders() {
 	c := l.connect("auditor", l.awaitLeader())
 	for waited := 0; ; waited++ {

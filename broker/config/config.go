@@ -85,7 +85,8 @@ type Config struct {
 	AuthFrom string
 	// PrincipalsFile is the table of listeners with auth peer, and PrincipalsFrom where it was given.
 	PrincipalsFile, PrincipalsFrom string
-	// AdminToken, or the content of AdminTokenFile, is the unnamed admin token, with the role admin. Both may be empty.
+	// AdminToken, or the content of AdminTokenFile, is the unnamed admin token, with the role
+	// admin. Both may be empty.
 	AdminToken, AdminTokenFile string
 	AdminTokenFrom             string
 	// AdminTokensFile has the named admin tokens, and AdminTokensFrom is where it was given.
@@ -597,7 +598,8 @@ func (b *builder) checkListeners() {
 		}
 		switch {
 		case l.Loopback():
-		case l.Transport == TransportAdmin && b.config.AdminToken == "" && b.config.AdminTokenFile == "" && b.config.AdminTokensFile == "":
+		case l.Transport == TransportAdmin && b.config.AdminToken == "" && b.config.AdminTokenFile == "" &&
+			b.config.AdminTokensFile == "":
 			b.problem(l.From, "the admin listener %s can be reached from other machines; use a loopback address or %s",
 				l.Address(), settings.SettingAdminTokenFile.Name)
 		case l.Auth == AuthAnonymous && !b.config.InsecureAnonymous:

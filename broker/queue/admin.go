@@ -35,7 +35,8 @@ func (d *Domain) Status(status *adminapi.Status) {
 		f := b.Family
 		s.Queues, s.Parked, s.Subscriptions = s.Queues+uint64(f.queues.Len()), s.Parked+f.parked, s.Subscriptions+uint64(f.Len())
 		s.Ready, s.Delayed = s.Ready+f.counts[ready], s.Delayed+f.counts[delayed]
-		s.Reserved, s.Dead, s.Blocked = s.Reserved+f.counts.inflight(), s.Dead+f.counts[dead], s.Blocked+f.counts[blocked]
+		s.Reserved, s.Dead = s.Reserved+f.counts.inflight(), s.Dead+f.counts[dead]
+		s.Blocked += f.counts[blocked]
 		s.Paused += uint64(f.paused)
 	}
 }
@@ -50,8 +51,8 @@ func (d *Domain) FamiliesWithDeadLetters() (numbers []uint32) {
 	return numbers
 }
 
-// oldest returns the largest age of a first ready message in a queue that is not paused. Others get the lock of a family
-// between two slices of its queues.
+// oldest returns the largest age of a first ready message in a queue that is not paused. Others get
+// the lock of a family between two slices of its queues.
 func (d *Domain) oldest() (age float64) {
 	now := d.Clock.Wall()
 	for _, b := range d.All {
@@ -77,7 +78,9 @@ func (d *Domain) Sample() {
 	d.metrics.Queues.Set(float64(s.Queues))
 	d.metrics.Parked.Set(float64(s.Parked))
 	d.metrics.OldestSeconds.Set(d.oldest())
-	for state, n := range map[string]uint64{"ready": s.Ready, "delayed": s.Delayed, "blocked": s.Blocked, "reserved": s.Reserved, "dead": s.Dead} {
+	for state, n := range map[string]uint64{
+		"ready": s.Ready, "delayed": s.Delayed, "blocked": s.Blocked, "reserved": s.Reserved, "dead": s.Dead,
+	} {
 		d.metrics.Messages.WithLabelValues(state).Set(float64(n))
 	}
 	var keys, kept, failing, largeBodies, attachments uint64

@@ -34,7 +34,8 @@ func (q *queue) describeControl(item *adminapi.Queue) {
 	}
 }
 
-// HeldGroups returns at most limit groups of a queue that have a blocked job, first the one that has waited longest.
+// HeldGroups returns at most limit groups of a queue that have a blocked job, first the one that
+// has waited longest.
 func (d *Domain) HeldGroups(number uint32, r pattern.Route, limit int) (groups []adminapi.HeldGroup, truncated bool) {
 	d.Look(number, func(f *family) {
 		q, known := f.queues.Get(r.Path())
@@ -75,7 +76,9 @@ func (d *Domain) Job(number uint32, r pattern.Route, id uint64) (adminapi.QueueJ
 }
 
 // Finished lists the records of a queue with an ID below before, or all for 0, by falling ID.
-func (d *Domain) Finished(ctx context.Context, number uint32, r pattern.Route, before uint64, yield func(adminapi.QueueJob) bool) error {
+func (d *Domain) Finished(
+	ctx context.Context, number uint32, r pattern.Route, before uint64, yield func(adminapi.QueueJob) bool,
+) error {
 	if err := d.Available(store.Reading); err != nil {
 		return err
 	}
@@ -96,11 +99,13 @@ func (d *Domain) Finished(ctx context.Context, number uint32, r pattern.Route, b
 	return ctx.Err()
 }
 
-// recordsPage is how many records a listing reads at once, so that a slow reader holds no iterator of the store.
+// recordsPage is how many records a listing reads at once, so that a slow reader holds no iterator
+// of the store.
 const recordsPage = 64
 
 func (f *family) recordsBefore(path string, id uint64) (page []*record, err error) {
-	for key, value := range f.Store.Scan(store.QueueRecords.At(f.Number, path, 0), store.QueueRecords.At(f.Number, path, id), true, &err) {
+	for key, value := range f.Store.Scan(store.QueueRecords.At(f.Number, path, 0),
+		store.QueueRecords.At(f.Number, path, id), true, &err) {
 		found, ok := decodeRecord(store.Split(key), value)
 		if !ok {
 			return nil, f.Store.Corrupt(key)
@@ -115,8 +120,10 @@ func (f *family) recordsBefore(path string, id uint64) (page []*record, err erro
 
 func adminJob(r wire.QueueJobRecord) adminapi.QueueJob {
 	job := adminapi.QueueJob{
-		ID: strconv.FormatUint(r.ID, 10), State: r.State.String(), Attempts: r.Attempts, Group: r.Group, Unique: r.Unique,
-		LastError: r.LastError, Progress: r.Progress, Result: base64.StdEncoding.EncodeToString(r.Result), ResultDropped: r.ResultDropped,
+		ID: strconv.FormatUint(r.ID, 10), State: r.State.String(), Attempts: r.Attempts, Group: r.Group,
+		Unique:    r.Unique,
+		LastError: r.LastError, Progress: r.Progress, Result: base64.StdEncoding.EncodeToString(r.Result),
+		ResultDropped: r.ResultDropped,
 	}
 	if r.HasSentAt {
 		job.SentAt = domain.FormatMs(int64(r.SentAt))

@@ -67,8 +67,8 @@ func (d *Domain) checkRows(t store.Table, messages map[uint64]*message, valid fu
 	return nil
 }
 
-// checkRecords checks that no record has the id of a message, and that each has its expiry entry. It adds those with a
-// reason to failed.
+// checkRecords checks that no record has the id of a message, and that each has its expiry entry.
+// It adds those with a reason to failed.
 func (d *Domain) checkRecords(messages, failed map[uint64]*message) error {
 	type place struct {
 		family uint32
@@ -82,7 +82,9 @@ func (d *Domain) checkRecords(messages, failed map[uint64]*message) error {
 		}
 		expected[place{k.Family, r.expiry(k.Name, len(value))}] = true
 		if r.reasonBytes > 0 {
-			failed[r.ID] = &message{details: &details{reasonBytes: r.reasonBytes}, queue: detachedQueue(k.Family, pattern.Route{})}
+			failed[r.ID] = &message{
+				details: &details{reasonBytes: r.reasonBytes}, queue: detachedQueue(k.Family, pattern.Route{}),
+			}
 		}
 		return true
 	})

@@ -21,8 +21,8 @@ func (d *Domain) CanControl() bool {
 	return d.Format == nil || d.Format() >= store.FirstFormatWithJobControl
 }
 
-// Configure changes the policy of a queue, and replies once that is durable. A full store takes it too, because pausing
-// and keep_dead are ways out of that state.
+// Configure changes the policy of a queue, and replies once that is durable. A full store takes it
+// too, because pausing and keep_dead are ways out of that state.
 func (d *Domain) Configure(s peer.Session, call peer.Call, r pattern.Route, view wire.QueueConfigureRequestView) {
 	req := view.Owned()
 	d.Execute(s, call, store.Removing, len(req.Route), func(f *family, now clock.Instant) {
@@ -64,7 +64,8 @@ func (d *Domain) SetPolicy(ctx context.Context, number uint32, r pattern.Route, 
 	return errors.New(v.text)
 }
 
-// configure puts a changed policy in force at once, so that changes in flight build on each other, and returns its row.
+// configure puts a changed policy in force at once, so that changes in flight build on each other,
+// and returns its row.
 func (f *family) configure(r pattern.Route, req *wire.QueueConfigureRequest) (batch store.Batch, v verdict) {
 	q, known := f.queues.Get(r.Path())
 	before := *noPolicy
@@ -128,7 +129,8 @@ func (f *family) info(path string) *wire.QueueInfoReply {
 		Finished: f.records.countOf(path), Groups: q.groupCount(), Gate: q.gateState(), Policy: q.policy().QueuePolicy,
 	}
 	for l := range q.heldGroups {
-		reply.HeldGroup, reply.HeldBy, reply.HeldFor = l.name, l.head().id, uint64(f.Clock.Now().Sub(l.since).Milliseconds())
+		reply.HeldGroup, reply.HeldBy, reply.HeldFor = l.name, l.head().id,
+			uint64(f.Clock.Now().Sub(l.since).Milliseconds())
 		reply.HasHeldGroup, reply.HasHeldBy, reply.HasHeldFor = true, true, true
 		break
 	}

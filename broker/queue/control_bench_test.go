@@ -11,8 +11,9 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// BenchmarkControl sends, takes and completes 64 jobs at a time in a queue that keeps its size. Its first case is the
-// floor of the others. With -full the large queues have a million blocked jobs, or 100,000 groups.
+// BenchmarkControl sends, takes and completes 64 jobs at a time in a queue that keeps its size. Its
+// first case is the floor of the others. With -full the large queues have a million blocked jobs,
+// or 100,000 groups.
 func BenchmarkControl(b *testing.B) {
 	const batch = 64
 	inGroup := func(name string) entry { return entry{Group: name, HasGroup: true} }

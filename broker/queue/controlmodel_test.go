@@ -15,8 +15,9 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// controlModel is producers, handlers and an operator of one queue, on a disk that stalls and loses power. It judges
-// order and exclusion by what handlers see, and knows nothing of how the broker keeps them.
+// controlModel is producers, handlers and an operator of one queue, on a disk that stalls and loses
+// power. It judges order and exclusion by what handlers see, and knows nothing of how the broker
+// keeps them.
 type controlModel struct {
 	world
 	*rand.Rand
@@ -208,7 +209,8 @@ func (m *controlModel) pause(paused bool) {
 	}
 }
 
-// failOver checks that a standby has the index of a start. The two may order expired jobs differently.
+// failOver checks that a standby has the index of a start. The two may order expired jobs
+// differently.
 func (m *controlModel) failOver() {
 	if m.Store.Flush() != nil || m.Dark() {
 		return
@@ -323,8 +325,8 @@ func (m *controlModel) drain() {
 	m.Check()
 }
 
-// Order, exclusion, limits and unique keys hold through retries, lost workers, late successes, slow disks and power
-// cuts, and no job is lost or stuck.
+// Order, exclusion, limits and unique keys hold through retries, lost workers, late successes, slow
+// disks and power cuts, and no job is lost or stuck.
 func TestControlModel(t *testing.T) {
 	for seed := range uint64(size(40, 3000)) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {

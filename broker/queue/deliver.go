@@ -20,8 +20,8 @@ var (
 	deliveryFrame = len(domain.Encode(&wire.QueueDelivery{Attempt: 1}))
 )
 
-// attemptLimitBytes is the most that a delivery's limit of attempts adds to a reply: its item in the carrier, and the
-// flags and the count in front of that.
+// attemptLimitBytes is the most that a delivery's limit of attempts adds to a reply: its item in
+// the carrier, and the flags and the count in front of that.
 const attemptLimitBytes = 9 + 6
 
 // detailed reports whether the request is a TAKE.

@@ -2,8 +2,8 @@ package queue
 
 import "github.com/fitzwire/fitz/generated/go/bounds"
 
-// extras are the details that only job control needs. They are kept apart so that other messages do not pay for
-// them, and like details they are replaced and never changed.
+// extras are the details that only job control needs. They are kept apart so that other messages do
+// not pay for them, and like details they are replaced and never changed.
 type extras struct {
 	group, unique string
 	keepMs        int64  // how long its record stays, if hasKeep
@@ -51,7 +51,8 @@ func (d *details) extended() bool {
 	return d.priority != 0 || d.delayMs%1000 != 0 || d.lifetimeMs%1000 != 0 || d.lined() || x.hasKeep || x.deadMs != 0
 }
 
-// indexCharge returns what a message counts for queue_index_bytes_max. Each of its lines may be its own.
+// indexCharge returns what a message counts for queue_index_bytes_max. Each of its lines may be its
+// own.
 func (d *details) indexCharge() int64 {
 	charge := int64(bounds.QueueMessageOverhead)
 	if x := d.extras; x != nil {

@@ -64,7 +64,8 @@ type backlog struct {
 func newBacklog() backlog {
 	return backlog{
 		queues: domain.NewTable[*queue](), groups: map[pattern.Mask]*group{}, keys: map[keyName]*key{},
-		duplicates: map[*key][]wire.QueueDuplicate{}, records: recordIndex{earliestMs: math.MaxUint64, byPath: map[string]*queueRecords{}},
+		duplicates: map[*key][]wire.QueueDuplicate{},
+		records:    recordIndex{earliestMs: math.MaxUint64, byPath: map[string]*queueRecords{}},
 	}
 }
 
@@ -146,7 +147,8 @@ func (f *family) create(r pattern.Route) *queue {
 	return q
 }
 
-// queueAt returns the queue of a stored path, which it creates if needed, or false if the path is invalid.
+// queueAt returns the queue of a stored path, which it creates if needed, or false if the path is
+// invalid.
 func (f *family) queueAt(path string) (*queue, bool) {
 	if q, known := f.queues.Get(path); known {
 		return q, true

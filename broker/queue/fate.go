@@ -73,7 +73,8 @@ func (f *family) requeued(d details, delay time.Duration) fate {
 	return fate{to: delayed, details: &d, at: now.Add(delay)}
 }
 
-// useAttempt counts a failed attempt in the next details of a message, and reports whether it was the last.
+// useAttempt counts a failed attempt in the next details of a message, and reports whether it was
+// the last.
 func (f *family) useAttempt(m *message, d *details, why cause, reason string) (last bool) {
 	d.attempts = min(d.attempts, math.MaxUint32-1) + 1
 	d.cause, d.reasonBytes = why, uint16(len(reason))
@@ -109,7 +110,8 @@ func (f *family) saveFate(batch *store.Batch, m *message, x fate) fate {
 	return x
 }
 
-// withTimeOfDeath returns the details of a new dead letter. One that has expired died then, even if the broker was down.
+// withTimeOfDeath returns the details of a new dead letter. One that has expired died then, even if
+// the broker was down.
 func (f *family) withTimeOfDeath(m *message, x fate) *details {
 	if !f.domain.CanControl() {
 		return x.details
@@ -142,8 +144,9 @@ func (f *family) enact(m *message, x fate) {
 	}
 }
 
-// decide enacts a fate that no request waits for. Its write is buffered, so a crash can forget it. Only a death that
-// others in a line or a WAIT would see is synced first: the job could otherwise run again after them.
+// decide enacts a fate that no request waits for. Its write is buffered, so a crash can forget it.
+// Only a death that others in a line or a WAIT would see is synced first: the job could otherwise
+// run again after them.
 func (f *family) decide(m *message, x fate) {
 	x = f.limitUnconfirmed(m, x)
 	if f.syncsDeath(m, x) {

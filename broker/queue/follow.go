@@ -38,7 +38,8 @@ func (f *family) get(s peer.Session, call peer.Call, r pattern.Route, id uint64)
 	}
 }
 
-// lookUp returns the record of a job, without the lock. With removed, it is only in the store, although a stub may be left.
+// lookUp returns the record of a job, without the lock. With removed, it is only in the store,
+// although a stub may be left.
 func (f *family) lookUp(r pattern.Route, id uint64, removed bool) (whole wire.QueueJobRecord, err error) {
 	var found *record
 	f.Do(func() {

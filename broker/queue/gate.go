@@ -9,8 +9,9 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// gate is what a queue has while it has a policy, or waits after a failover. While it is closed, the queue's lanes are in no ring and have nothing for a
-// request, and their messages keep their state and order.
+// gate is what a queue has while it has a policy, or waits after a failover. While it is closed,
+// the queue's lanes are in no ring and have nothing for a request, and their messages keep their
+// state and order.
 type gate struct {
 	deadline // at which it may open
 	queue    *queue
@@ -20,10 +21,12 @@ type gate struct {
 	opensAt  clock.Instant // after a failover
 }
 
-// burstTime is the default size of a bucket. Timers run late, and without it a queue would stay below its rate.
+// burstTime is the default size of a bucket. Timers run late, and without it a queue would stay
+// below its rate.
 const burstTime = 100 * time.Millisecond
 
-// lateness is how late a delivery may be without postponing the next token. It covers a tick of the wheel and a turn.
+// lateness is how late a delivery may be without postponing the next token. It covers a tick of the
+// wheel and a turn.
 const lateness = 25 * time.Millisecond
 
 // interval returns the time in which the bucket gains a token, rounded up. The policy has a rate.
@@ -56,8 +59,9 @@ func (q *queue) ownGate() *gate {
 	return q.gate
 }
 
-// HoldGroups keeps the queues that have groups closed until an instant, when the handlers that an earlier leader has
-// started are cancelled. It is called after Load and before the first request.
+// HoldGroups keeps the queues that have groups closed until an instant, when the handlers that an
+// earlier leader has started are cancelled. It is called after Load and before the first
+// request.
 func (d *Domain) HoldGroups(until clock.Instant) {
 	for _, f := range d.families() {
 		f.Do(func() {
@@ -86,7 +90,8 @@ func (f *family) setGate(q *queue, p policy) {
 	f.updateGate(g)
 }
 
-// emptyBucket is for the start of a broker lifetime, which cannot know what the one before has just delivered.
+// emptyBucket is for the start of a broker lifetime, which cannot know what the one before has just
+// delivered.
 func (f *family) emptyBucket(q *queue) {
 	if g := q.gate; g != nil {
 		g.emptyAt = f.Clock.Now()

@@ -29,7 +29,8 @@ func NewJob(r pattern.Route, e wire.QueueEntry) (Job, error) {
 		return Job{}, fmt.Errorf("the body has %d bytes, and queue_body_max allows %d on this route", len(e.Body), most)
 	}
 	d := details{
-		delayMs: int64(e.Delay)*1000 + int64(e.DelayFraction), lifetimeMs: int64(e.ExpiresAfter)*1000 + int64(e.ExpiresAfterFraction),
+		delayMs:     int64(e.Delay)*1000 + int64(e.DelayFraction),
+		lifetimeMs:  int64(e.ExpiresAfter)*1000 + int64(e.ExpiresAfterFraction),
 		maxAttempts: e.MaxAttempts, priority: int8(e.Priority), headerBytes: uint16(headerBytes(e.Headers)),
 	}
 	d.setExtras(extras{group: e.Group, unique: e.Unique, keepMs: int64(e.KeepFinished), hasKeep: e.HasKeepFinished})
@@ -44,7 +45,9 @@ func NewJob(r pattern.Route, e wire.QueueEntry) (Job, error) {
 	if err := checkHeaders(e.Headers); err != nil {
 		return Job{}, err
 	}
-	return Job{value: joinBody(e.Body, e.Headers), options: d, runAtMs: int64(min(e.RunAt, math.MaxInt64)), replace: e.Replace}, nil
+	return Job{
+		value: joinBody(e.Body, e.Headers), options: d, runAtMs: int64(min(e.RunAt, math.MaxInt64)), replace: e.Replace,
+	}, nil
 }
 
 // Controlled reports whether the job has an option that only a domain with CanControl can store.
@@ -60,9 +63,12 @@ func (f *family) checkOptions(j *Job) verdict {
 	}
 	switch ahead, longest := j.runAtMs-f.Clock.Wall().UnixMilli(), f.Limits.QueueDelaySecsMax; {
 	case ahead/1000 > longest:
-		return verdict{code: wire.CodeQueueBadRequest, text: fmt.Sprintf("run_at is more than queue_delay_secs_max (%d s) ahead", longest)}
+		text := fmt.Sprintf("run_at is more than queue_delay_secs_max (%d s) ahead", longest)
+		return verdict{code: wire.CodeQueueBadRequest, text: text}
 	case j.options.lifetimeMs > 0 && j.options.lifetimeMs <= ahead:
-		return verdict{code: wire.CodeQueueBadRequest, text: "expires_after counts from sending, and must end after run_at"}
+		return verdict{
+			code: wire.CodeQueueBadRequest, text: "expires_after counts from sending, and must end after run_at",
+		}
 	}
 	return verdict{}
 }

@@ -48,10 +48,12 @@ type key struct {
 	lifetimeSecs      uint32 // the longest that its requests have named, or 0
 }
 
-// duplicateCharge is what each entry of a key's latest request counts for queue_index_bytes_max if it was a duplicate.
+// duplicateCharge is what each entry of a key's latest request counts for queue_index_bytes_max if
+// it was a duplicate.
 const duplicateCharge = 16
 
-// setDuplicates remembers which entries of a key's latest request were duplicates, for the receipt of a resend.
+// setDuplicates remembers which entries of a key's latest request were duplicates, for the receipt
+// of a resend.
 func (f *family) setDuplicates(k *key, duplicates []wire.QueueDuplicate) {
 	f.indexBytes += duplicateCharge * int64(len(duplicates)-len(f.duplicates[k]))
 	if len(duplicates) == 0 {

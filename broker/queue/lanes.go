@@ -56,7 +56,8 @@ func (q *queue) deleteReady(m *message) {
 	}
 }
 
-// hasReady reports whether the queue can deliver a message to a consumer that takes payloads up to a kind.
+// hasReady reports whether the queue can deliver a message to a consumer that takes payloads up to
+// a kind.
 func (q *queue) hasReady(takes domain.Payload) bool {
 	for p := range takes + 1 {
 		if q.lane(p) != nil {

@@ -8,9 +8,10 @@ import (
 	"github.com/fitzwire/fitz/broker/clock"
 )
 
-// The jobs of a group, and those of a unique key, form a line: the reserved ones first, then the others by id. Only a
-// job that is at the front of both its lines can be ready; the others are blocked. All this follows from the
-// rows, so it is never stored, and moveWith keeps it true in both directions.
+// The jobs of a group, and those of a unique key, form a line: the reserved ones first, then the
+// others by id. Only a job that is at the front of both its lines can be ready; the others are
+// blocked. All this follows from the rows, so it is never stored, and moveWith keeps it true
+// in both directions.
 
 // line has the jobs of one group or unique key that are due.
 type line struct {
@@ -31,11 +32,13 @@ type lineTable struct {
 	upcoming     *btree.BTreeG[*message] // the jobs of groups that are not due yet, by dueBefore
 }
 
-// table returns the lines of the queue, which exist from its first job with a group or a unique key.
+// table returns the lines of the queue, which exist from its first job with a group or a unique
+// key.
 func (q *queue) table() *lineTable {
 	if q.lines == nil {
 		q.lines = &lineTable{
-			groups: map[string]*line{}, keys: map[string]*line{}, upcoming: btree.NewBTreeGOptions(dueBefore, btree.Options{NoLocks: true}),
+			groups: map[string]*line{}, keys: map[string]*line{},
+			upcoming: btree.NewBTreeGOptions(dueBefore, btree.Options{NoLocks: true}),
 		}
 	}
 	return q.lines
@@ -67,7 +70,8 @@ func (l *line) head() *message {
 	return m
 }
 
-// place puts a message where a new state needs it, and reports whether it has left the line as its first.
+// place puts a message where a new state needs it, and reports whether it has left the line as its
+// first.
 func (l *line) place(m *message, to state, d *details) (headLeft bool) {
 	if l == nil {
 		return false
@@ -110,7 +114,8 @@ func (q *queue) atFront(m *message) bool {
 	return q.lines.groups[x.group].admits(m, q.groupWidth()) && q.lines.keys[x.unique].admits(m, 1)
 }
 
-// lineUp puts a job that is being stored into its lines. It has the highest id, so it displaces no other.
+// lineUp puts a job that is being stored into its lines. It has the highest id, so it displaces no
+// other.
 func (q *queue) lineUp(m *message) {
 	t, x := q.table(), m.more()
 	q.takeKey(m)
@@ -120,7 +125,8 @@ func (q *queue) lineUp(m *message) {
 	}
 }
 
-// moveInLines is moveWith for a job with a group or a unique key. One that is to be ready may become blocked instead.
+// moveInLines is moveWith for a job with a group or a unique key. One that is to be ready may
+// become blocked instead.
 func (f *family) moveInLines(m *message, to state, d *details) {
 	q, x := m.queue, m.more()
 	t := q.table()
@@ -165,7 +171,8 @@ func (f *family) changeInLine(m *message, to state, d *details) {
 	}
 }
 
-// refreshFront follows one change of a line. That can only affect the last job of its front and the one behind.
+// refreshFront follows one change of a line. That can only affect the last job of its front and the
+// one behind.
 func (f *family) refreshFront(l *line, width int) {
 	if l == nil {
 		return
@@ -178,7 +185,8 @@ func (f *family) refreshFront(l *line, width int) {
 	}
 }
 
-// refresh blocks or unblocks a job as its lines now say. An unblocked one goes last, so that groups take turns.
+// refresh blocks or unblocks a job as its lines now say. An unblocked one goes last, so that groups
+// take turns.
 func (f *family) refresh(m *message) {
 	switch {
 	case m.state == ready && !m.queue.atFront(m):
@@ -193,7 +201,8 @@ func (f *family) refresh(m *message) {
 	}
 }
 
-// heldGroups yields the groups with a blocked job, first the one that has waited longest for its first job.
+// heldGroups yields the groups with a blocked job, first the one that has waited longest for its
+// first job.
 func (q *queue) heldGroups(yield func(*line) bool) {
 	if q.lines == nil {
 		return

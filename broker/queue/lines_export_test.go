@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// Verify derives lines, keys and gates from the states of the messages alone, and returns the first difference to
-// what was maintained step by step.
+// Verify derives lines, keys and gates from the states of the messages alone, and returns the first
+// difference to what was maintained step by step.
 func (d *Domain) Verify() (err error) {
 	for _, b := range d.All {
 		for _, q := range b.Family.queues.All {
@@ -72,7 +72,8 @@ func (q *queue) verifyLines() error {
 	return nil
 }
 
-// inLine reports whether a message that is ending has kept its place. Its state does not say whether it had one.
+// inLine reports whether a message that is ending has kept its place. Its state does not say
+// whether it had one.
 func (q *queue) inLine(m *message) bool {
 	for _, l := range []*line{q.lines.groups[m.more().group], q.lines.keys[m.more().unique]} {
 		if l != nil {

@@ -62,7 +62,9 @@ func (d *Domain) families() (all []*family) {
 }
 
 // loadRow adds a row of a family's indexed table, and reports whether it is valid.
-func (f *family) loadRow(t store.Table, row store.Key, value []byte, paths *keyPaths, now clock.Instant, wall time.Time) bool {
+func (f *family) loadRow(
+	t store.Table, row store.Key, value []byte, paths *keyPaths, now clock.Instant, wall time.Time,
+) bool {
 	switch t {
 	case store.QueuePolicies:
 		return f.loadPolicy(row, value)

@@ -212,7 +212,8 @@ func (f *family) release(m *message, d *details) {
 	}
 }
 
-// expire ends the reservation, the lifetime or the delay of a message, or the stay of a dead letter.
+// expire ends the reservation, the lifetime or the delay of a message, or the stay of a dead
+// letter.
 func (m *message) expire(f *family) {
 	switch {
 	case m.state.held():

@@ -139,7 +139,8 @@ func (f *mirroredFamily) forgetKey(row store.Key) {
 	}
 }
 
-// forget removes what the index has of a row that is replaced or deleted. It returns the queue of a message or a policy.
+// forget removes what the index has of a row that is replaced or deleted. It returns the queue of a
+// message or a policy.
 func (f *mirroredFamily) forget(t store.Table, row store.Key, deleted bool) *queue {
 	q, known := f.queues.Get(row.Name)
 	switch {

@@ -26,12 +26,16 @@ func deadOf(q *queue) *messages { return &q.dead }
 func allOf(q *queue) *messages  { return &q.messages }
 
 // Retry makes the chosen dead letters of a queue ready again.
-func (d *Domain) Retry(ctx context.Context, number uint32, r pattern.Route, chosen func(id uint64) bool) (adminapi.Changed, error) {
+func (d *Domain) Retry(
+	ctx context.Context, number uint32, r pattern.Route, chosen func(id uint64) bool,
+) (adminapi.Changed, error) {
 	return d.change(ctx, number, r, operation{deadOf, chosen, ready})
 }
 
 // DropDead removes them.
-func (d *Domain) DropDead(ctx context.Context, number uint32, r pattern.Route, chosen func(id uint64) bool) (adminapi.Changed, error) {
+func (d *Domain) DropDead(
+	ctx context.Context, number uint32, r pattern.Route, chosen func(id uint64) bool,
+) (adminapi.Changed, error) {
 	return d.change(ctx, number, r, operation{deadOf, chosen, gone})
 }
 
@@ -54,7 +58,8 @@ func (d *Domain) PurgeAll(ctx context.Context, number uint32, r pattern.Route) (
 	return total, err
 }
 
-// Purge removes the messages of a queue and then its records, and replies once that is durable.
+// Purge removes the messages of a queue and then its records, and replies once that is durable
+//
 func (d *Domain) Purge(s peer.Session, call peer.Call, r pattern.Route, req wire.QueuePurgeRequestView) {
 	d.Execute(s, call, store.Removing, len(req.Route), func(f *family, now clock.Instant) {
 		f.Serve(now)
@@ -84,12 +89,15 @@ func (f *family) answerPurge(request *domain.Pending, count uint64, err error) {
 	if err == nil {
 		request.Reply(domain.Encode(&wire.QueuePurgeReply{Count: count}))
 	} else if request.Take() {
-		f.Decline(request.Session, request.Call, wire.CodeQueueBackendError, domain.TextCorrupt("a record of the queue"))
+		f.Decline(request.Session, request.Call, wire.CodeQueueBackendError,
+			domain.TextCorrupt("a record of the queue"))
 	}
 }
 
 // CancelWaiting removes the chosen messages of a queue that are ready, delayed or blocked.
-func (d *Domain) CancelWaiting(ctx context.Context, number uint32, r pattern.Route, chosen func(id uint64) bool) (adminapi.Changed, error) {
+func (d *Domain) CancelWaiting(
+	ctx context.Context, number uint32, r pattern.Route, chosen func(id uint64) bool,
+) (adminapi.Changed, error) {
 	return d.change(ctx, number, r, operation{allOf, chosen, completing})
 }
 
@@ -101,8 +109,11 @@ func (o operation) appliesTo(m *message) bool {
 	return m.state != storing && !m.erased && o.chosen(m.id)
 }
 
-// change applies an operation to the messages that a queue has now, in slices with a flush behind each. One runs at a time.
-func (d *Domain) change(ctx context.Context, number uint32, r pattern.Route, o operation) (total adminapi.Changed, err error) {
+// change applies an operation to the messages that a queue has now, in slices with a flush behind
+// each. One runs at a time.
+func (d *Domain) change(
+	ctx context.Context, number uint32, r pattern.Route, o operation,
+) (total adminapi.Changed, err error) {
 	if err := d.Available(store.Removing); err != nil {
 		return total, err
 	}
@@ -112,7 +123,8 @@ func (d *Domain) change(ctx context.Context, number uint32, r pattern.Route, o o
 		if ended = d.Store.Flush(); ended != nil {
 			return false
 		}
-		total.Count, total.Bytes, total.Skipped = total.Count+slice.Count, total.Bytes+slice.Bytes, total.Skipped+slice.Skipped
+		total.Count, total.Bytes = total.Count+slice.Count, total.Bytes+slice.Bytes
+		total.Skipped += slice.Skipped
 		return true
 	}
 	err = domain.Slices(ctx, d.Durable, number, count, func(f *family) ([]adminapi.Changed, bool) {
@@ -122,8 +134,9 @@ func (d *Domain) change(ctx context.Context, number uint32, r pattern.Route, o o
 	return total, cmp.Or(ended, err)
 }
 
-// walk is how far an operation has come in a queue. Removing goes from the newest message down, because it would otherwise
-// unblock the jobs of a line. Requeueing goes up, after a first pass down if there are unique keys.
+// walk is how far an operation has come in a queue. Removing goes from the newest message down,
+// because it would otherwise unblock the jobs of a line. Requeueing goes up, after a first pass
+// down if there are unique keys.
 type walk struct {
 	operation
 	path      string
@@ -177,7 +190,9 @@ func (f *family) step(w *walk) (changed adminapi.Changed, more bool) {
 		return changed, true
 	case w.to == ready:
 		chosen := len(slice)
-		slice = slices.DeleteFunc(slice, func(m *message) bool { return w.newest[m.more().unique] > m.id || !m.startReviving() })
+		slice = slices.DeleteFunc(slice, func(m *message) bool {
+			return w.newest[m.more().unique] > m.id || !m.startReviving()
+		})
 		changed.Skipped = uint64(chosen - len(slice))
 		f.revive(slice)
 	default:
@@ -201,7 +216,8 @@ func (w *walk) survey(slice []*message, more bool) {
 	}
 }
 
-// startReviving takes the unique key of a dead letter, and reports false if another job has it.
+// startReviving takes the unique key of a dead letter, and reports false if another job has it
+//
 func (m *message) startReviving() bool {
 	if len(m.queue.owners(m.more().unique)) > 0 {
 		return false
@@ -228,8 +244,9 @@ func (f *family) revive(slice []*message) {
 	})
 }
 
-// discard removes messages. A cancelled one leaves a record, and is hidden at once, so that no worker starts a job that
-// counts as cancelled. So is one that holds up or is awaited by others. The rest are what they were until the flush (ST-04).
+// discard removes messages. A cancelled one leaves a record, and is hidden at once, so that no
+// worker starts a job that counts as cancelled. So is one that holds up or is awaited by others.
+// The rest are what they were until the flush (ST-04).
 func (f *family) discard(slice []*message, cancel bool) {
 	var batch store.Batch
 	var hidden []removal
@@ -255,8 +272,8 @@ func (f *family) discard(slice []*message, cancel bool) {
 	})
 }
 
-// revived returns the details of a requeued dead letter: at its original position, without attempts,
-// losses and lifetime.
+// revived returns the details of a requeued dead letter: at its original position, without
+// attempts, losses and lifetime.
 func (d *details) revived() *details {
 	next := details{
 		delayMs: d.delayMs, maxAttempts: d.maxAttempts, priority: d.priority, headerBytes: d.headerBytes,

@@ -59,7 +59,8 @@ func setIf[T any](setting *T, value T, given bool) {
 	}
 }
 
-// check also covers the ranges that the codec enforces, because rows and the admin interface bypass it.
+// check also covers the ranges that the codec enforces, because rows and the admin interface bypass
+// it.
 func (p *policy) check() error {
 	switch {
 	case p.Rate == 0 && (p.RatePeriod > 0 || p.Burst > 0):
@@ -77,9 +78,9 @@ func (p *policy) check() error {
 }
 
 func (p *policy) encode() []byte {
-	return store.AppendNumbers(nil, flag(p.Paused), uint64(p.Concurrency), uint64(p.Rate), p.RatePeriod, uint64(p.Burst),
-		uint64(p.GroupConcurrency), uint64(p.MaxAttempts), p.FirstBackoff, p.LongestBackoff, p.KeepFinished, p.KeepDead,
-		p.keepDeadSinceMs)
+	return store.AppendNumbers(nil, flag(p.Paused), uint64(p.Concurrency), uint64(p.Rate), p.RatePeriod,
+		uint64(p.Burst), uint64(p.GroupConcurrency), uint64(p.MaxAttempts), p.FirstBackoff, p.LongestBackoff,
+		p.KeepFinished, p.KeepDead, p.keepDeadSinceMs)
 }
 
 // decodePolicy reads a row of store.QueuePolicies.
@@ -94,7 +95,8 @@ func decodePolicy(row store.Key, value []byte) (p policy, ok bool) {
 		max(concurrency, rate, burst, width, attempts) <= math.MaxUint32 && p != policy{} && p.check() == nil
 }
 
-// loadPolicy puts a stored policy in force, with an empty bucket, and reports whether its row is valid.
+// loadPolicy puts a stored policy in force, with an empty bucket, and reports whether its row is
+// valid.
 func (f *family) loadPolicy(row store.Key, value []byte) bool {
 	p, ok := decodePolicy(row, value)
 	if !ok {
@@ -153,7 +155,8 @@ func (r *review) expire(f *family) {
 	f.wheel.Add(r)
 }
 
-// attemptLimit returns the attempt whose failure makes a message a dead letter, or 0 if there is none.
+// attemptLimit returns the attempt whose failure makes a message a dead letter, or 0 if there is
+// none.
 func (f *family) attemptLimit(m *message) uint32 {
 	return cmp.Or(m.maxAttempts, m.queue.policy().MaxAttempts, uint32(min(f.Limits.QueueAttemptsMax, math.MaxUint32)))
 }

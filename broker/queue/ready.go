@@ -25,7 +25,8 @@ func deliveredBefore(a, b *message) bool {
 	case a.position == 0 || b.position == 0: // the other one was requeued behind it
 		return b.position != 0
 	}
-	return cmp.Or(cmp.Compare(a.more().turn, b.more().turn), cmp.Compare(a.readyMs, b.readyMs), cmp.Compare(a.id, b.id)) < 0
+	return cmp.Or(cmp.Compare(a.more().turn, b.more().turn), cmp.Compare(a.readyMs, b.readyMs),
+		cmp.Compare(a.id, b.id)) < 0
 }
 
 // Len returns the number of messages.

@@ -14,8 +14,9 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// record is a job as GET reports it, without a worker's reason, which is only in the store. That of a finished job is a
-// row, which takes over the job's row of store.QueueReasons, and has an entry in store.QueueRecordExpiries.
+// record is a job as GET reports it, without a worker's reason, which is only in the store. That of
+// a finished job is a row, which takes over the job's row of store.QueueReasons, and has an entry
+// in store.QueueRecordExpiries.
 type record struct {
 	wire.QueueJobRecord
 	cause       cause
@@ -23,7 +24,8 @@ type record struct {
 	expiryMs    uint64 // Unix time at which it is deleted; 0 if it is not stored
 }
 
-// jobStates are the states as GET reports them. A message whose removal is not durable yet still looks reserved.
+// jobStates are the states as GET reports them. A message whose removal is not durable yet still
+// looks reserved.
 var jobStates = [states]wire.QueueJobState{
 	ready: wire.QueueJobStateReady, delayed: wire.QueueJobStateDelayed, blocked: wire.QueueJobStateBlocked,
 	dead: wire.QueueJobStateDead, reserved: wire.QueueJobStateRunning, settling: wire.QueueJobStateRunning,
@@ -49,7 +51,8 @@ func (f *family) recordOf(m *message) *record {
 	return r
 }
 
-// finalRecord returns the record of a message that is about to be removed, which is stored unless keepMs is 0.
+// finalRecord returns the record of a message that is about to be removed, which is stored unless
+// keepMs is 0.
 func (f *family) finalRecord(m *message, e ending, keepMs int64) *record {
 	r, wall := f.recordOf(m), f.Clock.Wall()
 	r.State, r.FinishedAt, r.HasFinishedAt = e.state, uint64(wall.UnixMilli()), true
@@ -70,8 +73,8 @@ func (f *family) finalRecord(m *message, e ending, keepMs int64) *record {
 // save adds a record and its expiry entry to a batch.
 func (r *record) save(batch *store.Batch, family uint32, path string) {
 	row := store.AppendNumbers(nil, r.expiryMs, flag(r.State == wire.QueueJobStateCancelled), uint64(r.Attempts),
-		uint64(r.MaxAttempts), storedPriority(int8(r.Priority)), r.SentAt, r.FinishedAt, uint64(r.cause), uint64(r.reasonBytes),
-		flag(r.ResultDropped))
+		uint64(r.MaxAttempts), storedPriority(int8(r.Priority)), r.SentAt, r.FinishedAt, uint64(r.cause),
+		uint64(r.reasonBytes), flag(r.ResultDropped))
 	row = append(appendNames(row, r.Group, r.Unique), r.Result...)
 	batch.Set(store.QueueRecords.At(family, path, r.ID), row)
 	r.expiry(path, len(row)).save(batch, family)
@@ -79,18 +82,20 @@ func (r *record) save(batch *store.Batch, family uint32, path string) {
 
 // decodeRecord reads a row of store.QueueRecords.
 func decodeRecord(k store.Key, value []byte) (*record, bool) {
-	r := &record{QueueJobRecord: wire.QueueJobRecord{State: wire.QueueJobStateCompleted, HasSentAt: true, HasFinishedAt: true}}
+	r := &record{QueueJobRecord: wire.QueueJobRecord{
+		State: wire.QueueJobStateCompleted, HasSentAt: true, HasFinishedAt: true,
+	}}
 	var cancelled, attempts, maxAttempts, priority, why, reasonBytes, dropped uint64
-	rest, ok := store.ReadNumbers(value, &r.expiryMs, &cancelled, &attempts, &maxAttempts, &priority, &r.SentAt, &r.FinishedAt,
-		&why, &reasonBytes, &dropped)
+	rest, ok := store.ReadNumbers(value, &r.expiryMs, &cancelled, &attempts, &maxAttempts, &priority, &r.SentAt,
+		&r.FinishedAt, &why, &reasonBytes, &dropped)
 	if ok {
 		r.Group, r.Unique, rest, ok = cutNames(rest)
 	}
 	r.ID, _ = k.Number()
 	_, valid := domain.RouteOf(&route.Queue, k.Name)
-	if !ok || !valid || r.ID == 0 || r.expiryMs == 0 || max(cancelled, dropped) > 1 || max(attempts, maxAttempts) > math.MaxUint32 ||
-		priority > 2*priorityMax || why >= uint64(len(causeTexts)) || reasonBytes > bounds.QueueReasonBytesMax ||
-		len(rest) > bounds.QueueResultBytesMax {
+	if !ok || !valid || r.ID == 0 || r.expiryMs == 0 || max(cancelled, dropped) > 1 ||
+		max(attempts, maxAttempts) > math.MaxUint32 || priority > 2*priorityMax || why >= uint64(len(causeTexts)) ||
+		reasonBytes > bounds.QueueReasonBytesMax || len(rest) > bounds.QueueResultBytesMax {
 		return nil, false
 	}
 	if cancelled == 1 {
@@ -101,7 +106,8 @@ func decodeRecord(k store.Key, value []byte) (*record, bool) {
 	return r, true
 }
 
-// storedRecord reads the record of a finished job without the lock. Its state is unknown if there is none.
+// storedRecord reads the record of a finished job without the lock. Its state is unknown if there
+// is none.
 func (f *family) storedRecord(path string, id uint64) (*record, error) {
 	key := store.QueueRecords.At(f.Number, path, id)
 	value, found, err := f.Store.Get(key)
@@ -122,7 +128,8 @@ func (f *family) reachedMs() uint64 {
 	return uint64(clock.Reached(f.Clock, f.Clock.Wall()).UnixMilli())
 }
 
-// withLastError completes a record without the lock. The reason is empty if it was deleted meanwhile.
+// withLastError completes a record without the lock. The reason is empty if it was deleted
+// meanwhile.
 func (f *family) withLastError(r *record) (wire.QueueJobRecord, error) {
 	whole := r.QueueJobRecord
 	whole.LastError = r.cause.String()
@@ -138,7 +145,8 @@ func (f *family) withLastError(r *record) (wire.QueueJobRecord, error) {
 	return whole, err
 }
 
-// expiryEntry is a row of store.QueueRecordExpiries, which has all that it takes to delete a record.
+// expiryEntry is a row of store.QueueRecordExpiries, which has all that it takes to delete a
+// record.
 type expiryEntry struct {
 	expiryMs, id      uint64
 	size, reasonBytes uint64

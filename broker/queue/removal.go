@@ -6,8 +6,9 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// Removing has two steps, like sending: remove hides a message and fills a batch, and publishRemoval forgets the message
-// once that batch is durable. Until then it keeps its places in its lines.
+// Removing has two steps, like sending: remove hides a message and fills a batch, and
+// publishRemoval forgets the message once that batch is durable. Until then it keeps its places in
+// its lines.
 
 // ending is how a message leaves its queue.
 type ending struct {
@@ -51,7 +52,8 @@ func (f *family) remove(batch *store.Batch, m *message, e ending) removal {
 	return x
 }
 
-// excludesOthers reports whether a reservation of the message keeps other messages from being delivered.
+// excludesOthers reports whether a reservation of the message keeps other messages from being
+// delivered.
 func (m *message) excludesOthers() bool { return m.lined() || m.queue.policy().Concurrency > 0 }
 
 // publishRemoval follows the batch of remove. The step ends with announce.
@@ -77,8 +79,8 @@ func (f *family) removeFor(request *domain.Pending, m *message, e ending) {
 	f.announce() // a reservation that has ended may have opened the gate
 }
 
-// removeStub is remove for a stub, whose holder has finished or is gone. It keeps its places until this batch is
-// durable, which follows the removal that has made it.
+// removeStub is remove for a stub, whose holder has finished or is gone. It keeps its places
+// until this batch is durable, which follows the removal that has made it.
 func (f *family) removeStub(batch *store.Batch, m *message) removal {
 	if m.kept {
 		batch.Delete(m.key())

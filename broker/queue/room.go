@@ -10,7 +10,8 @@ import (
 // growth is what a request adds to a queue (depth, bytes) and to its family (index, queues).
 type growth struct {
 	depth, bytes, index, queues int64
-	// unique means that a job has a unique key. It may store nothing or make its own room, even beyond a lowered limit.
+	// unique means that a job has a unique key. It may store nothing or make its own room, even
+	// beyond a lowered limit.
 	unique bool
 }
 
@@ -70,7 +71,8 @@ func (f *family) full(r pattern.Route, g growth) (reason string) {
 	return ""
 }
 
-// deadLetterHint points to the dead letters of a full queue or family, because no worker frees their room.
+// deadLetterHint points to the dead letters of a full queue or family, because no worker frees
+// their room.
 func deadLetterHint(scope string, n uint64) string {
 	if n == 0 {
 		return ""

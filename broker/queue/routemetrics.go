@@ -79,8 +79,10 @@ func divide(room int64, wanted []int64) []int64 {
 
 func (d *Domain) exportRoute(family string, q adminapi.Queue) {
 	m, route := d.metrics, strings.ToValidUTF8(q.Route, "\uFFFD") // an invalid label would panic
-	waiting := q.Delayed + q.Blocked // a series of their own would leave room for fewer queues
-	for state, n := range map[string]uint64{"ready": q.Ready, "delayed": waiting, "reserved": q.Reserved, "dead": q.Dead} {
+	waiting := q.Delayed + q.Blocked                              // a series of their own would leave room for fewer queues
+	for state, n := range map[string]uint64{
+		"ready": q.Ready, "delayed": waiting, "reserved": q.Reserved, "dead": q.Dead,
+	} {
 		m.RouteMessages.WithLabelValues(family, route, state).Set(float64(n))
 	}
 	m.RouteOldestSeconds.WithLabelValues(family, route).Set(q.OldestSeconds)

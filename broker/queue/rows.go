@@ -55,8 +55,9 @@ func (m *message) row(size uint16, s state, d *details) []byte {
 		if s.held() {
 			token = m.token
 		}
-		row = store.AppendNumbers(row, uint64(d.lifetimeMs/1000), uint64(d.maxAttempts), uint64(d.headerBytes), uint64(d.reasonBytes),
-			uint64(d.cause), uint64(d.losses), d.position, uint64(d.readyMs), uint64(d.holdMs), token)
+		row = store.AppendNumbers(row, uint64(d.lifetimeMs/1000), uint64(d.maxAttempts), uint64(d.headerBytes),
+			uint64(d.reasonBytes), uint64(d.cause), uint64(d.losses), d.position, uint64(d.readyMs),
+			uint64(d.holdMs), token)
 	}
 	if extended || d.payload() != domain.Inline {
 		row = store.AppendNumbers(row, uint64(d.largeBody), flag(d.attached))
@@ -79,8 +80,8 @@ const priorityMax = 100
 
 func storedPriority(priority int8) uint64 { return uint64(int(priority) + priorityMax) }
 
-// appendExtension adds the milliseconds of delay and lifetime, the priority, keep_finished plus 1 or else 0, the
-// time of death, 1 for a stub, and the names.
+// appendExtension adds the milliseconds of delay and lifetime, the priority, keep_finished plus 1
+// or else 0, the time of death, 1 for a stub, and the names.
 func appendExtension(row []byte, d *details, isStub bool) []byte {
 	x := d.more()
 	row = store.AppendNumbers(row, uint64(d.delayMs%1000), uint64(d.lifetimeMs%1000), storedPriority(d.priority),
@@ -97,7 +98,8 @@ func readExtension(rest []byte, d *details) (isStub, ok bool) {
 		x.group, x.unique, rest, ok = cutNames(rest)
 	}
 	x.keepMs, x.hasKeep, x.deadMs = int64(max(keep, 1)-1), keep > 0, int64(deadMs)
-	d.delayMs, d.lifetimeMs, d.priority = d.delayMs+int64(delay), d.lifetimeMs+int64(lifetime), int8(int64(priority)-priorityMax)
+	d.delayMs, d.lifetimeMs = d.delayMs+int64(delay), d.lifetimeMs+int64(lifetime)
+	d.priority = int8(int64(priority) - priorityMax)
 	d.setExtras(x)
 	return stubbed == 1, ok && len(rest) == 0 && max(delay, lifetime) < 1000 && priority <= 2*priorityMax &&
 		keep <= bounds.QueueKeepMsMax+1 && deadMs <= math.MaxInt64 && stubbed <= 1
@@ -113,14 +115,16 @@ func cutNames(value []byte) (group, unique string, rest []byte, ok bool) {
 	var groupBytes, uniqueBytes uint64
 	rest, ok = store.ReadNumbers(value, &groupBytes, &uniqueBytes)
 	end := groupBytes + uniqueBytes
-	if !ok || groupBytes > bounds.QueueGroupBytesMax || uniqueBytes > bounds.QueueUniqueBytesMax || end > uint64(len(rest)) {
+	if !ok || groupBytes > bounds.QueueGroupBytesMax || uniqueBytes > bounds.QueueUniqueBytesMax ||
+		end > uint64(len(rest)) {
 		return "", "", nil, false
 	}
 	group, unique = string(rest[:groupBytes]), string(rest[groupBytes:end])
 	return group, unique, rest[end:], utf8.ValidString(group) && utf8.ValidString(unique)
 }
 
-// erase adds the removal of a message to a batch. With keepReason, its record takes over its reason.
+// erase adds the removal of a message to a batch. With keepReason, its record takes over its
+// reason.
 func (m *message) erase(batch *store.Batch, keepReason bool) {
 	m.erased = true
 	batch.Delete(m.key())
@@ -156,7 +160,8 @@ func decode(k store.Key, value []byte) (m *message, ok bool) {
 	}
 	id, _ := k.Number()
 	switch {
-	case !ok, isStub && (stored != uint64(reserved) || size > 0), id == 0, stored > uint64(reserved), stored == uint64(reserved) && holdMs == 0,
+	case !ok, id == 0, stored > uint64(reserved), stored == uint64(reserved) && holdMs == 0,
+		isStub && (stored != uint64(reserved) || size > 0),
 		size > bounds.RecordValueMax, headerBytes > bounds.QueueHeadersBytesMax, reasonBytes > bounds.QueueReasonBytesMax,
 		max(attempts, maxAttempts) > math.MaxUint32, losses > math.MaxUint8, holdMs > math.MaxInt64,
 		largeBody > bounds.AttachmentBodyBytesMax, largeBody > 0 && size > 0, attached > 1,

@@ -130,7 +130,8 @@ func (s *salvage) record(k store.Key, value []byte) {
 		s.Discard(store.QueueRecords, k)
 		return
 	}
-	if reason, _ := s.Get(store.QueueReasons.At(k.Family, "", r.ID)); r.reasonBytes > 0 && (len(reason) != int(r.reasonBytes) || !utf8.Valid(reason)) {
+	reason, _ := s.Get(store.QueueReasons.At(k.Family, "", r.ID))
+	if r.reasonBytes > 0 && (len(reason) != int(r.reasonBytes) || !utf8.Valid(reason)) {
 		s.Lost(k.Family, "the last error of %q message %d", "queue://"+k.Name, r.ID)
 		r.reasonBytes = 0
 	}

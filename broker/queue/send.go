@@ -165,13 +165,15 @@ func (r receipt) onlyID() uint64 {
 	return r.firstID
 }
 
-// answer replies to a send. With resent, its idempotency key was already used. A released client cannot decode the
-// fields of job control.
+// answer replies to a send. With resent, its idempotency key was already used. A released client
+// cannot decode the fields of job control.
 func (r receipt) answer(request *domain.Pending, resent bool) {
 	taken := len(r.duplicates) > 0
 	shown := (resent || taken) && request.Session.Wants(wire.CapJobControl)
 	if request.Call.Type == wire.TypeQueueEnqueue {
-		request.Reply(domain.Encode(&wire.QueueEnqueueReply{MessageID: r.onlyID(), Duplicate: true, HasDuplicate: shown}))
+		request.Reply(domain.Encode(&wire.QueueEnqueueReply{
+			MessageID: r.onlyID(), Duplicate: true, HasDuplicate: shown,
+		}))
 	} else {
 		request.Reply(domain.Encode(&wire.QueueEnqueueBatchReply{
 			FirstID: r.firstID, Duplicate: resent, Duplicates: r.duplicates, HasDuplicates: shown && taken,

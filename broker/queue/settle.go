@@ -42,7 +42,8 @@ func (d *Domain) Settle(s peer.Session, call peer.Call, r pattern.Route, req wir
 		bytes += wire.QueueSettlementMinSize + len(x.Reason) + len(x.Result)
 	}
 	changes := &settlements{
-		batch: make(store.Batch, 0, 2*n), removed: make([]removal, 0, n), noRoom: d.Store.For(s.Family()).Refusal(store.Adding) != "",
+		batch: make(store.Batch, 0, 2*n), removed: make([]removal, 0, n),
+		noRoom: d.Store.For(s.Family()).Refusal(store.Adding) != "",
 	}
 	unconfirmed := tokenSet(req.Unconfirmed)
 	var counts [len(settlementLabels)]int
@@ -96,7 +97,9 @@ func (m *message) accepts(s peer.Session, x *wire.QueueSettlementView, now clock
 // applySettlement adds a settlement that the message accepts to the changes.
 func (f *family) applySettlement(changes *settlements, m *message, x *wire.QueueSettlementView) {
 	if x.Outcome == wire.QueueOutcomeComplete {
-		e := ending{state: wire.QueueJobStateCompleted, byHolder: x.Token == m.token, result: x.Result, noRoom: changes.noRoom}
+		e := ending{
+			state: wire.QueueJobStateCompleted, byHolder: x.Token == m.token, result: x.Result, noRoom: changes.noRoom,
+		}
 		changes.removed = append(changes.removed, f.remove(&changes.batch, m, e))
 		return
 	}
@@ -107,7 +110,8 @@ func (f *family) applySettlement(changes *settlements, m *message, x *wire.Queue
 	}
 	if x.Outcome != wire.QueueOutcomeReject && m.hasSuccessor() {
 		f.domain.metrics.UniqueTotal.WithLabelValues(uniqueReplaced).Inc()
-		changes.removed = append(changes.removed, f.remove(&changes.batch, m, ending{state: wire.QueueJobStateCancelled, byHolder: true}))
+		e := ending{state: wire.QueueJobStateCancelled, byHolder: true}
+		changes.removed = append(changes.removed, f.remove(&changes.batch, m, e))
 		return
 	}
 	f.addFate(changes, m, f.limitUnconfirmed(m, f.settledFate(m, x, changes.noRoom)))

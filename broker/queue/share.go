@@ -55,12 +55,17 @@ func (s *Share) AddSend(index int, r pattern.Route, e wire.QueueEntry, files sto
 }
 
 // AddComplete adds the completion of a message.
-func (s *Share) AddComplete(index int, r pattern.Route, from peer.Session, part *wire.CommitPartCompleteView) *domain.Rejection {
-	if slices.ContainsFunc(s.completions, func(p completePart) bool { return p.settlement.MessageID == part.MessageID }) {
+func (s *Share) AddComplete(
+	index int, r pattern.Route, from peer.Session, part *wire.CommitPartCompleteView,
+) *domain.Rejection {
+	if slices.ContainsFunc(s.completions, func(p completePart) bool {
+		return p.settlement.MessageID == part.MessageID
+	}) {
 		return &domain.Rejection{Part: index, Code: wire.CodeQueueBadRequest, Text: "an earlier part completes the same message"}
 	}
 	p := completePart{index: index, route: r, settlement: wire.QueueSettlementView{
-		MessageID: part.MessageID, Token: part.Token, SentAt: part.SentAt, Outcome: wire.QueueOutcomeComplete, Result: bytes.Clone(part.Result),
+		MessageID: part.MessageID, Token: part.Token, SentAt: part.SentAt, Outcome: wire.QueueOutcomeComplete,
+		Result: bytes.Clone(part.Result),
 	}}
 	if !part.HasToken {
 		p.session = from.Number()

@@ -11,11 +11,13 @@ import (
 	"github.com/fitzwire/fitz/generated/go/bounds"
 )
 
-// Records stay out of memory. One sweep at a time reads those that must go and deletes them, so their count stays exact.
+// Records stay out of memory. One sweep at a time reads those that must go and deletes them, so
+// their count stays exact.
 
 const (
-	// sweepHorizon is the longest time between two looks at the wall clock, which may step. It is also the time after which
-	// a sweep that could not read is repeated, and the least between two warnings.
+	// sweepHorizon is the longest time between two looks at the wall clock, which may step. It is
+	// also the time after which a sweep that could not read is repeated, and the least between two
+	// warnings.
 	sweepHorizon = time.Minute
 	sweepRetry   = time.Second // while the store takes no writes
 )
@@ -105,7 +107,8 @@ func (f *family) noteRecord(q *queue, r *record) {
 	}
 }
 
-// purgeRecords deletes the records of a queue, and calls done with their number once that is durable.
+// purgeRecords deletes the records of a queue, and calls done with their number once that is
+// durable.
 func (f *family) purgeRecords(path string, done func(count uint64, err error)) {
 	if f.records.countOf(path) == 0 {
 		done(0, nil)
@@ -189,16 +192,18 @@ func (f *family) continueSweeping(succeeded bool) {
 	}
 }
 
-// evict deletes the oldest records of the queue with the most, so that one queue cannot take the results of another.
+// evict deletes the oldest records of the queue with the most, so that one queue cannot take the
+// results of another.
 func (f *family) evict(excess int64) {
 	path, own := f.records.largest()
 	from := own.lowestID
 	own.lowestID = math.MaxUint64 // so that records which arrive meanwhile can lower it
-	f.sweepQueue(path, from, int(min(excess, bounds.StorageSliceMax)), store.Buffered, func(count int, next uint64, err error) {
-		own.lowestID = min(own.lowestID, next)
-		f.reportEvicted(count)
-		f.continueSweeping(err == nil && count > 0)
-	})
+	f.sweepQueue(path, from, int(min(excess, bounds.StorageSliceMax)), store.Buffered,
+		func(count int, next uint64, err error) {
+			own.lowestID = min(own.lowestID, next)
+			f.reportEvicted(count)
+			f.continueSweeping(err == nil && count > 0)
+		})
 }
 
 // purgeSlice deletes the next slice of a purged queue's records.
@@ -214,7 +219,9 @@ func (f *family) purgeSlice(p *recordPurge) {
 }
 
 // sweepQueue starts to delete a number of a queue's records from an id on. done runs in a turn.
-func (f *family) sweepQueue(path string, from uint64, most int, within time.Duration, done func(count int, next uint64, err error)) {
+func (f *family) sweepQueue(
+	path string, from uint64, most int, within time.Duration, done func(count int, next uint64, err error),
+) {
 	f.sweeper.running = true
 	f.Then(func() {
 		var due []expiryEntry
@@ -259,13 +266,15 @@ func (f *family) reportEvicted(n int) {
 	if s, now := &f.sweeper, f.Clock.Now(); s.warnedAt == 0 || now.Sub(s.warnedAt) >= sweepHorizon {
 		s.warnedAt = max(now, 1)
 		f.Then(func() {
-			f.Log.Warn("records of finished jobs are deleted early", "family", f.Number, "reason", "queue_records_max is reached",
+			f.Log.Warn("records of finished jobs are deleted early", "family", f.Number, "reason",
+				"queue_records_max is reached",
 				"remedy", "shorten keep_finished, or raise the limit")
 		})
 	}
 }
 
-// countRecord adds a row of store.QueueRecordExpiries to the index, and reports whether it is valid.
+// countRecord adds a row of store.QueueRecordExpiries to the index, and reports whether it is
+// valid.
 func (f *family) countRecord(row store.Key, value []byte) bool {
 	e, ok := decodeExpiry(row, value)
 	f.addRecord(e.path, e.id, e.expiryMs)

@@ -9,8 +9,9 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// A unique key is taken by at most two jobs: one that is reserved or was, and its successor. A job releases the key when
-// its end is submitted, but stays in the key's line until that is durable.
+// A unique key is taken by at most two jobs: one that is reserved or was, and its successor. A job
+// releases the key when its end is submitted, but stays in the key's line until that is durable
+//
 
 // Why a job has given way to another with its key, in the metric.
 const (
@@ -55,8 +56,8 @@ func (m *message) hasSuccessor() bool {
 	return len(owners) > 0 && owners[len(owners)-1].id > m.id
 }
 
-// makeWay applies a job's unique key, just before the job would be stored. It returns the job that makes it a duplicate,
-// or else adds the cancellation of those that it replaces.
+// makeWay applies a job's unique key, just before the job would be stored. It returns the job that
+// makes it a duplicate, or else adds the cancellation of those that it replaces.
 func (f *family) makeWay(batch *store.Batch, s *sent, job *Job) (original *message) {
 	owners := s.queue.owners(job.options.more().unique)
 	if len(owners) > 0 && !job.replace {
@@ -72,7 +73,8 @@ func (f *family) makeWay(batch *store.Batch, s *sent, job *Job) (original *messa
 	return nil
 }
 
-// keyPlan follows the unique keys through the jobs of a request as makeWay will, and changes nothing.
+// keyPlan follows the unique keys through the jobs of a request as makeWay will, and changes
+// nothing.
 type keyPlan struct {
 	completed  map[*message]bool // by the same commit
 	keys       map[keyName]plannedKey

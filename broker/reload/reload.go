@@ -28,7 +28,9 @@ const (
 )
 
 // Kinds are all of them.
-var Kinds = []string{KindCertificate, KindClientCA, KindJWKS, KindHMACSecret, KindAdminToken, KindAdminTokens, KindPrincipals}
+var Kinds = []string{
+	KindCertificate, KindClientCA, KindJWKS, KindHMACSecret, KindAdminToken, KindAdminTokens, KindPrincipals,
+}
 
 // Options are what a Source needs. Clock, Every and Kind are required.
 type Options struct {

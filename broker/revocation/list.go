@@ -1,7 +1,8 @@
 // Package revocation keeps the subjects and token ids that an operator has revoked.
 //
-// All of them are in memory, and are loaded before the broker admits its first session. Changes run one at a time, and
-// take effect once they are durable. A look-up takes a read lock that is never held while the store writes.
+// All of them are in memory, and are loaded before the broker admits its first session. Changes run
+// one at a time, and take effect once they are durable. A look-up takes a read lock that is never
+// held while the store writes.
 package revocation
 
 import (
@@ -50,7 +51,8 @@ type List struct {
 	families map[uint32]map[Target]period
 }
 
-// New returns a list that is empty until Load. format returns the data format of a cluster, and is nil in a single broker.
+// New returns a list that is empty until Load. format returns the data format of a cluster, and is
+// nil in a single broker.
 func New(s *store.Store, c clock.Clock, format func() uint64) *List {
 	return &List{store: s, clock: c, format: format, families: map[uint32]map[Target]period{}}
 }
@@ -70,8 +72,9 @@ func (l *List) find(t Target) (_ period, found bool) {
 	return p, found && !p.over(l.clock.Wall())
 }
 
-// Add revokes a target for a duration, or without an end for 0, and returns once that is durable. It never shortens a
-// revocation, so that only who may Remove can readmit a client. The target's value is not empty.
+// Add revokes a target for a duration, or without an end for 0, and returns once that is durable.
+// It never shortens a revocation, so that only who may Remove can readmit a client. The target's
+// value is not empty.
 func (l *List) Add(t Target, duration time.Duration) (adminapi.Revocation, error) {
 	l.changing.Lock()
 	defer l.changing.Unlock()
@@ -110,7 +113,8 @@ func (l *List) Remove(t Target) (found bool, err error) {
 	return true, l.write([]Target{t}, nil)
 }
 
-// survey returns one batch of a family's revocations that have ended, and the number of those in force.
+// survey returns one batch of a family's revocations that have ended, and the number of those in
+// force.
 func (l *List) survey(family uint32, now time.Time) (ended []Target, inForce int) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -125,8 +129,8 @@ func (l *List) survey(family uint32, now time.Time) (ended []Target, inForce int
 	return ended, inForce
 }
 
-// write stores a change and then applies it. It counts as a removal, so that neither a quota nor the reserve of a full
-// disk keeps an operator from locking out the client that has filled them.
+// write stores a change and then applies it. It counts as a removal, so that neither a quota nor
+// the reserve of a full disk keeps an operator from locking out the client that has filled them.
 func (l *List) write(removed []Target, added map[Target]period) error {
 	if err := l.refusal(store.Removing); err != nil {
 		return err

@@ -8,10 +8,11 @@ import (
 	"github.com/fitzwire/fitz/broker/store"
 )
 
-// A row's key has the family, the claim as its name and the claim's value as its suffix, which may contain any byte.
-// Its value has the two times of a period.
+// A row's key has the family, the claim as its name and the claim's value as its suffix, which may
+// contain any byte. Its value has the two times of a period.
 
-// period is when a revocation was made and when it ends, in Unix milliseconds. until is 0 if it never ends.
+// period is when a revocation was made and when it ends, in Unix milliseconds. until is 0 if it
+// never ends.
 type period struct{ since, until uint64 }
 
 func unixMilli(t time.Time) uint64 { return uint64(max(t.UnixMilli(), 0)) }
@@ -31,7 +32,8 @@ func decodePeriod(value []byte) (p period, ok bool) {
 	return p, ok && len(rest) == 0 && max(p.since, p.until) <= math.MaxInt64
 }
 
-// Load reads all revocations. A malformed row fails the start, because skipping it would admit a revoked client.
+// Load reads all revocations. A malformed row fails the start, because skipping it would admit a
+// revoked client.
 func (l *List) Load() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -57,7 +59,8 @@ func (l *List) Check() (string, error) {
 	return fmt.Sprintf("access: %d revocations", rows), nil
 }
 
-// Salvage repairs the rows of a salvaged copy (ST-16). A revocation whose times are unreadable is kept without an end.
+// Salvage repairs the rows of a salvaged copy (ST-16). A revocation whose times are unreadable is
+// kept without an end.
 func Salvage(r *store.Repair) {
 	r.Each(store.Revocations, func(k store.Key, value []byte) {
 		target, known := decodeTarget(k)

@@ -172,8 +172,8 @@ func (f *family) write(p *pass, s slice) {
 	}
 }
 
-// addJobs adds the jobs of a step to a batch until its queue is full, and claims their occurrences. One whose job is a
-// duplicate counts as missed (H-21).
+// addJobs adds the jobs of a step to a batch until its queue is full, and claims their occurrences.
+// One whose job is a duplicate counts as missed (H-21).
 func (st step) addJobs(p *pass, staging *queue.Staging, batch *store.Batch) (added, duplicates int64) {
 	def, t := st.def, st.def.target
 	for _, due := range st.due {

@@ -10,8 +10,8 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// jobOptions are what a definition gives each of its jobs (H-21). They are a row of store.ScheduleOptions, unless
-// they are zero.
+// jobOptions are what a definition gives each of its jobs (H-21). They are a row of
+// store.ScheduleOptions, unless they are zero.
 type jobOptions struct {
 	maxAttempts      uint32
 	priority         int32
@@ -24,7 +24,8 @@ type jobOptions struct {
 func optionsOf(req *wire.ScheduleDefineRequest) (jobOptions, error) {
 	o := jobOptions{
 		maxAttempts: req.MaxAttempts, priority: req.Priority, expiresMs: req.ExpiresAfter,
-		keepMs: req.KeepFinished, hasKeep: req.HasKeepFinished, replace: req.Replace, group: req.Group, unique: req.Unique,
+		keepMs: req.KeepFinished, hasKeep: req.HasKeepFinished, replace: req.Replace, group: req.Group,
+		unique: req.Unique,
 	}
 	switch {
 	case o.any() && !req.HasQueue:
@@ -46,7 +47,8 @@ func (o jobOptions) entry(body []byte, headers []wire.QueueHeader) wire.QueueEnt
 	}
 }
 
-// describe adds the options to a definition's info, and returns at most how many bytes they add to its page.
+// describe adds the options to a definition's info, and returns at most how many bytes they add to
+// its page.
 func (o jobOptions) describe(info *wire.ScheduleInfo) (bytes int) {
 	if !o.any() {
 		return 0
@@ -59,7 +61,8 @@ func (o jobOptions) describe(info *wire.ScheduleInfo) (bytes int) {
 	return optionsFrame + len(o.group) + len(o.unique)
 }
 
-// optionsFrame covers an item of the carrier without its strings, and the flag and the count in front of the carrier.
+// optionsFrame covers an item of the carrier without its strings, and the flag and the count in
+// front of the carrier.
 const optionsFrame = 64
 
 // The flags of a row. Its priority has priorityMax added, because stored numbers have no sign.
@@ -78,7 +81,8 @@ func (o jobOptions) encode() []byte {
 	if o.replace {
 		flags |= replaceFlag
 	}
-	row := store.AppendNumbers(nil, uint64(o.maxAttempts), uint64(o.priority+priorityMax), o.expiresMs, o.keepMs, flags, uint64(len(o.group)))
+	row := store.AppendNumbers(nil, uint64(o.maxAttempts), uint64(o.priority+priorityMax), o.expiresMs, o.keepMs, flags,
+		uint64(len(o.group)))
 	return append(append(row, o.group...), o.unique...)
 }
 
@@ -86,7 +90,8 @@ func (o jobOptions) encode() []byte {
 func decodeOptions(value []byte) (o jobOptions, ok bool) {
 	var attempts, priority, flags, groupBytes uint64
 	names, ok := store.ReadNumbers(value, &attempts, &priority, &o.expiresMs, &o.keepMs, &flags, &groupBytes)
-	if !ok || attempts > math.MaxUint32 || priority > 2*priorityMax || max(o.expiresMs, o.keepMs) > bounds.QueueKeepMsMax ||
+	if !ok || attempts > math.MaxUint32 || priority > 2*priorityMax ||
+		max(o.expiresMs, o.keepMs) > bounds.QueueKeepMsMax ||
 		flags > hasKeepFlag|replaceFlag || groupBytes > uint64(min(len(names), bounds.QueueGroupBytesMax)) {
 		return o, false
 	}

@@ -7,8 +7,8 @@ import (
 	"github.com/fitzwire/fitz/broker/auth"
 )
 
-// Audit records an event that the session has caused. details are pairs of a key and a value. It takes no lock
-// of the session.
+// Audit records an event that the session has caused. details are pairs of a key and a
+// value. It takes no lock of the session.
 func (s *Session) Audit(event audit.Event, details ...string) {
 	if s.hub.audit == nil {
 		return

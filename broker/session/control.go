@@ -54,7 +54,8 @@ type AdminToken struct {
 	Valid func() bool
 }
 
-// whyNotAllowed returns why the session's claims keep it out although its credential is valid, or "".
+// whyNotAllowed returns why the session's claims keep it out although its credential is valid, or
+// "".
 func (s *Session) whyNotAllowed() auth.Reason {
 	c := s.currentClaims()
 	if s.hub.revoked(c) {

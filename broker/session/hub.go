@@ -39,8 +39,8 @@ type Domains interface {
 	EndRegistrations(s peer.Session)
 }
 
-// Options are what a Hub needs. All fields are required except Families, Connections, RecheckAccess, Revocations,
-// Audit, Log, Metrics and Auth.
+// Options are what a Hub needs. All fields are required except Families, Connections,
+// RecheckAccess, Revocations, Audit, Log, Metrics and Auth.
 type Options struct {
 	Limits   bounds.Limits
 	Clock    clock.Clock

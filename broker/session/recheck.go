@@ -95,7 +95,8 @@ func (s *Session) recheck(versions map[auth.Gate]uint64) {
 // reasonNarrowed is why a session ends whose client is still admitted, but with less.
 const reasonNarrowed auth.Reason = "permissions withdrawn"
 
-// reasonAdminToken is why a session of the live page ends whose admin token is gone or has changed.
+// reasonAdminToken is why a session of the live page ends whose admin token is gone or has changed
+//
 const reasonAdminToken auth.Reason = "admin token withdrawn"
 
 // whyNotAdmitted returns "" while the credential gives the session its permissions. It verifies a signature only
@@ -168,7 +169,8 @@ func (s *Session) refreshToken(value []byte) bool {
 	}
 	problem, same := c.problemWith(admission, why), bytes.Equal(message.Token, c.token)
 	if problem != "" {
-		s.Audit(audit.Rejection, "listener", s.door.Name, "with", "refresh", "reason", cmp.Or(string(why), "another identity"))
+		s.Audit(audit.Rejection, "listener", s.door.Name, "with", "refresh", "reason",
+			cmp.Or(string(why), "another identity"))
 	}
 	// Many token sources return a cached JWT for a while, which is a problem only shortly before it expires.
 	if problem == "" && same && c.Expires.Sub(s.hub.clock.Wall()) <= milliseconds(bounds.TokenRefreshWarningMs) {

@@ -4,15 +4,17 @@ import (
 	"github.com/fitzwire/fitz/broker/auth"
 )
 
-// A session publishes its JWT's claims before it looks them up among the revocations, and a revocation is in the list
-// before CloseRevoked looks at the sessions. So at least one of the two sees the other.
+// A session publishes its JWT's claims before it looks them up among the revocations, and a
+// revocation is in the list before CloseRevoked looks at the sessions. So at least one of the two
+// sees the other.
 
 // Revocations are the JWTs that an operator has revoked.
 type Revocations interface {
 	Revoked(family uint32, subject, tokenID string) bool
 }
 
-// claims are what a client has proved, also if it was then rejected. Revocations and the audit use them.
+// claims are what a client has proved, also if it was then rejected. Revocations and the audit use
+// them.
 type claims struct {
 	family   uint32
 	identity auth.Identity
@@ -28,8 +30,8 @@ func (h *Hub) revoked(c *claims) bool {
 	return c != nil && h.revocations != nil && h.revocations.Revoked(c.family, c.identity.Subject, c.tokenID)
 }
 
-// currentClaims returns those of the session's JWT, or of its main session's if it has presented a ticket. They are nil
-// in an anonymous session.
+// currentClaims returns those of the session's JWT, or of its main session's if it has presented a
+// ticket. They are nil in an anonymous session.
 func (s *Session) currentClaims() *claims {
 	if main := s.lender.Load(); main != nil {
 		return main.claims.Load()

@@ -41,7 +41,8 @@ func Formats() History {
 // FirstFormatWithPacks is the first format in whose directories files may share a pack.
 const FirstFormatWithPacks = 6
 
-// FirstFormatWithJobControl is the first format with policies of queues, and options and records of jobs.
+// FirstFormatWithJobControl is the first format with policies of queues, and options and records of
+// jobs.
 const FirstFormatWithJobControl = 7
 
 // FirstFormatWithRevocations is the first format with revoked subjects and token ids.

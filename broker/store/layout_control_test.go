@@ -10,8 +10,8 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// writeControlLayouts stores a policy, a record with a reason, a stub, a job with every option, a key with a duplicate,
-// and a schedule with options.
+// writeControlLayouts stores a policy, a record with a reason, a stub, a job with every option, a
+// key with a duplicate, and a schedule with options.
 func writeControlLayouts(t *testing.T, s *storetest.Session) {
 	const route = "queue://r/a/controlled"
 	call := func(typ wire.MessageType, request domain.Message, reply storetest.Decoder) {

@@ -96,7 +96,8 @@ func methodOf(t *testing.T, p *Protocol, name string) *Method {
 	return nil
 }
 
-// A result lacks the fields that its method omits, and those whose capability its method needs are never absent.
+// A result lacks the fields that its method omits, and those whose capability its method needs are
+// never absent.
 func TestResultsFollowOmitsAndNeeds(t *testing.T) {
 	p, err := New(project(t))
 	if err != nil {

@@ -48,7 +48,9 @@ func (op *Operation) resolveMethods() error {
 	}
 	for _, other := range op.Others {
 		own := op.as(other)
-		if needs := other.Method.Needs; needs != "" && !slices.ContainsFunc(op.Reply.Fields, func(f *Field) bool { return f.Needs == needs }) {
+		if needs := other.Method.Needs; needs != "" && !slices.ContainsFunc(op.Reply.Fields, func(f *Field) bool {
+			return f.Needs == needs
+		}) {
 			return Errorf(own.Where("method/needs"), "no field of the reply needs the capability %s", needs)
 		}
 		if err := own.resolveMethod(); err != nil {
@@ -143,7 +145,9 @@ func (m *Method) resolveResult() (err error) {
 			return Errorf(m.Where("method/omits"), "the reply has no field %s that needs a capability", name)
 		}
 	}
-	fields := slices.DeleteFunc(m.Reply.Values(), func(f *Field) bool { return slices.Contains(m.Method.Omits, f.Name) })
+	fields := slices.DeleteFunc(m.Reply.Values(), func(f *Field) bool {
+		return slices.Contains(m.Method.Omits, f.Name)
+	})
 	m.Result = &Type{Name: m.Method.Result, Doc: "The result of " + m.Text() + ".", Record: m.Reply, Received: true}
 	m.Result.Fields, err = valuesOf(fields, received)
 	for _, v := range m.Result.Fields {
@@ -255,7 +259,8 @@ func valuesOf(fields []*Field, dir direction) (values []*Value, err error) {
 func addFraction(values []*Value, f *Field, dir direction) error {
 	i := slices.IndexFunc(values, func(v *Value) bool { return v.Name == f.FractionOf })
 	if i < 0 || values[i].Unit != "s" || !values[i].Omittable || values[i].Nullable || values[i].Fraction != nil {
-		return Errorf(f.Where("fraction_of"), "%s: there is no earlier option %s in seconds whose zero means absent", f.Name, f.FractionOf)
+		return Errorf(f.Where("fraction_of"), "%s: there is no earlier option %s in seconds whose zero means absent",
+			f.Name, f.FractionOf)
 	}
 	if dir != sent || f.Unit != "ms" || !flagged(f) {
 		return Errorf(f.Where("fraction_of"), "%s: a fraction is sent by the client, and has the unit ms and a presence flag", f.Name)

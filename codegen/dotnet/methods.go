@@ -189,7 +189,8 @@ func (f *file) pages(pager *descriptor.Pager, operation string) {
 	f.P("            cancellationToken);")
 }
 
-// wait writes how long the broker may park the request of a generated method, and how a resend shortens that.
+// wait writes how long the broker may park the request of a generated method, and how a resend
+// shortens that.
 func (f *file) wait(op *descriptor.Operation) {
 	if op.API == nil || !op.Parks {
 		return

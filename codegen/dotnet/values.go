@@ -120,8 +120,8 @@ func (f *file) conversions() {
 	f.P("}")
 }
 
-// decoderName names the conversion to a public type. Results cannot share an overloaded name, because several methods
-// may have the same reply.
+// decoderName names the conversion to a public type. Results cannot share an overloaded name,
+// because several methods may have the same reply.
 func decoderName(t *descriptor.Type) string {
 	if t.Record.Part == descriptor.ReplyPart {
 		return "Decode" + source.Pascal(t.Name)
@@ -157,11 +157,13 @@ func (f *file) encoder(t *descriptor.Type) {
 	f.P("")
 }
 
-// initializers writes how the public value x sets its field of a wire record, and the field of its fraction.
+// initializers writes how the public value x sets its field of a wire record, and the field of its
+// fraction.
 func (f *file) initializers(indent string, v *descriptor.Value, x, operation string) {
 	f.P("%s%s = %s,", indent, wireProperty(v.Field), f.encodeField(v, x, operation))
 	if v.Fraction != nil {
-		f.P("%s%s = Conversions.UnlessZero(Units.Fraction<%s>(%s)),", indent, wireProperty(v.Fraction), typeOf(v.Fraction), x)
+		f.P("%s%s = Conversions.UnlessZero(Units.Fraction<%s>(%s)),", indent, wireProperty(v.Fraction),
+			typeOf(v.Fraction), x)
 	}
 }
 
@@ -221,7 +223,8 @@ func (f *file) encode(v *descriptor.Value, x, operation string) string {
 	return x
 }
 
-// wholeSeconds is encode for a duration with a fraction. The codec cannot check its maximum, which the fraction may exceed.
+// wholeSeconds is encode for a duration with a fraction. The codec cannot check its maximum, which
+// the fraction may exceed.
 func wholeSeconds(v *descriptor.Value, name, x string) string {
 	if v.Max == nil {
 		return fmt.Sprintf("Units.Seconds<%s>(%s, %s, %[1]s.MaxValue)", typeOf(v.Field), name, x)

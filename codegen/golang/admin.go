@@ -23,7 +23,9 @@ func adminFiles(p *descriptor.Protocol) ([]output.File, error) {
 				if field.Optional {
 					tag += ",omitempty"
 				}
-				if field.Optional && slices.ContainsFunc(g.Admin.Types, func(t *model.AdminType) bool { return t.Name == field.Type }) {
+				if field.Optional && slices.ContainsFunc(g.Admin.Types, func(t *model.AdminType) bool {
+					return t.Name == field.Type
+				}) {
 					tag += ",omitzero" // omitempty never leaves out a struct
 				}
 				s.Add(doc(field.Doc))

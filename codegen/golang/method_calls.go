@@ -65,7 +65,8 @@ func (g *lines) jobOptions() {
 		g.P("\n// SetJobOptions sets those options of an entry that v has.")
 		g.P("func SetJobOptions(entry *%s, v map[string]any) error {", g.public(t))
 		g.P("p := &parser{}")
-		g.parseFields(slices.DeleteFunc(slices.Clone(t.Fields), func(v *descriptor.Value) bool { return !v.Omittable }), "entry")
+		g.parseFields(slices.DeleteFunc(slices.Clone(t.Fields), func(v *descriptor.Value) bool { return !v.Omittable }),
+			"entry")
 		g.P("return p.err\n}")
 	}
 }

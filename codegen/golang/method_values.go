@@ -169,7 +169,8 @@ func (g *lines) encodeField(v *descriptor.Value, x, record, encoder string) {
 	g.P("}")
 }
 
-// splitDuration writes the statements that set the seconds and the fraction of a duration. A zero part is absent.
+// splitDuration writes the statements that set the seconds and the fraction of a duration. A zero
+// part is absent.
 func (g *lines) splitDuration(v *descriptor.Value, x, record, encoder string) {
 	seconds, fraction := g.fieldName(v.Field), g.fieldName(v.Fraction)
 	most := "^" + g.wireType(v.Field) + "(0)"

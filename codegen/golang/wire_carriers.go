@@ -97,7 +97,8 @@ func (g printer) mergeCall(carrier *descriptor.Field) *jen.Statement {
 	return jen.Id("item").Dot("merge" + g.exported(carrier.Needs)).Call(jen.Op("&").Id(g.carrierMember(carrier)))
 }
 
-// countCarriers writes the statements with which an encoder begins: they count the elements of each carrier.
+// countCarriers writes the statements with which an encoder begins: they count the elements of each
+// carrier.
 func (g printer) countCarriers(b *jen.Group, r *descriptor.Record) {
 	for _, f := range r.Fields {
 		if f.Extends != nil {
@@ -118,7 +119,8 @@ func (g printer) readCarrier(b *jen.Group, f *descriptor.Field) {
 	})
 }
 
-// carrierFunctions writes what encodes, merges and checks the carriers of one type of item and one capability.
+// carrierFunctions writes what encodes, merges and checks the carriers of one type of item and one
+// capability.
 func (g printer) carrierFunctions(carrier *descriptor.Field) {
 	g.carry(carrier)
 	g.merge(carrier)
@@ -133,7 +135,8 @@ func (g printer) carrierFunctions(carrier *descriptor.Field) {
 	g.f.Line()
 }
 
-// carry writes the functions that count and encode a carrier's elements straight from the items, without allocating.
+// carry writes the functions that count and encode a carrier's elements straight from the items,
+// without allocating.
 func (g printer) carry(carrier *descriptor.Field) {
 	element, items := carrier.Elem.Record, jen.Id("items").Add(g.goType(carrier.Extends, false))
 	eachItem := func(first jen.Code, perHolder func(*jen.Group, holder), last jen.Code) jen.Code {
@@ -213,7 +216,9 @@ func additions(r *descriptor.Record) []*descriptor.Field {
 
 // restrict writes the function that removes additions from an encoded value.
 func (g printer) restrict() {
-	records := slices.DeleteFunc(slices.Collect(g.All()), func(r *descriptor.Record) bool { return len(additions(r)) == 0 })
+	records := slices.DeleteFunc(slices.Collect(g.All()), func(r *descriptor.Record) bool {
+		return len(additions(r)) == 0
+	})
 	g.f.Add(doc("RestrictTo returns a value that the broker sends without the later fields whose capability the session has not " +
 		"asked for. A value without such a field, a refusal for example, is returned as it is, without allocating."))
 	g.f.Func().Id("RestrictTo").Params(jen.Id("wanted").Id("Capabilities"), jen.Id("t").Id("MessageType"), jen.Id("value").Index().Byte(),
@@ -252,13 +257,15 @@ func (g printer) restrictRecord(r *descriptor.Record) {
 	params := limitsParam(r, jen.Id("wanted").Id("Capabilities"), jen.Id("value").Index().Byte())
 	g.f.Func().Id("restrict" + g.typeName(r)).Params(params...).Index().Byte().BlockFunc(func(b *jen.Group) {
 		b.Var().Id("v").Id(g.typeName(r) + "View")
-		b.If(jen.Id("v").Dot("DecodeValue" + within).Call(limitsArg(r, jen.Id("value"))...).Op("!=").Nil().Op("||").Add(plain)).
+		b.If(jen.Id("v").Dot("DecodeValue" + within).Call(limitsArg(r,
+			jen.Id("value"))...).Op("!=").Nil().Op("||").Add(plain)).
 			Block(jen.Return(jen.Id("value")))
 		b.Id("m").Op(":=").Id("v").Dot("Owned").Call()
 		for _, f := range additions(r) {
 			b.If(g.lacks(f)).Block(g.unset(f))
 		}
-		b.List(jen.Id("restricted"), jen.Id("_")).Op(":=").Id("m").Dot("AppendValue" + within).Call(limitsArg(r, jen.Nil())...).
+		b.List(jen.Id("restricted"), jen.Id("_")).Op(":=").Id("m").Dot("AppendValue" + within).Call(limitsArg(r,
+			jen.Nil())...).
 			Comment("it was just decoded")
 		b.Return(jen.Id("restricted"))
 	})

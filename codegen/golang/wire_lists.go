@@ -199,7 +199,8 @@ func (g printer) listWrite(elem *descriptor.Field) {
 		}))
 }
 
-// listWriter writes the function that encodes a list. Its loop writes count elements, which come from the parameters source.
+// listWriter writes the function that encodes a list. Its loop writes count elements, which come
+// from the parameters source.
 func (g printer) listWriter(elem *descriptor.Field, source []jen.Code, count, loop jen.Code) {
 	params := append([]jen.Code{
 		jen.Id("w").Op("*").Qual(codecPath, "Writer"),

@@ -28,8 +28,8 @@ type AdminPath struct {
 // AdminRoles are the roles of admin tokens. Each includes those before it.
 var AdminRoles = []string{"metrics", "viewer", "operator", "admin"}
 
-// DefaultRole returns the least role of a path that names none. Content and changes need an operator within a family, and
-// otherwise an admin.
+// DefaultRole returns the least role of a path that names none. Content and changes need an
+// operator within a family, and otherwise an admin.
 func (p *AdminPath) DefaultRole() string {
 	switch {
 	case p.Open:

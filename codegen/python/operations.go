@@ -42,8 +42,8 @@ func (f *file) operation(op *descriptor.Operation) {
 	f.docstring("", descriptor.Sentence(op.Doc), op.Refusals(), descriptor.Rules(op.Clauses))
 }
 
-// shortened writes how a long poll that may be resent asks for only the rest of its wait. That is never zero, which may
-// select a default.
+// shortened writes how a long poll that may be resent asks for only the rest of its wait. That is
+// never zero, which may select a default.
 func (f *file) shortened(op *descriptor.Operation) {
 	if op.API == nil || op.Wait == nil || !op.ReadOnly {
 		return
@@ -56,13 +56,14 @@ func (f *file) shortened(op *descriptor.Operation) {
 		f.use("dataclasses", "replace"), local(op.Wait.Name), 1000/op.Wait.Milliseconds(), least)
 }
 
-// otherMethod writes the copy of an operation by whose name errors and hooks know one of its other methods. The method
-// may need a capability that the operation does not.
+// otherMethod writes the copy of an operation by whose name errors and hooks know one of its other
+// methods. The method may need a capability that the operation does not.
 func (f *file) otherMethod(m *descriptor.Method) {
 	f.P("")
 	operation := operationConstant(m.Operation)
 	if needs := m.Method.Needs; needs != "" {
-		operation = fmt.Sprintf("%s(%s, %s)", f.use(".._base.operation", "needing"), operation, f.need(descriptor.Need{Capability: needs}))
+		operation = fmt.Sprintf("%s(%s, %s)", f.use(".._base.operation", "needing"), operation,
+			f.need(descriptor.Need{Capability: needs}))
 	}
 	f.P("%s: Final = %s(%s, name=%s)", methodConstant(m), f.use("dataclasses", "replace"), operation, quoted(m.Text()))
 }

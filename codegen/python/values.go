@@ -164,11 +164,12 @@ func (f *file) encoder(t *descriptor.Type) {
 	f.P("%s)", indent)
 }
 
-// splitVariable is the name of the variable that holds the seconds and the milliseconds of a duration with a fraction.
+// splitVariable is the name of the variable that holds the seconds and the milliseconds of a
+// duration with a fraction.
 func splitVariable(v *descriptor.Value) string { return "_split_" + v.Name }
 
-// splitDurations writes the statements that check and split each duration with a fraction. The prefix makes a value's
-// name an expression.
+// splitDurations writes the statements that check and split each duration with a fraction. The
+// prefix makes a value's name an expression.
 func (f *file) splitDurations(indent string, values []*descriptor.Value, prefix string) {
 	for _, v := range values {
 		if v.Fraction == nil {
@@ -183,7 +184,8 @@ func (f *file) splitDurations(indent string, values []*descriptor.Value, prefix 
 	}
 }
 
-// wireArguments writes the keyword arguments that give a wire record its public values. It follows splitDurations.
+// wireArguments writes the keyword arguments that give a wire record its public values. It follows
+// splitDurations.
 func (f *file) wireArguments(indent string, values []*descriptor.Value, prefix, operation string) {
 	for _, v := range values {
 		if v.Fraction == nil {

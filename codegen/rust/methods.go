@@ -127,7 +127,8 @@ func (f *file) method(m *descriptor.Method) {
 	f.P("    }")
 }
 
-// ownNeeds returns the capabilities that a method needs for its result, besides those of its request.
+// ownNeeds returns the capabilities that a method needs for its result, besides those of its
+// request.
 func ownNeeds(m *descriptor.Method) string {
 	if m.Method.Needs == "" {
 		return "0"

@@ -101,7 +101,8 @@ func neededIf(need descriptor.Need) string {
 		written(need.List), typeName(need.List.Elem.Record), variant(need.Form.Name), pattern)
 }
 
-// wait writes how long the broker may park the request of a generated long poll, and how a resend shortens that.
+// wait writes how long the broker may park the request of a generated long poll, and how a resend
+// shortens that.
 func (f *file) wait(op *descriptor.Operation) {
 	if op.API == nil || op.Wait == nil {
 		return

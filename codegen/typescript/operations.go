@@ -63,8 +63,8 @@ func (f *file) operation(op *descriptor.Operation) {
 	f.P("};")
 }
 
-// needs writes which capabilities a request of an operation needs, if it can need any. The needs of a list's items for
-// one capability share one pass over the list.
+// needs writes which capabilities a request of an operation needs, if it can need any. The needs of
+// a list's items for one capability share one pass over the list.
 func (f *file) needs(op *descriptor.Operation) {
 	parameter, terms := "", []string{}
 	for _, needs := range groupNeeds(op.RequestNeeds()) {
@@ -94,7 +94,8 @@ func groupNeeds(needs []descriptor.Need) (groups [][]descriptor.Need) {
 	return groups
 }
 
-// needCondition is the expression that tells whether a request has any need of a group. It is empty if every request does.
+// needCondition is the expression that tells whether a request has any need of a group. It is empty
+// if every request does.
 func needCondition(needs []descriptor.Need) string {
 	list, owner := needs[0].List, "request."
 	if list != nil {
@@ -125,7 +126,8 @@ func needCondition(needs []descriptor.Need) string {
 	return items + ".some((item) => " + condition + ")"
 }
 
-// wait writes how long the broker may hold back the reply to a generated long poll, and how a resent one shrinks.
+// wait writes how long the broker may hold back the reply to a generated long poll, and how a
+// resent one shrinks.
 func (f *file) wait(op *descriptor.Operation) {
 	if op.API == nil || op.Wait == nil {
 		return

@@ -190,7 +190,8 @@ func widened(field *descriptor.Field, x string) string {
 	return x
 }
 
-// encodeProperties writes the properties of a wire record that the public value x fills: its field, and its fraction.
+// encodeProperties writes the properties of a wire record that the public value x fills: its field,
+// and its fraction.
 func (f *file) encodeProperties(indent string, v *descriptor.Value, x, operation string) {
 	f.P("%s%s: %s,", indent, property(v.Field), f.encodeField(v, x, operation))
 	if v.Fraction != nil {

@@ -6,15 +6,18 @@ import (
 	"strings"
 )
 
-// jobOptions returns one example of the field sets job_options and job_times, or none while they are empty. Generated methods
-// get those fields like any other. The example is for the outbox, commits and large batches, which SDKs implement by hand.
+// jobOptions returns one example of the field sets job_options and job_times, or none while they
+// are empty. Generated methods get those fields like any other. The example is for the outbox,
+// commits and large batches, which SDKs implement by hand.
 func (s *Spec) jobOptions() []any {
 	batch := s.byName["queue.enqueue_batch"]
 	if batch == nil {
 		return nil
 	}
 	entry := batch.layout.find("entries").elem.part
-	set := entry.only(func(f *field) bool { return f.set == "job_options" || f.set == "job_times" || f.fraction != nil })
+	set := entry.only(func(f *field) bool {
+		return f.set == "job_options" || f.set == "job_times" || f.fraction != nil
+	})
 	if len(set.fields) == 0 {
 		return nil
 	}
@@ -41,7 +44,8 @@ func (s *Spec) jobOptions() []any {
 		}
 		if f.needs != "" && !slices.Contains(requiredCapabilities, f.needs) {
 			needs = append(needs, map[string]any{
-				"name": f.name, "capability": f.needs, "options": publicFields(set, alone(f, samples[f.name]), asArgument),
+				"name": f.name, "capability": f.needs,
+				"options": publicFields(set, alone(f, samples[f.name]), asArgument),
 			})
 		}
 	}

@@ -193,7 +193,8 @@ func (m method) result(replies []Value) any {
 	return m.resultFields(replies[0])
 }
 
-// resultFields returns the matcher of a result type. A method that needs a field's capability shows its absence as zero.
+// resultFields returns the matcher of a result type. A method that needs a field's capability shows
+// its absence as zero.
 func (m method) resultFields(reply Value) map[string]any {
 	l := m.reply.layout
 	for _, f := range l.values() {

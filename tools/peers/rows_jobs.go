@@ -97,7 +97,8 @@ func jobsRows() []row {
 	return rows
 }
 
-// controlRows consume jobs with priorities, and jobs in groups, beside BullMQ's priorities and a plain queue.
+// controlRows consume jobs with priorities, and jobs in groups, beside BullMQ's priorities and a
+// plain queue.
 func controlRows(consume task) []row {
 	const plainQueue, bullPriorities = "Fitz, plain queue", "BullMQ with priorities, fsync"
 	prioritized, grouped := consume, consume

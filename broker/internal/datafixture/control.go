@@ -7,7 +7,8 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// Job control (format 7) is in a family that the other readers leave alone, because they would take its jobs.
+// Job control (format 7) is in a family that the other readers leave alone, because they would take
+// its jobs.
 const (
 	controlFamily   = 257
 	controlQueue    = "queue://acme/control/main"
@@ -23,8 +24,8 @@ func (s site) dialControl() *client {
 
 func (f *facts) addPolicy(p wire.QueuePolicy) {
 	f.add("policy paused %t concurrency %d rate %d per %d burst %d width %d attempts %d backoff %d to %d keep %d and %d",
-		p.Paused, p.Concurrency, p.Rate, p.RatePeriod, p.Burst, p.GroupConcurrency, p.MaxAttempts, p.FirstBackoff, p.LongestBackoff,
-		p.KeepFinished, p.KeepDead)
+		p.Paused, p.Concurrency, p.Rate, p.RatePeriod, p.Burst, p.GroupConcurrency, p.MaxAttempts, p.FirstBackoff,
+		p.LongestBackoff, p.KeepFinished, p.KeepDead)
 }
 
 func (f *facts) addJobRecord(r wire.QueueJobRecord) {
@@ -55,8 +56,8 @@ func controlBatch() *wire.QueueEnqueueBatchRequest {
 	return &wire.QueueEnqueueBatchRequest{Route: controlQueue, Entries: entries, Key: controlKey, HasKey: true}
 }
 
-// writeControl stores jobs that are completed, dead, a stub, blocked behind that stub, cancelled and delayed. It
-// returns the facts.
+// writeControl stores jobs that are completed, dead, a stub, blocked behind that stub, cancelled
+// and delayed. It returns the facts.
 func writeControl(s site) []string {
 	c, out := s.dialControl(), facts{number: controlFamily}
 	defer c.close()
@@ -71,9 +72,13 @@ func writeControl(s site) []string {
 	}}}, nil)
 	c.settle(controlQueue, wire.QueueOutcomeReject, 0, "rejected")
 	m = c.take(controlQueue)
-	c.call(wire.TypeQueueKeep, &wire.QueueKeepRequest{Route: controlQueue, MessageID: m.MessageID, Token: m.Token, Reservation: 3600}, nil)
+	c.call(wire.TypeQueueKeep, &wire.QueueKeepRequest{
+		Route: controlQueue, MessageID: m.MessageID, Token: m.Token, Reservation: 3600,
+	}, nil)
 	for _, id := range []uint64{m.MessageID, m.MessageID + 2} {
-		c.call(wire.TypeQueueRemove, &wire.QueueRemoveRequest{Route: controlQueue, MessageID: id, Force: true, HasForce: true}, nil)
+		c.call(wire.TypeQueueRemove, &wire.QueueRemoveRequest{
+			Route: controlQueue, MessageID: id, Force: true, HasForce: true,
+		}, nil)
 	}
 	for i, r := range [controlJobs]wire.QueueJobRecord{
 		{State: wire.QueueJobStateCompleted, Attempts: 1, LastError: "failed once", Result: result},
@@ -97,12 +102,15 @@ func (c *client) writeControlSettings(out *facts) {
 	c.call(wire.TypeQueueConfigure, &wire.QueueConfigureRequest{
 		Route: controlQueue, Paused: p.Paused, HasPaused: true, Concurrency: p.Concurrency, HasConcurrency: true,
 		Rate: p.Rate, HasRate: true, RatePeriod: p.RatePeriod, HasRatePeriod: true, Burst: p.Burst, HasBurst: true,
-		GroupConcurrency: p.GroupConcurrency, HasGroupConcurrency: true, MaxAttempts: p.MaxAttempts, HasMaxAttempts: true,
+		GroupConcurrency: p.GroupConcurrency, HasGroupConcurrency: true,
+		MaxAttempts: p.MaxAttempts, HasMaxAttempts: true,
 		FirstBackoff: p.FirstBackoff, HasFirstBackoff: true, LongestBackoff: p.LongestBackoff, HasLongestBackoff: true,
 		KeepFinished: p.KeepFinished, HasKeepFinished: true, KeepDead: p.KeepDead, HasKeepDead: true,
 	}, nil)
 	out.addPolicy(p)
-	o := wire.ScheduleInfo{MaxAttempts: 2, ExpiresAfter: 1500, Priority: -4, Group: "größe", Unique: "run", Replace: true, KeepFinished: 6}
+	o := wire.ScheduleInfo{
+		MaxAttempts: 2, ExpiresAfter: 1500, Priority: -4, Group: "größe", Unique: "run", Replace: true, KeepFinished: 6,
+	}
 	c.call(wire.TypeScheduleDefine, &wire.ScheduleDefineRequest{
 		Route: controlSchedule, Cron: "59 23 29 2 *", Queue: controlQueue, HasQueue: true,
 		MaxAttempts: o.MaxAttempts, HasMaxAttempts: true, ExpiresAfter: o.ExpiresAfter, HasExpiresAfter: true,

@@ -12,7 +12,8 @@ func (f *facts) addRevocation(claim, value string, ends bool) {
 	f.add("revoked %s %s ends %t", claim, show(value), ends)
 }
 
-// writeRevocations revokes a subject for ever and a token id for a day (format 7). It returns the facts.
+// writeRevocations revokes a subject for ever and a token id for a day (format 7). It returns the
+// facts.
 func writeRevocations(s site) []string {
 	c, out := &client{site: s, number: controlFamily}, facts{number: controlFamily}
 	for _, query := range []url.Values{

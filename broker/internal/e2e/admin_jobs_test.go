@@ -100,8 +100,8 @@ func TestAdminShowsHeldGroupsAndRecords(t *testing.T) {
 	}
 }
 
-// storeRecordAndGroup stores what the examples of the paths for jobs ask for: a finished job with the next ID, and a
-// group with a blocked job.
+// storeRecordAndGroup stores what the examples of the paths for jobs ask for: a finished job with
+// the next ID, and a group with a blocked job.
 func storeRecordAndGroup(t *testing.T, b *broker.Broker) {
 	t.Helper()
 	const queue = "queue://shop/jobs/mail"

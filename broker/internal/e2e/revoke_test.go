@@ -27,7 +27,8 @@ import (
 
 const rootToken = "the-root-admin-token"
 
-// controlled is a broker with JWTs, an admin token and the families dev and ops, whose data outlasts it.
+// controlled is a broker with JWTs, an admin token and the families dev and ops, whose data
+// outlasts it.
 type controlled struct {
 	*broker.Broker
 	t      *testing.T

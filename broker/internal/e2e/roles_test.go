@@ -27,7 +27,8 @@ import (
 // tokenOf returns the admin token of a role for a family, or for "all".
 func tokenOf(role, family string) string { return "secret-of-the-" + role + "-for-" + family }
 
-// withRoles starts a broker that has a token of each role for all families, and another for family 2.
+// withRoles starts a broker that has a token of each role for all families, and another for family
+// 2.
 func withRoles(t *testing.T, args ...string) (w *controlled, file string) {
 	var lines bytes.Buffer
 	for _, role := range settings.AdminRoles {

@@ -8,7 +8,8 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// Invariant 12: a delivery without later fields costs an older session no copy, and one with them loses only those.
+// Invariant 12: a delivery without later fields costs an older session no copy, and one with them
+// loses only those.
 func TestRestrictToCopiesOnlyAValueWithACarrier(t *testing.T) {
 	limits := bounds.Default()
 	reply := wire.QueueTakeReply{Deliveries: []wire.QueueDelivery{{MessageID: 1, Attempt: 1, Body: []byte("job"), HasBody: true}}}

@@ -149,7 +149,8 @@ func difference(want any, got item) string {
 	return fmt.Sprintf("%s is %.80q, want %.80q", got.Name, got.Show, fmt.Sprint(want))
 }
 
-// mergeCarriers moves a record's later fields from their carriers, where tshark shows them, into their list items.
+// mergeCarriers moves a record's later fields from their carriers, where tshark shows them, into
+// their list items.
 func mergeCarriers(t *testing.T, spec *oracle.Spec, record item) item {
 	fields := record.fields()
 	for name, list := range fields {

@@ -279,9 +279,10 @@ func refused(records []oracle.Record, v vectors.Vector) bool {
 	return false
 }
 
-// unusableOptions matches the causes for which a well-formed send, CONFIGURE or WRITE gets 4006 or 1007: rules that relate several
-// fields or forbid an empty one, which a layout cannot express (Q-40, Q-42, Q-43, Q-60, Q-65, Q-68, K-41). A call gets
-// 6010 too if it names a payload that it cannot have, and no vector names one that exists.
+// unusableOptions matches the causes for which a well-formed send, CONFIGURE or WRITE gets 4006 or
+// 1007: rules that relate several fields or forbid an empty one, which a layout cannot express
+// (Q-40, Q-42, Q-43, Q-60, Q-65, Q-68, K-41). A call gets 6010 too if it names a payload that it
+// cannot have, and no vector names one that exists.
 var unusableOptions = regexp.MustCompile(`^(entry \d+: )?(a header name is empty|the header name .* occurs twice|` +
 	`expires_after must be longer than the delay|the key is empty|a (sequence|key lifetime) needs a key|the batch is empty|` +
 	`run_at cannot be combined with a delay|run_at is more than .* ahead|expires_after counts from sending, .*|` +

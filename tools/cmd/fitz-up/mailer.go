@@ -47,7 +47,8 @@ func mail(ctx context.Context, address string, out io.Writer) error {
 	defer client.Close()
 	// With a record, the live page can say that the retried job has succeeded.
 	concurrency, keep := uint32(mailConcurrency), mailKeepFinished
-	if err := client.Queue().Configure(ctx, mailQueue, &fitz.QueueConfigureOptions{Concurrency: &concurrency, KeepFinished: &keep}); err != nil {
+	if err := client.Queue().Configure(ctx, mailQueue,
+		&fitz.QueueConfigureOptions{Concurrency: &concurrency, KeepFinished: &keep}); err != nil {
 		return err
 	}
 	if err := sendReceipt(ctx, client); err != nil {
@@ -74,7 +75,8 @@ func sendReceipt(ctx context.Context, client *fitz.Client) error {
 		return err
 	}
 	options := &fitz.SendOptions{
-		MaxAttempts: mailAttempts, Group: mailGroup, Headers: &fitz.Headers{"content-type": "application/json", "template": "receipt"},
+		MaxAttempts: mailAttempts, Group: mailGroup,
+		Headers: &fitz.Headers{"content-type": "application/json", "template": "receipt"},
 	}
 	_, err := client.Queue().Send(ctx, mailQueue, []byte(mailBody), options)
 	return err

@@ -46,8 +46,8 @@ func (f *jobFlags) entry(a *app, expiresMax time.Duration) (e fitz.QueueEntry, e
 	return e, cmp.Or(errs[:]...)
 }
 
-// jobName checks a group or a unique key. An empty one is rejected, because an unset shell variable must not turn
-// the option off.
+// jobName checks a group or a unique key. An empty one is rejected, because an unset shell variable
+// must not turn the option off.
 func jobName(flag string, name bytesArg, most int) (string, error) {
 	switch {
 	case !name.given:
@@ -68,7 +68,8 @@ func milliseconds(flag string, d, most time.Duration) (time.Duration, error) {
 	return (d + time.Millisecond - 1).Truncate(time.Millisecond), nil
 }
 
-// givenDuration is milliseconds for a flag whose 0 has a meaning. It returns nil if the flag is absent.
+// givenDuration is milliseconds for a flag whose 0 has a meaning. It returns nil if the flag is
+// absent.
 func (a *app) givenDuration(name string, d, most time.Duration) (*time.Duration, error) {
 	d, err := milliseconds("--"+name, d, most)
 	return ifGiven(a, name, d), err

@@ -173,7 +173,8 @@ func (c *queueLsCmd) Run(a *app) error {
 		}
 		t := a.table("ROUTE", "READY", "DELAYED", "RESERVED", "DEAD", "OLDEST")
 		return t.end(listing(ctx, k, settings.AdminPathQueues, c.In.query("selector", c.Selector), func(q adminapi.Queue) error {
-			return t.addNoted(q, "HELD", heldBy(q), q.Route, q.Ready, q.Delayed, q.Reserved, q.Dead, display.Age(q.OldestSeconds))
+			return t.addNoted(q, "HELD", heldBy(q), q.Route, q.Ready, q.Delayed, q.Reserved, q.Dead,
+				display.Age(q.OldestSeconds))
 		}))
 	})
 }
@@ -196,7 +197,9 @@ func (c *purgeCmd) Run(a *app) error {
 		return err
 	}
 	if c.Finished {
-		return a.read(func(ctx context.Context, client *fitz.Client) error { return c.purgeRecords(ctx, a, client.Queue()) })
+		return a.read(func(ctx context.Context, client *fitz.Client) error {
+			return c.purgeRecords(ctx, a, client.Queue())
+		})
 	}
 	return c.In.Admin.run(a, func(ctx context.Context, k *asker) (err error) {
 		var changed adminapi.Changed

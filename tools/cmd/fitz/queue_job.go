@@ -73,7 +73,8 @@ func timeText(t time.Time) string {
 	return t.UTC().Format(time.RFC3339Nano)
 }
 
-// unknown ends a command whose job is unknown. The record has been printed, so --json gets no second object.
+// unknown ends a command whose job is unknown. The record has been printed, so --json gets no
+// second object.
 func (j *jobArgs) unknown(a *app) error {
 	a.note("job %d is unknown: it never existed, or has finished without a record (see --keep-finished)", j.ID)
 	return ended(exitFailure)
@@ -153,8 +154,11 @@ var finishedCodes = map[fitz.QueueJobState]int{
 	fitz.QueueJobStateDead: exitDead, fitz.QueueJobStateCancelled: exitCancelled,
 }
 
-// wait returns the record at the job's end or after the timeout, which may take several of the broker's longest waits.
-func (c *queueWaitCmd) wait(ctx context.Context, queue *fitz.QueueClient, timeout time.Duration) (fitz.QueueJobRecord, error) {
+// wait returns the record at the job's end or after the timeout, which may take several of the
+// broker's longest waits.
+func (c *queueWaitCmd) wait(
+	ctx context.Context, queue *fitz.QueueClient, timeout time.Duration,
+) (fitz.QueueJobRecord, error) {
 	const longest = bounds.QueueJobWaitMsMax * time.Millisecond
 	for left := timeout; ; left -= longest {
 		if timeout == 0 {

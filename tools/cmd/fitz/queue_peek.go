@@ -47,7 +47,8 @@ func (c *peekCmd) Run(a *app) error {
 	})
 }
 
-// stateBlocked is no state of PEEK, which reports a blocked message as delayed without a time.
+// stateBlocked is no state of PEEK, which reports a blocked message as delayed without a time
+//
 const stateBlocked fitz.QueueMessageState = "blocked"
 
 // messages yields the messages in the chosen state, and tells blocked ones from delayed ones.

@@ -86,7 +86,9 @@ func (*configureCmd) Help() string {
 
 // Run changes settings.
 func (c *configureCmd) Run(a *app) error {
-	o := fitz.QueueConfigureOptions{Paused: ifGiven(a, "paused", c.Paused), MaxAttempts: ifGiven(a, "max-attempts", c.MaxAttempts)}
+	o := fitz.QueueConfigureOptions{
+		Paused: ifGiven(a, "paused", c.Paused), MaxAttempts: ifGiven(a, "max-attempts", c.MaxAttempts),
+	}
 	var errs [8]error
 	o.Concurrency, errs[0] = a.givenCount("concurrency", c.Concurrency, math.MaxUint32)
 	o.Rate, o.RatePeriod, errs[1] = parseRate(c.Rate)
@@ -127,7 +129,8 @@ func parseRate(flag *string) (*uint32, *time.Duration, error) {
 	}
 	n, countErr := input.Number(count)
 	period, periodErr := input.Duration(per)
-	if countErr != nil || periodErr != nil || n < 0 || n > bounds.QueueRateMax || period <= 0 || period > ratePeriodMax {
+	if countErr != nil || periodErr != nil || n < 0 || n > bounds.QueueRateMax || period <= 0 ||
+		period > ratePeriodMax {
 		return nil, nil, usage("--rate must be N/DURATION such as 50/s, with N from 0 to %d and DURATION from 1ms to %s, not %.40q",
 			bounds.QueueRateMax, span(ratePeriodMax), *flag)
 	}
@@ -146,7 +149,7 @@ type queueInfoCmd struct {
 // Help is the long help text.
 func (*queueInfoCmd) Help() string {
 	return `A blocked job waits for another with its group or unique key. The gate is open, or names what stops deliveries: paused,
-concurrency or rate. Settings that have their default are left out. An unknown queue is empty. The command needs read
+concurrency, rate or failover. Settings that have their default are left out. An unknown queue is empty. The command needs read
 permission on the queue.`
 }
 

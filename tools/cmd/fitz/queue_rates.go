@@ -36,7 +36,8 @@ func (c *queueLsCmd) listRates(ctx context.Context, a *app, k *asker) error {
 	t := a.table("ROUTE", "READY", "DELAYED", "RESERVED", "DEAD", "OLDEST", "CONSUMERS", "IN/S", "OUT/S")
 	return t.end(listing(ctx, k, settings.AdminPathQueues, query, func(q adminapi.Queue) error {
 		r := queueRates{q, growth(before[q.Route].Sent, q.Sent) / seconds, growth(before[q.Route].Removed, q.Removed) / seconds}
-		return t.addNoted(r, "HELD", heldBy(q), q.Route, q.Ready, q.Delayed, q.Reserved, q.Dead, display.Age(q.OldestSeconds), q.Consumers,
+		return t.addNoted(r, "HELD", heldBy(q), q.Route, q.Ready, q.Delayed, q.Reserved, q.Dead,
+			display.Age(q.OldestSeconds), q.Consumers,
 			fmt.Sprintf("%.1f", r.InPerSecond), fmt.Sprintf("%.1f", r.OutPerSecond))
 	}))
 }

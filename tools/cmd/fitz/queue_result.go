@@ -20,7 +20,8 @@ func (b *resultBuffer) Write(data []byte) (int, error) {
 	return len(data), nil
 }
 
-// result returns the output. If that is too long, it returns its beginning and a last line that says so.
+// result returns the output. If that is too long, it returns its beginning and a last line that
+// says so.
 func (b *resultBuffer) result() (result []byte, cut bool) {
 	if b.total == int64(len(b.kept)) {
 		return b.kept, false

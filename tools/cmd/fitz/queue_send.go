@@ -91,7 +91,8 @@ func (c *sendCmd) template(a *app) (e fitz.QueueEntry, err error) {
 	return e, err
 }
 
-// runAt returns the time of --at, or the zero time. It checks by this machine's clock, and the broker again by its own.
+// runAt returns the time of --at, or the zero time. It checks by this machine's clock, and the
+// broker again by its own.
 func (c *sendCmd) runAt() (time.Time, error) {
 	if c.At == nil {
 		return time.Time{}, nil
@@ -99,7 +100,8 @@ func (c *sendCmd) runAt() (time.Time, error) {
 	at, err := time.Parse(time.RFC3339, *c.At)
 	switch ahead := time.Until(at); {
 	case err != nil || ahead > delayMax:
-		return at, usage("--at must be a time in RFC 3339 such as 2030-01-02T15:04:05Z, at most %s ahead, not %.40q", span(delayMax), *c.At)
+		return at, usage("--at must be a time in RFC 3339 such as 2030-01-02T15:04:05Z, at most %s ahead, not %.40q",
+			span(delayMax), *c.At)
 	case c.Delay > 0:
 		return at, usage("--at and --delay cannot be used together")
 	case c.Job.Expires > 0 && c.Job.Expires <= ahead:
@@ -209,8 +211,8 @@ func (s *sender) batchable(body []byte, key string) bool {
 	return s.attachment == nil && (len(body)+len(key)+options <= room || len(body) > bounds.RecordValueMax)
 }
 
-// send stores the bodies. A lone body with a key goes as a batch if it can, because only that reply tells a used key from
-// a taken unique key, and shows a duplicate on a broker without job control.
+// send stores the bodies. A lone body with a key goes as a batch if it can, because only that reply
+// tells a used key from a taken unique key, and shows a duplicate on a broker without job control.
 func (s *sender) send(ctx context.Context, bodies [][]byte, key string) (fitz.QueueBatchSubmission, error) {
 	if len(bodies) == 1 && (key == "" || !s.batchable(bodies[0], key)) {
 		return s.sendAlone(ctx, bodies[0], key)
@@ -221,7 +223,8 @@ func (s *sender) send(ctx context.Context, bodies [][]byte, key string) (fitz.Qu
 		entries[i].Body = body
 	}
 	if s.template.Unique != "" {
-		return s.queue.SubmitMany(ctx, s.route, entries, &fitz.QueueSubmitManyOptions{Key: key, KeyLifetime: s.keyLifetime})
+		return s.queue.SubmitMany(ctx, s.route, entries,
+			&fitz.QueueSubmitManyOptions{Key: key, KeyLifetime: s.keyLifetime})
 	}
 	receipt, err := s.queue.SendMany(ctx, s.route, entries, &fitz.SendManyOptions{Key: key, KeyLifetime: s.keyLifetime})
 	return fitz.QueueBatchSubmission{FirstID: receipt.FirstID, Duplicate: receipt.Duplicate}, err
@@ -237,8 +240,9 @@ func (s *sender) sendAlone(ctx context.Context, body []byte, key string) (r fitz
 	})
 	if fitz.CodeOf(err) == fitz.CodeConnUnsupported { // nothing was sent; Send fails too if an option needs job control
 		one.MessageID, err = s.queue.Send(ctx, s.route, body, &fitz.SendOptions{
-			Delay: e.Delay, RunAt: e.RunAt, Headers: (*fitz.Headers)(&e.Headers), MaxAttempts: e.MaxAttempts, ExpiresAfter: e.ExpiresAfter,
-			Priority: e.Priority, Group: e.Group, Unique: e.Unique, Replace: e.Replace, KeepFinished: e.KeepFinished,
+			Delay: e.Delay, RunAt: e.RunAt, Headers: (*fitz.Headers)(&e.Headers), MaxAttempts: e.MaxAttempts,
+			ExpiresAfter: e.ExpiresAfter,
+			Priority:     e.Priority, Group: e.Group, Unique: e.Unique, Replace: e.Replace, KeepFinished: e.KeepFinished,
 			Key: key, KeyLifetime: s.keyLifetime, Attachment: s.attachment,
 		})
 	}
@@ -249,7 +253,8 @@ func (s *sender) sendAlone(ctx context.Context, body []byte, key string) (r fitz
 	return r, err
 }
 
-// orUnique names the other possible cause of a duplicate, which the reply to a lone body does not tell apart.
+// orUnique names the other possible cause of a duplicate, which the reply to a lone body does not
+// tell apart.
 func (s *sender) orUnique() string {
 	if s.template.Unique == "" {
 		return ""
@@ -257,7 +262,8 @@ func (s *sender) orUnique() string {
 	return fmt.Sprintf(", or an unfinished job has the unique key %q", s.template.Unique)
 }
 
-// report counts the messages of a request, whose IDs are consecutive but for duplicates, and prints them with --json.
+// report counts the messages of a request, whose IDs are consecutive but for duplicates, and prints
+// them with --json.
 func (s *sender) report(receipt fitz.QueueBatchSubmission, count int) (int, error) {
 	s.sent += count
 	originals := map[uint64]uint64{}
@@ -267,7 +273,8 @@ func (s *sender) report(receipt fitz.QueueBatchSubmission, count int) (int, erro
 	for i := range uint64(count) {
 		id, taken := originals[i]
 		if taken {
-			s.note("duplicate: job %d has the unique key %q and is unfinished, so nothing new is stored", id, s.template.Unique)
+			s.note("duplicate: job %d has the unique key %q and is unfinished, so nothing new is stored", id,
+				s.template.Unique)
 		} else {
 			id = receipt.FirstID + i
 		}

@@ -94,7 +94,8 @@ func (c *workCmd) handle(ctx context.Context, w *worker, m *fitz.QueueMessage) e
 	if c.Result {
 		pass = func(r io.Reader) error { return w.printLines(io.TeeReader(r, &output)) }
 	}
-	err := w.runAttached(limited, m.Body, m.Attachment, pass, "FITZ_ROUTE="+m.Route, fmt.Sprint("FITZ_MESSAGE_ID=", m.ID),
+	err := w.runAttached(limited, m.Body, m.Attachment, pass, "FITZ_ROUTE="+m.Route,
+		fmt.Sprint("FITZ_MESSAGE_ID=", m.ID),
 		fmt.Sprint("FITZ_ATTEMPT=", m.Attempt), fmt.Sprint("FITZ_MAX_ATTEMPTS=", m.MaxAttempts))
 	if err == nil && c.Result {
 		setResult(w.log, m, &output)
@@ -119,8 +120,8 @@ func (c *workCmd) handle(ctx context.Context, w *worker, m *fitz.QueueMessage) e
 	return errors.New(failed.reason())
 }
 
-// setResult makes a command's output the result of its message. It only reports what goes wrong, because the work is
-// done and must not run again.
+// setResult makes a command's output the result of its message. It only reports what goes wrong,
+// because the work is done and must not run again.
 func setResult(log *workerLog, m *fitz.QueueMessage, output *resultBuffer) {
 	result, cut := output.result()
 	object, what := messageObject(m.Route, m.ID), fmt.Sprintf("%s: the result of message %d", m.Route, m.ID)

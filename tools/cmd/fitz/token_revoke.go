@@ -18,7 +18,8 @@ type revocationTarget struct {
 	Subject string `placeholder:"NAME" help:"The subject (the sub claim), for all of its JWTs."`
 	ID      string `name:"id" placeholder:"ID" help:"The id of one JWT (the jti claim), as fitz token inspect shows it."`
 	Admin   admin  `embed:""`
-	// Without a default, because a revocation in the wrong family would succeed and lock out nobody.
+	// Without a default, because a revocation in the wrong family would succeed and lock out
+	// nobody.
 	Family uint32 `required:"" placeholder:"N" help:"Family (tenant) number, as fitz sessions shows it."`
 }
 
@@ -51,7 +52,8 @@ func (*revokeCmd) Help() string {
 Repeating the command can extend a revocation, but never shortens it. ` + needsToken
 }
 
-// whatRemains is true of every revocation, because the broker does not record who has stored something.
+// whatRemains is true of every revocation, because the broker does not record who has stored
+// something.
 const whatRemains = `what it has stored remains: kept reservations until they expire (fitz queue ls), schedules, which still fire ` +
 	`(fitz schedule ls), and the positions of stream consumers. Its leases end once it must have noticed the close`
 
@@ -79,7 +81,8 @@ func (c *revokeCmd) Run(a *app) error {
 			return a.printJSON(a.stdout, revoked)
 		}
 		return a.print(fmt.Sprintf("revoked %s until %s; closed %s\n%s", c.Target.text(),
-			display.Text(cmp.Or(revoked.Revocation.EndsAt, "it is undone")), counted(revoked.Sessions, "session"), whatRemains))
+			display.Text(cmp.Or(revoked.Revocation.EndsAt, "it is undone")), counted(revoked.Sessions, "session"),
+			whatRemains))
 	})
 }
 

@@ -28,7 +28,8 @@ func Lines(s *adminapi.Status) []string {
 		"store     " + store(s.Storage),
 	}
 	if s.Queue.Blocked > 0 || s.Queue.Paused > 0 {
-		lines = append(lines, fmt.Sprintf("held      %d blocked messages, %d paused queues", s.Queue.Blocked, s.Queue.Paused))
+		lines = append(lines, fmt.Sprintf("held      %d blocked messages, %d paused queues", s.Queue.Blocked,
+			s.Queue.Paused))
 	}
 	if a := s.Attachments; a != (adminapi.AttachmentStatus{}) {
 		lines = append(lines, fmt.Sprintf("files     %d with %d bytes, %d missing, %d uploads, %d pipes", a.Files, a.Bytes, a.Missing, a.Uploads, a.Pipes))
