@@ -16,9 +16,12 @@ import (
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
-// Programs may compare these with ==.
-var _ = fitz.SendOptions{} == fitz.SendOptions{} && fitz.QueueCancelOptions{} == fitz.QueueCancelOptions{} &&
-	fitz.QueueReceipt{} == fitz.QueueReceipt{}
+// Programs may compare these with ==, which the key of a map requires too.
+var (
+	_ map[fitz.SendOptions]bool
+	_ map[fitz.QueueCancelOptions]bool
+	_ map[fitz.QueueReceipt]bool
+)
 
 // keepRecords gives the queue a policy that keeps the records of finished jobs.
 func keepRecords(t *testing.T, q *fitz.QueueClient) {
