@@ -93,7 +93,7 @@ func (in *instance) assemble() error {
 	limits := in.config.Limits
 	options := session.Options{Limits: limits, Clock: in.clock, Family: settings.AnonymousFamily, Log: in.log}
 	options.Families, options.Connections = in.families(), int64(in.host.connections)
-	options.RecheckAccess = in.config.Auth.RecheckAccess
+	options.RecheckAccess, options.RecheckAdmins = in.config.Auth.RecheckAccess, in.config.AdminTokensFile != ""
 	var tokenSeed [32]byte
 	for _, secret := range [][]byte{options.Lifetime[:], options.IncarnationKey[:], tokenSeed[:]} {
 		if _, err := io.ReadFull(in.random, secret); err != nil {

@@ -68,6 +68,8 @@ type Log struct {
 type kind struct {
 	event  Event
 	family uint32
+	// operation is that of a deletion, so that routine cancellations cannot hide a purge.
+	operation string
 }
 
 // window counts the events of one kind in the current second.
@@ -86,20 +88,24 @@ func New(log *slog.Logger, c clock.Clock) *Log {
 func (l *Log) Record(event Event, who Actor, details ...string) {
 	// An operator's actions are few and always matter, and whoever floods with them holds an admin
 	// token.
-	if l != nil && (event == AdminRead || event == AdminChange || l.admit(event, who)) {
+	unlimited := who.Admin != "" && (event == AdminRead || event == AdminChange)
+	k := kind{event: event, family: who.Family}
+	if event == Deletion && len(details) > 1 && details[0] == "operation" {
+		k.operation = details[1]
+	}
+	if l != nil && (unlimited || l.admit(k, who)) {
 		l.write(l.line("audit", event, who, details))
 	}
 }
 
 // admit counts an event, and reports whether it gets a line of its own.
-func (l *Log) admit(event Event, who Actor) bool {
+func (l *Log) admit(k kind, who Actor) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.timer == nil {
 		l.timer = l.clock.AfterFunc(time.Second, l.Flush)
 	}
-	k, source := kind{event, who.Family}, who.source()
-	w := l.windows[k]
+	source, w := who.source(), l.windows[k]
 	if w == nil {
 		w = &window{sources: map[Actor]int{}}
 		l.windows[k] = w
@@ -125,16 +131,16 @@ func (l *Log) Flush() {
 	}
 	for k, w := range l.windows {
 		for source, count := range w.sources {
-			l.summarize(k.event, source, count-bounds.AuditSourceEventsMax)
+			l.summarize(k, source, count-bounds.AuditSourceEventsMax)
 		}
-		l.summarize(k.event, Actor{Family: k.family}, w.others)
+		l.summarize(k, Actor{Family: k.family}, w.others)
 	}
 	clear(l.windows)
 }
 
-func (l *Log) summarize(event Event, source Actor, omitted int) {
+func (l *Log) summarize(k kind, source Actor, omitted int) {
 	if omitted > 0 {
-		line := l.line("more audit events", event, source, nil)
+		line := l.line("more audit events", k.event, source, []string{"operation", k.operation})
 		line.AddAttrs(slog.Int("count", omitted))
 		l.write(line)
 	}

@@ -47,6 +47,20 @@ func TestFloodIsSummedUpAndHidesNobodyElse(t *testing.T) {
 	expect(bounds.AuditSourceEventsMax+1, "msg=audit event=denial family=1 subject=loud")
 }
 
+func TestFloodsWithoutATokenOrOfCancellationsHideNothing(t *testing.T) {
+	log, _, expect := open(t)
+	who := audit.Actor{Family: 1, Subject: "worker"}
+	for range bounds.AuditSourceEventsMax + 2 {
+		log.Record(audit.Deletion, who, "operation", "queue.cancel")
+		log.Record(audit.AdminRead, audit.Actor{Remote: "192.0.2.1:1"})
+	}
+	log.Record(audit.Deletion, who, "operation", "queue.purge", "route", "queue://r/a/k")
+	log.Flush()
+	expect(1, "operation=queue.purge route=queue://r/a/k")
+	expect(1, "operation=queue.cancel count=2")
+	expect(bounds.AuditSourceEventsMax, "msg=audit event=admin_read")
+}
+
 func TestSourcesBeyondTheLimitAreCountedForTheirFamily(t *testing.T) {
 	log, _, expect := open(t)
 	for n := range bounds.AuditSourcesMax + 3 {

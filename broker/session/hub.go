@@ -40,7 +40,7 @@ type Domains interface {
 }
 
 // Options are what a Hub needs. All fields are required except Families, Connections,
-// RecheckAccess, Revocations, Audit, Log, Metrics and Auth.
+// RecheckAccess, RecheckAdmins, Revocations, Audit, Log, Metrics and Auth.
 type Options struct {
 	Limits   bounds.Limits
 	Clock    clock.Clock
@@ -52,6 +52,7 @@ type Options struct {
 	Families       uint32 // that have shares of the broker-wide limits
 	Connections    int64  // the slots that they share; 0 for connections_max
 	RecheckAccess  bool   // ends sessions that would no longer be admitted
+	RecheckAdmins  bool   // ends those of the live page whose admin token is gone, even without RecheckAccess
 	Revocations    Revocations
 	Audit          *audit.Log
 	Metrics        *metrics.Session
@@ -82,10 +83,11 @@ type Hub struct {
 	connections *fair.Pool
 	outbound    atomic.Int64 // bytes in the queues of all sessions
 
-	revocations Revocations // nil: there are none
-	audit       *audit.Log  // nil: nothing is recorded
-	otherWire   otherWireLog
-	recheck     clock.Timer // nil without RecheckAccess
+	revocations   Revocations // nil: there are none
+	audit         *audit.Log  // nil: nothing is recorded
+	otherWire     otherWireLog
+	recheck       clock.Timer // nil unless something is rechecked
+	recheckAccess bool
 
 	mu       sync.Mutex
 	sessions map[uint64]*Session // with a connection, by incarnation
@@ -143,7 +145,8 @@ func NewHub(o Options) *Hub {
 	if h.auth == nil {
 		h.auth = metrics.NewAuth(nil)
 	}
-	if o.RecheckAccess {
+	h.recheckAccess = o.RecheckAccess
+	if o.RecheckAccess || o.RecheckAdmins {
 		h.startRechecks()
 	}
 	return h

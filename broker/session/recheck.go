@@ -47,7 +47,7 @@ func (h *Hub) startRechecks() {
 
 // versionOf returns the version of a gate, if sessions will be checked against it.
 func (h *Hub) versionOf(gate auth.Gate) uint64 {
-	if h.recheck == nil {
+	if !h.recheckAccess {
 		return 0
 	}
 	return gate.Version()
@@ -55,7 +55,7 @@ func (h *Hub) versionOf(gate auth.Gate) uint64 {
 
 // keepCredential stores what later checks need. token points into the receive buffer.
 func (s *Session) keepCredential(admission auth.Admission, token []byte, version uint64) {
-	if s.hub.recheck == nil {
+	if !s.hub.recheckAccess {
 		return
 	}
 	c := &credential{Admission: admission, version: version}

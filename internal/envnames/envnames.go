@@ -19,7 +19,7 @@ var clients = []string{
 // unadvertised are accepted but never suggested.
 var unadvertised = []string{
 	// The CLI sets these for the commands that it runs.
-	"FITZ_ROUTE", "FITZ_MESSAGE_ID", "FITZ_ATTEMPT", "FITZ_ATTACHMENT", "FITZ_FENCING_TOKEN", "FITZ_OWNER_ID", "FITZ_BROKER_LIFETIME",
+	"FITZ_ROUTE", "FITZ_MESSAGE_ID", "FITZ_ATTEMPT", "FITZ_MAX_ATTEMPTS", "FITZ_ATTACHMENT", "FITZ_FENCING_TOKEN", "FITZ_OWNER_ID", "FITZ_BROKER_LIFETIME",
 	"FITZ_DUE",
 	// Tasks, tools and tests use these.
 	"FITZ_FAULT", "FITZ_FLEET_MEMBER", "FITZ_FUZZ_SECONDS", "FITZ_JOB_TEST_ROLE", "FITZ_LANGUAGES", "FITZ_LATENCY",

@@ -136,7 +136,7 @@ func (w *controlled) openPage(token string, jwt []byte) *rawclient.Client {
 
 // A-73
 func TestConsoleSessionStaysWithinItsAdminToken(t *testing.T) {
-	w, file := withRoles(t, "--recheck-access")
+	w, file := withRoles(t)
 	jwt := func(family string) []byte { return w.jwt(family, "ann", "", time.Hour, "lease://**", "notice://**") }
 	viewer, operator := w.openPage(tokenOf("viewer", "all"), jwt("dev")), w.openPage(tokenOf("operator", "2"), jwt("ops"))
 	for _, c := range []*rawclient.Client{viewer, operator} {

@@ -196,6 +196,9 @@ func (c *purgeCmd) Run(a *app) error {
 	if err := checkRoute(&route.Queue, c.Route); err != nil {
 		return err
 	}
+	if c.Finished && a.security.given["family"] {
+		return usage("--finished connects as a client, whose token names the family, so it takes no --family")
+	}
 	if c.Finished {
 		return a.read(func(ctx context.Context, client *fitz.Client) error {
 			return c.purgeRecords(ctx, a, client.Queue())

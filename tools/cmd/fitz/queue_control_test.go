@@ -68,6 +68,7 @@ func TestBadOptionsNameTheirRangeAndChangeNothing(t *testing.T) {
 		configure + "--concurrency=-1":                  "--concurrency must be from 0 to 4294967295",
 		configure + "--burst 1000001":                   "--burst must be from 0 to 1000000",
 		configure + "--rate 5/2h":                       "DURATION from 1ms to 1h",
+		configure + "--rate 5/1us":                      "DURATION from 1ms",
 		configure + "--rate 5/0s":                       "--rate must be",
 		configure + "--rate fast":                       "N from 0 to 1000000",
 		configure + "--keep-dead 2y":                    "--keep-dead",
@@ -262,9 +263,18 @@ func TestPurgeOfFinishedJobsKeepsTheOthers(t *testing.T) {
 	s.ok("queue send queue://r/a/k b", "")
 	s.steps(
 		step{line: "queue receive queue://r/a/k", out: "a\n"},
+		step{line: "queue purge queue://r/a/k --finished --family 2 --yes", code: exitUsage, message: "no --family"},
 		step{line: "queue purge queue://r/a/k --finished", out: "would remove 1 record of queue://r/a/k; add --yes to confirm\n"},
 		step{line: "queue purge queue://r/a/k --finished --yes", out: "removed 1 record of queue://r/a/k\n"},
 		step{line: "queue purge queue://r/a/k --finished --yes", out: "removed 0 records of queue://r/a/k\n"},
 		step{line: "queue peek queue://r/a/k", out: "2 ready b\n"},
 	)
+}
+
+func TestWorkWarnsThatNoResultIsKept(t *testing.T) {
+	t.Parallel()
+	worker := newSite(t).start(`queue work queue://r/a/k --result -- cat`)
+	worker.messages.line("fitz: queue://r/a/k has no --keep-finished")
+	worker.signal(os.Interrupt)
+	worker.end(exitOK)
 }

@@ -129,7 +129,7 @@ func parseRate(flag *string) (*uint32, *time.Duration, error) {
 	}
 	n, countErr := input.Number(count)
 	period, periodErr := input.Duration(per)
-	if countErr != nil || periodErr != nil || n < 0 || n > bounds.QueueRateMax || period <= 0 ||
+	if countErr != nil || periodErr != nil || n < 0 || n > bounds.QueueRateMax || period < time.Millisecond ||
 		period > ratePeriodMax {
 		return nil, nil, usage("--rate must be N/DURATION such as 50/s, with N from 0 to %d and DURATION from 1ms to %s, not %.40q",
 			bounds.QueueRateMax, span(ratePeriodMax), *flag)

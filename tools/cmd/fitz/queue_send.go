@@ -18,7 +18,7 @@ type sendCmd struct {
 	Route       string        `arg:"" help:"queue://realm/area/resource"`
 	Bodies      bodies        `embed:""`
 	Delay       time.Duration `placeholder:"DURATION" help:"Time until the message can be received."`
-	At          *string       `placeholder:"TIME" help:"When the message can be received, in RFC 3339 such as 2030-01-02T15:04:05Z. A past time means now."`
+	At          *string       `placeholder:"TIME" help:"When the message can be received, in RFC 3339 (YYYY-MM-DDThh:mm:ssZ). A past time means now."`
 	Key         *string       `placeholder:"KEY" help:"Idempotency key: sending it again within queue_key_ms stores nothing. With --lines, line N has the key KEY/N."`
 	KeyLifetime time.Duration `name:"key-lifetime" placeholder:"DURATION" help:"Remember --key for this long if that exceeds queue_key_ms, in whole seconds."`
 	Header      []bytesArg    `sep:"none" placeholder:"NAME=VALUE" help:"A header of the message. Repeat the flag for several."`
@@ -100,8 +100,8 @@ func (c *sendCmd) runAt() (time.Time, error) {
 	at, err := time.Parse(time.RFC3339, *c.At)
 	switch ahead := time.Until(at); {
 	case err != nil || ahead > delayMax:
-		return at, usage("--at must be a time in RFC 3339 such as 2030-01-02T15:04:05Z, at most %s ahead, not %.40q",
-			span(delayMax), *c.At)
+		return at, usage("--at must be a time in RFC 3339 such as %s, at most %s ahead, not %.40q",
+			time.Now().UTC().Add(time.Hour).Format(time.RFC3339), span(delayMax), *c.At)
 	case c.Delay > 0:
 		return at, usage("--at and --delay cannot be used together")
 	case c.Job.Expires > 0 && c.Job.Expires <= ahead:

@@ -71,10 +71,21 @@ func (c *workCmd) consume(w *worker) error {
 		return err
 	}
 	w.log.serving(c.Selector)
+	if c.Result {
+		c.warnOfLostResults(w)
+	}
 	if err := consumer.Wait(w.taking); !errors.Is(err, context.Canceled) {
 		return err
 	}
 	return consumer.Drain(w.life)
+}
+
+// warnOfLostResults says so if the queue keeps no records. It stays silent for a wildcard, and without read permission.
+func (c *workCmd) warnOfLostResults(w *worker) {
+	if info, err := w.client.Queue().Info(w.taking, c.Selector, nil); err == nil && info.Policy.KeepFinished == 0 {
+		w.log.note(c.Selector+" has no --keep-finished, so only jobs that are sent with it keep their results",
+			map[string]any{"route": c.Selector, "results_not_kept": true})
+	}
 }
 
 // reasonTailBytes is how much of standard error goes into a reason. The rest is left for how the command ended.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"net/url"
+	"strings"
 	"time"
 
 	"github.com/fitzwire/fitz/generated/go/adminapi"
@@ -26,6 +27,9 @@ type revocationTarget struct {
 func (c *revocationTarget) query() (url.Values, error) {
 	if (c.Subject == "") == (c.ID == "") {
 		return nil, usage("give either --subject or --id")
+	}
+	if value := c.Subject + c.ID; strings.HasPrefix(value, "eyJ") && strings.Count(value, ".") == 2 {
+		return nil, usage(`this is a whole JWT; give its sub or jti claim, which "fitz token inspect" shows`)
 	}
 	claim := adminapi.RevocationClaimSub
 	if c.ID != "" {
