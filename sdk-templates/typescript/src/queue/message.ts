@@ -193,7 +193,8 @@ export class QueueMessage {
         return session.exchange(queueProgress, { ...this.#key, progress: text }, signal);
       });
     } catch (error) {
-      if (handling === undefined || !valid || !(isTransient(error) || isUnsent(error))) throw error;
+      const passes = (isTransient(error) || isUnsent(error)) && codeOf(error) !== 'conn.unsupported';
+      if (handling === undefined || !valid || !passes) throw error;
       handling.reportFailure(error);
     }
   }

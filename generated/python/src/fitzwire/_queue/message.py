@@ -123,7 +123,8 @@ class Reserved:
                 )
                 await session.exchange(wire.QUEUE_PROGRESS, request)
         except FitzError as error:
-            if report is None or not valid or not (is_transient(error) or is_unsent(error)):
+            passes = (is_transient(error) or is_unsent(error)) and error.code != "conn.unsupported"
+            if report is None or not valid or not passes:
                 raise
             report(error)
 
