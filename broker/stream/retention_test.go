@@ -312,7 +312,7 @@ func TestDrop(t *testing.T) {
 	}
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
-	equal(t, "cancelled", drop(ended, 1, everything, time.Time{}, false), "{0 0} context canceled")
+	equal(t, "cancelled", drop(ended, 1, everything, time.Time{}, false), "{0 0 0} context canceled")
 	equal(t, "other family", drop(t.Context(), 2, everything, time.Time{}, false), "{0 0} <nil>")
 	equal(t, "offset 0", drop(t.Context(), 1, 0, time.Time{}, false), "{0 0} <nil>")
 	equal(t, "time of the first", drop(t.Context(), 1, 0, storetest.Start, false), "{0 0} <nil>")
