@@ -308,11 +308,12 @@ func TestDrop(t *testing.T) {
 	w.Advance(time.Second)
 	w.must(w.begin("r/a/y").add("not flushed").commit(false))
 	drop := func(ctx context.Context, family uint32, before uint64, at time.Time, dry bool) string {
-		return fmt.Sprint(w.Stream.Drop(ctx, family, w.selector("r/**"), before, at, dry))
+		changed, err := w.Stream.Drop(ctx, family, w.selector("r/**"), before, at, dry)
+		return fmt.Sprintf("{%d %d} %v", changed.Count, changed.Bytes, err)
 	}
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
-	equal(t, "cancelled", drop(ended, 1, everything, time.Time{}, false), "{0 0 0} context canceled")
+	equal(t, "cancelled", drop(ended, 1, everything, time.Time{}, false), "{0 0} context canceled")
 	equal(t, "other family", drop(t.Context(), 2, everything, time.Time{}, false), "{0 0} <nil>")
 	equal(t, "offset 0", drop(t.Context(), 1, 0, time.Time{}, false), "{0 0} <nil>")
 	equal(t, "time of the first", drop(t.Context(), 1, 0, storetest.Start, false), "{0 0} <nil>")
