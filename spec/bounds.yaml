@@ -978,6 +978,22 @@ bounds:
     {default: 315360000000, unit: "ms", scope: "113", chosen_by: peer, reaction: refuse, codes: [KV_INVALID_ROUTE],
      beyond: "1007",
      because: "only that request needs to fail"}
+  kv_wait_ms_max:
+    {default: 30000, unit: "ms", scope: "115, 118", chosen_by: peer, reaction: clamp,
+     beyond: "treated as 30,000",
+     because: "The client asks again."}
+  kv_cursor_bytes_max:
+    {default: 64, unit: "bytes", scope: "115", chosen_by: peer, reaction: refuse, codes: [KV_INVALID_ROUTE],
+     beyond: "1007",
+     because: "The broker never issues a longer cursor."}
+  kv_changes_page_max:
+    {default: 4096, unit: "keys", scope: "115 reply", chosen_by: local, reaction: end_page,
+     beyond: "the reply is a reset",
+     because: "A part of the changes could show half of a transaction."}
+  kv_hold_ms_max:
+    {default: 3600000, unit: "ms", scope: "118", chosen_by: peer, reaction: refuse, codes: [KV_INVALID_ROUTE],
+     beyond: "1007",
+     because: "Every restart counts the duration afresh, so a dead holder must not keep its key for long."}
   kv_key_bytes_max:
     {default: 16384, unit: "bytes", scope: "key fields", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_INVALID_ROUTE],
      beyond: "1007",
@@ -1066,6 +1082,14 @@ bounds:
     {default: 65505, minus: [route], unit: "bytes", scope: "302", chosen_by: peer, reaction: refuse, codes: [RPC_BACKEND_ERROR],
      beyond: "6010",
      because: "only that request needs to fail"}
+  rpc_headers_max:
+    {default: 32, unit: "headers", scope: "call", chosen_by: peer, reaction: refuse, codes: [RPC_BACKEND_ERROR],
+     beyond: "the call is rejected",
+     because: "A job has the same limit, so its headers can be passed on."}
+  rpc_headers_bytes_max:
+    {default: 8192, unit: "bytes, as encoded", scope: "headers of a call", chosen_by: peer, reaction: refuse, codes: [RPC_BACKEND_ERROR],
+     beyond: "the call is rejected",
+     because: "A job has the same limit, so its headers can be passed on."}
   rpc_response_body_max:
     {default: 65506, unit: "bytes", scope: "303", chosen_by: peer, reaction: refuse, codes: [RPC_BACKEND_ERROR],
      beyond: "fits no record; SDKs end the call with 6010",
@@ -1130,6 +1154,22 @@ bounds:
     {default: 1024, unit: "records", scope: "610", chosen_by: peer, reaction: refuse, codes: [STREAM_RECORD_TOO_LARGE],
      beyond: "2013",
      because: "only that request needs to fail"}
+  stream_headers_max:
+    {default: 24, unit: "headers", scope: "record", chosen_by: peer, reaction: refuse, codes: [STREAM_RECORD_TOO_LARGE],
+     beyond: "2013",
+     because: "They must fit a job beside the consumer's own headers."}
+  stream_headers_bytes_max:
+    {default: 3072, unit: "bytes, as encoded", scope: "headers of a record", chosen_by: peer, reaction: refuse, codes: [STREAM_RECORD_TOO_LARGE],
+     beyond: "2013",
+     because: "They must fit a job beside the consumer's own headers."}
+  stream_consumer_window_max:
+    {default: 1000000, unit: "unfinished jobs", scope: "consumer", chosen_by: peer, reaction: refuse, codes: [STREAM_INVALID_SELECTOR],
+     beyond: "2010",
+     because: "The records wait in the stream, where they take no memory."}
+  stream_retention_age_secs_max:
+    {default: 3153600000, unit: "s", scope: "620", chosen_by: peer, reaction: refuse, codes: [STREAM_INVALID_SELECTOR],
+     beyond: "2010",
+     because: "A hundred years fit every clock."}
   stream_fetch_wait_ms_max:
     {default: 30000, unit: "ms", scope: "611", chosen_by: peer, reaction: clamp,
      beyond: "treated as 30,000",

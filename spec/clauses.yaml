@@ -282,6 +282,15 @@ clauses:
   K-44: {proof: [{scenario: kv/KV-ONE-REQUEST}, {test: broker/kv TestExpiry}, {test: broker/kv TestSweepSparesAKeyThatIsWrittenMeanwhile}]}
   K-45: {proof: [{scenario: kv/KV-WAITING}, {test: broker/kv TestWritersAreServedInTurn}, {test: broker/kv TestWaitingWritersAreBounded}]}
   K-46: {proof: [{scenario: kv/KV-WAITING}, {test: broker/kv TestBeginIsNotStarvedByTheLine}, {test: broker/commit TestBeginDoesNotTakeTheTurnOfACommit}]}
+  K-50: {later: the handlers of kv_control}
+  K-51: {later: the handlers of kv_control}
+  K-52: {later: the handlers of kv_control}
+  K-53: {later: the handlers of kv_control}
+  K-54: {later: the handlers of kv_control}
+  K-60: {later: the handlers of kv_control}
+  K-61: {later: the handlers of kv_control}
+  K-62: {later: the handlers of kv_control}
+  K-63: {later: the handlers of kv_control}
   K-30: {proof: [{scenario: kv/KV-SDK-GIVEN-UP}, {scenario: kv/KV-SDK-LEAVING}, {scenario: kv/KV-SDK-PLAIN}, {scenario: kv/KV-SDK-TRANSACTION}, {test: sdk-templates/go/package/tests TestUpdateThatPanics}]}
   K-31: {proof: [{scenario: kv/KV-SDK-CONTENTION}, {scenario: kv/KV-SDK-GIVEN-UP}, {scenario: kv/KV-SDK-OUTCOMES}, {test: sdk-templates/go/package/tests TestUpdatesUnderContention}]}
   K-32: {proof: [{scenario: kv/KV-SDK-TRANSACTION}, {scenario: kv/KV-SDK-WRITES}]}
@@ -289,6 +298,9 @@ clauses:
   K-34: {proof: [{scenario: kv/KV-SDK-WATCH-PREFIX}, {scenario: kv/KV-SDK-WATCH}, {test: sdk-templates/go/package/tests TestWatchedPrefixIsBounded}]}
   K-35: {proof: [{scenario: kv/KV-SDK-PLAIN}, {scenario: kv/KV-SDK-VERSIONS}, {scenario: kv/KV-SDK-TTL}, {scenario: kv/KV-SDK-SIZES}, {scenario: kv/KV-SDK-OLD-BROKER}]}
   K-36: {proof: [{scenario: kv/KV-SDK-LINE}, {scenario: kv/KV-SDK-CONTENTION}, {scenario: kv/KV-SDK-CANCEL}, {scenario: kv/KV-SDK-LEAVING}]}
+  K-37: {later: the SDKs of kv_control}
+  K-38: {later: the SDKs of kv_control}
+  K-39: {later: the SDKs of kv_control}
   # lease.md
   L-01: {proof: [{test: broker/lease TestIdentityOfALease}, {scenario: lease/LEASE-GRANT}]}
   L-02: {proof: [{test: broker/internal/e2e TestRestartIsAnEmptyUniverse}, {test: broker/lease TestIdentityOfALease}, {scenario: lease/LEASE-TWO-BROKERS}]}
@@ -564,6 +576,7 @@ clauses:
   P-25: {proof: [{test: broker/rpc TestCallsWaitForTheWorkersOfAnEarlierLifetime}, {test: broker/rpc TestCallsWaitForAWorkerThatWasSentAway}, {test: broker/rpc TestLeavingClientsDoNotWaitForThemselves}, {test: broker/cluster TestRestartOfAnyNodeFailsNoCall}]}
   P-26: {proof: [{test: broker/rpc TestHandoverFinishesRunningCallsAndRejectsTheOthers}, {test: broker/cluster TestRestartOfAnyNodeFailsNoCall}, {test: broker/cluster TestLeaseIsFreeSoonAfterAHandoverThatCutsACall}]}
   P-27: {proof: [{test: broker/cluster TestEndlessStreamDelaysNobodyAtARestart}]}
+  P-28: {later: the handlers of call_headers}
   P-30: {proof: [{scenario: rpc/RPC-CANCEL}]}
   P-31: {proof: [{scenario: rpc/RPC-CANCEL}]}
   P-32: {proof: [{scenario: rpc/RPC-BUDGET}, {scenario: rpc/RPC-CANCEL}, {scenario: rpc/WORKER-SLOW}, {test: broker/rpc TestModel}]}
@@ -581,6 +594,7 @@ clauses:
   P-44: {proof: [{scenario: rpc/WORKER-PATTERNS}, {scenario: rpc/WORKER-PLAIN}]}
   P-45: {proof: [{scenario: rpc/WORKER-SMALL-MESSAGES}, {scenario: rpc/WORKER-PLAIN}, {scenario: rpc/WORKER-WINDOW}, {test: fitztest TestHandlerThatEndsLate}]}
   P-46: {proof: [{scenario: rpc/WORKER-DRAIN}, {scenario: rpc/WORKER-GOAWAY}, {scenario: rpc/WORKER-RESTORED}]}
+  P-47: {later: the SDKs of call_headers}
   # schedule.md
   H-01: {proof: [{test: broker/schedule TestMistakesOfADefinition}, {test: broker/schedule TestCreateReplaces}, {test: broker/schedule TestCreateDoesNotRemoveAQueue}, {test: broker/schedule TestBoundsOfAFamily}, {scenario: schedule/SCHEDULE-DEFINE}]}
   H-02: {proof: [{test: broker/schedule TestCancel}, {scenario: schedule/SCHEDULE-DEFINE}, {scenario: schedule/SCHEDULE-DELIVERY}, {scenario: storage/STORAGE-KILL}]}
@@ -624,6 +638,13 @@ clauses:
   ST-21: {proof: [{test: broker/internal/e2e TestFamilyWorksWhileAnotherFillsALimit}, {test: broker/internal/e2e TestLargestFamilyIsRejectedFirst}]}
   ST-30: {proof: [{test: broker/store TestRestoreChangesTheIdentity}]}
   ST-31: {proof: [{test: broker/store TestRestoreRaisesMessageIDs}]}
+  # stream-consumers.md
+  S-90: {later: the feeder}
+  S-91: {later: the feeder}
+  S-92: {later: the feeder}
+  S-93: {later: the feeder}
+  S-94: {later: the feeder}
+  S-95: {later: the SDKs of stream_control}
   # stream.md
   S-01: {proof: [{scenario: stream/STREAM-SCOPES}, {test: broker/stream TestSelectorsOfTheReference}, {test: broker/stream TestSelectorsThatAreRefused}]}
   S-02: {proof: [{scenario: stream/STREAM-DENIED}, {scenario: stream/STREAM-GLOBAL}, {scenario: stream/STREAM-NOTIFY}, {scenario: stream/STREAM-SCOPES}, {test: broker/stream TestAliases}, {test: broker/internal/e2e TestStreamPermissions}]}
@@ -664,6 +685,9 @@ clauses:
   S-75: {proof: [{scenario: stream/STREAM-DELETE}, {test: broker/stream TestFetchReportsRemovedRecords}, {test: broker/stream TestModelOfDeletion}]}
   S-78: {proof: [{scenario: stream/STREAM-FETCH}, {test: broker/stream TestLocate}]}
   S-79: {proof: [{scenario: stream/STREAM-FETCH}, {test: broker/stream TestFetchRejectsAPositionOfOtherData}]}
+  S-80: {later: the handlers of stream_control}
+  S-81: {later: the handlers of stream_control}
+  S-82: {later: the handlers of stream_control}
   S-40: {proof: [{scenario: stream/STREAM-APPEND}, {test: broker/stream TestLastAndMetadata}]}
   S-41: {proof: [{scenario: stream/STREAM-DENIED}, {scenario: stream/STREAM-SCOPES}, {test: broker/stream TestLastAndMetadata}, {test: broker/internal/e2e TestStreamPermissions}]}
   S-42: {proof: [{scenario: stream/STREAM-APPEND}, {scenario: stream/STREAM-BOUNDS}, {test: broker/stream TestLastAndMetadata}]}
@@ -677,6 +701,7 @@ clauses:
   S-63: {proof: [{scenario: stream/STREAM-SDK-START}]}
   S-64: {proof: [{scenario: stream/STREAM-SDK-REPLACED}]}
   S-65: {proof: [{scenario: stream/STREAM-SDK-REMOVED}]}
+  S-66: {later: the SDKs of stream_control}
   # wire.md
   W-01: {proof: [{test: sdk-templates/go/runtime/codec TestRecordHeader}, {test: sdk-templates/go/runtime/codec TestCheckRecords}, {test: broker/session TestClosingRules}]}
   W-02: {proof: [{test: sdk-templates/go/runtime/codec TestRecordHeader}, {test: sdk-templates/go/runtime/codec TestRecordHeaderRefusesLongValues}, {test: broker/internal/e2e TestLargestMessage}]}

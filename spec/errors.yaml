@@ -29,6 +29,8 @@ errors:
   KV_SUBSCRIPTION_LIMIT: {code: 1013, domain: kv, retry: never, outcome: rejected, class: SubscriptionLimit, doc: "too many subscriptions in this session"}
   KV_BUSY: {code: 1014, domain: kv, retry: backoff, outcome: rejected, class: BrokerUnavailable, doc: "not accepted, mailbox or transaction table full"}
   KV_VERSION_CONFLICT: {code: 1015, domain: kv, retry: never, outcome: rejected, class: KvVersionConflict, doc: "the key does not have the expected version"}
+  KV_NOT_AN_INTEGER: {code: 1016, domain: kv, retry: never, outcome: rejected, class: KvError, doc: "the value is not a signed 64-bit decimal integer, or the sum would overflow"}
+  KV_HOLD_LOST: {code: 1017, domain: kv, retry: never, outcome: rejected, class: KvError, doc: "the held key has expired, or another client has written or removed it"}
   STREAM_CONCURRENCY_CONFLICT: {code: 2001, domain: stream, retry: never, outcome: rejected, class: StreamError, doc: "expected offset is not the next offset"}
   STREAM_SESSION_ALREADY_ACTIVE: {code: 2002, domain: stream, retry: never, outcome: rejected, class: StreamError, doc: "another append session holds the resource"}
   STREAM_SESSION_NOT_FOUND: {code: 2003, domain: stream, retry: never, outcome: rejected, class: StreamError, doc: "unknown, foreign or finished append session"}
@@ -44,6 +46,9 @@ errors:
   STREAM_BUSY: {code: 2014, domain: stream, retry: backoff, outcome: rejected, class: BrokerUnavailable, doc: "not accepted, mailbox or session table full"}
   STREAM_LOG_REPLACED: {code: 2015, domain: stream, retry: never, outcome: rejected, class: StreamError, doc: "the data was restored or replaced, so the reader's position is not valid"}
   STREAM_RECORDS_REMOVED: {code: 2016, domain: stream, retry: never, outcome: rejected, class: StreamError, doc: "records at the reader's position were removed, and it asked to fail then"}
+  STREAM_CONSUMER_NOT_FOUND: {code: 2017, domain: stream, retry: never, outcome: rejected, class: StreamError, doc: "no consumer feeds the queue"}
+  STREAM_CONSUMER_CONFLICT: {code: 2018, domain: stream, retry: never, outcome: rejected, class: StreamError, doc: "the queue has a consumer with another selector, filter or order"}
+  STREAM_INVALID_SETTING: {code: 2019, domain: stream, retry: never, outcome: rejected, class: StreamError, doc: "a consumer or a retention setting is invalid, exceeds the operator's rules, or its table is full"}
   NOTICE_INVALID_ROUTE: {code: 3001, domain: notice, retry: never, outcome: rejected, class: NoticeError, doc: "PUBLISH route or size invalid"}
   NOTICE_INVALID_PATTERN: {code: 3002, domain: notice, retry: never, outcome: rejected, class: SelectorInvalid, doc: "pattern invalid, malformed request"}
   NOTICE_SUBSCRIPTION_LIMIT: {code: 3003, domain: notice, retry: never, outcome: rejected, class: SubscriptionLimit, doc: "too many subscriptions in this session"}

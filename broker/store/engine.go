@@ -139,6 +139,9 @@ const (
 	LeaseHorizons       Table = 'z' // in a cluster: how long a holder may trust a lease without an answer, in milliseconds
 	LeaseTokens         Table = 'f' // in a cluster: the largest fencing token that may be in use
 	Revocations         Table = 'm' // the claim sub or jti, its value: when it was revoked, and until when
+	KVHolds             Table = 'H' // path, key: the version, holder and duration of a held key
+	StreamConsumers     Table = 'C' // path of a queue: the definition and position of its consumer
+	StreamRetention     Table = 'R' // path: the limits that a client has set
 	FileReferences      Table = 'a' // the table and the rest of an owner's key: its large body and its attachment
 )
 

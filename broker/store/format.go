@@ -35,6 +35,7 @@ func Formats() History {
 		{Adds: []Table{FileReferences}},                                                                                        // 5, which also has the files that those name
 		{LeadsPrevious: true},                                                                                                  // 6, in which files of medium size are records of packs
 		{Adds: []Table{QueuePolicies, QueueRecords, QueueRecordExpiries, ScheduleOptions, Revocations}, LeadsPrevious: true}, // 7, which also appends fields to QueueMessages and QueueKeys
+		{Adds: []Table{KVHolds, StreamConsumers, StreamRetention}, LeadsPrevious: true},                                      // 8, which also has headers in StreamRecords
 	}
 }
 
@@ -47,6 +48,13 @@ const FirstFormatWithJobControl = 7
 
 // FirstFormatWithRevocations is the first format with revoked subjects and token ids.
 const FirstFormatWithRevocations = 7
+
+// FirstFormatWithHeldKeys is the first format with held keys.
+const FirstFormatWithHeldKeys = 8
+
+// FirstFormatWithStreamControl is the first format with stream consumers, headers of records, and
+// retention that a client has set.
+const FirstFormatWithStreamControl = 8
 
 // Latest returns the number of the last format.
 func (h History) Latest() int { return len(h) }

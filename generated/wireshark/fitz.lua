@@ -30,6 +30,8 @@ names.error_code = {
   [1013] = "kv.subscription_limit",
   [1014] = "kv.busy",
   [1015] = "kv.version_conflict",
+  [1016] = "kv.not_an_integer",
+  [1017] = "kv.hold_lost",
   [2001] = "stream.concurrency_conflict",
   [2002] = "stream.session_already_active",
   [2003] = "stream.session_not_found",
@@ -45,6 +47,9 @@ names.error_code = {
   [2014] = "stream.busy",
   [2015] = "stream.log_replaced",
   [2016] = "stream.records_removed",
+  [2017] = "stream.consumer_not_found",
+  [2018] = "stream.consumer_conflict",
+  [2019] = "stream.invalid_setting",
   [3001] = "notice.invalid_route",
   [3002] = "notice.invalid_pattern",
   [3003] = "notice.subscription_limit",
@@ -158,6 +163,9 @@ names.capabilities = {
   [26] = "tickets",
   [27] = "token_refresh",
   [28] = "job_control",
+  [29] = "stream_control",
+  [30] = "kv_control",
+  [31] = "call_headers",
 }
 names["session.cancel_outcome"] = {
   [0] = "cancelled",
@@ -230,6 +238,20 @@ names["queue.gate"] = {
   [2] = "concurrency",
   [3] = "rate",
   [4] = "failover",
+}
+names["stream.consumer_order"] = {
+  [0] = "stream",
+  [1] = "none",
+}
+names["stream.consumer_start"] = {
+  [0] = "first",
+  [1] = "end",
+}
+names["stream.consumer_state"] = {
+  [0] = "reading",
+  [1] = "window_full",
+  [2] = "queue_full",
+  [3] = "corrupt",
 }
 names["stream.skip_reason"] = {
   [0] = "unspecified",
@@ -548,6 +570,12 @@ layouts["rpc.budget_ext"] = {
   {name = "budget", kind = "number", size = 4, unit = "ms",
     doc = "Time that is left."},
 }
+layouts["rpc.header"] = {
+  {name = "key", kind = "string",
+    doc = "The name."},
+  {name = "value", kind = "string",
+    doc = "The value."},
+}
 layouts["rpc.file"] = {
   {name = "index", kind = "number", size = 4,
     doc = "The item, from 0."},
@@ -623,6 +651,8 @@ layouts["rpc.call.request"] = {
     doc = "The caller takes frames that have an attachment."},
   {name = "files", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "rpc.file"}, presence = "tail_flag",
     doc = "Its large body and its attachment."},
+  {name = "headers", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "rpc.header"}, presence = "tail_flag",
+    doc = "Strings that the worker gets with the call."},
 }
 layouts["rpc.invoke"] = {
   {name = "call_id", kind = "uuid",
@@ -635,6 +665,8 @@ layouts["rpc.invoke"] = {
     doc = "Only to workers with cancellation."},
   {name = "files", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "rpc.file"}, presence = "tail_flag",
     doc = "Its large body and its attachment."},
+  {name = "headers", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "rpc.header"}, presence = "tail_flag",
+    doc = "Strings that the worker gets with the call."},
 }
 layouts["rpc.response"] = {
   {name = "call_id", kind = "uuid",
@@ -667,6 +699,18 @@ layouts["kv.pair"] = {
     doc = "The key."},
   {name = "value", kind = "bytes",
     doc = "The value."},
+}
+layouts["kv.named_key"] = {
+  {name = "key", kind = "bytes",
+    doc = "The key."},
+}
+layouts["kv.found_entry"] = {
+  {name = "version", kind = "number", size = 8,
+    doc = "The version, or 0 if the key is absent."},
+  {name = "value", kind = "bytes",
+    doc = "The value."},
+  {name = "expires_at", kind = "number", size = 8,
+    doc = "When the key expires, or 0 if it does not."},
 }
 layouts["kv.commit_ext"] = {
   {name = "persistence", kind = "number", size = 1, names = "kv.persistence", closed = true,
@@ -737,6 +781,8 @@ layouts["kv.put.request"] = {
     doc = "The value."},
   {name = "files", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "kv.file"}, presence = "tail_flag",
     doc = "The large value and the attachment."},
+  {name = "ttl", kind = "number", size = 8, unit = "ms", presence = "tail_flag",
+    doc = "How long the key lives, counted from the commit."},
 }
 layouts["kv.put.reply"] = {
 }
@@ -751,6 +797,8 @@ layouts["kv.insert.request"] = {
     doc = "The value."},
   {name = "files", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "kv.file"}, presence = "tail_flag",
     doc = "The large value and the attachment."},
+  {name = "ttl", kind = "number", size = 8, unit = "ms", presence = "tail_flag",
+    doc = "How long the key lives, counted from the commit."},
 }
 layouts["kv.insert.reply"] = {
 }
@@ -861,6 +909,102 @@ layouts["kv.begin_wait.request"] = {
 layouts["kv.begin_wait.reply"] = {
   {name = "tx", kind = "number", size = 8,
     doc = "The transaction."},
+}
+layouts["kv.changes.request"] = {
+  {name = "route", kind = "route",
+    doc = "The keyspace."},
+  {name = "prefix", kind = "bytes",
+    doc = "What the keys start with."},
+  {name = "cursor", kind = "bytes",
+    doc = "From the previous reply, or empty for the first request."},
+  {name = "wait", kind = "number", size = 4, unit = "ms",
+    doc = "How long to wait for the first change."},
+}
+layouts["kv.changes.reply"] = {
+  {name = "cursor", kind = "bytes",
+    doc = "For the next request."},
+  {name = "reset", kind = "bool",
+    doc = "The changes are not known, so scan the prefix and continue from this cursor."},
+  {name = "pairs", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "kv.pair"},
+    doc = "The changed keys that are present, in key order."},
+  {name = "removed", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "kv.named_key"},
+    doc = "The changed keys that are absent, in key order."},
+  {name = "files", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "kv.file"}, presence = "tail_flag",
+    doc = "The large values and attachments of the pairs."},
+}
+layouts["kv.get_many.request"] = {
+  {name = "route", kind = "route",
+    doc = "The keyspace."},
+  {name = "keys", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "kv.named_key"},
+    doc = "The keys."},
+  {name = "tx", kind = "number", size = 8, presence = "flag",
+    doc = "A read-only transaction, whose snapshot serves several requests."},
+}
+layouts["kv.get_many.reply"] = {
+  {name = "entries", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "kv.found_entry"},
+    doc = "One for each key, in the order of the request, as far as they fit."},
+  {name = "files", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "kv.file"}, presence = "tail_flag",
+    doc = "The large values and attachments of the entries."},
+}
+layouts["kv.increment.request"] = {
+  {name = "route", kind = "route",
+    doc = "The keyspace."},
+  {name = "key", kind = "bytes",
+    doc = "The key."},
+  {name = "amount", kind = "number", size = 8, signed = true,
+    doc = "What to add. It may be negative."},
+  {name = "ttl", kind = "number", size = 8, unit = "ms", presence = "flag",
+    doc = "How long the key lives if this call creates it. An existing key keeps its expiry."},
+  {name = "buffered", kind = "bool", presence = "flag",
+    doc = "Return before the fsync, so that a crash can lose the increment."},
+  {name = "wait", kind = "number", size = 4, unit = "ms", presence = "flag",
+    doc = "How long to wait for an open transaction of the keyspace."},
+}
+layouts["kv.increment.reply"] = {
+  {name = "value", kind = "number", size = 8, signed = true,
+    doc = "The new value."},
+}
+layouts["kv.hold.request"] = {
+  {name = "route", kind = "route",
+    doc = "The keyspace."},
+  {name = "key", kind = "bytes",
+    doc = "The key."},
+  {name = "value", kind = "bytes",
+    doc = "The value, within kv_value_bytes_max."},
+  {name = "holder", kind = "uuid",
+    doc = "A random ID of this attempt to hold the key."},
+  {name = "ttl", kind = "number", size = 8, unit = "ms",
+    doc = "How long the key stays without an extension."},
+  {name = "wait", kind = "number", size = 4, unit = "ms",
+    doc = "How long to wait for the key to be absent."},
+}
+layouts["kv.hold.reply"] = {
+  {name = "version", kind = "number", size = 8, nonzero = true,
+    doc = "The key's version, which is the fencing token."},
+}
+layouts["kv.extend.request"] = {
+  {name = "route", kind = "route",
+    doc = "The keyspace."},
+  {name = "key", kind = "bytes",
+    doc = "The key."},
+  {name = "holder", kind = "uuid",
+    doc = "As in HOLD."},
+}
+layouts["kv.extend.reply"] = {
+}
+layouts["kv.release.request"] = {
+  {name = "route", kind = "route",
+    doc = "The keyspace."},
+  {name = "key", kind = "bytes",
+    doc = "The key."},
+  {name = "holder", kind = "uuid",
+    doc = "As in HOLD."},
+  {name = "wait", kind = "number", size = 4, unit = "ms",
+    doc = "How long to wait for the keyspace."},
+}
+layouts["kv.release.reply"] = {
+  {name = "released", kind = "bool",
+    doc = "Whether the holder still had the key."},
 }
 layouts["kv.notify"] = {
   {name = "subscription_id", kind = "number", size = 8,
@@ -1514,6 +1658,12 @@ layouts["stream.conditions"] = {
   {name = "clauses", kind = "list", form = "counted", count = 4, item = {kind = "union", of = "stream.condition", size = 1},
     doc = "All of them hold."},
 }
+layouts["stream.header"] = {
+  {name = "key", kind = "string",
+    doc = "The name."},
+  {name = "value", kind = "string",
+    doc = "The value."},
+}
 layouts["stream.choice"] = {
   {name = "text", kind = "string",
     doc = "The string to compare with."},
@@ -1553,6 +1703,20 @@ layouts["stream.file"] = {
     doc = "The ID from CREATE."},
   {name = "size", kind = "number", size = 8, unit = "bytes",
     doc = "Its length, or 0 for an attachment in a pipe."},
+}
+layouts["stream.new_record_stream_control"] = {
+  {name = "index", kind = "number", size = 4,
+    doc = "The item, from 0."},
+  {name = "headers", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "stream.header"}, presence = "flag",
+    doc = "Strings that readers and consumers get with the record."},
+}
+layouts["stream.fetched_record_stream_control"] = {
+  {name = "index", kind = "number", size = 4,
+    doc = "The item, from 0."},
+  {name = "discriminator", kind = "string", presence = "flag",
+    doc = "Its type, if it has one."},
+  {name = "headers", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "stream.header"}, presence = "flag",
+    doc = "Its headers, if it has any."},
 }
 layouts["stream.item_content.stored"] = {
   {name = "entry", kind = "struct", of = "stream.entry",
@@ -1647,6 +1811,8 @@ layouts["stream.append.request"] = {
     doc = "What filters look at."},
   {name = "files", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "stream.file"}, presence = "tail_flag",
     doc = "Its large body and its attachment."},
+  {name = "headers", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "stream.header"}, presence = "tail_flag",
+    doc = "Strings that readers and consumers get with the record."},
 }
 layouts["stream.append.reply"] = {
   {name = "size", kind = "number", size = 4, const = 8,
@@ -1727,6 +1893,10 @@ layouts["stream.last.reply"] = {
     doc = "The record, when there is one."},
   {name = "files", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "stream.file"}, presence = "tail_flag",
     doc = "Its large body and its attachment."},
+  {name = "discriminator", kind = "string", presence = "tail_flag",
+    doc = "Its type, if it has one."},
+  {name = "headers", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "stream.header"}, presence = "tail_flag",
+    doc = "Its headers, if it has any."},
 }
 layouts["stream.get_metadata.request"] = {
   {name = "route", kind = "route",
@@ -1765,6 +1935,8 @@ layouts["stream.append_batch.request"] = {
     doc = "How long to wait for an open append session to end."},
   {name = "files", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "stream.file"}, presence = "tail_flag",
     doc = "The large bodies and attachments of the records."},
+  {name = "records_stream_control", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "stream.new_record_stream_control"}, presence = "tail_flag",
+    doc = "The later fields of records, for each item that has any, by rising index."},
 }
 layouts["stream.append_batch.reply"] = {
   {name = "first_offset", kind = "number", size = 8,
@@ -1803,6 +1975,8 @@ layouts["stream.fetch.reply"] = {
     doc = "The records."},
   {name = "files", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "stream.file"}, presence = "tail_flag",
     doc = "The large bodies and attachments of the records."},
+  {name = "records_stream_control", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "stream.fetched_record_stream_control"}, presence = "tail_flag",
+    doc = "The later fields of records, for each item that has any, by rising index."},
 }
 layouts["stream.delete.request"] = {
   {name = "route", kind = "route",
@@ -1833,6 +2007,112 @@ layouts["stream.locate.reply"] = {
     doc = "Where to start reading."},
   {name = "data_id", kind = "number", size = 8, nonzero = true,
     doc = "The identity of the broker's data, which a restore changes. The position is valid only with it."},
+}
+layouts["stream.create_consumer.request"] = {
+  {name = "queue", kind = "string",
+    doc = "The route of the queue, which also names the consumer."},
+  {name = "selector", kind = "route",
+    doc = "The streams."},
+  {name = "order", kind = "number", size = 1, names = "stream.consumer_order", closed = true, presence = "flag",
+    doc = "Whether the jobs of each stream run one at a time, in order."},
+  {name = "types", kind = "list", form = "counted", count = 4, item = {kind = "string"}, presence = "flag",
+    doc = "Only records whose discriminator is one of these make a job."},
+  {name = "except_types", kind = "list", form = "counted", count = 4, item = {kind = "string"}, presence = "flag",
+    doc = "Records whose discriminator is one of these make no job."},
+  {name = "type_prefix", kind = "string", presence = "flag",
+    doc = "Only records whose discriminator starts with this make a job."},
+  {name = "window", kind = "number", size = 4, presence = "flag",
+    doc = "The consumer stops reading while its queue has this many unfinished jobs."},
+  {name = "start", kind = "number", size = 1, names = "stream.consumer_start", closed = true, presence = "flag",
+    doc = "Whether to begin with the oldest record that is kept, or after the latest one."},
+  {name = "since", kind = "number", size = 8, presence = "flag",
+    doc = "Begin with the first record that was stored at or after this time, instead of start."},
+}
+layouts["stream.create_consumer.reply"] = {
+}
+layouts["stream.update_consumer.request"] = {
+  {name = "queue", kind = "string",
+    doc = "The route of the queue, which also names the consumer."},
+  {name = "selector", kind = "route",
+    doc = "The streams."},
+  {name = "order", kind = "number", size = 1, names = "stream.consumer_order", closed = true, presence = "flag",
+    doc = "Whether the jobs of each stream run one at a time, in order."},
+  {name = "types", kind = "list", form = "counted", count = 4, item = {kind = "string"}, presence = "flag",
+    doc = "Only records whose discriminator is one of these make a job."},
+  {name = "except_types", kind = "list", form = "counted", count = 4, item = {kind = "string"}, presence = "flag",
+    doc = "Records whose discriminator is one of these make no job."},
+  {name = "type_prefix", kind = "string", presence = "flag",
+    doc = "Only records whose discriminator starts with this make a job."},
+  {name = "window", kind = "number", size = 4, presence = "flag",
+    doc = "The consumer stops reading while its queue has this many unfinished jobs."},
+}
+layouts["stream.update_consumer.reply"] = {
+}
+layouts["stream.seek_consumer.request"] = {
+  {name = "queue", kind = "string",
+    doc = "The route of the queue, which also names the consumer."},
+  {name = "start", kind = "number", size = 1, names = "stream.consumer_start", closed = true, presence = "flag",
+    doc = "Whether to begin with the oldest record that is kept, or after the latest one."},
+  {name = "since", kind = "number", size = 8, presence = "flag",
+    doc = "Begin with the first record that was stored at or after this time, instead of start."},
+  {name = "position", kind = "number", size = 8, presence = "flag",
+    doc = "Continue at this offset of the selector's scope, instead of start or since."},
+}
+layouts["stream.seek_consumer.reply"] = {
+  {name = "position", kind = "number", size = 8,
+    doc = "The first offset that it will examine."},
+}
+layouts["stream.delete_consumer.request"] = {
+  {name = "queue", kind = "string",
+    doc = "The route of the queue, which also names the consumer."},
+}
+layouts["stream.delete_consumer.reply"] = {
+  {name = "deleted", kind = "bool",
+    doc = "Whether the queue had a consumer."},
+}
+layouts["stream.consumer_info.request"] = {
+  {name = "queue", kind = "string",
+    doc = "The route of the queue, which also names the consumer."},
+}
+layouts["stream.consumer_info.reply"] = {
+  {name = "selector", kind = "string",
+    doc = "The streams."},
+  {name = "order", kind = "number", size = 1, names = "stream.consumer_order", closed = true,
+    doc = "Whether the jobs of each stream run in order."},
+  {name = "types", kind = "list", form = "counted", count = 4, item = {kind = "string"},
+    doc = "The discriminators that make a job, or none for all."},
+  {name = "except_types", kind = "list", form = "counted", count = 4, item = {kind = "string"},
+    doc = "The discriminators that make no job."},
+  {name = "type_prefix", kind = "string",
+    doc = "What a discriminator must start with."},
+  {name = "window", kind = "number", size = 4,
+    doc = "The most unfinished jobs."},
+  {name = "state", kind = "number", size = 1, names = "stream.consumer_state", closed = true,
+    doc = "Whether it reads, or why it has stopped."},
+  {name = "position", kind = "number", size = 8,
+    doc = "The first offset of the selector's scope that it has not examined."},
+  {name = "unread", kind = "number", size = 8,
+    doc = "Offsets that it has not examined. This is an upper bound of its records, because some may not match."},
+  {name = "unfinished", kind = "number", size = 8,
+    doc = "Unfinished jobs of its queue."},
+  {name = "lag", kind = "number", size = 8,
+    doc = "The sum of unread and unfinished."},
+  {name = "removed", kind = "number", size = 8,
+    doc = "Offsets that retention or deletion removed before it read them."},
+}
+layouts["stream.set_retention.request"] = {
+  {name = "route", kind = "route",
+    doc = "The stream. It need not exist."},
+  {name = "max_age", kind = "number", size = 8, unit = "s", presence = "flag",
+    doc = "The age at which a record is removed."},
+  {name = "max_bytes", kind = "number", size = 8, unit = "bytes", presence = "flag",
+    doc = "The size above which the oldest records are removed."},
+}
+layouts["stream.set_retention.reply"] = {
+  {name = "max_age", kind = "number", size = 8, unit = "s",
+    doc = "The age at which a record is removed, or 0 for no limit."},
+  {name = "max_bytes", kind = "number", size = 8, unit = "bytes",
+    doc = "The size above which the oldest records are removed, or 0 for no limit."},
 }
 layouts["stream.notify"] = {
   {name = "subscription_id", kind = "number", size = 8,
@@ -2048,6 +2328,12 @@ layouts["commit.file"] = {
   {name = "size", kind = "number", size = 8, unit = "bytes",
     doc = "Its length, or 0 for an attachment in a pipe."},
 }
+layouts["commit.part_stream_control"] = {
+  {name = "index", kind = "number", size = 4,
+    doc = "The item, from 0."},
+  {name = "headers", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "commit.header"}, presence = "flag",
+    doc = "Strings that readers and consumers get with the record."},
+}
 layouts["commit.part_job_control"] = {
   {name = "index", kind = "number", size = 4,
     doc = "The item, from 0."},
@@ -2144,6 +2430,16 @@ layouts["commit.part.complete"] = {
   {name = "sent_at", kind = "number", size = 8,
     doc = "From its delivery."},
 }
+layouts["commit.part.increment"] = {
+  {name = "route", kind = "string",
+    doc = "The keyspace."},
+  {name = "key", kind = "bytes",
+    doc = "The key."},
+  {name = "amount", kind = "number", size = 8, signed = true,
+    doc = "What to add."},
+  {name = "ttl", kind = "number", size = 8, unit = "ms", presence = "flag",
+    doc = "How long the key lives if this part creates it."},
+}
 unions["commit.part"] = {
   [0] = {name = "put", layout = "commit.part.put"},
   [1] = {name = "insert", layout = "commit.part.insert"},
@@ -2152,6 +2448,7 @@ unions["commit.part"] = {
   [4] = {name = "append", layout = "commit.part.append"},
   [5] = {name = "send", layout = "commit.part.send"},
   [6] = {name = "complete", layout = "commit.part.complete"},
+  [7] = {name = "increment", layout = "commit.part.increment"},
 }
 layouts["commit.verdict.committed"] = {
   {name = "results", kind = "list", form = "counted", count = 4, item = {kind = "number", size = 8},
@@ -2181,6 +2478,8 @@ layouts["commit.apply.request"] = {
   {name = "upload", kind = "uuid", presence = "tail_flag",
     doc = "A file that holds the parts, whose own list is then empty."},
   {name = "parts_job_control", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "commit.part_job_control"}, presence = "tail_flag",
+    doc = "The later fields of parts, for each item that has any, by rising index."},
+  {name = "parts_stream_control", kind = "list", form = "counted", count = 4, item = {kind = "struct", of = "commit.part_stream_control"}, presence = "tail_flag",
     doc = "The later fields of parts, for each item that has any, by rising index."},
 }
 layouts["commit.apply.reply"] = {
@@ -2349,6 +2648,18 @@ messages.to_broker[113] = {name = "kv.write", form = "request", layouts = {"kv.w
 messages.to_client[113] = {name = "kv.write", form = "reply", status = true, layouts = {"kv.write.reply"}}
 messages.to_broker[114] = {name = "kv.begin_wait", form = "request", layouts = {"kv.begin_wait.request"}}
 messages.to_client[114] = {name = "kv.begin_wait", form = "reply", status = true, layouts = {"kv.begin_wait.reply"}}
+messages.to_broker[115] = {name = "kv.changes", form = "request", layouts = {"kv.changes.request"}}
+messages.to_client[115] = {name = "kv.changes", form = "reply", status = true, layouts = {"kv.changes.reply"}}
+messages.to_broker[116] = {name = "kv.get_many", form = "request", layouts = {"kv.get_many.request"}}
+messages.to_client[116] = {name = "kv.get_many", form = "reply", status = true, layouts = {"kv.get_many.reply"}}
+messages.to_broker[117] = {name = "kv.increment", form = "request", layouts = {"kv.increment.request"}}
+messages.to_client[117] = {name = "kv.increment", form = "reply", status = true, layouts = {"kv.increment.reply"}}
+messages.to_broker[118] = {name = "kv.hold", form = "request", layouts = {"kv.hold.request"}}
+messages.to_client[118] = {name = "kv.hold", form = "reply", status = true, layouts = {"kv.hold.reply"}}
+messages.to_broker[119] = {name = "kv.extend", form = "request", layouts = {"kv.extend.request"}}
+messages.to_client[119] = {name = "kv.extend", form = "reply", status = true, layouts = {"kv.extend.reply"}}
+messages.to_broker[120] = {name = "kv.release", form = "request", layouts = {"kv.release.request"}}
+messages.to_client[120] = {name = "kv.release", form = "reply", status = true, layouts = {"kv.release.reply"}}
 messages.to_client[111] = {name = "kv.notify", form = "push", layouts = {"kv.notify"}}
 messages.to_broker[200] = {name = "queue.enqueue", form = "request", layouts = {"queue.enqueue.request"}}
 messages.to_client[200] = {name = "queue.enqueue", form = "reply", status = true, layouts = {"queue.enqueue.reply"}}
@@ -2419,6 +2730,18 @@ messages.to_broker[613] = {name = "stream.begin_wait", form = "request", layouts
 messages.to_client[613] = {name = "stream.begin_wait", form = "reply", status = true, layouts = {"stream.begin_wait.reply"}}
 messages.to_broker[614] = {name = "stream.locate", form = "request", layouts = {"stream.locate.request"}}
 messages.to_client[614] = {name = "stream.locate", form = "reply", status = true, layouts = {"stream.locate.reply"}}
+messages.to_broker[615] = {name = "stream.create_consumer", form = "request", layouts = {"stream.create_consumer.request"}}
+messages.to_client[615] = {name = "stream.create_consumer", form = "reply", status = true, layouts = {"stream.create_consumer.reply"}}
+messages.to_broker[616] = {name = "stream.update_consumer", form = "request", layouts = {"stream.update_consumer.request"}}
+messages.to_client[616] = {name = "stream.update_consumer", form = "reply", status = true, layouts = {"stream.update_consumer.reply"}}
+messages.to_broker[617] = {name = "stream.seek_consumer", form = "request", layouts = {"stream.seek_consumer.request"}}
+messages.to_client[617] = {name = "stream.seek_consumer", form = "reply", status = true, layouts = {"stream.seek_consumer.reply"}}
+messages.to_broker[618] = {name = "stream.delete_consumer", form = "request", layouts = {"stream.delete_consumer.request"}}
+messages.to_client[618] = {name = "stream.delete_consumer", form = "reply", status = true, layouts = {"stream.delete_consumer.reply"}}
+messages.to_broker[619] = {name = "stream.consumer_info", form = "request", layouts = {"stream.consumer_info.request"}}
+messages.to_client[619] = {name = "stream.consumer_info", form = "reply", status = true, layouts = {"stream.consumer_info.reply"}}
+messages.to_broker[620] = {name = "stream.set_retention", form = "request", layouts = {"stream.set_retention.request"}}
+messages.to_client[620] = {name = "stream.set_retention", form = "reply", status = true, layouts = {"stream.set_retention.reply"}}
 messages.to_client[609] = {name = "stream.notify", form = "push", layouts = {"stream.notify"}}
 messages.to_broker[700] = {name = "schedule.create", form = "request", layouts = {"schedule.create.request"}}
 messages.to_client[700] = {name = "schedule.create", form = "reply", status = true, layouts = {"schedule.create.reply"}}

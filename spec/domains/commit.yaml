@@ -75,6 +75,7 @@ unions:
           - {name: metadata, type: bytes, bound: record_value_max, doc: "The metadata, or nothing."}
           - {name: discriminator, type: string, bound: stream_discriminator_bytes_max, doc: "What filters look at, or nothing."}
           - {name: expected_offset, type: u64, presence: flag, doc: "The offset that the record must get, counting earlier parts."}
+          - {name: headers, type: list<header>, bound: stream_headers_max, bytes: stream_headers_bytes_max, needs: stream_control, presence: flag, doc: Strings that readers and consumers get with the record.}
       send:
         value: 5
         doc: "Store one message. The result is its ID, or that of the unfinished job with its unique key."
@@ -96,6 +97,15 @@ unions:
           - {name: sent_at, type: u64, format: unix_ms, doc: From its delivery.}
           - {name: token, type: u64, role: capability, needs: job_control, presence: flag, doc: "The reservation. Without it, the session tells whether the commit comes from the holder."}
           - {name: result, type: bytes, bound: queue_result_bytes_max, needs: job_control, presence: flag, doc: "It becomes part of the job's record."}
+      increment:
+        value: 7
+        needs: kv_control
+        doc: "Add a number to the value of a key. The result is the new value, in two's complement."
+        fields:
+          - {name: route, type: string, bound: route_bytes_max, doc: The keyspace.}
+          - {name: key, type: bytes, bound: record_value_max, doc: The key.}
+          - {name: amount, type: i64, doc: What to add.}
+          - {name: ttl, type: u64, unit: ms, min: 1, presence: flag, doc: How long the key lives if this part creates it.}
   verdict:
     tag: u8
     doc: What became of the parts.

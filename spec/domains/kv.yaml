@@ -40,6 +40,16 @@ structs:
     fields:
       - {name: key, type: bytes, bound: record_value_max, doc: The key.}
       - {name: value, type: bytes, bound: record_value_max, doc: The value.}
+  named_key:
+    doc: One key.
+    fields:
+      - {name: key, type: bytes, bound: record_value_max, doc: The key.}
+  found_entry:
+    doc: The state of one key.
+    fields:
+      - {name: version, type: u64, doc: "The version, or 0 if the key is absent."}
+      - {name: value, type: bytes, bound: record_value_max, doc: The value.}
+      - {name: expires_at, type: u64, format: unix_ms, doc: "When the key expires, or 0 if it does not."}
   commit_ext:
     doc: How a transaction is stored.
     fields:
@@ -120,6 +130,7 @@ operations:
       - {name: key, type: bytes, bound: kv_key_bytes_max, doc: The key.}
       - {name: value, type: bytes, bound: kv_value_bytes_max, doc: The value.}
       - {name: files, type: list<file>, format: files, bound: attachment_list_max, needs: transfer, presence: tail_flag, doc: "The large value and the attachment."}
+      - {name: ttl, type: u64, unit: ms, min: 1, max: kv_ttl_ms_max, needs: kv_control, presence: tail_flag, doc: "How long the key lives, counted from the commit."}
     reply: []
     errors: [KV_TRANSACTION_NOT_FOUND, KV_INVALID_ROUTE, KV_BUSY, KV_WRITE_IN_READONLY, KV_TRANSACTION_ABORTED, ATTACHMENT_BAD_REQUEST, ATTACHMENT_NOT_FOUND]
     envelope: coded
@@ -136,6 +147,7 @@ operations:
       - {name: key, type: bytes, bound: kv_key_bytes_max, doc: The key.}
       - {name: value, type: bytes, bound: kv_value_bytes_max, doc: The value.}
       - {name: files, type: list<file>, format: files, bound: attachment_list_max, needs: transfer, presence: tail_flag, doc: "The large value and the attachment."}
+      - {name: ttl, type: u64, unit: ms, min: 1, max: kv_ttl_ms_max, needs: kv_control, presence: tail_flag, doc: "How long the key lives, counted from the commit."}
     reply: []
     errors: [KV_TRANSACTION_NOT_FOUND, KV_INVALID_ROUTE, KV_BUSY, KV_WRITE_IN_READONLY, KV_TRANSACTION_ABORTED, KV_KEY_EXISTS, STORAGE_CORRUPT, ATTACHMENT_BAD_REQUEST, ATTACHMENT_NOT_FOUND]
     envelope: coded
@@ -276,6 +288,129 @@ operations:
     envelope: coded
     waits_for_writer: true
     clauses: [K-15, K-21, K-45, K-46]
+
+  changes:
+    message: 115
+    doc: "Read the keys of a prefix that have changed since a cursor, and wait if there is none."
+    needs: kv_control
+    access: {level: read, on: route, as: exact}
+    request:
+      - {name: route, type: route, bound: route_bytes_max, doc: The keyspace.}
+      - {name: prefix, type: bytes, bound: kv_key_bytes_max, doc: What the keys start with.}
+      - {name: cursor, type: bytes, role: opaque, bound: kv_cursor_bytes_max, doc: "From the previous reply, or empty for the first request."}
+      - {name: wait, type: u32, unit: ms, max: kv_wait_ms_max, above: clamp, doc: How long to wait for the first change.}
+    reply:
+      - {name: cursor, type: bytes, role: opaque, bound: kv_cursor_bytes_max, doc: For the next request.}
+      - {name: reset, type: bool, doc: "The changes are not known, so scan the prefix and continue from this cursor."}
+      - {name: pairs, type: list<pair>, bound: kv_changes_page_max, bytes: reply_value_max, doc: "The changed keys that are present, in key order."}
+      - {name: removed, type: list<named_key>, bound: kv_changes_page_max, bytes: reply_value_max, doc: "The changed keys that are absent, in key order."}
+      - {name: files, type: list<file>, format: files, bound: attachment_list_max, needs: transfer, presence: tail_flag, doc: "The large values and attachments of the pairs."}
+    read_only: true
+    parks: true
+    errors: [KV_INVALID_ROUTE, KV_UNAUTHORIZED, KV_BUSY, REQUEST_CANCELLED, STORAGE_CORRUPT, ATTACHMENT_UNSUPPORTED]
+    envelope: coded
+    waits_for_data: true
+    clauses: [K-50]
+
+  get_many:
+    message: 116
+    doc: Read several keys from one snapshot.
+    needs: kv_control
+    access: {level: read, on: route, as: exact}
+    request:
+      - {name: route, type: route, bound: route_bytes_max, doc: The keyspace.}
+      - {name: keys, type: list<named_key>, bound: kv_scan_page_max, code: KV_INVALID_ROUTE, bytes: record_value_max, doc: The keys.}
+      - {name: tx, type: u64, role: capability, presence: flag, doc: "A read-only transaction, whose snapshot serves several requests."}
+    reply:
+      - {name: entries, type: list<found_entry>, bound: kv_scan_page_max, bytes: reply_value_max, doc: "One for each key, in the order of the request, as far as they fit."}
+      - {name: files, type: list<file>, format: files, bound: attachment_list_max, needs: transfer, presence: tail_flag, doc: "The large values and attachments of the entries."}
+    read_only: true
+    errors: [KV_INVALID_ROUTE, KV_UNAUTHORIZED, KV_BUSY, KV_TRANSACTION_NOT_FOUND, STORAGE_CORRUPT, ATTACHMENT_UNSUPPORTED]
+    envelope: coded
+    clauses: [K-52]
+
+  increment:
+    message: 117
+    doc: Add a number to the value of a key.
+    needs: kv_control
+    access: {level: write, on: route, as: exact}
+    method:
+      returns: value
+      doc: >-
+        Adds a number to a key, and returns the new value once it is durable. The value is a signed 64-bit integer in decimal
+        text, and an absent key counts as 0. Any other value, or an overflow, fails and changes nothing.
+    request:
+      - {name: route, type: route, bound: route_bytes_max, doc: The keyspace.}
+      - {name: key, type: bytes, bound: kv_key_bytes_max, doc: The key.}
+      - {name: amount, type: i64, doc: What to add. It may be negative.}
+      - {name: ttl, type: u64, unit: ms, min: 1, max: kv_ttl_ms_max, presence: flag, doc: "How long the key lives if this call creates it. An existing key keeps its expiry."}
+      - {name: buffered, type: bool, presence: flag, doc: "Return before the fsync, so that a crash can lose the increment."}
+      - {name: wait, type: u32, unit: ms, max: writer_wait_ms_max, above: clamp, default: 5000, presence: flag, doc: How long to wait for an open transaction of the keyspace.}
+    reply:
+      - {name: value, type: i64, doc: The new value.}
+    parks: true
+    errors: [KV_INVALID_ROUTE, KV_UNAUTHORIZED, KV_BUSY, KV_ISOLATION_CONFLICT, KV_NOT_AN_INTEGER, KV_BACKEND_ERROR, REQUEST_CANCELLED, STORAGE_CORRUPT]
+    envelope: coded
+    waits_for_writer: true
+    stores: true
+    clauses: [K-53]
+
+  hold:
+    message: 118
+    doc: "Insert a held key, and wait while the key is present. It is safe to resend."
+    needs: kv_control
+    access: {level: write, on: route, as: exact}
+    request:
+      - {name: route, type: route, bound: route_bytes_max, doc: The keyspace.}
+      - {name: key, type: bytes, bound: kv_key_bytes_max, doc: The key.}
+      - {name: value, type: bytes, bound: record_value_max, doc: "The value, within kv_value_bytes_max."}
+      - {name: holder, type: uuid, role: opaque, doc: A random ID of this attempt to hold the key.}
+      - {name: ttl, type: u64, unit: ms, min: 1000, max: kv_hold_ms_max, doc: How long the key stays without an extension.}
+      - {name: wait, type: u32, unit: ms, max: kv_wait_ms_max, above: clamp, doc: How long to wait for the key to be absent.}
+    reply:
+      - {name: version, type: u64, nonzero: true, doc: "The key's version, which is the fencing token."}
+    idempotent: {by: [route, key, holder]}
+    parks: true
+    errors: [KV_INVALID_ROUTE, KV_UNAUTHORIZED, KV_BUSY, KV_KEY_EXISTS, KV_ISOLATION_CONFLICT, KV_BACKEND_ERROR, REQUEST_CANCELLED, STORAGE_CORRUPT]
+    envelope: coded
+    waits_for_data: true
+    clauses: [K-60]
+
+  extend:
+    message: 119
+    doc: Start the duration of a held key again.
+    needs: kv_control
+    access: {level: write, on: route, as: exact}
+    request:
+      - {name: route, type: route, bound: route_bytes_max, doc: The keyspace.}
+      - {name: key, type: bytes, bound: kv_key_bytes_max, doc: The key.}
+      - {name: holder, type: uuid, role: opaque, doc: As in HOLD.}
+    reply: []
+    idempotent: {by: [route, key, holder]}
+    priority: true
+    may_overtake: true
+    errors: [KV_INVALID_ROUTE, KV_UNAUTHORIZED, KV_BUSY, KV_HOLD_LOST]
+    envelope: coded
+    clauses: [K-61]
+
+  release:
+    message: 120
+    doc: Remove a key if this holder holds it.
+    needs: kv_control
+    access: {level: write, on: route, as: exact}
+    request:
+      - {name: route, type: route, bound: route_bytes_max, doc: The keyspace.}
+      - {name: key, type: bytes, bound: kv_key_bytes_max, doc: The key.}
+      - {name: holder, type: uuid, role: opaque, doc: As in HOLD.}
+      - {name: wait, type: u32, unit: ms, max: writer_wait_ms_max, above: clamp, doc: How long to wait for the keyspace.}
+    reply:
+      - {name: released, type: bool, doc: Whether the holder still had the key.}
+    idempotent: {by: [route, key, holder]}
+    parks: true
+    errors: [KV_INVALID_ROUTE, KV_UNAUTHORIZED, KV_BUSY, KV_ISOLATION_CONFLICT, KV_BACKEND_ERROR, REQUEST_CANCELLED, STORAGE_CORRUPT]
+    envelope: coded
+    waits_for_writer: true
+    clauses: [K-62]
 
 messages:
   notify:

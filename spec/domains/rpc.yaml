@@ -46,6 +46,11 @@ structs:
       - {name: version, type: u8, const: 1, doc: Always 1.}
       - {name: flags, type: u8, const: 1, doc: A budget follows.}
       - {name: budget, type: u32, unit: ms, max: rpc_budget_ms_max, doc: Time that is left.}
+  header:
+    doc: One header of a call.
+    fields:
+      - {name: key, type: string, bound: queue_header_name_bytes_max, code: RPC_BACKEND_ERROR, doc: The name.}
+      - {name: value, type: string, bound: rpc_headers_bytes_max, doc: The value.}
   file:
     doc: A payload that travels in blocks and belongs to an item of this message.
     fields: [{include: file}]
@@ -125,6 +130,7 @@ operations:
       - {name: ext, type: budget_ext, presence: tail, doc: Only after rpc_cancellation was announced.}
       - {name: attachments, type: bool, needs: transfer, presence: tail_flag, doc: The caller takes frames that have an attachment.}
       - {name: files, type: list<file>, format: files, bound: attachment_list_max, needs: transfer, presence: tail_flag, doc: "Its large body and its attachment."}
+      - {name: headers, type: list<header>, bound: rpc_headers_max, bytes: rpc_headers_bytes_max, needs: call_headers, presence: tail_flag, doc: Strings that the worker gets with the call.}
     reply: none
     answered_by: response
     errors: [RPC_TIMEOUT, RPC_WORKER_NOT_FOUND, RPC_BACKPRESSURE, RPC_ROUTE_NOT_REGISTERED, RPC_INVALID_SEQUENCE, RPC_DUPLICATE_CORRELATION,
@@ -144,6 +150,7 @@ messages:
       - {name: body, type: bytes, bound: record_value_max, doc: The request body.}
       - {name: ext, type: budget_ext, presence: tail, doc: Only to workers with cancellation.}
       - {name: files, type: list<file>, format: files, bound: attachment_list_max, needs: transfer, presence: tail_flag, doc: "Its large body and its attachment."}
+      - {name: headers, type: list<header>, bound: rpc_headers_max, bytes: record_value_max, needs: call_headers, presence: tail_flag, doc: Strings that the worker gets with the call.}
     clauses: [P-10, P-22]
 
   response:

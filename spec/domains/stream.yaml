@@ -5,7 +5,47 @@ doc: Durable append-only logs that are read by resource, area or realm, or as a 
 routes: stream
 mistakes: {malformed: STREAM_INVALID_SELECTOR, route: STREAM_INVALID_SELECTOR, denied: STREAM_UNAUTHORIZED, not_accepted: STREAM_BUSY}
 
+field_sets:
+  consumer_definition:
+    doc: What a consumer reads and how it feeds its queue.
+    fields:
+      - {name: queue, type: string, bound: route_bytes_max, doc: "The route of the queue, which also names the consumer."}
+      - {name: selector, type: selector, bound: route_bytes_max, doc: The streams.}
+      - {name: order, type: consumer_order, default: stream, presence: flag, doc: "Whether the jobs of each stream run one at a time, in order."}
+      - {name: types, type: list<string>, bound: stream_filter_values_max, bytes: stream_filter_bytes_max, presence: flag, doc: Only records whose discriminator is one of these make a job.}
+      - {name: except_types, type: list<string>, bound: stream_filter_clauses_max, bytes: stream_filter_bytes_max, presence: flag, doc: Records whose discriminator is one of these make no job.}
+      - {name: type_prefix, type: string, bound: stream_discriminator_bytes_max, presence: flag, doc: Only records whose discriminator starts with this make a job.}
+      - {name: window, type: u32, min: 1, max: stream_consumer_window_max, default: 10000, presence: flag, doc: The consumer stops reading while its queue has this many unfinished jobs.}
+  consumer_start:
+    doc: Where a consumer reads next.
+    fields:
+      - {name: start, type: consumer_start, default: first, presence: flag, doc: "Whether to begin with the oldest record that is kept, or after the latest one."}
+      - {name: since, type: u64, format: unix_ms, presence: flag, doc: "Begin with the first record that was stored at or after this time, instead of start."}
+
 enums:
+  consumer_order:
+    type: u8
+    closed: true
+    doc: In which order a consumer's jobs run.
+    values:
+      stream: {value: 0, doc: "Each stream is a group, so its jobs run one at a time and in order."}
+      none: {value: 1, doc: Any number of jobs run at once.}
+  consumer_start:
+    type: u8
+    closed: true
+    doc: Where a consumer begins.
+    values:
+      first: {value: 0, doc: At the oldest record that is kept.}
+      end: {value: 1, doc: After the latest record.}
+  consumer_state:
+    type: u8
+    closed: true
+    doc: Whether a consumer reads, or why it has stopped.
+    values:
+      reading: {value: 0, doc: It makes a job of each new record.}
+      window_full: {value: 1, doc: Its queue has as many unfinished jobs or bytes as its window allows.}
+      queue_full: {value: 2, doc: "Its queue, its family's quota or the disk is full."}
+      corrupt: {value: 3, doc: The next record cannot be read. Seek past it.}
   skip_reason:
     type: u8
     closed: false
@@ -82,6 +122,12 @@ structs:
       - {name: version, type: u8, const: 0, doc: Always 0.}
       - {name: marker, type: u8, const: 241, doc: Always 241.}
       - {name: clauses, type: list<condition>, bound: stream_filter_clauses_max, bytes: stream_filter_bytes_max, doc: All of them hold.}
+  header:
+    doc: One header of a record.
+    method: {map: true}
+    fields:
+      - {name: key, type: string, bound: queue_header_name_bytes_max, code: STREAM_RECORD_TOO_LARGE, doc: The name.}
+      - {name: value, type: string, bound: stream_headers_bytes_max, doc: The value.}
   choice:
     doc: One discriminator.
     fields:
@@ -92,6 +138,7 @@ structs:
       - {name: body, type: bytes, bound: record_value_max, doc: The body.}
       - {name: metadata, type: bytes, bound: record_value_max, doc: "The metadata, or nothing."}
       - {name: discriminator, type: string, bound: stream_discriminator_bytes_max, doc: "What filters look at, or nothing."}
+      - {name: headers, type: list<header>, bound: stream_headers_max, bytes: stream_headers_bytes_max, needs: stream_control, presence: flag, doc: Strings that readers and consumers get with the record.}
   fetched_record:
     doc: One record with all its offsets.
     fields:
@@ -103,6 +150,8 @@ structs:
       - {name: created_at, type: u64, format: unix_ms, doc: Time of its commit.}
       - {name: body, type: bytes, bound: record_value_max, doc: The body.}
       - {name: metadata, type: bytes, bound: record_value_max, doc: "The metadata, or nothing."}
+      - {name: discriminator, type: string, bound: stream_discriminator_bytes_max, needs: stream_control, presence: flag, doc: "Its type, if it has one."}
+      - {name: headers, type: list<header>, bound: stream_headers_max, bytes: stream_headers_bytes_max, needs: stream_control, presence: flag, doc: "Its headers, if it has any."}
   file:
     doc: A payload that travels in blocks and belongs to an item of this message.
     fields: [{include: file}]
@@ -203,6 +252,7 @@ operations:
       - {name: metadata, type: bytes, bound: record_value_max, presence: flag, doc: The metadata.}
       - {name: discriminator, type: string, bound: stream_discriminator_bytes_max, code: STREAM_INVALID_SELECTOR, presence: flag, doc: What filters look at.}
       - {name: files, type: list<file>, format: files, bound: attachment_list_max, needs: transfer, presence: tail_flag, doc: "Its large body and its attachment."}
+      - {name: headers, type: list<header>, bound: stream_headers_max, bytes: stream_headers_bytes_max, needs: stream_control, presence: tail_flag, doc: Strings that readers and consumers get with the record.}
     reply:
       - {name: size, type: u32, const: 8, doc: Always 8.}
       - {name: assigned_offset, type: u64, doc: Offset of the record.}
@@ -272,6 +322,8 @@ operations:
     reply:
       - {name: entry, type: entry, presence: tail, doc: "The record, when there is one."}
       - {name: files, type: list<file>, format: files, bound: attachment_list_max, needs: transfer, presence: tail_flag, doc: "Its large body and its attachment."}
+      - {name: discriminator, type: string, bound: stream_discriminator_bytes_max, needs: stream_control, presence: tail_flag, doc: "Its type, if it has one."}
+      - {name: headers, type: list<header>, bound: stream_headers_max, bytes: stream_headers_bytes_max, needs: stream_control, presence: tail_flag, doc: "Its headers, if it has any."}
     read_only: true
     errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STORAGE_CORRUPT, ATTACHMENT_UNSUPPORTED]
     envelope: stream
@@ -424,6 +476,132 @@ operations:
     errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STORAGE_CORRUPT]
     envelope: coded
     clauses: [S-78, S-79]
+
+  create_consumer:
+    message: 615
+    doc: Store a consumer, which feeds a queue from the streams that match.
+    needs: stream_control
+    access: {level: read, on: selector, as: contained}
+    method:
+      doc: >-
+        Creates a consumer, which makes one job in the queue for each record of the streams, and returns once that is durable.
+        Creating it again succeeds and changes nothing, unless its selector, filter or order differ. It needs read access to
+        the streams and write access to the queue.
+    request:
+      - {include: consumer_definition}
+      - {include: consumer_start}
+    reply: []
+    idempotent: {by: [queue]}
+    errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STREAM_CONSUMER_CONFLICT, STREAM_INVALID_SETTING, STREAM_FILTER_INVALID_PAYLOAD, STREAM_BACKEND_ERROR, STORAGE_CORRUPT]
+    envelope: coded
+    clauses: [S-90]
+
+  update_consumer:
+    message: 616
+    doc: "Replace the definition of a consumer, and keep its position."
+    needs: stream_control
+    access: {level: read, on: selector, as: contained}
+    method:
+      doc: >-
+        Replaces the selector, filter, order and window of a consumer. An option that is left out returns to its default. The
+        position and the existing jobs stay, so the new selector must count offsets in the same stream, area, realm or family.
+    request:
+      - {include: consumer_definition}
+    reply: []
+    errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STREAM_CONSUMER_NOT_FOUND, STREAM_INVALID_SETTING, STREAM_FILTER_INVALID_PAYLOAD, STREAM_BACKEND_ERROR]
+    envelope: coded
+    clauses: [S-91]
+
+  seek_consumer:
+    message: 617
+    doc: Move the position of a consumer.
+    needs: stream_control
+    access: {level: session}
+    checked_by_handler: true
+    method:
+      returns: position
+      doc: >-
+        Moves a consumer to the first record, the end, a time or a position, and returns its new position. Existing jobs stay,
+        and records that are read again make new jobs. It needs the same access as creating the consumer.
+    request:
+      - {name: queue, type: string, bound: route_bytes_max, doc: "The route of the queue, which also names the consumer."}
+      - {include: consumer_start}
+      - {name: position, type: u64, presence: flag, doc: "Continue at this offset of the selector's scope, instead of start or since."}
+    reply:
+      - {name: position, type: u64, doc: The first offset that it will examine.}
+    errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STREAM_CONSUMER_NOT_FOUND, STREAM_INVALID_SETTING, STREAM_BACKEND_ERROR, STORAGE_CORRUPT]
+    envelope: coded
+    clauses: [S-91]
+
+  delete_consumer:
+    message: 618
+    doc: Remove a consumer.
+    needs: stream_control
+    access: {level: session}
+    checked_by_handler: true
+    method:
+      returns: deleted
+      doc: >-
+        Deletes a consumer with its position, and returns whether it existed. Its queue and jobs stay. It needs write access to
+        the queue.
+    request:
+      - {name: queue, type: string, bound: route_bytes_max, doc: "The route of the queue, which also names the consumer."}
+    reply:
+      - {name: deleted, type: bool, doc: Whether the queue had a consumer.}
+    errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STREAM_INVALID_SETTING, STREAM_BACKEND_ERROR]
+    envelope: coded
+    clauses: [S-91]
+
+  consumer_info:
+    message: 619
+    doc: Read the definition and the lag of a consumer.
+    needs: stream_control
+    access: {level: session}
+    checked_by_handler: true
+    method:
+      result: stream_consumer_info
+      doc: Returns the definition, position and lag of a consumer, and why it has stopped reading. It needs read access to the queue.
+    request:
+      - {name: queue, type: string, bound: route_bytes_max, doc: "The route of the queue, which also names the consumer."}
+    reply:
+      - {name: selector, type: string, bound: route_bytes_max, doc: The streams.}
+      - {name: order, type: consumer_order, doc: Whether the jobs of each stream run in order.}
+      - {name: types, type: list<string>, bound: stream_filter_values_max, bytes: stream_filter_bytes_max, doc: "The discriminators that make a job, or none for all."}
+      - {name: except_types, type: list<string>, bound: stream_filter_clauses_max, bytes: stream_filter_bytes_max, doc: The discriminators that make no job.}
+      - {name: type_prefix, type: string, bound: stream_discriminator_bytes_max, doc: What a discriminator must start with.}
+      - {name: window, type: u32, doc: The most unfinished jobs.}
+      - {name: state, type: consumer_state, doc: "Whether it reads, or why it has stopped."}
+      - {name: position, type: u64, doc: The first offset of the selector's scope that it has not examined.}
+      - {name: unread, type: u64, doc: "Offsets that it has not examined. This is an upper bound of its records, because some may not match."}
+      - {name: unfinished, type: u64, doc: Unfinished jobs of its queue.}
+      - {name: lag, type: u64, doc: The sum of unread and unfinished.}
+      - {name: removed, type: u64, doc: Offsets that retention or deletion removed before it read them.}
+    read_only: true
+    errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STREAM_CONSUMER_NOT_FOUND, STREAM_INVALID_SETTING, STORAGE_CORRUPT]
+    envelope: coded
+    clauses: [S-94]
+
+  set_retention:
+    message: 620
+    doc: Change the limits of a stream's retention that are given.
+    needs: stream_control
+    access: {level: all, on: route, as: exact}
+    method:
+      result: stream_retention
+      doc: >-
+        Sets how long and how much a stream keeps, and returns the limits that apply once that is durable. Older records are
+        deleted for good. A limit that is left out stays, and zero returns it to the operator's rule. A limit above that rule
+        is rejected. It needs the grant #*.
+    request:
+      - {name: route, type: route, bound: route_bytes_max, doc: The stream. It need not exist.}
+      - {name: max_age, type: u64, unit: s, max: stream_retention_age_secs_max, nullable: true, presence: flag, doc: The age at which a record is removed.}
+      - {name: max_bytes, type: u64, unit: bytes, nullable: true, presence: flag, doc: The size above which the oldest records are removed.}
+    reply:
+      - {name: max_age, type: u64, unit: s, doc: "The age at which a record is removed, or 0 for no limit."}
+      - {name: max_bytes, type: u64, unit: bytes, doc: "The size above which the oldest records are removed, or 0 for no limit."}
+    errors: [STREAM_INVALID_SELECTOR, STREAM_BUSY, STREAM_UNAUTHORIZED, STREAM_INVALID_SETTING, STREAM_BACKEND_ERROR, STORAGE_CORRUPT]
+    envelope: coded
+    clauses: [S-82]
 
 messages:
   notify:

@@ -587,6 +587,14 @@ const (
 	CommitPartsMax = 256
 	// KVTTLMsMax: ms, per 113. Beyond it: 1007.
 	KVTTLMsMax = 315360000000
+	// KVWaitMsMax: ms, per 115, 118. Beyond it: treated as 30,000.
+	KVWaitMsMax = 30000
+	// KVCursorBytesMax: bytes, per 115. Beyond it: 1007.
+	KVCursorBytesMax = 64
+	// KVChangesPageMax: keys, per 115 reply. Beyond it: the reply is a reset.
+	KVChangesPageMax = 4096
+	// KVHoldMsMax: ms, per 118. Beyond it: 1007.
+	KVHoldMsMax = 3600000
 	// KVKeyBytesMax: bytes, per key fields. An operator may change it. Beyond it: 1007.
 	KVKeyBytesMax = 16384
 	// KVValueBytesMax: bytes, per 104, 105, 113, less the bytes of route and key. Beyond it: 1007.
@@ -633,6 +641,10 @@ const (
 	RPCWorkerWaitMs = 3000
 	// RPCRequestBodyMax: bytes, per 302, less the bytes of route. Beyond it: 6010.
 	RPCRequestBodyMax = 65505
+	// RPCHeadersMax: headers, per call. Beyond it: the call is rejected.
+	RPCHeadersMax = 32
+	// RPCHeadersBytesMax: bytes, as encoded, per headers of a call. Beyond it: the call is rejected.
+	RPCHeadersBytesMax = 8192
 	// RPCResponseBodyMax: bytes, per 303. Beyond it: fits no record; SDKs end the call with 6010.
 	RPCResponseBodyMax = 65506
 	// RPCDeadlineMs: ms, per call with a timeout of its own. An operator may change it. Beyond it: 6001.
@@ -666,6 +678,14 @@ const (
 	StreamReadSliceMs = 5
 	// StreamAppendRecordsMax: records, per 610. Beyond it: 2013.
 	StreamAppendRecordsMax = 1024
+	// StreamHeadersMax: headers, per record. Beyond it: 2013.
+	StreamHeadersMax = 24
+	// StreamHeadersBytesMax: bytes, as encoded, per headers of a record. Beyond it: 2013.
+	StreamHeadersBytesMax = 3072
+	// StreamConsumerWindowMax: unfinished jobs, per consumer. Beyond it: 2010.
+	StreamConsumerWindowMax = 1000000
+	// StreamRetentionAgeSecsMax: s, per 620. Beyond it: 2010.
+	StreamRetentionAgeSecsMax = 3153600000
 	// StreamFetchWaitMsMax: ms, per 611. Beyond it: treated as 30,000.
 	StreamFetchWaitMsMax = 30000
 	// StreamFollowersPerSessionMax: parked FETCH requests, per session. An operator may change it. Beyond it: 2014.
@@ -1083,6 +1103,10 @@ var All = []Bound{
 	{Name: "batch_uploads_max", Default: BatchUploadsMax, Unit: "uploads of one domain that are being decoded", Scope: "family", ChosenBy: ChooserPeer, Reaction: ReactionPause, Beyond: "the session is not read until one of them is submitted", Because: "A request of a few bytes makes the broker read batch_upload_bytes_max into memory."},
 	{Name: "commit_parts_max", Default: CommitPartsMax, Unit: "parts", Scope: "800", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "8001", Because: "A commit holds the locks of several domains."},
 	{Name: "kv_ttl_ms_max", Default: KVTTLMsMax, Unit: "ms", Scope: "113", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "1007", Because: "only that request needs to fail"},
+	{Name: "kv_wait_ms_max", Default: KVWaitMsMax, Unit: "ms", Scope: "115, 118", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "treated as 30,000", Because: "The client asks again."},
+	{Name: "kv_cursor_bytes_max", Default: KVCursorBytesMax, Unit: "bytes", Scope: "115", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "1007", Because: "The broker never issues a longer cursor."},
+	{Name: "kv_changes_page_max", Default: KVChangesPageMax, Unit: "keys", Scope: "115 reply", ChosenBy: ChooserLocal, Reaction: ReactionEndPage, Beyond: "the reply is a reset", Because: "A part of the changes could show half of a transaction."},
+	{Name: "kv_hold_ms_max", Default: KVHoldMsMax, Unit: "ms", Scope: "118", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "1007", Because: "Every restart counts the duration afresh, so a dead holder must not keep its key for long."},
 	{Name: "kv_key_bytes_max", Default: KVKeyBytesMax, Least: 1, Unit: "bytes", Scope: "key fields", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1007", Because: "only that request needs to fail"},
 	{Name: "kv_value_bytes_max", Default: KVValueBytesMax, Minus: []string{"route", "key"}, Unit: "bytes", Scope: "104, 105, 113", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "1007", Because: "only that request needs to fail"},
 	{Name: "kv_scan_page_max", Default: KVScanPageMax, Unit: "entries", Scope: "108 reply", ChosenBy: ChooserLocal, Reaction: ReactionEndPage, Beyond: "has_more 1", Because: "the rest follows on the next page"},
@@ -1105,6 +1129,8 @@ var All = []Bound{
 	{Name: "rpc_retry_ms", Default: RPCRetryMs, Unit: "ms", Scope: "worker without room, family without a place", ChosenBy: ChooserLocal, Reaction: ReactionNone, Beyond: "retried (P-06)", Because: "a tuning or accounting value; nothing is rejected"},
 	{Name: "rpc_worker_wait_ms", Default: RPCWorkerWaitMs, Least: 1, Unit: "ms after a cluster's failover or a follower's drain", Scope: "call without a worker", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionDefer, Beyond: "the call fails because its route has no worker", Because: "Workers reconnect a moment later than some of their callers."},
 	{Name: "rpc_request_body_max", Default: RPCRequestBodyMax, Minus: []string{"route"}, Unit: "bytes", Scope: "302", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "6010", Because: "only that request needs to fail"},
+	{Name: "rpc_headers_max", Default: RPCHeadersMax, Unit: "headers", Scope: "call", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the call is rejected", Because: "A job has the same limit, so its headers can be passed on."},
+	{Name: "rpc_headers_bytes_max", Default: RPCHeadersBytesMax, Unit: "bytes, as encoded", Scope: "headers of a call", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "the call is rejected", Because: "A job has the same limit, so its headers can be passed on."},
 	{Name: "rpc_response_body_max", Default: RPCResponseBodyMax, Unit: "bytes", Scope: "303", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "fits no record; SDKs end the call with 6010", Because: "only that request needs to fail"},
 	{Name: "rpc_deadline_ms", Default: RPCDeadlineMs, Least: 1, Unit: "ms", Scope: "call with a timeout of its own", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "6001", Because: "A caller knows how long its call may take. Unless it is set, this limit follows an rpc_timeout_ms that is set."},
 	{Name: "rpc_timeout_ms", Default: RPCTimeoutMs, Least: 1, Unit: "ms", Scope: "pause in a call without a timeout of its own", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "6001", Because: "only that request needs to fail"},
@@ -1121,6 +1147,10 @@ var All = []Bound{
 	{Name: "stream_read_examined_max", Default: StreamReadExaminedMax, Least: 1, Unit: "offsets", Scope: "page", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionEndPage, Beyond: "page ends, has_more 1", Because: "the rest follows on the next page"},
 	{Name: "stream_read_slice_ms", Default: StreamReadSliceMs, Least: 1, Unit: "ms", Scope: "page", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEndPage, Beyond: "page ends, has_more 1", Because: "the rest follows on the next page"},
 	{Name: "stream_append_records_max", Default: StreamAppendRecordsMax, Unit: "records", Scope: "610", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "2013", Because: "only that request needs to fail"},
+	{Name: "stream_headers_max", Default: StreamHeadersMax, Unit: "headers", Scope: "record", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "2013", Because: "They must fit a job beside the consumer's own headers."},
+	{Name: "stream_headers_bytes_max", Default: StreamHeadersBytesMax, Unit: "bytes, as encoded", Scope: "headers of a record", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "2013", Because: "They must fit a job beside the consumer's own headers."},
+	{Name: "stream_consumer_window_max", Default: StreamConsumerWindowMax, Unit: "unfinished jobs", Scope: "consumer", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "2010", Because: "The records wait in the stream, where they take no memory."},
+	{Name: "stream_retention_age_secs_max", Default: StreamRetentionAgeSecsMax, Unit: "s", Scope: "620", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "2010", Because: "A hundred years fit every clock."},
 	{Name: "stream_fetch_wait_ms_max", Default: StreamFetchWaitMsMax, Unit: "ms", Scope: "611", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "treated as 30,000", Because: "returning less than requested is valid"},
 	{Name: "stream_followers_per_session_max", Default: StreamFollowersPerSessionMax, Least: 1, Unit: "parked FETCH requests", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014", Because: "only that request needs to fail"},
 	{Name: "stream_followers_bytes_max", Default: StreamFollowersBytesMax, Least: 1, Unit: "bytes of parked FETCH requests, each counted with 256 more", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014", Because: "only that request needs to fail"},

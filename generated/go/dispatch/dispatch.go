@@ -172,6 +172,30 @@ func (t *Table) Dispatch(s peer.Session, call peer.Call, value []byte) Outcome {
 		if t.KV != nil {
 			return t.kvBeginWait(s, call, value)
 		}
+	case wire.TypeKVChanges:
+		if t.KV != nil {
+			return t.kvChanges(s, call, value)
+		}
+	case wire.TypeKVGetMany:
+		if t.KV != nil {
+			return t.kvGetMany(s, call, value)
+		}
+	case wire.TypeKVIncrement:
+		if t.KV != nil {
+			return t.kvIncrement(s, call, value)
+		}
+	case wire.TypeKVHold:
+		if t.KV != nil {
+			return t.kvHold(s, call, value)
+		}
+	case wire.TypeKVExtend:
+		if t.KV != nil {
+			return t.kvExtend(s, call, value)
+		}
+	case wire.TypeKVRelease:
+		if t.KV != nil {
+			return t.kvRelease(s, call, value)
+		}
 	case wire.TypeQueueEnqueue:
 		if t.Queue != nil {
 			return t.queueEnqueue(s, call, value)
@@ -308,6 +332,30 @@ func (t *Table) Dispatch(s peer.Session, call peer.Call, value []byte) Outcome {
 		if t.Stream != nil {
 			return t.streamLocate(s, call, value)
 		}
+	case wire.TypeStreamCreateConsumer:
+		if t.Stream != nil {
+			return t.streamCreateConsumer(s, call, value)
+		}
+	case wire.TypeStreamUpdateConsumer:
+		if t.Stream != nil {
+			return t.streamUpdateConsumer(s, call, value)
+		}
+	case wire.TypeStreamSeekConsumer:
+		if t.Stream != nil {
+			return t.streamSeekConsumer(s, call, value)
+		}
+	case wire.TypeStreamDeleteConsumer:
+		if t.Stream != nil {
+			return t.streamDeleteConsumer(s, call, value)
+		}
+	case wire.TypeStreamConsumerInfo:
+		if t.Stream != nil {
+			return t.streamConsumerInfo(s, call, value)
+		}
+	case wire.TypeStreamSetRetention:
+		if t.Stream != nil {
+			return t.streamSetRetention(s, call, value)
+		}
 	case wire.TypeScheduleCreate:
 		if t.Schedule != nil {
 			return t.scheduleCreate(s, call, value)
@@ -385,6 +433,14 @@ func (t *Table) Cancel(s peer.Session, call peer.Call) bool {
 	case wire.TypeKVWrite:
 		return t.KV.Cancel(s, call)
 	case wire.TypeKVBeginWait:
+		return t.KV.Cancel(s, call)
+	case wire.TypeKVChanges:
+		return t.KV.Cancel(s, call)
+	case wire.TypeKVIncrement:
+		return t.KV.Cancel(s, call)
+	case wire.TypeKVHold:
+		return t.KV.Cancel(s, call)
+	case wire.TypeKVRelease:
 		return t.KV.Cancel(s, call)
 	case wire.TypeQueueReserve:
 		return t.Queue.Cancel(s, call)

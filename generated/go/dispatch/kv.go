@@ -50,6 +50,18 @@ type KVHandler interface {
 	Write(s peer.Session, call peer.Call, route pattern.Route, req wire.KVWriteRequestView)
 	// BeginWait: open a read-write transaction, and wait for the keyspace if it has a writer.
 	BeginWait(s peer.Session, call peer.Call, route pattern.Route, req wire.KVBeginWaitRequestView)
+	// Changes: read the keys of a prefix that have changed since a cursor, and wait if there is none.
+	Changes(s peer.Session, call peer.Call, route pattern.Route, req wire.KVChangesRequestView)
+	// GetMany: read several keys from one snapshot.
+	GetMany(s peer.Session, call peer.Call, route pattern.Route, req wire.KVGetManyRequestView)
+	// Increment: add a number to the value of a key.
+	Increment(s peer.Session, call peer.Call, route pattern.Route, req wire.KVIncrementRequestView)
+	// Hold: insert a held key, and wait while the key is present. It is safe to resend.
+	Hold(s peer.Session, call peer.Call, route pattern.Route, req wire.KVHoldRequestView)
+	// Extend: start the duration of a held key again.
+	Extend(s peer.Session, call peer.Call, route pattern.Route, req wire.KVExtendRequestView)
+	// Release: remove a key if this holder holds it.
+	Release(s peer.Session, call peer.Call, route pattern.Route, req wire.KVReleaseRequestView)
 	Refuser
 	// Cancel detaches the waiting request call (W-70 to W-76); false when it waits no more: its last reply is enqueued
 	// then.
@@ -305,5 +317,167 @@ func (t *Table) kvBeginWait(s peer.Session, call peer.Call, value []byte) Outcom
 		return Done
 	}
 	t.KV.BeginWait(s, call, target, req)
+	return Done
+}
+
+// kvChanges serves message 115.
+func (t *Table) kvChanges(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.KVChangesRequestView
+	mistake := req.DecodeValueWithin(value, &t.limits)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.KV.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.KV.ParseRoute(codec.Alias(req.Route))
+	if err != nil {
+		t.KV.Refuse(s, call, "", wire.CodeKVInvalidRoute, err.Error())
+		return Done
+	}
+	if !s.AuthorizeRoute(wire.AccessRead, target) {
+		t.KV.Refuse(s, call, target.Text(), wire.CodeKVUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.KV.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.KV.Changes(s, call, target, req)
+	return Done
+}
+
+// kvGetMany serves message 116.
+func (t *Table) kvGetMany(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.KVGetManyRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.KV.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.KV.ParseRoute(codec.Alias(req.Route))
+	if err != nil {
+		t.KV.Refuse(s, call, "", wire.CodeKVInvalidRoute, err.Error())
+		return Done
+	}
+	if !s.AuthorizeRoute(wire.AccessRead, target) {
+		t.KV.Refuse(s, call, target.Text(), wire.CodeKVUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.KV.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.KV.GetMany(s, call, target, req)
+	return Done
+}
+
+// kvIncrement serves message 117.
+func (t *Table) kvIncrement(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.KVIncrementRequestView
+	mistake := req.DecodeValueWithin(value, &t.limits)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.KV.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.KV.ParseRoute(codec.Alias(req.Route))
+	if err != nil {
+		t.KV.Refuse(s, call, "", wire.CodeKVInvalidRoute, err.Error())
+		return Done
+	}
+	if !s.AuthorizeRoute(wire.AccessWrite, target) {
+		t.KV.Refuse(s, call, target.Text(), wire.CodeKVUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.KV.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.KV.Increment(s, call, target, req)
+	return Done
+}
+
+// kvHold serves message 118.
+func (t *Table) kvHold(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.KVHoldRequestView
+	mistake := req.DecodeValueWithin(value, &t.limits)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.KV.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.KV.ParseRoute(codec.Alias(req.Route))
+	if err != nil {
+		t.KV.Refuse(s, call, "", wire.CodeKVInvalidRoute, err.Error())
+		return Done
+	}
+	if !s.AuthorizeRoute(wire.AccessWrite, target) {
+		t.KV.Refuse(s, call, target.Text(), wire.CodeKVUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.KV.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.KV.Hold(s, call, target, req)
+	return Done
+}
+
+// kvExtend serves message 119.
+func (t *Table) kvExtend(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.KVExtendRequestView
+	mistake := req.DecodeValueWithin(value, &t.limits)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.KV.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.KV.ParseRoute(codec.Alias(req.Route))
+	if err != nil {
+		t.KV.Refuse(s, call, "", wire.CodeKVInvalidRoute, err.Error())
+		return Done
+	}
+	if !s.AuthorizeRoute(wire.AccessWrite, target) {
+		t.KV.Refuse(s, call, target.Text(), wire.CodeKVUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.KV.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.KV.Extend(s, call, target, req)
+	return Done
+}
+
+// kvRelease serves message 120.
+func (t *Table) kvRelease(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.KVReleaseRequestView
+	mistake := req.DecodeValueWithin(value, &t.limits)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.KV.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.KV.ParseRoute(codec.Alias(req.Route))
+	if err != nil {
+		t.KV.Refuse(s, call, "", wire.CodeKVInvalidRoute, err.Error())
+		return Done
+	}
+	if !s.AuthorizeRoute(wire.AccessWrite, target) {
+		t.KV.Refuse(s, call, target.Text(), wire.CodeKVUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.KV.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.KV.Release(s, call, target, req)
 	return Done
 }

@@ -41,6 +41,21 @@ type StreamHandler interface {
 	BeginWait(s peer.Session, call peer.Call, route pattern.Route, req wire.StreamBeginWaitRequestView)
 	// Locate: find the position of the end, or of a time.
 	Locate(s peer.Session, call peer.Call, selector pattern.Selector, req wire.StreamLocateRequestView)
+	// CreateConsumer: store a consumer, which feeds a queue from the streams that match.
+	CreateConsumer(s peer.Session, call peer.Call, selector pattern.Selector, req wire.StreamCreateConsumerRequestView)
+	// UpdateConsumer: replace the definition of a consumer, and keep its position.
+	UpdateConsumer(s peer.Session, call peer.Call, selector pattern.Selector, req wire.StreamUpdateConsumerRequestView)
+	// SeekConsumer: move the position of a consumer.
+	// The request is well-formed; its routes, access and bounds are left to the handler.
+	SeekConsumer(s peer.Session, call peer.Call, req wire.StreamSeekConsumerRequestView, beyondBound error)
+	// DeleteConsumer: remove a consumer.
+	// The request is well-formed; its routes, access and bounds are left to the handler.
+	DeleteConsumer(s peer.Session, call peer.Call, req wire.StreamDeleteConsumerRequestView, beyondBound error)
+	// ConsumerInfo: read the definition and the lag of a consumer.
+	// The request is well-formed; its routes, access and bounds are left to the handler.
+	ConsumerInfo(s peer.Session, call peer.Call, req wire.StreamConsumerInfoRequestView, beyondBound error)
+	// SetRetention: change the limits of a stream's retention that are given.
+	SetRetention(s peer.Session, call peer.Call, route pattern.Route, req wire.StreamSetRetentionRequestView)
 	Refuser
 	// Cancel detaches the waiting request call (W-70 to W-76); false when it waits no more: its last reply is enqueued
 	// then.
@@ -395,5 +410,125 @@ func (t *Table) streamLocate(s peer.Session, call peer.Call, value []byte) Outco
 		return Done
 	}
 	t.Stream.Locate(s, call, target, req)
+	return Done
+}
+
+// streamCreateConsumer serves message 615.
+func (t *Table) streamCreateConsumer(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.StreamCreateConsumerRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Stream.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.Stream.ParseSelector(codec.Alias(req.Selector))
+	if err != nil {
+		t.Stream.Refuse(s, call, "", wire.CodeStreamInvalidSelector, err.Error())
+		return Done
+	}
+	if !s.Authorize(wire.AccessRead, target) {
+		t.Stream.Refuse(s, call, target.Text(), wire.CodeStreamUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.Stream.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.Stream.CreateConsumer(s, call, target, req)
+	return Done
+}
+
+// streamUpdateConsumer serves message 616.
+func (t *Table) streamUpdateConsumer(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.StreamUpdateConsumerRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Stream.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.Stream.ParseSelector(codec.Alias(req.Selector))
+	if err != nil {
+		t.Stream.Refuse(s, call, "", wire.CodeStreamInvalidSelector, err.Error())
+		return Done
+	}
+	if !s.Authorize(wire.AccessRead, target) {
+		t.Stream.Refuse(s, call, target.Text(), wire.CodeStreamUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.Stream.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.Stream.UpdateConsumer(s, call, target, req)
+	return Done
+}
+
+// streamSeekConsumer serves message 617.
+func (t *Table) streamSeekConsumer(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.StreamSeekConsumerRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Stream.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	t.Stream.SeekConsumer(s, call, req, mistake)
+	return Done
+}
+
+// streamDeleteConsumer serves message 618.
+func (t *Table) streamDeleteConsumer(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.StreamDeleteConsumerRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Stream.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	t.Stream.DeleteConsumer(s, call, req, mistake)
+	return Done
+}
+
+// streamConsumerInfo serves message 619.
+func (t *Table) streamConsumerInfo(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.StreamConsumerInfoRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Stream.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	t.Stream.ConsumerInfo(s, call, req, mistake)
+	return Done
+}
+
+// streamSetRetention serves message 620.
+func (t *Table) streamSetRetention(s peer.Session, call peer.Call, value []byte) Outcome {
+	var req wire.StreamSetRetentionRequestView
+	mistake := req.DecodeValue(value)
+	if codec.Malformed(mistake) {
+		e := codec.AsError(mistake)
+		t.Stream.Refuse(s, call, "", wire.Code(e.Code()), e.Text())
+		return Malformed
+	}
+	target, err := route.Stream.ParseRoute(codec.Alias(req.Route))
+	if err != nil {
+		t.Stream.Refuse(s, call, "", wire.CodeStreamInvalidSelector, err.Error())
+		return Done
+	}
+	if !s.AuthorizeRoute(wire.AccessAll, target) {
+		t.Stream.Refuse(s, call, target.Text(), wire.CodeStreamUnauthorized, wire.TextPermissionDenied)
+		return Done
+	}
+	if mistake != nil {
+		e := codec.AsError(mistake)
+		t.Stream.Refuse(s, call, target.Text(), wire.Code(e.Code()), e.Text())
+		return Done
+	}
+	t.Stream.SetRetention(s, call, target, req)
 	return Done
 }

@@ -488,6 +488,118 @@ func _decodeStreamLocation(r wire.StreamLocateReply) (v StreamLocation) {
 	return v
 }
 
+// StreamConsumerOrder is in which order a consumer's jobs run.
+type StreamConsumerOrder string
+
+// The values of StreamConsumerOrder.
+const (
+	// Each stream is a group, so its jobs run one at a time and in order.
+	StreamConsumerOrderStream StreamConsumerOrder = "stream"
+	// Any number of jobs run at once.
+	StreamConsumerOrderNone StreamConsumerOrder = "none"
+)
+
+var _numbersOfStreamConsumerOrder = map[StreamConsumerOrder]wire.StreamConsumerOrder{
+	StreamConsumerOrderStream: 0,
+	StreamConsumerOrderNone:   1,
+}
+
+// StreamConsumerStart is where a consumer begins.
+type StreamConsumerStart string
+
+// The values of StreamConsumerStart.
+const (
+	// At the oldest record that is kept.
+	StreamConsumerStartFirst StreamConsumerStart = "first"
+	// After the latest record.
+	StreamConsumerStartEnd StreamConsumerStart = "end"
+)
+
+var _numbersOfStreamConsumerStart = map[StreamConsumerStart]wire.StreamConsumerStart{
+	StreamConsumerStartFirst: 0,
+	StreamConsumerStartEnd:   1,
+}
+
+// StreamConsumerState is whether a consumer reads, or why it has stopped.
+type StreamConsumerState string
+
+// The values of StreamConsumerState.
+const (
+	// It makes a job of each new record.
+	StreamConsumerStateReading StreamConsumerState = "reading"
+	// Its queue has as many unfinished jobs or bytes as its window allows.
+	StreamConsumerStateWindowFull StreamConsumerState = "window_full"
+	// Its queue, its family's quota or the disk is full.
+	StreamConsumerStateQueueFull StreamConsumerState = "queue_full"
+	// The next record cannot be read. Seek past it.
+	StreamConsumerStateCorrupt StreamConsumerState = "corrupt"
+)
+
+var _numbersOfStreamConsumerState = map[StreamConsumerState]wire.StreamConsumerState{
+	StreamConsumerStateReading:    0,
+	StreamConsumerStateWindowFull: 1,
+	StreamConsumerStateQueueFull:  2,
+	StreamConsumerStateCorrupt:    3,
+}
+
+// StreamConsumerInfo is the result of stream.consumer_info.
+type StreamConsumerInfo struct {
+	// The streams.
+	Selector string
+	// Whether the jobs of each stream run in order.
+	Order StreamConsumerOrder
+	// The discriminators that make a job, or none for all.
+	Types []string
+	// The discriminators that make no job.
+	ExceptTypes []string
+	// What a discriminator must start with.
+	TypePrefix string
+	// The most unfinished jobs.
+	Window uint32
+	// Whether it reads, or why it has stopped.
+	State StreamConsumerState
+	// The first offset of the selector's scope that it has not examined.
+	Position uint64
+	// Offsets that it has not examined. This is an upper bound of its records, because some may not match.
+	Unread uint64
+	// Unfinished jobs of its queue.
+	Unfinished uint64
+	// The sum of unread and unfinished.
+	Lag uint64
+	// Offsets that retention or deletion removed before it read them.
+	Removed uint64
+}
+
+func _decodeStreamConsumerInfo(r wire.StreamConsumerInfoReply) (v StreamConsumerInfo) {
+	v.Selector = r.Selector
+	v.Order = decodeWord(r.Order, _numbersOfStreamConsumerOrder)
+	v.Types = r.Types
+	v.ExceptTypes = r.ExceptTypes
+	v.TypePrefix = r.TypePrefix
+	v.Window = r.Window
+	v.State = decodeWord(r.State, _numbersOfStreamConsumerState)
+	v.Position = r.Position
+	v.Unread = r.Unread
+	v.Unfinished = r.Unfinished
+	v.Lag = r.Lag
+	v.Removed = r.Removed
+	return v
+}
+
+// StreamRetention is the result of stream.set_retention.
+type StreamRetention struct {
+	// The age at which a record is removed, or 0 for no limit.
+	MaxAge time.Duration
+	// The size above which the oldest records are removed, or 0 for no limit.
+	MaxBytes uint64
+}
+
+func _decodeStreamRetention(r wire.StreamSetRetentionReply) (v StreamRetention) {
+	v.MaxAge = sdk.Time(r.MaxAge, 1000)
+	v.MaxBytes = r.MaxBytes
+	return v
+}
+
 // ScheduleEntry is one definition.
 type ScheduleEntry struct {
 	// The identity of the definition, such as schedule://acme/ops/report/run.
@@ -653,6 +765,57 @@ func (c *LeaseClient) Query(ctx context.Context, route string) (v LeaseInfo, err
 		return v, err
 	}
 	return _decodeLeaseInfo(r), nil
+}
+
+// KVIncrementOptions are the options of Increment. Nil and the zero value mean the defaults.
+type KVIncrementOptions struct {
+	// How long the key lives if this call creates it. An existing key keeps its expiry. It is a whole number of
+	// milliseconds and is never rounded. The range is 1 ms to 315360000000 ms (kv_ttl_ms_max). The default is unset,
+	// and zero selects it.
+	TTL time.Duration
+	// Return before the fsync, so that a crash can lose the increment. The default is false.
+	Buffered bool
+	// How long to wait for an open transaction of the keyspace. It is a whole number of milliseconds and is never
+	// rounded. The broker lowers it to at most 300000 ms (writer_wait_ms_max). The default is 5000 ms.
+	Wait *time.Duration
+}
+
+// Increment adds a number to a key, and returns the new value once it is durable. The value is a signed 64-bit
+// integer in decimal text, and an absent key counts as 0. Any other value, or an overflow, fails and changes
+// nothing. Its time limit grows by wait, and cancelling it ends the wait in the broker. It fails with
+// conn.unsupported if the broker lacks the capability kv_control.
+//
+// The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict,
+// kv.not_an_integer, kv.backend_error, request.cancelled, storage.corrupt.
+//
+// route: The keyspace.
+//
+// key: The key. The limit is 16384 bytes (kv_key_bytes_max).
+//
+// amount: What to add. It may be negative.
+func (c *KVClient) Increment(ctx context.Context, route string, key []byte, amount int64, o *KVIncrementOptions) (v int64, err error) {
+	o = cmp.Or(o, &KVIncrementOptions{})
+	e := encoder{op: &sdk.KVIncrementOperation, route: route}
+	var request wire.KVIncrementRequest
+	request.Route = route
+	request.Key = key
+	request.Amount = amount
+	if o.TTL != 0 {
+		request.TTL, request.HasTTL = encodeDuration[uint64](&e, "ttl", o.TTL, 1), true
+	}
+	if o.Buffered {
+		request.Buffered, request.HasBuffered = o.Buffered, true
+	}
+	if o.Wait != nil {
+		request.Wait, request.HasWait = encodeDuration[uint32](&e, "wait", *o.Wait, 1), true
+	}
+	e.wait = sdk.Time(request.EffectiveWait(), 1)
+	var r wire.KVIncrementReply
+	if err := c.ask(ctx, &e, &request, &r); err != nil {
+		return v, err
+	}
+	v = r.Value
+	return v, nil
 }
 
 // SendOptions are the options of Send. Nil and the zero value mean the defaults.
@@ -1377,6 +1540,246 @@ func (c *StreamClient) Locate(ctx context.Context, selector string, o *LocateOpt
 		return v, err
 	}
 	return _decodeStreamLocation(r), nil
+}
+
+// StreamCreateConsumerOptions are the options of CreateConsumer. Nil and the zero value mean the defaults.
+type StreamCreateConsumerOptions struct {
+	// Whether the jobs of each stream run one at a time, in order. The default is stream.
+	Order StreamConsumerOrder
+	// Only records whose discriminator is one of these make a job. It holds at most 256 items
+	// (stream_filter_values_max). The default is empty.
+	Types []string
+	// Records whose discriminator is one of these make no job. It holds at most 64 items (stream_filter_clauses_max).
+	// The default is empty.
+	ExceptTypes []string
+	// Only records whose discriminator starts with this make a job. The limit is 512 bytes
+	// (stream_discriminator_bytes_max). The default is empty.
+	TypePrefix string
+	// The consumer stops reading while its queue has this many unfinished jobs. The range is 1 to 1000000
+	// (stream_consumer_window_max). The default is 10000, and zero selects it.
+	Window uint32
+	// Whether to begin with the oldest record that is kept, or after the latest one. The default is first.
+	Start StreamConsumerStart
+	// Begin with the first record that was stored at or after this time, instead of start. It is truncated to
+	// milliseconds. The default is unset.
+	Since time.Time
+}
+
+// CreateConsumer creates a consumer, which makes one job in the queue for each record of the streams, and returns
+// once that is durable. Creating it again succeeds and changes nothing, unless its selector, filter or order
+// differ. It needs read access to the streams and write access to the queue. It fails with conn.unsupported if the
+// broker lacks the capability stream_control.
+//
+// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+// stream.consumer_conflict, stream.invalid_setting, stream.filter_invalid_payload, stream.backend_error,
+// storage.corrupt.
+//
+// queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
+//
+// selector: The streams.
+func (c *StreamClient) CreateConsumer(ctx context.Context, queue string, selector string, o *StreamCreateConsumerOptions) error {
+	o = cmp.Or(o, &StreamCreateConsumerOptions{})
+	e := encoder{op: &sdk.StreamCreateConsumerOperation, route: selector}
+	var request wire.StreamCreateConsumerRequest
+	request.Queue = queue
+	request.Selector = selector
+	if o.Order != "" {
+		request.Order, request.HasOrder = encodeWord(&e, "order", o.Order, _numbersOfStreamConsumerOrder), true
+	}
+	if len(o.Types) > 0 {
+		request.Types, request.HasTypes = o.Types, true
+	}
+	if len(o.ExceptTypes) > 0 {
+		request.ExceptTypes, request.HasExceptTypes = o.ExceptTypes, true
+	}
+	if o.TypePrefix != "" {
+		request.TypePrefix, request.HasTypePrefix = o.TypePrefix, true
+	}
+	if o.Window != 0 {
+		request.Window, request.HasWindow = o.Window, true
+	}
+	if o.Start != "" {
+		request.Start, request.HasStart = encodeWord(&e, "start", o.Start, _numbersOfStreamConsumerStart), true
+	}
+	if !o.Since.IsZero() {
+		request.Since, request.HasSince = encodeInstant(&e, "since", o.Since), true
+	}
+	return c.ask(ctx, &e, &request, &wire.StreamCreateConsumerReply{})
+}
+
+// StreamUpdateConsumerOptions are the options of UpdateConsumer. Nil and the zero value mean the defaults.
+type StreamUpdateConsumerOptions struct {
+	// Whether the jobs of each stream run one at a time, in order. The default is stream.
+	Order StreamConsumerOrder
+	// Only records whose discriminator is one of these make a job. It holds at most 256 items
+	// (stream_filter_values_max). The default is empty.
+	Types []string
+	// Records whose discriminator is one of these make no job. It holds at most 64 items (stream_filter_clauses_max).
+	// The default is empty.
+	ExceptTypes []string
+	// Only records whose discriminator starts with this make a job. The limit is 512 bytes
+	// (stream_discriminator_bytes_max). The default is empty.
+	TypePrefix string
+	// The consumer stops reading while its queue has this many unfinished jobs. The range is 1 to 1000000
+	// (stream_consumer_window_max). The default is 10000, and zero selects it.
+	Window uint32
+}
+
+// UpdateConsumer replaces the selector, filter, order and window of a consumer. An option that is left out returns
+// to its default. The position and the existing jobs stay, so the new selector must count offsets in the same
+// stream, area, realm or family. It fails with conn.unsupported if the broker lacks the capability stream_control.
+//
+// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+// stream.consumer_not_found, stream.invalid_setting, stream.filter_invalid_payload, stream.backend_error.
+//
+// queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
+//
+// selector: The streams.
+func (c *StreamClient) UpdateConsumer(ctx context.Context, queue string, selector string, o *StreamUpdateConsumerOptions) error {
+	o = cmp.Or(o, &StreamUpdateConsumerOptions{})
+	e := encoder{op: &sdk.StreamUpdateConsumerOperation, route: selector}
+	var request wire.StreamUpdateConsumerRequest
+	request.Queue = queue
+	request.Selector = selector
+	if o.Order != "" {
+		request.Order, request.HasOrder = encodeWord(&e, "order", o.Order, _numbersOfStreamConsumerOrder), true
+	}
+	if len(o.Types) > 0 {
+		request.Types, request.HasTypes = o.Types, true
+	}
+	if len(o.ExceptTypes) > 0 {
+		request.ExceptTypes, request.HasExceptTypes = o.ExceptTypes, true
+	}
+	if o.TypePrefix != "" {
+		request.TypePrefix, request.HasTypePrefix = o.TypePrefix, true
+	}
+	if o.Window != 0 {
+		request.Window, request.HasWindow = o.Window, true
+	}
+	return c.ask(ctx, &e, &request, &wire.StreamUpdateConsumerReply{})
+}
+
+// StreamSeekConsumerOptions are the options of SeekConsumer. Nil and the zero value mean the defaults.
+type StreamSeekConsumerOptions struct {
+	// Whether to begin with the oldest record that is kept, or after the latest one. The default is first.
+	Start StreamConsumerStart
+	// Begin with the first record that was stored at or after this time, instead of start. It is truncated to
+	// milliseconds. The default is unset.
+	Since time.Time
+	// Continue at this offset of the selector's scope, instead of start or since. The default is unset.
+	Position *uint64
+}
+
+// SeekConsumer moves a consumer to the first record, the end, a time or a position, and returns its new position.
+// Existing jobs stay, and records that are read again make new jobs. It needs the same access as creating the
+// consumer. It fails with conn.unsupported if the broker lacks the capability stream_control.
+//
+// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+// stream.consumer_not_found, stream.invalid_setting, stream.backend_error, storage.corrupt.
+//
+// queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
+func (c *StreamClient) SeekConsumer(ctx context.Context, queue string, o *StreamSeekConsumerOptions) (v uint64, err error) {
+	o = cmp.Or(o, &StreamSeekConsumerOptions{})
+	e := encoder{op: &sdk.StreamSeekConsumerOperation, route: ""}
+	var request wire.StreamSeekConsumerRequest
+	request.Queue = queue
+	if o.Start != "" {
+		request.Start, request.HasStart = encodeWord(&e, "start", o.Start, _numbersOfStreamConsumerStart), true
+	}
+	if !o.Since.IsZero() {
+		request.Since, request.HasSince = encodeInstant(&e, "since", o.Since), true
+	}
+	if o.Position != nil {
+		request.Position, request.HasPosition = *o.Position, true
+	}
+	var r wire.StreamSeekConsumerReply
+	if err := c.ask(ctx, &e, &request, &r); err != nil {
+		return v, err
+	}
+	v = r.Position
+	return v, nil
+}
+
+// StreamDeleteConsumerOptions are the options of DeleteConsumer. Nil and the zero value mean the defaults.
+type StreamDeleteConsumerOptions struct {
+}
+
+// DeleteConsumer deletes a consumer with its position, and returns whether it existed. Its queue and jobs stay. It
+// needs write access to the queue. It fails with conn.unsupported if the broker lacks the capability
+// stream_control.
+//
+// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_setting,
+// stream.backend_error.
+//
+// queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
+func (c *StreamClient) DeleteConsumer(ctx context.Context, queue string, o *StreamDeleteConsumerOptions) (v bool, err error) {
+	e := encoder{op: &sdk.StreamDeleteConsumerOperation, route: ""}
+	var request wire.StreamDeleteConsumerRequest
+	request.Queue = queue
+	var r wire.StreamDeleteConsumerReply
+	if err := c.ask(ctx, &e, &request, &r); err != nil {
+		return v, err
+	}
+	v = r.Deleted
+	return v, nil
+}
+
+// StreamConsumerInfoOptions are the options of ConsumerInfo. Nil and the zero value mean the defaults.
+type StreamConsumerInfoOptions struct {
+}
+
+// ConsumerInfo returns the definition, position and lag of a consumer, and why it has stopped reading. It needs
+// read access to the queue. It fails with conn.unsupported if the broker lacks the capability stream_control.
+//
+// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+// stream.consumer_not_found, stream.invalid_setting, storage.corrupt.
+//
+// queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
+func (c *StreamClient) ConsumerInfo(ctx context.Context, queue string, o *StreamConsumerInfoOptions) (v StreamConsumerInfo, err error) {
+	e := encoder{op: &sdk.StreamConsumerInfoOperation, route: ""}
+	var request wire.StreamConsumerInfoRequest
+	request.Queue = queue
+	var r wire.StreamConsumerInfoReply
+	if err := c.ask(ctx, &e, &request, &r); err != nil {
+		return v, err
+	}
+	return _decodeStreamConsumerInfo(r), nil
+}
+
+// StreamSetRetentionOptions are the options of SetRetention. Nil and the zero value mean the defaults.
+type StreamSetRetentionOptions struct {
+	// The age at which a record is removed. It is a whole number of seconds and is never rounded. The maximum is
+	// 3153600000 s (stream_retention_age_secs_max). The default is unset.
+	MaxAge *time.Duration
+	// The size above which the oldest records are removed. The default is unset.
+	MaxBytes *uint64
+}
+
+// SetRetention sets how long and how much a stream keeps, and returns the limits that apply once that is durable.
+// Older records are deleted for good. A limit that is left out stays, and zero returns it to the operator's rule. A
+// limit above that rule is rejected. It needs the grant #*. It fails with conn.unsupported if the broker lacks the
+// capability stream_control.
+//
+// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_setting,
+// stream.backend_error, storage.corrupt.
+//
+// route: The stream. It need not exist.
+func (c *StreamClient) SetRetention(ctx context.Context, route string, o *StreamSetRetentionOptions) (v StreamRetention, err error) {
+	o = cmp.Or(o, &StreamSetRetentionOptions{})
+	e := encoder{op: &sdk.StreamSetRetentionOperation, route: route}
+	var request wire.StreamSetRetentionRequest
+	request.Route = route
+	if o.MaxAge != nil {
+		request.MaxAge, request.HasMaxAge = encodeDuration[uint64](&e, "max_age", *o.MaxAge, 1000), true
+	}
+	if o.MaxBytes != nil {
+		request.MaxBytes, request.HasMaxBytes = *o.MaxBytes, true
+	}
+	var r wire.StreamSetRetentionReply
+	if err := c.ask(ctx, &e, &request, &r); err != nil {
+		return v, err
+	}
+	return _decodeStreamRetention(r), nil
 }
 
 // Create stores a definition for live subscribers, replacing any with the same route. It fails if that one has a

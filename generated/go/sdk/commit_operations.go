@@ -19,6 +19,9 @@ var CommitApplyOperation = Operation{
 		needs |= wire.CapCommits
 		for i := range m.(*wire.CommitApplyRequest).Parts {
 			item := &m.(*wire.CommitApplyRequest).Parts[i]
+			if item.Kind == wire.CommitPartKindAppend && item.Append.HasHeaders {
+				needs |= wire.CapStreamControl
+			}
 			if item.Kind == wire.CommitPartKindSend && item.Send.HasPriority {
 				needs |= wire.CapJobControl
 			}
@@ -48,6 +51,9 @@ var CommitApplyOperation = Operation{
 			}
 			if item.Kind == wire.CommitPartKindComplete && item.Complete.HasResult {
 				needs |= wire.CapJobControl
+			}
+			if item.Kind == wire.CommitPartKindIncrement {
+				needs |= wire.CapKVControl
 			}
 		}
 		return needs

@@ -247,6 +247,124 @@ func KVBeginWait(ctx context.Context, c Caller, request *wire.KVBeginWaitRequest
 	return reply, err
 }
 
+// KVChangesOperation is what is known of KVChanges.
+var KVChangesOperation = Operation{
+	Check:  checkKVRoute,
+	Domain: "kv",
+	Name:   "kv.changes",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapKVControl
+		return needs
+	},
+	ReadOnly: true,
+	Type:     wire.TypeKVChanges,
+}
+
+// KVChanges: read the keys of a prefix that have changed since a cursor, and wait if there is none. The broker may
+// reject it with kv.invalid_route, kv.unauthorized, kv.busy, request.cancelled, storage.corrupt,
+// attachment.unsupported. (K-50)
+func KVChanges(ctx context.Context, c Caller, request *wire.KVChangesRequest) (reply wire.KVChangesReply, err error) {
+	err = c.Exchange(ctx, &KVChangesOperation, request.Route, request, &reply)
+	return reply, err
+}
+
+// KVGetManyOperation is what is known of KVGetMany.
+var KVGetManyOperation = Operation{
+	Check:  checkKVRoute,
+	Domain: "kv",
+	Name:   "kv.get_many",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapKVControl
+		return needs
+	},
+	ReadOnly: true,
+	Type:     wire.TypeKVGetMany,
+}
+
+// KVGetMany: read several keys from one snapshot. The broker may reject it with kv.invalid_route, kv.unauthorized,
+// kv.busy, kv.transaction_not_found, storage.corrupt, attachment.unsupported. (K-52)
+func KVGetMany(ctx context.Context, c Caller, request *wire.KVGetManyRequest) (reply wire.KVGetManyReply, err error) {
+	err = c.Exchange(ctx, &KVGetManyOperation, request.Route, request, &reply)
+	return reply, err
+}
+
+// KVIncrementOperation is what is known of KVIncrement.
+var KVIncrementOperation = Operation{
+	Check:  checkKVRoute,
+	Domain: "kv",
+	Name:   "kv.increment",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapKVControl
+		return needs
+	},
+	Type: wire.TypeKVIncrement,
+}
+
+// KVIncrement: add a number to the value of a key. The broker may reject it with kv.invalid_route, kv.unauthorized,
+// kv.busy, kv.isolation_conflict, kv.not_an_integer, kv.backend_error, request.cancelled, storage.corrupt. (K-53)
+func KVIncrement(ctx context.Context, c Caller, request *wire.KVIncrementRequest) (reply wire.KVIncrementReply, err error) {
+	err = c.Exchange(ctx, &KVIncrementOperation, request.Route, request, &reply)
+	return reply, err
+}
+
+// KVHoldOperation is what is known of KVHold.
+var KVHoldOperation = Operation{
+	Check:  checkKVRoute,
+	Domain: "kv",
+	Name:   "kv.hold",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapKVControl
+		return needs
+	},
+	Type: wire.TypeKVHold,
+}
+
+// KVHold: insert a held key, and wait while the key is present. It is safe to resend. The broker may reject it with
+// kv.invalid_route, kv.unauthorized, kv.busy, kv.key_exists, kv.isolation_conflict, kv.backend_error,
+// request.cancelled, storage.corrupt. (K-60)
+func KVHold(ctx context.Context, c Caller, request *wire.KVHoldRequest) (reply wire.KVHoldReply, err error) {
+	err = c.Exchange(ctx, &KVHoldOperation, request.Route, request, &reply)
+	return reply, err
+}
+
+// KVExtendOperation is what is known of KVExtend.
+var KVExtendOperation = Operation{
+	Check:  checkKVRoute,
+	Domain: "kv",
+	Name:   "kv.extend",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapKVControl
+		return needs
+	},
+	Type: wire.TypeKVExtend,
+}
+
+// KVExtend: start the duration of a held key again. The broker may reject it with kv.invalid_route, kv.unauthorized,
+// kv.busy, kv.hold_lost. (K-61)
+func KVExtend(ctx context.Context, c Caller, request *wire.KVExtendRequest) (reply wire.KVExtendReply, err error) {
+	err = c.Exchange(ctx, &KVExtendOperation, request.Route, request, &reply)
+	return reply, err
+}
+
+// KVReleaseOperation is what is known of KVRelease.
+var KVReleaseOperation = Operation{
+	Check:  checkKVRoute,
+	Domain: "kv",
+	Name:   "kv.release",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapKVControl
+		return needs
+	},
+	Type: wire.TypeKVRelease,
+}
+
+// KVRelease: remove a key if this holder holds it. The broker may reject it with kv.invalid_route, kv.unauthorized,
+// kv.busy, kv.isolation_conflict, kv.backend_error, request.cancelled, storage.corrupt. (K-62)
+func KVRelease(ctx context.Context, c Caller, request *wire.KVReleaseRequest) (reply wire.KVReleaseReply, err error) {
+	err = c.Exchange(ctx, &KVReleaseOperation, request.Route, request, &reply)
+	return reply, err
+}
+
 // KVFeed makes and ends the registrations of the domain.
 var KVFeed = Feed{
 	Begin: func(selector string) Message {

@@ -22,6 +22,8 @@ const (
 	CodeKVSubscriptionLimit                = "kv.subscription_limit"                 // too many subscriptions in this session
 	CodeKVBusy                             = "kv.busy"                               // not accepted, mailbox or transaction table full
 	CodeKVVersionConflict                  = "kv.version_conflict"                   // the key does not have the expected version
+	CodeKVNotAnInteger                     = "kv.not_an_integer"                     // the value is not a signed 64-bit decimal integer, or the sum would overflow
+	CodeKVHoldLost                         = "kv.hold_lost"                          // the held key has expired, or another client has written or removed it
 	CodeStreamConcurrencyConflict          = "stream.concurrency_conflict"           // expected offset is not the next offset
 	CodeStreamSessionAlreadyActive         = "stream.session_already_active"         // another append session holds the resource
 	CodeStreamSessionNotFound              = "stream.session_not_found"              // unknown, foreign or finished append session
@@ -37,6 +39,9 @@ const (
 	CodeStreamBusy                         = "stream.busy"                           // not accepted, mailbox or session table full
 	CodeStreamLogReplaced                  = "stream.log_replaced"                   // the data was restored or replaced, so the reader's position is not valid
 	CodeStreamRecordsRemoved               = "stream.records_removed"                // records at the reader's position were removed, and it asked to fail then
+	CodeStreamConsumerNotFound             = "stream.consumer_not_found"             // no consumer feeds the queue
+	CodeStreamConsumerConflict             = "stream.consumer_conflict"              // the queue has a consumer with another selector, filter or order
+	CodeStreamInvalidSetting               = "stream.invalid_setting"                // a consumer or a retention setting is invalid, exceeds the operator's rules, or its table is full
 	CodeNoticeInvalidRoute                 = "notice.invalid_route"                  // PUBLISH route or size invalid
 	CodeNoticeInvalidPattern               = "notice.invalid_pattern"                // pattern invalid, malformed request
 	CodeNoticeSubscriptionLimit            = "notice.subscription_limit"             // too many subscriptions in this session
@@ -267,69 +272,76 @@ const (
 
 // Names of operations: Error.Op, Operation.Name and, behind SpanPrefix, the name of a span.
 const (
-	OpConnect            = "connect"              // Open the first session of a client.
-	OpClose              = "close"                // Close a client and release its leases.
-	OpSelector           = "selector"             // Parse a selector.
-	OpSubscription       = "subscription"         // Read from a subscription or close it.
-	OpLeaseAcquire       = "lease.acquire"        // Acquire a lease, including the time spent waiting.
-	OpLeaseExtend        = "lease.extend"         // Extend a lease.
-	OpLeaseRelease       = "lease.release"        // Give a lease back.
-	OpLeaseList          = "lease.list"           // Ask for one page of a listing.
-	OpLeaseSubscribe     = "lease.subscribe"      // Register for changes.
-	OpLeaseObserve       = "lease.observe"        // Observe the leases that match a selector.
-	OpNoticePublish      = "notice.publish"       // Publish a notice.
-	OpNoticeFlush        = "notice.flush"         // Wait until the broker has accepted or rejected earlier publishes.
-	OpNoticeSubscribe    = "notice.subscribe"     // Register for notices.
-	OpRPCCall            = "rpc.call"             // Call a worker and receive its whole response.
-	OpRPCServe           = "rpc.serve"            // Register a worker.
-	OpRPCSend            = "rpc.send"             // Send one response frame.
-	OpKVView             = "kv.view"              // Run a read-only transaction.
-	OpKVUpdate           = "kv.update"            // Run a read-write transaction.
-	OpKVGet              = "kv.get"               // Read one key.
-	OpKVPut              = "kv.put"               // Set one key.
-	OpKVInsert           = "kv.insert"            // Set one key that is absent.
-	OpKVDelete           = "kv.delete"            // Remove one key.
-	OpCommit             = "commit"               // Change keys, streams and queues, all or nothing.
-	OpSync               = "sync"                 // Wait until earlier changes have reached a level.
-	OpAttachmentUpload   = "attachment.upload"    // Write an attachment or a large body.
-	OpAttachmentDownload = "attachment.download"  // Read an attachment or a large body.
-	OpKVSubscribe        = "kv.subscribe"         // Subscribe to commit notifications.
-	OpQueueReceive       = "queue.receive"        // Reserve messages.
-	OpQueueExtend        = "queue.extend"         // Replace the expiry of a reservation.
-	OpQueueComplete      = "queue.complete"       // Remove a reserved message.
-	OpQueueKeep          = "queue.keep"           // Store or renew the reservation of a running handler.
-	OpQueueSettle        = "queue.settle"         // Complete, retry, reject, snooze or release messages.
-	OpQueueProgress      = "queue.progress"       // Report how far a reserved job has come.
-	OpQueueOutbox        = "queue.outbox"         // Put a message into an outbox, or wait for its level.
-	OpQueueSubscribe     = "queue.subscribe"      // Subscribe to queue notifications.
-	OpStreamAppend       = "stream.append"        // Store records in one commit.
-	OpStreamRead         = "stream.read"          // Ask for one page of records.
-	OpStreamLast         = "stream.last"          // Ask for the latest record.
-	OpStreamInfo         = "stream.info"          // Ask for the offsets of a resource.
-	OpStreamSubscribe    = "stream.subscribe"     // Subscribe to commit notifications.
-	OpScheduleSubscribe  = "schedule.subscribe"   // Subscribe to schedule occurrences.
-	OpLeaseQuery         = "lease.query"          // Who holds one route, and how many wait for it.
-	OpQueueSend          = "queue.send"           // Store one message.
-	OpQueueSubmit        = "queue.submit"         // Store one message.
-	OpQueueSendMany      = "queue.send_many"      // Store several messages in one queue, all or none.
-	OpQueueSubmitMany    = "queue.submit_many"    // Store several messages in one queue, all or none.
-	OpQueuePeek          = "queue.peek"           // Read one page of a queue's messages without reserving them.
-	OpQueueCancel        = "queue.cancel"         // Remove a message that is waiting, or with force one that is reserved.
-	OpQueueReadBody      = "queue.read_body"      // Read the body of one message, in any state.
-	OpQueueKeyLimits     = "queue.key_limits"     // Read how long the broker remembers idempotency keys.
-	OpQueueConfigure     = "queue.configure"      // Change the settings of a queue's policy that are given.
-	OpQueueInfo          = "queue.info"           // Read the policy and the counts of a queue.
-	OpQueuePurge         = "queue.purge"          // Remove every message and every record of a queue.
-	OpQueueGet           = "queue.get"            // Read the record of a job.
-	OpQueueWait          = "queue.wait"           // Read the record of a job once it has finished.
-	OpStreamDelete       = "stream.delete"        // Remove a resource with all its records.
-	OpStreamLocate       = "stream.locate"        // Find the position of the end, or of a time.
-	OpScheduleCreate     = "schedule.create"      // Store a definition, in place of one with the same route.
-	OpScheduleCancel     = "schedule.cancel"      // Remove a definition. One that does not exist counts as removed.
-	OpScheduleCreateMany = "schedule.create_many" // Store several definitions, all or none. Access is needed to every route.
-	OpScheduleList       = "schedule.list"        // Read one page of definitions behind another.
-	OpScheduleDefine     = "schedule.define"      // Store a definition with its options, in place of any with the same route.
-	OpScheduleDescribe   = "schedule.describe"    // Read one page of definitions with their options and state.
+	OpConnect              = "connect"                // Open the first session of a client.
+	OpClose                = "close"                  // Close a client and release its leases.
+	OpSelector             = "selector"               // Parse a selector.
+	OpSubscription         = "subscription"           // Read from a subscription or close it.
+	OpLeaseAcquire         = "lease.acquire"          // Acquire a lease, including the time spent waiting.
+	OpLeaseExtend          = "lease.extend"           // Extend a lease.
+	OpLeaseRelease         = "lease.release"          // Give a lease back.
+	OpLeaseList            = "lease.list"             // Ask for one page of a listing.
+	OpLeaseSubscribe       = "lease.subscribe"        // Register for changes.
+	OpLeaseObserve         = "lease.observe"          // Observe the leases that match a selector.
+	OpNoticePublish        = "notice.publish"         // Publish a notice.
+	OpNoticeFlush          = "notice.flush"           // Wait until the broker has accepted or rejected earlier publishes.
+	OpNoticeSubscribe      = "notice.subscribe"       // Register for notices.
+	OpRPCCall              = "rpc.call"               // Call a worker and receive its whole response.
+	OpRPCServe             = "rpc.serve"              // Register a worker.
+	OpRPCSend              = "rpc.send"               // Send one response frame.
+	OpKVView               = "kv.view"                // Run a read-only transaction.
+	OpKVUpdate             = "kv.update"              // Run a read-write transaction.
+	OpKVGet                = "kv.get"                 // Read one key.
+	OpKVPut                = "kv.put"                 // Set one key.
+	OpKVInsert             = "kv.insert"              // Set one key that is absent.
+	OpKVDelete             = "kv.delete"              // Remove one key.
+	OpCommit               = "commit"                 // Change keys, streams and queues, all or nothing.
+	OpSync                 = "sync"                   // Wait until earlier changes have reached a level.
+	OpAttachmentUpload     = "attachment.upload"      // Write an attachment or a large body.
+	OpAttachmentDownload   = "attachment.download"    // Read an attachment or a large body.
+	OpKVSubscribe          = "kv.subscribe"           // Subscribe to commit notifications.
+	OpQueueReceive         = "queue.receive"          // Reserve messages.
+	OpQueueExtend          = "queue.extend"           // Replace the expiry of a reservation.
+	OpQueueComplete        = "queue.complete"         // Remove a reserved message.
+	OpQueueKeep            = "queue.keep"             // Store or renew the reservation of a running handler.
+	OpQueueSettle          = "queue.settle"           // Complete, retry, reject, snooze or release messages.
+	OpQueueProgress        = "queue.progress"         // Report how far a reserved job has come.
+	OpQueueOutbox          = "queue.outbox"           // Put a message into an outbox, or wait for its level.
+	OpQueueSubscribe       = "queue.subscribe"        // Subscribe to queue notifications.
+	OpStreamAppend         = "stream.append"          // Store records in one commit.
+	OpStreamRead           = "stream.read"            // Ask for one page of records.
+	OpStreamLast           = "stream.last"            // Ask for the latest record.
+	OpStreamInfo           = "stream.info"            // Ask for the offsets of a resource.
+	OpStreamSubscribe      = "stream.subscribe"       // Subscribe to commit notifications.
+	OpScheduleSubscribe    = "schedule.subscribe"     // Subscribe to schedule occurrences.
+	OpLeaseQuery           = "lease.query"            // Who holds one route, and how many wait for it.
+	OpKVIncrement          = "kv.increment"           // Add a number to the value of a key.
+	OpQueueSend            = "queue.send"             // Store one message.
+	OpQueueSubmit          = "queue.submit"           // Store one message.
+	OpQueueSendMany        = "queue.send_many"        // Store several messages in one queue, all or none.
+	OpQueueSubmitMany      = "queue.submit_many"      // Store several messages in one queue, all or none.
+	OpQueuePeek            = "queue.peek"             // Read one page of a queue's messages without reserving them.
+	OpQueueCancel          = "queue.cancel"           // Remove a message that is waiting, or with force one that is reserved.
+	OpQueueReadBody        = "queue.read_body"        // Read the body of one message, in any state.
+	OpQueueKeyLimits       = "queue.key_limits"       // Read how long the broker remembers idempotency keys.
+	OpQueueConfigure       = "queue.configure"        // Change the settings of a queue's policy that are given.
+	OpQueueInfo            = "queue.info"             // Read the policy and the counts of a queue.
+	OpQueuePurge           = "queue.purge"            // Remove every message and every record of a queue.
+	OpQueueGet             = "queue.get"              // Read the record of a job.
+	OpQueueWait            = "queue.wait"             // Read the record of a job once it has finished.
+	OpStreamDelete         = "stream.delete"          // Remove a resource with all its records.
+	OpStreamLocate         = "stream.locate"          // Find the position of the end, or of a time.
+	OpStreamCreateConsumer = "stream.create_consumer" // Store a consumer, which feeds a queue from the streams that match.
+	OpStreamUpdateConsumer = "stream.update_consumer" // Replace the definition of a consumer, and keep its position.
+	OpStreamSeekConsumer   = "stream.seek_consumer"   // Move the position of a consumer.
+	OpStreamDeleteConsumer = "stream.delete_consumer" // Remove a consumer.
+	OpStreamConsumerInfo   = "stream.consumer_info"   // Read the definition and the lag of a consumer.
+	OpStreamSetRetention   = "stream.set_retention"   // Change the limits of a stream's retention that are given.
+	OpScheduleCreate       = "schedule.create"        // Store a definition, in place of one with the same route.
+	OpScheduleCancel       = "schedule.cancel"        // Remove a definition. One that does not exist counts as removed.
+	OpScheduleCreateMany   = "schedule.create_many"   // Store several definitions, all or none. Access is needed to every route.
+	OpScheduleList         = "schedule.list"          // Read one page of definitions behind another.
+	OpScheduleDefine       = "schedule.define"        // Store a definition with its options, in place of any with the same route.
+	OpScheduleDescribe     = "schedule.describe"      // Read one page of definitions with their options and state.
 )
 
 // Names of attributes of spans and metrics. Concrete routes are for spans and logs only, tokens for nothing.
@@ -451,6 +463,8 @@ var CodeClasses = map[string]string{
 	CodeKVSubscriptionLimit:                ClassSubscriptionLimit,
 	CodeKVBusy:                             ClassBrokerUnavailable,
 	CodeKVVersionConflict:                  ClassKvVersionConflict,
+	CodeKVNotAnInteger:                     ClassKvError,
+	CodeKVHoldLost:                         ClassKvError,
 	CodeStreamConcurrencyConflict:          ClassStreamError,
 	CodeStreamSessionAlreadyActive:         ClassStreamError,
 	CodeStreamSessionNotFound:              ClassStreamError,
@@ -466,6 +480,9 @@ var CodeClasses = map[string]string{
 	CodeStreamBusy:                         ClassBrokerUnavailable,
 	CodeStreamLogReplaced:                  ClassStreamError,
 	CodeStreamRecordsRemoved:               ClassStreamError,
+	CodeStreamConsumerNotFound:             ClassStreamError,
+	CodeStreamConsumerConflict:             ClassStreamError,
+	CodeStreamInvalidSetting:               ClassStreamError,
 	CodeNoticeInvalidRoute:                 ClassNoticeError,
 	CodeNoticeInvalidPattern:               ClassSelectorInvalid,
 	CodeNoticeSubscriptionLimit:            ClassSubscriptionLimit,
@@ -612,7 +629,7 @@ const (
 )
 
 // Understood are the capabilities of the generated clients, and of the later fields that generated code reads.
-const Understood wire.Capabilities = wire.CapJobControl | wire.CapTransfer
+const Understood wire.Capabilities = wire.CapJobControl | wire.CapStreamControl | wire.CapTransfer
 
 // Scheme begins an address for TCP. A port and a path that an address leaves out are those of the default listeners.
 const (

@@ -190,6 +190,12 @@ var StreamAppendBatchOperation = Operation{
 	Name:   "stream.append_batch",
 	Needs: func(m Message) (needs wire.Capabilities) {
 		needs |= wire.CapOneRequest
+		for i := range m.(*wire.StreamAppendBatchRequest).Records {
+			item := &m.(*wire.StreamAppendBatchRequest).Records[i]
+			if item.HasHeaders {
+				needs |= wire.CapStreamControl
+			}
+		}
 		return needs
 	},
 	Type: wire.TypeStreamAppendBatch,
@@ -282,6 +288,132 @@ var StreamLocateOperation = Operation{
 // stream.busy, stream.unauthorized, storage.corrupt. (S-78, S-79)
 func StreamLocate(ctx context.Context, c Caller, request *wire.StreamLocateRequest) (reply wire.StreamLocateReply, err error) {
 	err = c.Exchange(ctx, &StreamLocateOperation, request.Selector, request, &reply)
+	return reply, err
+}
+
+// StreamCreateConsumerOperation is what is known of StreamCreateConsumer.
+var StreamCreateConsumerOperation = Operation{
+	Check:  checkStreamSelector,
+	Domain: "stream",
+	Name:   "stream.create_consumer",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapStreamControl
+		return needs
+	},
+	Type: wire.TypeStreamCreateConsumer,
+}
+
+// StreamCreateConsumer: store a consumer, which feeds a queue from the streams that match. The broker may reject it
+// with stream.invalid_selector, stream.busy, stream.unauthorized, stream.consumer_conflict, stream.invalid_setting,
+// stream.filter_invalid_payload, stream.backend_error, storage.corrupt. (S-90)
+func StreamCreateConsumer(ctx context.Context, c Caller, request *wire.StreamCreateConsumerRequest) (reply wire.StreamCreateConsumerReply, err error) {
+	err = c.Exchange(ctx, &StreamCreateConsumerOperation, request.Selector, request, &reply)
+	return reply, err
+}
+
+// StreamUpdateConsumerOperation is what is known of StreamUpdateConsumer.
+var StreamUpdateConsumerOperation = Operation{
+	Check:  checkStreamSelector,
+	Domain: "stream",
+	Name:   "stream.update_consumer",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapStreamControl
+		return needs
+	},
+	Type: wire.TypeStreamUpdateConsumer,
+}
+
+// StreamUpdateConsumer: replace the definition of a consumer, and keep its position. The broker may reject it with
+// stream.invalid_selector, stream.busy, stream.unauthorized, stream.consumer_not_found, stream.invalid_setting,
+// stream.filter_invalid_payload, stream.backend_error. (S-91)
+func StreamUpdateConsumer(ctx context.Context, c Caller, request *wire.StreamUpdateConsumerRequest) (reply wire.StreamUpdateConsumerReply, err error) {
+	err = c.Exchange(ctx, &StreamUpdateConsumerOperation, request.Selector, request, &reply)
+	return reply, err
+}
+
+// StreamSeekConsumerOperation is what is known of StreamSeekConsumer.
+var StreamSeekConsumerOperation = Operation{
+	Check: func(string) error {
+		return nil
+	},
+	Domain: "stream",
+	Name:   "stream.seek_consumer",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapStreamControl
+		return needs
+	},
+	Type: wire.TypeStreamSeekConsumer,
+}
+
+// StreamSeekConsumer: move the position of a consumer. The broker may reject it with stream.invalid_selector,
+// stream.busy, stream.unauthorized, stream.consumer_not_found, stream.invalid_setting, stream.backend_error,
+// storage.corrupt. (S-91)
+func StreamSeekConsumer(ctx context.Context, c Caller, request *wire.StreamSeekConsumerRequest) (reply wire.StreamSeekConsumerReply, err error) {
+	err = c.Exchange(ctx, &StreamSeekConsumerOperation, "", request, &reply)
+	return reply, err
+}
+
+// StreamDeleteConsumerOperation is what is known of StreamDeleteConsumer.
+var StreamDeleteConsumerOperation = Operation{
+	Check: func(string) error {
+		return nil
+	},
+	Domain: "stream",
+	Name:   "stream.delete_consumer",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapStreamControl
+		return needs
+	},
+	Type: wire.TypeStreamDeleteConsumer,
+}
+
+// StreamDeleteConsumer: remove a consumer. The broker may reject it with stream.invalid_selector, stream.busy,
+// stream.unauthorized, stream.invalid_setting, stream.backend_error. (S-91)
+func StreamDeleteConsumer(ctx context.Context, c Caller, request *wire.StreamDeleteConsumerRequest) (reply wire.StreamDeleteConsumerReply, err error) {
+	err = c.Exchange(ctx, &StreamDeleteConsumerOperation, "", request, &reply)
+	return reply, err
+}
+
+// StreamConsumerInfoOperation is what is known of StreamConsumerInfo.
+var StreamConsumerInfoOperation = Operation{
+	Check: func(string) error {
+		return nil
+	},
+	Domain: "stream",
+	Name:   "stream.consumer_info",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapStreamControl
+		return needs
+	},
+	ReadOnly: true,
+	Type:     wire.TypeStreamConsumerInfo,
+}
+
+// StreamConsumerInfo: read the definition and the lag of a consumer. The broker may reject it with
+// stream.invalid_selector, stream.busy, stream.unauthorized, stream.consumer_not_found, stream.invalid_setting,
+// storage.corrupt. (S-94)
+func StreamConsumerInfo(ctx context.Context, c Caller, request *wire.StreamConsumerInfoRequest) (reply wire.StreamConsumerInfoReply, err error) {
+	err = c.Exchange(ctx, &StreamConsumerInfoOperation, "", request, &reply)
+	return reply, err
+}
+
+// StreamSetRetentionOperation is what is known of StreamSetRetention.
+var StreamSetRetentionOperation = Operation{
+	Check:  checkStreamRoute,
+	Domain: "stream",
+	Name:   "stream.set_retention",
+	Needs: func(m Message) (needs wire.Capabilities) {
+		needs |= wire.CapStreamControl
+		return needs
+	},
+	Type: wire.TypeStreamSetRetention,
+}
+
+// StreamSetRetention: change the limits of a stream's retention that are given. The broker may reject it with
+// stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_setting, stream.backend_error,
+// storage.corrupt. (S-82)
+func StreamSetRetention(ctx context.Context, c Caller, request *wire.StreamSetRetentionRequest) (reply wire.StreamSetRetentionReply, err error) {
+	err = c.Exchange(ctx, &StreamSetRetentionOperation, request.Route, request, &reply)
 	return reply, err
 }
 

@@ -49,10 +49,16 @@ const (
 	CapTokenRefresh Capabilities = 1 << 27
 	// CapJobControl: policies of queues; priorities, groups, unique keys and records of jobs; delays in milliseconds.
 	CapJobControl Capabilities = 1 << 28
+	// CapStreamControl: stream consumers, retention at run time, and the types and headers of records.
+	CapStreamControl Capabilities = 1 << 29
+	// CapKVControl: changes of a keyspace, increments, reads of several keys, a TTL in a transaction, and held keys.
+	CapKVControl Capabilities = 1 << 30
+	// CapCallHeaders: headers of RPC calls.
+	CapCallHeaders Capabilities = 1 << 31
 )
 
 // AnnouncedCapabilities are the bits that a broker of this specification announces.
-const AnnouncedCapabilities = CapCorrelation | CapSessionMetadata | CapKVScanExclusive | CapRPCCancellation | CapLifecycle | CapLiveInventory | CapTransfer | CapJobs | CapScheduleJobs | CapSlowHandlers | CapOneRequest | CapCommits | CapLevels | CapWorkers | CapTickets | CapTokenRefresh | CapJobControl
+const AnnouncedCapabilities = CapCorrelation | CapSessionMetadata | CapKVScanExclusive | CapRPCCancellation | CapLifecycle | CapLiveInventory | CapTransfer | CapJobs | CapScheduleJobs | CapSlowHandlers | CapOneRequest | CapCommits | CapLevels | CapWorkers | CapTickets | CapTokenRefresh | CapJobControl | CapStreamControl | CapKVControl | CapCallHeaders
 
 // Has reports whether all bits of other are set.
 func (c Capabilities) Has(other Capabilities) bool {
@@ -104,6 +110,12 @@ func capabilityName(bit Capabilities) string {
 		return "token_refresh"
 	case CapJobControl:
 		return "job_control"
+	case CapStreamControl:
+		return "stream_control"
+	case CapKVControl:
+		return "kv_control"
+	case CapCallHeaders:
+		return "call_headers"
 	}
 	return "bit " + strconv.Itoa(bits.TrailingZeros64(uint64(bit)))
 }
@@ -202,6 +214,12 @@ var Permissions = []Permission{
 	{TypeKVRead, "kv.read", "kv", AccessRead, false},
 	{TypeKVWrite, "kv.write", "kv", AccessWrite, false},
 	{TypeKVBeginWait, "kv.begin_wait", "kv", AccessWrite, false},
+	{TypeKVChanges, "kv.changes", "kv", AccessRead, false},
+	{TypeKVGetMany, "kv.get_many", "kv", AccessRead, false},
+	{TypeKVIncrement, "kv.increment", "kv", AccessWrite, false},
+	{TypeKVHold, "kv.hold", "kv", AccessWrite, false},
+	{TypeKVExtend, "kv.extend", "kv", AccessWrite, false},
+	{TypeKVRelease, "kv.release", "kv", AccessWrite, false},
 	{TypeQueueEnqueue, "queue.send", "queue", AccessSend, false},
 	{TypeQueueReserve, "queue.receive", "queue", AccessConsume, false},
 	{TypeQueueExtend, "queue.extend", "queue", AccessConsume, false},
@@ -233,6 +251,9 @@ var Permissions = []Permission{
 	{TypeStreamDelete, "stream.delete", "stream", AccessAll, false},
 	{TypeStreamBeginWait, "stream.begin_wait", "stream", AccessWrite, false},
 	{TypeStreamLocate, "stream.locate", "stream", AccessRead, false},
+	{TypeStreamCreateConsumer, "stream.create_consumer", "stream", AccessRead, false},
+	{TypeStreamUpdateConsumer, "stream.update_consumer", "stream", AccessRead, false},
+	{TypeStreamSetRetention, "stream.set_retention", "stream", AccessAll, false},
 	{TypeScheduleCreate, "schedule.create", "schedule", AccessWrite, false},
 	{TypeScheduleCancel, "schedule.cancel", "schedule", AccessWrite, false},
 	{TypeScheduleList, "schedule.list_by_offset", "schedule", AccessRead, true},

@@ -28,6 +28,8 @@ const (
 	CodeKVSubscriptionLimit                Code = 1013  // too many subscriptions in this session
 	CodeKVBusy                             Code = 1014  // not accepted, mailbox or transaction table full
 	CodeKVVersionConflict                  Code = 1015  // the key does not have the expected version
+	CodeKVNotAnInteger                     Code = 1016  // the value is not a signed 64-bit decimal integer, or the sum would overflow
+	CodeKVHoldLost                         Code = 1017  // the held key has expired, or another client has written or removed it
 	CodeStreamConcurrencyConflict          Code = 2001  // expected offset is not the next offset
 	CodeStreamSessionAlreadyActive         Code = 2002  // another append session holds the resource
 	CodeStreamSessionNotFound              Code = 2003  // unknown, foreign or finished append session
@@ -43,6 +45,9 @@ const (
 	CodeStreamBusy                         Code = 2014  // not accepted, mailbox or session table full
 	CodeStreamLogReplaced                  Code = 2015  // the data was restored or replaced, so the reader's position is not valid
 	CodeStreamRecordsRemoved               Code = 2016  // records at the reader's position were removed, and it asked to fail then
+	CodeStreamConsumerNotFound             Code = 2017  // no consumer feeds the queue
+	CodeStreamConsumerConflict             Code = 2018  // the queue has a consumer with another selector, filter or order
+	CodeStreamInvalidSetting               Code = 2019  // a consumer or a retention setting is invalid, exceeds the operator's rules, or its table is full
 	CodeNoticeInvalidRoute                 Code = 3001  // PUBLISH route or size invalid
 	CodeNoticeInvalidPattern               Code = 3002  // pattern invalid, malformed request
 	CodeNoticeSubscriptionLimit            Code = 3003  // too many subscriptions in this session
@@ -177,6 +182,8 @@ var Codes = []CodeInfo{
 	{Code: CodeKVSubscriptionLimit, Name: "KV_SUBSCRIPTION_LIMIT", Text: "kv.subscription_limit", Domain: "kv", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SubscriptionLimit", Doc: "too many subscriptions in this session"},
 	{Code: CodeKVBusy, Name: "KV_BUSY", Text: "kv.busy", Domain: "kv", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "BrokerUnavailable", Doc: "not accepted, mailbox or transaction table full"},
 	{Code: CodeKVVersionConflict, Name: "KV_VERSION_CONFLICT", Text: "kv.version_conflict", Domain: "kv", Retry: RetryNever, Outcome: OutcomeRejected, Class: "KvVersionConflict", Doc: "the key does not have the expected version"},
+	{Code: CodeKVNotAnInteger, Name: "KV_NOT_AN_INTEGER", Text: "kv.not_an_integer", Domain: "kv", Retry: RetryNever, Outcome: OutcomeRejected, Class: "KvError", Doc: "the value is not a signed 64-bit decimal integer, or the sum would overflow"},
+	{Code: CodeKVHoldLost, Name: "KV_HOLD_LOST", Text: "kv.hold_lost", Domain: "kv", Retry: RetryNever, Outcome: OutcomeRejected, Class: "KvError", Doc: "the held key has expired, or another client has written or removed it"},
 	{Code: CodeStreamConcurrencyConflict, Name: "STREAM_CONCURRENCY_CONFLICT", Text: "stream.concurrency_conflict", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StreamError", Doc: "expected offset is not the next offset"},
 	{Code: CodeStreamSessionAlreadyActive, Name: "STREAM_SESSION_ALREADY_ACTIVE", Text: "stream.session_already_active", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StreamError", Doc: "another append session holds the resource"},
 	{Code: CodeStreamSessionNotFound, Name: "STREAM_SESSION_NOT_FOUND", Text: "stream.session_not_found", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StreamError", Doc: "unknown, foreign or finished append session"},
@@ -192,6 +199,9 @@ var Codes = []CodeInfo{
 	{Code: CodeStreamBusy, Name: "STREAM_BUSY", Text: "stream.busy", Domain: "stream", Retry: RetryBackoff, Outcome: OutcomeRejected, Class: "BrokerUnavailable", Doc: "not accepted, mailbox or session table full"},
 	{Code: CodeStreamLogReplaced, Name: "STREAM_LOG_REPLACED", Text: "stream.log_replaced", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StreamError", Doc: "the data was restored or replaced, so the reader's position is not valid"},
 	{Code: CodeStreamRecordsRemoved, Name: "STREAM_RECORDS_REMOVED", Text: "stream.records_removed", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StreamError", Doc: "records at the reader's position were removed, and it asked to fail then"},
+	{Code: CodeStreamConsumerNotFound, Name: "STREAM_CONSUMER_NOT_FOUND", Text: "stream.consumer_not_found", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StreamError", Doc: "no consumer feeds the queue"},
+	{Code: CodeStreamConsumerConflict, Name: "STREAM_CONSUMER_CONFLICT", Text: "stream.consumer_conflict", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StreamError", Doc: "the queue has a consumer with another selector, filter or order"},
+	{Code: CodeStreamInvalidSetting, Name: "STREAM_INVALID_SETTING", Text: "stream.invalid_setting", Domain: "stream", Retry: RetryNever, Outcome: OutcomeRejected, Class: "StreamError", Doc: "a consumer or a retention setting is invalid, exceeds the operator's rules, or its table is full"},
 	{Code: CodeNoticeInvalidRoute, Name: "NOTICE_INVALID_ROUTE", Text: "notice.invalid_route", Domain: "notice", Retry: RetryNever, Outcome: OutcomeRejected, Class: "NoticeError", Doc: "PUBLISH route or size invalid"},
 	{Code: CodeNoticeInvalidPattern, Name: "NOTICE_INVALID_PATTERN", Text: "notice.invalid_pattern", Domain: "notice", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SelectorInvalid", Doc: "pattern invalid, malformed request"},
 	{Code: CodeNoticeSubscriptionLimit, Name: "NOTICE_SUBSCRIPTION_LIMIT", Text: "notice.subscription_limit", Domain: "notice", Retry: RetryNever, Outcome: OutcomeRejected, Class: "SubscriptionLimit", Doc: "too many subscriptions in this session"},

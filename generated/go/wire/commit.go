@@ -252,6 +252,80 @@ func (v *CommitFileView) read(r *codec.Reader) {
 	v.Size = r.U64(&fieldCommitFile_Size)
 }
 
+// CommitPartStreamControl is a part of other values. The fields of one part that need stream_control.
+type CommitPartStreamControl struct {
+	// The item, from 0.
+	Index uint32
+	// Strings that readers and consumers get with the record; at most stream_headers_max items, at most
+	// stream_headers_bytes_max bytes, on the wire only with HasHeaders.
+	Headers    []CommitHeader
+	HasHeaders bool
+}
+
+// Sizes of a CommitPartStreamControl on the wire, in bytes. The largest is derived from the bounds.
+const (
+	CommitPartStreamControlMinSize = 5
+	CommitPartStreamControlMaxSize = 3081
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *CommitPartStreamControl) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueCommitPartStreamControl)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *CommitPartStreamControl) DecodeValue(value []byte) error {
+	var v CommitPartStreamControlView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *CommitPartStreamControl) write(w *codec.Writer) {
+	w.U32(m.Index)
+	w.Bool(m.HasHeaders)
+	if m.HasHeaders {
+		writeCommitHeaderList(w, &fieldCommitPartStreamControl_Headers, codec.ListShape{Most: bounds.StreamHeadersMax, MostBytes: bounds.StreamHeadersBytesMax}, m.Headers)
+	}
+}
+
+// CommitPartStreamControlView is a CommitPartStreamControl whose text, bytes and lists alias the value that it was read
+// from.
+type CommitPartStreamControlView struct {
+	Index      uint32
+	Headers    CommitHeaderList
+	HasHeaders bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *CommitPartStreamControlView) DecodeValue(value []byte) error {
+	*v = CommitPartStreamControlView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueCommitPartStreamControl)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *CommitPartStreamControlView) Owned() CommitPartStreamControl {
+	return CommitPartStreamControl{
+		Index:      v.Index,
+		Headers:    v.Headers.Owned(),
+		HasHeaders: v.HasHeaders,
+	}
+}
+
+func (v *CommitPartStreamControlView) read(r *codec.Reader) {
+	v.Index = r.U32(&fieldCommitPartStreamControl_Index)
+	if v.HasHeaders = r.Bool(&fieldCommitPartStreamControl_Headers); v.HasHeaders {
+		v.Headers.read(r, &fieldCommitPartStreamControl_Headers, codec.ListShape{Most: bounds.StreamHeadersMax, MostBytes: bounds.StreamHeadersBytesMax})
+	}
+}
+
 // CommitPartJobControl is a part of other values. The fields of one part that need job_control.
 type CommitPartJobControl struct {
 	// The item, from 0.
@@ -811,6 +885,10 @@ type CommitPartAppend struct {
 	// The offset that the record must get, counting earlier parts; on the wire only with HasExpectedOffset.
 	ExpectedOffset    uint64
 	HasExpectedOffset bool
+	// Strings that readers and consumers get with the record; at most stream_headers_max items, at most
+	// stream_headers_bytes_max bytes, on the wire only with HasHeaders and only in the carrier of a list.
+	Headers    []CommitHeader
+	HasHeaders bool
 }
 
 // Sizes of a CommitPartAppend on the wire, in bytes. The largest is derived from the bounds.
@@ -855,6 +933,8 @@ type CommitPartAppendView struct {
 	Discriminator     []byte
 	ExpectedOffset    uint64
 	HasExpectedOffset bool
+	Headers           CommitHeaderList
+	HasHeaders        bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -875,6 +955,8 @@ func (v *CommitPartAppendView) Owned() CommitPartAppend {
 		Discriminator:     string(v.Discriminator),
 		ExpectedOffset:    v.ExpectedOffset,
 		HasExpectedOffset: v.HasExpectedOffset,
+		Headers:           v.Headers.Owned(),
+		HasHeaders:        v.HasHeaders,
 	}
 }
 
@@ -1165,6 +1247,93 @@ func (v *CommitPartCompleteView) read(r *codec.Reader) {
 	v.SentAt = r.U64(&fieldCommitPartComplete_SentAt)
 }
 
+// CommitPartIncrement is a part of other values. Add a number to the value of a key. The result is the new value, in
+// two's complement.
+type CommitPartIncrement struct {
+	// The keyspace; at most route_bytes_max bytes.
+	Route string
+	// The key; at most record_value_max bytes.
+	Key []byte
+	// What to add.
+	Amount int64
+	// How long the key lives if this part creates it; in milliseconds, at least 1, on the wire only with HasTTL.
+	TTL    uint64
+	HasTTL bool
+}
+
+// Sizes of a CommitPartIncrement on the wire, in bytes. The largest is derived from the bounds.
+const (
+	CommitPartIncrementMinSize = 17
+	CommitPartIncrementMaxSize = 65535
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *CommitPartIncrement) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueCommitPartIncrement)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *CommitPartIncrement) DecodeValue(value []byte) error {
+	var v CommitPartIncrementView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *CommitPartIncrement) write(w *codec.Writer) {
+	w.String(&fieldCommitPartIncrement_Route, m.Route, bounds.RouteBytesMax)
+	w.Bytes(&fieldCommitPartIncrement_Key, m.Key, bounds.RecordValueMax)
+	w.I64(m.Amount)
+	w.Bool(m.HasTTL)
+	if m.HasTTL {
+		w.U64(m.TTL)
+		w.Range(&fieldCommitPartIncrement_TTL, m.TTL, 1, math.MaxUint64)
+	}
+}
+
+// CommitPartIncrementView is a CommitPartIncrement whose text, bytes and lists alias the value that it was read from.
+type CommitPartIncrementView struct {
+	Route  []byte
+	Key    []byte
+	Amount int64
+	TTL    uint64
+	HasTTL bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *CommitPartIncrementView) DecodeValue(value []byte) error {
+	*v = CommitPartIncrementView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueCommitPartIncrement)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *CommitPartIncrementView) Owned() CommitPartIncrement {
+	return CommitPartIncrement{
+		Route:  string(v.Route),
+		Key:    append([]byte(nil), v.Key...),
+		Amount: v.Amount,
+		TTL:    v.TTL,
+		HasTTL: v.HasTTL,
+	}
+}
+
+func (v *CommitPartIncrementView) read(r *codec.Reader) {
+	v.Route = r.String(&fieldCommitPartIncrement_Route, bounds.RouteBytesMax)
+	v.Key = r.Bytes(&fieldCommitPartIncrement_Key, bounds.RecordValueMax)
+	v.Amount = r.I64(&fieldCommitPartIncrement_Amount)
+	if v.HasTTL = r.Bool(&fieldCommitPartIncrement_TTL); v.HasTTL {
+		v.TTL = r.U64(&fieldCommitPartIncrement_TTL)
+		r.Range(&fieldCommitPartIncrement_TTL, v.TTL, 1, math.MaxUint64)
+	}
+}
+
 // CommitPartKind is the form of CommitPart that is on the wire; unknown numbers are malformed (D-6).
 type CommitPartKind uint8
 
@@ -1184,6 +1353,8 @@ const (
 	CommitPartKindSend CommitPartKind = 5
 	// CommitPartKindComplete: remove a message in any state, and fail if it is gone. The result is 0.
 	CommitPartKindComplete CommitPartKind = 6
+	// CommitPartKindIncrement: add a number to the value of a key. The result is the new value, in two's complement.
+	CommitPartKindIncrement CommitPartKind = 7
 )
 
 // String returns the name of the value as the specification writes it.
@@ -1203,26 +1374,29 @@ func (e CommitPartKind) String() string {
 		return "send"
 	case CommitPartKindComplete:
 		return "complete"
+	case CommitPartKindIncrement:
+		return "increment"
 	}
 	return "unknown " + strconv.FormatUint(uint64(e), 10)
 }
 
 // Known reports whether the number belongs to the enumeration.
 func (e CommitPartKind) Known() bool {
-	return e <= CommitPartKindComplete
+	return e <= CommitPartKindIncrement
 }
 
 // CommitPart is a part of other values. One part of a commit. Its own domain checks its route and sizes.
 type CommitPart struct {
 	// Kind defines which of the forms below is on the wire.
-	Kind     CommitPartKind
-	Put      CommitPartPut
-	Insert   CommitPartInsert
-	Remove   CommitPartRemove
-	Check    CommitPartCheck
-	Append   CommitPartAppend
-	Send     CommitPartSend
-	Complete CommitPartComplete
+	Kind      CommitPartKind
+	Put       CommitPartPut
+	Insert    CommitPartInsert
+	Remove    CommitPartRemove
+	Check     CommitPartCheck
+	Append    CommitPartAppend
+	Send      CommitPartSend
+	Complete  CommitPartComplete
+	Increment CommitPartIncrement
 }
 
 // Sizes of a CommitPart on the wire, in bytes. The largest is derived from the bounds.
@@ -1265,6 +1439,8 @@ func (m *CommitPart) write(w *codec.Writer) {
 		m.Send.write(w)
 	case CommitPartKindComplete:
 		m.Complete.write(w)
+	case CommitPartKindIncrement:
+		m.Increment.write(w)
 	default:
 		w.Known(&valueCommitPart, false)
 	}
@@ -1273,14 +1449,15 @@ func (m *CommitPart) write(w *codec.Writer) {
 // CommitPartView is a CommitPart whose text, bytes and lists alias the value that it was read from.
 type CommitPartView struct {
 	// Kind defines which of the forms below is on the wire.
-	Kind     CommitPartKind
-	Put      CommitPartPutView
-	Insert   CommitPartInsertView
-	Remove   CommitPartRemoveView
-	Check    CommitPartCheckView
-	Append   CommitPartAppendView
-	Send     CommitPartSendView
-	Complete CommitPartCompleteView
+	Kind      CommitPartKind
+	Put       CommitPartPutView
+	Insert    CommitPartInsertView
+	Remove    CommitPartRemoveView
+	Check     CommitPartCheckView
+	Append    CommitPartAppendView
+	Send      CommitPartSendView
+	Complete  CommitPartCompleteView
+	Increment CommitPartIncrementView
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -1295,14 +1472,15 @@ func (v *CommitPartView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *CommitPartView) Owned() CommitPart {
 	return CommitPart{
-		Kind:     v.Kind,
-		Put:      v.Put.Owned(),
-		Insert:   v.Insert.Owned(),
-		Remove:   v.Remove.Owned(),
-		Check:    v.Check.Owned(),
-		Append:   v.Append.Owned(),
-		Send:     v.Send.Owned(),
-		Complete: v.Complete.Owned(),
+		Kind:      v.Kind,
+		Put:       v.Put.Owned(),
+		Insert:    v.Insert.Owned(),
+		Remove:    v.Remove.Owned(),
+		Check:     v.Check.Owned(),
+		Append:    v.Append.Owned(),
+		Send:      v.Send.Owned(),
+		Complete:  v.Complete.Owned(),
+		Increment: v.Increment.Owned(),
 	}
 }
 
@@ -1323,6 +1501,8 @@ func (v *CommitPartView) read(r *codec.Reader) {
 		v.Send.read(r)
 	case CommitPartKindComplete:
 		v.Complete.read(r)
+	case CommitPartKindIncrement:
+		v.Increment.read(r)
 	default:
 		r.Known(&valueCommitPart, false)
 	}
@@ -1612,29 +1792,36 @@ func (m *CommitApplyRequest) DecodeValue(value []byte) error {
 
 func (m *CommitApplyRequest) write(w *codec.Writer) {
 	carrierPartsJobControl := countCommitPartJobControl(m.Parts)
+	carrierPartsStreamControl := countCommitPartStreamControl(m.Parts)
 	writeCommitPartList(w, &fieldCommitApplyRequest_Parts, codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax}, m.Parts)
 	w.Bool(m.HasFence)
 	if m.HasFence {
 		m.Fence.write(w)
 	}
 	w.U32(m.Wait)
-	if m.HasFiles || m.HasUpload || carrierPartsJobControl != 0 {
+	if m.HasFiles || m.HasUpload || carrierPartsJobControl != 0 || carrierPartsStreamControl != 0 {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
 		writeCommitFileList(w, &fieldCommitApplyRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
-	if m.HasUpload || carrierPartsJobControl != 0 {
+	if m.HasUpload || carrierPartsJobControl != 0 || carrierPartsStreamControl != 0 {
 		w.Bool(m.HasUpload)
 	}
 	if m.HasUpload {
 		w.UUID(m.Upload)
 	}
-	if carrierPartsJobControl != 0 {
+	if carrierPartsJobControl != 0 || carrierPartsStreamControl != 0 {
 		w.Bool(carrierPartsJobControl != 0)
 	}
 	if carrierPartsJobControl != 0 {
 		writeCommitPartJobControlList(w, &fieldCommitApplyRequest_PartsJobControl, codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax}, m.Parts, carrierPartsJobControl)
+	}
+	if carrierPartsStreamControl != 0 {
+		w.Bool(carrierPartsStreamControl != 0)
+	}
+	if carrierPartsStreamControl != 0 {
+		writeCommitPartStreamControlList(w, &fieldCommitApplyRequest_PartsStreamControl, codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax}, m.Parts, carrierPartsStreamControl)
 	}
 }
 
@@ -1697,6 +1884,13 @@ func (v *CommitApplyRequestView) read(r *codec.Reader) {
 		carrier.read(r, &fieldCommitApplyRequest_PartsJobControl, codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax})
 		v.Parts.laterJobControl = carrier.list
 		r.Carrier(&fieldCommitApplyRequest_PartsJobControl, start, v.Parts.fitsJobControl())
+	}
+	if r.More() && r.Bool(&fieldCommitApplyRequest_PartsStreamControl) {
+		start := r.Offset()
+		var carrier CommitPartStreamControlList
+		carrier.read(r, &fieldCommitApplyRequest_PartsStreamControl, codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax})
+		v.Parts.laterStreamControl = carrier.list
+		r.Carrier(&fieldCommitApplyRequest_PartsStreamControl, start, v.Parts.fitsStreamControl())
 	}
 }
 
@@ -2002,6 +2196,51 @@ func writeCommitFileList(w *codec.Writer, f *codec.Field, shape codec.ListShape,
 	w.ListEnd(f, start, shape)
 }
 
+// CommitPartStreamControlList is a list inside a received value. It was checked when it was read.
+type CommitPartStreamControlList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l CommitPartStreamControlList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l CommitPartStreamControlList) All() iter.Seq[CommitPartStreamControlView] {
+	return func(yield func(CommitPartStreamControlView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item CommitPartStreamControlView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l CommitPartStreamControlList) Owned() []CommitPartStreamControl {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]CommitPartStreamControl, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *CommitPartStreamControlList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, CommitPartStreamControlMinSize, shape)
+	for walk.Next(r) {
+		var item CommitPartStreamControlView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
 // CommitPartJobControlList is a list inside a received value. It was checked when it was read.
 type CommitPartJobControlList struct {
 	list codec.List
@@ -2049,8 +2288,9 @@ func (l *CommitPartJobControlList) read(r *codec.Reader, f *codec.Field, shape c
 
 // CommitPartList is a list inside a received value. It was checked when it was read.
 type CommitPartList struct {
-	list            codec.List
-	laterJobControl codec.List
+	list               codec.List
+	laterJobControl    codec.List
+	laterStreamControl codec.List
 }
 
 // Len returns the number of elements.
@@ -2063,11 +2303,15 @@ func (l CommitPartList) All() iter.Seq[CommitPartView] {
 	return func(yield func(CommitPartView) bool) {
 		r, walk := l.list.Walk()
 		laterJobControl := l.laterJobControl.Elements()
+		laterStreamControl := l.laterStreamControl.Elements()
 		for index := uint32(0); walk.Next(&r); index++ {
 			var item CommitPartView
 			item.read(&r)
 			if laterJobControl.AtIndex(index) {
 				item.mergeJobControl(&laterJobControl)
+			}
+			if laterStreamControl.AtIndex(index) {
+				item.mergeStreamControl(&laterStreamControl)
 			}
 			if !yield(item) {
 				return
@@ -2182,6 +2426,69 @@ func (l *CommitPartList) fitsJobControl() bool {
 		}
 	}
 	return !laterJobControl.More()
+}
+
+// countCommitPartStreamControl returns the number of items that have any of the carrier's fields.
+func countCommitPartStreamControl(items []CommitPart) (count int) {
+	for i := range items {
+		var carried bool
+		switch items[i].Kind {
+		case CommitPartKindAppend:
+			from := &items[i].Append
+			carried = from.HasHeaders
+		}
+		if carried {
+			count++
+		}
+	}
+	return count
+}
+
+func writeCommitPartStreamControlList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []CommitPart, count int) {
+	start := w.Offset()
+	if !w.ListStart(f, count, shape) {
+		return
+	}
+	for i := range items {
+		element := CommitPartStreamControl{Index: uint32(i)}
+		switch items[i].Kind {
+		case CommitPartKindAppend:
+			from := &items[i].Append
+			element.Headers, element.HasHeaders = from.Headers, from.HasHeaders
+		}
+		if element.HasHeaders {
+			w.ListItem(shape)
+			element.write(w)
+		}
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// mergeStreamControl reads an element of a checked carrier into v, and reports whether v has all the fields that it
+// sets.
+func (v *CommitPartView) mergeStreamControl(r *codec.Reader) bool {
+	var item CommitPartStreamControlView
+	item.read(r)
+	switch v.Kind {
+	case CommitPartKindAppend:
+		v.Append.Headers, v.Append.HasHeaders = item.Headers, item.HasHeaders
+		return true
+	}
+	return !(item.HasHeaders)
+}
+
+// fitsStreamControl reports whether every element of the carrier finds an item that has its fields.
+func (l *CommitPartList) fitsStreamControl() bool {
+	r, walk := l.list.Walk()
+	laterStreamControl := l.laterStreamControl.Elements()
+	for index := uint32(0); walk.Next(&r); index++ {
+		var item CommitPartView
+		item.read(&r)
+		if laterStreamControl.AtIndex(index) && !item.mergeStreamControl(&laterStreamControl) {
+			return false
+		}
+	}
+	return !laterStreamControl.More()
 }
 
 func writeCommitPartList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []CommitPart) {

@@ -28,6 +28,13 @@ var (
 	fieldCommitFile_Size   = codec.Field{Name: "commit.file.size"}
 )
 
+// Fields of CommitPartStreamControl as errors name them.
+var (
+	valueCommitPartStreamControl         = codec.Field{Name: "commit.part_stream_control"}
+	fieldCommitPartStreamControl_Index   = codec.Field{Name: "commit.part_stream_control.index"}
+	fieldCommitPartStreamControl_Headers = codec.Field{Name: "commit.part_stream_control.headers", Bound: "stream_headers_max", BytesBound: "stream_headers_bytes_max"}
+)
+
 // Fields of CommitPartJobControl as errors name them.
 var (
 	valueCommitPartJobControl                      = codec.Field{Name: "commit.part_job_control"}
@@ -108,6 +115,15 @@ var (
 	fieldCommitPartComplete_SentAt    = codec.Field{Name: "commit.part.complete.sent_at"}
 )
 
+// Fields of CommitPartIncrement as errors name them.
+var (
+	valueCommitPartIncrement        = codec.Field{Name: "commit.part.increment"}
+	fieldCommitPartIncrement_Route  = codec.Field{Name: "commit.part.increment.route", Bound: "route_bytes_max"}
+	fieldCommitPartIncrement_Key    = codec.Field{Name: "commit.part.increment.key", Bound: "record_value_max"}
+	fieldCommitPartIncrement_Amount = codec.Field{Name: "commit.part.increment.amount"}
+	fieldCommitPartIncrement_TTL    = codec.Field{Name: "commit.part.increment.ttl"}
+)
+
 // Fields of CommitPart as errors name them.
 var (
 	valueCommitPart = codec.Field{Name: "commit.part"}
@@ -136,13 +152,14 @@ const rulesCommitApplyRequest = "X-01, X-02, X-03, X-04, X-05, X-06"
 
 // Fields of CommitApplyRequest as errors name them.
 var (
-	valueCommitApplyRequest                 = codec.Field{Name: "commit.apply", Clause: rulesCommitApplyRequest}
-	fieldCommitApplyRequest_Parts           = codec.Field{Name: "commit.apply.parts", Bound: "commit_parts_max", BytesBound: "record_value_max", Clause: rulesCommitApplyRequest}
-	fieldCommitApplyRequest_Fence           = codec.Field{Name: "commit.apply.fence", Clause: rulesCommitApplyRequest}
-	fieldCommitApplyRequest_Wait            = codec.Field{Name: "commit.apply.wait", Bound: "writer_wait_ms_max", Clause: rulesCommitApplyRequest}
-	fieldCommitApplyRequest_Files           = codec.Field{Name: "commit.apply.files", Bound: "attachment_list_max", Clause: rulesCommitApplyRequest}
-	fieldCommitApplyRequest_Upload          = codec.Field{Name: "commit.apply.upload", Clause: rulesCommitApplyRequest}
-	fieldCommitApplyRequest_PartsJobControl = codec.Field{Name: "commit.apply.parts_job_control", Bound: "commit_parts_max", BytesBound: "record_value_max", Clause: rulesCommitApplyRequest}
+	valueCommitApplyRequest                    = codec.Field{Name: "commit.apply", Clause: rulesCommitApplyRequest}
+	fieldCommitApplyRequest_Parts              = codec.Field{Name: "commit.apply.parts", Bound: "commit_parts_max", BytesBound: "record_value_max", Clause: rulesCommitApplyRequest}
+	fieldCommitApplyRequest_Fence              = codec.Field{Name: "commit.apply.fence", Clause: rulesCommitApplyRequest}
+	fieldCommitApplyRequest_Wait               = codec.Field{Name: "commit.apply.wait", Bound: "writer_wait_ms_max", Clause: rulesCommitApplyRequest}
+	fieldCommitApplyRequest_Files              = codec.Field{Name: "commit.apply.files", Bound: "attachment_list_max", Clause: rulesCommitApplyRequest}
+	fieldCommitApplyRequest_Upload             = codec.Field{Name: "commit.apply.upload", Clause: rulesCommitApplyRequest}
+	fieldCommitApplyRequest_PartsJobControl    = codec.Field{Name: "commit.apply.parts_job_control", Bound: "commit_parts_max", BytesBound: "record_value_max", Clause: rulesCommitApplyRequest}
+	fieldCommitApplyRequest_PartsStreamControl = codec.Field{Name: "commit.apply.parts_stream_control", Bound: "commit_parts_max", BytesBound: "record_value_max", Clause: rulesCommitApplyRequest}
 )
 
 const rulesCommitApplyReply = "X-01, X-02, X-03, X-04, X-05, X-06"

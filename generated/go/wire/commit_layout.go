@@ -91,6 +91,29 @@ var layoutCommitFile = codec.Layout{
 	},
 }
 
+var layoutCommitPartStreamControl = codec.Layout{
+	Name:  "commit.part_stream_control",
+	Doc:   "The fields of one part that need stream_control.",
+	Value: &valueCommitPartStreamControl,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "index",
+			Field: &fieldCommitPartStreamControl_Index,
+			Type:  codec.TypeU32,
+			Doc:   "The item, from 0.",
+		},
+		{
+			Name:     "headers",
+			Field:    &fieldCommitPartStreamControl_Headers,
+			Type:     codec.TypeList,
+			Doc:      "Strings that readers and consumers get with the record.",
+			List:     codec.ListShape{Most: bounds.StreamHeadersMax, MostBytes: bounds.StreamHeadersBytesMax},
+			Elem:     &codec.LayoutField{Name: "headers", Field: &fieldCommitPartStreamControl_Headers, Type: codec.TypePart, Doc: "Strings that readers and consumers get with the record.", Part: &layoutCommitHeader},
+			Presence: codec.Flagged,
+		},
+	},
+}
+
 var layoutCommitPartJobControl = codec.Layout{
 	Name:  "commit.part_job_control",
 	Doc:   "The fields of one part that need job_control.",
@@ -467,6 +490,46 @@ var layoutCommitPartComplete = codec.Layout{
 	},
 }
 
+var layoutCommitPartIncrement = codec.Layout{
+	Name:  "commit.part.increment",
+	Doc:   "Add a number to the value of a key. The result is the new value, in two's complement.",
+	Value: &valueCommitPartIncrement,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "route",
+			Field:    &fieldCommitPartIncrement_Route,
+			Type:     codec.TypeString,
+			Doc:      "The keyspace.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:     "key",
+			Field:    &fieldCommitPartIncrement_Key,
+			Type:     codec.TypeBytes,
+			Doc:      "The key.",
+			MaxBytes: bounds.RecordValueMax,
+		},
+		{
+			Name:   "amount",
+			Field:  &fieldCommitPartIncrement_Amount,
+			Type:   codec.TypeU64,
+			Doc:    "What to add.",
+			Signed: true,
+		},
+		{
+			Name:     "ttl",
+			Field:    &fieldCommitPartIncrement_TTL,
+			Type:     codec.TypeU64,
+			Doc:      "How long the key lives if this part creates it.",
+			Unit:     "ms",
+			Ranged:   true,
+			Least:    1,
+			Most:     math.MaxUint64,
+			Presence: codec.Flagged,
+		},
+	},
+}
+
 var layoutCommitVerdictCommitted = codec.Layout{
 	Name:  "commit.verdict.committed",
 	Doc:   "All parts are durable.",
@@ -523,7 +586,7 @@ var layoutCommitApplyRequest = codec.Layout{
 			Type:  codec.TypeList,
 			Doc:   "The parts, at least one.",
 			List:  codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax},
-			Elem:  &codec.LayoutField{Name: "parts", Field: &fieldCommitApplyRequest_Parts, Type: codec.TypeChoice, Doc: "The parts, at least one.", Width: 1, Choice: &valueCommitPart, Forms: []codec.Form{{Number: uint64(CommitPartKindPut), Layout: &layoutCommitPartPut}, {Number: uint64(CommitPartKindInsert), Layout: &layoutCommitPartInsert}, {Number: uint64(CommitPartKindRemove), Layout: &layoutCommitPartRemove}, {Number: uint64(CommitPartKindCheck), Layout: &layoutCommitPartCheck}, {Number: uint64(CommitPartKindAppend), Layout: &layoutCommitPartAppend}, {Number: uint64(CommitPartKindSend), Layout: &layoutCommitPartSend, Later: []string{"priority", "group", "unique", "replace", "keep_finished", "run_at", "delay_fraction", "expires_after_fraction"}}, {Number: uint64(CommitPartKindComplete), Layout: &layoutCommitPartComplete, Later: []string{"token", "result"}}}},
+			Elem:  &codec.LayoutField{Name: "parts", Field: &fieldCommitApplyRequest_Parts, Type: codec.TypeChoice, Doc: "The parts, at least one.", Width: 1, Choice: &valueCommitPart, Forms: []codec.Form{{Number: uint64(CommitPartKindPut), Layout: &layoutCommitPartPut}, {Number: uint64(CommitPartKindInsert), Layout: &layoutCommitPartInsert}, {Number: uint64(CommitPartKindRemove), Layout: &layoutCommitPartRemove}, {Number: uint64(CommitPartKindCheck), Layout: &layoutCommitPartCheck}, {Number: uint64(CommitPartKindAppend), Layout: &layoutCommitPartAppend, Later: []string{"headers"}}, {Number: uint64(CommitPartKindSend), Layout: &layoutCommitPartSend, Later: []string{"priority", "group", "unique", "replace", "keep_finished", "run_at", "delay_fraction", "expires_after_fraction"}}, {Number: uint64(CommitPartKindComplete), Layout: &layoutCommitPartComplete, Later: []string{"token", "result"}}, {Number: uint64(CommitPartKindIncrement), Layout: &layoutCommitPartIncrement}}},
 		},
 		{
 			Name:     "fence",
@@ -563,6 +626,17 @@ var layoutCommitApplyRequest = codec.Layout{
 			Doc:      "The later fields of parts, for each item that has any, by rising index.",
 			List:     codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax},
 			Elem:     &codec.LayoutField{Name: "parts_job_control", Field: &fieldCommitApplyRequest_PartsJobControl, Type: codec.TypePart, Doc: "The later fields of parts, for each item that has any, by rising index.", Part: &layoutCommitPartJobControl},
+			Presence: codec.TailFlagged,
+			Carrier:  true,
+			Extends:  0,
+		},
+		{
+			Name:     "parts_stream_control",
+			Field:    &fieldCommitApplyRequest_PartsStreamControl,
+			Type:     codec.TypeList,
+			Doc:      "The later fields of parts, for each item that has any, by rising index.",
+			List:     codec.ListShape{Most: bounds.CommitPartsMax, MostBytes: bounds.RecordValueMax},
+			Elem:     &codec.LayoutField{Name: "parts_stream_control", Field: &fieldCommitApplyRequest_PartsStreamControl, Type: codec.TypePart, Doc: "The later fields of parts, for each item that has any, by rising index.", Part: &layoutCommitPartStreamControl},
 			Presence: codec.TailFlagged,
 			Carrier:  true,
 			Extends:  0,

@@ -225,6 +225,134 @@ func (v *KVPairView) read(r *codec.Reader) {
 	v.Value = r.Bytes(&fieldKVPair_Value, bounds.RecordValueMax)
 }
 
+// KVNamedKey is a part of other values. One key.
+type KVNamedKey struct {
+	// The key; at most record_value_max bytes.
+	Key []byte
+}
+
+// Sizes of a KVNamedKey on the wire, in bytes. The largest is derived from the bounds.
+const (
+	KVNamedKeyMinSize = 4
+	KVNamedKeyMaxSize = 65535
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *KVNamedKey) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueKVNamedKey)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *KVNamedKey) DecodeValue(value []byte) error {
+	var v KVNamedKeyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *KVNamedKey) write(w *codec.Writer) {
+	w.Bytes(&fieldKVNamedKey_Key, m.Key, bounds.RecordValueMax)
+}
+
+// KVNamedKeyView is a KVNamedKey whose text, bytes and lists alias the value that it was read from.
+type KVNamedKeyView struct {
+	Key []byte
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *KVNamedKeyView) DecodeValue(value []byte) error {
+	*v = KVNamedKeyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueKVNamedKey)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *KVNamedKeyView) Owned() KVNamedKey {
+	return KVNamedKey{
+		Key: append([]byte(nil), v.Key...),
+	}
+}
+
+func (v *KVNamedKeyView) read(r *codec.Reader) {
+	v.Key = r.Bytes(&fieldKVNamedKey_Key, bounds.RecordValueMax)
+}
+
+// KVFoundEntry is a part of other values. The state of one key.
+type KVFoundEntry struct {
+	// The version, or 0 if the key is absent.
+	Version uint64
+	// The value; at most record_value_max bytes.
+	Value []byte
+	// When the key expires, or 0 if it does not.
+	ExpiresAt uint64
+}
+
+// Sizes of a KVFoundEntry on the wire, in bytes. The largest is derived from the bounds.
+const (
+	KVFoundEntryMinSize = 20
+	KVFoundEntryMaxSize = 65535
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *KVFoundEntry) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueKVFoundEntry)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *KVFoundEntry) DecodeValue(value []byte) error {
+	var v KVFoundEntryView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *KVFoundEntry) write(w *codec.Writer) {
+	w.U64(m.Version)
+	w.Bytes(&fieldKVFoundEntry_Value, m.Value, bounds.RecordValueMax)
+	w.U64(m.ExpiresAt)
+}
+
+// KVFoundEntryView is a KVFoundEntry whose text, bytes and lists alias the value that it was read from.
+type KVFoundEntryView struct {
+	Version   uint64
+	Value     []byte
+	ExpiresAt uint64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *KVFoundEntryView) DecodeValue(value []byte) error {
+	*v = KVFoundEntryView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueKVFoundEntry)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *KVFoundEntryView) Owned() KVFoundEntry {
+	return KVFoundEntry{
+		Version:   v.Version,
+		Value:     append([]byte(nil), v.Value...),
+		ExpiresAt: v.ExpiresAt,
+	}
+}
+
+func (v *KVFoundEntryView) read(r *codec.Reader) {
+	v.Version = r.U64(&fieldKVFoundEntry_Version)
+	v.Value = r.Bytes(&fieldKVFoundEntry_Value, bounds.RecordValueMax)
+	v.ExpiresAt = r.U64(&fieldKVFoundEntry_ExpiresAt)
+}
+
 // KVCommitExt is a part of other values. How a transaction is stored.
 type KVCommitExt struct {
 	// Overrides the persistence given at BEGIN.
@@ -948,6 +1076,9 @@ type KVPutRequest struct {
 	// The large value and the attachment; at most attachment_list_max items, on the wire only with HasFiles.
 	Files    []KVFile
 	HasFiles bool
+	// How long the key lives, counted from the commit; in milliseconds, 1 to kv_ttl_ms_max, on the wire only with HasTTL.
+	TTL    uint64
+	HasTTL bool
 }
 
 // Sizes of a KVPutRequest on the wire, in bytes. The largest is derived from the bounds.
@@ -990,11 +1121,18 @@ func (m *KVPutRequest) write(w *codec.Writer, limits *bounds.Limits) {
 	w.Route(&fieldKVPutRequest_Route, m.Route, bounds.RouteBytesMax)
 	w.Bytes(&fieldKVPutRequest_Key, m.Key, int(limits.KVKeyBytesMax))
 	w.Bytes(&fieldKVPutRequest_Value, m.Value, bounds.KVValueBytesMax-len(m.Route)-len(m.Key))
-	if m.HasFiles {
+	if m.HasFiles || m.HasTTL {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
 		writeKVFileList(w, &fieldKVPutRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+	}
+	if m.HasTTL {
+		w.Bool(m.HasTTL)
+	}
+	if m.HasTTL {
+		w.U64(m.TTL)
+		w.Range(&fieldKVPutRequest_TTL, m.TTL, 1, bounds.KVTTLMsMax)
 	}
 }
 
@@ -1006,6 +1144,8 @@ type KVPutRequestView struct {
 	Value    []byte
 	Files    KVFileList
 	HasFiles bool
+	TTL      uint64
+	HasTTL   bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -1031,6 +1171,8 @@ func (v *KVPutRequestView) Owned() KVPutRequest {
 		Value:    append([]byte(nil), v.Value...),
 		Files:    v.Files.Owned(),
 		HasFiles: v.HasFiles,
+		TTL:      v.TTL,
+		HasTTL:   v.HasTTL,
 	}
 }
 
@@ -1044,6 +1186,13 @@ func (v *KVPutRequestView) read(r *codec.Reader, limits *bounds.Limits) {
 	}
 	if v.HasFiles {
 		v.Files.read(r, &fieldKVPutRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+	}
+	if r.More() {
+		v.HasTTL = r.Bool(&fieldKVPutRequest_TTL)
+	}
+	if v.HasTTL {
+		v.TTL = r.U64(&fieldKVPutRequest_TTL)
+		r.Range(&fieldKVPutRequest_TTL, v.TTL, 1, bounds.KVTTLMsMax)
 	}
 }
 
@@ -1115,6 +1264,9 @@ type KVInsertRequest struct {
 	// The large value and the attachment; at most attachment_list_max items, on the wire only with HasFiles.
 	Files    []KVFile
 	HasFiles bool
+	// How long the key lives, counted from the commit; in milliseconds, 1 to kv_ttl_ms_max, on the wire only with HasTTL.
+	TTL    uint64
+	HasTTL bool
 }
 
 // Sizes of a KVInsertRequest on the wire, in bytes. The largest is derived from the bounds.
@@ -1157,11 +1309,18 @@ func (m *KVInsertRequest) write(w *codec.Writer, limits *bounds.Limits) {
 	w.Route(&fieldKVInsertRequest_Route, m.Route, bounds.RouteBytesMax)
 	w.Bytes(&fieldKVInsertRequest_Key, m.Key, int(limits.KVKeyBytesMax))
 	w.Bytes(&fieldKVInsertRequest_Value, m.Value, bounds.KVValueBytesMax-len(m.Route)-len(m.Key))
-	if m.HasFiles {
+	if m.HasFiles || m.HasTTL {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
 		writeKVFileList(w, &fieldKVInsertRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+	}
+	if m.HasTTL {
+		w.Bool(m.HasTTL)
+	}
+	if m.HasTTL {
+		w.U64(m.TTL)
+		w.Range(&fieldKVInsertRequest_TTL, m.TTL, 1, bounds.KVTTLMsMax)
 	}
 }
 
@@ -1173,6 +1332,8 @@ type KVInsertRequestView struct {
 	Value    []byte
 	Files    KVFileList
 	HasFiles bool
+	TTL      uint64
+	HasTTL   bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -1198,6 +1359,8 @@ func (v *KVInsertRequestView) Owned() KVInsertRequest {
 		Value:    append([]byte(nil), v.Value...),
 		Files:    v.Files.Owned(),
 		HasFiles: v.HasFiles,
+		TTL:      v.TTL,
+		HasTTL:   v.HasTTL,
 	}
 }
 
@@ -1211,6 +1374,13 @@ func (v *KVInsertRequestView) read(r *codec.Reader, limits *bounds.Limits) {
 	}
 	if v.HasFiles {
 		v.Files.read(r, &fieldKVInsertRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+	}
+	if r.More() {
+		v.HasTTL = r.Bool(&fieldKVInsertRequest_TTL)
+	}
+	if v.HasTTL {
+		v.TTL = r.U64(&fieldKVInsertRequest_TTL)
+		r.Range(&fieldKVInsertRequest_TTL, v.TTL, 1, bounds.KVTTLMsMax)
 	}
 }
 
@@ -2574,6 +2744,1079 @@ func (v *KVBeginWaitReplyView) read(r *codec.Reader) {
 	v.Tx = r.U64(&fieldKVBeginWaitReply_Tx)
 }
 
+// KVChangesRequest asks for kv.changes (message 115). Read the keys of a prefix that have changed since a cursor, and
+// wait if there is none.
+//
+// Rules: K-50.
+type KVChangesRequest struct {
+	// The keyspace; at most route_bytes_max bytes.
+	Route string
+	// What the keys start with; at most kv_key_bytes_max bytes.
+	Prefix []byte
+	// From the previous reply, or empty for the first request; at most kv_cursor_bytes_max bytes.
+	Cursor []byte
+	// How long to wait for the first change; in milliseconds, more than kv_wait_ms_max counts as that.
+	Wait uint32
+}
+
+// Sizes of a KVChangesRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	KVChangesRequestMinSize = 16
+	KVChangesRequestMaxSize = 20560
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was. Bounds have their
+// defaults.
+func (m *KVChangesRequest) AppendValue(dst []byte) ([]byte, error) {
+	return m.AppendValueWithin(dst, &defaultLimits)
+}
+
+// AppendValueWithin is AppendValue with the bounds that an operator chose.
+func (m *KVChangesRequest) AppendValueWithin(dst []byte, limits *bounds.Limits) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeKVInvalidRoute))
+	m.write(&w, limits)
+	return w.Finish(&valueKVChangesRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was. Bounds
+// have their defaults.
+func (m *KVChangesRequest) DecodeValue(value []byte) error {
+	return m.DecodeValueWithin(value, &defaultLimits)
+}
+
+// DecodeValueWithin is DecodeValue with the bounds that an operator chose.
+func (m *KVChangesRequest) DecodeValueWithin(value []byte, limits *bounds.Limits) error {
+	var v KVChangesRequestView
+	if err := v.DecodeValueWithin(value, limits); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *KVChangesRequest) write(w *codec.Writer, limits *bounds.Limits) {
+	w.Route(&fieldKVChangesRequest_Route, m.Route, bounds.RouteBytesMax)
+	w.Bytes(&fieldKVChangesRequest_Prefix, m.Prefix, int(limits.KVKeyBytesMax))
+	w.Bytes(&fieldKVChangesRequest_Cursor, m.Cursor, bounds.KVCursorBytesMax)
+	w.U32(m.Wait)
+}
+
+// KVChangesRequestView is a KVChangesRequest whose text, bytes and lists alias the value that it was read from.
+type KVChangesRequestView struct {
+	Route  []byte
+	Prefix []byte
+	Cursor []byte
+	Wait   uint32
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete. Bounds have their defaults.
+func (v *KVChangesRequestView) DecodeValue(value []byte) error {
+	return v.DecodeValueWithin(value, &defaultLimits)
+}
+
+// DecodeValueWithin is DecodeValue with the bounds that an operator chose.
+func (v *KVChangesRequestView) DecodeValueWithin(value []byte, limits *bounds.Limits) error {
+	*v = KVChangesRequestView{}
+	r := codec.NewReader(value, uint32(CodeKVInvalidRoute))
+	v.read(&r, limits)
+	return r.Finish(&valueKVChangesRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *KVChangesRequestView) Owned() KVChangesRequest {
+	return KVChangesRequest{
+		Route:  string(v.Route),
+		Prefix: append([]byte(nil), v.Prefix...),
+		Cursor: append([]byte(nil), v.Cursor...),
+		Wait:   v.Wait,
+	}
+}
+
+func (v *KVChangesRequestView) read(r *codec.Reader, limits *bounds.Limits) {
+	v.Route = r.Route(&fieldKVChangesRequest_Route, bounds.RouteBytesMax)
+	v.Prefix = r.Bytes(&fieldKVChangesRequest_Prefix, int(limits.KVKeyBytesMax))
+	v.Cursor = r.Bytes(&fieldKVChangesRequest_Cursor, bounds.KVCursorBytesMax)
+	v.Wait = r.U32(&fieldKVChangesRequest_Wait)
+}
+
+// EffectiveWait is the Wait that counts: more than kv_wait_ms_max is kv_wait_ms_max.
+func (m *KVChangesRequest) EffectiveWait() uint32 {
+	return min(m.Wait, bounds.KVWaitMsMax)
+}
+
+// EffectiveWait is the Wait that counts: more than kv_wait_ms_max is kv_wait_ms_max.
+func (m *KVChangesRequestView) EffectiveWait() uint32 {
+	return min(m.Wait, bounds.KVWaitMsMax)
+}
+
+// KVChangesReply is the success of kv.changes (message 115).
+//
+// Rules: K-50.
+type KVChangesReply struct {
+	// For the next request; at most kv_cursor_bytes_max bytes.
+	Cursor []byte
+	// The changes are not known, so scan the prefix and continue from this cursor.
+	Reset bool
+	// The changed keys that are present, in key order; at most kv_changes_page_max items, at most reply_value_max bytes.
+	Pairs []KVPair
+	// The changed keys that are absent, in key order; at most kv_changes_page_max items, at most reply_value_max bytes.
+	Removed []KVNamedKey
+	// The large values and attachments of the pairs; at most attachment_list_max items, on the wire only with HasFiles.
+	Files    []KVFile
+	HasFiles bool
+}
+
+// Sizes of a KVChangesReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	KVChangesReplyMinSize = 14
+	KVChangesReplyMaxSize = 65535
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *KVChangesReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueKVChangesReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *KVChangesReply) DecodeValue(value []byte) error {
+	var v KVChangesReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *KVChangesReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+	w.Bytes(&fieldKVChangesReply_Cursor, m.Cursor, bounds.KVCursorBytesMax)
+	w.Bool(m.Reset)
+	writeKVPairList(w, &fieldKVChangesReply_Pairs, codec.ListShape{Most: bounds.KVChangesPageMax, MostBytes: bounds.ReplyValueMax}, m.Pairs)
+	writeKVNamedKeyList(w, &fieldKVChangesReply_Removed, codec.ListShape{Most: bounds.KVChangesPageMax, MostBytes: bounds.ReplyValueMax}, m.Removed)
+	if m.HasFiles {
+		w.Bool(m.HasFiles)
+	}
+	if m.HasFiles {
+		writeKVFileList(w, &fieldKVChangesReply_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+	}
+}
+
+// KVChangesReplyView is a KVChangesReply whose text, bytes and lists alias the value that it was read from.
+type KVChangesReplyView struct {
+	Cursor   []byte
+	Reset    bool
+	Pairs    KVPairList
+	Removed  KVNamedKeyList
+	Files    KVFileList
+	HasFiles bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *KVChangesReplyView) DecodeValue(value []byte) error {
+	*v = KVChangesReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueKVChangesReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *KVChangesReplyView) Owned() KVChangesReply {
+	return KVChangesReply{
+		Cursor:   append([]byte(nil), v.Cursor...),
+		Reset:    v.Reset,
+		Pairs:    v.Pairs.Owned(),
+		Removed:  v.Removed.Owned(),
+		Files:    v.Files.Owned(),
+		HasFiles: v.HasFiles,
+	}
+}
+
+func (v *KVChangesReplyView) read(r *codec.Reader) {
+	r.Const(&statusKVChangesReply, uint64(r.U8(&statusKVChangesReply)), statusSuccess)
+	v.Cursor = r.Bytes(&fieldKVChangesReply_Cursor, bounds.KVCursorBytesMax)
+	v.Reset = r.Bool(&fieldKVChangesReply_Reset)
+	v.Pairs.read(r, &fieldKVChangesReply_Pairs, codec.ListShape{Most: bounds.KVChangesPageMax, MostBytes: bounds.ReplyValueMax})
+	v.Removed.read(r, &fieldKVChangesReply_Removed, codec.ListShape{Most: bounds.KVChangesPageMax, MostBytes: bounds.ReplyValueMax})
+	if r.More() {
+		v.HasFiles = r.Bool(&fieldKVChangesReply_Files)
+	}
+	if v.HasFiles {
+		v.Files.read(r, &fieldKVChangesReply_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+	}
+}
+
+// KVGetManyRequest asks for kv.get_many (message 116). Read several keys from one snapshot.
+//
+// Rules: K-52.
+type KVGetManyRequest struct {
+	// The keyspace; at most route_bytes_max bytes.
+	Route string
+	// The keys; at most kv_scan_page_max items, at most record_value_max bytes.
+	Keys []KVNamedKey
+	// A read-only transaction, whose snapshot serves several requests; on the wire only with HasTx.
+	Tx    uint64
+	HasTx bool
+}
+
+// Sizes of a KVGetManyRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	KVGetManyRequestMinSize = 9
+	KVGetManyRequestMaxSize = 65535
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *KVGetManyRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeKVInvalidRoute))
+	m.write(&w)
+	return w.Finish(&valueKVGetManyRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *KVGetManyRequest) DecodeValue(value []byte) error {
+	var v KVGetManyRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *KVGetManyRequest) write(w *codec.Writer) {
+	w.Route(&fieldKVGetManyRequest_Route, m.Route, bounds.RouteBytesMax)
+	writeKVNamedKeyList(w, &fieldKVGetManyRequest_Keys, codec.ListShape{Most: bounds.KVScanPageMax, MostBytes: bounds.RecordValueMax}, m.Keys)
+	w.Bool(m.HasTx)
+	if m.HasTx {
+		w.U64(m.Tx)
+	}
+}
+
+// KVGetManyRequestView is a KVGetManyRequest whose text, bytes and lists alias the value that it was read from.
+type KVGetManyRequestView struct {
+	Route []byte
+	Keys  KVNamedKeyList
+	Tx    uint64
+	HasTx bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *KVGetManyRequestView) DecodeValue(value []byte) error {
+	*v = KVGetManyRequestView{}
+	r := codec.NewReader(value, uint32(CodeKVInvalidRoute))
+	v.read(&r)
+	return r.Finish(&valueKVGetManyRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *KVGetManyRequestView) Owned() KVGetManyRequest {
+	return KVGetManyRequest{
+		Route: string(v.Route),
+		Keys:  v.Keys.Owned(),
+		Tx:    v.Tx,
+		HasTx: v.HasTx,
+	}
+}
+
+func (v *KVGetManyRequestView) read(r *codec.Reader) {
+	v.Route = r.Route(&fieldKVGetManyRequest_Route, bounds.RouteBytesMax)
+	v.Keys.read(r, &fieldKVGetManyRequest_Keys, codec.ListShape{Most: bounds.KVScanPageMax, MostBytes: bounds.RecordValueMax})
+	if v.HasTx = r.Bool(&fieldKVGetManyRequest_Tx); v.HasTx {
+		v.Tx = r.U64(&fieldKVGetManyRequest_Tx)
+	}
+}
+
+// KVGetManyReply is the success of kv.get_many (message 116).
+//
+// Rules: K-52.
+type KVGetManyReply struct {
+	// One for each key, in the order of the request, as far as they fit; at most kv_scan_page_max items, at most
+	// reply_value_max bytes.
+	Entries []KVFoundEntry
+	// The large values and attachments of the entries; at most attachment_list_max items, on the wire only with HasFiles.
+	Files    []KVFile
+	HasFiles bool
+}
+
+// Sizes of a KVGetManyReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	KVGetManyReplyMinSize = 5
+	KVGetManyReplyMaxSize = 65535
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *KVGetManyReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueKVGetManyReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *KVGetManyReply) DecodeValue(value []byte) error {
+	var v KVGetManyReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *KVGetManyReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+	writeKVFoundEntryList(w, &fieldKVGetManyReply_Entries, codec.ListShape{Most: bounds.KVScanPageMax, MostBytes: bounds.ReplyValueMax}, m.Entries)
+	if m.HasFiles {
+		w.Bool(m.HasFiles)
+	}
+	if m.HasFiles {
+		writeKVFileList(w, &fieldKVGetManyReply_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+	}
+}
+
+// KVGetManyReplyView is a KVGetManyReply whose text, bytes and lists alias the value that it was read from.
+type KVGetManyReplyView struct {
+	Entries  KVFoundEntryList
+	Files    KVFileList
+	HasFiles bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *KVGetManyReplyView) DecodeValue(value []byte) error {
+	*v = KVGetManyReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueKVGetManyReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *KVGetManyReplyView) Owned() KVGetManyReply {
+	return KVGetManyReply{
+		Entries:  v.Entries.Owned(),
+		Files:    v.Files.Owned(),
+		HasFiles: v.HasFiles,
+	}
+}
+
+func (v *KVGetManyReplyView) read(r *codec.Reader) {
+	r.Const(&statusKVGetManyReply, uint64(r.U8(&statusKVGetManyReply)), statusSuccess)
+	v.Entries.read(r, &fieldKVGetManyReply_Entries, codec.ListShape{Most: bounds.KVScanPageMax, MostBytes: bounds.ReplyValueMax})
+	if r.More() {
+		v.HasFiles = r.Bool(&fieldKVGetManyReply_Files)
+	}
+	if v.HasFiles {
+		v.Files.read(r, &fieldKVGetManyReply_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+	}
+}
+
+// KVIncrementRequest asks for kv.increment (message 117). Add a number to the value of a key.
+//
+// Rules: K-53.
+type KVIncrementRequest struct {
+	// The keyspace; at most route_bytes_max bytes.
+	Route string
+	// The key; at most kv_key_bytes_max bytes.
+	Key []byte
+	// What to add. It may be negative.
+	Amount int64
+	// How long the key lives if this call creates it. An existing key keeps its expiry; in milliseconds, 1 to
+	// kv_ttl_ms_max, on the wire only with HasTTL.
+	TTL    uint64
+	HasTTL bool
+	// Return before the fsync, so that a crash can lose the increment; on the wire only with HasBuffered.
+	Buffered    bool
+	HasBuffered bool
+	// How long to wait for an open transaction of the keyspace; in milliseconds, more than writer_wait_ms_max counts as
+	// that, on the wire only with HasWait.
+	Wait    uint32
+	HasWait bool
+}
+
+// Sizes of a KVIncrementRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	KVIncrementRequestMinSize = 19
+	KVIncrementRequestMaxSize = 20512
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was. Bounds have their
+// defaults.
+func (m *KVIncrementRequest) AppendValue(dst []byte) ([]byte, error) {
+	return m.AppendValueWithin(dst, &defaultLimits)
+}
+
+// AppendValueWithin is AppendValue with the bounds that an operator chose.
+func (m *KVIncrementRequest) AppendValueWithin(dst []byte, limits *bounds.Limits) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeKVInvalidRoute))
+	m.write(&w, limits)
+	return w.Finish(&valueKVIncrementRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was. Bounds
+// have their defaults.
+func (m *KVIncrementRequest) DecodeValue(value []byte) error {
+	return m.DecodeValueWithin(value, &defaultLimits)
+}
+
+// DecodeValueWithin is DecodeValue with the bounds that an operator chose.
+func (m *KVIncrementRequest) DecodeValueWithin(value []byte, limits *bounds.Limits) error {
+	var v KVIncrementRequestView
+	if err := v.DecodeValueWithin(value, limits); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *KVIncrementRequest) write(w *codec.Writer, limits *bounds.Limits) {
+	w.Route(&fieldKVIncrementRequest_Route, m.Route, bounds.RouteBytesMax)
+	w.Bytes(&fieldKVIncrementRequest_Key, m.Key, int(limits.KVKeyBytesMax))
+	w.I64(m.Amount)
+	w.Bool(m.HasTTL)
+	if m.HasTTL {
+		w.U64(m.TTL)
+		w.Range(&fieldKVIncrementRequest_TTL, m.TTL, 1, bounds.KVTTLMsMax)
+	}
+	w.Bool(m.HasBuffered)
+	if m.HasBuffered {
+		w.Bool(m.Buffered)
+	}
+	w.Bool(m.HasWait)
+	if m.HasWait {
+		w.U32(m.Wait)
+	}
+}
+
+// KVIncrementRequestView is a KVIncrementRequest whose text, bytes and lists alias the value that it was read from.
+type KVIncrementRequestView struct {
+	Route       []byte
+	Key         []byte
+	Amount      int64
+	TTL         uint64
+	HasTTL      bool
+	Buffered    bool
+	HasBuffered bool
+	Wait        uint32
+	HasWait     bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete. Bounds have their defaults.
+func (v *KVIncrementRequestView) DecodeValue(value []byte) error {
+	return v.DecodeValueWithin(value, &defaultLimits)
+}
+
+// DecodeValueWithin is DecodeValue with the bounds that an operator chose.
+func (v *KVIncrementRequestView) DecodeValueWithin(value []byte, limits *bounds.Limits) error {
+	*v = KVIncrementRequestView{}
+	r := codec.NewReader(value, uint32(CodeKVInvalidRoute))
+	v.read(&r, limits)
+	return r.Finish(&valueKVIncrementRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *KVIncrementRequestView) Owned() KVIncrementRequest {
+	return KVIncrementRequest{
+		Route:       string(v.Route),
+		Key:         append([]byte(nil), v.Key...),
+		Amount:      v.Amount,
+		TTL:         v.TTL,
+		HasTTL:      v.HasTTL,
+		Buffered:    v.Buffered,
+		HasBuffered: v.HasBuffered,
+		Wait:        v.Wait,
+		HasWait:     v.HasWait,
+	}
+}
+
+func (v *KVIncrementRequestView) read(r *codec.Reader, limits *bounds.Limits) {
+	v.Route = r.Route(&fieldKVIncrementRequest_Route, bounds.RouteBytesMax)
+	v.Key = r.Bytes(&fieldKVIncrementRequest_Key, int(limits.KVKeyBytesMax))
+	v.Amount = r.I64(&fieldKVIncrementRequest_Amount)
+	if v.HasTTL = r.Bool(&fieldKVIncrementRequest_TTL); v.HasTTL {
+		v.TTL = r.U64(&fieldKVIncrementRequest_TTL)
+		r.Range(&fieldKVIncrementRequest_TTL, v.TTL, 1, bounds.KVTTLMsMax)
+	}
+	if v.HasBuffered = r.Bool(&fieldKVIncrementRequest_Buffered); v.HasBuffered {
+		v.Buffered = r.Bool(&fieldKVIncrementRequest_Buffered)
+	}
+	if v.HasWait = r.Bool(&fieldKVIncrementRequest_Wait); v.HasWait {
+		v.Wait = r.U32(&fieldKVIncrementRequest_Wait)
+	}
+}
+
+// EffectiveWait is the Wait that counts: 0 is 5000, more than writer_wait_ms_max is writer_wait_ms_max.
+func (m *KVIncrementRequest) EffectiveWait() uint32 {
+	if m.Wait == 0 {
+		return 5000
+	}
+	return min(m.Wait, bounds.WriterWaitMsMax)
+}
+
+// EffectiveWait is the Wait that counts: 0 is 5000, more than writer_wait_ms_max is writer_wait_ms_max.
+func (m *KVIncrementRequestView) EffectiveWait() uint32 {
+	if m.Wait == 0 {
+		return 5000
+	}
+	return min(m.Wait, bounds.WriterWaitMsMax)
+}
+
+// KVIncrementReply is the success of kv.increment (message 117).
+//
+// Rules: K-53.
+type KVIncrementReply struct {
+	// The new value.
+	Value int64
+}
+
+// Sizes of a KVIncrementReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	KVIncrementReplyMinSize = 9
+	KVIncrementReplyMaxSize = 9
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *KVIncrementReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueKVIncrementReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *KVIncrementReply) DecodeValue(value []byte) error {
+	var v KVIncrementReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *KVIncrementReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+	w.I64(m.Value)
+}
+
+// KVIncrementReplyView is a KVIncrementReply whose text, bytes and lists alias the value that it was read from.
+type KVIncrementReplyView struct {
+	Value int64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *KVIncrementReplyView) DecodeValue(value []byte) error {
+	*v = KVIncrementReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueKVIncrementReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *KVIncrementReplyView) Owned() KVIncrementReply {
+	return KVIncrementReply{
+		Value: v.Value,
+	}
+}
+
+func (v *KVIncrementReplyView) read(r *codec.Reader) {
+	r.Const(&statusKVIncrementReply, uint64(r.U8(&statusKVIncrementReply)), statusSuccess)
+	v.Value = r.I64(&fieldKVIncrementReply_Value)
+}
+
+// KVHoldRequest asks for kv.hold (message 118). Insert a held key, and wait while the key is present. It is safe to
+// resend.
+//
+// Rules: K-60.
+type KVHoldRequest struct {
+	// The keyspace; at most route_bytes_max bytes.
+	Route string
+	// The key; at most kv_key_bytes_max bytes.
+	Key []byte
+	// The value, within kv_value_bytes_max; at most record_value_max bytes.
+	Value []byte
+	// A random ID of this attempt to hold the key.
+	Holder [16]byte
+	// How long the key stays without an extension; in milliseconds, 1000 to kv_hold_ms_max.
+	TTL uint64
+	// How long to wait for the key to be absent; in milliseconds, more than kv_wait_ms_max counts as that.
+	Wait uint32
+}
+
+// Sizes of a KVHoldRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	KVHoldRequestMinSize = 40
+	KVHoldRequestMaxSize = 65535
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was. Bounds have their
+// defaults.
+func (m *KVHoldRequest) AppendValue(dst []byte) ([]byte, error) {
+	return m.AppendValueWithin(dst, &defaultLimits)
+}
+
+// AppendValueWithin is AppendValue with the bounds that an operator chose.
+func (m *KVHoldRequest) AppendValueWithin(dst []byte, limits *bounds.Limits) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeKVInvalidRoute))
+	m.write(&w, limits)
+	return w.Finish(&valueKVHoldRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was. Bounds
+// have their defaults.
+func (m *KVHoldRequest) DecodeValue(value []byte) error {
+	return m.DecodeValueWithin(value, &defaultLimits)
+}
+
+// DecodeValueWithin is DecodeValue with the bounds that an operator chose.
+func (m *KVHoldRequest) DecodeValueWithin(value []byte, limits *bounds.Limits) error {
+	var v KVHoldRequestView
+	if err := v.DecodeValueWithin(value, limits); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *KVHoldRequest) write(w *codec.Writer, limits *bounds.Limits) {
+	w.Route(&fieldKVHoldRequest_Route, m.Route, bounds.RouteBytesMax)
+	w.Bytes(&fieldKVHoldRequest_Key, m.Key, int(limits.KVKeyBytesMax))
+	w.Bytes(&fieldKVHoldRequest_Value, m.Value, bounds.RecordValueMax)
+	w.UUID(m.Holder)
+	w.U64(m.TTL)
+	w.Range(&fieldKVHoldRequest_TTL, m.TTL, 1000, bounds.KVHoldMsMax)
+	w.U32(m.Wait)
+}
+
+// KVHoldRequestView is a KVHoldRequest whose text, bytes and lists alias the value that it was read from.
+type KVHoldRequestView struct {
+	Route  []byte
+	Key    []byte
+	Value  []byte
+	Holder [16]byte
+	TTL    uint64
+	Wait   uint32
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete. Bounds have their defaults.
+func (v *KVHoldRequestView) DecodeValue(value []byte) error {
+	return v.DecodeValueWithin(value, &defaultLimits)
+}
+
+// DecodeValueWithin is DecodeValue with the bounds that an operator chose.
+func (v *KVHoldRequestView) DecodeValueWithin(value []byte, limits *bounds.Limits) error {
+	*v = KVHoldRequestView{}
+	r := codec.NewReader(value, uint32(CodeKVInvalidRoute))
+	v.read(&r, limits)
+	return r.Finish(&valueKVHoldRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *KVHoldRequestView) Owned() KVHoldRequest {
+	return KVHoldRequest{
+		Route:  string(v.Route),
+		Key:    append([]byte(nil), v.Key...),
+		Value:  append([]byte(nil), v.Value...),
+		Holder: v.Holder,
+		TTL:    v.TTL,
+		Wait:   v.Wait,
+	}
+}
+
+func (v *KVHoldRequestView) read(r *codec.Reader, limits *bounds.Limits) {
+	v.Route = r.Route(&fieldKVHoldRequest_Route, bounds.RouteBytesMax)
+	v.Key = r.Bytes(&fieldKVHoldRequest_Key, int(limits.KVKeyBytesMax))
+	v.Value = r.Bytes(&fieldKVHoldRequest_Value, bounds.RecordValueMax)
+	v.Holder = r.UUID(&fieldKVHoldRequest_Holder)
+	v.TTL = r.U64(&fieldKVHoldRequest_TTL)
+	r.Range(&fieldKVHoldRequest_TTL, v.TTL, 1000, bounds.KVHoldMsMax)
+	v.Wait = r.U32(&fieldKVHoldRequest_Wait)
+}
+
+// EffectiveWait is the Wait that counts: more than kv_wait_ms_max is kv_wait_ms_max.
+func (m *KVHoldRequest) EffectiveWait() uint32 {
+	return min(m.Wait, bounds.KVWaitMsMax)
+}
+
+// EffectiveWait is the Wait that counts: more than kv_wait_ms_max is kv_wait_ms_max.
+func (m *KVHoldRequestView) EffectiveWait() uint32 {
+	return min(m.Wait, bounds.KVWaitMsMax)
+}
+
+// KVHoldReply is the success of kv.hold (message 118).
+//
+// Rules: K-60.
+type KVHoldReply struct {
+	// The key's version, which is the fencing token; not 0.
+	Version uint64
+}
+
+// Sizes of a KVHoldReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	KVHoldReplyMinSize = 9
+	KVHoldReplyMaxSize = 9
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *KVHoldReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueKVHoldReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *KVHoldReply) DecodeValue(value []byte) error {
+	var v KVHoldReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *KVHoldReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+	w.U64(m.Version)
+	w.NonZero(&fieldKVHoldReply_Version, m.Version)
+}
+
+// KVHoldReplyView is a KVHoldReply whose text, bytes and lists alias the value that it was read from.
+type KVHoldReplyView struct {
+	Version uint64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *KVHoldReplyView) DecodeValue(value []byte) error {
+	*v = KVHoldReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueKVHoldReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *KVHoldReplyView) Owned() KVHoldReply {
+	return KVHoldReply{
+		Version: v.Version,
+	}
+}
+
+func (v *KVHoldReplyView) read(r *codec.Reader) {
+	r.Const(&statusKVHoldReply, uint64(r.U8(&statusKVHoldReply)), statusSuccess)
+	v.Version = r.U64(&fieldKVHoldReply_Version)
+	r.NonZero(&fieldKVHoldReply_Version, v.Version)
+}
+
+// KVExtendRequest asks for kv.extend (message 119). Start the duration of a held key again.
+//
+// Rules: K-61.
+type KVExtendRequest struct {
+	// The keyspace; at most route_bytes_max bytes.
+	Route string
+	// The key; at most kv_key_bytes_max bytes.
+	Key []byte
+	// As in HOLD.
+	Holder [16]byte
+}
+
+// Sizes of a KVExtendRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	KVExtendRequestMinSize = 24
+	KVExtendRequestMaxSize = 20504
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was. Bounds have their
+// defaults.
+func (m *KVExtendRequest) AppendValue(dst []byte) ([]byte, error) {
+	return m.AppendValueWithin(dst, &defaultLimits)
+}
+
+// AppendValueWithin is AppendValue with the bounds that an operator chose.
+func (m *KVExtendRequest) AppendValueWithin(dst []byte, limits *bounds.Limits) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeKVInvalidRoute))
+	m.write(&w, limits)
+	return w.Finish(&valueKVExtendRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was. Bounds
+// have their defaults.
+func (m *KVExtendRequest) DecodeValue(value []byte) error {
+	return m.DecodeValueWithin(value, &defaultLimits)
+}
+
+// DecodeValueWithin is DecodeValue with the bounds that an operator chose.
+func (m *KVExtendRequest) DecodeValueWithin(value []byte, limits *bounds.Limits) error {
+	var v KVExtendRequestView
+	if err := v.DecodeValueWithin(value, limits); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *KVExtendRequest) write(w *codec.Writer, limits *bounds.Limits) {
+	w.Route(&fieldKVExtendRequest_Route, m.Route, bounds.RouteBytesMax)
+	w.Bytes(&fieldKVExtendRequest_Key, m.Key, int(limits.KVKeyBytesMax))
+	w.UUID(m.Holder)
+}
+
+// KVExtendRequestView is a KVExtendRequest whose text, bytes and lists alias the value that it was read from.
+type KVExtendRequestView struct {
+	Route  []byte
+	Key    []byte
+	Holder [16]byte
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete. Bounds have their defaults.
+func (v *KVExtendRequestView) DecodeValue(value []byte) error {
+	return v.DecodeValueWithin(value, &defaultLimits)
+}
+
+// DecodeValueWithin is DecodeValue with the bounds that an operator chose.
+func (v *KVExtendRequestView) DecodeValueWithin(value []byte, limits *bounds.Limits) error {
+	*v = KVExtendRequestView{}
+	r := codec.NewReader(value, uint32(CodeKVInvalidRoute))
+	v.read(&r, limits)
+	return r.Finish(&valueKVExtendRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *KVExtendRequestView) Owned() KVExtendRequest {
+	return KVExtendRequest{
+		Route:  string(v.Route),
+		Key:    append([]byte(nil), v.Key...),
+		Holder: v.Holder,
+	}
+}
+
+func (v *KVExtendRequestView) read(r *codec.Reader, limits *bounds.Limits) {
+	v.Route = r.Route(&fieldKVExtendRequest_Route, bounds.RouteBytesMax)
+	v.Key = r.Bytes(&fieldKVExtendRequest_Key, int(limits.KVKeyBytesMax))
+	v.Holder = r.UUID(&fieldKVExtendRequest_Holder)
+}
+
+// KVExtendReply is the success of kv.extend (message 119).
+//
+// Rules: K-61.
+type KVExtendReply struct{}
+
+// Sizes of a KVExtendReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	KVExtendReplyMinSize = 1
+	KVExtendReplyMaxSize = 1
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *KVExtendReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueKVExtendReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *KVExtendReply) DecodeValue(value []byte) error {
+	var v KVExtendReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (*KVExtendReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+}
+
+// KVExtendReplyView is a KVExtendReply whose text, bytes and lists alias the value that it was read from.
+type KVExtendReplyView struct{}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *KVExtendReplyView) DecodeValue(value []byte) error {
+	*v = KVExtendReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueKVExtendReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *KVExtendReplyView) Owned() KVExtendReply {
+	return KVExtendReply{}
+}
+
+func (*KVExtendReplyView) read(r *codec.Reader) {
+	r.Const(&statusKVExtendReply, uint64(r.U8(&statusKVExtendReply)), statusSuccess)
+}
+
+// KVReleaseRequest asks for kv.release (message 120). Remove a key if this holder holds it.
+//
+// Rules: K-62.
+type KVReleaseRequest struct {
+	// The keyspace; at most route_bytes_max bytes.
+	Route string
+	// The key; at most kv_key_bytes_max bytes.
+	Key []byte
+	// As in HOLD.
+	Holder [16]byte
+	// How long to wait for the keyspace; in milliseconds, more than writer_wait_ms_max counts as that.
+	Wait uint32
+}
+
+// Sizes of a KVReleaseRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	KVReleaseRequestMinSize = 28
+	KVReleaseRequestMaxSize = 20508
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was. Bounds have their
+// defaults.
+func (m *KVReleaseRequest) AppendValue(dst []byte) ([]byte, error) {
+	return m.AppendValueWithin(dst, &defaultLimits)
+}
+
+// AppendValueWithin is AppendValue with the bounds that an operator chose.
+func (m *KVReleaseRequest) AppendValueWithin(dst []byte, limits *bounds.Limits) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeKVInvalidRoute))
+	m.write(&w, limits)
+	return w.Finish(&valueKVReleaseRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was. Bounds
+// have their defaults.
+func (m *KVReleaseRequest) DecodeValue(value []byte) error {
+	return m.DecodeValueWithin(value, &defaultLimits)
+}
+
+// DecodeValueWithin is DecodeValue with the bounds that an operator chose.
+func (m *KVReleaseRequest) DecodeValueWithin(value []byte, limits *bounds.Limits) error {
+	var v KVReleaseRequestView
+	if err := v.DecodeValueWithin(value, limits); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *KVReleaseRequest) write(w *codec.Writer, limits *bounds.Limits) {
+	w.Route(&fieldKVReleaseRequest_Route, m.Route, bounds.RouteBytesMax)
+	w.Bytes(&fieldKVReleaseRequest_Key, m.Key, int(limits.KVKeyBytesMax))
+	w.UUID(m.Holder)
+	w.U32(m.Wait)
+}
+
+// KVReleaseRequestView is a KVReleaseRequest whose text, bytes and lists alias the value that it was read from.
+type KVReleaseRequestView struct {
+	Route  []byte
+	Key    []byte
+	Holder [16]byte
+	Wait   uint32
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete. Bounds have their defaults.
+func (v *KVReleaseRequestView) DecodeValue(value []byte) error {
+	return v.DecodeValueWithin(value, &defaultLimits)
+}
+
+// DecodeValueWithin is DecodeValue with the bounds that an operator chose.
+func (v *KVReleaseRequestView) DecodeValueWithin(value []byte, limits *bounds.Limits) error {
+	*v = KVReleaseRequestView{}
+	r := codec.NewReader(value, uint32(CodeKVInvalidRoute))
+	v.read(&r, limits)
+	return r.Finish(&valueKVReleaseRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *KVReleaseRequestView) Owned() KVReleaseRequest {
+	return KVReleaseRequest{
+		Route:  string(v.Route),
+		Key:    append([]byte(nil), v.Key...),
+		Holder: v.Holder,
+		Wait:   v.Wait,
+	}
+}
+
+func (v *KVReleaseRequestView) read(r *codec.Reader, limits *bounds.Limits) {
+	v.Route = r.Route(&fieldKVReleaseRequest_Route, bounds.RouteBytesMax)
+	v.Key = r.Bytes(&fieldKVReleaseRequest_Key, int(limits.KVKeyBytesMax))
+	v.Holder = r.UUID(&fieldKVReleaseRequest_Holder)
+	v.Wait = r.U32(&fieldKVReleaseRequest_Wait)
+}
+
+// EffectiveWait is the Wait that counts: more than writer_wait_ms_max is writer_wait_ms_max.
+func (m *KVReleaseRequest) EffectiveWait() uint32 {
+	return min(m.Wait, bounds.WriterWaitMsMax)
+}
+
+// EffectiveWait is the Wait that counts: more than writer_wait_ms_max is writer_wait_ms_max.
+func (m *KVReleaseRequestView) EffectiveWait() uint32 {
+	return min(m.Wait, bounds.WriterWaitMsMax)
+}
+
+// KVReleaseReply is the success of kv.release (message 120).
+//
+// Rules: K-62.
+type KVReleaseReply struct {
+	// Whether the holder still had the key.
+	Released bool
+}
+
+// Sizes of a KVReleaseReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	KVReleaseReplyMinSize = 2
+	KVReleaseReplyMaxSize = 2
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *KVReleaseReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueKVReleaseReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *KVReleaseReply) DecodeValue(value []byte) error {
+	var v KVReleaseReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *KVReleaseReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+	w.Bool(m.Released)
+}
+
+// KVReleaseReplyView is a KVReleaseReply whose text, bytes and lists alias the value that it was read from.
+type KVReleaseReplyView struct {
+	Released bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *KVReleaseReplyView) DecodeValue(value []byte) error {
+	*v = KVReleaseReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueKVReleaseReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *KVReleaseReplyView) Owned() KVReleaseReply {
+	return KVReleaseReply{
+		Released: v.Released,
+	}
+}
+
+func (v *KVReleaseReplyView) read(r *codec.Reader) {
+	r.Const(&statusKVReleaseReply, uint64(r.U8(&statusKVReleaseReply)), statusSuccess)
+	v.Released = r.Bool(&fieldKVReleaseReply_Released)
+}
+
 // KVNotify is the value of kv.notify (message 111). A commit or an expiry has changed a keyspace.
 //
 // Sent by the broker.
@@ -2703,6 +3946,120 @@ func (l *KVPairList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape
 }
 
 func writeKVPairList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []KVPair) {
+	start := w.Offset()
+	if !w.ListStart(f, len(items), shape) {
+		return
+	}
+	for i := range items {
+		w.ListItem(shape)
+		items[i].write(w)
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// KVNamedKeyList is a list inside a received value. It was checked when it was read.
+type KVNamedKeyList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l KVNamedKeyList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l KVNamedKeyList) All() iter.Seq[KVNamedKeyView] {
+	return func(yield func(KVNamedKeyView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item KVNamedKeyView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l KVNamedKeyList) Owned() []KVNamedKey {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]KVNamedKey, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *KVNamedKeyList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, KVNamedKeyMinSize, shape)
+	for walk.Next(r) {
+		var item KVNamedKeyView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+func writeKVNamedKeyList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []KVNamedKey) {
+	start := w.Offset()
+	if !w.ListStart(f, len(items), shape) {
+		return
+	}
+	for i := range items {
+		w.ListItem(shape)
+		items[i].write(w)
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// KVFoundEntryList is a list inside a received value. It was checked when it was read.
+type KVFoundEntryList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l KVFoundEntryList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l KVFoundEntryList) All() iter.Seq[KVFoundEntryView] {
+	return func(yield func(KVFoundEntryView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item KVFoundEntryView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l KVFoundEntryList) Owned() []KVFoundEntry {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]KVFoundEntry, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *KVFoundEntryList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, KVFoundEntryMinSize, shape)
+	for walk.Next(r) {
+		var item KVFoundEntryView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+func writeKVFoundEntryList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []KVFoundEntry) {
 	start := w.Offset()
 	if !w.ListStart(f, len(items), shape) {
 		return

@@ -18,6 +18,20 @@ var (
 	fieldKVPair_Value = codec.Field{Name: "kv.pair.value", Bound: "record_value_max"}
 )
 
+// Fields of KVNamedKey as errors name them.
+var (
+	valueKVNamedKey     = codec.Field{Name: "kv.named_key"}
+	fieldKVNamedKey_Key = codec.Field{Name: "kv.named_key.key", Bound: "record_value_max"}
+)
+
+// Fields of KVFoundEntry as errors name them.
+var (
+	valueKVFoundEntry           = codec.Field{Name: "kv.found_entry"}
+	fieldKVFoundEntry_Version   = codec.Field{Name: "kv.found_entry.version"}
+	fieldKVFoundEntry_Value     = codec.Field{Name: "kv.found_entry.value", Bound: "record_value_max"}
+	fieldKVFoundEntry_ExpiresAt = codec.Field{Name: "kv.found_entry.expires_at"}
+)
+
 // Fields of KVCommitExt as errors name them.
 var (
 	valueKVCommitExt             = codec.Field{Name: "kv.commit_ext"}
@@ -117,6 +131,7 @@ var (
 	fieldKVPutRequest_Key   = codec.Field{Name: "kv.put.key", Bound: "kv_key_bytes_max", Clause: rulesKVPutRequest}
 	fieldKVPutRequest_Value = codec.Field{Name: "kv.put.value", Bound: "kv_value_bytes_max", Shared: "kv_value_bytes_max is 65515, shared with route and key", Clause: rulesKVPutRequest}
 	fieldKVPutRequest_Files = codec.Field{Name: "kv.put.files", Bound: "attachment_list_max", Clause: rulesKVPutRequest}
+	fieldKVPutRequest_TTL   = codec.Field{Name: "kv.put.ttl", Bound: "kv_ttl_ms_max", Clause: rulesKVPutRequest}
 )
 
 const rulesKVPutReply = "K-07, K-16, K-24"
@@ -137,6 +152,7 @@ var (
 	fieldKVInsertRequest_Key   = codec.Field{Name: "kv.insert.key", Bound: "kv_key_bytes_max", Clause: rulesKVInsertRequest}
 	fieldKVInsertRequest_Value = codec.Field{Name: "kv.insert.value", Bound: "kv_value_bytes_max", Shared: "kv_value_bytes_max is 65515, shared with route and key", Clause: rulesKVInsertRequest}
 	fieldKVInsertRequest_Files = codec.Field{Name: "kv.insert.files", Bound: "attachment_list_max", Clause: rulesKVInsertRequest}
+	fieldKVInsertRequest_TTL   = codec.Field{Name: "kv.insert.ttl", Bound: "kv_ttl_ms_max", Clause: rulesKVInsertRequest}
 )
 
 const rulesKVInsertReply = "K-08, K-23"
@@ -303,6 +319,132 @@ var (
 	valueKVBeginWaitReply    = codec.Field{Name: "kv.begin_wait.reply", Clause: rulesKVBeginWaitReply}
 	statusKVBeginWaitReply   = codec.Field{Name: "kv.begin_wait.reply.status", Clause: rulesKVBeginWaitReply}
 	fieldKVBeginWaitReply_Tx = codec.Field{Name: "kv.begin_wait.reply.tx", Clause: rulesKVBeginWaitReply}
+)
+
+const rulesKVChangesRequest = "K-50"
+
+// Fields of KVChangesRequest as errors name them.
+var (
+	valueKVChangesRequest        = codec.Field{Name: "kv.changes", Clause: rulesKVChangesRequest}
+	fieldKVChangesRequest_Route  = codec.Field{Name: "kv.changes.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVChangesRequest}
+	fieldKVChangesRequest_Prefix = codec.Field{Name: "kv.changes.prefix", Bound: "kv_key_bytes_max", Clause: rulesKVChangesRequest}
+	fieldKVChangesRequest_Cursor = codec.Field{Name: "kv.changes.cursor", Bound: "kv_cursor_bytes_max", Clause: rulesKVChangesRequest}
+	fieldKVChangesRequest_Wait   = codec.Field{Name: "kv.changes.wait", Bound: "kv_wait_ms_max", Clause: rulesKVChangesRequest}
+)
+
+const rulesKVChangesReply = "K-50"
+
+// Fields of KVChangesReply as errors name them.
+var (
+	valueKVChangesReply         = codec.Field{Name: "kv.changes.reply", Clause: rulesKVChangesReply}
+	statusKVChangesReply        = codec.Field{Name: "kv.changes.reply.status", Clause: rulesKVChangesReply}
+	fieldKVChangesReply_Cursor  = codec.Field{Name: "kv.changes.reply.cursor", Bound: "kv_cursor_bytes_max", Clause: rulesKVChangesReply}
+	fieldKVChangesReply_Reset   = codec.Field{Name: "kv.changes.reply.reset", Clause: rulesKVChangesReply}
+	fieldKVChangesReply_Pairs   = codec.Field{Name: "kv.changes.reply.pairs", Bound: "kv_changes_page_max", BytesBound: "reply_value_max", Clause: rulesKVChangesReply}
+	fieldKVChangesReply_Removed = codec.Field{Name: "kv.changes.reply.removed", Bound: "kv_changes_page_max", BytesBound: "reply_value_max", Clause: rulesKVChangesReply}
+	fieldKVChangesReply_Files   = codec.Field{Name: "kv.changes.reply.files", Bound: "attachment_list_max", Clause: rulesKVChangesReply}
+)
+
+const rulesKVGetManyRequest = "K-52"
+
+// Fields of KVGetManyRequest as errors name them.
+var (
+	valueKVGetManyRequest       = codec.Field{Name: "kv.get_many", Clause: rulesKVGetManyRequest}
+	fieldKVGetManyRequest_Route = codec.Field{Name: "kv.get_many.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVGetManyRequest}
+	fieldKVGetManyRequest_Keys  = codec.Field{Name: "kv.get_many.keys", Bound: "kv_scan_page_max", BytesBound: "record_value_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVGetManyRequest}
+	fieldKVGetManyRequest_Tx    = codec.Field{Name: "kv.get_many.tx", Clause: rulesKVGetManyRequest}
+)
+
+const rulesKVGetManyReply = "K-52"
+
+// Fields of KVGetManyReply as errors name them.
+var (
+	valueKVGetManyReply         = codec.Field{Name: "kv.get_many.reply", Clause: rulesKVGetManyReply}
+	statusKVGetManyReply        = codec.Field{Name: "kv.get_many.reply.status", Clause: rulesKVGetManyReply}
+	fieldKVGetManyReply_Entries = codec.Field{Name: "kv.get_many.reply.entries", Bound: "kv_scan_page_max", BytesBound: "reply_value_max", Clause: rulesKVGetManyReply}
+	fieldKVGetManyReply_Files   = codec.Field{Name: "kv.get_many.reply.files", Bound: "attachment_list_max", Clause: rulesKVGetManyReply}
+)
+
+const rulesKVIncrementRequest = "K-53"
+
+// Fields of KVIncrementRequest as errors name them.
+var (
+	valueKVIncrementRequest          = codec.Field{Name: "kv.increment", Clause: rulesKVIncrementRequest}
+	fieldKVIncrementRequest_Route    = codec.Field{Name: "kv.increment.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVIncrementRequest}
+	fieldKVIncrementRequest_Key      = codec.Field{Name: "kv.increment.key", Bound: "kv_key_bytes_max", Clause: rulesKVIncrementRequest}
+	fieldKVIncrementRequest_Amount   = codec.Field{Name: "kv.increment.amount", Clause: rulesKVIncrementRequest}
+	fieldKVIncrementRequest_TTL      = codec.Field{Name: "kv.increment.ttl", Bound: "kv_ttl_ms_max", Clause: rulesKVIncrementRequest}
+	fieldKVIncrementRequest_Buffered = codec.Field{Name: "kv.increment.buffered", Clause: rulesKVIncrementRequest}
+	fieldKVIncrementRequest_Wait     = codec.Field{Name: "kv.increment.wait", Bound: "writer_wait_ms_max", Clause: rulesKVIncrementRequest}
+)
+
+const rulesKVIncrementReply = "K-53"
+
+// Fields of KVIncrementReply as errors name them.
+var (
+	valueKVIncrementReply       = codec.Field{Name: "kv.increment.reply", Clause: rulesKVIncrementReply}
+	statusKVIncrementReply      = codec.Field{Name: "kv.increment.reply.status", Clause: rulesKVIncrementReply}
+	fieldKVIncrementReply_Value = codec.Field{Name: "kv.increment.reply.value", Clause: rulesKVIncrementReply}
+)
+
+const rulesKVHoldRequest = "K-60"
+
+// Fields of KVHoldRequest as errors name them.
+var (
+	valueKVHoldRequest        = codec.Field{Name: "kv.hold", Clause: rulesKVHoldRequest}
+	fieldKVHoldRequest_Route  = codec.Field{Name: "kv.hold.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVHoldRequest}
+	fieldKVHoldRequest_Key    = codec.Field{Name: "kv.hold.key", Bound: "kv_key_bytes_max", Clause: rulesKVHoldRequest}
+	fieldKVHoldRequest_Value  = codec.Field{Name: "kv.hold.value", Bound: "record_value_max", Clause: rulesKVHoldRequest}
+	fieldKVHoldRequest_Holder = codec.Field{Name: "kv.hold.holder", Clause: rulesKVHoldRequest}
+	fieldKVHoldRequest_TTL    = codec.Field{Name: "kv.hold.ttl", Bound: "kv_hold_ms_max", Clause: rulesKVHoldRequest}
+	fieldKVHoldRequest_Wait   = codec.Field{Name: "kv.hold.wait", Bound: "kv_wait_ms_max", Clause: rulesKVHoldRequest}
+)
+
+const rulesKVHoldReply = "K-60"
+
+// Fields of KVHoldReply as errors name them.
+var (
+	valueKVHoldReply         = codec.Field{Name: "kv.hold.reply", Clause: rulesKVHoldReply}
+	statusKVHoldReply        = codec.Field{Name: "kv.hold.reply.status", Clause: rulesKVHoldReply}
+	fieldKVHoldReply_Version = codec.Field{Name: "kv.hold.reply.version", Clause: rulesKVHoldReply}
+)
+
+const rulesKVExtendRequest = "K-61"
+
+// Fields of KVExtendRequest as errors name them.
+var (
+	valueKVExtendRequest        = codec.Field{Name: "kv.extend", Clause: rulesKVExtendRequest}
+	fieldKVExtendRequest_Route  = codec.Field{Name: "kv.extend.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVExtendRequest}
+	fieldKVExtendRequest_Key    = codec.Field{Name: "kv.extend.key", Bound: "kv_key_bytes_max", Clause: rulesKVExtendRequest}
+	fieldKVExtendRequest_Holder = codec.Field{Name: "kv.extend.holder", Clause: rulesKVExtendRequest}
+)
+
+const rulesKVExtendReply = "K-61"
+
+// Fields of KVExtendReply as errors name them.
+var (
+	valueKVExtendReply  = codec.Field{Name: "kv.extend.reply", Clause: rulesKVExtendReply}
+	statusKVExtendReply = codec.Field{Name: "kv.extend.reply.status", Clause: rulesKVExtendReply}
+)
+
+const rulesKVReleaseRequest = "K-62"
+
+// Fields of KVReleaseRequest as errors name them.
+var (
+	valueKVReleaseRequest        = codec.Field{Name: "kv.release", Clause: rulesKVReleaseRequest}
+	fieldKVReleaseRequest_Route  = codec.Field{Name: "kv.release.route", Bound: "route_bytes_max", Code: uint32(CodeKVInvalidRoute), Clause: rulesKVReleaseRequest}
+	fieldKVReleaseRequest_Key    = codec.Field{Name: "kv.release.key", Bound: "kv_key_bytes_max", Clause: rulesKVReleaseRequest}
+	fieldKVReleaseRequest_Holder = codec.Field{Name: "kv.release.holder", Clause: rulesKVReleaseRequest}
+	fieldKVReleaseRequest_Wait   = codec.Field{Name: "kv.release.wait", Bound: "writer_wait_ms_max", Clause: rulesKVReleaseRequest}
+)
+
+const rulesKVReleaseReply = "K-62"
+
+// Fields of KVReleaseReply as errors name them.
+var (
+	valueKVReleaseReply          = codec.Field{Name: "kv.release.reply", Clause: rulesKVReleaseReply}
+	statusKVReleaseReply         = codec.Field{Name: "kv.release.reply.status", Clause: rulesKVReleaseReply}
+	fieldKVReleaseReply_Released = codec.Field{Name: "kv.release.reply.released", Clause: rulesKVReleaseReply}
 )
 
 const rulesKVNotify = "K-19"

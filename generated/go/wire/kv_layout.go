@@ -51,6 +51,48 @@ var layoutKVPair = codec.Layout{
 	},
 }
 
+var layoutKVNamedKey = codec.Layout{
+	Name:  "kv.named_key",
+	Doc:   "One key.",
+	Value: &valueKVNamedKey,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "key",
+			Field:    &fieldKVNamedKey_Key,
+			Type:     codec.TypeBytes,
+			Doc:      "The key.",
+			MaxBytes: bounds.RecordValueMax,
+		},
+	},
+}
+
+var layoutKVFoundEntry = codec.Layout{
+	Name:  "kv.found_entry",
+	Doc:   "The state of one key.",
+	Value: &valueKVFoundEntry,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "version",
+			Field: &fieldKVFoundEntry_Version,
+			Type:  codec.TypeU64,
+			Doc:   "The version, or 0 if the key is absent.",
+		},
+		{
+			Name:     "value",
+			Field:    &fieldKVFoundEntry_Value,
+			Type:     codec.TypeBytes,
+			Doc:      "The value.",
+			MaxBytes: bounds.RecordValueMax,
+		},
+		{
+			Name:  "expires_at",
+			Field: &fieldKVFoundEntry_ExpiresAt,
+			Type:  codec.TypeU64,
+			Doc:   "When the key expires, or 0 if it does not.",
+		},
+	},
+}
+
 var layoutKVCommitExt = codec.Layout{
 	Name:  "kv.commit_ext",
 	Doc:   "How a transaction is stored.",
@@ -340,6 +382,17 @@ var layoutKVPutRequest = codec.Layout{
 			Elem:     &codec.LayoutField{Name: "files", Field: &fieldKVPutRequest_Files, Type: codec.TypePart, Doc: "The large value and the attachment.", Part: &layoutKVFile},
 			Presence: codec.TailFlagged,
 		},
+		{
+			Name:     "ttl",
+			Field:    &fieldKVPutRequest_TTL,
+			Type:     codec.TypeU64,
+			Doc:      "How long the key lives, counted from the commit.",
+			Unit:     "ms",
+			Ranged:   true,
+			Least:    1,
+			Most:     bounds.KVTTLMsMax,
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -399,6 +452,17 @@ var layoutKVInsertRequest = codec.Layout{
 			Doc:      "The large value and the attachment.",
 			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
 			Elem:     &codec.LayoutField{Name: "files", Field: &fieldKVInsertRequest_Files, Type: codec.TypePart, Doc: "The large value and the attachment.", Part: &layoutKVFile},
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "ttl",
+			Field:    &fieldKVInsertRequest_TTL,
+			Type:     codec.TypeU64,
+			Doc:      "How long the key lives, counted from the commit.",
+			Unit:     "ms",
+			Ranged:   true,
+			Least:    1,
+			Most:     bounds.KVTTLMsMax,
 			Presence: codec.TailFlagged,
 		},
 	},
@@ -881,6 +945,413 @@ var layoutKVBeginWaitReply = codec.Layout{
 			Field: &fieldKVBeginWaitReply_Tx,
 			Type:  codec.TypeU64,
 			Doc:   "The transaction.",
+		},
+	},
+}
+
+var layoutKVChangesRequest = codec.Layout{
+	Name:  "kv.changes",
+	Doc:   "Read the keys of a prefix that have changed since a cursor, and wait if there is none.",
+	Code:  uint32(CodeKVInvalidRoute),
+	Value: &valueKVChangesRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "route",
+			Field:    &fieldKVChangesRequest_Route,
+			Type:     codec.TypeRoute,
+			Doc:      "The keyspace.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:     "prefix",
+			Field:    &fieldKVChangesRequest_Prefix,
+			Type:     codec.TypeBytes,
+			Doc:      "What the keys start with.",
+			MaxBytes: bounds.KVKeyBytesMax,
+		},
+		{
+			Name:     "cursor",
+			Field:    &fieldKVChangesRequest_Cursor,
+			Type:     codec.TypeBytes,
+			Doc:      "From the previous reply, or empty for the first request.",
+			MaxBytes: bounds.KVCursorBytesMax,
+		},
+		{
+			Name:  "wait",
+			Field: &fieldKVChangesRequest_Wait,
+			Type:  codec.TypeU32,
+			Doc:   "How long to wait for the first change.",
+			Unit:  "ms",
+		},
+	},
+}
+
+var layoutKVChangesReply = codec.Layout{
+	Name:  "kv.changes.reply",
+	Doc:   "Read the keys of a prefix that have changed since a cursor, and wait if there is none.",
+	Value: &valueKVChangesReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusKVChangesReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+		{
+			Name:     "cursor",
+			Field:    &fieldKVChangesReply_Cursor,
+			Type:     codec.TypeBytes,
+			Doc:      "For the next request.",
+			MaxBytes: bounds.KVCursorBytesMax,
+		},
+		{
+			Name:  "reset",
+			Field: &fieldKVChangesReply_Reset,
+			Type:  codec.TypeBool,
+			Doc:   "The changes are not known, so scan the prefix and continue from this cursor.",
+		},
+		{
+			Name:  "pairs",
+			Field: &fieldKVChangesReply_Pairs,
+			Type:  codec.TypeList,
+			Doc:   "The changed keys that are present, in key order.",
+			List:  codec.ListShape{Most: bounds.KVChangesPageMax, MostBytes: bounds.ReplyValueMax},
+			Elem:  &codec.LayoutField{Name: "pairs", Field: &fieldKVChangesReply_Pairs, Type: codec.TypePart, Doc: "The changed keys that are present, in key order.", Part: &layoutKVPair},
+		},
+		{
+			Name:  "removed",
+			Field: &fieldKVChangesReply_Removed,
+			Type:  codec.TypeList,
+			Doc:   "The changed keys that are absent, in key order.",
+			List:  codec.ListShape{Most: bounds.KVChangesPageMax, MostBytes: bounds.ReplyValueMax},
+			Elem:  &codec.LayoutField{Name: "removed", Field: &fieldKVChangesReply_Removed, Type: codec.TypePart, Doc: "The changed keys that are absent, in key order.", Part: &layoutKVNamedKey},
+		},
+		{
+			Name:     "files",
+			Field:    &fieldKVChangesReply_Files,
+			Type:     codec.TypeList,
+			Doc:      "The large values and attachments of the pairs.",
+			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldKVChangesReply_Files, Type: codec.TypePart, Doc: "The large values and attachments of the pairs.", Part: &layoutKVFile},
+			Presence: codec.TailFlagged,
+		},
+	},
+}
+
+var layoutKVGetManyRequest = codec.Layout{
+	Name:  "kv.get_many",
+	Doc:   "Read several keys from one snapshot.",
+	Code:  uint32(CodeKVInvalidRoute),
+	Value: &valueKVGetManyRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "route",
+			Field:    &fieldKVGetManyRequest_Route,
+			Type:     codec.TypeRoute,
+			Doc:      "The keyspace.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:  "keys",
+			Field: &fieldKVGetManyRequest_Keys,
+			Type:  codec.TypeList,
+			Doc:   "The keys.",
+			List:  codec.ListShape{Most: bounds.KVScanPageMax, MostBytes: bounds.RecordValueMax},
+			Elem:  &codec.LayoutField{Name: "keys", Field: &fieldKVGetManyRequest_Keys, Type: codec.TypePart, Doc: "The keys.", Part: &layoutKVNamedKey},
+		},
+		{
+			Name:     "tx",
+			Field:    &fieldKVGetManyRequest_Tx,
+			Type:     codec.TypeU64,
+			Doc:      "A read-only transaction, whose snapshot serves several requests.",
+			Presence: codec.Flagged,
+		},
+	},
+}
+
+var layoutKVGetManyReply = codec.Layout{
+	Name:  "kv.get_many.reply",
+	Doc:   "Read several keys from one snapshot.",
+	Value: &valueKVGetManyReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusKVGetManyReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+		{
+			Name:  "entries",
+			Field: &fieldKVGetManyReply_Entries,
+			Type:  codec.TypeList,
+			Doc:   "One for each key, in the order of the request, as far as they fit.",
+			List:  codec.ListShape{Most: bounds.KVScanPageMax, MostBytes: bounds.ReplyValueMax},
+			Elem:  &codec.LayoutField{Name: "entries", Field: &fieldKVGetManyReply_Entries, Type: codec.TypePart, Doc: "One for each key, in the order of the request, as far as they fit.", Part: &layoutKVFoundEntry},
+		},
+		{
+			Name:     "files",
+			Field:    &fieldKVGetManyReply_Files,
+			Type:     codec.TypeList,
+			Doc:      "The large values and attachments of the entries.",
+			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
+			Elem:     &codec.LayoutField{Name: "files", Field: &fieldKVGetManyReply_Files, Type: codec.TypePart, Doc: "The large values and attachments of the entries.", Part: &layoutKVFile},
+			Presence: codec.TailFlagged,
+		},
+	},
+}
+
+var layoutKVIncrementRequest = codec.Layout{
+	Name:  "kv.increment",
+	Doc:   "Add a number to the value of a key.",
+	Code:  uint32(CodeKVInvalidRoute),
+	Value: &valueKVIncrementRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "route",
+			Field:    &fieldKVIncrementRequest_Route,
+			Type:     codec.TypeRoute,
+			Doc:      "The keyspace.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:     "key",
+			Field:    &fieldKVIncrementRequest_Key,
+			Type:     codec.TypeBytes,
+			Doc:      "The key.",
+			MaxBytes: bounds.KVKeyBytesMax,
+		},
+		{
+			Name:   "amount",
+			Field:  &fieldKVIncrementRequest_Amount,
+			Type:   codec.TypeU64,
+			Doc:    "What to add. It may be negative.",
+			Signed: true,
+		},
+		{
+			Name:     "ttl",
+			Field:    &fieldKVIncrementRequest_TTL,
+			Type:     codec.TypeU64,
+			Doc:      "How long the key lives if this call creates it. An existing key keeps its expiry.",
+			Unit:     "ms",
+			Ranged:   true,
+			Least:    1,
+			Most:     bounds.KVTTLMsMax,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "buffered",
+			Field:    &fieldKVIncrementRequest_Buffered,
+			Type:     codec.TypeBool,
+			Doc:      "Return before the fsync, so that a crash can lose the increment.",
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "wait",
+			Field:    &fieldKVIncrementRequest_Wait,
+			Type:     codec.TypeU32,
+			Doc:      "How long to wait for an open transaction of the keyspace.",
+			Unit:     "ms",
+			Presence: codec.Flagged,
+		},
+	},
+}
+
+var layoutKVIncrementReply = codec.Layout{
+	Name:  "kv.increment.reply",
+	Doc:   "Add a number to the value of a key.",
+	Value: &valueKVIncrementReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusKVIncrementReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+		{
+			Name:   "value",
+			Field:  &fieldKVIncrementReply_Value,
+			Type:   codec.TypeU64,
+			Doc:    "The new value.",
+			Signed: true,
+		},
+	},
+}
+
+var layoutKVHoldRequest = codec.Layout{
+	Name:  "kv.hold",
+	Doc:   "Insert a held key, and wait while the key is present. It is safe to resend.",
+	Code:  uint32(CodeKVInvalidRoute),
+	Value: &valueKVHoldRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "route",
+			Field:    &fieldKVHoldRequest_Route,
+			Type:     codec.TypeRoute,
+			Doc:      "The keyspace.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:     "key",
+			Field:    &fieldKVHoldRequest_Key,
+			Type:     codec.TypeBytes,
+			Doc:      "The key.",
+			MaxBytes: bounds.KVKeyBytesMax,
+		},
+		{
+			Name:     "value",
+			Field:    &fieldKVHoldRequest_Value,
+			Type:     codec.TypeBytes,
+			Doc:      "The value, within kv_value_bytes_max.",
+			MaxBytes: bounds.RecordValueMax,
+		},
+		{
+			Name:  "holder",
+			Field: &fieldKVHoldRequest_Holder,
+			Type:  codec.TypeUUID,
+			Doc:   "A random ID of this attempt to hold the key.",
+		},
+		{
+			Name:   "ttl",
+			Field:  &fieldKVHoldRequest_TTL,
+			Type:   codec.TypeU64,
+			Doc:    "How long the key stays without an extension.",
+			Unit:   "ms",
+			Ranged: true,
+			Least:  1000,
+			Most:   bounds.KVHoldMsMax,
+		},
+		{
+			Name:  "wait",
+			Field: &fieldKVHoldRequest_Wait,
+			Type:  codec.TypeU32,
+			Doc:   "How long to wait for the key to be absent.",
+			Unit:  "ms",
+		},
+	},
+}
+
+var layoutKVHoldReply = codec.Layout{
+	Name:  "kv.hold.reply",
+	Doc:   "Insert a held key, and wait while the key is present. It is safe to resend.",
+	Value: &valueKVHoldReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusKVHoldReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+		{
+			Name:    "version",
+			Field:   &fieldKVHoldReply_Version,
+			Type:    codec.TypeU64,
+			Doc:     "The key's version, which is the fencing token.",
+			NonZero: true,
+		},
+	},
+}
+
+var layoutKVExtendRequest = codec.Layout{
+	Name:  "kv.extend",
+	Doc:   "Start the duration of a held key again.",
+	Code:  uint32(CodeKVInvalidRoute),
+	Value: &valueKVExtendRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "route",
+			Field:    &fieldKVExtendRequest_Route,
+			Type:     codec.TypeRoute,
+			Doc:      "The keyspace.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:     "key",
+			Field:    &fieldKVExtendRequest_Key,
+			Type:     codec.TypeBytes,
+			Doc:      "The key.",
+			MaxBytes: bounds.KVKeyBytesMax,
+		},
+		{
+			Name:  "holder",
+			Field: &fieldKVExtendRequest_Holder,
+			Type:  codec.TypeUUID,
+			Doc:   "As in HOLD.",
+		},
+	},
+}
+
+var layoutKVExtendReply = codec.Layout{
+	Name:  "kv.extend.reply",
+	Doc:   "Start the duration of a held key again.",
+	Value: &valueKVExtendReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusKVExtendReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+	},
+}
+
+var layoutKVReleaseRequest = codec.Layout{
+	Name:  "kv.release",
+	Doc:   "Remove a key if this holder holds it.",
+	Code:  uint32(CodeKVInvalidRoute),
+	Value: &valueKVReleaseRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "route",
+			Field:    &fieldKVReleaseRequest_Route,
+			Type:     codec.TypeRoute,
+			Doc:      "The keyspace.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:     "key",
+			Field:    &fieldKVReleaseRequest_Key,
+			Type:     codec.TypeBytes,
+			Doc:      "The key.",
+			MaxBytes: bounds.KVKeyBytesMax,
+		},
+		{
+			Name:  "holder",
+			Field: &fieldKVReleaseRequest_Holder,
+			Type:  codec.TypeUUID,
+			Doc:   "As in HOLD.",
+		},
+		{
+			Name:  "wait",
+			Field: &fieldKVReleaseRequest_Wait,
+			Type:  codec.TypeU32,
+			Doc:   "How long to wait for the keyspace.",
+			Unit:  "ms",
+		},
+	},
+}
+
+var layoutKVReleaseReply = codec.Layout{
+	Name:  "kv.release.reply",
+	Doc:   "Remove a key if this holder holds it.",
+	Value: &valueKVReleaseReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusKVReleaseReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+		{
+			Name:  "released",
+			Field: &fieldKVReleaseReply_Released,
+			Type:  codec.TypeBool,
+			Doc:   "Whether the holder still had the key.",
 		},
 	},
 }

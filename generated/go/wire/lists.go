@@ -4,9 +4,66 @@ package wire
 
 import (
 	"iter"
+	"math"
 
 	"github.com/fitzwire/fitz/generated/go/codec"
 )
+
+// StringList is a list inside a received value. It was checked when it was read.
+type StringList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l StringList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l StringList) All() iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			item := r.String(codec.Unnamed, math.MaxUint16)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l StringList) Owned() []string {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]string, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, string(item))
+	}
+	return items
+}
+
+func (l *StringList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, 4, shape)
+	for walk.Next(r) {
+		item := r.String(f, shape.MostElement)
+		_ = item
+	}
+	l.list = walk.End(r)
+}
+
+func writeStringList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []string) {
+	start := w.Offset()
+	if !w.ListStart(f, len(items), shape) {
+		return
+	}
+	for i := range items {
+		w.ListItem(shape)
+		w.String(f, items[i], shape.MostElement)
+	}
+	w.ListEnd(f, start, shape)
+}
 
 // U64List is a list inside a received value. It was checked when it was read.
 type U64List struct {

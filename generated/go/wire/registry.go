@@ -30,6 +30,12 @@ const (
 	TypeKVRead               MessageType = 112
 	TypeKVWrite              MessageType = 113
 	TypeKVBeginWait          MessageType = 114
+	TypeKVChanges            MessageType = 115
+	TypeKVGetMany            MessageType = 116
+	TypeKVIncrement          MessageType = 117
+	TypeKVHold               MessageType = 118
+	TypeKVExtend             MessageType = 119
+	TypeKVRelease            MessageType = 120
 	TypeQueueEnqueue         MessageType = 200
 	TypeQueueReserve         MessageType = 202
 	TypeQueueReserveRouted   MessageType = 202
@@ -100,6 +106,12 @@ const (
 	TypeStreamDelete         MessageType = 612
 	TypeStreamBeginWait      MessageType = 613
 	TypeStreamLocate         MessageType = 614
+	TypeStreamCreateConsumer MessageType = 615
+	TypeStreamUpdateConsumer MessageType = 616
+	TypeStreamSeekConsumer   MessageType = 617
+	TypeStreamDeleteConsumer MessageType = 618
+	TypeStreamConsumerInfo   MessageType = 619
+	TypeStreamSetRetention   MessageType = 620
 	TypeScheduleCreate       MessageType = 700
 	TypeScheduleCancel       MessageType = 701
 	TypeScheduleList         MessageType = 702
@@ -208,176 +220,200 @@ func LookupMessage(t MessageType) (MessageInfo, bool) {
 		return messageTable[18], true
 	case TypeKVBeginWait:
 		return messageTable[19], true
-	case TypeQueueEnqueue:
+	case TypeKVChanges:
 		return messageTable[20], true
-	case TypeQueueReserve:
+	case TypeKVGetMany:
 		return messageTable[21], true
-	case TypeQueueExtend:
+	case TypeKVIncrement:
 		return messageTable[22], true
-	case TypeQueueComplete:
+	case TypeKVHold:
 		return messageTable[23], true
-	case TypeQueueSubscribe:
+	case TypeKVExtend:
 		return messageTable[24], true
-	case TypeQueueUnsubscribe:
+	case TypeKVRelease:
 		return messageTable[25], true
-	case TypeQueueNotify:
+	case TypeQueueEnqueue:
 		return messageTable[26], true
-	case TypeQueueEnqueueBatch:
+	case TypeQueueReserve:
 		return messageTable[27], true
-	case TypeQueueTake:
+	case TypeQueueExtend:
 		return messageTable[28], true
-	case TypeQueueKeep:
+	case TypeQueueComplete:
 		return messageTable[29], true
-	case TypeQueueSettle:
+	case TypeQueueSubscribe:
 		return messageTable[30], true
-	case TypeQueuePeek:
+	case TypeQueueUnsubscribe:
 		return messageTable[31], true
-	case TypeQueueRemove:
+	case TypeQueueNotify:
 		return messageTable[32], true
-	case TypeQueueReadBody:
+	case TypeQueueEnqueueBatch:
 		return messageTable[33], true
-	case TypeQueueKeyLimits:
+	case TypeQueueTake:
 		return messageTable[34], true
-	case TypeQueueConfigure:
+	case TypeQueueKeep:
 		return messageTable[35], true
-	case TypeQueueInfo:
+	case TypeQueueSettle:
 		return messageTable[36], true
-	case TypeQueuePurge:
+	case TypeQueuePeek:
 		return messageTable[37], true
-	case TypeQueueGet:
+	case TypeQueueRemove:
 		return messageTable[38], true
-	case TypeQueueWait:
+	case TypeQueueReadBody:
 		return messageTable[39], true
-	case TypeQueueProgress:
+	case TypeQueueKeyLimits:
 		return messageTable[40], true
-	case TypeClientHello:
+	case TypeQueueConfigure:
 		return messageTable[41], true
-	case TypePing:
+	case TypeQueueInfo:
 		return messageTable[42], true
-	case TypePong:
+	case TypeQueuePurge:
 		return messageTable[43], true
-	case TypeGoaway:
+	case TypeQueueGet:
 		return messageTable[44], true
-	case TypeSubEnded:
+	case TypeQueueWait:
 		return messageTable[45], true
-	case TypeCancel:
+	case TypeQueueProgress:
 		return messageTable[46], true
-	case TypeCancelled:
+	case TypeClientHello:
 		return messageTable[47], true
-	case TypeParked:
+	case TypePing:
 		return messageTable[48], true
-	case TypeTokenNeeded:
+	case TypePong:
 		return messageTable[49], true
-	case TypeNewToken:
+	case TypeGoaway:
 		return messageTable[50], true
-	case TypeRPCSubscribeWorker:
+	case TypeSubEnded:
 		return messageTable[51], true
-	case TypeRPCUnsubscribeWorker:
+	case TypeCancel:
 		return messageTable[52], true
-	case TypeRPCCall:
+	case TypeCancelled:
 		return messageTable[53], true
-	case TypeRPCResponse:
+	case TypeParked:
 		return messageTable[54], true
-	case TypeRPCCancel:
+	case TypeTokenNeeded:
 		return messageTable[55], true
-	case TypeRPCLifecycle:
+	case TypeNewToken:
 		return messageTable[56], true
-	case TypeLeaseAcquire:
+	case TypeRPCSubscribeWorker:
 		return messageTable[57], true
-	case TypeLeaseRenew:
+	case TypeRPCUnsubscribeWorker:
 		return messageTable[58], true
-	case TypeLeaseRelease:
+	case TypeRPCCall:
 		return messageTable[59], true
-	case TypeLeaseQuery:
+	case TypeRPCResponse:
 		return messageTable[60], true
-	case TypeLeaseSubscribe:
+	case TypeRPCCancel:
 		return messageTable[61], true
-	case TypeLeaseUnsubscribe:
+	case TypeRPCLifecycle:
 		return messageTable[62], true
-	case TypeLeaseNotify:
+	case TypeLeaseAcquire:
 		return messageTable[63], true
-	case TypeLeaseList:
+	case TypeLeaseRenew:
 		return messageTable[64], true
-	case TypeLeaseChanged:
+	case TypeLeaseRelease:
 		return messageTable[65], true
-	case TypeNoticePublish:
+	case TypeLeaseQuery:
 		return messageTable[66], true
-	case TypeNoticeSubscribe:
+	case TypeLeaseSubscribe:
 		return messageTable[67], true
-	case TypeNoticeUnsubscribe:
+	case TypeLeaseUnsubscribe:
 		return messageTable[68], true
-	case TypeNoticeUnsubscribeAll:
+	case TypeLeaseNotify:
 		return messageTable[69], true
-	case TypeNoticeNotify:
+	case TypeLeaseList:
 		return messageTable[70], true
-	case TypeNoticeLost:
+	case TypeLeaseChanged:
 		return messageTable[71], true
-	case TypeStreamBegin:
+	case TypeNoticePublish:
 		return messageTable[72], true
-	case TypeStreamAppend:
+	case TypeNoticeSubscribe:
 		return messageTable[73], true
-	case TypeStreamCommit:
+	case TypeNoticeUnsubscribe:
 		return messageTable[74], true
-	case TypeStreamRollback:
+	case TypeNoticeUnsubscribeAll:
 		return messageTable[75], true
-	case TypeStreamRead:
+	case TypeNoticeNotify:
 		return messageTable[76], true
-	case TypeStreamLast:
+	case TypeNoticeLost:
 		return messageTable[77], true
-	case TypeStreamGetMetadata:
+	case TypeStreamBegin:
 		return messageTable[78], true
-	case TypeStreamSubscribe:
+	case TypeStreamAppend:
 		return messageTable[79], true
-	case TypeStreamUnsubscribe:
+	case TypeStreamCommit:
 		return messageTable[80], true
-	case TypeStreamNotify:
+	case TypeStreamRollback:
 		return messageTable[81], true
-	case TypeStreamAppendBatch:
+	case TypeStreamRead:
 		return messageTable[82], true
-	case TypeStreamFetch:
+	case TypeStreamLast:
 		return messageTable[83], true
-	case TypeStreamDelete:
+	case TypeStreamGetMetadata:
 		return messageTable[84], true
-	case TypeStreamBeginWait:
+	case TypeStreamSubscribe:
 		return messageTable[85], true
-	case TypeStreamLocate:
+	case TypeStreamUnsubscribe:
 		return messageTable[86], true
-	case TypeScheduleCreate:
+	case TypeStreamNotify:
 		return messageTable[87], true
-	case TypeScheduleCancel:
+	case TypeStreamAppendBatch:
 		return messageTable[88], true
-	case TypeScheduleList:
+	case TypeStreamFetch:
 		return messageTable[89], true
-	case TypeScheduleSubscribe:
+	case TypeStreamDelete:
 		return messageTable[90], true
-	case TypeScheduleUnsubscribe:
+	case TypeStreamBeginWait:
 		return messageTable[91], true
-	case TypeScheduleNotify:
+	case TypeStreamLocate:
 		return messageTable[92], true
-	case TypeScheduleCreateBatch:
+	case TypeStreamCreateConsumer:
 		return messageTable[93], true
-	case TypeScheduleListV2:
+	case TypeStreamUpdateConsumer:
 		return messageTable[94], true
-	case TypeScheduleDefine:
+	case TypeStreamSeekConsumer:
 		return messageTable[95], true
-	case TypeScheduleDescribe:
+	case TypeStreamDeleteConsumer:
 		return messageTable[96], true
-	case TypeScheduleDue:
+	case TypeStreamConsumerInfo:
 		return messageTable[97], true
-	case TypeCommitApply:
+	case TypeStreamSetRetention:
 		return messageTable[98], true
-	case TypeCommitSync:
+	case TypeScheduleCreate:
 		return messageTable[99], true
-	case TypeAttachmentCreate:
+	case TypeScheduleCancel:
 		return messageTable[100], true
-	case TypeAttachmentWrite:
+	case TypeScheduleList:
 		return messageTable[101], true
-	case TypeAttachmentRead:
+	case TypeScheduleSubscribe:
 		return messageTable[102], true
-	case TypeAttachmentDrop:
+	case TypeScheduleUnsubscribe:
 		return messageTable[103], true
-	case TypeAttachmentTicket:
+	case TypeScheduleNotify:
 		return messageTable[104], true
+	case TypeScheduleCreateBatch:
+		return messageTable[105], true
+	case TypeScheduleListV2:
+		return messageTable[106], true
+	case TypeScheduleDefine:
+		return messageTable[107], true
+	case TypeScheduleDescribe:
+		return messageTable[108], true
+	case TypeScheduleDue:
+		return messageTable[109], true
+	case TypeCommitApply:
+		return messageTable[110], true
+	case TypeCommitSync:
+		return messageTable[111], true
+	case TypeAttachmentCreate:
+		return messageTable[112], true
+	case TypeAttachmentWrite:
+		return messageTable[113], true
+	case TypeAttachmentRead:
+		return messageTable[114], true
+	case TypeAttachmentDrop:
+		return messageTable[115], true
+	case TypeAttachmentTicket:
+		return messageTable[116], true
 	}
 	for _, r := range reservedRanges {
 		if t >= r.from && t <= r.to {
@@ -395,7 +431,7 @@ func (t MessageType) DomainNumber() uint8 {
 // Priority reports whether an SDK gives a request a window of its own (W-57).
 func (t MessageType) Priority() bool {
 	switch t {
-	case TypeLeaseRenew, TypeLeaseRelease, TypeQueueExtend, TypeQueueComplete, TypeQueueKeep, TypeQueueSettle:
+	case TypeLeaseRenew, TypeLeaseRelease, TypeKVExtend, TypeQueueExtend, TypeQueueComplete, TypeQueueKeep, TypeQueueSettle:
 		return true
 	}
 	return false
@@ -404,7 +440,7 @@ func (t MessageType) Priority() bool {
 // MayOvertake reports whether the broker may answer a request ahead of earlier ones (W-85).
 func (t MessageType) MayOvertake() bool {
 	switch t {
-	case TypeLeaseRenew, TypeQueueExtend, TypeQueueKeep:
+	case TypeLeaseRenew, TypeKVExtend, TypeQueueExtend, TypeQueueKeep:
 		return true
 	}
 	return false
@@ -413,7 +449,7 @@ func (t MessageType) MayOvertake() bool {
 // WaitsForWriter reports whether a request parks while its route has another writer (K-36).
 func (t MessageType) WaitsForWriter() bool {
 	switch t {
-	case TypeKVWrite, TypeKVBeginWait, TypeStreamAppendBatch, TypeStreamBeginWait, TypeCommitApply:
+	case TypeKVWrite, TypeKVBeginWait, TypeKVIncrement, TypeKVRelease, TypeStreamAppendBatch, TypeStreamBeginWait, TypeCommitApply:
 		return true
 	}
 	return false
@@ -422,7 +458,7 @@ func (t MessageType) WaitsForWriter() bool {
 // WaitsForData reports whether a request may park while there is nothing to read.
 func (t MessageType) WaitsForData() bool {
 	switch t {
-	case TypeQueueReserve, TypeQueueTake, TypeQueueWait, TypeStreamFetch:
+	case TypeKVChanges, TypeKVHold, TypeQueueReserve, TypeQueueTake, TypeQueueWait, TypeStreamFetch:
 		return true
 	}
 	return false
@@ -466,6 +502,12 @@ var messageTable = [...]MessageInfo{
 	{Type: TypeKVRead, Name: "kv.read", Domain: "kv", Class: Request, ToBroker: true, ToClient: true, Needs: CapOneRequest, Form: "coded"},
 	{Type: TypeKVWrite, Name: "kv.write", Domain: "kv", Class: Request, ToBroker: true, ToClient: true, Needs: CapOneRequest, Cancellable: true, Form: "coded"},
 	{Type: TypeKVBeginWait, Name: "kv.begin_wait", Domain: "kv", Class: Request, ToBroker: true, ToClient: true, Needs: CapOneRequest, Cancellable: true, Form: "coded"},
+	{Type: TypeKVChanges, Name: "kv.changes", Domain: "kv", Class: Request, ToBroker: true, ToClient: true, Needs: CapKVControl, Cancellable: true, Form: "coded"},
+	{Type: TypeKVGetMany, Name: "kv.get_many", Domain: "kv", Class: Request, ToBroker: true, ToClient: true, Needs: CapKVControl, Form: "coded"},
+	{Type: TypeKVIncrement, Name: "kv.increment", Domain: "kv", Class: Request, ToBroker: true, ToClient: true, Needs: CapKVControl, Cancellable: true, Form: "coded"},
+	{Type: TypeKVHold, Name: "kv.hold", Domain: "kv", Class: Request, ToBroker: true, ToClient: true, Needs: CapKVControl, Cancellable: true, Form: "coded"},
+	{Type: TypeKVExtend, Name: "kv.extend", Domain: "kv", Class: Request, ToBroker: true, ToClient: true, Needs: CapKVControl, Form: "coded"},
+	{Type: TypeKVRelease, Name: "kv.release", Domain: "kv", Class: Request, ToBroker: true, ToClient: true, Needs: CapKVControl, Cancellable: true, Form: "coded"},
 	{Type: TypeQueueEnqueue, Name: "queue.enqueue", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Form: "coded"},
 	{Type: TypeQueueReserve, Name: "queue.reserve", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Cancellable: true, Form: "coded"},
 	{Type: TypeQueueExtend, Name: "queue.extend", Domain: "queue", Class: Request, ToBroker: true, ToClient: true, Form: "plain"},
@@ -533,6 +575,12 @@ var messageTable = [...]MessageInfo{
 	{Type: TypeStreamDelete, Name: "stream.delete", Domain: "stream", Class: Request, ToBroker: true, ToClient: true, Needs: CapOneRequest, Form: "coded"},
 	{Type: TypeStreamBeginWait, Name: "stream.begin_wait", Domain: "stream", Class: Request, ToBroker: true, ToClient: true, Needs: CapOneRequest, Cancellable: true, Form: "coded"},
 	{Type: TypeStreamLocate, Name: "stream.locate", Domain: "stream", Class: Request, ToBroker: true, ToClient: true, Needs: CapOneRequest, Form: "coded"},
+	{Type: TypeStreamCreateConsumer, Name: "stream.create_consumer", Domain: "stream", Class: Request, ToBroker: true, ToClient: true, Needs: CapStreamControl, Form: "coded"},
+	{Type: TypeStreamUpdateConsumer, Name: "stream.update_consumer", Domain: "stream", Class: Request, ToBroker: true, ToClient: true, Needs: CapStreamControl, Form: "coded"},
+	{Type: TypeStreamSeekConsumer, Name: "stream.seek_consumer", Domain: "stream", Class: Request, ToBroker: true, ToClient: true, Needs: CapStreamControl, Form: "coded"},
+	{Type: TypeStreamDeleteConsumer, Name: "stream.delete_consumer", Domain: "stream", Class: Request, ToBroker: true, ToClient: true, Needs: CapStreamControl, Form: "coded"},
+	{Type: TypeStreamConsumerInfo, Name: "stream.consumer_info", Domain: "stream", Class: Request, ToBroker: true, ToClient: true, Needs: CapStreamControl, Form: "coded"},
+	{Type: TypeStreamSetRetention, Name: "stream.set_retention", Domain: "stream", Class: Request, ToBroker: true, ToClient: true, Needs: CapStreamControl, Form: "coded"},
 	{Type: TypeScheduleCreate, Name: "schedule.create", Domain: "schedule", Class: Request, ToBroker: true, ToClient: true, Form: "plain"},
 	{Type: TypeScheduleCancel, Name: "schedule.cancel", Domain: "schedule", Class: Request, ToBroker: true, ToClient: true, Form: "plain"},
 	{Type: TypeScheduleList, Name: "schedule.list", Domain: "schedule", Class: Request, ToBroker: true, ToClient: true, Form: "coded"},

@@ -10,6 +10,9 @@ func RestrictTo(wanted Capabilities, t MessageType, value []byte, limits *bounds
 	if t == TypeQueueTake && !wanted.Has(CapJobControl) {
 		return restrictQueueTakeReply(wanted, value)
 	}
+	if t == TypeStreamFetch && !wanted.Has(CapStreamControl) {
+		return restrictStreamFetchReply(wanted, value)
+	}
 	if t == TypeScheduleDescribe && !wanted.Has(CapJobControl) {
 		return restrictScheduleDescribeReply(wanted, value)
 	}
@@ -25,6 +28,22 @@ func restrictQueueTakeReply(wanted Capabilities, value []byte) []byte {
 	if !wanted.Has(CapJobControl) {
 		for i := range m.Deliveries {
 			m.Deliveries[i].HasMaxAttempts = false
+		}
+	}
+	restricted, _ := m.AppendValue(nil) // it was just decoded
+	return restricted
+}
+
+func restrictStreamFetchReply(wanted Capabilities, value []byte) []byte {
+	var v StreamFetchReplyView
+	if v.DecodeValue(value) != nil || !v.Records.laterStreamControl.Present() {
+		return value
+	}
+	m := v.Owned()
+	if !wanted.Has(CapStreamControl) {
+		for i := range m.Records {
+			m.Records[i].HasDiscriminator = false
+			m.Records[i].HasHeaders = false
 		}
 	}
 	restricted, _ := m.AppendValue(nil) // it was just decoded

@@ -239,6 +239,70 @@ func (v *RPCBudgetExtView) read(r *codec.Reader) {
 	r.Range(&fieldRPCBudgetExt_Budget, uint64(v.Budget), 0, bounds.RPCBudgetMsMax)
 }
 
+// RPCHeader is a part of other values. One header of a call.
+type RPCHeader struct {
+	// The name; at most queue_header_name_bytes_max bytes.
+	Key string
+	// The value; at most rpc_headers_bytes_max bytes.
+	Value string
+}
+
+// Sizes of a RPCHeader on the wire, in bytes. The largest is derived from the bounds.
+const (
+	RPCHeaderMinSize = 8
+	RPCHeaderMaxSize = 8328
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *RPCHeader) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueRPCHeader)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *RPCHeader) DecodeValue(value []byte) error {
+	var v RPCHeaderView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *RPCHeader) write(w *codec.Writer) {
+	w.String(&fieldRPCHeader_Key, m.Key, bounds.QueueHeaderNameBytesMax)
+	w.String(&fieldRPCHeader_Value, m.Value, bounds.RPCHeadersBytesMax)
+}
+
+// RPCHeaderView is a RPCHeader whose text, bytes and lists alias the value that it was read from.
+type RPCHeaderView struct {
+	Key   []byte
+	Value []byte
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *RPCHeaderView) DecodeValue(value []byte) error {
+	*v = RPCHeaderView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueRPCHeader)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *RPCHeaderView) Owned() RPCHeader {
+	return RPCHeader{
+		Key:   string(v.Key),
+		Value: string(v.Value),
+	}
+}
+
+func (v *RPCHeaderView) read(r *codec.Reader) {
+	v.Key = r.String(&fieldRPCHeader_Key, bounds.QueueHeaderNameBytesMax)
+	v.Value = r.String(&fieldRPCHeader_Value, bounds.RPCHeadersBytesMax)
+}
+
 // RPCFile is a part of other values. A payload that travels in blocks and belongs to an item of this message.
 type RPCFile struct {
 	// The item, from 0.
@@ -1081,6 +1145,10 @@ type RPCCallRequest struct {
 	// Its large body and its attachment; at most attachment_list_max items, on the wire only with HasFiles.
 	Files    []RPCFile
 	HasFiles bool
+	// Strings that the worker gets with the call; at most rpc_headers_max items, at most rpc_headers_bytes_max bytes, on
+	// the wire only with HasHeaders.
+	Headers    []RPCHeader
+	HasHeaders bool
 }
 
 // Sizes of a RPCCallRequest on the wire, in bytes. The largest is derived from the bounds.
@@ -1110,20 +1178,26 @@ func (m *RPCCallRequest) write(w *codec.Writer) {
 	w.UUID(m.CallID)
 	w.Route(&fieldRPCCallRequest_Route, m.Route, bounds.RouteBytesMax)
 	w.Bytes(&fieldRPCCallRequest_Body, m.Body, bounds.RPCRequestBodyMax-len(m.Route))
-	if m.HasExt || m.HasAttachments || m.HasFiles {
+	if m.HasExt || m.HasAttachments || m.HasFiles || m.HasHeaders {
 		m.Ext.write(w)
 	}
-	if m.HasAttachments || m.HasFiles {
+	if m.HasAttachments || m.HasFiles || m.HasHeaders {
 		w.Bool(m.HasAttachments)
 	}
 	if m.HasAttachments {
 		w.Bool(m.Attachments)
 	}
-	if m.HasFiles {
+	if m.HasFiles || m.HasHeaders {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
 		writeRPCFileList(w, &fieldRPCCallRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+	}
+	if m.HasHeaders {
+		w.Bool(m.HasHeaders)
+	}
+	if m.HasHeaders {
+		writeRPCHeaderList(w, &fieldRPCCallRequest_Headers, codec.ListShape{Most: bounds.RPCHeadersMax, MostBytes: bounds.RPCHeadersBytesMax}, m.Headers)
 	}
 }
 
@@ -1138,6 +1212,8 @@ type RPCCallRequestView struct {
 	HasAttachments bool
 	Files          RPCFileList
 	HasFiles       bool
+	Headers        RPCHeaderList
+	HasHeaders     bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -1161,6 +1237,8 @@ func (v *RPCCallRequestView) Owned() RPCCallRequest {
 		HasAttachments: v.HasAttachments,
 		Files:          v.Files.Owned(),
 		HasFiles:       v.HasFiles,
+		Headers:        v.Headers.Owned(),
+		HasHeaders:     v.HasHeaders,
 	}
 }
 
@@ -1183,6 +1261,12 @@ func (v *RPCCallRequestView) read(r *codec.Reader) {
 	if v.HasFiles {
 		v.Files.read(r, &fieldRPCCallRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
 	}
+	if r.More() {
+		v.HasHeaders = r.Bool(&fieldRPCCallRequest_Headers)
+	}
+	if v.HasHeaders {
+		v.Headers.read(r, &fieldRPCCallRequest_Headers, codec.ListShape{Most: bounds.RPCHeadersMax, MostBytes: bounds.RPCHeadersBytesMax})
+	}
 }
 
 // RPCInvoke is the value of rpc.invoke (message 302). A call for a worker.
@@ -1203,6 +1287,10 @@ type RPCInvoke struct {
 	// Its large body and its attachment; at most attachment_list_max items, on the wire only with HasFiles.
 	Files    []RPCFile
 	HasFiles bool
+	// Strings that the worker gets with the call; at most rpc_headers_max items, at most record_value_max bytes, on the
+	// wire only with HasHeaders.
+	Headers    []RPCHeader
+	HasHeaders bool
 }
 
 // Sizes of a RPCInvoke on the wire, in bytes. The largest is derived from the bounds.
@@ -1232,26 +1320,34 @@ func (m *RPCInvoke) write(w *codec.Writer) {
 	w.UUID(m.CallID)
 	w.Route(&fieldRPCInvoke_Route, m.Route, bounds.RouteBytesMax)
 	w.Bytes(&fieldRPCInvoke_Body, m.Body, bounds.RecordValueMax)
-	if m.HasExt || m.HasFiles {
+	if m.HasExt || m.HasFiles || m.HasHeaders {
 		m.Ext.write(w)
 	}
-	if m.HasFiles {
+	if m.HasFiles || m.HasHeaders {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
 		writeRPCFileList(w, &fieldRPCInvoke_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
+	if m.HasHeaders {
+		w.Bool(m.HasHeaders)
+	}
+	if m.HasHeaders {
+		writeRPCHeaderList(w, &fieldRPCInvoke_Headers, codec.ListShape{Most: bounds.RPCHeadersMax, MostBytes: bounds.RecordValueMax}, m.Headers)
+	}
 }
 
 // RPCInvokeView is a RPCInvoke whose text, bytes and lists alias the value that it was read from.
 type RPCInvokeView struct {
-	CallID   [16]byte
-	Route    []byte
-	Body     []byte
-	Ext      RPCBudgetExtView
-	HasExt   bool
-	Files    RPCFileList
-	HasFiles bool
+	CallID     [16]byte
+	Route      []byte
+	Body       []byte
+	Ext        RPCBudgetExtView
+	HasExt     bool
+	Files      RPCFileList
+	HasFiles   bool
+	Headers    RPCHeaderList
+	HasHeaders bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -1266,13 +1362,15 @@ func (v *RPCInvokeView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *RPCInvokeView) Owned() RPCInvoke {
 	return RPCInvoke{
-		CallID:   v.CallID,
-		Route:    string(v.Route),
-		Body:     append([]byte(nil), v.Body...),
-		Ext:      v.Ext.Owned(),
-		HasExt:   v.HasExt,
-		Files:    v.Files.Owned(),
-		HasFiles: v.HasFiles,
+		CallID:     v.CallID,
+		Route:      string(v.Route),
+		Body:       append([]byte(nil), v.Body...),
+		Ext:        v.Ext.Owned(),
+		HasExt:     v.HasExt,
+		Files:      v.Files.Owned(),
+		HasFiles:   v.HasFiles,
+		Headers:    v.Headers.Owned(),
+		HasHeaders: v.HasHeaders,
 	}
 }
 
@@ -1288,6 +1386,12 @@ func (v *RPCInvokeView) read(r *codec.Reader) {
 	}
 	if v.HasFiles {
 		v.Files.read(r, &fieldRPCInvoke_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+	}
+	if r.More() {
+		v.HasHeaders = r.Bool(&fieldRPCInvoke_Headers)
+	}
+	if v.HasHeaders {
+		v.Headers.read(r, &fieldRPCInvoke_Headers, codec.ListShape{Most: bounds.RPCHeadersMax, MostBytes: bounds.RecordValueMax})
 	}
 }
 
@@ -1513,6 +1617,63 @@ func (v *RPCLifecycleView) Owned() RPCLifecycle {
 
 func (v *RPCLifecycleView) read(r *codec.Reader) {
 	v.Signal.read(r)
+}
+
+// RPCHeaderList is a list inside a received value. It was checked when it was read.
+type RPCHeaderList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l RPCHeaderList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l RPCHeaderList) All() iter.Seq[RPCHeaderView] {
+	return func(yield func(RPCHeaderView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item RPCHeaderView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l RPCHeaderList) Owned() []RPCHeader {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]RPCHeader, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *RPCHeaderList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, RPCHeaderMinSize, shape)
+	for walk.Next(r) {
+		var item RPCHeaderView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+func writeRPCHeaderList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []RPCHeader) {
+	start := w.Offset()
+	if !w.ListStart(f, len(items), shape) {
+		return
+	}
+	for i := range items {
+		w.ListItem(shape)
+		items[i].write(w)
+	}
+	w.ListEnd(f, start, shape)
 }
 
 // RPCFileList is a list inside a received value. It was checked when it was read.

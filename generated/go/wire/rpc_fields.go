@@ -19,6 +19,13 @@ var (
 	fieldRPCBudgetExt_Budget  = codec.Field{Name: "rpc.budget_ext.budget", Bound: "rpc_budget_ms_max"}
 )
 
+// Fields of RPCHeader as errors name them.
+var (
+	valueRPCHeader       = codec.Field{Name: "rpc.header"}
+	fieldRPCHeader_Key   = codec.Field{Name: "rpc.header.key", Bound: "queue_header_name_bytes_max", Code: uint32(CodeRPCBackendError)}
+	fieldRPCHeader_Value = codec.Field{Name: "rpc.header.value", Bound: "rpc_headers_bytes_max"}
+)
+
 // Fields of RPCFile as errors name them.
 var (
 	valueRPCFile        = codec.Field{Name: "rpc.file"}
@@ -113,18 +120,20 @@ var (
 	fieldRPCCallRequest_Ext         = codec.Field{Name: "rpc.call.ext", Clause: rulesRPCCallRequest}
 	fieldRPCCallRequest_Attachments = codec.Field{Name: "rpc.call.attachments", Clause: rulesRPCCallRequest}
 	fieldRPCCallRequest_Files       = codec.Field{Name: "rpc.call.files", Bound: "attachment_list_max", Clause: rulesRPCCallRequest}
+	fieldRPCCallRequest_Headers     = codec.Field{Name: "rpc.call.headers", Bound: "rpc_headers_max", BytesBound: "rpc_headers_bytes_max", Clause: rulesRPCCallRequest}
 )
 
 const rulesRPCInvoke = "P-10, P-22"
 
 // Fields of RPCInvoke as errors name them.
 var (
-	valueRPCInvoke        = codec.Field{Name: "rpc.invoke", Clause: rulesRPCInvoke}
-	fieldRPCInvoke_CallID = codec.Field{Name: "rpc.invoke.call_id", Clause: rulesRPCInvoke}
-	fieldRPCInvoke_Route  = codec.Field{Name: "rpc.invoke.route", Bound: "route_bytes_max", Clause: rulesRPCInvoke}
-	fieldRPCInvoke_Body   = codec.Field{Name: "rpc.invoke.body", Bound: "record_value_max", Clause: rulesRPCInvoke}
-	fieldRPCInvoke_Ext    = codec.Field{Name: "rpc.invoke.ext", Clause: rulesRPCInvoke}
-	fieldRPCInvoke_Files  = codec.Field{Name: "rpc.invoke.files", Bound: "attachment_list_max", Clause: rulesRPCInvoke}
+	valueRPCInvoke         = codec.Field{Name: "rpc.invoke", Clause: rulesRPCInvoke}
+	fieldRPCInvoke_CallID  = codec.Field{Name: "rpc.invoke.call_id", Clause: rulesRPCInvoke}
+	fieldRPCInvoke_Route   = codec.Field{Name: "rpc.invoke.route", Bound: "route_bytes_max", Clause: rulesRPCInvoke}
+	fieldRPCInvoke_Body    = codec.Field{Name: "rpc.invoke.body", Bound: "record_value_max", Clause: rulesRPCInvoke}
+	fieldRPCInvoke_Ext     = codec.Field{Name: "rpc.invoke.ext", Clause: rulesRPCInvoke}
+	fieldRPCInvoke_Files   = codec.Field{Name: "rpc.invoke.files", Bound: "attachment_list_max", Clause: rulesRPCInvoke}
+	fieldRPCInvoke_Headers = codec.Field{Name: "rpc.invoke.headers", Bound: "rpc_headers_max", BytesBound: "record_value_max", Clause: rulesRPCInvoke}
 )
 
 const rulesRPCResponse = "P-08, P-09, P-11, P-12"

@@ -62,6 +62,28 @@ var layoutRPCBudgetExt = codec.Layout{
 	},
 }
 
+var layoutRPCHeader = codec.Layout{
+	Name:  "rpc.header",
+	Doc:   "One header of a call.",
+	Value: &valueRPCHeader,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "key",
+			Field:    &fieldRPCHeader_Key,
+			Type:     codec.TypeString,
+			Doc:      "The name.",
+			MaxBytes: bounds.QueueHeaderNameBytesMax,
+		},
+		{
+			Name:     "value",
+			Field:    &fieldRPCHeader_Value,
+			Type:     codec.TypeString,
+			Doc:      "The value.",
+			MaxBytes: bounds.RPCHeadersBytesMax,
+		},
+	},
+}
+
 var layoutRPCFile = codec.Layout{
 	Name:  "rpc.file",
 	Doc:   "A payload that travels in blocks and belongs to an item of this message.",
@@ -328,6 +350,15 @@ var layoutRPCCallRequest = codec.Layout{
 			Elem:     &codec.LayoutField{Name: "files", Field: &fieldRPCCallRequest_Files, Type: codec.TypePart, Doc: "Its large body and its attachment.", Part: &layoutRPCFile},
 			Presence: codec.TailFlagged,
 		},
+		{
+			Name:     "headers",
+			Field:    &fieldRPCCallRequest_Headers,
+			Type:     codec.TypeList,
+			Doc:      "Strings that the worker gets with the call.",
+			List:     codec.ListShape{Most: bounds.RPCHeadersMax, MostBytes: bounds.RPCHeadersBytesMax},
+			Elem:     &codec.LayoutField{Name: "headers", Field: &fieldRPCCallRequest_Headers, Type: codec.TypePart, Doc: "Strings that the worker gets with the call.", Part: &layoutRPCHeader},
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -371,6 +402,15 @@ var layoutRPCInvoke = codec.Layout{
 			Doc:      "Its large body and its attachment.",
 			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
 			Elem:     &codec.LayoutField{Name: "files", Field: &fieldRPCInvoke_Files, Type: codec.TypePart, Doc: "Its large body and its attachment.", Part: &layoutRPCFile},
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "headers",
+			Field:    &fieldRPCInvoke_Headers,
+			Type:     codec.TypeList,
+			Doc:      "Strings that the worker gets with the call.",
+			List:     codec.ListShape{Most: bounds.RPCHeadersMax, MostBytes: bounds.RecordValueMax},
+			Elem:     &codec.LayoutField{Name: "headers", Field: &fieldRPCInvoke_Headers, Type: codec.TypePart, Doc: "Strings that the worker gets with the call.", Part: &layoutRPCHeader},
 			Presence: codec.TailFlagged,
 		},
 	},

@@ -11,6 +11,97 @@ import (
 	"github.com/fitzwire/fitz/generated/go/codec"
 )
 
+// StreamConsumerOrder: in which order a consumer's jobs run. The enumeration is closed: unknown numbers are malformed
+// (D-6).
+type StreamConsumerOrder uint8
+
+// The values of StreamConsumerOrder.
+const (
+	// StreamConsumerOrderStream: each stream is a group, so its jobs run one at a time and in order.
+	StreamConsumerOrderStream StreamConsumerOrder = 0
+	// StreamConsumerOrderNone: any number of jobs run at once.
+	StreamConsumerOrderNone StreamConsumerOrder = 1
+)
+
+// String returns the name of the value as the specification writes it.
+func (e StreamConsumerOrder) String() string {
+	switch e {
+	case StreamConsumerOrderStream:
+		return "stream"
+	case StreamConsumerOrderNone:
+		return "none"
+	}
+	return "unknown " + strconv.FormatUint(uint64(e), 10)
+}
+
+// Known reports whether the number belongs to the enumeration.
+func (e StreamConsumerOrder) Known() bool {
+	return e <= StreamConsumerOrderNone
+}
+
+// StreamConsumerStart: where a consumer begins. The enumeration is closed: unknown numbers are malformed (D-6).
+type StreamConsumerStart uint8
+
+// The values of StreamConsumerStart.
+const (
+	// StreamConsumerStartFirst: at the oldest record that is kept.
+	StreamConsumerStartFirst StreamConsumerStart = 0
+	// StreamConsumerStartEnd: after the latest record.
+	StreamConsumerStartEnd StreamConsumerStart = 1
+)
+
+// String returns the name of the value as the specification writes it.
+func (e StreamConsumerStart) String() string {
+	switch e {
+	case StreamConsumerStartFirst:
+		return "first"
+	case StreamConsumerStartEnd:
+		return "end"
+	}
+	return "unknown " + strconv.FormatUint(uint64(e), 10)
+}
+
+// Known reports whether the number belongs to the enumeration.
+func (e StreamConsumerStart) Known() bool {
+	return e <= StreamConsumerStartEnd
+}
+
+// StreamConsumerState: whether a consumer reads, or why it has stopped. The enumeration is closed: unknown numbers are
+// malformed (D-6).
+type StreamConsumerState uint8
+
+// The values of StreamConsumerState.
+const (
+	// StreamConsumerStateReading: it makes a job of each new record.
+	StreamConsumerStateReading StreamConsumerState = 0
+	// StreamConsumerStateWindowFull: its queue has as many unfinished jobs or bytes as its window allows.
+	StreamConsumerStateWindowFull StreamConsumerState = 1
+	// StreamConsumerStateQueueFull: its queue, its family's quota or the disk is full.
+	StreamConsumerStateQueueFull StreamConsumerState = 2
+	// StreamConsumerStateCorrupt: the next record cannot be read. Seek past it.
+	StreamConsumerStateCorrupt StreamConsumerState = 3
+)
+
+// String returns the name of the value as the specification writes it.
+func (e StreamConsumerState) String() string {
+	switch e {
+	case StreamConsumerStateReading:
+		return "reading"
+	case StreamConsumerStateWindowFull:
+		return "window_full"
+	case StreamConsumerStateQueueFull:
+		return "queue_full"
+	case StreamConsumerStateCorrupt:
+		return "corrupt"
+	}
+	return "unknown " + strconv.FormatUint(uint64(e), 10)
+}
+
+// Known reports whether the number belongs to the enumeration.
+func (e StreamConsumerState) Known() bool {
+	return e <= StreamConsumerStateCorrupt
+}
+
 // StreamSkipReason: why offsets are left out. The enumeration is open: unknown numbers are kept (D-6).
 type StreamSkipReason uint8
 
@@ -836,6 +927,70 @@ func (v *StreamConditionsView) read(r *codec.Reader) {
 	v.Clauses.read(r, &fieldStreamConditions_Clauses, codec.ListShape{Most: bounds.StreamFilterClausesMax, MostBytes: bounds.StreamFilterBytesMax})
 }
 
+// StreamHeader is a part of other values. One header of a record.
+type StreamHeader struct {
+	// The name; at most queue_header_name_bytes_max bytes.
+	Key string
+	// The value; at most stream_headers_bytes_max bytes.
+	Value string
+}
+
+// Sizes of a StreamHeader on the wire, in bytes. The largest is derived from the bounds.
+const (
+	StreamHeaderMinSize = 8
+	StreamHeaderMaxSize = 3208
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *StreamHeader) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueStreamHeader)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *StreamHeader) DecodeValue(value []byte) error {
+	var v StreamHeaderView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *StreamHeader) write(w *codec.Writer) {
+	w.String(&fieldStreamHeader_Key, m.Key, bounds.QueueHeaderNameBytesMax)
+	w.String(&fieldStreamHeader_Value, m.Value, bounds.StreamHeadersBytesMax)
+}
+
+// StreamHeaderView is a StreamHeader whose text, bytes and lists alias the value that it was read from.
+type StreamHeaderView struct {
+	Key   []byte
+	Value []byte
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *StreamHeaderView) DecodeValue(value []byte) error {
+	*v = StreamHeaderView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueStreamHeader)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *StreamHeaderView) Owned() StreamHeader {
+	return StreamHeader{
+		Key:   string(v.Key),
+		Value: string(v.Value),
+	}
+}
+
+func (v *StreamHeaderView) read(r *codec.Reader) {
+	v.Key = r.String(&fieldStreamHeader_Key, bounds.QueueHeaderNameBytesMax)
+	v.Value = r.String(&fieldStreamHeader_Value, bounds.StreamHeadersBytesMax)
+}
+
 // StreamChoice is a part of other values. One discriminator.
 type StreamChoice struct {
 	// The string to compare with; at most stream_discriminator_bytes_max bytes.
@@ -902,6 +1057,10 @@ type StreamNewRecord struct {
 	Metadata []byte
 	// What filters look at, or nothing; at most stream_discriminator_bytes_max bytes.
 	Discriminator string
+	// Strings that readers and consumers get with the record; at most stream_headers_max items, at most
+	// stream_headers_bytes_max bytes, on the wire only with HasHeaders and only in the carrier of a list.
+	Headers    []StreamHeader
+	HasHeaders bool
 }
 
 // Sizes of a StreamNewRecord on the wire, in bytes. The largest is derived from the bounds.
@@ -938,6 +1097,8 @@ type StreamNewRecordView struct {
 	Body          []byte
 	Metadata      []byte
 	Discriminator []byte
+	Headers       StreamHeaderList
+	HasHeaders    bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -955,6 +1116,8 @@ func (v *StreamNewRecordView) Owned() StreamNewRecord {
 		Body:          append([]byte(nil), v.Body...),
 		Metadata:      append([]byte(nil), v.Metadata...),
 		Discriminator: string(v.Discriminator),
+		Headers:       v.Headers.Owned(),
+		HasHeaders:    v.HasHeaders,
 	}
 }
 
@@ -983,6 +1146,14 @@ type StreamFetchedRecord struct {
 	Body []byte
 	// The metadata, or nothing; at most record_value_max bytes.
 	Metadata []byte
+	// Its type, if it has one; at most stream_discriminator_bytes_max bytes, on the wire only with HasDiscriminator and
+	// only in the carrier of a list.
+	Discriminator    string
+	HasDiscriminator bool
+	// Its headers, if it has any; at most stream_headers_max items, at most stream_headers_bytes_max bytes, on the wire
+	// only with HasHeaders and only in the carrier of a list.
+	Headers    []StreamHeader
+	HasHeaders bool
 }
 
 // Sizes of a StreamFetchedRecord on the wire, in bytes. The largest is derived from the bounds.
@@ -1024,15 +1195,19 @@ func (m *StreamFetchedRecord) write(w *codec.Writer) {
 
 // StreamFetchedRecordView is a StreamFetchedRecord whose text, bytes and lists alias the value that it was read from.
 type StreamFetchedRecordView struct {
-	ConcreteRoute   []byte
-	ResourceOffset  uint64
-	AreaOffset      uint64
-	RealmOffset     uint64
-	GlobalOffset    uint64
-	HasGlobalOffset bool
-	CreatedAt       uint64
-	Body            []byte
-	Metadata        []byte
+	ConcreteRoute    []byte
+	ResourceOffset   uint64
+	AreaOffset       uint64
+	RealmOffset      uint64
+	GlobalOffset     uint64
+	HasGlobalOffset  bool
+	CreatedAt        uint64
+	Body             []byte
+	Metadata         []byte
+	Discriminator    []byte
+	HasDiscriminator bool
+	Headers          StreamHeaderList
+	HasHeaders       bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -1047,15 +1222,19 @@ func (v *StreamFetchedRecordView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *StreamFetchedRecordView) Owned() StreamFetchedRecord {
 	return StreamFetchedRecord{
-		ConcreteRoute:   string(v.ConcreteRoute),
-		ResourceOffset:  v.ResourceOffset,
-		AreaOffset:      v.AreaOffset,
-		RealmOffset:     v.RealmOffset,
-		GlobalOffset:    v.GlobalOffset,
-		HasGlobalOffset: v.HasGlobalOffset,
-		CreatedAt:       v.CreatedAt,
-		Body:            append([]byte(nil), v.Body...),
-		Metadata:        append([]byte(nil), v.Metadata...),
+		ConcreteRoute:    string(v.ConcreteRoute),
+		ResourceOffset:   v.ResourceOffset,
+		AreaOffset:       v.AreaOffset,
+		RealmOffset:      v.RealmOffset,
+		GlobalOffset:     v.GlobalOffset,
+		HasGlobalOffset:  v.HasGlobalOffset,
+		CreatedAt:        v.CreatedAt,
+		Body:             append([]byte(nil), v.Body...),
+		Metadata:         append([]byte(nil), v.Metadata...),
+		Discriminator:    string(v.Discriminator),
+		HasDiscriminator: v.HasDiscriminator,
+		Headers:          v.Headers.Owned(),
+		HasHeaders:       v.HasHeaders,
 	}
 }
 
@@ -1146,6 +1325,169 @@ func (v *StreamFileView) read(r *codec.Reader) {
 	v.IsBody = r.Bool(&fieldStreamFile_IsBody)
 	v.ID = r.UUID(&fieldStreamFile_ID)
 	v.Size = r.U64(&fieldStreamFile_Size)
+}
+
+// StreamNewRecordStreamControl is a part of other values. The fields of one new_record that need stream_control.
+type StreamNewRecordStreamControl struct {
+	// The item, from 0.
+	Index uint32
+	// Strings that readers and consumers get with the record; at most stream_headers_max items, at most
+	// stream_headers_bytes_max bytes, on the wire only with HasHeaders.
+	Headers    []StreamHeader
+	HasHeaders bool
+}
+
+// Sizes of a StreamNewRecordStreamControl on the wire, in bytes. The largest is derived from the bounds.
+const (
+	StreamNewRecordStreamControlMinSize = 5
+	StreamNewRecordStreamControlMaxSize = 3081
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *StreamNewRecordStreamControl) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueStreamNewRecordStreamControl)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *StreamNewRecordStreamControl) DecodeValue(value []byte) error {
+	var v StreamNewRecordStreamControlView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *StreamNewRecordStreamControl) write(w *codec.Writer) {
+	w.U32(m.Index)
+	w.Bool(m.HasHeaders)
+	if m.HasHeaders {
+		writeStreamHeaderList(w, &fieldStreamNewRecordStreamControl_Headers, codec.ListShape{Most: bounds.StreamHeadersMax, MostBytes: bounds.StreamHeadersBytesMax}, m.Headers)
+	}
+}
+
+// StreamNewRecordStreamControlView is a StreamNewRecordStreamControl whose text, bytes and lists alias the value that
+// it was read from.
+type StreamNewRecordStreamControlView struct {
+	Index      uint32
+	Headers    StreamHeaderList
+	HasHeaders bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *StreamNewRecordStreamControlView) DecodeValue(value []byte) error {
+	*v = StreamNewRecordStreamControlView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueStreamNewRecordStreamControl)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *StreamNewRecordStreamControlView) Owned() StreamNewRecordStreamControl {
+	return StreamNewRecordStreamControl{
+		Index:      v.Index,
+		Headers:    v.Headers.Owned(),
+		HasHeaders: v.HasHeaders,
+	}
+}
+
+func (v *StreamNewRecordStreamControlView) read(r *codec.Reader) {
+	v.Index = r.U32(&fieldStreamNewRecordStreamControl_Index)
+	if v.HasHeaders = r.Bool(&fieldStreamNewRecordStreamControl_Headers); v.HasHeaders {
+		v.Headers.read(r, &fieldStreamNewRecordStreamControl_Headers, codec.ListShape{Most: bounds.StreamHeadersMax, MostBytes: bounds.StreamHeadersBytesMax})
+	}
+}
+
+// StreamFetchedRecordStreamControl is a part of other values. The fields of one fetched_record that need
+// stream_control.
+type StreamFetchedRecordStreamControl struct {
+	// The item, from 0.
+	Index uint32
+	// Its type, if it has one; at most stream_discriminator_bytes_max bytes, on the wire only with HasDiscriminator.
+	Discriminator    string
+	HasDiscriminator bool
+	// Its headers, if it has any; at most stream_headers_max items, at most stream_headers_bytes_max bytes, on the wire
+	// only with HasHeaders.
+	Headers    []StreamHeader
+	HasHeaders bool
+}
+
+// Sizes of a StreamFetchedRecordStreamControl on the wire, in bytes. The largest is derived from the bounds.
+const (
+	StreamFetchedRecordStreamControlMinSize = 6
+	StreamFetchedRecordStreamControlMaxSize = 3598
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *StreamFetchedRecordStreamControl) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueStreamFetchedRecordStreamControl)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *StreamFetchedRecordStreamControl) DecodeValue(value []byte) error {
+	var v StreamFetchedRecordStreamControlView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *StreamFetchedRecordStreamControl) write(w *codec.Writer) {
+	w.U32(m.Index)
+	w.Bool(m.HasDiscriminator)
+	if m.HasDiscriminator {
+		w.String(&fieldStreamFetchedRecordStreamControl_Discriminator, m.Discriminator, bounds.StreamDiscriminatorBytesMax)
+	}
+	w.Bool(m.HasHeaders)
+	if m.HasHeaders {
+		writeStreamHeaderList(w, &fieldStreamFetchedRecordStreamControl_Headers, codec.ListShape{Most: bounds.StreamHeadersMax, MostBytes: bounds.StreamHeadersBytesMax}, m.Headers)
+	}
+}
+
+// StreamFetchedRecordStreamControlView is a StreamFetchedRecordStreamControl whose text, bytes and lists alias the
+// value that it was read from.
+type StreamFetchedRecordStreamControlView struct {
+	Index            uint32
+	Discriminator    []byte
+	HasDiscriminator bool
+	Headers          StreamHeaderList
+	HasHeaders       bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *StreamFetchedRecordStreamControlView) DecodeValue(value []byte) error {
+	*v = StreamFetchedRecordStreamControlView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueStreamFetchedRecordStreamControl)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *StreamFetchedRecordStreamControlView) Owned() StreamFetchedRecordStreamControl {
+	return StreamFetchedRecordStreamControl{
+		Index:            v.Index,
+		Discriminator:    string(v.Discriminator),
+		HasDiscriminator: v.HasDiscriminator,
+		Headers:          v.Headers.Owned(),
+		HasHeaders:       v.HasHeaders,
+	}
+}
+
+func (v *StreamFetchedRecordStreamControlView) read(r *codec.Reader) {
+	v.Index = r.U32(&fieldStreamFetchedRecordStreamControl_Index)
+	if v.HasDiscriminator = r.Bool(&fieldStreamFetchedRecordStreamControl_Discriminator); v.HasDiscriminator {
+		v.Discriminator = r.String(&fieldStreamFetchedRecordStreamControl_Discriminator, bounds.StreamDiscriminatorBytesMax)
+	}
+	if v.HasHeaders = r.Bool(&fieldStreamFetchedRecordStreamControl_Headers); v.HasHeaders {
+		v.Headers.read(r, &fieldStreamFetchedRecordStreamControl_Headers, codec.ListShape{Most: bounds.StreamHeadersMax, MostBytes: bounds.StreamHeadersBytesMax})
+	}
 }
 
 // StreamItemContentStored is a part of other values. A record.
@@ -2321,6 +2663,10 @@ type StreamAppendRequest struct {
 	// Its large body and its attachment; at most attachment_list_max items, on the wire only with HasFiles.
 	Files    []StreamFile
 	HasFiles bool
+	// Strings that readers and consumers get with the record; at most stream_headers_max items, at most
+	// stream_headers_bytes_max bytes, on the wire only with HasHeaders.
+	Headers    []StreamHeader
+	HasHeaders bool
 }
 
 // Sizes of a StreamAppendRequest on the wire, in bytes. The largest is derived from the bounds.
@@ -2358,11 +2704,17 @@ func (m *StreamAppendRequest) write(w *codec.Writer) {
 	if m.HasDiscriminator {
 		w.String(&fieldStreamAppendRequest_Discriminator, m.Discriminator, bounds.StreamDiscriminatorBytesMax)
 	}
-	if m.HasFiles {
+	if m.HasFiles || m.HasHeaders {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
 		writeStreamFileList(w, &fieldStreamAppendRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+	}
+	if m.HasHeaders {
+		w.Bool(m.HasHeaders)
+	}
+	if m.HasHeaders {
+		writeStreamHeaderList(w, &fieldStreamAppendRequest_Headers, codec.ListShape{Most: bounds.StreamHeadersMax, MostBytes: bounds.StreamHeadersBytesMax}, m.Headers)
 	}
 }
 
@@ -2377,6 +2729,8 @@ type StreamAppendRequestView struct {
 	HasDiscriminator bool
 	Files            StreamFileList
 	HasFiles         bool
+	Headers          StreamHeaderList
+	HasHeaders       bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -2400,6 +2754,8 @@ func (v *StreamAppendRequestView) Owned() StreamAppendRequest {
 		HasDiscriminator: v.HasDiscriminator,
 		Files:            v.Files.Owned(),
 		HasFiles:         v.HasFiles,
+		Headers:          v.Headers.Owned(),
+		HasHeaders:       v.HasHeaders,
 	}
 }
 
@@ -2418,6 +2774,12 @@ func (v *StreamAppendRequestView) read(r *codec.Reader) {
 	}
 	if v.HasFiles {
 		v.Files.read(r, &fieldStreamAppendRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+	}
+	if r.More() {
+		v.HasHeaders = r.Bool(&fieldStreamAppendRequest_Headers)
+	}
+	if v.HasHeaders {
+		v.Headers.read(r, &fieldStreamAppendRequest_Headers, codec.ListShape{Most: bounds.StreamHeadersMax, MostBytes: bounds.StreamHeadersBytesMax})
 	}
 }
 
@@ -3273,6 +3635,13 @@ type StreamLastReply struct {
 	// Its large body and its attachment; at most attachment_list_max items, on the wire only with HasFiles.
 	Files    []StreamFile
 	HasFiles bool
+	// Its type, if it has one; at most stream_discriminator_bytes_max bytes, on the wire only with HasDiscriminator.
+	Discriminator    string
+	HasDiscriminator bool
+	// Its headers, if it has any; at most stream_headers_max items, at most stream_headers_bytes_max bytes, on the wire
+	// only with HasHeaders.
+	Headers    []StreamHeader
+	HasHeaders bool
 }
 
 // Sizes of a StreamLastReply on the wire, in bytes. The largest is derived from the bounds.
@@ -3300,23 +3669,39 @@ func (m *StreamLastReply) DecodeValue(value []byte) error {
 
 func (m *StreamLastReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
-	if m.HasEntry || m.HasFiles {
+	if m.HasEntry || m.HasFiles || m.HasDiscriminator || m.HasHeaders {
 		m.Entry.write(w)
 	}
-	if m.HasFiles {
+	if m.HasFiles || m.HasDiscriminator || m.HasHeaders {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
 		writeStreamFileList(w, &fieldStreamLastReply_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
 	}
+	if m.HasDiscriminator || m.HasHeaders {
+		w.Bool(m.HasDiscriminator)
+	}
+	if m.HasDiscriminator {
+		w.String(&fieldStreamLastReply_Discriminator, m.Discriminator, bounds.StreamDiscriminatorBytesMax)
+	}
+	if m.HasHeaders {
+		w.Bool(m.HasHeaders)
+	}
+	if m.HasHeaders {
+		writeStreamHeaderList(w, &fieldStreamLastReply_Headers, codec.ListShape{Most: bounds.StreamHeadersMax, MostBytes: bounds.StreamHeadersBytesMax}, m.Headers)
+	}
 }
 
 // StreamLastReplyView is a StreamLastReply whose text, bytes and lists alias the value that it was read from.
 type StreamLastReplyView struct {
-	Entry    StreamEntryView
-	HasEntry bool
-	Files    StreamFileList
-	HasFiles bool
+	Entry            StreamEntryView
+	HasEntry         bool
+	Files            StreamFileList
+	HasFiles         bool
+	Discriminator    []byte
+	HasDiscriminator bool
+	Headers          StreamHeaderList
+	HasHeaders       bool
 }
 
 // DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
@@ -3331,10 +3716,14 @@ func (v *StreamLastReplyView) DecodeValue(value []byte) error {
 // Owned copies the view out of the value that it aliases (D-8).
 func (v *StreamLastReplyView) Owned() StreamLastReply {
 	return StreamLastReply{
-		Entry:    v.Entry.Owned(),
-		HasEntry: v.HasEntry,
-		Files:    v.Files.Owned(),
-		HasFiles: v.HasFiles,
+		Entry:            v.Entry.Owned(),
+		HasEntry:         v.HasEntry,
+		Files:            v.Files.Owned(),
+		HasFiles:         v.HasFiles,
+		Discriminator:    string(v.Discriminator),
+		HasDiscriminator: v.HasDiscriminator,
+		Headers:          v.Headers.Owned(),
+		HasHeaders:       v.HasHeaders,
 	}
 }
 
@@ -3348,6 +3737,18 @@ func (v *StreamLastReplyView) read(r *codec.Reader) {
 	}
 	if v.HasFiles {
 		v.Files.read(r, &fieldStreamLastReply_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+	}
+	if r.More() {
+		v.HasDiscriminator = r.Bool(&fieldStreamLastReply_Discriminator)
+	}
+	if v.HasDiscriminator {
+		v.Discriminator = r.String(&fieldStreamLastReply_Discriminator, bounds.StreamDiscriminatorBytesMax)
+	}
+	if r.More() {
+		v.HasHeaders = r.Bool(&fieldStreamLastReply_Headers)
+	}
+	if v.HasHeaders {
+		v.Headers.read(r, &fieldStreamLastReply_Headers, codec.ListShape{Most: bounds.StreamHeadersMax, MostBytes: bounds.StreamHeadersBytesMax})
 	}
 }
 
@@ -3771,6 +4172,7 @@ func (m *StreamAppendBatchRequest) DecodeValue(value []byte) error {
 }
 
 func (m *StreamAppendBatchRequest) write(w *codec.Writer) {
+	carrierRecordsStreamControl := countStreamNewRecordStreamControl(m.Records)
 	w.Route(&fieldStreamAppendBatchRequest_Route, m.Route, bounds.RouteBytesMax)
 	writeStreamNewRecordList(w, &fieldStreamAppendBatchRequest_Records, codec.ListShape{Most: bounds.StreamAppendRecordsMax, MostBytes: bounds.RecordValueMax}, m.Records)
 	w.Bool(m.HasExpectedOffset)
@@ -3779,11 +4181,17 @@ func (m *StreamAppendBatchRequest) write(w *codec.Writer) {
 	}
 	w.Bool(m.Sync)
 	w.U32(m.Wait)
-	if m.HasFiles {
+	if m.HasFiles || carrierRecordsStreamControl != 0 {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
 		writeStreamFileList(w, &fieldStreamAppendBatchRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+	}
+	if carrierRecordsStreamControl != 0 {
+		w.Bool(carrierRecordsStreamControl != 0)
+	}
+	if carrierRecordsStreamControl != 0 {
+		writeStreamNewRecordStreamControlList(w, &fieldStreamAppendBatchRequest_RecordsStreamControl, codec.ListShape{Most: bounds.StreamAppendRecordsMax, MostBytes: bounds.RecordValueMax}, m.Records, carrierRecordsStreamControl)
 	}
 }
 
@@ -3836,6 +4244,13 @@ func (v *StreamAppendBatchRequestView) read(r *codec.Reader) {
 	}
 	if v.HasFiles {
 		v.Files.read(r, &fieldStreamAppendBatchRequest_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+	}
+	if r.More() && r.Bool(&fieldStreamAppendBatchRequest_RecordsStreamControl) {
+		start := r.Offset()
+		var carrier StreamNewRecordStreamControlList
+		carrier.read(r, &fieldStreamAppendBatchRequest_RecordsStreamControl, codec.ListShape{Most: bounds.StreamAppendRecordsMax, MostBytes: bounds.RecordValueMax})
+		v.Records.laterStreamControl = carrier.list
+		r.Carrier(&fieldStreamAppendBatchRequest_RecordsStreamControl, start, v.Records.fitsStreamControl())
 	}
 }
 
@@ -4111,17 +4526,24 @@ func (m *StreamFetchReply) DecodeValue(value []byte) error {
 
 func (m *StreamFetchReply) write(w *codec.Writer) {
 	w.U8(statusSuccess)
+	carrierRecordsStreamControl := countStreamFetchedRecordStreamControl(m.Records)
 	w.U64(m.DataID)
 	w.NonZero(&fieldStreamFetchReply_DataID, m.DataID)
 	w.U64(m.Next)
 	w.U64(m.End)
 	w.U64(m.Removed)
 	writeStreamFetchedRecordList(w, &fieldStreamFetchReply_Records, codec.ListShape{Most: bounds.StreamReadItemsMax, MostBytes: bounds.ReplyValueMax}, m.Records)
-	if m.HasFiles {
+	if m.HasFiles || carrierRecordsStreamControl != 0 {
 		w.Bool(m.HasFiles)
 	}
 	if m.HasFiles {
 		writeStreamFileList(w, &fieldStreamFetchReply_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue}, m.Files)
+	}
+	if carrierRecordsStreamControl != 0 {
+		w.Bool(carrierRecordsStreamControl != 0)
+	}
+	if carrierRecordsStreamControl != 0 {
+		writeStreamFetchedRecordStreamControlList(w, &fieldStreamFetchReply_RecordsStreamControl, codec.ListShape{Most: bounds.StreamReadItemsMax, MostBytes: bounds.ReplyValueMax}, m.Records, carrierRecordsStreamControl)
 	}
 }
 
@@ -4171,6 +4593,13 @@ func (v *StreamFetchReplyView) read(r *codec.Reader) {
 	}
 	if v.HasFiles {
 		v.Files.read(r, &fieldStreamFetchReply_Files, codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue})
+	}
+	if r.More() && r.Bool(&fieldStreamFetchReply_RecordsStreamControl) {
+		start := r.Offset()
+		var carrier StreamFetchedRecordStreamControlList
+		carrier.read(r, &fieldStreamFetchReply_RecordsStreamControl, codec.ListShape{Most: bounds.StreamReadItemsMax, MostBytes: bounds.ReplyValueMax})
+		v.Records.laterStreamControl = carrier.list
+		r.Carrier(&fieldStreamFetchReply_RecordsStreamControl, start, v.Records.fitsStreamControl())
 	}
 }
 
@@ -4577,6 +5006,1085 @@ func (v *StreamLocateReplyView) read(r *codec.Reader) {
 	r.NonZero(&fieldStreamLocateReply_DataID, v.DataID)
 }
 
+// StreamCreateConsumerRequest asks for stream.create_consumer (message 615). Store a consumer, which feeds a queue from
+// the streams that match.
+//
+// Rules: S-90.
+type StreamCreateConsumerRequest struct {
+	// The route of the queue, which also names the consumer; at most route_bytes_max bytes.
+	Queue string
+	// The streams; at most route_bytes_max bytes.
+	Selector string
+	// Whether the jobs of each stream run one at a time, in order; on the wire only with HasOrder.
+	Order    StreamConsumerOrder
+	HasOrder bool
+	// Only records whose discriminator is one of these make a job; at most stream_filter_values_max items, at most
+	// stream_filter_bytes_max bytes, on the wire only with HasTypes.
+	Types    []string
+	HasTypes bool
+	// Records whose discriminator is one of these make no job; at most stream_filter_clauses_max items, at most
+	// stream_filter_bytes_max bytes, on the wire only with HasExceptTypes.
+	ExceptTypes    []string
+	HasExceptTypes bool
+	// Only records whose discriminator starts with this make a job; at most stream_discriminator_bytes_max bytes, on the
+	// wire only with HasTypePrefix.
+	TypePrefix    string
+	HasTypePrefix bool
+	// The consumer stops reading while its queue has this many unfinished jobs; 1 to stream_consumer_window_max, on the
+	// wire only with HasWindow.
+	Window    uint32
+	HasWindow bool
+	// Whether to begin with the oldest record that is kept, or after the latest one; on the wire only with HasStart.
+	Start    StreamConsumerStart
+	HasStart bool
+	// Begin with the first record that was stored at or after this time, instead of start; on the wire only with HasSince.
+	Since    uint64
+	HasSince bool
+}
+
+// Sizes of a StreamCreateConsumerRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	StreamCreateConsumerRequestMinSize = 15
+	StreamCreateConsumerRequestMaxSize = 41513
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *StreamCreateConsumerRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeStreamInvalidSelector))
+	m.write(&w)
+	return w.Finish(&valueStreamCreateConsumerRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *StreamCreateConsumerRequest) DecodeValue(value []byte) error {
+	var v StreamCreateConsumerRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *StreamCreateConsumerRequest) write(w *codec.Writer) {
+	w.String(&fieldStreamCreateConsumerRequest_Queue, m.Queue, bounds.RouteBytesMax)
+	w.Route(&fieldStreamCreateConsumerRequest_Selector, m.Selector, bounds.RouteBytesMax)
+	w.Bool(m.HasOrder)
+	if m.HasOrder {
+		w.U8(uint8(m.Order))
+		w.Known(&fieldStreamCreateConsumerRequest_Order, m.Order.Known())
+	}
+	w.Bool(m.HasTypes)
+	if m.HasTypes {
+		writeStringList(w, &fieldStreamCreateConsumerRequest_Types, codec.ListShape{Most: bounds.StreamFilterValuesMax, MostBytes: bounds.StreamFilterBytesMax, MostElement: bounds.StreamFilterBytesMax}, m.Types)
+	}
+	w.Bool(m.HasExceptTypes)
+	if m.HasExceptTypes {
+		writeStringList(w, &fieldStreamCreateConsumerRequest_ExceptTypes, codec.ListShape{Most: bounds.StreamFilterClausesMax, MostBytes: bounds.StreamFilterBytesMax, MostElement: bounds.StreamFilterBytesMax}, m.ExceptTypes)
+	}
+	w.Bool(m.HasTypePrefix)
+	if m.HasTypePrefix {
+		w.String(&fieldStreamCreateConsumerRequest_TypePrefix, m.TypePrefix, bounds.StreamDiscriminatorBytesMax)
+	}
+	w.Bool(m.HasWindow)
+	if m.HasWindow {
+		w.U32(m.Window)
+		w.Range(&fieldStreamCreateConsumerRequest_Window, uint64(m.Window), 1, bounds.StreamConsumerWindowMax)
+	}
+	w.Bool(m.HasStart)
+	if m.HasStart {
+		w.U8(uint8(m.Start))
+		w.Known(&fieldStreamCreateConsumerRequest_Start, m.Start.Known())
+	}
+	w.Bool(m.HasSince)
+	if m.HasSince {
+		w.U64(m.Since)
+	}
+}
+
+// StreamCreateConsumerRequestView is a StreamCreateConsumerRequest whose text, bytes and lists alias the value that it
+// was read from.
+type StreamCreateConsumerRequestView struct {
+	Queue          []byte
+	Selector       []byte
+	Order          StreamConsumerOrder
+	HasOrder       bool
+	Types          StringList
+	HasTypes       bool
+	ExceptTypes    StringList
+	HasExceptTypes bool
+	TypePrefix     []byte
+	HasTypePrefix  bool
+	Window         uint32
+	HasWindow      bool
+	Start          StreamConsumerStart
+	HasStart       bool
+	Since          uint64
+	HasSince       bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *StreamCreateConsumerRequestView) DecodeValue(value []byte) error {
+	*v = StreamCreateConsumerRequestView{}
+	r := codec.NewReader(value, uint32(CodeStreamInvalidSelector))
+	v.read(&r)
+	return r.Finish(&valueStreamCreateConsumerRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *StreamCreateConsumerRequestView) Owned() StreamCreateConsumerRequest {
+	return StreamCreateConsumerRequest{
+		Queue:          string(v.Queue),
+		Selector:       string(v.Selector),
+		Order:          v.Order,
+		HasOrder:       v.HasOrder,
+		Types:          v.Types.Owned(),
+		HasTypes:       v.HasTypes,
+		ExceptTypes:    v.ExceptTypes.Owned(),
+		HasExceptTypes: v.HasExceptTypes,
+		TypePrefix:     string(v.TypePrefix),
+		HasTypePrefix:  v.HasTypePrefix,
+		Window:         v.Window,
+		HasWindow:      v.HasWindow,
+		Start:          v.Start,
+		HasStart:       v.HasStart,
+		Since:          v.Since,
+		HasSince:       v.HasSince,
+	}
+}
+
+func (v *StreamCreateConsumerRequestView) read(r *codec.Reader) {
+	v.Queue = r.String(&fieldStreamCreateConsumerRequest_Queue, bounds.RouteBytesMax)
+	v.Selector = r.Route(&fieldStreamCreateConsumerRequest_Selector, bounds.RouteBytesMax)
+	if v.HasOrder = r.Bool(&fieldStreamCreateConsumerRequest_Order); v.HasOrder {
+		v.Order = StreamConsumerOrder(r.U8(&fieldStreamCreateConsumerRequest_Order))
+		r.Known(&fieldStreamCreateConsumerRequest_Order, v.Order.Known())
+	}
+	if v.HasTypes = r.Bool(&fieldStreamCreateConsumerRequest_Types); v.HasTypes {
+		v.Types.read(r, &fieldStreamCreateConsumerRequest_Types, codec.ListShape{Most: bounds.StreamFilterValuesMax, MostBytes: bounds.StreamFilterBytesMax, MostElement: bounds.StreamFilterBytesMax})
+	}
+	if v.HasExceptTypes = r.Bool(&fieldStreamCreateConsumerRequest_ExceptTypes); v.HasExceptTypes {
+		v.ExceptTypes.read(r, &fieldStreamCreateConsumerRequest_ExceptTypes, codec.ListShape{Most: bounds.StreamFilterClausesMax, MostBytes: bounds.StreamFilterBytesMax, MostElement: bounds.StreamFilterBytesMax})
+	}
+	if v.HasTypePrefix = r.Bool(&fieldStreamCreateConsumerRequest_TypePrefix); v.HasTypePrefix {
+		v.TypePrefix = r.String(&fieldStreamCreateConsumerRequest_TypePrefix, bounds.StreamDiscriminatorBytesMax)
+	}
+	if v.HasWindow = r.Bool(&fieldStreamCreateConsumerRequest_Window); v.HasWindow {
+		v.Window = r.U32(&fieldStreamCreateConsumerRequest_Window)
+		r.Range(&fieldStreamCreateConsumerRequest_Window, uint64(v.Window), 1, bounds.StreamConsumerWindowMax)
+	}
+	if v.HasStart = r.Bool(&fieldStreamCreateConsumerRequest_Start); v.HasStart {
+		v.Start = StreamConsumerStart(r.U8(&fieldStreamCreateConsumerRequest_Start))
+		r.Known(&fieldStreamCreateConsumerRequest_Start, v.Start.Known())
+	}
+	if v.HasSince = r.Bool(&fieldStreamCreateConsumerRequest_Since); v.HasSince {
+		v.Since = r.U64(&fieldStreamCreateConsumerRequest_Since)
+	}
+}
+
+// StreamCreateConsumerReply is the success of stream.create_consumer (message 615).
+//
+// Rules: S-90.
+type StreamCreateConsumerReply struct{}
+
+// Sizes of a StreamCreateConsumerReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	StreamCreateConsumerReplyMinSize = 1
+	StreamCreateConsumerReplyMaxSize = 1
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *StreamCreateConsumerReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueStreamCreateConsumerReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *StreamCreateConsumerReply) DecodeValue(value []byte) error {
+	var v StreamCreateConsumerReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (*StreamCreateConsumerReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+}
+
+// StreamCreateConsumerReplyView is a StreamCreateConsumerReply whose text, bytes and lists alias the value that it was
+// read from.
+type StreamCreateConsumerReplyView struct{}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *StreamCreateConsumerReplyView) DecodeValue(value []byte) error {
+	*v = StreamCreateConsumerReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueStreamCreateConsumerReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *StreamCreateConsumerReplyView) Owned() StreamCreateConsumerReply {
+	return StreamCreateConsumerReply{}
+}
+
+func (*StreamCreateConsumerReplyView) read(r *codec.Reader) {
+	r.Const(&statusStreamCreateConsumerReply, uint64(r.U8(&statusStreamCreateConsumerReply)), statusSuccess)
+}
+
+// StreamUpdateConsumerRequest asks for stream.update_consumer (message 616). Replace the definition of a consumer, and
+// keep its position.
+//
+// Rules: S-91.
+type StreamUpdateConsumerRequest struct {
+	// The route of the queue, which also names the consumer; at most route_bytes_max bytes.
+	Queue string
+	// The streams; at most route_bytes_max bytes.
+	Selector string
+	// Whether the jobs of each stream run one at a time, in order; on the wire only with HasOrder.
+	Order    StreamConsumerOrder
+	HasOrder bool
+	// Only records whose discriminator is one of these make a job; at most stream_filter_values_max items, at most
+	// stream_filter_bytes_max bytes, on the wire only with HasTypes.
+	Types    []string
+	HasTypes bool
+	// Records whose discriminator is one of these make no job; at most stream_filter_clauses_max items, at most
+	// stream_filter_bytes_max bytes, on the wire only with HasExceptTypes.
+	ExceptTypes    []string
+	HasExceptTypes bool
+	// Only records whose discriminator starts with this make a job; at most stream_discriminator_bytes_max bytes, on the
+	// wire only with HasTypePrefix.
+	TypePrefix    string
+	HasTypePrefix bool
+	// The consumer stops reading while its queue has this many unfinished jobs; 1 to stream_consumer_window_max, on the
+	// wire only with HasWindow.
+	Window    uint32
+	HasWindow bool
+}
+
+// Sizes of a StreamUpdateConsumerRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	StreamUpdateConsumerRequestMinSize = 13
+	StreamUpdateConsumerRequestMaxSize = 41502
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *StreamUpdateConsumerRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeStreamInvalidSelector))
+	m.write(&w)
+	return w.Finish(&valueStreamUpdateConsumerRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *StreamUpdateConsumerRequest) DecodeValue(value []byte) error {
+	var v StreamUpdateConsumerRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *StreamUpdateConsumerRequest) write(w *codec.Writer) {
+	w.String(&fieldStreamUpdateConsumerRequest_Queue, m.Queue, bounds.RouteBytesMax)
+	w.Route(&fieldStreamUpdateConsumerRequest_Selector, m.Selector, bounds.RouteBytesMax)
+	w.Bool(m.HasOrder)
+	if m.HasOrder {
+		w.U8(uint8(m.Order))
+		w.Known(&fieldStreamUpdateConsumerRequest_Order, m.Order.Known())
+	}
+	w.Bool(m.HasTypes)
+	if m.HasTypes {
+		writeStringList(w, &fieldStreamUpdateConsumerRequest_Types, codec.ListShape{Most: bounds.StreamFilterValuesMax, MostBytes: bounds.StreamFilterBytesMax, MostElement: bounds.StreamFilterBytesMax}, m.Types)
+	}
+	w.Bool(m.HasExceptTypes)
+	if m.HasExceptTypes {
+		writeStringList(w, &fieldStreamUpdateConsumerRequest_ExceptTypes, codec.ListShape{Most: bounds.StreamFilterClausesMax, MostBytes: bounds.StreamFilterBytesMax, MostElement: bounds.StreamFilterBytesMax}, m.ExceptTypes)
+	}
+	w.Bool(m.HasTypePrefix)
+	if m.HasTypePrefix {
+		w.String(&fieldStreamUpdateConsumerRequest_TypePrefix, m.TypePrefix, bounds.StreamDiscriminatorBytesMax)
+	}
+	w.Bool(m.HasWindow)
+	if m.HasWindow {
+		w.U32(m.Window)
+		w.Range(&fieldStreamUpdateConsumerRequest_Window, uint64(m.Window), 1, bounds.StreamConsumerWindowMax)
+	}
+}
+
+// StreamUpdateConsumerRequestView is a StreamUpdateConsumerRequest whose text, bytes and lists alias the value that it
+// was read from.
+type StreamUpdateConsumerRequestView struct {
+	Queue          []byte
+	Selector       []byte
+	Order          StreamConsumerOrder
+	HasOrder       bool
+	Types          StringList
+	HasTypes       bool
+	ExceptTypes    StringList
+	HasExceptTypes bool
+	TypePrefix     []byte
+	HasTypePrefix  bool
+	Window         uint32
+	HasWindow      bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *StreamUpdateConsumerRequestView) DecodeValue(value []byte) error {
+	*v = StreamUpdateConsumerRequestView{}
+	r := codec.NewReader(value, uint32(CodeStreamInvalidSelector))
+	v.read(&r)
+	return r.Finish(&valueStreamUpdateConsumerRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *StreamUpdateConsumerRequestView) Owned() StreamUpdateConsumerRequest {
+	return StreamUpdateConsumerRequest{
+		Queue:          string(v.Queue),
+		Selector:       string(v.Selector),
+		Order:          v.Order,
+		HasOrder:       v.HasOrder,
+		Types:          v.Types.Owned(),
+		HasTypes:       v.HasTypes,
+		ExceptTypes:    v.ExceptTypes.Owned(),
+		HasExceptTypes: v.HasExceptTypes,
+		TypePrefix:     string(v.TypePrefix),
+		HasTypePrefix:  v.HasTypePrefix,
+		Window:         v.Window,
+		HasWindow:      v.HasWindow,
+	}
+}
+
+func (v *StreamUpdateConsumerRequestView) read(r *codec.Reader) {
+	v.Queue = r.String(&fieldStreamUpdateConsumerRequest_Queue, bounds.RouteBytesMax)
+	v.Selector = r.Route(&fieldStreamUpdateConsumerRequest_Selector, bounds.RouteBytesMax)
+	if v.HasOrder = r.Bool(&fieldStreamUpdateConsumerRequest_Order); v.HasOrder {
+		v.Order = StreamConsumerOrder(r.U8(&fieldStreamUpdateConsumerRequest_Order))
+		r.Known(&fieldStreamUpdateConsumerRequest_Order, v.Order.Known())
+	}
+	if v.HasTypes = r.Bool(&fieldStreamUpdateConsumerRequest_Types); v.HasTypes {
+		v.Types.read(r, &fieldStreamUpdateConsumerRequest_Types, codec.ListShape{Most: bounds.StreamFilterValuesMax, MostBytes: bounds.StreamFilterBytesMax, MostElement: bounds.StreamFilterBytesMax})
+	}
+	if v.HasExceptTypes = r.Bool(&fieldStreamUpdateConsumerRequest_ExceptTypes); v.HasExceptTypes {
+		v.ExceptTypes.read(r, &fieldStreamUpdateConsumerRequest_ExceptTypes, codec.ListShape{Most: bounds.StreamFilterClausesMax, MostBytes: bounds.StreamFilterBytesMax, MostElement: bounds.StreamFilterBytesMax})
+	}
+	if v.HasTypePrefix = r.Bool(&fieldStreamUpdateConsumerRequest_TypePrefix); v.HasTypePrefix {
+		v.TypePrefix = r.String(&fieldStreamUpdateConsumerRequest_TypePrefix, bounds.StreamDiscriminatorBytesMax)
+	}
+	if v.HasWindow = r.Bool(&fieldStreamUpdateConsumerRequest_Window); v.HasWindow {
+		v.Window = r.U32(&fieldStreamUpdateConsumerRequest_Window)
+		r.Range(&fieldStreamUpdateConsumerRequest_Window, uint64(v.Window), 1, bounds.StreamConsumerWindowMax)
+	}
+}
+
+// StreamUpdateConsumerReply is the success of stream.update_consumer (message 616).
+//
+// Rules: S-91.
+type StreamUpdateConsumerReply struct{}
+
+// Sizes of a StreamUpdateConsumerReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	StreamUpdateConsumerReplyMinSize = 1
+	StreamUpdateConsumerReplyMaxSize = 1
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *StreamUpdateConsumerReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueStreamUpdateConsumerReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *StreamUpdateConsumerReply) DecodeValue(value []byte) error {
+	var v StreamUpdateConsumerReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (*StreamUpdateConsumerReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+}
+
+// StreamUpdateConsumerReplyView is a StreamUpdateConsumerReply whose text, bytes and lists alias the value that it was
+// read from.
+type StreamUpdateConsumerReplyView struct{}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *StreamUpdateConsumerReplyView) DecodeValue(value []byte) error {
+	*v = StreamUpdateConsumerReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueStreamUpdateConsumerReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *StreamUpdateConsumerReplyView) Owned() StreamUpdateConsumerReply {
+	return StreamUpdateConsumerReply{}
+}
+
+func (*StreamUpdateConsumerReplyView) read(r *codec.Reader) {
+	r.Const(&statusStreamUpdateConsumerReply, uint64(r.U8(&statusStreamUpdateConsumerReply)), statusSuccess)
+}
+
+// StreamSeekConsumerRequest asks for stream.seek_consumer (message 617). Move the position of a consumer.
+//
+// Rules: S-91.
+type StreamSeekConsumerRequest struct {
+	// The route of the queue, which also names the consumer; at most route_bytes_max bytes.
+	Queue string
+	// Whether to begin with the oldest record that is kept, or after the latest one; on the wire only with HasStart.
+	Start    StreamConsumerStart
+	HasStart bool
+	// Begin with the first record that was stored at or after this time, instead of start; on the wire only with HasSince.
+	Since    uint64
+	HasSince bool
+	// Continue at this offset of the selector's scope, instead of start or since; on the wire only with HasPosition.
+	Position    uint64
+	HasPosition bool
+}
+
+// Sizes of a StreamSeekConsumerRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	StreamSeekConsumerRequestMinSize = 7
+	StreamSeekConsumerRequestMaxSize = 4120
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *StreamSeekConsumerRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeStreamInvalidSelector))
+	m.write(&w)
+	return w.Finish(&valueStreamSeekConsumerRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *StreamSeekConsumerRequest) DecodeValue(value []byte) error {
+	var v StreamSeekConsumerRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *StreamSeekConsumerRequest) write(w *codec.Writer) {
+	w.String(&fieldStreamSeekConsumerRequest_Queue, m.Queue, bounds.RouteBytesMax)
+	w.Bool(m.HasStart)
+	if m.HasStart {
+		w.U8(uint8(m.Start))
+		w.Known(&fieldStreamSeekConsumerRequest_Start, m.Start.Known())
+	}
+	w.Bool(m.HasSince)
+	if m.HasSince {
+		w.U64(m.Since)
+	}
+	w.Bool(m.HasPosition)
+	if m.HasPosition {
+		w.U64(m.Position)
+	}
+}
+
+// StreamSeekConsumerRequestView is a StreamSeekConsumerRequest whose text, bytes and lists alias the value that it was
+// read from.
+type StreamSeekConsumerRequestView struct {
+	Queue       []byte
+	Start       StreamConsumerStart
+	HasStart    bool
+	Since       uint64
+	HasSince    bool
+	Position    uint64
+	HasPosition bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *StreamSeekConsumerRequestView) DecodeValue(value []byte) error {
+	*v = StreamSeekConsumerRequestView{}
+	r := codec.NewReader(value, uint32(CodeStreamInvalidSelector))
+	v.read(&r)
+	return r.Finish(&valueStreamSeekConsumerRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *StreamSeekConsumerRequestView) Owned() StreamSeekConsumerRequest {
+	return StreamSeekConsumerRequest{
+		Queue:       string(v.Queue),
+		Start:       v.Start,
+		HasStart:    v.HasStart,
+		Since:       v.Since,
+		HasSince:    v.HasSince,
+		Position:    v.Position,
+		HasPosition: v.HasPosition,
+	}
+}
+
+func (v *StreamSeekConsumerRequestView) read(r *codec.Reader) {
+	v.Queue = r.String(&fieldStreamSeekConsumerRequest_Queue, bounds.RouteBytesMax)
+	if v.HasStart = r.Bool(&fieldStreamSeekConsumerRequest_Start); v.HasStart {
+		v.Start = StreamConsumerStart(r.U8(&fieldStreamSeekConsumerRequest_Start))
+		r.Known(&fieldStreamSeekConsumerRequest_Start, v.Start.Known())
+	}
+	if v.HasSince = r.Bool(&fieldStreamSeekConsumerRequest_Since); v.HasSince {
+		v.Since = r.U64(&fieldStreamSeekConsumerRequest_Since)
+	}
+	if v.HasPosition = r.Bool(&fieldStreamSeekConsumerRequest_Position); v.HasPosition {
+		v.Position = r.U64(&fieldStreamSeekConsumerRequest_Position)
+	}
+}
+
+// StreamSeekConsumerReply is the success of stream.seek_consumer (message 617).
+//
+// Rules: S-91.
+type StreamSeekConsumerReply struct {
+	// The first offset that it will examine.
+	Position uint64
+}
+
+// Sizes of a StreamSeekConsumerReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	StreamSeekConsumerReplyMinSize = 9
+	StreamSeekConsumerReplyMaxSize = 9
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *StreamSeekConsumerReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueStreamSeekConsumerReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *StreamSeekConsumerReply) DecodeValue(value []byte) error {
+	var v StreamSeekConsumerReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *StreamSeekConsumerReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+	w.U64(m.Position)
+}
+
+// StreamSeekConsumerReplyView is a StreamSeekConsumerReply whose text, bytes and lists alias the value that it was read
+// from.
+type StreamSeekConsumerReplyView struct {
+	Position uint64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *StreamSeekConsumerReplyView) DecodeValue(value []byte) error {
+	*v = StreamSeekConsumerReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueStreamSeekConsumerReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *StreamSeekConsumerReplyView) Owned() StreamSeekConsumerReply {
+	return StreamSeekConsumerReply{
+		Position: v.Position,
+	}
+}
+
+func (v *StreamSeekConsumerReplyView) read(r *codec.Reader) {
+	r.Const(&statusStreamSeekConsumerReply, uint64(r.U8(&statusStreamSeekConsumerReply)), statusSuccess)
+	v.Position = r.U64(&fieldStreamSeekConsumerReply_Position)
+}
+
+// StreamDeleteConsumerRequest asks for stream.delete_consumer (message 618). Remove a consumer.
+//
+// Rules: S-91.
+type StreamDeleteConsumerRequest struct {
+	// The route of the queue, which also names the consumer; at most route_bytes_max bytes.
+	Queue string
+}
+
+// Sizes of a StreamDeleteConsumerRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	StreamDeleteConsumerRequestMinSize = 4
+	StreamDeleteConsumerRequestMaxSize = 4100
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *StreamDeleteConsumerRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeStreamInvalidSelector))
+	m.write(&w)
+	return w.Finish(&valueStreamDeleteConsumerRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *StreamDeleteConsumerRequest) DecodeValue(value []byte) error {
+	var v StreamDeleteConsumerRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *StreamDeleteConsumerRequest) write(w *codec.Writer) {
+	w.String(&fieldStreamDeleteConsumerRequest_Queue, m.Queue, bounds.RouteBytesMax)
+}
+
+// StreamDeleteConsumerRequestView is a StreamDeleteConsumerRequest whose text, bytes and lists alias the value that it
+// was read from.
+type StreamDeleteConsumerRequestView struct {
+	Queue []byte
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *StreamDeleteConsumerRequestView) DecodeValue(value []byte) error {
+	*v = StreamDeleteConsumerRequestView{}
+	r := codec.NewReader(value, uint32(CodeStreamInvalidSelector))
+	v.read(&r)
+	return r.Finish(&valueStreamDeleteConsumerRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *StreamDeleteConsumerRequestView) Owned() StreamDeleteConsumerRequest {
+	return StreamDeleteConsumerRequest{
+		Queue: string(v.Queue),
+	}
+}
+
+func (v *StreamDeleteConsumerRequestView) read(r *codec.Reader) {
+	v.Queue = r.String(&fieldStreamDeleteConsumerRequest_Queue, bounds.RouteBytesMax)
+}
+
+// StreamDeleteConsumerReply is the success of stream.delete_consumer (message 618).
+//
+// Rules: S-91.
+type StreamDeleteConsumerReply struct {
+	// Whether the queue had a consumer.
+	Deleted bool
+}
+
+// Sizes of a StreamDeleteConsumerReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	StreamDeleteConsumerReplyMinSize = 2
+	StreamDeleteConsumerReplyMaxSize = 2
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *StreamDeleteConsumerReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueStreamDeleteConsumerReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *StreamDeleteConsumerReply) DecodeValue(value []byte) error {
+	var v StreamDeleteConsumerReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *StreamDeleteConsumerReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+	w.Bool(m.Deleted)
+}
+
+// StreamDeleteConsumerReplyView is a StreamDeleteConsumerReply whose text, bytes and lists alias the value that it was
+// read from.
+type StreamDeleteConsumerReplyView struct {
+	Deleted bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *StreamDeleteConsumerReplyView) DecodeValue(value []byte) error {
+	*v = StreamDeleteConsumerReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueStreamDeleteConsumerReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *StreamDeleteConsumerReplyView) Owned() StreamDeleteConsumerReply {
+	return StreamDeleteConsumerReply{
+		Deleted: v.Deleted,
+	}
+}
+
+func (v *StreamDeleteConsumerReplyView) read(r *codec.Reader) {
+	r.Const(&statusStreamDeleteConsumerReply, uint64(r.U8(&statusStreamDeleteConsumerReply)), statusSuccess)
+	v.Deleted = r.Bool(&fieldStreamDeleteConsumerReply_Deleted)
+}
+
+// StreamConsumerInfoRequest asks for stream.consumer_info (message 619). Read the definition and the lag of a consumer.
+//
+// Rules: S-94.
+type StreamConsumerInfoRequest struct {
+	// The route of the queue, which also names the consumer; at most route_bytes_max bytes.
+	Queue string
+}
+
+// Sizes of a StreamConsumerInfoRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	StreamConsumerInfoRequestMinSize = 4
+	StreamConsumerInfoRequestMaxSize = 4100
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *StreamConsumerInfoRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeStreamInvalidSelector))
+	m.write(&w)
+	return w.Finish(&valueStreamConsumerInfoRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *StreamConsumerInfoRequest) DecodeValue(value []byte) error {
+	var v StreamConsumerInfoRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *StreamConsumerInfoRequest) write(w *codec.Writer) {
+	w.String(&fieldStreamConsumerInfoRequest_Queue, m.Queue, bounds.RouteBytesMax)
+}
+
+// StreamConsumerInfoRequestView is a StreamConsumerInfoRequest whose text, bytes and lists alias the value that it was
+// read from.
+type StreamConsumerInfoRequestView struct {
+	Queue []byte
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *StreamConsumerInfoRequestView) DecodeValue(value []byte) error {
+	*v = StreamConsumerInfoRequestView{}
+	r := codec.NewReader(value, uint32(CodeStreamInvalidSelector))
+	v.read(&r)
+	return r.Finish(&valueStreamConsumerInfoRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *StreamConsumerInfoRequestView) Owned() StreamConsumerInfoRequest {
+	return StreamConsumerInfoRequest{
+		Queue: string(v.Queue),
+	}
+}
+
+func (v *StreamConsumerInfoRequestView) read(r *codec.Reader) {
+	v.Queue = r.String(&fieldStreamConsumerInfoRequest_Queue, bounds.RouteBytesMax)
+}
+
+// StreamConsumerInfoReply is the success of stream.consumer_info (message 619).
+//
+// Rules: S-94.
+type StreamConsumerInfoReply struct {
+	// The streams; at most route_bytes_max bytes.
+	Selector string
+	// Whether the jobs of each stream run in order.
+	Order StreamConsumerOrder
+	// The discriminators that make a job, or none for all; at most stream_filter_values_max items, at most
+	// stream_filter_bytes_max bytes.
+	Types []string
+	// The discriminators that make no job; at most stream_filter_clauses_max items, at most stream_filter_bytes_max bytes.
+	ExceptTypes []string
+	// What a discriminator must start with; at most stream_discriminator_bytes_max bytes.
+	TypePrefix string
+	// The most unfinished jobs.
+	Window uint32
+	// Whether it reads, or why it has stopped.
+	State StreamConsumerState
+	// The first offset of the selector's scope that it has not examined.
+	Position uint64
+	// Offsets that it has not examined. This is an upper bound of its records, because some may not match.
+	Unread uint64
+	// Unfinished jobs of its queue.
+	Unfinished uint64
+	// The sum of unread and unfinished.
+	Lag uint64
+	// Offsets that retention or deletion removed before it read them.
+	Removed uint64
+}
+
+// Sizes of a StreamConsumerInfoReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	StreamConsumerInfoReplyMinSize = 63
+	StreamConsumerInfoReplyMaxSize = 37439
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *StreamConsumerInfoReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueStreamConsumerInfoReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *StreamConsumerInfoReply) DecodeValue(value []byte) error {
+	var v StreamConsumerInfoReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *StreamConsumerInfoReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+	w.String(&fieldStreamConsumerInfoReply_Selector, m.Selector, bounds.RouteBytesMax)
+	w.U8(uint8(m.Order))
+	w.Known(&fieldStreamConsumerInfoReply_Order, m.Order.Known())
+	writeStringList(w, &fieldStreamConsumerInfoReply_Types, codec.ListShape{Most: bounds.StreamFilterValuesMax, MostBytes: bounds.StreamFilterBytesMax, MostElement: bounds.StreamFilterBytesMax}, m.Types)
+	writeStringList(w, &fieldStreamConsumerInfoReply_ExceptTypes, codec.ListShape{Most: bounds.StreamFilterClausesMax, MostBytes: bounds.StreamFilterBytesMax, MostElement: bounds.StreamFilterBytesMax}, m.ExceptTypes)
+	w.String(&fieldStreamConsumerInfoReply_TypePrefix, m.TypePrefix, bounds.StreamDiscriminatorBytesMax)
+	w.U32(m.Window)
+	w.U8(uint8(m.State))
+	w.Known(&fieldStreamConsumerInfoReply_State, m.State.Known())
+	w.U64(m.Position)
+	w.U64(m.Unread)
+	w.U64(m.Unfinished)
+	w.U64(m.Lag)
+	w.U64(m.Removed)
+}
+
+// StreamConsumerInfoReplyView is a StreamConsumerInfoReply whose text, bytes and lists alias the value that it was read
+// from.
+type StreamConsumerInfoReplyView struct {
+	Selector    []byte
+	Order       StreamConsumerOrder
+	Types       StringList
+	ExceptTypes StringList
+	TypePrefix  []byte
+	Window      uint32
+	State       StreamConsumerState
+	Position    uint64
+	Unread      uint64
+	Unfinished  uint64
+	Lag         uint64
+	Removed     uint64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *StreamConsumerInfoReplyView) DecodeValue(value []byte) error {
+	*v = StreamConsumerInfoReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueStreamConsumerInfoReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *StreamConsumerInfoReplyView) Owned() StreamConsumerInfoReply {
+	return StreamConsumerInfoReply{
+		Selector:    string(v.Selector),
+		Order:       v.Order,
+		Types:       v.Types.Owned(),
+		ExceptTypes: v.ExceptTypes.Owned(),
+		TypePrefix:  string(v.TypePrefix),
+		Window:      v.Window,
+		State:       v.State,
+		Position:    v.Position,
+		Unread:      v.Unread,
+		Unfinished:  v.Unfinished,
+		Lag:         v.Lag,
+		Removed:     v.Removed,
+	}
+}
+
+func (v *StreamConsumerInfoReplyView) read(r *codec.Reader) {
+	r.Const(&statusStreamConsumerInfoReply, uint64(r.U8(&statusStreamConsumerInfoReply)), statusSuccess)
+	v.Selector = r.String(&fieldStreamConsumerInfoReply_Selector, bounds.RouteBytesMax)
+	v.Order = StreamConsumerOrder(r.U8(&fieldStreamConsumerInfoReply_Order))
+	r.Known(&fieldStreamConsumerInfoReply_Order, v.Order.Known())
+	v.Types.read(r, &fieldStreamConsumerInfoReply_Types, codec.ListShape{Most: bounds.StreamFilterValuesMax, MostBytes: bounds.StreamFilterBytesMax, MostElement: bounds.StreamFilterBytesMax})
+	v.ExceptTypes.read(r, &fieldStreamConsumerInfoReply_ExceptTypes, codec.ListShape{Most: bounds.StreamFilterClausesMax, MostBytes: bounds.StreamFilterBytesMax, MostElement: bounds.StreamFilterBytesMax})
+	v.TypePrefix = r.String(&fieldStreamConsumerInfoReply_TypePrefix, bounds.StreamDiscriminatorBytesMax)
+	v.Window = r.U32(&fieldStreamConsumerInfoReply_Window)
+	v.State = StreamConsumerState(r.U8(&fieldStreamConsumerInfoReply_State))
+	r.Known(&fieldStreamConsumerInfoReply_State, v.State.Known())
+	v.Position = r.U64(&fieldStreamConsumerInfoReply_Position)
+	v.Unread = r.U64(&fieldStreamConsumerInfoReply_Unread)
+	v.Unfinished = r.U64(&fieldStreamConsumerInfoReply_Unfinished)
+	v.Lag = r.U64(&fieldStreamConsumerInfoReply_Lag)
+	v.Removed = r.U64(&fieldStreamConsumerInfoReply_Removed)
+}
+
+// StreamSetRetentionRequest asks for stream.set_retention (message 620). Change the limits of a stream's retention that
+// are given.
+//
+// Rules: S-82.
+type StreamSetRetentionRequest struct {
+	// The stream. It need not exist; at most route_bytes_max bytes.
+	Route string
+	// The age at which a record is removed; in seconds, at most stream_retention_age_secs_max, on the wire only with
+	// HasMaxAge.
+	MaxAge    uint64
+	HasMaxAge bool
+	// The size above which the oldest records are removed; in bytes, on the wire only with HasMaxBytes.
+	MaxBytes    uint64
+	HasMaxBytes bool
+}
+
+// Sizes of a StreamSetRetentionRequest on the wire, in bytes. The largest is derived from the bounds.
+const (
+	StreamSetRetentionRequestMinSize = 6
+	StreamSetRetentionRequestMaxSize = 4118
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *StreamSetRetentionRequest) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, uint32(CodeStreamInvalidSelector))
+	m.write(&w)
+	return w.Finish(&valueStreamSetRetentionRequest)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *StreamSetRetentionRequest) DecodeValue(value []byte) error {
+	var v StreamSetRetentionRequestView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *StreamSetRetentionRequest) write(w *codec.Writer) {
+	w.Route(&fieldStreamSetRetentionRequest_Route, m.Route, bounds.RouteBytesMax)
+	w.Bool(m.HasMaxAge)
+	if m.HasMaxAge {
+		w.U64(m.MaxAge)
+		w.Range(&fieldStreamSetRetentionRequest_MaxAge, m.MaxAge, 0, bounds.StreamRetentionAgeSecsMax)
+	}
+	w.Bool(m.HasMaxBytes)
+	if m.HasMaxBytes {
+		w.U64(m.MaxBytes)
+	}
+}
+
+// StreamSetRetentionRequestView is a StreamSetRetentionRequest whose text, bytes and lists alias the value that it was
+// read from.
+type StreamSetRetentionRequestView struct {
+	Route       []byte
+	MaxAge      uint64
+	HasMaxAge   bool
+	MaxBytes    uint64
+	HasMaxBytes bool
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *StreamSetRetentionRequestView) DecodeValue(value []byte) error {
+	*v = StreamSetRetentionRequestView{}
+	r := codec.NewReader(value, uint32(CodeStreamInvalidSelector))
+	v.read(&r)
+	return r.Finish(&valueStreamSetRetentionRequest)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *StreamSetRetentionRequestView) Owned() StreamSetRetentionRequest {
+	return StreamSetRetentionRequest{
+		Route:       string(v.Route),
+		MaxAge:      v.MaxAge,
+		HasMaxAge:   v.HasMaxAge,
+		MaxBytes:    v.MaxBytes,
+		HasMaxBytes: v.HasMaxBytes,
+	}
+}
+
+func (v *StreamSetRetentionRequestView) read(r *codec.Reader) {
+	v.Route = r.Route(&fieldStreamSetRetentionRequest_Route, bounds.RouteBytesMax)
+	if v.HasMaxAge = r.Bool(&fieldStreamSetRetentionRequest_MaxAge); v.HasMaxAge {
+		v.MaxAge = r.U64(&fieldStreamSetRetentionRequest_MaxAge)
+		r.Range(&fieldStreamSetRetentionRequest_MaxAge, v.MaxAge, 0, bounds.StreamRetentionAgeSecsMax)
+	}
+	if v.HasMaxBytes = r.Bool(&fieldStreamSetRetentionRequest_MaxBytes); v.HasMaxBytes {
+		v.MaxBytes = r.U64(&fieldStreamSetRetentionRequest_MaxBytes)
+	}
+}
+
+// StreamSetRetentionReply is the success of stream.set_retention (message 620).
+//
+// Rules: S-82.
+type StreamSetRetentionReply struct {
+	// The age at which a record is removed, or 0 for no limit; in seconds.
+	MaxAge uint64
+	// The size above which the oldest records are removed, or 0 for no limit; in bytes.
+	MaxBytes uint64
+}
+
+// Sizes of a StreamSetRetentionReply on the wire, in bytes. The largest is derived from the bounds.
+const (
+	StreamSetRetentionReplyMinSize = 17
+	StreamSetRetentionReplyMaxSize = 17
+)
+
+// AppendValue appends the value to dst. An error is a *codec.Error and leaves dst as it was.
+func (m *StreamSetRetentionReply) AppendValue(dst []byte) ([]byte, error) {
+	w := codec.NewWriter(dst, 0)
+	m.write(&w)
+	return w.Finish(&valueStreamSetRetentionReply)
+}
+
+// DecodeValue reads a whole value and copies what it keeps. An error is a *codec.Error and leaves m as it was.
+func (m *StreamSetRetentionReply) DecodeValue(value []byte) error {
+	var v StreamSetRetentionReplyView
+	if err := v.DecodeValue(value); err != nil {
+		return err
+	}
+	*m = v.Owned()
+	return nil
+}
+
+func (m *StreamSetRetentionReply) write(w *codec.Writer) {
+	w.U8(statusSuccess)
+	w.U64(m.MaxAge)
+	w.U64(m.MaxBytes)
+}
+
+// StreamSetRetentionReplyView is a StreamSetRetentionReply whose text, bytes and lists alias the value that it was read
+// from.
+type StreamSetRetentionReplyView struct {
+	MaxAge   uint64
+	MaxBytes uint64
+}
+
+// DecodeValue reads a whole value without allocating. An error is a *codec.Error; unless it is malformed, v is
+// complete.
+func (v *StreamSetRetentionReplyView) DecodeValue(value []byte) error {
+	*v = StreamSetRetentionReplyView{}
+	r := codec.NewReader(value, 0)
+	v.read(&r)
+	return r.Finish(&valueStreamSetRetentionReply)
+}
+
+// Owned copies the view out of the value that it aliases (D-8).
+func (v *StreamSetRetentionReplyView) Owned() StreamSetRetentionReply {
+	return StreamSetRetentionReply{
+		MaxAge:   v.MaxAge,
+		MaxBytes: v.MaxBytes,
+	}
+}
+
+func (v *StreamSetRetentionReplyView) read(r *codec.Reader) {
+	r.Const(&statusStreamSetRetentionReply, uint64(r.U8(&statusStreamSetRetentionReply)), statusSuccess)
+	v.MaxAge = r.U64(&fieldStreamSetRetentionReply_MaxAge)
+	v.MaxBytes = r.U64(&fieldStreamSetRetentionReply_MaxBytes)
+}
+
 // StreamNotify is the value of stream.notify (message 609). Records have become readable.
 //
 // Sent by the broker.
@@ -4765,6 +6273,63 @@ func writeStreamGlobalPageItemList(w *codec.Writer, f *codec.Field, shape codec.
 	w.ListEnd(f, start, shape)
 }
 
+// StreamHeaderList is a list inside a received value. It was checked when it was read.
+type StreamHeaderList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l StreamHeaderList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l StreamHeaderList) All() iter.Seq[StreamHeaderView] {
+	return func(yield func(StreamHeaderView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item StreamHeaderView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l StreamHeaderList) Owned() []StreamHeader {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]StreamHeader, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *StreamHeaderList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, StreamHeaderMinSize, shape)
+	for walk.Next(r) {
+		var item StreamHeaderView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+func writeStreamHeaderList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []StreamHeader) {
+	start := w.Offset()
+	if !w.ListStart(f, len(items), shape) {
+		return
+	}
+	for i := range items {
+		w.ListItem(shape)
+		items[i].write(w)
+	}
+	w.ListEnd(f, start, shape)
+}
+
 // StreamChoiceList is a list inside a received value. It was checked when it was read.
 type StreamChoiceList struct {
 	list codec.List
@@ -4824,7 +6389,8 @@ func writeStreamChoiceList(w *codec.Writer, f *codec.Field, shape codec.ListShap
 
 // StreamNewRecordList is a list inside a received value. It was checked when it was read.
 type StreamNewRecordList struct {
-	list codec.List
+	list               codec.List
+	laterStreamControl codec.List
 }
 
 // Len returns the number of elements.
@@ -4836,9 +6402,13 @@ func (l StreamNewRecordList) Len() int {
 func (l StreamNewRecordList) All() iter.Seq[StreamNewRecordView] {
 	return func(yield func(StreamNewRecordView) bool) {
 		r, walk := l.list.Walk()
-		for walk.Next(&r) {
+		laterStreamControl := l.laterStreamControl.Elements()
+		for index := uint32(0); walk.Next(&r); index++ {
 			var item StreamNewRecordView
 			item.read(&r)
+			if laterStreamControl.AtIndex(index) {
+				item.mergeStreamControl(&laterStreamControl)
+			}
 			if !yield(item) {
 				return
 			}
@@ -4867,6 +6437,59 @@ func (l *StreamNewRecordList) read(r *codec.Reader, f *codec.Field, shape codec.
 	l.list = walk.End(r)
 }
 
+// countStreamNewRecordStreamControl returns the number of items that have any of the carrier's fields.
+func countStreamNewRecordStreamControl(items []StreamNewRecord) (count int) {
+	for i := range items {
+		var carried bool
+		from := &items[i]
+		carried = from.HasHeaders
+		if carried {
+			count++
+		}
+	}
+	return count
+}
+
+func writeStreamNewRecordStreamControlList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []StreamNewRecord, count int) {
+	start := w.Offset()
+	if !w.ListStart(f, count, shape) {
+		return
+	}
+	for i := range items {
+		element := StreamNewRecordStreamControl{Index: uint32(i)}
+		from := &items[i]
+		element.Headers, element.HasHeaders = from.Headers, from.HasHeaders
+		if element.HasHeaders {
+			w.ListItem(shape)
+			element.write(w)
+		}
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// mergeStreamControl reads an element of a checked carrier into v, and reports whether v has all the fields that it
+// sets.
+func (v *StreamNewRecordView) mergeStreamControl(r *codec.Reader) bool {
+	var item StreamNewRecordStreamControlView
+	item.read(r)
+	v.Headers, v.HasHeaders = item.Headers, item.HasHeaders
+	return true
+}
+
+// fitsStreamControl reports whether every element of the carrier finds an item that has its fields.
+func (l *StreamNewRecordList) fitsStreamControl() bool {
+	r, walk := l.list.Walk()
+	laterStreamControl := l.laterStreamControl.Elements()
+	for index := uint32(0); walk.Next(&r); index++ {
+		var item StreamNewRecordView
+		item.read(&r)
+		if laterStreamControl.AtIndex(index) && !item.mergeStreamControl(&laterStreamControl) {
+			return false
+		}
+	}
+	return !laterStreamControl.More()
+}
+
 func writeStreamNewRecordList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []StreamNewRecord) {
 	start := w.Offset()
 	if !w.ListStart(f, len(items), shape) {
@@ -4881,7 +6504,8 @@ func writeStreamNewRecordList(w *codec.Writer, f *codec.Field, shape codec.ListS
 
 // StreamFetchedRecordList is a list inside a received value. It was checked when it was read.
 type StreamFetchedRecordList struct {
-	list codec.List
+	list               codec.List
+	laterStreamControl codec.List
 }
 
 // Len returns the number of elements.
@@ -4893,9 +6517,13 @@ func (l StreamFetchedRecordList) Len() int {
 func (l StreamFetchedRecordList) All() iter.Seq[StreamFetchedRecordView] {
 	return func(yield func(StreamFetchedRecordView) bool) {
 		r, walk := l.list.Walk()
-		for walk.Next(&r) {
+		laterStreamControl := l.laterStreamControl.Elements()
+		for index := uint32(0); walk.Next(&r); index++ {
 			var item StreamFetchedRecordView
 			item.read(&r)
+			if laterStreamControl.AtIndex(index) {
+				item.mergeStreamControl(&laterStreamControl)
+			}
 			if !yield(item) {
 				return
 			}
@@ -4922,6 +6550,61 @@ func (l *StreamFetchedRecordList) read(r *codec.Reader, f *codec.Field, shape co
 		item.read(r)
 	}
 	l.list = walk.End(r)
+}
+
+// countStreamFetchedRecordStreamControl returns the number of items that have any of the carrier's fields.
+func countStreamFetchedRecordStreamControl(items []StreamFetchedRecord) (count int) {
+	for i := range items {
+		var carried bool
+		from := &items[i]
+		carried = from.HasDiscriminator || from.HasHeaders
+		if carried {
+			count++
+		}
+	}
+	return count
+}
+
+func writeStreamFetchedRecordStreamControlList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []StreamFetchedRecord, count int) {
+	start := w.Offset()
+	if !w.ListStart(f, count, shape) {
+		return
+	}
+	for i := range items {
+		element := StreamFetchedRecordStreamControl{Index: uint32(i)}
+		from := &items[i]
+		element.Discriminator, element.HasDiscriminator = from.Discriminator, from.HasDiscriminator
+		element.Headers, element.HasHeaders = from.Headers, from.HasHeaders
+		if element.HasDiscriminator || element.HasHeaders {
+			w.ListItem(shape)
+			element.write(w)
+		}
+	}
+	w.ListEnd(f, start, shape)
+}
+
+// mergeStreamControl reads an element of a checked carrier into v, and reports whether v has all the fields that it
+// sets.
+func (v *StreamFetchedRecordView) mergeStreamControl(r *codec.Reader) bool {
+	var item StreamFetchedRecordStreamControlView
+	item.read(r)
+	v.Discriminator, v.HasDiscriminator = item.Discriminator, item.HasDiscriminator
+	v.Headers, v.HasHeaders = item.Headers, item.HasHeaders
+	return true
+}
+
+// fitsStreamControl reports whether every element of the carrier finds an item that has its fields.
+func (l *StreamFetchedRecordList) fitsStreamControl() bool {
+	r, walk := l.list.Walk()
+	laterStreamControl := l.laterStreamControl.Elements()
+	for index := uint32(0); walk.Next(&r); index++ {
+		var item StreamFetchedRecordView
+		item.read(&r)
+		if laterStreamControl.AtIndex(index) && !item.mergeStreamControl(&laterStreamControl) {
+			return false
+		}
+	}
+	return !laterStreamControl.More()
 }
 
 func writeStreamFetchedRecordList(w *codec.Writer, f *codec.Field, shape codec.ListShape, items []StreamFetchedRecord) {
@@ -4991,6 +6674,96 @@ func writeStreamFileList(w *codec.Writer, f *codec.Field, shape codec.ListShape,
 		items[i].write(w)
 	}
 	w.ListEnd(f, start, shape)
+}
+
+// StreamNewRecordStreamControlList is a list inside a received value. It was checked when it was read.
+type StreamNewRecordStreamControlList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l StreamNewRecordStreamControlList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l StreamNewRecordStreamControlList) All() iter.Seq[StreamNewRecordStreamControlView] {
+	return func(yield func(StreamNewRecordStreamControlView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item StreamNewRecordStreamControlView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l StreamNewRecordStreamControlList) Owned() []StreamNewRecordStreamControl {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]StreamNewRecordStreamControl, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *StreamNewRecordStreamControlList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, StreamNewRecordStreamControlMinSize, shape)
+	for walk.Next(r) {
+		var item StreamNewRecordStreamControlView
+		item.read(r)
+	}
+	l.list = walk.End(r)
+}
+
+// StreamFetchedRecordStreamControlList is a list inside a received value. It was checked when it was read.
+type StreamFetchedRecordStreamControlList struct {
+	list codec.List
+}
+
+// Len returns the number of elements.
+func (l StreamFetchedRecordStreamControlList) Len() int {
+	return l.list.Len()
+}
+
+// All yields the elements in wire order.
+func (l StreamFetchedRecordStreamControlList) All() iter.Seq[StreamFetchedRecordStreamControlView] {
+	return func(yield func(StreamFetchedRecordStreamControlView) bool) {
+		r, walk := l.list.Walk()
+		for walk.Next(&r) {
+			var item StreamFetchedRecordStreamControlView
+			item.read(&r)
+			if !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// Owned copies the elements out of the value (D-8); nil when there are none.
+func (l StreamFetchedRecordStreamControlList) Owned() []StreamFetchedRecordStreamControl {
+	if l.Len() == 0 {
+		return nil
+	}
+	items := make([]StreamFetchedRecordStreamControl, 0, l.Len())
+	for item := range l.All() {
+		items = append(items, item.Owned())
+	}
+	return items
+}
+
+func (l *StreamFetchedRecordStreamControlList) read(r *codec.Reader, f *codec.Field, shape codec.ListShape) {
+	walk := r.List(f, StreamFetchedRecordStreamControlMinSize, shape)
+	for walk.Next(r) {
+		var item StreamFetchedRecordStreamControlView
+		item.read(r)
+	}
+	l.list = walk.End(r)
 }
 
 // StreamConditionList is a list inside a received value. It was checked when it was read.

@@ -85,6 +85,13 @@ var (
 	fieldStreamConditions_Clauses = codec.Field{Name: "stream.conditions.clauses", Bound: "stream_filter_clauses_max", BytesBound: "stream_filter_bytes_max"}
 )
 
+// Fields of StreamHeader as errors name them.
+var (
+	valueStreamHeader       = codec.Field{Name: "stream.header"}
+	fieldStreamHeader_Key   = codec.Field{Name: "stream.header.key", Bound: "queue_header_name_bytes_max", Code: uint32(CodeStreamRecordTooLarge)}
+	fieldStreamHeader_Value = codec.Field{Name: "stream.header.value", Bound: "stream_headers_bytes_max"}
+)
+
 // Fields of StreamChoice as errors name them.
 var (
 	valueStreamChoice      = codec.Field{Name: "stream.choice"}
@@ -119,6 +126,21 @@ var (
 	fieldStreamFile_IsBody = codec.Field{Name: "stream.file.is_body"}
 	fieldStreamFile_ID     = codec.Field{Name: "stream.file.id"}
 	fieldStreamFile_Size   = codec.Field{Name: "stream.file.size"}
+)
+
+// Fields of StreamNewRecordStreamControl as errors name them.
+var (
+	valueStreamNewRecordStreamControl         = codec.Field{Name: "stream.new_record_stream_control"}
+	fieldStreamNewRecordStreamControl_Index   = codec.Field{Name: "stream.new_record_stream_control.index"}
+	fieldStreamNewRecordStreamControl_Headers = codec.Field{Name: "stream.new_record_stream_control.headers", Bound: "stream_headers_max", BytesBound: "stream_headers_bytes_max"}
+)
+
+// Fields of StreamFetchedRecordStreamControl as errors name them.
+var (
+	valueStreamFetchedRecordStreamControl               = codec.Field{Name: "stream.fetched_record_stream_control"}
+	fieldStreamFetchedRecordStreamControl_Index         = codec.Field{Name: "stream.fetched_record_stream_control.index"}
+	fieldStreamFetchedRecordStreamControl_Discriminator = codec.Field{Name: "stream.fetched_record_stream_control.discriminator", Bound: "stream_discriminator_bytes_max"}
+	fieldStreamFetchedRecordStreamControl_Headers       = codec.Field{Name: "stream.fetched_record_stream_control.headers", Bound: "stream_headers_max", BytesBound: "stream_headers_bytes_max"}
 )
 
 // Fields of StreamItemContentStored as errors name them.
@@ -232,6 +254,7 @@ var (
 	fieldStreamAppendRequest_Metadata       = codec.Field{Name: "stream.append.metadata", Bound: "record_value_max", Clause: rulesStreamAppendRequest}
 	fieldStreamAppendRequest_Discriminator  = codec.Field{Name: "stream.append.discriminator", Bound: "stream_discriminator_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamAppendRequest}
 	fieldStreamAppendRequest_Files          = codec.Field{Name: "stream.append.files", Bound: "attachment_list_max", Clause: rulesStreamAppendRequest}
+	fieldStreamAppendRequest_Headers        = codec.Field{Name: "stream.append.headers", Bound: "stream_headers_max", BytesBound: "stream_headers_bytes_max", Clause: rulesStreamAppendRequest}
 )
 
 const rulesStreamAppendReply = "S-11, S-12, S-13, S-36"
@@ -340,10 +363,12 @@ const rulesStreamLastReply = "S-40, S-41"
 
 // Fields of StreamLastReply as errors name them.
 var (
-	valueStreamLastReply       = codec.Field{Name: "stream.last.reply", Clause: rulesStreamLastReply}
-	statusStreamLastReply      = codec.Field{Name: "stream.last.reply.status", Clause: rulesStreamLastReply}
-	fieldStreamLastReply_Entry = codec.Field{Name: "stream.last.reply.entry", Clause: rulesStreamLastReply}
-	fieldStreamLastReply_Files = codec.Field{Name: "stream.last.reply.files", Bound: "attachment_list_max", Clause: rulesStreamLastReply}
+	valueStreamLastReply               = codec.Field{Name: "stream.last.reply", Clause: rulesStreamLastReply}
+	statusStreamLastReply              = codec.Field{Name: "stream.last.reply.status", Clause: rulesStreamLastReply}
+	fieldStreamLastReply_Entry         = codec.Field{Name: "stream.last.reply.entry", Clause: rulesStreamLastReply}
+	fieldStreamLastReply_Files         = codec.Field{Name: "stream.last.reply.files", Bound: "attachment_list_max", Clause: rulesStreamLastReply}
+	fieldStreamLastReply_Discriminator = codec.Field{Name: "stream.last.reply.discriminator", Bound: "stream_discriminator_bytes_max", Clause: rulesStreamLastReply}
+	fieldStreamLastReply_Headers       = codec.Field{Name: "stream.last.reply.headers", Bound: "stream_headers_max", BytesBound: "stream_headers_bytes_max", Clause: rulesStreamLastReply}
 )
 
 const rulesStreamGetMetadataRequest = "S-40, S-41, S-42"
@@ -401,13 +426,14 @@ const rulesStreamAppendBatchRequest = "S-70, S-71, S-72"
 
 // Fields of StreamAppendBatchRequest as errors name them.
 var (
-	valueStreamAppendBatchRequest                = codec.Field{Name: "stream.append_batch", Clause: rulesStreamAppendBatchRequest}
-	fieldStreamAppendBatchRequest_Route          = codec.Field{Name: "stream.append_batch.route", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamAppendBatchRequest}
-	fieldStreamAppendBatchRequest_Records        = codec.Field{Name: "stream.append_batch.records", Bound: "stream_append_records_max", BytesBound: "record_value_max", Code: uint32(CodeStreamRecordTooLarge), Clause: rulesStreamAppendBatchRequest}
-	fieldStreamAppendBatchRequest_ExpectedOffset = codec.Field{Name: "stream.append_batch.expected_offset", Clause: rulesStreamAppendBatchRequest}
-	fieldStreamAppendBatchRequest_Sync           = codec.Field{Name: "stream.append_batch.sync", Clause: rulesStreamAppendBatchRequest}
-	fieldStreamAppendBatchRequest_Wait           = codec.Field{Name: "stream.append_batch.wait", Bound: "writer_wait_ms_max", Clause: rulesStreamAppendBatchRequest}
-	fieldStreamAppendBatchRequest_Files          = codec.Field{Name: "stream.append_batch.files", Bound: "attachment_list_max", Clause: rulesStreamAppendBatchRequest}
+	valueStreamAppendBatchRequest                      = codec.Field{Name: "stream.append_batch", Clause: rulesStreamAppendBatchRequest}
+	fieldStreamAppendBatchRequest_Route                = codec.Field{Name: "stream.append_batch.route", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamAppendBatchRequest}
+	fieldStreamAppendBatchRequest_Records              = codec.Field{Name: "stream.append_batch.records", Bound: "stream_append_records_max", BytesBound: "record_value_max", Code: uint32(CodeStreamRecordTooLarge), Clause: rulesStreamAppendBatchRequest}
+	fieldStreamAppendBatchRequest_ExpectedOffset       = codec.Field{Name: "stream.append_batch.expected_offset", Clause: rulesStreamAppendBatchRequest}
+	fieldStreamAppendBatchRequest_Sync                 = codec.Field{Name: "stream.append_batch.sync", Clause: rulesStreamAppendBatchRequest}
+	fieldStreamAppendBatchRequest_Wait                 = codec.Field{Name: "stream.append_batch.wait", Bound: "writer_wait_ms_max", Clause: rulesStreamAppendBatchRequest}
+	fieldStreamAppendBatchRequest_Files                = codec.Field{Name: "stream.append_batch.files", Bound: "attachment_list_max", Clause: rulesStreamAppendBatchRequest}
+	fieldStreamAppendBatchRequest_RecordsStreamControl = codec.Field{Name: "stream.append_batch.records_stream_control", Bound: "stream_append_records_max", BytesBound: "record_value_max", Clause: rulesStreamAppendBatchRequest}
 )
 
 const rulesStreamAppendBatchReply = "S-70, S-71, S-72"
@@ -439,14 +465,15 @@ const rulesStreamFetchReply = "S-73, S-74, S-75, S-79"
 
 // Fields of StreamFetchReply as errors name them.
 var (
-	valueStreamFetchReply         = codec.Field{Name: "stream.fetch.reply", Clause: rulesStreamFetchReply}
-	statusStreamFetchReply        = codec.Field{Name: "stream.fetch.reply.status", Clause: rulesStreamFetchReply}
-	fieldStreamFetchReply_DataID  = codec.Field{Name: "stream.fetch.reply.data_id", Clause: rulesStreamFetchReply}
-	fieldStreamFetchReply_Next    = codec.Field{Name: "stream.fetch.reply.next", Clause: rulesStreamFetchReply}
-	fieldStreamFetchReply_End     = codec.Field{Name: "stream.fetch.reply.end", Clause: rulesStreamFetchReply}
-	fieldStreamFetchReply_Removed = codec.Field{Name: "stream.fetch.reply.removed", Clause: rulesStreamFetchReply}
-	fieldStreamFetchReply_Records = codec.Field{Name: "stream.fetch.reply.records", Bound: "stream_read_items_max", BytesBound: "reply_value_max", Clause: rulesStreamFetchReply}
-	fieldStreamFetchReply_Files   = codec.Field{Name: "stream.fetch.reply.files", Bound: "attachment_list_max", Clause: rulesStreamFetchReply}
+	valueStreamFetchReply                      = codec.Field{Name: "stream.fetch.reply", Clause: rulesStreamFetchReply}
+	statusStreamFetchReply                     = codec.Field{Name: "stream.fetch.reply.status", Clause: rulesStreamFetchReply}
+	fieldStreamFetchReply_DataID               = codec.Field{Name: "stream.fetch.reply.data_id", Clause: rulesStreamFetchReply}
+	fieldStreamFetchReply_Next                 = codec.Field{Name: "stream.fetch.reply.next", Clause: rulesStreamFetchReply}
+	fieldStreamFetchReply_End                  = codec.Field{Name: "stream.fetch.reply.end", Clause: rulesStreamFetchReply}
+	fieldStreamFetchReply_Removed              = codec.Field{Name: "stream.fetch.reply.removed", Clause: rulesStreamFetchReply}
+	fieldStreamFetchReply_Records              = codec.Field{Name: "stream.fetch.reply.records", Bound: "stream_read_items_max", BytesBound: "reply_value_max", Clause: rulesStreamFetchReply}
+	fieldStreamFetchReply_Files                = codec.Field{Name: "stream.fetch.reply.files", Bound: "attachment_list_max", Clause: rulesStreamFetchReply}
+	fieldStreamFetchReply_RecordsStreamControl = codec.Field{Name: "stream.fetch.reply.records_stream_control", Bound: "stream_read_items_max", BytesBound: "reply_value_max", Clause: rulesStreamFetchReply}
 )
 
 const rulesStreamDeleteRequest = "S-76"
@@ -501,6 +528,137 @@ var (
 	statusStreamLocateReply         = codec.Field{Name: "stream.locate.reply.status", Clause: rulesStreamLocateReply}
 	fieldStreamLocateReply_Position = codec.Field{Name: "stream.locate.reply.position", Clause: rulesStreamLocateReply}
 	fieldStreamLocateReply_DataID   = codec.Field{Name: "stream.locate.reply.data_id", Clause: rulesStreamLocateReply}
+)
+
+const rulesStreamCreateConsumerRequest = "S-90"
+
+// Fields of StreamCreateConsumerRequest as errors name them.
+var (
+	valueStreamCreateConsumerRequest             = codec.Field{Name: "stream.create_consumer", Clause: rulesStreamCreateConsumerRequest}
+	fieldStreamCreateConsumerRequest_Queue       = codec.Field{Name: "stream.create_consumer.queue", Bound: "route_bytes_max", Clause: rulesStreamCreateConsumerRequest}
+	fieldStreamCreateConsumerRequest_Selector    = codec.Field{Name: "stream.create_consumer.selector", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamCreateConsumerRequest}
+	fieldStreamCreateConsumerRequest_Order       = codec.Field{Name: "stream.create_consumer.order", Clause: rulesStreamCreateConsumerRequest}
+	fieldStreamCreateConsumerRequest_Types       = codec.Field{Name: "stream.create_consumer.types", Bound: "stream_filter_values_max", BytesBound: "stream_filter_bytes_max", Clause: rulesStreamCreateConsumerRequest}
+	fieldStreamCreateConsumerRequest_ExceptTypes = codec.Field{Name: "stream.create_consumer.except_types", Bound: "stream_filter_clauses_max", BytesBound: "stream_filter_bytes_max", Clause: rulesStreamCreateConsumerRequest}
+	fieldStreamCreateConsumerRequest_TypePrefix  = codec.Field{Name: "stream.create_consumer.type_prefix", Bound: "stream_discriminator_bytes_max", Clause: rulesStreamCreateConsumerRequest}
+	fieldStreamCreateConsumerRequest_Window      = codec.Field{Name: "stream.create_consumer.window", Bound: "stream_consumer_window_max", Clause: rulesStreamCreateConsumerRequest}
+	fieldStreamCreateConsumerRequest_Start       = codec.Field{Name: "stream.create_consumer.start", Clause: rulesStreamCreateConsumerRequest}
+	fieldStreamCreateConsumerRequest_Since       = codec.Field{Name: "stream.create_consumer.since", Clause: rulesStreamCreateConsumerRequest}
+)
+
+const rulesStreamCreateConsumerReply = "S-90"
+
+// Fields of StreamCreateConsumerReply as errors name them.
+var (
+	valueStreamCreateConsumerReply  = codec.Field{Name: "stream.create_consumer.reply", Clause: rulesStreamCreateConsumerReply}
+	statusStreamCreateConsumerReply = codec.Field{Name: "stream.create_consumer.reply.status", Clause: rulesStreamCreateConsumerReply}
+)
+
+const rulesStreamUpdateConsumerRequest = "S-91"
+
+// Fields of StreamUpdateConsumerRequest as errors name them.
+var (
+	valueStreamUpdateConsumerRequest             = codec.Field{Name: "stream.update_consumer", Clause: rulesStreamUpdateConsumerRequest}
+	fieldStreamUpdateConsumerRequest_Queue       = codec.Field{Name: "stream.update_consumer.queue", Bound: "route_bytes_max", Clause: rulesStreamUpdateConsumerRequest}
+	fieldStreamUpdateConsumerRequest_Selector    = codec.Field{Name: "stream.update_consumer.selector", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamUpdateConsumerRequest}
+	fieldStreamUpdateConsumerRequest_Order       = codec.Field{Name: "stream.update_consumer.order", Clause: rulesStreamUpdateConsumerRequest}
+	fieldStreamUpdateConsumerRequest_Types       = codec.Field{Name: "stream.update_consumer.types", Bound: "stream_filter_values_max", BytesBound: "stream_filter_bytes_max", Clause: rulesStreamUpdateConsumerRequest}
+	fieldStreamUpdateConsumerRequest_ExceptTypes = codec.Field{Name: "stream.update_consumer.except_types", Bound: "stream_filter_clauses_max", BytesBound: "stream_filter_bytes_max", Clause: rulesStreamUpdateConsumerRequest}
+	fieldStreamUpdateConsumerRequest_TypePrefix  = codec.Field{Name: "stream.update_consumer.type_prefix", Bound: "stream_discriminator_bytes_max", Clause: rulesStreamUpdateConsumerRequest}
+	fieldStreamUpdateConsumerRequest_Window      = codec.Field{Name: "stream.update_consumer.window", Bound: "stream_consumer_window_max", Clause: rulesStreamUpdateConsumerRequest}
+)
+
+const rulesStreamUpdateConsumerReply = "S-91"
+
+// Fields of StreamUpdateConsumerReply as errors name them.
+var (
+	valueStreamUpdateConsumerReply  = codec.Field{Name: "stream.update_consumer.reply", Clause: rulesStreamUpdateConsumerReply}
+	statusStreamUpdateConsumerReply = codec.Field{Name: "stream.update_consumer.reply.status", Clause: rulesStreamUpdateConsumerReply}
+)
+
+const rulesStreamSeekConsumerRequest = "S-91"
+
+// Fields of StreamSeekConsumerRequest as errors name them.
+var (
+	valueStreamSeekConsumerRequest          = codec.Field{Name: "stream.seek_consumer", Clause: rulesStreamSeekConsumerRequest}
+	fieldStreamSeekConsumerRequest_Queue    = codec.Field{Name: "stream.seek_consumer.queue", Bound: "route_bytes_max", Clause: rulesStreamSeekConsumerRequest}
+	fieldStreamSeekConsumerRequest_Start    = codec.Field{Name: "stream.seek_consumer.start", Clause: rulesStreamSeekConsumerRequest}
+	fieldStreamSeekConsumerRequest_Since    = codec.Field{Name: "stream.seek_consumer.since", Clause: rulesStreamSeekConsumerRequest}
+	fieldStreamSeekConsumerRequest_Position = codec.Field{Name: "stream.seek_consumer.position", Clause: rulesStreamSeekConsumerRequest}
+)
+
+const rulesStreamSeekConsumerReply = "S-91"
+
+// Fields of StreamSeekConsumerReply as errors name them.
+var (
+	valueStreamSeekConsumerReply          = codec.Field{Name: "stream.seek_consumer.reply", Clause: rulesStreamSeekConsumerReply}
+	statusStreamSeekConsumerReply         = codec.Field{Name: "stream.seek_consumer.reply.status", Clause: rulesStreamSeekConsumerReply}
+	fieldStreamSeekConsumerReply_Position = codec.Field{Name: "stream.seek_consumer.reply.position", Clause: rulesStreamSeekConsumerReply}
+)
+
+const rulesStreamDeleteConsumerRequest = "S-91"
+
+// Fields of StreamDeleteConsumerRequest as errors name them.
+var (
+	valueStreamDeleteConsumerRequest       = codec.Field{Name: "stream.delete_consumer", Clause: rulesStreamDeleteConsumerRequest}
+	fieldStreamDeleteConsumerRequest_Queue = codec.Field{Name: "stream.delete_consumer.queue", Bound: "route_bytes_max", Clause: rulesStreamDeleteConsumerRequest}
+)
+
+const rulesStreamDeleteConsumerReply = "S-91"
+
+// Fields of StreamDeleteConsumerReply as errors name them.
+var (
+	valueStreamDeleteConsumerReply         = codec.Field{Name: "stream.delete_consumer.reply", Clause: rulesStreamDeleteConsumerReply}
+	statusStreamDeleteConsumerReply        = codec.Field{Name: "stream.delete_consumer.reply.status", Clause: rulesStreamDeleteConsumerReply}
+	fieldStreamDeleteConsumerReply_Deleted = codec.Field{Name: "stream.delete_consumer.reply.deleted", Clause: rulesStreamDeleteConsumerReply}
+)
+
+const rulesStreamConsumerInfoRequest = "S-94"
+
+// Fields of StreamConsumerInfoRequest as errors name them.
+var (
+	valueStreamConsumerInfoRequest       = codec.Field{Name: "stream.consumer_info", Clause: rulesStreamConsumerInfoRequest}
+	fieldStreamConsumerInfoRequest_Queue = codec.Field{Name: "stream.consumer_info.queue", Bound: "route_bytes_max", Clause: rulesStreamConsumerInfoRequest}
+)
+
+const rulesStreamConsumerInfoReply = "S-94"
+
+// Fields of StreamConsumerInfoReply as errors name them.
+var (
+	valueStreamConsumerInfoReply             = codec.Field{Name: "stream.consumer_info.reply", Clause: rulesStreamConsumerInfoReply}
+	statusStreamConsumerInfoReply            = codec.Field{Name: "stream.consumer_info.reply.status", Clause: rulesStreamConsumerInfoReply}
+	fieldStreamConsumerInfoReply_Selector    = codec.Field{Name: "stream.consumer_info.reply.selector", Bound: "route_bytes_max", Clause: rulesStreamConsumerInfoReply}
+	fieldStreamConsumerInfoReply_Order       = codec.Field{Name: "stream.consumer_info.reply.order", Clause: rulesStreamConsumerInfoReply}
+	fieldStreamConsumerInfoReply_Types       = codec.Field{Name: "stream.consumer_info.reply.types", Bound: "stream_filter_values_max", BytesBound: "stream_filter_bytes_max", Clause: rulesStreamConsumerInfoReply}
+	fieldStreamConsumerInfoReply_ExceptTypes = codec.Field{Name: "stream.consumer_info.reply.except_types", Bound: "stream_filter_clauses_max", BytesBound: "stream_filter_bytes_max", Clause: rulesStreamConsumerInfoReply}
+	fieldStreamConsumerInfoReply_TypePrefix  = codec.Field{Name: "stream.consumer_info.reply.type_prefix", Bound: "stream_discriminator_bytes_max", Clause: rulesStreamConsumerInfoReply}
+	fieldStreamConsumerInfoReply_Window      = codec.Field{Name: "stream.consumer_info.reply.window", Clause: rulesStreamConsumerInfoReply}
+	fieldStreamConsumerInfoReply_State       = codec.Field{Name: "stream.consumer_info.reply.state", Clause: rulesStreamConsumerInfoReply}
+	fieldStreamConsumerInfoReply_Position    = codec.Field{Name: "stream.consumer_info.reply.position", Clause: rulesStreamConsumerInfoReply}
+	fieldStreamConsumerInfoReply_Unread      = codec.Field{Name: "stream.consumer_info.reply.unread", Clause: rulesStreamConsumerInfoReply}
+	fieldStreamConsumerInfoReply_Unfinished  = codec.Field{Name: "stream.consumer_info.reply.unfinished", Clause: rulesStreamConsumerInfoReply}
+	fieldStreamConsumerInfoReply_Lag         = codec.Field{Name: "stream.consumer_info.reply.lag", Clause: rulesStreamConsumerInfoReply}
+	fieldStreamConsumerInfoReply_Removed     = codec.Field{Name: "stream.consumer_info.reply.removed", Clause: rulesStreamConsumerInfoReply}
+)
+
+const rulesStreamSetRetentionRequest = "S-82"
+
+// Fields of StreamSetRetentionRequest as errors name them.
+var (
+	valueStreamSetRetentionRequest          = codec.Field{Name: "stream.set_retention", Clause: rulesStreamSetRetentionRequest}
+	fieldStreamSetRetentionRequest_Route    = codec.Field{Name: "stream.set_retention.route", Bound: "route_bytes_max", Code: uint32(CodeStreamInvalidSelector), Clause: rulesStreamSetRetentionRequest}
+	fieldStreamSetRetentionRequest_MaxAge   = codec.Field{Name: "stream.set_retention.max_age", Bound: "stream_retention_age_secs_max", Clause: rulesStreamSetRetentionRequest}
+	fieldStreamSetRetentionRequest_MaxBytes = codec.Field{Name: "stream.set_retention.max_bytes", Clause: rulesStreamSetRetentionRequest}
+)
+
+const rulesStreamSetRetentionReply = "S-82"
+
+// Fields of StreamSetRetentionReply as errors name them.
+var (
+	valueStreamSetRetentionReply          = codec.Field{Name: "stream.set_retention.reply", Clause: rulesStreamSetRetentionReply}
+	statusStreamSetRetentionReply         = codec.Field{Name: "stream.set_retention.reply.status", Clause: rulesStreamSetRetentionReply}
+	fieldStreamSetRetentionReply_MaxAge   = codec.Field{Name: "stream.set_retention.reply.max_age", Clause: rulesStreamSetRetentionReply}
+	fieldStreamSetRetentionReply_MaxBytes = codec.Field{Name: "stream.set_retention.reply.max_bytes", Clause: rulesStreamSetRetentionReply}
 )
 
 const rulesStreamNotify = "S-50, S-51"

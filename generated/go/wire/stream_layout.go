@@ -358,6 +358,28 @@ var layoutStreamConditions = codec.Layout{
 	},
 }
 
+var layoutStreamHeader = codec.Layout{
+	Name:  "stream.header",
+	Doc:   "One header of a record.",
+	Value: &valueStreamHeader,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "key",
+			Field:    &fieldStreamHeader_Key,
+			Type:     codec.TypeString,
+			Doc:      "The name.",
+			MaxBytes: bounds.QueueHeaderNameBytesMax,
+		},
+		{
+			Name:     "value",
+			Field:    &fieldStreamHeader_Value,
+			Type:     codec.TypeString,
+			Doc:      "The value.",
+			MaxBytes: bounds.StreamHeadersBytesMax,
+		},
+	},
+}
+
 var layoutStreamChoice = codec.Layout{
 	Name:  "stream.choice",
 	Doc:   "One discriminator.",
@@ -491,6 +513,60 @@ var layoutStreamFile = codec.Layout{
 			Type:  codec.TypeU64,
 			Doc:   "Its length, or 0 for an attachment in a pipe.",
 			Unit:  "bytes",
+		},
+	},
+}
+
+var layoutStreamNewRecordStreamControl = codec.Layout{
+	Name:  "stream.new_record_stream_control",
+	Doc:   "The fields of one new_record that need stream_control.",
+	Value: &valueStreamNewRecordStreamControl,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "index",
+			Field: &fieldStreamNewRecordStreamControl_Index,
+			Type:  codec.TypeU32,
+			Doc:   "The item, from 0.",
+		},
+		{
+			Name:     "headers",
+			Field:    &fieldStreamNewRecordStreamControl_Headers,
+			Type:     codec.TypeList,
+			Doc:      "Strings that readers and consumers get with the record.",
+			List:     codec.ListShape{Most: bounds.StreamHeadersMax, MostBytes: bounds.StreamHeadersBytesMax},
+			Elem:     &codec.LayoutField{Name: "headers", Field: &fieldStreamNewRecordStreamControl_Headers, Type: codec.TypePart, Doc: "Strings that readers and consumers get with the record.", Part: &layoutStreamHeader},
+			Presence: codec.Flagged,
+		},
+	},
+}
+
+var layoutStreamFetchedRecordStreamControl = codec.Layout{
+	Name:  "stream.fetched_record_stream_control",
+	Doc:   "The fields of one fetched_record that need stream_control.",
+	Value: &valueStreamFetchedRecordStreamControl,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "index",
+			Field: &fieldStreamFetchedRecordStreamControl_Index,
+			Type:  codec.TypeU32,
+			Doc:   "The item, from 0.",
+		},
+		{
+			Name:     "discriminator",
+			Field:    &fieldStreamFetchedRecordStreamControl_Discriminator,
+			Type:     codec.TypeString,
+			Doc:      "Its type, if it has one.",
+			MaxBytes: bounds.StreamDiscriminatorBytesMax,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "headers",
+			Field:    &fieldStreamFetchedRecordStreamControl_Headers,
+			Type:     codec.TypeList,
+			Doc:      "Its headers, if it has any.",
+			List:     codec.ListShape{Most: bounds.StreamHeadersMax, MostBytes: bounds.StreamHeadersBytesMax},
+			Elem:     &codec.LayoutField{Name: "headers", Field: &fieldStreamFetchedRecordStreamControl_Headers, Type: codec.TypePart, Doc: "Its headers, if it has any.", Part: &layoutStreamHeader},
+			Presence: codec.Flagged,
 		},
 	},
 }
@@ -782,6 +858,15 @@ var layoutStreamAppendRequest = codec.Layout{
 			Doc:      "Its large body and its attachment.",
 			List:     codec.ListShape{Most: bounds.AttachmentListMax, MostBytes: codec.MaxRecordValue},
 			Elem:     &codec.LayoutField{Name: "files", Field: &fieldStreamAppendRequest_Files, Type: codec.TypePart, Doc: "Its large body and its attachment.", Part: &layoutStreamFile},
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "headers",
+			Field:    &fieldStreamAppendRequest_Headers,
+			Type:     codec.TypeList,
+			Doc:      "Strings that readers and consumers get with the record.",
+			List:     codec.ListShape{Most: bounds.StreamHeadersMax, MostBytes: bounds.StreamHeadersBytesMax},
+			Elem:     &codec.LayoutField{Name: "headers", Field: &fieldStreamAppendRequest_Headers, Type: codec.TypePart, Doc: "Strings that readers and consumers get with the record.", Part: &layoutStreamHeader},
 			Presence: codec.TailFlagged,
 		},
 	},
@@ -1134,6 +1219,23 @@ var layoutStreamLastReply = codec.Layout{
 			Elem:     &codec.LayoutField{Name: "files", Field: &fieldStreamLastReply_Files, Type: codec.TypePart, Doc: "Its large body and its attachment.", Part: &layoutStreamFile},
 			Presence: codec.TailFlagged,
 		},
+		{
+			Name:     "discriminator",
+			Field:    &fieldStreamLastReply_Discriminator,
+			Type:     codec.TypeString,
+			Doc:      "Its type, if it has one.",
+			MaxBytes: bounds.StreamDiscriminatorBytesMax,
+			Presence: codec.TailFlagged,
+		},
+		{
+			Name:     "headers",
+			Field:    &fieldStreamLastReply_Headers,
+			Type:     codec.TypeList,
+			Doc:      "Its headers, if it has any.",
+			List:     codec.ListShape{Most: bounds.StreamHeadersMax, MostBytes: bounds.StreamHeadersBytesMax},
+			Elem:     &codec.LayoutField{Name: "headers", Field: &fieldStreamLastReply_Headers, Type: codec.TypePart, Doc: "Its headers, if it has any.", Part: &layoutStreamHeader},
+			Presence: codec.TailFlagged,
+		},
 	},
 }
 
@@ -1303,6 +1405,17 @@ var layoutStreamAppendBatchRequest = codec.Layout{
 			Elem:     &codec.LayoutField{Name: "files", Field: &fieldStreamAppendBatchRequest_Files, Type: codec.TypePart, Doc: "The large bodies and attachments of the records.", Part: &layoutStreamFile},
 			Presence: codec.TailFlagged,
 		},
+		{
+			Name:     "records_stream_control",
+			Field:    &fieldStreamAppendBatchRequest_RecordsStreamControl,
+			Type:     codec.TypeList,
+			Doc:      "The later fields of records, for each item that has any, by rising index.",
+			List:     codec.ListShape{Most: bounds.StreamAppendRecordsMax, MostBytes: bounds.RecordValueMax},
+			Elem:     &codec.LayoutField{Name: "records_stream_control", Field: &fieldStreamAppendBatchRequest_RecordsStreamControl, Type: codec.TypePart, Doc: "The later fields of records, for each item that has any, by rising index.", Part: &layoutStreamNewRecordStreamControl},
+			Presence: codec.TailFlagged,
+			Carrier:  true,
+			Extends:  1,
+		},
 	},
 }
 
@@ -1454,6 +1567,17 @@ var layoutStreamFetchReply = codec.Layout{
 			Elem:     &codec.LayoutField{Name: "files", Field: &fieldStreamFetchReply_Files, Type: codec.TypePart, Doc: "The large bodies and attachments of the records.", Part: &layoutStreamFile},
 			Presence: codec.TailFlagged,
 		},
+		{
+			Name:     "records_stream_control",
+			Field:    &fieldStreamFetchReply_RecordsStreamControl,
+			Type:     codec.TypeList,
+			Doc:      "The later fields of records, for each item that has any, by rising index.",
+			List:     codec.ListShape{Most: bounds.StreamReadItemsMax, MostBytes: bounds.ReplyValueMax},
+			Elem:     &codec.LayoutField{Name: "records_stream_control", Field: &fieldStreamFetchReply_RecordsStreamControl, Type: codec.TypePart, Doc: "The later fields of records, for each item that has any, by rising index.", Part: &layoutStreamFetchedRecordStreamControl},
+			Presence: codec.TailFlagged,
+			Carrier:  true,
+			Extends:  5,
+		},
 	},
 }
 
@@ -1585,6 +1709,461 @@ var layoutStreamLocateReply = codec.Layout{
 			Type:    codec.TypeU64,
 			Doc:     "The identity of the broker's data, which a restore changes. The position is valid only with it.",
 			NonZero: true,
+		},
+	},
+}
+
+var layoutStreamCreateConsumerRequest = codec.Layout{
+	Name:  "stream.create_consumer",
+	Doc:   "Store a consumer, which feeds a queue from the streams that match.",
+	Code:  uint32(CodeStreamInvalidSelector),
+	Value: &valueStreamCreateConsumerRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "queue",
+			Field:    &fieldStreamCreateConsumerRequest_Queue,
+			Type:     codec.TypeString,
+			Doc:      "The route of the queue, which also names the consumer.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:     "selector",
+			Field:    &fieldStreamCreateConsumerRequest_Selector,
+			Type:     codec.TypeSelector,
+			Doc:      "The streams.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:     "order",
+			Field:    &fieldStreamCreateConsumerRequest_Order,
+			Type:     codec.TypeU8,
+			Doc:      "Whether the jobs of each stream run one at a time, in order.",
+			Closed:   true,
+			Names:    []codec.Name{{Number: uint64(StreamConsumerOrderStream), Name: "stream"}, {Number: uint64(StreamConsumerOrderNone), Name: "none"}},
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "types",
+			Field:    &fieldStreamCreateConsumerRequest_Types,
+			Type:     codec.TypeList,
+			Doc:      "Only records whose discriminator is one of these make a job.",
+			List:     codec.ListShape{Most: bounds.StreamFilterValuesMax, MostBytes: bounds.StreamFilterBytesMax, MostElement: bounds.StreamFilterBytesMax},
+			Elem:     &codec.LayoutField{Name: "types", Field: &fieldStreamCreateConsumerRequest_Types, Type: codec.TypeString, Doc: "Only records whose discriminator is one of these make a job.", MaxBytes: bounds.StreamFilterBytesMax},
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "except_types",
+			Field:    &fieldStreamCreateConsumerRequest_ExceptTypes,
+			Type:     codec.TypeList,
+			Doc:      "Records whose discriminator is one of these make no job.",
+			List:     codec.ListShape{Most: bounds.StreamFilterClausesMax, MostBytes: bounds.StreamFilterBytesMax, MostElement: bounds.StreamFilterBytesMax},
+			Elem:     &codec.LayoutField{Name: "except_types", Field: &fieldStreamCreateConsumerRequest_ExceptTypes, Type: codec.TypeString, Doc: "Records whose discriminator is one of these make no job.", MaxBytes: bounds.StreamFilterBytesMax},
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "type_prefix",
+			Field:    &fieldStreamCreateConsumerRequest_TypePrefix,
+			Type:     codec.TypeString,
+			Doc:      "Only records whose discriminator starts with this make a job.",
+			MaxBytes: bounds.StreamDiscriminatorBytesMax,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "window",
+			Field:    &fieldStreamCreateConsumerRequest_Window,
+			Type:     codec.TypeU32,
+			Doc:      "The consumer stops reading while its queue has this many unfinished jobs.",
+			Ranged:   true,
+			Least:    1,
+			Most:     bounds.StreamConsumerWindowMax,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "start",
+			Field:    &fieldStreamCreateConsumerRequest_Start,
+			Type:     codec.TypeU8,
+			Doc:      "Whether to begin with the oldest record that is kept, or after the latest one.",
+			Closed:   true,
+			Names:    []codec.Name{{Number: uint64(StreamConsumerStartFirst), Name: "first"}, {Number: uint64(StreamConsumerStartEnd), Name: "end"}},
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "since",
+			Field:    &fieldStreamCreateConsumerRequest_Since,
+			Type:     codec.TypeU64,
+			Doc:      "Begin with the first record that was stored at or after this time, instead of start.",
+			Presence: codec.Flagged,
+		},
+	},
+}
+
+var layoutStreamCreateConsumerReply = codec.Layout{
+	Name:  "stream.create_consumer.reply",
+	Doc:   "Store a consumer, which feeds a queue from the streams that match.",
+	Value: &valueStreamCreateConsumerReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusStreamCreateConsumerReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+	},
+}
+
+var layoutStreamUpdateConsumerRequest = codec.Layout{
+	Name:  "stream.update_consumer",
+	Doc:   "Replace the definition of a consumer, and keep its position.",
+	Code:  uint32(CodeStreamInvalidSelector),
+	Value: &valueStreamUpdateConsumerRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "queue",
+			Field:    &fieldStreamUpdateConsumerRequest_Queue,
+			Type:     codec.TypeString,
+			Doc:      "The route of the queue, which also names the consumer.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:     "selector",
+			Field:    &fieldStreamUpdateConsumerRequest_Selector,
+			Type:     codec.TypeSelector,
+			Doc:      "The streams.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:     "order",
+			Field:    &fieldStreamUpdateConsumerRequest_Order,
+			Type:     codec.TypeU8,
+			Doc:      "Whether the jobs of each stream run one at a time, in order.",
+			Closed:   true,
+			Names:    []codec.Name{{Number: uint64(StreamConsumerOrderStream), Name: "stream"}, {Number: uint64(StreamConsumerOrderNone), Name: "none"}},
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "types",
+			Field:    &fieldStreamUpdateConsumerRequest_Types,
+			Type:     codec.TypeList,
+			Doc:      "Only records whose discriminator is one of these make a job.",
+			List:     codec.ListShape{Most: bounds.StreamFilterValuesMax, MostBytes: bounds.StreamFilterBytesMax, MostElement: bounds.StreamFilterBytesMax},
+			Elem:     &codec.LayoutField{Name: "types", Field: &fieldStreamUpdateConsumerRequest_Types, Type: codec.TypeString, Doc: "Only records whose discriminator is one of these make a job.", MaxBytes: bounds.StreamFilterBytesMax},
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "except_types",
+			Field:    &fieldStreamUpdateConsumerRequest_ExceptTypes,
+			Type:     codec.TypeList,
+			Doc:      "Records whose discriminator is one of these make no job.",
+			List:     codec.ListShape{Most: bounds.StreamFilterClausesMax, MostBytes: bounds.StreamFilterBytesMax, MostElement: bounds.StreamFilterBytesMax},
+			Elem:     &codec.LayoutField{Name: "except_types", Field: &fieldStreamUpdateConsumerRequest_ExceptTypes, Type: codec.TypeString, Doc: "Records whose discriminator is one of these make no job.", MaxBytes: bounds.StreamFilterBytesMax},
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "type_prefix",
+			Field:    &fieldStreamUpdateConsumerRequest_TypePrefix,
+			Type:     codec.TypeString,
+			Doc:      "Only records whose discriminator starts with this make a job.",
+			MaxBytes: bounds.StreamDiscriminatorBytesMax,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "window",
+			Field:    &fieldStreamUpdateConsumerRequest_Window,
+			Type:     codec.TypeU32,
+			Doc:      "The consumer stops reading while its queue has this many unfinished jobs.",
+			Ranged:   true,
+			Least:    1,
+			Most:     bounds.StreamConsumerWindowMax,
+			Presence: codec.Flagged,
+		},
+	},
+}
+
+var layoutStreamUpdateConsumerReply = codec.Layout{
+	Name:  "stream.update_consumer.reply",
+	Doc:   "Replace the definition of a consumer, and keep its position.",
+	Value: &valueStreamUpdateConsumerReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusStreamUpdateConsumerReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+	},
+}
+
+var layoutStreamSeekConsumerRequest = codec.Layout{
+	Name:  "stream.seek_consumer",
+	Doc:   "Move the position of a consumer.",
+	Code:  uint32(CodeStreamInvalidSelector),
+	Value: &valueStreamSeekConsumerRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "queue",
+			Field:    &fieldStreamSeekConsumerRequest_Queue,
+			Type:     codec.TypeString,
+			Doc:      "The route of the queue, which also names the consumer.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:     "start",
+			Field:    &fieldStreamSeekConsumerRequest_Start,
+			Type:     codec.TypeU8,
+			Doc:      "Whether to begin with the oldest record that is kept, or after the latest one.",
+			Closed:   true,
+			Names:    []codec.Name{{Number: uint64(StreamConsumerStartFirst), Name: "first"}, {Number: uint64(StreamConsumerStartEnd), Name: "end"}},
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "since",
+			Field:    &fieldStreamSeekConsumerRequest_Since,
+			Type:     codec.TypeU64,
+			Doc:      "Begin with the first record that was stored at or after this time, instead of start.",
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "position",
+			Field:    &fieldStreamSeekConsumerRequest_Position,
+			Type:     codec.TypeU64,
+			Doc:      "Continue at this offset of the selector's scope, instead of start or since.",
+			Presence: codec.Flagged,
+		},
+	},
+}
+
+var layoutStreamSeekConsumerReply = codec.Layout{
+	Name:  "stream.seek_consumer.reply",
+	Doc:   "Move the position of a consumer.",
+	Value: &valueStreamSeekConsumerReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusStreamSeekConsumerReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+		{
+			Name:  "position",
+			Field: &fieldStreamSeekConsumerReply_Position,
+			Type:  codec.TypeU64,
+			Doc:   "The first offset that it will examine.",
+		},
+	},
+}
+
+var layoutStreamDeleteConsumerRequest = codec.Layout{
+	Name:  "stream.delete_consumer",
+	Doc:   "Remove a consumer.",
+	Code:  uint32(CodeStreamInvalidSelector),
+	Value: &valueStreamDeleteConsumerRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "queue",
+			Field:    &fieldStreamDeleteConsumerRequest_Queue,
+			Type:     codec.TypeString,
+			Doc:      "The route of the queue, which also names the consumer.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+	},
+}
+
+var layoutStreamDeleteConsumerReply = codec.Layout{
+	Name:  "stream.delete_consumer.reply",
+	Doc:   "Remove a consumer.",
+	Value: &valueStreamDeleteConsumerReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusStreamDeleteConsumerReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+		{
+			Name:  "deleted",
+			Field: &fieldStreamDeleteConsumerReply_Deleted,
+			Type:  codec.TypeBool,
+			Doc:   "Whether the queue had a consumer.",
+		},
+	},
+}
+
+var layoutStreamConsumerInfoRequest = codec.Layout{
+	Name:  "stream.consumer_info",
+	Doc:   "Read the definition and the lag of a consumer.",
+	Code:  uint32(CodeStreamInvalidSelector),
+	Value: &valueStreamConsumerInfoRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "queue",
+			Field:    &fieldStreamConsumerInfoRequest_Queue,
+			Type:     codec.TypeString,
+			Doc:      "The route of the queue, which also names the consumer.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+	},
+}
+
+var layoutStreamConsumerInfoReply = codec.Layout{
+	Name:  "stream.consumer_info.reply",
+	Doc:   "Read the definition and the lag of a consumer.",
+	Value: &valueStreamConsumerInfoReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusStreamConsumerInfoReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+		{
+			Name:     "selector",
+			Field:    &fieldStreamConsumerInfoReply_Selector,
+			Type:     codec.TypeString,
+			Doc:      "The streams.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:   "order",
+			Field:  &fieldStreamConsumerInfoReply_Order,
+			Type:   codec.TypeU8,
+			Doc:    "Whether the jobs of each stream run in order.",
+			Closed: true,
+			Names:  []codec.Name{{Number: uint64(StreamConsumerOrderStream), Name: "stream"}, {Number: uint64(StreamConsumerOrderNone), Name: "none"}},
+		},
+		{
+			Name:  "types",
+			Field: &fieldStreamConsumerInfoReply_Types,
+			Type:  codec.TypeList,
+			Doc:   "The discriminators that make a job, or none for all.",
+			List:  codec.ListShape{Most: bounds.StreamFilterValuesMax, MostBytes: bounds.StreamFilterBytesMax, MostElement: bounds.StreamFilterBytesMax},
+			Elem:  &codec.LayoutField{Name: "types", Field: &fieldStreamConsumerInfoReply_Types, Type: codec.TypeString, Doc: "The discriminators that make a job, or none for all.", MaxBytes: bounds.StreamFilterBytesMax},
+		},
+		{
+			Name:  "except_types",
+			Field: &fieldStreamConsumerInfoReply_ExceptTypes,
+			Type:  codec.TypeList,
+			Doc:   "The discriminators that make no job.",
+			List:  codec.ListShape{Most: bounds.StreamFilterClausesMax, MostBytes: bounds.StreamFilterBytesMax, MostElement: bounds.StreamFilterBytesMax},
+			Elem:  &codec.LayoutField{Name: "except_types", Field: &fieldStreamConsumerInfoReply_ExceptTypes, Type: codec.TypeString, Doc: "The discriminators that make no job.", MaxBytes: bounds.StreamFilterBytesMax},
+		},
+		{
+			Name:     "type_prefix",
+			Field:    &fieldStreamConsumerInfoReply_TypePrefix,
+			Type:     codec.TypeString,
+			Doc:      "What a discriminator must start with.",
+			MaxBytes: bounds.StreamDiscriminatorBytesMax,
+		},
+		{
+			Name:  "window",
+			Field: &fieldStreamConsumerInfoReply_Window,
+			Type:  codec.TypeU32,
+			Doc:   "The most unfinished jobs.",
+		},
+		{
+			Name:   "state",
+			Field:  &fieldStreamConsumerInfoReply_State,
+			Type:   codec.TypeU8,
+			Doc:    "Whether it reads, or why it has stopped.",
+			Closed: true,
+			Names:  []codec.Name{{Number: uint64(StreamConsumerStateReading), Name: "reading"}, {Number: uint64(StreamConsumerStateWindowFull), Name: "window_full"}, {Number: uint64(StreamConsumerStateQueueFull), Name: "queue_full"}, {Number: uint64(StreamConsumerStateCorrupt), Name: "corrupt"}},
+		},
+		{
+			Name:  "position",
+			Field: &fieldStreamConsumerInfoReply_Position,
+			Type:  codec.TypeU64,
+			Doc:   "The first offset of the selector's scope that it has not examined.",
+		},
+		{
+			Name:  "unread",
+			Field: &fieldStreamConsumerInfoReply_Unread,
+			Type:  codec.TypeU64,
+			Doc:   "Offsets that it has not examined. This is an upper bound of its records, because some may not match.",
+		},
+		{
+			Name:  "unfinished",
+			Field: &fieldStreamConsumerInfoReply_Unfinished,
+			Type:  codec.TypeU64,
+			Doc:   "Unfinished jobs of its queue.",
+		},
+		{
+			Name:  "lag",
+			Field: &fieldStreamConsumerInfoReply_Lag,
+			Type:  codec.TypeU64,
+			Doc:   "The sum of unread and unfinished.",
+		},
+		{
+			Name:  "removed",
+			Field: &fieldStreamConsumerInfoReply_Removed,
+			Type:  codec.TypeU64,
+			Doc:   "Offsets that retention or deletion removed before it read them.",
+		},
+	},
+}
+
+var layoutStreamSetRetentionRequest = codec.Layout{
+	Name:  "stream.set_retention",
+	Doc:   "Change the limits of a stream's retention that are given.",
+	Code:  uint32(CodeStreamInvalidSelector),
+	Value: &valueStreamSetRetentionRequest,
+	Fields: []codec.LayoutField{
+		{
+			Name:     "route",
+			Field:    &fieldStreamSetRetentionRequest_Route,
+			Type:     codec.TypeRoute,
+			Doc:      "The stream. It need not exist.",
+			MaxBytes: bounds.RouteBytesMax,
+		},
+		{
+			Name:     "max_age",
+			Field:    &fieldStreamSetRetentionRequest_MaxAge,
+			Type:     codec.TypeU64,
+			Doc:      "The age at which a record is removed.",
+			Unit:     "s",
+			Ranged:   true,
+			Most:     bounds.StreamRetentionAgeSecsMax,
+			Presence: codec.Flagged,
+		},
+		{
+			Name:     "max_bytes",
+			Field:    &fieldStreamSetRetentionRequest_MaxBytes,
+			Type:     codec.TypeU64,
+			Doc:      "The size above which the oldest records are removed.",
+			Unit:     "bytes",
+			Presence: codec.Flagged,
+		},
+	},
+}
+
+var layoutStreamSetRetentionReply = codec.Layout{
+	Name:  "stream.set_retention.reply",
+	Doc:   "Change the limits of a stream's retention that are given.",
+	Value: &valueStreamSetRetentionReply,
+	Fields: []codec.LayoutField{
+		{
+			Name:  "status",
+			Field: &statusStreamSetRetentionReply,
+			Type:  codec.TypeU8,
+			Doc:   "Kind of the envelope.",
+			Fixed: true,
+		},
+		{
+			Name:  "max_age",
+			Field: &fieldStreamSetRetentionReply_MaxAge,
+			Type:  codec.TypeU64,
+			Doc:   "The age at which a record is removed, or 0 for no limit.",
+			Unit:  "s",
+		},
+		{
+			Name:  "max_bytes",
+			Field: &fieldStreamSetRetentionReply_MaxBytes,
+			Type:  codec.TypeU64,
+			Doc:   "The size above which the oldest records are removed, or 0 for no limit.",
+			Unit:  "bytes",
 		},
 	},
 }

@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.3.0"
-	SpecFingerprint uint64 = 0x4a3e75f04f64e600
+	SpecFingerprint uint64 = 0x18ee781e3d50e911
 	HelloVersion           = 1
 )
 

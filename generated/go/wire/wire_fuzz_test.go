@@ -29,7 +29,7 @@ func FuzzCorrelated(f *testing.F) {
 }
 
 func FuzzServerHello(f *testing.F) {
-	fuzzValue(f, &layoutServerHello, newValue[ServerHello], newView[ServerHelloView], "00051fff000f002c000102030405060708090a0b0c0d0e0f00000000000000050010000000002710000000000000000500000005")
+	fuzzValue(f, &layoutServerHello, newValue[ServerHello], newView[ServerHelloView], "0005ffff000f002c000102030405060708090a0b0c0d0e0f00000000000000050010000000002710000000000000000500000005")
 }
 
 func FuzzSessionMetadata(f *testing.F) {
@@ -37,7 +37,7 @@ func FuzzSessionMetadata(f *testing.F) {
 }
 
 func FuzzClientHello(f *testing.F) {
-	fuzzValue(f, &layoutClientHello, newValue[ClientHello], newView[ClientHelloView], "1fff000f0000000873646b2d6e616d6500000005312e302e30000000000000000500000005")
+	fuzzValue(f, &layoutClientHello, newValue[ClientHello], newView[ClientHelloView], "ffff000f0000000873646b2d6e616d6500000005312e302e30000000000000000500000005")
 }
 
 func FuzzPing(f *testing.F) {
@@ -204,6 +204,10 @@ func FuzzRPCBudgetExt(f *testing.F) {
 	fuzzValue(f, &layoutRPCBudgetExt, newValue[RPCBudgetExt], newView[RPCBudgetExtView], "010100002710")
 }
 
+func FuzzRPCHeader(f *testing.F) {
+	fuzzValue(f, &layoutRPCHeader, newValue[RPCHeader], newView[RPCHeaderView], "000000036b65790000000576616c7565")
+}
+
 func FuzzRPCFile(f *testing.F) {
 	fuzzValue(f, &layoutRPCFile, newValue[RPCFile], newView[RPCFileView], "0000000501000102030405060708090a0b0c0d0e0f0000000000100000")
 }
@@ -241,11 +245,11 @@ func FuzzRPCUnsubscribeWorkerReply(f *testing.F) {
 }
 
 func FuzzRPCCallRequest(f *testing.F) {
-	fuzzValue(f, &layoutRPCCallRequest, newValue[RPCCallRequest], newView[RPCCallRequestView], "000102030405060708090a0b0c0d0e0f000000197270633a2f2f7265616c6d2f617265612f7265736f7572636500000003010203010100002710010101000000010000000501000102030405060708090a0b0c0d0e0f0000000000100000")
+	fuzzValue(f, &layoutRPCCallRequest, newValue[RPCCallRequest], newView[RPCCallRequestView], "000102030405060708090a0b0c0d0e0f000000197270633a2f2f7265616c6d2f617265612f7265736f7572636500000003010203010100002710010101000000010000000501000102030405060708090a0b0c0d0e0f00000000001000000100000001000000036b65790000000576616c7565")
 }
 
 func FuzzRPCInvoke(f *testing.F) {
-	fuzzValue(f, &layoutRPCInvoke, newValue[RPCInvoke], newView[RPCInvokeView], "000102030405060708090a0b0c0d0e0f000000197270633a2f2f7265616c6d2f617265612f7265736f757263650000000301020301010000271001000000010000000501000102030405060708090a0b0c0d0e0f0000000000100000")
+	fuzzValue(f, &layoutRPCInvoke, newValue[RPCInvoke], newView[RPCInvokeView], "000102030405060708090a0b0c0d0e0f000000197270633a2f2f7265616c6d2f617265612f7265736f757263650000000301020301010000271001000000010000000501000102030405060708090a0b0c0d0e0f00000000001000000100000001000000036b65790000000576616c7565")
 }
 
 func FuzzRPCResponse(f *testing.F) {
@@ -266,6 +270,14 @@ func FuzzKVRow(f *testing.F) {
 
 func FuzzKVPair(f *testing.F) {
 	fuzzValue(f, &layoutKVPair, newValue[KVPair], newView[KVPairView], "0000000301020300000003010203")
+}
+
+func FuzzKVNamedKey(f *testing.F) {
+	fuzzValue(f, &layoutKVNamedKey, newValue[KVNamedKey], newView[KVNamedKeyView], "00000003010203")
+}
+
+func FuzzKVFoundEntry(f *testing.F) {
+	fuzzValue(f, &layoutKVFoundEntry, newValue[KVFoundEntry], newView[KVFoundEntryView], "0000000000000005000000030102030000000000000005")
 }
 
 func FuzzKVCommitExt(f *testing.F) {
@@ -309,7 +321,7 @@ func FuzzKVGetReply(f *testing.F) {
 }
 
 func FuzzKVPutRequest(f *testing.F) {
-	fuzzValue(f, &layoutKVPutRequest, newValue[KVPutRequest], newView[KVPutRequestView], "0000000000000005000000186b763a2f2f7265616c6d2f617265612f7265736f75726365000000030102030000000301020301000000010000000501000102030405060708090a0b0c0d0e0f0000000000100000")
+	fuzzValue(f, &layoutKVPutRequest, newValue[KVPutRequest], newView[KVPutRequestView], "0000000000000005000000186b763a2f2f7265616c6d2f617265612f7265736f75726365000000030102030000000301020301000000010000000501000102030405060708090a0b0c0d0e0f0000000000100000010000000000002710")
 }
 
 func FuzzKVPutReply(f *testing.F) {
@@ -317,7 +329,7 @@ func FuzzKVPutReply(f *testing.F) {
 }
 
 func FuzzKVInsertRequest(f *testing.F) {
-	fuzzValue(f, &layoutKVInsertRequest, newValue[KVInsertRequest], newView[KVInsertRequestView], "0000000000000005000000186b763a2f2f7265616c6d2f617265612f7265736f75726365000000030102030000000301020301000000010000000501000102030405060708090a0b0c0d0e0f0000000000100000")
+	fuzzValue(f, &layoutKVInsertRequest, newValue[KVInsertRequest], newView[KVInsertRequestView], "0000000000000005000000186b763a2f2f7265616c6d2f617265612f7265736f75726365000000030102030000000301020301000000010000000501000102030405060708090a0b0c0d0e0f0000000000100000010000000000002710")
 }
 
 func FuzzKVInsertReply(f *testing.F) {
@@ -386,6 +398,54 @@ func FuzzKVBeginWaitRequest(f *testing.F) {
 
 func FuzzKVBeginWaitReply(f *testing.F) {
 	fuzzValue(f, &layoutKVBeginWaitReply, newValue[KVBeginWaitReply], newView[KVBeginWaitReplyView], "000000000000000005")
+}
+
+func FuzzKVChangesRequest(f *testing.F) {
+	fuzzValue(f, &layoutKVChangesRequest, newValue[KVChangesRequest], newView[KVChangesRequestView], "000000186b763a2f2f7265616c6d2f617265612f7265736f75726365000000030102030000000301020300002710")
+}
+
+func FuzzKVChangesReply(f *testing.F) {
+	fuzzValue(f, &layoutKVChangesReply, newValue[KVChangesReply], newView[KVChangesReplyView], "000000000301020301000000010000000301020300000003010203000000010000000301020301000000010000000501000102030405060708090a0b0c0d0e0f0000000000100000")
+}
+
+func FuzzKVGetManyRequest(f *testing.F) {
+	fuzzValue(f, &layoutKVGetManyRequest, newValue[KVGetManyRequest], newView[KVGetManyRequestView], "000000186b763a2f2f7265616c6d2f617265612f7265736f757263650000000100000003010203010000000000000005")
+}
+
+func FuzzKVGetManyReply(f *testing.F) {
+	fuzzValue(f, &layoutKVGetManyReply, newValue[KVGetManyReply], newView[KVGetManyReplyView], "0000000001000000000000000500000003010203000000000000000501000000010000000501000102030405060708090a0b0c0d0e0f0000000000100000")
+}
+
+func FuzzKVIncrementRequest(f *testing.F) {
+	fuzzValue(f, &layoutKVIncrementRequest, newValue[KVIncrementRequest], newView[KVIncrementRequestView], "000000186b763a2f2f7265616c6d2f617265612f7265736f7572636500000003010203fffffffffffffffb01000000000000271001010100002710")
+}
+
+func FuzzKVIncrementReply(f *testing.F) {
+	fuzzValue(f, &layoutKVIncrementReply, newValue[KVIncrementReply], newView[KVIncrementReplyView], "00fffffffffffffffb")
+}
+
+func FuzzKVHoldRequest(f *testing.F) {
+	fuzzValue(f, &layoutKVHoldRequest, newValue[KVHoldRequest], newView[KVHoldRequestView], "000000186b763a2f2f7265616c6d2f617265612f7265736f757263650000000301020300000003010203000102030405060708090a0b0c0d0e0f000000000000271000002710")
+}
+
+func FuzzKVHoldReply(f *testing.F) {
+	fuzzValue(f, &layoutKVHoldReply, newValue[KVHoldReply], newView[KVHoldReplyView], "000000000000000005")
+}
+
+func FuzzKVExtendRequest(f *testing.F) {
+	fuzzValue(f, &layoutKVExtendRequest, newValue[KVExtendRequest], newView[KVExtendRequestView], "000000186b763a2f2f7265616c6d2f617265612f7265736f7572636500000003010203000102030405060708090a0b0c0d0e0f")
+}
+
+func FuzzKVExtendReply(f *testing.F) {
+	fuzzValue(f, &layoutKVExtendReply, newValue[KVExtendReply], newView[KVExtendReplyView], "00")
+}
+
+func FuzzKVReleaseRequest(f *testing.F) {
+	fuzzValue(f, &layoutKVReleaseRequest, newValue[KVReleaseRequest], newView[KVReleaseRequestView], "000000186b763a2f2f7265616c6d2f617265612f7265736f7572636500000003010203000102030405060708090a0b0c0d0e0f00002710")
+}
+
+func FuzzKVReleaseReply(f *testing.F) {
+	fuzzValue(f, &layoutKVReleaseReply, newValue[KVReleaseReply], newView[KVReleaseReplyView], "0001")
 }
 
 func FuzzKVNotify(f *testing.F) {
@@ -652,6 +712,10 @@ func FuzzStreamConditions(f *testing.F) {
 	fuzzValue(f, &layoutStreamConditions, newValue[StreamConditions], newView[StreamConditionsView], "00f100000001000000000474657874")
 }
 
+func FuzzStreamHeader(f *testing.F) {
+	fuzzValue(f, &layoutStreamHeader, newValue[StreamHeader], newView[StreamHeaderView], "000000036b65790000000576616c7565")
+}
+
 func FuzzStreamChoice(f *testing.F) {
 	fuzzValue(f, &layoutStreamChoice, newValue[StreamChoice], newView[StreamChoiceView], "0000000474657874")
 }
@@ -666,6 +730,14 @@ func FuzzStreamFetchedRecord(f *testing.F) {
 
 func FuzzStreamFile(f *testing.F) {
 	fuzzValue(f, &layoutStreamFile, newValue[StreamFile], newView[StreamFileView], "0000000501000102030405060708090a0b0c0d0e0f0000000000100000")
+}
+
+func FuzzStreamNewRecordStreamControl(f *testing.F) {
+	fuzzValue(f, &layoutStreamNewRecordStreamControl, newValue[StreamNewRecordStreamControl], newView[StreamNewRecordStreamControlView], "000000000100000001000000036b65790000000576616c7565")
+}
+
+func FuzzStreamFetchedRecordStreamControl(f *testing.F) {
+	fuzzValue(f, &layoutStreamFetchedRecordStreamControl, newValue[StreamFetchedRecordStreamControl], newView[StreamFetchedRecordStreamControlView], "00000000010000000d6469736372696d696e61746f720100000001000000036b65790000000576616c7565")
 }
 
 func FuzzStreamItemContentStored(f *testing.F) {
@@ -717,7 +789,7 @@ func FuzzStreamBeginReply(f *testing.F) {
 }
 
 func FuzzStreamAppendRequest(f *testing.F) {
-	fuzzValue(f, &layoutStreamAppendRequest, newValue[StreamAppendRequest], newView[StreamAppendRequestView], "00000000000000050000000000000005000000030102030100000003010203010000000d6469736372696d696e61746f7201000000010000000501000102030405060708090a0b0c0d0e0f0000000000100000")
+	fuzzValue(f, &layoutStreamAppendRequest, newValue[StreamAppendRequest], newView[StreamAppendRequestView], "00000000000000050000000000000005000000030102030100000003010203010000000d6469736372696d696e61746f7201000000010000000501000102030405060708090a0b0c0d0e0f00000000001000000100000001000000036b65790000000576616c7565")
 }
 
 func FuzzStreamAppendReply(f *testing.F) {
@@ -761,7 +833,7 @@ func FuzzStreamLastRequest(f *testing.F) {
 }
 
 func FuzzStreamLastReply(f *testing.F) {
-	fuzzValue(f, &layoutStreamLastReply, newValue[StreamLastReply], newView[StreamLastReplyView], "000000000000000005010000000000000005010000000000000005000000030102030100000003010203000000000000000501000000010000000501000102030405060708090a0b0c0d0e0f0000000000100000")
+	fuzzValue(f, &layoutStreamLastReply, newValue[StreamLastReply], newView[StreamLastReplyView], "000000000000000005010000000000000005010000000000000005000000030102030100000003010203000000000000000501000000010000000501000102030405060708090a0b0c0d0e0f0000000000100000010000000d6469736372696d696e61746f720100000001000000036b65790000000576616c7565")
 }
 
 func FuzzStreamGetMetadataRequest(f *testing.F) {
@@ -789,7 +861,7 @@ func FuzzStreamUnsubscribeReply(f *testing.F) {
 }
 
 func FuzzStreamAppendBatchRequest(f *testing.F) {
-	fuzzValue(f, &layoutStreamAppendBatchRequest, newValue[StreamAppendBatchRequest], newView[StreamAppendBatchRequestView], "0000001c73747265616d3a2f2f7265616c6d2f617265612f7265736f757263650000000100000003010203000000030102030000000d6469736372696d696e61746f72010000000000000005010000271001000000010000000501000102030405060708090a0b0c0d0e0f0000000000100000")
+	fuzzValue(f, &layoutStreamAppendBatchRequest, newValue[StreamAppendBatchRequest], newView[StreamAppendBatchRequestView], "0000001c73747265616d3a2f2f7265616c6d2f617265612f7265736f757263650000000100000003010203000000030102030000000d6469736372696d696e61746f72010000000000000005010000271001000000010000000501000102030405060708090a0b0c0d0e0f00000000001000000100000001000000000100000001000000036b65790000000576616c7565")
 }
 
 func FuzzStreamAppendBatchReply(f *testing.F) {
@@ -801,7 +873,7 @@ func FuzzStreamFetchRequest(f *testing.F) {
 }
 
 func FuzzStreamFetchReply(f *testing.F) {
-	fuzzValue(f, &layoutStreamFetchReply, newValue[StreamFetchReply], newView[StreamFetchReplyView], "000000000000000005000000000000000500000000000000050000000000000005000000010000001c73747265616d3a2f2f7265616c6d2f617265612f7265736f757263650000000000000005000000000000000500000000000000050100000000000000050000000000000005000000030102030000000301020301000000010000000501000102030405060708090a0b0c0d0e0f0000000000100000")
+	fuzzValue(f, &layoutStreamFetchReply, newValue[StreamFetchReply], newView[StreamFetchReplyView], "000000000000000005000000000000000500000000000000050000000000000005000000010000001c73747265616d3a2f2f7265616c6d2f617265612f7265736f757263650000000000000005000000000000000500000000000000050100000000000000050000000000000005000000030102030000000301020301000000010000000501000102030405060708090a0b0c0d0e0f0000000000100000010000000100000000010000000d6469736372696d696e61746f720100000001000000036b65790000000576616c7565")
 }
 
 func FuzzStreamDeleteRequest(f *testing.F) {
@@ -826,6 +898,54 @@ func FuzzStreamLocateRequest(f *testing.F) {
 
 func FuzzStreamLocateReply(f *testing.F) {
 	fuzzValue(f, &layoutStreamLocateReply, newValue[StreamLocateReply], newView[StreamLocateReplyView], "0000000000000000050000000000000005")
+}
+
+func FuzzStreamCreateConsumerRequest(f *testing.F) {
+	fuzzValue(f, &layoutStreamCreateConsumerRequest, newValue[StreamCreateConsumerRequest], newView[StreamCreateConsumerRequestView], "0000000571756575650000001573747265616d3a2f2f7265616c6d2f617265612f2a0100010000000100000005747970657301000000010000000c6578636570742d7479706573010000000b747970652d70726566697801000000050100010000000000000005")
+}
+
+func FuzzStreamCreateConsumerReply(f *testing.F) {
+	fuzzValue(f, &layoutStreamCreateConsumerReply, newValue[StreamCreateConsumerReply], newView[StreamCreateConsumerReplyView], "00")
+}
+
+func FuzzStreamUpdateConsumerRequest(f *testing.F) {
+	fuzzValue(f, &layoutStreamUpdateConsumerRequest, newValue[StreamUpdateConsumerRequest], newView[StreamUpdateConsumerRequestView], "0000000571756575650000001573747265616d3a2f2f7265616c6d2f617265612f2a0100010000000100000005747970657301000000010000000c6578636570742d7479706573010000000b747970652d7072656669780100000005")
+}
+
+func FuzzStreamUpdateConsumerReply(f *testing.F) {
+	fuzzValue(f, &layoutStreamUpdateConsumerReply, newValue[StreamUpdateConsumerReply], newView[StreamUpdateConsumerReplyView], "00")
+}
+
+func FuzzStreamSeekConsumerRequest(f *testing.F) {
+	fuzzValue(f, &layoutStreamSeekConsumerRequest, newValue[StreamSeekConsumerRequest], newView[StreamSeekConsumerRequestView], "0000000571756575650100010000000000000005010000000000000005")
+}
+
+func FuzzStreamSeekConsumerReply(f *testing.F) {
+	fuzzValue(f, &layoutStreamSeekConsumerReply, newValue[StreamSeekConsumerReply], newView[StreamSeekConsumerReplyView], "000000000000000005")
+}
+
+func FuzzStreamDeleteConsumerRequest(f *testing.F) {
+	fuzzValue(f, &layoutStreamDeleteConsumerRequest, newValue[StreamDeleteConsumerRequest], newView[StreamDeleteConsumerRequestView], "000000057175657565")
+}
+
+func FuzzStreamDeleteConsumerReply(f *testing.F) {
+	fuzzValue(f, &layoutStreamDeleteConsumerReply, newValue[StreamDeleteConsumerReply], newView[StreamDeleteConsumerReplyView], "0001")
+}
+
+func FuzzStreamConsumerInfoRequest(f *testing.F) {
+	fuzzValue(f, &layoutStreamConsumerInfoRequest, newValue[StreamConsumerInfoRequest], newView[StreamConsumerInfoRequestView], "000000057175657565")
+}
+
+func FuzzStreamConsumerInfoReply(f *testing.F) {
+	fuzzValue(f, &layoutStreamConsumerInfoReply, newValue[StreamConsumerInfoReply], newView[StreamConsumerInfoReplyView], "000000000873656c6563746f720000000001000000057479706573000000010000000c6578636570742d74797065730000000b747970652d707265666978000000050000000000000000050000000000000005000000000000000500000000000000050000000000000005")
+}
+
+func FuzzStreamSetRetentionRequest(f *testing.F) {
+	fuzzValue(f, &layoutStreamSetRetentionRequest, newValue[StreamSetRetentionRequest], newView[StreamSetRetentionRequestView], "0000001c73747265616d3a2f2f7265616c6d2f617265612f7265736f7572636501000000000000001e010000000000100000")
+}
+
+func FuzzStreamSetRetentionReply(f *testing.F) {
+	fuzzValue(f, &layoutStreamSetRetentionReply, newValue[StreamSetRetentionReply], newView[StreamSetRetentionReplyView], "00000000000000001e0000000000100000")
 }
 
 func FuzzStreamNotify(f *testing.F) {
@@ -936,6 +1056,10 @@ func FuzzCommitFile(f *testing.F) {
 	fuzzValue(f, &layoutCommitFile, newValue[CommitFile], newView[CommitFileView], "0000000501000102030405060708090a0b0c0d0e0f0000000000100000")
 }
 
+func FuzzCommitPartStreamControl(f *testing.F) {
+	fuzzValue(f, &layoutCommitPartStreamControl, newValue[CommitPartStreamControl], newView[CommitPartStreamControlView], "000000000100000001000000036b65790000000576616c7565")
+}
+
 func FuzzCommitPartJobControl(f *testing.F) {
 	fuzzValue(f, &layoutCommitPartJobControl, newValue[CommitPartJobControl], newView[CommitPartJobControlView], "0000000001fffffffb010000000567726f75700100000006756e69717565010101000000000000271001000000000000000501000003e701000003e70100000000000000050100000003010203")
 }
@@ -966,6 +1090,10 @@ func FuzzCommitPartSend(f *testing.F) {
 
 func FuzzCommitPartComplete(f *testing.F) {
 	fuzzValue(f, &layoutCommitPartComplete, newValue[CommitPartComplete], newView[CommitPartCompleteView], "00000005726f75746500000000000000050000000000000005")
+}
+
+func FuzzCommitPartIncrement(f *testing.F) {
+	fuzzValue(f, &layoutCommitPartIncrement, newValue[CommitPartIncrement], newView[CommitPartIncrementView], "00000005726f75746500000003010203fffffffffffffffb010000000000002710")
 }
 
 func FuzzCommitVerdictCommitted(f *testing.F) {

@@ -731,6 +731,18 @@ pub const COMMIT_PARTS_MAX: u64 = 256;
 /// Ms, per 113.
 pub const KV_TTL_MS_MAX: u64 = 315360000000;
 
+/// Ms, per 115, 118.
+pub const KV_WAIT_MS_MAX: u64 = 30000;
+
+/// Bytes, per 115.
+pub const KV_CURSOR_BYTES_MAX: u64 = 64;
+
+/// Keys, per 115 reply.
+pub const KV_CHANGES_PAGE_MAX: u64 = 4096;
+
+/// Ms, per 118.
+pub const KV_HOLD_MS_MAX: u64 = 3600000;
+
 /// Bytes, per key fields.
 pub const KV_KEY_BYTES_MAX: u64 = 16384;
 
@@ -797,6 +809,12 @@ pub const RPC_WORKER_WAIT_MS: u64 = 3000;
 /// Bytes, per 302.
 pub const RPC_REQUEST_BODY_MAX: u64 = 65505;
 
+/// Headers, per call.
+pub const RPC_HEADERS_MAX: u64 = 32;
+
+/// Bytes, as encoded, per headers of a call.
+pub const RPC_HEADERS_BYTES_MAX: u64 = 8192;
+
 /// Bytes, per 303.
 pub const RPC_RESPONSE_BODY_MAX: u64 = 65506;
 
@@ -844,6 +862,18 @@ pub const STREAM_READ_SLICE_MS: u64 = 5;
 
 /// Records, per 610.
 pub const STREAM_APPEND_RECORDS_MAX: u64 = 1024;
+
+/// Headers, per record.
+pub const STREAM_HEADERS_MAX: u64 = 24;
+
+/// Bytes, as encoded, per headers of a record.
+pub const STREAM_HEADERS_BYTES_MAX: u64 = 3072;
+
+/// Unfinished jobs, per consumer.
+pub const STREAM_CONSUMER_WINDOW_MAX: u64 = 1000000;
+
+/// S, per 620.
+pub const STREAM_RETENTION_AGE_SECS_MAX: u64 = 3153600000;
 
 /// Ms, per 611.
 pub const STREAM_FETCH_WAIT_MS_MAX: u64 = 30000;

@@ -15,6 +15,7 @@ type Call<'a> = std::pin::Pin<Box<dyn Future<Output = Result<NamedValue, Error>>
 fn begin<'a>(client: &'a crate::Client, name: &str, v: &'a NamedValue) -> Result<Call<'a>, Error> {
     Ok(match name {
         "lease.query" => Box::pin(method_lease_query(client, v)),
+        "kv.increment" => Box::pin(method_kv_increment(client, v)),
         "queue.send" => Box::pin(method_queue_send(client, v)),
         "queue.submit" => Box::pin(method_queue_submit(client, v)),
         "queue.send_many" => Box::pin(method_queue_send_many(client, v)),
@@ -30,6 +31,12 @@ fn begin<'a>(client: &'a crate::Client, name: &str, v: &'a NamedValue) -> Result
         "queue.wait" => Box::pin(method_queue_wait(client, v)),
         "stream.delete" => Box::pin(method_stream_delete(client, v)),
         "stream.locate" => Box::pin(method_stream_locate(client, v)),
+        "stream.create_consumer" => Box::pin(method_stream_create_consumer(client, v)),
+        "stream.update_consumer" => Box::pin(method_stream_update_consumer(client, v)),
+        "stream.seek_consumer" => Box::pin(method_stream_seek_consumer(client, v)),
+        "stream.delete_consumer" => Box::pin(method_stream_delete_consumer(client, v)),
+        "stream.consumer_info" => Box::pin(method_stream_consumer_info(client, v)),
+        "stream.set_retention" => Box::pin(method_stream_set_retention(client, v)),
         "schedule.create" => Box::pin(method_schedule_create(client, v)),
         "schedule.cancel" => Box::pin(method_schedule_cancel(client, v)),
         "schedule.create_many" => Box::pin(method_schedule_create_many(client, v)),
@@ -42,6 +49,15 @@ fn begin<'a>(client: &'a crate::Client, name: &str, v: &'a NamedValue) -> Result
 
 async fn method_lease_query(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
     client.lease().query(v.field("route")?.parse::<String>()?).await.map(show_lease_info)
+}
+
+async fn method_kv_increment(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
+    let out = crate::KvIncrementOptions::default();
+    let out = match v.get("ttl") { Some(x) => out.ttl(std::time::Duration::from_millis(x.parse()?)), None => out };
+    let out = match v.get("buffered") { Some(x) => out.buffered(x.parse::<bool>()?), None => out };
+    let out = match v.get("wait") { Some(x) => out.wait(std::time::Duration::from_millis(x.parse()?)), None => out };
+    let r = client.kv().increment(v.field("route")?.parse::<String>()?, v.field("key")?.parse::<String>()?.into_bytes(), v.field("amount")?.parse::<i64>()?, out).await?;
+    Ok(NamedValue::text(r))
 }
 
 async fn method_queue_send(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
@@ -178,6 +194,55 @@ async fn method_stream_locate(client: &crate::Client, v: &NamedValue) -> Result<
     let out = crate::LocateOptions::default();
     let out = match v.get("since") { Some(x) => out.since(crate::core::method::decode_instant(x.parse()?)), None => out };
     client.stream().locate(v.field("selector")?.parse::<String>()?, out).await.map(show_stream_location)
+}
+
+async fn method_stream_create_consumer(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
+    let out = crate::StreamCreateConsumerOptions::default();
+    let out = match v.get("order") { Some(x) => out.order(parse_stream_consumer_order(x)?), None => out };
+    let out = match v.get("types") { Some(x) => out.types(crate::core::method::encode_items(x.items()?, |one| Ok(one.parse::<String>()?))?), None => out };
+    let out = match v.get("except_types") { Some(x) => out.except_types(crate::core::method::encode_items(x.items()?, |one| Ok(one.parse::<String>()?))?), None => out };
+    let out = match v.get("type_prefix") { Some(x) => out.type_prefix(x.parse::<String>()?), None => out };
+    let out = match v.get("window") { Some(x) => out.window(x.parse::<u32>()?), None => out };
+    let out = match v.get("start") { Some(x) => out.start(parse_stream_consumer_start(x)?), None => out };
+    let out = match v.get("since") { Some(x) => out.since(crate::core::method::decode_instant(x.parse()?)), None => out };
+    client.stream().create_consumer(v.field("queue")?.parse::<String>()?, v.field("selector")?.parse::<String>()?, out).await.map(|()| NamedValue::Null)
+}
+
+async fn method_stream_update_consumer(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
+    let out = crate::StreamUpdateConsumerOptions::default();
+    let out = match v.get("order") { Some(x) => out.order(parse_stream_consumer_order(x)?), None => out };
+    let out = match v.get("types") { Some(x) => out.types(crate::core::method::encode_items(x.items()?, |one| Ok(one.parse::<String>()?))?), None => out };
+    let out = match v.get("except_types") { Some(x) => out.except_types(crate::core::method::encode_items(x.items()?, |one| Ok(one.parse::<String>()?))?), None => out };
+    let out = match v.get("type_prefix") { Some(x) => out.type_prefix(x.parse::<String>()?), None => out };
+    let out = match v.get("window") { Some(x) => out.window(x.parse::<u32>()?), None => out };
+    client.stream().update_consumer(v.field("queue")?.parse::<String>()?, v.field("selector")?.parse::<String>()?, out).await.map(|()| NamedValue::Null)
+}
+
+async fn method_stream_seek_consumer(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
+    let out = crate::StreamSeekConsumerOptions::default();
+    let out = match v.get("start") { Some(x) => out.start(parse_stream_consumer_start(x)?), None => out };
+    let out = match v.get("since") { Some(x) => out.since(crate::core::method::decode_instant(x.parse()?)), None => out };
+    let out = match v.get("position") { Some(x) => out.position(x.parse::<u64>()?), None => out };
+    let r = client.stream().seek_consumer(v.field("queue")?.parse::<String>()?, out).await?;
+    Ok(NamedValue::text(r))
+}
+
+async fn method_stream_delete_consumer(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
+    let out = crate::StreamDeleteConsumerOptions::default();
+    let r = client.stream().delete_consumer(v.field("queue")?.parse::<String>()?, out).await?;
+    Ok(NamedValue::text(r))
+}
+
+async fn method_stream_consumer_info(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
+    let out = crate::StreamConsumerInfoOptions::default();
+    client.stream().consumer_info(v.field("queue")?.parse::<String>()?, out).await.map(show_stream_consumer_info)
+}
+
+async fn method_stream_set_retention(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
+    let out = crate::StreamSetRetentionOptions::default();
+    let out = match v.get("max_age") { Some(x) => out.max_age(std::time::Duration::from_millis(x.parse()?)), None => out };
+    let out = match v.get("max_bytes") { Some(x) => out.max_bytes(x.parse::<u64>()?), None => out };
+    client.stream().set_retention(v.field("route")?.parse::<String>()?, out).await.map(show_stream_retention)
 }
 
 async fn method_schedule_create(client: &crate::Client, v: &NamedValue) -> Result<NamedValue, Error> {
@@ -416,6 +481,64 @@ fn show_stream_location(r: crate::StreamLocation) -> NamedValue {
     NamedValue::record([
         ("position", NamedValue::text(r.position)),
         ("data_id", NamedValue::text(r.data_id)),
+    ])
+}
+
+fn parse_stream_consumer_order(v: &NamedValue) -> Result<crate::StreamConsumerOrder, Error> {
+    let out = match v.parse::<String>()?.as_str() {
+        "stream" => crate::StreamConsumerOrder::Stream,
+        "none" => crate::StreamConsumerOrder::None,
+        other => return Err(invalid(format!("there is no value {other}"))),
+    };
+    Ok(out)
+}
+
+fn show_stream_consumer_order(r: crate::StreamConsumerOrder) -> NamedValue {
+    NamedValue::text(match r {
+        crate::StreamConsumerOrder::Stream => "stream",
+        crate::StreamConsumerOrder::None => "none",
+    })
+}
+
+fn parse_stream_consumer_start(v: &NamedValue) -> Result<crate::StreamConsumerStart, Error> {
+    let out = match v.parse::<String>()?.as_str() {
+        "first" => crate::StreamConsumerStart::First,
+        "end" => crate::StreamConsumerStart::End,
+        other => return Err(invalid(format!("there is no value {other}"))),
+    };
+    Ok(out)
+}
+
+fn show_stream_consumer_state(r: crate::StreamConsumerState) -> NamedValue {
+    NamedValue::text(match r {
+        crate::StreamConsumerState::Reading => "reading",
+        crate::StreamConsumerState::WindowFull => "window_full",
+        crate::StreamConsumerState::QueueFull => "queue_full",
+        crate::StreamConsumerState::Corrupt => "corrupt",
+    })
+}
+
+fn show_stream_consumer_info(r: crate::StreamConsumerInfo) -> NamedValue {
+    NamedValue::record([
+        ("selector", NamedValue::text(r.selector)),
+        ("order", show_stream_consumer_order(r.order)),
+        ("types", NamedValue::List(r.types.into_iter().map(|one| NamedValue::text(one)).collect())),
+        ("except_types", NamedValue::List(r.except_types.into_iter().map(|one| NamedValue::text(one)).collect())),
+        ("type_prefix", NamedValue::text(r.type_prefix)),
+        ("window", NamedValue::text(r.window)),
+        ("state", show_stream_consumer_state(r.state)),
+        ("position", NamedValue::text(r.position)),
+        ("unread", NamedValue::text(r.unread)),
+        ("unfinished", NamedValue::text(r.unfinished)),
+        ("lag", NamedValue::text(r.lag)),
+        ("removed", NamedValue::text(r.removed)),
+    ])
+}
+
+fn show_stream_retention(r: crate::StreamRetention) -> NamedValue {
+    NamedValue::record([
+        ("max_age", NamedValue::text(r.max_age.as_millis())),
+        ("max_bytes", NamedValue::text(r.max_bytes)),
     ])
 }
 

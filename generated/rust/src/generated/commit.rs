@@ -117,6 +117,33 @@ impl Record for CommitFile {
     }
 }
 
+/// The fields of one part that need stream_control.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct CommitPartStreamControl {
+    /// The item, from 0.
+    pub index: u32,
+    /// Strings that readers and consumers get with the record; at most stream_headers_max items, at most
+    /// stream_headers_bytes_max bytes.
+    pub headers: Option<Vec<CommitHeader>>,
+    pub _extensible: (),
+}
+
+impl Record for CommitPartStreamControl {
+    fn write(&self, w: &mut Writer) {
+        w.field("index", "").u32(self.index);
+        w.flag(self.headers.is_some());
+        if let Some(v) = &self.headers {
+            w.list_field("headers", "stream_headers_max", "stream_headers_bytes_max").list(Ends::Count(32), v, bounds::STREAM_HEADERS_MAX, bounds::STREAM_HEADERS_BYTES_MAX, |w, v| v.write(w));
+        }
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let index = r.u32()?;
+        let headers = if r.flag()? { Some(r.list(Ends::Count(32), 8, bounds::STREAM_HEADERS_MAX, bounds::STREAM_HEADERS_BYTES_MAX, |r| CommitHeader::read(r))?) } else { None };
+        Ok(Self { index, headers, _extensible: () })
+    }
+}
+
 /// The fields of one part that need job_control.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CommitPartJobControl {
@@ -355,6 +382,9 @@ pub struct CommitPartAppend {
     pub discriminator: String,
     /// The offset that the record must get, counting earlier parts.
     pub expected_offset: Option<u64>,
+    /// Strings that readers and consumers get with the record; at most stream_headers_max items, at most
+    /// stream_headers_bytes_max bytes.
+    pub headers: Option<Vec<CommitHeader>>,
     pub _extensible: (),
 }
 
@@ -376,7 +406,7 @@ impl Record for CommitPartAppend {
         let metadata = r.blob(bounds::RECORD_VALUE_MAX, false)?;
         let discriminator = r.text(bounds::STREAM_DISCRIMINATOR_BYTES_MAX, false)?;
         let expected_offset = if r.flag()? { Some(r.u64()?) } else { None };
-        Ok(Self { route, body, metadata, discriminator, expected_offset, _extensible: () })
+        Ok(Self { route, body, metadata, discriminator, expected_offset, headers: None, _extensible: () })
     }
 }
 
@@ -482,6 +512,40 @@ impl Record for CommitPartComplete {
     }
 }
 
+/// Add a number to the value of a key. The result is the new value, in two's complement.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct CommitPartIncrement {
+    /// The keyspace; at most route_bytes_max bytes.
+    pub route: String,
+    /// The key; at most record_value_max bytes.
+    pub key: Vec<u8>,
+    /// What to add.
+    pub amount: i64,
+    /// How long the key lives if this part creates it; in milliseconds, at least 1.
+    pub ttl: Option<u64>,
+    pub _extensible: (),
+}
+
+impl Record for CommitPartIncrement {
+    fn write(&self, w: &mut Writer) {
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("key", "record_value_max").blob(&self.key, bounds::RECORD_VALUE_MAX, false);
+        w.field("amount", "").i64(self.amount);
+        w.flag(self.ttl.is_some());
+        if let Some(v) = &self.ttl {
+            w.field("ttl", "").ranged(*v, 1, u64::MAX.into());
+        }
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let route = r.text(bounds::ROUTE_BYTES_MAX, false)?;
+        let key = r.blob(bounds::RECORD_VALUE_MAX, false)?;
+        let amount = r.i64()?;
+        let ttl = if r.flag()? { Some(r.ranged(1, u64::MAX.into())?) } else { None };
+        Ok(Self { route, key, amount, ttl, _extensible: () })
+    }
+}
+
 /// One part of a commit. Its own domain checks its route and sizes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CommitPart {
@@ -499,6 +563,8 @@ pub enum CommitPart {
     Send(CommitPartSend),
     /// Remove a message in any state, and fail if it is gone. The result is 0.
     Complete(CommitPartComplete),
+    /// Add a number to the value of a key. The result is the new value, in two's complement.
+    Increment(CommitPartIncrement),
 }
 
 impl CommitPart {
@@ -512,6 +578,7 @@ impl CommitPart {
             Self::Append(v) => &v.route,
             Self::Send(v) => &v.route,
             Self::Complete(v) => &v.route,
+            Self::Increment(v) => &v.route,
         }
     }
 }
@@ -553,11 +620,18 @@ impl Record for CommitPart {
                 w.u8(6);
                 v.write(w);
             }
+            Self::Increment(v) => {
+                w.u8(7);
+                v.write(w);
+            }
         }
     }
 
     fn write_later(&self, w: &mut Writer) {
         if let Some(v) = CommitPartJobControl::of(0, self) {
+            v.write(w);
+        }
+        if let Some(v) = CommitPartStreamControl::of(0, self) {
             v.write(w);
         }
     }
@@ -571,6 +645,7 @@ impl Record for CommitPart {
             4 => Ok(Self::Append(CommitPartAppend::read(r)?)),
             5 => Ok(Self::Send(CommitPartSend::read(r)?)),
             6 => Ok(Self::Complete(CommitPartComplete::read(r)?)),
+            7 => Ok(Self::Increment(CommitPartIncrement::read(r)?)),
             _ => r.unknown(),
         }
     }
@@ -681,29 +756,36 @@ pub struct CommitApplyRequest {
 impl Record for CommitApplyRequest {
     fn write(&self, w: &mut Writer) {
         let carrier_parts_job_control = CommitPartJobControl::carrier(&self.parts);
+        let carrier_parts_stream_control = CommitPartStreamControl::carrier(&self.parts);
         w.list_field("parts", "commit_parts_max", "record_value_max").list(Ends::Count(32), &self.parts, bounds::COMMIT_PARTS_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
         w.flag(self.fence.is_some());
         if let Some(v) = &self.fence {
             v.write(w);
         }
         w.field("wait", "writer_wait_ms_max").u32(self.wait);
-        if self.files.is_some() || self.upload.is_some() || carrier_parts_job_control.is_some() {
+        if self.files.is_some() || self.upload.is_some() || carrier_parts_job_control.is_some() || carrier_parts_stream_control.is_some() {
             w.flag(self.files.is_some());
         }
         if let Some(v) = &self.files {
             w.field("files", "attachment_list_max").list(Ends::Count(32), v, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
         }
-        if self.upload.is_some() || carrier_parts_job_control.is_some() {
+        if self.upload.is_some() || carrier_parts_job_control.is_some() || carrier_parts_stream_control.is_some() {
             w.flag(self.upload.is_some());
         }
         if let Some(v) = &self.upload {
             w.array(v);
         }
-        if carrier_parts_job_control.is_some() {
+        if carrier_parts_job_control.is_some() || carrier_parts_stream_control.is_some() {
             w.flag(carrier_parts_job_control.is_some());
         }
         if let Some(v) = &carrier_parts_job_control {
             w.list_field("parts_job_control", "commit_parts_max", "record_value_max").list(Ends::Count(32), v, bounds::COMMIT_PARTS_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
+        }
+        if carrier_parts_stream_control.is_some() {
+            w.flag(carrier_parts_stream_control.is_some());
+        }
+        if let Some(v) = &carrier_parts_stream_control {
+            w.list_field("parts_stream_control", "commit_parts_max", "record_value_max").list(Ends::Count(32), v, bounds::COMMIT_PARTS_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
         }
     }
 
@@ -715,6 +797,9 @@ impl Record for CommitApplyRequest {
         let upload = if r.more() && r.flag()? { Some(r.array()?) } else { None };
         if r.more() && r.flag()? {
             r.carrier(&mut parts, |r| r.list(Ends::Count(32), 14, bounds::COMMIT_PARTS_MAX, bounds::RECORD_VALUE_MAX, |r| CommitPartJobControl::read(r)))?;
+        }
+        if r.more() && r.flag()? {
+            r.carrier(&mut parts, |r| r.list(Ends::Count(32), 5, bounds::COMMIT_PARTS_MAX, bounds::RECORD_VALUE_MAX, |r| CommitPartStreamControl::read(r)))?;
         }
         Ok(Self { parts, fence, wait, files, upload, _extensible: () })
     }
@@ -808,6 +893,7 @@ impl Later for CommitPartJobControl {
                 result: v.result.clone(),
                 ..Self::default()
             }),
+            CommitPart::Increment(_) => None,
         }
     }
 
@@ -848,6 +934,64 @@ impl Later for CommitPartJobControl {
                 v.result = self.result;
                 self.priority.is_none() && self.group.is_none() && self.unique.is_none() && self.replace.is_none() && self.keep_finished.is_none() && self.run_at.is_none() && self.delay_fraction.is_none() && self.expires_after_fraction.is_none()
             }
+            CommitPart::Increment(_) => {
+                self.priority.is_none() && self.group.is_none() && self.unique.is_none() && self.replace.is_none() && self.keep_finished.is_none() && self.run_at.is_none() && self.delay_fraction.is_none() && self.expires_after_fraction.is_none() && self.token.is_none() && self.result.is_none()
+            }
+        }
+    }
+}
+
+impl Later for CommitPartStreamControl {
+    type Item = CommitPart;
+
+    fn of(index: u32, item: &CommitPart) -> Option<Self> {
+        match item {
+            CommitPart::Put(_) => None,
+            CommitPart::Insert(_) => None,
+            CommitPart::Remove(_) => None,
+            CommitPart::Check(_) => None,
+            CommitPart::Append(v) => (v.headers.is_some()).then(|| Self {
+                index,
+                headers: v.headers.clone(),
+                ..Self::default()
+            }),
+            CommitPart::Send(_) => None,
+            CommitPart::Complete(_) => None,
+            CommitPart::Increment(_) => None,
+        }
+    }
+
+    fn index(&self) -> u32 {
+        self.index
+    }
+
+    fn merge(self, item: &mut CommitPart) -> bool {
+        match item {
+            CommitPart::Put(_) => {
+                self.headers.is_none()
+            }
+            CommitPart::Insert(_) => {
+                self.headers.is_none()
+            }
+            CommitPart::Remove(_) => {
+                self.headers.is_none()
+            }
+            CommitPart::Check(_) => {
+                self.headers.is_none()
+            }
+            CommitPart::Append(v) => {
+                v.headers = self.headers;
+                true
+            }
+            CommitPart::Send(_) => {
+                self.headers.is_none()
+            }
+            CommitPart::Complete(_) => {
+                self.headers.is_none()
+            }
+            CommitPart::Increment(_) => {
+                self.headers.is_none()
+            }
         }
     }
 }
@@ -886,6 +1030,7 @@ impl Request for CommitApplyRequest {
 
     fn needs(&self) -> u64 {
         super::session::capability::COMMITS
+            | (if self.parts.iter().any(|v| matches!(v, CommitPart::Append(v) if v.headers.is_some())) { super::session::capability::STREAM_CONTROL } else { 0 })
             | (if self.parts.iter().any(|v| matches!(v, CommitPart::Send(v) if v.priority.is_some())) { super::session::capability::JOB_CONTROL } else { 0 })
             | (if self.parts.iter().any(|v| matches!(v, CommitPart::Send(v) if v.group.is_some())) { super::session::capability::JOB_CONTROL } else { 0 })
             | (if self.parts.iter().any(|v| matches!(v, CommitPart::Send(v) if v.unique.is_some())) { super::session::capability::JOB_CONTROL } else { 0 })
@@ -896,6 +1041,7 @@ impl Request for CommitApplyRequest {
             | (if self.parts.iter().any(|v| matches!(v, CommitPart::Send(v) if v.expires_after_fraction.is_some())) { super::session::capability::JOB_CONTROL } else { 0 })
             | (if self.parts.iter().any(|v| matches!(v, CommitPart::Complete(v) if v.token.is_some())) { super::session::capability::JOB_CONTROL } else { 0 })
             | (if self.parts.iter().any(|v| matches!(v, CommitPart::Complete(v) if v.result.is_some())) { super::session::capability::JOB_CONTROL } else { 0 })
+            | (if self.parts.iter().any(|v| matches!(v, CommitPart::Increment(_))) { super::session::capability::KV_CONTROL } else { 0 })
     }
 }
 

@@ -136,6 +136,52 @@ impl Record for KvPair {
     }
 }
 
+/// One key.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct KvNamedKey {
+    /// The key; at most record_value_max bytes.
+    pub key: Vec<u8>,
+    pub _extensible: (),
+}
+
+impl Record for KvNamedKey {
+    fn write(&self, w: &mut Writer) {
+        w.field("key", "record_value_max").blob(&self.key, bounds::RECORD_VALUE_MAX, false);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let key = r.blob(bounds::RECORD_VALUE_MAX, false)?;
+        Ok(Self { key, _extensible: () })
+    }
+}
+
+/// The state of one key.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct KvFoundEntry {
+    /// The version, or 0 if the key is absent.
+    pub version: u64,
+    /// The value; at most record_value_max bytes.
+    pub value: Vec<u8>,
+    /// When the key expires, or 0 if it does not.
+    pub expires_at: u64,
+    pub _extensible: (),
+}
+
+impl Record for KvFoundEntry {
+    fn write(&self, w: &mut Writer) {
+        w.field("version", "").u64(self.version);
+        w.field("value", "record_value_max").blob(&self.value, bounds::RECORD_VALUE_MAX, false);
+        w.field("expires_at", "").u64(self.expires_at);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let version = r.u64()?;
+        let value = r.blob(bounds::RECORD_VALUE_MAX, false)?;
+        let expires_at = r.u64()?;
+        Ok(Self { version, value, expires_at, _extensible: () })
+    }
+}
+
 /// How a transaction is stored.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KvCommitExt {
@@ -404,6 +450,8 @@ pub struct KvPutRequest {
     pub value: Vec<u8>,
     /// The large value and the attachment; at most attachment_list_max items.
     pub files: Option<Vec<KvFile>>,
+    /// How long the key lives, counted from the commit; in milliseconds, 1 to kv_ttl_ms_max.
+    pub ttl: Option<u64>,
     pub _extensible: (),
 }
 
@@ -413,11 +461,17 @@ impl Record for KvPutRequest {
         w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
         w.field("key", "kv_key_bytes_max").blob(&self.key, bounds::KV_KEY_BYTES_MAX, false);
         w.field("value", "kv_value_bytes_max is 65515, shared with route and key").blob(&self.value, bounds::KV_VALUE_BYTES_MAX.saturating_sub(self.route.len() as u64).saturating_sub(self.key.len() as u64), false);
-        if self.files.is_some() {
+        if self.files.is_some() || self.ttl.is_some() {
             w.flag(self.files.is_some());
         }
         if let Some(v) = &self.files {
             w.field("files", "attachment_list_max").list(Ends::Count(32), v, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
+        }
+        if self.ttl.is_some() {
+            w.flag(self.ttl.is_some());
+        }
+        if let Some(v) = &self.ttl {
+            w.field("ttl", "kv_ttl_ms_max").ranged(*v, 1, bounds::KV_TTL_MS_MAX.into());
         }
     }
 
@@ -427,7 +481,8 @@ impl Record for KvPutRequest {
         let key = r.blob(bounds::KV_KEY_BYTES_MAX, false)?;
         let value = r.blob(bounds::KV_VALUE_BYTES_MAX.saturating_sub(route.len() as u64).saturating_sub(key.len() as u64), false)?;
         let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| KvFile::read(r))?) } else { None };
-        Ok(Self { tx, route, key, value, files, _extensible: () })
+        let ttl = if r.more() && r.flag()? { Some(r.ranged(1, bounds::KV_TTL_MS_MAX.into())?) } else { None };
+        Ok(Self { tx, route, key, value, files, ttl, _extensible: () })
     }
 }
 
@@ -463,6 +518,8 @@ pub struct KvInsertRequest {
     pub value: Vec<u8>,
     /// The large value and the attachment; at most attachment_list_max items.
     pub files: Option<Vec<KvFile>>,
+    /// How long the key lives, counted from the commit; in milliseconds, 1 to kv_ttl_ms_max.
+    pub ttl: Option<u64>,
     pub _extensible: (),
 }
 
@@ -472,11 +529,17 @@ impl Record for KvInsertRequest {
         w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
         w.field("key", "kv_key_bytes_max").blob(&self.key, bounds::KV_KEY_BYTES_MAX, false);
         w.field("value", "kv_value_bytes_max is 65515, shared with route and key").blob(&self.value, bounds::KV_VALUE_BYTES_MAX.saturating_sub(self.route.len() as u64).saturating_sub(self.key.len() as u64), false);
-        if self.files.is_some() {
+        if self.files.is_some() || self.ttl.is_some() {
             w.flag(self.files.is_some());
         }
         if let Some(v) = &self.files {
             w.field("files", "attachment_list_max").list(Ends::Count(32), v, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
+        }
+        if self.ttl.is_some() {
+            w.flag(self.ttl.is_some());
+        }
+        if let Some(v) = &self.ttl {
+            w.field("ttl", "kv_ttl_ms_max").ranged(*v, 1, bounds::KV_TTL_MS_MAX.into());
         }
     }
 
@@ -486,7 +549,8 @@ impl Record for KvInsertRequest {
         let key = r.blob(bounds::KV_KEY_BYTES_MAX, false)?;
         let value = r.blob(bounds::KV_VALUE_BYTES_MAX.saturating_sub(route.len() as u64).saturating_sub(key.len() as u64), false)?;
         let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| KvFile::read(r))?) } else { None };
-        Ok(Self { tx, route, key, value, files, _extensible: () })
+        let ttl = if r.more() && r.flag()? { Some(r.ranged(1, bounds::KV_TTL_MS_MAX.into())?) } else { None };
+        Ok(Self { tx, route, key, value, files, ttl, _extensible: () })
     }
 }
 
@@ -970,6 +1034,381 @@ impl Record for KvBeginWaitReply {
     }
 }
 
+/// Read the keys of a prefix that have changed since a cursor, and wait if there is none.
+/// Rules: K-50.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct KvChangesRequest {
+    /// The keyspace; at most route_bytes_max bytes.
+    pub route: String,
+    /// What the keys start with; at most kv_key_bytes_max bytes.
+    pub prefix: Vec<u8>,
+    /// From the previous reply, or empty for the first request; at most kv_cursor_bytes_max bytes.
+    pub cursor: Vec<u8>,
+    /// How long to wait for the first change; in milliseconds, more than kv_wait_ms_max counts as that.
+    pub wait: u32,
+    pub _extensible: (),
+}
+
+impl Record for KvChangesRequest {
+    fn write(&self, w: &mut Writer) {
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("prefix", "kv_key_bytes_max").blob(&self.prefix, bounds::KV_KEY_BYTES_MAX, false);
+        w.field("cursor", "kv_cursor_bytes_max").blob(&self.cursor, bounds::KV_CURSOR_BYTES_MAX, false);
+        w.field("wait", "kv_wait_ms_max").u32(self.wait);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let route = r.route(bounds::ROUTE_BYTES_MAX)?;
+        let prefix = r.blob(bounds::KV_KEY_BYTES_MAX, false)?;
+        let cursor = r.blob(bounds::KV_CURSOR_BYTES_MAX, false)?;
+        let wait = r.u32()?;
+        Ok(Self { route, prefix, cursor, wait, _extensible: () })
+    }
+}
+
+/// Read the keys of a prefix that have changed since a cursor, and wait if there is none.
+/// Rules: K-50.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct KvChangesReply {
+    /// For the next request; at most kv_cursor_bytes_max bytes.
+    pub cursor: Vec<u8>,
+    /// The changes are not known, so scan the prefix and continue from this cursor.
+    pub reset: bool,
+    /// The changed keys that are present, in key order; at most kv_changes_page_max items, at most reply_value_max
+    /// bytes.
+    pub pairs: Vec<KvPair>,
+    /// The changed keys that are absent, in key order; at most kv_changes_page_max items, at most reply_value_max
+    /// bytes.
+    pub removed: Vec<KvNamedKey>,
+    /// The large values and attachments of the pairs; at most attachment_list_max items.
+    pub files: Option<Vec<KvFile>>,
+    pub _extensible: (),
+}
+
+impl Record for KvChangesReply {
+    fn write(&self, w: &mut Writer) {
+        w.u8(0);
+        w.field("cursor", "kv_cursor_bytes_max").blob(&self.cursor, bounds::KV_CURSOR_BYTES_MAX, false);
+        w.flag(self.reset);
+        w.list_field("pairs", "kv_changes_page_max", "reply_value_max").list(Ends::Count(32), &self.pairs, bounds::KV_CHANGES_PAGE_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
+        w.list_field("removed", "kv_changes_page_max", "reply_value_max").list(Ends::Count(32), &self.removed, bounds::KV_CHANGES_PAGE_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
+        if self.files.is_some() {
+            w.flag(self.files.is_some());
+        }
+        if let Some(v) = &self.files {
+            w.field("files", "attachment_list_max").list(Ends::Count(32), v, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
+        }
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        r.constant(0u8)?;
+        let cursor = r.blob(bounds::KV_CURSOR_BYTES_MAX, false)?;
+        let reset = r.flag()?;
+        let pairs = r.list(Ends::Count(32), 8, bounds::KV_CHANGES_PAGE_MAX, bounds::REPLY_VALUE_MAX, |r| KvPair::read(r))?;
+        let removed = r.list(Ends::Count(32), 4, bounds::KV_CHANGES_PAGE_MAX, bounds::REPLY_VALUE_MAX, |r| KvNamedKey::read(r))?;
+        let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| KvFile::read(r))?) } else { None };
+        Ok(Self { cursor, reset, pairs, removed, files, _extensible: () })
+    }
+}
+
+/// Read several keys from one snapshot.
+/// Rules: K-52.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct KvGetManyRequest {
+    /// The keyspace; at most route_bytes_max bytes.
+    pub route: String,
+    /// The keys; at most kv_scan_page_max items, at most record_value_max bytes.
+    pub keys: Vec<KvNamedKey>,
+    /// A read-only transaction, whose snapshot serves several requests.
+    pub tx: Option<u64>,
+    pub _extensible: (),
+}
+
+impl Record for KvGetManyRequest {
+    fn write(&self, w: &mut Writer) {
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.list_field("keys", "kv_scan_page_max", "record_value_max").list(Ends::Count(32), &self.keys, bounds::KV_SCAN_PAGE_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
+        w.flag(self.tx.is_some());
+        if let Some(v) = &self.tx {
+            w.field("tx", "").u64(*v);
+        }
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let route = r.route(bounds::ROUTE_BYTES_MAX)?;
+        let keys = r.list(Ends::Count(32), 4, bounds::KV_SCAN_PAGE_MAX, bounds::RECORD_VALUE_MAX, |r| KvNamedKey::read(r))?;
+        let tx = if r.flag()? { Some(r.u64()?) } else { None };
+        Ok(Self { route, keys, tx, _extensible: () })
+    }
+}
+
+/// Read several keys from one snapshot.
+/// Rules: K-52.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct KvGetManyReply {
+    /// One for each key, in the order of the request, as far as they fit; at most kv_scan_page_max items, at most
+    /// reply_value_max bytes.
+    pub entries: Vec<KvFoundEntry>,
+    /// The large values and attachments of the entries; at most attachment_list_max items.
+    pub files: Option<Vec<KvFile>>,
+    pub _extensible: (),
+}
+
+impl Record for KvGetManyReply {
+    fn write(&self, w: &mut Writer) {
+        w.u8(0);
+        w.list_field("entries", "kv_scan_page_max", "reply_value_max").list(Ends::Count(32), &self.entries, bounds::KV_SCAN_PAGE_MAX, bounds::REPLY_VALUE_MAX, |w, v| v.write(w));
+        if self.files.is_some() {
+            w.flag(self.files.is_some());
+        }
+        if let Some(v) = &self.files {
+            w.field("files", "attachment_list_max").list(Ends::Count(32), v, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
+        }
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        r.constant(0u8)?;
+        let entries = r.list(Ends::Count(32), 20, bounds::KV_SCAN_PAGE_MAX, bounds::REPLY_VALUE_MAX, |r| KvFoundEntry::read(r))?;
+        let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| KvFile::read(r))?) } else { None };
+        Ok(Self { entries, files, _extensible: () })
+    }
+}
+
+/// Add a number to the value of a key.
+/// Rules: K-53.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct KvIncrementRequest {
+    /// The keyspace; at most route_bytes_max bytes.
+    pub route: String,
+    /// The key; at most kv_key_bytes_max bytes.
+    pub key: Vec<u8>,
+    /// What to add. It may be negative.
+    pub amount: i64,
+    /// How long the key lives if this call creates it. An existing key keeps its expiry; in milliseconds, 1 to
+    /// kv_ttl_ms_max.
+    pub ttl: Option<u64>,
+    /// Return before the fsync, so that a crash can lose the increment.
+    pub buffered: Option<bool>,
+    /// How long to wait for an open transaction of the keyspace; in milliseconds, more than writer_wait_ms_max counts
+    /// as that.
+    pub wait: Option<u32>,
+    pub _extensible: (),
+}
+
+impl Record for KvIncrementRequest {
+    fn write(&self, w: &mut Writer) {
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("key", "kv_key_bytes_max").blob(&self.key, bounds::KV_KEY_BYTES_MAX, false);
+        w.field("amount", "").i64(self.amount);
+        w.flag(self.ttl.is_some());
+        if let Some(v) = &self.ttl {
+            w.field("ttl", "kv_ttl_ms_max").ranged(*v, 1, bounds::KV_TTL_MS_MAX.into());
+        }
+        w.flag(self.buffered.is_some());
+        if let Some(v) = &self.buffered {
+            w.flag(*v);
+        }
+        w.flag(self.wait.is_some());
+        if let Some(v) = &self.wait {
+            w.field("wait", "writer_wait_ms_max").u32(*v);
+        }
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let route = r.route(bounds::ROUTE_BYTES_MAX)?;
+        let key = r.blob(bounds::KV_KEY_BYTES_MAX, false)?;
+        let amount = r.i64()?;
+        let ttl = if r.flag()? { Some(r.ranged(1, bounds::KV_TTL_MS_MAX.into())?) } else { None };
+        let buffered = if r.flag()? { Some(r.flag()?) } else { None };
+        let wait = if r.flag()? { Some(r.u32()?) } else { None };
+        Ok(Self { route, key, amount, ttl, buffered, wait, _extensible: () })
+    }
+}
+
+/// Add a number to the value of a key.
+/// Rules: K-53.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct KvIncrementReply {
+    /// The new value.
+    pub value: i64,
+    pub _extensible: (),
+}
+
+impl Record for KvIncrementReply {
+    fn write(&self, w: &mut Writer) {
+        w.u8(0);
+        w.field("value", "").i64(self.value);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        r.constant(0u8)?;
+        let value = r.i64()?;
+        Ok(Self { value, _extensible: () })
+    }
+}
+
+/// Insert a held key, and wait while the key is present. It is safe to resend.
+/// Rules: K-60.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct KvHoldRequest {
+    /// The keyspace; at most route_bytes_max bytes.
+    pub route: String,
+    /// The key; at most kv_key_bytes_max bytes.
+    pub key: Vec<u8>,
+    /// The value, within kv_value_bytes_max; at most record_value_max bytes.
+    pub value: Vec<u8>,
+    /// A random ID of this attempt to hold the key.
+    pub holder: [u8; 16],
+    /// How long the key stays without an extension; in milliseconds, 1000 to kv_hold_ms_max.
+    pub ttl: u64,
+    /// How long to wait for the key to be absent; in milliseconds, more than kv_wait_ms_max counts as that.
+    pub wait: u32,
+    pub _extensible: (),
+}
+
+impl Record for KvHoldRequest {
+    fn write(&self, w: &mut Writer) {
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("key", "kv_key_bytes_max").blob(&self.key, bounds::KV_KEY_BYTES_MAX, false);
+        w.field("value", "record_value_max").blob(&self.value, bounds::RECORD_VALUE_MAX, false);
+        w.array(&self.holder);
+        w.field("ttl", "kv_hold_ms_max").ranged(self.ttl, 1000, bounds::KV_HOLD_MS_MAX.into());
+        w.field("wait", "kv_wait_ms_max").u32(self.wait);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let route = r.route(bounds::ROUTE_BYTES_MAX)?;
+        let key = r.blob(bounds::KV_KEY_BYTES_MAX, false)?;
+        let value = r.blob(bounds::RECORD_VALUE_MAX, false)?;
+        let holder = r.array()?;
+        let ttl = r.ranged(1000, bounds::KV_HOLD_MS_MAX.into())?;
+        let wait = r.u32()?;
+        Ok(Self { route, key, value, holder, ttl, wait, _extensible: () })
+    }
+}
+
+/// Insert a held key, and wait while the key is present. It is safe to resend.
+/// Rules: K-60.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct KvHoldReply {
+    /// The key's version, which is the fencing token; not 0.
+    pub version: u64,
+    pub _extensible: (),
+}
+
+impl Record for KvHoldReply {
+    fn write(&self, w: &mut Writer) {
+        w.u8(0);
+        w.field("version", "").non_zero(self.version);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        r.constant(0u8)?;
+        let version = r.non_zero()?;
+        Ok(Self { version, _extensible: () })
+    }
+}
+
+/// Start the duration of a held key again.
+/// Rules: K-61.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct KvExtendRequest {
+    /// The keyspace; at most route_bytes_max bytes.
+    pub route: String,
+    /// The key; at most kv_key_bytes_max bytes.
+    pub key: Vec<u8>,
+    /// As in HOLD.
+    pub holder: [u8; 16],
+    pub _extensible: (),
+}
+
+impl Record for KvExtendRequest {
+    fn write(&self, w: &mut Writer) {
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("key", "kv_key_bytes_max").blob(&self.key, bounds::KV_KEY_BYTES_MAX, false);
+        w.array(&self.holder);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let route = r.route(bounds::ROUTE_BYTES_MAX)?;
+        let key = r.blob(bounds::KV_KEY_BYTES_MAX, false)?;
+        let holder = r.array()?;
+        Ok(Self { route, key, holder, _extensible: () })
+    }
+}
+
+/// Start the duration of a held key again.
+/// Rules: K-61.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct KvExtendReply {
+    pub _extensible: (),
+}
+
+impl Record for KvExtendReply {
+    fn write(&self, w: &mut Writer) {
+        w.u8(0);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        r.constant(0u8)?;
+        Ok(Self { _extensible: () })
+    }
+}
+
+/// Remove a key if this holder holds it.
+/// Rules: K-62.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct KvReleaseRequest {
+    /// The keyspace; at most route_bytes_max bytes.
+    pub route: String,
+    /// The key; at most kv_key_bytes_max bytes.
+    pub key: Vec<u8>,
+    /// As in HOLD.
+    pub holder: [u8; 16],
+    /// How long to wait for the keyspace; in milliseconds, more than writer_wait_ms_max counts as that.
+    pub wait: u32,
+    pub _extensible: (),
+}
+
+impl Record for KvReleaseRequest {
+    fn write(&self, w: &mut Writer) {
+        w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
+        w.field("key", "kv_key_bytes_max").blob(&self.key, bounds::KV_KEY_BYTES_MAX, false);
+        w.array(&self.holder);
+        w.field("wait", "writer_wait_ms_max").u32(self.wait);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let route = r.route(bounds::ROUTE_BYTES_MAX)?;
+        let key = r.blob(bounds::KV_KEY_BYTES_MAX, false)?;
+        let holder = r.array()?;
+        let wait = r.u32()?;
+        Ok(Self { route, key, holder, wait, _extensible: () })
+    }
+}
+
+/// Remove a key if this holder holds it.
+/// Rules: K-62.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct KvReleaseReply {
+    /// Whether the holder still had the key.
+    pub released: bool,
+    pub _extensible: (),
+}
+
+impl Record for KvReleaseReply {
+    fn write(&self, w: &mut Writer) {
+        w.u8(0);
+        w.flag(self.released);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        r.constant(0u8)?;
+        let released = r.flag()?;
+        Ok(Self { released, _extensible: () })
+    }
+}
+
 /// A commit or an expiry has changed a keyspace.
 /// Rules: K-19.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -1300,6 +1739,174 @@ impl Request for KvBeginWaitRequest {
 
 impl Operation for KvBeginWaitRequest {
     type Reply = KvBeginWaitReply;
+}
+
+impl Request for KvChangesRequest {
+    const TYPE: u16 = 115;
+    const NAME: &str = "kv.changes";
+    const DOMAIN: &str = "kv";
+    const READ_ONLY: bool = true;
+    const TRAITS: Traits = Traits {
+        waits_for_data: true,
+        ..Traits::PLAIN
+    };
+
+    fn subject(&self) -> &str {
+        &self.route
+    }
+
+    fn check(subject: &str) -> Result<(), RouteError> {
+        parse_route(&routes::KV, subject).map(drop)
+    }
+
+    fn needs(&self) -> u64 {
+        super::session::capability::KV_CONTROL
+    }
+}
+
+impl Operation for KvChangesRequest {
+    type Reply = KvChangesReply;
+}
+
+impl Request for KvGetManyRequest {
+    const TYPE: u16 = 116;
+    const NAME: &str = "kv.get_many";
+    const DOMAIN: &str = "kv";
+    const READ_ONLY: bool = true;
+
+    fn subject(&self) -> &str {
+        &self.route
+    }
+
+    fn check(subject: &str) -> Result<(), RouteError> {
+        parse_route(&routes::KV, subject).map(drop)
+    }
+
+    fn needs(&self) -> u64 {
+        super::session::capability::KV_CONTROL
+    }
+}
+
+impl Operation for KvGetManyRequest {
+    type Reply = KvGetManyReply;
+}
+
+impl Request for KvIncrementRequest {
+    const TYPE: u16 = 117;
+    const NAME: &str = "kv.increment";
+    const DOMAIN: &str = "kv";
+    const READ_ONLY: bool = false;
+    const TRAITS: Traits = Traits {
+        waits_for_writer: true,
+        ..Traits::PLAIN
+    };
+
+    fn subject(&self) -> &str {
+        &self.route
+    }
+
+    fn check(subject: &str) -> Result<(), RouteError> {
+        parse_route(&routes::KV, subject).map(drop)
+    }
+
+    fn needs(&self) -> u64 {
+        super::session::capability::KV_CONTROL
+    }
+
+    fn wait(&self) -> std::time::Duration {
+        crate::core::options::time(self.wait.map_or(5000, u64::from), 1)
+    }
+
+    fn with_wait(&self, rest: std::time::Duration) -> Option<Box<Self>> {
+        let rest = crate::core::method::encode_rest(rest, 1, 0)?;
+        Some(Box::new(Self { wait: Some(rest), ..self.clone() }))
+    }
+}
+
+impl Operation for KvIncrementRequest {
+    type Reply = KvIncrementReply;
+}
+
+impl Request for KvHoldRequest {
+    const TYPE: u16 = 118;
+    const NAME: &str = "kv.hold";
+    const DOMAIN: &str = "kv";
+    const READ_ONLY: bool = false;
+    const TRAITS: Traits = Traits {
+        waits_for_data: true,
+        ..Traits::PLAIN
+    };
+
+    fn subject(&self) -> &str {
+        &self.route
+    }
+
+    fn check(subject: &str) -> Result<(), RouteError> {
+        parse_route(&routes::KV, subject).map(drop)
+    }
+
+    fn needs(&self) -> u64 {
+        super::session::capability::KV_CONTROL
+    }
+}
+
+impl Operation for KvHoldRequest {
+    type Reply = KvHoldReply;
+}
+
+impl Request for KvExtendRequest {
+    const TYPE: u16 = 119;
+    const NAME: &str = "kv.extend";
+    const DOMAIN: &str = "kv";
+    const READ_ONLY: bool = false;
+    const TRAITS: Traits = Traits {
+        priority: true,
+        may_overtake: true,
+        ..Traits::PLAIN
+    };
+
+    fn subject(&self) -> &str {
+        &self.route
+    }
+
+    fn check(subject: &str) -> Result<(), RouteError> {
+        parse_route(&routes::KV, subject).map(drop)
+    }
+
+    fn needs(&self) -> u64 {
+        super::session::capability::KV_CONTROL
+    }
+}
+
+impl Operation for KvExtendRequest {
+    type Reply = KvExtendReply;
+}
+
+impl Request for KvReleaseRequest {
+    const TYPE: u16 = 120;
+    const NAME: &str = "kv.release";
+    const DOMAIN: &str = "kv";
+    const READ_ONLY: bool = false;
+    const TRAITS: Traits = Traits {
+        waits_for_writer: true,
+        ..Traits::PLAIN
+    };
+
+    fn subject(&self) -> &str {
+        &self.route
+    }
+
+    fn check(subject: &str) -> Result<(), RouteError> {
+        parse_route(&routes::KV, subject).map(drop)
+    }
+
+    fn needs(&self) -> u64 {
+        super::session::capability::KV_CONTROL
+    }
+}
+
+impl Operation for KvReleaseRequest {
+    type Reply = KvReleaseReply;
 }
 
 impl Subscribe for KvSubscribeRequest {

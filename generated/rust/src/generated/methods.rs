@@ -654,6 +654,134 @@ pub(crate) fn decode_stream_location(r: super::stream::StreamLocateReply) -> Str
     }
 }
 
+/// In which order a consumer's jobs run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum StreamConsumerOrder {
+    /// Each stream is a group, so its jobs run one at a time and in order.
+    Stream,
+    /// Any number of jobs run at once.
+    None,
+}
+
+fn encode_stream_consumer_order(v: StreamConsumerOrder) -> super::stream::StreamConsumerOrder {
+    match v {
+        StreamConsumerOrder::Stream => super::stream::StreamConsumerOrder::Stream,
+        StreamConsumerOrder::None => super::stream::StreamConsumerOrder::None,
+    }
+}
+
+fn decode_stream_consumer_order(v: super::stream::StreamConsumerOrder) -> StreamConsumerOrder {
+    match v {
+        super::stream::StreamConsumerOrder::Stream => StreamConsumerOrder::Stream,
+        super::stream::StreamConsumerOrder::None => StreamConsumerOrder::None,
+    }
+}
+
+/// Where a consumer begins.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum StreamConsumerStart {
+    /// At the oldest record that is kept.
+    First,
+    /// After the latest record.
+    End,
+}
+
+fn encode_stream_consumer_start(v: StreamConsumerStart) -> super::stream::StreamConsumerStart {
+    match v {
+        StreamConsumerStart::First => super::stream::StreamConsumerStart::First,
+        StreamConsumerStart::End => super::stream::StreamConsumerStart::End,
+    }
+}
+
+/// Whether a consumer reads, or why it has stopped.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum StreamConsumerState {
+    /// It makes a job of each new record.
+    Reading,
+    /// Its queue has as many unfinished jobs or bytes as its window allows.
+    WindowFull,
+    /// Its queue, its family's quota or the disk is full.
+    QueueFull,
+    /// The next record cannot be read. Seek past it.
+    Corrupt,
+}
+
+fn decode_stream_consumer_state(v: super::stream::StreamConsumerState) -> StreamConsumerState {
+    match v {
+        super::stream::StreamConsumerState::Reading => StreamConsumerState::Reading,
+        super::stream::StreamConsumerState::WindowFull => StreamConsumerState::WindowFull,
+        super::stream::StreamConsumerState::QueueFull => StreamConsumerState::QueueFull,
+        super::stream::StreamConsumerState::Corrupt => StreamConsumerState::Corrupt,
+    }
+}
+
+/// The result of stream.consumer_info.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct StreamConsumerInfo {
+    /// The streams.
+    pub selector: String,
+    /// Whether the jobs of each stream run in order.
+    pub order: StreamConsumerOrder,
+    /// The discriminators that make a job, or none for all.
+    pub types: Vec<String>,
+    /// The discriminators that make no job.
+    pub except_types: Vec<String>,
+    /// What a discriminator must start with.
+    pub type_prefix: String,
+    /// The most unfinished jobs.
+    pub window: u32,
+    /// Whether it reads, or why it has stopped.
+    pub state: StreamConsumerState,
+    /// The first offset of the selector's scope that it has not examined.
+    pub position: u64,
+    /// Offsets that it has not examined. This is an upper bound of its records, because some may not match.
+    pub unread: u64,
+    /// Unfinished jobs of its queue.
+    pub unfinished: u64,
+    /// The sum of unread and unfinished.
+    pub lag: u64,
+    /// Offsets that retention or deletion removed before it read them.
+    pub removed: u64,
+}
+
+pub(crate) fn decode_stream_consumer_info(r: super::stream::StreamConsumerInfoReply) -> StreamConsumerInfo {
+    StreamConsumerInfo {
+        selector: r.selector,
+        order: self::decode_stream_consumer_order(r.order),
+        types: r.types,
+        except_types: r.except_types,
+        type_prefix: r.type_prefix,
+        window: r.window,
+        state: self::decode_stream_consumer_state(r.state),
+        position: r.position,
+        unread: r.unread,
+        unfinished: r.unfinished,
+        lag: r.lag,
+        removed: r.removed,
+    }
+}
+
+/// The result of stream.set_retention.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct StreamRetention {
+    /// The age at which a record is removed, or 0 for no limit.
+    pub max_age: std::time::Duration,
+    /// The size above which the oldest records are removed, or 0 for no limit.
+    pub max_bytes: u64,
+}
+
+pub(crate) fn decode_stream_retention(r: super::stream::StreamSetRetentionReply) -> StreamRetention {
+    StreamRetention {
+        max_age: crate::core::options::time(r.max_age, 1000),
+        max_bytes: r.max_bytes,
+    }
+}
+
 /// One definition.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ScheduleEntry {
@@ -909,6 +1037,74 @@ impl crate::LeaseClient {
             })
         });
         crate::core::method::ask(&self.0, names::operation::LEASE_QUERY, &request?, 0).await.map(self::decode_lease_info)
+    }
+}
+
+/// The options of kv.increment.
+#[derive(Clone, Debug, Default)]
+pub struct KvIncrementOptions {
+    ttl: std::time::Duration,
+    buffered: bool,
+    wait: Option<std::time::Duration>,
+}
+
+impl KvIncrementOptions {
+    /// How long the key lives if this call creates it. An existing key keeps its expiry. It is a whole number of
+    /// milliseconds and is never rounded. The range is 1 ms to 315360000000 ms (kv_ttl_ms_max). The default is unset,
+    /// and zero selects it.
+    #[must_use]
+    pub fn ttl(mut self, ttl: std::time::Duration) -> Self {
+        self.ttl = ttl;
+        self
+    }
+
+    /// Return before the fsync, so that a crash can lose the increment. The default is false.
+    #[must_use]
+    pub fn buffered(mut self, buffered: bool) -> Self {
+        self.buffered = buffered;
+        self
+    }
+
+    /// How long to wait for an open transaction of the keyspace. It is a whole number of milliseconds and is never
+    /// rounded. The broker lowers it to at most 300000 ms (writer_wait_ms_max). The default is 5000 ms.
+    #[must_use]
+    pub fn wait(mut self, wait: std::time::Duration) -> Self {
+        self.wait = Some(wait);
+        self
+    }
+}
+
+impl crate::KvClient {
+    /// Adds a number to a key, and returns the new value once it is durable. The value is a signed 64-bit integer in
+    /// decimal text, and an absent key counts as 0. Any other value, or an overflow, fails and changes nothing. Its
+    /// time limit grows by wait, and cancelling it ends the wait in the broker. It fails with conn.unsupported if the
+    /// broker lacks the capability kv_control.
+    ///
+    /// route: The keyspace.
+    ///
+    /// key: The key. The limit is 16384 bytes (kv_key_bytes_max).
+    ///
+    /// amount: What to add. It may be negative.
+    ///
+    /// # Errors
+    ///
+    /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
+    /// kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict, kv.not_an_integer, kv.backend_error,
+    /// request.cancelled, storage.corrupt.
+    pub async fn increment(&self, route: impl AsRef<str>, key: impl AsRef<[u8]>, amount: i64, options: KvIncrementOptions) -> Result<i64, Error> {
+        let request = crate::core::method::checked(names::operation::KV_INCREMENT, route.as_ref(), || {
+            Ok(super::kv::KvIncrementRequest {
+                route: route.as_ref().to_owned(),
+                key: key.as_ref().to_vec(),
+                amount: amount,
+                ttl: crate::core::method::unless_zero(crate::core::options::units::<u64>("ttl", options.ttl, 1)?),
+                buffered: crate::core::method::unless_zero(options.buffered),
+                wait: match options.wait { Some(one) => Some(crate::core::options::units::<u32>("wait", one, 1)?), None => None },
+                ..Default::default()
+            })
+        });
+        let r = crate::core::method::ask(&self.0, names::operation::KV_INCREMENT, &request?, 0).await?;
+        Ok(r.value)
     }
 }
 
@@ -1950,6 +2146,355 @@ impl crate::StreamClient {
             })
         });
         crate::core::method::ask(&self.0, names::operation::STREAM_LOCATE, &request?, 0).await.map(self::decode_stream_location)
+    }
+}
+
+/// The options of stream.create_consumer.
+#[derive(Clone, Debug, Default)]
+pub struct StreamCreateConsumerOptions {
+    order: Option<StreamConsumerOrder>,
+    types: Vec<String>,
+    except_types: Vec<String>,
+    type_prefix: String,
+    window: u32,
+    start: Option<StreamConsumerStart>,
+    since: Option<std::time::SystemTime>,
+}
+
+impl StreamCreateConsumerOptions {
+    /// Whether the jobs of each stream run one at a time, in order. The default is stream.
+    #[must_use]
+    pub fn order(mut self, order: StreamConsumerOrder) -> Self {
+        self.order = Some(order);
+        self
+    }
+
+    /// Only records whose discriminator is one of these make a job. It holds at most 256 items
+    /// (stream_filter_values_max). The default is empty.
+    #[must_use]
+    pub fn types(mut self, types: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        self.types = types.into_iter().map(Into::into).collect::<Vec<String>>();
+        self
+    }
+
+    /// Records whose discriminator is one of these make no job. It holds at most 64 items (stream_filter_clauses_max).
+    /// The default is empty.
+    #[must_use]
+    pub fn except_types(mut self, except_types: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        self.except_types = except_types.into_iter().map(Into::into).collect::<Vec<String>>();
+        self
+    }
+
+    /// Only records whose discriminator starts with this make a job. The limit is 512 bytes
+    /// (stream_discriminator_bytes_max). The default is empty.
+    #[must_use]
+    pub fn type_prefix(mut self, type_prefix: impl Into<String>) -> Self {
+        self.type_prefix = type_prefix.into();
+        self
+    }
+
+    /// The consumer stops reading while its queue has this many unfinished jobs. The range is 1 to 1000000
+    /// (stream_consumer_window_max). The default is 10000, and zero selects it.
+    #[must_use]
+    pub fn window(mut self, window: u32) -> Self {
+        self.window = window;
+        self
+    }
+
+    /// Whether to begin with the oldest record that is kept, or after the latest one. The default is first.
+    #[must_use]
+    pub fn start(mut self, start: StreamConsumerStart) -> Self {
+        self.start = Some(start);
+        self
+    }
+
+    /// Begin with the first record that was stored at or after this time, instead of start. It is truncated to
+    /// milliseconds. The default is unset.
+    #[must_use]
+    pub fn since(mut self, since: std::time::SystemTime) -> Self {
+        self.since = Some(since);
+        self
+    }
+}
+
+impl crate::StreamClient {
+    /// Creates a consumer, which makes one job in the queue for each record of the streams, and returns once that is
+    /// durable. Creating it again succeeds and changes nothing, unless its selector, filter or order differ. It needs
+    /// read access to the streams and write access to the queue. It fails with conn.unsupported if the broker lacks the
+    /// capability stream_control.
+    ///
+    /// queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
+    ///
+    /// selector: The streams.
+    ///
+    /// # Errors
+    ///
+    /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
+    /// stream.invalid_selector, stream.busy, stream.unauthorized, stream.consumer_conflict, stream.invalid_setting,
+    /// stream.filter_invalid_payload, stream.backend_error, storage.corrupt.
+    pub async fn create_consumer(&self, queue: impl AsRef<str>, selector: impl AsRef<str>, options: StreamCreateConsumerOptions) -> Result<(), Error> {
+        let request = crate::core::method::checked(names::operation::STREAM_CREATE_CONSUMER, selector.as_ref(), || {
+            Ok(super::stream::StreamCreateConsumerRequest {
+                queue: queue.as_ref().to_owned(),
+                selector: selector.as_ref().to_owned(),
+                order: match options.order { Some(one) => Some(self::encode_stream_consumer_order(one)), None => None },
+                types: crate::core::method::unless_zero(options.types),
+                except_types: crate::core::method::unless_zero(options.except_types),
+                type_prefix: crate::core::method::unless_zero(options.type_prefix),
+                window: crate::core::method::unless_zero(options.window),
+                start: match options.start { Some(one) => Some(self::encode_stream_consumer_start(one)), None => None },
+                since: match options.since { Some(one) => Some(crate::core::method::encode_instant("since", one)?), None => None },
+                ..Default::default()
+            })
+        });
+        crate::core::method::ask(&self.0, names::operation::STREAM_CREATE_CONSUMER, &request?, 0).await.map(|_| ())
+    }
+}
+
+/// The options of stream.update_consumer.
+#[derive(Clone, Debug, Default)]
+pub struct StreamUpdateConsumerOptions {
+    order: Option<StreamConsumerOrder>,
+    types: Vec<String>,
+    except_types: Vec<String>,
+    type_prefix: String,
+    window: u32,
+}
+
+impl StreamUpdateConsumerOptions {
+    /// Whether the jobs of each stream run one at a time, in order. The default is stream.
+    #[must_use]
+    pub fn order(mut self, order: StreamConsumerOrder) -> Self {
+        self.order = Some(order);
+        self
+    }
+
+    /// Only records whose discriminator is one of these make a job. It holds at most 256 items
+    /// (stream_filter_values_max). The default is empty.
+    #[must_use]
+    pub fn types(mut self, types: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        self.types = types.into_iter().map(Into::into).collect::<Vec<String>>();
+        self
+    }
+
+    /// Records whose discriminator is one of these make no job. It holds at most 64 items (stream_filter_clauses_max).
+    /// The default is empty.
+    #[must_use]
+    pub fn except_types(mut self, except_types: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        self.except_types = except_types.into_iter().map(Into::into).collect::<Vec<String>>();
+        self
+    }
+
+    /// Only records whose discriminator starts with this make a job. The limit is 512 bytes
+    /// (stream_discriminator_bytes_max). The default is empty.
+    #[must_use]
+    pub fn type_prefix(mut self, type_prefix: impl Into<String>) -> Self {
+        self.type_prefix = type_prefix.into();
+        self
+    }
+
+    /// The consumer stops reading while its queue has this many unfinished jobs. The range is 1 to 1000000
+    /// (stream_consumer_window_max). The default is 10000, and zero selects it.
+    #[must_use]
+    pub fn window(mut self, window: u32) -> Self {
+        self.window = window;
+        self
+    }
+}
+
+impl crate::StreamClient {
+    /// Replaces the selector, filter, order and window of a consumer. An option that is left out returns to its
+    /// default. The position and the existing jobs stay, so the new selector must count offsets in the same stream,
+    /// area, realm or family. It fails with conn.unsupported if the broker lacks the capability stream_control.
+    ///
+    /// queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
+    ///
+    /// selector: The streams.
+    ///
+    /// # Errors
+    ///
+    /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
+    /// stream.invalid_selector, stream.busy, stream.unauthorized, stream.consumer_not_found, stream.invalid_setting,
+    /// stream.filter_invalid_payload, stream.backend_error.
+    pub async fn update_consumer(&self, queue: impl AsRef<str>, selector: impl AsRef<str>, options: StreamUpdateConsumerOptions) -> Result<(), Error> {
+        let request = crate::core::method::checked(names::operation::STREAM_UPDATE_CONSUMER, selector.as_ref(), || {
+            Ok(super::stream::StreamUpdateConsumerRequest {
+                queue: queue.as_ref().to_owned(),
+                selector: selector.as_ref().to_owned(),
+                order: match options.order { Some(one) => Some(self::encode_stream_consumer_order(one)), None => None },
+                types: crate::core::method::unless_zero(options.types),
+                except_types: crate::core::method::unless_zero(options.except_types),
+                type_prefix: crate::core::method::unless_zero(options.type_prefix),
+                window: crate::core::method::unless_zero(options.window),
+                ..Default::default()
+            })
+        });
+        crate::core::method::ask(&self.0, names::operation::STREAM_UPDATE_CONSUMER, &request?, 0).await.map(|_| ())
+    }
+}
+
+/// The options of stream.seek_consumer.
+#[derive(Clone, Debug, Default)]
+pub struct StreamSeekConsumerOptions {
+    start: Option<StreamConsumerStart>,
+    since: Option<std::time::SystemTime>,
+    position: Option<u64>,
+}
+
+impl StreamSeekConsumerOptions {
+    /// Whether to begin with the oldest record that is kept, or after the latest one. The default is first.
+    #[must_use]
+    pub fn start(mut self, start: StreamConsumerStart) -> Self {
+        self.start = Some(start);
+        self
+    }
+
+    /// Begin with the first record that was stored at or after this time, instead of start. It is truncated to
+    /// milliseconds. The default is unset.
+    #[must_use]
+    pub fn since(mut self, since: std::time::SystemTime) -> Self {
+        self.since = Some(since);
+        self
+    }
+
+    /// Continue at this offset of the selector's scope, instead of start or since. The default is unset.
+    #[must_use]
+    pub fn position(mut self, position: u64) -> Self {
+        self.position = Some(position);
+        self
+    }
+}
+
+impl crate::StreamClient {
+    /// Moves a consumer to the first record, the end, a time or a position, and returns its new position. Existing jobs
+    /// stay, and records that are read again make new jobs. It needs the same access as creating the consumer. It fails
+    /// with conn.unsupported if the broker lacks the capability stream_control.
+    ///
+    /// queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
+    ///
+    /// # Errors
+    ///
+    /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
+    /// stream.invalid_selector, stream.busy, stream.unauthorized, stream.consumer_not_found, stream.invalid_setting,
+    /// stream.backend_error, storage.corrupt.
+    pub async fn seek_consumer(&self, queue: impl AsRef<str>, options: StreamSeekConsumerOptions) -> Result<u64, Error> {
+        let request = crate::core::method::checked(names::operation::STREAM_SEEK_CONSUMER, "", || {
+            Ok(super::stream::StreamSeekConsumerRequest {
+                queue: queue.as_ref().to_owned(),
+                start: match options.start { Some(one) => Some(self::encode_stream_consumer_start(one)), None => None },
+                since: match options.since { Some(one) => Some(crate::core::method::encode_instant("since", one)?), None => None },
+                position: options.position,
+                ..Default::default()
+            })
+        });
+        let r = crate::core::method::ask(&self.0, names::operation::STREAM_SEEK_CONSUMER, &request?, 0).await?;
+        Ok(r.position)
+    }
+}
+
+/// The options of stream.delete_consumer.
+#[derive(Clone, Debug, Default)]
+pub struct StreamDeleteConsumerOptions {
+    _private: (),
+}
+
+impl crate::StreamClient {
+    /// Deletes a consumer with its position, and returns whether it existed. Its queue and jobs stay. It needs write
+    /// access to the queue. It fails with conn.unsupported if the broker lacks the capability stream_control.
+    ///
+    /// queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
+    ///
+    /// # Errors
+    ///
+    /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
+    /// stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_setting, stream.backend_error.
+    pub async fn delete_consumer(&self, queue: impl AsRef<str>, _options: StreamDeleteConsumerOptions) -> Result<bool, Error> {
+        let request = crate::core::method::checked(names::operation::STREAM_DELETE_CONSUMER, "", || {
+            Ok(super::stream::StreamDeleteConsumerRequest {
+                queue: queue.as_ref().to_owned(),
+                ..Default::default()
+            })
+        });
+        let r = crate::core::method::ask(&self.0, names::operation::STREAM_DELETE_CONSUMER, &request?, 0).await?;
+        Ok(r.deleted)
+    }
+}
+
+/// The options of stream.consumer_info.
+#[derive(Clone, Debug, Default)]
+pub struct StreamConsumerInfoOptions {
+    _private: (),
+}
+
+impl crate::StreamClient {
+    /// Returns the definition, position and lag of a consumer, and why it has stopped reading. It needs read access to
+    /// the queue. It fails with conn.unsupported if the broker lacks the capability stream_control.
+    ///
+    /// queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
+    ///
+    /// # Errors
+    ///
+    /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
+    /// stream.invalid_selector, stream.busy, stream.unauthorized, stream.consumer_not_found, stream.invalid_setting,
+    /// storage.corrupt.
+    pub async fn consumer_info(&self, queue: impl AsRef<str>, _options: StreamConsumerInfoOptions) -> Result<StreamConsumerInfo, Error> {
+        let request = crate::core::method::checked(names::operation::STREAM_CONSUMER_INFO, "", || {
+            Ok(super::stream::StreamConsumerInfoRequest {
+                queue: queue.as_ref().to_owned(),
+                ..Default::default()
+            })
+        });
+        crate::core::method::ask(&self.0, names::operation::STREAM_CONSUMER_INFO, &request?, 0).await.map(self::decode_stream_consumer_info)
+    }
+}
+
+/// The options of stream.set_retention.
+#[derive(Clone, Debug, Default)]
+pub struct StreamSetRetentionOptions {
+    max_age: Option<std::time::Duration>,
+    max_bytes: Option<u64>,
+}
+
+impl StreamSetRetentionOptions {
+    /// The age at which a record is removed. It is a whole number of seconds and is never rounded. The maximum is
+    /// 3153600000 s (stream_retention_age_secs_max). The default is unset.
+    #[must_use]
+    pub fn max_age(mut self, max_age: std::time::Duration) -> Self {
+        self.max_age = Some(max_age);
+        self
+    }
+
+    /// The size above which the oldest records are removed. The default is unset.
+    #[must_use]
+    pub fn max_bytes(mut self, max_bytes: u64) -> Self {
+        self.max_bytes = Some(max_bytes);
+        self
+    }
+}
+
+impl crate::StreamClient {
+    /// Sets how long and how much a stream keeps, and returns the limits that apply once that is durable. Older records
+    /// are deleted for good. A limit that is left out stays, and zero returns it to the operator's rule. A limit above
+    /// that rule is rejected. It needs the grant #\*. It fails with conn.unsupported if the broker lacks the capability
+    /// stream_control.
+    ///
+    /// route: The stream. It need not exist.
+    ///
+    /// # Errors
+    ///
+    /// config.invalid for an invalid argument, or the error of the request. The broker may reject it with
+    /// stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_setting, stream.backend_error,
+    /// storage.corrupt.
+    pub async fn set_retention(&self, route: impl AsRef<str>, options: StreamSetRetentionOptions) -> Result<StreamRetention, Error> {
+        let request = crate::core::method::checked(names::operation::STREAM_SET_RETENTION, route.as_ref(), || {
+            Ok(super::stream::StreamSetRetentionRequest {
+                route: route.as_ref().to_owned(),
+                max_age: match options.max_age { Some(one) => Some(crate::core::method::encode_seconds("max_age", one, bounds::STREAM_RETENTION_AGE_SECS_MAX)?), None => None },
+                max_bytes: options.max_bytes,
+                ..Default::default()
+            })
+        });
+        crate::core::method::ask(&self.0, names::operation::STREAM_SET_RETENTION, &request?, 0).await.map(self::decode_stream_retention)
     }
 }
 

@@ -159,6 +159,8 @@ pub mod operation {
     pub const SCHEDULE_SUBSCRIBE: &str = "schedule.subscribe";
     /// Who holds one route, and how many wait for it.
     pub const LEASE_QUERY: &str = "lease.query";
+    /// Add a number to the value of a key.
+    pub const KV_INCREMENT: &str = "kv.increment";
     /// Store one message.
     pub const QUEUE_SEND: &str = "queue.send";
     /// Store one message.
@@ -189,6 +191,18 @@ pub mod operation {
     pub const STREAM_DELETE: &str = "stream.delete";
     /// Find the position of the end, or of a time.
     pub const STREAM_LOCATE: &str = "stream.locate";
+    /// Store a consumer, which feeds a queue from the streams that match.
+    pub const STREAM_CREATE_CONSUMER: &str = "stream.create_consumer";
+    /// Replace the definition of a consumer, and keep its position.
+    pub const STREAM_UPDATE_CONSUMER: &str = "stream.update_consumer";
+    /// Move the position of a consumer.
+    pub const STREAM_SEEK_CONSUMER: &str = "stream.seek_consumer";
+    /// Remove a consumer.
+    pub const STREAM_DELETE_CONSUMER: &str = "stream.delete_consumer";
+    /// Read the definition and the lag of a consumer.
+    pub const STREAM_CONSUMER_INFO: &str = "stream.consumer_info";
+    /// Change the limits of a stream's retention that are given.
+    pub const STREAM_SET_RETENTION: &str = "stream.set_retention";
     /// Store a definition, in place of one with the same route.
     pub const SCHEDULE_CREATE: &str = "schedule.create";
     /// Remove a definition. One that does not exist counts as removed.

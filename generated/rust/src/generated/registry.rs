@@ -17,7 +17,7 @@ pub mod domain {
 }
 
 /// Types of the writes that a sync covers.
-pub(crate) const STORING: &[u16] = &[101, 113, 200, 210, 602, 610, 800];
+pub(crate) const STORING: &[u16] = &[101, 113, 117, 200, 210, 602, 610, 800];
 
 /// Every record that travels.
 pub static RECORDS: &[RecordCodec] = &[
@@ -101,6 +101,18 @@ pub static RECORDS: &[RecordCodec] = &[
     RecordCodec { name: "kv.write", kind: 113, to_broker: false, form: Form::Reply, copy: copy::<super::kv::KvWriteReply> },
     RecordCodec { name: "kv.begin_wait", kind: 114, to_broker: true, form: Form::Request, copy: copy::<super::kv::KvBeginWaitRequest> },
     RecordCodec { name: "kv.begin_wait", kind: 114, to_broker: false, form: Form::Reply, copy: copy::<super::kv::KvBeginWaitReply> },
+    RecordCodec { name: "kv.changes", kind: 115, to_broker: true, form: Form::Request, copy: copy::<super::kv::KvChangesRequest> },
+    RecordCodec { name: "kv.changes", kind: 115, to_broker: false, form: Form::Reply, copy: copy::<super::kv::KvChangesReply> },
+    RecordCodec { name: "kv.get_many", kind: 116, to_broker: true, form: Form::Request, copy: copy::<super::kv::KvGetManyRequest> },
+    RecordCodec { name: "kv.get_many", kind: 116, to_broker: false, form: Form::Reply, copy: copy::<super::kv::KvGetManyReply> },
+    RecordCodec { name: "kv.increment", kind: 117, to_broker: true, form: Form::Request, copy: copy::<super::kv::KvIncrementRequest> },
+    RecordCodec { name: "kv.increment", kind: 117, to_broker: false, form: Form::Reply, copy: copy::<super::kv::KvIncrementReply> },
+    RecordCodec { name: "kv.hold", kind: 118, to_broker: true, form: Form::Request, copy: copy::<super::kv::KvHoldRequest> },
+    RecordCodec { name: "kv.hold", kind: 118, to_broker: false, form: Form::Reply, copy: copy::<super::kv::KvHoldReply> },
+    RecordCodec { name: "kv.extend", kind: 119, to_broker: true, form: Form::Request, copy: copy::<super::kv::KvExtendRequest> },
+    RecordCodec { name: "kv.extend", kind: 119, to_broker: false, form: Form::Reply, copy: copy::<super::kv::KvExtendReply> },
+    RecordCodec { name: "kv.release", kind: 120, to_broker: true, form: Form::Request, copy: copy::<super::kv::KvReleaseRequest> },
+    RecordCodec { name: "kv.release", kind: 120, to_broker: false, form: Form::Reply, copy: copy::<super::kv::KvReleaseReply> },
     RecordCodec { name: "kv.notify", kind: 111, to_broker: false, form: Form::Push, copy: copy::<super::kv::KvNotify> },
     RecordCodec { name: "queue.enqueue", kind: 200, to_broker: true, form: Form::Request, copy: copy::<super::queue::QueueEnqueueRequest> },
     RecordCodec { name: "queue.enqueue", kind: 200, to_broker: false, form: Form::Reply, copy: copy::<super::queue::QueueEnqueueReply> },
@@ -171,6 +183,18 @@ pub static RECORDS: &[RecordCodec] = &[
     RecordCodec { name: "stream.begin_wait", kind: 613, to_broker: false, form: Form::Reply, copy: copy::<super::stream::StreamBeginWaitReply> },
     RecordCodec { name: "stream.locate", kind: 614, to_broker: true, form: Form::Request, copy: copy::<super::stream::StreamLocateRequest> },
     RecordCodec { name: "stream.locate", kind: 614, to_broker: false, form: Form::Reply, copy: copy::<super::stream::StreamLocateReply> },
+    RecordCodec { name: "stream.create_consumer", kind: 615, to_broker: true, form: Form::Request, copy: copy::<super::stream::StreamCreateConsumerRequest> },
+    RecordCodec { name: "stream.create_consumer", kind: 615, to_broker: false, form: Form::Reply, copy: copy::<super::stream::StreamCreateConsumerReply> },
+    RecordCodec { name: "stream.update_consumer", kind: 616, to_broker: true, form: Form::Request, copy: copy::<super::stream::StreamUpdateConsumerRequest> },
+    RecordCodec { name: "stream.update_consumer", kind: 616, to_broker: false, form: Form::Reply, copy: copy::<super::stream::StreamUpdateConsumerReply> },
+    RecordCodec { name: "stream.seek_consumer", kind: 617, to_broker: true, form: Form::Request, copy: copy::<super::stream::StreamSeekConsumerRequest> },
+    RecordCodec { name: "stream.seek_consumer", kind: 617, to_broker: false, form: Form::Reply, copy: copy::<super::stream::StreamSeekConsumerReply> },
+    RecordCodec { name: "stream.delete_consumer", kind: 618, to_broker: true, form: Form::Request, copy: copy::<super::stream::StreamDeleteConsumerRequest> },
+    RecordCodec { name: "stream.delete_consumer", kind: 618, to_broker: false, form: Form::Reply, copy: copy::<super::stream::StreamDeleteConsumerReply> },
+    RecordCodec { name: "stream.consumer_info", kind: 619, to_broker: true, form: Form::Request, copy: copy::<super::stream::StreamConsumerInfoRequest> },
+    RecordCodec { name: "stream.consumer_info", kind: 619, to_broker: false, form: Form::Reply, copy: copy::<super::stream::StreamConsumerInfoReply> },
+    RecordCodec { name: "stream.set_retention", kind: 620, to_broker: true, form: Form::Request, copy: copy::<super::stream::StreamSetRetentionRequest> },
+    RecordCodec { name: "stream.set_retention", kind: 620, to_broker: false, form: Form::Reply, copy: copy::<super::stream::StreamSetRetentionReply> },
     RecordCodec { name: "stream.notify", kind: 609, to_broker: false, form: Form::Push, copy: copy::<super::stream::StreamNotify> },
     RecordCodec { name: "schedule.create", kind: 700, to_broker: true, form: Form::Request, copy: copy::<super::schedule::ScheduleCreateRequest> },
     RecordCodec { name: "schedule.create", kind: 700, to_broker: false, form: Form::Reply, copy: copy::<super::schedule::ScheduleCreateReply> },

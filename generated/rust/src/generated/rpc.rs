@@ -149,6 +149,29 @@ impl Record for RpcBudgetExt {
     }
 }
 
+/// One header of a call.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct RpcHeader {
+    /// The name; at most queue_header_name_bytes_max bytes.
+    pub key: String,
+    /// The value; at most rpc_headers_bytes_max bytes.
+    pub value: String,
+    pub _extensible: (),
+}
+
+impl Record for RpcHeader {
+    fn write(&self, w: &mut Writer) {
+        w.field("key", "queue_header_name_bytes_max").text(&self.key, bounds::QUEUE_HEADER_NAME_BYTES_MAX, false);
+        w.field("value", "rpc_headers_bytes_max").text(&self.value, bounds::RPC_HEADERS_BYTES_MAX, false);
+    }
+
+    fn read(r: &mut Reader<'_>) -> Result<Self, CodecError> {
+        let key = r.text(bounds::QUEUE_HEADER_NAME_BYTES_MAX, false)?;
+        let value = r.text(bounds::RPC_HEADERS_BYTES_MAX, false)?;
+        Ok(Self { key, value, _extensible: () })
+    }
+}
+
 /// A payload that travels in blocks and belongs to an item of this message.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RpcFile {
@@ -460,6 +483,8 @@ pub struct RpcCallRequest {
     pub attachments: Option<bool>,
     /// Its large body and its attachment; at most attachment_list_max items.
     pub files: Option<Vec<RpcFile>>,
+    /// Strings that the worker gets with the call; at most rpc_headers_max items, at most rpc_headers_bytes_max bytes.
+    pub headers: Option<Vec<RpcHeader>>,
     pub _extensible: (),
 }
 
@@ -468,21 +493,27 @@ impl Record for RpcCallRequest {
         w.array(&self.call_id);
         w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
         w.field("body", "rpc_request_body_max is 65505, shared with route").blob(&self.body, bounds::RPC_REQUEST_BODY_MAX.saturating_sub(self.route.len() as u64), false);
-        w.announced(self.ext.is_some() || self.attachments.is_some() || self.files.is_some(), &self.ext);
+        w.announced(self.ext.is_some() || self.attachments.is_some() || self.files.is_some() || self.headers.is_some(), &self.ext);
         if let Some(v) = &self.ext {
             v.write(w);
         }
-        if self.attachments.is_some() || self.files.is_some() {
+        if self.attachments.is_some() || self.files.is_some() || self.headers.is_some() {
             w.flag(self.attachments.is_some());
         }
         if let Some(v) = &self.attachments {
             w.flag(*v);
         }
-        if self.files.is_some() {
+        if self.files.is_some() || self.headers.is_some() {
             w.flag(self.files.is_some());
         }
         if let Some(v) = &self.files {
             w.field("files", "attachment_list_max").list(Ends::Count(32), v, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
+        }
+        if self.headers.is_some() {
+            w.flag(self.headers.is_some());
+        }
+        if let Some(v) = &self.headers {
+            w.list_field("headers", "rpc_headers_max", "rpc_headers_bytes_max").list(Ends::Count(32), v, bounds::RPC_HEADERS_MAX, bounds::RPC_HEADERS_BYTES_MAX, |w, v| v.write(w));
         }
     }
 
@@ -493,7 +524,8 @@ impl Record for RpcCallRequest {
         let ext = if r.more() { Some(RpcBudgetExt::read(r)?) } else { None };
         let attachments = if r.more() && r.flag()? { Some(r.flag()?) } else { None };
         let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| RpcFile::read(r))?) } else { None };
-        Ok(Self { call_id, route, body, ext, attachments, files, _extensible: () })
+        let headers = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 8, bounds::RPC_HEADERS_MAX, bounds::RPC_HEADERS_BYTES_MAX, |r| RpcHeader::read(r))?) } else { None };
+        Ok(Self { call_id, route, body, ext, attachments, files, headers, _extensible: () })
     }
 }
 
@@ -511,6 +543,8 @@ pub struct RpcInvoke {
     pub ext: Option<RpcBudgetExt>,
     /// Its large body and its attachment; at most attachment_list_max items.
     pub files: Option<Vec<RpcFile>>,
+    /// Strings that the worker gets with the call; at most rpc_headers_max items, at most record_value_max bytes.
+    pub headers: Option<Vec<RpcHeader>>,
     pub _extensible: (),
 }
 
@@ -519,15 +553,21 @@ impl Record for RpcInvoke {
         w.array(&self.call_id);
         w.field("route", "route_bytes_max").text(&self.route, bounds::ROUTE_BYTES_MAX, false);
         w.field("body", "record_value_max").blob(&self.body, bounds::RECORD_VALUE_MAX, false);
-        w.announced(self.ext.is_some() || self.files.is_some(), &self.ext);
+        w.announced(self.ext.is_some() || self.files.is_some() || self.headers.is_some(), &self.ext);
         if let Some(v) = &self.ext {
             v.write(w);
         }
-        if self.files.is_some() {
+        if self.files.is_some() || self.headers.is_some() {
             w.flag(self.files.is_some());
         }
         if let Some(v) = &self.files {
             w.field("files", "attachment_list_max").list(Ends::Count(32), v, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
+        }
+        if self.headers.is_some() {
+            w.flag(self.headers.is_some());
+        }
+        if let Some(v) = &self.headers {
+            w.list_field("headers", "rpc_headers_max", "record_value_max").list(Ends::Count(32), v, bounds::RPC_HEADERS_MAX, bounds::RECORD_VALUE_MAX, |w, v| v.write(w));
         }
     }
 
@@ -537,7 +577,8 @@ impl Record for RpcInvoke {
         let body = r.blob(bounds::RECORD_VALUE_MAX, false)?;
         let ext = if r.more() { Some(RpcBudgetExt::read(r)?) } else { None };
         let files = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 29, bounds::ATTACHMENT_LIST_MAX, bounds::RECORD_VALUE_MAX, |r| RpcFile::read(r))?) } else { None };
-        Ok(Self { call_id, route, body, ext, files, _extensible: () })
+        let headers = if r.more() && r.flag()? { Some(r.list(Ends::Count(32), 8, bounds::RPC_HEADERS_MAX, bounds::RECORD_VALUE_MAX, |r| RpcHeader::read(r))?) } else { None };
+        Ok(Self { call_id, route, body, ext, files, headers, _extensible: () })
     }
 }
 

@@ -73,7 +73,13 @@ pub mod capability {
     pub const TOKEN_REFRESH: u64 = 1 << 27;
     /// Policies of queues; priorities, groups, unique keys and records of jobs; delays in milliseconds.
     pub const JOB_CONTROL: u64 = 1 << 28;
-    pub static NAMES: &[(&str, u64)] = &[("correlation", CORRELATION), ("session_metadata", SESSION_METADATA), ("kv_scan_exclusive", KV_SCAN_EXCLUSIVE), ("rpc_cancellation", RPC_CANCELLATION), ("lifecycle", LIFECYCLE), ("live_inventory", LIVE_INVENTORY), ("transfer", TRANSFER), ("jobs", JOBS), ("schedule_jobs", SCHEDULE_JOBS), ("slow_handlers", SLOW_HANDLERS), ("one_request", ONE_REQUEST), ("commits", COMMITS), ("levels", LEVELS), ("workers", WORKERS), ("tickets", TICKETS), ("token_refresh", TOKEN_REFRESH), ("job_control", JOB_CONTROL)];
+    /// Stream consumers, retention at run time, and the types and headers of records.
+    pub const STREAM_CONTROL: u64 = 1 << 29;
+    /// Changes of a keyspace, increments, reads of several keys, a TTL in a transaction, and held keys.
+    pub const KV_CONTROL: u64 = 1 << 30;
+    /// Headers of RPC calls.
+    pub const CALL_HEADERS: u64 = 1 << 31;
+    pub static NAMES: &[(&str, u64)] = &[("correlation", CORRELATION), ("session_metadata", SESSION_METADATA), ("kv_scan_exclusive", KV_SCAN_EXCLUSIVE), ("rpc_cancellation", RPC_CANCELLATION), ("lifecycle", LIFECYCLE), ("live_inventory", LIVE_INVENTORY), ("transfer", TRANSFER), ("jobs", JOBS), ("schedule_jobs", SCHEDULE_JOBS), ("slow_handlers", SLOW_HANDLERS), ("one_request", ONE_REQUEST), ("commits", COMMITS), ("levels", LEVELS), ("workers", WORKERS), ("tickets", TICKETS), ("token_refresh", TOKEN_REFRESH), ("job_control", JOB_CONTROL), ("stream_control", STREAM_CONTROL), ("kv_control", KV_CONTROL), ("call_headers", CALL_HEADERS)];
 }
 
 /// First byte of a coded envelope.

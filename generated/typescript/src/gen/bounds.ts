@@ -732,6 +732,18 @@ export const commitPartsMax = 256;
 /** Ms, per 113. */
 export const kvTtlMsMax = 315360000000;
 
+/** Ms, per 115, 118. */
+export const kvWaitMsMax = 30000;
+
+/** Bytes, per 115. */
+export const kvCursorBytesMax = 64;
+
+/** Keys, per 115 reply. */
+export const kvChangesPageMax = 4096;
+
+/** Ms, per 118. */
+export const kvHoldMsMax = 3600000;
+
 /** Bytes, per key fields. */
 export const kvKeyBytesMax = 16384;
 
@@ -798,6 +810,12 @@ export const rpcWorkerWaitMs = 3000;
 /** Bytes, per 302. */
 export const rpcRequestBodyMax = 65505;
 
+/** Headers, per call. */
+export const rpcHeadersMax = 32;
+
+/** Bytes, as encoded, per headers of a call. */
+export const rpcHeadersBytesMax = 8192;
+
 /** Bytes, per 303. */
 export const rpcResponseBodyMax = 65506;
 
@@ -845,6 +863,18 @@ export const streamReadSliceMs = 5;
 
 /** Records, per 610. */
 export const streamAppendRecordsMax = 1024;
+
+/** Headers, per record. */
+export const streamHeadersMax = 24;
+
+/** Bytes, as encoded, per headers of a record. */
+export const streamHeadersBytesMax = 3072;
+
+/** Unfinished jobs, per consumer. */
+export const streamConsumerWindowMax = 1000000;
+
+/** S, per 620. */
+export const streamRetentionAgeSecsMax = 3153600000;
 
 /** Ms, per 611. */
 export const streamFetchWaitMsMax = 30000;

@@ -3,6 +3,7 @@
 import type { Client } from '../client.js';
 import type { SubscribeOptions } from '../core/options.js';
 import type { NoticeGap } from '../core/subscription.js';
+import { kv as $kv } from '../kv.js';
 import { queue as $queue } from '../queue.js';
 import { schedule as $schedule } from '../schedule.js';
 import { stream as $stream } from '../stream.js';
@@ -21,7 +22,13 @@ import type {
   QueueSubmission,
 } from './queue_methods.js';
 import type { ScheduleEntry, ScheduleInfo, ScheduleMissedPolicy, ScheduleReceipt } from './schedule_methods.js';
-import type { StreamLocation } from './stream_methods.js';
+import type {
+  StreamConsumerInfo,
+  StreamConsumerOrder,
+  StreamConsumerStart,
+  StreamLocation,
+  StreamRetention,
+} from './stream_methods.js';
 
 type Values = Readonly<Record<string, unknown>>;
 
@@ -32,6 +39,10 @@ type Values = Readonly<Record<string, unknown>>;
 export async function callNamed(client: Client, name: string, v: Values, signal: AbortSignal): Promise<unknown> {
   if (name === 'lease.query') {
     return showLeaseInfo(await client.lease.query(v['route'] as string, { signal }));
+  }
+  if (name === 'kv.increment') {
+    const r = await $kv(client).increment(v['route'] as string, new TextEncoder().encode(String(v['key'])), BigInt(String(v['amount'])), { ...(Object.hasOwn(v, 'ttl') ? { ttlMs: Number(v['ttl']) } : {}), ...(Object.hasOwn(v, 'buffered') ? { buffered: v['buffered'] === 'true' } : {}), ...(Object.hasOwn(v, 'wait') ? { waitMs: Number(v['wait']) } : {}), signal });
+    return String(r);
   }
   if (name === 'queue.send') {
     const r = await $queue(client).send(v['route'] as string, new TextEncoder().encode(String(v['body'])), { ...(Object.hasOwn(v, 'delay') ? { delayMs: Number(v['delay']) } : {}), ...(Object.hasOwn(v, 'headers') ? { headers: v['headers'] as Readonly<Record<string, string>> } : {}), ...(Object.hasOwn(v, 'max_attempts') ? { maxAttempts: Number(v['max_attempts']) } : {}), ...(Object.hasOwn(v, 'expires_after') ? { expiresAfterMs: Number(v['expires_after']) } : {}), ...(Object.hasOwn(v, 'key') ? { key: v['key'] as string } : {}), ...(Object.hasOwn(v, 'sequence') ? { sequence: BigInt(String(v['sequence'])) } : {}), ...(Object.hasOwn(v, 'buffered') ? { buffered: v['buffered'] === 'true' } : {}), ...(Object.hasOwn(v, 'key_lifetime') ? { keyLifetimeMs: Number(v['key_lifetime']) } : {}), ...(Object.hasOwn(v, 'priority') ? { priority: Number(v['priority']) } : {}), ...(Object.hasOwn(v, 'group') ? { group: v['group'] as string } : {}), ...(Object.hasOwn(v, 'unique') ? { unique: v['unique'] as string } : {}), ...(Object.hasOwn(v, 'replace') ? { replace: v['replace'] === 'true' } : {}), ...(Object.hasOwn(v, 'keep_finished') ? { keepFinishedMs: Number(v['keep_finished']) } : {}), ...(Object.hasOwn(v, 'run_at') ? { runAt: new Date(Number(v['run_at'])) } : {}), signal });
@@ -87,6 +98,28 @@ export async function callNamed(client: Client, name: string, v: Values, signal:
   }
   if (name === 'stream.locate') {
     return showStreamLocation(await $stream(client).locate(v['selector'] as string, { ...(Object.hasOwn(v, 'since') ? { since: new Date(Number(v['since'])) } : {}), signal }));
+  }
+  if (name === 'stream.create_consumer') {
+    await $stream(client).createConsumer(v['queue'] as string, v['selector'] as string, { ...(Object.hasOwn(v, 'order') ? { order: v['order'] as StreamConsumerOrder } : {}), ...(Object.hasOwn(v, 'types') ? { types: (v['types'] as unknown[]).map((one) => one as string) } : {}), ...(Object.hasOwn(v, 'except_types') ? { exceptTypes: (v['except_types'] as unknown[]).map((one) => one as string) } : {}), ...(Object.hasOwn(v, 'type_prefix') ? { typePrefix: v['type_prefix'] as string } : {}), ...(Object.hasOwn(v, 'window') ? { window: Number(v['window']) } : {}), ...(Object.hasOwn(v, 'start') ? { start: v['start'] as StreamConsumerStart } : {}), ...(Object.hasOwn(v, 'since') ? { since: new Date(Number(v['since'])) } : {}), signal });
+    return null;
+  }
+  if (name === 'stream.update_consumer') {
+    await $stream(client).updateConsumer(v['queue'] as string, v['selector'] as string, { ...(Object.hasOwn(v, 'order') ? { order: v['order'] as StreamConsumerOrder } : {}), ...(Object.hasOwn(v, 'types') ? { types: (v['types'] as unknown[]).map((one) => one as string) } : {}), ...(Object.hasOwn(v, 'except_types') ? { exceptTypes: (v['except_types'] as unknown[]).map((one) => one as string) } : {}), ...(Object.hasOwn(v, 'type_prefix') ? { typePrefix: v['type_prefix'] as string } : {}), ...(Object.hasOwn(v, 'window') ? { window: Number(v['window']) } : {}), signal });
+    return null;
+  }
+  if (name === 'stream.seek_consumer') {
+    const r = await $stream(client).seekConsumer(v['queue'] as string, { ...(Object.hasOwn(v, 'start') ? { start: v['start'] as StreamConsumerStart } : {}), ...(Object.hasOwn(v, 'since') ? { since: new Date(Number(v['since'])) } : {}), ...(Object.hasOwn(v, 'position') ? { position: BigInt(String(v['position'])) } : {}), signal });
+    return String(r);
+  }
+  if (name === 'stream.delete_consumer') {
+    const r = await $stream(client).deleteConsumer(v['queue'] as string, { signal });
+    return String(r);
+  }
+  if (name === 'stream.consumer_info') {
+    return showStreamConsumerInfo(await $stream(client).consumerInfo(v['queue'] as string, { signal }));
+  }
+  if (name === 'stream.set_retention') {
+    return showStreamRetention(await $stream(client).setRetention(v['route'] as string, { ...(Object.hasOwn(v, 'max_age') ? { maxAgeMs: Number(v['max_age']) } : {}), ...(Object.hasOwn(v, 'max_bytes') ? { maxBytes: BigInt(String(v['max_bytes'])) } : {}), signal }));
   }
   if (name === 'schedule.create') {
     await $schedule(client).create(parseScheduleEntry(v['entry'] as Values), { signal });
@@ -247,6 +280,30 @@ function showStreamLocation(r: StreamLocation): unknown {
   return {
     position: String(r.position),
     data_id: String(r.dataId),
+  };
+}
+
+function showStreamConsumerInfo(r: StreamConsumerInfo): unknown {
+  return {
+    selector: String(r.selector),
+    order: String(r.order),
+    types: r.types.map((one) => String(one)),
+    except_types: r.exceptTypes.map((one) => String(one)),
+    type_prefix: String(r.typePrefix),
+    window: String(r.window),
+    state: String(r.state),
+    position: String(r.position),
+    unread: String(r.unread),
+    unfinished: String(r.unfinished),
+    lag: String(r.lag),
+    removed: String(r.removed),
+  };
+}
+
+function showStreamRetention(r: StreamRetention): unknown {
+  return {
+    max_age: String(r.maxAgeMs),
+    max_bytes: String(r.maxBytes),
   };
 }
 

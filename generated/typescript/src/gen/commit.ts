@@ -3,7 +3,7 @@
 import { type Reader, type Writer, codec, cutText } from '../base/codec.js';
 import { carry, merge } from '../base/later.js';
 import type { Operation } from '../base/operation.js';
-import { bitsOfI32, readI32 } from '../base/signed.js';
+import { bitsOfI32, bitsOfI64, readI32, readI64 } from '../base/signed.js';
 import {
   attachmentListMax,
   commitPartsMax,
@@ -19,6 +19,8 @@ import {
   replyValueMax,
   routeBytesMax,
   streamDiscriminatorBytesMax,
+  streamHeadersBytesMax,
+  streamHeadersMax,
 } from './bounds.js';
 import { Capability } from './session.js';
 
@@ -100,6 +102,32 @@ export function readCommitFile(r: Reader): CommitFile {
   const $id = r.uuid();
   const $size = r.u64();
   return { index: $index, isBody: $isBody, id: $id, size: $size };
+}
+
+/** The fields of one part that need stream_control. */
+export interface CommitPartStreamControl {
+  /** The item, from 0. */
+  readonly index: number;
+  /**
+   * Strings that readers and consumers get with the record; at most stream_headers_max items, at most
+   * stream_headers_bytes_max bytes.
+   */
+  readonly headers?: readonly CommitHeader[] | undefined;
+}
+
+export function writeCommitPartStreamControl(w: Writer, v: CommitPartStreamControl): void {
+  w.field('index').u32(v.index);
+  if (w.flag(v.headers)) {
+    w.field('headers', 'stream_headers_max', 'stream_headers_bytes_max');
+    w.u32(v.headers.length);
+    w.list(v.headers, streamHeadersMax, streamHeadersBytesMax, writeCommitHeader);
+  }
+}
+
+export function readCommitPartStreamControl(r: Reader): CommitPartStreamControl {
+  const $index = r.u32();
+  const $headers = r.bool() ? r.list(r.u32(), 8, streamHeadersMax, streamHeadersBytesMax, readCommitHeader) : undefined;
+  return { index: $index, headers: $headers };
 }
 
 /** The fields of one part that need job_control. */
@@ -318,6 +346,11 @@ export interface CommitPartAppend {
   readonly discriminator: string;
   /** The offset that the record must get, counting earlier parts. */
   readonly expectedOffset?: bigint | undefined;
+  /**
+   * Strings that readers and consumers get with the record; at most stream_headers_max items, at most
+   * stream_headers_bytes_max bytes.
+   */
+  readonly headers?: readonly CommitHeader[] | undefined;
 }
 
 export function writeCommitPartAppend(w: Writer, v: CommitPartAppend): void {
@@ -336,7 +369,7 @@ export function readCommitPartAppend(r: Reader): CommitPartAppend {
   const $metadata = r.bytes(recordValueMax);
   const $discriminator = r.text(streamDiscriminatorBytesMax);
   const $expectedOffset = r.bool() ? r.u64() : undefined;
-  return { kind: 'append', route: $route, body: $body, metadata: $metadata, discriminator: $discriminator, expectedOffset: $expectedOffset };
+  return { kind: 'append', route: $route, body: $body, metadata: $metadata, discriminator: $discriminator, expectedOffset: $expectedOffset, headers: undefined };
 }
 
 /** Store one message. The result is its ID, or that of the unfinished job with its unique key. */
@@ -441,8 +474,38 @@ export function readCommitPartComplete(r: Reader): CommitPartComplete {
   return { kind: 'complete', route: $route, messageId: $messageId, sentAt: $sentAt, token: undefined, result: undefined };
 }
 
+/** Add a number to the value of a key. The result is the new value, in two's complement. */
+export interface CommitPartIncrement {
+  readonly kind: 'increment';
+  /** The keyspace; at most route_bytes_max bytes. */
+  readonly route: string;
+  /** The key; at most record_value_max bytes. */
+  readonly key: Uint8Array;
+  /** What to add. */
+  readonly amount: bigint;
+  /** How long the key lives if this part creates it; in milliseconds, at least 1. */
+  readonly ttl?: bigint | undefined;
+}
+
+export function writeCommitPartIncrement(w: Writer, v: CommitPartIncrement): void {
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('key', 'record_value_max').bytes(v.key, recordValueMax);
+  w.field('amount').u64(bitsOfI64(w, v.amount));
+  if (w.flag(v.ttl)) {
+    w.field('ttl').u64(w.range(v.ttl, 1, Infinity));
+  }
+}
+
+export function readCommitPartIncrement(r: Reader): CommitPartIncrement {
+  const $route = r.text(routeBytesMax);
+  const $key = r.bytes(recordValueMax);
+  const $amount = readI64(r);
+  const $ttl = r.bool() ? r.range(r.u64(), 1, Infinity) : undefined;
+  return { kind: 'increment', route: $route, key: $key, amount: $amount, ttl: $ttl };
+}
+
 /** One part of a commit. Its own domain checks its route and sizes. */
-export type CommitPart = CommitPartPut | CommitPartInsert | CommitPartRemove | CommitPartCheck | CommitPartAppend | CommitPartSend | CommitPartComplete;
+export type CommitPart = CommitPartPut | CommitPartInsert | CommitPartRemove | CommitPartCheck | CommitPartAppend | CommitPartSend | CommitPartComplete | CommitPartIncrement;
 
 export function writeCommitPart(w: Writer, v: CommitPart): void {
   switch (v.kind) {
@@ -467,6 +530,9 @@ export function writeCommitPart(w: Writer, v: CommitPart): void {
     case 'complete':
       w.u8(6);
       return writeCommitPartComplete(w, v);
+    case 'increment':
+      w.u8(7);
+      return writeCommitPartIncrement(w, v);
   }
 }
 
@@ -486,6 +552,8 @@ export function readCommitPart(r: Reader): CommitPart {
       return readCommitPartSend(r);
     case 6:
       return readCommitPartComplete(r);
+    case 7:
+      return readCommitPartIncrement(r);
   }
   return r.unknown();
 }
@@ -589,6 +657,9 @@ function writeCommitApplyRequest(w: Writer, v: CommitApplyRequest): void {
     token: item.kind === 'complete' ? item.token : undefined,
     result: item.kind === 'complete' ? item.result : undefined,
   }));
+  const $partsStreamControl = carry(v.parts, (item) => ({
+    headers: item.kind === 'append' ? item.headers : undefined,
+  }));
   w.field('parts', 'commit_parts_max', 'record_value_max');
   w.u32(v.parts.length);
   w.list(v.parts, commitPartsMax, recordValueMax, writeCommitPart);
@@ -596,23 +667,30 @@ function writeCommitApplyRequest(w: Writer, v: CommitApplyRequest): void {
     writeCommitFence(w, v.fence);
   }
   w.field('wait', 'writer_wait_ms_max').u32(v.wait);
-  if (v.files !== undefined || v.upload !== undefined || $partsJobControl !== undefined) {
+  if (v.files !== undefined || v.upload !== undefined || $partsJobControl !== undefined || $partsStreamControl !== undefined) {
     if (w.flag(v.files)) {
       w.field('files', 'attachment_list_max');
       w.u32(v.files.length);
       w.list(v.files, attachmentListMax, recordValueMax, writeCommitFile);
     }
   }
-  if (v.upload !== undefined || $partsJobControl !== undefined) {
+  if (v.upload !== undefined || $partsJobControl !== undefined || $partsStreamControl !== undefined) {
     if (w.flag(v.upload)) {
       w.uuid(v.upload);
     }
   }
-  if ($partsJobControl !== undefined) {
+  if ($partsJobControl !== undefined || $partsStreamControl !== undefined) {
     if (w.flag($partsJobControl)) {
       w.field('parts_job_control', 'commit_parts_max', 'record_value_max');
       w.u32($partsJobControl.length);
       w.list($partsJobControl, commitPartsMax, recordValueMax, writeCommitPartJobControl);
+    }
+  }
+  if ($partsStreamControl !== undefined) {
+    if (w.flag($partsStreamControl)) {
+      w.field('parts_stream_control', 'commit_parts_max', 'record_value_max');
+      w.u32($partsStreamControl.length);
+      w.list($partsStreamControl, commitPartsMax, recordValueMax, writeCommitPartStreamControl);
     }
   }
 }
@@ -640,6 +718,29 @@ function readCommitApplyRequest(r: Reader): CommitApplyRequest {
         return later.token === undefined && later.result === undefined ? { ...item, priority: later.priority, group: later.group, unique: later.unique, replace: later.replace, keepFinished: later.keepFinished, runAt: later.runAt, delayFraction: later.delayFraction, expiresAfterFraction: later.expiresAfterFraction } : undefined;
       case 'complete':
         return later.priority === undefined && later.group === undefined && later.unique === undefined && later.replace === undefined && later.keepFinished === undefined && later.runAt === undefined && later.delayFraction === undefined && later.expiresAfterFraction === undefined ? { ...item, token: later.token, result: later.result } : undefined;
+      case 'increment':
+        return later.priority === undefined && later.group === undefined && later.unique === undefined && later.replace === undefined && later.keepFinished === undefined && later.runAt === undefined && later.delayFraction === undefined && later.expiresAfterFraction === undefined && later.token === undefined && later.result === undefined ? item : undefined;
+    }
+  });
+  const $partsStreamControl = r.more && r.bool() ? r.list(r.u32(), 5, commitPartsMax, recordValueMax, readCommitPartStreamControl) : undefined;
+  merge(r, $parts, $partsStreamControl, (item, later) => {
+    switch (item.kind) {
+      case 'put':
+        return later.headers === undefined ? item : undefined;
+      case 'insert':
+        return later.headers === undefined ? item : undefined;
+      case 'remove':
+        return later.headers === undefined ? item : undefined;
+      case 'check':
+        return later.headers === undefined ? item : undefined;
+      case 'append':
+        return { ...item, headers: later.headers };
+      case 'send':
+        return later.headers === undefined ? item : undefined;
+      case 'complete':
+        return later.headers === undefined ? item : undefined;
+      case 'increment':
+        return later.headers === undefined ? item : undefined;
     }
   });
   return { parts: $parts, fence: $fence, wait: $wait, files: $files, upload: $upload };
@@ -713,7 +814,7 @@ export const commitApply: Operation<CommitApplyRequest, CommitApplyReply> = {
   waitsForWriter: true,
   subject: () => '',
   check: () => {},
-  needs: (request) => Capability.commits | (request.parts.some((item) => item.kind === 'send' && item.priority !== undefined || item.kind === 'send' && item.group !== undefined || item.kind === 'send' && item.unique !== undefined || item.kind === 'send' && item.replace !== undefined || item.kind === 'send' && item.keepFinished !== undefined || item.kind === 'send' && item.runAt !== undefined || item.kind === 'send' && item.delayFraction !== undefined || item.kind === 'send' && item.expiresAfterFraction !== undefined || item.kind === 'complete' && item.token !== undefined || item.kind === 'complete' && item.result !== undefined) ? Capability.jobControl : 0n),
+  needs: (request) => Capability.commits | (request.parts.some((item) => item.kind === 'append' && item.headers !== undefined) ? Capability.streamControl : 0n) | (request.parts.some((item) => item.kind === 'send' && item.priority !== undefined || item.kind === 'send' && item.group !== undefined || item.kind === 'send' && item.unique !== undefined || item.kind === 'send' && item.replace !== undefined || item.kind === 'send' && item.keepFinished !== undefined || item.kind === 'send' && item.runAt !== undefined || item.kind === 'send' && item.delayFraction !== undefined || item.kind === 'send' && item.expiresAfterFraction !== undefined || item.kind === 'complete' && item.token !== undefined || item.kind === 'complete' && item.result !== undefined) ? Capability.jobControl : 0n) | (request.parts.some((item) => item.kind === 'increment') ? Capability.kvControl : 0n),
   request: /* @__PURE__ */ codec(writeCommitApplyRequest, readCommitApplyRequest),
   reply: /* @__PURE__ */ codec(writeCommitApplyReply, readCommitApplyReply),
 };

@@ -19,6 +19,8 @@ export type RefusalCode =
   | 'kv.subscription_limit'
   | 'kv.busy'
   | 'kv.version_conflict'
+  | 'kv.not_an_integer'
+  | 'kv.hold_lost'
   | 'stream.concurrency_conflict'
   | 'stream.session_already_active'
   | 'stream.session_not_found'
@@ -34,6 +36,9 @@ export type RefusalCode =
   | 'stream.busy'
   | 'stream.log_replaced'
   | 'stream.records_removed'
+  | 'stream.consumer_not_found'
+  | 'stream.consumer_conflict'
+  | 'stream.invalid_setting'
   | 'notice.invalid_route'
   | 'notice.invalid_pattern'
   | 'notice.subscription_limit'
@@ -413,6 +418,8 @@ export const refusals: Readonly<Record<number, Meaning>> = numbered({
     meaning('kv.subscription_limit', SubscriptionLimitError), // 1013
     meaning('kv.busy', BrokerUnavailableError, 'backoff'), // 1014
     meaning('kv.version_conflict', KvVersionConflictError), // 1015
+    meaning('kv.not_an_integer', KvError), // 1016
+    meaning('kv.hold_lost', KvError), // 1017
   ],
   2001: [
     meaning('stream.concurrency_conflict', StreamError), // 2001
@@ -432,6 +439,9 @@ export const refusals: Readonly<Record<number, Meaning>> = numbered({
     meaning('stream.busy', BrokerUnavailableError, 'backoff'), // 2014
     meaning('stream.log_replaced', StreamError), // 2015
     meaning('stream.records_removed', StreamError), // 2016
+    meaning('stream.consumer_not_found', StreamError), // 2017
+    meaning('stream.consumer_conflict', StreamError), // 2018
+    meaning('stream.invalid_setting', StreamError), // 2019
   ],
   3001: [
     meaning('notice.invalid_route', NoticeError), // 3001

@@ -3,8 +3,12 @@
 import { type Reader, type Writer, codec, textBytes } from '../base/codec.js';
 import { type Feed, type Message, type Operation, message } from '../base/operation.js';
 import { parseRoute, parseSelector } from '../base/pattern.js';
+import { bitsOfI64, readI64 } from '../base/signed.js';
 import {
   attachmentListMax,
+  kvChangesPageMax,
+  kvCursorBytesMax,
+  kvHoldMsMax,
   kvKeyBytesMax,
   kvScanPageMax,
   kvTtlMsMax,
@@ -81,6 +85,44 @@ export function readKvPair(r: Reader): KvPair {
   const $key = r.bytes(recordValueMax);
   const $value = r.bytes(recordValueMax);
   return { key: $key, value: $value };
+}
+
+/** One key. */
+export interface KvNamedKey {
+  /** The key; at most record_value_max bytes. */
+  readonly key: Uint8Array;
+}
+
+export function writeKvNamedKey(w: Writer, v: KvNamedKey): void {
+  w.field('key', 'record_value_max').bytes(v.key, recordValueMax);
+}
+
+export function readKvNamedKey(r: Reader): KvNamedKey {
+  const $key = r.bytes(recordValueMax);
+  return { key: $key };
+}
+
+/** The state of one key. */
+export interface KvFoundEntry {
+  /** The version, or 0 if the key is absent. */
+  readonly version: bigint;
+  /** The value; at most record_value_max bytes. */
+  readonly value: Uint8Array;
+  /** When the key expires, or 0 if it does not. */
+  readonly expiresAt: bigint;
+}
+
+export function writeKvFoundEntry(w: Writer, v: KvFoundEntry): void {
+  w.field('version').u64(v.version);
+  w.field('value', 'record_value_max').bytes(v.value, recordValueMax);
+  w.field('expires_at').u64(v.expiresAt);
+}
+
+export function readKvFoundEntry(r: Reader): KvFoundEntry {
+  const $version = r.u64();
+  const $value = r.bytes(recordValueMax);
+  const $expiresAt = r.u64();
+  return { version: $version, value: $value, expiresAt: $expiresAt };
 }
 
 /** How a transaction is stored. */
@@ -328,6 +370,8 @@ export interface KvPutRequest {
   readonly value: Uint8Array;
   /** The large value and the attachment; at most attachment_list_max items. */
   readonly files?: readonly KvFile[] | undefined;
+  /** How long the key lives, counted from the commit; in milliseconds, 1 to kv_ttl_ms_max. */
+  readonly ttl?: bigint | undefined;
 }
 
 function writeKvPutRequest(w: Writer, v: KvPutRequest): void {
@@ -335,11 +379,16 @@ function writeKvPutRequest(w: Writer, v: KvPutRequest): void {
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('key', 'kv_key_bytes_max').bytes(v.key, kvKeyBytesMax);
   w.field('value', 'kv_value_bytes_max is 65515, shared with route and key').bytes(v.value, kvValueBytesMax - textBytes(v.route) - v.key.length);
-  if (v.files !== undefined) {
+  if (v.files !== undefined || v.ttl !== undefined) {
     if (w.flag(v.files)) {
       w.field('files', 'attachment_list_max');
       w.u32(v.files.length);
       w.list(v.files, attachmentListMax, recordValueMax, writeKvFile);
+    }
+  }
+  if (v.ttl !== undefined) {
+    if (w.flag(v.ttl)) {
+      w.field('ttl', 'kv_ttl_ms_max').u64(w.range(v.ttl, 1, kvTtlMsMax));
     }
   }
 }
@@ -350,7 +399,8 @@ function readKvPutRequest(r: Reader): KvPutRequest {
   const $key = r.bytes(kvKeyBytesMax);
   const $value = r.bytes(kvValueBytesMax - textBytes($route) - $key.length);
   const $files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readKvFile) : undefined;
-  return { tx: $tx, route: $route, key: $key, value: $value, files: $files };
+  const $ttl = r.more && r.bool() ? r.range(r.u64(), 1, kvTtlMsMax) : undefined;
+  return { tx: $tx, route: $route, key: $key, value: $value, files: $files, ttl: $ttl };
 }
 
 /**
@@ -384,6 +434,8 @@ export interface KvInsertRequest {
   readonly value: Uint8Array;
   /** The large value and the attachment; at most attachment_list_max items. */
   readonly files?: readonly KvFile[] | undefined;
+  /** How long the key lives, counted from the commit; in milliseconds, 1 to kv_ttl_ms_max. */
+  readonly ttl?: bigint | undefined;
 }
 
 function writeKvInsertRequest(w: Writer, v: KvInsertRequest): void {
@@ -391,11 +443,16 @@ function writeKvInsertRequest(w: Writer, v: KvInsertRequest): void {
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('key', 'kv_key_bytes_max').bytes(v.key, kvKeyBytesMax);
   w.field('value', 'kv_value_bytes_max is 65515, shared with route and key').bytes(v.value, kvValueBytesMax - textBytes(v.route) - v.key.length);
-  if (v.files !== undefined) {
+  if (v.files !== undefined || v.ttl !== undefined) {
     if (w.flag(v.files)) {
       w.field('files', 'attachment_list_max');
       w.u32(v.files.length);
       w.list(v.files, attachmentListMax, recordValueMax, writeKvFile);
+    }
+  }
+  if (v.ttl !== undefined) {
+    if (w.flag(v.ttl)) {
+      w.field('ttl', 'kv_ttl_ms_max').u64(w.range(v.ttl, 1, kvTtlMsMax));
     }
   }
 }
@@ -406,7 +463,8 @@ function readKvInsertRequest(r: Reader): KvInsertRequest {
   const $key = r.bytes(kvKeyBytesMax);
   const $value = r.bytes(kvValueBytesMax - textBytes($route) - $key.length);
   const $files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readKvFile) : undefined;
-  return { tx: $tx, route: $route, key: $key, value: $value, files: $files };
+  const $ttl = r.more && r.bool() ? r.range(r.u64(), 1, kvTtlMsMax) : undefined;
+  return { tx: $tx, route: $route, key: $key, value: $value, files: $files, ttl: $ttl };
 }
 
 /**
@@ -856,6 +914,371 @@ function readKvBeginWaitReply(r: Reader): KvBeginWaitReply {
 }
 
 /**
+ * Read the keys of a prefix that have changed since a cursor, and wait if there is none.
+ * Rules: K-50.
+ */
+export interface KvChangesRequest {
+  /** The keyspace; at most route_bytes_max bytes. */
+  readonly route: string;
+  /** What the keys start with; at most kv_key_bytes_max bytes. */
+  readonly prefix: Uint8Array;
+  /** From the previous reply, or empty for the first request; at most kv_cursor_bytes_max bytes. */
+  readonly cursor: Uint8Array;
+  /** How long to wait for the first change; in milliseconds, more than kv_wait_ms_max counts as that. */
+  readonly wait: number;
+}
+
+function writeKvChangesRequest(w: Writer, v: KvChangesRequest): void {
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('prefix', 'kv_key_bytes_max').bytes(v.prefix, kvKeyBytesMax);
+  w.field('cursor', 'kv_cursor_bytes_max').bytes(v.cursor, kvCursorBytesMax);
+  w.field('wait', 'kv_wait_ms_max').u32(v.wait);
+}
+
+function readKvChangesRequest(r: Reader): KvChangesRequest {
+  const $route = r.route(routeBytesMax);
+  const $prefix = r.bytes(kvKeyBytesMax);
+  const $cursor = r.bytes(kvCursorBytesMax);
+  const $wait = r.u32();
+  return { route: $route, prefix: $prefix, cursor: $cursor, wait: $wait };
+}
+
+/**
+ * Read the keys of a prefix that have changed since a cursor, and wait if there is none.
+ * Rules: K-50.
+ */
+export interface KvChangesReply {
+  /** For the next request; at most kv_cursor_bytes_max bytes. */
+  readonly cursor: Uint8Array;
+  /** The changes are not known, so scan the prefix and continue from this cursor. */
+  readonly reset: boolean;
+  /**
+   * The changed keys that are present, in key order; at most kv_changes_page_max items, at most reply_value_max bytes.
+   */
+  readonly pairs: readonly KvPair[];
+  /**
+   * The changed keys that are absent, in key order; at most kv_changes_page_max items, at most reply_value_max bytes.
+   */
+  readonly removed: readonly KvNamedKey[];
+  /** The large values and attachments of the pairs; at most attachment_list_max items. */
+  readonly files?: readonly KvFile[] | undefined;
+}
+
+function writeKvChangesReply(w: Writer, v: KvChangesReply): void {
+  w.u8(0);
+  w.field('cursor', 'kv_cursor_bytes_max').bytes(v.cursor, kvCursorBytesMax);
+  w.bool(v.reset);
+  w.field('pairs', 'kv_changes_page_max', 'reply_value_max');
+  w.u32(v.pairs.length);
+  w.list(v.pairs, kvChangesPageMax, replyValueMax, writeKvPair);
+  w.field('removed', 'kv_changes_page_max', 'reply_value_max');
+  w.u32(v.removed.length);
+  w.list(v.removed, kvChangesPageMax, replyValueMax, writeKvNamedKey);
+  if (v.files !== undefined) {
+    if (w.flag(v.files)) {
+      w.field('files', 'attachment_list_max');
+      w.u32(v.files.length);
+      w.list(v.files, attachmentListMax, recordValueMax, writeKvFile);
+    }
+  }
+}
+
+function readKvChangesReply(r: Reader): KvChangesReply {
+  r.constant(r.u8(), 0);
+  const $cursor = r.bytes(kvCursorBytesMax);
+  const $reset = r.bool();
+  const $pairs = r.list(r.u32(), 8, kvChangesPageMax, replyValueMax, readKvPair);
+  const $removed = r.list(r.u32(), 4, kvChangesPageMax, replyValueMax, readKvNamedKey);
+  const $files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readKvFile) : undefined;
+  return { cursor: $cursor, reset: $reset, pairs: $pairs, removed: $removed, files: $files };
+}
+
+/**
+ * Read several keys from one snapshot.
+ * Rules: K-52.
+ */
+export interface KvGetManyRequest {
+  /** The keyspace; at most route_bytes_max bytes. */
+  readonly route: string;
+  /** The keys; at most kv_scan_page_max items, at most record_value_max bytes. */
+  readonly keys: readonly KvNamedKey[];
+  /** A read-only transaction, whose snapshot serves several requests. */
+  readonly tx?: bigint | undefined;
+}
+
+function writeKvGetManyRequest(w: Writer, v: KvGetManyRequest): void {
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('keys', 'kv_scan_page_max', 'record_value_max');
+  w.u32(v.keys.length);
+  w.list(v.keys, kvScanPageMax, recordValueMax, writeKvNamedKey);
+  if (w.flag(v.tx)) {
+    w.field('tx').u64(v.tx);
+  }
+}
+
+function readKvGetManyRequest(r: Reader): KvGetManyRequest {
+  const $route = r.route(routeBytesMax);
+  const $keys = r.list(r.u32(), 4, kvScanPageMax, recordValueMax, readKvNamedKey);
+  const $tx = r.bool() ? r.u64() : undefined;
+  return { route: $route, keys: $keys, tx: $tx };
+}
+
+/**
+ * Read several keys from one snapshot.
+ * Rules: K-52.
+ */
+export interface KvGetManyReply {
+  /**
+   * One for each key, in the order of the request, as far as they fit; at most kv_scan_page_max items, at most
+   * reply_value_max bytes.
+   */
+  readonly entries: readonly KvFoundEntry[];
+  /** The large values and attachments of the entries; at most attachment_list_max items. */
+  readonly files?: readonly KvFile[] | undefined;
+}
+
+function writeKvGetManyReply(w: Writer, v: KvGetManyReply): void {
+  w.u8(0);
+  w.field('entries', 'kv_scan_page_max', 'reply_value_max');
+  w.u32(v.entries.length);
+  w.list(v.entries, kvScanPageMax, replyValueMax, writeKvFoundEntry);
+  if (v.files !== undefined) {
+    if (w.flag(v.files)) {
+      w.field('files', 'attachment_list_max');
+      w.u32(v.files.length);
+      w.list(v.files, attachmentListMax, recordValueMax, writeKvFile);
+    }
+  }
+}
+
+function readKvGetManyReply(r: Reader): KvGetManyReply {
+  r.constant(r.u8(), 0);
+  const $entries = r.list(r.u32(), 20, kvScanPageMax, replyValueMax, readKvFoundEntry);
+  const $files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readKvFile) : undefined;
+  return { entries: $entries, files: $files };
+}
+
+/**
+ * Add a number to the value of a key.
+ * Rules: K-53.
+ */
+export interface KvIncrementRequest {
+  /** The keyspace; at most route_bytes_max bytes. */
+  readonly route: string;
+  /** The key; at most kv_key_bytes_max bytes. */
+  readonly key: Uint8Array;
+  /** What to add. It may be negative. */
+  readonly amount: bigint;
+  /**
+   * How long the key lives if this call creates it. An existing key keeps its expiry; in milliseconds, 1 to
+   * kv_ttl_ms_max.
+   */
+  readonly ttl?: bigint | undefined;
+  /** Return before the fsync, so that a crash can lose the increment. */
+  readonly buffered?: boolean | undefined;
+  /**
+   * How long to wait for an open transaction of the keyspace; in milliseconds, more than writer_wait_ms_max counts as
+   * that.
+   */
+  readonly wait?: number | undefined;
+}
+
+function writeKvIncrementRequest(w: Writer, v: KvIncrementRequest): void {
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('key', 'kv_key_bytes_max').bytes(v.key, kvKeyBytesMax);
+  w.field('amount').u64(bitsOfI64(w, v.amount));
+  if (w.flag(v.ttl)) {
+    w.field('ttl', 'kv_ttl_ms_max').u64(w.range(v.ttl, 1, kvTtlMsMax));
+  }
+  if (w.flag(v.buffered)) {
+    w.bool(v.buffered);
+  }
+  if (w.flag(v.wait)) {
+    w.field('wait', 'writer_wait_ms_max').u32(v.wait);
+  }
+}
+
+function readKvIncrementRequest(r: Reader): KvIncrementRequest {
+  const $route = r.route(routeBytesMax);
+  const $key = r.bytes(kvKeyBytesMax);
+  const $amount = readI64(r);
+  const $ttl = r.bool() ? r.range(r.u64(), 1, kvTtlMsMax) : undefined;
+  const $buffered = r.bool() ? r.bool() : undefined;
+  const $wait = r.bool() ? r.u32() : undefined;
+  return { route: $route, key: $key, amount: $amount, ttl: $ttl, buffered: $buffered, wait: $wait };
+}
+
+/**
+ * Add a number to the value of a key.
+ * Rules: K-53.
+ */
+export interface KvIncrementReply {
+  /** The new value. */
+  readonly value: bigint;
+}
+
+function writeKvIncrementReply(w: Writer, v: KvIncrementReply): void {
+  w.u8(0);
+  w.field('value').u64(bitsOfI64(w, v.value));
+}
+
+function readKvIncrementReply(r: Reader): KvIncrementReply {
+  r.constant(r.u8(), 0);
+  const $value = readI64(r);
+  return { value: $value };
+}
+
+/**
+ * Insert a held key, and wait while the key is present. It is safe to resend.
+ * Rules: K-60.
+ */
+export interface KvHoldRequest {
+  /** The keyspace; at most route_bytes_max bytes. */
+  readonly route: string;
+  /** The key; at most kv_key_bytes_max bytes. */
+  readonly key: Uint8Array;
+  /** The value, within kv_value_bytes_max; at most record_value_max bytes. */
+  readonly value: Uint8Array;
+  /** A random ID of this attempt to hold the key. */
+  readonly holder: string;
+  /** How long the key stays without an extension; in milliseconds, 1000 to kv_hold_ms_max. */
+  readonly ttl: bigint;
+  /** How long to wait for the key to be absent; in milliseconds, more than kv_wait_ms_max counts as that. */
+  readonly wait: number;
+}
+
+function writeKvHoldRequest(w: Writer, v: KvHoldRequest): void {
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('key', 'kv_key_bytes_max').bytes(v.key, kvKeyBytesMax);
+  w.field('value', 'record_value_max').bytes(v.value, recordValueMax);
+  w.uuid(v.holder);
+  w.field('ttl', 'kv_hold_ms_max').u64(w.range(v.ttl, 1000, kvHoldMsMax));
+  w.field('wait', 'kv_wait_ms_max').u32(v.wait);
+}
+
+function readKvHoldRequest(r: Reader): KvHoldRequest {
+  const $route = r.route(routeBytesMax);
+  const $key = r.bytes(kvKeyBytesMax);
+  const $value = r.bytes(recordValueMax);
+  const $holder = r.uuid();
+  const $ttl = r.range(r.u64(), 1000, kvHoldMsMax);
+  const $wait = r.u32();
+  return { route: $route, key: $key, value: $value, holder: $holder, ttl: $ttl, wait: $wait };
+}
+
+/**
+ * Insert a held key, and wait while the key is present. It is safe to resend.
+ * Rules: K-60.
+ */
+export interface KvHoldReply {
+  /** The key's version, which is the fencing token; not 0. */
+  readonly version: bigint;
+}
+
+function writeKvHoldReply(w: Writer, v: KvHoldReply): void {
+  w.u8(0);
+  w.field('version').u64(w.nonZero(v.version));
+}
+
+function readKvHoldReply(r: Reader): KvHoldReply {
+  r.constant(r.u8(), 0);
+  const $version = r.nonZero(r.u64());
+  return { version: $version };
+}
+
+/**
+ * Start the duration of a held key again.
+ * Rules: K-61.
+ */
+export interface KvExtendRequest {
+  /** The keyspace; at most route_bytes_max bytes. */
+  readonly route: string;
+  /** The key; at most kv_key_bytes_max bytes. */
+  readonly key: Uint8Array;
+  /** As in HOLD. */
+  readonly holder: string;
+}
+
+function writeKvExtendRequest(w: Writer, v: KvExtendRequest): void {
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('key', 'kv_key_bytes_max').bytes(v.key, kvKeyBytesMax);
+  w.uuid(v.holder);
+}
+
+function readKvExtendRequest(r: Reader): KvExtendRequest {
+  const $route = r.route(routeBytesMax);
+  const $key = r.bytes(kvKeyBytesMax);
+  const $holder = r.uuid();
+  return { route: $route, key: $key, holder: $holder };
+}
+
+/**
+ * Start the duration of a held key again.
+ * Rules: K-61.
+ */
+export interface KvExtendReply {
+}
+
+function writeKvExtendReply(w: Writer): void {
+  w.u8(0);
+}
+
+function readKvExtendReply(r: Reader): KvExtendReply {
+  r.constant(r.u8(), 0);
+  return {};
+}
+
+/**
+ * Remove a key if this holder holds it.
+ * Rules: K-62.
+ */
+export interface KvReleaseRequest {
+  /** The keyspace; at most route_bytes_max bytes. */
+  readonly route: string;
+  /** The key; at most kv_key_bytes_max bytes. */
+  readonly key: Uint8Array;
+  /** As in HOLD. */
+  readonly holder: string;
+  /** How long to wait for the keyspace; in milliseconds, more than writer_wait_ms_max counts as that. */
+  readonly wait: number;
+}
+
+function writeKvReleaseRequest(w: Writer, v: KvReleaseRequest): void {
+  w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
+  w.field('key', 'kv_key_bytes_max').bytes(v.key, kvKeyBytesMax);
+  w.uuid(v.holder);
+  w.field('wait', 'writer_wait_ms_max').u32(v.wait);
+}
+
+function readKvReleaseRequest(r: Reader): KvReleaseRequest {
+  const $route = r.route(routeBytesMax);
+  const $key = r.bytes(kvKeyBytesMax);
+  const $holder = r.uuid();
+  const $wait = r.u32();
+  return { route: $route, key: $key, holder: $holder, wait: $wait };
+}
+
+/**
+ * Remove a key if this holder holds it.
+ * Rules: K-62.
+ */
+export interface KvReleaseReply {
+  /** Whether the holder still had the key. */
+  readonly released: boolean;
+}
+
+function writeKvReleaseReply(w: Writer, v: KvReleaseReply): void {
+  w.u8(0);
+  w.bool(v.released);
+}
+
+function readKvReleaseReply(r: Reader): KvReleaseReply {
+  r.constant(r.u8(), 0);
+  const $released = r.bool();
+  return { released: $released };
+}
+
+/**
  * A commit or an expiry has changed a keyspace.
  * Rules: K-19.
  */
@@ -1117,6 +1540,120 @@ export const kvBeginWait: Operation<KvBeginWaitRequest, KvBeginWaitReply> = {
   needs: () => Capability.oneRequest,
   request: /* @__PURE__ */ codec(writeKvBeginWaitRequest, readKvBeginWaitRequest),
   reply: /* @__PURE__ */ codec(writeKvBeginWaitReply, readKvBeginWaitReply),
+};
+
+/**
+ * Read the keys of a prefix that have changed since a cursor, and wait if there is none.
+ * The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, request.cancelled, storage.corrupt,
+ * attachment.unsupported.
+ * Rules: K-50.
+ */
+export const kvChanges: Operation<KvChangesRequest, KvChangesReply> = {
+  name: 'kv.changes',
+  domain: 'kv',
+  type: 115,
+  readOnly: true,
+  waitsForData: true,
+  subject: (request) => request.route,
+  check: ($text) => void parseRoute(kvRoutes, $text),
+  needs: () => Capability.kvControl,
+  request: /* @__PURE__ */ codec(writeKvChangesRequest, readKvChangesRequest),
+  reply: /* @__PURE__ */ codec(writeKvChangesReply, readKvChangesReply),
+};
+
+/**
+ * Read several keys from one snapshot.
+ * The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.transaction_not_found, storage.corrupt,
+ * attachment.unsupported.
+ * Rules: K-52.
+ */
+export const kvGetMany: Operation<KvGetManyRequest, KvGetManyReply> = {
+  name: 'kv.get_many',
+  domain: 'kv',
+  type: 116,
+  readOnly: true,
+  subject: (request) => request.route,
+  check: ($text) => void parseRoute(kvRoutes, $text),
+  needs: () => Capability.kvControl,
+  request: /* @__PURE__ */ codec(writeKvGetManyRequest, readKvGetManyRequest),
+  reply: /* @__PURE__ */ codec(writeKvGetManyReply, readKvGetManyReply),
+};
+
+/**
+ * Add a number to the value of a key.
+ * The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict, kv.not_an_integer,
+ * kv.backend_error, request.cancelled, storage.corrupt.
+ * Rules: K-53.
+ */
+export const kvIncrement: Operation<KvIncrementRequest, KvIncrementReply> = {
+  name: 'kv.increment',
+  domain: 'kv',
+  type: 117,
+  readOnly: false,
+  waitsForWriter: true,
+  subject: (request) => request.route,
+  check: ($text) => void parseRoute(kvRoutes, $text),
+  needs: () => Capability.kvControl,
+  waitMs: ($request) => Number($request.wait ?? 5000) * 1,
+  request: /* @__PURE__ */ codec(writeKvIncrementRequest, readKvIncrementRequest),
+  reply: /* @__PURE__ */ codec(writeKvIncrementReply, readKvIncrementReply),
+};
+
+/**
+ * Insert a held key, and wait while the key is present. It is safe to resend.
+ * The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.key_exists, kv.isolation_conflict,
+ * kv.backend_error, request.cancelled, storage.corrupt.
+ * Rules: K-60.
+ */
+export const kvHold: Operation<KvHoldRequest, KvHoldReply> = {
+  name: 'kv.hold',
+  domain: 'kv',
+  type: 118,
+  readOnly: false,
+  waitsForData: true,
+  subject: (request) => request.route,
+  check: ($text) => void parseRoute(kvRoutes, $text),
+  needs: () => Capability.kvControl,
+  request: /* @__PURE__ */ codec(writeKvHoldRequest, readKvHoldRequest),
+  reply: /* @__PURE__ */ codec(writeKvHoldReply, readKvHoldReply),
+};
+
+/**
+ * Start the duration of a held key again.
+ * The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.hold_lost.
+ * Rules: K-61.
+ */
+export const kvExtend: Operation<KvExtendRequest, KvExtendReply> = {
+  name: 'kv.extend',
+  domain: 'kv',
+  type: 119,
+  readOnly: false,
+  priority: true,
+  mayOvertake: true,
+  subject: (request) => request.route,
+  check: ($text) => void parseRoute(kvRoutes, $text),
+  needs: () => Capability.kvControl,
+  request: /* @__PURE__ */ codec(writeKvExtendRequest, readKvExtendRequest),
+  reply: /* @__PURE__ */ codec(writeKvExtendReply, readKvExtendReply),
+};
+
+/**
+ * Remove a key if this holder holds it.
+ * The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict, kv.backend_error,
+ * request.cancelled, storage.corrupt.
+ * Rules: K-62.
+ */
+export const kvRelease: Operation<KvReleaseRequest, KvReleaseReply> = {
+  name: 'kv.release',
+  domain: 'kv',
+  type: 120,
+  readOnly: false,
+  waitsForWriter: true,
+  subject: (request) => request.route,
+  check: ($text) => void parseRoute(kvRoutes, $text),
+  needs: () => Capability.kvControl,
+  request: /* @__PURE__ */ codec(writeKvReleaseRequest, readKvReleaseRequest),
+  reply: /* @__PURE__ */ codec(writeKvReleaseReply, readKvReleaseReply),
 };
 
 /** Makes and ends the registrations of the domain. */

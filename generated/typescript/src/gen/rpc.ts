@@ -5,9 +5,12 @@ import { type Message, type OneWay, type Operation, message } from '../base/oper
 import { parseRoute, parseSelector } from '../base/pattern.js';
 import {
   attachmentListMax,
+  queueHeaderNameBytesMax,
   recordValueMax,
   routeBytesMax,
   rpcBudgetMsMax,
+  rpcHeadersBytesMax,
+  rpcHeadersMax,
   rpcRequestBodyMax,
   rpcResponseBodyMax,
   rpcWorkerCreditMax,
@@ -87,6 +90,25 @@ export function readRpcBudgetExt(r: Reader): RpcBudgetExt {
   r.constant(r.u8(), 1);
   const $budget = r.range(r.u32(), 0, rpcBudgetMsMax);
   return { budget: $budget };
+}
+
+/** One header of a call. */
+export interface RpcHeader {
+  /** The name; at most queue_header_name_bytes_max bytes. */
+  readonly key: string;
+  /** The value; at most rpc_headers_bytes_max bytes. */
+  readonly value: string;
+}
+
+export function writeRpcHeader(w: Writer, v: RpcHeader): void {
+  w.field('key', 'queue_header_name_bytes_max').text(v.key, queueHeaderNameBytesMax);
+  w.field('value', 'rpc_headers_bytes_max').text(v.value, rpcHeadersBytesMax);
+}
+
+export function readRpcHeader(r: Reader): RpcHeader {
+  const $key = r.text(queueHeaderNameBytesMax);
+  const $value = r.text(rpcHeadersBytesMax);
+  return { key: $key, value: $value };
 }
 
 /** A payload that travels in blocks and belongs to an item of this message. */
@@ -349,27 +371,36 @@ export interface RpcCallRequest {
   readonly attachments?: boolean | undefined;
   /** Its large body and its attachment; at most attachment_list_max items. */
   readonly files?: readonly RpcFile[] | undefined;
+  /** Strings that the worker gets with the call; at most rpc_headers_max items, at most rpc_headers_bytes_max bytes. */
+  readonly headers?: readonly RpcHeader[] | undefined;
 }
 
 function writeRpcCallRequest(w: Writer, v: RpcCallRequest): void {
   w.uuid(v.callId);
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('body', 'rpc_request_body_max is 65505, shared with route').bytes(v.body, rpcRequestBodyMax - textBytes(v.route));
-  if (v.ext !== undefined || v.attachments !== undefined || v.files !== undefined) {
+  if (v.ext !== undefined || v.attachments !== undefined || v.files !== undefined || v.headers !== undefined) {
     if (w.announced(true, v.ext)) {
       writeRpcBudgetExt(w, v.ext);
     }
   }
-  if (v.attachments !== undefined || v.files !== undefined) {
+  if (v.attachments !== undefined || v.files !== undefined || v.headers !== undefined) {
     if (w.flag(v.attachments)) {
       w.bool(v.attachments);
     }
   }
-  if (v.files !== undefined) {
+  if (v.files !== undefined || v.headers !== undefined) {
     if (w.flag(v.files)) {
       w.field('files', 'attachment_list_max');
       w.u32(v.files.length);
       w.list(v.files, attachmentListMax, recordValueMax, writeRpcFile);
+    }
+  }
+  if (v.headers !== undefined) {
+    if (w.flag(v.headers)) {
+      w.field('headers', 'rpc_headers_max', 'rpc_headers_bytes_max');
+      w.u32(v.headers.length);
+      w.list(v.headers, rpcHeadersMax, rpcHeadersBytesMax, writeRpcHeader);
     }
   }
 }
@@ -381,7 +412,8 @@ function readRpcCallRequest(r: Reader): RpcCallRequest {
   const $ext = r.more ? readRpcBudgetExt(r) : undefined;
   const $attachments = r.more && r.bool() ? r.bool() : undefined;
   const $files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readRpcFile) : undefined;
-  return { callId: $callId, route: $route, body: $body, ext: $ext, attachments: $attachments, files: $files };
+  const $headers = r.more && r.bool() ? r.list(r.u32(), 8, rpcHeadersMax, rpcHeadersBytesMax, readRpcHeader) : undefined;
+  return { callId: $callId, route: $route, body: $body, ext: $ext, attachments: $attachments, files: $files, headers: $headers };
 }
 
 /**
@@ -399,22 +431,31 @@ export interface RpcInvoke {
   readonly ext?: RpcBudgetExt | undefined;
   /** Its large body and its attachment; at most attachment_list_max items. */
   readonly files?: readonly RpcFile[] | undefined;
+  /** Strings that the worker gets with the call; at most rpc_headers_max items, at most record_value_max bytes. */
+  readonly headers?: readonly RpcHeader[] | undefined;
 }
 
 function writeRpcInvoke(w: Writer, v: RpcInvoke): void {
   w.uuid(v.callId);
   w.field('route', 'route_bytes_max').text(v.route, routeBytesMax);
   w.field('body', 'record_value_max').bytes(v.body, recordValueMax);
-  if (v.ext !== undefined || v.files !== undefined) {
+  if (v.ext !== undefined || v.files !== undefined || v.headers !== undefined) {
     if (w.announced(true, v.ext)) {
       writeRpcBudgetExt(w, v.ext);
     }
   }
-  if (v.files !== undefined) {
+  if (v.files !== undefined || v.headers !== undefined) {
     if (w.flag(v.files)) {
       w.field('files', 'attachment_list_max');
       w.u32(v.files.length);
       w.list(v.files, attachmentListMax, recordValueMax, writeRpcFile);
+    }
+  }
+  if (v.headers !== undefined) {
+    if (w.flag(v.headers)) {
+      w.field('headers', 'rpc_headers_max', 'record_value_max');
+      w.u32(v.headers.length);
+      w.list(v.headers, rpcHeadersMax, recordValueMax, writeRpcHeader);
     }
   }
 }
@@ -425,7 +466,8 @@ function readRpcInvoke(r: Reader): RpcInvoke {
   const $body = r.bytes(recordValueMax);
   const $ext = r.more ? readRpcBudgetExt(r) : undefined;
   const $files = r.more && r.bool() ? r.list(r.u32(), 29, attachmentListMax, recordValueMax, readRpcFile) : undefined;
-  return { callId: $callId, route: $route, body: $body, ext: $ext, files: $files };
+  const $headers = r.more && r.bool() ? r.list(r.u32(), 8, rpcHeadersMax, recordValueMax, readRpcHeader) : undefined;
+  return { callId: $callId, route: $route, body: $body, ext: $ext, files: $files, headers: $headers };
 }
 
 /**

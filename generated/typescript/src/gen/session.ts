@@ -65,6 +65,12 @@ export const Capability = {
   tokenRefresh: 134217728n,
   /** Policies of queues; priorities, groups, unique keys and records of jobs; delays in milliseconds. */
   jobControl: 268435456n,
+  /** Stream consumers, retention at run time, and the types and headers of records. */
+  streamControl: 536870912n,
+  /** Changes of a keyspace, increments, reads of several keys, a TTL in a transaction, and held keys. */
+  kvControl: 1073741824n,
+  /** Headers of RPC calls. */
+  callHeaders: 2147483648n,
 };
 
 export type { Refusal } from '../base/codec.js';

@@ -741,6 +741,18 @@ internal static class Bounds
     /// <summary>Ms, per 113.</summary>
     public const long KvTtlMsMax = 315360000000;
 
+    /// <summary>Ms, per 115, 118.</summary>
+    public const int KvWaitMsMax = 30000;
+
+    /// <summary>Bytes, per 115.</summary>
+    public const int KvCursorBytesMax = 64;
+
+    /// <summary>Keys, per 115 reply.</summary>
+    public const int KvChangesPageMax = 4096;
+
+    /// <summary>Ms, per 118.</summary>
+    public const int KvHoldMsMax = 3600000;
+
     /// <summary>Bytes, per key fields.</summary>
     public const int KvKeyBytesMax = 16384;
 
@@ -807,6 +819,12 @@ internal static class Bounds
     /// <summary>Bytes, per 302.</summary>
     public const int RpcRequestBodyMax = 65505;
 
+    /// <summary>Headers, per call.</summary>
+    public const int RpcHeadersMax = 32;
+
+    /// <summary>Bytes, as encoded, per headers of a call.</summary>
+    public const int RpcHeadersBytesMax = 8192;
+
     /// <summary>Bytes, per 303.</summary>
     public const int RpcResponseBodyMax = 65506;
 
@@ -854,6 +872,18 @@ internal static class Bounds
 
     /// <summary>Records, per 610.</summary>
     public const int StreamAppendRecordsMax = 1024;
+
+    /// <summary>Headers, per record.</summary>
+    public const int StreamHeadersMax = 24;
+
+    /// <summary>Bytes, as encoded, per headers of a record.</summary>
+    public const int StreamHeadersBytesMax = 3072;
+
+    /// <summary>Unfinished jobs, per consumer.</summary>
+    public const int StreamConsumerWindowMax = 1000000;
+
+    /// <summary>S, per 620.</summary>
+    public const long StreamRetentionAgeSecsMax = 3153600000;
 
     /// <summary>Ms, per 611.</summary>
     public const int StreamFetchWaitMsMax = 30000;

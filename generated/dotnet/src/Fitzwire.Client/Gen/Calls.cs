@@ -19,6 +19,11 @@ public static partial class Methods
         {
             return Show(await client.Lease.QueryAsync(Parse<string>(v["route"]!), cancellationToken).ConfigureAwait(false));
         }
+        if (name == "kv.increment")
+        {
+            var r = await client.Kv.IncrementAsync(Parse<string>(v["route"]!), ParseBytes(v["key"]!), Parse<long>(v["amount"]!), new KvIncrementOptions { Ttl = v["ttl"] is { } _someTtl ? Units.Time(Parse<ulong>(_someTtl), 1) : default(TimeSpan), Buffered = v["buffered"] is { } _someBuffered ? Parse<bool>(_someBuffered) : default(bool), Wait = v["wait"] is { } _someWait ? Units.Time(Parse<ulong>(_someWait), 1) : default(TimeSpan?) }, cancellationToken).ConfigureAwait(false);
+            return ShowValue(r);
+        }
         if (name == "queue.send")
         {
             var r = await client.Queue.SendAsync(Parse<string>(v["route"]!), ParseBytes(v["body"]!), new SendOptions { Delay = v["delay"] is { } _someDelay ? Units.Time(Parse<ulong>(_someDelay), 1) : default(TimeSpan), Headers = v["headers"] is { } _someHeaders ? ParseMap(_someHeaders) : global::Fitzwire.Conversions.NoEntries, MaxAttempts = v["max_attempts"] is { } _someMaxAttempts ? Parse<uint>(_someMaxAttempts) : default(uint), ExpiresAfter = v["expires_after"] is { } _someExpiresAfter ? Units.Time(Parse<ulong>(_someExpiresAfter), 1) : default(TimeSpan), Key = v["key"] is { } _someKey ? Parse<string>(_someKey) : "", Sequence = v["sequence"] is { } _someSequence ? Parse<ulong>(_someSequence) : default(ulong), Buffered = v["buffered"] is { } _someBuffered ? Parse<bool>(_someBuffered) : default(bool), KeyLifetime = v["key_lifetime"] is { } _someKeyLifetime ? Units.Time(Parse<ulong>(_someKeyLifetime), 1) : default(TimeSpan), Priority = v["priority"] is { } _somePriority ? Parse<int>(_somePriority) : default(int), Group = v["group"] is { } _someGroup ? Parse<string>(_someGroup) : "", Unique = v["unique"] is { } _someUnique ? Parse<string>(_someUnique) : "", Replace = v["replace"] is { } _someReplace ? Parse<bool>(_someReplace) : default(bool), KeepFinished = v["keep_finished"] is { } _someKeepFinished ? Units.Time(Parse<ulong>(_someKeepFinished), 1) : default(TimeSpan?), RunAt = v["run_at"] is { } _someRunAt ? Conversions.Instant(Parse<ulong>(_someRunAt)) : default(DateTimeOffset?) }, cancellationToken).ConfigureAwait(false);
@@ -88,6 +93,34 @@ public static partial class Methods
         if (name == "stream.locate")
         {
             return Show(await client.Stream.LocateAsync(Parse<string>(v["selector"]!), new LocateOptions { Since = v["since"] is { } _someSince ? Conversions.Instant(Parse<ulong>(_someSince)) : default(DateTimeOffset?) }, cancellationToken).ConfigureAwait(false));
+        }
+        if (name == "stream.create_consumer")
+        {
+            await client.Stream.CreateConsumerAsync(Parse<string>(v["queue"]!), Parse<string>(v["selector"]!), new StreamCreateConsumerOptions { Order = v["order"] is { } _someOrder ? ParseWord(WordsOfStreamConsumerOrder, _someOrder) : default(StreamConsumerOrder?), Types = v["types"] is { } _someTypes ? _someTypes.AsArray().Select(item => Parse<string>(item!)).ToArray() : [], ExceptTypes = v["except_types"] is { } _someExceptTypes ? _someExceptTypes.AsArray().Select(item => Parse<string>(item!)).ToArray() : [], TypePrefix = v["type_prefix"] is { } _someTypePrefix ? Parse<string>(_someTypePrefix) : "", Window = v["window"] is { } _someWindow ? Parse<uint>(_someWindow) : default(uint), Start = v["start"] is { } _someStart ? ParseWord(WordsOfStreamConsumerStart, _someStart) : default(StreamConsumerStart?), Since = v["since"] is { } _someSince ? Conversions.Instant(Parse<ulong>(_someSince)) : default(DateTimeOffset?) }, cancellationToken).ConfigureAwait(false);
+            return null;
+        }
+        if (name == "stream.update_consumer")
+        {
+            await client.Stream.UpdateConsumerAsync(Parse<string>(v["queue"]!), Parse<string>(v["selector"]!), new StreamUpdateConsumerOptions { Order = v["order"] is { } _someOrder ? ParseWord(WordsOfStreamConsumerOrder, _someOrder) : default(StreamConsumerOrder?), Types = v["types"] is { } _someTypes ? _someTypes.AsArray().Select(item => Parse<string>(item!)).ToArray() : [], ExceptTypes = v["except_types"] is { } _someExceptTypes ? _someExceptTypes.AsArray().Select(item => Parse<string>(item!)).ToArray() : [], TypePrefix = v["type_prefix"] is { } _someTypePrefix ? Parse<string>(_someTypePrefix) : "", Window = v["window"] is { } _someWindow ? Parse<uint>(_someWindow) : default(uint) }, cancellationToken).ConfigureAwait(false);
+            return null;
+        }
+        if (name == "stream.seek_consumer")
+        {
+            var r = await client.Stream.SeekConsumerAsync(Parse<string>(v["queue"]!), new StreamSeekConsumerOptions { Start = v["start"] is { } _someStart ? ParseWord(WordsOfStreamConsumerStart, _someStart) : default(StreamConsumerStart?), Since = v["since"] is { } _someSince ? Conversions.Instant(Parse<ulong>(_someSince)) : default(DateTimeOffset?), Position = v["position"] is { } _somePosition ? Parse<ulong>(_somePosition) : default(ulong?) }, cancellationToken).ConfigureAwait(false);
+            return ShowValue(r);
+        }
+        if (name == "stream.delete_consumer")
+        {
+            var r = await client.Stream.DeleteConsumerAsync(Parse<string>(v["queue"]!), new StreamDeleteConsumerOptions {  }, cancellationToken).ConfigureAwait(false);
+            return ShowValue(r);
+        }
+        if (name == "stream.consumer_info")
+        {
+            return Show(await client.Stream.ConsumerInfoAsync(Parse<string>(v["queue"]!), new StreamConsumerInfoOptions {  }, cancellationToken).ConfigureAwait(false));
+        }
+        if (name == "stream.set_retention")
+        {
+            return Show(await client.Stream.SetRetentionAsync(Parse<string>(v["route"]!), new StreamSetRetentionOptions { MaxAge = v["max_age"] is { } _someMaxAge ? Units.Time(Parse<ulong>(_someMaxAge), 1) : default(TimeSpan?), MaxBytes = v["max_bytes"] is { } _someMaxBytes ? Parse<ulong>(_someMaxBytes) : default(ulong?) }, cancellationToken).ConfigureAwait(false));
         }
         if (name == "schedule.create")
         {
@@ -293,6 +326,48 @@ public static partial class Methods
     {
         ["position"] = ShowValue(r.Position),
         ["data_id"] = ShowValue(r.DataId),
+    };
+
+    private static readonly Dictionary<StreamConsumerOrder, string> WordsOfStreamConsumerOrder = new()
+    {
+        [StreamConsumerOrder.Stream] = "stream",
+        [StreamConsumerOrder.None] = "none",
+    };
+
+    private static readonly Dictionary<StreamConsumerStart, string> WordsOfStreamConsumerStart = new()
+    {
+        [StreamConsumerStart.First] = "first",
+        [StreamConsumerStart.End] = "end",
+    };
+
+    private static readonly Dictionary<StreamConsumerState, string> WordsOfStreamConsumerState = new()
+    {
+        [StreamConsumerState.Reading] = "reading",
+        [StreamConsumerState.WindowFull] = "window_full",
+        [StreamConsumerState.QueueFull] = "queue_full",
+        [StreamConsumerState.Corrupt] = "corrupt",
+    };
+
+    private static JsonNode Show(StreamConsumerInfo r) => new JsonObject
+    {
+        ["selector"] = ShowValue(r.Selector),
+        ["order"] = ShowValue(WordsOfStreamConsumerOrder[r.Order]),
+        ["types"] = ShowList(r.Types.Select(each => ShowValue(each))),
+        ["except_types"] = ShowList(r.ExceptTypes.Select(each => ShowValue(each))),
+        ["type_prefix"] = ShowValue(r.TypePrefix),
+        ["window"] = ShowValue(r.Window),
+        ["state"] = ShowValue(WordsOfStreamConsumerState[r.State]),
+        ["position"] = ShowValue(r.Position),
+        ["unread"] = ShowValue(r.Unread),
+        ["unfinished"] = ShowValue(r.Unfinished),
+        ["lag"] = ShowValue(r.Lag),
+        ["removed"] = ShowValue(r.Removed),
+    };
+
+    private static JsonNode Show(StreamRetention r) => new JsonObject
+    {
+        ["max_age"] = ShowValue(r.MaxAge),
+        ["max_bytes"] = ShowValue(r.MaxBytes),
     };
 
     private static ScheduleEntry ParseScheduleEntry(JsonNode v) =>

@@ -109,6 +109,41 @@ internal static partial class Codecs
     }
 }
 
+/// <summary>The fields of one part that need stream_control.</summary>
+internal sealed record CommitPartStreamControl
+{
+    /// <summary>The item, from 0.</summary>
+    public required uint Index { get; init; }
+
+    /// <summary>
+    /// Strings that readers and consumers get with the record; at most stream_headers_max items, at most
+    /// stream_headers_bytes_max bytes.
+    /// </summary>
+    public IReadOnlyList<CommitHeader>? Headers { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteCommitPartStreamControl(Writer w, CommitPartStreamControl v)
+    {
+        w.Field("index", "").U32(v.Index);
+        w.Flag(v.Headers is not null);
+        if (v.Headers is { } _headers)
+        {
+            w.Field("headers", "stream_headers_max", "stream_headers_bytes_max");
+            w.U32((uint)_headers.Count);
+            w.List(_headers, Bounds.StreamHeadersMax, Bounds.StreamHeadersBytesMax, WriteCommitHeader);
+        }
+    }
+
+    public static CommitPartStreamControl ReadCommitPartStreamControl(Reader r)
+    {
+        uint _index = r.U32();
+        IReadOnlyList<CommitHeader>? _headers = r.Flag() ? r.List(r.U32(), 8, Bounds.StreamHeadersMax, Bounds.StreamHeadersBytesMax, ReadCommitHeader) : null;
+        return new() { Index = _index, Headers = _headers };
+    }
+}
+
 /// <summary>The fields of one part that need job_control.</summary>
 internal sealed record CommitPartJobControl
 {
@@ -406,6 +441,12 @@ internal sealed record CommitPartAppend : CommitPart
 
     /// <summary>The offset that the record must get, counting earlier parts.</summary>
     public ulong? ExpectedOffset { get; init; }
+
+    /// <summary>
+    /// Strings that readers and consumers get with the record; at most stream_headers_max items, at most
+    /// stream_headers_bytes_max bytes.
+    /// </summary>
+    public IReadOnlyList<CommitHeader>? Headers { get; init; }
 }
 
 internal static partial class Codecs
@@ -575,6 +616,46 @@ internal static partial class Codecs
     }
 }
 
+/// <summary>Add a number to the value of a key. The result is the new value, in two's complement.</summary>
+internal sealed record CommitPartIncrement : CommitPart
+{
+    /// <summary>The keyspace; at most route_bytes_max bytes.</summary>
+    public required string Route { get; init; }
+
+    /// <summary>The key; at most record_value_max bytes.</summary>
+    public required byte[] Key { get; init; }
+
+    /// <summary>What to add.</summary>
+    public required long Amount { get; init; }
+
+    /// <summary>How long the key lives if this part creates it; in milliseconds, at least 1.</summary>
+    public ulong? Ttl { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteCommitPartIncrement(Writer w, CommitPartIncrement v)
+    {
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("key", "record_value_max").Blob(v.Key, Bounds.RecordValueMax);
+        w.Field("amount", "").I64(v.Amount);
+        w.Flag(v.Ttl is not null);
+        if (v.Ttl is { } _ttl)
+        {
+            w.Field("ttl", "").U64(w.Within(_ttl, 1, ulong.MaxValue));
+        }
+    }
+
+    public static CommitPartIncrement ReadCommitPartIncrement(Reader r)
+    {
+        string _route = r.Text(Bounds.RouteBytesMax);
+        byte[] _key = r.Blob(Bounds.RecordValueMax);
+        long _amount = r.I64();
+        ulong? _ttl = r.Flag() ? r.Within(r.U64(), 1, ulong.MaxValue) : null;
+        return new() { Route = _route, Key = _key, Amount = _amount, Ttl = _ttl };
+    }
+}
+
 /// <summary>One part of a commit. Its own domain checks its route and sizes.</summary>
 internal abstract record CommitPart;
 
@@ -612,6 +693,10 @@ internal static partial class Codecs
                 w.U8(6);
                 WriteCommitPartComplete(w, form);
                 break;
+            case CommitPartIncrement form:
+                w.U8(7);
+                WriteCommitPartIncrement(w, form);
+                break;
         }
     }
 
@@ -624,6 +709,7 @@ internal static partial class Codecs
         4 => ReadCommitPartAppend(r),
         5 => ReadCommitPartSend(r),
         6 => ReadCommitPartComplete(r),
+        7 => ReadCommitPartIncrement(r),
         _ => throw r.Unknown(),
     };
 }
@@ -749,6 +835,12 @@ internal static partial class Codecs
                 new CommitPartJobControl { Index = index, Token = one.Token, Result = one.Result },
             _ => null,
         });
+        var _partsStreamControl_split = Writer.Split(v.Parts, (item, index) => item switch
+        {
+            CommitPartAppend one when one.Headers is not null =>
+                new CommitPartStreamControl { Index = index, Headers = one.Headers },
+            _ => null,
+        });
         w.Field("parts", "commit_parts_max", "record_value_max");
         w.U32((uint)v.Parts.Count);
         w.List(v.Parts, Bounds.CommitPartsMax, Bounds.RecordValueMax, WriteCommitPart);
@@ -758,24 +850,31 @@ internal static partial class Codecs
             WriteCommitFence(w, _fence);
         }
         w.Field("wait", "writer_wait_ms_max").U32(v.Wait);
-        if (v.Files is not null || v.Upload is not null || _partsJobControl_split is not null) w.Flag(v.Files is not null);
+        if (v.Files is not null || v.Upload is not null || _partsJobControl_split is not null || _partsStreamControl_split is not null) w.Flag(v.Files is not null);
         if (v.Files is { } _files)
         {
             w.Field("files", "attachment_list_max");
             w.U32((uint)_files.Count);
             w.List(_files, Bounds.AttachmentListMax, Bounds.RecordValueMax, WriteCommitFile);
         }
-        if (v.Upload is not null || _partsJobControl_split is not null) w.Flag(v.Upload is not null);
+        if (v.Upload is not null || _partsJobControl_split is not null || _partsStreamControl_split is not null) w.Flag(v.Upload is not null);
         if (v.Upload is { } _upload)
         {
             w.Uuid(_upload);
         }
-        if (_partsJobControl_split is not null) w.Flag(_partsJobControl_split is not null);
+        if (_partsJobControl_split is not null || _partsStreamControl_split is not null) w.Flag(_partsJobControl_split is not null);
         if (_partsJobControl_split is { } _partsJobControl)
         {
             w.Field("parts_job_control", "commit_parts_max", "record_value_max");
             w.U32((uint)_partsJobControl.Count);
             w.List(_partsJobControl, Bounds.CommitPartsMax, Bounds.RecordValueMax, WriteCommitPartJobControl);
+        }
+        if (_partsStreamControl_split is not null) w.Flag(_partsStreamControl_split is not null);
+        if (_partsStreamControl_split is { } _partsStreamControl)
+        {
+            w.Field("parts_stream_control", "commit_parts_max", "record_value_max");
+            w.U32((uint)_partsStreamControl.Count);
+            w.List(_partsStreamControl, Bounds.CommitPartsMax, Bounds.RecordValueMax, WriteCommitPartStreamControl);
         }
     }
 
@@ -801,6 +900,26 @@ internal static partial class Codecs
                     CommitPartAppend one when later.Priority is null && later.Group is null && later.Unique is null && later.Replace is null && later.KeepFinished is null && later.RunAt is null && later.DelayFraction is null && later.ExpiresAfterFraction is null && later.Token is null && later.Result is null => one,
                     CommitPartSend one when later.Token is null && later.Result is null => one with { Priority = later.Priority, Group = later.Group, Unique = later.Unique, Replace = later.Replace, KeepFinished = later.KeepFinished, RunAt = later.RunAt, DelayFraction = later.DelayFraction, ExpiresAfterFraction = later.ExpiresAfterFraction },
                     CommitPartComplete one when later.Priority is null && later.Group is null && later.Unique is null && later.Replace is null && later.KeepFinished is null && later.RunAt is null && later.DelayFraction is null && later.ExpiresAfterFraction is null => one with { Token = later.Token, Result = later.Result },
+                    CommitPartIncrement one when later.Priority is null && later.Group is null && later.Unique is null && later.Replace is null && later.KeepFinished is null && later.RunAt is null && later.DelayFraction is null && later.ExpiresAfterFraction is null && later.Token is null && later.Result is null => one,
+                    _ => null,
+                });
+        }
+        if (r.More && r.Flag())
+        {
+            _parts = r.Merge(
+                _parts,
+                r => r.List(r.U32(), 5, Bounds.CommitPartsMax, Bounds.RecordValueMax, ReadCommitPartStreamControl),
+                later => later.Index,
+                (item, later) => item switch
+                {
+                    CommitPartPut one when later.Headers is null => one,
+                    CommitPartInsert one when later.Headers is null => one,
+                    CommitPartRemove one when later.Headers is null => one,
+                    CommitPartCheck one when later.Headers is null => one,
+                    CommitPartAppend one => one with { Headers = later.Headers },
+                    CommitPartSend one when later.Headers is null => one,
+                    CommitPartComplete one when later.Headers is null => one,
+                    CommitPartIncrement one when later.Headers is null => one,
                     _ => null,
                 });
         }
@@ -897,7 +1016,7 @@ internal static partial class Operations
         WaitsForWriter = true,
         Subject = _ => "",
         Check = _ => { },
-        Needs = request => Capability.Commits | (request.Parts.Any(item => item is Wire.CommitPartSend { Priority: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { Group: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { Unique: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { Replace: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { KeepFinished: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { RunAt: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { DelayFraction: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { ExpiresAfterFraction: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartComplete { Token: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartComplete { Result: not null }) ? Capability.JobControl : 0) | (request.Upload is null ? 0 : Capability.Workers),
+        Needs = request => Capability.Commits | (request.Parts.Any(item => item is Wire.CommitPartAppend { Headers: not null }) ? Capability.StreamControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { Priority: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { Group: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { Unique: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { Replace: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { KeepFinished: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { RunAt: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { DelayFraction: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartSend { ExpiresAfterFraction: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartComplete { Token: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartComplete { Result: not null }) ? Capability.JobControl : 0) | (request.Parts.Any(item => item is Wire.CommitPartIncrement) ? Capability.KvControl : 0) | (request.Upload is null ? 0 : Capability.Workers),
         Request = new(Codecs.WriteCommitApplyRequest, Codecs.ReadCommitApplyRequest),
         Reply = new(Codecs.WriteCommitApplyReply, Codecs.ReadCommitApplyReply),
     };

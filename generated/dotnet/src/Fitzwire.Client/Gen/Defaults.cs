@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.3.0";
-    public const ulong SpecFingerprint = 0x4a3e75f04f64e600;
+    public const ulong SpecFingerprint = 0x18ee781e3d50e911;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

@@ -51,6 +51,12 @@ public static class ErrorCodes
     /// <summary>The key does not have the expected version.</summary>
     public const string KvVersionConflict = "kv.version_conflict";
 
+    /// <summary>The value is not a signed 64-bit decimal integer, or the sum would overflow.</summary>
+    public const string KvNotAnInteger = "kv.not_an_integer";
+
+    /// <summary>The held key has expired, or another client has written or removed it.</summary>
+    public const string KvHoldLost = "kv.hold_lost";
+
     /// <summary>Expected offset is not the next offset.</summary>
     public const string StreamConcurrencyConflict = "stream.concurrency_conflict";
 
@@ -95,6 +101,17 @@ public static class ErrorCodes
 
     /// <summary>Records at the reader's position were removed, and it asked to fail then.</summary>
     public const string StreamRecordsRemoved = "stream.records_removed";
+
+    /// <summary>No consumer feeds the queue.</summary>
+    public const string StreamConsumerNotFound = "stream.consumer_not_found";
+
+    /// <summary>The queue has a consumer with another selector, filter or order.</summary>
+    public const string StreamConsumerConflict = "stream.consumer_conflict";
+
+    /// <summary>
+    /// A consumer or a retention setting is invalid, exceeds the operator's rules, or its table is full.
+    /// </summary>
+    public const string StreamInvalidSetting = "stream.invalid_setting";
 
     /// <summary>PUBLISH route or size invalid.</summary>
     public const string NoticeInvalidRoute = "notice.invalid_route";
@@ -904,6 +921,8 @@ internal static class Errors
         new(1013, "kv.subscription_limit", Retry.Never, Outcome.Rejected, info => new SubscriptionLimitException(info)),
         new(1014, "kv.busy", Retry.Backoff, Outcome.Rejected, info => new BrokerUnavailableException(info)),
         new(1015, "kv.version_conflict", Retry.Never, Outcome.Rejected, info => new KvVersionConflictException(info)),
+        new(1016, "kv.not_an_integer", Retry.Never, Outcome.Rejected, info => new KvException(info)),
+        new(1017, "kv.hold_lost", Retry.Never, Outcome.Rejected, info => new KvException(info)),
         new(2001, "stream.concurrency_conflict", Retry.Never, Outcome.Rejected, info => new StreamException(info)),
         new(2002, "stream.session_already_active", Retry.Never, Outcome.Rejected, info => new StreamException(info)),
         new(2003, "stream.session_not_found", Retry.Never, Outcome.Rejected, info => new StreamException(info)),
@@ -919,6 +938,9 @@ internal static class Errors
         new(2014, "stream.busy", Retry.Backoff, Outcome.Rejected, info => new BrokerUnavailableException(info)),
         new(2015, "stream.log_replaced", Retry.Never, Outcome.Rejected, info => new StreamException(info)),
         new(2016, "stream.records_removed", Retry.Never, Outcome.Rejected, info => new StreamException(info)),
+        new(2017, "stream.consumer_not_found", Retry.Never, Outcome.Rejected, info => new StreamException(info)),
+        new(2018, "stream.consumer_conflict", Retry.Never, Outcome.Rejected, info => new StreamException(info)),
+        new(2019, "stream.invalid_setting", Retry.Never, Outcome.Rejected, info => new StreamException(info)),
         new(3001, "notice.invalid_route", Retry.Never, Outcome.Rejected, info => new NoticeException(info)),
         new(3002, "notice.invalid_pattern", Retry.Never, Outcome.Rejected, info => new SelectorInvalidException(info)),
         new(3003, "notice.subscription_limit", Retry.Never, Outcome.Rejected, info => new SubscriptionLimitException(info)),

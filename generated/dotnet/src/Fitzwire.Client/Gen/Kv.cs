@@ -88,6 +88,58 @@ internal static partial class Codecs
     }
 }
 
+/// <summary>One key.</summary>
+internal sealed record KvNamedKey
+{
+    /// <summary>The key; at most record_value_max bytes.</summary>
+    public required byte[] Key { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteKvNamedKey(Writer w, KvNamedKey v)
+    {
+        w.Field("key", "record_value_max").Blob(v.Key, Bounds.RecordValueMax);
+    }
+
+    public static KvNamedKey ReadKvNamedKey(Reader r)
+    {
+        byte[] _key = r.Blob(Bounds.RecordValueMax);
+        return new() { Key = _key };
+    }
+}
+
+/// <summary>The state of one key.</summary>
+internal sealed record KvFoundEntry
+{
+    /// <summary>The version, or 0 if the key is absent.</summary>
+    public required ulong Version { get; init; }
+
+    /// <summary>The value; at most record_value_max bytes.</summary>
+    public required byte[] Value { get; init; }
+
+    /// <summary>When the key expires, or 0 if it does not.</summary>
+    public required ulong ExpiresAt { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteKvFoundEntry(Writer w, KvFoundEntry v)
+    {
+        w.Field("version", "").U64(v.Version);
+        w.Field("value", "record_value_max").Blob(v.Value, Bounds.RecordValueMax);
+        w.Field("expires_at", "").U64(v.ExpiresAt);
+    }
+
+    public static KvFoundEntry ReadKvFoundEntry(Reader r)
+    {
+        ulong _version = r.U64();
+        byte[] _value = r.Blob(Bounds.RecordValueMax);
+        ulong _expiresAt = r.U64();
+        return new() { Version = _version, Value = _value, ExpiresAt = _expiresAt };
+    }
+}
+
 /// <summary>How a transaction is stored.</summary>
 internal sealed record KvCommitExt
 {
@@ -413,6 +465,9 @@ internal sealed record KvPutRequest
 
     /// <summary>The large value and the attachment; at most attachment_list_max items.</summary>
     public IReadOnlyList<KvFile>? Files { get; init; }
+
+    /// <summary>How long the key lives, counted from the commit; in milliseconds, 1 to kv_ttl_ms_max.</summary>
+    public ulong? Ttl { get; init; }
 }
 
 internal static partial class Codecs
@@ -423,12 +478,17 @@ internal static partial class Codecs
         w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
         w.Field("key", "kv_key_bytes_max").Blob(v.Key, Bounds.KvKeyBytesMax);
         w.Field("value", "kv_value_bytes_max is 65515, shared with route and key").Blob(v.Value, Bounds.KvValueBytesMax - Texts.Bytes(v.Route) - v.Key.Length);
-        if (v.Files is not null) w.Flag(v.Files is not null);
+        if (v.Files is not null || v.Ttl is not null) w.Flag(v.Files is not null);
         if (v.Files is { } _files)
         {
             w.Field("files", "attachment_list_max");
             w.U32((uint)_files.Count);
             w.List(_files, Bounds.AttachmentListMax, Bounds.RecordValueMax, WriteKvFile);
+        }
+        if (v.Ttl is not null) w.Flag(v.Ttl is not null);
+        if (v.Ttl is { } _ttl)
+        {
+            w.Field("ttl", "kv_ttl_ms_max").U64(w.Within(_ttl, 1, Bounds.KvTtlMsMax));
         }
     }
 
@@ -439,7 +499,8 @@ internal static partial class Codecs
         byte[] _key = r.Blob(Bounds.KvKeyBytesMax);
         byte[] _value = r.Blob(Bounds.KvValueBytesMax - Texts.Bytes(_route) - _key.Length);
         IReadOnlyList<KvFile>? _files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, ReadKvFile) : null;
-        return new() { Tx = _tx, Route = _route, Key = _key, Value = _value, Files = _files };
+        ulong? _ttl = r.More && r.Flag() ? r.Within(r.U64(), 1, Bounds.KvTtlMsMax) : null;
+        return new() { Tx = _tx, Route = _route, Key = _key, Value = _value, Files = _files, Ttl = _ttl };
     }
 }
 
@@ -485,6 +546,9 @@ internal sealed record KvInsertRequest
 
     /// <summary>The large value and the attachment; at most attachment_list_max items.</summary>
     public IReadOnlyList<KvFile>? Files { get; init; }
+
+    /// <summary>How long the key lives, counted from the commit; in milliseconds, 1 to kv_ttl_ms_max.</summary>
+    public ulong? Ttl { get; init; }
 }
 
 internal static partial class Codecs
@@ -495,12 +559,17 @@ internal static partial class Codecs
         w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
         w.Field("key", "kv_key_bytes_max").Blob(v.Key, Bounds.KvKeyBytesMax);
         w.Field("value", "kv_value_bytes_max is 65515, shared with route and key").Blob(v.Value, Bounds.KvValueBytesMax - Texts.Bytes(v.Route) - v.Key.Length);
-        if (v.Files is not null) w.Flag(v.Files is not null);
+        if (v.Files is not null || v.Ttl is not null) w.Flag(v.Files is not null);
         if (v.Files is { } _files)
         {
             w.Field("files", "attachment_list_max");
             w.U32((uint)_files.Count);
             w.List(_files, Bounds.AttachmentListMax, Bounds.RecordValueMax, WriteKvFile);
+        }
+        if (v.Ttl is not null) w.Flag(v.Ttl is not null);
+        if (v.Ttl is { } _ttl)
+        {
+            w.Field("ttl", "kv_ttl_ms_max").U64(w.Within(_ttl, 1, Bounds.KvTtlMsMax));
         }
     }
 
@@ -511,7 +580,8 @@ internal static partial class Codecs
         byte[] _key = r.Blob(Bounds.KvKeyBytesMax);
         byte[] _value = r.Blob(Bounds.KvValueBytesMax - Texts.Bytes(_route) - _key.Length);
         IReadOnlyList<KvFile>? _files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, ReadKvFile) : null;
-        return new() { Tx = _tx, Route = _route, Key = _key, Value = _value, Files = _files };
+        ulong? _ttl = r.More && r.Flag() ? r.Within(r.U64(), 1, Bounds.KvTtlMsMax) : null;
+        return new() { Tx = _tx, Route = _route, Key = _key, Value = _value, Files = _files, Ttl = _ttl };
     }
 }
 
@@ -1108,6 +1178,484 @@ internal static partial class Codecs
 }
 
 /// <summary>
+/// Read the keys of a prefix that have changed since a cursor, and wait if there is none.
+/// Rules: K-50.
+/// </summary>
+internal sealed record KvChangesRequest
+{
+    /// <summary>The keyspace; at most route_bytes_max bytes.</summary>
+    public required string Route { get; init; }
+
+    /// <summary>What the keys start with; at most kv_key_bytes_max bytes.</summary>
+    public required byte[] Prefix { get; init; }
+
+    /// <summary>From the previous reply, or empty for the first request; at most kv_cursor_bytes_max bytes.</summary>
+    public required byte[] Cursor { get; init; }
+
+    /// <summary>
+    /// How long to wait for the first change; in milliseconds, more than kv_wait_ms_max counts as that.
+    /// </summary>
+    public required uint Wait { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteKvChangesRequest(Writer w, KvChangesRequest v)
+    {
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("prefix", "kv_key_bytes_max").Blob(v.Prefix, Bounds.KvKeyBytesMax);
+        w.Field("cursor", "kv_cursor_bytes_max").Blob(v.Cursor, Bounds.KvCursorBytesMax);
+        w.Field("wait", "kv_wait_ms_max").U32(v.Wait);
+    }
+
+    public static KvChangesRequest ReadKvChangesRequest(Reader r)
+    {
+        string _route = r.Route(Bounds.RouteBytesMax);
+        byte[] _prefix = r.Blob(Bounds.KvKeyBytesMax);
+        byte[] _cursor = r.Blob(Bounds.KvCursorBytesMax);
+        uint _wait = r.U32();
+        return new() { Route = _route, Prefix = _prefix, Cursor = _cursor, Wait = _wait };
+    }
+}
+
+/// <summary>
+/// Read the keys of a prefix that have changed since a cursor, and wait if there is none.
+/// Rules: K-50.
+/// </summary>
+internal sealed record KvChangesReply
+{
+    /// <summary>For the next request; at most kv_cursor_bytes_max bytes.</summary>
+    public required byte[] Cursor { get; init; }
+
+    /// <summary>The changes are not known, so scan the prefix and continue from this cursor.</summary>
+    public required bool Reset { get; init; }
+
+    /// <summary>
+    /// The changed keys that are present, in key order; at most kv_changes_page_max items, at most reply_value_max
+    /// bytes.
+    /// </summary>
+    public required IReadOnlyList<KvPair> Pairs { get; init; }
+
+    /// <summary>
+    /// The changed keys that are absent, in key order; at most kv_changes_page_max items, at most reply_value_max
+    /// bytes.
+    /// </summary>
+    public required IReadOnlyList<KvNamedKey> Removed { get; init; }
+
+    /// <summary>The large values and attachments of the pairs; at most attachment_list_max items.</summary>
+    public IReadOnlyList<KvFile>? Files { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteKvChangesReply(Writer w, KvChangesReply v)
+    {
+        w.U8(0);
+        w.Field("cursor", "kv_cursor_bytes_max").Blob(v.Cursor, Bounds.KvCursorBytesMax);
+        w.Flag(v.Reset);
+        w.Field("pairs", "kv_changes_page_max", "reply_value_max");
+        w.U32((uint)v.Pairs.Count);
+        w.List(v.Pairs, Bounds.KvChangesPageMax, Bounds.ReplyValueMax, WriteKvPair);
+        w.Field("removed", "kv_changes_page_max", "reply_value_max");
+        w.U32((uint)v.Removed.Count);
+        w.List(v.Removed, Bounds.KvChangesPageMax, Bounds.ReplyValueMax, WriteKvNamedKey);
+        if (v.Files is not null) w.Flag(v.Files is not null);
+        if (v.Files is { } _files)
+        {
+            w.Field("files", "attachment_list_max");
+            w.U32((uint)_files.Count);
+            w.List(_files, Bounds.AttachmentListMax, Bounds.RecordValueMax, WriteKvFile);
+        }
+    }
+
+    public static KvChangesReply ReadKvChangesReply(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        byte[] _cursor = r.Blob(Bounds.KvCursorBytesMax);
+        bool _reset = r.Flag();
+        IReadOnlyList<KvPair> _pairs = r.List(r.U32(), 8, Bounds.KvChangesPageMax, Bounds.ReplyValueMax, ReadKvPair);
+        IReadOnlyList<KvNamedKey> _removed = r.List(r.U32(), 4, Bounds.KvChangesPageMax, Bounds.ReplyValueMax, ReadKvNamedKey);
+        IReadOnlyList<KvFile>? _files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, ReadKvFile) : null;
+        return new() { Cursor = _cursor, Reset = _reset, Pairs = _pairs, Removed = _removed, Files = _files };
+    }
+}
+
+/// <summary>
+/// Read several keys from one snapshot.
+/// Rules: K-52.
+/// </summary>
+internal sealed record KvGetManyRequest
+{
+    /// <summary>The keyspace; at most route_bytes_max bytes.</summary>
+    public required string Route { get; init; }
+
+    /// <summary>The keys; at most kv_scan_page_max items, at most record_value_max bytes.</summary>
+    public required IReadOnlyList<KvNamedKey> Keys { get; init; }
+
+    /// <summary>A read-only transaction, whose snapshot serves several requests.</summary>
+    public ulong? Tx { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteKvGetManyRequest(Writer w, KvGetManyRequest v)
+    {
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("keys", "kv_scan_page_max", "record_value_max");
+        w.U32((uint)v.Keys.Count);
+        w.List(v.Keys, Bounds.KvScanPageMax, Bounds.RecordValueMax, WriteKvNamedKey);
+        w.Flag(v.Tx is not null);
+        if (v.Tx is { } _tx)
+        {
+            w.Field("tx", "").U64(_tx);
+        }
+    }
+
+    public static KvGetManyRequest ReadKvGetManyRequest(Reader r)
+    {
+        string _route = r.Route(Bounds.RouteBytesMax);
+        IReadOnlyList<KvNamedKey> _keys = r.List(r.U32(), 4, Bounds.KvScanPageMax, Bounds.RecordValueMax, ReadKvNamedKey);
+        ulong? _tx = r.Flag() ? r.U64() : null;
+        return new() { Route = _route, Keys = _keys, Tx = _tx };
+    }
+}
+
+/// <summary>
+/// Read several keys from one snapshot.
+/// Rules: K-52.
+/// </summary>
+internal sealed record KvGetManyReply
+{
+    /// <summary>
+    /// One for each key, in the order of the request, as far as they fit; at most kv_scan_page_max items, at most
+    /// reply_value_max bytes.
+    /// </summary>
+    public required IReadOnlyList<KvFoundEntry> Entries { get; init; }
+
+    /// <summary>The large values and attachments of the entries; at most attachment_list_max items.</summary>
+    public IReadOnlyList<KvFile>? Files { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteKvGetManyReply(Writer w, KvGetManyReply v)
+    {
+        w.U8(0);
+        w.Field("entries", "kv_scan_page_max", "reply_value_max");
+        w.U32((uint)v.Entries.Count);
+        w.List(v.Entries, Bounds.KvScanPageMax, Bounds.ReplyValueMax, WriteKvFoundEntry);
+        if (v.Files is not null) w.Flag(v.Files is not null);
+        if (v.Files is { } _files)
+        {
+            w.Field("files", "attachment_list_max");
+            w.U32((uint)_files.Count);
+            w.List(_files, Bounds.AttachmentListMax, Bounds.RecordValueMax, WriteKvFile);
+        }
+    }
+
+    public static KvGetManyReply ReadKvGetManyReply(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        IReadOnlyList<KvFoundEntry> _entries = r.List(r.U32(), 20, Bounds.KvScanPageMax, Bounds.ReplyValueMax, ReadKvFoundEntry);
+        IReadOnlyList<KvFile>? _files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, ReadKvFile) : null;
+        return new() { Entries = _entries, Files = _files };
+    }
+}
+
+/// <summary>
+/// Add a number to the value of a key.
+/// Rules: K-53.
+/// </summary>
+internal sealed record KvIncrementRequest
+{
+    /// <summary>The keyspace; at most route_bytes_max bytes.</summary>
+    public required string Route { get; init; }
+
+    /// <summary>The key; at most kv_key_bytes_max bytes.</summary>
+    public required byte[] Key { get; init; }
+
+    /// <summary>What to add. It may be negative.</summary>
+    public required long Amount { get; init; }
+
+    /// <summary>
+    /// How long the key lives if this call creates it. An existing key keeps its expiry; in milliseconds, 1 to
+    /// kv_ttl_ms_max.
+    /// </summary>
+    public ulong? Ttl { get; init; }
+
+    /// <summary>Return before the fsync, so that a crash can lose the increment.</summary>
+    public bool? Buffered { get; init; }
+
+    /// <summary>
+    /// How long to wait for an open transaction of the keyspace; in milliseconds, more than writer_wait_ms_max counts
+    /// as that.
+    /// </summary>
+    public uint? Wait { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteKvIncrementRequest(Writer w, KvIncrementRequest v)
+    {
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("key", "kv_key_bytes_max").Blob(v.Key, Bounds.KvKeyBytesMax);
+        w.Field("amount", "").I64(v.Amount);
+        w.Flag(v.Ttl is not null);
+        if (v.Ttl is { } _ttl)
+        {
+            w.Field("ttl", "kv_ttl_ms_max").U64(w.Within(_ttl, 1, Bounds.KvTtlMsMax));
+        }
+        w.Flag(v.Buffered is not null);
+        if (v.Buffered is { } _buffered)
+        {
+            w.Flag(_buffered);
+        }
+        w.Flag(v.Wait is not null);
+        if (v.Wait is { } _wait)
+        {
+            w.Field("wait", "writer_wait_ms_max").U32(_wait);
+        }
+    }
+
+    public static KvIncrementRequest ReadKvIncrementRequest(Reader r)
+    {
+        string _route = r.Route(Bounds.RouteBytesMax);
+        byte[] _key = r.Blob(Bounds.KvKeyBytesMax);
+        long _amount = r.I64();
+        ulong? _ttl = r.Flag() ? r.Within(r.U64(), 1, Bounds.KvTtlMsMax) : null;
+        bool? _buffered = r.Flag() ? r.Flag() : null;
+        uint? _wait = r.Flag() ? r.U32() : null;
+        return new() { Route = _route, Key = _key, Amount = _amount, Ttl = _ttl, Buffered = _buffered, Wait = _wait };
+    }
+}
+
+/// <summary>
+/// Add a number to the value of a key.
+/// Rules: K-53.
+/// </summary>
+internal sealed record KvIncrementReply
+{
+    /// <summary>The new value.</summary>
+    public required long Value { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteKvIncrementReply(Writer w, KvIncrementReply v)
+    {
+        w.U8(0);
+        w.Field("value", "").I64(v.Value);
+    }
+
+    public static KvIncrementReply ReadKvIncrementReply(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        long _value = r.I64();
+        return new() { Value = _value };
+    }
+}
+
+/// <summary>
+/// Insert a held key, and wait while the key is present. It is safe to resend.
+/// Rules: K-60.
+/// </summary>
+internal sealed record KvHoldRequest
+{
+    /// <summary>The keyspace; at most route_bytes_max bytes.</summary>
+    public required string Route { get; init; }
+
+    /// <summary>The key; at most kv_key_bytes_max bytes.</summary>
+    public required byte[] Key { get; init; }
+
+    /// <summary>The value, within kv_value_bytes_max; at most record_value_max bytes.</summary>
+    public required byte[] Value { get; init; }
+
+    /// <summary>A random ID of this attempt to hold the key.</summary>
+    public required string Holder { get; init; }
+
+    /// <summary>How long the key stays without an extension; in milliseconds, 1000 to kv_hold_ms_max.</summary>
+    public required ulong Ttl { get; init; }
+
+    /// <summary>
+    /// How long to wait for the key to be absent; in milliseconds, more than kv_wait_ms_max counts as that.
+    /// </summary>
+    public required uint Wait { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteKvHoldRequest(Writer w, KvHoldRequest v)
+    {
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("key", "kv_key_bytes_max").Blob(v.Key, Bounds.KvKeyBytesMax);
+        w.Field("value", "record_value_max").Blob(v.Value, Bounds.RecordValueMax);
+        w.Uuid(v.Holder);
+        w.Field("ttl", "kv_hold_ms_max").U64(w.Within(v.Ttl, 1000, Bounds.KvHoldMsMax));
+        w.Field("wait", "kv_wait_ms_max").U32(v.Wait);
+    }
+
+    public static KvHoldRequest ReadKvHoldRequest(Reader r)
+    {
+        string _route = r.Route(Bounds.RouteBytesMax);
+        byte[] _key = r.Blob(Bounds.KvKeyBytesMax);
+        byte[] _value = r.Blob(Bounds.RecordValueMax);
+        string _holder = r.Uuid();
+        ulong _ttl = r.Within(r.U64(), 1000, Bounds.KvHoldMsMax);
+        uint _wait = r.U32();
+        return new() { Route = _route, Key = _key, Value = _value, Holder = _holder, Ttl = _ttl, Wait = _wait };
+    }
+}
+
+/// <summary>
+/// Insert a held key, and wait while the key is present. It is safe to resend.
+/// Rules: K-60.
+/// </summary>
+internal sealed record KvHoldReply
+{
+    /// <summary>The key's version, which is the fencing token; not 0.</summary>
+    public required ulong Version { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteKvHoldReply(Writer w, KvHoldReply v)
+    {
+        w.U8(0);
+        w.Field("version", "").U64(w.NonZero(v.Version));
+    }
+
+    public static KvHoldReply ReadKvHoldReply(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        ulong _version = r.NonZero(r.U64());
+        return new() { Version = _version };
+    }
+}
+
+/// <summary>
+/// Start the duration of a held key again.
+/// Rules: K-61.
+/// </summary>
+internal sealed record KvExtendRequest
+{
+    /// <summary>The keyspace; at most route_bytes_max bytes.</summary>
+    public required string Route { get; init; }
+
+    /// <summary>The key; at most kv_key_bytes_max bytes.</summary>
+    public required byte[] Key { get; init; }
+
+    /// <summary>As in HOLD.</summary>
+    public required string Holder { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteKvExtendRequest(Writer w, KvExtendRequest v)
+    {
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("key", "kv_key_bytes_max").Blob(v.Key, Bounds.KvKeyBytesMax);
+        w.Uuid(v.Holder);
+    }
+
+    public static KvExtendRequest ReadKvExtendRequest(Reader r)
+    {
+        string _route = r.Route(Bounds.RouteBytesMax);
+        byte[] _key = r.Blob(Bounds.KvKeyBytesMax);
+        string _holder = r.Uuid();
+        return new() { Route = _route, Key = _key, Holder = _holder };
+    }
+}
+
+/// <summary>
+/// Start the duration of a held key again.
+/// Rules: K-61.
+/// </summary>
+internal sealed record KvExtendReply
+{
+}
+
+internal static partial class Codecs
+{
+    public static void WriteKvExtendReply(Writer w, KvExtendReply v)
+    {
+        w.U8(0);
+    }
+
+    public static KvExtendReply ReadKvExtendReply(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        return new() {  };
+    }
+}
+
+/// <summary>
+/// Remove a key if this holder holds it.
+/// Rules: K-62.
+/// </summary>
+internal sealed record KvReleaseRequest
+{
+    /// <summary>The keyspace; at most route_bytes_max bytes.</summary>
+    public required string Route { get; init; }
+
+    /// <summary>The key; at most kv_key_bytes_max bytes.</summary>
+    public required byte[] Key { get; init; }
+
+    /// <summary>As in HOLD.</summary>
+    public required string Holder { get; init; }
+
+    /// <summary>
+    /// How long to wait for the keyspace; in milliseconds, more than writer_wait_ms_max counts as that.
+    /// </summary>
+    public required uint Wait { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteKvReleaseRequest(Writer w, KvReleaseRequest v)
+    {
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Field("key", "kv_key_bytes_max").Blob(v.Key, Bounds.KvKeyBytesMax);
+        w.Uuid(v.Holder);
+        w.Field("wait", "writer_wait_ms_max").U32(v.Wait);
+    }
+
+    public static KvReleaseRequest ReadKvReleaseRequest(Reader r)
+    {
+        string _route = r.Route(Bounds.RouteBytesMax);
+        byte[] _key = r.Blob(Bounds.KvKeyBytesMax);
+        string _holder = r.Uuid();
+        uint _wait = r.U32();
+        return new() { Route = _route, Key = _key, Holder = _holder, Wait = _wait };
+    }
+}
+
+/// <summary>
+/// Remove a key if this holder holds it.
+/// Rules: K-62.
+/// </summary>
+internal sealed record KvReleaseReply
+{
+    /// <summary>Whether the holder still had the key.</summary>
+    public required bool Released { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteKvReleaseReply(Writer w, KvReleaseReply v)
+    {
+        w.U8(0);
+        w.Flag(v.Released);
+    }
+
+    public static KvReleaseReply ReadKvReleaseReply(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        bool _released = r.Flag();
+        return new() { Released = _released };
+    }
+}
+
+/// <summary>
 /// A commit or an expiry has changed a keyspace.
 /// Rules: K-19.
 /// </summary>
@@ -1396,6 +1944,128 @@ internal static partial class Operations
         Needs = request => Capability.OneRequest,
         Request = new(Codecs.WriteKvBeginWaitRequest, Codecs.ReadKvBeginWaitRequest),
         Reply = new(Codecs.WriteKvBeginWaitReply, Codecs.ReadKvBeginWaitReply),
+    };
+
+    /// <summary>
+    /// Read the keys of a prefix that have changed since a cursor, and wait if there is none.
+    /// The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, request.cancelled, storage.corrupt,
+    /// attachment.unsupported.
+    /// Rules: K-50.
+    /// </summary>
+    public static readonly Operation<KvChangesRequest, KvChangesReply> KvChanges = new()
+    {
+        Name = "kv.changes",
+        Domain = "kv",
+        Type = 115,
+        ReadOnly = true,
+        WaitsForData = true,
+        Subject = request => request.Route,
+        Check = text => Routes.Kv.ParseRoute(text),
+        Needs = request => Capability.KvControl,
+        Request = new(Codecs.WriteKvChangesRequest, Codecs.ReadKvChangesRequest),
+        Reply = new(Codecs.WriteKvChangesReply, Codecs.ReadKvChangesReply),
+    };
+
+    /// <summary>
+    /// Read several keys from one snapshot.
+    /// The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.transaction_not_found,
+    /// storage.corrupt, attachment.unsupported.
+    /// Rules: K-52.
+    /// </summary>
+    public static readonly Operation<KvGetManyRequest, KvGetManyReply> KvGetMany = new()
+    {
+        Name = "kv.get_many",
+        Domain = "kv",
+        Type = 116,
+        ReadOnly = true,
+        Subject = request => request.Route,
+        Check = text => Routes.Kv.ParseRoute(text),
+        Needs = request => Capability.KvControl,
+        Request = new(Codecs.WriteKvGetManyRequest, Codecs.ReadKvGetManyRequest),
+        Reply = new(Codecs.WriteKvGetManyReply, Codecs.ReadKvGetManyReply),
+    };
+
+    /// <summary>
+    /// Add a number to the value of a key.
+    /// The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict,
+    /// kv.not_an_integer, kv.backend_error, request.cancelled, storage.corrupt.
+    /// Rules: K-53.
+    /// </summary>
+    public static readonly Operation<KvIncrementRequest, KvIncrementReply> KvIncrement = new()
+    {
+        Name = "kv.increment",
+        Domain = "kv",
+        Type = 117,
+        ReadOnly = false,
+        WaitsForWriter = true,
+        Subject = request => request.Route,
+        Check = text => Routes.Kv.ParseRoute(text),
+        Needs = request => Capability.KvControl,
+        Parks = true,
+        Wait = request => Units.Time(request.Wait ?? 5000, 1),
+        Shorten = (request, rest) => request.Wait is null ? request : request with { Wait = Units.Ceiling<uint>(rest, 1, least: 0) },
+        Request = new(Codecs.WriteKvIncrementRequest, Codecs.ReadKvIncrementRequest),
+        Reply = new(Codecs.WriteKvIncrementReply, Codecs.ReadKvIncrementReply),
+    };
+
+    /// <summary>
+    /// Insert a held key, and wait while the key is present. It is safe to resend.
+    /// The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.key_exists, kv.isolation_conflict,
+    /// kv.backend_error, request.cancelled, storage.corrupt.
+    /// Rules: K-60.
+    /// </summary>
+    public static readonly Operation<KvHoldRequest, KvHoldReply> KvHold = new()
+    {
+        Name = "kv.hold",
+        Domain = "kv",
+        Type = 118,
+        ReadOnly = false,
+        WaitsForData = true,
+        Subject = request => request.Route,
+        Check = text => Routes.Kv.ParseRoute(text),
+        Needs = request => Capability.KvControl,
+        Request = new(Codecs.WriteKvHoldRequest, Codecs.ReadKvHoldRequest),
+        Reply = new(Codecs.WriteKvHoldReply, Codecs.ReadKvHoldReply),
+    };
+
+    /// <summary>
+    /// Start the duration of a held key again.
+    /// The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.hold_lost.
+    /// Rules: K-61.
+    /// </summary>
+    public static readonly Operation<KvExtendRequest, KvExtendReply> KvExtend = new()
+    {
+        Name = "kv.extend",
+        Domain = "kv",
+        Type = 119,
+        ReadOnly = false,
+        Priority = true,
+        MayOvertake = true,
+        Subject = request => request.Route,
+        Check = text => Routes.Kv.ParseRoute(text),
+        Needs = request => Capability.KvControl,
+        Request = new(Codecs.WriteKvExtendRequest, Codecs.ReadKvExtendRequest),
+        Reply = new(Codecs.WriteKvExtendReply, Codecs.ReadKvExtendReply),
+    };
+
+    /// <summary>
+    /// Remove a key if this holder holds it.
+    /// The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict,
+    /// kv.backend_error, request.cancelled, storage.corrupt.
+    /// Rules: K-62.
+    /// </summary>
+    public static readonly Operation<KvReleaseRequest, KvReleaseReply> KvRelease = new()
+    {
+        Name = "kv.release",
+        Domain = "kv",
+        Type = 120,
+        ReadOnly = false,
+        WaitsForWriter = true,
+        Subject = request => request.Route,
+        Check = text => Routes.Kv.ParseRoute(text),
+        Needs = request => Capability.KvControl,
+        Request = new(Codecs.WriteKvReleaseRequest, Codecs.ReadKvReleaseRequest),
+        Reply = new(Codecs.WriteKvReleaseReply, Codecs.ReadKvReleaseReply),
     };
 }
 

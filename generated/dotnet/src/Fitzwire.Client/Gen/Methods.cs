@@ -328,6 +328,94 @@ public sealed record StreamLocation
     public required ulong DataId { get; init; }
 }
 
+/// <summary>In which order a consumer's jobs run.</summary>
+public enum StreamConsumerOrder : byte
+{
+    /// <summary>Each stream is a group, so its jobs run one at a time and in order.</summary>
+    Stream = 0,
+
+    /// <summary>Any number of jobs run at once.</summary>
+    None = 1,
+}
+
+/// <summary>Where a consumer begins.</summary>
+public enum StreamConsumerStart : byte
+{
+    /// <summary>At the oldest record that is kept.</summary>
+    First = 0,
+
+    /// <summary>After the latest record.</summary>
+    End = 1,
+}
+
+/// <summary>Whether a consumer reads, or why it has stopped.</summary>
+public enum StreamConsumerState : byte
+{
+    /// <summary>It makes a job of each new record.</summary>
+    Reading = 0,
+
+    /// <summary>Its queue has as many unfinished jobs or bytes as its window allows.</summary>
+    WindowFull = 1,
+
+    /// <summary>Its queue, its family's quota or the disk is full.</summary>
+    QueueFull = 2,
+
+    /// <summary>The next record cannot be read. Seek past it.</summary>
+    Corrupt = 3,
+}
+
+/// <summary>The result of stream.consumer_info.</summary>
+public sealed record StreamConsumerInfo
+{
+    /// <summary>The streams.</summary>
+    public required string Selector { get; init; }
+
+    /// <summary>Whether the jobs of each stream run in order.</summary>
+    public required StreamConsumerOrder Order { get; init; }
+
+    /// <summary>The discriminators that make a job, or none for all.</summary>
+    public required IReadOnlyList<string> Types { get; init; }
+
+    /// <summary>The discriminators that make no job.</summary>
+    public required IReadOnlyList<string> ExceptTypes { get; init; }
+
+    /// <summary>What a discriminator must start with.</summary>
+    public required string TypePrefix { get; init; }
+
+    /// <summary>The most unfinished jobs.</summary>
+    public required uint Window { get; init; }
+
+    /// <summary>Whether it reads, or why it has stopped.</summary>
+    public required StreamConsumerState State { get; init; }
+
+    /// <summary>The first offset of the selector's scope that it has not examined.</summary>
+    public required ulong Position { get; init; }
+
+    /// <summary>
+    /// Offsets that it has not examined. This is an upper bound of its records, because some may not match.
+    /// </summary>
+    public required ulong Unread { get; init; }
+
+    /// <summary>Unfinished jobs of its queue.</summary>
+    public required ulong Unfinished { get; init; }
+
+    /// <summary>The sum of unread and unfinished.</summary>
+    public required ulong Lag { get; init; }
+
+    /// <summary>Offsets that retention or deletion removed before it read them.</summary>
+    public required ulong Removed { get; init; }
+}
+
+/// <summary>The result of stream.set_retention.</summary>
+public sealed record StreamRetention
+{
+    /// <summary>The age at which a record is removed, or 0 for no limit.</summary>
+    public required TimeSpan MaxAge { get; init; }
+
+    /// <summary>The size above which the oldest records are removed, or 0 for no limit.</summary>
+    public required ulong MaxBytes { get; init; }
+}
+
 /// <summary>One definition.</summary>
 /// <param name="Route">The identity of the definition, such as schedule://acme/ops/report/run.</param>
 /// <param name="Cron">When it is due: minute, hour, day, month and weekday. It is read in UTC unless it starts with a prefix such as CRON_TZ=Europe/Berlin. The limit is 256 bytes (schedule_cron_bytes_max).</param>
@@ -455,6 +543,76 @@ public partial class LeaseClient
         });
         return Conversions.DecodeLeaseInfo(await Engine.AskAsync(Wire.Operations.LeaseQuery, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent));
     }
+}
+
+/// <summary>The options of kv.increment.</summary>
+public sealed record KvIncrementOptions
+{
+    /// <summary>
+    /// How long the key lives if this call creates it. An existing key keeps its expiry. It is a whole number of
+    /// milliseconds and is never rounded. The range is 1 ms to 315360000000 ms (kv_ttl_ms_max). The default is unset,
+    /// and zero selects it.
+    /// </summary>
+    public TimeSpan Ttl { get; init; }
+
+    /// <summary>Return before the fsync, so that a crash can lose the increment. The default is false.</summary>
+    public bool Buffered { get; init; }
+
+    /// <summary>
+    /// How long to wait for an open transaction of the keyspace. It is a whole number of milliseconds and is never
+    /// rounded. The broker lowers it to at most 300000 ms (writer_wait_ms_max). The default is 5000 ms.
+    /// </summary>
+    public TimeSpan? Wait { get; init; }
+}
+
+public partial class KvClient
+{
+    /// <summary>
+    /// Adds a number to a key, and returns the new value once it is durable. The value is a signed 64-bit integer in
+    /// decimal text, and an absent key counts as 0. Any other value, or an overflow, fails and changes nothing. Its
+    /// time limit grows by wait, and cancelling it ends the wait in the broker. It fails with conn.unsupported if the
+    /// broker lacks the capability kv_control.
+    /// The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict,
+    /// kv.not_an_integer, kv.backend_error, request.cancelled, storage.corrupt.
+    /// </summary>
+    /// <param name="route">The keyspace.</param>
+    /// <param name="key">The key. The limit is 16384 bytes (kv_key_bytes_max).</param>
+    /// <param name="amount">What to add. It may be negative.</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public virtual async Task<long> IncrementAsync(string route, ReadOnlyMemory<byte> key, long amount, KvIncrementOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        options ??= new();
+        Wire.KvIncrementRequest Request() => Failures.Before("kv.increment", route, () =>
+        {
+            return new Wire.KvIncrementRequest
+            {
+                Route = route,
+                Key = key.ToArray(),
+                Amount = amount,
+                Ttl = Conversions.UnlessZero(Units.Of<ulong>("Ttl", options.Ttl, 1)),
+                Buffered = Conversions.UnlessZero(options.Buffered),
+                Wait = options.Wait is { } _someWait ? Units.Of<uint>("Wait", _someWait, 1) : null,
+            };
+        });
+        Wire.KvIncrementReply _reply = await Engine.AskAsync(Wire.Operations.KvIncrement, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        return _reply.Value;
+    }
+
+    /// <summary>
+    /// Adds a number to a key, and returns the new value once it is durable. The value is a signed 64-bit integer in
+    /// decimal text, and an absent key counts as 0. Any other value, or an overflow, fails and changes nothing. Its
+    /// time limit grows by wait, and cancelling it ends the wait in the broker. It fails with conn.unsupported if the
+    /// broker lacks the capability kv_control.
+    /// This overload sends strings as UTF-8.
+    /// </summary>
+    /// <param name="route">The keyspace.</param>
+    /// <param name="key">The key. The limit is 16384 bytes (kv_key_bytes_max).</param>
+    /// <param name="amount">What to add. It may be negative.</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public virtual Task<long> IncrementAsync(string route, string key, long amount, KvIncrementOptions? options = null, CancellationToken cancellationToken = default) =>
+        IncrementAsync(route, System.Text.Encoding.UTF8.GetBytes(key), amount, options, cancellationToken);
 }
 
 /// <summary>The options of queue.send.</summary>
@@ -1348,6 +1506,300 @@ public partial class StreamClient
     }
 }
 
+/// <summary>The options of stream.create_consumer.</summary>
+public sealed record StreamCreateConsumerOptions
+{
+    /// <summary>Whether the jobs of each stream run one at a time, in order. The default is stream.</summary>
+    public StreamConsumerOrder? Order { get; init; }
+
+    /// <summary>
+    /// Only records whose discriminator is one of these make a job. It holds at most 256 items
+    /// (stream_filter_values_max). The default is empty.
+    /// </summary>
+    public IReadOnlyList<string> Types { get; init; } = [];
+
+    /// <summary>
+    /// Records whose discriminator is one of these make no job. It holds at most 64 items (stream_filter_clauses_max).
+    /// The default is empty.
+    /// </summary>
+    public IReadOnlyList<string> ExceptTypes { get; init; } = [];
+
+    /// <summary>
+    /// Only records whose discriminator starts with this make a job. The limit is 512 bytes
+    /// (stream_discriminator_bytes_max). The default is empty.
+    /// </summary>
+    public string TypePrefix { get; init; } = "";
+
+    /// <summary>
+    /// The consumer stops reading while its queue has this many unfinished jobs. The range is 1 to 1000000
+    /// (stream_consumer_window_max). The default is 10000, and zero selects it.
+    /// </summary>
+    public uint Window { get; init; }
+
+    /// <summary>
+    /// Whether to begin with the oldest record that is kept, or after the latest one. The default is first.
+    /// </summary>
+    public StreamConsumerStart? Start { get; init; }
+
+    /// <summary>
+    /// Begin with the first record that was stored at or after this time, instead of start. It is truncated to
+    /// milliseconds. The default is unset.
+    /// </summary>
+    public DateTimeOffset? Since { get; init; }
+}
+
+public partial class StreamClient
+{
+    /// <summary>
+    /// Creates a consumer, which makes one job in the queue for each record of the streams, and returns once that is
+    /// durable. Creating it again succeeds and changes nothing, unless its selector, filter or order differ. It needs
+    /// read access to the streams and write access to the queue. It fails with conn.unsupported if the broker lacks the
+    /// capability stream_control.
+    /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+    /// stream.consumer_conflict, stream.invalid_setting, stream.filter_invalid_payload, stream.backend_error,
+    /// storage.corrupt.
+    /// </summary>
+    /// <param name="queue">The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).</param>
+    /// <param name="selector">The streams.</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public virtual async Task CreateConsumerAsync(string queue, string selector, StreamCreateConsumerOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        options ??= new();
+        Wire.StreamCreateConsumerRequest Request() => Failures.Before("stream.create_consumer", selector, () =>
+        {
+            return new Wire.StreamCreateConsumerRequest
+            {
+                Queue = queue,
+                Selector = selector,
+                Order = options.Order is { } _someOrder ? (Wire.StreamConsumerOrder)Conversions.Defined("Order", _someOrder) : null,
+                Types = Conversions.UnlessEmpty(options.Types.Select(item => item).ToArray()),
+                ExceptTypes = Conversions.UnlessEmpty(options.ExceptTypes.Select(item => item).ToArray()),
+                TypePrefix = Conversions.UnlessEmpty(options.TypePrefix),
+                Window = Conversions.UnlessZero(options.Window),
+                Start = options.Start is { } _someStart ? (Wire.StreamConsumerStart)Conversions.Defined("Start", _someStart) : null,
+                Since = options.Since is { } _someSince ? Conversions.UnixMs("Since", _someSince) : null,
+            };
+        });
+        await Engine.AskAsync(Wire.Operations.StreamCreateConsumer, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
+    }
+}
+
+/// <summary>The options of stream.update_consumer.</summary>
+public sealed record StreamUpdateConsumerOptions
+{
+    /// <summary>Whether the jobs of each stream run one at a time, in order. The default is stream.</summary>
+    public StreamConsumerOrder? Order { get; init; }
+
+    /// <summary>
+    /// Only records whose discriminator is one of these make a job. It holds at most 256 items
+    /// (stream_filter_values_max). The default is empty.
+    /// </summary>
+    public IReadOnlyList<string> Types { get; init; } = [];
+
+    /// <summary>
+    /// Records whose discriminator is one of these make no job. It holds at most 64 items (stream_filter_clauses_max).
+    /// The default is empty.
+    /// </summary>
+    public IReadOnlyList<string> ExceptTypes { get; init; } = [];
+
+    /// <summary>
+    /// Only records whose discriminator starts with this make a job. The limit is 512 bytes
+    /// (stream_discriminator_bytes_max). The default is empty.
+    /// </summary>
+    public string TypePrefix { get; init; } = "";
+
+    /// <summary>
+    /// The consumer stops reading while its queue has this many unfinished jobs. The range is 1 to 1000000
+    /// (stream_consumer_window_max). The default is 10000, and zero selects it.
+    /// </summary>
+    public uint Window { get; init; }
+}
+
+public partial class StreamClient
+{
+    /// <summary>
+    /// Replaces the selector, filter, order and window of a consumer. An option that is left out returns to its
+    /// default. The position and the existing jobs stay, so the new selector must count offsets in the same stream,
+    /// area, realm or family. It fails with conn.unsupported if the broker lacks the capability stream_control.
+    /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+    /// stream.consumer_not_found, stream.invalid_setting, stream.filter_invalid_payload, stream.backend_error.
+    /// </summary>
+    /// <param name="queue">The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).</param>
+    /// <param name="selector">The streams.</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public virtual async Task UpdateConsumerAsync(string queue, string selector, StreamUpdateConsumerOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        options ??= new();
+        Wire.StreamUpdateConsumerRequest Request() => Failures.Before("stream.update_consumer", selector, () =>
+        {
+            return new Wire.StreamUpdateConsumerRequest
+            {
+                Queue = queue,
+                Selector = selector,
+                Order = options.Order is { } _someOrder ? (Wire.StreamConsumerOrder)Conversions.Defined("Order", _someOrder) : null,
+                Types = Conversions.UnlessEmpty(options.Types.Select(item => item).ToArray()),
+                ExceptTypes = Conversions.UnlessEmpty(options.ExceptTypes.Select(item => item).ToArray()),
+                TypePrefix = Conversions.UnlessEmpty(options.TypePrefix),
+                Window = Conversions.UnlessZero(options.Window),
+            };
+        });
+        await Engine.AskAsync(Wire.Operations.StreamUpdateConsumer, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
+    }
+}
+
+/// <summary>The options of stream.seek_consumer.</summary>
+public sealed record StreamSeekConsumerOptions
+{
+    /// <summary>
+    /// Whether to begin with the oldest record that is kept, or after the latest one. The default is first.
+    /// </summary>
+    public StreamConsumerStart? Start { get; init; }
+
+    /// <summary>
+    /// Begin with the first record that was stored at or after this time, instead of start. It is truncated to
+    /// milliseconds. The default is unset.
+    /// </summary>
+    public DateTimeOffset? Since { get; init; }
+
+    /// <summary>
+    /// Continue at this offset of the selector's scope, instead of start or since. The default is unset.
+    /// </summary>
+    public ulong? Position { get; init; }
+}
+
+public partial class StreamClient
+{
+    /// <summary>
+    /// Moves a consumer to the first record, the end, a time or a position, and returns its new position. Existing jobs
+    /// stay, and records that are read again make new jobs. It needs the same access as creating the consumer. It fails
+    /// with conn.unsupported if the broker lacks the capability stream_control.
+    /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+    /// stream.consumer_not_found, stream.invalid_setting, stream.backend_error, storage.corrupt.
+    /// </summary>
+    /// <param name="queue">The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public virtual async Task<ulong> SeekConsumerAsync(string queue, StreamSeekConsumerOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        options ??= new();
+        Wire.StreamSeekConsumerRequest Request() => Failures.Before("stream.seek_consumer", "", () =>
+        {
+            return new Wire.StreamSeekConsumerRequest
+            {
+                Queue = queue,
+                Start = options.Start is { } _someStart ? (Wire.StreamConsumerStart)Conversions.Defined("Start", _someStart) : null,
+                Since = options.Since is { } _someSince ? Conversions.UnixMs("Since", _someSince) : null,
+                Position = options.Position is { } _somePosition ? _somePosition : null,
+            };
+        });
+        Wire.StreamSeekConsumerReply _reply = await Engine.AskAsync(Wire.Operations.StreamSeekConsumer, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        return _reply.Position;
+    }
+}
+
+/// <summary>The options of stream.delete_consumer.</summary>
+public sealed record StreamDeleteConsumerOptions
+{
+}
+
+public partial class StreamClient
+{
+    /// <summary>
+    /// Deletes a consumer with its position, and returns whether it existed. Its queue and jobs stay. It needs write
+    /// access to the queue. It fails with conn.unsupported if the broker lacks the capability stream_control.
+    /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_setting,
+    /// stream.backend_error.
+    /// </summary>
+    /// <param name="queue">The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public virtual async Task<bool> DeleteConsumerAsync(string queue, StreamDeleteConsumerOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        Wire.StreamDeleteConsumerRequest Request() => Failures.Before("stream.delete_consumer", "", () =>
+        {
+            return new Wire.StreamDeleteConsumerRequest
+            {
+                Queue = queue,
+            };
+        });
+        Wire.StreamDeleteConsumerReply _reply = await Engine.AskAsync(Wire.Operations.StreamDeleteConsumer, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent);
+        return _reply.Deleted;
+    }
+}
+
+/// <summary>The options of stream.consumer_info.</summary>
+public sealed record StreamConsumerInfoOptions
+{
+}
+
+public partial class StreamClient
+{
+    /// <summary>
+    /// Returns the definition, position and lag of a consumer, and why it has stopped reading. It needs read access to
+    /// the queue. It fails with conn.unsupported if the broker lacks the capability stream_control.
+    /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+    /// stream.consumer_not_found, stream.invalid_setting, storage.corrupt.
+    /// </summary>
+    /// <param name="queue">The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public virtual async Task<StreamConsumerInfo> ConsumerInfoAsync(string queue, StreamConsumerInfoOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        Wire.StreamConsumerInfoRequest Request() => Failures.Before("stream.consumer_info", "", () =>
+        {
+            return new Wire.StreamConsumerInfoRequest
+            {
+                Queue = queue,
+            };
+        });
+        return Conversions.DecodeStreamConsumerInfo(await Engine.AskAsync(Wire.Operations.StreamConsumerInfo, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent));
+    }
+}
+
+/// <summary>The options of stream.set_retention.</summary>
+public sealed record StreamSetRetentionOptions
+{
+    /// <summary>
+    /// The age at which a record is removed. It is a whole number of seconds and is never rounded. The maximum is
+    /// 3153600000 s (stream_retention_age_secs_max). The default is unset.
+    /// </summary>
+    public TimeSpan? MaxAge { get; init; }
+
+    /// <summary>The size above which the oldest records are removed. The default is unset.</summary>
+    public ulong? MaxBytes { get; init; }
+}
+
+public partial class StreamClient
+{
+    /// <summary>
+    /// Sets how long and how much a stream keeps, and returns the limits that apply once that is durable. Older records
+    /// are deleted for good. A limit that is left out stays, and zero returns it to the operator's rule. A limit above
+    /// that rule is rejected. It needs the grant #*. It fails with conn.unsupported if the broker lacks the capability
+    /// stream_control.
+    /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_setting,
+    /// stream.backend_error, storage.corrupt.
+    /// </summary>
+    /// <param name="route">The stream. It need not exist.</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    public virtual async Task<StreamRetention> SetRetentionAsync(string route, StreamSetRetentionOptions? options = null, CancellationToken cancellationToken = default)
+    {
+        options ??= new();
+        Wire.StreamSetRetentionRequest Request() => Failures.Before("stream.set_retention", route, () =>
+        {
+            return new Wire.StreamSetRetentionRequest
+            {
+                Route = route,
+                MaxAge = options.MaxAge is { } _someMaxAge ? Units.Of<ulong>("MaxAge", _someMaxAge, 1000) : null,
+                MaxBytes = options.MaxBytes is { } _someMaxBytes ? _someMaxBytes : null,
+            };
+        });
+        return Conversions.DecodeStreamRetention(await Engine.AskAsync(Wire.Operations.StreamSetRetention, Request(), cancellationToken).ConfigureAwait(Loop.IsCurrent));
+    }
+}
+
 public partial class ScheduleClient
 {
     /// <summary>
@@ -1674,6 +2126,12 @@ internal static partial class Conversions
 
     public static StreamLocation DecodeStreamLocation(Wire.StreamLocateReply r) =>
         new StreamLocation() { Position = r.Position, DataId = r.DataId };
+
+    public static StreamConsumerInfo DecodeStreamConsumerInfo(Wire.StreamConsumerInfoReply r) =>
+        new StreamConsumerInfo() { Selector = r.Selector, Order = (StreamConsumerOrder)r.Order, Types = r.Types, ExceptTypes = r.ExceptTypes, TypePrefix = r.TypePrefix, Window = r.Window, State = (StreamConsumerState)r.State, Position = r.Position, Unread = r.Unread, Unfinished = r.Unfinished, Lag = r.Lag, Removed = r.Removed };
+
+    public static StreamRetention DecodeStreamRetention(Wire.StreamSetRetentionReply r) =>
+        new StreamRetention() { MaxAge = Units.Time(r.MaxAge, 1000), MaxBytes = r.MaxBytes };
 
     public static Wire.ScheduleEntry Encode(ScheduleEntry v, string operation) => Failures.Before(operation, v.Route, () => new Wire.ScheduleEntry
     {

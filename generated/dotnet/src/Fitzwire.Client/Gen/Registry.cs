@@ -15,7 +15,7 @@ internal enum RecordClass
 internal static class Registry
 {
     /// <summary>Types of the writes that a sync covers.</summary>
-    public static readonly ushort[] Storing = [101, 113, 200, 210, 602, 610, 800];
+    public static readonly ushort[] Storing = [101, 113, 117, 200, 210, 602, 610, 800];
 
     /// <summary>Returns the class of a type of records, which is unknown for a reserved one, too.</summary>
     public static RecordClass ClassOf(ushort type) => type switch
@@ -40,6 +40,12 @@ internal static class Registry
         112 => RecordClass.Request,
         113 => RecordClass.Request,
         114 => RecordClass.Request,
+        115 => RecordClass.Request,
+        116 => RecordClass.Request,
+        117 => RecordClass.Request,
+        118 => RecordClass.Request,
+        119 => RecordClass.Request,
+        120 => RecordClass.Request,
         200 => RecordClass.Request,
         202 => RecordClass.Request,
         203 => RecordClass.Request,
@@ -107,6 +113,12 @@ internal static class Registry
         612 => RecordClass.Request,
         613 => RecordClass.Request,
         614 => RecordClass.Request,
+        615 => RecordClass.Request,
+        616 => RecordClass.Request,
+        617 => RecordClass.Request,
+        618 => RecordClass.Request,
+        619 => RecordClass.Request,
+        620 => RecordClass.Request,
         700 => RecordClass.Request,
         701 => RecordClass.Request,
         702 => RecordClass.Request,

@@ -99,6 +99,32 @@ internal static partial class Codecs
     }
 }
 
+/// <summary>One header of a call.</summary>
+internal sealed record RpcHeader
+{
+    /// <summary>The name; at most queue_header_name_bytes_max bytes.</summary>
+    public required string Key { get; init; }
+
+    /// <summary>The value; at most rpc_headers_bytes_max bytes.</summary>
+    public required string Value { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteRpcHeader(Writer w, RpcHeader v)
+    {
+        w.Field("key", "queue_header_name_bytes_max").Text(v.Key, Bounds.QueueHeaderNameBytesMax);
+        w.Field("value", "rpc_headers_bytes_max").Text(v.Value, Bounds.RpcHeadersBytesMax);
+    }
+
+    public static RpcHeader ReadRpcHeader(Reader r)
+    {
+        string _key = r.Text(Bounds.QueueHeaderNameBytesMax);
+        string _value = r.Text(Bounds.RpcHeadersBytesMax);
+        return new() { Key = _key, Value = _value };
+    }
+}
+
 /// <summary>A payload that travels in blocks and belongs to an item of this message.</summary>
 internal sealed record RpcFile
 {
@@ -432,6 +458,11 @@ internal sealed record RpcCallRequest
 
     /// <summary>Its large body and its attachment; at most attachment_list_max items.</summary>
     public IReadOnlyList<RpcFile>? Files { get; init; }
+
+    /// <summary>
+    /// Strings that the worker gets with the call; at most rpc_headers_max items, at most rpc_headers_bytes_max bytes.
+    /// </summary>
+    public IReadOnlyList<RpcHeader>? Headers { get; init; }
 }
 
 internal static partial class Codecs
@@ -441,22 +472,29 @@ internal static partial class Codecs
         w.Uuid(v.CallId);
         w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
         w.Field("body", "rpc_request_body_max is 65505, shared with route").Blob(v.Body, Bounds.RpcRequestBodyMax - Texts.Bytes(v.Route));
-        if (v.Attachments is not null || v.Files is not null) w.Announced(true, v.Ext is not null);
+        if (v.Attachments is not null || v.Files is not null || v.Headers is not null) w.Announced(true, v.Ext is not null);
         if (v.Ext is { } _ext)
         {
             WriteRpcBudgetExt(w, _ext);
         }
-        if (v.Attachments is not null || v.Files is not null) w.Flag(v.Attachments is not null);
+        if (v.Attachments is not null || v.Files is not null || v.Headers is not null) w.Flag(v.Attachments is not null);
         if (v.Attachments is { } _attachments)
         {
             w.Flag(_attachments);
         }
-        if (v.Files is not null) w.Flag(v.Files is not null);
+        if (v.Files is not null || v.Headers is not null) w.Flag(v.Files is not null);
         if (v.Files is { } _files)
         {
             w.Field("files", "attachment_list_max");
             w.U32((uint)_files.Count);
             w.List(_files, Bounds.AttachmentListMax, Bounds.RecordValueMax, WriteRpcFile);
+        }
+        if (v.Headers is not null) w.Flag(v.Headers is not null);
+        if (v.Headers is { } _headers)
+        {
+            w.Field("headers", "rpc_headers_max", "rpc_headers_bytes_max");
+            w.U32((uint)_headers.Count);
+            w.List(_headers, Bounds.RpcHeadersMax, Bounds.RpcHeadersBytesMax, WriteRpcHeader);
         }
     }
 
@@ -468,7 +506,8 @@ internal static partial class Codecs
         RpcBudgetExt? _ext = r.More ? ReadRpcBudgetExt(r) : null;
         bool? _attachments = r.More && r.Flag() ? r.Flag() : null;
         IReadOnlyList<RpcFile>? _files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, ReadRpcFile) : null;
-        return new() { CallId = _callId, Route = _route, Body = _body, Ext = _ext, Attachments = _attachments, Files = _files };
+        IReadOnlyList<RpcHeader>? _headers = r.More && r.Flag() ? r.List(r.U32(), 8, Bounds.RpcHeadersMax, Bounds.RpcHeadersBytesMax, ReadRpcHeader) : null;
+        return new() { CallId = _callId, Route = _route, Body = _body, Ext = _ext, Attachments = _attachments, Files = _files, Headers = _headers };
     }
 }
 
@@ -492,6 +531,11 @@ internal sealed record RpcInvoke
 
     /// <summary>Its large body and its attachment; at most attachment_list_max items.</summary>
     public IReadOnlyList<RpcFile>? Files { get; init; }
+
+    /// <summary>
+    /// Strings that the worker gets with the call; at most rpc_headers_max items, at most record_value_max bytes.
+    /// </summary>
+    public IReadOnlyList<RpcHeader>? Headers { get; init; }
 }
 
 internal static partial class Codecs
@@ -501,17 +545,24 @@ internal static partial class Codecs
         w.Uuid(v.CallId);
         w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
         w.Field("body", "record_value_max").Blob(v.Body, Bounds.RecordValueMax);
-        if (v.Files is not null) w.Announced(true, v.Ext is not null);
+        if (v.Files is not null || v.Headers is not null) w.Announced(true, v.Ext is not null);
         if (v.Ext is { } _ext)
         {
             WriteRpcBudgetExt(w, _ext);
         }
-        if (v.Files is not null) w.Flag(v.Files is not null);
+        if (v.Files is not null || v.Headers is not null) w.Flag(v.Files is not null);
         if (v.Files is { } _files)
         {
             w.Field("files", "attachment_list_max");
             w.U32((uint)_files.Count);
             w.List(_files, Bounds.AttachmentListMax, Bounds.RecordValueMax, WriteRpcFile);
+        }
+        if (v.Headers is not null) w.Flag(v.Headers is not null);
+        if (v.Headers is { } _headers)
+        {
+            w.Field("headers", "rpc_headers_max", "record_value_max");
+            w.U32((uint)_headers.Count);
+            w.List(_headers, Bounds.RpcHeadersMax, Bounds.RecordValueMax, WriteRpcHeader);
         }
     }
 
@@ -522,7 +573,8 @@ internal static partial class Codecs
         byte[] _body = r.Blob(Bounds.RecordValueMax);
         RpcBudgetExt? _ext = r.More ? ReadRpcBudgetExt(r) : null;
         IReadOnlyList<RpcFile>? _files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, ReadRpcFile) : null;
-        return new() { CallId = _callId, Route = _route, Body = _body, Ext = _ext, Files = _files };
+        IReadOnlyList<RpcHeader>? _headers = r.More && r.Flag() ? r.List(r.U32(), 8, Bounds.RpcHeadersMax, Bounds.RecordValueMax, ReadRpcHeader) : null;
+        return new() { CallId = _callId, Route = _route, Body = _body, Ext = _ext, Files = _files, Headers = _headers };
     }
 }
 

@@ -78,12 +78,23 @@ internal enum Capability : ulong
     /// Policies of queues; priorities, groups, unique keys and records of jobs; delays in milliseconds.
     /// </summary>
     JobControl = 0x10000000,
+
+    /// <summary>Stream consumers, retention at run time, and the types and headers of records.</summary>
+    StreamControl = 0x20000000,
+
+    /// <summary>
+    /// Changes of a keyspace, increments, reads of several keys, a TTL in a transaction, and held keys.
+    /// </summary>
+    KvControl = 0x40000000,
+
+    /// <summary>Headers of RPC calls.</summary>
+    CallHeaders = 0x80000000,
 }
 
 internal static class CapabilitySets
 {
     /// <summary>What a broker of this specification announces.</summary>
-    public const Capability Announced = (Capability)0x1fff000f;
+    public const Capability Announced = (Capability)0xffff000f;
 }
 
 internal static class Refusals

@@ -3,6 +3,42 @@ namespace Fitzwire.Wire;
 
 #pragma warning disable CA1707, CA1711, CA1712, CA1716, CA1720 // the specification decides the names
 
+/// <summary>In which order a consumer's jobs run.</summary>
+internal enum StreamConsumerOrder : byte
+{
+    /// <summary>Each stream is a group, so its jobs run one at a time and in order.</summary>
+    Stream = 0,
+
+    /// <summary>Any number of jobs run at once.</summary>
+    None = 1,
+}
+
+/// <summary>Where a consumer begins.</summary>
+internal enum StreamConsumerStart : byte
+{
+    /// <summary>At the oldest record that is kept.</summary>
+    First = 0,
+
+    /// <summary>After the latest record.</summary>
+    End = 1,
+}
+
+/// <summary>Whether a consumer reads, or why it has stopped.</summary>
+internal enum StreamConsumerState : byte
+{
+    /// <summary>It makes a job of each new record.</summary>
+    Reading = 0,
+
+    /// <summary>Its queue has as many unfinished jobs or bytes as its window allows.</summary>
+    WindowFull = 1,
+
+    /// <summary>Its queue, its family's quota or the disk is full.</summary>
+    QueueFull = 2,
+
+    /// <summary>The next record cannot be read. Seek past it.</summary>
+    Corrupt = 3,
+}
+
 /// <summary>Why offsets are left out.</summary>
 internal enum StreamSkipReason : byte
 {
@@ -422,6 +458,32 @@ internal static partial class Codecs
     }
 }
 
+/// <summary>One header of a record.</summary>
+internal sealed record StreamHeader
+{
+    /// <summary>The name; at most queue_header_name_bytes_max bytes.</summary>
+    public required string Key { get; init; }
+
+    /// <summary>The value; at most stream_headers_bytes_max bytes.</summary>
+    public required string Value { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteStreamHeader(Writer w, StreamHeader v)
+    {
+        w.Field("key", "queue_header_name_bytes_max").Text(v.Key, Bounds.QueueHeaderNameBytesMax);
+        w.Field("value", "stream_headers_bytes_max").Text(v.Value, Bounds.StreamHeadersBytesMax);
+    }
+
+    public static StreamHeader ReadStreamHeader(Reader r)
+    {
+        string _key = r.Text(Bounds.QueueHeaderNameBytesMax);
+        string _value = r.Text(Bounds.StreamHeadersBytesMax);
+        return new() { Key = _key, Value = _value };
+    }
+}
+
 /// <summary>One discriminator.</summary>
 internal sealed record StreamChoice
 {
@@ -454,6 +516,12 @@ internal sealed record StreamNewRecord
 
     /// <summary>What filters look at, or nothing; at most stream_discriminator_bytes_max bytes.</summary>
     public required string Discriminator { get; init; }
+
+    /// <summary>
+    /// Strings that readers and consumers get with the record; at most stream_headers_max items, at most
+    /// stream_headers_bytes_max bytes.
+    /// </summary>
+    public IReadOnlyList<StreamHeader>? Headers { get; init; }
 }
 
 internal static partial class Codecs
@@ -500,6 +568,14 @@ internal sealed record StreamFetchedRecord
 
     /// <summary>The metadata, or nothing; at most record_value_max bytes.</summary>
     public required byte[] Metadata { get; init; }
+
+    /// <summary>Its type, if it has one; at most stream_discriminator_bytes_max bytes.</summary>
+    public string? Discriminator { get; init; }
+
+    /// <summary>
+    /// Its headers, if it has any; at most stream_headers_max items, at most stream_headers_bytes_max bytes.
+    /// </summary>
+    public IReadOnlyList<StreamHeader>? Headers { get; init; }
 }
 
 internal static partial class Codecs
@@ -567,6 +643,84 @@ internal static partial class Codecs
         string _id = r.Uuid();
         ulong _size = r.U64();
         return new() { Index = _index, IsBody = _isBody, Id = _id, Size = _size };
+    }
+}
+
+/// <summary>The fields of one new_record that need stream_control.</summary>
+internal sealed record StreamNewRecordStreamControl
+{
+    /// <summary>The item, from 0.</summary>
+    public required uint Index { get; init; }
+
+    /// <summary>
+    /// Strings that readers and consumers get with the record; at most stream_headers_max items, at most
+    /// stream_headers_bytes_max bytes.
+    /// </summary>
+    public IReadOnlyList<StreamHeader>? Headers { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteStreamNewRecordStreamControl(Writer w, StreamNewRecordStreamControl v)
+    {
+        w.Field("index", "").U32(v.Index);
+        w.Flag(v.Headers is not null);
+        if (v.Headers is { } _headers)
+        {
+            w.Field("headers", "stream_headers_max", "stream_headers_bytes_max");
+            w.U32((uint)_headers.Count);
+            w.List(_headers, Bounds.StreamHeadersMax, Bounds.StreamHeadersBytesMax, WriteStreamHeader);
+        }
+    }
+
+    public static StreamNewRecordStreamControl ReadStreamNewRecordStreamControl(Reader r)
+    {
+        uint _index = r.U32();
+        IReadOnlyList<StreamHeader>? _headers = r.Flag() ? r.List(r.U32(), 8, Bounds.StreamHeadersMax, Bounds.StreamHeadersBytesMax, ReadStreamHeader) : null;
+        return new() { Index = _index, Headers = _headers };
+    }
+}
+
+/// <summary>The fields of one fetched_record that need stream_control.</summary>
+internal sealed record StreamFetchedRecordStreamControl
+{
+    /// <summary>The item, from 0.</summary>
+    public required uint Index { get; init; }
+
+    /// <summary>Its type, if it has one; at most stream_discriminator_bytes_max bytes.</summary>
+    public string? Discriminator { get; init; }
+
+    /// <summary>
+    /// Its headers, if it has any; at most stream_headers_max items, at most stream_headers_bytes_max bytes.
+    /// </summary>
+    public IReadOnlyList<StreamHeader>? Headers { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteStreamFetchedRecordStreamControl(Writer w, StreamFetchedRecordStreamControl v)
+    {
+        w.Field("index", "").U32(v.Index);
+        w.Flag(v.Discriminator is not null);
+        if (v.Discriminator is { } _discriminator)
+        {
+            w.Field("discriminator", "stream_discriminator_bytes_max").Text(_discriminator, Bounds.StreamDiscriminatorBytesMax);
+        }
+        w.Flag(v.Headers is not null);
+        if (v.Headers is { } _headers)
+        {
+            w.Field("headers", "stream_headers_max", "stream_headers_bytes_max");
+            w.U32((uint)_headers.Count);
+            w.List(_headers, Bounds.StreamHeadersMax, Bounds.StreamHeadersBytesMax, WriteStreamHeader);
+        }
+    }
+
+    public static StreamFetchedRecordStreamControl ReadStreamFetchedRecordStreamControl(Reader r)
+    {
+        uint _index = r.U32();
+        string? _discriminator = r.Flag() ? r.Text(Bounds.StreamDiscriminatorBytesMax) : null;
+        IReadOnlyList<StreamHeader>? _headers = r.Flag() ? r.List(r.U32(), 8, Bounds.StreamHeadersMax, Bounds.StreamHeadersBytesMax, ReadStreamHeader) : null;
+        return new() { Index = _index, Discriminator = _discriminator, Headers = _headers };
     }
 }
 
@@ -1005,6 +1159,12 @@ internal sealed record StreamAppendRequest
 
     /// <summary>Its large body and its attachment; at most attachment_list_max items.</summary>
     public IReadOnlyList<StreamFile>? Files { get; init; }
+
+    /// <summary>
+    /// Strings that readers and consumers get with the record; at most stream_headers_max items, at most
+    /// stream_headers_bytes_max bytes.
+    /// </summary>
+    public IReadOnlyList<StreamHeader>? Headers { get; init; }
 }
 
 internal static partial class Codecs
@@ -1024,12 +1184,19 @@ internal static partial class Codecs
         {
             w.Field("discriminator", "stream_discriminator_bytes_max").Text(_discriminator, Bounds.StreamDiscriminatorBytesMax);
         }
-        if (v.Files is not null) w.Flag(v.Files is not null);
+        if (v.Files is not null || v.Headers is not null) w.Flag(v.Files is not null);
         if (v.Files is { } _files)
         {
             w.Field("files", "attachment_list_max");
             w.U32((uint)_files.Count);
             w.List(_files, Bounds.AttachmentListMax, Bounds.RecordValueMax, WriteStreamFile);
+        }
+        if (v.Headers is not null) w.Flag(v.Headers is not null);
+        if (v.Headers is { } _headers)
+        {
+            w.Field("headers", "stream_headers_max", "stream_headers_bytes_max");
+            w.U32((uint)_headers.Count);
+            w.List(_headers, Bounds.StreamHeadersMax, Bounds.StreamHeadersBytesMax, WriteStreamHeader);
         }
     }
 
@@ -1041,7 +1208,8 @@ internal static partial class Codecs
         byte[]? _metadata = r.Flag() ? r.Blob(Bounds.RecordValueMax) : null;
         string? _discriminator = r.Flag() ? r.Text(Bounds.StreamDiscriminatorBytesMax) : null;
         IReadOnlyList<StreamFile>? _files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, ReadStreamFile) : null;
-        return new() { AppendSession = _appendSession, ExpectedOffset = _expectedOffset, Body = _body, Metadata = _metadata, Discriminator = _discriminator, Files = _files };
+        IReadOnlyList<StreamHeader>? _headers = r.More && r.Flag() ? r.List(r.U32(), 8, Bounds.StreamHeadersMax, Bounds.StreamHeadersBytesMax, ReadStreamHeader) : null;
+        return new() { AppendSession = _appendSession, ExpectedOffset = _expectedOffset, Body = _body, Metadata = _metadata, Discriminator = _discriminator, Files = _files, Headers = _headers };
     }
 }
 
@@ -1431,6 +1599,14 @@ internal sealed record StreamLastReply
 
     /// <summary>Its large body and its attachment; at most attachment_list_max items.</summary>
     public IReadOnlyList<StreamFile>? Files { get; init; }
+
+    /// <summary>Its type, if it has one; at most stream_discriminator_bytes_max bytes.</summary>
+    public string? Discriminator { get; init; }
+
+    /// <summary>
+    /// Its headers, if it has any; at most stream_headers_max items, at most stream_headers_bytes_max bytes.
+    /// </summary>
+    public IReadOnlyList<StreamHeader>? Headers { get; init; }
 }
 
 internal static partial class Codecs
@@ -1438,17 +1614,29 @@ internal static partial class Codecs
     public static void WriteStreamLastReply(Writer w, StreamLastReply v)
     {
         w.U8(0);
-        if (v.Files is not null) w.Announced(true, v.Entry is not null);
+        if (v.Files is not null || v.Discriminator is not null || v.Headers is not null) w.Announced(true, v.Entry is not null);
         if (v.Entry is { } _entry)
         {
             WriteStreamEntry(w, _entry);
         }
-        if (v.Files is not null) w.Flag(v.Files is not null);
+        if (v.Files is not null || v.Discriminator is not null || v.Headers is not null) w.Flag(v.Files is not null);
         if (v.Files is { } _files)
         {
             w.Field("files", "attachment_list_max");
             w.U32((uint)_files.Count);
             w.List(_files, Bounds.AttachmentListMax, Bounds.RecordValueMax, WriteStreamFile);
+        }
+        if (v.Discriminator is not null || v.Headers is not null) w.Flag(v.Discriminator is not null);
+        if (v.Discriminator is { } _discriminator)
+        {
+            w.Field("discriminator", "stream_discriminator_bytes_max").Text(_discriminator, Bounds.StreamDiscriminatorBytesMax);
+        }
+        if (v.Headers is not null) w.Flag(v.Headers is not null);
+        if (v.Headers is { } _headers)
+        {
+            w.Field("headers", "stream_headers_max", "stream_headers_bytes_max");
+            w.U32((uint)_headers.Count);
+            w.List(_headers, Bounds.StreamHeadersMax, Bounds.StreamHeadersBytesMax, WriteStreamHeader);
         }
     }
 
@@ -1457,7 +1645,9 @@ internal static partial class Codecs
         r.Constant(r.U8(), 0);
         StreamEntry? _entry = r.More ? ReadStreamEntry(r) : null;
         IReadOnlyList<StreamFile>? _files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, ReadStreamFile) : null;
-        return new() { Entry = _entry, Files = _files };
+        string? _discriminator = r.More && r.Flag() ? r.Text(Bounds.StreamDiscriminatorBytesMax) : null;
+        IReadOnlyList<StreamHeader>? _headers = r.More && r.Flag() ? r.List(r.U32(), 8, Bounds.StreamHeadersMax, Bounds.StreamHeadersBytesMax, ReadStreamHeader) : null;
+        return new() { Entry = _entry, Files = _files, Discriminator = _discriminator, Headers = _headers };
     }
 }
 
@@ -1647,6 +1837,12 @@ internal static partial class Codecs
 {
     public static void WriteStreamAppendBatchRequest(Writer w, StreamAppendBatchRequest v)
     {
+        var _recordsStreamControl_split = Writer.Split(v.Records, (item, index) => item switch
+        {
+            StreamNewRecord one when one.Headers is not null =>
+                new StreamNewRecordStreamControl { Index = index, Headers = one.Headers },
+            _ => null,
+        });
         w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
         w.Field("records", "stream_append_records_max", "record_value_max");
         w.U32((uint)v.Records.Count);
@@ -1658,12 +1854,19 @@ internal static partial class Codecs
         }
         w.Flag(v.Sync);
         w.Field("wait", "writer_wait_ms_max").U32(v.Wait);
-        if (v.Files is not null) w.Flag(v.Files is not null);
+        if (v.Files is not null || _recordsStreamControl_split is not null) w.Flag(v.Files is not null);
         if (v.Files is { } _files)
         {
             w.Field("files", "attachment_list_max");
             w.U32((uint)_files.Count);
             w.List(_files, Bounds.AttachmentListMax, Bounds.RecordValueMax, WriteStreamFile);
+        }
+        if (_recordsStreamControl_split is not null) w.Flag(_recordsStreamControl_split is not null);
+        if (_recordsStreamControl_split is { } _recordsStreamControl)
+        {
+            w.Field("records_stream_control", "stream_append_records_max", "record_value_max");
+            w.U32((uint)_recordsStreamControl.Count);
+            w.List(_recordsStreamControl, Bounds.StreamAppendRecordsMax, Bounds.RecordValueMax, WriteStreamNewRecordStreamControl);
         }
     }
 
@@ -1675,6 +1878,18 @@ internal static partial class Codecs
         bool _sync = r.Flag();
         uint _wait = r.U32();
         IReadOnlyList<StreamFile>? _files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, ReadStreamFile) : null;
+        if (r.More && r.Flag())
+        {
+            _records = r.Merge(
+                _records,
+                r => r.List(r.U32(), 5, Bounds.StreamAppendRecordsMax, Bounds.RecordValueMax, ReadStreamNewRecordStreamControl),
+                later => later.Index,
+                (item, later) => item switch
+                {
+                    StreamNewRecord one => one with { Headers = later.Headers },
+                    _ => null,
+                });
+        }
         return new() { Route = _route, Records = _records, ExpectedOffset = _expectedOffset, Sync = _sync, Wait = _wait, Files = _files };
     }
 }
@@ -1813,6 +2028,12 @@ internal static partial class Codecs
     public static void WriteStreamFetchReply(Writer w, StreamFetchReply v)
     {
         w.U8(0);
+        var _recordsStreamControl_split = Writer.Split(v.Records, (item, index) => item switch
+        {
+            StreamFetchedRecord one when one.Discriminator is not null || one.Headers is not null =>
+                new StreamFetchedRecordStreamControl { Index = index, Discriminator = one.Discriminator, Headers = one.Headers },
+            _ => null,
+        });
         w.Field("data_id", "").U64(w.NonZero(v.DataId));
         w.Field("next", "").U64(v.Next);
         w.Field("end", "").U64(v.End);
@@ -1820,12 +2041,19 @@ internal static partial class Codecs
         w.Field("records", "stream_read_items_max", "reply_value_max");
         w.U32((uint)v.Records.Count);
         w.List(v.Records, Bounds.StreamReadItemsMax, Bounds.ReplyValueMax, WriteStreamFetchedRecord);
-        if (v.Files is not null) w.Flag(v.Files is not null);
+        if (v.Files is not null || _recordsStreamControl_split is not null) w.Flag(v.Files is not null);
         if (v.Files is { } _files)
         {
             w.Field("files", "attachment_list_max");
             w.U32((uint)_files.Count);
             w.List(_files, Bounds.AttachmentListMax, Bounds.RecordValueMax, WriteStreamFile);
+        }
+        if (_recordsStreamControl_split is not null) w.Flag(_recordsStreamControl_split is not null);
+        if (_recordsStreamControl_split is { } _recordsStreamControl)
+        {
+            w.Field("records_stream_control", "stream_read_items_max", "reply_value_max");
+            w.U32((uint)_recordsStreamControl.Count);
+            w.List(_recordsStreamControl, Bounds.StreamReadItemsMax, Bounds.ReplyValueMax, WriteStreamFetchedRecordStreamControl);
         }
     }
 
@@ -1838,6 +2066,18 @@ internal static partial class Codecs
         ulong _removed = r.U64();
         IReadOnlyList<StreamFetchedRecord> _records = r.List(r.U32(), 45, Bounds.StreamReadItemsMax, Bounds.ReplyValueMax, ReadStreamFetchedRecord);
         IReadOnlyList<StreamFile>? _files = r.More && r.Flag() ? r.List(r.U32(), 29, Bounds.AttachmentListMax, Bounds.RecordValueMax, ReadStreamFile) : null;
+        if (r.More && r.Flag())
+        {
+            _records = r.Merge(
+                _records,
+                r => r.List(r.U32(), 6, Bounds.StreamReadItemsMax, Bounds.ReplyValueMax, ReadStreamFetchedRecordStreamControl),
+                later => later.Index,
+                (item, later) => item switch
+                {
+                    StreamFetchedRecord one => one with { Discriminator = later.Discriminator, Headers = later.Headers },
+                    _ => null,
+                });
+        }
         return new() { DataId = _dataId, Next = _next, End = _end, Removed = _removed, Records = _records, Files = _files };
     }
 }
@@ -2013,6 +2253,561 @@ internal static partial class Codecs
         ulong _position = r.U64();
         ulong _dataId = r.NonZero(r.U64());
         return new() { Position = _position, DataId = _dataId };
+    }
+}
+
+/// <summary>
+/// Store a consumer, which feeds a queue from the streams that match.
+/// Rules: S-90.
+/// </summary>
+internal sealed record StreamCreateConsumerRequest
+{
+    /// <summary>The route of the queue, which also names the consumer; at most route_bytes_max bytes.</summary>
+    public required string Queue { get; init; }
+
+    /// <summary>The streams; at most route_bytes_max bytes.</summary>
+    public required string Selector { get; init; }
+
+    /// <summary>Whether the jobs of each stream run one at a time, in order.</summary>
+    public StreamConsumerOrder? Order { get; init; }
+
+    /// <summary>
+    /// Only records whose discriminator is one of these make a job; at most stream_filter_values_max items, at most
+    /// stream_filter_bytes_max bytes.
+    /// </summary>
+    public IReadOnlyList<string>? Types { get; init; }
+
+    /// <summary>
+    /// Records whose discriminator is one of these make no job; at most stream_filter_clauses_max items, at most
+    /// stream_filter_bytes_max bytes.
+    /// </summary>
+    public IReadOnlyList<string>? ExceptTypes { get; init; }
+
+    /// <summary>
+    /// Only records whose discriminator starts with this make a job; at most stream_discriminator_bytes_max bytes.
+    /// </summary>
+    public string? TypePrefix { get; init; }
+
+    /// <summary>
+    /// The consumer stops reading while its queue has this many unfinished jobs; 1 to stream_consumer_window_max.
+    /// </summary>
+    public uint? Window { get; init; }
+
+    /// <summary>Whether to begin with the oldest record that is kept, or after the latest one.</summary>
+    public StreamConsumerStart? Start { get; init; }
+
+    /// <summary>Begin with the first record that was stored at or after this time, instead of start.</summary>
+    public ulong? Since { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteStreamCreateConsumerRequest(Writer w, StreamCreateConsumerRequest v)
+    {
+        w.Field("queue", "route_bytes_max").Text(v.Queue, Bounds.RouteBytesMax);
+        w.Field("selector", "route_bytes_max").Text(v.Selector, Bounds.RouteBytesMax);
+        w.Flag(v.Order is not null);
+        if (v.Order is { } _order)
+        {
+            w.Field("order", "").U8((byte)w.Known(_order));
+        }
+        w.Flag(v.Types is not null);
+        if (v.Types is { } _types)
+        {
+            w.Field("types", "stream_filter_values_max", "stream_filter_bytes_max");
+            w.U32((uint)_types.Count);
+            w.List(_types, Bounds.StreamFilterValuesMax, Bounds.StreamFilterBytesMax, (w, v) => w.Field("types", "stream_filter_bytes_max").Text(v, Bounds.StreamFilterBytesMax));
+        }
+        w.Flag(v.ExceptTypes is not null);
+        if (v.ExceptTypes is { } _exceptTypes)
+        {
+            w.Field("except_types", "stream_filter_clauses_max", "stream_filter_bytes_max");
+            w.U32((uint)_exceptTypes.Count);
+            w.List(_exceptTypes, Bounds.StreamFilterClausesMax, Bounds.StreamFilterBytesMax, (w, v) => w.Field("except_types", "stream_filter_bytes_max").Text(v, Bounds.StreamFilterBytesMax));
+        }
+        w.Flag(v.TypePrefix is not null);
+        if (v.TypePrefix is { } _typePrefix)
+        {
+            w.Field("type_prefix", "stream_discriminator_bytes_max").Text(_typePrefix, Bounds.StreamDiscriminatorBytesMax);
+        }
+        w.Flag(v.Window is not null);
+        if (v.Window is { } _window)
+        {
+            w.Field("window", "stream_consumer_window_max").U32(w.Within(_window, 1, Bounds.StreamConsumerWindowMax));
+        }
+        w.Flag(v.Start is not null);
+        if (v.Start is { } _start)
+        {
+            w.Field("start", "").U8((byte)w.Known(_start));
+        }
+        w.Flag(v.Since is not null);
+        if (v.Since is { } _since)
+        {
+            w.Field("since", "").U64(_since);
+        }
+    }
+
+    public static StreamCreateConsumerRequest ReadStreamCreateConsumerRequest(Reader r)
+    {
+        string _queue = r.Text(Bounds.RouteBytesMax);
+        string _selector = r.Route(Bounds.RouteBytesMax);
+        StreamConsumerOrder? _order = r.Flag() ? r.Known((StreamConsumerOrder)r.U8()) : null;
+        IReadOnlyList<string>? _types = r.Flag() ? r.List(r.U32(), 4, Bounds.StreamFilterValuesMax, Bounds.StreamFilterBytesMax, r => r.Text(Bounds.StreamFilterBytesMax)) : null;
+        IReadOnlyList<string>? _exceptTypes = r.Flag() ? r.List(r.U32(), 4, Bounds.StreamFilterClausesMax, Bounds.StreamFilterBytesMax, r => r.Text(Bounds.StreamFilterBytesMax)) : null;
+        string? _typePrefix = r.Flag() ? r.Text(Bounds.StreamDiscriminatorBytesMax) : null;
+        uint? _window = r.Flag() ? r.Within(r.U32(), 1, Bounds.StreamConsumerWindowMax) : null;
+        StreamConsumerStart? _start = r.Flag() ? r.Known((StreamConsumerStart)r.U8()) : null;
+        ulong? _since = r.Flag() ? r.U64() : null;
+        return new() { Queue = _queue, Selector = _selector, Order = _order, Types = _types, ExceptTypes = _exceptTypes, TypePrefix = _typePrefix, Window = _window, Start = _start, Since = _since };
+    }
+}
+
+/// <summary>
+/// Store a consumer, which feeds a queue from the streams that match.
+/// Rules: S-90.
+/// </summary>
+internal sealed record StreamCreateConsumerReply
+{
+}
+
+internal static partial class Codecs
+{
+    public static void WriteStreamCreateConsumerReply(Writer w, StreamCreateConsumerReply v)
+    {
+        w.U8(0);
+    }
+
+    public static StreamCreateConsumerReply ReadStreamCreateConsumerReply(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        return new() {  };
+    }
+}
+
+/// <summary>
+/// Replace the definition of a consumer, and keep its position.
+/// Rules: S-91.
+/// </summary>
+internal sealed record StreamUpdateConsumerRequest
+{
+    /// <summary>The route of the queue, which also names the consumer; at most route_bytes_max bytes.</summary>
+    public required string Queue { get; init; }
+
+    /// <summary>The streams; at most route_bytes_max bytes.</summary>
+    public required string Selector { get; init; }
+
+    /// <summary>Whether the jobs of each stream run one at a time, in order.</summary>
+    public StreamConsumerOrder? Order { get; init; }
+
+    /// <summary>
+    /// Only records whose discriminator is one of these make a job; at most stream_filter_values_max items, at most
+    /// stream_filter_bytes_max bytes.
+    /// </summary>
+    public IReadOnlyList<string>? Types { get; init; }
+
+    /// <summary>
+    /// Records whose discriminator is one of these make no job; at most stream_filter_clauses_max items, at most
+    /// stream_filter_bytes_max bytes.
+    /// </summary>
+    public IReadOnlyList<string>? ExceptTypes { get; init; }
+
+    /// <summary>
+    /// Only records whose discriminator starts with this make a job; at most stream_discriminator_bytes_max bytes.
+    /// </summary>
+    public string? TypePrefix { get; init; }
+
+    /// <summary>
+    /// The consumer stops reading while its queue has this many unfinished jobs; 1 to stream_consumer_window_max.
+    /// </summary>
+    public uint? Window { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteStreamUpdateConsumerRequest(Writer w, StreamUpdateConsumerRequest v)
+    {
+        w.Field("queue", "route_bytes_max").Text(v.Queue, Bounds.RouteBytesMax);
+        w.Field("selector", "route_bytes_max").Text(v.Selector, Bounds.RouteBytesMax);
+        w.Flag(v.Order is not null);
+        if (v.Order is { } _order)
+        {
+            w.Field("order", "").U8((byte)w.Known(_order));
+        }
+        w.Flag(v.Types is not null);
+        if (v.Types is { } _types)
+        {
+            w.Field("types", "stream_filter_values_max", "stream_filter_bytes_max");
+            w.U32((uint)_types.Count);
+            w.List(_types, Bounds.StreamFilterValuesMax, Bounds.StreamFilterBytesMax, (w, v) => w.Field("types", "stream_filter_bytes_max").Text(v, Bounds.StreamFilterBytesMax));
+        }
+        w.Flag(v.ExceptTypes is not null);
+        if (v.ExceptTypes is { } _exceptTypes)
+        {
+            w.Field("except_types", "stream_filter_clauses_max", "stream_filter_bytes_max");
+            w.U32((uint)_exceptTypes.Count);
+            w.List(_exceptTypes, Bounds.StreamFilterClausesMax, Bounds.StreamFilterBytesMax, (w, v) => w.Field("except_types", "stream_filter_bytes_max").Text(v, Bounds.StreamFilterBytesMax));
+        }
+        w.Flag(v.TypePrefix is not null);
+        if (v.TypePrefix is { } _typePrefix)
+        {
+            w.Field("type_prefix", "stream_discriminator_bytes_max").Text(_typePrefix, Bounds.StreamDiscriminatorBytesMax);
+        }
+        w.Flag(v.Window is not null);
+        if (v.Window is { } _window)
+        {
+            w.Field("window", "stream_consumer_window_max").U32(w.Within(_window, 1, Bounds.StreamConsumerWindowMax));
+        }
+    }
+
+    public static StreamUpdateConsumerRequest ReadStreamUpdateConsumerRequest(Reader r)
+    {
+        string _queue = r.Text(Bounds.RouteBytesMax);
+        string _selector = r.Route(Bounds.RouteBytesMax);
+        StreamConsumerOrder? _order = r.Flag() ? r.Known((StreamConsumerOrder)r.U8()) : null;
+        IReadOnlyList<string>? _types = r.Flag() ? r.List(r.U32(), 4, Bounds.StreamFilterValuesMax, Bounds.StreamFilterBytesMax, r => r.Text(Bounds.StreamFilterBytesMax)) : null;
+        IReadOnlyList<string>? _exceptTypes = r.Flag() ? r.List(r.U32(), 4, Bounds.StreamFilterClausesMax, Bounds.StreamFilterBytesMax, r => r.Text(Bounds.StreamFilterBytesMax)) : null;
+        string? _typePrefix = r.Flag() ? r.Text(Bounds.StreamDiscriminatorBytesMax) : null;
+        uint? _window = r.Flag() ? r.Within(r.U32(), 1, Bounds.StreamConsumerWindowMax) : null;
+        return new() { Queue = _queue, Selector = _selector, Order = _order, Types = _types, ExceptTypes = _exceptTypes, TypePrefix = _typePrefix, Window = _window };
+    }
+}
+
+/// <summary>
+/// Replace the definition of a consumer, and keep its position.
+/// Rules: S-91.
+/// </summary>
+internal sealed record StreamUpdateConsumerReply
+{
+}
+
+internal static partial class Codecs
+{
+    public static void WriteStreamUpdateConsumerReply(Writer w, StreamUpdateConsumerReply v)
+    {
+        w.U8(0);
+    }
+
+    public static StreamUpdateConsumerReply ReadStreamUpdateConsumerReply(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        return new() {  };
+    }
+}
+
+/// <summary>
+/// Move the position of a consumer.
+/// Rules: S-91.
+/// </summary>
+internal sealed record StreamSeekConsumerRequest
+{
+    /// <summary>The route of the queue, which also names the consumer; at most route_bytes_max bytes.</summary>
+    public required string Queue { get; init; }
+
+    /// <summary>Whether to begin with the oldest record that is kept, or after the latest one.</summary>
+    public StreamConsumerStart? Start { get; init; }
+
+    /// <summary>Begin with the first record that was stored at or after this time, instead of start.</summary>
+    public ulong? Since { get; init; }
+
+    /// <summary>Continue at this offset of the selector's scope, instead of start or since.</summary>
+    public ulong? Position { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteStreamSeekConsumerRequest(Writer w, StreamSeekConsumerRequest v)
+    {
+        w.Field("queue", "route_bytes_max").Text(v.Queue, Bounds.RouteBytesMax);
+        w.Flag(v.Start is not null);
+        if (v.Start is { } _start)
+        {
+            w.Field("start", "").U8((byte)w.Known(_start));
+        }
+        w.Flag(v.Since is not null);
+        if (v.Since is { } _since)
+        {
+            w.Field("since", "").U64(_since);
+        }
+        w.Flag(v.Position is not null);
+        if (v.Position is { } _position)
+        {
+            w.Field("position", "").U64(_position);
+        }
+    }
+
+    public static StreamSeekConsumerRequest ReadStreamSeekConsumerRequest(Reader r)
+    {
+        string _queue = r.Text(Bounds.RouteBytesMax);
+        StreamConsumerStart? _start = r.Flag() ? r.Known((StreamConsumerStart)r.U8()) : null;
+        ulong? _since = r.Flag() ? r.U64() : null;
+        ulong? _position = r.Flag() ? r.U64() : null;
+        return new() { Queue = _queue, Start = _start, Since = _since, Position = _position };
+    }
+}
+
+/// <summary>
+/// Move the position of a consumer.
+/// Rules: S-91.
+/// </summary>
+internal sealed record StreamSeekConsumerReply
+{
+    /// <summary>The first offset that it will examine.</summary>
+    public required ulong Position { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteStreamSeekConsumerReply(Writer w, StreamSeekConsumerReply v)
+    {
+        w.U8(0);
+        w.Field("position", "").U64(v.Position);
+    }
+
+    public static StreamSeekConsumerReply ReadStreamSeekConsumerReply(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        ulong _position = r.U64();
+        return new() { Position = _position };
+    }
+}
+
+/// <summary>
+/// Remove a consumer.
+/// Rules: S-91.
+/// </summary>
+internal sealed record StreamDeleteConsumerRequest
+{
+    /// <summary>The route of the queue, which also names the consumer; at most route_bytes_max bytes.</summary>
+    public required string Queue { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteStreamDeleteConsumerRequest(Writer w, StreamDeleteConsumerRequest v)
+    {
+        w.Field("queue", "route_bytes_max").Text(v.Queue, Bounds.RouteBytesMax);
+    }
+
+    public static StreamDeleteConsumerRequest ReadStreamDeleteConsumerRequest(Reader r)
+    {
+        string _queue = r.Text(Bounds.RouteBytesMax);
+        return new() { Queue = _queue };
+    }
+}
+
+/// <summary>
+/// Remove a consumer.
+/// Rules: S-91.
+/// </summary>
+internal sealed record StreamDeleteConsumerReply
+{
+    /// <summary>Whether the queue had a consumer.</summary>
+    public required bool Deleted { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteStreamDeleteConsumerReply(Writer w, StreamDeleteConsumerReply v)
+    {
+        w.U8(0);
+        w.Flag(v.Deleted);
+    }
+
+    public static StreamDeleteConsumerReply ReadStreamDeleteConsumerReply(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        bool _deleted = r.Flag();
+        return new() { Deleted = _deleted };
+    }
+}
+
+/// <summary>
+/// Read the definition and the lag of a consumer.
+/// Rules: S-94.
+/// </summary>
+internal sealed record StreamConsumerInfoRequest
+{
+    /// <summary>The route of the queue, which also names the consumer; at most route_bytes_max bytes.</summary>
+    public required string Queue { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteStreamConsumerInfoRequest(Writer w, StreamConsumerInfoRequest v)
+    {
+        w.Field("queue", "route_bytes_max").Text(v.Queue, Bounds.RouteBytesMax);
+    }
+
+    public static StreamConsumerInfoRequest ReadStreamConsumerInfoRequest(Reader r)
+    {
+        string _queue = r.Text(Bounds.RouteBytesMax);
+        return new() { Queue = _queue };
+    }
+}
+
+/// <summary>
+/// Read the definition and the lag of a consumer.
+/// Rules: S-94.
+/// </summary>
+internal sealed record StreamConsumerInfoReply
+{
+    /// <summary>The streams; at most route_bytes_max bytes.</summary>
+    public required string Selector { get; init; }
+
+    /// <summary>Whether the jobs of each stream run in order.</summary>
+    public required StreamConsumerOrder Order { get; init; }
+
+    /// <summary>
+    /// The discriminators that make a job, or none for all; at most stream_filter_values_max items, at most
+    /// stream_filter_bytes_max bytes.
+    /// </summary>
+    public required IReadOnlyList<string> Types { get; init; }
+
+    /// <summary>
+    /// The discriminators that make no job; at most stream_filter_clauses_max items, at most stream_filter_bytes_max
+    /// bytes.
+    /// </summary>
+    public required IReadOnlyList<string> ExceptTypes { get; init; }
+
+    /// <summary>What a discriminator must start with; at most stream_discriminator_bytes_max bytes.</summary>
+    public required string TypePrefix { get; init; }
+
+    /// <summary>The most unfinished jobs.</summary>
+    public required uint Window { get; init; }
+
+    /// <summary>Whether it reads, or why it has stopped.</summary>
+    public required StreamConsumerState State { get; init; }
+
+    /// <summary>The first offset of the selector's scope that it has not examined.</summary>
+    public required ulong Position { get; init; }
+
+    /// <summary>
+    /// Offsets that it has not examined. This is an upper bound of its records, because some may not match.
+    /// </summary>
+    public required ulong Unread { get; init; }
+
+    /// <summary>Unfinished jobs of its queue.</summary>
+    public required ulong Unfinished { get; init; }
+
+    /// <summary>The sum of unread and unfinished.</summary>
+    public required ulong Lag { get; init; }
+
+    /// <summary>Offsets that retention or deletion removed before it read them.</summary>
+    public required ulong Removed { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteStreamConsumerInfoReply(Writer w, StreamConsumerInfoReply v)
+    {
+        w.U8(0);
+        w.Field("selector", "route_bytes_max").Text(v.Selector, Bounds.RouteBytesMax);
+        w.Field("order", "").U8((byte)w.Known(v.Order));
+        w.Field("types", "stream_filter_values_max", "stream_filter_bytes_max");
+        w.U32((uint)v.Types.Count);
+        w.List(v.Types, Bounds.StreamFilterValuesMax, Bounds.StreamFilterBytesMax, (w, v) => w.Field("types", "stream_filter_bytes_max").Text(v, Bounds.StreamFilterBytesMax));
+        w.Field("except_types", "stream_filter_clauses_max", "stream_filter_bytes_max");
+        w.U32((uint)v.ExceptTypes.Count);
+        w.List(v.ExceptTypes, Bounds.StreamFilterClausesMax, Bounds.StreamFilterBytesMax, (w, v) => w.Field("except_types", "stream_filter_bytes_max").Text(v, Bounds.StreamFilterBytesMax));
+        w.Field("type_prefix", "stream_discriminator_bytes_max").Text(v.TypePrefix, Bounds.StreamDiscriminatorBytesMax);
+        w.Field("window", "").U32(v.Window);
+        w.Field("state", "").U8((byte)w.Known(v.State));
+        w.Field("position", "").U64(v.Position);
+        w.Field("unread", "").U64(v.Unread);
+        w.Field("unfinished", "").U64(v.Unfinished);
+        w.Field("lag", "").U64(v.Lag);
+        w.Field("removed", "").U64(v.Removed);
+    }
+
+    public static StreamConsumerInfoReply ReadStreamConsumerInfoReply(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        string _selector = r.Text(Bounds.RouteBytesMax);
+        StreamConsumerOrder _order = r.Known((StreamConsumerOrder)r.U8());
+        IReadOnlyList<string> _types = r.List(r.U32(), 4, Bounds.StreamFilterValuesMax, Bounds.StreamFilterBytesMax, r => r.Text(Bounds.StreamFilterBytesMax));
+        IReadOnlyList<string> _exceptTypes = r.List(r.U32(), 4, Bounds.StreamFilterClausesMax, Bounds.StreamFilterBytesMax, r => r.Text(Bounds.StreamFilterBytesMax));
+        string _typePrefix = r.Text(Bounds.StreamDiscriminatorBytesMax);
+        uint _window = r.U32();
+        StreamConsumerState _state = r.Known((StreamConsumerState)r.U8());
+        ulong _position = r.U64();
+        ulong _unread = r.U64();
+        ulong _unfinished = r.U64();
+        ulong _lag = r.U64();
+        ulong _removed = r.U64();
+        return new() { Selector = _selector, Order = _order, Types = _types, ExceptTypes = _exceptTypes, TypePrefix = _typePrefix, Window = _window, State = _state, Position = _position, Unread = _unread, Unfinished = _unfinished, Lag = _lag, Removed = _removed };
+    }
+}
+
+/// <summary>
+/// Change the limits of a stream's retention that are given.
+/// Rules: S-82.
+/// </summary>
+internal sealed record StreamSetRetentionRequest
+{
+    /// <summary>The stream. It need not exist; at most route_bytes_max bytes.</summary>
+    public required string Route { get; init; }
+
+    /// <summary>The age at which a record is removed; in seconds, at most stream_retention_age_secs_max.</summary>
+    public ulong? MaxAge { get; init; }
+
+    /// <summary>The size above which the oldest records are removed; in bytes.</summary>
+    public ulong? MaxBytes { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteStreamSetRetentionRequest(Writer w, StreamSetRetentionRequest v)
+    {
+        w.Field("route", "route_bytes_max").Text(v.Route, Bounds.RouteBytesMax);
+        w.Flag(v.MaxAge is not null);
+        if (v.MaxAge is { } _maxAge)
+        {
+            w.Field("max_age", "stream_retention_age_secs_max").U64(w.Within(_maxAge, 0, Bounds.StreamRetentionAgeSecsMax));
+        }
+        w.Flag(v.MaxBytes is not null);
+        if (v.MaxBytes is { } _maxBytes)
+        {
+            w.Field("max_bytes", "").U64(_maxBytes);
+        }
+    }
+
+    public static StreamSetRetentionRequest ReadStreamSetRetentionRequest(Reader r)
+    {
+        string _route = r.Route(Bounds.RouteBytesMax);
+        ulong? _maxAge = r.Flag() ? r.Within(r.U64(), 0, Bounds.StreamRetentionAgeSecsMax) : null;
+        ulong? _maxBytes = r.Flag() ? r.U64() : null;
+        return new() { Route = _route, MaxAge = _maxAge, MaxBytes = _maxBytes };
+    }
+}
+
+/// <summary>
+/// Change the limits of a stream's retention that are given.
+/// Rules: S-82.
+/// </summary>
+internal sealed record StreamSetRetentionReply
+{
+    /// <summary>The age at which a record is removed, or 0 for no limit; in seconds.</summary>
+    public required ulong MaxAge { get; init; }
+
+    /// <summary>The size above which the oldest records are removed, or 0 for no limit; in bytes.</summary>
+    public required ulong MaxBytes { get; init; }
+}
+
+internal static partial class Codecs
+{
+    public static void WriteStreamSetRetentionReply(Writer w, StreamSetRetentionReply v)
+    {
+        w.U8(0);
+        w.Field("max_age", "").U64(v.MaxAge);
+        w.Field("max_bytes", "").U64(v.MaxBytes);
+    }
+
+    public static StreamSetRetentionReply ReadStreamSetRetentionReply(Reader r)
+    {
+        r.Constant(r.U8(), 0);
+        ulong _maxAge = r.U64();
+        ulong _maxBytes = r.U64();
+        return new() { MaxAge = _maxAge, MaxBytes = _maxBytes };
     }
 }
 
@@ -2247,7 +3042,7 @@ internal static partial class Operations
         WaitsForWriter = true,
         Subject = request => request.Route,
         Check = text => Routes.Stream.ParseRoute(text),
-        Needs = request => Capability.OneRequest,
+        Needs = request => Capability.OneRequest | (request.Records.Any(item => item is Wire.StreamNewRecord { Headers: not null }) ? Capability.StreamControl : 0),
         Request = new(Codecs.WriteStreamAppendBatchRequest, Codecs.ReadStreamAppendBatchRequest),
         Reply = new(Codecs.WriteStreamAppendBatchReply, Codecs.ReadStreamAppendBatchReply),
     };
@@ -2328,6 +3123,121 @@ internal static partial class Operations
         Needs = request => Capability.OneRequest,
         Request = new(Codecs.WriteStreamLocateRequest, Codecs.ReadStreamLocateRequest),
         Reply = new(Codecs.WriteStreamLocateReply, Codecs.ReadStreamLocateReply),
+    };
+
+    /// <summary>
+    /// Store a consumer, which feeds a queue from the streams that match.
+    /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+    /// stream.consumer_conflict, stream.invalid_setting, stream.filter_invalid_payload, stream.backend_error,
+    /// storage.corrupt.
+    /// Rules: S-90.
+    /// </summary>
+    public static readonly Operation<StreamCreateConsumerRequest, StreamCreateConsumerReply> StreamCreateConsumer = new()
+    {
+        Name = "stream.create_consumer",
+        Domain = "stream",
+        Type = 615,
+        ReadOnly = false,
+        Subject = request => request.Selector,
+        Check = text => Routes.Stream.ParseSelector(text),
+        Needs = request => Capability.StreamControl,
+        Request = new(Codecs.WriteStreamCreateConsumerRequest, Codecs.ReadStreamCreateConsumerRequest),
+        Reply = new(Codecs.WriteStreamCreateConsumerReply, Codecs.ReadStreamCreateConsumerReply),
+    };
+
+    /// <summary>
+    /// Replace the definition of a consumer, and keep its position.
+    /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+    /// stream.consumer_not_found, stream.invalid_setting, stream.filter_invalid_payload, stream.backend_error.
+    /// Rules: S-91.
+    /// </summary>
+    public static readonly Operation<StreamUpdateConsumerRequest, StreamUpdateConsumerReply> StreamUpdateConsumer = new()
+    {
+        Name = "stream.update_consumer",
+        Domain = "stream",
+        Type = 616,
+        ReadOnly = false,
+        Subject = request => request.Selector,
+        Check = text => Routes.Stream.ParseSelector(text),
+        Needs = request => Capability.StreamControl,
+        Request = new(Codecs.WriteStreamUpdateConsumerRequest, Codecs.ReadStreamUpdateConsumerRequest),
+        Reply = new(Codecs.WriteStreamUpdateConsumerReply, Codecs.ReadStreamUpdateConsumerReply),
+    };
+
+    /// <summary>
+    /// Move the position of a consumer.
+    /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+    /// stream.consumer_not_found, stream.invalid_setting, stream.backend_error, storage.corrupt.
+    /// Rules: S-91.
+    /// </summary>
+    public static readonly Operation<StreamSeekConsumerRequest, StreamSeekConsumerReply> StreamSeekConsumer = new()
+    {
+        Name = "stream.seek_consumer",
+        Domain = "stream",
+        Type = 617,
+        ReadOnly = false,
+        Subject = _ => "",
+        Check = _ => { },
+        Needs = request => Capability.StreamControl,
+        Request = new(Codecs.WriteStreamSeekConsumerRequest, Codecs.ReadStreamSeekConsumerRequest),
+        Reply = new(Codecs.WriteStreamSeekConsumerReply, Codecs.ReadStreamSeekConsumerReply),
+    };
+
+    /// <summary>
+    /// Remove a consumer.
+    /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_setting,
+    /// stream.backend_error.
+    /// Rules: S-91.
+    /// </summary>
+    public static readonly Operation<StreamDeleteConsumerRequest, StreamDeleteConsumerReply> StreamDeleteConsumer = new()
+    {
+        Name = "stream.delete_consumer",
+        Domain = "stream",
+        Type = 618,
+        ReadOnly = false,
+        Subject = _ => "",
+        Check = _ => { },
+        Needs = request => Capability.StreamControl,
+        Request = new(Codecs.WriteStreamDeleteConsumerRequest, Codecs.ReadStreamDeleteConsumerRequest),
+        Reply = new(Codecs.WriteStreamDeleteConsumerReply, Codecs.ReadStreamDeleteConsumerReply),
+    };
+
+    /// <summary>
+    /// Read the definition and the lag of a consumer.
+    /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+    /// stream.consumer_not_found, stream.invalid_setting, storage.corrupt.
+    /// Rules: S-94.
+    /// </summary>
+    public static readonly Operation<StreamConsumerInfoRequest, StreamConsumerInfoReply> StreamConsumerInfo = new()
+    {
+        Name = "stream.consumer_info",
+        Domain = "stream",
+        Type = 619,
+        ReadOnly = true,
+        Subject = _ => "",
+        Check = _ => { },
+        Needs = request => Capability.StreamControl,
+        Request = new(Codecs.WriteStreamConsumerInfoRequest, Codecs.ReadStreamConsumerInfoRequest),
+        Reply = new(Codecs.WriteStreamConsumerInfoReply, Codecs.ReadStreamConsumerInfoReply),
+    };
+
+    /// <summary>
+    /// Change the limits of a stream's retention that are given.
+    /// The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_setting,
+    /// stream.backend_error, storage.corrupt.
+    /// Rules: S-82.
+    /// </summary>
+    public static readonly Operation<StreamSetRetentionRequest, StreamSetRetentionReply> StreamSetRetention = new()
+    {
+        Name = "stream.set_retention",
+        Domain = "stream",
+        Type = 620,
+        ReadOnly = false,
+        Subject = request => request.Route,
+        Check = text => Routes.Stream.ParseRoute(text),
+        Needs = request => Capability.StreamControl,
+        Request = new(Codecs.WriteStreamSetRetentionRequest, Codecs.ReadStreamSetRetentionRequest),
+        Reply = new(Codecs.WriteStreamSetRetentionReply, Codecs.ReadStreamSetRetentionReply),
     };
 }
 

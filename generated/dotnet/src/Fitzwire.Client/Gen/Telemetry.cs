@@ -138,6 +138,9 @@ public static class FitzTelemetry
     /// <summary>Who holds one route, and how many wait for it.</summary>
     public const string LeaseQueryOperation = "lease.query";
 
+    /// <summary>Add a number to the value of a key.</summary>
+    public const string KvIncrementOperation = "kv.increment";
+
     /// <summary>Store one message.</summary>
     public const string QueueSendOperation = "queue.send";
 
@@ -182,6 +185,24 @@ public static class FitzTelemetry
 
     /// <summary>Find the position of the end, or of a time.</summary>
     public const string StreamLocateOperation = "stream.locate";
+
+    /// <summary>Store a consumer, which feeds a queue from the streams that match.</summary>
+    public const string StreamCreateConsumerOperation = "stream.create_consumer";
+
+    /// <summary>Replace the definition of a consumer, and keep its position.</summary>
+    public const string StreamUpdateConsumerOperation = "stream.update_consumer";
+
+    /// <summary>Move the position of a consumer.</summary>
+    public const string StreamSeekConsumerOperation = "stream.seek_consumer";
+
+    /// <summary>Remove a consumer.</summary>
+    public const string StreamDeleteConsumerOperation = "stream.delete_consumer";
+
+    /// <summary>Read the definition and the lag of a consumer.</summary>
+    public const string StreamConsumerInfoOperation = "stream.consumer_info";
+
+    /// <summary>Change the limits of a stream's retention that are given.</summary>
+    public const string StreamSetRetentionOperation = "stream.set_retention";
 
     /// <summary>Store a definition, in place of one with the same route.</summary>
     public const string ScheduleCreateOperation = "schedule.create";

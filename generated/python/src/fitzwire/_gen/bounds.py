@@ -736,6 +736,18 @@ COMMIT_PARTS_MAX: Final = 256
 KV_TTL_MS_MAX: Final = 315360000000
 """Ms, per 113."""
 
+KV_WAIT_MS_MAX: Final = 30000
+"""Ms, per 115, 118."""
+
+KV_CURSOR_BYTES_MAX: Final = 64
+"""Bytes, per 115."""
+
+KV_CHANGES_PAGE_MAX: Final = 4096
+"""Keys, per 115 reply."""
+
+KV_HOLD_MS_MAX: Final = 3600000
+"""Ms, per 118."""
+
 KV_KEY_BYTES_MAX: Final = 16384
 """Bytes, per key fields."""
 
@@ -802,6 +814,12 @@ RPC_WORKER_WAIT_MS: Final = 3000
 RPC_REQUEST_BODY_MAX: Final = 65505
 """Bytes, per 302."""
 
+RPC_HEADERS_MAX: Final = 32
+"""Headers, per call."""
+
+RPC_HEADERS_BYTES_MAX: Final = 8192
+"""Bytes, as encoded, per headers of a call."""
+
 RPC_RESPONSE_BODY_MAX: Final = 65506
 """Bytes, per 303."""
 
@@ -849,6 +867,18 @@ STREAM_READ_SLICE_MS: Final = 5
 
 STREAM_APPEND_RECORDS_MAX: Final = 1024
 """Records, per 610."""
+
+STREAM_HEADERS_MAX: Final = 24
+"""Headers, per record."""
+
+STREAM_HEADERS_BYTES_MAX: Final = 3072
+"""Bytes, as encoded, per headers of a record."""
+
+STREAM_CONSUMER_WINDOW_MAX: Final = 1000000
+"""Unfinished jobs, per consumer."""
+
+STREAM_RETENTION_AGE_SECS_MAX: Final = 3153600000
+"""S, per 620."""
 
 STREAM_FETCH_WAIT_MS_MAX: Final = 30000
 """Ms, per 611."""

@@ -22,7 +22,7 @@ from .queue_methods import (
     QueueSubmission,
 )
 from .schedule_methods import ScheduleEntry, ScheduleInfo, ScheduleReceipt
-from .stream_methods import StreamLocation
+from .stream_methods import StreamConsumerInfo, StreamLocation, StreamRetention
 
 
 def show_lease_info(r: LeaseInfo) -> Any:
@@ -171,6 +171,30 @@ def show_stream_location(r: StreamLocation) -> Any:
     }
 
 
+def show_stream_consumer_info(r: StreamConsumerInfo) -> Any:
+    return {
+        "selector": r.selector,
+        "order": r.order,
+        "types": [one for one in r.types],
+        "except_types": [one for one in r.except_types],
+        "type_prefix": r.type_prefix,
+        "window": str(r.window),
+        "state": r.state,
+        "position": str(r.position),
+        "unread": str(r.unread),
+        "unfinished": str(r.unfinished),
+        "lag": str(r.lag),
+        "removed": str(r.removed),
+    }
+
+
+def show_stream_retention(r: StreamRetention) -> Any:
+    return {
+        "max_age": str(round(r.max_age * 1000)),
+        "max_bytes": str(r.max_bytes),
+    }
+
+
 def parse_schedule_entry(v: Any) -> ScheduleEntry:
     given: dict[str, Any] = {}
     if "route" in v:
@@ -226,6 +250,24 @@ async def call_Lease_query(client: Client, v: dict[str, Any]) -> Any:
     if "route" in v:
         given["route"] = v["route"]
     return show_lease_info(await client.lease.query(**given))
+
+
+async def call_Kv_increment(client: Client, v: dict[str, Any]) -> Any:
+    given: dict[str, Any] = {}
+    if "route" in v:
+        given["route"] = v["route"]
+    if "key" in v:
+        given["key"] = v["key"].encode()
+    if "amount" in v:
+        given["amount"] = int(v["amount"])
+    if "ttl" in v:
+        given["ttl"] = int(v["ttl"]) / 1000
+    if "buffered" in v:
+        given["buffered"] = v["buffered"] == "true"
+    if "wait" in v:
+        given["wait"] = int(v["wait"]) / 1000
+    r = await client.kv.increment(**given)
+    return str(r)
 
 
 async def call_Queue_send(client: Client, v: dict[str, Any]) -> Any:
@@ -460,6 +502,88 @@ async def call_Stream_locate(client: Client, v: dict[str, Any]) -> Any:
     return show_stream_location(await client.stream.locate(**given))
 
 
+async def call_Stream_create_consumer(client: Client, v: dict[str, Any]) -> Any:
+    given: dict[str, Any] = {}
+    if "queue" in v:
+        given["queue"] = v["queue"]
+    if "selector" in v:
+        given["selector"] = v["selector"]
+    if "order" in v:
+        given["order"] = v["order"]
+    if "types" in v:
+        given["types"] = [one for one in v["types"]]
+    if "except_types" in v:
+        given["except_types"] = [one for one in v["except_types"]]
+    if "type_prefix" in v:
+        given["type_prefix"] = v["type_prefix"]
+    if "window" in v:
+        given["window"] = int(v["window"])
+    if "start" in v:
+        given["start"] = v["start"]
+    if "since" in v:
+        given["since"] = _decode_instant(int(v["since"]))
+    await client.stream.create_consumer(**given)
+
+
+async def call_Stream_update_consumer(client: Client, v: dict[str, Any]) -> Any:
+    given: dict[str, Any] = {}
+    if "queue" in v:
+        given["queue"] = v["queue"]
+    if "selector" in v:
+        given["selector"] = v["selector"]
+    if "order" in v:
+        given["order"] = v["order"]
+    if "types" in v:
+        given["types"] = [one for one in v["types"]]
+    if "except_types" in v:
+        given["except_types"] = [one for one in v["except_types"]]
+    if "type_prefix" in v:
+        given["type_prefix"] = v["type_prefix"]
+    if "window" in v:
+        given["window"] = int(v["window"])
+    await client.stream.update_consumer(**given)
+
+
+async def call_Stream_seek_consumer(client: Client, v: dict[str, Any]) -> Any:
+    given: dict[str, Any] = {}
+    if "queue" in v:
+        given["queue"] = v["queue"]
+    if "start" in v:
+        given["start"] = v["start"]
+    if "since" in v:
+        given["since"] = _decode_instant(int(v["since"]))
+    if "position" in v:
+        given["position"] = int(v["position"])
+    r = await client.stream.seek_consumer(**given)
+    return str(r)
+
+
+async def call_Stream_delete_consumer(client: Client, v: dict[str, Any]) -> Any:
+    given: dict[str, Any] = {}
+    if "queue" in v:
+        given["queue"] = v["queue"]
+    r = await client.stream.delete_consumer(**given)
+    return str(r).lower()
+
+
+async def call_Stream_consumer_info(client: Client, v: dict[str, Any]) -> Any:
+    given: dict[str, Any] = {}
+    if "queue" in v:
+        given["queue"] = v["queue"]
+    return show_stream_consumer_info(await client.stream.consumer_info(**given))
+
+
+async def call_Stream_set_retention(client: Client, v: dict[str, Any]) -> Any:
+    given: dict[str, Any] = {}
+    if "route" in v:
+        given["route"] = v["route"]
+    if "max_age" in v:
+        given["max_age"] = int(v["max_age"]) / 1000
+    if "max_bytes" in v:
+        given["max_bytes"] = int(v["max_bytes"])
+    return show_stream_retention(await client.stream.set_retention(**given))
+
+
 async def call_Schedule_create(client: Client, v: dict[str, Any]) -> Any:
     given: dict[str, Any] = {}
     if "entry" in v:
@@ -526,6 +650,7 @@ async def call_Schedule_describe(client: Client, v: dict[str, Any]) -> Any:
 
 METHODS: Final[Mapping[str, Callable[[Client, dict[str, Any]], Awaitable[Any]]]] = {
     "lease.query": call_Lease_query,
+    "kv.increment": call_Kv_increment,
     "queue.send": call_Queue_send,
     "queue.submit": call_Queue_submit,
     "queue.send_many": call_Queue_send_many,
@@ -541,6 +666,12 @@ METHODS: Final[Mapping[str, Callable[[Client, dict[str, Any]], Awaitable[Any]]]]
     "queue.wait": call_Queue_wait,
     "stream.delete": call_Stream_delete,
     "stream.locate": call_Stream_locate,
+    "stream.create_consumer": call_Stream_create_consumer,
+    "stream.update_consumer": call_Stream_update_consumer,
+    "stream.seek_consumer": call_Stream_seek_consumer,
+    "stream.delete_consumer": call_Stream_delete_consumer,
+    "stream.consumer_info": call_Stream_consumer_info,
+    "stream.set_retention": call_Stream_set_retention,
     "schedule.create": call_Schedule_create,
     "schedule.cancel": call_Schedule_cancel,
     "schedule.create_many": call_Schedule_create_many,

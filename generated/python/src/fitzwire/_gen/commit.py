@@ -25,6 +25,8 @@ from .bounds import (
     REPLY_VALUE_MAX,
     ROUTE_BYTES_MAX,
     STREAM_DISCRIMINATOR_BYTES_MAX,
+    STREAM_HEADERS_BYTES_MAX,
+    STREAM_HEADERS_MAX,
 )
 from .session import Capability
 
@@ -113,6 +115,33 @@ def read_commit_file(r: Reader) -> CommitFile:
     _id = r.uuid()
     _size = r.u64()
     return CommitFile(index=_index, is_body=_is_body, id=_id, size=_size)
+
+
+@dataclass(slots=True, kw_only=True)
+class CommitPartStreamControl:
+    """The fields of one part that need stream_control."""
+
+    index: int
+    """The item, from 0."""
+    headers: tuple[CommitHeader, ...] | None = None
+    """Strings that readers and consumers get with the record; at most stream_headers_max items, at most
+    stream_headers_bytes_max bytes.
+    """
+
+
+def write_commit_part_stream_control(w: Writer, v: CommitPartStreamControl) -> None:
+    w.field("index", "").u32(v.index)
+    w.flag(v.headers is not None)
+    if v.headers is not None:
+        w.field("headers", "stream_headers_max", "stream_headers_bytes_max")
+        w.u32(len(v.headers))
+        w.items(v.headers, STREAM_HEADERS_MAX, STREAM_HEADERS_BYTES_MAX, write_commit_header)
+
+
+def read_commit_part_stream_control(r: Reader) -> CommitPartStreamControl:
+    _index = r.u32()
+    _headers = r.items(r.u32(), 8, STREAM_HEADERS_MAX, STREAM_HEADERS_BYTES_MAX, read_commit_header) if r.flag() else None
+    return CommitPartStreamControl(index=_index, headers=_headers)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -346,6 +375,10 @@ class CommitPartAppend:
     """What filters look at, or nothing; at most stream_discriminator_bytes_max bytes."""
     expected_offset: int | None = None
     """The offset that the record must get, counting earlier parts."""
+    headers: tuple[CommitHeader, ...] | None = None
+    """Strings that readers and consumers get with the record; at most stream_headers_max items, at most
+    stream_headers_bytes_max bytes.
+    """
 
 
 def write_commit_part_append(w: Writer, v: CommitPartAppend) -> None:
@@ -480,7 +513,38 @@ def read_commit_part_complete(r: Reader) -> CommitPartComplete:
     return CommitPartComplete(route=_route, message_id=_message_id, sent_at=_sent_at)
 
 
-CommitPart: TypeAlias = "CommitPartPut | CommitPartInsert | CommitPartRemove | CommitPartCheck | CommitPartAppend | CommitPartSend | CommitPartComplete"
+@dataclass(slots=True, kw_only=True)
+class CommitPartIncrement:
+    """Add a number to the value of a key. The result is the new value, in two's complement."""
+
+    route: str
+    """The keyspace; at most route_bytes_max bytes."""
+    key: bytes
+    """The key; at most record_value_max bytes."""
+    amount: int
+    """What to add."""
+    ttl: int | None = None
+    """How long the key lives if this part creates it; in milliseconds, at least 1."""
+
+
+def write_commit_part_increment(w: Writer, v: CommitPartIncrement) -> None:
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("key", "record_value_max").blob(v.key, RECORD_VALUE_MAX)
+    w.field("amount", "").i64(v.amount)
+    w.flag(v.ttl is not None)
+    if v.ttl is not None:
+        w.field("ttl", "").u64(w.within(v.ttl, 1, inf))
+
+
+def read_commit_part_increment(r: Reader) -> CommitPartIncrement:
+    _route = r.text(ROUTE_BYTES_MAX)
+    _key = r.blob(RECORD_VALUE_MAX)
+    _amount = r.i64()
+    _ttl = r.within(r.u64(), 1, inf) if r.flag() else None
+    return CommitPartIncrement(route=_route, key=_key, amount=_amount, ttl=_ttl)
+
+
+CommitPart: TypeAlias = "CommitPartPut | CommitPartInsert | CommitPartRemove | CommitPartCheck | CommitPartAppend | CommitPartSend | CommitPartComplete | CommitPartIncrement"
 """One part of a commit. Its own domain checks its route and sizes."""
 
 
@@ -503,9 +567,12 @@ def write_commit_part(w: Writer, v: CommitPart) -> None:
     elif isinstance(v, CommitPartSend):
         w.u8(5)
         write_commit_part_send(w, v)
-    else:
+    elif isinstance(v, CommitPartComplete):
         w.u8(6)
         write_commit_part_complete(w, v)
+    else:
+        w.u8(7)
+        write_commit_part_increment(w, v)
 
 
 def read_commit_part(r: Reader) -> CommitPart:
@@ -524,6 +591,8 @@ def read_commit_part(r: Reader) -> CommitPart:
         return read_commit_part_send(r)
     if form == 6:
         return read_commit_part_complete(r)
+    if form == 7:
+        return read_commit_part_increment(r)
     r.mistake("bad enum")
 
 
@@ -621,6 +690,11 @@ def write_commit_apply_request(w: Writer, v: CommitApplyRequest) -> None:
         if isinstance(item, CommitPartComplete) and (item.token is not None or item.result is not None):
             _parts_job_control.append(CommitPartJobControl(index=index, token=item.token, result=item.result))
     _parts_job_control = _parts_job_control or None
+    _parts_stream_control: list[CommitPartStreamControl] | None = []
+    for index, item in enumerate(v.parts):
+        if isinstance(item, CommitPartAppend) and (item.headers is not None):
+            _parts_stream_control.append(CommitPartStreamControl(index=index, headers=item.headers))
+    _parts_stream_control = _parts_stream_control or None
     w.field("parts", "commit_parts_max", "record_value_max")
     w.u32(len(v.parts))
     w.items(v.parts, COMMIT_PARTS_MAX, RECORD_VALUE_MAX, write_commit_part)
@@ -633,18 +707,25 @@ def write_commit_apply_request(w: Writer, v: CommitApplyRequest) -> None:
         w.field("files", "attachment_list_max")
         w.u32(len(v.files))
         w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_commit_file)
-    elif v.upload is not None or _parts_job_control is not None:
+    elif v.upload is not None or _parts_job_control is not None or _parts_stream_control is not None:
         w.flag(False)
     if v.upload is not None:
         w.flag(True)
         w.uuid(v.upload)
-    elif _parts_job_control is not None:
+    elif _parts_job_control is not None or _parts_stream_control is not None:
         w.flag(False)
     if _parts_job_control is not None:
         w.flag(True)
         w.field("parts_job_control", "commit_parts_max", "record_value_max")
         w.u32(len(_parts_job_control))
         w.items(_parts_job_control, COMMIT_PARTS_MAX, RECORD_VALUE_MAX, write_commit_part_job_control)
+    elif _parts_stream_control is not None:
+        w.flag(False)
+    if _parts_stream_control is not None:
+        w.flag(True)
+        w.field("parts_stream_control", "commit_parts_max", "record_value_max")
+        w.u32(len(_parts_stream_control))
+        w.items(_parts_stream_control, COMMIT_PARTS_MAX, RECORD_VALUE_MAX, write_commit_part_stream_control)
 
 
 def read_commit_apply_request(r: Reader) -> CommitApplyRequest:
@@ -688,6 +769,12 @@ def read_commit_apply_request(r: Reader) -> CommitApplyRequest:
                 r.absent(later.expires_after_fraction)
                 r.absent(later.token)
                 r.absent(later.result)
+    if r.more and r.flag():
+        for later, item in r.later(_parts, lambda: r.items(r.u32(), 5, COMMIT_PARTS_MAX, RECORD_VALUE_MAX, read_commit_part_stream_control)):
+            if isinstance(item, CommitPartAppend):
+                item.headers = later.headers
+            else:
+                r.absent(later.headers)
     return CommitApplyRequest(parts=_parts, fence=_fence, wait=_wait, files=_files, upload=_upload)
 
 
@@ -754,7 +841,7 @@ COMMIT_APPLY: Final[Operation[CommitApplyRequest, CommitApplyReply]] = Operation
     waits_for_writer=True,
     subject=lambda _: "",
     check=lambda _: None,
-    needs=lambda request: Capability.COMMITS | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.priority is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.group is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.unique is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.replace is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.keep_finished is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.run_at is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.delay_fraction is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.expires_after_fraction is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartComplete) and item.token is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartComplete) and item.result is not None for item in request.parts) else 0),
+    needs=lambda request: Capability.COMMITS | (Capability.STREAM_CONTROL if any(isinstance(item, CommitPartAppend) and item.headers is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.priority is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.group is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.unique is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.replace is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.keep_finished is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.run_at is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.delay_fraction is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartSend) and item.expires_after_fraction is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartComplete) and item.token is not None for item in request.parts) else 0) | (Capability.JOB_CONTROL if any(isinstance(item, CommitPartComplete) and item.result is not None for item in request.parts) else 0) | (Capability.KV_CONTROL if any(isinstance(item, CommitPartIncrement) for item in request.parts) else 0),
     request=Codec(write=write_commit_apply_request, read=read_commit_apply_request),
     reply=Codec(write=write_commit_apply_reply, read=read_commit_apply_reply),
 )

@@ -12,6 +12,9 @@ from .._base.operation import Feed, Message, Operation
 from .._base.pattern import parse_route, parse_selector
 from .bounds import (
     ATTACHMENT_LIST_MAX,
+    KV_CHANGES_PAGE_MAX,
+    KV_CURSOR_BYTES_MAX,
+    KV_HOLD_MS_MAX,
     KV_KEY_BYTES_MAX,
     KV_SCAN_PAGE_MAX,
     KV_TTL_MS_MAX,
@@ -93,6 +96,48 @@ def read_kv_pair(r: Reader) -> KvPair:
     _key = r.blob(RECORD_VALUE_MAX)
     _value = r.blob(RECORD_VALUE_MAX)
     return KvPair(key=_key, value=_value)
+
+
+@dataclass(slots=True, kw_only=True)
+class KvNamedKey:
+    """One key."""
+
+    key: bytes
+    """The key; at most record_value_max bytes."""
+
+
+def write_kv_named_key(w: Writer, v: KvNamedKey) -> None:
+    w.field("key", "record_value_max").blob(v.key, RECORD_VALUE_MAX)
+
+
+def read_kv_named_key(r: Reader) -> KvNamedKey:
+    _key = r.blob(RECORD_VALUE_MAX)
+    return KvNamedKey(key=_key)
+
+
+@dataclass(slots=True, kw_only=True)
+class KvFoundEntry:
+    """The state of one key."""
+
+    version: int
+    """The version, or 0 if the key is absent."""
+    value: bytes
+    """The value; at most record_value_max bytes."""
+    expires_at: int
+    """When the key expires, or 0 if it does not."""
+
+
+def write_kv_found_entry(w: Writer, v: KvFoundEntry) -> None:
+    w.field("version", "").u64(v.version)
+    w.field("value", "record_value_max").blob(v.value, RECORD_VALUE_MAX)
+    w.field("expires_at", "").u64(v.expires_at)
+
+
+def read_kv_found_entry(r: Reader) -> KvFoundEntry:
+    _version = r.u64()
+    _value = r.blob(RECORD_VALUE_MAX)
+    _expires_at = r.u64()
+    return KvFoundEntry(version=_version, value=_value, expires_at=_expires_at)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -347,6 +392,8 @@ class KvPutRequest:
     """The value; at most kv_value_bytes_max bytes."""
     files: tuple[KvFile, ...] | None = None
     """The large value and the attachment; at most attachment_list_max items."""
+    ttl: int | None = None
+    """How long the key lives, counted from the commit; in milliseconds, 1 to kv_ttl_ms_max."""
 
 
 def write_kv_put_request(w: Writer, v: KvPutRequest) -> None:
@@ -359,6 +406,11 @@ def write_kv_put_request(w: Writer, v: KvPutRequest) -> None:
         w.field("files", "attachment_list_max")
         w.u32(len(v.files))
         w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_kv_file)
+    elif v.ttl is not None:
+        w.flag(False)
+    if v.ttl is not None:
+        w.flag(True)
+        w.field("ttl", "kv_ttl_ms_max").u64(w.within(v.ttl, 1, KV_TTL_MS_MAX))
 
 
 def read_kv_put_request(r: Reader) -> KvPutRequest:
@@ -367,7 +419,8 @@ def read_kv_put_request(r: Reader) -> KvPutRequest:
     _key = r.blob(KV_KEY_BYTES_MAX)
     _value = r.blob(KV_VALUE_BYTES_MAX - len(_route.encode()) - len(_key))
     _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_kv_file) if r.more and r.flag() else None
-    return KvPutRequest(tx=_tx, route=_route, key=_key, value=_value, files=_files)
+    _ttl = r.within(r.u64(), 1, KV_TTL_MS_MAX) if r.more and r.flag() else None
+    return KvPutRequest(tx=_tx, route=_route, key=_key, value=_value, files=_files, ttl=_ttl)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -402,6 +455,8 @@ class KvInsertRequest:
     """The value; at most kv_value_bytes_max bytes."""
     files: tuple[KvFile, ...] | None = None
     """The large value and the attachment; at most attachment_list_max items."""
+    ttl: int | None = None
+    """How long the key lives, counted from the commit; in milliseconds, 1 to kv_ttl_ms_max."""
 
 
 def write_kv_insert_request(w: Writer, v: KvInsertRequest) -> None:
@@ -414,6 +469,11 @@ def write_kv_insert_request(w: Writer, v: KvInsertRequest) -> None:
         w.field("files", "attachment_list_max")
         w.u32(len(v.files))
         w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_kv_file)
+    elif v.ttl is not None:
+        w.flag(False)
+    if v.ttl is not None:
+        w.flag(True)
+        w.field("ttl", "kv_ttl_ms_max").u64(w.within(v.ttl, 1, KV_TTL_MS_MAX))
 
 
 def read_kv_insert_request(r: Reader) -> KvInsertRequest:
@@ -422,7 +482,8 @@ def read_kv_insert_request(r: Reader) -> KvInsertRequest:
     _key = r.blob(KV_KEY_BYTES_MAX)
     _value = r.blob(KV_VALUE_BYTES_MAX - len(_route.encode()) - len(_key))
     _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_kv_file) if r.more and r.flag() else None
-    return KvInsertRequest(tx=_tx, route=_route, key=_key, value=_value, files=_files)
+    _ttl = r.within(r.u64(), 1, KV_TTL_MS_MAX) if r.more and r.flag() else None
+    return KvInsertRequest(tx=_tx, route=_route, key=_key, value=_value, files=_files, ttl=_ttl)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -894,6 +955,373 @@ def read_kv_begin_wait_reply(r: Reader) -> KvBeginWaitReply:
 
 
 @dataclass(slots=True, kw_only=True)
+class KvChangesRequest:
+    """Read the keys of a prefix that have changed since a cursor, and wait if there is none.
+    Rules: K-50.
+    """
+
+    route: str
+    """The keyspace; at most route_bytes_max bytes."""
+    prefix: bytes
+    """What the keys start with; at most kv_key_bytes_max bytes."""
+    cursor: bytes
+    """From the previous reply, or empty for the first request; at most kv_cursor_bytes_max bytes."""
+    wait: int
+    """How long to wait for the first change; in milliseconds, more than kv_wait_ms_max counts as that."""
+
+
+def write_kv_changes_request(w: Writer, v: KvChangesRequest) -> None:
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("prefix", "kv_key_bytes_max").blob(v.prefix, KV_KEY_BYTES_MAX)
+    w.field("cursor", "kv_cursor_bytes_max").blob(v.cursor, KV_CURSOR_BYTES_MAX)
+    w.field("wait", "kv_wait_ms_max").u32(v.wait)
+
+
+def read_kv_changes_request(r: Reader) -> KvChangesRequest:
+    _route = r.route(ROUTE_BYTES_MAX)
+    _prefix = r.blob(KV_KEY_BYTES_MAX)
+    _cursor = r.blob(KV_CURSOR_BYTES_MAX)
+    _wait = r.u32()
+    return KvChangesRequest(route=_route, prefix=_prefix, cursor=_cursor, wait=_wait)
+
+
+@dataclass(slots=True, kw_only=True)
+class KvChangesReply:
+    """Read the keys of a prefix that have changed since a cursor, and wait if there is none.
+    Rules: K-50.
+    """
+
+    cursor: bytes
+    """For the next request; at most kv_cursor_bytes_max bytes."""
+    reset: bool
+    """The changes are not known, so scan the prefix and continue from this cursor."""
+    pairs: tuple[KvPair, ...]
+    """The changed keys that are present, in key order; at most kv_changes_page_max items, at most reply_value_max
+    bytes.
+    """
+    removed: tuple[KvNamedKey, ...]
+    """The changed keys that are absent, in key order; at most kv_changes_page_max items, at most reply_value_max bytes."""
+    files: tuple[KvFile, ...] | None = None
+    """The large values and attachments of the pairs; at most attachment_list_max items."""
+
+
+def write_kv_changes_reply(w: Writer, v: KvChangesReply) -> None:
+    w.u8(0)
+    w.field("cursor", "kv_cursor_bytes_max").blob(v.cursor, KV_CURSOR_BYTES_MAX)
+    w.flag(v.reset)
+    w.field("pairs", "kv_changes_page_max", "reply_value_max")
+    w.u32(len(v.pairs))
+    w.items(v.pairs, KV_CHANGES_PAGE_MAX, REPLY_VALUE_MAX, write_kv_pair)
+    w.field("removed", "kv_changes_page_max", "reply_value_max")
+    w.u32(len(v.removed))
+    w.items(v.removed, KV_CHANGES_PAGE_MAX, REPLY_VALUE_MAX, write_kv_named_key)
+    if v.files is not None:
+        w.flag(True)
+        w.field("files", "attachment_list_max")
+        w.u32(len(v.files))
+        w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_kv_file)
+
+
+def read_kv_changes_reply(r: Reader) -> KvChangesReply:
+    r.constant(r.u8(), 0)
+    _cursor = r.blob(KV_CURSOR_BYTES_MAX)
+    _reset = r.flag()
+    _pairs = r.items(r.u32(), 8, KV_CHANGES_PAGE_MAX, REPLY_VALUE_MAX, read_kv_pair)
+    _removed = r.items(r.u32(), 4, KV_CHANGES_PAGE_MAX, REPLY_VALUE_MAX, read_kv_named_key)
+    _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_kv_file) if r.more and r.flag() else None
+    return KvChangesReply(cursor=_cursor, reset=_reset, pairs=_pairs, removed=_removed, files=_files)
+
+
+@dataclass(slots=True, kw_only=True)
+class KvGetManyRequest:
+    """Read several keys from one snapshot.
+    Rules: K-52.
+    """
+
+    route: str
+    """The keyspace; at most route_bytes_max bytes."""
+    keys: tuple[KvNamedKey, ...]
+    """The keys; at most kv_scan_page_max items, at most record_value_max bytes."""
+    tx: int | None = None
+    """A read-only transaction, whose snapshot serves several requests."""
+
+
+def write_kv_get_many_request(w: Writer, v: KvGetManyRequest) -> None:
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("keys", "kv_scan_page_max", "record_value_max")
+    w.u32(len(v.keys))
+    w.items(v.keys, KV_SCAN_PAGE_MAX, RECORD_VALUE_MAX, write_kv_named_key)
+    w.flag(v.tx is not None)
+    if v.tx is not None:
+        w.field("tx", "").u64(v.tx)
+
+
+def read_kv_get_many_request(r: Reader) -> KvGetManyRequest:
+    _route = r.route(ROUTE_BYTES_MAX)
+    _keys = r.items(r.u32(), 4, KV_SCAN_PAGE_MAX, RECORD_VALUE_MAX, read_kv_named_key)
+    _tx = r.u64() if r.flag() else None
+    return KvGetManyRequest(route=_route, keys=_keys, tx=_tx)
+
+
+@dataclass(slots=True, kw_only=True)
+class KvGetManyReply:
+    """Read several keys from one snapshot.
+    Rules: K-52.
+    """
+
+    entries: tuple[KvFoundEntry, ...]
+    """One for each key, in the order of the request, as far as they fit; at most kv_scan_page_max items, at most
+    reply_value_max bytes.
+    """
+    files: tuple[KvFile, ...] | None = None
+    """The large values and attachments of the entries; at most attachment_list_max items."""
+
+
+def write_kv_get_many_reply(w: Writer, v: KvGetManyReply) -> None:
+    w.u8(0)
+    w.field("entries", "kv_scan_page_max", "reply_value_max")
+    w.u32(len(v.entries))
+    w.items(v.entries, KV_SCAN_PAGE_MAX, REPLY_VALUE_MAX, write_kv_found_entry)
+    if v.files is not None:
+        w.flag(True)
+        w.field("files", "attachment_list_max")
+        w.u32(len(v.files))
+        w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_kv_file)
+
+
+def read_kv_get_many_reply(r: Reader) -> KvGetManyReply:
+    r.constant(r.u8(), 0)
+    _entries = r.items(r.u32(), 20, KV_SCAN_PAGE_MAX, REPLY_VALUE_MAX, read_kv_found_entry)
+    _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_kv_file) if r.more and r.flag() else None
+    return KvGetManyReply(entries=_entries, files=_files)
+
+
+@dataclass(slots=True, kw_only=True)
+class KvIncrementRequest:
+    """Add a number to the value of a key.
+    Rules: K-53.
+    """
+
+    route: str
+    """The keyspace; at most route_bytes_max bytes."""
+    key: bytes
+    """The key; at most kv_key_bytes_max bytes."""
+    amount: int
+    """What to add. It may be negative."""
+    ttl: int | None = None
+    """How long the key lives if this call creates it. An existing key keeps its expiry; in milliseconds, 1 to
+    kv_ttl_ms_max.
+    """
+    buffered: bool | None = None
+    """Return before the fsync, so that a crash can lose the increment."""
+    wait: int | None = None
+    """How long to wait for an open transaction of the keyspace; in milliseconds, more than writer_wait_ms_max counts as
+    that.
+    """
+
+
+def write_kv_increment_request(w: Writer, v: KvIncrementRequest) -> None:
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("key", "kv_key_bytes_max").blob(v.key, KV_KEY_BYTES_MAX)
+    w.field("amount", "").i64(v.amount)
+    w.flag(v.ttl is not None)
+    if v.ttl is not None:
+        w.field("ttl", "kv_ttl_ms_max").u64(w.within(v.ttl, 1, KV_TTL_MS_MAX))
+    w.flag(v.buffered is not None)
+    if v.buffered is not None:
+        w.flag(v.buffered)
+    w.flag(v.wait is not None)
+    if v.wait is not None:
+        w.field("wait", "writer_wait_ms_max").u32(v.wait)
+
+
+def read_kv_increment_request(r: Reader) -> KvIncrementRequest:
+    _route = r.route(ROUTE_BYTES_MAX)
+    _key = r.blob(KV_KEY_BYTES_MAX)
+    _amount = r.i64()
+    _ttl = r.within(r.u64(), 1, KV_TTL_MS_MAX) if r.flag() else None
+    _buffered = r.flag() if r.flag() else None
+    _wait = r.u32() if r.flag() else None
+    return KvIncrementRequest(route=_route, key=_key, amount=_amount, ttl=_ttl, buffered=_buffered, wait=_wait)
+
+
+@dataclass(slots=True, kw_only=True)
+class KvIncrementReply:
+    """Add a number to the value of a key.
+    Rules: K-53.
+    """
+
+    value: int
+    """The new value."""
+
+
+def write_kv_increment_reply(w: Writer, v: KvIncrementReply) -> None:
+    w.u8(0)
+    w.field("value", "").i64(v.value)
+
+
+def read_kv_increment_reply(r: Reader) -> KvIncrementReply:
+    r.constant(r.u8(), 0)
+    _value = r.i64()
+    return KvIncrementReply(value=_value)
+
+
+@dataclass(slots=True, kw_only=True)
+class KvHoldRequest:
+    """Insert a held key, and wait while the key is present. It is safe to resend.
+    Rules: K-60.
+    """
+
+    route: str
+    """The keyspace; at most route_bytes_max bytes."""
+    key: bytes
+    """The key; at most kv_key_bytes_max bytes."""
+    value: bytes
+    """The value, within kv_value_bytes_max; at most record_value_max bytes."""
+    holder: str
+    """A random ID of this attempt to hold the key."""
+    ttl: int
+    """How long the key stays without an extension; in milliseconds, 1000 to kv_hold_ms_max."""
+    wait: int
+    """How long to wait for the key to be absent; in milliseconds, more than kv_wait_ms_max counts as that."""
+
+
+def write_kv_hold_request(w: Writer, v: KvHoldRequest) -> None:
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("key", "kv_key_bytes_max").blob(v.key, KV_KEY_BYTES_MAX)
+    w.field("value", "record_value_max").blob(v.value, RECORD_VALUE_MAX)
+    w.uuid(v.holder)
+    w.field("ttl", "kv_hold_ms_max").u64(w.within(v.ttl, 1000, KV_HOLD_MS_MAX))
+    w.field("wait", "kv_wait_ms_max").u32(v.wait)
+
+
+def read_kv_hold_request(r: Reader) -> KvHoldRequest:
+    _route = r.route(ROUTE_BYTES_MAX)
+    _key = r.blob(KV_KEY_BYTES_MAX)
+    _value = r.blob(RECORD_VALUE_MAX)
+    _holder = r.uuid()
+    _ttl = r.within(r.u64(), 1000, KV_HOLD_MS_MAX)
+    _wait = r.u32()
+    return KvHoldRequest(route=_route, key=_key, value=_value, holder=_holder, ttl=_ttl, wait=_wait)
+
+
+@dataclass(slots=True, kw_only=True)
+class KvHoldReply:
+    """Insert a held key, and wait while the key is present. It is safe to resend.
+    Rules: K-60.
+    """
+
+    version: int
+    """The key's version, which is the fencing token; not 0."""
+
+
+def write_kv_hold_reply(w: Writer, v: KvHoldReply) -> None:
+    w.u8(0)
+    w.field("version", "").u64(w.non_zero(v.version))
+
+
+def read_kv_hold_reply(r: Reader) -> KvHoldReply:
+    r.constant(r.u8(), 0)
+    _version = r.non_zero(r.u64())
+    return KvHoldReply(version=_version)
+
+
+@dataclass(slots=True, kw_only=True)
+class KvExtendRequest:
+    """Start the duration of a held key again.
+    Rules: K-61.
+    """
+
+    route: str
+    """The keyspace; at most route_bytes_max bytes."""
+    key: bytes
+    """The key; at most kv_key_bytes_max bytes."""
+    holder: str
+    """As in HOLD."""
+
+
+def write_kv_extend_request(w: Writer, v: KvExtendRequest) -> None:
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("key", "kv_key_bytes_max").blob(v.key, KV_KEY_BYTES_MAX)
+    w.uuid(v.holder)
+
+
+def read_kv_extend_request(r: Reader) -> KvExtendRequest:
+    _route = r.route(ROUTE_BYTES_MAX)
+    _key = r.blob(KV_KEY_BYTES_MAX)
+    _holder = r.uuid()
+    return KvExtendRequest(route=_route, key=_key, holder=_holder)
+
+
+@dataclass(slots=True, kw_only=True)
+class KvExtendReply:
+    """Start the duration of a held key again.
+    Rules: K-61.
+    """
+
+
+def write_kv_extend_reply(w: Writer, v: KvExtendReply) -> None:
+    w.u8(0)
+
+
+def read_kv_extend_reply(r: Reader) -> KvExtendReply:
+    r.constant(r.u8(), 0)
+    return KvExtendReply()
+
+
+@dataclass(slots=True, kw_only=True)
+class KvReleaseRequest:
+    """Remove a key if this holder holds it.
+    Rules: K-62.
+    """
+
+    route: str
+    """The keyspace; at most route_bytes_max bytes."""
+    key: bytes
+    """The key; at most kv_key_bytes_max bytes."""
+    holder: str
+    """As in HOLD."""
+    wait: int
+    """How long to wait for the keyspace; in milliseconds, more than writer_wait_ms_max counts as that."""
+
+
+def write_kv_release_request(w: Writer, v: KvReleaseRequest) -> None:
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.field("key", "kv_key_bytes_max").blob(v.key, KV_KEY_BYTES_MAX)
+    w.uuid(v.holder)
+    w.field("wait", "writer_wait_ms_max").u32(v.wait)
+
+
+def read_kv_release_request(r: Reader) -> KvReleaseRequest:
+    _route = r.route(ROUTE_BYTES_MAX)
+    _key = r.blob(KV_KEY_BYTES_MAX)
+    _holder = r.uuid()
+    _wait = r.u32()
+    return KvReleaseRequest(route=_route, key=_key, holder=_holder, wait=_wait)
+
+
+@dataclass(slots=True, kw_only=True)
+class KvReleaseReply:
+    """Remove a key if this holder holds it.
+    Rules: K-62.
+    """
+
+    released: bool
+    """Whether the holder still had the key."""
+
+
+def write_kv_release_reply(w: Writer, v: KvReleaseReply) -> None:
+    w.u8(0)
+    w.flag(v.released)
+
+
+def read_kv_release_reply(r: Reader) -> KvReleaseReply:
+    r.constant(r.u8(), 0)
+    _released = r.flag()
+    return KvReleaseReply(released=_released)
+
+
+@dataclass(slots=True, kw_only=True)
 class KvNotify:
     """A commit or an expiry has changed a keyspace.
     Rules: K-19.
@@ -1141,6 +1569,113 @@ KV_BEGIN_WAIT: Final[Operation[KvBeginWaitRequest, KvBeginWaitReply]] = Operatio
 """Open a read-write transaction, and wait for the keyspace if it has a writer.
 The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict, request.cancelled.
 Rules: K-15, K-21, K-45, K-46.
+"""
+
+KV_CHANGES: Final[Operation[KvChangesRequest, KvChangesReply]] = Operation(
+    name="kv.changes",
+    domain="kv",
+    type=115,
+    read_only=True,
+    waits_for_data=True,
+    subject=lambda request: request.route,
+    check=lambda text: parse_route(KV_ROUTES, text),
+    needs=lambda request: Capability.KV_CONTROL,
+    request=Codec(write=write_kv_changes_request, read=read_kv_changes_request),
+    reply=Codec(write=write_kv_changes_reply, read=read_kv_changes_reply),
+)
+"""Read the keys of a prefix that have changed since a cursor, and wait if there is none.
+The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, request.cancelled, storage.corrupt,
+attachment.unsupported.
+Rules: K-50.
+"""
+
+KV_GET_MANY: Final[Operation[KvGetManyRequest, KvGetManyReply]] = Operation(
+    name="kv.get_many",
+    domain="kv",
+    type=116,
+    read_only=True,
+    subject=lambda request: request.route,
+    check=lambda text: parse_route(KV_ROUTES, text),
+    needs=lambda request: Capability.KV_CONTROL,
+    request=Codec(write=write_kv_get_many_request, read=read_kv_get_many_request),
+    reply=Codec(write=write_kv_get_many_reply, read=read_kv_get_many_reply),
+)
+"""Read several keys from one snapshot.
+The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.transaction_not_found, storage.corrupt,
+attachment.unsupported.
+Rules: K-52.
+"""
+
+KV_INCREMENT: Final[Operation[KvIncrementRequest, KvIncrementReply]] = Operation(
+    name="kv.increment",
+    domain="kv",
+    type=117,
+    read_only=False,
+    waits_for_writer=True,
+    subject=lambda request: request.route,
+    check=lambda text: parse_route(KV_ROUTES, text),
+    needs=lambda request: Capability.KV_CONTROL,
+    request=Codec(write=write_kv_increment_request, read=read_kv_increment_request),
+    reply=Codec(write=write_kv_increment_reply, read=read_kv_increment_reply),
+)
+"""Add a number to the value of a key.
+The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict, kv.not_an_integer,
+kv.backend_error, request.cancelled, storage.corrupt.
+Rules: K-53.
+"""
+
+KV_HOLD: Final[Operation[KvHoldRequest, KvHoldReply]] = Operation(
+    name="kv.hold",
+    domain="kv",
+    type=118,
+    read_only=False,
+    waits_for_data=True,
+    subject=lambda request: request.route,
+    check=lambda text: parse_route(KV_ROUTES, text),
+    needs=lambda request: Capability.KV_CONTROL,
+    request=Codec(write=write_kv_hold_request, read=read_kv_hold_request),
+    reply=Codec(write=write_kv_hold_reply, read=read_kv_hold_reply),
+)
+"""Insert a held key, and wait while the key is present. It is safe to resend.
+The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.key_exists, kv.isolation_conflict,
+kv.backend_error, request.cancelled, storage.corrupt.
+Rules: K-60.
+"""
+
+KV_EXTEND: Final[Operation[KvExtendRequest, KvExtendReply]] = Operation(
+    name="kv.extend",
+    domain="kv",
+    type=119,
+    read_only=False,
+    priority=True,
+    may_overtake=True,
+    subject=lambda request: request.route,
+    check=lambda text: parse_route(KV_ROUTES, text),
+    needs=lambda request: Capability.KV_CONTROL,
+    request=Codec(write=write_kv_extend_request, read=read_kv_extend_request),
+    reply=Codec(write=write_kv_extend_reply, read=read_kv_extend_reply),
+)
+"""Start the duration of a held key again.
+The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.hold_lost.
+Rules: K-61.
+"""
+
+KV_RELEASE: Final[Operation[KvReleaseRequest, KvReleaseReply]] = Operation(
+    name="kv.release",
+    domain="kv",
+    type=120,
+    read_only=False,
+    waits_for_writer=True,
+    subject=lambda request: request.route,
+    check=lambda text: parse_route(KV_ROUTES, text),
+    needs=lambda request: Capability.KV_CONTROL,
+    request=Codec(write=write_kv_release_request, read=read_kv_release_request),
+    reply=Codec(write=write_kv_release_reply, read=read_kv_release_reply),
+)
+"""Remove a key if this holder holds it.
+The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict, kv.backend_error,
+request.cancelled, storage.corrupt.
+Rules: K-62.
 """
 
 KV_FEED: Final[Feed[KvSubscribeRequest, KvSubscribeReply, KvUnsubscribeRequest]] = Feed(

@@ -3,8 +3,31 @@
 
 from __future__ import annotations
 
+from datetime import timedelta
+
+from .._base.clock import Seconds
+from .._core.window import Data
 from ..sync._connection import Domain
 
 
 class BlockingKvMethods(Domain):
     """The generated methods of the blocking kv client."""
+
+    def increment(self, route: str, key: Data, amount: int, *, ttl: Seconds | timedelta = 0, buffered: bool = False, wait: Seconds | timedelta | None = None) -> int:
+        """Adds a number to a key, and returns the new value once it is durable. The value is a signed 64-bit integer in
+        decimal text, and an absent key counts as 0. Any other value, or an overflow, fails and changes nothing. Its
+        time limit grows by wait, and cancelling it ends the wait in the broker. It fails with conn.unsupported if
+        the broker lacks the capability kv_control.
+        The broker may reject it with kv.invalid_route, kv.unauthorized, kv.busy, kv.isolation_conflict,
+        kv.not_an_integer, kv.backend_error, request.cancelled, storage.corrupt.
+        route: The keyspace.
+        key: The key. The limit is 16384 bytes (kv_key_bytes_max).
+        amount: What to add. It may be negative.
+        ttl: How long the key lives if this call creates it. An existing key keeps its expiry. It is a whole number
+        of milliseconds and is never rounded. The range is 1 ms to 315360000000 ms (kv_ttl_ms_max). The default is
+        unset, and zero selects it.
+        buffered: Return before the fsync, so that a crash can lose the increment. The default is false.
+        wait: How long to wait for an open transaction of the keyspace. It is a whole number of milliseconds and is
+        never rounded. The broker lowers it to at most 300000 ms (writer_wait_ms_max). The default is 5000 ms.
+        """
+        return self._connection.run(lambda _client: _client.kv.increment(route=route, key=key, amount=amount, ttl=ttl, buffered=buffered, wait=wait))

@@ -20,7 +20,14 @@ from .queue_methods import (
     QueueSubmission,
 )
 from .schedule_methods import ScheduleEntry, ScheduleInfo, ScheduleMissedPolicy, ScheduleReceipt
-from .stream_methods import StreamLocation
+from .stream_methods import (
+    StreamConsumerInfo,
+    StreamConsumerOrder,
+    StreamConsumerStart,
+    StreamConsumerState,
+    StreamLocation,
+    StreamRetention,
+)
 
 __all__: list[str] = [
     "LeaseInfo",
@@ -38,6 +45,11 @@ __all__: list[str] = [
     "QueueJobState",
     "QueueJobRecord",
     "StreamLocation",
+    "StreamConsumerOrder",
+    "StreamConsumerStart",
+    "StreamConsumerState",
+    "StreamConsumerInfo",
+    "StreamRetention",
     "ScheduleEntry",
     "ScheduleReceipt",
     "ScheduleMissedPolicy",

@@ -12,9 +12,12 @@ from .._base.operation import Message, OneWay, Operation
 from .._base.pattern import parse_route, parse_selector
 from .bounds import (
     ATTACHMENT_LIST_MAX,
+    QUEUE_HEADER_NAME_BYTES_MAX,
     RECORD_VALUE_MAX,
     ROUTE_BYTES_MAX,
     RPC_BUDGET_MS_MAX,
+    RPC_HEADERS_BYTES_MAX,
+    RPC_HEADERS_MAX,
     RPC_REQUEST_BODY_MAX,
     RPC_RESPONSE_BODY_MAX,
     RPC_WORKER_CREDIT_MAX,
@@ -99,6 +102,27 @@ def read_rpc_budget_ext(r: Reader) -> RpcBudgetExt:
     r.constant(r.u8(), 1)
     _budget = r.within(r.u32(), 0, RPC_BUDGET_MS_MAX)
     return RpcBudgetExt(budget=_budget)
+
+
+@dataclass(slots=True, kw_only=True)
+class RpcHeader:
+    """One header of a call."""
+
+    key: str
+    """The name; at most queue_header_name_bytes_max bytes."""
+    value: str
+    """The value; at most rpc_headers_bytes_max bytes."""
+
+
+def write_rpc_header(w: Writer, v: RpcHeader) -> None:
+    w.field("key", "queue_header_name_bytes_max").text(v.key, QUEUE_HEADER_NAME_BYTES_MAX)
+    w.field("value", "rpc_headers_bytes_max").text(v.value, RPC_HEADERS_BYTES_MAX)
+
+
+def read_rpc_header(r: Reader) -> RpcHeader:
+    _key = r.text(QUEUE_HEADER_NAME_BYTES_MAX)
+    _value = r.text(RPC_HEADERS_BYTES_MAX)
+    return RpcHeader(key=_key, value=_value)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -367,25 +391,34 @@ class RpcCallRequest:
     """The caller takes frames that have an attachment."""
     files: tuple[RpcFile, ...] | None = None
     """Its large body and its attachment; at most attachment_list_max items."""
+    headers: tuple[RpcHeader, ...] | None = None
+    """Strings that the worker gets with the call; at most rpc_headers_max items, at most rpc_headers_bytes_max bytes."""
 
 
 def write_rpc_call_request(w: Writer, v: RpcCallRequest) -> None:
     w.uuid(v.call_id)
     w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
     w.field("body", "rpc_request_body_max is 65505, shared with route").blob(v.body, RPC_REQUEST_BODY_MAX - len(v.route.encode()))
-    w.announced(v.ext is not None or v.attachments is not None or v.files is not None, v.ext)
+    w.announced(v.ext is not None or v.attachments is not None or v.files is not None or v.headers is not None, v.ext)
     if v.ext is not None:
         write_rpc_budget_ext(w, v.ext)
     if v.attachments is not None:
         w.flag(True)
         w.flag(v.attachments)
-    elif v.files is not None:
+    elif v.files is not None or v.headers is not None:
         w.flag(False)
     if v.files is not None:
         w.flag(True)
         w.field("files", "attachment_list_max")
         w.u32(len(v.files))
         w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_rpc_file)
+    elif v.headers is not None:
+        w.flag(False)
+    if v.headers is not None:
+        w.flag(True)
+        w.field("headers", "rpc_headers_max", "rpc_headers_bytes_max")
+        w.u32(len(v.headers))
+        w.items(v.headers, RPC_HEADERS_MAX, RPC_HEADERS_BYTES_MAX, write_rpc_header)
 
 
 def read_rpc_call_request(r: Reader) -> RpcCallRequest:
@@ -395,7 +428,16 @@ def read_rpc_call_request(r: Reader) -> RpcCallRequest:
     _ext = read_rpc_budget_ext(r) if r.more else None
     _attachments = r.flag() if r.more and r.flag() else None
     _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_rpc_file) if r.more and r.flag() else None
-    return RpcCallRequest(call_id=_call_id, route=_route, body=_body, ext=_ext, attachments=_attachments, files=_files)
+    _headers = r.items(r.u32(), 8, RPC_HEADERS_MAX, RPC_HEADERS_BYTES_MAX, read_rpc_header) if r.more and r.flag() else None
+    return RpcCallRequest(
+        call_id=_call_id,
+        route=_route,
+        body=_body,
+        ext=_ext,
+        attachments=_attachments,
+        files=_files,
+        headers=_headers,
+    )
 
 
 @dataclass(slots=True, kw_only=True)
@@ -414,13 +456,15 @@ class RpcInvoke:
     """Only to workers with cancellation."""
     files: tuple[RpcFile, ...] | None = None
     """Its large body and its attachment; at most attachment_list_max items."""
+    headers: tuple[RpcHeader, ...] | None = None
+    """Strings that the worker gets with the call; at most rpc_headers_max items, at most record_value_max bytes."""
 
 
 def write_rpc_invoke(w: Writer, v: RpcInvoke) -> None:
     w.uuid(v.call_id)
     w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
     w.field("body", "record_value_max").blob(v.body, RECORD_VALUE_MAX)
-    w.announced(v.ext is not None or v.files is not None, v.ext)
+    w.announced(v.ext is not None or v.files is not None or v.headers is not None, v.ext)
     if v.ext is not None:
         write_rpc_budget_ext(w, v.ext)
     if v.files is not None:
@@ -428,6 +472,13 @@ def write_rpc_invoke(w: Writer, v: RpcInvoke) -> None:
         w.field("files", "attachment_list_max")
         w.u32(len(v.files))
         w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_rpc_file)
+    elif v.headers is not None:
+        w.flag(False)
+    if v.headers is not None:
+        w.flag(True)
+        w.field("headers", "rpc_headers_max", "record_value_max")
+        w.u32(len(v.headers))
+        w.items(v.headers, RPC_HEADERS_MAX, RECORD_VALUE_MAX, write_rpc_header)
 
 
 def read_rpc_invoke(r: Reader) -> RpcInvoke:
@@ -436,7 +487,8 @@ def read_rpc_invoke(r: Reader) -> RpcInvoke:
     _body = r.blob(RECORD_VALUE_MAX)
     _ext = read_rpc_budget_ext(r) if r.more else None
     _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_rpc_file) if r.more and r.flag() else None
-    return RpcInvoke(call_id=_call_id, route=_route, body=_body, ext=_ext, files=_files)
+    _headers = r.items(r.u32(), 8, RPC_HEADERS_MAX, RECORD_VALUE_MAX, read_rpc_header) if r.more and r.flag() else None
+    return RpcInvoke(call_id=_call_id, route=_route, body=_body, ext=_ext, files=_files, headers=_headers)
 
 
 @dataclass(slots=True, kw_only=True)

@@ -72,6 +72,12 @@ class Capability(IntFlag):
     """TOKEN_NEEDED and NEW_TOKEN, with which an open session gets a new JWT."""
     JOB_CONTROL = 0x10000000
     """Policies of queues; priorities, groups, unique keys and records of jobs; delays in milliseconds."""
+    STREAM_CONTROL = 0x20000000
+    """Stream consumers, retention at run time, and the types and headers of records."""
+    KV_CONTROL = 0x40000000
+    """Changes of a keyspace, increments, reads of several keys, a TTL in a transaction, and held keys."""
+    CALL_HEADERS = 0x80000000
+    """Headers of RPC calls."""
 
 
 CODED_STATUS: Final = 1

@@ -13,20 +13,56 @@ from .._base.operation import Feed, Message, Operation
 from .._base.pattern import parse_route, parse_selector
 from .bounds import (
     ATTACHMENT_LIST_MAX,
+    QUEUE_HEADER_NAME_BYTES_MAX,
     RECORD_VALUE_MAX,
     REPLY_VALUE_MAX,
     ROUTE_BYTES_MAX,
     STREAM_APPEND_RECORDS_MAX,
+    STREAM_CONSUMER_WINDOW_MAX,
     STREAM_DISCRIMINATOR_BYTES_MAX,
     STREAM_FILTER_BYTES_MAX,
     STREAM_FILTER_CLAUSES_MAX,
     STREAM_FILTER_VALUES_MAX,
+    STREAM_HEADERS_BYTES_MAX,
+    STREAM_HEADERS_MAX,
     STREAM_INGEST_METADATA_MAX,
     STREAM_NOTIFY_BYTES_MAX,
     STREAM_READ_ITEMS_MAX,
+    STREAM_RETENTION_AGE_SECS_MAX,
 )
 from .routes import STREAM_ROUTES
 from .session import Capability
+
+
+class StreamConsumerOrder(IntEnum):
+    """In which order a consumer's jobs run."""
+
+    STREAM = 0
+    """Each stream is a group, so its jobs run one at a time and in order."""
+    NONE = 1
+    """Any number of jobs run at once."""
+
+
+class StreamConsumerStart(IntEnum):
+    """Where a consumer begins."""
+
+    FIRST = 0
+    """At the oldest record that is kept."""
+    END = 1
+    """After the latest record."""
+
+
+class StreamConsumerState(IntEnum):
+    """Whether a consumer reads, or why it has stopped."""
+
+    READING = 0
+    """It makes a job of each new record."""
+    WINDOW_FULL = 1
+    """Its queue has as many unfinished jobs or bytes as its window allows."""
+    QUEUE_FULL = 2
+    """Its queue, its family's quota or the disk is full."""
+    CORRUPT = 3
+    """The next record cannot be read. Seek past it."""
 
 
 class StreamSkipReason(IntEnum):
@@ -386,6 +422,27 @@ def read_stream_conditions(r: Reader) -> StreamConditions:
 
 
 @dataclass(slots=True, kw_only=True)
+class StreamHeader:
+    """One header of a record."""
+
+    key: str
+    """The name; at most queue_header_name_bytes_max bytes."""
+    value: str
+    """The value; at most stream_headers_bytes_max bytes."""
+
+
+def write_stream_header(w: Writer, v: StreamHeader) -> None:
+    w.field("key", "queue_header_name_bytes_max").text(v.key, QUEUE_HEADER_NAME_BYTES_MAX)
+    w.field("value", "stream_headers_bytes_max").text(v.value, STREAM_HEADERS_BYTES_MAX)
+
+
+def read_stream_header(r: Reader) -> StreamHeader:
+    _key = r.text(QUEUE_HEADER_NAME_BYTES_MAX)
+    _value = r.text(STREAM_HEADERS_BYTES_MAX)
+    return StreamHeader(key=_key, value=_value)
+
+
+@dataclass(slots=True, kw_only=True)
 class StreamChoice:
     """One discriminator."""
 
@@ -412,6 +469,10 @@ class StreamNewRecord:
     """The metadata, or nothing; at most record_value_max bytes."""
     discriminator: str
     """What filters look at, or nothing; at most stream_discriminator_bytes_max bytes."""
+    headers: tuple[StreamHeader, ...] | None = None
+    """Strings that readers and consumers get with the record; at most stream_headers_max items, at most
+    stream_headers_bytes_max bytes.
+    """
 
 
 def write_stream_new_record(w: Writer, v: StreamNewRecord) -> None:
@@ -447,6 +508,10 @@ class StreamFetchedRecord:
     """The body; at most record_value_max bytes."""
     metadata: bytes
     """The metadata, or nothing; at most record_value_max bytes."""
+    discriminator: str | None = None
+    """Its type, if it has one; at most stream_discriminator_bytes_max bytes."""
+    headers: tuple[StreamHeader, ...] | None = None
+    """Its headers, if it has any; at most stream_headers_max items, at most stream_headers_bytes_max bytes."""
 
 
 def write_stream_fetched_record(w: Writer, v: StreamFetchedRecord) -> None:
@@ -510,6 +575,64 @@ def read_stream_file(r: Reader) -> StreamFile:
     _id = r.uuid()
     _size = r.u64()
     return StreamFile(index=_index, is_body=_is_body, id=_id, size=_size)
+
+
+@dataclass(slots=True, kw_only=True)
+class StreamNewRecordStreamControl:
+    """The fields of one new_record that need stream_control."""
+
+    index: int
+    """The item, from 0."""
+    headers: tuple[StreamHeader, ...] | None = None
+    """Strings that readers and consumers get with the record; at most stream_headers_max items, at most
+    stream_headers_bytes_max bytes.
+    """
+
+
+def write_stream_new_record_stream_control(w: Writer, v: StreamNewRecordStreamControl) -> None:
+    w.field("index", "").u32(v.index)
+    w.flag(v.headers is not None)
+    if v.headers is not None:
+        w.field("headers", "stream_headers_max", "stream_headers_bytes_max")
+        w.u32(len(v.headers))
+        w.items(v.headers, STREAM_HEADERS_MAX, STREAM_HEADERS_BYTES_MAX, write_stream_header)
+
+
+def read_stream_new_record_stream_control(r: Reader) -> StreamNewRecordStreamControl:
+    _index = r.u32()
+    _headers = r.items(r.u32(), 8, STREAM_HEADERS_MAX, STREAM_HEADERS_BYTES_MAX, read_stream_header) if r.flag() else None
+    return StreamNewRecordStreamControl(index=_index, headers=_headers)
+
+
+@dataclass(slots=True, kw_only=True)
+class StreamFetchedRecordStreamControl:
+    """The fields of one fetched_record that need stream_control."""
+
+    index: int
+    """The item, from 0."""
+    discriminator: str | None = None
+    """Its type, if it has one; at most stream_discriminator_bytes_max bytes."""
+    headers: tuple[StreamHeader, ...] | None = None
+    """Its headers, if it has any; at most stream_headers_max items, at most stream_headers_bytes_max bytes."""
+
+
+def write_stream_fetched_record_stream_control(w: Writer, v: StreamFetchedRecordStreamControl) -> None:
+    w.field("index", "").u32(v.index)
+    w.flag(v.discriminator is not None)
+    if v.discriminator is not None:
+        w.field("discriminator", "stream_discriminator_bytes_max").text(v.discriminator, STREAM_DISCRIMINATOR_BYTES_MAX)
+    w.flag(v.headers is not None)
+    if v.headers is not None:
+        w.field("headers", "stream_headers_max", "stream_headers_bytes_max")
+        w.u32(len(v.headers))
+        w.items(v.headers, STREAM_HEADERS_MAX, STREAM_HEADERS_BYTES_MAX, write_stream_header)
+
+
+def read_stream_fetched_record_stream_control(r: Reader) -> StreamFetchedRecordStreamControl:
+    _index = r.u32()
+    _discriminator = r.text(STREAM_DISCRIMINATOR_BYTES_MAX) if r.flag() else None
+    _headers = r.items(r.u32(), 8, STREAM_HEADERS_MAX, STREAM_HEADERS_BYTES_MAX, read_stream_header) if r.flag() else None
+    return StreamFetchedRecordStreamControl(index=_index, discriminator=_discriminator, headers=_headers)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -862,6 +985,10 @@ class StreamAppendRequest:
     """What filters look at; at most stream_discriminator_bytes_max bytes."""
     files: tuple[StreamFile, ...] | None = None
     """Its large body and its attachment; at most attachment_list_max items."""
+    headers: tuple[StreamHeader, ...] | None = None
+    """Strings that readers and consumers get with the record; at most stream_headers_max items, at most
+    stream_headers_bytes_max bytes.
+    """
 
 
 def write_stream_append_request(w: Writer, v: StreamAppendRequest) -> None:
@@ -879,6 +1006,13 @@ def write_stream_append_request(w: Writer, v: StreamAppendRequest) -> None:
         w.field("files", "attachment_list_max")
         w.u32(len(v.files))
         w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_stream_file)
+    elif v.headers is not None:
+        w.flag(False)
+    if v.headers is not None:
+        w.flag(True)
+        w.field("headers", "stream_headers_max", "stream_headers_bytes_max")
+        w.u32(len(v.headers))
+        w.items(v.headers, STREAM_HEADERS_MAX, STREAM_HEADERS_BYTES_MAX, write_stream_header)
 
 
 def read_stream_append_request(r: Reader) -> StreamAppendRequest:
@@ -888,6 +1022,7 @@ def read_stream_append_request(r: Reader) -> StreamAppendRequest:
     _metadata = r.blob(RECORD_VALUE_MAX) if r.flag() else None
     _discriminator = r.text(STREAM_DISCRIMINATOR_BYTES_MAX) if r.flag() else None
     _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_stream_file) if r.more and r.flag() else None
+    _headers = r.items(r.u32(), 8, STREAM_HEADERS_MAX, STREAM_HEADERS_BYTES_MAX, read_stream_header) if r.more and r.flag() else None
     return StreamAppendRequest(
         append_session=_append_session,
         expected_offset=_expected_offset,
@@ -895,6 +1030,7 @@ def read_stream_append_request(r: Reader) -> StreamAppendRequest:
         metadata=_metadata,
         discriminator=_discriminator,
         files=_files,
+        headers=_headers,
     )
 
 
@@ -1213,11 +1349,15 @@ class StreamLastReply:
     """The record, when there is one."""
     files: tuple[StreamFile, ...] | None = None
     """Its large body and its attachment; at most attachment_list_max items."""
+    discriminator: str | None = None
+    """Its type, if it has one; at most stream_discriminator_bytes_max bytes."""
+    headers: tuple[StreamHeader, ...] | None = None
+    """Its headers, if it has any; at most stream_headers_max items, at most stream_headers_bytes_max bytes."""
 
 
 def write_stream_last_reply(w: Writer, v: StreamLastReply) -> None:
     w.u8(0)
-    w.announced(v.entry is not None or v.files is not None, v.entry)
+    w.announced(v.entry is not None or v.files is not None or v.discriminator is not None or v.headers is not None, v.entry)
     if v.entry is not None:
         write_stream_entry(w, v.entry)
     if v.files is not None:
@@ -1225,13 +1365,27 @@ def write_stream_last_reply(w: Writer, v: StreamLastReply) -> None:
         w.field("files", "attachment_list_max")
         w.u32(len(v.files))
         w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_stream_file)
+    elif v.discriminator is not None or v.headers is not None:
+        w.flag(False)
+    if v.discriminator is not None:
+        w.flag(True)
+        w.field("discriminator", "stream_discriminator_bytes_max").text(v.discriminator, STREAM_DISCRIMINATOR_BYTES_MAX)
+    elif v.headers is not None:
+        w.flag(False)
+    if v.headers is not None:
+        w.flag(True)
+        w.field("headers", "stream_headers_max", "stream_headers_bytes_max")
+        w.u32(len(v.headers))
+        w.items(v.headers, STREAM_HEADERS_MAX, STREAM_HEADERS_BYTES_MAX, write_stream_header)
 
 
 def read_stream_last_reply(r: Reader) -> StreamLastReply:
     r.constant(r.u8(), 0)
     _entry = read_stream_entry(r) if r.more else None
     _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_stream_file) if r.more and r.flag() else None
-    return StreamLastReply(entry=_entry, files=_files)
+    _discriminator = r.text(STREAM_DISCRIMINATOR_BYTES_MAX) if r.more and r.flag() else None
+    _headers = r.items(r.u32(), 8, STREAM_HEADERS_MAX, STREAM_HEADERS_BYTES_MAX, read_stream_header) if r.more and r.flag() else None
+    return StreamLastReply(entry=_entry, files=_files, discriminator=_discriminator, headers=_headers)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1375,6 +1529,11 @@ class StreamAppendBatchRequest:
 
 
 def write_stream_append_batch_request(w: Writer, v: StreamAppendBatchRequest) -> None:
+    _records_stream_control: list[StreamNewRecordStreamControl] | None = []
+    for index, item in enumerate(v.records):
+        if item.headers is not None:
+            _records_stream_control.append(StreamNewRecordStreamControl(index=index, headers=item.headers))
+    _records_stream_control = _records_stream_control or None
     w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
     w.field("records", "stream_append_records_max", "record_value_max")
     w.u32(len(v.records))
@@ -1389,6 +1548,13 @@ def write_stream_append_batch_request(w: Writer, v: StreamAppendBatchRequest) ->
         w.field("files", "attachment_list_max")
         w.u32(len(v.files))
         w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_stream_file)
+    elif _records_stream_control is not None:
+        w.flag(False)
+    if _records_stream_control is not None:
+        w.flag(True)
+        w.field("records_stream_control", "stream_append_records_max", "record_value_max")
+        w.u32(len(_records_stream_control))
+        w.items(_records_stream_control, STREAM_APPEND_RECORDS_MAX, RECORD_VALUE_MAX, write_stream_new_record_stream_control)
 
 
 def read_stream_append_batch_request(r: Reader) -> StreamAppendBatchRequest:
@@ -1398,6 +1564,9 @@ def read_stream_append_batch_request(r: Reader) -> StreamAppendBatchRequest:
     _sync = r.flag()
     _wait = r.u32()
     _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_stream_file) if r.more and r.flag() else None
+    if r.more and r.flag():
+        for later, item in r.later(_records, lambda: r.items(r.u32(), 5, STREAM_APPEND_RECORDS_MAX, RECORD_VALUE_MAX, read_stream_new_record_stream_control)):
+            item.headers = later.headers
     return StreamAppendBatchRequest(
         route=_route,
         records=_records,
@@ -1517,6 +1686,11 @@ class StreamFetchReply:
 
 
 def write_stream_fetch_reply(w: Writer, v: StreamFetchReply) -> None:
+    _records_stream_control: list[StreamFetchedRecordStreamControl] | None = []
+    for index, item in enumerate(v.records):
+        if item.discriminator is not None or item.headers is not None:
+            _records_stream_control.append(StreamFetchedRecordStreamControl(index=index, discriminator=item.discriminator, headers=item.headers))
+    _records_stream_control = _records_stream_control or None
     w.u8(0)
     w.field("data_id", "").u64(w.non_zero(v.data_id))
     w.field("next", "").u64(v.next)
@@ -1530,6 +1704,13 @@ def write_stream_fetch_reply(w: Writer, v: StreamFetchReply) -> None:
         w.field("files", "attachment_list_max")
         w.u32(len(v.files))
         w.items(v.files, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, write_stream_file)
+    elif _records_stream_control is not None:
+        w.flag(False)
+    if _records_stream_control is not None:
+        w.flag(True)
+        w.field("records_stream_control", "stream_read_items_max", "reply_value_max")
+        w.u32(len(_records_stream_control))
+        w.items(_records_stream_control, STREAM_READ_ITEMS_MAX, REPLY_VALUE_MAX, write_stream_fetched_record_stream_control)
 
 
 def read_stream_fetch_reply(r: Reader) -> StreamFetchReply:
@@ -1540,6 +1721,10 @@ def read_stream_fetch_reply(r: Reader) -> StreamFetchReply:
     _removed = r.u64()
     _records = r.items(r.u32(), 45, STREAM_READ_ITEMS_MAX, REPLY_VALUE_MAX, read_stream_fetched_record)
     _files = r.items(r.u32(), 29, ATTACHMENT_LIST_MAX, RECORD_VALUE_MAX, read_stream_file) if r.more and r.flag() else None
+    if r.more and r.flag():
+        for later, item in r.later(_records, lambda: r.items(r.u32(), 6, STREAM_READ_ITEMS_MAX, REPLY_VALUE_MAX, read_stream_fetched_record_stream_control)):
+            item.discriminator = later.discriminator
+            item.headers = later.headers
     return StreamFetchReply(data_id=_data_id, next=_next, end=_end, removed=_removed, records=_records, files=_files)
 
 
@@ -1674,6 +1859,449 @@ def read_stream_locate_reply(r: Reader) -> StreamLocateReply:
     _position = r.u64()
     _data_id = r.non_zero(r.u64())
     return StreamLocateReply(position=_position, data_id=_data_id)
+
+
+@dataclass(slots=True, kw_only=True)
+class StreamCreateConsumerRequest:
+    """Store a consumer, which feeds a queue from the streams that match.
+    Rules: S-90.
+    """
+
+    queue: str
+    """The route of the queue, which also names the consumer; at most route_bytes_max bytes."""
+    selector: str
+    """The streams; at most route_bytes_max bytes."""
+    order: StreamConsumerOrder | None = None
+    """Whether the jobs of each stream run one at a time, in order."""
+    types: tuple[str, ...] | None = None
+    """Only records whose discriminator is one of these make a job; at most stream_filter_values_max items, at most
+    stream_filter_bytes_max bytes.
+    """
+    except_types: tuple[str, ...] | None = None
+    """Records whose discriminator is one of these make no job; at most stream_filter_clauses_max items, at most
+    stream_filter_bytes_max bytes.
+    """
+    type_prefix: str | None = None
+    """Only records whose discriminator starts with this make a job; at most stream_discriminator_bytes_max bytes."""
+    window: int | None = None
+    """The consumer stops reading while its queue has this many unfinished jobs; 1 to stream_consumer_window_max."""
+    start: StreamConsumerStart | None = None
+    """Whether to begin with the oldest record that is kept, or after the latest one."""
+    since: int | None = None
+    """Begin with the first record that was stored at or after this time, instead of start."""
+
+
+def write_stream_create_consumer_request(w: Writer, v: StreamCreateConsumerRequest) -> None:
+    w.field("queue", "route_bytes_max").text(v.queue, ROUTE_BYTES_MAX)
+    w.field("selector", "route_bytes_max").text(v.selector, ROUTE_BYTES_MAX)
+    w.flag(v.order is not None)
+    if v.order is not None:
+        w.field("order", "").u8(w.known(v.order, StreamConsumerOrder))
+    w.flag(v.types is not None)
+    if v.types is not None:
+        w.field("types", "stream_filter_values_max", "stream_filter_bytes_max")
+        w.u32(len(v.types))
+        w.items(v.types, STREAM_FILTER_VALUES_MAX, STREAM_FILTER_BYTES_MAX, lambda w, v: w.field("types", "stream_filter_bytes_max").text(v, STREAM_FILTER_BYTES_MAX))
+    w.flag(v.except_types is not None)
+    if v.except_types is not None:
+        w.field("except_types", "stream_filter_clauses_max", "stream_filter_bytes_max")
+        w.u32(len(v.except_types))
+        w.items(v.except_types, STREAM_FILTER_CLAUSES_MAX, STREAM_FILTER_BYTES_MAX, lambda w, v: w.field("except_types", "stream_filter_bytes_max").text(v, STREAM_FILTER_BYTES_MAX))
+    w.flag(v.type_prefix is not None)
+    if v.type_prefix is not None:
+        w.field("type_prefix", "stream_discriminator_bytes_max").text(v.type_prefix, STREAM_DISCRIMINATOR_BYTES_MAX)
+    w.flag(v.window is not None)
+    if v.window is not None:
+        w.field("window", "stream_consumer_window_max").u32(w.within(v.window, 1, STREAM_CONSUMER_WINDOW_MAX))
+    w.flag(v.start is not None)
+    if v.start is not None:
+        w.field("start", "").u8(w.known(v.start, StreamConsumerStart))
+    w.flag(v.since is not None)
+    if v.since is not None:
+        w.field("since", "").u64(v.since)
+
+
+def read_stream_create_consumer_request(r: Reader) -> StreamCreateConsumerRequest:
+    _queue = r.text(ROUTE_BYTES_MAX)
+    _selector = r.route(ROUTE_BYTES_MAX)
+    _order = r.known(r.u8(), StreamConsumerOrder) if r.flag() else None
+    _types = r.items(r.u32(), 4, STREAM_FILTER_VALUES_MAX, STREAM_FILTER_BYTES_MAX, lambda r: r.text(STREAM_FILTER_BYTES_MAX)) if r.flag() else None
+    _except_types = r.items(r.u32(), 4, STREAM_FILTER_CLAUSES_MAX, STREAM_FILTER_BYTES_MAX, lambda r: r.text(STREAM_FILTER_BYTES_MAX)) if r.flag() else None
+    _type_prefix = r.text(STREAM_DISCRIMINATOR_BYTES_MAX) if r.flag() else None
+    _window = r.within(r.u32(), 1, STREAM_CONSUMER_WINDOW_MAX) if r.flag() else None
+    _start = r.known(r.u8(), StreamConsumerStart) if r.flag() else None
+    _since = r.u64() if r.flag() else None
+    return StreamCreateConsumerRequest(
+        queue=_queue,
+        selector=_selector,
+        order=_order,
+        types=_types,
+        except_types=_except_types,
+        type_prefix=_type_prefix,
+        window=_window,
+        start=_start,
+        since=_since,
+    )
+
+
+@dataclass(slots=True, kw_only=True)
+class StreamCreateConsumerReply:
+    """Store a consumer, which feeds a queue from the streams that match.
+    Rules: S-90.
+    """
+
+
+def write_stream_create_consumer_reply(w: Writer, v: StreamCreateConsumerReply) -> None:
+    w.u8(0)
+
+
+def read_stream_create_consumer_reply(r: Reader) -> StreamCreateConsumerReply:
+    r.constant(r.u8(), 0)
+    return StreamCreateConsumerReply()
+
+
+@dataclass(slots=True, kw_only=True)
+class StreamUpdateConsumerRequest:
+    """Replace the definition of a consumer, and keep its position.
+    Rules: S-91.
+    """
+
+    queue: str
+    """The route of the queue, which also names the consumer; at most route_bytes_max bytes."""
+    selector: str
+    """The streams; at most route_bytes_max bytes."""
+    order: StreamConsumerOrder | None = None
+    """Whether the jobs of each stream run one at a time, in order."""
+    types: tuple[str, ...] | None = None
+    """Only records whose discriminator is one of these make a job; at most stream_filter_values_max items, at most
+    stream_filter_bytes_max bytes.
+    """
+    except_types: tuple[str, ...] | None = None
+    """Records whose discriminator is one of these make no job; at most stream_filter_clauses_max items, at most
+    stream_filter_bytes_max bytes.
+    """
+    type_prefix: str | None = None
+    """Only records whose discriminator starts with this make a job; at most stream_discriminator_bytes_max bytes."""
+    window: int | None = None
+    """The consumer stops reading while its queue has this many unfinished jobs; 1 to stream_consumer_window_max."""
+
+
+def write_stream_update_consumer_request(w: Writer, v: StreamUpdateConsumerRequest) -> None:
+    w.field("queue", "route_bytes_max").text(v.queue, ROUTE_BYTES_MAX)
+    w.field("selector", "route_bytes_max").text(v.selector, ROUTE_BYTES_MAX)
+    w.flag(v.order is not None)
+    if v.order is not None:
+        w.field("order", "").u8(w.known(v.order, StreamConsumerOrder))
+    w.flag(v.types is not None)
+    if v.types is not None:
+        w.field("types", "stream_filter_values_max", "stream_filter_bytes_max")
+        w.u32(len(v.types))
+        w.items(v.types, STREAM_FILTER_VALUES_MAX, STREAM_FILTER_BYTES_MAX, lambda w, v: w.field("types", "stream_filter_bytes_max").text(v, STREAM_FILTER_BYTES_MAX))
+    w.flag(v.except_types is not None)
+    if v.except_types is not None:
+        w.field("except_types", "stream_filter_clauses_max", "stream_filter_bytes_max")
+        w.u32(len(v.except_types))
+        w.items(v.except_types, STREAM_FILTER_CLAUSES_MAX, STREAM_FILTER_BYTES_MAX, lambda w, v: w.field("except_types", "stream_filter_bytes_max").text(v, STREAM_FILTER_BYTES_MAX))
+    w.flag(v.type_prefix is not None)
+    if v.type_prefix is not None:
+        w.field("type_prefix", "stream_discriminator_bytes_max").text(v.type_prefix, STREAM_DISCRIMINATOR_BYTES_MAX)
+    w.flag(v.window is not None)
+    if v.window is not None:
+        w.field("window", "stream_consumer_window_max").u32(w.within(v.window, 1, STREAM_CONSUMER_WINDOW_MAX))
+
+
+def read_stream_update_consumer_request(r: Reader) -> StreamUpdateConsumerRequest:
+    _queue = r.text(ROUTE_BYTES_MAX)
+    _selector = r.route(ROUTE_BYTES_MAX)
+    _order = r.known(r.u8(), StreamConsumerOrder) if r.flag() else None
+    _types = r.items(r.u32(), 4, STREAM_FILTER_VALUES_MAX, STREAM_FILTER_BYTES_MAX, lambda r: r.text(STREAM_FILTER_BYTES_MAX)) if r.flag() else None
+    _except_types = r.items(r.u32(), 4, STREAM_FILTER_CLAUSES_MAX, STREAM_FILTER_BYTES_MAX, lambda r: r.text(STREAM_FILTER_BYTES_MAX)) if r.flag() else None
+    _type_prefix = r.text(STREAM_DISCRIMINATOR_BYTES_MAX) if r.flag() else None
+    _window = r.within(r.u32(), 1, STREAM_CONSUMER_WINDOW_MAX) if r.flag() else None
+    return StreamUpdateConsumerRequest(
+        queue=_queue,
+        selector=_selector,
+        order=_order,
+        types=_types,
+        except_types=_except_types,
+        type_prefix=_type_prefix,
+        window=_window,
+    )
+
+
+@dataclass(slots=True, kw_only=True)
+class StreamUpdateConsumerReply:
+    """Replace the definition of a consumer, and keep its position.
+    Rules: S-91.
+    """
+
+
+def write_stream_update_consumer_reply(w: Writer, v: StreamUpdateConsumerReply) -> None:
+    w.u8(0)
+
+
+def read_stream_update_consumer_reply(r: Reader) -> StreamUpdateConsumerReply:
+    r.constant(r.u8(), 0)
+    return StreamUpdateConsumerReply()
+
+
+@dataclass(slots=True, kw_only=True)
+class StreamSeekConsumerRequest:
+    """Move the position of a consumer.
+    Rules: S-91.
+    """
+
+    queue: str
+    """The route of the queue, which also names the consumer; at most route_bytes_max bytes."""
+    start: StreamConsumerStart | None = None
+    """Whether to begin with the oldest record that is kept, or after the latest one."""
+    since: int | None = None
+    """Begin with the first record that was stored at or after this time, instead of start."""
+    position: int | None = None
+    """Continue at this offset of the selector's scope, instead of start or since."""
+
+
+def write_stream_seek_consumer_request(w: Writer, v: StreamSeekConsumerRequest) -> None:
+    w.field("queue", "route_bytes_max").text(v.queue, ROUTE_BYTES_MAX)
+    w.flag(v.start is not None)
+    if v.start is not None:
+        w.field("start", "").u8(w.known(v.start, StreamConsumerStart))
+    w.flag(v.since is not None)
+    if v.since is not None:
+        w.field("since", "").u64(v.since)
+    w.flag(v.position is not None)
+    if v.position is not None:
+        w.field("position", "").u64(v.position)
+
+
+def read_stream_seek_consumer_request(r: Reader) -> StreamSeekConsumerRequest:
+    _queue = r.text(ROUTE_BYTES_MAX)
+    _start = r.known(r.u8(), StreamConsumerStart) if r.flag() else None
+    _since = r.u64() if r.flag() else None
+    _position = r.u64() if r.flag() else None
+    return StreamSeekConsumerRequest(queue=_queue, start=_start, since=_since, position=_position)
+
+
+@dataclass(slots=True, kw_only=True)
+class StreamSeekConsumerReply:
+    """Move the position of a consumer.
+    Rules: S-91.
+    """
+
+    position: int
+    """The first offset that it will examine."""
+
+
+def write_stream_seek_consumer_reply(w: Writer, v: StreamSeekConsumerReply) -> None:
+    w.u8(0)
+    w.field("position", "").u64(v.position)
+
+
+def read_stream_seek_consumer_reply(r: Reader) -> StreamSeekConsumerReply:
+    r.constant(r.u8(), 0)
+    _position = r.u64()
+    return StreamSeekConsumerReply(position=_position)
+
+
+@dataclass(slots=True, kw_only=True)
+class StreamDeleteConsumerRequest:
+    """Remove a consumer.
+    Rules: S-91.
+    """
+
+    queue: str
+    """The route of the queue, which also names the consumer; at most route_bytes_max bytes."""
+
+
+def write_stream_delete_consumer_request(w: Writer, v: StreamDeleteConsumerRequest) -> None:
+    w.field("queue", "route_bytes_max").text(v.queue, ROUTE_BYTES_MAX)
+
+
+def read_stream_delete_consumer_request(r: Reader) -> StreamDeleteConsumerRequest:
+    _queue = r.text(ROUTE_BYTES_MAX)
+    return StreamDeleteConsumerRequest(queue=_queue)
+
+
+@dataclass(slots=True, kw_only=True)
+class StreamDeleteConsumerReply:
+    """Remove a consumer.
+    Rules: S-91.
+    """
+
+    deleted: bool
+    """Whether the queue had a consumer."""
+
+
+def write_stream_delete_consumer_reply(w: Writer, v: StreamDeleteConsumerReply) -> None:
+    w.u8(0)
+    w.flag(v.deleted)
+
+
+def read_stream_delete_consumer_reply(r: Reader) -> StreamDeleteConsumerReply:
+    r.constant(r.u8(), 0)
+    _deleted = r.flag()
+    return StreamDeleteConsumerReply(deleted=_deleted)
+
+
+@dataclass(slots=True, kw_only=True)
+class StreamConsumerInfoRequest:
+    """Read the definition and the lag of a consumer.
+    Rules: S-94.
+    """
+
+    queue: str
+    """The route of the queue, which also names the consumer; at most route_bytes_max bytes."""
+
+
+def write_stream_consumer_info_request(w: Writer, v: StreamConsumerInfoRequest) -> None:
+    w.field("queue", "route_bytes_max").text(v.queue, ROUTE_BYTES_MAX)
+
+
+def read_stream_consumer_info_request(r: Reader) -> StreamConsumerInfoRequest:
+    _queue = r.text(ROUTE_BYTES_MAX)
+    return StreamConsumerInfoRequest(queue=_queue)
+
+
+@dataclass(slots=True, kw_only=True)
+class StreamConsumerInfoReply:
+    """Read the definition and the lag of a consumer.
+    Rules: S-94.
+    """
+
+    selector: str
+    """The streams; at most route_bytes_max bytes."""
+    order: StreamConsumerOrder
+    """Whether the jobs of each stream run in order."""
+    types: tuple[str, ...]
+    """The discriminators that make a job, or none for all; at most stream_filter_values_max items, at most
+    stream_filter_bytes_max bytes.
+    """
+    except_types: tuple[str, ...]
+    """The discriminators that make no job; at most stream_filter_clauses_max items, at most stream_filter_bytes_max
+    bytes.
+    """
+    type_prefix: str
+    """What a discriminator must start with; at most stream_discriminator_bytes_max bytes."""
+    window: int
+    """The most unfinished jobs."""
+    state: StreamConsumerState
+    """Whether it reads, or why it has stopped."""
+    position: int
+    """The first offset of the selector's scope that it has not examined."""
+    unread: int
+    """Offsets that it has not examined. This is an upper bound of its records, because some may not match."""
+    unfinished: int
+    """Unfinished jobs of its queue."""
+    lag: int
+    """The sum of unread and unfinished."""
+    removed: int
+    """Offsets that retention or deletion removed before it read them."""
+
+
+def write_stream_consumer_info_reply(w: Writer, v: StreamConsumerInfoReply) -> None:
+    w.u8(0)
+    w.field("selector", "route_bytes_max").text(v.selector, ROUTE_BYTES_MAX)
+    w.field("order", "").u8(w.known(v.order, StreamConsumerOrder))
+    w.field("types", "stream_filter_values_max", "stream_filter_bytes_max")
+    w.u32(len(v.types))
+    w.items(v.types, STREAM_FILTER_VALUES_MAX, STREAM_FILTER_BYTES_MAX, lambda w, v: w.field("types", "stream_filter_bytes_max").text(v, STREAM_FILTER_BYTES_MAX))
+    w.field("except_types", "stream_filter_clauses_max", "stream_filter_bytes_max")
+    w.u32(len(v.except_types))
+    w.items(v.except_types, STREAM_FILTER_CLAUSES_MAX, STREAM_FILTER_BYTES_MAX, lambda w, v: w.field("except_types", "stream_filter_bytes_max").text(v, STREAM_FILTER_BYTES_MAX))
+    w.field("type_prefix", "stream_discriminator_bytes_max").text(v.type_prefix, STREAM_DISCRIMINATOR_BYTES_MAX)
+    w.field("window", "").u32(v.window)
+    w.field("state", "").u8(w.known(v.state, StreamConsumerState))
+    w.field("position", "").u64(v.position)
+    w.field("unread", "").u64(v.unread)
+    w.field("unfinished", "").u64(v.unfinished)
+    w.field("lag", "").u64(v.lag)
+    w.field("removed", "").u64(v.removed)
+
+
+def read_stream_consumer_info_reply(r: Reader) -> StreamConsumerInfoReply:
+    r.constant(r.u8(), 0)
+    _selector = r.text(ROUTE_BYTES_MAX)
+    _order = r.known(r.u8(), StreamConsumerOrder)
+    _types = r.items(r.u32(), 4, STREAM_FILTER_VALUES_MAX, STREAM_FILTER_BYTES_MAX, lambda r: r.text(STREAM_FILTER_BYTES_MAX))
+    _except_types = r.items(r.u32(), 4, STREAM_FILTER_CLAUSES_MAX, STREAM_FILTER_BYTES_MAX, lambda r: r.text(STREAM_FILTER_BYTES_MAX))
+    _type_prefix = r.text(STREAM_DISCRIMINATOR_BYTES_MAX)
+    _window = r.u32()
+    _state = r.known(r.u8(), StreamConsumerState)
+    _position = r.u64()
+    _unread = r.u64()
+    _unfinished = r.u64()
+    _lag = r.u64()
+    _removed = r.u64()
+    return StreamConsumerInfoReply(
+        selector=_selector,
+        order=_order,
+        types=_types,
+        except_types=_except_types,
+        type_prefix=_type_prefix,
+        window=_window,
+        state=_state,
+        position=_position,
+        unread=_unread,
+        unfinished=_unfinished,
+        lag=_lag,
+        removed=_removed,
+    )
+
+
+@dataclass(slots=True, kw_only=True)
+class StreamSetRetentionRequest:
+    """Change the limits of a stream's retention that are given.
+    Rules: S-82.
+    """
+
+    route: str
+    """The stream. It need not exist; at most route_bytes_max bytes."""
+    max_age: int | None = None
+    """The age at which a record is removed; in seconds, at most stream_retention_age_secs_max."""
+    max_bytes: int | None = None
+    """The size above which the oldest records are removed; in bytes."""
+
+
+def write_stream_set_retention_request(w: Writer, v: StreamSetRetentionRequest) -> None:
+    w.field("route", "route_bytes_max").text(v.route, ROUTE_BYTES_MAX)
+    w.flag(v.max_age is not None)
+    if v.max_age is not None:
+        w.field("max_age", "stream_retention_age_secs_max").u64(w.within(v.max_age, 0, STREAM_RETENTION_AGE_SECS_MAX))
+    w.flag(v.max_bytes is not None)
+    if v.max_bytes is not None:
+        w.field("max_bytes", "").u64(v.max_bytes)
+
+
+def read_stream_set_retention_request(r: Reader) -> StreamSetRetentionRequest:
+    _route = r.route(ROUTE_BYTES_MAX)
+    _max_age = r.within(r.u64(), 0, STREAM_RETENTION_AGE_SECS_MAX) if r.flag() else None
+    _max_bytes = r.u64() if r.flag() else None
+    return StreamSetRetentionRequest(route=_route, max_age=_max_age, max_bytes=_max_bytes)
+
+
+@dataclass(slots=True, kw_only=True)
+class StreamSetRetentionReply:
+    """Change the limits of a stream's retention that are given.
+    Rules: S-82.
+    """
+
+    max_age: int
+    """The age at which a record is removed, or 0 for no limit; in seconds."""
+    max_bytes: int
+    """The size above which the oldest records are removed, or 0 for no limit; in bytes."""
+
+
+def write_stream_set_retention_reply(w: Writer, v: StreamSetRetentionReply) -> None:
+    w.u8(0)
+    w.field("max_age", "").u64(v.max_age)
+    w.field("max_bytes", "").u64(v.max_bytes)
+
+
+def read_stream_set_retention_reply(r: Reader) -> StreamSetRetentionReply:
+    r.constant(r.u8(), 0)
+    _max_age = r.u64()
+    _max_bytes = r.u64()
+    return StreamSetRetentionReply(max_age=_max_age, max_bytes=_max_bytes)
 
 
 @dataclass(slots=True, kw_only=True)
@@ -1865,7 +2493,7 @@ STREAM_APPEND_BATCH: Final[Operation[StreamAppendBatchRequest, StreamAppendBatch
     waits_for_writer=True,
     subject=lambda request: request.route,
     check=lambda text: parse_route(STREAM_ROUTES, text),
-    needs=lambda request: Capability.ONE_REQUEST,
+    needs=lambda request: Capability.ONE_REQUEST | (Capability.STREAM_CONTROL if any(item.headers is not None for item in request.records) else 0),
     request=Codec(write=write_stream_append_batch_request, read=read_stream_append_batch_request),
     reply=Codec(write=write_stream_append_batch_reply, read=read_stream_append_batch_reply),
 )
@@ -1944,6 +2572,108 @@ STREAM_LOCATE: Final[Operation[StreamLocateRequest, StreamLocateReply]] = Operat
 """Find the position of the end, or of a time.
 The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, storage.corrupt.
 Rules: S-78, S-79.
+"""
+
+STREAM_CREATE_CONSUMER: Final[Operation[StreamCreateConsumerRequest, StreamCreateConsumerReply]] = Operation(
+    name="stream.create_consumer",
+    domain="stream",
+    type=615,
+    read_only=False,
+    subject=lambda request: request.selector,
+    check=lambda text: parse_selector(STREAM_ROUTES, text),
+    needs=lambda request: Capability.STREAM_CONTROL,
+    request=Codec(write=write_stream_create_consumer_request, read=read_stream_create_consumer_request),
+    reply=Codec(write=write_stream_create_consumer_reply, read=read_stream_create_consumer_reply),
+)
+"""Store a consumer, which feeds a queue from the streams that match.
+The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.consumer_conflict,
+stream.invalid_setting, stream.filter_invalid_payload, stream.backend_error, storage.corrupt.
+Rules: S-90.
+"""
+
+STREAM_UPDATE_CONSUMER: Final[Operation[StreamUpdateConsumerRequest, StreamUpdateConsumerReply]] = Operation(
+    name="stream.update_consumer",
+    domain="stream",
+    type=616,
+    read_only=False,
+    subject=lambda request: request.selector,
+    check=lambda text: parse_selector(STREAM_ROUTES, text),
+    needs=lambda request: Capability.STREAM_CONTROL,
+    request=Codec(write=write_stream_update_consumer_request, read=read_stream_update_consumer_request),
+    reply=Codec(write=write_stream_update_consumer_reply, read=read_stream_update_consumer_reply),
+)
+"""Replace the definition of a consumer, and keep its position.
+The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.consumer_not_found,
+stream.invalid_setting, stream.filter_invalid_payload, stream.backend_error.
+Rules: S-91.
+"""
+
+STREAM_SEEK_CONSUMER: Final[Operation[StreamSeekConsumerRequest, StreamSeekConsumerReply]] = Operation(
+    name="stream.seek_consumer",
+    domain="stream",
+    type=617,
+    read_only=False,
+    subject=lambda _: "",
+    check=lambda _: None,
+    needs=lambda request: Capability.STREAM_CONTROL,
+    request=Codec(write=write_stream_seek_consumer_request, read=read_stream_seek_consumer_request),
+    reply=Codec(write=write_stream_seek_consumer_reply, read=read_stream_seek_consumer_reply),
+)
+"""Move the position of a consumer.
+The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.consumer_not_found,
+stream.invalid_setting, stream.backend_error, storage.corrupt.
+Rules: S-91.
+"""
+
+STREAM_DELETE_CONSUMER: Final[Operation[StreamDeleteConsumerRequest, StreamDeleteConsumerReply]] = Operation(
+    name="stream.delete_consumer",
+    domain="stream",
+    type=618,
+    read_only=False,
+    subject=lambda _: "",
+    check=lambda _: None,
+    needs=lambda request: Capability.STREAM_CONTROL,
+    request=Codec(write=write_stream_delete_consumer_request, read=read_stream_delete_consumer_request),
+    reply=Codec(write=write_stream_delete_consumer_reply, read=read_stream_delete_consumer_reply),
+)
+"""Remove a consumer.
+The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_setting,
+stream.backend_error.
+Rules: S-91.
+"""
+
+STREAM_CONSUMER_INFO: Final[Operation[StreamConsumerInfoRequest, StreamConsumerInfoReply]] = Operation(
+    name="stream.consumer_info",
+    domain="stream",
+    type=619,
+    read_only=True,
+    subject=lambda _: "",
+    check=lambda _: None,
+    needs=lambda request: Capability.STREAM_CONTROL,
+    request=Codec(write=write_stream_consumer_info_request, read=read_stream_consumer_info_request),
+    reply=Codec(write=write_stream_consumer_info_reply, read=read_stream_consumer_info_reply),
+)
+"""Read the definition and the lag of a consumer.
+The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.consumer_not_found,
+stream.invalid_setting, storage.corrupt.
+Rules: S-94.
+"""
+
+STREAM_SET_RETENTION: Final[Operation[StreamSetRetentionRequest, StreamSetRetentionReply]] = Operation(
+    name="stream.set_retention",
+    domain="stream",
+    type=620,
+    read_only=False,
+    subject=lambda request: request.route,
+    check=lambda text: parse_route(STREAM_ROUTES, text),
+    needs=lambda request: Capability.STREAM_CONTROL,
+    request=Codec(write=write_stream_set_retention_request, read=read_stream_set_retention_request),
+    reply=Codec(write=write_stream_set_retention_reply, read=read_stream_set_retention_reply),
+)
+"""Change the limits of a stream's retention that are given.
+The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized, stream.invalid_setting,
+stream.backend_error, storage.corrupt.
+Rules: S-82.
 """
 
 STREAM_FEED: Final[Feed[StreamSubscribeRequest, StreamSubscribeReply, StreamUnsubscribeRequest]] = Feed(

@@ -3,9 +3,19 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+from datetime import timedelta
+
+from .._base.clock import Seconds
 from .._core.method import Instant
 from ..sync._connection import Domain
-from .stream_methods import StreamLocation
+from .stream_methods import (
+    StreamConsumerInfo,
+    StreamConsumerOrder,
+    StreamConsumerStart,
+    StreamLocation,
+    StreamRetention,
+)
 
 
 class BlockingStreamMethods(Domain):
@@ -31,3 +41,98 @@ class BlockingStreamMethods(Domain):
         default is unset.
         """
         return self._connection.run(lambda _client: _client.stream.locate(selector=selector, since=since))
+
+    def create_consumer(self, queue: str, selector: str, *, order: StreamConsumerOrder | None = None, types: Iterable[str] = (), except_types: Iterable[str] = (), type_prefix: str = "", window: int = 0, start: StreamConsumerStart | None = None, since: Instant | None = None) -> None:
+        """Creates a consumer, which makes one job in the queue for each record of the streams, and returns once that is
+        durable. Creating it again succeeds and changes nothing, unless its selector, filter or order differ. It
+        needs read access to the streams and write access to the queue. It fails with conn.unsupported if the broker
+        lacks the capability stream_control.
+        The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+        stream.consumer_conflict, stream.invalid_setting, stream.filter_invalid_payload, stream.backend_error,
+        storage.corrupt.
+        queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
+        selector: The streams.
+        order: Whether the jobs of each stream run one at a time, in order. The default is stream.
+        types: Only records whose discriminator is one of these make a job. It holds at most 256 items
+        (stream_filter_values_max). The default is empty.
+        except_types: Records whose discriminator is one of these make no job. It holds at most 64 items
+        (stream_filter_clauses_max). The default is empty.
+        type_prefix: Only records whose discriminator starts with this make a job. The limit is 512 bytes
+        (stream_discriminator_bytes_max). The default is empty.
+        window: The consumer stops reading while its queue has this many unfinished jobs. The range is 1 to 1000000
+        (stream_consumer_window_max). The default is 10000, and zero selects it.
+        start: Whether to begin with the oldest record that is kept, or after the latest one. The default is first.
+        since: Begin with the first record that was stored at or after this time, instead of start. It is truncated
+        to milliseconds. The default is unset.
+        """
+        types = self._evaluated(types)
+        except_types = self._evaluated(except_types)
+        return self._connection.run(lambda _client: _client.stream.create_consumer(queue=queue, selector=selector, order=order, types=types, except_types=except_types, type_prefix=type_prefix, window=window, start=start, since=since))
+
+    def update_consumer(self, queue: str, selector: str, *, order: StreamConsumerOrder | None = None, types: Iterable[str] = (), except_types: Iterable[str] = (), type_prefix: str = "", window: int = 0) -> None:
+        """Replaces the selector, filter, order and window of a consumer. An option that is left out returns to its
+        default. The position and the existing jobs stay, so the new selector must count offsets in the same stream,
+        area, realm or family. It fails with conn.unsupported if the broker lacks the capability stream_control.
+        The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+        stream.consumer_not_found, stream.invalid_setting, stream.filter_invalid_payload, stream.backend_error.
+        queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
+        selector: The streams.
+        order: Whether the jobs of each stream run one at a time, in order. The default is stream.
+        types: Only records whose discriminator is one of these make a job. It holds at most 256 items
+        (stream_filter_values_max). The default is empty.
+        except_types: Records whose discriminator is one of these make no job. It holds at most 64 items
+        (stream_filter_clauses_max). The default is empty.
+        type_prefix: Only records whose discriminator starts with this make a job. The limit is 512 bytes
+        (stream_discriminator_bytes_max). The default is empty.
+        window: The consumer stops reading while its queue has this many unfinished jobs. The range is 1 to 1000000
+        (stream_consumer_window_max). The default is 10000, and zero selects it.
+        """
+        types = self._evaluated(types)
+        except_types = self._evaluated(except_types)
+        return self._connection.run(lambda _client: _client.stream.update_consumer(queue=queue, selector=selector, order=order, types=types, except_types=except_types, type_prefix=type_prefix, window=window))
+
+    def seek_consumer(self, queue: str, *, start: StreamConsumerStart | None = None, since: Instant | None = None, position: int | None = None) -> int:
+        """Moves a consumer to the first record, the end, a time or a position, and returns its new position. Existing
+        jobs stay, and records that are read again make new jobs. It needs the same access as creating the consumer.
+        It fails with conn.unsupported if the broker lacks the capability stream_control.
+        The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+        stream.consumer_not_found, stream.invalid_setting, stream.backend_error, storage.corrupt.
+        queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
+        start: Whether to begin with the oldest record that is kept, or after the latest one. The default is first.
+        since: Begin with the first record that was stored at or after this time, instead of start. It is truncated
+        to milliseconds. The default is unset.
+        position: Continue at this offset of the selector's scope, instead of start or since. The default is unset.
+        """
+        return self._connection.run(lambda _client: _client.stream.seek_consumer(queue=queue, start=start, since=since, position=position))
+
+    def delete_consumer(self, queue: str) -> bool:
+        """Deletes a consumer with its position, and returns whether it existed. Its queue and jobs stay. It needs write
+        access to the queue. It fails with conn.unsupported if the broker lacks the capability stream_control.
+        The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+        stream.invalid_setting, stream.backend_error.
+        queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
+        """
+        return self._connection.run(lambda _client: _client.stream.delete_consumer(queue=queue))
+
+    def consumer_info(self, queue: str) -> StreamConsumerInfo:
+        """Returns the definition, position and lag of a consumer, and why it has stopped reading. It needs read access
+        to the queue. It fails with conn.unsupported if the broker lacks the capability stream_control.
+        The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+        stream.consumer_not_found, stream.invalid_setting, storage.corrupt.
+        queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
+        """
+        return self._connection.run(lambda _client: _client.stream.consumer_info(queue=queue))
+
+    def set_retention(self, route: str, *, max_age: Seconds | timedelta | None = None, max_bytes: int | None = None) -> StreamRetention:
+        """Sets how long and how much a stream keeps, and returns the limits that apply once that is durable. Older
+        records are deleted for good. A limit that is left out stays, and zero returns it to the operator's rule. A
+        limit above that rule is rejected. It needs the grant #*. It fails with conn.unsupported if the broker lacks
+        the capability stream_control.
+        The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+        stream.invalid_setting, stream.backend_error, storage.corrupt.
+        route: The stream. It need not exist.
+        max_age: The age at which a record is removed. It is a whole number of seconds and is never rounded. The
+        maximum is 3153600000 s (stream_retention_age_secs_max). The default is unset.
+        max_bytes: The size above which the oldest records are removed. The default is unset.
+        """
+        return self._connection.run(lambda _client: _client.stream.set_retention(route=route, max_age=max_age, max_bytes=max_bytes))

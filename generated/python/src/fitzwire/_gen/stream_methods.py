@@ -3,17 +3,43 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass as _dataclass
-from typing import TYPE_CHECKING
+from datetime import timedelta
+from typing import Literal, TYPE_CHECKING, TypeAlias
 
+from .._base.clock import Seconds
 from .._base.failures import naming as _naming
-from .._core.method import Instant, encode_instant as _encode_instant
+from .._core.method import (
+    Instant,
+    decode_word as _decode_word,
+    encode_duration as _encode_duration,
+    encode_instant as _encode_instant,
+    encode_items as _encode_items,
+    encode_word as _encode_word,
+)
 from .stream import (
+    STREAM_CONSUMER_INFO,
+    STREAM_CREATE_CONSUMER,
     STREAM_DELETE,
+    STREAM_DELETE_CONSUMER,
     STREAM_LOCATE,
+    STREAM_SEEK_CONSUMER,
+    STREAM_SET_RETENTION,
+    STREAM_UPDATE_CONSUMER,
+    StreamConsumerInfoReply as WireStreamConsumerInfoReply,
+    StreamConsumerInfoRequest as WireStreamConsumerInfoRequest,
+    StreamConsumerOrder as WireStreamConsumerOrder,
+    StreamConsumerStart as WireStreamConsumerStart,
+    StreamCreateConsumerRequest as WireStreamCreateConsumerRequest,
+    StreamDeleteConsumerRequest as WireStreamDeleteConsumerRequest,
     StreamDeleteRequest as WireStreamDeleteRequest,
     StreamLocateReply as WireStreamLocateReply,
     StreamLocateRequest as WireStreamLocateRequest,
+    StreamSeekConsumerRequest as WireStreamSeekConsumerRequest,
+    StreamSetRetentionReply as WireStreamSetRetentionReply,
+    StreamSetRetentionRequest as WireStreamSetRetentionRequest,
+    StreamUpdateConsumerRequest as WireStreamUpdateConsumerRequest,
 )
 
 if TYPE_CHECKING:
@@ -38,6 +64,99 @@ def decode_stream_location(r: WireStreamLocateReply) -> StreamLocation:
 
 
 _stream_location_decode = decode_stream_location
+
+
+StreamConsumerOrder: TypeAlias = Literal["stream", "none"]
+"""In which order a consumer's jobs run.
+stream: Each stream is a group, so its jobs run one at a time and in order.
+none: Any number of jobs run at once.
+"""
+
+
+StreamConsumerStart: TypeAlias = Literal["first", "end"]
+"""Where a consumer begins.
+first: At the oldest record that is kept.
+end: After the latest record.
+"""
+
+
+StreamConsumerState: TypeAlias = Literal["reading", "window_full", "queue_full", "corrupt"]
+"""Whether a consumer reads, or why it has stopped.
+reading: It makes a job of each new record.
+window_full: Its queue has as many unfinished jobs or bytes as its window allows.
+queue_full: Its queue, its family's quota or the disk is full.
+corrupt: The next record cannot be read. Seek past it.
+"""
+
+
+@_dataclass(frozen=True, slots=True, kw_only=True)
+class StreamConsumerInfo:
+    """The result of stream.consumer_info."""
+
+    selector: str
+    """The streams."""
+    order: StreamConsumerOrder
+    """Whether the jobs of each stream run in order."""
+    types: Sequence[str]
+    """The discriminators that make a job, or none for all."""
+    except_types: Sequence[str]
+    """The discriminators that make no job."""
+    type_prefix: str
+    """What a discriminator must start with."""
+    window: int
+    """The most unfinished jobs."""
+    state: StreamConsumerState
+    """Whether it reads, or why it has stopped."""
+    position: int
+    """The first offset of the selector's scope that it has not examined."""
+    unread: int
+    """Offsets that it has not examined. This is an upper bound of its records, because some may not match."""
+    unfinished: int
+    """Unfinished jobs of its queue."""
+    lag: int
+    """The sum of unread and unfinished."""
+    removed: int
+    """Offsets that retention or deletion removed before it read them."""
+
+
+def decode_stream_consumer_info(r: WireStreamConsumerInfoReply) -> StreamConsumerInfo:
+    return StreamConsumerInfo(
+        selector=r.selector,
+        order=_decode_word(r.order),
+        types=r.types,
+        except_types=r.except_types,
+        type_prefix=r.type_prefix,
+        window=r.window,
+        state=_decode_word(r.state),
+        position=r.position,
+        unread=r.unread,
+        unfinished=r.unfinished,
+        lag=r.lag,
+        removed=r.removed,
+    )
+
+
+_stream_consumer_info_decode = decode_stream_consumer_info
+
+
+@_dataclass(frozen=True, slots=True, kw_only=True)
+class StreamRetention:
+    """The result of stream.set_retention."""
+
+    max_age: Seconds
+    """The age at which a record is removed, or 0 for no limit."""
+    max_bytes: int
+    """The size above which the oldest records are removed, or 0 for no limit."""
+
+
+def decode_stream_retention(r: WireStreamSetRetentionReply) -> StreamRetention:
+    return StreamRetention(
+        max_age=r.max_age,
+        max_bytes=r.max_bytes,
+    )
+
+
+_stream_retention_decode = decode_stream_retention
 
 
 class StreamMethods:
@@ -75,3 +194,139 @@ class StreamMethods:
                 since=None if since is None else _encode_instant("since", since),
             )
         return _stream_location_decode(await self._engine.ask(STREAM_LOCATE, _request))
+
+    async def create_consumer(self, queue: str, selector: str, *, order: StreamConsumerOrder | None = None, types: Iterable[str] = (), except_types: Iterable[str] = (), type_prefix: str = "", window: int = 0, start: StreamConsumerStart | None = None, since: Instant | None = None) -> None:
+        """Creates a consumer, which makes one job in the queue for each record of the streams, and returns once that is
+        durable. Creating it again succeeds and changes nothing, unless its selector, filter or order differ. It
+        needs read access to the streams and write access to the queue. It fails with conn.unsupported if the broker
+        lacks the capability stream_control.
+        The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+        stream.consumer_conflict, stream.invalid_setting, stream.filter_invalid_payload, stream.backend_error,
+        storage.corrupt.
+        queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
+        selector: The streams.
+        order: Whether the jobs of each stream run one at a time, in order. The default is stream.
+        types: Only records whose discriminator is one of these make a job. It holds at most 256 items
+        (stream_filter_values_max). The default is empty.
+        except_types: Records whose discriminator is one of these make no job. It holds at most 64 items
+        (stream_filter_clauses_max). The default is empty.
+        type_prefix: Only records whose discriminator starts with this make a job. The limit is 512 bytes
+        (stream_discriminator_bytes_max). The default is empty.
+        window: The consumer stops reading while its queue has this many unfinished jobs. The range is 1 to 1000000
+        (stream_consumer_window_max). The default is 10000, and zero selects it.
+        start: Whether to begin with the oldest record that is kept, or after the latest one. The default is first.
+        since: Begin with the first record that was stored at or after this time, instead of start. It is truncated
+        to milliseconds. The default is unset.
+        """
+        with _naming(STREAM_CREATE_CONSUMER, selector):
+            _request = WireStreamCreateConsumerRequest(
+                queue=queue,
+                selector=selector,
+                order=None if order is None else _encode_word("order", order, WireStreamConsumerOrder),
+                types=tuple(_one for _one in _encode_items("types", types)) or None,
+                except_types=tuple(_one for _one in _encode_items("except_types", except_types)) or None,
+                type_prefix=type_prefix or None,
+                window=window or None,
+                start=None if start is None else _encode_word("start", start, WireStreamConsumerStart),
+                since=None if since is None else _encode_instant("since", since),
+            )
+        await self._engine.ask(STREAM_CREATE_CONSUMER, _request)
+
+    async def update_consumer(self, queue: str, selector: str, *, order: StreamConsumerOrder | None = None, types: Iterable[str] = (), except_types: Iterable[str] = (), type_prefix: str = "", window: int = 0) -> None:
+        """Replaces the selector, filter, order and window of a consumer. An option that is left out returns to its
+        default. The position and the existing jobs stay, so the new selector must count offsets in the same stream,
+        area, realm or family. It fails with conn.unsupported if the broker lacks the capability stream_control.
+        The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+        stream.consumer_not_found, stream.invalid_setting, stream.filter_invalid_payload, stream.backend_error.
+        queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
+        selector: The streams.
+        order: Whether the jobs of each stream run one at a time, in order. The default is stream.
+        types: Only records whose discriminator is one of these make a job. It holds at most 256 items
+        (stream_filter_values_max). The default is empty.
+        except_types: Records whose discriminator is one of these make no job. It holds at most 64 items
+        (stream_filter_clauses_max). The default is empty.
+        type_prefix: Only records whose discriminator starts with this make a job. The limit is 512 bytes
+        (stream_discriminator_bytes_max). The default is empty.
+        window: The consumer stops reading while its queue has this many unfinished jobs. The range is 1 to 1000000
+        (stream_consumer_window_max). The default is 10000, and zero selects it.
+        """
+        with _naming(STREAM_UPDATE_CONSUMER, selector):
+            _request = WireStreamUpdateConsumerRequest(
+                queue=queue,
+                selector=selector,
+                order=None if order is None else _encode_word("order", order, WireStreamConsumerOrder),
+                types=tuple(_one for _one in _encode_items("types", types)) or None,
+                except_types=tuple(_one for _one in _encode_items("except_types", except_types)) or None,
+                type_prefix=type_prefix or None,
+                window=window or None,
+            )
+        await self._engine.ask(STREAM_UPDATE_CONSUMER, _request)
+
+    async def seek_consumer(self, queue: str, *, start: StreamConsumerStart | None = None, since: Instant | None = None, position: int | None = None) -> int:
+        """Moves a consumer to the first record, the end, a time or a position, and returns its new position. Existing
+        jobs stay, and records that are read again make new jobs. It needs the same access as creating the consumer.
+        It fails with conn.unsupported if the broker lacks the capability stream_control.
+        The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+        stream.consumer_not_found, stream.invalid_setting, stream.backend_error, storage.corrupt.
+        queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
+        start: Whether to begin with the oldest record that is kept, or after the latest one. The default is first.
+        since: Begin with the first record that was stored at or after this time, instead of start. It is truncated
+        to milliseconds. The default is unset.
+        position: Continue at this offset of the selector's scope, instead of start or since. The default is unset.
+        """
+        with _naming(STREAM_SEEK_CONSUMER, ""):
+            _request = WireStreamSeekConsumerRequest(
+                queue=queue,
+                start=None if start is None else _encode_word("start", start, WireStreamConsumerStart),
+                since=None if since is None else _encode_instant("since", since),
+                position=position,
+            )
+        _reply = await self._engine.ask(STREAM_SEEK_CONSUMER, _request)
+        return _reply.position
+
+    async def delete_consumer(self, queue: str) -> bool:
+        """Deletes a consumer with its position, and returns whether it existed. Its queue and jobs stay. It needs write
+        access to the queue. It fails with conn.unsupported if the broker lacks the capability stream_control.
+        The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+        stream.invalid_setting, stream.backend_error.
+        queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
+        """
+        with _naming(STREAM_DELETE_CONSUMER, ""):
+            _request = WireStreamDeleteConsumerRequest(
+                queue=queue,
+            )
+        _reply = await self._engine.ask(STREAM_DELETE_CONSUMER, _request)
+        return _reply.deleted
+
+    async def consumer_info(self, queue: str) -> StreamConsumerInfo:
+        """Returns the definition, position and lag of a consumer, and why it has stopped reading. It needs read access
+        to the queue. It fails with conn.unsupported if the broker lacks the capability stream_control.
+        The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+        stream.consumer_not_found, stream.invalid_setting, storage.corrupt.
+        queue: The route of the queue, which also names the consumer. The limit is 4096 bytes (route_bytes_max).
+        """
+        with _naming(STREAM_CONSUMER_INFO, ""):
+            _request = WireStreamConsumerInfoRequest(
+                queue=queue,
+            )
+        return _stream_consumer_info_decode(await self._engine.ask(STREAM_CONSUMER_INFO, _request))
+
+    async def set_retention(self, route: str, *, max_age: Seconds | timedelta | None = None, max_bytes: int | None = None) -> StreamRetention:
+        """Sets how long and how much a stream keeps, and returns the limits that apply once that is durable. Older
+        records are deleted for good. A limit that is left out stays, and zero returns it to the operator's rule. A
+        limit above that rule is rejected. It needs the grant #*. It fails with conn.unsupported if the broker lacks
+        the capability stream_control.
+        The broker may reject it with stream.invalid_selector, stream.busy, stream.unauthorized,
+        stream.invalid_setting, stream.backend_error, storage.corrupt.
+        route: The stream. It need not exist.
+        max_age: The age at which a record is removed. It is a whole number of seconds and is never rounded. The
+        maximum is 3153600000 s (stream_retention_age_secs_max). The default is unset.
+        max_bytes: The size above which the oldest records are removed. The default is unset.
+        """
+        with _naming(STREAM_SET_RETENTION, route):
+            _request = WireStreamSetRetentionRequest(
+                route=route,
+                max_age=None if max_age is None else _encode_duration("max_age", max_age, 1000),
+                max_bytes=max_bytes,
+            )
+        return _stream_retention_decode(await self._engine.ask(STREAM_SET_RETENTION, _request))

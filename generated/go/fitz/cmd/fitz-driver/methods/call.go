@@ -22,6 +22,27 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		}
 		r, err := c.Lease().Query(ctx, argRoute)
 		return _showLeaseInfo(r), err
+	case "kv.increment":
+		argRoute := parseAs[string](p, v["route"])
+		argKey := []byte(parseAs[string](p, v["key"]))
+		argAmount := scan[int64](p, v["amount"])
+		o := &fitz.KVIncrementOptions{}
+		if x, ok := v["ttl"]; ok {
+			o.TTL = scan[time.Duration](p, x) * time.Millisecond
+		}
+		if x, ok := v["buffered"]; ok {
+			o.Buffered = scan[bool](p, x)
+		}
+		if x, ok := v["wait"]; ok {
+			o.Wait = pointer(scan[time.Duration](p, x) * time.Millisecond)
+		}
+		if p.err != nil {
+			return nil, p.err
+		}
+		r, err := c.KV().Increment(ctx, argRoute, argKey, argAmount, o)
+		var out any
+		out = fmt.Sprint(r)
+		return out, err
 	case "queue.send":
 		argRoute := parseAs[string](p, v["route"])
 		argBody := []byte(parseAs[string](p, v["body"]))
@@ -314,6 +335,109 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		}
 		r, err := c.Stream().Locate(ctx, argSelector, o)
 		return _showStreamLocation(r), err
+	case "stream.create_consumer":
+		argQueue := parseAs[string](p, v["queue"])
+		argSelector := parseAs[string](p, v["selector"])
+		o := &fitz.StreamCreateConsumerOptions{}
+		if x, ok := v["order"]; ok {
+			o.Order = fitz.StreamConsumerOrder(parseAs[string](p, x))
+		}
+		if x, ok := v["types"]; ok {
+			o.Types = convert(parseAs[[]any](p, x), func(one any) string { return parseAs[string](p, one) })
+		}
+		if x, ok := v["except_types"]; ok {
+			o.ExceptTypes = convert(parseAs[[]any](p, x), func(one any) string { return parseAs[string](p, one) })
+		}
+		if x, ok := v["type_prefix"]; ok {
+			o.TypePrefix = parseAs[string](p, x)
+		}
+		if x, ok := v["window"]; ok {
+			o.Window = scan[uint32](p, x)
+		}
+		if x, ok := v["start"]; ok {
+			o.Start = fitz.StreamConsumerStart(parseAs[string](p, x))
+		}
+		if x, ok := v["since"]; ok {
+			o.Since = time.UnixMilli(scan[int64](p, x))
+		}
+		if p.err != nil {
+			return nil, p.err
+		}
+		return nil, c.Stream().CreateConsumer(ctx, argQueue, argSelector, o)
+	case "stream.update_consumer":
+		argQueue := parseAs[string](p, v["queue"])
+		argSelector := parseAs[string](p, v["selector"])
+		o := &fitz.StreamUpdateConsumerOptions{}
+		if x, ok := v["order"]; ok {
+			o.Order = fitz.StreamConsumerOrder(parseAs[string](p, x))
+		}
+		if x, ok := v["types"]; ok {
+			o.Types = convert(parseAs[[]any](p, x), func(one any) string { return parseAs[string](p, one) })
+		}
+		if x, ok := v["except_types"]; ok {
+			o.ExceptTypes = convert(parseAs[[]any](p, x), func(one any) string { return parseAs[string](p, one) })
+		}
+		if x, ok := v["type_prefix"]; ok {
+			o.TypePrefix = parseAs[string](p, x)
+		}
+		if x, ok := v["window"]; ok {
+			o.Window = scan[uint32](p, x)
+		}
+		if p.err != nil {
+			return nil, p.err
+		}
+		return nil, c.Stream().UpdateConsumer(ctx, argQueue, argSelector, o)
+	case "stream.seek_consumer":
+		argQueue := parseAs[string](p, v["queue"])
+		o := &fitz.StreamSeekConsumerOptions{}
+		if x, ok := v["start"]; ok {
+			o.Start = fitz.StreamConsumerStart(parseAs[string](p, x))
+		}
+		if x, ok := v["since"]; ok {
+			o.Since = time.UnixMilli(scan[int64](p, x))
+		}
+		if x, ok := v["position"]; ok {
+			o.Position = pointer(scan[uint64](p, x))
+		}
+		if p.err != nil {
+			return nil, p.err
+		}
+		r, err := c.Stream().SeekConsumer(ctx, argQueue, o)
+		var out any
+		out = fmt.Sprint(r)
+		return out, err
+	case "stream.delete_consumer":
+		argQueue := parseAs[string](p, v["queue"])
+		o := &fitz.StreamDeleteConsumerOptions{}
+		if p.err != nil {
+			return nil, p.err
+		}
+		r, err := c.Stream().DeleteConsumer(ctx, argQueue, o)
+		var out any
+		out = fmt.Sprint(r)
+		return out, err
+	case "stream.consumer_info":
+		argQueue := parseAs[string](p, v["queue"])
+		o := &fitz.StreamConsumerInfoOptions{}
+		if p.err != nil {
+			return nil, p.err
+		}
+		r, err := c.Stream().ConsumerInfo(ctx, argQueue, o)
+		return _showStreamConsumerInfo(r), err
+	case "stream.set_retention":
+		argRoute := parseAs[string](p, v["route"])
+		o := &fitz.StreamSetRetentionOptions{}
+		if x, ok := v["max_age"]; ok {
+			o.MaxAge = pointer(scan[time.Duration](p, x) * time.Millisecond)
+		}
+		if x, ok := v["max_bytes"]; ok {
+			o.MaxBytes = pointer(scan[uint64](p, x))
+		}
+		if p.err != nil {
+			return nil, p.err
+		}
+		r, err := c.Stream().SetRetention(ctx, argRoute, o)
+		return _showStreamRetention(r), err
 	case "schedule.create":
 		argEntry := _parseScheduleEntry(p, v["entry"])
 		if p.err != nil {
@@ -615,6 +739,30 @@ func _showStreamLocation(r fitz.StreamLocation) any {
 	out := map[string]any{}
 	out["position"] = fmt.Sprint(r.Position)
 	out["data_id"] = fmt.Sprint(r.DataID)
+	return out
+}
+
+func _showStreamConsumerInfo(r fitz.StreamConsumerInfo) any {
+	out := map[string]any{}
+	out["selector"] = r.Selector
+	out["order"] = string(r.Order)
+	out["types"] = convert(r.Types, func(one string) any { return one })
+	out["except_types"] = convert(r.ExceptTypes, func(one string) any { return one })
+	out["type_prefix"] = r.TypePrefix
+	out["window"] = fmt.Sprint(r.Window)
+	out["state"] = string(r.State)
+	out["position"] = fmt.Sprint(r.Position)
+	out["unread"] = fmt.Sprint(r.Unread)
+	out["unfinished"] = fmt.Sprint(r.Unfinished)
+	out["lag"] = fmt.Sprint(r.Lag)
+	out["removed"] = fmt.Sprint(r.Removed)
+	return out
+}
+
+func _showStreamRetention(r fitz.StreamRetention) any {
+	out := map[string]any{}
+	out["max_age"] = fmt.Sprint(r.MaxAge.Milliseconds())
+	out["max_bytes"] = fmt.Sprint(r.MaxBytes)
 	return out
 }
 
