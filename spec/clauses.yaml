@@ -298,9 +298,9 @@ clauses:
   K-34: {proof: [{scenario: kv/KV-SDK-WATCH-PREFIX}, {scenario: kv/KV-SDK-WATCH}, {test: sdk-templates/go/package/tests TestWatchedPrefixIsBounded}]}
   K-35: {proof: [{scenario: kv/KV-SDK-PLAIN}, {scenario: kv/KV-SDK-VERSIONS}, {scenario: kv/KV-SDK-TTL}, {scenario: kv/KV-SDK-SIZES}, {scenario: kv/KV-SDK-OLD-BROKER}]}
   K-36: {proof: [{scenario: kv/KV-SDK-LINE}, {scenario: kv/KV-SDK-CONTENTION}, {scenario: kv/KV-SDK-CANCEL}, {scenario: kv/KV-SDK-LEAVING}]}
-  K-37: {later: the SDKs of kv_control}
-  K-38: {later: the SDKs of kv_control}
-  K-39: {later: the SDKs of kv_control}
+  K-37: {proof: [{scenario: kv/KV-SDK-CHANGES}, {scenario: kv/KV-SDK-CHANGES-RESET}]}
+  K-38: {proof: [{scenario: kv/KV-SDK-MANY}, {scenario: kv/KV-SDK-INCREMENT}, {scenario: client/CONTROL-OLD-BROKER}]}
+  K-39: {proof: [{scenario: kv/KV-SDK-HOLD}, {scenario: kv/KV-SDK-HOLD-RESTART}, {scenario: kv/KV-SDK-HOLD-LOST}, {scenario: kv/KV-SDK-HOLD-CANCEL}, {scenario: client/CONTROL-OLD-BROKER}]}
   # lease.md
   L-01: {proof: [{test: broker/lease TestIdentityOfALease}, {scenario: lease/LEASE-GRANT}]}
   L-02: {proof: [{test: broker/internal/e2e TestRestartIsAnEmptyUniverse}, {test: broker/lease TestIdentityOfALease}, {scenario: lease/LEASE-TWO-BROKERS}]}
@@ -594,7 +594,7 @@ clauses:
   P-44: {proof: [{scenario: rpc/WORKER-PATTERNS}, {scenario: rpc/WORKER-PLAIN}]}
   P-45: {proof: [{scenario: rpc/WORKER-SMALL-MESSAGES}, {scenario: rpc/WORKER-PLAIN}, {scenario: rpc/WORKER-WINDOW}, {test: fitztest TestHandlerThatEndsLate}]}
   P-46: {proof: [{scenario: rpc/WORKER-DRAIN}, {scenario: rpc/WORKER-GOAWAY}, {scenario: rpc/WORKER-RESTORED}]}
-  P-47: {later: the SDKs of call_headers}
+  P-47: {proof: [{scenario: rpc/RPC-SDK-HEADERS}, {scenario: client/CONTROL-OLD-BROKER}]}
   # schedule.md
   H-01: {proof: [{test: broker/schedule TestMistakesOfADefinition}, {test: broker/schedule TestCreateReplaces}, {test: broker/schedule TestCreateDoesNotRemoveAQueue}, {test: broker/schedule TestBoundsOfAFamily}, {scenario: schedule/SCHEDULE-DEFINE}]}
   H-02: {proof: [{test: broker/schedule TestCancel}, {scenario: schedule/SCHEDULE-DEFINE}, {scenario: schedule/SCHEDULE-DELIVERY}, {scenario: storage/STORAGE-KILL}]}
@@ -644,7 +644,7 @@ clauses:
   S-92: {later: the feeder}
   S-93: {later: the feeder}
   S-94: {later: the feeder}
-  S-95: {later: the SDKs of stream_control}
+  S-95: {proof: [{scenario: stream/STREAM-SDK-CONSUME}, {scenario: client/CONTROL-OLD-BROKER}]}
   # stream.md
   S-01: {proof: [{scenario: stream/STREAM-SCOPES}, {test: broker/stream TestSelectorsOfTheReference}, {test: broker/stream TestSelectorsThatAreRefused}]}
   S-02: {proof: [{scenario: stream/STREAM-DENIED}, {scenario: stream/STREAM-GLOBAL}, {scenario: stream/STREAM-NOTIFY}, {scenario: stream/STREAM-SCOPES}, {test: broker/stream TestAliases}, {test: broker/internal/e2e TestStreamPermissions}]}
@@ -701,7 +701,7 @@ clauses:
   S-63: {proof: [{scenario: stream/STREAM-SDK-START}]}
   S-64: {proof: [{scenario: stream/STREAM-SDK-REPLACED}]}
   S-65: {proof: [{scenario: stream/STREAM-SDK-REMOVED}]}
-  S-66: {later: the SDKs of stream_control}
+  S-66: {proof: [{scenario: stream/STREAM-SDK-HEADERS}, {scenario: client/CONTROL-OLD-BROKER}]}
   # wire.md
   W-01: {proof: [{test: sdk-templates/go/runtime/codec TestRecordHeader}, {test: sdk-templates/go/runtime/codec TestCheckRecords}, {test: broker/session TestClosingRules}]}
   W-02: {proof: [{test: sdk-templates/go/runtime/codec TestRecordHeader}, {test: sdk-templates/go/runtime/codec TestRecordHeaderRefusesLongValues}, {test: broker/internal/e2e TestLargestMessage}]}

@@ -54,6 +54,7 @@ var returnedBodies = map[string][]place{
 	"queue.message": {{path: "bytes"}},
 	"kv.get":        {{"bytes", having("bytes")}},
 	"kv.get_entry":  {{"bytes", having("version")}},
+	"kv.get_many":   {{"items.bytes", having("version")}},
 	"kv.scan":       {{path: "items.bytes"}},
 	"stream.last":   {{"bytes", having("offset")}},
 	"sub.read":      {{"items.bytes", having("offset")}, {"items.changes.bytes", having("bytes")}},

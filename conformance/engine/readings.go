@@ -11,7 +11,7 @@ import (
 var readingActions = []string{"broker_stats", "broker_holds", "count", "order", "items", "events", "pending", "mark"}
 
 // readingCommands are the driver commands that do the same.
-var readingCommands = []string{"stats", "client.status", "lease.status", "obs.status", "obs.snapshot", "stream.position"}
+var readingCommands = []string{"stats", "client.status", "lease.status", "kv.held", "obs.status", "obs.snapshot", "stream.position"}
 
 func isReading(s *scenario.Step) bool {
 	return slices.Contains(readingActions, s.Action) || s.Action == "do" && slices.Contains(readingCommands, s.Name)

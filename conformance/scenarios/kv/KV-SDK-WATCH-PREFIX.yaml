@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=../schema.json
 id: KV-SDK-WATCH-PREFIX
-title: a watched prefix yields everything, then differences, also those that a gap has hidden
+title: without CHANGES a watched prefix yields everything, then differences, also those that a gap has hidden
 proves: [K-34]
 refuses: [K-34]
 codes: [KV_BUSY, KV_UNAUTHORIZED]
@@ -9,6 +9,7 @@ time: virtual
 needs: [kv]
 vars: {R: "kv://$REALM/a/b"}
 steps:
+  - {link: c1, hides: [kv_control]}
   - connect: c1
   - connect: c2
   - {do: kv.watch_prefix, on: c1, as: s0, args: {route: "kv://$REALM/a/*"}}
