@@ -129,11 +129,11 @@ func TestCapabilities(t *testing.T) {
 	if got := wire.Capabilities(1 << 47).Names(); len(got) != 1 || got[0] != "bit 47" {
 		t.Error(got)
 	}
-	c := wire.AnnouncedCapabilities&^own | 1<<31
-	if got := strings.Join(c.Names(), " "); got != "correlation session_metadata kv_scan_exclusive rpc_cancellation lifecycle live_inventory transfer jobs schedule_jobs slow_handlers one_request commits levels workers tickets token_refresh job_control bit 31" {
+	c := wire.AnnouncedCapabilities&^own | 1<<46
+	if got := strings.Join(c.Names(), " "); got != "correlation session_metadata kv_scan_exclusive rpc_cancellation lifecycle live_inventory transfer jobs schedule_jobs slow_handlers one_request commits levels workers tickets token_refresh job_control stream_control kv_control call_headers bit 46" {
 		t.Error(got)
 	}
-	if !c.Has(wire.CapLifecycle|wire.CapCorrelation) || c.Has(wire.CapLifecycle|1<<30) {
+	if !c.Has(wire.CapLifecycle|wire.CapCorrelation) || c.Has(wire.CapLifecycle|1<<45) {
 		t.Error("Has does not ask for all bits")
 	}
 }
