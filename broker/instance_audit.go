@@ -40,6 +40,11 @@ func (h auditedStream) Delete(s peer.Session, call peer.Call, r pattern.Route, r
 	h.StreamHandler.Delete(s, call, r, req)
 }
 
+func (h auditedStream) SetRetention(s peer.Session, call peer.Call, r pattern.Route, req wire.StreamSetRetentionRequestView) {
+	record(s, audit.PolicyChange, "stream.set_retention", r.Text(), "settings", givenSettings(req))
+	h.StreamHandler.SetRetention(s, call, r, req)
+}
+
 type auditedSchedule struct{ dispatch.ScheduleHandler }
 
 func (h auditedSchedule) Cancel(s peer.Session, call peer.Call, r pattern.Route, req wire.ScheduleCancelRequestView) {
@@ -66,7 +71,7 @@ func (h auditedQueue) Configure(s peer.Session, call peer.Call, r pattern.Route,
 
 // givenSettings lists the optional fields that a request has, such as "Paused=true Rate=5". It
 // reflects on the generated type, so that a new setting is recorded too.
-func givenSettings(req wire.QueueConfigureRequestView) string {
+func givenSettings(req any) string {
 	var given []string
 	v := reflect.ValueOf(req)
 	for i := range v.NumField() {

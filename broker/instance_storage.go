@@ -73,6 +73,7 @@ func newDurable(
 		d.queue.TakeOver(s.standby.take)
 	}
 	d.stream = stream.New(env, metrics.NewStream(registry), c.StreamRetention, c.StreamErrorForm)
+	d.stream.Format = r.format
 	if r.retentionPaused != nil {
 		d.stream.RetentionPaused = r.retentionPaused
 	}

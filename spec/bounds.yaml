@@ -1170,6 +1170,10 @@ bounds:
     {default: 3153600000, unit: "s", scope: "620", chosen_by: peer, reaction: refuse, codes: [STREAM_INVALID_SELECTOR],
      beyond: "2010",
      because: "A hundred years fit every clock."}
+  stream_retention_family_bytes_max:
+    {default: 67108864, unit: "bytes: its route plus 128 for each stream with a retention setting", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [STREAM_BUSY],
+     beyond: "2014 for a stream without a setting; setting both limits of another to zero, or deleting it, makes room",
+     because: "Every setting is kept in memory, also while its stream has no records."}
   stream_fetch_wait_ms_max:
     {default: 30000, unit: "ms", scope: "611", chosen_by: peer, reaction: clamp,
      beyond: "treated as 30,000",

@@ -112,8 +112,9 @@ func (c *commit) addAppend(p *wire.CommitPartAppendView) *domain.Rejection {
 	if c.stream == nil {
 		c.stream = c.domain.others.Stream.NewShare(c.session.Family())
 	}
-	c.countRow(len(p.Route)+len(p.Body)+len(p.Metadata)+len(p.Discriminator), true)
-	return c.stream.Add(c.parts, r, p.Owned(), c.files.Of(c.parts))
+	record := p.Owned()
+	c.countRow(len(p.Route)+len(p.Body)+len(p.Metadata)+len(p.Discriminator)+domain.HeaderBytes(record.Headers), true)
+	return c.stream.Add(c.parts, r, record, c.files.Of(c.parts))
 }
 
 func (c *commit) queueRoute(text []byte, level wire.AccessLevel) (pattern.Route, *domain.Rejection) {

@@ -63,7 +63,8 @@ type call struct {
 	came, deadline clock.Instant // that of a cancelled call is the end of its grace
 	review         clock.Instant // when a queued call is screened again; otherwise clock.Never
 	budgeted       bool
-	transfer       *transfer // nil in a call without payloads
+	transfer       *transfer        // nil in a call without payloads
+	headers        []wire.RPCHeader // until it is dispatched
 
 	caller  *party
 	id      uuid
@@ -154,6 +155,11 @@ func (f *family) begin(s peer.Session, came clock.Instant, r pattern.Route, req 
 	}
 	timeout := f.domain.limits.RPCDeadlineMs
 	c := &call{came: came, deadline: f.now.Add(milliseconds(f.domain.limits.RPCTimeoutMs)), budgeted: req.HasExt, caller: f.party(s), id: req.CallID}
+	if req.Headers.Len() > 0 {
+		if err := c.takeHeaders(req); err != nil {
+			return wire.CodeRPCBackendError, err.Error()
+		}
+	}
 	if c.budgeted {
 		c.deadline = came.Add(milliseconds(min(timeout, int64(req.Ext.Budget))))
 	}

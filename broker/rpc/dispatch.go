@@ -198,12 +198,16 @@ func (f *family) dispatch(c *call, r pattern.Route, body []byte, pools ...*pool)
 		if w.cancellation {
 			m.CallID, m.HasExt, m.Ext.Budget = f.freshID(w), c.budgeted, uint32(c.deadline.Sub(f.now).Milliseconds())
 		}
+		if c.headers != nil && w.session.Wants(wire.CapCallHeaders) {
+			f.addHeaders(c, &m)
+		}
 		if c.transfer != nil {
 			f.nameFiles(c, &m)
 		}
 		f.value = encoded(m.AppendValue(f.value[:0]))
 		if w.session.Relay(wire.TypeRPCInvoke, f.value) == peer.Enqueued {
 			f.index.takeCredit(w)
+			c.headers = nil
 			c.transfer.each((*attachment.Link).Start)
 			c.worker, c.invocation, c.serving = w, m.CallID, f.party(w.session).serving.PushBack(c)
 			f.invocations[key{w.session.Number(), m.CallID}] = c

@@ -174,7 +174,7 @@ func (d *Domain) Call(s peer.Session, _ peer.Call, r pattern.Route, req wire.RPC
 	if req.HasExt && !s.Announced(wire.CapRPCCancellation) {
 		code, text = wire.CodeRPCBackendError, textNotAnnounced
 	} else {
-		d.admit(s, len(req.Route)+len(req.Body), func(f *family, came clock.Instant) { code, text = f.begin(s, came, r, &req) })
+		d.admit(s, requestBytes(&req), func(f *family, came clock.Instant) { code, text = f.begin(s, came, r, &req) })
 	}
 	if code != 0 {
 		d.fail(s, req.CallID, code, text)

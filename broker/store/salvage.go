@@ -124,6 +124,8 @@ func Describe(key []byte) string {
 		what = fmt.Sprintf("the job options of %q", "schedule://"+k.Name)
 	case StreamHeads, StreamTombstones:
 		what = fmt.Sprintf("the offsets of %q", "stream://"+k.Name)
+	case StreamRetention:
+		what = fmt.Sprintf("the retention of %q", "stream://"+k.Name)
 	case StreamRecords:
 		what = fmt.Sprintf("%q offset %d", "stream://"+k.Name, n)
 	case StreamCommits, KVExpiries, QueueRecordExpiries:

@@ -17,6 +17,7 @@ import (
 const (
 	textOccupied       = "another append session holds the resource"
 	textRecordTooLarge = "route, body and metadata exceed stream_record_bytes_max"
+	textWithHeaders    = "route, body, metadata and headers exceed stream_record_bytes_max"
 	textCommitTooLarge = "the commit would exceed stream_batch_events_max or stream_batch_bytes_max"
 )
 
@@ -24,10 +25,24 @@ func textConflict(next, expected uint64) string {
 	return fmt.Sprintf("concurrency conflict: the next offset is %d, not %d", next, expected)
 }
 
-// fitsReply reports whether a READ could return the record (S-12).
+// bodyRoom returns the largest inline body that the record could have (S-12, S-81).
+func (r record) bodyRoom(route pattern.Route) int {
+	_, metadata, _ := r.parts()
+	return bounds.StreamRecordBytesMax - len(route.Text()) - len(metadata) - len(r.storedHeaders())
+}
+
+// fitsReply reports whether a reply could return the record.
 func (r record) fitsReply(route pattern.Route) bool {
-	_, metadata, body := r.parts()
-	return len(route.Text())+len(metadata)+len(body) <= bounds.StreamRecordBytesMax
+	_, _, body := r.parts()
+	return len(body) <= r.bodyRoom(route)
+}
+
+// textTooLarge names the parts that count if fitsReply is false.
+func (r record) textTooLarge() string {
+	if r.hasHeaders() {
+		return textWithHeaders
+	}
+	return textRecordTooLarge
 }
 
 // checkFiles returns why a record cannot have its files, or the empty string.
@@ -35,8 +50,8 @@ func (r record) checkFiles(route pattern.Route) string {
 	if !r.hasFiles() {
 		return ""
 	}
-	_, metadata, body := r.parts()
-	return domain.CheckItem(r.files(), len(body), bounds.StreamRecordBytesMax-len(route.Text())-len(metadata))
+	_, _, body := r.parts()
+	return domain.CheckItem(r.files(), len(body), r.bodyRoom(route))
 }
 
 // write is an append without an append session: an APPEND_BATCH, or one part of a commit across domains.
@@ -59,7 +74,7 @@ func (w *write) add(rec record) {
 func (w *write) checkSize(limits *bounds.Limits) *domain.Rejection {
 	for _, rec := range w.records {
 		if !rec.fitsReply(w.route) {
-			return &domain.Rejection{Code: wire.CodeStreamRecordTooLarge, Text: textRecordTooLarge}
+			return &domain.Rejection{Code: wire.CodeStreamRecordTooLarge, Text: rec.textTooLarge()}
 		}
 		if problem := rec.checkFiles(w.route); problem != "" {
 			return &domain.Rejection{Code: wire.CodeAttachmentBadRequest, Text: problem}
@@ -123,7 +138,12 @@ func (d *Domain) AppendBatch(s peer.Session, call peer.Call, r pattern.Route, re
 	}
 	w.files = files
 	for rec := range req.Records.All() {
-		w.add(newRecord(rec.Discriminator, rec.Metadata, rec.Body, files.Of(len(w.records))))
+		headers := rec.Headers.Owned()
+		if no := d.checkHeaders(headers); no != nil {
+			d.Reject(s, call, no.Code, no.Text)
+			return
+		}
+		w.add(newRecord(rec.Discriminator, rec.Metadata, rec.Body, files.Of(len(w.records)), headers...))
 	}
 	if no := w.checkSize(d.Limits); no != nil {
 		d.Reject(s, call, no.Code, no.Text)

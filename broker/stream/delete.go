@@ -10,7 +10,7 @@ import (
 )
 
 // Delete removes a resource with one small write, whatever its size: the head notes where the deletion ends. Readers skip the records
-// before that offset, retention removes them, and the head then becomes a tombstone (S-76).
+// before that offset, retention removes them, and the head then becomes a tombstone (S-76). Its retention setting goes too (S-82).
 func (d *Domain) Delete(s peer.Session, call peer.Call, route pattern.Route, req wire.StreamDeleteRequestView) {
 	route = route.Clone()
 	d.Execute(s, call, store.Removing, len(req.Route), func(f *family, _ clock.Instant) {
@@ -24,6 +24,9 @@ func (d *Domain) Delete(s peer.Session, call peer.Call, route pattern.Route, req
 				f.Decline(s, call, wire.CodeStreamSessionAlreadyActive, textOccupied)
 			case r != nil && r.exists():
 				f.delete(r, f.Hold(s, call))
+			case f.deleting > 0 || f.settings.of(route.Path()).any(): // another request's removal may not be durable yet
+				request := f.Hold(s, call)
+				f.submitSetting(f.changeSetting(setting{route: route}), func() { request.Reply(domain.Success) })
 			default:
 				f.afterWrites(r, s, call, func(call peer.Call) { s.Reply(call, domain.Success) }, nil)
 			}
@@ -37,7 +40,7 @@ func (f *family) delete(r *resource, request *domain.Pending) {
 	r.writing++
 	f.deleting++
 	f.review(r)
-	var batch store.Batch
+	batch := f.changeSetting(setting{route: r.route})
 	r.save(f, &batch)
 	sequence := f.accepted
 	f.Submit(batch, 0, func() {

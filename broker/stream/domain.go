@@ -29,6 +29,8 @@ type Domain struct {
 	// RetentionPaused reports whether the rules must neither remove nor hide records at present, because
 	// too few nodes of a cluster have them (CL-23). It may be replaced before the store opens.
 	RetentionPaused func() bool
+	// Format returns the data format of the cluster. It may be nil, which stands for the latest.
+	Format func() uint64
 }
 
 // New returns a domain without resources. errorForm is the setting stream_error_form.
@@ -80,7 +82,12 @@ func (d *Domain) Append(s peer.Session, call peer.Call, req wire.StreamAppendReq
 		d.Reject(s, call, code, text)
 		return
 	}
-	value := newRecord(req.Discriminator, req.Metadata, req.Body, files.Of(0))
+	headers := req.Headers.Owned()
+	if no := d.checkHeaders(headers); no != nil {
+		d.Reject(s, call, no.Code, no.Text)
+		return
+	}
+	value := newRecord(req.Discriminator, req.Metadata, req.Body, files.Of(0), headers...)
 	d.use(s, call, store.Adding, req.AppendSession, len(value), func(f *family, a *appender) { f.append(a, call, req.ExpectedOffset, value) })
 }
 

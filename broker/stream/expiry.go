@@ -29,21 +29,28 @@ func (d *Domain) retentionTime() (now time.Time, future uint64) {
 	return clock.Reached(d.Clock, now), max(unixMs(later.Add(bounds.ScheduleClaimAheadSecs*time.Second)), 1)
 }
 
+// rule returns the limits of a route: the stricter of the operator's and its own. It needs no lock.
+func (f *family) rule(r pattern.Route) Rule {
+	rule, own := f.domain.rules.of(r), f.settings.of(r.Path())
+	rule.tighten(own.age, own.bytes)
+	return rule
+}
+
 // ruleInForce returns the rule of a route, which keeps everything while retention is paused.
-func (d *Domain) ruleInForce(r pattern.Route) Rule {
-	if len(d.rules) == 0 || d.RetentionPaused() {
+func (f *family) ruleInForce(r pattern.Route) Rule {
+	if len(f.domain.rules) == 0 && f.settings.empty() || f.domain.RetentionPaused() {
 		return Rule{}
 	}
-	return d.rules.of(r)
+	return f.rule(r)
 }
 
 // horizon returns the present horizon of a route. Without an age rule nothing is expired.
-func (d *Domain) horizon(r pattern.Route) horizon {
-	age := d.ruleInForce(r).Age
+func (f *family) horizon(r pattern.Route) horizon {
+	age := f.ruleInForce(r).Age
 	if age == 0 {
 		return horizon{}
 	}
-	now, future := d.retentionTime()
+	now, future := f.domain.retentionTime()
 	return horizon{expired: unixMs(now.Add(time.Millisecond - age)), future: future}
 }
 

@@ -40,8 +40,10 @@ type family struct {
 	followers   followers
 	merging     domain.Queue[*resource] // by the end of their time of S-50
 
-	deleting int      // deletions that are not flushed
+	deleting int      // deletions and retention settings that are not flushed
 	hidden   sync.Map // resource.hidden by path, for readers without the lock
+
+	settings settings
 
 	aging   *btree.BTreeG[*resource] // by when their first record expires
 	lookAt  clock.Instant            // when that is compared with the time of day
@@ -55,6 +57,7 @@ func newFamily(d *Domain) *family {
 		domain: d, resources: domain.NewTable[*resource](), scopes: map[string]*scope{global.name(""): {}},
 		evictions: evictions{byName: map[string]*eviction{}}, sessions: map[uint64]map[uint64]*appender{},
 		aging: btree.NewBTreeGOptions(expiresFirst, btree.Options{NoLocks: true}), lookAt: clock.Never,
+		settings: settings{byPath: domain.NewTable[setting]()},
 	}
 }
 
@@ -151,7 +154,7 @@ func (f *family) append(a *appender, call peer.Call, expected uint64, rec record
 	case expected != a.next:
 		f.Decline(s, call, wire.CodeStreamConcurrencyConflict, textConflict(a.next, expected))
 	case !rec.fitsReply(route):
-		f.Decline(s, call, wire.CodeStreamRecordTooLarge, textRecordTooLarge)
+		f.Decline(s, call, wire.CodeStreamRecordTooLarge, rec.textTooLarge())
 	case problem != "":
 		f.Decline(s, call, wire.CodeAttachmentBadRequest, problem)
 	case code != 0:

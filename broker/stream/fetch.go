@@ -9,6 +9,8 @@ import (
 	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/broker/subscription"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/codec"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -69,7 +71,7 @@ func (d *Domain) Fetch(s peer.Session, call peer.Call, sel pattern.Selector, req
 func (f *family) fetch(q *fetch) {
 	f.lookUp(q.session, q.call, q.axis, q.name, func(known past) {
 		p := &page{mask: q.filed.Selector.Masks()[0], axis: q.axis, from: q.position, next: q.position, limit: q.limit, maxBytes: math.MaxUint64,
-			filterBytes: q.filter, fetch: q}
+			filterBytes: q.filter, fetch: q, typed: q.session.Wants(wire.CapStreamControl)}
 		readable := p.locate(f, known)
 		if p.end < q.knownEnd {
 			f.Decline(q.session, q.call, wire.CodeStreamLogReplaced, fmt.Sprintf(
@@ -155,7 +157,7 @@ func (p *page) reach(offset uint64) bool {
 }
 
 func (p *page) fetchReply() domain.Message {
-	p.fetched = p.fetched[:0]
+	p.fetched, p.headers = p.fetched[:0], p.headers[:0]
 	for i := range p.items {
 		e := &p.items[i].Content.Stored.Entry
 		p.fetched = append(p.fetched, wire.StreamFetchedRecord{
@@ -163,7 +165,24 @@ func (p *page) fetchReply() domain.Message {
 			GlobalOffset: e.GlobalOffset, HasGlobalOffset: p.axis == global, CreatedAt: e.CreatedAt, Body: e.Body, Metadata: e.Metadata,
 		})
 	}
-	return &wire.StreamFetchReply{
+	for i, rec := range p.stored {
+		discriminator, _, _ := rec.parts()
+		r, first := &p.fetched[i], len(p.headers)
+		p.headers = rec.appendHeaders(p.headers)
+		r.Discriminator, r.HasDiscriminator = codec.Alias(discriminator), len(discriminator) > 0
+		r.Headers, r.HasHeaders = p.headers[first:], rec.hasHeaders()
+	}
+	reply := &wire.StreamFetchReply{
 		DataID: p.family.Store.DataID(), Next: p.next, End: p.end, Removed: p.removed, Records: p.fetched, Files: p.files, HasFiles: len(p.files) > 0,
 	}
+	if !p.typed || p.bytes <= uint64(bounds.ReplyValueMax-pageFrame) {
+		return reply
+	}
+	rec, r := p.stored[0], &p.fetched[0] // only a page's first record can exceed it
+	files, _ := p.family.FilesFor(p.reader, rec.files())
+	return p.family.fitReply(show(p.reader, rec, files), func(x shown) domain.Message {
+		r.Body, r.Discriminator = x.body, x.discriminator
+		reply.Files, reply.HasFiles = domain.ListFiles(p.files[:0], 0, x.files), x.files.Any()
+		return reply
+	})
 }

@@ -27,6 +27,7 @@ func (d *Domain) Usage(number uint32, use domain.Use) {
 	d.Look(number, func(f *family) {
 		use("streams_per_family_max", f.usage[occupied].count, d.Limits.StreamsPerFamilyMax)
 		use("stream_family_bytes_max", f.usage[occupied].bytes, d.Limits.StreamFamilyBytesMax)
+		use("stream_retention_family_bytes_max", f.settings.bytes.Load(), d.Limits.StreamRetentionFamilyBytesMax)
 		use("stream_sessions_per_family_max", int64(f.idle.Len()), d.Limits.StreamSessionsPerFamilyMax)
 		f.Registrations.Usage(use)
 	})
@@ -39,12 +40,13 @@ func (d *Domain) Records(ctx context.Context, number uint32, r pattern.Route, be
 		return err
 	}
 	var low, high []byte
+	var horizon horizon
 	d.Look(number, func(f *family) {
 		if found, known := f.resources.Get(r.Path()); known {
 			low, high = found.key(f, found.start()), found.key(f, min(before, found.readable))
 		}
+		horizon = f.horizon(r)
 	})
-	horizon := d.horizon(r)
 	for key, value := range d.Store.Scan(low, high, true, &err) {
 		rec := record(value)
 		if !rec.whole() {

@@ -11,6 +11,9 @@ import (
 
 // Load is part of domain.Stored. It writes nothing.
 func (d *Domain) Load() error {
+	if err := d.loadSettings(); err != nil { // first, because they decide when records expire
+		return err
+	}
 	err := d.Store.Each(store.StreamHeads, func(k store.Key, value []byte) bool {
 		var h head
 		r, valid := domain.RouteOf(&route.Stream, k.Name)

@@ -28,6 +28,7 @@ type page struct {
 	first, end      uint64 // no record is before first; end is that of a commit, at or after the frontier
 	fetch           *fetch // nil for a READ
 	limit, maxBytes uint64
+	typed           bool // its records count with their types and headers
 
 	filter  filter
 	route   pattern.Route // of the records at hand
@@ -50,7 +51,9 @@ type page struct {
 type buffers struct {
 	items         []wire.StreamGlobalPageItem
 	narrowed      []wire.StreamPageItem
+	stored        []record // of the items, if the page is typed
 	fetched       []wire.StreamFetchedRecord
+	headers       []wire.StreamHeader // of fetched
 	files         []wire.StreamFile
 	copies, value []byte // the records of the items, and the reply
 }
@@ -79,6 +82,7 @@ func (p *page) answer(s peer.Session, call peer.Call) {
 func (p *page) gather() {
 	p.buffers = spare.Get().(*buffers)
 	p.items, p.narrowed, p.copies, p.files = p.items[:0], p.narrowed[:0], p.copies[:0], p.files[:0]
+	p.stored = p.stored[:0]
 	if p.limit > 0 && p.from < p.frontier {
 		p.read()
 	}
@@ -208,7 +212,7 @@ func (p *page) readRun(run reference) bool {
 // readRecords reads the records of the route at hand with low <= offset < high. False: the page is full, or has met corruption.
 func (p *page) readRecords(low, high uint64) bool {
 	f, path := p.family, p.route.Path()
-	p.horizon = f.domain.horizon(p.route)
+	p.horizon = f.horizon(p.route)
 	lowKey := store.StreamRecords.At(f.Number, path, low)
 	if low+1 == high {
 		rec, found, err := f.record(lowKey)
@@ -257,7 +261,7 @@ func (p *page) add(key []byte, rec record) bool {
 		return false
 	}
 	at := rec.offsets(key)
-	switch discriminator, metadata, body := rec.parts(); {
+	switch discriminator, _, _ := rec.parts(); {
 	case p.horizon.hides(rec): // S-29
 		if !p.passRemoved(at[p.axis] + 1) {
 			return false
@@ -272,7 +276,7 @@ func (p *page) add(key []byte, rec record) bool {
 		if !p.addWithFiles(at, rec) {
 			return false
 		}
-	case !p.fits(recordFrame + len(metadata) + len(body)):
+	case !p.fits(p.itemBytes(rec)):
 		return false
 	default:
 		p.addStored(at, rec)
@@ -281,19 +285,31 @@ func (p *page) add(key []byte, rec record) bool {
 	return true
 }
 
+// itemBytes returns the most that a record takes in the reply, beside its route and files.
+func (p *page) itemBytes(rec record) int {
+	_, metadata, body := rec.parts()
+	if p.typed {
+		return recordFrame + len(metadata) + len(body) + rec.typedBytes()
+	}
+	return recordFrame + len(metadata) + len(body)
+}
+
 // addStored adds the item of a record that fits.
 func (p *page) addStored(at offsets, rec record) {
 	p.records, p.recordBytes, p.copies = p.records+1, p.recordBytes+rec.sizeWithFiles(), append(p.copies, rec...)
+	rec = p.copies[len(p.copies)-len(rec):]
 	p.items = append(p.items, wire.StreamGlobalPageItem{ConcreteRoute: p.route.Text(), Content: wire.StreamGlobalItemContent{
-		Stored: wire.StreamGlobalItemContentStored{Entry: entry(at, p.copies[len(p.copies)-len(rec):])}}})
+		Stored: wire.StreamGlobalItemContentStored{Entry: entry(at, rec)}}})
+	if p.typed {
+		p.stored = append(p.stored, rec)
+	}
 }
 
 // addWithFiles adds a record and names its files. False: the page ends before it.
 func (p *page) addWithFiles(at offsets, rec record) bool {
-	_, metadata, body := rec.parts()
 	files, fetchable := p.family.FilesFor(p.reader, rec.files())
 	p.unfetchable = !fetchable
-	if !fetchable || !p.fits(recordFrame+len(metadata)+len(body)+domain.ListedBytes) {
+	if !fetchable || !p.fits(p.itemBytes(rec)+domain.ListedBytes) {
 		return false
 	}
 	p.files = domain.ListFiles(p.files, len(p.items), files)

@@ -183,7 +183,7 @@ func (f *family) evicted(sel pattern.Selector, known past) *resource {
 func (f *family) readable(r *resource, offset uint64) (rec record, at offsets, ok bool, err error) {
 	key := r.key(f, offset)
 	rec, found, err := f.record(key)
-	if !found || f.domain.horizon(r.route).hides(rec) {
+	if !found || f.horizon(r.route).hides(rec) {
 		return nil, at, false, err
 	}
 	return rec, rec.offsets(key), true, nil
@@ -202,8 +202,15 @@ func (d *Domain) Last(s peer.Session, call peer.Call, sel pattern.Selector, _ wi
 			if !fetchable {
 				return nil, domain.ErrUnfetchable
 			}
-			list := domain.ListFiles[wire.StreamFile](nil, 0, files)
-			return &wire.StreamLastReply{HasEntry: true, Entry: narrow(entry(at, rec)), Files: list, HasFiles: files.Any()}, nil
+			return f.fitReply(show(s, rec, files), func(x shown) domain.Message {
+				e := narrow(entry(at, rec))
+				e.Body = x.body
+				return &wire.StreamLastReply{
+					HasEntry: true, Entry: e, Files: domain.ListFiles[wire.StreamFile](nil, 0, x.files), HasFiles: x.files.Any(),
+					Discriminator: x.discriminator, HasDiscriminator: x.discriminator != "",
+					Headers: x.headers, HasHeaders: len(x.headers) > 0,
+				}
+			}), nil
 		}
 	})
 }
@@ -211,11 +218,11 @@ func (d *Domain) Last(s peer.Session, call peer.Call, sel pattern.Selector, _ wi
 // GetMetadata is S-40 to S-42.
 func (d *Domain) GetMetadata(s peer.Session, call peer.Call, sel pattern.Selector, _ wire.StreamGetMetadataRequestView) {
 	d.inspect(s, call, sel, func(f *family, r *resource) func() (domain.Message, error) {
-		h, age := r.head, d.rules.of(r.route).Age
+		h, age := r.head, f.rule(r.route).Age
 		area, realm := max(r.scopes[inArea].readable, h.next[inArea]), max(r.scopes[inRealm].readable, h.next[inRealm])
 		return func() (_ domain.Message, corrupt error) {
 			first, next := h.start(), h.next[inResource]
-			if h.oldestMs < d.horizon(r.route).expired { // retention has yet to remove what no READ returns any more
+			if h.oldestMs < f.horizon(r.route).expired { // retention has yet to remove what no READ returns any more
 				first += uint64(sort.Search(int(next-first), func(i int) bool {
 					_, _, ok, err := f.readable(r, h.start()+uint64(i))
 					corrupt = cmp.Or(corrupt, err)

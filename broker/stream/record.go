@@ -9,6 +9,7 @@ import (
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/pattern"
+	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // axis is an order of records. Its number is that of the segments which the routes on it share.
@@ -56,30 +57,44 @@ func (a axis) name(path string) string {
 	return path
 }
 
-// record is a value of store.StreamRecords: a header, its files if it has any, the discriminator, the metadata and the body. The header
-// has a fixed size, so that COMMIT fills it in without a copy of the rest.
+// record is a value of store.StreamRecords: a fixed header, its files if it has any, the size and bytes of its headers if it has any,
+// the discriminator, the metadata and the body. COMMIT fills in the fixed header without a copy of the rest.
 type record []byte
 
 // The parts of the header. It begins with the offsets on the three wider axes.
 const (
 	createdAt         = 8 * int(inResource) // u64, Unix ms
 	agesFrom          = createdAt + 8       // the same, but never before that of the record in front of it, whatever the clock does (S-29)
-	discriminatorSize = agesFrom + 8        // u16, with hasFiles
+	discriminatorSize = agesFrom + 8        // u16, with hasFiles and hasHeaders
 	metadataSize      = discriminatorSize + 2
 	endsCommit        = metadataSize + 2 // 1 in the record to which the references point
 	headerSize        = endsCommit + 1
 )
 
-// hasFiles is set in the first byte of discriminatorSize if files follow the header.
-const hasFiles = 0x80
+// Flags in the first byte of discriminatorSize, for the optional parts after the fixed header.
+const (
+	hasFiles   = 0x80
+	hasHeaders = 0x40
+)
 
-func newRecord(discriminator, metadata, body []byte, files store.Files) record {
-	r := make(record, headerSize, headerSize+len(discriminator)+len(metadata)+len(body))
+// headersSizeBytes is the width of the size that precedes a record's headers.
+const headersSizeBytes = 2
+
+func newRecord(discriminator, metadata, body []byte, files store.Files, headers ...wire.StreamHeader) record {
+	size, headerBytes := headerSize+len(discriminator)+len(metadata)+len(body), domain.HeaderBytes(headers)
+	if headerBytes > 0 {
+		size += headersSizeBytes + headerBytes
+	}
+	r := make(record, headerSize, size)
 	binary.BigEndian.PutUint16(r[discriminatorSize:], uint16(len(discriminator)))
 	binary.BigEndian.PutUint16(r[metadataSize:], uint16(len(metadata)))
 	if files.Any() {
 		r[discriminatorSize] |= hasFiles
 		r = domain.AppendStoredFiles(r, files)
+	}
+	if headerBytes > 0 {
+		r[discriminatorSize] |= hasHeaders
+		r = domain.AppendHeaders(binary.BigEndian.AppendUint16(r, uint16(headerBytes)), headers)
 	}
 	return append(append(append(r, discriminator...), metadata...), body...)
 }
@@ -110,6 +125,8 @@ func (r record) agesFromMs() uint64 { return binary.BigEndian.Uint64(r[agesFrom:
 
 func (r record) hasFiles() bool { return r[discriminatorSize]&hasFiles != 0 }
 
+func (r record) hasHeaders() bool { return r[discriminatorSize]&hasHeaders != 0 }
+
 func (r record) files() store.Files {
 	if !r.hasFiles() {
 		return store.Files{}
@@ -128,30 +145,47 @@ func (r record) sizeWithFiles() uint64 {
 	return r.size() + domain.FileBytes(r.files())
 }
 
-// start returns where the discriminator begins.
+// start returns where the writer's bytes begin: the headers, or else the discriminator.
 func (r record) start() int {
+	at := headerSize
 	if r.hasFiles() {
-		return headerSize + domain.StoredFilesSize
+		at += domain.StoredFilesSize
 	}
-	return headerSize
+	if r.hasHeaders() {
+		at += headersSizeBytes
+	}
+	return at
 }
 
-func (r record) cuts() (metadata, body int) {
-	metadata = r.start() + int(binary.BigEndian.Uint16(r[discriminatorSize:])&^(hasFiles<<8))
-	return metadata, metadata + int(binary.BigEndian.Uint16(r[metadataSize:]))
+func (r record) cuts() (discriminator, metadata, body int) {
+	discriminator = r.start()
+	if r.hasHeaders() {
+		discriminator += int(binary.BigEndian.Uint16(r[discriminator-headersSizeBytes:]))
+	}
+	metadata = discriminator + int(binary.BigEndian.Uint16(r[discriminatorSize:])&^((hasFiles|hasHeaders)<<8))
+	return discriminator, metadata, metadata + int(binary.BigEndian.Uint16(r[metadataSize:]))
 }
 
 func (r record) parts() (discriminator, metadata, body []byte) {
-	i, j := r.cuts()
-	return r[r.start():i], r[i:j], r[j:]
+	i, j, k := r.cuts()
+	return r[i:j], r[j:k], r[k:]
+}
+
+// storedHeaders returns the headers as they are encoded.
+func (r record) storedHeaders() []byte {
+	if !r.hasHeaders() {
+		return nil
+	}
+	end, _, _ := r.cuts()
+	return r[r.start():end]
 }
 
 func (r record) whole() bool {
-	if len(r) < headerSize {
+	if len(r) < headerSize || len(r) < r.start() {
 		return false
 	}
-	_, body := r.cuts()
-	return body <= len(r)
+	_, _, body := r.cuts()
+	return body <= len(r) && (!r.hasHeaders() || validHeaders(r.storedHeaders()))
 }
 
 // record reads one record, without the lock. An error is corruption (ST-13).

@@ -95,17 +95,21 @@ type Rules []Rule
 // of returns the least age and the least bytes of the rules that match.
 func (rules Rules) of(r pattern.Route) (least Rule) {
 	for _, rule := range rules {
-		if !rule.Selector.Matches(r) {
-			continue
-		}
-		if rule.Age > 0 && (least.Age == 0 || rule.Age < least.Age) {
-			least.Age = rule.Age
-		}
-		if rule.Bytes > 0 && (least.Bytes == 0 || rule.Bytes < least.Bytes) {
-			least.Bytes = rule.Bytes
+		if rule.Selector.Matches(r) {
+			least.tighten(rule.Age, rule.Bytes)
 		}
 	}
 	return least
+}
+
+// tighten lowers the limits of a rule to those that are given and stricter.
+func (r *Rule) tighten(age time.Duration, bytes uint64) {
+	if age > 0 && (r.Age == 0 || age < r.Age) {
+		r.Age = age
+	}
+	if bytes > 0 && (r.Bytes == 0 || bytes < r.Bytes) {
+		r.Bytes = bytes
+	}
 }
 
 // excess returns the bytes of flushed records that a rule does not keep.
@@ -122,7 +126,7 @@ func (f *family) plan(r *resource) {
 	if r.inBacklog || r.corrupt {
 		return
 	}
-	rule := f.domain.rules.of(r.route)
+	rule := f.rule(r.route)
 	if r.hidden > 0 {
 		f.enlist(r)
 		return
@@ -203,7 +207,7 @@ func (f *family) retain(now clock.Instant) {
 		return
 	}
 	r := *f.backlog.First()
-	c := &cut{resource: r, from: r.first, end: r.readable, horizon: f.domain.horizon(r.route), excess: r.excess(f.domain.ruleInForce(r.route))}
+	c := &cut{resource: r, from: r.first, end: r.readable, horizon: f.horizon(r.route), excess: r.excess(f.ruleInForce(r.route))}
 	c.axis, c.before = inResource, r.hidden
 	f.cutAt = clock.Never
 	f.Then(func() {

@@ -41,6 +41,7 @@ func Salvage(r *store.Repair) {
 		s.resources[k].finish()
 	}
 	s.rebuildScopes()
+	salvageSettings(r)
 }
 
 func compareKeys(a, b store.Key) int {

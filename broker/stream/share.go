@@ -1,6 +1,8 @@
 package stream
 
 import (
+	"cmp"
+
 	"github.com/fitzwire/fitz/broker/domain"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/pattern"
@@ -28,11 +30,15 @@ func (d *Domain) NewShare(family uint32) *Share {
 	return &Share{mailbox: b, family: b.Family}
 }
 
-// Add adds a part whose route is authorized, unless its record is too large. Several parts may name one stream.
+// Add adds a part whose route is authorized, unless its record is invalid or too large. Several parts may name one stream.
 func (s *Share) Add(part int, r pattern.Route, record wire.CommitPartAppend, files store.Files) *domain.Rejection {
 	w := write{route: r.Clone(), expected: record.ExpectedOffset, hasExpected: record.HasExpectedOffset}
-	w.add(newRecord([]byte(record.Discriminator), record.Metadata, record.Body, files))
-	if no := w.checkSize(s.family.Limits); no != nil {
+	headers := make([]wire.StreamHeader, len(record.Headers))
+	for i, h := range record.Headers {
+		headers[i] = wire.StreamHeader(h)
+	}
+	w.add(newRecord([]byte(record.Discriminator), record.Metadata, record.Body, files, headers...))
+	if no := cmp.Or(s.family.domain.checkHeaders(headers), w.checkSize(s.family.Limits)); no != nil {
 		no.Part = part
 		return no
 	}

@@ -686,6 +686,10 @@ const (
 	StreamConsumerWindowMax = 1000000
 	// StreamRetentionAgeSecsMax: s, per 620. Beyond it: 2010.
 	StreamRetentionAgeSecsMax = 3153600000
+	// StreamRetentionFamilyBytesMax: bytes: its route plus 128 for each stream with a retention setting, per family. An
+	// operator may change it. Beyond it: 2014 for a stream without a setting; setting both limits of another to zero, or
+	// deleting it, makes room.
+	StreamRetentionFamilyBytesMax = 67108864
 	// StreamFetchWaitMsMax: ms, per 611. Beyond it: treated as 30,000.
 	StreamFetchWaitMsMax = 30000
 	// StreamFollowersPerSessionMax: parked FETCH requests, per session. An operator may change it. Beyond it: 2014.
@@ -1151,6 +1155,7 @@ var All = []Bound{
 	{Name: "stream_headers_bytes_max", Default: StreamHeadersBytesMax, Unit: "bytes, as encoded", Scope: "headers of a record", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "2013", Because: "They must fit a job beside the consumer's own headers."},
 	{Name: "stream_consumer_window_max", Default: StreamConsumerWindowMax, Unit: "unfinished jobs", Scope: "consumer", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "2010", Because: "The records wait in the stream, where they take no memory."},
 	{Name: "stream_retention_age_secs_max", Default: StreamRetentionAgeSecsMax, Unit: "s", Scope: "620", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "2010", Because: "A hundred years fit every clock."},
+	{Name: "stream_retention_family_bytes_max", Default: StreamRetentionFamilyBytesMax, Least: 1, Unit: "bytes: its route plus 128 for each stream with a retention setting", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014 for a stream without a setting; setting both limits of another to zero, or deleting it, makes room", Because: "Every setting is kept in memory, also while its stream has no records."},
 	{Name: "stream_fetch_wait_ms_max", Default: StreamFetchWaitMsMax, Unit: "ms", Scope: "611", ChosenBy: ChooserPeer, Reaction: ReactionClamp, Beyond: "treated as 30,000", Because: "returning less than requested is valid"},
 	{Name: "stream_followers_per_session_max", Default: StreamFollowersPerSessionMax, Least: 1, Unit: "parked FETCH requests", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014", Because: "only that request needs to fail"},
 	{Name: "stream_followers_bytes_max", Default: StreamFollowersBytesMax, Least: 1, Unit: "bytes of parked FETCH requests, each counted with 256 more", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "2014", Because: "only that request needs to fail"},

@@ -159,6 +159,7 @@ type Limits struct {
 	StreamIngestMetadataMax        int64 // bytes
 	StreamReadExaminedMax          int64 // offsets
 	StreamReadSliceMs              int64 // ms
+	StreamRetentionFamilyBytesMax  int64 // bytes: its route plus 128 for each stream with a retention setting
 	StreamFollowersPerSessionMax   int64 // parked FETCH requests
 	StreamFollowersBytesMax        int64 // bytes of parked FETCH requests, each counted with 256 more
 	StreamSessionsPerSessionMax    int64 // append sessions
@@ -336,6 +337,7 @@ func Default() Limits {
 		StreamIngestMetadataMax:        StreamIngestMetadataMax,
 		StreamReadExaminedMax:          StreamReadExaminedMax,
 		StreamReadSliceMs:              StreamReadSliceMs,
+		StreamRetentionFamilyBytesMax:  StreamRetentionFamilyBytesMax,
 		StreamFollowersPerSessionMax:   StreamFollowersPerSessionMax,
 		StreamFollowersBytesMax:        StreamFollowersBytesMax,
 		StreamSessionsPerSessionMax:    StreamSessionsPerSessionMax,
@@ -696,6 +698,8 @@ func (l *Limits) field(name string) *int64 {
 		return &l.StreamReadExaminedMax
 	case "stream_read_slice_ms":
 		return &l.StreamReadSliceMs
+	case "stream_retention_family_bytes_max":
+		return &l.StreamRetentionFamilyBytesMax
 	case "stream_followers_per_session_max":
 		return &l.StreamFollowersPerSessionMax
 	case "stream_followers_bytes_max":

@@ -875,6 +875,9 @@ pub const STREAM_CONSUMER_WINDOW_MAX: u64 = 1000000;
 /// S, per 620.
 pub const STREAM_RETENTION_AGE_SECS_MAX: u64 = 3153600000;
 
+/// Bytes: its route plus 128 for each stream with a retention setting, per family.
+pub const STREAM_RETENTION_FAMILY_BYTES_MAX: u64 = 67108864;
+
 /// Ms, per 611.
 pub const STREAM_FETCH_WAIT_MS_MAX: u64 = 30000;
 

@@ -876,6 +876,9 @@ export const streamConsumerWindowMax = 1000000;
 /** S, per 620. */
 export const streamRetentionAgeSecsMax = 3153600000;
 
+/** Bytes: its route plus 128 for each stream with a retention setting, per family. */
+export const streamRetentionFamilyBytesMax = 67108864;
+
 /** Ms, per 611. */
 export const streamFetchWaitMsMax = 30000;
 

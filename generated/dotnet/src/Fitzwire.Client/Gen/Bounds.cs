@@ -885,6 +885,9 @@ internal static class Bounds
     /// <summary>S, per 620.</summary>
     public const long StreamRetentionAgeSecsMax = 3153600000;
 
+    /// <summary>Bytes: its route plus 128 for each stream with a retention setting, per family.</summary>
+    public const int StreamRetentionFamilyBytesMax = 67108864;
+
     /// <summary>Ms, per 611.</summary>
     public const int StreamFetchWaitMsMax = 30000;
 

@@ -6,7 +6,7 @@ namespace Fitzwire.Wire;
 internal static class Defaults
 {
     public const string SpecVersion = "0.3.0";
-    public const ulong SpecFingerprint = 0x18ee781e3d50e911;
+    public const ulong SpecFingerprint = 0x9a55c2a7b2f86332;
 
     /// <summary>Begins an address for TCP.</summary>
     public const string Scheme = "fitz";

@@ -880,6 +880,9 @@ STREAM_CONSUMER_WINDOW_MAX: Final = 1000000
 STREAM_RETENTION_AGE_SECS_MAX: Final = 3153600000
 """S, per 620."""
 
+STREAM_RETENTION_FAMILY_BYTES_MAX: Final = 67108864
+"""Bytes: its route plus 128 for each stream with a retention setting, per family."""
+
 STREAM_FETCH_WAIT_MS_MAX: Final = 30000
 """Ms, per 611."""
 
