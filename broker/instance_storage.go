@@ -66,6 +66,7 @@ func newDurable(
 	d.revocations = revocation.New(d.store, s.clock, r.format)
 	d.attachment = attachment.New(env, metrics.NewAttachment(registry))
 	d.kv = kv.New(env, metrics.NewKV(registry))
+	d.kv.Format = r.format
 	d.queue = queue.New(env, metrics.NewQueue(registry), tokenSeed)
 	d.queue.ResumeLimitsAll = c.QueueResumeSet
 	d.queue.OlderNodes, d.queue.Format = r.olderNodes, r.format
@@ -86,6 +87,7 @@ func newDurable(
 func (d *durable) open(e store.Engine, opensAt *clock.Instant) error {
 	loaders := []store.Loader{d.revocations, d.kv, d.queue, d.stream, d.schedule}
 	if opensAt != nil {
+		d.kv.OpensAt = *opensAt
 		loaders = append(loaders, d.lease.Failover(d.store, *opensAt))
 	}
 	if err := d.store.Open(e, loaders...); err != nil || opensAt == nil {

@@ -994,6 +994,30 @@ bounds:
     {default: 3600000, unit: "ms", scope: "118", chosen_by: peer, reaction: refuse, codes: [KV_INVALID_ROUTE],
      beyond: "1007",
      because: "Every restart counts the duration afresh, so a dead holder must not keep its key for long."}
+  kv_held_bytes_max:
+    {default: 67108864, unit: "bytes of the routes and keys of held keys, each counted with 256 more", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_BUSY],
+     beyond: "1014 for a HOLD, until keys are released or expire",
+     because: "Held keys are kept in memory."}
+  kv_parked_per_session_max:
+    {default: 1024, unit: "parked CHANGES and HOLD requests", scope: "session", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_BUSY],
+     beyond: "1014",
+     because: "only that request needs to fail"}
+  kv_parked_bytes_max:
+    {default: 67108864, unit: "bytes of parked CHANGES and HOLD requests, each counted with 256 more", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_BUSY],
+     beyond: "1014",
+     because: "only that request needs to fail"}
+  kv_watched_bytes_max:
+    {default: 67108864, unit: "bytes of the routes and prefixes that are watched, each counted with 512 more", scope: "family", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_BUSY],
+     beyond: "1014 for the CHANGES of another prefix, until one is idle for kv_watch_idle_ms",
+     because: "Dropping another prefix would make its watchers scan again and again."}
+  kv_changes_bytes_max:
+    {default: 67108864, unit: "bytes of the remembered changes of watched prefixes, each counted with 256 more", scope: "family", chosen_by: local, operator_may_change: true, reaction: evict,
+     beyond: "the oldest change is forgotten, and a watcher that has not seen it gets a reset",
+     because: "A watcher can scan its prefix instead."}
+  kv_watch_idle_ms:
+    {default: 120000, unit: "ms without a CHANGES", scope: "watched prefix", chosen_by: local, operator_may_change: true, reaction: evict,
+     beyond: "its changes are forgotten, and its cursors get a reset",
+     because: "A watcher that has left does not say so."}
   kv_key_bytes_max:
     {default: 16384, unit: "bytes", scope: "key fields", chosen_by: peer, operator_may_change: true, reaction: refuse, codes: [KV_INVALID_ROUTE],
      beyond: "1007",

@@ -103,6 +103,10 @@ metrics:
     - {name: fitz_kv_rollbacks_total, type: counter, labels: [reason], doc: "Transactions that ended without a commit, by reason requested, idle, age, budget, refused or session."}
     - {name: fitz_kv_writers_waiting, type: gauge, doc: Writes and transactions that wait for their keyspace.}
     - {name: fitz_kv_expired_total, type: counter, doc: Keys that were removed at the end of their time to live.}
+    - {name: fitz_kv_held_keys, type: gauge, doc: Keys that are held.}
+    - {name: fitz_kv_holds_expired_total, type: counter, doc: Held keys that were removed because their holder did not extend them in time.}
+    - {name: fitz_kv_parked_requests, type: gauge, doc: Requests that wait for a change of a prefix or for a key to hold.}
+    - {name: fitz_kv_watch_resets_total, type: counter, doc: "Times that a watcher had to scan its prefix again, because the changes since its cursor were not known."}
   queue:
     - {name: fitz_queue_requests_total, type: counter, labels: [operation], doc: "Queue requests, including rejected ones."}
     - {name: fitz_queue_failures_total, type: counter, labels: [operation, code], doc: "Rejected requests, by error code."}

@@ -60,6 +60,9 @@ func (c *commit) add(part *wire.CommitPartView) (rejection *domain.Rejection) {
 	case wire.CommitPartKindCheck:
 		p := &part.Check
 		rejection = c.addKV(p.Route, kv.Mutation{Verb: kv.Check, Key: p.Key, Conditional: true, IfVersion: p.Version})
+	case wire.CommitPartKindIncrement:
+		p := &part.Increment
+		rejection = c.addKV(p.Route, kv.Mutation{Verb: kv.Increment, Key: p.Key, Amount: p.Amount, TTLMs: p.TTL})
 	case wire.CommitPartKindAppend:
 		rejection = c.addAppend(&part.Append)
 	case wire.CommitPartKindSend:
@@ -99,7 +102,7 @@ func (c *commit) addKV(routeText []byte, m kv.Mutation) *domain.Rejection {
 	if c.kv == nil {
 		c.kv = c.domain.others.KV.NewShare(c.session.Family())
 	}
-	c.countRow(len(routeText)+len(m.Key)+len(m.Value), m.Verb == kv.Put || m.Verb == kv.Insert)
+	c.countRow(len(routeText)+len(m.Key)+len(m.Value), m.Verb != kv.Remove && m.Verb != kv.Check)
 	m.Files = c.files.Of(c.parts)
 	return c.kv.Add(c.parts, r, len(routeText), m)
 }

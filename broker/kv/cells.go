@@ -10,10 +10,11 @@ import "github.com/fitzwire/fitz/generated/go/codec"
 type cell struct {
 	keyspace *keyspace
 	key      []byte // in store.KVRows
-	row      row    // has the value only while writes > 0
+	row      row    // has a long value only while writes > 0
 	loaded   bool
 	pins     int
-	writes   int // that are submitted and not done; each is a pin too
+	writes   int     // that are submitted and not done; each is a pin too
+	claims   *claims // nil if no HOLD waits for the key
 }
 
 // pin returns the cell of a key, which it may keep. unpin must follow.
@@ -41,18 +42,24 @@ func (f *family) unpin(c *cell) {
 // load takes what was read from the store after the cell was pinned.
 func (c *cell) load(stored row) {
 	if !c.loaded {
-		stored.value = nil
 		c.row, c.loaded = stored, true
+		c.dropValue()
+	}
+}
+
+// dropValue lets go of a value that no read waits for, unless an increment could use it.
+func (c *cell) dropValue() {
+	if c.writes == 0 && len(c.row.value) > numberBytesMax {
+		c.row.value = nil
 	}
 }
 
 // follow takes over what a transaction that commits does to the key.
 func (c *cell) follow(t *transaction) {
 	if r, changed := t.outcome(c.key); changed {
-		if c.writes == 0 {
-			r.value = nil
-		}
 		c.row, c.loaded = r, true
+		c.dropValue()
+		c.noteVacancy(r)
 	}
 }
 
@@ -63,13 +70,13 @@ func (f *family) written(c *cell, r row) {
 	c.writes++
 	c.pins++
 	c.keyspace.unfinished++
+	c.noteVacancy(r)
 }
 
 func (f *family) finish(c *cell) {
 	c.keyspace.unfinished--
-	if c.writes--; c.writes == 0 {
-		c.row.value = nil
-	}
+	c.writes--
+	c.dropValue()
 	f.unpin(c)
 }
 

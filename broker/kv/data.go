@@ -15,8 +15,9 @@ import (
 	"github.com/fitzwire/fitz/generated/go/route"
 )
 
-// Load is part of domain.Stored. It reads the counter, and one row of each family to learn which have legacy or expiring keys.
-// Corruption among those rows does not prevent the start: every family is then taken to have such keys.
+// Load is part of domain.Stored. It reads the counter, the marks of held keys, and one row of each family to learn which have
+// legacy or expiring keys. Corruption among those last rows does not prevent the start: every family is then taken to
+// have such keys.
 func (d *Domain) Load() error {
 	if err := d.versions.load(d.Store); err != nil {
 		return err
@@ -28,7 +29,7 @@ func (d *Domain) Load() error {
 		f := d.Mailbox(number).Family
 		f.Do(func() { f.expectExpiry(0) })
 	}
-	return nil
+	return d.loadHolds()
 }
 
 // familiesIn returns the families that may have rows in a table.
@@ -81,7 +82,11 @@ func (d *Domain) Check() (string, error) {
 		_, ok := decodeExpiry(k, value)
 		return ok
 	})
-	return fmt.Sprintf("kv: %d keys", keys), cmp.Or(failed, legacyErr, rowsErr, indexErr)
+	holdsErr := d.Store.Each(store.KVHolds, func(k store.Key, value []byte) bool {
+		row, _ := stored(store.KVRows.Join(k))
+		return marks(decodeHold(k, value), decodeRow(row))
+	})
+	return fmt.Sprintf("kv: %d keys", keys), cmp.Or(failed, legacyErr, rowsErr, indexErr, holdsErr)
 }
 
 // Routes lists keyspaces for the admin interface.

@@ -26,6 +26,11 @@ import (
 // Domain implements domain.Stored and dispatch.KVHandler.
 type Domain struct {
 	*domain.Durable[*family]
+
+	// In a cluster these are set before Load.
+	Format  func() uint64 // returns the data format that every node can read
+	OpensAt clock.Instant // when earlier leaders have stopped answering
+
 	metrics  *metrics.KV
 	bytes    *share.Pool // K-24
 	versions versions
@@ -79,10 +84,10 @@ func (d *Domain) BeginWait(s peer.Session, call peer.Call, r pattern.Route, req 
 	})
 }
 
-// Cancel fails a request that waits for its keyspace.
+// Cancel fails a request that waits for its keyspace, for a key or for changes.
 func (d *Domain) Cancel(s peer.Session, call peer.Call) (cancelled bool) {
 	if b := d.Find(s.Family()); b != nil {
-		b.Do(func() { cancelled = b.Family.CancelWriter(s, call) })
+		b.Do(func() { cancelled = b.Family.CancelWriter(s, call) || b.Family.cancelWaiter(s, call) })
 	}
 	return cancelled
 }
@@ -133,6 +138,7 @@ func (d *Domain) Commit(s peer.Session, call peer.Call, req wire.KVCommitRequest
 		if req.HasExt {
 			t.persistence = req.Ext.Persistence
 		}
+		t.startTTLs()
 		batch, reason := t.batch(), t.family.Store.Refusal(t.need)
 		if reason == "" && t.need == store.Removing && t.family.Store.Refusal(store.Adding) != "" {
 			batch = t.narrowed(batch)
@@ -202,23 +208,27 @@ func (d *Domain) Scan(s peer.Session, call peer.Call, req wire.KVScanRequestView
 
 // Put is K-07.
 func (d *Domain) Put(s peer.Session, call peer.Call, req wire.KVPutRequestView, beyondBound error) {
-	d.use(s, call, req.Tx, req.Route, func(t *transaction) { t.put(call, len(req.Route), req.Key, req.Value, req.Files, beyondBound) })
+	d.use(s, call, req.Tx, req.Route, func(t *transaction) {
+		t.put(call, len(req.Route), req.Key, req.Value, req.Files, req.TTL, beyondBound)
+	})
 }
 
 // Insert is K-08.
 func (d *Domain) Insert(s peer.Session, call peer.Call, req wire.KVInsertRequestView, beyondBound error) {
-	d.use(s, call, req.Tx, req.Route, func(t *transaction) { t.put(call, len(req.Route), req.Key, req.Value, req.Files, beyondBound) })
+	d.use(s, call, req.Tx, req.Route, func(t *transaction) {
+		t.put(call, len(req.Route), req.Key, req.Value, req.Files, req.TTL, beyondBound)
+	})
 }
 
 // Delete is K-08.
 func (d *Domain) Delete(s peer.Session, call peer.Call, req wire.KVDeleteRequestView, beyondBound error) {
-	d.use(s, call, req.Tx, req.Route, func(t *transaction) { t.mutate(call, store.Delete, req.Key, nil, store.Files{}, beyondBound) })
+	d.use(s, call, req.Tx, req.Route, func(t *transaction) { t.mutate(call, store.Delete, req.Key, nil, store.Files{}, 0, beyondBound) })
 }
 
 // DeleteRange is K-09.
 func (d *Domain) DeleteRange(s peer.Session, call peer.Call, req wire.KVDeleteRangeRequestView, beyondBound error) {
 	d.use(s, call, req.Tx, req.Route, func(t *transaction) {
-		t.mutate(call, store.DeleteRange, req.Start, req.End, store.Files{}, beyondBound)
+		t.mutate(call, store.DeleteRange, req.Start, req.End, store.Files{}, 0, beyondBound)
 	})
 }
 
@@ -244,10 +254,14 @@ func (d *Domain) Status(s *adminapi.Status) {
 func (d *Domain) Sample() {
 	var s adminapi.Status
 	d.Status(&s)
-	waiting := 0
+	waiting, parked, held := 0, 0, int64(0)
 	for _, b := range d.All {
 		waiting += b.Family.WritersWaiting()
+		parked += b.Family.waiters.wheel.Len()
+		held += b.Family.holds.count
 	}
+	d.metrics.ParkedRequests.Set(float64(parked))
+	d.metrics.HeldKeys.Set(float64(held))
 	d.metrics.WritersWaiting.Set(float64(waiting))
 	d.metrics.Transactions.Set(float64(s.KV.Transactions))
 	d.metrics.TransactionBytes.Set(float64(d.bytes.Used()))

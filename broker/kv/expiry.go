@@ -32,6 +32,14 @@ func (d *Domain) expiryTime() uint64 {
 	return uint64(max(0, min(clock.Reached(d.Clock, r.Wall).UnixMilli(), r.Former.UnixMilli())))
 }
 
+// expiryAfter returns when a key that is written now expires, or 0 without a time to live.
+func (f *family) expiryAfter(ttlMs uint64) uint64 {
+	if ttlMs == 0 {
+		return 0
+	}
+	return uint64(max(0, clock.Latest(f.Clock, f.Clock.Wall()).Add(time.Millisecond-1).UnixMilli())) + ttlMs
+}
+
 // live returns a row as clients see it.
 func (d *Domain) live(r row) row {
 	if r.expiresMs != 0 && r.expiresMs <= d.expiryTime() {
@@ -143,6 +151,9 @@ func (f *family) sweep(from, until uint64) {
 			f.unpin(e.cell)
 		}
 		f.Submit(batch, store.Buffered, func() { f.endSweep(removed, next, err != nil) })
+		for _, e := range removed {
+			f.serveClaims(e.cell.keyspace)
+		}
 	})
 }
 
@@ -169,6 +180,7 @@ func (f *family) endSweep(removed []expiry, next uint64, failed bool) {
 	counts := map[string]uint64{}
 	for _, e := range removed {
 		counts[e.path]++
+		f.record(e.path, e.key, row{})
 		f.finish(e.cell)
 	}
 	for _, e := range removed {

@@ -41,6 +41,9 @@ type family struct {
 	pauses    domain.Wheel[*keyspace]
 	barrier   *domain.Line // of afterWrites, until the next write
 	sweeper   sweeper
+	holds     holds
+	journals  journals
+	waiters   waiters
 
 	sessions map[uint64][]*transaction // by number of the session, in the order of their ids
 	wheel    domain.Wheel[*transaction]
@@ -51,7 +54,8 @@ type family struct {
 func newFamily(d *Domain) *family {
 	f := &family{
 		domain: d, rows: rows{reader: d.Store.Reader}, keyspaces: map[string]*keyspace{}, sweeper: sweeper{earliest: noExpiry},
-		sessions: map[uint64][]*transaction{},
+		sessions: map[uint64][]*transaction{}, holds: holds{byKey: index[*hold]{}}, journals: journals{byPrefix: index[*journal]{}},
+		waiters: waiters{sessions: map[uint64]map[*waiter]struct{}{}},
 	}
 	f.doneVersion.Store(d.versions.highest())
 	return f
@@ -179,13 +183,9 @@ func (f *family) commit(t *transaction, call peer.Call, batch store.Batch) {
 		t.session.Reply(call, domain.Success)
 		return
 	}
-	k, version := t.keyspace, f.domain.versions.next(f.domain.Store)
-	for _, op := range batch {
-		if op.Verb == store.Set {
-			stamp(op.Value, version)
-		}
-		f.changeFiles(&batch, op)
-	}
+	k := t.keyspace
+	version, earliest := f.complete(&batch)
+	f.holds.endChangedBy(&batch, t)
 	k.committing, f.barrier = t, nil
 	k.unfinished++
 	for _, c := range k.cells {
@@ -196,11 +196,36 @@ func (f *family) commit(t *transaction, call peer.Call, batch store.Batch) {
 		k.committing = nil
 		k.unfinished--
 		f.versionDone(version)
+		f.expectExpiry(earliest)
+		f.recordTransaction(t)
 		f.tidy(k)
 		request.Reply(domain.Success)
 		f.notify(t.route, uint64(t.mutations))
 	})
 	f.end(t)
+}
+
+// complete gives the rows of a transaction their versions, references and entries in the index of
+// expiries. It returns the highest version and the earliest expiry. The index is keyed by version,
+// so a row that expires cannot share one.
+func (f *family) complete(batch *store.Batch) (highest, earliest uint64) {
+	shared := f.domain.versions.next(f.domain.Store)
+	highest, earliest = shared, noExpiry
+	for _, op := range *batch {
+		f.changeFiles(batch, op)
+		if op.Verb != store.Set {
+			continue
+		}
+		r := decodeRow(op.Value)
+		if r.version = shared; r.expiresMs != 0 {
+			r.version = f.domain.versions.next(f.domain.Store)
+			highest, earliest = r.version, min(earliest, r.expiresMs)
+			k := store.Split(op.Key)
+			batch.Set(expiryKey(f.Number, r), expiryValue(k.Name, []byte(k.Suffix)))
+		}
+		stamp(op.Value, r.version)
+	}
+	return highest, earliest
 }
 
 func (f *family) rollBack(t *transaction, reason string) {
@@ -238,11 +263,11 @@ func (f *family) expire(t *transaction) {
 
 // Due is part of domain.Family.
 func (f *family) Due() clock.Instant {
-	due := min(f.Base.Due(), f.wheel.Next(), f.pauses.Next())
-	if f.Paused() { // a sweep would add to the notifications that wait
+	due := min(f.Base.Due(), f.wheel.Next(), f.pauses.Next(), f.waiters.wheel.Next(), f.journals.due())
+	if f.Paused() { // expiry would add to the notifications that wait
 		return due
 	}
-	return min(due, f.sweeper.due())
+	return min(due, f.sweeper.due(), f.holds.wheel.Next())
 }
 
 // Serve is part of domain.DurableFamily.
@@ -259,13 +284,22 @@ func (f *family) Serve(now clock.Instant) {
 		f.unpause(k)
 		f.serveLine(k)
 	}
+	if !f.Paused() {
+		f.expireHolds(now)
+	}
 	if f.sweeper.due() <= now && !f.Paused() {
 		f.startSweep(now)
 	}
+	f.wakeWatchers()
+	f.expireWaiters(now)
+	f.expireJournals(now)
 }
 
 // Drop is part of domain.DurableFamily.
 func (f *family) Drop(session uint64) {
+	for w := range f.waiters.sessions[session] { // first, so that the end of a transaction gives them no key
+		f.dismiss(w)
+	}
 	for _, t := range slices.Clone(f.sessions[session]) { // end changes the list
 		f.rollBack(t, sessionEnded)
 	}

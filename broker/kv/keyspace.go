@@ -19,9 +19,10 @@ const (
 type keyspace struct {
 	path       string
 	cells      map[string]*cell
-	unfinished int          // submitted changes that are not done
-	writer     *transaction // the open read-write transaction
-	committing *transaction // whose COMMIT is submitted and not done
+	vacant     map[*cell]struct{} // absent keys whose claims are not served yet
+	unfinished int                // submitted changes that are not done
+	writer     *transaction       // the open read-write transaction
+	committing *transaction       // whose COMMIT is submitted and not done
 
 	// A pause stops the line without a writer: for a commit, or with a nil pausedFor for a BEGIN.
 	links       domain.WheelLinks[*keyspace]
@@ -77,7 +78,9 @@ func (f *family) serveLine(k *keyspace) {
 	if k.serving { // a writer has ended within its start
 		return
 	}
-	for k.serving = true; !k.occupied() && f.HasWriters(k.path); {
+	k.serving = true
+	f.serveClaims(k)
+	for !k.occupied() && f.HasWriters(k.path) {
 		f.NextWriter(k.path).Start()
 	}
 	k.serving = false

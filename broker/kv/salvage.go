@@ -40,6 +40,14 @@ func Salvage(r *store.Repair) {
 			r.Discard(store.KVPairs, k)
 		}
 	})
+	r.Each(store.KVHolds, func(k store.Key, value []byte) {
+		stored, _ := r.Get(store.KVRows.Join(k))
+		if h := decodeHold(k, value); h == nil {
+			r.Discard(store.KVHolds, k)
+		} else if !marks(h, decodeRow(stored)) { // its key is lost, or its removal is
+			r.Delete(store.KVHolds, k)
+		}
+	})
 	r.Each(store.KVVersions, func(k store.Key, value []byte) {
 		var limit uint64
 		store.ReadNumbers(value, &limit)

@@ -96,6 +96,7 @@ func (s *Share) EndAttempt() {
 	f := s.mailbox.Family
 	if s.pinned {
 		for _, p := range s.parts {
+			f.serveClaims(p.cell.keyspace)
 			f.unpin(p.cell)
 		}
 	}

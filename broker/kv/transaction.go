@@ -37,6 +37,7 @@ type transaction struct {
 	persistence      wire.KVPersistence
 	cleared          btree.Map[string, string]   // deleted ranges, which do not touch: the end by the start
 	writes           btree.Map[string, store.Op] // over them
+	ttls             map[string]uint64           // in milliseconds, of the writes that have one
 	need             store.Need
 	mutations, bytes int64        // K-16
 	charged          int64        // K-24
@@ -95,17 +96,17 @@ func (t *transaction) clearedAround(key []byte) (low, high string, inside bool) 
 }
 
 // put executes a PUT or INSERT, whose route was sent with that many bytes.
-func (t *transaction) put(call peer.Call, routeBytes int, key, value []byte, list wire.KVFileList, beyondBound error) {
+func (t *transaction) put(call peer.Call, routeBytes int, key, value []byte, list wire.KVFileList, ttlMs uint64, beyondBound error) {
 	files, code, text := domain.ParseItemFiles(list.Owned(), len(value), valueRoom(routeBytes, key))
 	if code != 0 && !t.readOnly && beyondBound == nil {
 		t.family.Decline(t.session, call, code, text)
 		return
 	}
-	t.mutate(call, store.Set, key, value, files, beyondBound)
+	t.mutate(call, store.Set, key, value, files, ttlMs, beyondBound)
 }
 
 // mutate makes the last four checks of K-23, and executes 104 to 107. value is the end of a range.
-func (t *transaction) mutate(call peer.Call, verb store.Verb, key, value []byte, files store.Files, beyondBound error) {
+func (t *transaction) mutate(call peer.Call, verb store.Verb, key, value []byte, files store.Files, ttlMs uint64, beyondBound error) {
 	f, s := t.family, t.session
 	size := int64(len(key) + len(value) + bounds.KVMutationOverhead)
 	if files.Any() {
@@ -137,11 +138,34 @@ func (t *transaction) mutate(call peer.Call, verb store.Verb, key, value []byte,
 		case store.DeleteRange:
 			t.clear(string(key), string(t.key(value)))
 		case store.Set:
-			t.writes.Set(codec.Alias(key), store.Op{Verb: verb, Key: key, Value: encodeRow(0, value, files)})
+			t.write(store.Op{Verb: verb, Key: key, Value: encodeRow(0, value, files)}, ttlMs)
 		default:
-			t.writes.Set(codec.Alias(key), store.Op{Verb: verb, Key: key})
+			t.write(store.Op{Verb: verb, Key: key}, 0)
 		}
 		s.Reply(call, domain.Success)
+	}
+}
+
+func (t *transaction) write(op store.Op, ttlMs uint64) {
+	key := codec.Alias(op.Key)
+	t.writes.Set(key, op)
+	if ttlMs == 0 {
+		delete(t.ttls, key)
+		return
+	}
+	if t.ttls == nil {
+		t.ttls = map[string]uint64{}
+	}
+	t.ttls[key] = ttlMs
+}
+
+// startTTLs gives the writes with a time to live their expiry, which counts from the COMMIT (K-54).
+func (t *transaction) startTTLs() {
+	for key, ttlMs := range t.ttls {
+		op, _ := t.writes.Get(key)
+		r := decodeRow(op.Value)
+		op.Value = encodeRow(t.family.expiryAfter(ttlMs), r.value, r.files)
+		t.writes.Set(key, op)
 	}
 }
 
@@ -167,6 +191,7 @@ func (t *transaction) admit(verb store.Verb, size int64) (reason string) {
 // clear deletes a range: the writes in it go, and it is joined with the ranges that it touches.
 func (t *transaction) clear(low, high string) {
 	for it := t.writes.Iter(); it.Seek(low) && it.Key() < high; it = t.writes.Iter() {
+		delete(t.ttls, it.Key())
 		t.writes.Delete(it.Key())
 	}
 	var joined []string

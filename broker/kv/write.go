@@ -2,13 +2,11 @@ package kv
 
 import (
 	"fmt"
-	"time"
 
-	"github.com/fitzwire/fitz/broker/clock"
 	"github.com/fitzwire/fitz/broker/domain"
-	"github.com/fitzwire/fitz/broker/peer"
 	"github.com/fitzwire/fitz/broker/store"
 	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/codec"
 	"github.com/fitzwire/fitz/generated/go/pattern"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -21,10 +19,11 @@ type Verb uint8
 
 // The verbs. The first three have the values of wire.KVVerb.
 const (
-	Put    = Verb(wire.KVVerbPut)
-	Insert = Verb(wire.KVVerbInsert)
-	Remove = Verb(wire.KVVerbRemove)
-	Check  = Remove + 1 // only tests the condition
+	Put       = Verb(wire.KVVerbPut)
+	Insert    = Verb(wire.KVVerbInsert)
+	Remove    = Verb(wire.KVVerbRemove)
+	Check     = Remove + 1 // only tests the condition
+	Increment = Check + 1
 )
 
 // Mutation describes a write of one key.
@@ -35,6 +34,7 @@ type Mutation struct {
 	TTLMs       uint64      // 0: none
 	Conditional bool
 	IfVersion   uint64 // 0: the key must be absent
+	Amount      int64  // of an increment
 }
 
 // write is a valid Mutation that owns its bytes.
@@ -45,6 +45,10 @@ type write struct {
 	stored []byte // the row without a time to live, which Value is part of
 	cell   *cell  // while it is pinned
 	after  row    // what apply has made of the key
+
+	// Of an increment, from check.
+	before row
+	sum    int64
 }
 
 // valueRoom returns the most bytes that a value can have inline.
@@ -58,13 +62,23 @@ func (m *Mutation) checkFiles(routeBytes int) string {
 	return domain.CheckItem(m.Files, len(m.Value), valueRoom(routeBytes, m.Key))
 }
 
+// checkKey returns why a key is too long, or the empty string.
+func (d *Domain) checkKey(key []byte) string {
+	if int64(len(key)) > d.Limits.KVKeyBytesMax {
+		return fmt.Sprintf("the key has %d bytes, and kv_key_bytes_max is %d", len(key), d.Limits.KVKeyBytesMax)
+	}
+	return ""
+}
+
 // newWrite validates and copies a mutation. routeBytes is the length of the route as it was sent.
 func (d *Domain) newWrite(family uint32, r pattern.Route, routeBytes int, m Mutation) (w *write, problem string) {
 	switch most := valueRoom(routeBytes, m.Key); {
 	case len(r.Canonical()) > bounds.RouteBytesMax:
 		return nil, textRouteTooLong
-	case int64(len(m.Key)) > d.Limits.KVKeyBytesMax:
-		return nil, fmt.Sprintf("the key has %d bytes, and kv_key_bytes_max is %d", len(m.Key), d.Limits.KVKeyBytesMax)
+	case d.checkKey(m.Key) != "":
+		return nil, d.checkKey(m.Key)
+	case m.Verb == Increment && most < numberBytesMax+bounds.AttachmentListBytes:
+		return nil, "kv_value_bytes_max leaves no room for a number with this route and key"
 	case len(m.Value) > most:
 		return nil, fmt.Sprintf("the value has %d bytes, and kv_value_bytes_max allows %d with this route and key", len(m.Value), most)
 	case m.TTLMs > bounds.KVTTLMsMax:
@@ -84,7 +98,7 @@ func (d *Domain) newWrite(family uint32, r pattern.Route, routeBytes int, m Muta
 }
 
 func (w *write) need() store.Need {
-	if w.stored != nil {
+	if w.stored != nil || w.Verb == Increment {
 		return store.Adding
 	}
 	return store.Removing
@@ -93,7 +107,7 @@ func (w *write) need() store.Need {
 func (w *write) size() int { return len(w.key) + len(w.stored) }
 
 // hasCondition reports whether the write cannot do without the key's state.
-func (w *write) hasCondition() bool { return w.Conditional || w.Verb == Insert }
+func (w *write) hasCondition() bool { return w.Conditional || w.Verb == Insert || w.Verb == Increment }
 
 // reads reports whether the key's state is worth a read. A delete of an absent key then writes nothing, and a key whose time to
 // live is renewed keeps one entry in the index.
@@ -102,6 +116,8 @@ func (w *write) reads() bool { return w.hasCondition() || w.Verb == Remove || w.
 // check returns why the key's state rejects a write, or 0.
 func (f *family) check(w *write) (wire.Code, string) {
 	switch found := f.domain.live(w.cell.row).version; {
+	case w.Verb == Increment:
+		return w.add(f.domain.live(w.cell.row))
 	case w.Verb == Insert && found != 0:
 		return wire.CodeKVKeyExists, textKeyExists
 	case !w.Conditional || found == w.IfVersion:
@@ -116,7 +132,7 @@ func (f *family) check(w *write) (wire.Code, string) {
 }
 
 // apply adds a write that has passed check to a batch, and returns its result.
-func (f *family) apply(batch *store.Batch, w *write) (version uint64) {
+func (f *family) apply(batch *store.Batch, w *write) (result uint64) {
 	c := w.cell
 	if w.Verb == Check {
 		return w.IfVersion
@@ -129,18 +145,28 @@ func (f *family) apply(batch *store.Batch, w *write) (version uint64) {
 	} else if !c.loaded || c.row.present() {
 		f.rows.change(batch, store.Op{Verb: store.Delete, Key: w.key})
 	}
-	if w.Files.Any() || !c.loaded || c.row.files.Any() {
-		f.Store.SetFiles(batch, w.key, w.Files)
+	if !c.loaded || w.after.files != c.row.files || w.Files.Any() {
+		f.Store.SetFiles(batch, w.key, w.after.files)
 	}
+	f.holds.end(batch, f.holds.byKey.get(w.route.Path(), codec.Alias(w.key)))
 	f.written(c, w.after)
+	if w.Verb == Increment {
+		return uint64(w.sum)
+	}
 	return w.after.version
 }
 
 func (f *family) applyPut(batch *store.Batch, w *write) {
-	w.after = row{version: f.domain.versions.next(f.domain.Store), value: w.Value, files: w.Files}
-	if w.TTLMs > 0 {
-		w.after.expiresMs = uint64(max(0, clock.Latest(f.Clock, f.Clock.Wall()).Add(time.Millisecond-1).UnixMilli())) + w.TTLMs
-		w.stored = encodeRow(w.after.expiresMs, w.Value, w.Files)
+	if w.Verb == Increment {
+		w.after = f.incremented(w)
+	} else {
+		w.after = row{value: w.Value, files: w.Files, expiresMs: f.expiryAfter(w.TTLMs)}
+	}
+	w.after.version = f.domain.versions.next(f.domain.Store)
+	if w.stored == nil || w.after.expiresMs != 0 {
+		w.stored = encodeRow(w.after.expiresMs, w.after.value, w.after.files)
+	}
+	if w.after.expiresMs != 0 {
 		batch.Set(expiryKey(f.Number, w.after), expiryValue(w.route.Path(), w.Key))
 	}
 	stamp(w.stored, w.after.version)
@@ -153,127 +179,10 @@ func (f *family) publish(w *write) {
 	if w.after.expiresMs != 0 {
 		f.expectExpiry(w.after.expiresMs)
 	}
+	f.record(w.route.Path(), w.key, w.after)
 	f.finish(w.cell)
 }
 
 func (f *family) notify(r pattern.Route, mutations uint64) {
 	f.Notify(r, func() domain.Message { return &wire.KVNotify{ConcreteRoute: r.Canonical(), MutationCount: mutations} })
-}
-
-// Write puts, inserts or deletes one key (K-41).
-func (d *Domain) Write(s peer.Session, call peer.Call, r pattern.Route, req wire.KVWriteRequestView) {
-	files, code, text := domain.ParseFiles(req.Files.Owned(), 1)
-	if code != 0 {
-		d.Refuse(s, call, "", code, text)
-		return
-	}
-	m := Mutation{
-		Verb: Verb(req.Verb), Key: req.Key, Value: req.Value, Files: files.Of(0),
-		TTLMs: req.TTL, Conditional: req.HasIfVersion, IfVersion: req.IfVersion,
-	}
-	w, problem := d.newWrite(s.Family(), r, len(req.Route), m)
-	if problem != "" {
-		d.Refuse(s, call, "", wire.CodeKVInvalidRoute, problem)
-		return
-	}
-	if problem := m.checkFiles(len(req.Route)); problem != "" {
-		d.Refuse(s, call, "", wire.CodeAttachmentBadRequest, problem)
-		return
-	}
-	request := writeRequest{write: w, session: s, call: call, sync: req.Sync}
-	var unread *family
-	d.Execute(s, call, w.need(), w.size(), func(f *family, now clock.Instant) {
-		request.deadline = now.Add(domain.Ms(int64(req.Wait)))
-		if w.cell = f.pin(w.route.Path(), w.key); w.reads() && !w.cell.loaded {
-			unread = f
-		} else {
-			f.admit(request)
-		}
-	})
-	if unread != nil {
-		unread.readAndAdmit(request)
-	}
-}
-
-// writeRequest is a WRITE whose cell is pinned.
-type writeRequest struct {
-	*write
-	session  peer.Session
-	call     peer.Call
-	sync     bool
-	deadline clock.Instant
-}
-
-// readAndAdmit is called without the lock. A key that cannot be read can still be overwritten and deleted.
-func (f *family) readAndAdmit(request writeRequest) {
-	stored, err := f.rows.get(request.key)
-	f.Do(func() {
-		if err == nil {
-			request.cell.load(stored)
-		} else if request.hasCondition() && !request.cell.loaded {
-			f.unpin(request.cell)
-			f.DeclineCorrupt(request.session, request.call, "the key")
-			return
-		}
-		f.admit(request)
-	})
-}
-
-// admit executes a WRITE, now or when its turn comes.
-func (f *family) admit(request writeRequest) {
-	if request.cell.keyspace.occupied() {
-		f.park(request)
-	} else {
-		f.execute(request)
-	}
-}
-
-func (f *family) park(request writeRequest) {
-	waiter := &domain.Writer{Session: request.session, Call: request.call, Deadline: request.deadline, Bytes: request.size()}
-	waiter.Files = domain.ItemFiles{request.Files}
-	waiter.Fail = func(code wire.Code, text string) {
-		f.unpin(request.cell)
-		f.Decline(request.session, waiter.Call, code, text)
-	}
-	waiter.Start = func() {
-		if reason := f.Store.Recheck(request.need()); reason != "" {
-			waiter.Fail(wire.CodeKVBusy, reason)
-			return
-		}
-		request.call = waiter.Call
-		f.execute(request)
-	}
-	f.WaitFor(request.route.Path(), waiter)
-}
-
-func (f *family) execute(request writeRequest) {
-	w := request.write
-	defer f.unpin(w.cell)
-	if code, text := f.check(w); code != 0 {
-		if _, early := f.inFlight(w.route.Path(), w.key); early {
-			f.afterWrites(request.session, request.call, func(call peer.Call) { f.Decline(request.session, call, code, text) })
-		} else {
-			f.Decline(request.session, request.call, code, text)
-		}
-		return
-	}
-	hold, ok := f.HoldFiles(request.session, request.call, w.Files)
-	if !ok {
-		return
-	}
-	defer hold.Release()
-	batch := make(store.Batch, 0, 1)
-	version, pending := f.apply(&batch, w), f.Hold(request.session, request.call)
-	f.Submit(batch, within(request.sync), func() {
-		pending.Reply(domain.Encode(&wire.KVWriteReply{Version: version}))
-		f.publish(w)
-		f.notify(w.route, 1)
-	})
-}
-
-func within(sync bool) time.Duration {
-	if sync {
-		return 0
-	}
-	return store.Buffered
 }

@@ -108,6 +108,8 @@ func Describe(key []byte) string {
 	switch Table(key[0]) {
 	case KVPairs, KVRows:
 		what = fmt.Sprintf("%q key %q", "kv://"+k.Name, k.Suffix)
+	case KVHolds:
+		what = fmt.Sprintf("the holder of %q key %q, which stays until it is deleted", "kv://"+k.Name, k.Suffix)
 	case QueueBodies:
 		what = fmt.Sprintf("the body of message %d", n)
 	case QueueReasons:

@@ -377,6 +377,16 @@ type KV struct {
 	WritersWaiting prometheus.Gauge
 	// ExpiredTotal is fitz_kv_expired_total: keys that were removed at the end of their time to live.
 	ExpiredTotal prometheus.Counter
+	// HeldKeys is fitz_kv_held_keys: keys that are held.
+	HeldKeys prometheus.Gauge
+	// HoldsExpiredTotal is fitz_kv_holds_expired_total: held keys that were removed because their holder did not extend
+	// them in time.
+	HoldsExpiredTotal prometheus.Counter
+	// ParkedRequests is fitz_kv_parked_requests: requests that wait for a change of a prefix or for a key to hold.
+	ParkedRequests prometheus.Gauge
+	// WatchResetsTotal is fitz_kv_watch_resets_total: times that a watcher had to scan its prefix again, because the
+	// changes since its cursor were not known.
+	WatchResetsTotal prometheus.Counter
 }
 
 // NewKV makes the collectors and registers them; with a nil Registerer they are not registered. It panics when one of
@@ -395,6 +405,10 @@ func NewKV(reg prometheus.Registerer) *KV {
 		RollbacksTotal:     factory.NewCounterVec(prometheus.CounterOpts{Name: "fitz_kv_rollbacks_total", Help: "Transactions that ended without a commit, by reason requested, idle, age, budget, refused or session."}, []string{"reason"}),
 		WritersWaiting:     factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_kv_writers_waiting", Help: "Writes and transactions that wait for their keyspace."}),
 		ExpiredTotal:       factory.NewCounter(prometheus.CounterOpts{Name: "fitz_kv_expired_total", Help: "Keys that were removed at the end of their time to live."}),
+		HeldKeys:           factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_kv_held_keys", Help: "Keys that are held."}),
+		HoldsExpiredTotal:  factory.NewCounter(prometheus.CounterOpts{Name: "fitz_kv_holds_expired_total", Help: "Held keys that were removed because their holder did not extend them in time."}),
+		ParkedRequests:     factory.NewGauge(prometheus.GaugeOpts{Name: "fitz_kv_parked_requests", Help: "Requests that wait for a change of a prefix or for a key to hold."}),
+		WatchResetsTotal:   factory.NewCounter(prometheus.CounterOpts{Name: "fitz_kv_watch_resets_total", Help: "Times that a watcher had to scan its prefix again, because the changes since its cursor were not known."}),
 	}
 }
 

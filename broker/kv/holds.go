@@ -1,0 +1,215 @@
+package kv
+
+import (
+	"bytes"
+	"time"
+
+	"github.com/fitzwire/fitz/broker/clock"
+	"github.com/fitzwire/fitz/broker/domain"
+	"github.com/fitzwire/fitz/broker/peer"
+	"github.com/fitzwire/fitz/broker/store"
+	"github.com/fitzwire/fitz/generated/go/bounds"
+	"github.com/fitzwire/fitz/generated/go/codec"
+	"github.com/fitzwire/fitz/generated/go/pattern"
+	"github.com/fitzwire/fitz/generated/go/route"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// A held key is an ordinary row with a mark in store.KVHolds, which every change of the key removes
+// in the same batch. The marks are in memory too, in the commit order. Only memory knows when a hold
+// ends: each lifetime counts the duration afresh, so no wall clock is involved (K-63).
+
+// holder identifies one attempt to hold a key.
+type holder = [16]byte
+
+type hold struct {
+	route    pattern.Route
+	key      []byte // in store.KVRows
+	version  uint64
+	holder   holder
+	duration time.Duration
+
+	until   clock.Instant // clock.Never until its insert is durable
+	retryAt clock.Instant // of a removal that the store has refused
+	links   domain.WheelLinks[*hold]
+}
+
+func (h *hold) Links() *domain.WheelLinks[*hold] { return &h.links }
+func (h *hold) Due() clock.Instant               { return max(h.until, h.retryAt) }
+
+func (h *hold) durable() bool { return h.until != clock.Never }
+
+// restart starts the duration of a durable hold again. It never gets shorter, because a loaded one may begin in the future.
+func (h *hold) restart(now clock.Instant) { h.until = max(h.until, now.Add(h.duration)) }
+
+func (h *hold) charge() int64 { return int64(len(h.key)) + domain.CommandOverhead }
+
+// holdKey returns the key in store.KVHolds for one in store.KVRows.
+func holdKey(key []byte) []byte {
+	key = bytes.Clone(key)
+	key[0] = byte(store.KVHolds)
+	return key
+}
+
+func (h *hold) encode() []byte {
+	return append(store.AppendNumbers(nil, h.version, uint64(h.duration.Milliseconds())), h.holder[:]...)
+}
+
+// decodeHold returns nil for a malformed row.
+func decodeHold(k store.Key, value []byte) *hold {
+	var version, ms uint64
+	id, complete := store.ReadNumbers(value, &version, &ms)
+	r, valid := domain.RouteOf(&route.KV, k.Name)
+	if !complete || !valid || len(id) != len(holder{}) || version <= legacyVersion || ms == 0 || ms > bounds.KVHoldMsMax {
+		return nil
+	}
+	return &hold{route: r, key: store.KVRows.Join(k), version: version, holder: holder(id), duration: domain.Ms(int64(ms))}
+}
+
+// marks reports whether a stored hold, which may be nil, belongs to the row of its key.
+func marks(h *hold, r row) bool { return h != nil && h.version == r.version && r.expiresMs == 0 }
+
+// holds are those of a family.
+type holds struct {
+	byKey        index[*hold]
+	wheel        domain.Wheel[*hold] // has the durable ones
+	count, bytes int64
+}
+
+func (t *holds) add(h *hold) {
+	t.byKey.set(h.route.Path(), codec.Alias(h.key), h)
+	t.count++
+	t.bytes += h.charge()
+}
+
+// end removes a hold, which may be nil, with the batch that changes its key.
+func (t *holds) end(batch *store.Batch, h *hold) {
+	if h == nil {
+		return
+	}
+	batch.Delete(holdKey(h.key))
+	t.byKey.remove(h.route.Path(), codec.Alias(h.key))
+	t.wheel.Remove(h)
+	t.count--
+	t.bytes -= h.charge()
+}
+
+// endChangedBy removes the holds of the keys that a transaction changes.
+func (t *holds) endChangedBy(batch *store.Batch, tx *transaction) {
+	path := tx.route.Path()
+	if t.byKey[path] == nil {
+		return
+	}
+	for low, high := range tx.cleared.Scan {
+		for _, h := range t.byKey.between(path, low, high) {
+			t.end(batch, h)
+		}
+	}
+	for key := range tx.writes.Scan {
+		t.end(batch, t.byKey.get(path, key))
+	}
+}
+
+// heldBy returns the hold of a key if it is a holder's and its time is not over, and otherwise nil.
+func (f *family) heldBy(path string, key []byte, id holder) *hold {
+	if h := f.holds.byKey.get(path, codec.Alias(key)); h != nil && h.holder == id && h.until > f.Clock.Now() {
+		return h
+	}
+	return nil
+}
+
+// loadHolds counts each duration from the moment when no earlier lifetime can extend it any more.
+func (d *Domain) loadHolds() error {
+	return d.Store.Each(store.KVHolds, func(k store.Key, value []byte) bool {
+		h := decodeHold(k, value)
+		if h == nil {
+			return false
+		}
+		h.restart(max(d.Clock.Now(), d.OpensAt))
+		f := d.Mailbox(k.Family).Family
+		f.Do(func() {
+			f.holds.add(h)
+			f.holds.wheel.Add(h)
+		})
+		return true
+	})
+}
+
+// expireHolds deletes the keys whose time is over. Like the sweep it does not wait for a keyspace's
+// transaction. The next HOLD does, so a transaction that has seen a holder commits before the next one.
+func (f *family) expireHolds(now clock.Instant) {
+	for h := range f.holds.wheel.Expired(now, bounds.StorageSliceMax) {
+		if f.Store.Refusal(store.Removing) != "" {
+			h.retryAt = now.Add(sweepRetry)
+			f.holds.wheel.Add(h)
+			continue
+		}
+		w := &write{Mutation: Mutation{Verb: Remove}, route: h.route, key: h.key, cell: f.pin(h.route.Path(), h.key)}
+		var batch store.Batch
+		f.apply(&batch, w)
+		f.Submit(batch, 0, func() {
+			f.publish(w)
+			f.notify(w.route, 1)
+			f.domain.metrics.HoldsExpiredTotal.Inc()
+		})
+		f.serveClaims(w.cell.keyspace)
+		f.unpin(w.cell)
+	}
+}
+
+// Extend starts the duration of a held key again (K-61). It needs nothing of the store, so it does
+// without Execute, which rejects requests while writes or notifications pile up. In a cluster the
+// leader lease holds its reply back (CL-06).
+func (d *Domain) Extend(s peer.Session, call peer.Call, r pattern.Route, req wire.KVExtendRequestView) {
+	if reason := d.Store.Refusal(store.Reading); reason != "" {
+		d.Refuse(s, call, "", wire.CodeKVBusy, reason)
+		return
+	}
+	key, came := store.KVRows.Key(s.Family(), r.Path(), req.Key), d.Clock.Now()
+	code, text := wire.CodeKVBusy, domain.TextNotAccepted
+	d.Mailbox(s.Family()) // so that only a stopped domain has no family to look at
+	d.Look(s.Family(), func(f *family) {
+		switch h := f.heldBy(r.Path(), key, req.Holder); {
+		case h == nil:
+			code, text = wire.CodeKVHoldLost, "this holder does not hold the key: it has expired, or was released, written or deleted"
+		case !h.durable():
+			text = "the HOLD of the key has not been answered yet"
+		default:
+			h.restart(d.Clock.Now())
+			code = 0
+		}
+	})
+	d.Requests().Requested(call.Type)
+	d.Requests().Answered(call.Type, d.Clock.Now().Sub(came))
+	if code != 0 {
+		d.Decline(s, call, code, text)
+		return
+	}
+	s.Reply(call, domain.Success)
+}
+
+// Release deletes a key if a holder holds it (K-62).
+func (d *Domain) Release(s peer.Session, call peer.Call, r pattern.Route, req wire.KVReleaseRequestView) {
+	w, problem := d.newWrite(s.Family(), r, len(req.Route), Mutation{Verb: Remove, Key: req.Key})
+	if problem != "" {
+		d.Refuse(s, call, "", wire.CodeKVInvalidRoute, problem)
+		return
+	}
+	id := req.Holder
+	d.write(writeRequest{write: w, session: s, call: call, sync: true, releases: &id}, req.Wait)
+}
+
+// releasesNothing answers a RELEASE whose holder does not hold the key, and reports whether it has.
+// The holder has given up, so its HOLD must not get the key later.
+func (f *family) releasesNothing(request writeRequest) bool {
+	if request.releases == nil || f.heldBy(request.route.Path(), request.key, *request.releases) != nil {
+		return false
+	}
+	if c := request.cell.claims.of(*request.releases); c != nil {
+		f.fail(&c.waiter, wire.CodeRequestCancelled, "the holder has sent RELEASE")
+	}
+	f.afterWriteOf(request.write, request.session, request.call, func(call peer.Call) {
+		request.session.Reply(call, domain.Encode(&wire.KVReleaseReply{}))
+	})
+	return true
+}
