@@ -40,7 +40,7 @@ func (d *Domain) Changes(s peer.Session, call peer.Call, r pattern.Route, req wi
 			s.Reply(call, j.reset())
 			return
 		}
-		w := &watcher{waiter: waiter{session: s, call: call, deadline: now.Add(domain.Ms(int64(req.Wait)))}, journal: j, seen: seen}
+		w := &watcher{waiter: waiter{session: s, call: call, deadline: now.Add(domain.Ms(int64(req.EffectiveWait())))}, journal: j, seen: seen}
 		if seen < j.last {
 			f.answerWatcher(w, &news{})
 		} else {

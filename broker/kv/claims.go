@@ -53,7 +53,7 @@ func (d *Domain) Hold(s peer.Session, call peer.Call, r pattern.Route, req wire.
 	full := d.Store.For(s.Family()).Refusal(store.Adding) // which does not stop a resend, because that writes nothing
 	var unread *family
 	d.Execute(s, call, store.Reading, w.size(), func(f *family, now clock.Instant) {
-		c.deadline = now.Add(domain.Ms(int64(req.Wait)))
+		c.deadline = now.Add(domain.Ms(int64(req.EffectiveWait())))
 		if w.cell = f.pin(w.route.Path(), w.key); w.cell.loaded {
 			f.admitClaim(c, full)
 		} else {

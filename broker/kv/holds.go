@@ -196,7 +196,7 @@ func (d *Domain) Release(s peer.Session, call peer.Call, r pattern.Route, req wi
 		return
 	}
 	id := req.Holder
-	d.write(writeRequest{write: w, session: s, call: call, sync: true, releases: &id}, req.Wait)
+	d.write(writeRequest{write: w, session: s, call: call, sync: true, releases: &id}, req.EffectiveWait())
 }
 
 // releasesNothing answers a RELEASE whose holder does not hold the key, and reports whether it has.

@@ -595,6 +595,23 @@ const (
 	KVChangesPageMax = 4096
 	// KVHoldMsMax: ms, per 118. Beyond it: 1007.
 	KVHoldMsMax = 3600000
+	// KVHeldBytesMax: bytes of the routes and keys of held keys, each counted with 256 more, per family. An operator may
+	// change it. Beyond it: 1014 for a HOLD, until keys are released or expire.
+	KVHeldBytesMax = 67108864
+	// KVParkedPerSessionMax: parked CHANGES and HOLD requests, per session. An operator may change it. Beyond it: 1014.
+	KVParkedPerSessionMax = 1024
+	// KVParkedBytesMax: bytes of parked CHANGES and HOLD requests, each counted with 256 more, per family. An operator may
+	// change it. Beyond it: 1014.
+	KVParkedBytesMax = 67108864
+	// KVWatchedBytesMax: bytes of the routes and prefixes that are watched, each counted with 512 more, per family. An
+	// operator may change it. Beyond it: 1014 for the CHANGES of another prefix, until one is idle for kv_watch_idle_ms.
+	KVWatchedBytesMax = 67108864
+	// KVChangesBytesMax: bytes of the remembered changes of watched prefixes, each counted with 256 more, per family. An
+	// operator may change it. Beyond it: the oldest change is forgotten, and a watcher that has not seen it gets a reset.
+	KVChangesBytesMax = 67108864
+	// KVWatchIdleMs: ms without a CHANGES, per watched prefix. An operator may change it. Beyond it: its changes are
+	// forgotten, and its cursors get a reset.
+	KVWatchIdleMs = 120000
 	// KVKeyBytesMax: bytes, per key fields. An operator may change it. Beyond it: 1007.
 	KVKeyBytesMax = 16384
 	// KVValueBytesMax: bytes, per 104, 105, 113, less the bytes of route and key. Beyond it: 1007.
@@ -1111,6 +1128,12 @@ var All = []Bound{
 	{Name: "kv_cursor_bytes_max", Default: KVCursorBytesMax, Unit: "bytes", Scope: "115", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "1007", Because: "The broker never issues a longer cursor."},
 	{Name: "kv_changes_page_max", Default: KVChangesPageMax, Unit: "keys", Scope: "115 reply", ChosenBy: ChooserLocal, Reaction: ReactionEndPage, Beyond: "the reply is a reset", Because: "A part of the changes could show half of a transaction."},
 	{Name: "kv_hold_ms_max", Default: KVHoldMsMax, Unit: "ms", Scope: "118", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "1007", Because: "Every restart counts the duration afresh, so a dead holder must not keep its key for long."},
+	{Name: "kv_held_bytes_max", Default: KVHeldBytesMax, Least: 1, Unit: "bytes of the routes and keys of held keys, each counted with 256 more", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1014 for a HOLD, until keys are released or expire", Because: "Held keys are kept in memory."},
+	{Name: "kv_parked_per_session_max", Default: KVParkedPerSessionMax, Least: 1, Unit: "parked CHANGES and HOLD requests", Scope: "session", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1014", Because: "only that request needs to fail"},
+	{Name: "kv_parked_bytes_max", Default: KVParkedBytesMax, Least: 1, Unit: "bytes of parked CHANGES and HOLD requests, each counted with 256 more", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1014", Because: "only that request needs to fail"},
+	{Name: "kv_watched_bytes_max", Default: KVWatchedBytesMax, Least: 1, Unit: "bytes of the routes and prefixes that are watched, each counted with 512 more", Scope: "family", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1014 for the CHANGES of another prefix, until one is idle for kv_watch_idle_ms", Because: "Dropping another prefix would make its watchers scan again and again."},
+	{Name: "kv_changes_bytes_max", Default: KVChangesBytesMax, Least: 1, Unit: "bytes of the remembered changes of watched prefixes, each counted with 256 more", Scope: "family", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "the oldest change is forgotten, and a watcher that has not seen it gets a reset", Because: "A watcher can scan its prefix instead."},
+	{Name: "kv_watch_idle_ms", Default: KVWatchIdleMs, Least: 1, Unit: "ms without a CHANGES", Scope: "watched prefix", ChosenBy: ChooserLocal, OperatorMayChange: true, Reaction: ReactionEvict, Beyond: "its changes are forgotten, and its cursors get a reset", Because: "A watcher that has left does not say so."},
 	{Name: "kv_key_bytes_max", Default: KVKeyBytesMax, Least: 1, Unit: "bytes", Scope: "key fields", ChosenBy: ChooserPeer, OperatorMayChange: true, Reaction: ReactionRefuse, Beyond: "1007", Because: "only that request needs to fail"},
 	{Name: "kv_value_bytes_max", Default: KVValueBytesMax, Minus: []string{"route", "key"}, Unit: "bytes", Scope: "104, 105, 113", ChosenBy: ChooserPeer, Reaction: ReactionRefuse, Beyond: "1007", Because: "only that request needs to fail"},
 	{Name: "kv_scan_page_max", Default: KVScanPageMax, Unit: "entries", Scope: "108 reply", ChosenBy: ChooserLocal, Reaction: ReactionEndPage, Beyond: "has_more 1", Because: "the rest follows on the next page"},

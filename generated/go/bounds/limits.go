@@ -138,6 +138,12 @@ type Limits struct {
 	SDKBodyMax                     int64 // bytes
 	SDKOutboxMessagesMax           int64 // messages that are not stored
 	SDKOutboxBytesMax              int64 // bytes of those messages
+	KVHeldBytesMax                 int64 // bytes of the routes and keys of held keys, each counted with 256 more
+	KVParkedPerSessionMax          int64 // parked CHANGES and HOLD requests
+	KVParkedBytesMax               int64 // bytes of parked CHANGES and HOLD requests, each counted with 256 more
+	KVWatchedBytesMax              int64 // bytes of the routes and prefixes that are watched, each counted with 512 more
+	KVChangesBytesMax              int64 // bytes of the remembered changes of watched prefixes, each counted with 256 more
+	KVWatchIdleMs                  int64 // ms without a CHANGES
 	KVKeyBytesMax                  int64 // bytes
 	KVTxPerSessionMax              int64 // open transactions
 	KVTxPerFamilyMax               int64 // open transactions
@@ -316,6 +322,12 @@ func Default() Limits {
 		SDKBodyMax:                     SDKBodyMax,
 		SDKOutboxMessagesMax:           SDKOutboxMessagesMax,
 		SDKOutboxBytesMax:              SDKOutboxBytesMax,
+		KVHeldBytesMax:                 KVHeldBytesMax,
+		KVParkedPerSessionMax:          KVParkedPerSessionMax,
+		KVParkedBytesMax:               KVParkedBytesMax,
+		KVWatchedBytesMax:              KVWatchedBytesMax,
+		KVChangesBytesMax:              KVChangesBytesMax,
+		KVWatchIdleMs:                  KVWatchIdleMs,
 		KVKeyBytesMax:                  KVKeyBytesMax,
 		KVTxPerSessionMax:              KVTxPerSessionMax,
 		KVTxPerFamilyMax:               KVTxPerFamilyMax,
@@ -656,6 +668,18 @@ func (l *Limits) field(name string) *int64 {
 		return &l.SDKOutboxMessagesMax
 	case "sdk_outbox_bytes_max":
 		return &l.SDKOutboxBytesMax
+	case "kv_held_bytes_max":
+		return &l.KVHeldBytesMax
+	case "kv_parked_per_session_max":
+		return &l.KVParkedPerSessionMax
+	case "kv_parked_bytes_max":
+		return &l.KVParkedBytesMax
+	case "kv_watched_bytes_max":
+		return &l.KVWatchedBytesMax
+	case "kv_changes_bytes_max":
+		return &l.KVChangesBytesMax
+	case "kv_watch_idle_ms":
+		return &l.KVWatchIdleMs
 	case "kv_key_bytes_max":
 		return &l.KVKeyBytesMax
 	case "kv_tx_per_session_max":

@@ -12,7 +12,7 @@ import "github.com/fitzwire/fitz/generated/go/bounds"
 // reported, never a reason to refuse.
 const (
 	SpecVersion            = "0.3.0"
-	SpecFingerprint uint64 = 0x9a55c2a7b2f86332
+	SpecFingerprint uint64 = 0xf3cf789f30c22d79
 	HelloVersion           = 1
 )
 

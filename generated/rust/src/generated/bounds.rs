@@ -743,6 +743,24 @@ pub const KV_CHANGES_PAGE_MAX: u64 = 4096;
 /// Ms, per 118.
 pub const KV_HOLD_MS_MAX: u64 = 3600000;
 
+/// Bytes of the routes and keys of held keys, each counted with 256 more, per family.
+pub const KV_HELD_BYTES_MAX: u64 = 67108864;
+
+/// Parked CHANGES and HOLD requests, per session.
+pub const KV_PARKED_PER_SESSION_MAX: u64 = 1024;
+
+/// Bytes of parked CHANGES and HOLD requests, each counted with 256 more, per family.
+pub const KV_PARKED_BYTES_MAX: u64 = 67108864;
+
+/// Bytes of the routes and prefixes that are watched, each counted with 512 more, per family.
+pub const KV_WATCHED_BYTES_MAX: u64 = 67108864;
+
+/// Bytes of the remembered changes of watched prefixes, each counted with 256 more, per family.
+pub const KV_CHANGES_BYTES_MAX: u64 = 67108864;
+
+/// Ms without a CHANGES, per watched prefix.
+pub const KV_WATCH_IDLE_MS: u64 = 120000;
+
 /// Bytes, per key fields.
 pub const KV_KEY_BYTES_MAX: u64 = 16384;
 

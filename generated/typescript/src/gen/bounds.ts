@@ -744,6 +744,24 @@ export const kvChangesPageMax = 4096;
 /** Ms, per 118. */
 export const kvHoldMsMax = 3600000;
 
+/** Bytes of the routes and keys of held keys, each counted with 256 more, per family. */
+export const kvHeldBytesMax = 67108864;
+
+/** Parked CHANGES and HOLD requests, per session. */
+export const kvParkedPerSessionMax = 1024;
+
+/** Bytes of parked CHANGES and HOLD requests, each counted with 256 more, per family. */
+export const kvParkedBytesMax = 67108864;
+
+/** Bytes of the routes and prefixes that are watched, each counted with 512 more, per family. */
+export const kvWatchedBytesMax = 67108864;
+
+/** Bytes of the remembered changes of watched prefixes, each counted with 256 more, per family. */
+export const kvChangesBytesMax = 67108864;
+
+/** Ms without a CHANGES, per watched prefix. */
+export const kvWatchIdleMs = 120000;
+
 /** Bytes, per key fields. */
 export const kvKeyBytesMax = 16384;
 

@@ -3,7 +3,7 @@
 import type { Backoff } from '../base/operation.js';
 
 export const specVersion = '0.3.0';
-export const specFingerprint = 0x9a55c2a7b2f86332n;
+export const specFingerprint = 0xf3cf789f30c22d79n;
 
 /** Begins an address for TCP. */
 export const scheme = 'fitz';

@@ -753,6 +753,24 @@ internal static class Bounds
     /// <summary>Ms, per 118.</summary>
     public const int KvHoldMsMax = 3600000;
 
+    /// <summary>Bytes of the routes and keys of held keys, each counted with 256 more, per family.</summary>
+    public const int KvHeldBytesMax = 67108864;
+
+    /// <summary>Parked CHANGES and HOLD requests, per session.</summary>
+    public const int KvParkedPerSessionMax = 1024;
+
+    /// <summary>Bytes of parked CHANGES and HOLD requests, each counted with 256 more, per family.</summary>
+    public const int KvParkedBytesMax = 67108864;
+
+    /// <summary>Bytes of the routes and prefixes that are watched, each counted with 512 more, per family.</summary>
+    public const int KvWatchedBytesMax = 67108864;
+
+    /// <summary>Bytes of the remembered changes of watched prefixes, each counted with 256 more, per family.</summary>
+    public const int KvChangesBytesMax = 67108864;
+
+    /// <summary>Ms without a CHANGES, per watched prefix.</summary>
+    public const int KvWatchIdleMs = 120000;
+
     /// <summary>Bytes, per key fields.</summary>
     public const int KvKeyBytesMax = 16384;
 

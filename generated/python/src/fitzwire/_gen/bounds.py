@@ -748,6 +748,24 @@ KV_CHANGES_PAGE_MAX: Final = 4096
 KV_HOLD_MS_MAX: Final = 3600000
 """Ms, per 118."""
 
+KV_HELD_BYTES_MAX: Final = 67108864
+"""Bytes of the routes and keys of held keys, each counted with 256 more, per family."""
+
+KV_PARKED_PER_SESSION_MAX: Final = 1024
+"""Parked CHANGES and HOLD requests, per session."""
+
+KV_PARKED_BYTES_MAX: Final = 67108864
+"""Bytes of parked CHANGES and HOLD requests, each counted with 256 more, per family."""
+
+KV_WATCHED_BYTES_MAX: Final = 67108864
+"""Bytes of the routes and prefixes that are watched, each counted with 512 more, per family."""
+
+KV_CHANGES_BYTES_MAX: Final = 67108864
+"""Bytes of the remembered changes of watched prefixes, each counted with 256 more, per family."""
+
+KV_WATCH_IDLE_MS: Final = 120000
+"""Ms without a CHANGES, per watched prefix."""
+
 KV_KEY_BYTES_MAX: Final = 16384
 """Bytes, per key fields."""
 
