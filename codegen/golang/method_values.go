@@ -27,7 +27,16 @@ func (g *lines) fieldType(v *descriptor.Value) string {
 	return g.valueType(v)
 }
 
+// isKey reports whether a request's value is a key of a keyspace, which the hand-written methods take as a string too.
+func isKey(v *descriptor.Value) bool {
+	return v.Shape == descriptor.Bytes && v.Owner.Part == descriptor.RequestPart &&
+		v.Bound != nil && v.Bound.Name == "kv_key_bytes_max"
+}
+
 func (g *lines) valueType(v *descriptor.Value) string {
+	if isKey(v) {
+		return "string"
+	}
 	switch v.Shape {
 	case descriptor.Switch:
 		return "bool"
@@ -184,6 +193,9 @@ func (g *lines) splitDuration(v *descriptor.Value, x, record, encoder string) {
 
 // encode returns the expression that checks the public value x and converts it to its wire form.
 func (g *lines) encode(v *descriptor.Value, x, e string) string {
+	if isKey(v) {
+		return "[]byte(" + x + ")"
+	}
 	switch v.Shape {
 	case descriptor.Switch:
 		return fmt.Sprintf("encodeSwitch[%s](%s)", g.wireType(v.Field), x)

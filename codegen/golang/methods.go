@@ -53,7 +53,8 @@ type lines struct {
 func newLines(p *descriptor.Protocol, pkg string) *lines {
 	g := &lines{
 		Protocol: p, namer: newNamer(p.Spec), pkg: pkg, imports: map[string]bool{},
-		boxed: map[*descriptor.Value]bool{}, told: map[*descriptor.Value]bool{}, mapTypes: map[string]bool{},
+		boxed: map[*descriptor.Value]bool{}, told: map[*descriptor.Value]bool{},
+		mapTypes: map[string]bool{"headers": true}, // hand-written, because calls use it too
 	}
 	for _, m := range p.Methods() {
 		for _, v := range m.Options {

@@ -71,7 +71,7 @@ func newClient(e *engine) *Client {
 	base := baseService{e}
 	c := &Client{
 		engine: e, lease: newLeaseClient(base), notice: &NoticeClient{baseService: base},
-		rpc: &RPCClient{baseService: base}, kv: &KVClient{base}, stream: &StreamClient{base},
+		rpc: &RPCClient{baseService: base}, kv: &KVClient{base, newClaimSet()}, stream: &StreamClient{base},
 		schedule: &ScheduleClient{base}, queues: newQueueClient(base),
 	}
 	services := []service{

@@ -80,10 +80,21 @@ func (c *Commit) Check(route, key string, version uint64) *Commit {
 	return c.add(wire.CommitPart{Kind: wire.CommitPartKindCheck, Check: check}, checkKey(route, check.Key))
 }
 
-// checkKey reports what a put of its own would be rejected for.
-func checkKey(route string, key []byte) error {
-	_, err := (&wire.KVPutRequest{Route: route, Key: key}).AppendValue(nil)
-	return cmp.Or(sdk.KVWriteOperation.Check(route), err)
+// CommitIncrementOptions are the options of Commit.Increment. Nil and the zero value mean the defaults.
+type CommitIncrementOptions struct {
+	// TTL is how long the key lives if this part creates it, rounded up to milliseconds. Zero means forever. An existing
+	// key keeps its expiry.
+	TTL time.Duration
+}
+
+// Increment adds an amount, which may be negative, to a key whose value is a signed 64-bit integer in decimal text. An
+// absent key counts as 0. Its result is the new value in two's complement, so read it as int64(result). The commit fails
+// with conn.unsupported if the broker lacks the capability kv_control.
+func (c *Commit) Increment(route, key string, amount int64, o *CommitIncrementOptions) *Commit {
+	ttl, err := encodeTTL(cmp.Or(o, &CommitIncrementOptions{}).TTL)
+	add := wire.CommitPartIncrement{Route: route, Key: []byte(key), Amount: amount, TTL: ttl, HasTTL: ttl > 0}
+	err = cmp.Or(checkKey(route, add.Key), err)
+	return c.add(wire.CommitPart{Kind: wire.CommitPartKindIncrement, Increment: add}, err)
 }
 
 // CommitAppendOptions are the options of Commit.Append. Nil and the zero value mean the defaults.
@@ -98,7 +109,9 @@ func (c *Commit) Append(route string, entry StreamEntry, o *CommitAppendOptions)
 		Route: route, Body: slices.Clone(entry.Body), Metadata: slices.Clone(entry.Metadata), Discriminator: entry.Type,
 	}
 	record.ExpectedOffset, record.HasExpectedOffset = optional(cmp.Or(o, &CommitAppendOptions{}).ExpectedOffset)
-	return c.add(wire.CommitPart{Kind: wire.CommitPartKindAppend, Append: record}, appendOperation.Check(route))
+	record.Headers, record.HasHeaders = listHeaders[wire.CommitHeader](entry.Headers)
+	err := cmp.Or(appendOperation.Check(route), checkRecordHeaders(record.Headers))
+	return c.add(wire.CommitPart{Kind: wire.CommitPartKindAppend, Append: record}, err)
 }
 
 func (c *Commit) add(part wire.CommitPart, err error) *Commit {
@@ -146,7 +159,9 @@ func partParcel(p *wire.CommitPart, attachment *Attachment) parcel {
 	case wire.CommitPartKindInsert:
 		return kvParcel(p.Insert.Route, p.Insert.Key, &p.Insert.Value, attachment)
 	case wire.CommitPartKindAppend:
-		return streamParcel(p.Append.Route, &p.Append.Body, p.Append.Metadata, p.Append.Discriminator, attachment)
+		a := &p.Append
+		limit := recordBodyMax(a.Route, a.Metadata, a.Discriminator) - headersSize(a.Headers)
+		return parcel{route: a.Route, body: &a.Body, limit: limit, attachment: attachment}
 	case wire.CommitPartKindSend:
 		return queueParcel(p.Send.Route, &p.Send.Body, attachment)
 	}

@@ -87,6 +87,7 @@ type request struct {
 	mark     int64         // window.requested, this request included
 	direct   bool          // its caller wrote it, to an idle connection
 	parked   bool          // it waits in the broker for another writer
+	waited   bool          // the broker has sent PARKED for it
 	extended bool          // its timeout was extended because it is parked
 	waiting  bool          // a first reply has said that another one follows
 	late     bool          // it was given up
@@ -103,7 +104,8 @@ const wanted = wire.CapCorrelation | wire.CapLifecycle | wire.CapLiveInventory
 
 // understood are the capabilities that the SDK asks for, but can connect without.
 const understood = wire.CapScheduleJobs | wire.CapSlowHandlers | wire.CapOneRequest | wire.CapCommits |
-	wire.CapTransfer | wire.CapLevels | wire.CapWorkers | wire.CapTickets | wire.CapTokenRefresh | sdk.Understood
+	wire.CapTransfer | wire.CapLevels | wire.CapWorkers | wire.CapTickets | wire.CapTokenRefresh | wire.CapKVControl |
+	wire.CapCallHeaders | sdk.Understood
 
 // openSession sends the first transport message, which holds CONNECT and directly behind it CLIENT_HELLO, and reads the
 // answer (W-31). On an error nothing of the session is left.

@@ -33,11 +33,12 @@ type Hooks struct {
 	// Event is called for what happens in the background, one event at a time, in a goroutine of its own: a hook or a
 	// logger that is slow delays nothing. Events that come while sdk_events_max wait are dropped.
 	Event func(Event)
-	// Inject is called by Send, SendMany, an outbox's Put and a commit that sends, with the context that Begin returned.
-	// It may add headers, such as a W3C traceparent, to the empty map. The caller's own headers win. A request that would
-	// become too large is sent without the added headers.
+	// Inject is called by Send, SendMany, an outbox's Put, Append, Call, Stream and a commit that sends or appends, with
+	// the context that Begin returned. It may add headers, such as a W3C traceparent, to the empty map. The caller's own
+	// headers win. A request that would become too large, or whose broker cannot carry them, is sent without the added
+	// headers.
 	Inject func(ctx context.Context, headers map[string]string)
-	// Extract is called with the headers of a message before its queue handler. The handler gets the context that it
+	// Extract is called with the headers of a message or a call before its handler. The handler gets the context that it
 	// returns, which must be derived from ctx.
 	Extract func(ctx context.Context, headers map[string]string) context.Context
 }

@@ -4,9 +4,9 @@ package fitz
 
 import (
 	"context"
-	"maps"
 	"slices"
 
+	"github.com/fitzwire/fitz/generated/go/bounds"
 	"github.com/fitzwire/fitz/generated/go/sdk"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
@@ -27,10 +27,10 @@ func (c *engine) draftTraced(
 
 // traced returns a copy of an ENQUEUE, ENQUEUE_BATCH or COMMIT with the headers of Hooks.Inject, or nil if there are none.
 func (c *engine) traced(ctx context.Context, request sdk.Message) sdk.Message {
-	if c.options.hooks.Inject == nil || !c.latestSession().has(wire.CapJobs) {
+	if !c.injects(wire.CapJobs) {
 		return nil
 	}
-	var added []wire.QueueHeader
+	var added []header
 	switch plain := request.(type) {
 	case *wire.QueueEnqueueRequest:
 		added = c.injected(ctx)
@@ -47,17 +47,7 @@ func (c *engine) traced(ctx context.Context, request sdk.Message) sdk.Message {
 		}
 		request = &many
 	case *wire.CommitApplyRequest:
-		if !slices.ContainsFunc(plain.Parts, func(p wire.CommitPart) bool { return p.Kind == wire.CommitPartKindSend }) {
-			return nil
-		}
-		added = c.injected(ctx)
-		commit := *plain
-		commit.Parts = slices.Clone(commit.Parts)
-		for i := range commit.Parts {
-			send := &commit.Parts[i].Send // which parts of other kinds ignore
-			send.Headers, send.HasHeaders = mergeHeaders(send.Headers, added), true
-		}
-		request = &commit
+		return c.tracedCommit(ctx, plain)
 	}
 	if len(added) == 0 {
 		return nil
@@ -65,24 +55,68 @@ func (c *engine) traced(ctx context.Context, request sdk.Message) sdk.Message {
 	return request
 }
 
+// tracedCommit is traced for a COMMIT, whose messages and records get the headers.
+func (c *engine) tracedCommit(ctx context.Context, plain *wire.CommitApplyRequest) sdk.Message {
+	records := c.injects(wire.CapStreamControl)
+	takesHeaders := func(p wire.CommitPart) bool {
+		return p.Kind == wire.CommitPartKindSend || p.Kind == wire.CommitPartKindAppend && records
+	}
+	if !slices.ContainsFunc(plain.Parts, takesHeaders) {
+		return nil
+	}
+	added := c.injected(ctx)
+	if len(added) == 0 {
+		return nil
+	}
+	commit := *plain
+	commit.Parts = slices.Clone(commit.Parts)
+	for i := range commit.Parts {
+		switch p := &commit.Parts[i]; {
+		case p.Kind == wire.CommitPartKindSend:
+			p.Send.Headers, p.Send.HasHeaders = mergeHeaders(p.Send.Headers, added), true
+		case takesHeaders(*p):
+			a := &p.Append
+			limit := recordBodyMax(a.Route, a.Metadata, a.Discriminator)
+			a.Headers, a.HasHeaders = mergeWithin(a.Headers, added, len(a.Body), limit, checkRecordHeaders)
+		}
+	}
+	return &commit
+}
+
+// injects reports whether there is a hook that adds headers, and the broker has the capability that carries them.
+func (c *engine) injects(capability wire.Capabilities) bool {
+	return c.options.hooks.Inject != nil && c.latestSession().has(capability)
+}
+
 // injected returns the headers that the hook adds, sorted by name.
-func (c *engine) injected(ctx context.Context) (added []wire.QueueHeader) {
+func (c *engine) injected(ctx context.Context) []header {
 	headers := map[string]string{}
 	c.options.hooks.Inject(ctx, headers)
 	delete(headers, "") // the broker would reject the message
-	for _, name := range slices.Sorted(maps.Keys(headers)) {
-		added = append(added, wire.QueueHeader{Key: name, Value: headers[name]})
-	}
+	added, _ := listHeaders[header](headers)
 	return added
 }
 
 // mergeHeaders returns the caller's own headers, and the added ones that have other names.
-func mergeHeaders[Header wire.QueueHeader | wire.CommitHeader](own []Header, added []wire.QueueHeader) []Header {
+func mergeHeaders[H ~header](own []H, added []header) []H {
 	all := slices.Clone(own)
-	for _, header := range added {
-		if !slices.ContainsFunc(own, func(h Header) bool { return wire.QueueHeader(h).Key == header.Key }) {
-			all = append(all, Header(header))
+	for _, one := range added {
+		if !slices.ContainsFunc(own, func(h H) bool { return header(h).Key == one.Key }) {
+			all = append(all, H(one))
 		}
 	}
 	return all
+}
+
+// mergeWithin is mergeHeaders for a record or a call, whose inline body and headers share limit. It returns only the
+// caller's own headers if check rejects the merged ones, or if they would push the body out of the request.
+func mergeWithin[H ~header](own []H, added []header, body, limit int, check func([]H) error) (list []H, present bool) {
+	if body+headersSize(own) > limit {
+		body = 0 // it travels as a large body anyway
+	}
+	all := mergeHeaders(own, added)
+	if body+headersSize(all)+bounds.AttachmentListBytes > limit || check(all) != nil {
+		all = own
+	}
+	return all, len(all) > 0
 }

@@ -9,7 +9,6 @@ import (
 	"maps"
 	"runtime"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -23,23 +22,13 @@ type Lease struct{ *held }
 
 // held is a lease without the handle, which the program may lose sight of.
 type held struct {
-	engine  *engine
+	tenure
 	session *session
 	key     leaseKey
-	manual  bool
-	life    context.Context // ends with the lease; its cause is how
-	end     context.CancelCauseFunc
 	// holds something while a RENEW is on its way: the deadline of the broker is that of the last one
 	turn   chan struct{}
 	unseen atomic.Bool // the program has lost sight of the handle
-
-	mu       sync.Mutex
-	token    uint64
-	ttl      time.Duration
-	failures int // of renewals in a row
-	deadline time.Duration
-	expiry   Timer // not set while the renewal timer comes first
-	renewal  Timer
+	token  uint64      // guarded by the tenure's lock
 }
 
 // heldLeases is the set of leases that a session holds.
@@ -69,9 +58,8 @@ func (*LeaseClient) ended(s *session, reason error) {
 
 // hold makes a lease of a grant that was asked for or confirmed at that instant.
 func (a *acquire) hold(s *session, token uint64, sent time.Duration) (*Lease, error) {
-	c := a.engine
-	h := &held{engine: c, session: s, key: a.key, manual: a.manual, turn: make(chan struct{}, 1), token: token}
-	h.life, h.end = context.WithCancelCause(context.Background())
+	h := &held{tenure: tenure{manual: a.manual}, session: s, key: a.key, turn: make(chan struct{}, 1), token: token}
+	h.init(a.engine, h)
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	s.mu.Lock()
@@ -89,59 +77,13 @@ func (a *acquire) hold(s *session, token uint64, sent time.Duration) (*Lease, er
 	return x, nil
 }
 
-// renewed sets the times after a request of that instant has succeeded. The lock is held.
-func (h *held) renewed(sent, ttl time.Duration) {
-	h.ttl, h.failures = ttl, 0
-	spread := 1 + sdk.DefaultRenewJitter*(2*h.engine.options.random()-1)
-	if h.manual {
-		h.expireAt(expiry(sent, ttl))
-		return
-	}
-	h.deadline = expiry(sent, ttl)
-	// renewalDue sets the expiry timer, so a lease that is released before then costs one timer.
-	stopTimer(h.expiry)
-	h.renewAt(sent + time.Duration(float64(ttl)/sdk.DefaultRenewFraction*spread)) // L-96
-}
-
-// expireAt moves the deadline. The lock is held.
-func (h *held) expireAt(deadline time.Duration) {
-	h.deadline = deadline
-	h.expiry = h.at(h.expiry, deadline, h.look)
-}
-
-// renewAt moves the next renewal. The lock is held.
-func (h *held) renewAt(at time.Duration) {
-	if !h.manual {
-		h.renewal = h.at(h.renewal, at, h.renewalDue)
-	}
-}
-
-// at replaces a timer. The lock is held.
-func (h *held) at(old Timer, at time.Duration, f func()) Timer {
-	stopTimer(old)
-	return h.engine.clock.AfterFunc(max(at-h.engine.clock.Now(), 0), f)
-}
-
 // look ends a lease that is over although no timer has come yet (L-104): its deadline has passed, or the broker may
 // have ended the session.
 func (h *held) look() {
 	now := h.engine.clock.Now()
 	h.session.lookAt(now)
-	h.mu.Lock()
-	expired := now >= h.deadline
-	h.mu.Unlock()
-	if expired {
+	if h.expiredAt(now) {
 		h.lose(sdk.LeaseLostExpired, nil)
-	}
-}
-
-// renewalDue sets the timer of the deadline and starts a renewal. A lease has no goroutine between renewals.
-func (h *held) renewalDue() {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if h.life.Err() == nil {
-		h.expireAt(h.deadline)
-		h.engine.background(h.keep)
 	}
 }
 
@@ -180,7 +122,7 @@ func (h *held) renew(ctx context.Context, ttl time.Duration) error {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.life.Err() != nil || c.clock.Now() >= h.deadline { // a late answer changes nothing
+	if h.tooLate() {
 		return err
 	}
 	if err == nil {
@@ -192,23 +134,16 @@ func (h *held) renew(ctx context.Context, ttl time.Duration) error {
 	if OutcomeOf(err) == sdk.OutcomeRejected { // the broker has not changed its deadline
 		h.expireAt(before)
 	}
-	h.renewAt(c.clock.Now() + c.delay(sdk.DefaultRetryBackoff, h.failures))
-	h.failures++
+	h.renewalFailed()
 	c.event(Event{Name: sdk.EventLeaseRenewFailed, Route: h.key.route, Err: err})
 	return err
 }
 
 // over ends the lease once. False: it had ended. After true the key is still to be left.
 func (h *held) over(how error) bool {
-	h.mu.Lock()
-	if h.life.Err() != nil {
-		h.mu.Unlock()
+	if !h.finish(how) {
 		return false
 	}
-	h.end(how)
-	stopTimer(h.expiry)
-	stopTimer(h.renewal)
-	h.mu.Unlock()
 	h.session.mu.Lock()
 	delete(h.session.leases(), h)
 	h.session.mu.Unlock()
@@ -237,10 +172,7 @@ func (h *held) lose(reason LeaseLostReason, cause error) {
 // freeLate releases a lease that has expired here, because the broker may count it as held for long: a renewal whose
 // answer did not come has moved its deadline. The margin is the program's, to end its work before others begin.
 func (h *held) freeLate() {
-	h.mu.Lock()
-	rest := margin(h.ttl)
-	h.mu.Unlock()
-	_ = sleep(h.engine.life, h.engine.clock, rest) // a client that is closed needs no margin
+	h.awaitMargin(h.engine.life)
 	<-h.newRelease().start()
 }
 
@@ -302,52 +234,22 @@ func (x *Lease) BrokerLifetime() string { return x.session.lifetime() }
 
 // Deadline returns when the lease is lost unless it is renewed, on the wall clock as it is now. The clock of WithClock
 // decides, not this time.
-func (x *Lease) Deadline() time.Time {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	return x.engine.options.wall().Add(x.deadline - x.engine.clock.Now())
-}
+func (x *Lease) Deadline() time.Time { return x.wallDeadline() }
 
 // Done returns a channel that is closed when the lease is released or lost. It is closed before the broker can give the
 // lease to somebody else because the ttl is over or because it has heard nothing of the session for too long, and never
 // waits for the network (L-95, L-96).
-func (x *Lease) Done() <-chan struct{} {
-	x.look()
-	return x.life.Done()
-}
+func (x *Lease) Done() <-chan struct{} { return x.done() }
 
 // Err returns nil while the lease is held, then ErrReleased or *LeaseLost.
-func (x *Lease) Err() error {
-	x.look()
-	return context.Cause(x.life)
-}
-
-// LeaseState is the state of a lease.
-type LeaseState string
+func (x *Lease) Err() error { return x.cause() }
 
 // State returns whether the lease is held, was released or was lost.
-func (x *Lease) State() LeaseState {
-	switch x.Err() {
-	case nil:
-		return sdk.LeaseStateHeld
-	case ErrReleased:
-		return sdk.LeaseStateReleased
-	}
-	return sdk.LeaseStateLost
-}
+func (x *Lease) State() LeaseState { return x.state() }
 
 // Context returns a context that ends with parent or with the lease. Its cause is then that of parent or Err.
 func (x *Lease) Context(parent context.Context) (context.Context, context.CancelFunc) {
-	ctx, cancel := context.WithCancelCause(parent)
-	life := x.life // not x, which the program may lose sight of
-	stop := context.AfterFunc(life, func() { cancel(context.Cause(life)) })
-	if over := x.Err(); over != nil {
-		cancel(over) // before Context returns, which AfterFunc does not wait for
-	}
-	return ctx, func() {
-		stop()
-		cancel(context.Canceled)
-	}
+	return x.within(parent)
 }
 
 // Extend replaces the ttl, from now on and for the renewals that follow. It may shorten the lease. A failure does not

@@ -793,12 +793,12 @@ type KVIncrementOptions struct {
 // key: The key. The limit is 16384 bytes (kv_key_bytes_max).
 //
 // amount: What to add. It may be negative.
-func (c *KVClient) Increment(ctx context.Context, route string, key []byte, amount int64, o *KVIncrementOptions) (v int64, err error) {
+func (c *KVClient) Increment(ctx context.Context, route string, key string, amount int64, o *KVIncrementOptions) (v int64, err error) {
 	o = cmp.Or(o, &KVIncrementOptions{})
 	e := encoder{op: &sdk.KVIncrementOperation, route: route}
 	var request wire.KVIncrementRequest
 	request.Route = route
-	request.Key = key
+	request.Key = []byte(key)
 	request.Amount = amount
 	if o.TTL != 0 {
 		request.TTL, request.HasTTL = encodeDuration[uint64](&e, "ttl", o.TTL, 1), true
@@ -879,9 +879,6 @@ type SendOptions struct {
 	// message. Setting it fails with conn.unsupported if the broker lacks the capability transfer.
 	Attachment *Attachment
 }
-
-// Headers is the type of SendOptions.Headers. Write &Headers{"name": "value"}.
-type Headers map[string]string
 
 // Send stores a message and returns its ID once the message is durable. After an error with the outcome unknown, or
 // a cancellation, the message may have been stored. Sending it again stores a second message, unless it has a key.

@@ -96,11 +96,6 @@ func (x *sending) untilAnswered(ctx context.Context) error {
 	return afterSending(err) // even a rejection says nothing about the first request
 }
 
-func isSessionLoss(err error) bool {
-	code := CodeOf(err)
-	return code == sdk.CodeConnLost || code == sdk.CodeConnGoaway
-}
-
 // draftMessage encodes an ENQUEUE. It names the attachment, and uploads a large body.
 func (c *engine) draftMessage(
 	ctx context.Context, op *sdk.Operation, m *wire.QueueEnqueueRequest, attachment *Attachment,

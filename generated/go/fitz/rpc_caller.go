@@ -30,6 +30,10 @@ type CallOptions struct {
 	//
 	// A call with Upload or Download has no default timeout. It fails when nothing moves for the broker's rpc_timeout_ms.
 	Download io.Writer
+
+	// Headers are strings that the handler gets with the call: at most 32 (rpc_headers_max), of 8 KiB in all. Setting
+	// them fails with conn.unsupported if the broker lacks the capability call_headers.
+	Headers *Headers
 }
 
 // streams reports whether the call may have an attachment in either direction.
@@ -112,6 +116,9 @@ func (r *RPCClient) run(
 	}
 	defer cancel()
 	m := &wire.RPCCallRequest{Route: route, Body: body}
+	if err := c.setCallHeaders(ctx, m, o.Headers); err != nil {
+		return err
+	}
 	var pipes callPipes
 	defer pipes.close()
 	if o.streams() || len(body) > smallBody {
@@ -138,6 +145,27 @@ func (r *RPCClient) run(
 	if isContext(err) && ctx.Err() == nil {
 		return errCallLate.but(sdk.OutcomeRejected)
 	}
+	return err
+}
+
+// setCallHeaders gives a call its own headers, and those of Hooks.Inject if they fit (P-47).
+func (c *engine) setCallHeaders(ctx context.Context, m *wire.RPCCallRequest, own *Headers) error {
+	if own != nil {
+		m.Headers, m.HasHeaders = listHeaders[wire.RPCHeader](*own)
+		if err := checkCallHeaders(m.Headers); err != nil {
+			return invalid(err)
+		}
+	}
+	if c.injects(wire.CapCallHeaders) {
+		limit := bounds.RPCRequestBodyMax - len(m.Route)
+		m.Headers, m.HasHeaders = mergeWithin(m.Headers, c.injected(ctx), len(m.Body), limit, checkCallHeaders)
+	}
+	return nil
+}
+
+// checkCallHeaders reports headers that exceed the limits of a call.
+func checkCallHeaders(headers []wire.RPCHeader) error {
+	_, err := (&wire.RPCCallRequest{HasExt: true, Headers: headers, HasHeaders: true}).AppendValue(nil)
 	return err
 }
 
@@ -192,7 +220,7 @@ func (r *RPCClient) send(
 	ctx context.Context, call *outgoing, m *wire.RPCCallRequest, due time.Duration,
 ) (*session, error) {
 	c := r.engine
-	m.HasExt = due != never || m.HasAttachments || m.HasFiles
+	m.HasExt = due != never || m.HasAttachments || m.HasFiles || m.HasHeaders
 	value, err := encode(&sdk.RPCCallOperation, m.Route, m)
 	if err != nil {
 		return nil, err
@@ -204,6 +232,9 @@ func (r *RPCClient) send(
 		}
 		if !s.servesCalls() {
 			return nil, errNoRPC
+		}
+		if m.HasHeaders && !s.has(wire.CapCallHeaders) {
+			return nil, s.require(wire.CapCallHeaders)
 		}
 		binary.BigEndian.PutUint64(call.id[:], s.hello.Lifecycle.SessionIncarnation)
 		binary.BigEndian.PutUint64(call.id[8:], r.calls.Add(1))

@@ -64,7 +64,7 @@ type callPipes struct {
 
 // open creates the pipes that a call needs, and names them in its request.
 func (cp *callPipes) open(ctx context.Context, c *engine, m *wire.RPCCallRequest, o *CallOptions) error {
-	limit, unsupported := bounds.RPCRequestBodyMax-len(m.Route), c.requires(wire.CapTransfer)
+	limit, unsupported := bounds.RPCRequestBodyMax-len(m.Route)-headersSize(m.Headers), c.requires(wire.CapTransfer)
 	if o.streams() {
 		limit -= bounds.AttachmentListBytes
 	}
@@ -216,7 +216,14 @@ func (r *RPCRequest) serve(handler RPCHandler) (result []byte, err error) {
 			return nil, err
 		}
 	}
-	result, err = handler(r.ctx, r)
+	ctx := r.ctx
+	if extract := r.session.engine.options.hooks.Extract; extract != nil {
+		if r.Headers == nil {
+			r.Headers = map[string]string{} // the hook never gets nil
+		}
+		ctx = extract(ctx, r.Headers)
+	}
+	result, err = handler(ctx, r)
 	if err == nil && r.needsPipe(result) {
 		return nil, r.sendPipe(result, nil)
 	}

@@ -42,8 +42,8 @@ func (c *Client) leave(s *session, m wire.Goaway) error {
 }
 
 // Drain closes the client in order: its workers, consumers and outboxes are drained; then nothing new begins, which
-// fails with conn.closed; what is running is waited for, transactions and transfers too, but no acquire in line, no
-// receive that waits and no follower; then comes Close. When ctx ends first, its error is returned, and Close gives up
+// fails with conn.closed; what is running is waited for, transactions and transfers too, but no waiting acquire, hold
+// or receive, no watch and no follower; then comes Close. When ctx ends first, its error is returned, and Close gives up
 // what is still running. Stats counts the messages that outboxes have abandoned.
 func (c *Client) Drain(ctx context.Context) error {
 	consumers := c.queues.consumers.all()
@@ -74,9 +74,9 @@ func (c *Client) Drain(ctx context.Context) error {
 	}
 }
 
-// Close releases every lease of the client and the messages of its consumers, flushes its outboxes if it is connected,
-// ends its subscriptions and its session, and waits for its goroutines, all within the close timeout. Messages that
-// remain in an outbox are logged. It is idempotent; calls that are running fail with conn.closed.
+// Close releases the client's leases, held keys and the messages of its consumers, flushes its outboxes if it is
+// connected, ends its subscriptions and its session, and waits for its goroutines, all within the close timeout.
+// Messages that remain in an outbox are logged. It is idempotent; running calls fail with conn.closed.
 func (c *Client) Close() error {
 	c.closing.Do(func() { go c.close() })
 	late, stop := after(c.clock, c.options.limits.CloseTimeout)
@@ -101,10 +101,14 @@ func (c *Client) close() {
 	for _, k := range consumers {
 		k.closeWithClient()
 	}
+	awaited := c.kv.claims.releaseAll()
 	s.releaseAll(c.options.limits.CloseTimeout / 2)
 	for _, k := range consumers {
+		awaited = append(awaited, k.done)
+	}
+	for _, done := range awaited {
 		select {
-		case <-k.done:
+		case <-done:
 		case <-s.done:
 		case <-late:
 		}

@@ -23,7 +23,11 @@ type StreamClient struct{ baseService }
 type StreamEntry struct {
 	Body     []byte
 	Metadata []byte
-	Type     string // what the filter of a read looks at; it is not returned with the record
+	Type     string // what the filter of a read or a consumer looks at
+
+	// Headers are strings that readers and consumers get with the record: at most 24 (stream_headers_max), of 3 KiB in
+	// all. Setting them fails with conn.unsupported if the broker lacks the capability stream_control.
+	Headers map[string]string
 }
 
 // Append stores records at the end of a log, all or none, and returns the offset of the first. Without records it
@@ -55,36 +59,67 @@ func (s *StreamClient) append(
 	if o.attachment() != nil && (len(entries) != 1 || expected != nil) {
 		return 0, errStrayAttachment
 	}
-	entries, files, err := s.uploadLargeRecords(ctx, route, entries, o.attachment())
+	records, err := s.newRecords(ctx, route, entries)
 	if err != nil {
 		return 0, err
 	}
-	if first, err = s.appendBatch(ctx, route, o, expected, entries, files); err == errNeedsSession {
-		return s.appendInSession(ctx, route, o, expected, entries, files)
+	files, err := s.uploadLargeRecords(ctx, route, records, o.attachment())
+	if err != nil {
+		return 0, err
+	}
+	if first, err = s.appendBatch(ctx, route, o, expected, records, files); err == errNeedsSession {
+		return s.appendInSession(ctx, route, o, expected, records, files)
 	}
 	return first, err
 }
 
-// uploadLargeRecords uploads the bodies that fit no record, and returns the entries without them.
+// newRecords returns entries in their wire form, with the headers of Hooks.Inject where they fit (S-66).
+func (s *StreamClient) newRecords(ctx context.Context, route string, entries []StreamEntry) ([]wire.StreamNewRecord, error) {
+	var added []header
+	if len(entries) > 0 && s.engine.injects(wire.CapStreamControl) {
+		added = s.engine.injected(ctx)
+	}
+	records := make([]wire.StreamNewRecord, len(entries))
+	for i, e := range entries {
+		r := &records[i]
+		r.Body, r.Metadata, r.Discriminator = e.Body, e.Metadata, e.Type
+		r.Headers, r.HasHeaders = listHeaders[wire.StreamHeader](e.Headers)
+		if err := checkRecordHeaders(r.Headers); err != nil {
+			return nil, invalid(err)
+		}
+		if len(added) > 0 {
+			limit := recordBodyMax(route, e.Metadata, e.Type)
+			r.Headers, r.HasHeaders = mergeWithin(r.Headers, added, len(r.Body), limit, checkRecordHeaders)
+		}
+	}
+	return records, nil
+}
+
+// recordNeeds returns the capabilities that a broker must have for records.
+func recordNeeds(records []wire.StreamNewRecord) wire.Capabilities {
+	return sdk.StreamAppendBatchOperation.Needs(&wire.StreamAppendBatchRequest{Records: records})
+}
+
+// uploadLargeRecords uploads the bodies that fit no record, and takes them out of the records.
 func (s *StreamClient) uploadLargeRecords(
-	ctx context.Context, route string, entries []StreamEntry, attachment *Attachment,
-) (_ []StreamEntry, all []file, err error) {
-	if !slices.ContainsFunc(entries, func(e StreamEntry) bool { return mayNeedFiles(e.Body, attachment) }) {
-		return entries, nil, nil
+	ctx context.Context, route string, records []wire.StreamNewRecord, attachment *Attachment,
+) (all []file, err error) {
+	if !slices.ContainsFunc(records, func(r wire.StreamNewRecord) bool { return mayNeedFiles(r.Body, attachment) }) {
+		return nil, nil
 	}
 	if err := appendOperation.Check(route); err != nil {
-		return nil, nil, invalid(err)
+		return nil, invalid(err)
 	}
-	entries = slices.Clone(entries)
-	parcels := make([]parcel, len(entries))
-	for i, e := range entries {
-		parcels[i] = streamParcel(route, &entries[i].Body, e.Metadata, e.Type, attachment)
+	parcels := make([]parcel, len(records))
+	for i, r := range records {
+		limit := recordBodyMax(route, r.Metadata, r.Discriminator) - headersSize(r.Headers)
+		parcels[i] = parcel{route: route, body: &records[i].Body, limit: limit, attachment: attachment}
 	}
 	err = s.engine.uploadLargeBodies(ctx, parcels, func(files []file) error {
 		all = files
 		return nil // an append session takes any number of records
 	})
-	return entries, all, err
+	return all, err
 }
 
 // recordFiles returns the files of one record, as those of a request that has no other.
@@ -99,7 +134,7 @@ func recordFiles(all []file, index int) (files []file) {
 }
 
 func (s *StreamClient) appendBatch(
-	ctx context.Context, route string, o *WriteOptions, expected *uint64, entries []StreamEntry, files []file,
+	ctx context.Context, route string, o *WriteOptions, expected *uint64, records []wire.StreamNewRecord, files []file,
 ) (uint64, error) {
 	c, op := s.engine, appendOperation
 	size := wire.StreamAppendBatchRequestMinSize + len(route)
@@ -109,24 +144,28 @@ func (s *StreamClient) appendBatch(
 	if len(files) > 0 {
 		size += 1 + 4 + len(files)*wire.StreamFileMinSize // with the flag and the count
 	}
-	for _, e := range entries {
-		size += wire.StreamNewRecordMinSize + len(e.Body) + len(e.Metadata) + len(e.Type)
+	for _, r := range records {
+		size += wire.StreamNewRecordMinSize + len(r.Body) + len(r.Metadata) + len(r.Discriminator)
+		if r.HasHeaders {
+			const framing = 16 // more than the record's index and flags in the trailing list, and that list's count
+			size += framing + headersSize(r.Headers)
+		}
 	}
-	if size > bounds.RecordValueMax || len(entries) > bounds.StreamAppendRecordsMax {
+	if size > bounds.RecordValueMax || len(records) > bounds.StreamAppendRecordsMax {
 		return 0, errNeedsSession
 	}
-	batch := &wire.StreamAppendBatchRequest{Route: route, Sync: o.sync(), Wait: c.writerWaitMs()}
+	batch := &wire.StreamAppendBatchRequest{Route: route, Records: records, Sync: o.sync(), Wait: c.writerWaitMs()}
 	batch.ExpectedOffset, batch.HasExpectedOffset = optional(expected)
 	batch.Files, batch.HasFiles = listFiles[wire.StreamFile](files)
-	batch.Records = sdk.Convert(entries, func(e StreamEntry) wire.StreamNewRecord {
-		return wire.StreamNewRecord{Body: e.Body, Metadata: e.Metadata, Discriminator: e.Type}
-	})
 	d, err := newDraft(op, route, batch)
 	if err != nil {
 		return 0, err
 	}
 	var reply wire.StreamAppendBatchReply
 	err = c.resend(ctx, op, size, func(s *session) error {
+		if err := s.require(recordNeeds(records)); err != nil {
+			return err
+		}
 		if !s.fits(op.Type, d.encoded()) {
 			return errNeedsSession
 		}
@@ -136,7 +175,7 @@ func (s *StreamClient) appendBatch(
 }
 
 func (s *StreamClient) appendInSession(
-	ctx context.Context, route string, o *WriteOptions, expected *uint64, entries []StreamEntry, files []file,
+	ctx context.Context, route string, o *WriteOptions, expected *uint64, records []wire.StreamNewRecord, files []file,
 ) (first uint64, err error) {
 	c := s.engine
 	var begun wire.StreamBeginWaitReply
@@ -150,11 +189,15 @@ func (s *StreamClient) appendInSession(
 			text := fmt.Sprintf("the next offset is %d, not %d", first, *expected)
 			return ownRefusal(wire.CodeStreamConcurrencyConflict, text)
 		}
-		for i, e := range entries {
+		if err := t.session.require(recordNeeds(records)); err != nil {
+			return err
+		}
+		for i, e := range records {
 			record := &wire.StreamAppendRequest{
 				AppendSession: begun.AppendSession, ExpectedOffset: first + uint64(i), Body: e.Body,
 				Metadata: e.Metadata, HasMetadata: len(e.Metadata) > 0,
-				Discriminator: e.Type, HasDiscriminator: e.Type != "",
+				Discriminator: e.Discriminator, HasDiscriminator: e.Discriminator != "",
+				Headers: e.Headers, HasHeaders: e.HasHeaders,
 			}
 			record.Files, record.HasFiles = listFiles[wire.StreamFile](recordFiles(files, i))
 			if err := t.write(ctx, step{wire.TypeStreamAppend, record, &wire.StreamAppendReply{}}); err != nil {
@@ -218,7 +261,7 @@ func (s *StreamClient) Last(ctx context.Context, route string) (record StreamRec
 	e := &reply.Entry
 	record, err = s.engine.wholeRecord(ctx, wire.StreamFetchedRecord{
 		ConcreteRoute: route, ResourceOffset: e.ResourceOffset, AreaOffset: e.AreaOffset, RealmOffset: e.RealmOffset,
-		Body: e.Body, Metadata: e.Metadata, CreatedAt: e.CreatedAt,
+		Body: e.Body, Metadata: e.Metadata, CreatedAt: e.CreatedAt, Discriminator: reply.Discriminator, Headers: reply.Headers,
 	}, inResource, payloadsOf(reply.Files, 0))
 	return record, err == nil, err
 }
@@ -258,11 +301,4 @@ func decodeStreamHint(value []byte) (uint64, any, error) {
 	var view wire.StreamNotifyView
 	err := view.DecodeValue(value)
 	return routed(&route.Stream, view.SubscriptionID, view.ConcreteRoute, Notice{}, err)
-}
-
-func streamParcel(route string, body *[]byte, metadata []byte, typ string, attachment *Attachment) parcel {
-	const optionalLengths = 4 + 4 // of the metadata and the type in an APPEND
-	room := bounds.RecordValueMax - wire.StreamAppendRequestMinSize - optionalLengths - len(typ)
-	limit := min(bounds.StreamRecordBytesMax-len(route), room) - len(metadata)
-	return parcel{route: route, body: body, limit: limit, attachment: attachment}
 }

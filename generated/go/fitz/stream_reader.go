@@ -26,6 +26,11 @@ type StreamRecord struct {
 	Body, Metadata          []byte
 	CreatedAt               time.Time   // wall clock of the broker at the commit
 	Attachment              *Attachment // nil unless the record has one
+
+	// Type and Headers are those of the record's entry. They are empty if it had none, or if the broker lacks the
+	// capability stream_control.
+	Type    string
+	Headers map[string]string
 }
 
 // axis is the offsets by which a selector is read. It is the number of segments in front of the first wildcard.
@@ -47,7 +52,7 @@ func (c *engine) wholeRecord(ctx context.Context, e wire.StreamFetchedRecord, on
 	record := StreamRecord{
 		Route: e.ConcreteRoute, Offset: e.ResourceOffset, AreaOffset: e.AreaOffset, RealmOffset: e.RealmOffset,
 		Position: on.after(&e), Body: body, Metadata: e.Metadata, CreatedAt: decodeInstant(e.CreatedAt).UTC(),
-		Attachment: files.attachment,
+		Attachment: files.attachment, Type: e.Discriminator, Headers: mapHeaders(e.Headers),
 	}
 	if e.HasGlobalOffset {
 		offset := e.GlobalOffset

@@ -37,9 +37,10 @@ func (c *call) buildCommit() (*fitz.Commit, error) {
 			commit.Delete(p.Route, key, &fitz.CommitDeleteOptions{IfVersion: version})
 		case "check":
 			commit.Check(p.Route, key, uint64(p.Version))
+		case "increment":
+			commit.Increment(p.Route, key, int64(p.Amount), &fitz.CommitIncrementOptions{TTL: ttl})
 		case "append":
-			commit.Append(p.Route, fitz.StreamEntry{Body: p.Bytes, Metadata: p.Metadata, Type: p.Type},
-				&fitz.CommitAppendOptions{ExpectedOffset: (*uint64)(p.ExpectedOffset)})
+			commit.Append(p.Route, p.streamEntry(), &fitz.CommitAppendOptions{ExpectedOffset: (*uint64)(p.ExpectedOffset)})
 		case "send":
 			entry, err := p.entry()
 			if err != nil {
@@ -68,12 +69,13 @@ func (c *call) buildCommit() (*fitz.Commit, error) {
 	return commit, nil
 }
 
-// exactKeys reads the headers and options of a command and its parts from the line as it was sent.
+// exactKeys reads the headers and options of a command and its items from the line as it was sent.
 func exactKeys(line []byte, a *args) error {
 	var exact struct {
 		Args struct {
 			Headers map[string]string
 			Options map[string]any
+			Entries []struct{ Headers map[string]string }
 			Parts   []struct {
 				Headers map[string]string
 				Options map[string]any
@@ -84,6 +86,9 @@ func exactKeys(line []byte, a *args) error {
 	a.Headers, a.Options = exact.Args.Headers, exact.Args.Options
 	for i, p := range exact.Args.Parts {
 		a.Parts[i].Headers, a.Parts[i].Options = p.Headers, p.Options
+	}
+	for i, e := range exact.Args.Entries {
+		a.Entries[i].Headers = e.Headers
 	}
 	return err
 }

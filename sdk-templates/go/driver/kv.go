@@ -57,6 +57,9 @@ func put(ctx context.Context, c *call, kv *fitz.KVClient, tx *fitz.KVTransaction
 	if a := c.Args.Attachment.value(); tx != nil && a != nil {
 		return nil, tx.PutAttachment(ctx, string(c.Args.Key), c.Args.Bytes, *a)
 	}
+	if tx != nil && c.Args.TTLMs != 0 {
+		return nil, tx.PutWithTTL(ctx, string(c.Args.Key), c.Args.Bytes, c.Args.TTLMs.duration())
+	}
 	if tx != nil {
 		return nil, tx.Put(ctx, string(c.Args.Key), c.Args.Bytes)
 	}
@@ -64,6 +67,9 @@ func put(ctx context.Context, c *call, kv *fitz.KVClient, tx *fitz.KVTransaction
 }
 
 func insert(ctx context.Context, c *call, kv *fitz.KVClient, tx *fitz.KVTransaction) (result, error) {
+	if tx != nil && c.Args.TTLMs != 0 {
+		return nil, tx.InsertWithTTL(ctx, string(c.Args.Key), c.Args.Bytes, c.Args.TTLMs.duration())
+	}
 	if tx != nil {
 		return nil, tx.Insert(ctx, string(c.Args.Key), c.Args.Bytes)
 	}
@@ -82,12 +88,49 @@ func getEntry(ctx context.Context, c *call, x *fitz.Client) (result, error) {
 	if !found {
 		return nil, err
 	}
+	return kvEntry(&entry), nil
+}
+
+func kvEntry(entry *fitz.KVEntry) result {
+	if entry == nil {
+		return result{}
+	}
 	out := attached(bytesOf(entry.Value), entry.Attachment)
 	out["version"] = entry.Version
 	if !entry.ExpiresAt.IsZero() {
 		out["expires_at_ms"] = entry.ExpiresAt.UnixMilli()
 	}
-	return out, nil
+	return out
+}
+
+func getMany(ctx context.Context, c *call, x *fitz.Client) (result, error) {
+	var keys []string
+	for _, key := range c.Args.Keys {
+		keys = append(keys, string(key))
+	}
+	entries, err := x.KV().GetMany(ctx, c.Args.Route, keys)
+	items := []result{}
+	for _, entry := range entries {
+		items = append(items, kvEntry(entry))
+	}
+	return result{"items": items}, err
+}
+
+func hold(ctx context.Context, c *call, x *fitz.Client) (result, error) {
+	a, o := &c.Args, &fitz.HoldOptions{}
+	if wait := a.wait(); a.WaitMs != nil {
+		o.Wait = &wait
+	}
+	h, err := x.KV().Hold(ctx, a.Route, string(a.Key), a.Bytes, a.TTLMs.duration(), o)
+	if err != nil {
+		return nil, err
+	}
+	c.keepHeld(h, "kv.lost")
+	return result{"version": h.Version()}, nil
+}
+
+func heldStatus(_ context.Context, _ *call, h *fitz.HeldKey) (result, error) {
+	return withState(result{"version": h.Version()}, h), nil
 }
 
 func keyAttachment(ctx context.Context, c *call, tx *fitz.KVTransaction) (result, error) {
@@ -108,13 +151,21 @@ func removeIf(ctx context.Context, c *call, x *fitz.Client) (result, error) {
 }
 
 func removeRange(ctx context.Context, c *call, tx *fitz.KVTransaction) (result, error) {
-	return nil, tx.DeleteRange(ctx, string(c.Args.Start), string(c.Args.End))
+	start, err := hex.DecodeString(c.Args.Start)
+	if err != nil {
+		return nil, mistake("start: %v", err)
+	}
+	return nil, tx.DeleteRange(ctx, string(start), string(c.Args.End))
 }
 
 func scan(ctx context.Context, c *call, kv *fitz.KVClient, tx *fitz.KVTransaction) (result, error) {
 	a := &c.Args
+	start, err := hex.DecodeString(a.Start)
+	if err != nil {
+		return nil, mistake("start: %v", err)
+	}
 	o := &fitz.ScanOptions{
-		Prefix: string(a.Prefix), Start: string(a.Start), End: string(a.End), Reverse: a.Reverse, PageSize: a.PageSize,
+		Prefix: string(a.Prefix), Start: string(start), End: string(a.End), Reverse: a.Reverse, PageSize: a.PageSize,
 	}
 	write := func(p fitz.KVPair) result { return attached(pair(p.Key, p.Value), p.Attachment) }
 	if tx != nil {

@@ -13,10 +13,37 @@ func openWriter(_ context.Context, c *call, x *fitz.Client) (result, error) {
 	return nil, nil
 }
 
+func (a *args) streamEntry() fitz.StreamEntry {
+	return fitz.StreamEntry{Body: a.Bytes, Metadata: a.Metadata, Type: a.Type, Headers: a.Headers}
+}
+
+// shownHeaders returns a map that JSON does not write as null.
+func shownHeaders(headers map[string]string) map[string]string {
+	if headers == nil {
+		return map[string]string{}
+	}
+	return headers
+}
+
+func consumeStream(ctx context.Context, c *call, x *fitz.Client) (_ result, err error) {
+	k, a := &consumer{}, &c.Args
+	o := &fitz.StreamConsumeOptions{
+		Order: a.Order, Start: fitz.StreamConsumerStart(a.Start), Window: a.Window,
+		Types: a.Types, ExceptTypes: a.ExceptTypes, TypePrefix: a.TypePrefix,
+		Concurrency: a.Concurrency, Reservation: a.ReservationMs.duration(), Timeout: a.TimeoutMs.duration(),
+	}
+	if a.SinceMs != nil {
+		o.Since = time.UnixMilli(int64(*a.SinceMs))
+	}
+	c.keep(k) // a handler may begin at once
+	k.QueueConsumer, err = x.Stream().Consume(ctx, a.Selector, a.Queue.route, k.handler(c), o)
+	return nil, err
+}
+
 func appendRecords(ctx context.Context, c *call, handle any) (result, error) {
 	var entries []fitz.StreamEntry
 	for _, e := range c.Args.Entries {
-		entries = append(entries, fitz.StreamEntry{Body: e.Bytes, Metadata: e.Metadata, Type: e.Type})
+		entries = append(entries, e.streamEntry())
 	}
 	switch handle := handle.(type) {
 	case *fitz.Client:
@@ -34,6 +61,7 @@ func record(r fitz.StreamRecord) result {
 		"route": r.Route, "offset": r.Offset, "area_offset": r.AreaOffset, "realm_offset": r.RealmOffset,
 		"global_offset": r.GlobalOffset, "position": r.Position, "created_at_ms": r.CreatedAt.UnixMilli(),
 		"bytes": hex.EncodeToString(r.Body), "metadata": hex.EncodeToString(r.Metadata),
+		"type": r.Type, "headers": shownHeaders(r.Headers),
 	}, r.Attachment)
 }
 

@@ -230,6 +230,11 @@ func passes(err error) bool {
 	return CodeOf(err) == sdk.CodeRequestTimeout
 }
 
+func isSessionLoss(err error) bool {
+	code := CodeOf(err)
+	return code == sdk.CodeConnLost || code == sdk.CodeConnGoaway
+}
+
 // isContext reports whether err is the error of a context.
 func isContext(err error) bool {
 	return errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded)

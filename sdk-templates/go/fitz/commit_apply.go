@@ -137,7 +137,8 @@ func (r *commitReply) rejection() error {
 }
 
 func partRoute(p *wire.CommitPart) string {
-	return cmp.Or(p.Put.Route, p.Insert.Route, p.Remove.Route, p.Check.Route, p.Append.Route, p.Send.Route, p.Complete.Route)
+	return cmp.Or(p.Put.Route, p.Insert.Route, p.Remove.Route, p.Check.Route, p.Increment.Route, p.Append.Route,
+		p.Send.Route, p.Complete.Route)
 }
 
 // blame makes an error name a part of a commit.

@@ -311,12 +311,24 @@ func (s *session) parked(value []byte) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if r := s.pending[m.CorrelationID]; r != nil && r.typ.WaitsForWriter() && r.slots != nil {
+	r := s.pending[m.CorrelationID]
+	if r == nil {
+		return nil
+	}
+	r.waited = true
+	if r.typ.WaitsForWriter() && r.slots != nil {
 		<-r.slots
 		r.slots, r.parked = nil, !r.late
 		s.received(r)
 	}
 	return nil
+}
+
+// wasParked reports whether the broker has sent PARKED for a request.
+func (s *session) wasParked(r *request) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return r.waited
 }
 
 // received notes that the broker has read a request, which frees the window up to it. The lock is held.

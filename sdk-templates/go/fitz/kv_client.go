@@ -1,22 +1,22 @@
 package fitz
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"iter"
-	"slices"
-	"strings"
+	"time"
 
 	"github.com/fitzwire/fitz/generated/go/bounds"
-	"github.com/fitzwire/fitz/generated/go/route"
 	"github.com/fitzwire/fitz/generated/go/sdk"
 	"github.com/fitzwire/fitz/generated/go/wire"
 )
 
 // KVClient reads and changes keyspaces, one for each route such as kv://acme/config/web. Keys are any bytes, and are
 // ordered by them.
-type KVClient struct{ baseService }
+type KVClient struct {
+	baseService
+	claims *claimSet
+}
 
 // KVTransaction is a transaction while its function runs. Its operations run one after the other.
 //
@@ -114,16 +114,24 @@ func (tx *KVTransaction) get(ctx context.Context, key string) (reply wire.KVGetR
 
 // Put sets the value of a key. The value is copied.
 func (tx *KVTransaction) Put(ctx context.Context, key string, value []byte) error {
-	return tx.put(ctx, key, value, nil)
+	return tx.put(ctx, key, value, 0, nil)
+}
+
+// PutWithTTL is Put for a key that expires after ttl, counted from the commit and rounded up to milliseconds. Zero means
+// forever. It fails with conn.unsupported if the broker lacks the capability kv_control.
+func (tx *KVTransaction) PutWithTTL(ctx context.Context, key string, value []byte, ttl time.Duration) error {
+	return tx.put(ctx, key, value, ttl, nil)
 }
 
 // PutAttachment is Put with an attachment.
 func (tx *KVTransaction) PutAttachment(ctx context.Context, key string, value []byte, attachment Attachment) error {
-	return tx.put(ctx, key, value, &attachment)
+	return tx.put(ctx, key, value, 0, &attachment)
 }
 
-func (tx *KVTransaction) put(ctx context.Context, key string, value []byte, attachment *Attachment) error {
-	put, err := tx.newPut(ctx, key, value, attachment)
+func (tx *KVTransaction) put(
+	ctx context.Context, key string, value []byte, ttl time.Duration, attachment *Attachment,
+) error {
+	put, err := tx.newPut(ctx, key, value, ttl, attachment)
 	if err == nil {
 		err = tx.t.write(ctx, step{wire.TypeKVPut, put, &wire.KVPutReply{}})
 	}
@@ -132,16 +140,29 @@ func (tx *KVTransaction) put(ctx context.Context, key string, value []byte, atta
 
 // newPut returns a PUT, after uploading a large value. Like any failed write, a failed upload fails the transaction.
 func (tx *KVTransaction) newPut(
-	ctx context.Context, key string, value []byte, attachment *Attachment,
+	ctx context.Context, key string, value []byte, ttl time.Duration, attachment *Attachment,
 ) (*wire.KVPutRequest, error) {
 	t, put := tx.t, &wire.KVPutRequest{Tx: tx.id, Route: tx.route, Key: []byte(key), Value: value}
-	if !mayNeedFiles(value, attachment) {
+	if ttl == 0 && !mayNeedFiles(value, attachment) {
 		return put, nil
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.err != nil {
 		return nil, t.err
+	}
+	if ttl != 0 {
+		ms, err := encodeTTL(ttl)
+		if err != nil {
+			return nil, t.fail(invalid(err))
+		}
+		if err := t.session.require(wire.CapKVControl); err != nil {
+			return nil, t.fail(err)
+		}
+		put.TTL, put.HasTTL = ms, true
+	}
+	if !mayNeedFiles(value, attachment) {
+		return put, nil
 	}
 	parcels := []parcel{kvParcel(tx.route, put.Key, &put.Value, attachment)}
 	err := t.session.engine.uploadLargeBodies(ctx, parcels, func(files []file) error {
@@ -159,7 +180,12 @@ func (tx *KVTransaction) newPut(
 
 // Insert sets the value of a key that is absent. Otherwise it fails with kv.key_exists, and the transaction goes on.
 func (tx *KVTransaction) Insert(ctx context.Context, key string, value []byte) error {
-	put, err := tx.newPut(ctx, key, value, nil)
+	return tx.InsertWithTTL(ctx, key, value, 0)
+}
+
+// InsertWithTTL is Insert for a key that expires, as with PutWithTTL.
+func (tx *KVTransaction) InsertWithTTL(ctx context.Context, key string, value []byte, ttl time.Duration) error {
+	put, err := tx.newPut(ctx, key, value, ttl, nil)
 	if err != nil {
 		return in(tx.op, tx.route, err)
 	}
@@ -269,89 +295,4 @@ func (k *KVClient) Scan(ctx context.Context, route string, o *ScanOptions) iter.
 	return sequence(func(yield func(KVPair) bool) error {
 		return k.View(ctx, route, func(tx *KVTransaction) error { return tx.scan(ctx, o, yield) })
 	})
-}
-
-// Watch returns a hint with the route for every commit to a keyspace that matches a pattern such as kv://acme/config/*.
-// The subscription is restored and has gaps, like one to notices.
-func (k *KVClient) Watch(ctx context.Context, pattern string, o *SubscribeOptions) (*NoticeSubscription, error) {
-	return k.engine.subscribe(ctx, &sdk.KVFeed, pattern, o, false)
-}
-
-// KVChange is a key that has another value or attachment than before, or none any more.
-type KVChange struct {
-	Key        string
-	Value      []byte
-	Deleted    bool
-	Attachment *Attachment // nil unless the key has one
-}
-
-// WatchPrefix yields the keys of a route that have a prefix: first all of them, then after a commit those that differ,
-// in the order of keys. Commits that follow each other closely may come as one. It goes on over reconnects and
-// restarts, and ends only with an error, which is yielded once.
-//
-// It reads the whole prefix for every change and keeps it in memory, at most obs_view_items_max keys.
-func (k *KVClient) WatchPrefix(ctx context.Context, route, prefix string) iter.Seq2[[]KVChange, error] {
-	return sequence(func(yield func([]KVChange) bool) error {
-		if err := sdk.KVBeginOperation.Check(route); err != nil {
-			return in(sdk.OpKVSubscribe, route, invalid(err))
-		}
-		hints, err := k.engine.subscribe(ctx, &sdk.KVFeed, route, nil, true)
-		if err != nil {
-			return err
-		}
-		defer hints.Close()
-		for before := map[string]KVPair(nil); err == nil; _, err = hints.Next(ctx) {
-			now, err := persist(ctx, k.engine, func() (map[string]KVPair, error) { return k.load(ctx, route, prefix) })
-			if err != nil {
-				return err
-			}
-			if changes := changedKeys(before, now); (before == nil || len(changes) > 0) && !yield(changes) {
-				return nil
-			}
-			before = now
-		}
-		return err
-	})
-}
-
-func (k *KVClient) load(ctx context.Context, route, prefix string) (map[string]KVPair, error) {
-	values := map[string]KVPair{}
-	for pair, err := range k.Scan(ctx, route, &ScanOptions{Prefix: prefix}) {
-		if err != nil {
-			return nil, err
-		}
-		if len(values) == bounds.ObsViewItemsMax {
-			return nil, in(sdk.OpKVView, route, local(sdk.CodeObsViewTooLarge, "the prefix has too many keys", nil))
-		}
-		values[pair.Key] = pair
-	}
-	return values, nil
-}
-
-func changedKeys(before, now map[string]KVPair) (changes []KVChange) {
-	none := &Attachment{}
-	for key, pair := range now {
-		old, was := before[key]
-		if was && bytes.Equal(old.Value, pair.Value) && *cmp.Or(old.Attachment, none) == *cmp.Or(pair.Attachment, none) {
-			continue
-		}
-		changes = append(changes, KVChange{Key: key, Value: slices.Clone(pair.Value), Attachment: pair.Attachment})
-	}
-	for key := range before {
-		if _, is := now[key]; !is {
-			changes = append(changes, KVChange{Key: key, Deleted: true})
-		}
-	}
-	slices.SortFunc(changes, func(a, b KVChange) int { return strings.Compare(a.Key, b.Key) })
-	return changes
-}
-
-func (*KVClient) receivers() receivers {
-	return receivers{wire.TypeKVNotify: pushReceiver(&sdk.KVFeed, decodeKVHint)}
-}
-
-func decodeKVHint(value []byte) (uint64, any, error) {
-	var view wire.KVNotifyView
-	err := view.DecodeValue(value)
-	return routed(&route.KV, view.SubscriptionID, view.ConcreteRoute, Notice{}, err)
 }

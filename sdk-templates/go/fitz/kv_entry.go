@@ -42,16 +42,22 @@ func (k *KVClient) GetEntry(ctx context.Context, route, key string) (entry KVEnt
 	if err != nil || !reply.HasRow {
 		return entry, false, err
 	}
-	files := payloadsOf(reply.Files, 0)
-	value, err := k.engine.storedBody(ctx, route, reply.Row.Value, files)
+	row := wire.KVFoundEntry{Version: reply.Row.Version, Value: reply.Row.Value, ExpiresAt: reply.ExpiresAt}
+	entry, err = k.wholeEntry(ctx, route, row, payloadsOf(reply.Files, 0))
+	return entry, err == nil, err
+}
+
+// wholeEntry returns an entry as programs see it, after fetching a large value.
+func (k *KVClient) wholeEntry(ctx context.Context, route string, row wire.KVFoundEntry, files payloads) (KVEntry, error) {
+	value, err := k.engine.storedBody(ctx, route, row.Value, files)
 	if err != nil {
-		return entry, false, err
+		return KVEntry{}, err
 	}
-	entry = KVEntry{Value: value, Version: reply.Row.Version, Attachment: files.attachment}
-	if reply.ExpiresAt != 0 {
-		entry.ExpiresAt = decodeInstant(reply.ExpiresAt)
+	entry := KVEntry{Value: value, Version: row.Version, Attachment: files.attachment}
+	if row.ExpiresAt != 0 {
+		entry.ExpiresAt = decodeInstant(row.ExpiresAt)
 	}
-	return entry, true, nil
+	return entry, nil
 }
 
 // Put sets the value of a key, and clears its TTL. While the keyspace has an open Update, it waits as an Update does.
@@ -157,6 +163,12 @@ func (k *KVClient) write(
 	var reply wire.KVWriteReply
 	err = c.resend(ctx, op, d.size, func(s *session) error { return s.write(ctx, op.Type, d, &reply) })
 	return reply.Version, err
+}
+
+// checkKey reports what a put of its own would be rejected for.
+func checkKey(route string, key []byte) error {
+	_, err := (&wire.KVPutRequest{Route: route, Key: key}).AppendValue(nil)
+	return cmp.Or(sdk.KVWriteOperation.Check(route), err)
 }
 
 func kvParcel(route string, key []byte, value *[]byte, attachment *Attachment) parcel {

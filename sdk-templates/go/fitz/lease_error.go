@@ -1,14 +1,10 @@
 package fitz
 
 import (
-	"errors"
 	"strconv"
 
 	"github.com/fitzwire/fitz/generated/go/sdk"
 )
-
-// ErrReleased is how a lease ended that was released. It is no failure.
-var ErrReleased = errors.New("fitz: the lease was released")
 
 // LeaseLostReason says why a lease was lost.
 type LeaseLostReason string

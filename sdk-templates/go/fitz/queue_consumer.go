@@ -106,6 +106,17 @@ type QueueConsumer struct {
 func (q *QueueClient) Consume(
 	ctx context.Context, selector string, handler QueueHandler, o *ConsumeOptions,
 ) (*QueueConsumer, error) {
+	k, err := q.newConsumer(ctx, selector, handler, o)
+	if err != nil {
+		return nil, err
+	}
+	return k.start(ctx)
+}
+
+// newConsumer checks the arguments of Consume, and returns a consumer that has not started.
+func (q *QueueClient) newConsumer(
+	ctx context.Context, selector string, handler QueueHandler, o *ConsumeOptions,
+) (*QueueConsumer, error) {
 	k := &QueueConsumer{
 		engine: q.engine, set: q.consumers, selector: selector, handler: handler, options: o.complete(),
 		observer: sdk.JobObserverOf(ctx), wake: make(chan struct{}, 1), done: make(chan struct{}),
@@ -125,13 +136,19 @@ func (q *QueueClient) Consume(
 	if _, err := first.request(); err != nil {
 		return nil, err
 	}
+	return k, nil
+}
+
+// start runs the consumer, and returns it when the broker has answered its first request.
+func (k *QueueConsumer) start(ctx context.Context) (*QueueConsumer, error) {
+	first := k.terms(k.options.Concurrency+k.options.Prefetch, 0)
 	k.serving, k.stopServing = context.WithCancelCause(context.Background())
 	k.life, k.end = context.WithCancel(context.Background())
 	if !k.set.add(k) {
-		return nil, in(sdk.OpQueueReceive, selector, errClosed)
+		return nil, in(sdk.OpQueueReceive, k.selector, errClosed)
 	}
 	if err := k.takeFirst(ctx, first); err != nil {
-		return nil, in(sdk.OpQueueReceive, selector, err)
+		return nil, in(sdk.OpQueueReceive, k.selector, err)
 	}
 	return k, nil
 }

@@ -29,6 +29,9 @@ type RPCRequest struct {
 	Body   []byte
 	Budget time.Duration // time that was left when the broker passed the call on; 0: the caller has set no limit
 
+	// Headers are those of CallOptions.Headers and of the caller's telemetry hook. They are empty if there are none.
+	Headers map[string]string
+
 	// Attachment is nil unless the caller sends one, which needs ServeOptions.Attachments. The handler reads it once
 	// with Client.Download, while the caller is still writing.
 	Attachment *Attachment
@@ -357,6 +360,7 @@ func (s *session) invoked(value []byte) error {
 		return violation("a call", err)
 	}
 	r := &RPCRequest{Route: m.Route, Body: m.Body, session: s, id: m.CallID, sending: make(chan struct{}, 1)}
+	r.Headers = mapHeaders(m.Headers)
 	files := payloadsOf(m.Files, 0)
 	r.largeBody, r.Attachment = files.body, files.attachment
 	if m.HasExt {

@@ -94,6 +94,10 @@ func init() {
 		"kv.scan":         onKV(scan),
 		"kv.watch":        on(subscribe),
 		"kv.watch_prefix": on(watchPrefix),
+		"kv.get_many":     on(getMany),
+		"kv.hold":         on(hold),
+		"kv.held":         on(heldStatus),
+		"kv.release":      on(act((*fitz.HeldKey).Release)),
 
 		"commit.apply": on(applyCommit),
 
@@ -129,6 +133,7 @@ func init() {
 		"stream.position": on(position),
 		"stream.last":     on(lastRecord),
 		"stream.info":     on(streamInfo),
+		"stream.consume":  on(consumeStream),
 
 		"schedule.create":      on(createSchedule),
 		"schedule.create_many": on(createSchedules),
@@ -208,7 +213,7 @@ func connect(ctx context.Context, c *call) (result, error) {
 		fitz.WithLimits(fitz.Limits{
 			ConnectTimeout: a.ConnectTimeoutMs.duration(), RequestTimeout: a.RequestTimeoutMs.duration(),
 			CloseTimeout: a.CloseTimeoutMs.duration(),
-			InFlight:     a.InFlight, Queue: a.Queue, QueueBytes: a.QueueBytes, MaxFrame: a.MaxFrame,
+			InFlight:     a.InFlight, Queue: a.Queue.limit, QueueBytes: a.QueueBytes, MaxFrame: a.MaxFrame,
 			StatusEvents: a.StatusEvents, BodyMax: a.BodyMax, Transfers: a.Transfers,
 		}))
 	given := func(is bool, option func() fitz.Option) {
@@ -289,7 +294,7 @@ func connStatus(s fitz.ConnStatus) result {
 // Leases.
 
 func (a *args) terms() (route string, ttl time.Duration, o *fitz.AcquireOptions) {
-	o = &fitz.AcquireOptions{Wait: a.WaitMs.duration(), ManualRenew: a.ManualRenew}
+	o = &fitz.AcquireOptions{Wait: a.wait(), ManualRenew: a.ManualRenew}
 	if a.OwnerID != nil {
 		o.OwnerID = *a.OwnerID
 	}
@@ -318,14 +323,27 @@ func tryAcquire(ctx context.Context, c *call, x *fitz.Client) (result, error) {
 
 // keepLease keeps a lease and reports its loss.
 func (c *call) keepLease(l *fitz.Lease) result {
-	c.keep(l)
+	c.keepHeld(l, "lease.lost")
+	return lease(l)
+}
+
+// held is a lease or a held key.
+type held interface {
+	Done() <-chan struct{}
+	Err() error
+	State() fitz.LeaseState
+	Deadline() time.Time
+}
+
+// keepHeld keeps a handle, and reports its loss as an event.
+func (c *call) keepHeld(h held, event string) {
+	c.keep(h)
 	c.group.Go(func() {
-		<-l.Done()
-		if err := l.Err(); !errors.Is(err, fitz.ErrReleased) {
-			c.emit(c.As, "lease.lost", describe(err))
+		<-h.Done()
+		if err := h.Err(); !errors.Is(err, fitz.ErrReleased) {
+			c.emit(c.As, event, describe(err))
 		}
 	})
-	return lease(l)
 }
 
 func lease(l *fitz.Lease) result {
@@ -334,7 +352,11 @@ func lease(l *fitz.Lease) result {
 }
 
 func leaseStatus(_ context.Context, _ *call, l *fitz.Lease) (result, error) {
-	out := lease(l)
+	return withState(lease(l), l), nil
+}
+
+// withState adds the state of a handle to a result.
+func withState(out result, l held) result {
 	state := l.State()
 	out["state"] = state
 	switch state {
@@ -343,7 +365,7 @@ func leaseStatus(_ context.Context, _ *call, l *fitz.Lease) (result, error) {
 	case fitz.LeaseStateLost:
 		out["why"] = describe(l.Err())
 	}
-	return out, nil
+	return out
 }
 
 func query(ctx context.Context, c *call, x *fitz.Client) (result, error) {

@@ -41,7 +41,7 @@ func (c *call) keepMessage(m *fitz.QueueMessage) result {
 func receive(ctx context.Context, c *call, x *fitz.Client) (result, error) {
 	a := &c.Args
 	messages, err := x.Queue().Receive(ctx, a.Selector, &fitz.ReceiveOptions{
-		Count: a.Count, Wait: a.WaitMs.duration(), Reservation: a.ReservationMs.duration(), Attachments: a.Attachments,
+		Count: a.Count, Wait: a.wait(), Reservation: a.ReservationMs.duration(), Attachments: a.Attachments,
 	})
 	items := []result{}
 	for _, m := range messages {
@@ -98,7 +98,18 @@ type consumer struct {
 func consume(ctx context.Context, c *call, x *fitz.Client) (_ result, err error) {
 	k, a := &consumer{}, &c.Args
 	c.keep(k) // a handler may begin at once
-	k.QueueConsumer, err = x.Queue().Consume(ctx, a.Selector, func(ctx context.Context, m *fitz.QueueMessage) error {
+	k.QueueConsumer, err = x.Queue().Consume(ctx, a.Selector, k.handler(c), &fitz.ConsumeOptions{
+		Concurrency: a.Concurrency, Reservation: a.ReservationMs.duration(), Prefetch: a.Prefetch,
+		Timeout: a.TimeoutMs.duration(), Attachments: a.Attachments,
+		CompleteOnReturn: a.CompleteOnReturn, StopWhenStuck: a.StopWhenStuck,
+	})
+	return nil, err
+}
+
+// handler returns a handler that reports its message, and ends as the runner asks.
+func (k *consumer) handler(c *call) fitz.QueueHandler {
+	a := &c.Args
+	return func(ctx context.Context, m *fitz.QueueMessage) error {
 		end := make(chan *args, 1)
 		k.handlers.Store(m.ID, end)
 		defer k.handlers.CompareAndDelete(m.ID, end)
@@ -120,12 +131,7 @@ func consume(ctx context.Context, c *call, x *fitz.Client) (_ result, err error)
 				}
 			}
 		}
-	}, &fitz.ConsumeOptions{
-		Concurrency: a.Concurrency, Reservation: a.ReservationMs.duration(), Prefetch: a.Prefetch,
-		Timeout: a.TimeoutMs.duration(), Attachments: a.Attachments,
-		CompleteOnReturn: a.CompleteOnReturn, StopWhenStuck: a.StopWhenStuck,
-	})
-	return nil, err
+	}
 }
 
 func finishMessage(_ context.Context, c *call, k *consumer) (result, error) {

@@ -16,8 +16,12 @@ import (
 
 func bytesOf(body []byte) result { return result{"bytes": hex.EncodeToString(body)} }
 
+func (a *args) calling() *fitz.CallOptions {
+	return &fitz.CallOptions{Timeout: a.TimeoutMs.duration(), Headers: (*fitz.Headers)(&a.Headers)}
+}
+
 func callWorker(ctx context.Context, c *call, x *fitz.Client) (_ result, err error) {
-	o := &fitz.CallOptions{Timeout: c.Args.TimeoutMs.duration()}
+	o := c.Args.calling()
 	if c.Args.Source != "" {
 		if o.Upload, err = c.reader(ctx); err != nil {
 			return nil, err
@@ -37,7 +41,7 @@ func callWorker(ctx context.Context, c *call, x *fitz.Client) (_ result, err err
 
 func streamAnswer(_ context.Context, c *call, x *fitz.Client) (result, error) {
 	readSubscription(c, func(ctx context.Context) iter.Seq2[[]byte, error] {
-		return x.RPC().Stream(ctx, c.Args.Route, c.Args.Bytes, &fitz.CallOptions{Timeout: c.Args.TimeoutMs.duration()})
+		return x.RPC().Stream(ctx, c.Args.Route, c.Args.Bytes, c.Args.calling())
 	}, bytesOf)
 	return nil, nil
 }
@@ -60,7 +64,7 @@ func serve(ctx context.Context, c *call, x *fitz.Client) (_ result, err error) {
 		id, h := w.count.Add(1), &handler{r, make(chan *args, 1)}
 		w.handlers.Store(id, h)
 		defer w.handlers.Delete(id)
-		event := result{"request": id, "route": r.Route, "bytes": hex.EncodeToString(r.Body)}
+		event := result{"request": id, "route": r.Route, "bytes": hex.EncodeToString(r.Body), "headers": shownHeaders(r.Headers)}
 		if r.Budget > 0 {
 			event["budget_ms"] = r.Budget.Milliseconds()
 		}

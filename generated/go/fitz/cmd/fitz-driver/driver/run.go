@@ -39,7 +39,7 @@ var hello = result{
 	"features": []string{
 		"virtual", "real", "labels", "tcp", "ws", "lease", "scoped", "list", "sub", "obs", "vectors", "stats", "rng",
 		"wall", "token", "tokens", "tls", "methods", "notice", "rpc", "kv", "queue", "stream", "schedule", "workers",
-		"transfer", "levels",
+		"transfer", "levels", "kv_control", "stream_control",
 	},
 }
 
@@ -158,7 +158,8 @@ func (d *driver) command(line []byte) error {
 		bad = json.Unmarshal(line, &exact)
 		c.Args.Values = exact.Args.Values
 	}
-	if bad == nil && (c.Args.Parts != nil || c.Args.Headers != nil || c.Args.Options != nil) { // and so do headers and options
+	if bad == nil && (c.Args.Parts != nil || c.Args.Entries != nil || c.Args.Headers != nil || c.Args.Options != nil) {
+		// and so do headers and options
 		bad = exactKeys(line, &c.Args)
 	}
 	if c.ID == 0 {
@@ -298,16 +299,17 @@ type args struct {
 	WaitForBroker, ManualRenew, Heed, Paused, IncludeRenewals bool
 	ID, Request                                               uint64
 	N                                                         *int
-	InFlight, Queue, StatusEvents, Concurrency                int
+	InFlight, StatusEvents, Concurrency                       int
 	PageSize, Buffer, ChangeBuffer, MaxItems                  int
 	QueueBytes, MaxFrame                                      int64
 	ReconcileJitter                                           float64
 	ConnectTimeoutMs, RequestTimeoutMs, CloseTimeoutMs        ms
-	TTLMs, WaitMs, TimeoutMs, ExpectedTTLMs                   ms
+	TTLMs, TimeoutMs, ExpectedTTLMs                           ms
 	ReconcileMinMs, ReconcileMaxMs, WallShiftMs, ToMs, Seed   ms
 
 	// Of the durable domains.
-	Key, Prefix, Start, End, Metadata                  hexBytes
+	Key, Prefix, End, Metadata                         hexBytes
+	Start                                              string // hex for a range of keys, a word for a consumer
 	ReadOnly, Buffered, Reverse, Stuck, Follow, Single bool
 	Type, TypePrefix, Cron, Reason, Text               string
 	Types, ExceptTypes                                 []string
@@ -343,7 +345,32 @@ type args struct {
 	CompleteOnReturn, StopWhenStuck, Naive, Jump, Events bool
 	InDoubt                                              fitz.OutboxInDoubt
 	ServiceName                                          string
+
+	// Of the features kv_control and stream_control.
+	WaitMs *ms // nil: not given
+	Queue  limitOrRoute
+	Keys   []hexBytes
+	Amount ms // any signed number
+	Order  fitz.StreamConsumerOrder
+	Window uint32
 }
+
+// limitOrRoute is the argument queue: a limit of client.connect, or a route of stream.consume.
+type limitOrRoute struct {
+	limit int
+	route string
+}
+
+// UnmarshalJSON is part of json.Unmarshaler.
+func (q *limitOrRoute) UnmarshalJSON(text []byte) error {
+	if bytes.HasPrefix(text, []byte(`"`)) {
+		return json.Unmarshal(text, &q.route)
+	}
+	return json.Unmarshal(text, &q.limit)
+}
+
+// wait returns the argument wait_ms, or 0.
+func (a *args) wait() time.Duration { return cmp.Or(a.WaitMs, new(ms)).duration() }
 
 // keys are those of a line. Without underscores they are the names of fields of Go.
 var keys = regexp.MustCompile(`"[a-z_]+":`)

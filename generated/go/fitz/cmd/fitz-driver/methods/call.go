@@ -24,7 +24,7 @@ func CallNamed(ctx context.Context, c *fitz.Client, name string, v map[string]an
 		return _showLeaseInfo(r), err
 	case "kv.increment":
 		argRoute := parseAs[string](p, v["route"])
-		argKey := []byte(parseAs[string](p, v["key"]))
+		argKey := string(parseAs[string](p, v["key"]))
 		argAmount := scan[int64](p, v["amount"])
 		o := &fitz.KVIncrementOptions{}
 		if x, ok := v["ttl"]; ok {

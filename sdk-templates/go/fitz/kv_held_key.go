@@ -1,0 +1,149 @@
+package fitz
+
+import (
+	"context"
+	"log/slog"
+	"time"
+
+	"github.com/fitzwire/fitz/generated/go/sdk"
+	"github.com/fitzwire/fitz/generated/go/wire"
+)
+
+// HeldKey is a key that this client holds. It renews itself, across reconnects, until it is released or lost. All
+// methods may be called from any goroutine, and look at the clock before they answer.
+type HeldKey struct {
+	tenure
+	claim   *claim
+	version uint64
+	failure error // of the latest renewal; guarded by the tenure's lock
+}
+
+// begin makes the handle of a key that was asked for or confirmed at that instant.
+func (cl *claim) begin(version uint64, sent, ttl time.Duration) (*HeldKey, error) {
+	h := &HeldKey{claim: cl, version: version}
+	h.init(cl.kv.engine, h)
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if !cl.kv.claims.put(cl, h) {
+		return nil, errClosed
+	}
+	h.renewed(sent, ttl)
+	return h, nil
+}
+
+// look loses a key whose deadline has passed. The broker may count it as held for longer, because an unanswered EXTEND
+// or a restart has started its ttl again, so it is released after the margin (L-96).
+func (h *HeldKey) look() {
+	if !h.expiredAt(h.engine.clock.Now()) {
+		return
+	}
+	h.mu.Lock()
+	failure := h.failure
+	h.mu.Unlock()
+	if !h.finish(h.lost("the key could not be extended before its deadline", failure)) {
+		return
+	}
+	started := h.engine.background(func() {
+		h.awaitMargin(h.claim.kv.claims.closing)
+		h.claim.releaseInBackground()
+	})
+	if !started {
+		h.claim.forget()
+	}
+}
+
+// keep sends one EXTEND. A failure does not lose the key, the deadline does, unless the broker answers that the key is
+// gone or forbidden (K-39).
+func (h *HeldKey) keep() {
+	c := h.engine
+	s := c.live()
+	if h.cause() != nil || s == nil { // the next session renews at once
+		return
+	}
+	sent := c.clock.Now()
+	err := h.claim.extend(h.life, s)
+	if code := CodeOf(err); code == sdk.CodeKVHoldLost || code == sdk.CodeKVUnauthorized {
+		if h.finish(h.lost("the broker rejected an extension", err)) {
+			h.claim.forget()
+		}
+		return
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	switch {
+	case h.tooLate():
+	case err != nil:
+		h.failure = err
+		h.expireAt(h.deadline)
+		h.renewalFailed()
+	case expiry(sent, h.ttl) >= h.deadline: // otherwise a later EXTEND was answered first
+		h.failure = nil
+		h.renewed(sent, h.ttl)
+	}
+}
+
+// lost returns kv.hold_lost with the reason. cause may be nil.
+func (h *HeldKey) lost(why string, cause error) error {
+	if cause != nil && cause != errClosed {
+		why += ": " + meaningOf(cause).Text
+	}
+	e := ownRefusal(wire.CodeKVHoldLost, why)
+	e.Err, e.fromBroker = cause, CodeOf(cause) == sdk.CodeKVHoldLost
+	return in(sdk.KVHoldOperation.Name, h.claim.route, e)
+}
+
+// Route returns the keyspace.
+func (h *HeldKey) Route() string { return h.claim.route }
+
+// Key returns what is held.
+func (h *HeldKey) Key() string { return string(h.claim.key) }
+
+// Version returns the key's version, which is the fencing token: every later holder has a higher one, also after a
+// restart of the broker. Commit.Check with this version makes a commit fail unless the key is still held.
+func (h *HeldKey) Version() uint64 { return h.version }
+
+// Deadline returns when the key is lost unless it is extended, on the wall clock as it is now. The clock of WithClock
+// decides, not this time.
+func (h *HeldKey) Deadline() time.Time { return h.wallDeadline() }
+
+// Done returns a channel that is closed when the key is released or lost. It is closed before the ttl can be over at the
+// broker, and never waits for the network. A write or delete by another client is noticed at the next extension.
+func (h *HeldKey) Done() <-chan struct{} { return h.done() }
+
+// Err returns nil while the key is held, then ErrReleased or an error with the code kv.hold_lost that says why.
+func (h *HeldKey) Err() error { return h.cause() }
+
+// State returns whether the key is held, was released or was lost.
+func (h *HeldKey) State() LeaseState { return h.state() }
+
+// Context returns a context that ends with parent or with the hold. Its cause is then that of parent or Err.
+func (h *HeldKey) Context(parent context.Context) (context.Context, context.CancelFunc) {
+	return h.within(parent)
+}
+
+// Release deletes the key, and returns once that is durable. The hold ends here at once; when ctx ends first, its error
+// is returned and the release continues. It fails with kv.hold_lost if the key was lost. Releasing again does nothing.
+func (h *HeldKey) Release(ctx context.Context) (err error) {
+	ctx, done := h.engine.begin(ctx, &sdk.KVReleaseOperation, h.Route())
+	defer func() { done(err) }()
+	h.look()
+	if !h.finish(ErrReleased) {
+		if how := context.Cause(h.life); how != ErrReleased {
+			return how
+		}
+		return nil
+	}
+	result := make(chan error, 1)
+	h.claim.startRelease(func(err error) { result <- err })
+	select {
+	case err := <-result:
+		return err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// LogValue implements slog.LogValuer.
+func (h *HeldKey) LogValue() slog.Value {
+	return slog.GroupValue(slog.String("route", h.Route()), slog.String("key", h.Key()))
+}

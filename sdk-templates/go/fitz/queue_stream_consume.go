@@ -1,0 +1,85 @@
+//go:build withmethods
+
+package fitz
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/fitzwire/fitz/generated/go/sdk"
+)
+
+// StreamConsumeOptions are the options of StreamClient.Consume. Nil and zero fields mean the defaults.
+type StreamConsumeOptions struct {
+	// Order says whether the records of each stream are handled one at a time and in order, which is the default.
+	Order StreamConsumerOrder
+	// Start says whether a new consumer begins with the oldest record that is kept, which is the default, or after the
+	// latest one. An existing consumer keeps its position.
+	Start StreamConsumerStart
+	// Since begins a new consumer with the first record that was stored at or after this time, instead of Start.
+	Since time.Time
+	// Types lets only records of these types make a job.
+	Types []string
+	// ExceptTypes lets no record of these types make a job.
+	ExceptTypes []string
+	// TypePrefix lets only records whose type starts with it make a job.
+	TypePrefix string
+	// Window is the number of unfinished jobs at which the consumer stops reading. The default is 10,000.
+	Window uint32
+
+	// Concurrency is how many handlers of this client run at a time, as in ConsumeOptions. The default is 1.
+	Concurrency int
+	// Reservation is for how long a job is reserved at a time, as in ConsumeOptions. The default is 30 s.
+	Reservation time.Duration
+	// Timeout is how long a handler may run, as in ConsumeOptions. The default is no limit.
+	Timeout time.Duration
+}
+
+// Consume handles the records of the streams that match a selector, sharing them with every client that consumes the
+// same queue. It creates the queue's consumer unless that exists, and then is QueueClient.Consume of that queue, with
+// attachments. The consumer and its position stay in the broker when the result is closed.
+//
+// A job has its record's body, attachment and headers. The broker adds the headers fitz-stream (the route), fitz-offset,
+// fitz-time and, if the record has them, fitz-type and fitz-metadata (in base64). Metadata above 2 KiB is replaced by
+// fitz-metadata-size.
+//
+// It fails with stream.consumer_conflict if the queue has a consumer with another selector, filter or order. For other
+// options, call CreateConsumer and QueueClient.Consume.
+func (s *StreamClient) Consume(
+	ctx context.Context, selector, queue string, handler QueueHandler, o *StreamConsumeOptions,
+) (*QueueConsumer, error) {
+	o = cmp.Or(o, &StreamConsumeOptions{})
+	if err := sdk.QueueEnqueueOperation.Check(queue); err != nil {
+		return nil, in(sdk.OpStreamCreateConsumer, queue, invalid(err))
+	}
+	k, err := serviceOf[*QueueClient](s.engine).newConsumer(ctx, queue, handler, &ConsumeOptions{
+		Concurrency: o.Concurrency, Reservation: o.Reservation, Timeout: o.Timeout, Attachments: true,
+	})
+	if err != nil {
+		return nil, err
+	}
+	err = s.ensureConsumer(ctx, queue, selector, &StreamCreateConsumerOptions{
+		Order: o.Order, Start: o.Start, Since: o.Since, Window: o.Window,
+		Types: o.Types, ExceptTypes: o.ExceptTypes, TypePrefix: o.TypePrefix,
+	})
+	if err != nil {
+		return nil, err
+	}
+	return k.start(ctx)
+}
+
+// ensureConsumer calls CreateConsumer, again after transient errors until the request timeout (S-95).
+func (s *StreamClient) ensureConsumer(ctx context.Context, queue, selector string, o *StreamCreateConsumerOptions) error {
+	c := s.engine
+	until := c.clock.Now() + c.options.limits.RequestTimeout
+	for attempt := 0; ; attempt++ {
+		err := s.CreateConsumer(ctx, queue, selector, o)
+		if !passes(err) || CodeOf(err) == sdk.CodeProtocolViolation || c.clock.Now() >= until {
+			return err
+		}
+		if err := c.pause(ctx, c.delay(sdk.DefaultRetryBackoff, attempt)); err != nil {
+			return in(sdk.OpStreamCreateConsumer, selector, err)
+		}
+	}
+}
